@@ -4,7 +4,6 @@ import (
 	"archive/tar"
 	"bytes"
 	"compress/gzip"
-	"encoding/json"
 	"errors"
 	"io"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/sluice-project/sluice/deploy/tools/released"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/backup"
 	"github.com/sluice-project/sluice/scheduler/config"
@@ -21,18 +21,11 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// releasedData is what a server of the released program left behind: a demo that ran for a
-// day of its market, made by deploy/tools/released/record.
-const releasedData = "testdata/released"
-
-func unpackReleased(t *testing.T, dir string) {
+// unpackReleased lays out the directory that a release's server left behind: a demo that ran
+// for some hours of its market.
+func unpackReleased(t *testing.T, release released.Release, dir string) {
 	t.Helper()
-	f, err := os.Open(filepath.Join(releasedData, "server.tar.gz"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	z, err := gzip.NewReader(f)
+	z, err := gzip.NewReader(bytes.NewReader(release.Read(t, "server.tar.gz")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,32 +54,39 @@ func unpackReleased(t *testing.T, dir string) {
 	}
 }
 
-// A server goes on from the data of the released program: jobs, orders, accounts and
-// tokens are there, and the history still proves them. It goes on with the commands of that
-// program, which could come back, until a person says otherwise.
-func TestReleasedDataOpens(t *testing.T) {
-	raw, err := os.ReadFile(filepath.Join(releasedData, "about.json"))
+func releasedBackup(t *testing.T, release released.Release) *backup.File {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "backup")
+	if err := os.WriteFile(file, release.Read(t, "backup"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	f, err := backup.Open(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var about struct {
-		Market  workload.Instant
-		Entries uint64
-	}
-	if err := json.Unmarshal(raw, &about); err != nil {
-		t.Fatal(err)
-	}
+	return f
+}
+
+// A server goes on from the data of the released program: jobs, orders, accounts and
+// tokens are there, and the history still proves them. It goes on with the commands of that
+// program, which could come back, until a person says otherwise.
+func TestReleasedDataOpens(t *testing.T) { released.Each(t, releasedDataOpens) }
+
+func releasedDataOpens(t *testing.T, release released.Release) {
+	t.Parallel()
 	g := newTestGroup(t)
-	unpackReleased(t, filepath.Join(g.dir, "dev"))
-	g.clock, g.store = NewMarketClock(about.Market, 1), ""
+	unpackReleased(t, release, filepath.Join(g.dir, "dev"))
+	g.clock, g.store = NewMarketClock(workload.Instant(release.Market), 1), ""
 	s := g.start("dev")
 	g.await("it leads and reads its policy", func() bool { return s.leads() && s.caughtUp.Load() })
-	was := s.machine.View().Agreed()
+	if was := s.machine.View().Agreed(); was != release.Commands {
+		t.Errorf("it uses commands of version %d before anybody has raised them from %d", was, release.Commands)
+	}
 	if err := g.again(func() error {
 		_, err := s.raiseCommands(t.Context(), &sluicev1.RaiseCommandsRequest{WithoutBackup: true})
 		return err
-	}); err != nil || was >= state.SchemaVersion {
-		t.Errorf("raised from %d: %v", was, err)
+	}); err != nil {
+		t.Errorf("raised from %d: %v", release.Commands, err)
 	}
 	g.await("it uses all commands", func() bool { return s.machine.View().Agreed() == state.SchemaVersion })
 	v := s.machine.View()
@@ -110,17 +110,17 @@ func TestReleasedDataOpens(t *testing.T) {
 		t.Errorf("%d tokens of ann and %d devices, want 1 and 3", names, v.Devices.Len())
 	}
 	p, err := (*core)(s).VerifyHistory(t.Context())
-	if err != nil || !p.OK || p.Entries < about.Entries || p.DeviceMillis < workload.HourMillis {
-		t.Errorf("the history: %+v, %v; it had %d entries", p, err, about.Entries)
+	if err != nil || !p.OK || p.Entries < release.Entries || p.DeviceMillis < workload.HourMillis {
+		t.Errorf("the history: %+v, %v; it had %d entries", p, err, release.Entries)
 	}
 }
 
 // A backup that the released program took is restored.
-func TestReleasedBackupIsRestored(t *testing.T) {
-	f, err := backup.Open(filepath.Join(releasedData, "backup"))
-	if err != nil {
-		t.Fatal(err)
-	}
+func TestReleasedBackupIsRestored(t *testing.T) { released.Each(t, releasedBackupIsRestored) }
+
+func releasedBackupIsRestored(t *testing.T, release released.Release) {
+	t.Parallel()
+	f := releasedBackup(t, release)
 	e, err := etcd.Embed(filepath.Join(t.TempDir(), "etcd"), etcd.EmbedOptions{Volatile: true})
 	if err != nil {
 		t.Fatal(err)
@@ -139,17 +139,14 @@ func TestReleasedBackupIsRestored(t *testing.T) {
 // While an upgrade is under way, servers of both programs compare checksums of their states,
 // and one that two others contradict ends: the same history has to give the same bytes.
 func TestReleasedHistoryGivesTheSameState(t *testing.T) {
-	raw, err := os.ReadFile(filepath.Join(releasedData, "backup"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := bytes.SplitAfter(raw, []byte("\n"))[3] // as the released program wrote it
-	f, err := backup.Open(filepath.Join(releasedData, "backup"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	released.Each(t, releasedHistoryGivesTheSameState)
+}
+
+func releasedHistoryGivesTheSameState(t *testing.T, release released.Release) {
+	want := bytes.SplitAfter(release.Read(t, "backup"), []byte("\n"))[3] // as the released program wrote it
+	f := releasedBackup(t, release)
 	dir := t.TempDir()
-	unpackReleased(t, dir)
+	unpackReleased(t, release, dir)
 	h, err := history.Open(filepath.Join(dir, "history"))
 	if err != nil {
 		t.Fatal(err)

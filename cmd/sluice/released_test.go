@@ -40,12 +40,12 @@ func TestReleasedCommandLine(t *testing.T) {
 		}
 	}
 	walk(newRoot(a))
-	now.Add("sluice slurm batch") // package preinit answers it
+	now.Add("sluice slurm batch") // main answers it before cobra
 	for what, code := range map[string]int{"ok": exitOK, "failed": exitFailed, "usage": exitUsage, "not found": exitNotFound, "conflict": exitConflict, "denied": exitDenied,
 		"unreachable": exitUnreachable, "invalid": exitInvalid, "unplaced": exitUnplaced, "changes": exitChanges, "interrupted": exitInterrupted} {
 		now.Add("exit codes", fmt.Sprintf("%d %s", code, what))
 	}
-	released.Hold(t, "testdata/released/commands.txt", now)
+	released.Hold(t, "commands.txt", now)
 }
 
 // TestReleasedWire keeps what other programs, and older servers and agents, read by number.
@@ -84,7 +84,7 @@ func TestReleasedWire(t *testing.T) {
 		}
 		return true
 	})
-	released.Hold(t, "testdata/released/wire.txt", now)
+	released.Hold(t, "wire.txt", now)
 }
 
 func plural(f protoreflect.FieldDescriptor) string {
@@ -162,5 +162,5 @@ func TestReleasedREST(t *testing.T) {
 			}
 		}
 	}
-	released.Hold(t, "testdata/released/rest.txt", now)
+	released.Hold(t, "rest.txt", now)
 }

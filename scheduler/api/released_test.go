@@ -1,10 +1,10 @@
 package api
 
 import (
-	"os"
 	"strings"
 	"testing"
 
+	"github.com/sluice-project/sluice/deploy/tools/released"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/identity"
 )
@@ -15,11 +15,11 @@ func TestReleasedMetrics(t *testing.T) {
 	s := serve(t)
 	s.feedFaults = []*sluicev1.FeedFault{{Feed: "kas", Text: "refused", AgeMs: 90_000}}
 	_, body, _ := s.do("GET", "/metrics", identity.Viewer, "")
-	recorded, err := os.ReadFile("testdata/released-metrics.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(recorded)) {
+	released.Each(t, func(t *testing.T, r released.Release) { holdMetrics(t, string(r.Read(t, "metrics.txt")), body) })
+}
+
+func holdMetrics(t *testing.T, recorded, body string) {
+	for line := range strings.Lines(recorded) {
 		words := strings.Fields(line)
 		name, kind, labels := words[0], words[1], words[2:]
 		if !strings.Contains(body, "\n# TYPE "+name+" "+kind+"\n") {

@@ -32,5 +32,5 @@ func TestReleasedKeys(t *testing.T) {
 	if !slices.Contains(now["Site"], "power.halls.racks.cap") {
 		t.Fatalf("keys are not found any more: %q", now["Site"])
 	}
-	released.Hold(t, "testdata/released-keys.txt", now)
+	released.Hold(t, "keys.txt", now)
 }

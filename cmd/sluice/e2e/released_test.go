@@ -15,31 +15,30 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/deploy/tools/released"
 )
 
-// theReleased is the path of the released program, built once and kept in the user's cache.
-var theReleased = sync.OnceValues(func() (string, error) {
-	raw, err := os.ReadFile("../../../scheduler/testdata/released/about.json")
-	if err != nil {
-		return "", err
-	}
-	var about struct{ Commit string }
-	if err := json.Unmarshal(raw, &about); err != nil {
-		return "", err
-	}
+// building lets tests take turns, so that each release is built once.
+var building sync.Mutex
+
+// releasedProgram is the path of a release's program, which is kept in the user's cache.
+func releasedProgram(commit string) (string, error) {
+	building.Lock()
+	defer building.Unlock()
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", missing{err.Error()}
 	}
-	program := filepath.Join(cache, "sluice-tests", "released-"+about.Commit)
+	program := filepath.Join(cache, "sluice-tests", "released-"+commit)
 	if _, err := os.Stat(program); err == nil {
 		return program, nil
 	}
-	if out, err := exec.Command("git", "cat-file", "-e", about.Commit+"^{commit}").CombinedOutput(); err != nil {
-		return "", missing{"the history of this checkout does not reach back to " + about.Commit + ": " + string(out)}
+	if out, err := exec.Command("git", "cat-file", "-e", commit+"^{commit}").CombinedOutput(); err != nil {
+		return "", missing{"the history of this checkout does not reach back to " + commit + ": " + string(out)}
 	}
-	return program, buildReleased(about.Commit, program)
-})
+	return program, buildReleased(commit, program)
+}
 
 // missing is what a machine lacks for the released program.
 type missing struct{ what string }
@@ -85,9 +84,12 @@ func buildReleased(commit, program string) error {
 }
 
 // released puts the released program into a home and returns its path.
-func (h *home) released() string {
+func (h *home) released(r released.Release) string {
 	h.t.Helper()
-	from, err := theReleased()
+	if testing.Short() {
+		h.t.Skip("make test-all builds the releases")
+	}
+	from, err := releasedProgram(r.Commit)
 	if errors.As(err, new(missing)) {
 		h.t.Skipf("no released program: %v", err)
 	}
@@ -122,8 +124,13 @@ func (h *home) released() string {
 // The released command line and agent go on with today's server.
 func TestReleasedProgram(t *testing.T) {
 	t.Parallel()
+	released.Each(t, releasedProgramGoesOn)
+}
+
+func releasedProgramGoesOn(t *testing.T, release released.Release) {
+	t.Parallel()
 	h := newHome(t)
-	old := h.released()
+	old := h.released(release)
 	c := lone(h)
 	person := c.cli()
 	person.program = old
@@ -174,8 +181,13 @@ func TestReleasedProgram(t *testing.T) {
 // point of no return is passed by a person's word alone.
 func TestUpgradeAndBack(t *testing.T) {
 	t.Parallel()
+	released.Each(t, upgradeAndBack)
+}
+
+func upgradeAndBack(t *testing.T, release released.Release) {
+	t.Parallel()
 	h := newHome(t)
-	old, today := h.released(), h.exe
+	old, today := h.released(release), h.exe
 	h.exe = old
 	c := trio(h)
 	c.policy(h.pool())
@@ -255,8 +267,12 @@ func TestUpgradeAndBack(t *testing.T) {
 		t.Errorf("%v did not outlive the upgrade", process)
 	}
 	was := members()
-	if was.Ready <= was.Commands {
+	if int(was.Commands) != release.Commands {
 		t.Fatalf("the cluster raised itself: %+v", was)
+	}
+	if was.Ready == was.Commands { // the release reads every command of today: nothing is left to raise
+		admin.must("", "ledger", "verify")
+		return
 	}
 
 	refused := func(code int, want, stdin string, args ...string) {

@@ -1,17 +1,60 @@
-// Package released holds what the program offers against what a released one did: a test
-// hands it today's surface, and what is gone is named. deploy/tools/released/record makes
-// the files with the same tests, in a checkout of the release.
+// Package released compares the program with its releases. The folder sets has a recorded set
+// for each release: its verbs, routes, messages, keys and metrics, a server's data and a backup.
+// The script record makes a set.
 package released
 
 import (
 	"bytes"
+	"embed"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
+	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 )
+
+//go:embed sets
+var sets embed.FS
+
+// Release is a recorded set.
+type Release struct {
+	Commit   string
+	Commands int    // the newest version of the log's commands that the release reads
+	Market   int64  // the market's time when the recorded server stopped
+	Entries  uint64 // of the recorded history
+}
+
+// Each runs a subtest for every release.
+func Each(t *testing.T, test func(*testing.T, Release)) {
+	t.Helper()
+	folders, err := sets.ReadDir("sets")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, folder := range folders {
+		t.Run(folder.Name(), func(t *testing.T) {
+			r := Release{Commit: folder.Name()}
+			if err := json.Unmarshal(r.Read(t, "about.json"), &r); err != nil {
+				t.Fatal(err)
+			}
+			test(t, r)
+		})
+	}
+}
+
+// Read returns a file of the set.
+func (r Release) Read(t *testing.T, name string) []byte {
+	t.Helper()
+	data, err := sets.ReadFile(path.Join("sets", r.Commit, name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}
 
 // Surface is what others build upon: things such as a verb or a message, each with its
 // parts. A part says all of itself that must not change, and has no comma followed by a space.
@@ -20,23 +63,21 @@ type Surface map[string][]string
 // Add notes a thing and parts of it.
 func (s Surface) Add(thing string, parts ...string) { s[thing] = append(s[thing], parts...) }
 
-// Hold fails for everything of the recorded surface that is not there now. What is new is
-// nobody's loss.
-func Hold(t testing.TB, file string, now Surface) {
+// Hold fails for everything that a release's file of this name lists and today's surface lacks.
+// Where RELEASED_RECORD names a folder, Hold writes the file there instead.
+func Hold(t *testing.T, name string, now Surface) {
 	t.Helper()
-	if os.Getenv("RELEASED_RECORD") != "" {
-		if err := os.WriteFile(file, now.text(), 0o644); err != nil {
+	if dir := os.Getenv("RELEASED_RECORD"); dir != "" {
+		if err := os.WriteFile(filepath.Join(dir, name), now.text(), 0o644); err != nil {
 			t.Fatal(err)
 		}
 		return
 	}
-	recorded, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, gone := range now.Lacks(recorded) {
-		t.Errorf("%s was released and is gone: somebody's script or board breaks; deploy/docs/compatibility.md says what is promised", gone)
-	}
+	Each(t, func(t *testing.T, r Release) {
+		for _, gone := range now.Lacks(r.Read(t, name)) {
+			t.Errorf("%s was released and is gone: somebody's script or board breaks; deploy/docs/compatibility.md says what is promised", gone)
+		}
+	})
 }
 
 // Lacks names what a recorded surface has and this one has not.
