@@ -5,11 +5,19 @@ GO ?= go
 export CGO_CFLAGS ?= -g -O2 -Wno-deprecated-declarations
 # What one goal compiles the next finds compiled, and so do the tests that install the program.
 export GOFLAGS := -trimpath $(GOFLAGS)
-# Builds use a temporary directory of their own: cgo would take a stray nvml.h
-# from a shared one.
-PRIVATE = tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && export TMPDIR="$$tmp" &&
+# Builds use a temporary directory of their own: cgo would take a stray nvml.h from a shared
+# one. Its name stays the same, as Go reuses a test's result only under the same TMPDIR.
+PRIVATE = export TMPDIR="$${TMPDIR:-/tmp}/sluice-$$(id -u)" && mkdir -p -m 700 "$$TMPDIR" && \
+  { [ -O "$$TMPDIR" ] || { echo "$$TMPDIR belongs to somebody else; set TMPDIR to another folder"; exit 1; }; } &&
+# Tools come from modules of their own, so that the product does not depend on them.
+BIN = $(CURDIR)/.tmp/bin
+$(BIN)/gotestsum: deploy/tools/checks/go.sum
+	@$(GO) build -C deploy/tools/checks -o $@ gotest.tools/gotestsum
+$(BIN)/staticcheck: deploy/tools/checks/go.sum
+	@$(GO) build -C deploy/tools/checks -o $@ honnef.co/go/tools/cmd/staticcheck
 
-.PHONY: run build packages try-packages try-clients test race test-gpu test-vm faults soak fuzz mutants deps bench bench-hall bench-page bench-slurm bench-decide web screenshots generate lint
+.DEFAULT_GOAL = run
+.PHONY: run build packages try-packages try-clients test test-all race test-gpu test-vm faults soak fuzz mutants deps bench bench-hall bench-page bench-slurm bench-decide web screenshots generate lint
 
 ## run: build and start a small cluster in this terminal (needs Go alone)
 run: build
@@ -26,31 +34,18 @@ packages:
 try-packages:
 	@$(PRIVATE) deploy/packages/check
 
-# Packages without a goroutine: the race detector would find nothing and take
-# ten times as long. They fill the gaps that the others leave, at a lower priority.
-PURE = ./scheduler/decide/... ./scheduler/planner ./scheduler/desk ./scheduler/sim/... ./scheduler/state ./scheduler/ledger ./scheduler/market \
-  ./scheduler/orders ./scheduler/incident ./scheduler/audit ./scheduler/backup ./scheduler/seal ./deploy/tools/... ./cmd/sluice/preinit/... \
-  ./workload/checkpoint ./workload/payout ./workload/training ./agent/device/health ./agent/device/rate ./agent/device/serial/bm ./agent/watchdog
-# These wait most of the time: they begin first, and more of them run than there are processors.
-LONG = ./scheduler ./agent/runner ./agent ./scheduler/config/etcd
-# Their tests start the program again and again, which takes three times as much processor
-# time under the race detector: make race does it.
-WHOLE = ./cmd/sluice/e2e ./cmd/sluice
-# go vet has read every package before its tests run.
-TESTS = $(GO) test -vet=off -timeout 30m -json
-RUN = run() { "$$@"; echo "exit $$?"; }; run
-## test: everything that must pass
-test: export GORACE ?= atexit_sleep_ms=20
-test: deps
-	@$(PRIVATE) $(GO) vet ./... && $(GO) build -o "$$tmp/testsum" ./deploy/tools/testsum/main.go && \
-	"$$tmp/testsum" $(if $(SKIPS),-skips $(SKIPS)) \
-	  <($(RUN) $(TESTS) -race -p 4 $(TESTFLAGS) $(LONG) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(PURE) $(WHOLE))"); run $(TESTS) $(TESTFLAGS) $(WHOLE)) \
-	  <($(RUN) nice -n 19 $(TESTS) -p 1 $(TESTFLAGS) $(PURE); run nice -n 19 $(TESTS) ./scheduler/sim -args -seeds 500; \
-	    run nice -n 19 $(TESTS) ./scheduler/replica -run '^(TestSchedules|TestLinearizable)$$')
+TESTS = $(PRIVATE) GO="$(GO)" $(BIN)/gotestsum --format pkgname --format-hide-empty-pkg --jsonfile .tmp/$@.json
+## test: every test in its short form, for newcomers and developers
+test: deps $(BIN)/gotestsum
+	@$(TESTS) --hide-summary skipped --raw-command -- deploy/tools/test short $(TESTFLAGS)
+
+## test-all: every test in full and under the race detector, with campaigns, upgrades and the reinstallation
+test-all: deps $(BIN)/gotestsum
+	@$(TESTS) --raw-command -- deploy/tools/test all $(TESTFLAGS)
 
 ## race: the whole program once more, each of its processes under the race detector (10 minutes)
 race: deps
-	@$(PRIVATE) $(GO) test -race -timeout 60m $(TESTFLAGS) $(WHOLE)
+	@$(PRIVATE) $(GO) test -race -count=1 -timeout 60m $(TESTFLAGS) ./cmd/sluice/e2e ./cmd/sluice
 
 # The campaigns. In virtual time, side by side, FOR as long each: clusters simulated
 # from a seed, and fault schedules through the real raft library, with turned bits
@@ -74,14 +69,15 @@ ENDS ?= 1000
 HANGS ?= $(if $(filter 0,$(shell id -u)),5,0)
 ## faults: play the fault campaigns (SEEDS=10000 SCHEDULES=50000 WINDOWS=200 KILLS=20 ROUNDS=85 HANGS=5 CRASHES=50 PREEMPTIONS=1000 ORDERS=1000 ENDS=1000, or FOR=60m)
 faults: deps
-	@$(PRIVATE) $(GO) build -o "$$tmp/faultsum" ./deploy/tools/faultsum/main.go && { \
-	$(GO) test ./scheduler/sim -run 'TestSeeds$$' -v -timeout 0 -args $(if $(FOR),-for $(FOR),-seeds $(SEEDS)) & \
-	$(GO) test ./scheduler/replica -run 'TestSchedules$$|TestLinearizable$$|TestTurnedBits|TestCutLogs|TestTornWrite' -v -timeout 0 -args -flips 2000 -windows $(WINDOWS) -window 10000 $(if $(FOR),-schedules-for $(FOR),-schedules $(SCHEDULES)); wait; \
-	$(GO) test ./scheduler -run 'TestOrdersStand$$' -v -timeout 0 -args -order-seeds $(SEEDS); \
-	$(GO) test ./agent -run 'TestPreemptionLosesNothingAcknowledged$$' -v -timeout 0 -args -preemptions $(PREEMPTIONS) | grep -v ' level='; \
-	$(GO) test ./agent/runner -run '^TestF7' -v -timeout 0 -args -adopt.workloads 64 -adopt.restarts 200; \
-	TMPDIR=/tmp $(GO) test ./cmd/sluice/e2e -run 'TestLeaderKilled$$|TestHistoryKeepsItsPromises$$|TestLostDisks$$|TestDiskHang$$|TestCutLinks$$|TestCrashPoints$$|TestOrdersStand$$|TestEndsOfJobs$$' -v -timeout 0 -args -ends $(ENDS) -ends-clusters 4 -orders $(ORDERS) $(if $(filter 0,$(shell id -u)),-cuts) -kills $(KILLS) -stops $(KILLS) -rounds $(ROUNDS) -hangs $(HANGS) -crashes $(CRASHES); \
-	} 2>&1 | "$$tmp/faultsum"
+	@$(PRIVATE) failed=0; play() { $(GO) test -v -count=1 -timeout 0 "$$@"; }; \
+	play ./scheduler/sim -run 'TestSeeds$$' -args $(if $(FOR),-for $(FOR),-seeds $(SEEDS)) & \
+	play ./scheduler/replica -run 'TestSchedules$$|TestLinearizable$$|TestTurnedBits|TestCutLogs|TestTornWrite' -args -flips 2000 -windows $(WINDOWS) -window 10000 $(if $(FOR),-schedules-for $(FOR),-schedules $(SCHEDULES)) || failed=1; \
+	wait $$! || failed=1; \
+	play ./scheduler -run 'TestOrdersStand$$' -args -order-seeds $(SEEDS) || failed=1; \
+	play ./agent -run 'TestPreemptionLosesNothingAcknowledged$$' -args -preemptions $(PREEMPTIONS) || failed=1; \
+	play ./agent/runner -run '^TestF7' -args -adopt.workloads 64 -adopt.restarts 200 || failed=1; \
+	TMPDIR=/tmp play ./cmd/sluice/e2e -run 'TestLeaderKilled$$|TestHistoryKeepsItsPromises$$|TestLostDisks$$|TestDiskHang$$|TestCutLinks$$|TestCrashPoints$$|TestOrdersStand$$|TestEndsOfJobs$$' -args -ends $(ENDS) -ends-clusters 4 -orders $(ORDERS) $(if $(filter 0,$(shell id -u)),-cuts) -kills $(KILLS) -stops $(KILLS) -rounds $(ROUNDS) -hangs $(HANGS) -crashes $(CRASHES) || failed=1; \
+	if [ $$failed = 0 ]; then echo "faults: every campaign passed"; else echo "faults: a campaign failed; look for FAIL above"; exit 1; fi
 
 ## soak: run a hall of 50 agents with a fault a minute (FOR=8h), and see that nothing grows or breaks
 soak: deps
@@ -95,7 +91,7 @@ fuzz:
 
 ## mutants: break the committed program on purpose, one rule at a time, and see a test go red
 mutants:
-	@$(PRIVATE) $(GO) run ./deploy/tools/mutants/main.go $(MUTANTS)
+	@$(PRIVATE) $(GO) run ./deploy/tools/mutants $(MUTANTS)
 
 ## test-gpu: the drivers' conformance suite on this machine's NVIDIA GPUs; REPORT=FILE keeps what it saw
 test-gpu:
@@ -124,9 +120,14 @@ deps:
 	DEBIAN_FRONTEND=noninteractive apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing >/dev/null && \
 	for service in docker-registry prometheus etcd postgresql nginx; do case "$$missing" in *$$service*) systemctl disable --now $$service >/dev/null 2>&1 || true;; esac; done # the tests start their own, on loopback
 
-## bench: the table of figures
+BENCH = $(GO) test -run '^$$' -bench
+## bench: the figures of decision, log, agent and a running cluster
 bench: build
-	@$(PRIVATE) $(GO) run ./cmd/sluice/bench -sluice ./sluice
+	@$(PRIVATE) $(BENCH) '^Benchmark(Solve1k|Solve10k|Warm10k|Hold10k)$$' ./scheduler/decide/solve && \
+	$(BENCH) '^BenchmarkPropose$$//clients=64$$' ./scheduler/replica && \
+	$(BENCH) '^BenchmarkStart$$' -benchtime 20x ./agent && \
+	$(BENCH) '^BenchmarkAgentMemory$$' -benchtime 3x ./agent && \
+	$(GO) run ./cmd/sluice/bench -sluice ./sluice $(ARGS)
 
 ## bench-hall: how long a hall of a thousand emulated miners takes to obey; ARGS="-miners 200" for fewer
 bench-hall: build
@@ -176,22 +177,17 @@ screenshots: deps $(WEB)/node_modules/.package-lock.json
 	@$(PRIVATE) $(GO) test ./cmd/sluice/e2e -run '^TestPages$$' -count=1 -timeout 20m -v -args -shots "$(SHOTS)" $(if $(PAGES),-pages $(PAGES))
 	@echo "the pictures are in $(SHOTS)"
 
-## generate: rebuild the generated code; the tools are built from their own module
+## generate: rebuild the generated code
 generate:
-	@$(PRIVATE) cd deploy/tools/buf && GOBIN="$$tmp/bin" $(GO) install tool && cd ../../../proto && PATH="$$tmp/bin:$$PATH" buf lint && PATH="$$tmp/bin:$$PATH" buf generate && cd plain && $(GO) run ./generate
+	@$(PRIVATE) GOBIN=$(BIN) $(GO) install -C deploy/tools/buf tool && cd proto && export PATH="$(BIN):$$PATH" && buf lint && buf generate
+	@sed -i 's/^\([Pp]ackage\) sluicev1/\1 gateway/' proto/gateway/*.pb.gw.go # the generator takes no name for the package
 
-# staticcheck and eslint come from modules of their own, so that neither the product
-# nor its page depends on them. They read everything; deploy/tools/lint says which
-# files are held to it.
 ESLINT = deploy/tools/eslint
-## lint: formatting, vet, types and two linters, to which new files are held (ALL=1 shows what they find in older ones)
-# What staticcheck keeps names files by their place, and would serve every checkout.
+## lint: formatting, vet, types, staticcheck and eslint
+# Staticcheck's cache names files by their place, and would serve another checkout's findings.
 lint: export STATICCHECK_CACHE = $(CURDIR)/.tmp/staticcheck
-lint: $(WEB)/node_modules/.package-lock.json $(ESLINT)/node_modules/.package-lock.json
+lint: $(BIN)/staticcheck $(WEB)/node_modules/.package-lock.json $(ESLINT)/node_modules/.package-lock.json
 	@test -z "$$(gofmt -l $$(git ls-files '*.go' | grep -v '\.pb\.'))" || { gofmt -l $$(git ls-files '*.go'); exit 1; }
-	@$(PRIVATE) $(GO) vet ./...
+	@$(PRIVATE) $(GO) vet ./... && $(BIN)/staticcheck ./...
 	@cd $(WEB) && node_modules/.bin/tsc --noEmit
-	@$(PRIVATE) (cd deploy/tools/staticcheck && GOBIN="$$tmp" $(GO) install tool) && \
-	{ for module in . deploy/tools/testsum deploy/tools/mutants; do (cd $$module && "$$tmp/staticcheck" -f json ./...) || test $$? = 1 || exit 1; done; } > "$$tmp/go.json" && \
-	{ $(ESLINT)/node_modules/.bin/eslint --config $(ESLINT)/eslint.config.js --format json . > "$$tmp/ts.json" || test $$? = 1; } && \
-	$(GO) run ./deploy/tools/lint $(if $(ALL),-all) "$$tmp/go.json" "$$tmp/ts.json"
+	@$(ESLINT)/node_modules/.bin/eslint --config $(ESLINT)/eslint.config.js .

@@ -7,8 +7,8 @@ plugins:
     out: .
     opt: [module=github.com/sluice-project/sluice/proto]
   - local: protoc-gen-grpc-gateway
-    out: .
-    opt: [module=github.com/sluice-project/sluice/proto, grpc_api_configuration=sluice/v1/operator.http.yaml]
+    out: gateway
+    opt: [module=github.com/sluice-project/sluice/proto/sluicev1, standalone=true, grpc_api_configuration=sluice/v1/operator.http.yaml]
   - local: protoc-gen-openapiv2
     out: sluicev1
     opt: [grpc_api_configuration=sluice/v1/operator.http.yaml, allow_merge=true, merge_file_name=openapi, json_names_for_fields=false]

@@ -1,6 +1,6 @@
-// Command sluice-slurm is the part of sluice that answers as Slurm's tools, alone: it starts
-// in a fraction of the time. Links named squeue, sbatch and so on lead to it; what needs more,
-// such as srun, it leaves to the program sluice beside it.
+// Command sluice-slurm is the part of sluice that starts by the thousand: Slurm's tools and the
+// processes around a job. It starts in a fraction of the time, as it has no server in it. It
+// leaves everything else, srun too, to the program sluice beside it.
 package main
 
 import (
@@ -9,16 +9,15 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
 
-	_ "github.com/sluice-project/sluice/cmd/sluice-slurm/early"
 	"github.com/sluice-project/sluice/cmd/sluice/front"
-	_ "github.com/sluice-project/sluice/cmd/sluice/preinit"       // sluice shim, sluice slurm batch
-	"github.com/sluice-project/sluice/cmd/sluice/preinit/release" // which answers squeue --version
-	"github.com/sluice-project/sluice/cmd/sluice/stay"
+	"github.com/sluice-project/sluice/cmd/sluice/jobproc"
+	"github.com/sluice-project/sluice/cmd/sluice/release"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -27,19 +26,14 @@ import (
 // toolchain stamped instead.
 var version string
 
-func buildVersion() string {
-	stamped := ""
-	if info, ok := debug.ReadBuildInfo(); ok {
-		stamped = info.Main.Version
-	}
-	return release.Of(version, stamped)
-}
-
 func main() {
-	args := os.Args
-	if len(args) == 2 && args[1] == "stay" && filepath.Base(args[0]) == "sluice-slurm" {
-		os.Exit(stay.Main(buildVersion))
+	// A tool asks one question, and a shim waits for one process. With more processors the
+	// runtime wakes a thread for each goroutine that could run.
+	runtime.GOMAXPROCS(1)
+	if code, ran := jobproc.Run(os.Args); ran {
+		os.Exit(code)
 	}
+	args := os.Args
 	if filepath.Base(args[0]) == "sluice-slurm" && len(args) > 1 {
 		if args = args[1:]; !slices.Contains(slurm.Tools, args[0]) { // it is as sluice with the same words
 			args = append([]string{"sluice"}, args...)
@@ -47,14 +41,8 @@ func main() {
 	}
 	name := filepath.Base(args[0])
 	if front.Has(name) {
-		os.Exit(front.Process(buildVersion, pin, name, args[1:]))
-	}
-	if name == "sluice" && len(args) > 2 && args[1] == "job" {
-		done, request := front.Job(context.Background(), front.Here(buildVersion, pin), args[2:])
-		if done {
-			return
-		}
-		os.Setenv(front.VarRequest, request)
+		debug.SetGCPercent(400) // most tools end before there is garbage worth collecting
+		os.Exit(front.Process(release.Version(version), pin, name, args[1:]))
 	}
 	err := whole(name, args)
 	fmt.Fprintf(os.Stderr, "%s: error: %v\n", name, err)

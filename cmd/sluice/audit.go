@@ -52,8 +52,7 @@ func auditListVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			m, err := call(cmd.Context(), c, sluicev1.OperatorClient.ListAudit, req)
+			m, err := c.ListAudit(cmd.Context(), req)
 			if err != nil {
 				return err
 			}
@@ -168,8 +167,7 @@ func auditHeadVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			m, err := call(cmd.Context(), c, sluicev1.OperatorClient.GetAuditHead, &sluicev1.GetAuditHeadRequest{})
+			m, err := c.GetAuditHead(cmd.Context(), &sluicev1.GetAuditHeadRequest{})
 			if err != nil {
 				return err
 			}
@@ -196,15 +194,12 @@ func auditVerifyVerb(a *app) *cobra.Command {
 					return err
 				}
 			}
+			a.allow(cmd, verifyTimeout)
 			c, err := a.connect()
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			if !cmd.Flags().Changed("timeout") {
-				c.target.Timeout = verifyTimeout
-			}
-			v, err := call(cmd.Context(), c, sluicev1.OperatorClient.VerifyAudit, req)
+			v, err := c.VerifyAudit(cmd.Context(), req)
 			if err != nil {
 				return err
 			}

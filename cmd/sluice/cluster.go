@@ -23,8 +23,7 @@ func (a *app) members(ctx context.Context) (*sluicev1.GetMembersResponse, error)
 	if err != nil {
 		return nil, err
 	}
-	defer c.Close()
-	return callCluster(ctx, c, sluicev1.ClusterClient.GetMembers, &sluicev1.GetMembersRequest{})
+	return c.GetMembers(ctx, &sluicev1.GetMembersRequest{})
 }
 
 func clusterStatusVerb(a *app) *cobra.Command {
@@ -188,8 +187,7 @@ func clusterTransferVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			r, err := callCluster(cmd.Context(), c, sluicev1.ClusterClient.TransferLeadership, &sluicev1.TransferLeadershipRequest{Server: strings.Join(args, "")})
+			r, err := c.TransferLeadership(cmd.Context(), &sluicev1.TransferLeadershipRequest{Server: strings.Join(args, "")})
 			if err != nil {
 				return err
 			}
@@ -220,7 +218,7 @@ func clusterRemoveVerb(a *app) *cobra.Command {
 				return err
 			}
 			defer c.Close()
-			r, err := callCluster(cmd.Context(), c, sluicev1.ClusterClient.RemoveServer, &sluicev1.RemoveServerRequest{Server: args[0], Force: force})
+			r, err := c.RemoveServer(cmd.Context(), &sluicev1.RemoveServerRequest{Server: args[0], Force: force})
 			if err != nil {
 				return err
 			}

@@ -26,8 +26,7 @@ func authorityVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			r, err := callCluster(cmd.Context(), c, sluicev1.ClusterClient.GetAuthority, &sluicev1.GetAuthorityRequest{})
+			r, err := c.GetAuthority(cmd.Context(), &sluicev1.GetAuthorityRequest{})
 			if err != nil {
 				return err
 			}
@@ -67,7 +66,7 @@ func authorityKeepVerb(a *app) *cobra.Command {
 				return err
 			}
 			defer c.Close()
-			r, err := callCluster(cmd.Context(), c, sluicev1.ClusterClient.KeepAuthority, &sluicev1.KeepAuthorityRequest{Servers: args})
+			r, err := c.KeepAuthority(cmd.Context(), &sluicev1.KeepAuthorityRequest{Servers: args})
 			if err != nil {
 				return err
 			}
@@ -100,7 +99,7 @@ func authorityStepVerb(a *app, change bool) *cobra.Command {
 			return err
 		}
 		defer c.Close()
-		r, err := callCluster(cmd.Context(), c, sluicev1.ClusterClient.ReplaceAuthority, &sluicev1.ReplaceAuthorityRequest{Switch: change, Force: force})
+		r, err := c.ReplaceAuthority(cmd.Context(), &sluicev1.ReplaceAuthorityRequest{Switch: change, Force: force})
 		if err != nil {
 			return err
 		}

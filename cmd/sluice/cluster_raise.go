@@ -29,7 +29,7 @@ func clusterRaiseVerb(a *app) *cobra.Command {
 				return err
 			}
 			defer c.Close()
-			r, err := callCluster(cmd.Context(), c, sluicev1.ClusterClient.RaiseCommands, &sluicev1.RaiseCommandsRequest{WithoutBackup: without})
+			r, err := c.RaiseCommands(cmd.Context(), &sluicev1.RaiseCommandsRequest{WithoutBackup: without})
 			if err != nil {
 				return err
 			}

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/grpc"
 
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler"
 	"github.com/sluice-project/sluice/scheduler/backup"
@@ -52,7 +52,6 @@ func (a *app) snapshotSave(ctx context.Context, file string, whole bool) (err er
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	temp, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+".*")
 	if err != nil {
 		return err
@@ -63,14 +62,14 @@ func (a *app) snapshotSave(ctx context.Context, file string, whole bool) (err er
 		}
 	}()
 	defer temp.Close()
-	err = c.each(ctx, func(ctx context.Context, conn *grpc.ClientConn) error {
+	err = c.Try(ctx, func(s client.Services) error {
 		if _, err := temp.Seek(0, io.SeekStart); err != nil {
 			return err
 		}
 		if err := temp.Truncate(0); err != nil {
 			return err
 		}
-		stream, err := sluicev1.NewClusterClient(conn).SaveSnapshot(ctx, &sluicev1.SaveSnapshotRequest{History: whole})
+		stream, err := s.SaveSnapshot(ctx, &sluicev1.SaveSnapshotRequest{History: whole})
 		for err == nil {
 			var m *sluicev1.SaveSnapshotResponse
 			if m, err = stream.Recv(); err == nil {

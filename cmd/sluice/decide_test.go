@@ -103,6 +103,10 @@ func cut(p decide.Problem) decide.Problem {
 
 // Each leaf of result.json, changed by itself, is refused.
 func TestVerifyRefusesEachChangedLeaf(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a campaign over every number of three results")
+	}
+	t.Parallel()
 	dir := t.TempDir()
 	problem, result := filepath.Join(dir, "problem.json"), filepath.Join(dir, "result.json")
 	quietly := func(args ...string) (int, string) {

@@ -13,7 +13,6 @@ import (
 
 	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/runner/shim"
-	"github.com/sluice-project/sluice/cmd/sluice/front"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/planner"
@@ -101,7 +100,7 @@ func (a *app) showCheckup(m *sluicev1.Checkup) {
 
 // examine asks the cluster. A part that cannot be asked is a finding, not the end.
 func (a *app) examine(ctx context.Context, c checkup) error {
-	known, err := a.resolve() // also says what is wrong with flags and files
+	cl, err := a.connect() // also says what is wrong with flags and files
 	if err != nil {
 		return err
 	}
@@ -111,51 +110,47 @@ func (a *app) examine(ctx context.Context, c checkup) error {
 	} else {
 		c.group(m)
 	}
-	a.reach(ctx, c, known, m)
+	a.reach(ctx, c, cl.Addresses(), m)
 	// Who leads knows most: of the policy store, of feeds, of who was heard.
 	if l := leading(m); l != nil && l.GetGrpcAddress() != "" {
-		back := a.remote.addr
-		a.remote.addr = l.GetGrpcAddress()
-		defer func() { a.remote.addr = back }()
+		if cl, err = a.dial(l.GetGrpcAddress()); err != nil {
+			return err
+		}
+		defer cl.Close()
 	}
-	cl, err := a.connect()
-	if err != nil {
-		return err
-	}
-	defer cl.Close()
-	if st, err := call(ctx, cl, sluicev1.OperatorClient.GetStatus, &sluicev1.GetStatusRequest{}); err != nil {
+	if st, err := cl.GetStatus(ctx, &sluicev1.GetStatusRequest{}); err != nil {
 		c.failed("status", err)
 	} else {
 		c.policyStore(st)
 		c.quotes(st)
 		c.budgets(st)
 	}
-	if nodes, err := call(ctx, cl, sluicev1.OperatorClient.ListNodes, &sluicev1.ListNodesRequest{}); err != nil {
+	if nodes, err := cl.ListNodes(ctx, &sluicev1.ListNodesRequest{}); err != nil {
 		c.failed("nodes", err)
 	} else {
 		c.nodes(nodes.GetNodes())
 	}
-	if gpus, err := call(ctx, cl, sluicev1.OperatorClient.ListGpus, &sluicev1.ListGpusRequest{}); err != nil {
+	if gpus, err := cl.ListGpus(ctx, &sluicev1.ListGpusRequest{}); err != nil {
 		c.failed("devices", err)
 	} else {
 		c.devices(gpus.GetGpus())
 		c.mining(gpus.GetGpus())
 		c.profiles(gpus.GetGpus())
 	}
-	if docs, err := call(ctx, cl, sluicev1.OperatorClient.ListPolicies, &sluicev1.ListPoliciesRequest{}); err != nil {
+	if docs, err := cl.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{}); err != nil {
 		c.failed("policy", err)
 	} else {
 		c.documents(docs)
 	}
-	if m, err := call(ctx, cl, sluicev1.OperatorClient.ListJobs, &sluicev1.ListJobsRequest{Limit: newestJobs, Newest: true}); err != nil {
+	if m, err := cl.ListJobs(ctx, &sluicev1.ListJobsRequest{Limit: newestJobs, Newest: true}); err != nil {
 		c.failed("jobs", err)
 	} else {
 		c.bare(m.GetJobs())
 	}
-	if m, err := call(ctx, cl, sluicev1.OperatorClient.ListTokens, &sluicev1.ListTokensRequest{}); err == nil { // admins alone may ask
+	if m, err := cl.ListTokens(ctx, &sluicev1.ListTokensRequest{}); err == nil { // admins alone may ask
 		c.tokens(m.GetTokens())
 	}
-	if m, err := call(ctx, cl, sluicev1.OperatorClient.ListIncidents, &sluicev1.ListIncidentsRequest{}); err != nil {
+	if m, err := cl.ListIncidents(ctx, &sluicev1.ListIncidentsRequest{}); err != nil {
 		c.warn("incidents", "upgrade the servers if they are older than this program", "%s", firstLine(err.Error()))
 	} else {
 		c.incidents(m.GetIncidents())
@@ -186,7 +181,7 @@ func (a *app) settledMembers(ctx context.Context) (*sluicev1.GetMembersResponse,
 		select {
 		case <-ctx.Done():
 			return m, ctx.Err()
-		case <-time.After(front.LeaderPause):
+		case <-time.After(electionWait / 20):
 		}
 	}
 }
@@ -219,24 +214,20 @@ func (c checkup) containment(kind string) {
 }
 
 // reach tries each server from here, those given and those the group names.
-func (a *app) reach(ctx context.Context, c checkup, t front.Target, m *sluicev1.GetMembersResponse) {
-	addrs := slices.Clone(t.Addrs)
+func (a *app) reach(ctx context.Context, c checkup, addrs []string, m *sluicev1.GetMembersResponse) {
 	for _, s := range m.GetMembers() {
 		if s.GetGrpcAddress() != "" && !slices.Contains(addrs, s.GetGrpcAddress()) {
 			addrs = append(addrs, s.GetGrpcAddress())
 		}
 	}
-	back := a.remote.addr
-	defer func() { a.remote.addr = back }()
 	for _, addr := range addrs {
-		a.remote.addr = addr
-		cl, err := a.connect()
+		cl, err := a.dial(addr)
 		if err != nil {
 			c.failed("server "+addr, err)
 			continue
 		}
 		began := time.Now()
-		_, err = call(ctx, cl, sluicev1.OperatorClient.GetStatus, &sluicev1.GetStatusRequest{})
+		_, err = cl.GetStatus(ctx, &sluicev1.GetStatusRequest{})
 		cl.Close()
 		switch {
 		case err == nil:

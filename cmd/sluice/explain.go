@@ -22,8 +22,7 @@ func explainVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			e, err := call(cmd.Context(), c, sluicev1.OperatorClient.ExplainGpu, &sluicev1.ExplainGpuRequest{Id: id})
+			e, err := c.ExplainGpu(cmd.Context(), &sluicev1.ExplainGpuRequest{Id: id})
 			if err != nil {
 				return err
 			}
@@ -42,8 +41,7 @@ func explainVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			e, err := call(cmd.Context(), c, sluicev1.OperatorClient.ExplainJob, &sluicev1.ExplainJobRequest{Id: args[0]})
+			e, err := c.ExplainJob(cmd.Context(), &sluicev1.ExplainJobRequest{Id: args[0]})
 			if err != nil {
 				return err
 			}

@@ -92,8 +92,7 @@ func (a *app) readFeed(ctx context.Context, flags *pflag.FlagSet, name string, a
 	if err != nil {
 		return feed.Series{}, err
 	}
-	defer c.Close()
-	m, err := call(ctx, c, sluicev1.OperatorClient.CheckFeed, &sluicev1.CheckFeedRequest{Name: name})
+	m, err := c.CheckFeed(ctx, &sluicev1.CheckFeedRequest{Name: name})
 	if err != nil {
 		return feed.Series{}, err
 	}

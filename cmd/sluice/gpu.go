@@ -21,10 +21,9 @@ func gpuVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
 			var currency string
 			return watchList(cmd.Context(), a, c, gpuList(a, &currency), func() ([]*sluicev1.Gpu, error) {
-				resp, err := call(cmd.Context(), c, sluicev1.OperatorClient.ListGpus, &sluicev1.ListGpusRequest{Node: node})
+				resp, err := c.ListGpus(cmd.Context(), &sluicev1.ListGpusRequest{Node: node})
 				currency = resp.GetCurrency()
 				return resp.GetGpus(), err
 			})

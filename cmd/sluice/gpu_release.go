@@ -34,13 +34,12 @@ func (a *app) releaseDevice(ctx context.Context, device, because string, yes boo
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	if !yes {
 		if err := a.confirm(ctx, fmt.Sprintf("Was %s looked after?", clean(device))); err != nil {
 			return err
 		}
 	}
-	r, err := callCluster(ctx, c, sluicev1.ClusterClient.ReleaseDevice, &sluicev1.ReleaseDeviceRequest{Device: device, Because: because, RequestId: requestID()})
+	r, err := c.ReleaseDevice(ctx, &sluicev1.ReleaseDeviceRequest{Device: device, Because: because})
 	if err != nil {
 		return err
 	}

@@ -59,8 +59,7 @@ func (a *app) tendDevices(ctx context.Context, args []string, g group, req *slui
 	if err != nil {
 		return err
 	}
-	defer c.Close()
-	all, err := call(ctx, c, sluicev1.OperatorClient.ListGpus, &sluicev1.ListGpusRequest{})
+	all, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{})
 	if err != nil {
 		return err
 	}
@@ -72,7 +71,7 @@ func (a *app) tendDevices(ctx context.Context, args []string, g group, req *slui
 			return err
 		}
 	}
-	m, err := call(ctx, c, sluicev1.OperatorClient.TendDevices, req)
+	m, err := c.TendDevices(ctx, req)
 	if err != nil {
 		return err
 	}

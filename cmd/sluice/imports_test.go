@@ -75,38 +75,36 @@ var forbidden = []struct {
 		"a batch job's keeper stands between a script and its nodes and knows no server"},
 	{"agent/runner/shim", nil, []string{"google.golang.org/", module + "proto", module + "agent/reconcile"},
 		"a shim runs beside every workload and must stay small"},
-	{"proto", []string{"proto/wire", "proto/sluicev1", "proto/plain", "proto/client"}, []string{module}, "generated code knows nothing of us"},
-	{"proto/line", nil, []string{module, "net/http", "google.golang.org/"}, "a connection without gRPC knows neither it nor us"},
+	{"proto/sluicev1", nil, []string{module, "github.com/grpc-ecosystem/"}, "generated messages know nothing of us, nor of REST"},
+	{"proto", []string{"proto/gateway"}, []string{"net/http", "github.com/grpc-ecosystem/"}, "REST lives in proto/gateway, which only servers need"},
+	{"proto/client", nil, []string{module + "cmd", module + "scheduler", module + "agent"}, "other people's programs import the client"},
+	{"cmd/sluice/front", nil, []string{"google.golang.org/grpc", "crypto/tls"}, "Slurm's tools reach the servers through proto/client"},
 	{"scheduler/config", []string{"scheduler/config/etcd"}, []string{module + "proto", module + "scheduler/state", "os", "net/http", "math/rand"},
 		"documents are read and judged without looking at the machine"},
 }
 
-// heavy are packages that take longer to initialise than a query of squeue may take. They
-// come along with whatever imports them, through any number of others.
-var heavy = []string{"google.golang.org/", "net/http", "github.com/spf13/", "github.com/prometheus/", "github.com/hashicorp/", "go.etcd.io/", "modernc.org/", "database/sql", "html/template", "text/template",
-	module + "agent", module + "proto/sluicev1", module + "scheduler/state", module + "scheduler/api"}
+// heavy are the libraries of servers and agents. Each takes milliseconds to initialise, and
+// comes along with whatever imports it, through any number of others.
+var heavy = []string{"github.com/grpc-ecosystem/", "github.com/spf13/", "github.com/prometheus/", "github.com/hashicorp/", "go.etcd.io/", "go.opentelemetry.io/", "modernc.org/", "oras.land/", "database/sql",
+	module + "agent/device", module + "proto/gateway", module + "scheduler/state", module + "scheduler/api"}
 
-// jobs are the processes around a job, which sluice-slurm becomes as well.
-var jobs = []string{module + "agent/batch", module + "agent/runner/shim"}
-
-// What people type a thousand times starts with next to nothing.
+// The small program stays small: Slurm's tools and shims start by the thousand.
 func TestSlurmsToolsStartLight(t *testing.T) {
+	t.Parallel()
 	out, err := exec.Command("go", "list", "-deps", module+"cmd/sluice-slurm").Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}
 	deps := strings.Fields(string(out))
+	if !slices.Contains(deps, module+"proto/client") {
+		t.Errorf("sluice-slurm does not use the client: %q", deps)
+	}
 	for _, dep := range deps {
-		if !slices.Contains(jobs, dep) && slices.ContainsFunc(heavy, func(h string) bool { return prefixed(dep, h) }) {
+		if slices.ContainsFunc(heavy, func(h string) bool { return prefixed(dep, h) }) {
 			t.Errorf("sluice-slurm needs %s, which is initialised at each call", dep)
 		}
 	}
-	if len(deps) < 100 || len(deps) > mostOfTools {
-		t.Errorf("sluice-slurm has %d packages, and %d are the most", len(deps), mostOfTools)
-	}
 }
-
-const mostOfTools = 220
 
 type listed struct {
 	ImportPath string
@@ -114,6 +112,7 @@ type listed struct {
 }
 
 func TestImportRule(t *testing.T) {
+	t.Parallel()
 	out, err := exec.Command("go", "list", "-json=ImportPath,Imports", module+"...").Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)

@@ -22,10 +22,9 @@ func incidentVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
 			now := &sluicev1.ListIncidentsResponse{}
 			return watchList(cmd.Context(), a, c, incidentList(now), func() ([]*sluicev1.Incident, error) {
-				m, err := call(cmd.Context(), c, sluicev1.OperatorClient.ListIncidents, req)
+				m, err := c.ListIncidents(cmd.Context(), req)
 				now.Currency, now.MarketMs = m.GetCurrency(), m.GetMarketMs()
 				return m.GetIncidents(), err
 			})

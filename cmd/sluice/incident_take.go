@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
@@ -19,8 +20,8 @@ func incidentTake(a *app) *cobra.Command {
 		Example: "  sluice incident take crash-loop/n07/xmrig --note \"new arguments at noon\"",
 		Args:    arguments("KEY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.ownIncident(cmd.Context(), func(ctx context.Context, c *client) (*sluicev1.Incident, error) {
-				return call(ctx, c, sluicev1.OperatorClient.TakeIncident, &sluicev1.TakeIncidentRequest{Key: args[0], Note: note, RequestId: requestID()})
+			return a.ownIncident(cmd.Context(), func(ctx context.Context, c *client.Client) (*sluicev1.Incident, error) {
+				return c.TakeIncident(ctx, &sluicev1.TakeIncidentRequest{Key: args[0], Note: note})
 			})
 		},
 	}
@@ -34,20 +35,19 @@ func incidentDrop(a *app) *cobra.Command {
 		Short: "Say that nobody sees to an incident any more",
 		Args:  arguments("KEY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.ownIncident(cmd.Context(), func(ctx context.Context, c *client) (*sluicev1.Incident, error) {
-				return call(ctx, c, sluicev1.OperatorClient.DropIncident, &sluicev1.DropIncidentRequest{Key: args[0], RequestId: requestID()})
+			return a.ownIncident(cmd.Context(), func(ctx context.Context, c *client.Client) (*sluicev1.Incident, error) {
+				return c.DropIncident(ctx, &sluicev1.DropIncidentRequest{Key: args[0]})
 			})
 		},
 	}
 }
 
 // ownIncident changes who sees to an incident, and says who does.
-func (a *app) ownIncident(ctx context.Context, change func(context.Context, *client) (*sluicev1.Incident, error)) error {
+func (a *app) ownIncident(ctx context.Context, change func(context.Context, *client.Client) (*sluicev1.Incident, error)) error {
 	c, err := a.connect()
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	i, err := change(ctx, c)
 	if err != nil {
 		return err

@@ -24,9 +24,8 @@ func jobVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
 			if req.All = all; mine {
-				me, err := call(cmd.Context(), c, sluicev1.OperatorClient.GetCaller, &sluicev1.GetCallerRequest{})
+				me, err := c.GetCaller(cmd.Context(), &sluicev1.GetCallerRequest{})
 				if err != nil {
 					return err
 				}
@@ -35,7 +34,7 @@ func jobVerb(a *app) *cobra.Command {
 			req.Rows = !slices.Contains([]string{"json", "jsonl", "yaml"}, a.view.format) // the others show no document
 			var currency string
 			return watchList(cmd.Context(), a, c, jobList(a, &currency), func() ([]*sluicev1.Job, error) {
-				resp, err := call(cmd.Context(), c, sluicev1.OperatorClient.ListJobs, req)
+				resp, err := c.ListJobs(cmd.Context(), req)
 				currency = resp.GetCurrency()
 				return resp.GetJobs(), err
 			})
@@ -57,8 +56,7 @@ func jobVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			j, err := call(cmd.Context(), c, sluicev1.OperatorClient.GetJob, &sluicev1.GetJobRequest{Id: args[0], Spent: true})
+			j, err := c.GetJob(cmd.Context(), &sluicev1.GetJobRequest{Id: args[0], Spent: true})
 			if err != nil {
 				return err
 			}

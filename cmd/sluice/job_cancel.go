@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -39,9 +40,8 @@ func (a *app) cancel(ctx context.Context, ids []string) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	for _, id := range ids {
-		j, err := call(ctx, c, sluicev1.OperatorClient.CancelJob, &sluicev1.CancelJobRequest{Id: id, RequestId: requestID()})
+		j, err := c.CancelJob(ctx, &sluicev1.CancelJobRequest{Id: id})
 		if err != nil {
 			return err
 		}
@@ -81,7 +81,7 @@ func (a *app) confirm(ctx context.Context, question string) error {
 }
 
 // agreed asks a person who has not said yes, and connects.
-func (a *app) agreed(ctx context.Context, yes bool, question string) (*client, error) {
+func (a *app) agreed(ctx context.Context, yes bool, question string) (*client.Client, error) {
 	if !yes {
 		if err := a.confirm(ctx, question); err != nil {
 			return nil, err

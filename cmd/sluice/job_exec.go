@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 	"google.golang.org/grpc"
 
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
@@ -68,7 +69,6 @@ func (a *app) visit(ctx context.Context, command *sluicev1.JobCommand, terminal 
 	if err != nil {
 		return 0, err
 	}
-	defer c.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if terminal {
@@ -79,8 +79,8 @@ func (a *app) visit(ctx context.Context, command *sluicev1.JobCommand, terminal 
 	}
 	v := &visitor{}
 	var reply *sluicev1.VisitReply
-	err = c.do(ctx, func(ctx context.Context, op sluicev1.OperatorClient) error {
-		stream, err := op.ExecJob(ctx)
+	err = c.Try(ctx, func(s client.Services) error {
+		stream, err := s.ExecJob(ctx)
 		if err == nil {
 			v.stream = stream
 			err = ended(stream, stream.Send(&sluicev1.Visit{Body: &sluicev1.Visit_Command{Command: command}}))

@@ -2,17 +2,13 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/cmd/sluice/front"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
-	"github.com/sluice-project/sluice/workload"
 )
 
 func logsVerb(a *app) *cobra.Command {
@@ -41,65 +37,24 @@ func (a *app) logs(ctx context.Context, req *sluicev1.JobLogsRequest) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	if !req.GetFollow() {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, c.target.Timeout)
+		ctx, cancel = context.WithTimeout(ctx, a.remote.Timeout)
 		defer cancel()
 	}
 	var out io.Writer = a.out
 	if a.outTTY {
 		out = &neutral{w: a.out}
 	}
-	heard := false
-	var failing time.Time
-	for {
-		before := req.GetOffset()
-		err := c.do(ctx, func(ctx context.Context, op sluicev1.OperatorClient) error { return a.copyLogs(ctx, op, req, out) })
-		if before != req.GetOffset() {
-			heard, failing = true, time.Time{}
-		}
-		kind := workload.KindOf(err)
-		if err == nil || ctx.Err() != nil || !req.GetFollow() || !heard || kind != workload.Unavailable && kind != workload.NotLeader {
-			return err
-		}
-		if failing.IsZero() {
-			failing = a.now()
-		} else if a.now().Sub(failing) > front.Patience {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(front.LeaderPause):
-		}
-	}
-}
-
-func (a *app) copyLogs(ctx context.Context, op sluicev1.OperatorClient, req *sluicev1.JobLogsRequest, out io.Writer) error {
-	stream, err := op.JobLogs(ctx, req)
-	if err != nil {
-		return err
-	}
-	for {
-		chunk, err := stream.Recv()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		if a.forPeople() {
-			if left := chunk.GetOffset() - req.GetOffset(); left > 0 && len(chunk.GetData()) > 0 {
-				fmt.Fprintf(a.err, "[%d bytes of the log were not kept]\n", left)
-			}
-			_, err = out.Write(chunk.GetData())
-		} else {
+	return c.ReadLog(ctx, req, func(chunk *sluicev1.JobLogsResponse) (err error) {
+		if !a.forPeople() {
 			_, err = a.out.Write(append(wire.JSON(chunk), '\n'))
-		}
-		if err != nil {
 			return err
 		}
-		req.Offset = chunk.GetOffset() + int64(len(chunk.GetData()))
-	}
+		if left := chunk.GetOffset() - req.GetOffset(); left > 0 && len(chunk.GetData()) > 0 {
+			fmt.Fprintf(a.err, "[%d bytes of the log were not kept]\n", left)
+		}
+		_, err = out.Write(chunk.GetData())
+		return err
+	})
 }

@@ -46,7 +46,6 @@ func (a *app) submitScript(ctx context.Context, file string, script []byte, args
 		if err != nil {
 			return err
 		}
-		defer c.Close()
 		return a.followPlacement(ctx, c, ids[0], o.waitPlaced)
 	}
 	return nil

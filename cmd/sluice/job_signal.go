@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -26,7 +27,6 @@ func signalVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
 			resp, err := sendSignal(cmd.Context(), c, req)
 			if err != nil {
 				return err
@@ -46,9 +46,8 @@ func signalVerb(a *app) *cobra.Command {
 
 // sendSignal has a signal sent, once however often the servers are asked. One that nothing
 // in the job can get is an error.
-func sendSignal(ctx context.Context, c *client, req *sluicev1.SignalJobRequest) (*sluicev1.SignalJobResponse, error) {
-	req.RequestId = requestID()
-	resp, err := call(ctx, c, sluicev1.OperatorClient.SignalJob, req)
+func sendSignal(ctx context.Context, c *client.Client, req *sluicev1.SignalJobRequest) (*sluicev1.SignalJobResponse, error) {
+	resp, err := c.SignalJob(ctx, req)
 	if err == nil && resp.GetReached() == 0 {
 		return resp, workload.Errorf(workload.Conflict, "job %s runs no step of srun that could get the signal", resp.GetId()).
 			Hint("its script gets it by --to script, and all that it runs by --to all")

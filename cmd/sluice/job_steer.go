@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -22,7 +23,7 @@ func releaseVerb(a *app) *cobra.Command {
 
 func requeueVerb(a *app) *cobra.Command {
 	var hold bool
-	cmd := a.steerVerb("requeue", "Have running jobs save and end, and queue them again", func(ctx context.Context, c *client, id string) (*sluicev1.Job, error) {
+	cmd := a.steerVerb("requeue", "Have running jobs save and end, and queue them again", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
 		return a.requeue(ctx, c, id, hold)
 	})
 	cmd.Flags().BoolVar(&hold, "hold", false, "and hold them")
@@ -30,7 +31,7 @@ func requeueVerb(a *app) *cobra.Command {
 }
 
 // steerVerb is a verb about the place of jobs in the queue.
-func (a *app) steerVerb(verb, short string, steer func(context.Context, *client, string) (*sluicev1.Job, error)) *cobra.Command {
+func (a *app) steerVerb(verb, short string, steer func(context.Context, *client.Client, string) (*sluicev1.Job, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:   verb + " JOB...",
 		Short: short,
@@ -42,7 +43,6 @@ func (a *app) steerVerb(verb, short string, steer func(context.Context, *client,
 			if err != nil {
 				return err
 			}
-			defer c.Close()
 			for _, id := range args {
 				j, err := steer(cmd.Context(), c, id)
 				if err != nil {
@@ -67,16 +67,16 @@ func steered(j *sluicev1.Job) string {
 	return "active, and held once this attempt ends"
 }
 
-func (a *app) hold(ctx context.Context, c *client, id string) (*sluicev1.Job, error) {
-	return call(ctx, c, sluicev1.OperatorClient.HoldJob, &sluicev1.HoldJobRequest{Id: id, RequestId: requestID()})
+func (a *app) hold(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+	return c.HoldJob(ctx, &sluicev1.HoldJobRequest{Id: id})
 }
 
-func (a *app) release(ctx context.Context, c *client, id string) (*sluicev1.Job, error) {
-	return call(ctx, c, sluicev1.OperatorClient.ReleaseJob, &sluicev1.ReleaseJobRequest{Id: id, RequestId: requestID()})
+func (a *app) release(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+	return c.ReleaseJob(ctx, &sluicev1.ReleaseJobRequest{Id: id})
 }
 
-func (a *app) requeue(ctx context.Context, c *client, id string, hold bool) (*sluicev1.Job, error) {
-	return call(ctx, c, sluicev1.OperatorClient.RequeueJob, &sluicev1.RequeueJobRequest{Id: id, RequestId: requestID(), Hold: hold})
+func (a *app) requeue(ctx context.Context, c *client.Client, id string, hold bool) (*sluicev1.Job, error) {
+	return c.RequeueJob(ctx, &sluicev1.RequeueJobRequest{Id: id, Hold: hold})
 }
 
 // addSaves shows what of a job's work is safe and what was lost.

@@ -3,16 +3,15 @@ package main
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-project/sluice/agent/runner/oci"
 	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
@@ -80,9 +79,8 @@ func (a *app) submit(ctx context.Context, file string, args []string, o submitOp
 	if err != nil {
 		return err
 	}
-	defer c.Close()
-	resp, err := call(ctx, c, sluicev1.OperatorClient.SubmitJob, &sluicev1.SubmitJobRequest{
-		Document: string(data), File: file, RequestId: requestID(), DryRun: o.dryRun,
+	resp, err := c.SubmitJob(ctx, &sluicev1.SubmitJobRequest{
+		Document: string(data), File: file, DryRun: o.dryRun,
 	})
 	if err != nil {
 		return err
@@ -118,18 +116,18 @@ func (a *app) pinImage(ctx context.Context, image string) (string, error) {
 // followPlacement shows the phases of a job until it runs or has ended. With
 // strict it ends as soon as the decision has said why the job must wait, or
 // when --timeout has passed without one.
-func (a *app) followPlacement(ctx context.Context, c *client, id string, strict bool) error {
+func (a *app) followPlacement(ctx context.Context, c *client.Client, id string, strict bool) error {
 	if strict {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, c.target.Timeout)
+		ctx, cancel = context.WithTimeout(ctx, a.remote.Timeout)
 		defer cancel()
 	}
 	unplaced := func(why string) error {
 		return &exit{exitUnplaced, workload.Errorf(workload.Exhausted, "job %s was accepted but is not placed: %s", id, why).Hint("sluice explain job %s", id)}
 	}
 	last, moving := "", false // last line, and whether it is one that only counts on
-	err := a.repeat(ctx, c, func() error {
-		j, err := call(ctx, c, sluicev1.OperatorClient.GetJob, &sluicev1.GetJobRequest{Id: id})
+	err := c.Repeat(ctx, func() error {
+		j, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
 		if err != nil {
 			return err
 		}
@@ -158,7 +156,7 @@ func (a *app) followPlacement(ctx context.Context, c *client, id string, strict 
 	case errors.Is(err, errEnough):
 		return nil
 	case strict && errors.Is(err, context.DeadlineExceeded):
-		return unplaced(fmt.Sprintf("no decision within %s", c.target.Timeout))
+		return unplaced(fmt.Sprintf("no decision within %s", a.remote.Timeout))
 	case errors.Is(err, context.Canceled):
 		fmt.Fprintf(a.err, "job %s goes on; sluice job wait %s, sluice job cancel %s\n", id, id, id)
 	}
@@ -174,14 +172,4 @@ func unixLines(data []byte) []byte { return bytes.ReplaceAll(data, []byte("\r\n"
 
 func (a *app) readUpTo(file string, limit int64) ([]byte, error) {
 	return front.Read(a.world(), file, limit)
-}
-
-// requestID names one submission, so that a repeat after a lost answer is not a
-// second job. The first goes on with what sluice-slurm has begun.
-func requestID() string {
-	if begun := os.Getenv(front.VarRequest); begun != "" {
-		os.Unsetenv(front.VarRequest)
-		return begun
-	}
-	return "cli-" + rand.Text()
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/cmd/sluice/front"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -40,17 +41,8 @@ func (a *app) wait(ctx context.Context, id string, limit time.Duration) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
-	var ended *sluicev1.Job
-	err = a.repeat(ctx, c, func() error {
-		j, err := call(ctx, c, sluicev1.OperatorClient.GetJob, &sluicev1.GetJobRequest{Id: id})
-		if err == nil && gone(j) {
-			ended = j
-			return errEnough
-		}
-		return err
-	})
-	if ended == nil {
+	ended, err := front.Await(ctx, c, id)
+	if err != nil {
 		if limit > 0 && ctx.Err() == context.DeadlineExceeded {
 			return workload.Errorf(workload.Unavailable, "job %s has not ended within %s", id, limit).Hint("it keeps running; sluice job wait %s", id)
 		}
@@ -64,25 +56,8 @@ func (a *app) wait(ctx context.Context, id string, limit time.Duration) error {
 	} else if err := showOne(a, ended, (*sluicev1.Job).GetId, nil); err != nil {
 		return err
 	}
-	return jobExit(ended)
-}
-
-// gone tells whether a job has ended and its processes with it. One that was cancelled
-// may still save what the next of a chain will read.
-func gone(j *sluicev1.Job) bool {
-	n := len(j.GetAttempts())
-	return workload.Phase(j.GetPhase()).Final() && (n == 0 || workload.AttemptPhase(j.GetAttempts()[n-1].GetPhase()).Final())
-}
-
-// jobExit gives the job's own exit code; a job that failed or was cancelled
-// without one exits 1.
-func jobExit(j *sluicev1.Job) error {
-	code := int(j.GetExitCode())
-	if workload.Phase(j.GetPhase()) == workload.Succeeded {
-		return nil
+	if code := front.ExitCode(ended); code != 0 {
+		return &exit{code: code}
 	}
-	if code <= 0 || code > 255 {
-		code = exitFailed
-	}
-	return &exit{code: code}
+	return nil
 }

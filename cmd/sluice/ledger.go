@@ -22,15 +22,12 @@ func ledgerVerb(a *app) *cobra.Command {
 		Short: "Recompute the ledger from the history and check the chain of hashes",
 		Args:  arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			a.allow(cmd, verifyTimeout)
 			c, err := a.connect()
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			if !cmd.Flags().Changed("timeout") {
-				c.target.Timeout = verifyTimeout
-			}
-			v, err := call(cmd.Context(), c, sluicev1.OperatorClient.VerifyLedger, &sluicev1.VerifyLedgerRequest{})
+			v, err := c.VerifyLedger(cmd.Context(), &sluicev1.VerifyLedgerRequest{})
 			if err != nil {
 				return err
 			}

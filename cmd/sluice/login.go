@@ -32,16 +32,13 @@ func loginVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			a.anonymous = true
+			a.remote.Anonymous = true
+			a.allow(cmd, loginTimeout)
 			c, err := a.connect()
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			if !cmd.Flags().Changed("timeout") {
-				c.target.Timeout = loginTimeout
-			}
-			began, err := call(cmd.Context(), c, sluicev1.OperatorClient.BeginLogin, &sluicev1.BeginLoginRequest{})
+			began, err := c.BeginLogin(cmd.Context(), &sluicev1.BeginLoginRequest{})
 			if err != nil {
 				return err
 			}
@@ -50,7 +47,7 @@ func loginVerb(a *app) *cobra.Command {
 				fmt.Fprintf(a.err, "or open %s\n", clean(all))
 			}
 			for {
-				done, err := call(cmd.Context(), c, sluicev1.OperatorClient.FinishLogin, &sluicev1.FinishLoginRequest{DeviceCode: began.GetDeviceCode(), IntervalMs: began.GetIntervalMs()})
+				done, err := c.FinishLogin(cmd.Context(), &sluicev1.FinishLoginRequest{DeviceCode: began.GetDeviceCode(), IntervalMs: began.GetIntervalMs()})
 				if err != nil {
 					return err
 				}
@@ -84,8 +81,7 @@ func logoutVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			m, err := call(cmd.Context(), c, sluicev1.OperatorClient.EndLogin, &sluicev1.EndLoginRequest{})
+			m, err := c.EndLogin(cmd.Context(), &sluicev1.EndLoginRequest{})
 			if kind := workload.KindOf(err); err != nil && kind != workload.Denied { // it was over already
 				return err
 			}
@@ -100,7 +96,9 @@ func logoutVerb(a *app) *cobra.Command {
 
 // loginFile is where the login at these servers is kept.
 func (a *app) loginFile() (string, error) {
-	r := front.Remote{Addr: a.remote.addr, Context: a.remote.context}
-	file, err := r.LoginFile(a.env)
-	return file, fromFront(err)
+	file, err := a.remote.LoginFile(a.env)
+	if err != nil {
+		return "", fromFront(front.Misconfigured(err))
+	}
+	return file, nil
 }

@@ -9,9 +9,7 @@ import (
 	"slices"
 	"time"
 
-	_ "github.com/sluice-project/sluice/cmd/sluice/preinit"         // sluice shim, sluice slurm batch
-	_ "github.com/sluice-project/sluice/cmd/sluice/preinit/quick"   // squeue, where sluice-slurm is beside
-	_ "github.com/sluice-project/sluice/cmd/sluice/preinit/release" // sluice --version
+	"github.com/sluice-project/sluice/cmd/sluice/jobproc"
 )
 
 // early verbs run before main builds anything: the flags of what they are given are
@@ -19,6 +17,9 @@ import (
 var early = map[string]func(args []string) int{"nvml-helper": runNVMLHelper, "shim": runStep}
 
 func main() {
+	if code, ran := jobproc.Run(os.Args); ran {
+		os.Exit(code)
+	}
 	// Most verbs end before there is garbage worth collecting. What lives longer collects as usual,
 	// and a daemon from the beginning: it would keep the memory.
 	if os.Getenv("GOGC") == "" && (len(os.Args) < 2 || !slices.Contains([]string{"server", "agent", "dev"}, os.Args[1])) {

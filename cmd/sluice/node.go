@@ -23,9 +23,8 @@ func nodeVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
 			return watchList(cmd.Context(), a, c, nodeList(a), func() ([]*sluicev1.Node, error) {
-				resp, err := call(cmd.Context(), c, sluicev1.OperatorClient.ListNodes, &sluicev1.ListNodesRequest{})
+				resp, err := c.ListNodes(cmd.Context(), &sluicev1.ListNodesRequest{})
 				return resp.GetNodes(), err
 			})
 		},
@@ -91,8 +90,7 @@ func (a *app) nodeShow(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
-	nodes, err := call(ctx, c, sluicev1.OperatorClient.ListNodes, &sluicev1.ListNodesRequest{})
+	nodes, err := c.ListNodes(ctx, &sluicev1.ListNodesRequest{})
 	if err != nil {
 		return err
 	}
@@ -114,7 +112,7 @@ func (a *app) nodeShow(ctx context.Context, id string) error {
 	if !a.forPeople() {
 		return showOne(a, node, (*sluicev1.Node).GetId, nil)
 	}
-	gpus, err := call(ctx, c, sluicev1.OperatorClient.ListGpus, &sluicev1.ListGpusRequest{Node: id})
+	gpus, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{Node: id})
 	if err != nil {
 		return err
 	}

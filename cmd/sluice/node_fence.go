@@ -32,8 +32,7 @@ func (a *app) fence(ctx context.Context, node string, yes bool) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
-	now, err := callCluster(ctx, c, sluicev1.ClusterClient.FenceNode, &sluicev1.FenceNodeRequest{Node: node, Preview: true})
+	now, err := c.FenceNode(ctx, &sluicev1.FenceNodeRequest{Node: node, Preview: true})
 	if err != nil {
 		return err
 	}
@@ -50,7 +49,7 @@ func (a *app) fence(ctx context.Context, node string, yes bool) error {
 		}
 	}
 	// The boot that the person was asked about, not the one of a later moment.
-	r, err := callCluster(ctx, c, sluicev1.ClusterClient.FenceNode, &sluicev1.FenceNodeRequest{Node: node, Boot: now.GetBoot(), RequestId: requestID()})
+	r, err := c.FenceNode(ctx, &sluicev1.FenceNodeRequest{Node: node, Boot: now.GetBoot()})
 	if err != nil {
 		return err
 	}

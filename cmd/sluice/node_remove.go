@@ -33,7 +33,7 @@ func nodeRemoveVerb(a *app) *cobra.Command {
 				return err
 			}
 			defer c.Close()
-			r, err := callCluster(cmd.Context(), c, sluicev1.ClusterClient.RemoveNode, &sluicev1.RemoveNodeRequest{Node: args[0], Revoke: revoke, RequestId: requestID()})
+			r, err := c.RemoveNode(cmd.Context(), &sluicev1.RemoveNodeRequest{Node: args[0], Revoke: revoke})
 			if err != nil {
 				return err
 			}

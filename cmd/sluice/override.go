@@ -66,6 +66,5 @@ func (a *app) clusterStatus(ctx context.Context) (*sluicev1.Status, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer c.Close()
-	return call(ctx, c, sluicev1.OperatorClient.GetStatus, &sluicev1.GetStatusRequest{})
+	return c.GetStatus(ctx, &sluicev1.GetStatusRequest{})
 }

@@ -71,8 +71,7 @@ func paymentImport(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			m, err := call(cmd.Context(), c, sluicev1.OperatorClient.ImportPayments, req)
+			m, err := c.ImportPayments(cmd.Context(), req)
 			if err != nil {
 				return err
 			}
@@ -123,8 +122,7 @@ func paymentList(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			m, err := call(cmd.Context(), c, sluicev1.OperatorClient.ListPayments, req)
+			m, err := c.ListPayments(cmd.Context(), req)
 			if err != nil {
 				return err
 			}

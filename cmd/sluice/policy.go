@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
@@ -40,9 +41,8 @@ func (a *app) policyGet(ctx context.Context, what string, formatGiven bool) erro
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	kind, name, one := strings.Cut(canonical(what), "/")
-	resp, err := call(ctx, c, sluicev1.OperatorClient.ListPolicies, &sluicev1.ListPoliciesRequest{Kind: kind, Name: name})
+	resp, err := c.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{Kind: kind, Name: name})
 	if err != nil {
 		return err
 	}
@@ -187,7 +187,6 @@ func (a *app) policyPlan(cmd *cobra.Command, files fileFlags, exitCode bool, sho
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	p, err := a.plan(cmd.Context(), c, e)
 	if err != nil {
 		return err
@@ -210,8 +209,8 @@ func changedNames(changes []*sluicev1.PolicyChange) string {
 	return strings.Join(names, "\n")
 }
 
-func (a *app) plan(ctx context.Context, c *client, e edit) (*sluicev1.PolicyPlan, error) {
-	p, err := call(ctx, c, sluicev1.OperatorClient.PlanPolicy, &sluicev1.PlanPolicyRequest{Document: e.document, File: e.file, Delete: e.delete})
+func (a *app) plan(ctx context.Context, c *client.Client, e edit) (*sluicev1.PolicyPlan, error) {
+	p, err := c.PlanPolicy(ctx, &sluicev1.PlanPolicyRequest{Document: e.document, File: e.file, Delete: e.delete})
 	return p, e.told(err)
 }
 
@@ -273,7 +272,6 @@ func (a *app) apply(ctx context.Context, e edit, o applyOptions, question string
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	if a.outTTY && a.errTTY {
 		p, err := a.plan(ctx, c, e)
 		if err != nil {
@@ -295,7 +293,7 @@ func (a *app) apply(ctx context.Context, e edit, o applyOptions, question string
 			o.checkIndex = p.GetCheckIndex()
 		}
 	}
-	resp, err := call(ctx, c, sluicev1.OperatorClient.ApplyPolicy, &sluicev1.ApplyPolicyRequest{
+	resp, err := c.ApplyPolicy(ctx, &sluicev1.ApplyPolicyRequest{
 		Document: e.document, File: e.file, Delete: e.delete, CheckIndex: o.checkIndex, Comment: o.comment,
 	})
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
@@ -20,9 +21,8 @@ func policyProposalsVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
 			if len(args) == 0 {
-				m, err := call(cmd.Context(), c, sluicev1.OperatorClient.ListProposals, &sluicev1.ListProposalsRequest{})
+				m, err := c.ListProposals(cmd.Context(), &sluicev1.ListProposalsRequest{})
 				if err != nil {
 					return err
 				}
@@ -39,8 +39,8 @@ func policyProposalsVerb(a *app) *cobra.Command {
 	return cmd
 }
 
-func (a *app) proposal(ctx context.Context, c *client, id string) (*sluicev1.Proposal, error) {
-	m, err := call(ctx, c, sluicev1.OperatorClient.ListProposals, &sluicev1.ListProposalsRequest{Id: id})
+func (a *app) proposal(ctx context.Context, c *client.Client, id string) (*sluicev1.Proposal, error) {
+	m, err := c.ListProposals(ctx, &sluicev1.ListProposalsRequest{Id: id})
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +101,6 @@ func policyApproveVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
 			req.Id = args[0]
 			if a.inTTY && a.errTTY {
 				p, err := a.proposal(cmd.Context(), c, args[0])
@@ -142,7 +141,6 @@ func policyRejectVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
 			req.Id = args[0]
 			return a.judge(cmd.Context(), c, req, "is dropped")
 		},
@@ -151,8 +149,8 @@ func policyRejectVerb(a *app) *cobra.Command {
 	return cmd
 }
 
-func (a *app) judge(ctx context.Context, c *client, req *sluicev1.JudgeProposalRequest, done string) error {
-	m, err := call(ctx, c, sluicev1.OperatorClient.JudgeProposal, req)
+func (a *app) judge(ctx context.Context, c *client.Client, req *sluicev1.JudgeProposalRequest, done string) error {
+	m, err := c.JudgeProposal(ctx, req)
 	if err != nil {
 		return err
 	}

@@ -28,8 +28,7 @@ func (a *app) policyRestore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
-	all, err := call(ctx, c, sluicev1.OperatorClient.ListPolicies, &sluicev1.ListPoliciesRequest{})
+	all, err := c.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{})
 	if err != nil {
 		return err
 	}
@@ -37,7 +36,7 @@ func (a *app) policyRestore(ctx context.Context) error {
 		return workload.Errorf(workload.NotFound, "no policy is in force").Hint("sluice policy apply -f FILE")
 	}
 	first := all.GetPolicies()[0]
-	resp, err := call(ctx, c, sluicev1.OperatorClient.ApplyPolicy, &sluicev1.ApplyPolicyRequest{Document: first.GetYaml(), File: policyKey(first), Comment: "put back into etcd"})
+	resp, err := c.ApplyPolicy(ctx, &sluicev1.ApplyPolicyRequest{Document: first.GetYaml(), File: policyKey(first), Comment: "put back into etcd"})
 	if err != nil {
 		return err
 	}

@@ -39,8 +39,7 @@ func (a *app) before(ctx context.Context, id string) (edit, string, error) {
 	if err != nil {
 		return edit{}, "", err
 	}
-	defer c.Close()
-	m, err := call(ctx, c, sluicev1.OperatorClient.ListAudit, &sluicev1.ListAuditRequest{Id: id})
+	m, err := c.ListAudit(ctx, &sluicev1.ListAuditRequest{Id: id})
 	if err != nil {
 		return edit{}, "", err
 	}

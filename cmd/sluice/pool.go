@@ -105,9 +105,8 @@ func (a *app) poolOf(ctx context.Context, name string) (endpoints []string, wall
 	if err != nil {
 		return nil, "", err
 	}
-	defer c.Close()
 	read := func(kind config.Kind, name string) (config.Document, error) {
-		resp, err := call(ctx, c, sluicev1.OperatorClient.ListPolicies, &sluicev1.ListPoliciesRequest{Kind: string(kind), Name: name})
+		resp, err := c.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{Kind: string(kind), Name: name})
 		if err != nil {
 			return config.Document{}, err
 		}

@@ -100,12 +100,11 @@ func (a *app) reportOf(r report) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
 			req.Where = append(slices.Clone(r.where), req.Where...)
 			if a.view.format == "focus" {
 				return a.showFocus(cmd.Context(), c, r, req)
 			}
-			m, err := call(cmd.Context(), c, sluicev1.OperatorClient.GetBooks, req)
+			m, err := c.GetBooks(cmd.Context(), req)
 			if err != nil {
 				return err
 			}
@@ -246,8 +245,7 @@ func reportTargets(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			m, err := call(cmd.Context(), c, sluicev1.OperatorClient.ListTargets, &sluicev1.ListTargetsRequest{})
+			m, err := c.ListTargets(cmd.Context(), &sluicev1.ListTargetsRequest{})
 			if err != nil {
 				return err
 			}
@@ -257,7 +255,7 @@ func reportTargets(a *app) *cobra.Command {
 			}
 			var all []*sluicev1.TargetHistory
 			for _, name := range append(names, m.GetPast()...) {
-				h, err := call(cmd.Context(), c, sluicev1.OperatorClient.GetTargetHistory, &sluicev1.GetTargetHistoryRequest{Name: name, Days: days})
+				h, err := c.GetTargetHistory(cmd.Context(), &sluicev1.GetTargetHistoryRequest{Name: name, Days: days})
 				if workload.KindOf(err) == workload.NotFound {
 					continue // nothing is on record yet
 				}

@@ -19,8 +19,7 @@ func reportMonths(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			m, err := call(cmd.Context(), c, sluicev1.OperatorClient.ListMonths, &sluicev1.ListMonthsRequest{})
+			m, err := c.ListMonths(cmd.Context(), &sluicev1.ListMonthsRequest{})
 			if err != nil {
 				return err
 			}
@@ -82,9 +81,8 @@ func reportClose(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
 			req.Month = args[0]
-			m, err := call(cmd.Context(), c, sluicev1.OperatorClient.CloseMonth, req)
+			m, err := c.CloseMonth(cmd.Context(), req)
 			if err != nil {
 				return err
 			}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -31,14 +32,14 @@ var focusForms = map[string]focusForm{
 
 // showFocus writes the charges of months, one line for each account. What corrects a month
 // that was closed is a Correction of that month, billed in its own.
-func (a *app) showFocus(ctx context.Context, c *client, r report, req *sluicev1.GetBooksRequest) error {
+func (a *app) showFocus(ctx context.Context, c *client.Client, r report, req *sluicev1.GetBooksRequest) error {
 	f, has := focusForms[r.name]
 	if !has {
 		return usagef("-o focus is for the reports tenants and energy, which have charges")
 	}
 	req.By = []string{"month", "corrects", "entity", f.account}
 	req.Where = realUnless(req.Where)
-	m, err := call(ctx, c, sluicev1.OperatorClient.GetBooks, req)
+	m, err := c.GetBooks(ctx, req)
 	if err != nil {
 		return err
 	}

@@ -46,12 +46,11 @@ func reportInvoice(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
 			req.Where = []string{"site=" + site}
 			if req.By = []string{"day"}; in.readings != "" {
 				req.By = []string{"day", "hour"}
 			}
-			m, err := call(cmd.Context(), c, sluicev1.OperatorClient.GetBooks, req)
+			m, err := c.GetBooks(cmd.Context(), req)
 			if err != nil {
 				return err
 			}

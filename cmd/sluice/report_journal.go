@@ -108,9 +108,8 @@ func reportJournal(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
 			req.Where = realUnless(req.Where)
-			m, err := call(cmd.Context(), c, sluicev1.OperatorClient.GetBooks, req)
+			m, err := c.GetBooks(cmd.Context(), req)
 			if err != nil {
 				return err
 			}

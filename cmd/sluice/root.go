@@ -13,6 +13,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -62,12 +64,9 @@ type app struct {
 	env                   func(string) string
 	now                   func() time.Time
 
-	remote remoteFlags
+	remote front.Remote
 	view   viewFlags
-	line   *client // to the servers, of a verb that keeps it
-	keeps  bool
-
-	anonymous bool // the login that is kept is not shown, as another begins
+	client *client.Client // nil until connect
 }
 
 func run(args []string, in io.Reader, out, errOut io.Writer) int {
@@ -96,8 +95,12 @@ func (a *app) run(ctx context.Context, args []string) int {
 	return a.end(ctx, root.ExecuteContext(ctx))
 }
 
-// end says what went wrong and returns the exit code.
+// end closes the connections, says what went wrong and returns the exit code.
 func (a *app) end(ctx context.Context, err error) int {
+	if a.client != nil {
+		a.client.Close()
+		a.client = nil
+	}
 	if err != nil && cobraUsage(err) {
 		err = usagef("%v", err).Hint("sluice --help")
 	}

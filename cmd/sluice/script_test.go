@@ -29,6 +29,7 @@ func TestMain(m *testing.M) {
 // own. SLUICE_ADDR is a server that works; LEADERLESS, DOWN, SILENT, BROKEN, SHARED
 // and CLOSED are addresses of others.
 func TestScript(t *testing.T) {
+	t.Parallel()
 	testscript.Run(t, testscript.Params{
 		Dir:                 filepath.Join("testdata", "script"),
 		RequireExplicitExec: true,

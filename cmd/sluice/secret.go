@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -73,13 +74,12 @@ func (a *app) setSecret(ctx context.Context, name string, f from, verb string) e
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	if verb == "rotate" {
 		if err := a.knowsSecret(ctx, c, name, f.tenant); err != nil {
 			return err
 		}
 	}
-	s, err := call(ctx, c, sluicev1.OperatorClient.SetSecret, &sluicev1.SetSecretRequest{Name: name, Tenant: f.tenant, Value: value, RequestId: requestID()})
+	s, err := c.SetSecret(ctx, &sluicev1.SetSecretRequest{Name: name, Tenant: f.tenant, Value: value})
 	if err != nil {
 		return err
 	}
@@ -167,8 +167,7 @@ func secretListVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			r, err := call(cmd.Context(), c, sluicev1.OperatorClient.ListSecrets, &sluicev1.ListSecretsRequest{})
+			r, err := c.ListSecrets(cmd.Context(), &sluicev1.ListSecretsRequest{})
 			if err != nil {
 				return err
 			}
@@ -197,8 +196,8 @@ func secretList() list[*sluicev1.Secret] {
 }
 
 // knowsSecret refuses to change what is not there, as a name with a typing error is not.
-func (a *app) knowsSecret(ctx context.Context, c *client, name, tenant string) error {
-	r, err := call(ctx, c, sluicev1.OperatorClient.ListSecrets, &sluicev1.ListSecretsRequest{})
+func (a *app) knowsSecret(ctx context.Context, c *client.Client, name, tenant string) error {
+	r, err := c.ListSecrets(ctx, &sluicev1.ListSecretsRequest{})
 	if err != nil {
 		return err
 	}
@@ -228,8 +227,7 @@ func secretDeleteVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			s, err := call(cmd.Context(), c, sluicev1.OperatorClient.DeleteSecret, &sluicev1.DeleteSecretRequest{Name: args[0], Tenant: tenant, Person: person, RequestId: requestID()})
+			s, err := c.DeleteSecret(cmd.Context(), &sluicev1.DeleteSecretRequest{Name: args[0], Tenant: tenant, Person: person})
 			if err != nil {
 				return err
 			}
@@ -264,8 +262,7 @@ func secretRotateVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			r, err := call(cmd.Context(), c, sluicev1.OperatorClient.RotateSecrets, &sluicev1.RotateSecretsRequest{RequestId: requestID()})
+			r, err := c.RotateSecrets(cmd.Context(), &sluicev1.RotateSecretsRequest{})
 			if err != nil {
 				return err
 			}

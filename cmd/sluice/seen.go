@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
@@ -23,12 +24,12 @@ func alsoSeen(use, seen string) string { return strings.TrimSuffix(use+", "+seen
 const defiantNamed = 3
 
 // whyOver says why a site draws more than it may, and what would help.
-func whyOver(ctx context.Context, c *client, site string) string {
-	resp, err := call(ctx, c, sluicev1.OperatorClient.ListGpus, &sluicev1.ListGpusRequest{})
+func whyOver(ctx context.Context, c *client.Client, site string) string {
+	resp, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{})
 	if text := defiantWords(resp.GetGpus(), site); err == nil && text != "" {
 		return text
 	}
-	broken, err := call(ctx, c, sluicev1.OperatorClient.ListIncidents, &sluicev1.ListIncidentsRequest{})
+	broken, err := c.ListIncidents(ctx, &sluicev1.ListIncidentsRequest{})
 	for _, i := range broken.GetIncidents() {
 		if err == nil && i.GetCode() == "OVER_CAP" && i.GetWhat() == site {
 			return i.GetText() + "; " + i.GetNext() + ": " + i.GetCommand()

@@ -31,7 +31,6 @@ func siteList(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
 			var currency string
 			l := list[site]{noun: "sites", currency: &currency, name: site.GetName, columns: []column[site]{
 				{name: "name", head: "NAME", cell: site.GetName},
@@ -51,7 +50,7 @@ func siteList(a *app) *cobra.Command {
 				}},
 			}}
 			return watchList(cmd.Context(), a, c, l, func() ([]site, error) {
-				s, err := call(cmd.Context(), c, sluicev1.OperatorClient.GetStatus, &sluicev1.GetStatusRequest{})
+				s, err := c.GetStatus(cmd.Context(), &sluicev1.GetStatusRequest{})
 				currency = s.GetCurrency()
 				return s.GetSites(), err
 			})
@@ -167,11 +166,10 @@ func (a *app) awaitDraw(ctx context.Context, name string, bound int64, within ti
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	began := a.now()
 	var since time.Time // below the bound without a break
-	err = a.repeat(ctx, c, func() error {
-		s, err := call(ctx, c, sluicev1.OperatorClient.GetStatus, &sluicev1.GetStatusRequest{})
+	err = c.Repeat(ctx, func() error {
+		s, err := c.GetStatus(ctx, &sluicev1.GetStatusRequest{})
 		if err != nil {
 			return err
 		}

@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-project/sluice/cmd/sluice/front"
-	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
@@ -54,8 +53,7 @@ func slurmVerb(a *app) *cobra.Command {
 
 // slurm runs one tool.
 func (a *app) slurm(ctx context.Context, name string, args []string) error {
-	defer a.keepLine()()
-	a.remote.timeout = defaultTimeout
+	a.remote.Timeout = defaultTimeout
 	a.view.format, a.view.color = "table", "auto"
 	w := a.world()
 	if run := slurmTools[name]; run != nil {
@@ -69,7 +67,7 @@ func (a *app) slurm(ctx context.Context, name string, args []string) error {
 
 // world is what package front sees of ours.
 func (a *app) world() front.World {
-	return front.World{In: a.in, Out: a.out, Err: a.err, InTTY: a.inTTY, ErrTTY: a.errTTY, Env: a.env, Now: a.now, Version: buildVersion, Pin: a.pinContainer}
+	return front.World{In: a.in, Out: a.out, Err: a.err, InTTY: a.inTTY, Env: a.env, Now: a.now, Version: buildVersion(), Connect: a.connect, Pin: a.pinContainer}
 }
 
 // fromFront gives an error of package front the exit code that it asks for.
@@ -89,26 +87,6 @@ func (a *app) slurmInput(file string, script []byte, options, args []string) (sl
 func (a *app) submitSlurm(ctx context.Context, j slurm.Job) ([]string, error) {
 	ids, err := front.Submit(ctx, a.world(), j)
 	return ids, fromFront(err)
-}
-
-// awaitJob waits for the end of a job and returns its exit code.
-func (a *app) awaitJob(ctx context.Context, c *client, id string) (int, error) {
-	var ended *sluicev1.Job
-	err := a.repeat(ctx, c, func() error {
-		j, err := call(ctx, c, sluicev1.OperatorClient.GetJob, &sluicev1.GetJobRequest{Id: id})
-		if err == nil && gone(j) {
-			ended = j
-			return errEnough
-		}
-		return err
-	})
-	if ended == nil {
-		return 0, err
-	}
-	if err := jobExit(ended); err != nil {
-		return codeOf(err), nil
-	}
-	return 0, nil
 }
 
 func cmpOr(a, b string) string { return cmp.Or(a, b) }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/batch"
 	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
@@ -201,7 +202,6 @@ func (a *app) runAttached(ctx context.Context, s slurm.Step) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	id, err := a.keepPlace(ctx, slurm.Srun, s.Name, s.JobOptions())
 	if err != nil {
 		return err
@@ -267,19 +267,19 @@ func (a *app) keepPlace(ctx context.Context, tool, name string, options []string
 const atLeast = 5 * time.Second
 
 // placed waits until a job runs, where patience is given no longer than that.
-func (a *app) placed(ctx context.Context, c *client, id string, patience time.Duration) (*sluicev1.Job, error) {
+func (a *app) placed(ctx context.Context, c *client.Client, id string, patience time.Duration) (*sluicev1.Job, error) {
 	var at *sluicev1.Job
 	waiting, cancel := ctx, func() {}
 	if patience > 0 {
 		waiting, cancel = context.WithTimeout(ctx, max(patience, atLeast))
 	}
 	defer cancel()
-	err := a.repeat(waiting, c, func() error {
-		j, err := call(ctx, c, sluicev1.OperatorClient.GetJob, &sluicev1.GetJobRequest{Id: id})
+	err := c.Repeat(waiting, func() error {
+		j, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
 		if err != nil {
 			return err
 		}
-		if n := len(j.GetAttempts()); gone(j) || n > 0 && j.GetAttempts()[n-1].GetStartedMs() > 0 {
+		if n := len(j.GetAttempts()); front.Gone(j) || n > 0 && j.GetAttempts()[n-1].GetStartedMs() > 0 {
 			at = j
 			return errEnough
 		}
@@ -290,7 +290,7 @@ func (a *app) placed(ctx context.Context, c *client, id string, patience time.Du
 		return nil, workload.Errorf(workload.Conflict, "Unable to allocate resources: Requested nodes are busy").Hint("without --immediate the job waits for them")
 	case at == nil:
 		return nil, err
-	case gone(at):
+	case front.Gone(at):
 		return nil, workload.Errorf(workload.Conflict, "job %s has ended before it ran: %s", id, at.GetPhase()).Hint("sluice explain job %s", id)
 	}
 	return at, nil

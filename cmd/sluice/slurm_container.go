@@ -14,8 +14,8 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// runStep is what a shim calls for a step in a container. Package preinit, which is all other
-// shims, comes before registries can be spoken to.
+// runStep is what a shim calls for a step in a container. Package jobproc has all other
+// shims, and speaks to no registry.
 func runStep(args []string) int {
 	if len(args) == 1 {
 		if dir, ok := strings.CutPrefix(args[0], shim.StepPrefix); ok {

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -72,7 +73,6 @@ func (a *app) runJob(ctx context.Context, s slurm.Step) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	if j.Spec.Run.Env[slurm.VarOutput] == "" {
 		j.Spec.Run.Env[slurm.VarOutput] = os.DevNull // what it prints is shown here
 	}
@@ -95,15 +95,14 @@ func (a *app) runJob(ctx context.Context, s slurm.Step) error {
 			return err
 		}
 	}
-	if err := a.followLogs(ctx, c, ids[0]); err == nil {
-		var code int
-		if code, err = a.awaitJob(ctx, c, ids[0]); err == nil {
-			if code != 0 {
-				return &exit{code: code}
-			}
-			return nil
-		}
-	} else if ctx.Err() == nil {
+	var ended *sluicev1.Job
+	if err = a.followLogs(ctx, c, ids[0]); err == nil {
+		ended, err = front.Await(ctx, c, ids[0])
+	}
+	switch {
+	case err == nil && front.ExitCode(ended) != 0:
+		return &exit{code: front.ExitCode(ended)}
+	case err == nil || ctx.Err() == nil:
 		return err
 	}
 	a.giveUp(ctx, c, ids[0]) // Ctrl-C at an srun ends its job
@@ -111,16 +110,16 @@ func (a *app) runJob(ctx context.Context, s slurm.Step) error {
 }
 
 // giveUp cancels the job of a caller who waits no longer.
-func (a *app) giveUp(ctx context.Context, c *client, id string) {
-	call(context.WithoutCancel(ctx), c, sluicev1.OperatorClient.CancelJob, &sluicev1.CancelJobRequest{Id: id, RequestId: requestID()})
+func (a *app) giveUp(ctx context.Context, c *client.Client, id string) {
+	c.CancelJob(context.WithoutCancel(ctx), &sluicev1.CancelJobRequest{Id: id})
 }
 
 // followLogs waits until a job has been started and shows what it writes until
 // it ends. A job that ends before has written nothing.
-func (a *app) followLogs(ctx context.Context, c *client, id string) error {
+func (a *app) followLogs(ctx context.Context, c *client.Client, id string) error {
 	started := false
-	err := a.repeat(ctx, c, func() error {
-		j, err := call(ctx, c, sluicev1.OperatorClient.GetJob, &sluicev1.GetJobRequest{Id: id})
+	err := c.Repeat(ctx, func() error {
+		j, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
 		if err != nil {
 			return err
 		}
@@ -128,7 +127,7 @@ func (a *app) followLogs(ctx context.Context, c *client, id string) error {
 			started = true
 			return errEnough
 		}
-		if gone(j) {
+		if front.Gone(j) {
 			return errEnough
 		}
 		return nil

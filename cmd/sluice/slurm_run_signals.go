@@ -7,6 +7,7 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
@@ -14,12 +15,12 @@ import (
 var passed = map[os.Signal]string{syscall.SIGUSR1: "USR1", syscall.SIGUSR2: "USR2"}
 
 // passSignals hands signals of this process on to the tasks of its job until stop is called.
-func (a *app) passSignals(ctx context.Context, c *client, id string) (stop func()) {
+func (a *app) passSignals(ctx context.Context, c *client.Client, id string) (stop func()) {
 	got := make(chan os.Signal, 8)
 	signal.Notify(got, syscall.SIGUSR1, syscall.SIGUSR2)
 	go func() {
 		for s := range got {
-			resp, err := call(ctx, c, sluicev1.OperatorClient.SignalJob, &sluicev1.SignalJobRequest{Id: id, Signal: passed[s], RequestId: requestID()})
+			resp, err := c.SignalJob(ctx, &sluicev1.SignalJobRequest{Id: id, Signal: passed[s]})
 			if err == nil && resp.GetReached() == 0 {
 				err = fmt.Errorf("no task of job %s runs", id)
 			}

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
@@ -46,7 +47,6 @@ func (a *app) salloc(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	id, err := a.keepPlace(ctx, slurm.Salloc, "interactive", s.JobOptions())
 	if err != nil {
 		return err
@@ -85,14 +85,14 @@ func salloced(err error) error {
 }
 
 // relinquish ends an allocation well, or else by force.
-func (a *app) relinquish(ctx context.Context, c *client, id string) {
+func (a *app) relinquish(ctx context.Context, c *client.Client, id string) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	quiet := *a
 	quiet.in, quiet.inTTY = strings.NewReader(""), false
 	code, err := quiet.visit(ctx, &sluicev1.JobCommand{Id: id, Argv: []string{"sh", "-c", `echo 0 > "$SLURM_TMPDIR/place"`}}, false)
 	if err != nil || code != 0 {
-		call(ctx, c, sluicev1.OperatorClient.CancelJob, &sluicev1.CancelJobRequest{Id: id, RequestId: requestID()})
+		c.CancelJob(ctx, &sluicev1.CancelJobRequest{Id: id})
 	}
 }
 

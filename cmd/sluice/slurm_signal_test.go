@@ -53,12 +53,11 @@ func TestSrunPassesSignalsOn(t *testing.T) {
 	f := newFake(t, "slurm")
 	env := frontOf(t, f).env
 	a := &app{in: strings.NewReader(""), out: io.Discard, err: io.Discard, env: func(k string) string { return env[k] }, now: time.Now}
-	a.remote.timeout = defaultTimeout
+	a.remote.Timeout = defaultTimeout
 	c, err := a.connect()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer c.Close()
 	defer a.passSignals(t.Context(), c, "105")()
 	if err := syscall.Kill(os.Getpid(), syscall.SIGUSR2); err != nil {
 		t.Fatal(err)

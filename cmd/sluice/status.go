@@ -29,10 +29,9 @@ func (a *app) status(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	name := func(s *sluicev1.Status) string { return s.GetCluster() }
 	get := func() (*sluicev1.Status, error) {
-		return call(ctx, c, sluicev1.OperatorClient.GetStatus, &sluicev1.GetStatusRequest{})
+		return c.GetStatus(ctx, &sluicev1.GetStatusRequest{})
 	}
 	if !a.view.watch {
 		s, err := get()
@@ -45,7 +44,7 @@ func (a *app) status(ctx context.Context) error {
 		a.view.format = "jsonl"
 	}
 	var last []byte
-	return a.repeat(ctx, c, func() error {
+	return c.Repeat(ctx, func() error {
 		s, err := get()
 		if err != nil {
 			return err

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -204,7 +204,7 @@ func seats(hosts []string) ([]seat, error) {
 	list, byName := make([]seat, len(hosts)), map[string]bool{}
 	for i, h := range hosts {
 		h = strings.TrimSpace(h)
-		if _, err := front.Addrs(h); err != nil || strings.ContainsRune(h, ',') {
+		if _, err := client.Addresses(h); err != nil || strings.ContainsRune(h, ',') {
 			return nil, usagef("%q is neither a name nor an address of a server", clean(h))
 		}
 		if _, port, err := net.SplitHostPort(h); err == nil && port != "" {

@@ -20,10 +20,9 @@ func targetVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
 			var currency string
 			return watchList(cmd.Context(), a, c, targetList(&currency), func() ([]*sluicev1.TargetStatus, error) {
-				resp, err := call(cmd.Context(), c, sluicev1.OperatorClient.ListTargets, &sluicev1.ListTargetsRequest{})
+				resp, err := c.ListTargets(cmd.Context(), &sluicev1.ListTargetsRequest{})
 				currency = resp.GetCurrency()
 				return resp.GetTargets(), err
 			})
@@ -45,8 +44,7 @@ func targetHistoryVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			h, err := call(cmd.Context(), c, sluicev1.OperatorClient.GetTargetHistory, &sluicev1.GetTargetHistoryRequest{Name: args[0], Days: days})
+			h, err := c.GetTargetHistory(cmd.Context(), &sluicev1.GetTargetHistoryRequest{Name: args[0], Days: days})
 			if err != nil {
 				return err
 			}
@@ -136,8 +134,7 @@ func explainTargetVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			e, err := call(cmd.Context(), c, sluicev1.OperatorClient.ExplainTarget, &sluicev1.ExplainTargetRequest{Name: args[0]})
+			e, err := c.ExplainTarget(cmd.Context(), &sluicev1.ExplainTargetRequest{Name: args[0]})
 			if err != nil {
 				return err
 			}

@@ -34,8 +34,7 @@ func tokenVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			r, err := call(cmd.Context(), c, sluicev1.OperatorClient.IssueToken, req)
+			r, err := c.IssueToken(cmd.Context(), req)
 			if err != nil {
 				return err
 			}

@@ -20,8 +20,7 @@ func tokenListVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			defer c.Close()
-			r, err := call(cmd.Context(), c, sluicev1.OperatorClient.ListTokens, &sluicev1.ListTokensRequest{})
+			r, err := c.ListTokens(cmd.Context(), &sluicev1.ListTokensRequest{})
 			if err != nil {
 				return err
 			}
@@ -78,7 +77,7 @@ func tokenRevokeVerb(a *app) *cobra.Command {
 				return err
 			}
 			defer c.Close()
-			r, err := call(cmd.Context(), c, sluicev1.OperatorClient.RevokeToken, &sluicev1.RevokeTokenRequest{Name: args[0], RequestId: requestID()})
+			r, err := c.RevokeToken(cmd.Context(), &sluicev1.RevokeTokenRequest{Name: args[0]})
 			if err != nil {
 				return err
 			}

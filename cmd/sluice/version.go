@@ -8,24 +8,20 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/cmd/sluice/preinit/release"
+	"github.com/sluice-project/sluice/cmd/sluice/release"
 	"github.com/sluice-project/sluice/scheduler/state"
 )
 
 // version is set by the release build. Package release knows what any other build is.
 var version string
 
-func buildVersion() string { return release.Of(version, stamped("")) }
+func buildVersion() string { return release.Version(version) }
 
-// stamped is what the toolchain wrote into the program: a setting such as vcs.revision,
-// or the version of the main module.
+// stamped is what the toolchain wrote into the program: a setting such as vcs.revision.
 func stamped(key string) string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return ""
-	}
-	if key == "" {
-		return info.Main.Version
 	}
 	return buildSetting(info, key)
 }

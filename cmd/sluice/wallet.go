@@ -119,8 +119,7 @@ func (a *app) policyTexts(ctx context.Context) ([]source, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer c.Close()
-	m, err := call(ctx, c, sluicev1.OperatorClient.ListPolicies, &sluicev1.ListPoliciesRequest{})
+	m, err := c.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{})
 	if err != nil {
 		return nil, err
 	}

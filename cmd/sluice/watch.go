@@ -6,33 +6,14 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/sluice-project/sluice/cmd/sluice/front"
-	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/wire"
 )
-
-// repeat calls fetch now and after every change, see front.Repeat.
-func (a *app) repeat(ctx context.Context, c *client, fetch func() error) error {
-	return front.Repeat(ctx, a.now, c.notice, c.listen, fetch)
-}
-
-// listen calls changed at every change that a server tells of, until the stream breaks.
-func (c *client) listen(ctx context.Context, changed func()) error {
-	return c.do(ctx, func(ctx context.Context, op sluicev1.OperatorClient) error {
-		stream, err := op.Watch(ctx, &sluicev1.WatchRequest{})
-		for err == nil {
-			if _, err = stream.Recv(); err == nil {
-				changed()
-			}
-		}
-		return err
-	})
-}
 
 // watchList shows a list once, or again after every change with --watch: a
 // redrawn table on a terminal, and for -o json and jsonl one line for each item
 // that is new or has changed.
-func watchList[T proto.Message](ctx context.Context, a *app, c *client, l list[T], fetch func() ([]T, error)) error {
+func watchList[T proto.Message](ctx context.Context, a *app, c *client.Client, l list[T], fetch func() ([]T, error)) error {
 	if !a.view.watch {
 		items, err := fetch()
 		if err != nil {
@@ -42,7 +23,7 @@ func watchList[T proto.Message](ctx context.Context, a *app, c *client, l list[T
 	}
 	lined := a.view.format == "json" || a.view.format == "jsonl"
 	last := make(map[string][]byte)
-	return a.repeat(ctx, c, func() error {
+	return c.Repeat(ctx, func() error {
 		items, err := fetch()
 		if err != nil {
 			return err

@@ -116,7 +116,7 @@ func appendMap(b []byte, fd protoreflect.FieldDescriptor, entries protoreflect.M
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = appendString(b, k.String())
+		b = AppendString(b, k.String())
 		b = append(b, ':')
 		b = appendValue(b, fd.MapValue(), entries.Get(k))
 	}
@@ -130,14 +130,14 @@ func appendValue(b []byte, fd protoreflect.FieldDescriptor, v protoreflect.Value
 	case protoreflect.BoolKind:
 		return strconv.AppendBool(b, v.Bool())
 	case protoreflect.StringKind:
-		return appendString(b, v.String())
+		return AppendString(b, v.String())
 	case protoreflect.BytesKind:
 		b = append(b, '"')
 		b = base64.StdEncoding.AppendEncode(b, v.Bytes())
 		return append(b, '"')
 	case protoreflect.EnumKind:
 		if ev := fd.Enum().Values().ByNumber(v.Enum()); ev != nil {
-			return appendString(b, strings.ToLower(string(ev.Name())))
+			return AppendString(b, strings.ToLower(string(ev.Name())))
 		}
 		return strconv.AppendInt(b, int64(v.Enum()), 10) // newer than this program
 	case protoreflect.Int32Kind, protoreflect.Sint32Kind, protoreflect.Sfixed32Kind,
@@ -161,9 +161,9 @@ func appendFloat(b []byte, f float64, bits int) []byte {
 
 const hexDigits = "0123456789abcdef"
 
-// appendString quotes s. Bytes that are not UTF-8 become U+FFFD; the two line
+// AppendString quotes s. Bytes that are not UTF-8 become U+FFFD; the two line
 // separators are escaped because old JavaScript ends a string at them.
-func appendString(b []byte, s string) []byte {
+func AppendString(b []byte, s string) []byte {
 	b = append(b, '"')
 	start := 0
 	for i := 0; i < len(s); {

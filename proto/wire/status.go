@@ -3,7 +3,6 @@ package wire
 import (
 	"context"
 	"errors"
-	"net/http"
 	"strings"
 	"time"
 
@@ -18,20 +17,19 @@ import (
 // an answer of ours is told from one that gRPC made up on the way.
 const ErrorDomain = "sluice"
 
-// kinds is the one table between our kinds, gRPC and HTTP.
+// kinds is the one table between our kinds and gRPC.
 var kinds = [...]struct {
 	reason string
 	code   codes.Code
-	http   int
 }{
-	workload.Internal:    {"INTERNAL", codes.Internal, http.StatusInternalServerError},
-	workload.Invalid:     {"INVALID", codes.InvalidArgument, http.StatusBadRequest},
-	workload.NotFound:    {"NOT_FOUND", codes.NotFound, http.StatusNotFound},
-	workload.Conflict:    {"CONFLICT", codes.Aborted, http.StatusConflict},
-	workload.Unavailable: {"UNAVAILABLE", codes.Unavailable, http.StatusServiceUnavailable},
-	workload.NotLeader:   {"NOT_LEADER", codes.Unavailable, http.StatusServiceUnavailable},
-	workload.Denied:      {"DENIED", codes.PermissionDenied, http.StatusForbidden},
-	workload.Exhausted:   {"EXHAUSTED", codes.ResourceExhausted, http.StatusTooManyRequests},
+	workload.Internal:    {"INTERNAL", codes.Internal},
+	workload.Invalid:     {"INVALID", codes.InvalidArgument},
+	workload.NotFound:    {"NOT_FOUND", codes.NotFound},
+	workload.Conflict:    {"CONFLICT", codes.Aborted},
+	workload.Unavailable: {"UNAVAILABLE", codes.Unavailable},
+	workload.NotLeader:   {"NOT_LEADER", codes.Unavailable},
+	workload.Denied:      {"DENIED", codes.PermissionDenied},
+	workload.Exhausted:   {"EXHAUSTED", codes.ResourceExhausted},
 }
 
 // ToStatus turns an error into the gRPC error that carries its kind, text and
@@ -155,26 +153,6 @@ func knownKind(k workload.Kind) workload.Kind {
 	return workload.Internal
 }
 
-// HTTPStatus returns the status that a REST answer carries for an error, ours
-// or gRPC's; 200 for nil. A request without a valid token is 401, one with a
-// token that may not do this 403.
-func HTTPStatus(err error) int {
-	if err == nil {
-		return http.StatusOK
-	}
-	if st, ok := statusIn(err); ok {
-		switch st.Code() {
-		case codes.Unauthenticated:
-			return http.StatusUnauthorized
-		case codes.Unimplemented:
-			return http.StatusNotImplemented
-		case codes.DeadlineExceeded:
-			return http.StatusGatewayTimeout
-		}
-	}
-	return kinds[knownKind(workload.KindOf(FromStatus(err)))].http
-}
-
 // ErrorKinds are the words that ErrorJSON has for kinds.
 func ErrorKinds() []string {
 	out := make([]string, len(kinds))
@@ -189,10 +167,10 @@ func ErrorKinds() []string {
 func ErrorJSON(err error) []byte {
 	err = FromStatus(err)
 	b := append([]byte(nil), `{"error":{"kind":`...)
-	b = appendString(b, strings.ToLower(kinds[knownKind(workload.KindOf(err))].reason))
+	b = AppendString(b, strings.ToLower(kinds[knownKind(workload.KindOf(err))].reason))
 	b = append(b, `,"text":`...)
-	b = appendString(b, err.Error())
+	b = AppendString(b, err.Error())
 	b = append(b, `,"next":`...)
-	b = appendString(b, workload.NextOf(err))
+	b = AppendString(b, workload.NextOf(err))
 	return append(b, "}}"...)
 }

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-project/sluice/proto/gateway"
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -73,7 +73,7 @@ func (h *Handler) allocation(w http.ResponseWriter, r *http.Request) {
 	until := h.o.Core.View().At.Time().UTC()
 	q, err := readAllocation(r.URL.Query(), until)
 	if err != nil {
-		writeError(w, wire.HTTPStatus(err), err)
+		writeError(w, gateway.HTTPStatus(err), err)
 		return
 	}
 	req := &sluicev1.GetBooksRequest{From: q.from.AddDate(0, 0, -1).Format(time.DateOnly), To: q.to.AddDate(0, 0, 1).Format(time.DateOnly), By: []string{"use", q.clock()}}
@@ -84,7 +84,7 @@ func (h *Handler) allocation(w http.ResponseWriter, r *http.Request) {
 	}
 	books, err := h.client.GetBooks(behind(r), req)
 	if err != nil {
-		writeError(w, wire.HTTPStatus(err), err)
+		writeError(w, gateway.HTTPStatus(err), err)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

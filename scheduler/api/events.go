@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/sluice-project/sluice/proto/gateway"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 )
@@ -23,12 +24,12 @@ func (h *Handler) events(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	stream, err := h.client.Watch(ctx, &sluicev1.WatchRequest{})
 	if err != nil {
-		writeError(w, wire.HTTPStatus(err), err)
+		writeError(w, gateway.HTTPStatus(err), err)
 		return
 	}
 	first, err := stream.Recv()
 	if err != nil {
-		writeError(w, wire.HTTPStatus(err), err)
+		writeError(w, gateway.HTTPStatus(err), err)
 		return
 	}
 	w.Header().Set("Content-Type", "text/event-stream")

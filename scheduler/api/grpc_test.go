@@ -9,8 +9,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 
+	"github.com/sluice-project/sluice/proto/gateway"
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -42,7 +42,7 @@ func TestListenersAreGuarded(t *testing.T) {
 	}
 	defer conn.Close()
 	client := sluicev1.NewOperatorClient(conn)
-	if _, err := client.GetStatus(t.Context(), &sluicev1.GetStatusRequest{}); wire.HTTPStatus(err) != 401 {
+	if _, err := client.GetStatus(t.Context(), &sluicev1.GetStatusRequest{}); gateway.HTTPStatus(err) != 401 {
 		t.Errorf("nobody: %v", err)
 	}
 	ctx := metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer "+text)

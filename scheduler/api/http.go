@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
+	"github.com/sluice-project/sluice/proto/gateway"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/identity"
@@ -78,8 +79,8 @@ func NewHandler(o Options) (*Handler, error) {
 		return nil, err
 	}
 	h.pages.below(o.Path)
-	gateway := runtime.NewServeMux(
-		runtime.WithMarshalerOption(runtime.MIMEWildcard, wire.GatewayMarshaler{}),
+	rest := runtime.NewServeMux(
+		runtime.WithMarshalerOption(runtime.MIMEWildcard, gateway.Marshaler{}),
 		// Authorization is passed on by the gateway itself; nothing else of a
 		// request may become metadata.
 		runtime.WithIncomingHeaderMatcher(func(string) (string, bool) { return "", false }),
@@ -88,12 +89,12 @@ func NewHandler(o Options) (*Handler, error) {
 		}),
 		runtime.WithOutgoingHeaderMatcher(func(string) (string, bool) { return "", false }),
 		runtime.WithErrorHandler(func(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, _ *http.Request, err error) {
-			writeError(w, wire.HTTPStatus(err), plainer(err))
+			writeError(w, gateway.HTTPStatus(err), plainer(err))
 		}),
 		runtime.WithRoutingErrorHandler(routingError),
 		runtime.WithDisablePathLengthFallback(),
 	)
-	if err := errors.Join(sluicev1.RegisterOperatorHandler(context.Background(), gateway, l.conn), sluicev1.RegisterClusterHandler(context.Background(), gateway, l.conn)); err != nil {
+	if err := errors.Join(gateway.RegisterOperatorHandler(context.Background(), rest, l.conn), gateway.RegisterClusterHandler(context.Background(), rest, l.conn)); err != nil {
 		return nil, err
 	}
 	mux := http.NewServeMux()
@@ -103,7 +104,7 @@ func NewHandler(o Options) (*Handler, error) {
 	}
 	on("GET /healthz", http.HandlerFunc(h.healthy))
 	on("GET /readyz", http.HandlerFunc(h.ready))
-	on("/api/", h.people(h.sent.short(gateway)))
+	on("/api/", h.people(h.sent.short(rest)))
 	on("GET /api/openapi.json", h.people(h.sent.short(&openAPI{core: o.Core, path: o.Path})))
 	on("GET /api/v1/events", h.people(http.HandlerFunc(h.events)))
 	on("GET /api/v1/cluster/snapshot", h.people(http.HandlerFunc(h.snapshot)))
@@ -156,7 +157,7 @@ func guarded(next http.Handler) http.Handler {
 			return
 		}
 		if r.Body != nil && r.Body != http.NoBody {
-			r.Body = http.MaxBytesReader(w, r.Body, wire.MaxBody)
+			r.Body = http.MaxBytesReader(w, r.Body, gateway.MaxBody)
 			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout)) // not all writers can
 		}
 		next.ServeHTTP(w, r)
@@ -170,7 +171,7 @@ func (h *Handler) people(next http.Handler) http.Handler {
 		bySession(r)
 		release, err := h.o.Guard.Take(tokenOf(r), addressOf(r))
 		if err != nil {
-			writeError(w, wire.HTTPStatus(err), err)
+			writeError(w, gateway.HTTPStatus(err), err)
 			return
 		}
 		defer release()
@@ -180,7 +181,7 @@ func (h *Handler) people(next http.Handler) http.Handler {
 			r.Body = body
 		}
 		if _, err := h.person(r); err != nil {
-			if code := wire.HTTPStatus(err); code == http.StatusServiceUnavailable {
+			if code := gateway.HTTPStatus(err); code == http.StatusServiceUnavailable {
 				writeError(w, code, err) // nothing is wrong with the token: who asks again will be let in
 				return
 			}
@@ -197,7 +198,7 @@ func (h *Handler) counted(next http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		release, err := h.o.Guard.Take("", addressOf(r))
 		if err != nil {
-			writeError(w, wire.HTTPStatus(err), err)
+			writeError(w, gateway.HTTPStatus(err), err)
 			return
 		}
 		defer release()

@@ -5,15 +5,13 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/deploy/tools/released"
-	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/identity"
 )
 
 // TestReleasedMetrics keeps names, kinds and labels of metrics for the boards and alerts
 // that ask for them. deploy/tools/released/record wrote them down from a running release.
 func TestReleasedMetrics(t *testing.T) {
-	s := serve(t)
-	s.feedFaults = []*sluicev1.FeedFault{{Feed: "kas", Text: "refused", AgeMs: 90_000}}
+	s := hall(t)
 	_, body, _ := s.do("GET", "/metrics", identity.Viewer, "")
 	released.Each(t, func(t *testing.T, r released.Release) { holdMetrics(t, string(r.Read(t, "metrics.txt")), body) })
 }

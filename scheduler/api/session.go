@@ -14,6 +14,7 @@ import (
 
 	"google.golang.org/grpc/metadata"
 
+	"github.com/sluice-project/sluice/proto/gateway"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/identity"
@@ -186,7 +187,7 @@ func (h *Handler) logout(w http.ResponseWriter, r *http.Request) {
 	if _, err := h.client.EndLogin(ctx, &sluicev1.EndLoginRequest{}); err != nil {
 		err = wire.FromStatus(err)
 		if kind := workload.KindOf(err); kind != workload.Denied && kind != workload.Invalid { // else it was over already
-			writeError(w, wire.HTTPStatus(err), err)
+			writeError(w, gateway.HTTPStatus(err), err)
 			return
 		}
 	}
@@ -201,6 +202,6 @@ var loginPage = template.Must(template.New("login").Parse(`<!doctype html>
 
 func (h *Handler) loginError(w http.ResponseWriter, err error) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	w.WriteHeader(wire.HTTPStatus(err))
+	w.WriteHeader(gateway.HTTPStatus(err))
 	_ = loginPage.Execute(w, struct{ Text, Next, Page string }{err.Error(), workload.NextOf(err), h.o.Path}) // who has gone needs no answer
 }

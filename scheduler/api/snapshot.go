@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/sluice-project/sluice/proto/gateway"
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -28,7 +28,7 @@ func (h *Handler) snapshot(w http.ResponseWriter, r *http.Request) {
 		m, err = stream.Recv()
 	}
 	if err != nil {
-		writeError(w, wire.HTTPStatus(err), err)
+		writeError(w, gateway.HTTPStatus(err), err)
 		return
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")

@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/grpc/status"
 
-	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/proto/gateway"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/pattern"
 )
@@ -27,7 +27,7 @@ func plainer(err error) error {
 		return workload.Errorf(workload.Invalid, "%s: %s is not %s", m[1], m[3], want).Hint("GET /api/openapi.json lists every field")
 	}
 	if strings.Contains(text, "http: request body too large") {
-		return workload.Errorf(workload.Invalid, "the request is larger than %d MiB", wire.MaxBody>>20)
+		return workload.Errorf(workload.Invalid, "the request is larger than %d MiB", gateway.MaxBody>>20)
 	}
 	return err
 }

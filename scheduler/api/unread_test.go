@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/proto/gateway"
 	"github.com/sluice-project/sluice/scheduler/identity"
 )
 
@@ -15,7 +15,7 @@ func TestWhatCannotBeReadIsSaidInWords(t *testing.T) {
 		{"GET", "/api/v1/jobs?limit=ten", "", `limit: \"ten\" is not a whole number`},
 		{"GET", "/api/v1/jobs?limit=99999999999999999999", "", "is not in the range of its field"},
 		{"GET", "/api/v1/jobs?all=perhaps", "", `all: \"perhaps\" is not true or false`},
-		{"POST", "/api/v1/policies/plan", strings.Repeat("a", wire.MaxBody+1), "the request is larger than 2 MiB"},
+		{"POST", "/api/v1/policies/plan", strings.Repeat("a", gateway.MaxBody+1), "the request is larger than 2 MiB"},
 	} {
 		code, body, _ := s.do(c.method, c.path, identity.Admin, c.body)
 		if code != http.StatusBadRequest || !strings.Contains(body, c.want) {

@@ -1,38 +1,31 @@
-// Package front answers as Slurm's tools do. People type them and their programs call them
-// by the thousand, so what it imports is initialised within the time that Slurm's own take:
-// the vocabulary, the reading of documents and a client without gRPC. The whole program
-// answers to them with it, and so does sluice-slurm, which has nothing else.
+// Package front answers as Slurm's tools do. The program sluice answers with it, and so does
+// sluice-slurm, which starts sooner as it imports little else.
 package front
 
 import (
 	"context"
-	"crypto/rand"
 	"io"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
 // World is what the tools may use of what is around them.
 type World struct {
-	In            io.Reader
-	Out, Err      io.Writer
-	InTTY, ErrTTY bool
-	Env           func(string) string
-	Environ       func() []string // nil: the process's
-	Now           func() time.Time
-	Version       func() string
-	Alone         bool // the process is nothing but this call
-	// Own is called before what lasts or asks a person, in a process that answers more than
-	// one call: it does not return, and a process of its own answers this one. nil elsewhere.
-	Own func()
-	// Lines are connections that outlast the call; nil where none does.
-	Lines *Lines
+	In       io.Reader
+	Out, Err io.Writer
+	InTTY    bool
+	Env      func(string) string
+	Now      func() time.Time
+	Version  string // of Sluice
+	// Connect returns the client of the servers. The world keeps it, and closes it.
+	Connect func() (*client.Client, error)
 	// Pin finds the digest that an image's tag names now.
 	Pin func(ctx context.Context, image string) (string, error)
 	// Other is the tool of this call where this package has none of its name. An error with
@@ -48,23 +41,13 @@ type app struct {
 	env      func(string) string
 	now      func() time.Time
 	typed    []string // the tool and its words
-	line     *client  // to the servers, of a tool that keeps it
-	keeps    bool
 }
 
 func newApp(w World) *app {
 	return &app{world: w, in: w.In, out: w.Out, err: w.Err, env: w.Env, now: w.Now}
 }
 
-func (a *app) version() string { return a.world.Version() }
-
-func (a *app) own() { a.world.own() }
-
-func (w World) own() {
-	if w.Own != nil {
-		w.Own()
-	}
-}
+func (a *app) connect() (*client.Client, error) { return a.world.Connect() }
 
 // Has reports whether this package answers as a tool.
 func Has(name string) bool { return slurmTools()[name] != nil }
@@ -87,7 +70,6 @@ func Input(w World, file string, script []byte, options, args []string) (slurm.I
 // array.
 func Submit(ctx context.Context, w World, j slurm.Job) ([]string, error) {
 	a := newApp(w)
-	defer a.keepLine()()
 	c, err := a.connect()
 	if err != nil {
 		return nil, err
@@ -100,7 +82,6 @@ func Submit(ctx context.Context, w World, j slurm.Job) ([]string, error) {
 // its own. Its errors are srun's.
 func Confirm(ctx context.Context, w World, typed string) (string, error) {
 	a := newApp(w)
-	defer a.keepLine()()
 	refs := slurm.JobRefs(typed)
 	jobs, err := a.slurmJobs(ctx, everyJob(), refs...)
 	if err != nil {
@@ -156,38 +137,14 @@ func first2(a, b int64) int64 {
 	return b
 }
 
-// requestID names one submission, so that a repeat after a lost answer is not a
-// second job.
-func requestID() string { return "cli-" + rand.Text() }
-
-// gone tells whether a job has ended and its processes with it. One that was cancelled
-// may still save what the next of a chain will read.
-func gone(j *sluicev1.Job) bool {
-	n := len(j.GetAttempts())
-	return workload.Phase(j.GetPhase()).Final() && (n == 0 || workload.AttemptPhase(j.GetAttempts()[n-1].GetPhase()).Final())
+func (a *app) hold(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+	return c.HoldJob(ctx, &sluicev1.HoldJobRequest{Id: id})
 }
 
-// jobExit gives the job's own exit code; a job that failed or was cancelled
-// without one exits 1.
-func jobExit(j *sluicev1.Job) int {
-	code := int(j.GetExitCode())
-	switch {
-	case workload.Phase(j.GetPhase()) == workload.Succeeded:
-		return 0
-	case code <= 0 || code > 255:
-		return exitFailed
-	}
-	return code
+func (a *app) release(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+	return c.ReleaseJob(ctx, &sluicev1.ReleaseJobRequest{Id: id})
 }
 
-func (a *app) hold(ctx context.Context, c *client, id string) (*sluicev1.Job, error) {
-	return call(ctx, c, sluicev1.OperatorClient.HoldJob, &sluicev1.HoldJobRequest{Id: id, RequestId: requestID()})
-}
-
-func (a *app) release(ctx context.Context, c *client, id string) (*sluicev1.Job, error) {
-	return call(ctx, c, sluicev1.OperatorClient.ReleaseJob, &sluicev1.ReleaseJobRequest{Id: id, RequestId: requestID()})
-}
-
-func (a *app) requeue(ctx context.Context, c *client, id string, hold bool) (*sluicev1.Job, error) {
-	return call(ctx, c, sluicev1.OperatorClient.RequeueJob, &sluicev1.RequeueJobRequest{Id: id, RequestId: requestID(), Hold: hold})
+func (a *app) requeue(ctx context.Context, c *client.Client, id string, hold bool) (*sluicev1.Job, error) {
+	return c.RequeueJob(ctx, &sluicev1.RequeueJobRequest{Id: id, Hold: hold})
 }

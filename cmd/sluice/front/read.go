@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
-	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/unicode"
@@ -23,11 +21,6 @@ func (a *app) readDocument(file string) ([]byte, error) { return Read(a.world, f
 func Read(w World, file string, limit int64) ([]byte, error) {
 	in := w.In
 	if file != "-" {
-		if w.Own != nil { // a link to /dev/stdin means the caller's
-			if real, err := filepath.EvalSymlinks(file); err == nil && (strings.HasPrefix(real, "/dev/") || strings.HasPrefix(real, "/proc/")) {
-				w.own()
-			}
-		}
 		f, err := os.Open(file)
 		if err != nil {
 			kind := workload.Invalid
@@ -42,7 +35,6 @@ func Read(w World, file string, limit int64) ([]byte, error) {
 		}
 		in = f
 	} else if w.InTTY {
-		w.own()
 		fmt.Fprintln(w.Err, "reading the document from the terminal; end it with Ctrl-D")
 	}
 	// What Windows calls Unicode says so by the mark at its beginning.

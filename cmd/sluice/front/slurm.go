@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
@@ -44,7 +44,6 @@ func slurmOptions() map[string][]slurmOption {
 
 // slurm runs one tool. Slurm's tools end with 1 on every error of their own.
 func (a *app) slurm(ctx context.Context, name string, args []string) error {
-	defer a.keepLine()()
 	a.typed = append([]string{name}, args...)
 	if slices.Equal(args, []string{"--version"}) || slices.Equal(args, []string{"-V"}) {
 		fmt.Fprintln(a.out, slurmVersion)
@@ -83,30 +82,14 @@ func (a *app) slurm(ctx context.Context, name string, args []string) error {
 
 // slurmInput describes the submission of a script from here.
 func (a *app) slurmInput(file string, script []byte, options, args []string) (slurm.Input, error) {
-	dir, err := a.dir()
+	dir, err := os.Getwd()
 	if err != nil {
 		return slurm.Input{}, err
 	}
-	environ := os.Environ
-	if a.world.Environ != nil {
-		environ = a.world.Environ
-	}
-	in := slurm.Input{File: file, Command: file, Script: script, Options: options, Args: args, Env: environ(), Dir: dir, Now: a.now()}
+	in := slurm.Input{File: file, Command: file, Script: script, Options: options, Args: args, Env: os.Environ(), Dir: dir, Now: a.now()}
 	in.Host, _ = os.Hostname()
 	in.User, in.Umask = callerName(), Umask()
 	return in, nil
-}
-
-// dir is the folder of the call by the name that its shell has for it, as os.Getwd finds it
-// for a whole process.
-func (a *app) dir() (string, error) {
-	if named := a.env("PWD"); filepath.IsAbs(named) {
-		here, err := os.Stat(".")
-		if there, err2 := os.Stat(named); err == nil && err2 == nil && os.SameFile(here, there) {
-			return named, nil
-		}
-	}
-	return os.Getwd()
 }
 
 // Umask is that of this process, octal.
@@ -126,7 +109,7 @@ func (a *app) warnSlurm(j slurm.Job) {
 // fitSlurm puts what the cluster has in the place of what the script could only
 // name: models for the type of GPU, jobs for an array, and a tenant for the
 // account.
-func (a *app) fitSlurm(ctx context.Context, c *client, j *slurm.Job) error {
+func (a *app) fitSlurm(ctx context.Context, c *client.Client, j *slurm.Job) error {
 	if len(j.Parts) > 0 {
 		if err := a.fitParts(ctx, c, j); err != nil {
 			return err
@@ -157,11 +140,11 @@ func (a *app) fitSlurm(ctx context.Context, c *client, j *slurm.Job) error {
 
 // fitGPUs settles which models the script means, and, where it does not say,
 // over how many nodes its GPUs spread or how many a whole node has.
-func (a *app) fitGPUs(ctx context.Context, c *client, j *slurm.Job) error {
+func (a *app) fitGPUs(ctx context.Context, c *client.Client, j *slurm.Job) error {
 	if j.GPUType == "" && j.Constraint == "" && !j.Whole && (!j.Spreads || j.Spec.Gang.GPUs == 1) {
 		return nil
 	}
-	resp, err := call(ctx, c, sluicev1.OperatorClient.ListGpus, &sluicev1.ListGpusRequest{})
+	resp, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{})
 	if err != nil {
 		return err
 	}
@@ -275,9 +258,9 @@ func (f fleetGPUs) shape(j slurm.Job) string {
 // actAs has a script run as the person who hands it in, as under Slurm, where
 // the tenant's policy lists that name; elsewhere it runs under the tenant's own
 // account. It reports whether there is such a tenant.
-func (a *app) actAs(ctx context.Context, c *client, j *slurm.Job) (found bool, err error) {
+func (a *app) actAs(ctx context.Context, c *client.Client, j *slurm.Job) (found bool, err error) {
 	tenant := j.Spec.Default().Tenant
-	resp, err := call(ctx, c, sluicev1.OperatorClient.ListPolicies, &sluicev1.ListPoliciesRequest{Kind: string(config.KindTenant), Name: string(tenant)})
+	resp, err := c.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{Kind: string(config.KindTenant), Name: string(tenant)})
 	if err != nil && workload.KindOf(err) != workload.NotFound && workload.KindOf(err) != workload.Denied {
 		return false, err
 	}

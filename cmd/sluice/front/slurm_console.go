@@ -8,14 +8,13 @@ import (
 	"strings"
 	"time"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
 // scontrolLines asks for one command after the other, as scontrol does that is given none.
 func (a *app) scontrolLines(ctx context.Context) error {
-	a.own()
 	lines, last, failed := bufio.NewScanner(a.in), []string(nil), false
 	for {
 		fmt.Fprint(a.out, "scontrol: ")
@@ -53,9 +52,8 @@ func (a *app) scontrolPing(ctx context.Context, given slurmGiven) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	began := time.Now()
-	s, err := call(ctx, c, sluicev1.OperatorClient.GetStatus, &sluicev1.GetStatusRequest{})
+	s, err := c.GetStatus(ctx, &sluicev1.GetStatusRequest{})
 	if err != nil {
 		return err
 	}
@@ -87,7 +85,6 @@ func (a *app) scontrolWait(ctx context.Context, words []string) error {
 	if err := checkJobs("scontrol", refs); err != nil {
 		return err
 	}
-	a.own()
 	for told := false; ; told = true {
 		jobs, err := a.slurmJobs(ctx, everyJob(), refs...)
 		if err != nil {

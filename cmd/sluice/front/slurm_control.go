@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -130,7 +131,6 @@ func (a *app) scontrolJobs(ctx context.Context, verb string, args []string) erro
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	var failed []error
 	do := func(typed string, wanted func(slurmJob) bool) {
 		found := false
@@ -153,7 +153,7 @@ func (a *app) scontrolJobs(ctx context.Context, verb string, args []string) erro
 	return errors.Join(failed...)
 }
 
-func (a *app) scontrolJob(ctx context.Context, c *client, verb string, j slurmJob) error {
+func (a *app) scontrolJob(ctx context.Context, c *client.Client, verb string, j slurmJob) error {
 	var err error
 	switch verb {
 	case "hold", "holdu", "uhold":

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -69,7 +69,7 @@ func waitsFor(j slurm.Job, jobs []slurmJob) []workload.After {
 	}
 	n := len(out)
 	for _, o := range jobs {
-		if !gone(o.Job) && o.name() == j.Spec.Run.Env["SLURM_JOB_NAME"] && o.user() == j.Spec.Run.Env["SLURM_JOB_USER"] {
+		if !Gone(o.Job) && o.name() == j.Spec.Run.Env["SLURM_JOB_NAME"] && o.user() == j.Spec.Run.Env["SLURM_JOB_USER"] {
 			out = append(out, workload.After{Job: o.GetId(), On: workload.OnEnd, Way: j.SingletonWay})
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 

@@ -4,7 +4,8 @@ import (
 	"context"
 	"slices"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
 // Of nodes the servers tell how many devices a job can be given now. One that a person keeps
@@ -17,7 +18,7 @@ func mayHaveGPUs(n *sluicev1.Node) bool {
 }
 
 // addDrained asks for the devices of nodes that may be drained: of few by name, of many at once.
-func (a *app) addDrained(ctx context.Context, c *client, nodes []slurmNode) ([]slurmNode, error) {
+func (a *app) addDrained(ctx context.Context, c *client.Client, nodes []slurmNode) ([]slurmNode, error) {
 	var asked []string
 	for _, n := range nodes {
 		if mayHaveGPUs(n.Node) {
@@ -29,7 +30,7 @@ func (a *app) addDrained(ctx context.Context, c *client, nodes []slurmNode) ([]s
 	}
 	var gpus []*sluicev1.Gpu
 	for _, node := range asked {
-		resp, err := call(ctx, c, sluicev1.OperatorClient.ListGpus, &sluicev1.ListGpusRequest{Node: node})
+		resp, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{Node: node})
 		if err != nil {
 			return nil, err
 		}

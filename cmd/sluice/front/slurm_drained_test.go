@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
 // A node that no job can be given is drained where it has GPUs, and none of Slurm's where it has not.

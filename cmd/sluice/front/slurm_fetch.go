@@ -4,7 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
@@ -18,12 +18,11 @@ func (a *app) slurmJobs(ctx context.Context, req *sluicev1.ListJobsRequest, refs
 	if err != nil {
 		return nil, err
 	}
-	defer c.Close()
 	req.Specs = true
 	for _, ref := range refs {
 		req.Ids = append(req.Ids, ref.Whole())
 	}
-	resp, err := call(ctx, c, sluicev1.OperatorClient.ListJobs, req)
+	resp, err := c.ListJobs(ctx, req)
 	jobs := make([]slurmJob, 0, len(resp.GetJobs()))
 	for _, m := range resp.GetJobs() {
 		j := newSlurmJob(m, a.now())
@@ -36,9 +35,6 @@ func (a *app) slurmJobs(ctx context.Context, req *sluicev1.ListJobsRequest, refs
 
 // specOf reads what a job asks for. One that was not submitted by us reads the same.
 func specOf(j *sluicev1.Job) workload.Spec {
-	if s, ok := readSpec(j.GetSpec()); ok {
-		return s
-	}
 	var s workload.Spec
 	if j.GetSpec() == "" || json.Unmarshal([]byte(j.GetSpec()), &s) != nil {
 		s, _ = config.ParseJob("job", []byte(j.GetSpecYaml()))

@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"testing"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -89,7 +89,7 @@ func (a *app) printSlurmDocument(given slurmGiven, tool, key string, items []obj
 		"plugin":  object{"type": "", "name": "", "data_parser": "data_parser/" + slurmForm, "accounting_storage": "accounting_storage/sluice"},
 		"command": a.typed,
 		"client":  object{"source": "", "user": callerName(), "group": accountOf(callerName()).group},
-		"slurm":   object{"version": object{"major": "25", "micro": "0", "minor": "05"}, "release": "sluice " + a.version(), "cluster": slurmPartition},
+		"slurm":   object{"version": object{"major": "25", "micro": "0", "minor": "05"}, "release": "sluice " + a.world.Version, "cluster": slurmPartition},
 	}}
 	if tool != "sacct" && tool != "sinfo" && key != "pings" {
 		document["last_update"] = stampOf(a.now().UnixMilli())

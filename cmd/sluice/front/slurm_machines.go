@@ -5,18 +5,19 @@ import (
 	"fmt"
 	"strconv"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
 // fitMachines gives a script that names its tasks but no nodes as many nodes as the
 // processors and memory of those tasks need, as Slurm does.
-func (a *app) fitMachines(ctx context.Context, c *client, j *slurm.Job) error {
+func (a *app) fitMachines(ctx context.Context, c *client.Client, j *slurm.Job) error {
 	processors := j.Processors()
 	if !j.Spreads || processors <= 1 {
 		return nil
 	}
-	resp, err := call(ctx, c, sluicev1.OperatorClient.ListNodes, &sluicev1.ListNodesRequest{})
+	resp, err := c.ListNodes(ctx, &sluicev1.ListNodesRequest{})
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,7 @@ package front
 import (
 	"testing"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
 // What is busy of a machine follows its GPUs, as nothing else of it is given out.

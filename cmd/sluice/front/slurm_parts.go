@@ -7,9 +7,12 @@ import (
 	"strconv"
 	"strings"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
+
+	"google.golang.org/protobuf/proto"
 )
 
 // A job of unlike parts is one job here. Lists have a line for each part, as Slurm's do, and
@@ -53,9 +56,8 @@ func (j slurmJob) only(n int) slurmJob {
 		}
 	}
 	one.spec.Gang.GPUs, one.spec.Gang.PerNode = gpus, p.Seats[0].GPUs
-	m := *j.Job
-	m.Gpus = int64(gpus)
-	one.Job = &m
+	one.Job = proto.CloneOf(j.Job)
+	one.Gpus = int64(gpus)
 	return one
 }
 
@@ -110,7 +112,7 @@ func wholly(tool string, refs []slurm.JobRef) error {
 }
 
 // fitParts fits each part of a job to the fleet, and joins them by what its nodes have.
-func (a *app) fitParts(ctx context.Context, c *client, j *slurm.Job) error {
+func (a *app) fitParts(ctx context.Context, c *client.Client, j *slurm.Job) error {
 	for i := range j.Parts {
 		if err := a.fitMachines(ctx, c, &j.Parts[i]); err != nil {
 			return err
@@ -119,7 +121,7 @@ func (a *app) fitParts(ctx context.Context, c *client, j *slurm.Job) error {
 			return err
 		}
 	}
-	resp, err := call(ctx, c, sluicev1.OperatorClient.ListGpus, &sluicev1.ListGpusRequest{})
+	resp, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{})
 	if err != nil {
 		return err
 	}

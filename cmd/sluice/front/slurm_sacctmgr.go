@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -161,8 +161,7 @@ func (a *app) tenants(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer c.Close()
-	resp, err := call(ctx, c, sluicev1.OperatorClient.ListPolicies, &sluicev1.ListPoliciesRequest{Kind: string(config.KindTenant)})
+	resp, err := c.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{Kind: string(config.KindTenant)})
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,8 @@ import (
 	"strings"
 	"sync"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -107,9 +108,6 @@ func (a *app) scancel(ctx context.Context, args []string) error {
 	case len(want.refs) == 0 && !filters:
 		return workload.Errorf(workload.Invalid, "scancel: No job identification provided").Hint("scancel JOB...")
 	}
-	if given.has("interactive") {
-		a.own()
-	}
 	jobs, err := a.slurmJobs(ctx, everyJob(), want.refs...)
 	if err != nil {
 		return err
@@ -121,7 +119,6 @@ func (a *app) scancel(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	var failed []error
 	for _, ref := range want.refs {
 		if !slices.ContainsFunc(jobs, func(j slurmJob) bool { return j.is(ref) }) {
@@ -188,14 +185,14 @@ func atOnce(from, to int, do func(int)) {
 
 // scancelJob asks for no job that the server has shown to be somebody else's: there may be
 // thousands.
-func (a *app) scancelJob(ctx context.Context, c *client, j slurmJob, signals []*sluicev1.SignalJobRequest) error {
+func (a *app) scancelJob(ctx context.Context, c *client.Client, j slurmJob, signals []*sluicev1.SignalJobRequest) error {
 	if j.GetWithheld() {
 		return workload.Errorf(workload.Denied, "%s", slurmDenied)
 	}
 	if signals != nil {
 		return a.signalJob(ctx, c, j, signals)
 	}
-	_, err := call(ctx, c, sluicev1.OperatorClient.CancelJob, &sluicev1.CancelJobRequest{Id: j.GetId(), RequestId: requestID()})
+	_, err := c.CancelJob(ctx, &sluicev1.CancelJobRequest{Id: j.GetId()})
 	if workload.KindOf(err) == workload.NotFound { // it has ended since it was listed, and is forgotten
 		return nil
 	}

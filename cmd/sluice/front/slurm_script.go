@@ -8,18 +8,19 @@ import (
 	"slices"
 	"strings"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
 // whole is what a job was submitted with, script and environment too, which no list has.
-func (a *app) whole(ctx context.Context, c *client, j slurmJob) (workload.Run, error) {
+func (a *app) whole(ctx context.Context, c *client.Client, j slurmJob) (workload.Run, error) {
 	if j.GetWithheld() {
 		return workload.Run{}, workload.Errorf(workload.Denied, "%s for job %s", slurmDenied, j.id())
 	}
-	m, err := call(ctx, c, sluicev1.OperatorClient.GetJob, &sluicev1.GetJobRequest{Id: j.GetId()})
+	m, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: j.GetId()})
 	if err != nil {
 		return workload.Run{}, err
 	}
@@ -33,7 +34,6 @@ func (a *app) printScripts(ctx context.Context, given slurmGiven, jobs []slurmJo
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	var failed []error
 	for _, j := range jobs {
 		run, err := a.whole(ctx, c, j)
@@ -79,7 +79,6 @@ func (a *app) scontrolWrite(ctx context.Context, given slurmGiven, words []strin
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	run, err := a.whole(ctx, c, jobs[0])
 	if err == nil && run.Script == "" {
 		err = workload.Errorf(workload.NotFound, "job %s has no script", jobs[0].id())

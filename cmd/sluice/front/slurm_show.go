@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -288,8 +288,7 @@ func (a *app) showSlurmConfig(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
-	s, err := call(ctx, c, sluicev1.OperatorClient.GetStatus, &sluicev1.GetStatusRequest{})
+	s, err := c.GetStatus(ctx, &sluicev1.GetStatusRequest{})
 	if err != nil {
 		return err
 	}
@@ -304,7 +303,7 @@ func (a *app) showSlurmConfig(ctx context.Context) error {
 		{"MaxMemPerNode", "UNLIMITED"},
 		{"MinJobAge", strconv.Itoa(int(minJobAge/time.Second)) + " sec"},
 		{"SLURM_VERSION", slurmRelease},
-		{"SluiceVersion", a.version()},
+		{"SluiceVersion", a.world.Version},
 		{"SlurmctldHost[0]", s.GetLeader()},
 	} {
 		fmt.Fprintf(a.out, "%-23s = %s\n", line[0], clean(line[1]))

@@ -8,7 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -65,13 +66,12 @@ func checkSteps(refs []slurm.JobRef) error {
 }
 
 // signalJob sends a scancel's signals to one job.
-func (a *app) signalJob(ctx context.Context, c *client, j slurmJob, orders []*sluicev1.SignalJobRequest) error {
+func (a *app) signalJob(ctx context.Context, c *client.Client, j slurmJob, orders []*sluicev1.SignalJobRequest) error {
 	if workload.Phase(j.GetPhase()) != workload.Active {
 		return workload.Errorf(workload.Invalid, "scancel: Kill job error on job id %s: Job is pending execution", j.id())
 	}
 	for _, order := range orders {
-		order.RequestId = requestID()
-		resp, err := call(ctx, c, sluicev1.OperatorClient.SignalJob, order)
+		resp, err := c.SignalJob(ctx, order)
 		if workload.KindOf(err) == workload.NotFound && order.Step != nil {
 			return workload.Errorf(workload.NotFound, "scancel: Kill job error on job step id %s.%d: Invalid job id specified", j.id(), order.GetStep())
 		}

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -100,8 +100,7 @@ func (a *app) slurmNodes(ctx context.Context) ([]slurmNode, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer c.Close()
-	resp, err := call(ctx, c, sluicev1.OperatorClient.ListNodes, &sluicev1.ListNodesRequest{})
+	resp, err := c.ListNodes(ctx, &sluicev1.ListNodesRequest{})
 	if err != nil {
 		return nil, err
 	}

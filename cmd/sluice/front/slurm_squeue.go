@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -322,7 +322,6 @@ func (a *app) everySeconds(tool string, given slurmGiven) (time.Duration, error)
 	if err != nil || seconds < 1 || seconds > 1<<30 {
 		return 0, workload.Errorf(workload.Invalid, "%s: --iterate=%s: is no number of seconds", tool, given.last("iterate"))
 	}
-	a.own()
 	return time.Duration(seconds) * time.Second, nil
 }
 
@@ -567,7 +566,7 @@ const minJobAge = 5 * time.Minute
 
 func (j slurmJob) forgotten() bool {
 	end := j.finishedMs()
-	return end != 0 && gone(j.Job) && j.wall()-end > minJobAge.Milliseconds()
+	return end != 0 && Gone(j.Job) && j.wall()-end > minJobAge.Milliseconds()
 }
 
 // noSuchJob is how Slurm's tools say it, word by word: scripts look for it.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -102,7 +102,7 @@ func (j slurmJob) ended() (string, bool) {
 // queued is the state in the queue, which a job leaves with its last process.
 func (j slurmJob) queued() string {
 	if state, ended := j.ended(); ended {
-		if !gone(j.Job) {
+		if !Gone(j.Job) {
 			return "COMPLETING"
 		}
 		return state

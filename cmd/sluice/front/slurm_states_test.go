@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -41,7 +41,7 @@ func TestSlurmStates(t *testing.T) {
 			t.Errorf("%s, attempt %q (%s): %s and %s, want %s and %s", tt.phase, tt.attempt, tt.why, queue, records, tt.queue, tt.records)
 		}
 		_, ended := j.ended()
-		if phases, over := phasesOf([]string{j.queued()}); !slices.Contains(phases, string(tt.phase)) || over != (ended && gone(m)) {
+		if phases, over := phasesOf([]string{j.queued()}); !slices.Contains(phases, string(tt.phase)) || over != (ended && Gone(m)) {
 			t.Errorf("who asks for %s asks the server for %v, ended ones too: %t, which leaves out %s", queue, phases, over, tt.phase)
 		}
 	}

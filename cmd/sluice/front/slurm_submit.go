@@ -8,11 +8,14 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strconv"
+	"syscall"
 	"time"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -51,17 +54,13 @@ func (a *app) sbatch(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	if j.Wait || j.Container != nil {
-		a.own()
-	}
 	c, err := a.connect()
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	if j.Array != nil || j.Hold || j.Wait {
-		var stop context.CancelFunc
-		ctx, stop = a.interruptible(ctx)
+		var stop context.CancelFunc // half an array is taken back
+		ctx, stop = signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 		defer stop()
 	}
 	ids, err := a.submitSlurm(ctx, c, j, j.TestOnly)
@@ -81,11 +80,11 @@ func (a *app) sbatch(ctx context.Context, args []string) error {
 	}
 	worst := 0
 	for _, id := range ids {
-		code, err := a.awaitJob(ctx, c, id)
+		ended, err := Await(ctx, c, id)
 		if err != nil {
 			return err
 		}
-		worst = max(worst, code)
+		worst = max(worst, ExitCode(ended))
 	}
 	if worst > 0 {
 		return &exit{code: worst}
@@ -119,33 +118,16 @@ func (a *app) scriptPath(file string) string {
 	if file == "" || file == "-" {
 		return "(null)"
 	}
-	if dir, err := a.dir(); err == nil && !filepath.IsAbs(file) {
+	if dir, err := os.Getwd(); err == nil && !filepath.IsAbs(file) {
 		return filepath.Join(dir, file)
 	}
 	return filepath.Clean(file)
 }
 
-// awaitJob waits for the end of a job and returns its exit code.
-func (a *app) awaitJob(ctx context.Context, c *client, id string) (int, error) {
-	var ended *sluicev1.Job
-	err := a.repeat(ctx, c, func() error {
-		j, err := call(ctx, c, sluicev1.OperatorClient.GetJob, &sluicev1.GetJobRequest{Id: id})
-		if err == nil && gone(j) {
-			ended = j
-			return errEnough
-		}
-		return err
-	})
-	if ended == nil {
-		return 0, err
-	}
-	return jobExit(ended), nil
-}
-
 // submitSlurm hands a compiled script in and returns the ids: one, or one for
 // each index of its array. A failure in the middle of an array cancels what was
 // submitted of it.
-func (a *app) submitSlurm(ctx context.Context, c *client, j slurm.Job, dry bool) (ids []string, err error) {
+func (a *app) submitSlurm(ctx context.Context, c *client.Client, j slurm.Job, dry bool) (ids []string, err error) {
 	if err := a.fitSlurm(ctx, c, &j); err != nil {
 		return nil, err
 	}
@@ -189,7 +171,7 @@ func (a *app) submitSlurm(ctx context.Context, c *client, j slurm.Job, dry bool)
 			return
 		}
 		for _, id := range ids {
-			call(context.WithoutCancel(ctx), c, sluicev1.OperatorClient.CancelJob, &sluicev1.CancelJobRequest{Id: id, RequestId: requestID()})
+			c.CancelJob(context.WithoutCancel(ctx), &sluicev1.CancelJobRequest{Id: id})
 		}
 	}()
 	for i, index := range j.Array.Indices {
@@ -218,11 +200,11 @@ func (a *app) submitSlurm(ctx context.Context, c *client, j slurm.Job, dry bool)
 }
 
 // submitArray hands in all jobs of an array at once. They are numbered one after the other.
-func (a *app) submitArray(ctx context.Context, c *client, j slurm.Job, dry bool) ([]string, error) {
+func (a *app) submitArray(ctx context.Context, c *client.Client, j slurm.Job, dry bool) ([]string, error) {
 	doc := documentOf(j.Spec)
 	doc["array"] = fields{"indices": spans(j.Array.Indices), "parallel": j.Array.Parallel}
-	resp, err := call(ctx, c, sluicev1.OperatorClient.SubmitJob, &sluicev1.SubmitJobRequest{
-		Document: doc.String(), File: j.Spec.Name, RequestId: requestID(), DryRun: dry})
+	resp, err := c.SubmitJob(ctx, &sluicev1.SubmitJobRequest{
+		Document: doc.String(), File: j.Spec.Name, DryRun: dry})
 	if err != nil {
 		return nil, err
 	}
@@ -256,7 +238,7 @@ func oneStream(out, err io.Writer) bool {
 const holdWithin = 20 * time.Second
 
 // submitHeld hands a job in and holds it. One that was quicker is taken back.
-func (a *app) submitHeld(ctx context.Context, c *client, s workload.Spec) (string, error) {
+func (a *app) submitHeld(ctx context.Context, c *client.Client, s workload.Spec) (string, error) {
 	begin := s.NotBefore
 	s.NotBefore = max(begin, workload.InstantOf(a.now().Add(holdWithin)))
 	id, err := a.submitSpec(ctx, c, s, false)
@@ -271,14 +253,14 @@ func (a *app) submitHeld(ctx context.Context, c *client, s workload.Spec) (strin
 	case s.NotBefore != begin:
 		// A cluster that still has an older server changes no jobs: one that is released at
 		// once starts a little later there.
-		call(ctx, c, sluicev1.OperatorClient.UpdateJob, &sluicev1.UpdateJobRequest{Id: id, RequestId: requestID(), NotBeforeMs: count64(int64(begin))})
+		c.UpdateJob(ctx, &sluicev1.UpdateJobRequest{Id: id, NotBeforeMs: count64(int64(begin))})
 	}
 	return id, err
 }
 
-func (a *app) submitSpec(ctx context.Context, c *client, s workload.Spec, dry bool) (string, error) {
-	resp, err := call(ctx, c, sluicev1.OperatorClient.SubmitJob, &sluicev1.SubmitJobRequest{
-		Document: slurmDocument(s), File: s.Name, RequestId: requestID(), DryRun: dry})
+func (a *app) submitSpec(ctx context.Context, c *client.Client, s workload.Spec, dry bool) (string, error) {
+	resp, err := c.SubmitJob(ctx, &sluicev1.SubmitJobRequest{
+		Document: slurmDocument(s), File: s.Name, DryRun: dry})
 	return resp.GetId(), err
 }
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
 var slurmNow = time.Date(2026, 11, 20, 12, 0, 0, 0, time.Local).UnixMilli()

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -58,7 +58,6 @@ func (a *app) scontrolUpdate(ctx context.Context, words []string) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	var failed []error
 	before := map[string][]slurmJob{} // by user
 	for i, j := range live {
@@ -71,7 +70,7 @@ func (a *app) scontrolUpdate(ctx context.Context, words []string) error {
 		if i > 0 { // one job speaks for its whole array
 			req.Parallel = nil
 		}
-		_, err := call(ctx, c, sluicev1.OperatorClient.UpdateJob, req)
+		_, err := c.UpdateJob(ctx, req)
 		if err == nil && u.Hold {
 			_, err = a.hold(ctx, c, j.GetId())
 		}
@@ -99,7 +98,7 @@ func notOfJobs(words []string) error {
 
 // updateOf is a change as one job takes it.
 func updateOf(u slurm.Update, j slurmJob, jobs []slurmJob) *sluicev1.UpdateJobRequest {
-	req := &sluicev1.UpdateJobRequest{Id: j.GetId(), RequestId: requestID(), Name: u.Name, Tenant: u.Account, Env: map[string]string{}}
+	req := &sluicev1.UpdateJobRequest{Id: j.GetId(), Name: u.Name, Tenant: u.Account, Env: map[string]string{}}
 	for name, value := range u.Env { // a copy: order does not matter
 		req.Env[name] = value
 	}

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	sluicev1 "github.com/sluice-project/sluice/proto/plain"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
 // Memory is written in the largest unit that is exact, unless another is asked for.

@@ -1,1 +1,0 @@
-// This file lets stamp be declared without a body.

@@ -1,0 +1,239 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const (
+	// pause lies between rounds over the servers; an election takes a second or two.
+	pause = 200 * time.Millisecond
+	// connecting is the time that all servers share to accept a connection, without a Timeout.
+	connecting = 10 * time.Second
+)
+
+// servers chooses the server for each call, and words the error when none answers. gRPC's own
+// balancers go by connections alone, and would stay with a server that has lost its majority.
+type servers struct {
+	Config
+	conns []*grpc.ClientConn // one for each address
+	last  atomic.Int32       // the server that answered last is asked first
+}
+
+// Invoke makes a call. The request gets an id, so that a repeat after a lost answer is not
+// carried out twice.
+func (s *servers) Invoke(ctx context.Context, method string, req, reply any, opts ...grpc.CallOption) error {
+	if m, ok := req.(proto.Message); ok {
+		req = named(m)
+	}
+	if s.Timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, s.Timeout)
+		defer cancel()
+	}
+	return s.told(s.each(ctx, func(conn grpc.ClientConnInterface) error { return conn.Invoke(ctx, method, req, reply, opts...) }))
+}
+
+// NewStream opens a stream to a server that can be reached.
+func (s *servers) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (stream grpc.ClientStream, err error) {
+	err = s.each(ctx, func(conn grpc.ClientConnInterface) (err error) {
+		stream, err = conn.NewStream(ctx, desc, method, opts...)
+		return err
+	})
+	return stream, s.told(err)
+}
+
+// named returns a request with an id, where it may have one and has none.
+func named(m proto.Message) proto.Message {
+	field := m.ProtoReflect().Descriptor().Fields().ByName("request_id")
+	if field == nil || field.Kind() != protoreflect.StringKind || m.ProtoReflect().Has(field) {
+		return m
+	}
+	m = proto.Clone(m)
+	m.ProtoReflect().Set(field, protoreflect.ValueOfString(rand.Text()))
+	return m
+}
+
+// told gives an error the form that the caller has asked for.
+func (s *servers) told(err error) error {
+	if err == nil || s.CommandLine {
+		return err
+	}
+	return ErrorOf(err)
+}
+
+func (s *servers) notice(text string) {
+	if s.Notice != nil {
+		s.Notice(text)
+	}
+}
+
+func (s *servers) close() (err error) {
+	for _, conn := range s.conns {
+		err = errors.Join(err, conn.Close())
+	}
+	return err
+}
+
+// each calls the servers in turn until one answers with anything but "cannot be reached" or
+// "not the leader", round after round until Wait has passed.
+func (s *servers) each(ctx context.Context, call func(grpc.ClientConnInterface) error) error {
+	giveUp := time.Now().Add(s.Wait)
+	var lastRound error // says more than "too late"
+	for {
+		leaderless := false
+		var failed []error
+		first := int(s.last.Load())
+		for n := range s.conns {
+			i := (first + n) % len(s.conns)
+			raw := s.ask(ctx, s.conns[i], giveUp, call)
+			if raw == nil {
+				s.last.Store(int32(i))
+				return nil
+			}
+			err, answered := wire.FromStatus(raw), wire.Answered(raw)
+			switch {
+			case !answered && cutOff(ctx, raw):
+				if lastRound != nil && !errors.Is(ctx.Err(), context.Canceled) {
+					return lastRound
+				}
+				return s.late(ctx, failed)
+			case !away(err):
+				return err
+			case !answered:
+				err = unreachable(s.Addresses[i], err)
+			}
+			leaderless = leaderless || workload.KindOf(err) == workload.NotLeader
+			failed = append(failed, err)
+		}
+		if s.CommandLine && !leaderless || !time.Now().Add(pause).Before(giveUp) {
+			return join(failed)
+		}
+		if leaderless && lastRound == nil {
+			s.notice("no server leads yet; waiting for an election")
+		}
+		if lastRound = join(failed); !sleep(ctx, pause) {
+			return lastRound
+		}
+	}
+}
+
+// ask calls one server. A server that has had too many calls of ours says when it takes more.
+func (s *servers) ask(ctx context.Context, conn *grpc.ClientConn, giveUp time.Time, call func(grpc.ClientConnInterface) error) error {
+	if !s.connect(ctx, conn) {
+		return status.Error(codes.Unavailable, "no connection in time")
+	}
+	for {
+		err := call(conn)
+		wait := workload.WaitOf(wire.FromStatus(err))
+		if wait <= 0 || !time.Now().Add(wait).Before(giveUp) || !sleep(ctx, wait) {
+			return err
+		}
+	}
+}
+
+// connect waits, within one server's share of the time, until a connection is up or has failed.
+// A call on a failed connection returns at once, with the cause.
+func (s *servers) connect(ctx context.Context, conn *grpc.ClientConn) bool {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.Timeout, connecting)/time.Duration(len(s.conns)))
+	defer cancel()
+	for {
+		state := conn.GetState()
+		if state != connectivity.Idle && state != connectivity.Connecting {
+			return true
+		}
+		conn.Connect()
+		if !conn.WaitForStateChange(ctx, state) {
+			return false
+		}
+	}
+}
+
+// cutOff reports that the time of a call is over. The server sees the deadline too, and an
+// instant before the client.
+func cutOff(ctx context.Context, err error) bool {
+	code := status.Code(err)
+	return ctx.Err() != nil || code == codes.DeadlineExceeded || code == codes.Canceled
+}
+
+// away reports that another server may answer.
+func away(err error) bool {
+	kind := workload.KindOf(err)
+	return (kind == workload.Unavailable || kind == workload.NotLeader) && !workload.IsKept(err)
+}
+
+// passes reports that a later call may succeed.
+func passes(err error) bool { return away(err) || workload.WaitOf(err) > 0 }
+
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+func (s *servers) late(ctx context.Context, failed []error) error {
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return &workload.Error{Kind: workload.Unavailable, Text: ctx.Err().Error(), Err: errors.Join(status.Error(codes.Canceled, ctx.Err().Error()), ctx.Err())}
+	}
+	within := "in time"
+	if s.Timeout > 0 {
+		within = "within " + s.Timeout.String()
+	}
+	e := &workload.Error{Kind: workload.Unavailable, Text: fmt.Sprintf("no answer %s from %s", within, strings.Join(s.Addresses, ", ")), Err: status.Error(codes.DeadlineExceeded, "no answer")}
+	if len(failed) > 0 {
+		e.Text += "; " + join(failed).Error()
+	}
+	if s.CommandLine {
+		e.Next = "--timeout sets a longer wait"
+	}
+	return e
+}
+
+// unreachable puts a failed connection into plain words, without gRPC's around them.
+func unreachable(addr string, err error) error {
+	text := err.Error()
+	if i := strings.LastIndex(text, `desc = "`); i >= 0 {
+		text = strings.TrimSuffix(text[i+len(`desc = "`):], `"`)
+	}
+	for _, noise := range []string{"transport: Error while dialing: ", "transport: authentication handshake failed: ", "dial tcp " + addr + ": ", "connect: "} {
+		text = strings.TrimPrefix(text, noise)
+	}
+	e := &workload.Error{Kind: workload.Unavailable, Text: fmt.Sprintf("cannot reach %s: %s", addr, text), Err: err}
+	if strings.Contains(text, "x509:") || strings.Contains(text, "tls:") {
+		return e.Hint("--cacert or SLUICE_CACERT names the file with the CA of the servers")
+	}
+	return e.Hint("is a server running there? --addr or SLUICE_ADDR names another")
+}
+
+func join(failed []error) error {
+	if len(failed) == 1 {
+		return failed[0]
+	}
+	texts := make([]string, len(failed))
+	for i, err := range failed {
+		texts[i] = err.Error()
+	}
+	last := failed[len(failed)-1]
+	e := &workload.Error{Kind: workload.KindOf(last), Err: last, Next: workload.NextOf(last)}
+	e.Text = fmt.Sprintf("none of %d servers could answer: %s", len(failed), strings.Join(texts, "; "))
+	return e
+}

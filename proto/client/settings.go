@@ -1,0 +1,213 @@
+package client
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"io/fs"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/goccy/go-yaml"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+const maxContextFile = 64 << 10
+
+// Settings are a command line's words about the servers. They go before the environment. The
+// token itself is none of them: every user of the machine could read it from the process list.
+type Settings struct {
+	Addr      string // host:port, or several with commas
+	CACert    string
+	TokenFile string
+	Context   string // a context of $XDG_CONFIG_HOME/sluice/config.yaml; empty: the current one
+	Anonymous bool   // the token of `sluice login` is left out
+}
+
+// FromEnvironment reads what the command line reads: SLUICE_ADDR, SLUICE_CACERT, SLUICE_TOKEN or
+// SLUICE_TOKEN_FILE, then the context that SLUICE_CONTEXT or the context file names, then the
+// token of `sluice login`. Dial reports a fault in them.
+func FromEnvironment() Config {
+	c, err := Settings{}.Resolve(os.Getenv)
+	c.unread = err
+	return c
+}
+
+// contextFile is $XDG_CONFIG_HOME/sluice/config.yaml.
+type contextFile struct {
+	Current  string                   `yaml:"current"`
+	Contexts map[string]contextValues `yaml:"contexts"`
+}
+
+type contextValues struct {
+	Addr      string `yaml:"addr"`
+	CACert    string `yaml:"cacert"`
+	TokenFile string `yaml:"tokenFile"`
+}
+
+// Resolve merges settings, environment and context file, in this order.
+func (r Settings) Resolve(env func(string) string) (Config, error) {
+	file, err := r.contextValues(env)
+	if err != nil {
+		return Config{}, err
+	}
+	c := Config{CA: cmp.Or(r.CACert, env("SLUICE_CACERT"), file.CACert)}
+	if list := r.addr(env, file); list != "" {
+		if c.Addresses, err = Addresses(list); err != nil {
+			return Config{}, err
+		}
+	}
+	from := "SLUICE_TOKEN"
+	tokenFile := cmp.Or(r.TokenFile, env("SLUICE_TOKEN_FILE"), file.TokenFile)
+	if token := env("SLUICE_TOKEN"); token != "" && r.TokenFile == "" {
+		c.Token = workload.TokenIn(token)
+	} else if tokenFile != "" {
+		from = tokenFile
+		raw, err := os.ReadFile(tokenFile)
+		if err != nil {
+			return Config{}, invalidf("token file: %w", err)
+		}
+		c.Token = workload.TokenIn(string(raw))
+	} else {
+		c.Token = r.loggedIn(env)
+	}
+	if strings.ContainsFunc(c.Token, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return Config{}, invalidf("the token in %s contains a character that no token has", from).Hint("it looks like sluice_<16 letters>_<52 letters>; copy it whole")
+	}
+	return c, nil
+}
+
+func (r Settings) addr(env func(string) string, file contextValues) string {
+	return cmp.Or(r.Addr, env("SLUICE_ADDR"), file.Addr)
+}
+
+func invalidf(format string, args ...any) *workload.Error {
+	return workload.Errorf(workload.Invalid, format, args...)
+}
+
+// Addresses reads a list of servers, each with its port or the one that is always ours.
+func Addresses(s string) ([]string, error) {
+	var addrs []string
+	for part := range strings.SplitSeq(s, ",") {
+		part = strings.TrimSpace(part)
+		if part == "" {
+			continue
+		}
+		host, port, err := net.SplitHostPort(part)
+		if err != nil {
+			host, port = part, defaultPort
+			if strings.HasPrefix(part, "[") && strings.HasSuffix(part, "]") {
+				host = part[1 : len(part)-1]
+			}
+		}
+		if !validHost(host) || !validPort(port) {
+			return nil, invalidf("address %q is not of the form host:port", part)
+		}
+		addrs = append(addrs, net.JoinHostPort(host, port))
+	}
+	if len(addrs) == 0 {
+		return nil, invalidf("no server address is given")
+	}
+	return addrs, nil
+}
+
+// validHost takes a name or an address; only an IPv6 address has colons.
+func validHost(s string) bool {
+	if strings.Contains(s, ":") {
+		_, err := netip.ParseAddr(s)
+		return err == nil
+	}
+	return s != "" && !strings.ContainsFunc(s, func(r rune) bool {
+		return r <= ' ' || r > '~' || strings.ContainsRune("/[]@?#%", r)
+	})
+}
+
+func validPort(s string) bool {
+	n, err := strconv.ParseUint(s, 10, 16)
+	return err == nil && n > 0
+}
+
+// configDir is empty for a process without a home.
+func configDir(env func(string) string) string {
+	dir := env("XDG_CONFIG_HOME")
+	if dir == "" && env("HOME") != "" {
+		dir = filepath.Join(env("HOME"), ".config")
+	}
+	return dir
+}
+
+func (r Settings) contextValues(env func(string) string) (contextValues, error) {
+	dir := configDir(env)
+	wanted := cmp.Or(r.Context, env("SLUICE_CONTEXT"))
+	path := filepath.Join(dir, "sluice", "config.yaml")
+	raw, err := os.ReadFile(path)
+	switch {
+	case dir == "" || errors.Is(err, fs.ErrNotExist):
+		if wanted != "" {
+			return contextValues{}, invalidf("context %q: there is no %s", wanted, path)
+		}
+		return contextValues{}, nil
+	case err != nil:
+		return contextValues{}, err
+	}
+	if len(raw) > maxContextFile {
+		return contextValues{}, invalidf("%s is larger than %d KiB", path, maxContextFile>>10)
+	}
+	var file contextFile
+	if err := yaml.UnmarshalWithOptions(raw, &file, yaml.Strict()); err != nil {
+		return contextValues{}, invalidf("%s: %s", path, firstLine(err.Error())).Hint("it holds current: NAME and contexts: {NAME: {addr, cacert, tokenFile}}")
+	}
+	name := cmp.Or(wanted, file.Current)
+	if name == "" {
+		return contextValues{}, nil
+	}
+	values, ok := file.Contexts[name]
+	if !ok {
+		var known []string
+		for k := range file.Contexts {
+			known = append(known, k)
+		}
+		slices.Sort(known)
+		return contextValues{}, invalidf("%s has no context %q", path, name).Hint("it has: %s", strings.Join(known, ", "))
+	}
+	return values, nil
+}
+
+// LoginFile is where the login at these servers is kept: no others must be shown it.
+func (r Settings) LoginFile(env func(string) string) (string, error) {
+	dir := configDir(env)
+	if dir == "" {
+		return "", invalidf("there is no place to keep a login").Hint("set HOME or XDG_CONFIG_HOME")
+	}
+	values, err := r.contextValues(env)
+	if err != nil {
+		return "", err
+	}
+	sum := sha256.Sum256([]byte(cmp.Or(r.addr(env, values), defaultAddress)))
+	return filepath.Join(dir, "sluice", "login-"+hex.EncodeToString(sum[:6])), nil
+}
+
+// loggedIn is the token of the login at these servers; empty where there is none.
+func (r Settings) loggedIn(env func(string) string) string {
+	file, err := r.LoginFile(env)
+	if err != nil || r.Anonymous {
+		return ""
+	}
+	raw, err := os.ReadFile(file)
+	if err != nil {
+		return ""
+	}
+	return strings.TrimSpace(string(raw))
+}
+
+func firstLine(s string) string {
+	line, _, _ := strings.Cut(s, "\n")
+	return line
+}
