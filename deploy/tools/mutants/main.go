@@ -2,7 +2,7 @@
 // the test that each patch names go red. A mutant that survives means a rule
 // that nothing guards.
 //
-//	go run ./deploy/tools/mutants/main.go [-j 2] [DIRECTORY OR PATCH ...]
+//	go run ./deploy/tools/mutants [-j 2] [DIRECTORY OR PATCH ...]
 //
 // A patch begins with two lines, then is what `git diff` prints:
 //
