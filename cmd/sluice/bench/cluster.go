@@ -21,6 +21,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 
+	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
@@ -83,7 +84,7 @@ func cluster(sluice string, jobs int) (out []row, err error) {
 			displaced++
 		}
 	}
-	out = append(out, row{"job submitted until its process runs", len(started), fmt.Sprintf("%s  (%d had to displace a miner)", percentiles(started), displaced)})
+	out = append(out, row{"job submitted until its first command", len(started), fmt.Sprintf("%s  (%d had to displace a miner)", percentiles(started), displaced)})
 	rows, err := memory(r)
 	return append(out, rows...), err
 }
@@ -102,10 +103,10 @@ func dial(ctx context.Context, r ready) (sluicev1.OperatorClient, context.Contex
 	return sluicev1.NewOperatorClient(conn), metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+r.Env["SLUICE_TOKEN"]), nil
 }
 
-const jobYAML = "kind: Job\nname: bench-%d\ngang: {gpus: 1}\nrun:\n  command: [sleep, \"600\"]\nvalue: {bid: 5 USD/GPU-h}\n"
+const jobYAML = "kind: Job\nname: bench-%d\ngang: {gpus: 1}\nrun:\n  command: [date, +%%s%%N]\nvalue: {bid: 5 USD/GPU-h}\n"
 
 // oneJob waits until every device does what it was told, submits a job and waits
-// for its process; then it clears the place again. displaced tells that every
+// for its end. took ends at the job's first command. displaced tells that every
 // device mined, so that a miner had to go first.
 func oneJob(ctx context.Context, ended <-chan error, op sluicev1.OperatorClient, i int) (took time.Duration, displaced bool, err error) {
 	devices, miners := 0, 0
@@ -132,24 +133,15 @@ func oneJob(ctx context.Context, ended <-chan error, op sluicev1.OperatorClient,
 	if err != nil {
 		return 0, false, err
 	}
-	phase := func(want string) func() (bool, error) {
-		return func() (bool, error) {
-			j, err := op.GetJob(ctx, &sluicev1.GetJobRequest{Id: resp.Id})
-			if err != nil {
-				return false, err
-			}
-			n := len(j.Attempts)
-			return n > 0 && j.Attempts[n-1].Phase == want, nil
-		}
+	if err := until(ctx, ended, func() (bool, error) {
+		j, err := op.GetJob(ctx, &sluicev1.GetJobRequest{Id: resp.Id})
+		n := len(j.GetAttempts())
+		return n > 0 && j.Attempts[n-1].Phase == "exited", err
+	}); err != nil {
+		return 0, false, fmt.Errorf("waiting for the job's end: %w", err)
 	}
-	if err := until(ctx, ended, phase("running")); err != nil {
-		return 0, false, fmt.Errorf("waiting for the job to run: %w", err)
-	}
-	took = time.Since(begin)
-	if _, err := op.CancelJob(ctx, &sluicev1.CancelJobRequest{Id: resp.Id}); err != nil {
-		return 0, false, err
-	}
-	return took, miners == devices, until(ctx, ended, phase("exited"))
+	at, err := firstCommand(ctx, op, resp.Id)
+	return at.Sub(begin), miners == devices, err
 }
 
 // until asks every two milliseconds, for a minute at most.
@@ -183,22 +175,55 @@ func memory(r ready) ([]row, error) {
 	rss, dirty := rollup(r.Pid)
 	out := []row{{"server with etcd, 2 agents, pool in one process", 1,
 		fmt.Sprintf("RSS %s  Private_Dirty %s  heap %s (garbage since the last collection included)", mib(rss), mib(dirty), mib(int64(heap)))}}
+	time.Sleep(shimsSettle)
 	var sum, n int64
-	procs, _ := filepath.Glob("/proc/[0-9]*/cmdline")
-	for _, p := range procs {
-		text, err := os.ReadFile(p)
-		if args := strings.Split(string(text), "\x00"); err != nil || len(args) < 3 || args[1] != "shim" || !strings.HasPrefix(args[2], filepath.Dir(r.Env["SLUICE_CACERT"])) {
-			continue
-		}
-		pid, _ := strconv.Atoi(filepath.Base(filepath.Dir(p)))
-		if _, d := rollup(pid); d > 0 {
-			sum, n = sum+d, n+1
+	for pid, p := range processes() {
+		if p.isShim(filepath.Dir(r.Env["SLUICE_CACERT"])) {
+			if _, d := rollup(pid); d > 0 {
+				sum, n = sum+d, n+1
+			}
 		}
 	}
 	if n == 0 {
 		return out, errors.New("no shim of this cluster was found")
 	}
 	return append(out, row{"shim beside a miner, Private_Dirty", int(n), mib(sum/n) + " on average"}), nil
+}
+
+// shimsSettle is the age at which a shim has given back the memory of its start.
+const shimsSettle = shim.Settled + 3*time.Second
+
+// process is what /proc says of one.
+type process struct {
+	parent int
+	args   []string
+}
+
+// isShim reports the shim of a run below dir.
+func (p process) isShim(dir string) bool {
+	return len(p.args) > 2 && p.args[1] == "shim" && strings.HasPrefix(p.args[2], dir)
+}
+
+// isKeeper reports the keeper of a batch script.
+func (p process) isKeeper() bool {
+	return len(p.args) > 2 && p.args[1] == "slurm" && p.args[2] == "batch"
+}
+
+// processes lists those of the machine by pid.
+func processes() map[int]process {
+	out := map[int]process{}
+	dirs, _ := filepath.Glob("/proc/[0-9]*")
+	for _, dir := range dirs {
+		args, _ := os.ReadFile(dir + "/cmdline") // it may have ended
+		status, _ := os.ReadFile(dir + "/status")
+		_, rest, _ := strings.Cut(string(status), "\nPPid:")
+		p := process{args: strings.Split(string(args), "\x00")}
+		if _, err := fmt.Sscan(rest, &p.parent); err == nil {
+			pid, _ := strconv.Atoi(filepath.Base(dir))
+			out[pid] = p
+		}
+	}
+	return out
 }
 
 func mib(bytes int64) string { return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20)) }

@@ -1,6 +1,7 @@
-// Command bench prints one table of what this machine, and this build, measure:
-// decisions, replication, the way of a job from submission to start, memory. It
-// starts a real `sluice dev` of its own and leaves nothing behind.
+// Command bench prints a table of the figures that need whole programs or a whole fleet: the
+// way of a job from submission to start, memory, Slurm's tools, a hall of miners, the page. It
+// starts servers of its own and leaves nothing behind. A figure of one package is a benchmark
+// of that package.
 package main
 
 import (
@@ -31,37 +32,32 @@ func main() {
 		return
 	}
 	sluice := flag.String("sluice", "./sluice", "the program to measure")
-	only := flag.String("only", "", "decide, raft, cluster, agent, fleet, page, submit, hall or slurm; default all but the last five, which take minutes")
+	only := flag.String("only", "cluster", "the part to measure: cluster, fleet, page, submit, hall or slurm")
 	jobs := flag.Int("jobs", 20, "jobs to submit, at least 20 for a 99th percentile worth the name")
 	flag.Parse()
+	run, ok := map[string]func() ([]row, error){
+		"cluster": func() ([]row, error) { return cluster(*sluice, *jobs) },
+		"fleet":   fleet,
+		"page":    page,
+		"submit":  func() ([]row, error) { return submissions(*sluice) },
+		"hall":    func() ([]row, error) { return hall(*sluice) },
+		"slurm":   func() ([]row, error) { return besideSlurm(*sluice) },
+	}[*only]
+	if !ok {
+		fmt.Fprintf(os.Stderr, "bench: there is no part %q\n", *only)
+		flag.Usage()
+		os.Exit(2)
+	}
 	fmt.Println(machine())
+	rows, err := run()
 	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "WHAT\tN\tFIGURES")
-	failed := false
-	for _, part := range []struct {
-		name string
-		run  func() ([]row, error)
-	}{
-		{"decide", decisions}, {"raft", replication},
-		{"cluster", func() ([]row, error) { return cluster(*sluice, *jobs) }}, {"agent", agents}, {"fleet", fleet}, {"page", page},
-		{"submit", func() ([]row, error) { return submissions(*sluice) }}, {"hall", func() ([]row, error) { return hall(*sluice) }},
-		{"slurm", func() ([]row, error) { return besideSlurm(*sluice) }},
-	} {
-		if *only != part.name && (*only != "" || part.name == "fleet" || part.name == "page" || part.name == "submit" || part.name == "hall" || part.name == "slurm") {
-			continue
-		}
-		fmt.Fprintf(os.Stderr, "bench: %s ...\n", part.name)
-		rows, err := part.run()
-		for _, r := range rows {
-			fmt.Fprintf(table, "%s\t%d\t%s\n", r.what, r.n, r.figures)
-		}
-		if err != nil {
-			failed = true
-			fmt.Fprintf(table, "%s\t0\tnot measured: %v\n", part.name, err)
-		}
+	for _, r := range rows {
+		fmt.Fprintf(table, "%s\t%d\t%s\n", r.what, r.n, r.figures)
 	}
 	table.Flush()
-	if failed {
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "bench: %s: %v\n", *only, err)
 		os.Exit(1)
 	}
 }

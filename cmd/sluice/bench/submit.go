@@ -131,14 +131,20 @@ func (r *rig) startOne(ctx context.Context, op sluicev1.OperatorClient, i int) (
 	if j.Phase != workload.Succeeded {
 		return 0, 0, fmt.Errorf("it %s: %s", j.Phase, j.Reason.Sentence("USD"))
 	}
-	log, err := op.JobLogs(ctx, &sluicev1.JobLogsRequest{Id: resp.Id})
+	at, err := firstCommand(ctx, op, resp.Id)
+	return call, at.Sub(begun), err
+}
+
+// firstCommand reads the time that a job of `date +%s%N` has printed.
+func firstCommand(ctx context.Context, op sluicev1.OperatorClient, id string) (time.Time, error) {
+	log, err := op.JobLogs(ctx, &sluicev1.JobLogsRequest{Id: id})
 	if err != nil {
-		return 0, 0, err
+		return time.Time{}, err
 	}
 	said, err := log.Recv()
 	if err != nil {
-		return 0, 0, fmt.Errorf("its log: %w", err)
+		return time.Time{}, fmt.Errorf("its log: %w", err)
 	}
 	at, err := strconv.ParseInt(strings.TrimSpace(string(said.Data)), 10, 64)
-	return call, time.Unix(0, at).Sub(begun), err
+	return time.Unix(0, at), err
 }
