@@ -6,11 +6,13 @@ import (
 	cryptorand "crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -21,14 +23,19 @@ import (
 type slurms struct {
 	dir           string
 	slurm, sluice *side
+	alone         *side // Sluice without sluice-slurm
 	daemons       []*exec.Cmd
 }
+
+func (t *slurms) sides() []*side { return []*side{t.sluice, t.alone, t.slurm} }
 
 // side is where the commands of one kind are, and whom they ask.
 type side struct {
 	name, bin, dir string
 	env            []string
 	controller     int
+	agent          string   // its data directory, of Sluice
+	up             bool     // it takes jobs
 	waiting        []string // ids
 }
 
@@ -95,8 +102,8 @@ name: default
 transferPrice: 1.60 USD/GPU-h
 `
 
-// startSlurms starts Debian's Slurm and the program to measure, each with eight GPUs that
-// are none.
+// startSlurms starts Debian's Slurm, the pair of programs to measure and sluice alone, each
+// with eight GPUs that are none.
 func startSlurms(ctx context.Context, sluice string) (t *slurms, err error) {
 	for _, name := range []string{"slurmctld", "slurmd", "sbatch", "munged"} {
 		if _, err := exec.LookPath(name); err != nil {
@@ -106,31 +113,60 @@ func startSlurms(ctx context.Context, sluice string) (t *slurms, err error) {
 	if sluice, err = filepath.Abs(sluice); err != nil {
 		return nil, err
 	}
+	tools, err := exec.LookPath(filepath.Join(filepath.Dir(sluice), *slurmLinks))
+	if err != nil {
+		return nil, err
+	}
 	dir, err := os.MkdirTemp("", "sluice-slurm-")
 	if err != nil {
 		return nil, err
 	}
-	t = &slurms{dir: dir}
+	home := []string{"HOME=" + dir, "USER=root", "LANG=C.UTF-8"}
+	t = &slurms{dir: dir,
+		slurm:  &side{name: "Slurm", bin: "/usr/bin", dir: filepath.Join(dir, "theirs"), env: append(home, "PATH=/usr/bin:/bin", "SLURM_CONF="+filepath.Join(dir, "slurm.conf"))},
+		sluice: &side{name: "Sluice", dir: filepath.Join(dir, "ours")},
+		alone:  &side{name: "sluice alone", dir: filepath.Join(dir, "alone")},
+	}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, t.close())
 		}
 	}()
-	home := []string{"HOME=" + dir, "USER=root", "LANG=C.UTF-8"}
-	t.slurm = &side{name: "Slurm", bin: "/usr/bin", dir: filepath.Join(dir, "theirs"), env: append(home, "PATH=/usr/bin:/bin", "SLURM_CONF="+filepath.Join(dir, "slurm.conf"))}
-	t.sluice = &side{name: "Sluice", bin: filepath.Join(dir, "bin"), dir: filepath.Join(dir, "ours")}
-	for _, d := range []string{"dev", "munge", "state", "spool", "bin", "theirs", "ours"} {
+	for _, d := range []string{"dev", "munge", "state", "spool", "theirs", "ours", "alone"} {
 		if err := os.MkdirAll(filepath.Join(dir, d), 0o755); err != nil {
 			return t, err
 		}
 	}
-	if err := errors.Join(os.Chmod(dir, 0o755), os.Chmod(t.sluice.dir, 0o777)); err != nil { // jobs run under an account of their own
+	if err := errors.Join(os.Chmod(dir, 0o755), os.Chmod(t.sluice.dir, 0o777), os.Chmod(t.alone.dir, 0o777)); err != nil { // jobs run under an account of their own
+		return t, err
+	}
+	single := filepath.Join(dir, "sluice") // a link would lead back to the folder of the pair
+	if err := copyProgram(sluice, single); err != nil {
 		return t, err
 	}
 	if err := t.startTheirs(ctx); err != nil {
 		return t, err
 	}
-	return t, t.startOurs(ctx, sluice, home)
+	if err := t.startOurs(ctx, t.sluice, sluice, tools, home); err != nil {
+		return t, err
+	}
+	return t, t.startOurs(ctx, t.alone, single, single, home)
+}
+
+// copyProgram syncs the copy: pages that are still to be written would count as the dirty
+// memory of the process that maps them.
+func copyProgram(from, to string) error {
+	in, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o755)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, in)
+	return errors.Join(err, out.Sync(), out.Close())
 }
 
 func (t *slurms) startTheirs(ctx context.Context) error {
@@ -175,17 +211,18 @@ func (t *slurms) startTheirs(ctx context.Context) error {
 		if out, err := t.slurm.call(ctx, "sinfo", "-h", "-o", "%t"); err != nil || strings.TrimSpace(out) != "idle" {
 			return errors.Join(err, fmt.Errorf("the node of Slurm is %q", out))
 		}
+		t.slurm.up = true
 		return nil
 	})
 }
 
-func (t *slurms) startOurs(ctx context.Context, sluice string, home []string) error {
-	s := t.sluice
-	tools := sluice
-	if _, err := os.Stat(tools); err != nil {
-		tools = sluice
+// startOurs starts a server and an agent of the program sluice; Slurm's names lead to tools.
+func (t *slurms) startOurs(ctx context.Context, s *side, sluice, tools string, home []string) error {
+	s.bin, s.agent = s.dir+"-bin", s.dir+"-agent"
+	if err := os.Mkdir(s.bin, 0o755); err != nil {
+		return err
 	}
-	for name, program := range map[string]string{"sluice": sluice, "sbatch": tools, "squeue": tools, "scancel": tools, "scontrol": tools} {
+	for name, program := range map[string]string{"sluice": sluice, "sbatch": tools, "squeue": tools, "scancel": tools, "scontrol": tools, "sinfo": tools, "sacct": tools} {
 		if err := os.Symlink(program, filepath.Join(s.bin, name)); err != nil {
 			return err
 		}
@@ -195,7 +232,7 @@ func (t *slurms) startOurs(ctx context.Context, sluice string, home []string) er
 		return err
 	}
 	at := func(i int) string { return fmt.Sprintf("127.0.0.1:%d", ports[i]) }
-	data := filepath.Join(t.dir, "server")
+	data := s.dir + "-server"
 	s.env = append(home, "PATH="+s.bin+":/usr/bin:/bin", "SLUICE_ADDR="+at(0), "SLUICE_CACERT="+data+"/ca/ca.pem", "SLUICE_TOKEN_FILE="+data+"/admin-token")
 	if s.controller, err = t.daemon(s.env, sluice, "server", "--bootstrap", "--data-dir", data, "--grpc", at(0), "--http", at(1), "--raft", at(2), "--log-level", "error"); err != nil {
 		return err
@@ -212,11 +249,12 @@ func (t *slurms) startOurs(ctx context.Context, sluice string, home []string) er
 		return err
 	}
 	agent := append(s.env, "SLUICE_JOIN_TOKEN="+strings.TrimSpace(token))
-	if _, err := t.daemon(agent, sluice, "agent", "--node", "n1", "--site", "hall-1", "--servers", at(0), "--data-dir", filepath.Join(t.dir, "agent"), "--sim", "8xRTX 3080", "--log-level", "error"); err != nil {
+	if _, err := t.daemon(agent, sluice, "agent", "--node", "n1", "--site", "hall-1", "--servers", at(0), "--data-dir", s.agent, "--sim", "8xRTX 3080", "--log-level", "error"); err != nil {
 		return err
 	}
 	return eventually(ctx, func() error {
 		_, err := s.call(ctx, "sbatch", "--test-only", "--gres=gpu:8", "--wrap", "true")
+		s.up = err == nil
 		return err
 	})
 }
@@ -237,63 +275,69 @@ func (t *slurms) daemon(env []string, name string, args ...string) (pid int, err
 	return cmd.Process.Pid, nil
 }
 
-// fill gives each side a job that takes all GPUs and an array of jobs that wait for them.
-func (t *slurms) fill(ctx context.Context, jobs int) error {
-	for _, s := range []*side{t.slurm, t.sluice} {
-		if _, err := s.call(ctx, "sbatch", "--parsable", "--gres=gpu:8", "--wrap", "sleep 36000"); err != nil {
+// occupy starts a job that takes all GPUs and stays.
+func (s *side) occupy(ctx context.Context) error {
+	if _, err := s.call(ctx, "sbatch", "--parsable", "--gres=gpu:8", "--wrap", "sleep 36000"); err != nil {
+		return err
+	}
+	return eventually(ctx, func() error {
+		if out, err := s.call(ctx, "squeue", "-h", "-t", "R", "-o", "%i"); err != nil || strings.TrimSpace(out) == "" {
+			return errors.Join(err, fmt.Errorf("%s: the job that takes all GPUs does not run", s.name))
+		}
+		return nil
+	})
+}
+
+// fill submits arrays of jobs that wait for a GPU.
+func (s *side) fill(ctx context.Context, jobs int) error {
+	for left := jobs; left > 0; left -= 1000 {
+		if _, err := s.call(ctx, "sbatch", "--parsable", "--gres=gpu:1", fmt.Sprintf("--array=0-%d", min(left, 1000)-1), "--wrap", "true"); err != nil {
 			return err
 		}
-		if err := eventually(ctx, func() error {
-			if out, err := s.call(ctx, "squeue", "-h", "-t", "R", "-o", "%i"); err != nil || strings.TrimSpace(out) == "" {
-				return errors.Join(err, errors.New("the job that takes all GPUs does not run"))
-			}
-			return nil
-		}); err != nil {
-			return err
-		}
-		for left := jobs; left > 0; left -= 1000 {
-			if _, err := s.call(ctx, "sbatch", "--parsable", "--gres=gpu:1", fmt.Sprintf("--array=0-%d", min(left, 1000)-1), "--wrap", "true"); err != nil {
-				return err
-			}
-		}
-		out, err := s.call(ctx, "squeue", "-h", "-r", "-t", "PD", "-o", "%i")
-		if err != nil {
-			return err
-		}
-		if s.waiting = strings.Fields(out); len(s.waiting) < jobs {
-			return fmt.Errorf("%s: %d of %d jobs wait", s.name, len(s.waiting), jobs)
-		}
+	}
+	out, err := s.call(ctx, "squeue", "-h", "-r", "-t", "PD", "-o", "%i")
+	if err != nil {
+		return err
+	}
+	if s.waiting = strings.Fields(out); len(s.waiting) < jobs {
+		return fmt.Errorf("%s: %d of %d jobs wait", s.name, len(s.waiting), jobs)
 	}
 	return nil
 }
 
+// empty cancels every job and waits until none is left.
+func (s *side) empty(ctx context.Context) error {
+	return eventually(ctx, func() error {
+		s.call(ctx, "scancel", "--state=PENDING", "--user=root") // or they would start in the place of what ends
+		s.call(ctx, "scancel", "--state=RUNNING", "--user=root")
+		if left, err := s.call(ctx, "squeue", "-h"); err != nil || strings.TrimSpace(left) != "" {
+			return errors.Join(err, fmt.Errorf("%s: jobs are left", s.name))
+		}
+		return nil
+	})
+}
+
 // close ends what was started, the youngest first, and removes its files.
-func (t *slurms) close() error {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+func (t *slurms) close() (err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
 	defer cancel()
-	for _, s := range []*side{t.slurm, t.sluice} {
-		if s != nil && len(s.waiting) > 0 {
-			s.call(ctx, "scancel", "--state=PENDING", "--user=root") // or they would start in the place of what ends
-			s.call(ctx, "scancel", "--state=RUNNING", "--user=root")
-			eventually(ctx, func() error {
-				if left, err := s.call(ctx, "squeue", "-h"); err != nil || strings.TrimSpace(left) != "" {
-					return errors.Join(err, errors.New("jobs are left"))
-				}
-				return nil
-			})
+	for _, s := range t.sides() {
+		if s.up {
+			err = errors.Join(err, s.empty(ctx))
 		}
 	}
-	for i := len(t.daemons) - 1; i >= 0; i-- {
-		cmd := t.daemons[i]
+	for _, cmd := range slices.Backward(t.daemons) {
 		cmd.Process.Signal(syscall.SIGTERM)
 		late := time.AfterFunc(20*time.Second, func() { cmd.Process.Kill() })
 		cmd.Wait()
 		late.Stop()
 	}
-	if t.sluice != nil { // what the agent has left running
-		t.sluice.call(ctx, "sluice", "agent", "clear", "--data-dir", filepath.Join(t.dir, "agent"))
+	for _, s := range t.sides() {
+		if s.agent != "" { // what it has left running
+			s.call(ctx, "sluice", "agent", "clear", "--data-dir", s.agent)
+		}
 	}
-	return os.RemoveAll(t.dir)
+	return errors.Join(err, os.RemoveAll(t.dir))
 }
 
 func freePorts(n int) ([]int, error) {
