@@ -139,7 +139,6 @@ type fleetAgent struct {
 	devices      []string
 	next         int                          // of the devices, to be measured
 	freed        map[workload.DeviceID]uint64 // epochs last acknowledged
-	was          bool                         // had a session before
 }
 
 // run keeps a session. It begins as an agent does that has just lost its leader.
