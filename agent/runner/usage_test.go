@@ -1,6 +1,8 @@
 package runner
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -12,9 +14,9 @@ import (
 func TestUsageOfAWorkload(t *testing.T) {
 	for _, contain := range []string{"", shim.ContainGroup} {
 		r := newRunner(t, t.TempDir(), contain)
-		// The child holds 80 MB while it waits, and one before it has used processor time.
+		// The child holds 80 MB until a look has found them, and one before it has used processor time.
 		start(t, r, spec("w1", time.Minute, "/bin/sh", "-c", `sh -c 'i=0; while [ $i -lt 200000 ]; do i=$((i+1)); done'
-			head -c 80000000 /dev/zero | { tail -c 80000000 | (sleep 1; cat >/dev/null); }`))
+			head -c 80000000 /dev/zero | { tail -c 80000000 | (until [ -e seen ]; do sleep 0.1; done; cat >/dev/null); }`))
 		var seen shim.Usage
 		until(t, "the memory is seen", func() bool {
 			if s, err := r.Status("w1"); err == nil && s.Usage != nil {
@@ -22,6 +24,9 @@ func TestUsageOfAWorkload(t *testing.T) {
 			}
 			return seen.Memory > 70_000_000 && seen.UserMs > 0
 		})
+		if err := os.WriteFile(filepath.Join(r.WorkDir("w1"), "seen"), nil, 0o644); err != nil {
+			t.Fatal(err)
+		}
 		e := end(t, r)
 		u := e.Exit.Usage
 		if u == nil || u.Peak < seen.Memory || u.Peak > 400_000_000 || u.UserMs < seen.UserMs || u.UserMs > 60_000 || u.Memory != 0 {

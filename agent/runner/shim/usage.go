@@ -36,6 +36,14 @@ type meter struct {
 // the next one waits.
 const walkShare = 100
 
+// ownTime is this process's processor time. The clock on the wall would count the wait for
+// a processor too, and a busy node's figures would stand still for minutes.
+func ownTime() time.Duration {
+	var ts unix.Timespec
+	unix.ClockGettime(unix.CLOCK_PROCESS_CPUTIME_ID, &ts)
+	return time.Duration(ts.Nano())
+}
+
 // guardMost is more memory than a guard has. Its mark stays with the process when that
 // becomes the workload: below it only looks tell what the workload had.
 const guardMost = 64 << 20
@@ -58,6 +66,7 @@ func (m *meter) look(box containment, shim int) Usage {
 	user, system, timed := cgroupTimes(box)
 	memory, sized := cgroupMemory(box.memory)
 	if now := time.Now(); (!timed || !sized) && !now.Before(m.next) {
+		before := ownTime()
 		tree := walk(shim)
 		if !timed {
 			user, system, timed = m.reaped[0]+tree.user, m.reaped[1]+tree.system, true
@@ -65,7 +74,7 @@ func (m *meter) look(box containment, shim int) Usage {
 		if !sized {
 			memory, sized = tree.resident, true
 		}
-		m.next = now.Add(walkShare * time.Since(now))
+		m.next = now.Add(walkShare * (ownTime() - before))
 	}
 	if timed {
 		m.time(user, system)
