@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -394,8 +395,8 @@ func TestSurveyWithoutRights(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	var got struct {
-		Available shim.Available
-		Log       string
+		Available         shim.Available
+		Log, Job, Visitor string
 	}
 	if err := json.Unmarshal(out, &got); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -410,9 +411,12 @@ func TestSurveyWithoutRights(t *testing.T) {
 	if got.Available.PIDs && !strings.Contains(got.Log, "processes: 2\n") {
 		t.Errorf("the workload: %s", got.Log)
 	}
+	if got.Visitor != got.Job {
+		t.Errorf("the visitor is\n%s\nthe job\n%s", got.Visitor, got.Job)
+	}
 }
 
-// plainAgent runs one workload and prints what works and what it wrote.
+// plainAgent runs one workload, visits another, and prints what works and what they wrote.
 func plainAgent(root string) int {
 	r, err := New(Config{Root: filepath.Join(root, "runs"), Shim: []string{os.Args[0], "shim"}})
 	if err != nil {
@@ -428,6 +432,41 @@ func plainAgent(root string) int {
 	<-r.Ends()
 	buf := make([]byte, 1<<16)
 	n, _, _ := shim.ReadLog(r.Dir("w1"), 0, buf)
-	json.NewEncoder(os.Stdout).Encode(map[string]any{"Available": r.Available(), "Log": string(buf[:n])})
+	job, visitor, err := places(r)
+	if err != nil {
+		fmt.Println(err)
+		return 1
+	}
+	json.NewEncoder(os.Stdout).Encode(map[string]any{"Available": r.Available(), "Log": string(buf[:n]), "Job": job, "Visitor": visitor})
 	return 0
+}
+
+// places returns the output of tellPlace in a job, and in a visit to that job.
+func places(r *Runner) (job, visitor string, err error) {
+	ctx := context.Background()
+	if _, err := r.Start(ctx, spec("w2", time.Hour, "sh", "-c", tellPlace+"; exec sleep 600")); err != nil {
+		return "", "", err
+	}
+	defer r.StopAll(ctx, 0)
+	buf := make([]byte, 1<<16)
+	for deadline := time.Now().Add(time.Minute); !strings.HasSuffix(job, "END\n"); time.Sleep(2 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			return "", "", fmt.Errorf("the job says only %q", job)
+		}
+		n, _, _ := shim.ReadLog(r.Dir("w2"), 0, buf)
+		job = string(buf[:n])
+	}
+	out, write, err := os.Pipe()
+	if err != nil {
+		return "", "", err
+	}
+	defer out.Close()
+	v, err := r.Visit("w2", shim.Command{Argv: []string{"sh", "-c", tellPlace}}, false, os.Stdin, write, write)
+	write.Close()
+	if err != nil {
+		return "", "", err
+	}
+	defer v.Close()
+	text, err := io.ReadAll(out)
+	return job, string(text), err
 }

@@ -41,19 +41,21 @@ func visited(t *testing.T, r *Runner, id, input string, c shim.Command) (string,
 	return string(text), code
 }
 
+// tellPlace is a script that prints a process's namespaces, rights and limits.
+const tellPlace = `for n in ipc mnt net pid user uts; do readlink /proc/self/ns/$n; done; grep -E '^(Uid|Gid|Groups|Cap...|NoNewPrivs|Seccomp):' /proc/self/status; cat /proc/self/cgroup; grep -E 'open files|locked memory|core' /proc/self/limits; echo END`
+
 // A visiting command is where the workload is, with all that the workload has and no more.
 func TestVisitIsInTheWorkloadsPlace(t *testing.T) {
 	r := newRunner(t, t.TempDir(), "")
 	// The workload and the visitor tell the same of themselves.
-	const tell = `for n in ipc mnt net pid uts; do readlink /proc/self/ns/$n; done; grep -E '^(Uid|Gid|Groups|CapEff|CapBnd|NoNewPrivs|Seccomp):' /proc/self/status; cat /proc/self/cgroup; grep -E 'open files|locked memory|core' /proc/self/limits; echo END`
-	s := spec("w1", time.Hour, "sh", "-c", tell+"; exec sleep 600")
+	s := spec("w1", time.Hour, "sh", "-c", tellPlace+"; exec sleep 600")
 	s.Env = []string{"OWN=1", "BOTH=workload"}
 	if r.Available().OwnUID {
 		s.UID = 61234
 	}
 	run := start(t, r, s)
 	until(t, "the workload has told", func() bool { return strings.Contains(logOf(t, r, "w1"), "END\n") })
-	text, code := visited(t, r, "w1", "a line\n", shim.Command{Argv: []string{"sh", "-c", "read line; echo \"$line $OWN $BOTH\"; " + tell}, Env: []string{"BOTH=visitor"}})
+	text, code := visited(t, r, "w1", "a line\n", shim.Command{Argv: []string{"sh", "-c", "read line; echo \"$line $OWN $BOTH\"; " + tellPlace}, Env: []string{"BOTH=visitor"}})
 	first, own, _ := strings.Cut(text, "\n")
 	if first != "a line 1 visitor" || code != 0 {
 		t.Errorf("the visitor has %q and ends with %d", first, code)

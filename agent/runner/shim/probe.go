@@ -85,13 +85,14 @@ func Namespaces(attr *syscall.SysProcAttr, a Available) {
 		return
 	}
 	// The account keeps its number, so that files have the owners they had; its
-	// rights within the namespace survive the exec as ambient ones.
+	// rights within the namespace survive the exec as ambient ones. CAP_SYS_CHROOT is for
+	// visits: setns(2) wants it beside CAP_SYS_ADMIN to join a mount namespace.
 	attr.Cloneflags |= unix.CLONE_NEWUSER
 	attr.UidMappings = []syscall.SysProcIDMap{{ContainerID: os.Geteuid(), HostID: os.Geteuid(), Size: 1}}
 	attr.GidMappings = []syscall.SysProcIDMap{{ContainerID: os.Getegid(), HostID: os.Getegid(), Size: 1}}
 	for c := range uintptr(unix.CAP_LAST_CAP + 1) {
 		switch c {
-		case unix.CAP_SYS_ADMIN, unix.CAP_SETPCAP, unix.CAP_NET_ADMIN, unix.CAP_CHOWN, unix.CAP_FOWNER, unix.CAP_DAC_OVERRIDE, unix.CAP_SYS_RESOURCE:
+		case unix.CAP_SYS_ADMIN, unix.CAP_SYS_CHROOT, unix.CAP_SETPCAP, unix.CAP_NET_ADMIN, unix.CAP_CHOWN, unix.CAP_FOWNER, unix.CAP_DAC_OVERRIDE, unix.CAP_SYS_RESOURCE:
 			attr.AmbientCaps = append(attr.AmbientCaps, c)
 		}
 	}
