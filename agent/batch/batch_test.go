@@ -3,6 +3,7 @@ package batch
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -117,8 +118,9 @@ func TestTwoNodes(t *testing.T) {
 		err        error
 	}
 	ends := make(chan end)
+	key := rand.Text() // another run of these tests on the machine has the same ports
 	for rank := range 2 {
-		env := environment(t, rank, "23987", strings.Repeat("k", 26), "#!/bin/sh\necho script on $SLURMD_NODENAME rank=$RANK. args=$* key=$"+slurm.VarKey+".\nexit 4\n")
+		env := environment(t, rank, "23987", key, "#!/bin/sh\necho script on $SLURMD_NODENAME rank=$RANK. args=$* key=$"+slurm.VarKey+".\nexit 4\n")
 		go func() {
 			code, err := Run(t.Context(), Config{Args: []string{"a", "b c"}, Env: env, Self: "/bin/true", Shims: []string{"srun"}, Out: out})
 			ends <- end{rank, code, err}
@@ -144,7 +146,7 @@ func TestStoppedWhileItAssembles(t *testing.T) {
 	for rank := range 2 {
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
-		env := environment(t, rank, fmt.Sprint(23990+100*rank), strings.Repeat("w", 26), "#!/bin/sh\n")
+		env := environment(t, rank, fmt.Sprint(23990+100*rank), rand.Text(), "#!/bin/sh\n")
 		began := time.Now()
 		if code, err := Run(ctx, Config{Env: env, Self: "/bin/true", Out: &buffer{}}); code != 1 || err == nil || time.Since(began) > 30*time.Second {
 			t.Errorf("rank %d: %d, %v after %s", rank, code, err, time.Since(began))
@@ -155,7 +157,7 @@ func TestStoppedWhileItAssembles(t *testing.T) {
 // Tasks of a step on two nodes, each with its own node's devices; output comes
 // back and the worst exit code counts.
 func TestStepOnTwoNodes(t *testing.T) {
-	key := strings.Repeat("s", 26)
+	key := rand.Text()
 	follower, leader := environment(t, 1, "23988", key, "#!/bin/sh\n"), environment(t, 0, "23988", key, "#!/bin/sh\nwhile [ ! -e \"$SLUICE_BATCH_DIR/over\" ]; do sleep 0.02; done\n")
 	var wg sync.WaitGroup
 	for _, env := range [][]string{follower, leader} {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/sluice-project/sluice/workload/checkpoint"
@@ -102,7 +103,9 @@ func TestBackgroundStepIsToldToEnd(t *testing.T) {
 
 // Tasks that are deaf to the end of their job are killed early enough for all that they
 // wrote to arrive, as the keeper is killed when the time is over.
-func TestDeafTasksAreKilledInTime(t *testing.T) {
+func TestDeafTasksAreKilledInTime(t *testing.T) { synctest.Test(t, deafTasks) }
+
+func deafTasks(t *testing.T) {
 	dir := t.TempDir()
 	orders := filepath.Join(dir, "orders")
 	until := time.Now().Add(8 * time.Second).Truncate(time.Millisecond) // as orders have it
@@ -119,7 +122,7 @@ func TestDeafTasksAreKilledInTime(t *testing.T) {
 	}
 	k = &keeper{env: map[string]string{"SLUICE_ORDERS": orders + ".none"}}
 	k.atLast(func(time.Duration) { t.Error("killed without an order") })
-	if len(rest) != 0 {
+	if time.Sleep(time.Minute); len(rest) != 0 {
 		t.Error("killed twice")
 	}
 }

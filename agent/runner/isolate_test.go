@@ -247,7 +247,8 @@ func TestPrivateTmpAndHiddenDirectories(t *testing.T) {
 	if err := os.WriteFile(outside, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { os.Remove(outside) })
+	made := outside + "-new" // in the machine's /tmp by the training profile under the agent's own account
+	t.Cleanup(func() { os.Remove(outside); os.Remove(made) })
 	r := newRunnerWith(t, Config{Root: root, Hide: []string{filepath.Join(hidden, "agent")}})
 	need(t, r, "a mount namespace", r.Available().Mounts)
 	checkpoint := filepath.Join(hidden, "agent", "checkpoints", "job-1", "epoch-5")
@@ -256,9 +257,9 @@ func TestPrivateTmpAndHiddenDirectories(t *testing.T) {
 			s := under(p)
 			s.MakeDir, s.Keep = checkpoint, keep
 			// Named by no argument: what a command line names stays visible.
-			got := tryOut(t, r, s, "shell@cat "+secret, "shell@ls "+root+"/*/spec.json", "write@here", "shell@echo > "+checkpoint+"/saved", "shell@cat "+outside, "shell@echo > /tmp/new")
+			got := tryOut(t, r, s, "shell@cat "+secret, "shell@ls "+root+"/*/spec.json", "write@here", "shell@echo > "+checkpoint+"/saved", "shell@cat "+outside, "shell@echo > "+made)
 			refused(t, got, "shell@cat "+secret, "shell@ls "+root+"/*/spec.json")
-			allowed(t, got, "write@here", "shell@echo > "+checkpoint+"/saved", "shell@echo > /tmp/new")
+			allowed(t, got, "write@here", "shell@echo > "+checkpoint+"/saved", "shell@echo > "+made)
 			if p == workload.ProfileStrict {
 				refused(t, got, "shell@cat "+outside)
 			}
@@ -267,9 +268,6 @@ func TestPrivateTmpAndHiddenDirectories(t *testing.T) {
 			}
 			os.Remove(filepath.Join(checkpoint, "saved"))
 		}
-	}
-	if _, err := os.Stat("/tmp/new"); err == nil && r.Available().Mounts {
-		os.Remove("/tmp/new") // of the training profile under the agent's own account
 	}
 }
 

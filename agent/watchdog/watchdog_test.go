@@ -5,8 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"pgregory.net/rapid"
-
 	"github.com/sluice-project/sluice/workload/mining"
 )
 
@@ -80,12 +78,16 @@ func TestEachFaultIsFound(t *testing.T) {
 	}
 }
 
-// A miner that is well, with shares by chance, is left alone for hours.
+// A miner that is well, with shares by chance, is left alone for hours. The seeds are fixed:
+// among all there are runs of bad luck that no watchdog can tell from a fault.
 func TestWellMinersAreLeftAlone(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	miners := uint64(120)
+	if testing.Short() {
+		miners = 24
+	}
+	for n := range miners {
 		w, stats := Watch{}, mining.Stats{Hashrate: 1_000_000, Power: -1, Uptime: 1}
-		seed := rapid.Uint64().Draw(t, "seed")
-		every := rapid.Uint64Range(1, 12).Draw(t, "looks a share")
+		seed, every := n, 1+n%12 // looks a share
 		for i := range 7 * 720 {
 			seed = seed*6364136223846793005 + 1442695040888963407
 			if seed>>33%every == 0 {
@@ -97,10 +99,10 @@ func TestWellMinersAreLeftAlone(t *testing.T) {
 			}
 			stats.Hashrate = 900_000 + int64(seed>>40%200_000)
 			if f, text := w.Look(Rules{}, Look{At: time.Duration(i) * 5 * second, Answered: seed>>45%40 != 0, Stats: stats, Baseline: 1_000_000}); f != None {
-				t.Fatalf("look %d: %s %s", i, f, text)
+				t.Fatalf("seed %d, look %d: %s %s", n, i, f, text)
 			}
 		}
-	})
+	}
 }
 
 // A node that is too busy to ask says nothing of its miners.

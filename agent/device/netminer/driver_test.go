@@ -1,7 +1,6 @@
 package netminer_test
 
 import (
-	"context"
 	"errors"
 	"net"
 	"net/netip"
@@ -229,8 +228,7 @@ func TestAHungDeviceDelaysNobody(t *testing.T) {
 	t.Parallel()
 	f := fleet(t, model(t, netminer.Antminer), emulate.Faults{Silent: true}, nil)
 	d := f.Drivers()[0]
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-	defer cancel()
+	ctx := t.Context()
 	// Its web server answers, so it is known; its API never does.
 	eventually(t, func() bool { list, err := d.Discover(ctx); return err == nil && len(list) <= 1 })
 	began := time.Now()

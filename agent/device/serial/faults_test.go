@@ -52,8 +52,9 @@ func TestNoisyLine(t *testing.T) {
 
 // More than a thousand nonces a second come through, and none is lost.
 func TestNonceRate(t *testing.T) {
+	nonces := uint64(3000)
 	if testing.Short() {
-		t.Skip("a figure")
+		nonces = 300
 	}
 	c := emulated(t, emulate.Config{Model: "bm1368", Chips: 12, ZeroBits: 6})
 	p := pool(t, "0.0001")
@@ -61,7 +62,7 @@ func TestNonceRate(t *testing.T) {
 	stop := background(t, m.Run)
 	before := mined(t, m, 100)
 	began := time.Now()
-	after := mined(t, m, before.Nonces+3000)
+	after := mined(t, m, before.Nonces+nonces)
 	rate := float64(after.Nonces-before.Nonces) / time.Since(began).Seconds()
 	c.SetFaults(emulate.Faults{Mute: true}) // so that what is under way arrives
 	sent := c.Stats().Nonces

@@ -149,6 +149,17 @@ func (c *peer) solve(worker string, met bool, from uint32) stratum.Share {
 	}
 }
 
+// spoil changes a share until its hash misses the target: at a difficulty so low, one
+// change in a few hundred meets it too.
+func (c *peer) spoil(s *stratum.Share, change func(*stratum.Share)) {
+	for {
+		change(s)
+		if header := c.job.Header(c.en1, *s, peerMask); !c.diff.Target().Met(stratum.Sum(header[:])) {
+			return
+		}
+	}
+}
+
 func (c *peer) submit(s stratum.Share) *stratum.Error {
 	c.t.Helper()
 	m := c.call("mining.submit", s.Params()...)
@@ -171,8 +182,10 @@ func TestPoolJudgesEveryShare(t *testing.T) {
 		want stratum.Code
 	}{
 		{"low difficulty", func(s *stratum.Share) { *s = c.solve("alice", false, 0) }, stratum.CodeLowDifficulty},
-		{"wrong nonce", func(s *stratum.Share) { s.Nonce ^= 0x80000000 }, stratum.CodeLowDifficulty},
-		{"other extranonce", func(s *stratum.Share) { s.Extranonce2 = []byte{9, 9, 9, 9} }, stratum.CodeLowDifficulty},
+		{"wrong nonce", func(s *stratum.Share) { c.spoil(s, func(s *stratum.Share) { s.Nonce += 0x80000001 }) }, stratum.CodeLowDifficulty},
+		{"other extranonce", func(s *stratum.Share) {
+			c.spoil(s, func(s *stratum.Share) { s.Extranonce2 = []byte{9, 9, 9, s.Extranonce2[3] + 1} })
+		}, stratum.CodeLowDifficulty},
 		{"unknown job", func(s *stratum.Share) { s.JobID = "ffff" }, stratum.CodeStale},
 		{"unknown worker", func(s *stratum.Share) { s.Worker = "bob" }, stratum.CodeUnauthorized},
 		{"time too early", func(s *stratum.Share) { s.Time-- }, stratum.CodeOther},
@@ -323,10 +336,10 @@ func TestPoolRetargets(t *testing.T) {
 }
 
 func TestPoolLimits(t *testing.T) {
-	p := startPool(t, PoolConfig{MaxConns: 2, Handshake: 100 * time.Millisecond, JobEvery: time.Hour, MaxBadShare: 3})
+	p := startPool(t, PoolConfig{MaxConns: 2, Handshake: time.Hour, JobEvery: time.Hour, MaxBadShare: 3})
 
 	long := connect(t, p)
-	io.WriteString(long.nc, strings.Repeat("x", requestLine+1))
+	io.WriteString(long.nc, strings.Repeat("x", 2*requestLine)) // the pool measures a line without an end each time its buffer is full
 	if _, err := long.r.Read(); !closed(err) {
 		t.Errorf("overlong line: %v", err)
 	}
@@ -335,7 +348,8 @@ func TestPoolLimits(t *testing.T) {
 	if _, err := junk.r.Read(); !closed(err) {
 		t.Errorf("not Stratum: %v", err)
 	}
-	silent := connect(t, p)
+	// A pool of its own: on a busy machine the logins below take longer than this handshake may.
+	silent := connect(t, startPool(t, PoolConfig{Handshake: 100 * time.Millisecond, JobEvery: time.Hour}))
 	if _, err := silent.r.Read(); !closed(err) {
 		t.Errorf("no handshake: %v", err)
 	}
