@@ -81,17 +81,22 @@ func witness(path string) int {
 // it, and every exit code is kept, also of those that end while no agent is
 // there. Beside them lie records that name strangers by pids used again.
 func TestF7EveryWorkloadIsAdoptedByEveryAgent(t *testing.T) {
+	t.Parallel()
+	workloads, restarts := *adoptWorkloads, *adoptRestarts
+	if testing.Short() {
+		workloads, restarts = min(workloads, 6), min(restarts, 4)
+	}
 	root, notes := filepath.Join(t.TempDir(), "runs"), t.TempDir()
 	gate := filepath.Join(notes, "gate")
 	r := newRunner(t, root, "")
 	available := r.Available()
 	want, strangers := map[string]shim.Process{}, map[string]shim.Process{}
-	for i := range *adoptWorkloads {
+	for i := range workloads {
 		id := fmt.Sprintf("w%02d", i)
 		run := start(t, r, spec(id, time.Hour, "sh", "-c", fmt.Sprintf("for s in HUP INT TERM USR1 USR2; do trap \"echo $s >> %s/$0.signals\" $s; done; while [ ! -f %s ]; do sleep 0.2; done; exit %d", notes, gate, 10+i), id))
 		want[id] = run.State.Work
 	}
-	for i := range max(*adoptWorkloads/10, 2) {
+	for i := range max(workloads/10, 2) {
 		path := filepath.Join(notes, fmt.Sprintf("stranger%d.signals", i))
 		cmd := exec.Command(os.Args[0], "witness", path)
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -108,7 +113,7 @@ func TestF7EveryWorkloadIsAdoptedByEveryAgent(t *testing.T) {
 	}
 	r.Close()
 
-	for n := range *adoptRestarts {
+	for n := range restarts {
 		for _, p := range strangers {
 			forgeRun(t, root, fmt.Sprintf("forged-%d-%d", n, p.PID), shim.Process{PID: p.PID, StartTicks: p.StartTicks - 1})
 		}
@@ -163,7 +168,7 @@ func TestF7EveryWorkloadIsAdoptedByEveryAgent(t *testing.T) {
 		e := end(t, last)
 		codes[e.ID] = e.Exit.Code
 	}
-	for i := range *adoptWorkloads {
+	for i := range workloads {
 		if id := fmt.Sprintf("w%02d", i); codes[id] != 10+i {
 			t.Errorf("%s ended with %d, want %d", id, codes[id], 10+i)
 		}
@@ -176,8 +181,8 @@ func TestF7EveryWorkloadIsAdoptedByEveryAgent(t *testing.T) {
 	if signalled, _ := filepath.Glob(filepath.Join(notes, "w*.signals")); len(signalled) > 0 {
 		t.Errorf("workloads got signals: %q", signalled)
 	}
-	t.Logf("%d workloads x %d agents: %d of %d adoptions, %d exit codes, %d strangers untouched", *adoptWorkloads, *adoptRestarts,
-		*adoptWorkloads**adoptRestarts, *adoptWorkloads**adoptRestarts, len(codes), len(strangers))
+	t.Logf("%d workloads x %d agents: %d of %d adoptions, %d exit codes, %d strangers untouched", workloads, restarts,
+		workloads*restarts, workloads*restarts, len(codes), len(strangers))
 }
 
 // killedAdopter is an agent process that is killed once it has adopted.

@@ -30,6 +30,7 @@ var hungry = []string{"tail", "/dev/zero"}
 // A job beyond its memory is ended by the kernel and says so; one that ends with
 // the same code for another reason does not.
 func TestMemoryLimitIsToldFromACrash(t *testing.T) {
+	t.Parallel()
 	for _, contain := range limited {
 		r := newRunner(t, t.TempDir(), contain)
 		need(t, r, "a memory limit", r.Available().MemoryLimit)
@@ -58,6 +59,7 @@ func TestMemoryLimitIsToldFromACrash(t *testing.T) {
 // Below its limit a job has the memory that it was given, and no more is taken
 // for a limit of the next.
 func TestMemoryBelowTheLimitIsLeftAlone(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	need(t, r, "a memory limit", r.Available().MemoryLimit)
 	s := spec("w1", time.Hour, "/bin/sh", "-c", "head -c 20000000 /dev/zero | tail -c 10000000 >/dev/null")
@@ -69,6 +71,7 @@ func TestMemoryBelowTheLimitIsLeftAlone(t *testing.T) {
 }
 
 func TestProcessorsAreBounded(t *testing.T) {
+	t.Parallel()
 	for _, contain := range limited {
 		r := newRunner(t, t.TempDir(), contain)
 		need(t, r, "a limit of processors", r.Available().CPULimit)
@@ -93,6 +96,7 @@ func TestProcessorsAreBounded(t *testing.T) {
 }
 
 func TestProcessesAreBounded(t *testing.T) {
+	t.Parallel()
 	for _, contain := range limited {
 		r := newRunner(t, t.TempDir(), contain)
 		need(t, r, "a limit of processes", r.Available().PIDLimit)
@@ -144,6 +148,7 @@ func TestNeighboursGPUIsDeniedByNumber(t *testing.T) {
 
 // What a node cannot bound is said, and the job runs.
 func TestLimitsThatDoNotHoldAreTold(t *testing.T) {
+	t.Parallel()
 	a := surveyed()
 	a.MemoryLimit, a.CPULimit, a.PIDLimit, a.DeviceRules = false, false, false, false
 	r := newRunnerWith(t, Config{Root: t.TempDir(), Available: &a})
@@ -163,6 +168,7 @@ func TestLimitsThatDoNotHoldAreTold(t *testing.T) {
 
 // A shim that is told to set a limit and cannot starts nothing.
 func TestLimitThatCannotBeSetFailsTheStart(t *testing.T) {
+	t.Parallel()
 	a := surveyed()
 	need(t, newRunner(t, t.TempDir(), ""), "a limit of processors", a.CPULimit)
 	r := newRunnerWith(t, Config{Root: t.TempDir(), Available: &a})

@@ -53,6 +53,7 @@ func endsOf(t *testing.T, r *Runner, n int) map[string]shim.Exit {
 }
 
 func TestPilotHostsMany(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	kept := start(t, r, piloted("kept", time.Hour, "waits"))
 	deaf := start(t, r, piloted("deaf", time.Hour, "deaf"))
@@ -89,6 +90,7 @@ func TestPilotHostsMany(t *testing.T) {
 // What a pilot runs outlives the agent, is adopted by the next and ends by its lease
 // where there is none.
 func TestPilotOutlivesItsAgent(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	first := newRunner(t, root, "")
 	old := start(t, first, piloted("a", time.Hour, "waits"))
@@ -121,6 +123,7 @@ func TestPilotOutlivesItsAgent(t *testing.T) {
 }
 
 func TestPilotKilledEndsWhatItRan(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	a := start(t, r, piloted("a", time.Hour, "waits"))
 	start(t, r, piloted("b", time.Hour, "waits"))
@@ -163,6 +166,7 @@ func stopped(t *testing.T, r *Runner) Run {
 // A pilot that a busy machine keeps from answering is waited for: there is no second one, and
 // what was given up meanwhile never runs.
 func TestPilotThatIsSlowStaysTheOnlyOne(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	a := stopped(t, r)
 	r.pilot.patience = 50 * time.Millisecond
@@ -188,6 +192,7 @@ func TestPilotThatIsSlowStaysTheOnlyOne(t *testing.T) {
 
 // One that hangs has ended before there is another: two would steer the same devices.
 func TestPilotThatHangsIsEndedFirst(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	a := stopped(t, r)
 	r.pilot.patience, r.pilot.hungAfter = 50*time.Millisecond, 200*time.Millisecond
@@ -204,6 +209,7 @@ func TestPilotThatHangsIsEndedFirst(t *testing.T) {
 // Orders that an agent gave before it was killed lie in a pipe. What the pilot comes to only then
 // is known to nobody, and would steer a device until its lease ends.
 func TestPilotBeginsNothingForAnAgentThatHasGone(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	orders := ""
 	for _, id := range []string{"a", "b"} {

@@ -21,7 +21,8 @@ import (
 )
 
 // TestMain lets the test binary become a shim or a tiny agent, so that the
-// tests run real processes.
+// tests run real processes. Tests that write a program and start it are not
+// parallel: another test's fork would hold the file open for writing (ETXTBSY).
 func TestMain(m *testing.M) {
 	if len(os.Args) == 3 && os.Args[1] == "shim" {
 		if run, ok := strings.CutPrefix(os.Args[2], shim.StepPrefix); ok {
@@ -157,6 +158,7 @@ func logOf(t *testing.T, r *Runner, id string) string {
 }
 
 func TestExitCodeAndLog(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	start(t, r, spec("w1", time.Hour, "sh", "-c", "echo out; echo err >&2; exit 7"))
 	e := end(t, r)
@@ -195,6 +197,7 @@ func TestWorkloadBegins(t *testing.T) {
 }
 
 func TestStartFailureLeavesNothing(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	for _, argv := range [][]string{{"/no/such/program"}, {"no-such-program"}, {"/etc/passwd"}} {
 		_, err := r.Start(t.Context(), spec("w1", time.Hour, argv...))
@@ -211,6 +214,7 @@ func TestStartFailureLeavesNothing(t *testing.T) {
 }
 
 func TestRootIsNeverGivenOnRequest(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	s := spec("w1", time.Hour, "true")
 	s.User = "root"
@@ -220,6 +224,7 @@ func TestRootIsNeverGivenOnRequest(t *testing.T) {
 }
 
 func TestRunsAsAnotherAccount(t *testing.T) {
+	t.Parallel()
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
 	}
@@ -236,6 +241,7 @@ func TestRunsAsAnotherAccount(t *testing.T) {
 }
 
 func TestC5IgnoresTermKilledAfterGrace(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	start(t, r, spec("w1", time.Hour, "sh", "-c", "trap '' TERM; echo ready; while :; do sleep 1; done"))
 	until(t, "the trap is set", func() bool { return logOf(t, r, "w1") != "" })
@@ -253,6 +259,7 @@ func TestC5IgnoresTermKilledAfterGrace(t *testing.T) {
 }
 
 func TestStopLetsTheWorkloadSave(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	s := spec("w1", time.Hour, "sh", "-c", "trap 'echo saved; exit 3' USR1; echo ready; while :; do sleep 0.01; done")
 	s.Signal, s.Grace = unix.SIGUSR1, 10*time.Second
@@ -268,6 +275,7 @@ func TestStopLetsTheWorkloadSave(t *testing.T) {
 }
 
 func TestJobThatSavesAndGoesOnIsEndedOnceItHasSaved(t *testing.T) {
+	t.Parallel()
 	for _, tells := range []bool{true, false} {
 		r := newRunner(t, t.TempDir(), "")
 		progress := filepath.Join(t.TempDir(), "progress")
@@ -301,6 +309,7 @@ func TestJobThatSavesAndGoesOnIsEndedOnceItHasSaved(t *testing.T) {
 // A scheduled save that was under way when the order came is acknowledged, and
 // the job is still not told to end before its answer is.
 func TestReleaseDoesNotOvertakeTheAnswer(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	dir := t.TempDir()
 	s := spec("w1", time.Hour, "sh", "-c", `trap 'asked=1' USR1
@@ -327,6 +336,7 @@ func TestReleaseDoesNotOvertakeTheAnswer(t *testing.T) {
 // A launcher that has no handler for the signal lives on until its workers, which have
 // sessions of their own, have saved.
 func TestLauncherOutlivesTheQuestion(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	const worker = `trap "echo saved; exit 3" USR1; echo ready; while :; do sleep 0.01; done`
 	s := spec("w1", time.Hour, "sh", "-c", "setsid sh -c '"+worker+"' & wait $!; echo launcher ends with $?; exit 4")
@@ -344,6 +354,7 @@ func TestLauncherOutlivesTheQuestion(t *testing.T) {
 // A job that has saved on another node needs nothing of a process here that
 // tells of no checkpoints; one that tells of them is waited for.
 func TestDismissalEndsWhoTellsNothing(t *testing.T) {
+	t.Parallel()
 	for _, tells := range []bool{false, true} {
 		r := newRunner(t, t.TempDir(), "")
 		progress := filepath.Join(t.TempDir(), "progress")
@@ -378,6 +389,7 @@ func TestDismissalEndsWhoTellsNothing(t *testing.T) {
 }
 
 func TestC4EscapeeIsKilled(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []string{shim.ContainCgroup2, shim.ContainFreezer, shim.ContainGroup} {
 		for _, way := range []string{"after its own end", "by order"} {
 			t.Run(kind+" "+way, func(t *testing.T) {
@@ -457,6 +469,7 @@ func killedAgent(t *testing.T, root string, lease time.Duration, argv ...string)
 }
 
 func TestC1AgentKilledSameProcessAdopted(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	before := killedAgent(t, root, time.Hour, "sleep", "300")
 	r := newRunner(t, root, "")
@@ -479,6 +492,7 @@ func TestC1AgentKilledSameProcessAdopted(t *testing.T) {
 }
 
 func TestC12AgentDeadShimEndsWorkAtItsLease(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	before := killedAgent(t, root, 10*time.Second, "sh", "-c", "trap 'echo checkpoint; exit 0' TERM; while :; do sleep 0.01; done")
 	if !before.Work.Alive() {
@@ -499,6 +513,7 @@ func TestC12AgentDeadShimEndsWorkAtItsLease(t *testing.T) {
 }
 
 func TestExitIsKeptWhileTheAgentIsDown(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	gate := filepath.Join(t.TempDir(), "gate")
 	before := killedAgent(t, root, time.Hour, "sh", "-c", "while [ ! -f "+gate+" ]; do sleep 0.01; done; exit 42")
@@ -569,6 +584,7 @@ func forge(t *testing.T, root string, edit func(*shim.State)) {
 }
 
 func TestC2StrangerUnderOurPidIsNeverSignalled(t *testing.T) {
+	t.Parallel()
 	p, lives := stranger(t)
 	root := t.TempDir()
 	forge(t, root, func(s *shim.State) {
@@ -585,6 +601,7 @@ func TestC2StrangerUnderOurPidIsNeverSignalled(t *testing.T) {
 }
 
 func TestC3NothingOfAnotherBootIsSignalled(t *testing.T) {
+	t.Parallel()
 	p, lives := stranger(t)
 	root := t.TempDir()
 	forge(t, root, func(s *shim.State) { s.BootID, s.Work, s.Shim = "another", p, p })
@@ -598,6 +615,7 @@ func TestC3NothingOfAnotherBootIsSignalled(t *testing.T) {
 }
 
 func TestShimKilledEndsItsWorkload(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []string{"", shim.ContainGroup} {
 		r := newRunner(t, t.TempDir(), kind)
 		run := start(t, r, spec("w1", time.Hour, "sleep", "300"))
@@ -613,6 +631,7 @@ func TestShimKilledEndsItsWorkload(t *testing.T) {
 }
 
 func TestLeaseMovesOnlyAsTold(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	run := start(t, r, spec("w1", time.Hour, "sleep", "300"))
 	first := time.Duration(run.State.Deadline)
@@ -647,6 +666,7 @@ func TestLeaseMovesOnlyAsTold(t *testing.T) {
 }
 
 func TestSocketUnderALongPath(t *testing.T) {
+	t.Parallel()
 	root := filepath.Join(t.TempDir(), strings.Repeat("long/", 30))
 	r := newRunner(t, root, "")
 	start(t, r, spec("w1", time.Hour, "sleep", "300"))
@@ -656,6 +676,7 @@ func TestSocketUnderALongPath(t *testing.T) {
 }
 
 func TestStopAllIsQuickAndLeavesNothing(t *testing.T) {
+	t.Parallel()
 	root := filepath.Join(t.TempDir(), "runs")
 	r := newRunner(t, root, "")
 	// Each takes its time to end, far less than it is given. Compared are the times
@@ -689,6 +710,7 @@ func TestStopAllIsQuickAndLeavesNothing(t *testing.T) {
 }
 
 func TestOldLogsArePruned(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	r := newRunner(t, root, "")
 	r.config.KeepEnded = 2
@@ -711,6 +733,7 @@ func TestOldLogsArePruned(t *testing.T) {
 // A flood of output neither blocks the job nor fills the disk, and what the
 // reader gets is what was written.
 func TestC8FloodDoesNotBlockTheJob(t *testing.T) {
+	t.Parallel()
 	r := newRunnerWith(t, Config{Root: t.TempDir(), Logs: shim.LogLimits{Cap: 1 << 20, Rate: 1 << 20, Floor: 1}})
 	const flood = 64 << 20
 	start(t, r, spec("w1", time.Hour, "sh", "-c", fmt.Sprintf("head -c %d /dev/zero; echo done >&2", flood)))
@@ -735,6 +758,7 @@ func TestC8FloodDoesNotBlockTheJob(t *testing.T) {
 }
 
 func TestCgroupsOfKilledShimsAreRemoved(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	r := newRunner(t, root, "")
 	run := start(t, r, spec("w1", time.Hour, "sleep", "300"))

@@ -12,6 +12,7 @@ import (
 // A shim counts what all processes of its workload use, also what has ended before anybody
 // asked, whatever way there is to hold them together.
 func TestUsageOfAWorkload(t *testing.T) {
+	t.Parallel()
 	for _, contain := range []string{"", shim.ContainGroup} {
 		r := newRunner(t, t.TempDir(), contain)
 		// The child holds 80 MB until a look has found them, and one before it has used processor time.

@@ -46,6 +46,7 @@ const tellPlace = `for n in ipc mnt net pid user uts; do readlink /proc/self/ns/
 
 // A visiting command is where the workload is, with all that the workload has and no more.
 func TestVisitIsInTheWorkloadsPlace(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	// The workload and the visitor tell the same of themselves.
 	s := spec("w1", time.Hour, "sh", "-c", tellPlace+"; exec sleep 600")
@@ -82,6 +83,7 @@ func TestVisitIsInTheWorkloadsPlace(t *testing.T) {
 // Whoever hangs up ends the command with all that it has started, and the end of the workload
 // ends it too.
 func TestVisitEndsWithItsCallerAndWithTheWorkload(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	start(t, r, spec("w1", time.Hour, "sleep", "600"))
 	null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
@@ -134,6 +136,7 @@ func TestVisitEndsWithItsCallerAndWithTheWorkload(t *testing.T) {
 
 // A signal goes to who handles it, and where nobody does to all.
 func TestSignalReachesWhoHandlesIt(t *testing.T) {
+	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	start(t, r, spec("w1", time.Hour, "sh", "-c", "(trap 'echo child' USR1; echo up; while :; do sleep 0.02; done) & wait; echo over"))
 	until(t, "the child is up", func() bool { return strings.Contains(logOf(t, r, "w1"), "up\n") })
