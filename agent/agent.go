@@ -76,6 +76,7 @@ type Config struct {
 	Available *shim.Available
 
 	Heartbeat   time.Duration // default 2 s
+	Silence     time.Duration // of the server, until its session is given up; default five heartbeats and a second
 	SampleEvery time.Duration // default 2 s
 	ReportEvery time.Duration // full report; default 15 s
 	PollMiners  time.Duration // default 5 s
@@ -117,6 +118,9 @@ func (c *Config) defaults() error {
 		if *d <= 0 {
 			*d = standard
 		}
+	}
+	if c.Silence <= 0 {
+		c.Silence = silence*c.Heartbeat + time.Second
 	}
 	for limit, standard := range map[*int64]int64{&c.HotGPU: hotGPU, &c.HotASIC: hotASIC} {
 		if *limit == 0 {

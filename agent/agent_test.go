@@ -90,6 +90,7 @@ var surveyed = sync.OnceValue(func() *shim.Available {
 
 func config(dir string, servers ...string) Config {
 	return Config{Node: "n1", Cluster: "c1", Site: "s1", VerifyPlan: verifyPlan, DataDir: dir, Servers: servers, Plaintext: true, SelfPath: os.Args[0], Available: surveyed(),
+		Silence:   time.Minute, // a busy machine must not end the session: a plan on its way would be lost
 		Heartbeat: 50 * time.Millisecond, SampleEvery: 50 * time.Millisecond, ReportEvery: 300 * time.Millisecond, PollMiners: 50 * time.Millisecond,
 		Drivers: []device.Driver{sim.New(sim.Config{Name: "n1", Models: []sim.Model{{Name: "RTX 3080", Kind: workload.GPU, Memory: 10 << 30, Idle: 22, Count: 4}}})}}
 }
@@ -305,6 +306,7 @@ func jobOf(job workload.JobID, epoch workload.Epoch, script string, slots ...int
 }
 
 func TestMinerRunsIsMeasuredAndGivesWay(t *testing.T) {
+	t.Parallel()
 	l := newLeader(t)
 	run(t, config(t.TempDir(), l.address))
 	l.connected(1)
@@ -369,6 +371,7 @@ func (l *leader) awaitLog(id uint64, want string) {
 }
 
 func TestLogIsFollowed(t *testing.T) {
+	t.Parallel()
 	l := newLeader(t)
 	run(t, config(t.TempDir(), l.address))
 	l.connected(1)
@@ -386,6 +389,7 @@ func TestLogIsFollowed(t *testing.T) {
 }
 
 func TestOnlyTheClustersPlansAreObeyed(t *testing.T) {
+	t.Parallel()
 	l := newLeader(t)
 	run(t, config(t.TempDir(), l.address))
 	l.connected(1)
@@ -403,6 +407,7 @@ func TestOnlyTheClustersPlansAreObeyed(t *testing.T) {
 }
 
 func TestRedirectIsFollowed(t *testing.T) {
+	t.Parallel()
 	l := newLeader(t)
 	follower := newLeader(t)
 	follower.redirect = l.address
@@ -411,6 +416,7 @@ func TestRedirectIsFollowed(t *testing.T) {
 }
 
 func TestReportsAreTakenExactlyOnce(t *testing.T) {
+	t.Parallel()
 	l := newLeader(t)
 	l.ignore = true
 	dir := t.TempDir()
@@ -447,6 +453,7 @@ func TestReportsAreTakenExactlyOnce(t *testing.T) {
 }
 
 func TestLostStateFileDoesNotRepeatNumbers(t *testing.T) {
+	t.Parallel()
 	l := newLeader(t)
 	l.last = 100
 	run(t, config(t.TempDir(), l.address))
@@ -470,6 +477,7 @@ func agentProcess(t *testing.T, dir, server string) *exec.Cmd {
 }
 
 func TestC1KilledAgentFindsItsWorkloadsAgain(t *testing.T) {
+	t.Parallel()
 	l := newLeader(t)
 	dir := t.TempDir()
 	first := agentProcess(t, dir, l.address)
@@ -521,8 +529,10 @@ func TestC1KilledAgentFindsItsWorkloadsAgain(t *testing.T) {
 }
 
 func TestC12JobEndsByLeaseWhenNoLeaderIsHeard(t *testing.T) {
+	t.Parallel()
 	l := newLeader(t)
 	c := config(t.TempDir(), l.address)
+	c.Silence = 4 * time.Second // within the lease: a new session's welcome must not renew it
 	run(t, c)
 	l.connected(1)
 	l.mu.Lock()
@@ -538,6 +548,7 @@ func TestC12JobEndsByLeaseWhenNoLeaderIsHeard(t *testing.T) {
 }
 
 func TestHeartbeatsKeepAJobBeyondItsLease(t *testing.T) {
+	t.Parallel()
 	l := newLeader(t)
 	run(t, config(t.TempDir(), l.address))
 	l.connected(1)
@@ -563,6 +574,7 @@ func TestHeartbeatsKeepAJobBeyondItsLease(t *testing.T) {
 }
 
 func TestC11SecondAgentOnTheSameDirectoryIsRefused(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	a, err := New(config(dir))
 	if err != nil {
@@ -575,6 +587,7 @@ func TestC11SecondAgentOnTheSameDirectoryIsRefused(t *testing.T) {
 }
 
 func TestAgentLeavesWorkloadsByDefault(t *testing.T) {
+	t.Parallel()
 	l := newLeader(t)
 	dir := t.TempDir()
 	a, err := New(config(dir, l.address))
@@ -599,6 +612,7 @@ func TestAgentLeavesWorkloadsByDefault(t *testing.T) {
 }
 
 func TestDriverTroubleIsSaidOnce(t *testing.T) {
+	t.Parallel()
 	var log strings.Builder
 	c := config(t.TempDir())
 	c.Log = slog.New(slog.NewTextHandler(&log, nil))
@@ -625,6 +639,7 @@ func (brokenDriver) Discover(context.Context) ([]workload.Device, error) {
 func (brokenDriver) Close() error { return nil }
 
 func TestC9FullDiskStopsNothingAndStartsNothing(t *testing.T) {
+	t.Parallel()
 	if os.Geteuid() != 0 {
 		t.Skip("needs root to mount a small file system")
 	}

@@ -131,6 +131,7 @@ func ward(t *testing.T) (*leader, *patient, Config) {
 // A device with a fault is drained, then reset, tested and put on
 // probation; it is not touched while a workload runs, nor is its neighbour.
 func TestAFaultyDeviceClimbsTheLadderAlone(t *testing.T) {
+	t.Parallel()
 	l, p, c := ward(t)
 	run(t, c)
 	l.connected(1)
@@ -165,6 +166,7 @@ func TestAFaultyDeviceClimbsTheLadderAlone(t *testing.T) {
 
 // What a program does wrong is not the device's fault.
 func TestAProgramsFaultQuarantinesNothing(t *testing.T) {
+	t.Parallel()
 	l, p, c := ward(t)
 	run(t, c)
 	l.connected(1)
@@ -177,6 +179,7 @@ func TestAProgramsFaultQuarantinesNothing(t *testing.T) {
 // A device that fails its test waits for a person, also across a restart of
 // the agent.
 func TestQuarantineOutlivesTheAgent(t *testing.T) {
+	t.Parallel()
 	l, p, c := ward(t)
 	p.testOK = false
 	t.Run("first agent", func(t *testing.T) {
@@ -202,6 +205,7 @@ func TestQuarantineOutlivesTheAgent(t *testing.T) {
 // A device that is too hot is stopped by its agent alone, its neighbour
 // works on, and nothing starts on it before it is cool.
 func TestHeatIsCutWithoutALeader(t *testing.T) {
+	t.Parallel()
 	l, p, c := ward(t)
 	a := run(t, c)
 	l.connected(1)
@@ -238,6 +242,7 @@ func TestHeatIsCutWithoutALeader(t *testing.T) {
 // A person's word brings a device in service back through its test, once, also
 // across a restart of the agent.
 func TestServicedDeviceIsReleased(t *testing.T) {
+	t.Parallel()
 	l, p, c := ward(t)
 	p.testOK = false
 	word := func(n uint64) {
@@ -247,6 +252,7 @@ func TestServicedDeviceIsReleased(t *testing.T) {
 		run(t, c)
 		l.connected(1)
 		word(3) // before it was needed: it does not count for later
+		l.await("freed", "n1/1", 1)
 		p.faults <- device.Fault{UUID: "GPU-b", Class: device.FaultState, Count: 1, Text: health.CodeLost + " gone"}
 		l.is("n1/1", workload.InQuarantine, health.CodeLost)
 		until(t, "it is left to a person", func() bool {
@@ -277,6 +283,7 @@ func TestServicedDeviceIsReleased(t *testing.T) {
 
 // A process that is not ours makes a device foreign; our own does not.
 func TestForeignProcesses(t *testing.T) {
+	t.Parallel()
 	l, p, c := ward(t)
 	run(t, c)
 	l.connected(1)
@@ -304,6 +311,7 @@ func TestForeignProcesses(t *testing.T) {
 
 // A driver that fails is told, and its devices stay; new hardware joins.
 func TestDriversAreTold(t *testing.T) {
+	t.Parallel()
 	l, p, c := ward(t)
 	a := run(t, c)
 	l.connected(1)

@@ -17,9 +17,16 @@ import (
 // The example files of deploy/examples/checkpoint show users the whole
 // contract. Each is run as it lies there, preempted, and run again.
 func TestExampleJobsKeepTheContract(t *testing.T) {
+	t.Parallel()
 	examples, err := filepath.Abs("../deploy/examples/checkpoint")
 	if err != nil {
 		t.Fatal(err)
+	}
+	// Go keeps a test's result while the files that the test itself has read stay the same.
+	for _, name := range []string{"job.sh", "sluice_job.py", "go/main.go"} {
+		if _, err := os.ReadFile(filepath.Join(examples, name)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	l := newLeader(t)
 	c := config(t.TempDir(), l.address)
@@ -41,7 +48,7 @@ func TestExampleJobsKeepTheContract(t *testing.T) {
 				command = []string{python, filepath.Join(examples, "sluice_job.py")}
 			case "go":
 				program := filepath.Join(t.TempDir(), "job")
-				if out, err := exec.Command("go", "build", "-o", program, "../deploy/examples/checkpoint/go").CombinedOutput(); err != nil {
+				if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", program, "../deploy/examples/checkpoint/go").CombinedOutput(); err != nil {
 					t.Fatalf("%v\n%s", err, out)
 				}
 				command = []string{program}

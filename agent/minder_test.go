@@ -89,6 +89,7 @@ func startsOf(dir string) []string {
 // Each fault of a miner has its own reaction, is told with its reason, and
 // touches that miner alone.
 func TestWatchdogReactsToEachFault(t *testing.T) {
+	t.Parallel()
 	const a, b = "127.0.0.1:1", "127.0.0.1:2"
 	for _, c := range []struct {
 		name, answer, code, note string
@@ -146,6 +147,7 @@ func (l *leader) live(c Config) []string {
 // A miner that went to its second pool returns once the first has answered for
 // long enough, and not before.
 func TestMinerReturnsToTheFirstPool(t *testing.T) {
+	t.Parallel()
 	s := newScripted(t)
 	first, err := net.Listen("tcp", "127.0.0.2:0") // where nobody else is given its port meanwhile
 	if err != nil {
@@ -182,6 +184,7 @@ func TestMinerReturnsToTheFirstPool(t *testing.T) {
 // A miner whose live command line or connections are not those of the signed
 // order is stopped, told, and does not start again soon.
 func TestForeignPayoutIsStopped(t *testing.T) {
+	t.Parallel()
 	s := newScripted(t)
 	stranger, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -215,8 +218,21 @@ func TestForeignPayoutIsStopped(t *testing.T) {
 	if _, told := s.l.told("stopped", "n1/2", 5); told || len(startsOf(honest)) != 1 {
 		t.Error("the honest miner was stopped")
 	}
-	if len(startsOf(connected)) != 1 || len(s.l.live(s.c)) != 1 {
-		t.Errorf("a thief starts again: %v, %d live", startsOf(connected), len(s.l.live(s.c)))
+	// The agent clears a run up after it has told its end.
+	until(t, "the honest miner's run alone is left", func() bool { return len(s.l.live(s.c)) == 1 })
+	if len(startsOf(connected)) != 1 {
+		t.Errorf("a thief starts again: %v", startsOf(connected))
+	}
+	s.l.mu.Lock()
+	defer s.l.mu.Unlock()
+	started := map[workload.DeviceID]bool{}
+	for _, r := range s.l.reports {
+		if r.Kind == "started" {
+			if started[r.Device] {
+				t.Errorf("a thief starts again: %+v", r)
+			}
+			started[r.Device] = true
+		}
 	}
 }
 

@@ -81,6 +81,7 @@ func TestPayeesAreJudgedByTheKeyOfTheNode(t *testing.T) {
 // A wallet that nobody has signed is not mined for, and the incident says whose it is;
 // signed, it is.
 func TestUnsignedWalletIsNotMinedFor(t *testing.T) {
+	t.Parallel()
 	s := newScripted(t)
 	key, public := payoutKey(t)
 	const pool = "127.0.0.1:1"

@@ -55,17 +55,22 @@ func (f *preemptField) order(as workload.Assignment) workload.Epoch {
 // last acknowledged checkpoint, what is acknowledged can be resumed from, and
 // what is lost is said.
 func TestPreemptionLosesNothingAcknowledged(t *testing.T) {
+	t.Parallel()
 	l := newLeader(t)
 	c := config(t.TempDir(), l.address)
 	c.Heartbeat = 4 * time.Second // a busy machine must not end the session
 	run(t, c)
 	l.connected(1)
 	f := &preemptField{t: t, l: l, dir: t.TempDir(), orders: map[workload.DeviceID]workload.Assignment{}, seen: map[string]int{}, newest: map[workload.JobID]int64{}}
+	rounds := *preemptions
+	if testing.Short() {
+		rounds = min(rounds, len(saverModes))
+	}
 	began := time.Now()
 	var wg sync.WaitGroup
 	for slot := range 4 {
 		wg.Go(func() {
-			for n := slot; n < *preemptions && !t.Failed(); n += 4 {
+			for n := slot; n < rounds && !t.Failed(); n += 4 {
 				// Three preemptions of one job make a chain of resumes.
 				f.preempt(workload.NewDeviceID("n1", slot), n/12*4+slot, n/4%3+1, saverModes[n%len(saverModes)], rand.New(rand.NewPCG(uint64(n), 6)))
 			}
@@ -73,11 +78,11 @@ func TestPreemptionLosesNothingAcknowledged(t *testing.T) {
 	}
 	wg.Wait()
 	for _, mode := range saverModes {
-		if f.seen[mode] == 0 && *preemptions >= len(saverModes) {
+		if f.seen[mode] == 0 && rounds >= len(saverModes) {
 			t.Errorf("no job of mode %q was preempted", mode)
 		}
 	}
-	t.Logf("figure: %d preemptions in %.1f s: %v", *preemptions, time.Since(began).Seconds(), f.seen)
+	t.Logf("figure: %d preemptions in %.1f s: %v", rounds, time.Since(began).Seconds(), f.seen)
 }
 
 // preempt runs one attempt of a job and takes its device away.

@@ -248,7 +248,7 @@ func (a *Agent) heartbeat() {
 	if a.session == nil {
 		return
 	}
-	seq, ok := a.desk.Beat(a.config.Boottime(), silence*a.config.Heartbeat+time.Second)
+	seq, ok := a.desk.Beat(a.config.Boottime(), a.config.Silence)
 	if !ok {
 		a.config.Log.Warn("the server is silent; starting over")
 		a.dropSession()

@@ -102,6 +102,7 @@ func FuzzDecodeRecord(f *testing.F) {
 }
 
 func TestAgentRunsWhereItsDirectoryIsLocked(t *testing.T) {
+	t.Parallel()
 	s := opened(t)
 	if !AgentRuns(s.dir) {
 		t.Error("the agent that has the directory is not seen")

@@ -16,6 +16,7 @@ import (
 // A successor waits until the memory of its device is free, and its
 // neighbour does not.
 func TestC5SuccessorWaitsForFreeMemory(t *testing.T) {
+	t.Parallel()
 	l, p, c := ward(t)
 	p.memory["GPU-a"], p.memory["GPU-b"] = 9<<30, 300<<20
 	looked := make(chan struct{}, 1)
@@ -39,6 +40,7 @@ func TestC5SuccessorWaitsForFreeMemory(t *testing.T) {
 // quarantined, and its neighbour is not concerned. A driver that does
 // not always answer has not said that the memory is free.
 func TestC5MemoryThatIsNotGivenBackQuarantinesItsDevice(t *testing.T) {
+	t.Parallel()
 	t.Run("driver answers", func(t *testing.T) { memoryHeld(t, false) })
 	t.Run("driver answers at times", func(t *testing.T) { memoryHeld(t, true) })
 }
@@ -69,6 +71,7 @@ func memoryHeld(t *testing.T, faint bool) {
 // A process that cannot be killed quarantines its own device, for as long
 // as it is there, also for the next agent.
 func TestC6UnkillableProcessQuarantinesItsDeviceAlone(t *testing.T) {
+	t.Parallel()
 	l, p, c := ward(t)
 	stuck := exec.Command("sleep", "300")
 	if err := stuck.Start(); err != nil {
@@ -107,6 +110,7 @@ func TestC6UnkillableProcessQuarantinesItsDeviceAlone(t *testing.T) {
 // What ends as soon as it has started leaves its device parked for the driver, whichever of
 // the two the agent reads first: it is busy elsewhere until both have happened.
 func TestWhatEndsAtOnceLeavesItsDeviceParked(t *testing.T) {
+	t.Parallel()
 	l, p, c := ward(t)
 	c.Heartbeat = 10 * time.Second // the loop is held up, which is no reason to begin anew
 	a := run(t, c)
