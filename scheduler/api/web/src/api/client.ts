@@ -1,10 +1,8 @@
-import type {
-  Books, Caller, Changes, Fleet, FleetPast, Gpu, GpuExplanation, Incident, Incidents, Job, JobExplanation, JobList, MoneyHistory, Month, Node, NodeToken, Policy, PolicyChange, PolicyPlan, Power, Proposal, Status, TargetExplanation, TargetHistory, TargetList, Tended, Timeline,
-} from './types';
 import { apply, type Change } from './changes';
-import * as normal from './normal';
+import { complete } from './normal';
 import { spent } from './pace';
 import { token } from './token';
+import * as v1 from './types';
 
 /** ApiError is the server's refusal: a sentence, and the next step if it named one. */
 export class ApiError extends Error {
@@ -16,13 +14,8 @@ export class ApiError extends Error {
 /** Base of the page, from <base href>: the API lies beside it. */
 export const base = new URL(document.baseURI).pathname;
 
-/** What of all jobs is asked for; see ListJobsRequest. */
-export interface JobQuery {
-  all?: boolean; ids?: string[]; phases?: string[]; tenants?: string[]; users?: string[]; search?: string; limit?: number; after?: string; newest?: boolean; counts?: boolean; expected?: boolean; spent?: boolean;
-}
-
-/** Whole days, and what rows are told apart by. */
-export interface BooksQuery { from: string; to: string; by?: string[] }
+export type JobQuery = Partial<v1.ListJobsRequest>;
+export type BooksQuery = Partial<v1.GetBooksRequest>;
 
 type Query = Record<string, string | number | boolean | undefined | string[]>;
 
@@ -57,7 +50,7 @@ export async function open(url: string, init: RequestInit = {}): Promise<Respons
 async function refusal(res: Response): Promise<ApiError> {
   const text = await res.text().catch(() => '');
   try {
-    const e = JSON.parse(text).error;
+    const e = (JSON.parse(text) as { error: { code?: string | number; kind?: string; text?: string; message?: string; next?: string } }).error;
     return new ApiError(res.status, String(e.code ?? ''), e.kind ?? '', e.text ?? e.message ?? '', e.next ?? '');
   } catch {
     return new ApiError(res.status, '', '', text.slice(0, 300) || `the server answered ${res.status}`, '');
@@ -68,7 +61,7 @@ async function refusal(res: Response): Promise<ApiError> {
 const had = new Map<string, { tag: string; value: unknown }>();
 const mostHad = 24;
 
-async function get<T>(path: string, query?: Query, signal?: AbortSignal): Promise<T> {
+async function get<T>(template: T, path: string, query?: Query, signal?: AbortSignal): Promise<T> {
   const url = address(path, query);
   const before = had.get(url);
   const began = performance.now();
@@ -83,58 +76,54 @@ async function get<T>(path: string, query?: Query, signal?: AbortSignal): Promis
     if (had.size <= mostHad) break;
     had.delete(oldest);
   }
-  return value as T;
+  return complete(template, value);
 }
 
 /** post sends a document as the whole body, a JSON string; everything else rides in the query. What has no document is one object. */
-async function post<T>(path: string, document: string | object | undefined, query?: Query): Promise<T> {
+async function post<T>(template: T, path: string, document: string | object | undefined, query?: Query): Promise<T> {
   const init: RequestInit = { method: 'POST' };
   if (document !== undefined) {
     init.body = JSON.stringify(document);
     init.headers = { 'Content-Type': 'application/json' };
   }
-  return (await open(address(path, query), init)).json() as Promise<T>;
+  const res = await open(address(path, query), init);
+  return complete(template, await res.json());
 }
 
 export const api = {
-  status: (s?: AbortSignal) => get<Status>('status', {}, s).then((r) => normal.complete(normal.status, r)),
-  nodes: (s?: AbortSignal) => get<{ nodes: Node[] }>('nodes', {}, s).then((r) => normal.complete([normal.node], r.nodes)),
-  gpus: (s?: AbortSignal) => get<{ gpus: Gpu[] }>('gpus', {}, s).then((r) => normal.complete([normal.gpu], r.gpus)),
-  tend: (devices: string[], action: 'locate' | 'dark' | 'reboot', because: string) => post<{ devices: Tended[] }>('gpus/tend', { devices, action, because }).then((r) => normal.complete(normal.tended, r)),
+  status: (s?: AbortSignal) => get(v1.Status, 'status', {}, s),
+  nodes: (s?: AbortSignal) => get(v1.ListNodesResponse, 'nodes', {}, s).then((r) => r.nodes),
+  gpus: (s?: AbortSignal) => get(v1.ListGpusResponse, 'gpus', {}, s).then((r) => r.gpus),
+  tend: (devices: string[], action: 'locate' | 'dark' | 'reboot', because: string) => post(v1.TendDevicesResponse, 'gpus/tend', { devices, action, because }),
   /** A list has no documents: they are most of what a job is. */
-  jobs: (q: JobQuery, s?: AbortSignal) => get<JobList>('jobs', { ...q, specs: true }, s).then((r) => normal.complete(normal.jobList, r)),
-  timeline: (hours: number, s?: AbortSignal) => get<Timeline>('timeline', { hours }, s).then((r) => ({ ...r, devices: r.devices ?? [], energy: r.energy ?? [] })),
-  fleet: (nodes: string[], s?: AbortSignal) => get<Fleet>('fleet', { nodes }, s).then((r) => normal.complete(normal.fleet, r)),
-  past: (q: { hours: number; scope: string; open: string; singly?: boolean }, s?: AbortSignal) => get<FleetPast>('fleet/past', q, s).then((r) => normal.complete(normal.fleetPast, r)),
-  money: (hours: number, s?: AbortSignal) => get<MoneyHistory>('money', { hours }, s).then((r) => normal.complete(normal.moneyHistory, r)),
-  books: (q: BooksQuery, s?: AbortSignal) => get<Books>('books', { ...q }, s).then((r) => normal.complete(normal.books, r)),
-  months: (s?: AbortSignal) => get<{ months: Month[] }>('books/months', {}, s).then((r) => normal.complete(normal.months, r)),
-  power: (hours: number, s?: AbortSignal) => get<Power>('power', { hours }, s).then((r) => normal.complete(normal.power, r)),
-  incidents: (s?: AbortSignal) => get<Incidents>('incidents', {}, s).then((r) => normal.complete(normal.incidents, r)),
-  takeIncident: (key: string, note: string) => post<Incident>('incidents/take', { key, note }),
-  dropIncident: (key: string) => post<Incident>('incidents/drop', { key }),
-  caller: (s?: AbortSignal) => get<Caller>('caller', {}, s).then((r) => normal.complete(normal.caller, r)),
-  changes: (q: { object?: string; actor?: string; from_ms?: number; limit?: number; id?: string }, s?: AbortSignal) => get<Changes>('audit', q, s).then((r) => normal.complete(normal.changes, r)),
+  jobs: (q: JobQuery, s?: AbortSignal) => get(v1.ListJobsResponse, 'jobs', { ...q, specs: true }, s),
+  fleet: (nodes: string[], s?: AbortSignal) => get(v1.Fleet, 'fleet', { nodes }, s),
+  past: (q: Partial<v1.GetFleetPastRequest>, s?: AbortSignal) => get(v1.FleetPast, 'fleet/past', q, s),
+  money: (hours: number, s?: AbortSignal) => get(v1.Money, 'money', { hours }, s),
+  books: (q: BooksQuery, s?: AbortSignal) => get(v1.Books, 'books', q, s),
+  months: (s?: AbortSignal) => get(v1.ListMonthsResponse, 'books/months', {}, s),
+  power: (hours: number, s?: AbortSignal) => get(v1.Power, 'power', { hours }, s),
+  incidents: (s?: AbortSignal) => get(v1.ListIncidentsResponse, 'incidents', {}, s),
+  takeIncident: (key: string, note: string) => post(v1.Incident, 'incidents/take', { key, note }),
+  dropIncident: (key: string) => post(v1.Incident, 'incidents/drop', { key }),
+  caller: (s?: AbortSignal) => get(v1.Caller, 'caller', {}, s),
+  changes: (q: Partial<v1.ListAuditRequest>, s?: AbortSignal) => get(v1.ListAuditResponse, 'audit', q, s),
   /** provider tells whether people can log in somewhere; the page needs no token for that. */
   provider: () => fetch(base + 'api/login').then((r) => (r.ok ? (r.json() as Promise<{ provider: boolean }>) : { provider: false })).catch(() => ({ provider: false })),
   logout: () => open(base + 'logout', { method: 'POST' }),
-  nodeToken: (t: NodeToken) => post<{ token: string; join_command: string }>('tokens', { kind: 'node', ...t }),
-  explainGpu: (id: string, s?: AbortSignal) => get<GpuExplanation>('explain/gpus/' + idPath(id), {}, s).then((r) => normal.complete(normal.gpuExplanation, r)),
-  explainJob: (id: string, s?: AbortSignal) => get<JobExplanation>('explain/jobs/' + encodeURIComponent(id), {}, s).then((r) => normal.complete(normal.jobExplanation, r)),
-  targets: (s?: AbortSignal) => get<TargetList>('targets', {}, s).then((r) => normal.complete(normal.targetList, r)),
-  targetHistory: (name: string, days: number, s?: AbortSignal) =>
-    get<TargetHistory>(`targets/${encodeURIComponent(name)}/history`, { days }, s).then((r) => normal.complete(normal.targetHistory, r)),
-  explainTarget: (name: string, s?: AbortSignal) => get<TargetExplanation>('explain/targets/' + encodeURIComponent(name), {}, s).then((r) => normal.complete(normal.targetExplanation, r)),
-  policies: (s?: AbortSignal) => get<{ policies: Policy[]; revision: number; invalid: string[] }>('policies', {}, s),
-  submit: (document: string, file: string, dry_run: boolean, request_id: string) =>
-    post<{ id: string; log_index: number; job: Job }>('jobs', document, { file, dry_run, request_id })
-      .then((r) => ({ ...r, job: normal.complete(normal.job, r.job) })),
-  cancel: (id: string) => post<Job>(`jobs/${encodeURIComponent(id)}/cancel`, undefined),
-  planPolicy: (document: string, file: string, del: string[]) => post<PolicyPlan>('policies/plan', document, { file, delete: del }).then((r) => normal.complete(normal.policyPlan, r)),
-  proposals: (id: string, s?: AbortSignal) => get<{ proposals: Proposal[] }>('policies/proposals', { id }, s)
-    .then((r) => ({ proposals: (r.proposals ?? []).map((p) => ({ ...normal.complete(normal.proposal, p), plan: p.plan ? normal.complete(normal.policyPlan, p.plan) : null })) })),
-  judgeProposal: (id: string, digest: string, reject: boolean, why: string) => post<object>('policies/proposals/judge', { id, digest, reject, why }),
+  nodeToken: (t: Partial<v1.IssueTokenRequest>) => post(v1.IssueTokenResponse, 'tokens', { kind: 'node', ...t }),
+  explainGpu: (id: string, s?: AbortSignal) => get(v1.GpuExplanation, 'explain/gpus/' + idPath(id), {}, s),
+  explainJob: (id: string, s?: AbortSignal) => get(v1.JobExplanation, 'explain/jobs/' + encodeURIComponent(id), {}, s),
+  targets: (s?: AbortSignal) => get(v1.ListTargetsResponse, 'targets', {}, s),
+  targetHistory: (name: string, days: number, s?: AbortSignal) => get(v1.TargetHistory, `targets/${encodeURIComponent(name)}/history`, { days }, s),
+  explainTarget: (name: string, s?: AbortSignal) => get(v1.TargetExplanation, 'explain/targets/' + encodeURIComponent(name), {}, s),
+  policies: (s?: AbortSignal) => get(v1.ListPoliciesResponse, 'policies', {}, s),
+  submit: (document: string, file: string, dry_run: boolean, request_id: string) => post(v1.SubmitJobResponse, 'jobs', document, { file, dry_run, request_id }),
+  cancel: (id: string) => post(v1.Job, `jobs/${encodeURIComponent(id)}/cancel`, undefined),
+  planPolicy: (document: string, file: string, del: string[]) => post(v1.PolicyPlan, 'policies/plan', document, { file, delete: del }),
+  proposals: (id: string, s?: AbortSignal) => get(v1.ListProposalsResponse, 'policies/proposals', { id }, s),
+  judgeProposal: (id: string, digest: string, reject: boolean, why: string) => post(v1.ApplyPolicyResponse, 'policies/proposals/judge', { id, digest, reject, why }),
+  /** The answer's proposal has an id only where the change waits for a second person. */
   applyPolicy: (document: string, file: string, del: string[], check_index: number, comment: string) =>
-    post<{ revision: number; changes: PolicyChange[]; proposal?: Proposal }>('policies', document, { file, delete: del, check_index, comment })
-      .then((r) => ({ ...r, changes: r.changes ?? [] })),
+    post(v1.ApplyPolicyResponse, 'policies', document, { file, delete: del, check_index, comment }),
 };

@@ -4,14 +4,14 @@ import { address, ApiError, open } from './client';
 import { looked, whileLooked } from './looked';
 import { pause as paced } from './pace';
 import { eventReader, pump } from './stream';
-import type { WatchMessage } from './types';
+import type { WatchResponse } from './types';
 
 export type Link = 'connecting' | 'live' | 'polling' | 'lost';
 
 // How often a change may make a page ask again, by first word of the query key.
-// A timeline is the largest answer and the one that changes least per second. What costs
+// The fleet's past is the largest answer and the one that changes least per second. What costs
 // much is asked for less often: see pace.ts.
-const rest: Record<string, number> = { status: 1000, gpus: 1500, fleet: 1500, past: 5000, jobs: 1500, nodes: 4000, timeline: 5000, power: 4000, incidents: 2000, money: 10000, explain: 3000, policies: 5000, targets: 3000 };
+const rest: Record<string, number> = { status: 1000, gpus: 1500, fleet: 1500, past: 5000, jobs: 1500, nodes: 4000, power: 4000, incidents: 2000, money: 10000, explain: 3000, policies: 5000, targets: 3000 };
 
 // What a key asks for, where its path has another name.
 const paths: Record<string, string> = { past: 'fleet/past' };
@@ -44,7 +44,7 @@ export function useLive(client: QueryClient, enabled: boolean): Link {
     };
     const read = eventReader((data) => {
       try {
-        const m = JSON.parse(data) as WatchMessage;
+        const m = JSON.parse(data) as WatchResponse;
         if (m.log_index !== undefined) refresh();
       } catch { /* a comment or a foreign event: nothing to refresh */ }
     });

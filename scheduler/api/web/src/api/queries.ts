@@ -40,8 +40,6 @@ export const useJobAhead = (id: string, live: boolean) => useQuery({
 export const useProgress = (id: string, attempt: number, live: boolean) => useQuery({
   queryKey: ['job', id, 'progress', attempt], queryFn: ({ signal }) => progressOf(id, attempt, signal), enabled: attempt > 0, refetchInterval: live ? 10e3 : false, placeholderData: undefined, retry: false,
 });
-export const useTimeline = (hours: number) =>
-  useQuery({ queryKey: ['timeline', hours], queryFn: ({ signal }) => api.timeline(hours, signal) });
 export const useMoney = (hours: number, enabled = true) => useQuery({ queryKey: ['money', hours], queryFn: ({ signal }) => api.money(hours, signal), enabled });
 /** Books are of hours that are over: they are asked for by the clock, not at each event. */
 export const useBooks = (query: BooksQuery, enabled: boolean) => useQuery({ queryKey: ['books', query], queryFn: ({ signal }) => api.books(query, signal), enabled, refetchInterval: 60e3 });
@@ -72,7 +70,11 @@ export const useProposals = () => {
   const may = useCaller().data?.may.includes('ListProposals') ?? false;
   return useQuery({ queryKey: ['proposals'], queryFn: ({ signal }) => api.proposals('', signal), enabled: may });
 };
-export const useProposal = (id: string, enabled: boolean) => useQuery({ queryKey: ['proposals', id], enabled, queryFn: ({ signal }) => api.proposals(id, signal).then((r) => r.proposals[0]), placeholderData: undefined, retry: false });
+/** useProposalPlan is what a proposal would do now; an outdated proposal has no plan. */
+export const useProposalPlan = (id: string, enabled: boolean) => useQuery({
+  queryKey: ['proposals', id], enabled, placeholderData: undefined, retry: false,
+  queryFn: ({ signal }) => api.proposals(id, signal).then(({ proposals: [p] }) => (p.outdated ? null : p.plan)),
+});
 export const useProvider = () => useQuery({ queryKey: ['provider'], queryFn: api.provider, staleTime: Infinity });
 export const usePower = (hours: number) => useQuery({ queryKey: ['power', hours], queryFn: ({ signal }) => api.power(hours, signal) });
 export const useExplainGpu = (id: string) =>

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { FleetDevice, FleetLane, FleetPast, Interval } from '../api/types';
-import { complete, fleetPast } from '../api/normal';
+import { type FleetDevice, type FleetLane, FleetPast, type Interval } from '../api/types';
+import { complete } from '../api/normal';
 import { colour } from '../theme/colouring';
 import { decimalsFor, spread, timeTicks, valueTicks } from './axis';
 import { columnsOf, orderedOf } from './lane';
@@ -134,7 +134,7 @@ describe('layout', () => {
 });
 
 describe('a closed lane', () => {
-  const past: FleetPast = complete(fleetPast, {
+  const past: FleetPast = complete(FleetPast, {
     from_ms: 0, to_ms: 1000, steps: 10,
     lanes: [{ key: 's/h/r/m', devices: 4, uses: [{ use: 'mining', coin: 'KAS', ordered: 1 }, { use: 'parked', defies: true, ordered: 3 }], past: [{ step: 0, devices: [4, 0], watts: 400 }, { step: 5, devices: [1, 3], watts: 100 }] }],
   });

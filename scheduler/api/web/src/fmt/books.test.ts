@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { isDay, monthsOf, periods, steps } from './books';
-import * as normal from '../api/normal';
+import { BooksRow } from '../api/types';
 
 describe('the periods of the books', () => {
   it('are whole days, weeks from Monday on', () => {
@@ -13,7 +13,7 @@ describe('the periods of the books', () => {
     expect([isDay('2026-02-28'), isDay('2026-02-30'), isDay('November')]).toEqual([true, false, false]);
   });
   it('lead from revenue to net without a rest', () => {
-    const t = { ...normal.booksRow, mining_revenue: 70, training_revenue: 84, grid_revenue: 2, revenue: 156, energy: 36, peak_charges: 4, net: 116 };
+    const t = { ...BooksRow, mining_revenue: 70, training_revenue: 84, grid_revenue: 2, revenue: 156, energy: 36, peak_charges: 4, net: 116 };
     const s = steps(t);
     expect(s.map((x) => x.label)).toEqual(['Mining', 'AI training', 'Grid', 'Revenue', 'Energy', 'Highest draws', 'Net']);
     expect(s[2].to).toBe(s[3].to);

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { caller, change as none, complete } from '../api/normal';
-import type { Caller, Change } from '../api/types';
+import { complete } from '../api/normal';
+import { Caller, Change } from '../api/types';
 import { about, earned, linkOf, mayChange, mayTake, sinceMs } from './change';
 
-const make = (c: Partial<Change>): Change => ({ ...complete(none, {}), what: 'changed', ...c });
+const make = (c: Partial<Change>): Change => ({ ...complete(Change, {}), what: 'changed', ...c });
 
 describe('changes', () => {
   it('are told in one line', () => {
@@ -16,13 +16,13 @@ describe('changes', () => {
     expect(linkOf(make({ object: 'token/bob' }))).toBeUndefined();
   });
   it('are put back by who may change such a document', () => {
-    const may = (roles: string[], kind: string) => mayChange({ ...caller, roles, may: roles.includes('viewer') ? [] : ['ApplyPolicy'] }, kind);
+    const may = (roles: string[], kind: string) => mayChange({ ...Caller, roles, may: roles.includes('viewer') ? [] : ['ApplyPolicy'] }, kind);
     expect(['Target', 'Wallet', 'RoleBinding'].map((k) => may(['finance'], k))).toEqual([true, false, false]);
     expect(['Target', 'Wallet', 'RoleBinding'].map((k) => may(['operator'], k))).toEqual([true, true, false]);
     expect([may(['admin'], 'RoleBinding'), may(['viewer'], 'Target'), mayChange(undefined, 'Target')]).toEqual([true, false, false]);
   });
   it('of an incident are for who operates its site', () => {
-    const may = (who: Partial<Caller>, site: string) => mayTake({ ...caller, may: ['TakeIncident'], ...who }, site);
+    const may = (who: Partial<Caller>, site: string) => mayTake({ ...Caller, may: ['TakeIncident'], ...who }, site);
     expect([may({ sites: ['north'] }, 'north'), may({ sites: ['north'] }, 'south'), may({ sites: ['north'] }, ''), may({ roles: ['operator'] }, 'south')]).toEqual([true, false, false, true]);
     expect([may({ roles: ['admin'], may: [] }, 'north'), mayTake(undefined, 'north')]).toEqual([false, false]);
   });

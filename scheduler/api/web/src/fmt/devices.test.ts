@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { complete, gpu } from '../api/normal';
-import type { Gpu } from '../api/types';
+import { complete } from '../api/normal';
+import { Gpu, MoneyPerHour } from '../api/types';
 import { csv } from './csv';
 import { against, costly, found, gridOf, perHash, refused, rowOf, sorted, troubleOf, weak } from './devices';
 
-const device = (o: Partial<Gpu>): Gpu => complete<Gpu>(gpu, { use: 'mining', option: 'BTC', health: 'healthy', site: 's', hall: 'h', ...o });
-const s21 = device({ id: 'h1/0', model: 'Antminer S21', hashrate: 200e15, board_watts: 3500, watts: 3640, profile_hashrate: 200e15, profile_watts: 3500, money_per_hour: { revenue: 0.4e6, energy: 0.2184e6, net: 0.1816e6 } });
-const old = device({ id: 'h1/1', model: 'Antminer S19', hashrate: 95e15, board_watts: 3800, watts: 3952, profile_hashrate: 95e15, profile_watts: 3250, money_per_hour: { revenue: 0.19e6, energy: 0.23712e6, net: -0.04712e6 }, address: '10.0.0.7', mac: '02:00:00:00:00:07' });
+const device = (o: Partial<Gpu>): Gpu => complete(Gpu, { use: 'mining', option: 'BTC', health: 'healthy', site: 's', hall: 'h', ...o });
+const s21 = device({ id: 'h1/0', model: 'Antminer S21', hashrate: 200e15, board_watts: 3500, watts: 3640, profile_hashrate: 200e15, profile_watts: 3500, money_per_hour: { ...MoneyPerHour, revenue: 0.4e6, energy: 0.2184e6, net: 0.1816e6 } });
+const old = device({ id: 'h1/1', model: 'Antminer S19', hashrate: 95e15, board_watts: 3800, watts: 3952, profile_hashrate: 95e15, profile_watts: 3250, money_per_hour: { ...MoneyPerHour, revenue: 0.19e6, energy: 0.23712e6, net: -0.04712e6 }, address: '10.0.0.7', mac: '02:00:00:00:00:07' });
 
 test('a device is worth its power where a kilowatt-hour earns more than it costs', () => {
   const [a, b] = [rowOf(s21, true), rowOf(old, true)];

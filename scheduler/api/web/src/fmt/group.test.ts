@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { complete, gpu } from '../api/normal';
-import type { Gpu, Policy } from '../api/types';
+import { complete } from '../api/normal';
+import { Gpu, Policy } from '../api/types';
 import { nameOf, ordersOf, scopesOf, standing } from './group';
 
-const device = (id: string, hall: string, model: string): Gpu => complete<Gpu>(gpu, { id, node: id.split('/')[0], site: 's', hall, model });
+const device = (id: string, hall: string, model: string): Gpu => complete(Gpu, { id, node: id.split('/')[0], site: 's', hall, model });
 const all = [device('n1/0', 'a', 'S19'), device('n1/1', 'a', 'S19'), device('n1/2', 'a', 'S21+'), device('n2/0', 'a', 'S21+'), device('n2/1', 'a', 'S21+'), device('n3/0', 'b', 'S19')];
 const chosen = (...ids: string[]) => new Set(ids);
 
@@ -28,7 +28,7 @@ test('a reason stays text', () => {
 });
 
 test('only orders that hold for nobody else are taken back', () => {
-  const order = (name: string, scope: string): Policy => ({ kind: 'Override', name, yaml: `kind: Override\nname: ${name}\n${scope}\nuse: park\nreason: x\n`, revision: 1 });
+  const order = (name: string, scope: string): Policy => ({ ...Policy, kind: 'Override', name, yaml: `kind: Override\nname: ${name}\n${scope}\nuse: park\nreason: x\n`, revision: 1 });
   const list = [order('node-n2', 'scope: {node: n2}'), order('device-n1-0', 'scope:\n  device: "n1/0"'), order('group-s-a', 'scope: {site: s, hall: a}'), order('curtail-s', 'scope: {site: s}')];
   expect(standing(list, all, chosen('n2/0', 'n2/1'))).toEqual({ names: ['node-n2'], wider: ['group-s-a'] });
   expect(standing(list, all, chosen('n2/0'))).toEqual({ names: [], wider: ['node-n2', 'group-s-a'] });

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { complete, incident } from '../api/normal';
-import type { Incident } from '../api/types';
+import { complete } from '../api/normal';
+import { Incident } from '../api/types';
 import { at, chosen, pathOf, sorts, total } from './incident';
 
-const make = (i: Partial<Incident>): Incident => ({ ...complete(incident, {}), ...i });
+const make = (i: Partial<Incident>): Incident => ({ ...complete(Incident, {}), cost_micro_per_hour: -1, ...i });
 const node = make({ key: 'n', site: 'a', rack: 'r1', node: 'n07', cost_micro_per_hour: 5 });
 const site = make({ key: 's', site: 'a', severity: 'critical', owner: 'ann' });
 const feed = make({ key: 'f', cost_micro_per_hour: 0 });

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { complete, power as template } from '../api/normal';
-import type { Power, PowerZone } from '../api/types';
+import { complete } from '../api/normal';
+import { Power, PowerZone } from '../api/types';
 import { byLoad, capAt, curtailment, within, zoneName, zonePath } from './power';
 
 const zone = (path: string, z: Partial<PowerZone> = {}): PowerZone => {
   const [site, hall = '', rack = ''] = path.split('/');
-  return { ...complete(template.zones[0], {}), site, hall, rack, ...z };
+  return { ...complete(PowerZone, {}), site, hall, rack, cap_w: -1, ...z };
 };
 
 describe('places', () => {
@@ -25,7 +25,7 @@ describe('places', () => {
 });
 
 describe('capAt', () => {
-  const p: Power = complete(template, {
+  const p: Power = complete(Power, {
     at_ms: [100, 200, 300],
     zones: [zone('a', { cap_w: 80, watts: [5, 5, 5], caps: [100, 60, 100] }), zone('b', { cap_w: 10, watts: [-1, 5, 5], caps: [-1, 10, -1] }), zone('a/h', { cap_w: 7, watts: [1, 1, 1], caps: [7, 7, 7] })],
   });

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { complete, status } from '../api/normal';
-import type { TargetStatus } from '../api/types';
+import { complete } from '../api/normal';
+import { TargetStatus } from '../api/types';
 import { boundsText, isMissed, ofDevices, wholeOf, worstFirst } from './target';
 
-const target = (name: string, t: Partial<TargetStatus>): TargetStatus => ({ ...complete(status.targets[0], {}), name, use: 'training', measure: 'devices', of: 'owned', ...t });
+const target = (name: string, t: Partial<TargetStatus>): TargetStatus => ({ ...complete(TargetStatus, {}), name, use: 'training', measure: 'devices', of: 'owned', min_ppm: -1, max_ppm: -1, ...t });
 
 describe('targets', () => {
   it('stand worst first', () => {

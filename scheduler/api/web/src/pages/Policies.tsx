@@ -105,7 +105,7 @@ function Editor({ name, draft, yaml, stored, currency, onDone }: { name: string;
       setFollow(true);
       void client.invalidateQueries();
       const c = r.changes[0];
-      if (c && !r.proposal) onDone(c.what === 'removed' ? 'new' : `${c.kind}/${c.name}`);
+      if (c && !r.proposal.id) onDone(c.what === 'removed' ? 'new' : `${c.kind}/${c.name}`);
     },
   });
   const fits = shown?.plan && shown.text === text && shown.remove === remove;
@@ -137,7 +137,7 @@ function Editor({ name, draft, yaml, stored, currency, onDone }: { name: string;
             </div>
           ) : null}
           {apply.error ? <Fail error={apply.error} /> : null}
-          {apply.data ? <p role="status">{apply.data.proposal ? <>Not in force: another person has to approve change {apply.data.proposal.id}, on the page <Link to="/changes">Changes</Link>.</> : `Applied as revision ${apply.data.revision}.`}</p> : null}
+          {apply.data ? <p role="status">{apply.data.proposal.id ? <>Not in force: another person has to approve change {apply.data.proposal.id}, on the page <Link to="/changes">Changes</Link>.</> : `Applied as revision ${apply.data.revision}.`}</p> : null}
           <div style={{ display: 'flex', gap: 8, justifyContent: 'end' }}>
             {conflict ? <Button onClick={() => { apply.reset(); void client.invalidateQueries({ queryKey: ['policies'] }); setAgain(again + 1); }}>Preview again</Button> : null}
             {may ? <Button variant="filled" disabled={!fits || !changed || theirs} loading={apply.isPending} onClick={() => apply.mutate()}>{remove ? 'Remove the document' : 'Apply'}</Button> : <span className="sm mut">You may look, not change it.</span>}

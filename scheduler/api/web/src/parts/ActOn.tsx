@@ -3,7 +3,7 @@ import { Button, Modal, NativeSelect, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { api } from '../api/client';
 import { client, usePolicies, useStatus } from '../api/queries';
-import type { Gpu, PolicyPlan, Tended } from '../api/types';
+import type { Gpu, PolicyPlan, TendedDevice } from '../api/types';
 import { bounded, most, nameOf, ordersOf, scopesOf, standing } from '../fmt/group';
 import type { Row } from '../fmt/devices';
 import { count, power } from '../fmt/number';
@@ -132,7 +132,7 @@ function Tend({ action, rows, onClose, title }: Props & { title: string }) {
   );
 }
 
-function Came({ list, onClose }: { list: Tended[]; onClose: () => void }) {
+function Came({ list, onClose }: { list: TendedDevice[]; onClose: () => void }) {
   const failed = list.filter((d) => d.error);
   return (
     <>

@@ -1,4 +1,4 @@
-import type { FleetRow, MoneyHistory, Power, Status } from '../api/types';
+import type { FleetRow, Money, Power, Status } from '../api/types';
 import { count, fixed, money, perKWh, share, watts } from '../fmt/number';
 import { zonePath } from '../fmt/power';
 import { sum } from '../fmt/scope';
@@ -6,7 +6,7 @@ import { ofDevices } from '../fmt/target';
 import { range, span } from '../fmt/time';
 
 /** Kpis speak of the scope; the gap is of the whole plan and says so. */
-export function Kpis({ status: s, rows, scope, history, power }: { status: Status; rows: FleetRow[]; scope: string; history: MoneyHistory | undefined; power: Power | undefined }) {
+export function Kpis({ status: s, rows, scope, history, power }: { status: Status; rows: FleetRow[]; scope: string; history: Money | undefined; power: Power | undefined }) {
   const now = sum(rows);
   const per = `${s.currency}/h`;
   const d = Math.max(Math.abs(now.revenue), Math.abs(now.net)) < 10e6 ? 3 : 1;
@@ -75,14 +75,14 @@ function prices(s: Status, rows: FleetRow[]): string {
   return lo === hi ? perKWh(lo, s.currency) : `${money(lo, 3)} to ${perKWh(hi, s.currency)}`;
 }
 
-function mean(h: MoneyHistory): string {
+function mean(h: Money): string {
   const ms = h.points.reduce((a, p) => a + p.millis, 0);
   if (!ms) return 'nothing booked yet';
   const m = (h.totals.net * 3600e3) / ms;
   return `${ms < 2 * 3600e3 ? span(ms) : range(Math.round(ms / 3600e3) * 3600e3)} mean ${money(m, Math.abs(m) < 10e6 ? 3 : 1)}`;
 }
 
-function Spark({ history }: { history: MoneyHistory }) {
+function Spark({ history }: { history: Money }) {
   const v = history.points.filter((p) => p.millis > 0).map((p) => p.net / p.millis);
   if (v.length < 3) return null;
   const [lo, hi] = [Math.min(...v), Math.max(...v)];

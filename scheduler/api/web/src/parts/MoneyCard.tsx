@@ -1,5 +1,5 @@
 import { useMemo } from 'react';
-import type { CoinAmount, MoneyHistory, MoneyPoint, Status } from '../api/types';
+import type { CoinAmount, Money, MoneyPoint, Status } from '../api/types';
 import { LineChart, type Series } from '../charts/LineChart';
 import type { Grid } from '../fmt/csv';
 import { fixed, money } from '../fmt/number';
@@ -22,7 +22,7 @@ export function reckoned(t: { wh: number; estimated_wh: number }): string {
   return t.estimated_wh * 1000 > t.wh ? `; ${fixed(t.estimated_wh, 1e3, 1)} of ${fixed(t.wh, 1e3, 1)} kWh estimated` : '';
 }
 
-export function MoneyCard({ history, error, status, zone }: { history: MoneyHistory | undefined; error: unknown; status: Status; zone: string }) {
+export function MoneyCard({ history, error, status, zone }: { history: Money | undefined; error: unknown; status: Status; zone: string }) {
   const per = `${status.currency}/h`;
   const points = useMemo(() => (history?.points ?? []).filter((p) => p.millis > 0), [history]);
   const xs = useMemo(() => points.map((p) => p.at_ms), [points]);

@@ -2,7 +2,7 @@ import { useState } from 'react';
 import { Button, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { api } from '../api/client';
-import { client, useProposal, useProposals } from '../api/queries';
+import { client, useProposalPlan, useProposals } from '../api/queries';
 import type { Proposal } from '../api/types';
 import { day, clock } from '../fmt/time';
 import { Card, Fail } from './bits';
@@ -46,16 +46,16 @@ function Judge({ p, me, onDone }: { p: Proposal; me: string; onDone: () => void 
       onDone();
     },
   });
-  const one = useProposal(p.id, judge.isIdle || judge.isError); // one that is judged is no longer there to ask for
+  const plan = useProposalPlan(p.id, judge.isIdle || judge.isError); // one that is judged is no longer there to ask for
   const own = p.by === me;
   return (
     <div className="pad stackv">
-      {p.outdated ? <p className="failure">It can no longer be approved: {p.outdated}</p> : <Preview plan={one.data?.plan ?? undefined} error={one.error} at={one.dataUpdatedAt} stale={one.isFetching} currency={one.data?.plan?.currency ?? ''} changed />}
+      {p.outdated ? <p className="failure">It can no longer be approved: {p.outdated}</p> : <Preview plan={plan.data ?? undefined} error={plan.error} at={plan.dataUpdatedAt} stale={plan.isFetching} currency={plan.data?.currency ?? ''} changed />}
       {judge.error ? <Fail error={judge.error} /> : null}
       <TextInput label="Comment" description="kept with your word" value={why} onChange={(e) => setWhy(e.currentTarget.value)} />
       <div style={{ display: 'flex', gap: 8, justifyContent: 'end' }}>
         {own || p.may_approve ? <Button loading={judge.isPending} onClick={() => judge.mutate(true)}>{own ? 'Take it back' : 'Reject'}</Button> : null}
-        {p.may_approve ? <Button variant="filled" loading={judge.isPending} disabled={!one.data?.plan} onClick={() => judge.mutate(false)}>Approve</Button> : null}
+        {p.may_approve ? <Button variant="filled" loading={judge.isPending} disabled={!plan.data} onClick={() => judge.mutate(false)}>Approve</Button> : null}
       </div>
       <p className="xs mut">The same by hand: sluice policy approve {p.id}</p>
     </div>
