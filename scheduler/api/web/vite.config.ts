@@ -1,3 +1,4 @@
+/// <reference types="node" />
 import { readFileSync, readdirSync } from 'node:fs';
 import { defineConfig, type Plugin } from 'vite';
 import react from '@vitejs/plugin-react';
@@ -19,7 +20,7 @@ function licenses(): Plugin {
       }
       const texts = [...packages].sort().map((name) => {
         const dir = `node_modules/${name}`;
-        const { version, license } = JSON.parse(readFileSync(`${dir}/package.json`, 'utf8'));
+        const { version, license } = JSON.parse(readFileSync(`${dir}/package.json`, 'utf8')) as { version: string; license: string };
         const file = readdirSync(dir).sort().find((f) => /^licen[cs]e/i.test(f));
         return `${name} ${version}, ${license}\n\n${file ? readFileSync(`${dir}/${file}`, 'utf8').trim() : 'no licence file is shipped with it'}\n`;
       });

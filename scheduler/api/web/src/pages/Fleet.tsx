@@ -22,7 +22,7 @@ import { Tree } from '../parts/Tree';
 import { seen } from '../theme/slots';
 
 export function Fleet() {
-  const search = useSearch({ from: '/' }) as FleetSearch;
+  const search: FleetSearch = useSearch({ from: '/' });
   const navigate = useNavigate();
   const now = useRef(search);
   now.current = search;

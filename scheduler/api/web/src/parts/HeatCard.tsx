@@ -74,7 +74,7 @@ export function HeatCard({ rows, lines, past, late, error, zone, scope, colourin
         title="What each device did" sub={from ? `${range(to - from)} past, then what is ordered` : 'what was recorded'} grid={past ? grid : undefined} file={`sluice-timeline-${hours}h`}
         tools={
           <>
-            <span className="hide-s"><SegmentedControl aria-label="Colour by" value={colouring} onChange={(v) => onChange({ colour: v === 'use' ? undefined : (v as Colouring) })} data={colourings.map((c) => ({ value: c, label: { use: 'Use', net: `Net ${status.currency}/h`, watts: 'Watts', health: 'Health' }[c] }))} /></span>
+            <span className="hide-s"><SegmentedControl aria-label="Colour by" value={colouring} onChange={(v) => onChange({ colour: v === 'use' ? undefined : v })} data={colourings.map((c) => ({ value: c, label: { use: 'Use', net: `Net ${status.currency}/h`, watts: 'Watts', health: 'Health' }[c] }))} /></span>
             {ranges}
           </>
         }

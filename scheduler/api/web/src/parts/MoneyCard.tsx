@@ -1,4 +1,4 @@
-import { useMemo } from 'react';
+import { useCallback, useMemo } from 'react';
 import type { CoinAmount, Money, MoneyPoint, Status } from '../api/types';
 import { LineChart, type Series } from '../charts/LineChart';
 import type { Grid } from '../fmt/csv';
@@ -26,16 +26,16 @@ export function MoneyCard({ history, error, status, zone }: { history: Money | u
   const per = `${status.currency}/h`;
   const points = useMemo(() => (history?.points ?? []).filter((p) => p.millis > 0), [history]);
   const xs = useMemo(() => points.map((p) => p.at_ms), [points]);
-  const of = (key: 'net' | 'all_mining' | 'all_parked' | 'revenue' | 'energy') => points.map((p) => perHour(p, p[key]));
+  const of = useCallback((key: 'net' | 'all_mining' | 'all_parked' | 'revenue' | 'energy') => points.map((p) => perHour(p, p[key])), [points]);
   const net = useMemo<Series[]>(() => [
     { label: 'Sluice net', values: of('net'), colour: '--net', width: 2.2, bold: true },
     { label: 'all mining', values: of('all_mining'), colour: '--ink-3' },
     { label: 'all parked', values: of('all_parked'), colour: '--ink-3', dash: [2, 3] },
-  ], [points]);
+  ], [of]);
   const flows = useMemo<Series[]>(() => [
     { label: 'revenue', values: of('revenue'), colour: '--ink' },
     { label: 'energy', values: of('energy').map((v) => (v === null ? null : -v)), colour: '--ink-3', dash: [4, 3] },
-  ], [points]);
+  ], [of]);
   const last = points[points.length - 1];
   const end = last ? last.at_ms + last.millis : 0;
   const digits = points.some((p) => Math.abs(p.net) >= 10e6) ? 1 : 3;

@@ -22,14 +22,16 @@ export function ShareCard({ past, power, status: s, scope, zone }: { past: Fleet
       actual: past.training.map((n, i) => (past.able[i] ? (100 * n) / past.able[i] : null)), kw: past.watts.map((w) => Math.max(0, w) / 1000),
     };
   }, [past]);
+  const least = target?.min_ppm ?? -1;
+  const most = target?.max_ppm ?? -1;
   const shares = useMemo<Series[]>(() => {
     if (!data) return [];
     const flat = (ppm: number) => data.xs.map(() => ppm / 1e4);
     const out: Series[] = [{ label: 'AI share', values: data.actual, colour: '--u-train', width: 2, bold: true }];
-    if (target && target.min_ppm >= 0) out.push({ label: 'at least', values: flat(target.min_ppm), colour: '--ink', dash: [4, 3] });
-    if (target && target.max_ppm >= 0) out.push({ label: 'at most', values: flat(target.max_ppm), colour: '--ink-3', dash: [4, 3] });
+    if (least >= 0) out.push({ label: 'at least', values: flat(least), colour: '--ink', dash: [4, 3] });
+    if (most >= 0) out.push({ label: 'at most', values: flat(most), colour: '--ink-3', dash: [4, 3] });
     return out;
-  }, [data, target?.min_ppm, target?.max_ppm]);
+  }, [data, least, most]);
   const caps = useMemo(() => (data && power ? capAt(power, scope, data.xs) : []), [data, power, scope]);
   const cap = caps[caps.length - 1] ?? null;
   const powers = useMemo<Series[]>(() => {
@@ -41,8 +43,8 @@ export function ShareCard({ past, power, status: s, scope, zone }: { past: Fleet
   const grid = (): Grid => ({
     head: [`at (${zone})`, 'AI share %', 'at least %', 'at most %', 'power kW', 'cap kW'],
     rows: data!.xs.map((x, i) => [
-      stamp(x, zone), fixed(data!.actual[i] ?? 0, 1, 2), target && target.min_ppm >= 0 ? target.min_ppm / 1e4 : '', target && target.max_ppm >= 0 ? target.max_ppm / 1e4 : '',
-      fixed(data!.kw[i], 1, 3), caps[i] == null ? '' : caps[i]! / 1000,
+      stamp(x, zone), fixed(data!.actual[i] ?? 0, 1, 2), least >= 0 ? least / 1e4 : '', most >= 0 ? most / 1e4 : '',
+      fixed(data!.kw[i], 1, 3), caps[i] == null ? '' : caps[i] / 1000,
     ]),
   });
   const digits = data && Math.max(...data.kw, 0) < 100 ? 2 : 0;
@@ -55,7 +57,7 @@ export function ShareCard({ past, power, status: s, scope, zone }: { past: Fleet
             read={(i) => `${clock(data.xs[i], zone)}: ${fixed(data.actual[i] ?? 0, 1, 1)} % of the GPUs that can train do`} />
           <LineChart xs={data.xs} series={powers} to={data.to} zone={zone} unit="kW at the meter" height={120} digits={digits}
             label={`Power at the meter, now ${fixed(data.kw[data.last], 1, digits)} kW${cap !== null ? ` of ${fixed(cap / 1000, 1, 1)} kW` : ''}.`}
-            read={(i) => `${clock(data.xs[i], zone)}: ${fixed(data.kw[i], 1, digits)} kW${caps[i] == null ? '' : ` of ${fixed(caps[i]! / 1000, 1, digits)} kW`}`} />
+            read={(i) => `${clock(data.xs[i], zone)}: ${fixed(data.kw[i], 1, digits)} kW${caps[i] == null ? '' : ` of ${fixed(caps[i] / 1000, 1, digits)} kW`}`} />
         </>
       )}
     </Card>

@@ -39,8 +39,10 @@ export const Tree = memo(function Tree({ rows, scope, onScope, onApart, sites, c
     const b = visible[i] ?? root;
     if (e.key === 'ArrowDown') move(visible[i + 1]);
     else if (e.key === 'ArrowUp') move(visible[i - 1]);
-    else if (e.key === 'ArrowRight') isOpen(b) || !opens(b) ? move(visible[i + 1]) : set(b, true);
-    else if (e.key === 'ArrowLeft') isOpen(b) && b.children.length ? set(b, false) : move(visible.find((p) => p.path === b.path.split('/').slice(0, -1).join('/')));
+    else if (e.key === 'ArrowRight' && (isOpen(b) || !opens(b))) move(visible[i + 1]);
+    else if (e.key === 'ArrowRight') set(b, true);
+    else if (e.key === 'ArrowLeft' && isOpen(b) && b.children.length) set(b, false);
+    else if (e.key === 'ArrowLeft') move(visible.find((p) => p.path === b.path.split('/').slice(0, -1).join('/')));
     else if (e.key === 'Home') move(root);
     else if (e.key === 'End') move(visible[visible.length - 1]);
     else if (e.key === 'Enter' || e.key === ' ') onScope(b.path);

@@ -18,7 +18,7 @@ let known: Record<string, string> = {};
 
 export function loadSlots(): void {
   try {
-    known = JSON.parse(localStorage.getItem(key) ?? '{}');
+    known = JSON.parse(localStorage.getItem(key) ?? '{}') as Record<string, string>;
   } catch {
     known = {};
   }
