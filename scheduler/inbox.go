@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"net"
@@ -9,12 +10,15 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/identity"
+
+	"golang.org/x/net/http2"
 )
 
 // inbox is a gRPC connection without a certificate that knows how much of its calls the
 // server holds. gRPC reads a whole message, of up to 4 MiB, before it asks who sends it, and
 // waits for its end for as long as the sender likes; it can be told no bound on all of them.
-// So the frames of HTTP/2 are followed here: see RFC 9113, 4.1 and 6, and gRPC over HTTP/2.
+// Its tap handle sees headers alone, and a hall that enrols needs thousands of open calls without
+// a name. So inbox counts the frames that pass, read by gRPC's own HTTP/2 library.
 type inbox struct {
 	net.Conn
 	all  *identity.Held
@@ -32,8 +36,7 @@ type inbox struct {
 const tooLongPause = 100 * time.Millisecond
 
 func newInbox(conn net.Conn, all *identity.Held) *inbox {
-	const preface = len("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
-	return &inbox{Conn: conn, all: all, from: identity.AddressOf(conn.RemoteAddr()), in: frames{skip: preface}, calls: map[uint32]*message{}}
+	return &inbox{Conn: conn, all: all, from: identity.AddressOf(conn.RemoteAddr()), in: frames{skip: len(http2.ClientPreface)}, calls: map[uint32]*message{}}
 }
 
 func (b *inbox) Read(p []byte) (int, error) {
@@ -71,29 +74,23 @@ func (b *inbox) Close() error {
 	return b.Conn.Close()
 }
 
-const (
-	frameData, frameHeaders, frameReset = 0, 1, 3
-
-	flagEnd, flagPadded = 1, 8
-)
-
 func (b *inbox) received(f *frames, data []byte) {
-	call := f.call()
+	call := f.StreamID
 	switch m := b.calls[call]; {
-	case f.kind() == frameHeaders && m == nil && b.calls != nil:
+	case f.Type == http2.FrameHeaders && m == nil && b.calls != nil:
 		b.calls[call] = &message{}
-	case f.kind() == frameReset:
+	case f.Type == http2.FrameRSTStream:
 		b.answered(call)
-	case f.kind() == frameData && m != nil:
+	case f.Type == http2.FrameData && m != nil:
 		before := m.held
-		b.tooLong = m.add(data, f.flags()&flagPadded != 0) || b.tooLong
+		b.tooLong = m.add(data, f.Flags.Has(http2.FlagDataPadded)) || b.tooLong
 		b.own += m.held - before
 	}
 }
 
 func (b *inbox) sent(f *frames, _ []byte) {
-	if f.left == 0 && (f.kind() == frameReset || f.kind() <= frameHeaders && f.flags()&flagEnd != 0) {
-		b.answered(f.call())
+	if f.left == 0 && (f.Type == http2.FrameRSTStream || f.Type <= http2.FrameHeaders && f.Flags.Has(http2.FlagDataEndStream)) {
+		b.answered(f.StreamID)
 	}
 }
 
@@ -106,15 +103,13 @@ func (b *inbox) answered(call uint32) {
 
 // frames follows one direction of a connection.
 type frames struct {
+	http2.FrameHeader // of the frame that passes
+
 	skip int // bytes before the first frame
 	head [9]byte
 	got  int // bytes of the head that are there
 	left int // of the frame
 }
-
-func (f *frames) kind() byte   { return f.head[3] }
-func (f *frames) flags() byte  { return f.head[4] }
-func (f *frames) call() uint32 { return binary.BigEndian.Uint32(f.head[5:]) &^ (1 << 31) }
 
 // follow tells of each frame when its head is whole, and then of its bytes as they come.
 func (f *frames) follow(p []byte, tell func(f *frames, data []byte)) {
@@ -128,7 +123,8 @@ func (f *frames) follow(p []byte, tell func(f *frames, data []byte)) {
 			if f.got < len(f.head) {
 				return
 			}
-			f.left = int(f.head[0])<<16 | int(f.head[1])<<8 | int(f.head[2])
+			f.FrameHeader, _ = http2.ReadFrameHeader(bytes.NewReader(f.head[:])) // it is whole
+			f.left = int(f.Length)
 		} else {
 			data = p[:min(f.left, len(p))]
 			f.left, p = f.left-len(data), p[len(data):]
