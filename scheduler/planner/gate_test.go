@@ -158,7 +158,7 @@ func TestEveryStopHasASuccessor(t *testing.T) {
 			w.obey()
 		}
 	}
-	for range 10 { // few of the drawn clusters see one
+	for range rounds(10) { // few of the drawn clusters see one
 		if rapid.Check(t, property); stops >= 5 {
 			return
 		}

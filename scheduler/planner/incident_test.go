@@ -164,9 +164,12 @@ func TestIncident_kueue_3779(t *testing.T) {
 		}
 		w.settled()
 	}
-	if rapid.Check(t, property); stops == 0 {
-		t.Error("nothing was ever preempted")
+	for range rounds(1) {
+		if rapid.Check(t, property); stops > 0 {
+			return
+		}
 	}
+	t.Error("nothing was ever preempted")
 }
 
 // Two queues of one cohort take the same quota back from each other without end.

@@ -81,7 +81,7 @@ func TestInsertedIsWhatARoundWouldStart(t *testing.T) {
 			}
 		}
 	}
-	for range 20 { // many of the drawn clusters have no room
+	for range rounds(20) { // many of the drawn clusters have no room
 		if rapid.Check(t, property); inserted >= 50 {
 			return
 		}

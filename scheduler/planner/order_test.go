@@ -47,7 +47,7 @@ func TestNoJobPassesItsElder(t *testing.T) {
 			}
 		}
 	}
-	for range 20 { // few jobs that start find others waiting
+	for range rounds(20) { // few jobs that start find others waiting
 		if rapid.Check(t, property); inserted >= 10 && decided >= 10 {
 			return
 		}

@@ -13,6 +13,16 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
+// rounds is the number of calls to rapid.Check that draw n times its full count of cases.
+// Under -short a call draws a fifth of them, and a test that needs a rare case would miss it
+// by chance.
+func rounds(n int) int {
+	if testing.Short() {
+		return 5 * n
+	}
+	return n
+}
+
 // fleet draws a random small cluster with caps, targets, tenants and jobs.
 func fleet(t *rapid.T, most int) *world {
 	cents := func(name string, lo, hi int) string {
@@ -161,7 +171,7 @@ func TestBreakEvenBidIsTrue(t *testing.T) {
 		}
 	}
 	// Few of the drawn clusters have a job that waits for its price.
-	for range 20 {
+	for range rounds(20) {
 		if rapid.Check(t, property); asked >= 5 {
 			return
 		}
@@ -173,7 +183,7 @@ func TestBreakEvenBidIsTrue(t *testing.T) {
 // explanation names, and not just below it.
 func TestParksAboveIsTrue(t *testing.T) {
 	tried := 0
-	rapid.Check(t, func(rt *rapid.T) {
+	property := func(rt *rapid.T) {
 		w := newWorld(rt, price(workload.Decimal(int64(rapid.IntRange(1, 90).Draw(rt, "energy"))*1000, 6)),
 			fmt.Sprintf("\nkind: Feed\nname: kas\nsources: [{value: %s}]\ncurrency: USD\nunit: USD/GH/day\n", workload.Decimal(int64(rapid.IntRange(1, 1500).Draw(rt, "kas"))*1000, 6)),
 			fmt.Sprintf("\nkind: Coin\nname: KAS\nalgorithm: kheavyhash\nhashprice: {feed: kas}\nrisk: {haircut: %d%%}\n", rapid.IntRange(0, 30).Draw(rt, "haircut")))
@@ -200,10 +210,13 @@ func TestParksAboveIsTrue(t *testing.T) {
 				rt.Fatalf("at %d micro/kWh it is %s, threshold %d", tt.micro, got.Kind, x.ParksAbove)
 			}
 		}
-	})
-	if tried < 20 {
-		t.Fatalf("only %d devices mined", tried)
 	}
+	for range rounds(1) {
+		if rapid.Check(t, property); tried >= 20 {
+			return
+		}
+	}
+	t.Fatalf("only %d devices mined", tried)
 }
 
 // The lines of an explanation add up, and everything the device could do stands

@@ -104,7 +104,7 @@ func TestBackfillNeverDelaysAGang(t *testing.T) {
 			w.run()
 		}
 	}
-	for range 5 {
+	for range rounds(5) {
 		if rapid.Check(t, property); filled >= 20 && told >= 20 {
 			return
 		}

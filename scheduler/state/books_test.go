@@ -13,7 +13,7 @@ import (
 // unit, whatever happens to devices, jobs and prices.
 func TestSheetsAddUpToTheAccounts(t *testing.T) {
 	reached := map[string]int{}
-	rapid.Check(t, func(t *rapid.T) {
+	property := func(t *rapid.T) {
 		m := &machine{s: New(), t: t, seq: map[workload.NodeID]uint64{}, at: epochOfTests, reached: reached,
 			epochs: map[workload.DeviceID]workload.Epoch{}, phases: map[workload.JobID]workload.Phase{}}
 		m.s.KeepSheet()
@@ -57,10 +57,13 @@ func TestSheetsAddUpToTheAccounts(t *testing.T) {
 		if n := len(all.Corrections); n > 0 {
 			reached["corrections"] += n
 		}
-	})
-	if reached["lines"] == 0 || reached["corrections"] == 0 {
-		t.Errorf("this proves nothing: %v", reached)
 	}
+	for range rounds(10) { // few draws meet a correction
+		if rapid.Check(t, property); reached["lines"] > 0 && reached["corrections"] > 0 {
+			return
+		}
+	}
+	t.Errorf("this proves nothing: %v", reached)
 }
 
 type hourLine struct {

@@ -446,7 +446,7 @@ func TestStateMachine(t *testing.T) {
 	}
 	// What a round of draws reaches is luck; all of it is reached in a few.
 	var missing []string
-	for range 10 {
+	for range rounds(30) {
 		if rapid.Check(t, property); t.Failed() {
 			return
 		}
@@ -456,6 +456,15 @@ func TestStateMachine(t *testing.T) {
 		}
 	}
 	t.Errorf("the machine never reached %q", missing)
+}
+
+// rounds is the number of calls to rapid.Check that draw n times its full count of cases.
+// Under -short a call draws a fifth of them.
+func rounds(n int) int {
+	if testing.Short() {
+		return 5 * n
+	}
+	return n
 }
 
 // unreached lists what the machine is meant to reach and has not.
