@@ -171,8 +171,12 @@ func TestTornTailIsCut(t *testing.T) {
 	if err != nil || m.File != filepath.Base(file) || m.Index != 100 {
 		t.Fatalf("marked %+v: %v", m, err)
 	}
+	step := 17
+	if testing.Short() {
+		step = 101
+	}
 	for size := range whole {
-		if size%17 != 0 && len(whole)-size > 3 && int64(size) != m.Size && int64(size) != m.Size-1 {
+		if size%step != 0 && len(whole)-size > 3 && int64(size) != m.Size && int64(size) != m.Size-1 {
 			continue // each place takes some fsyncs
 		}
 		dir, file, data := build(t)

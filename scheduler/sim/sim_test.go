@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	seeds = flag.Int("seeds", 40, "how many seeds to play; every tenth decides with the real planner")
+	seeds = flag.Int("seeds", 0, "how many seeds to play; 0 = 500, or 40 with -short; every tenth decides with the real planner")
 	first = flag.Uint64("seed", 1, "the first of them; with -seeds 1 its trace is printed")
 	limit = flag.Duration("for", 0, "play for this long instead of a number of seeds")
 )
@@ -51,6 +51,12 @@ func TestSeeds(t *testing.T) {
 		}
 		return
 	}
+	count := *seeds
+	if count == 0 {
+		if count = 500; testing.Short() {
+			count = 40
+		}
+	}
 	var (
 		mu    sync.Mutex
 		total = Coverage{}
@@ -65,7 +71,7 @@ func TestSeeds(t *testing.T) {
 				mu.Lock()
 				seed := next
 				next++
-				done := bad != nil || *limit == 0 && seed >= *first+uint64(*seeds) || *limit > 0 && time.Since(start) > *limit
+				done := bad != nil || *limit == 0 && seed >= *first+uint64(count) || *limit > 0 && time.Since(start) > *limit
 				mu.Unlock()
 				if done {
 					return

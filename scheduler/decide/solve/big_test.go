@@ -72,7 +72,7 @@ func TestPackingByKindsIsTheRule(t *testing.T) {
 // The first certified plan of a large fleet is within four percent, by a fixed
 // amount of work.
 func TestFirstPlanOfALargeFleet(t *testing.T) {
-	for seed := uint64(1); seed <= 2; seed++ {
+	for seed := uint64(1); seed <= seeds(2, 1); seed++ {
 		p := Generate(100_000, 5000, ShapeDefault, seed)
 		r, _ := Solve(&p, nil, Quick)
 		if r.GapPPM > 40_000 {

@@ -118,7 +118,7 @@ func TestWhatIfPairsPlans(t *testing.T) {
 
 // Loosening a limit never looks worse, on fleets that only the heuristics see.
 func TestWhatIfIsMonotone(t *testing.T) {
-	for seed := range uint64(2) {
+	for seed := range seeds(2, 1) {
 		p := Generate(250, 25, ShapeTightPower, seed)
 		_, w := Solve(&p, nil, decide.Budget{})
 		for _, d := range []decide.Delta{{Kind: decide.AddPower, Zone: 0, Watts: 50_000}, {Kind: decide.DropRow, Row: len(p.Rows) - 1}} {

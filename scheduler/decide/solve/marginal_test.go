@@ -30,7 +30,7 @@ func TestMarginalsAreFiniteSteps(t *testing.T) {
 // other problem never beats what the step promises.
 func TestMarginalsBoundWhatReallyHappens(t *testing.T) {
 	priced := 0
-	for seed := range uint64(2) {
+	for seed := range seeds(2, 1) {
 		p := Generate(200, 20, ShapeTightPower, seed)
 		p.Policy.MaxMoves = 0
 		r, w := Solve(&p, nil, decide.Budget{})

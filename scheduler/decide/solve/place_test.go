@@ -87,7 +87,7 @@ func checkPlacement(t *testing.T, p *decide.Problem, inv decide.Inventory, cur, 
 }
 
 func TestPlaceFollowsThePlanOverRounds(t *testing.T) {
-	for seed := range uint64(3) {
+	for seed := range seeds(3, 1) {
 		p := Generate(400, 40, ShapeDefault, seed)
 		inv := decidetest.InventoryOf(&p)
 		rng := splitmix(seed)

@@ -28,8 +28,11 @@ func whole(p *decide.Problem, short []int64) (*relaxation, lp.Solution) {
 // Sifting must end at the optimum of the program with all offers, and the exact
 // bound at its prices must be that optimum but for rounding.
 func TestSiftingReachesTheRelaxation(t *testing.T) {
-	for _, shape := range []string{ShapeDefault, ShapeTightPower, ShapeTightCoin, ShapeHardAI} {
+	for i, shape := range []string{ShapeDefault, ShapeTightPower, ShapeTightCoin, ShapeHardAI} {
 		for seed := range uint64(2) {
+			if testing.Short() && int(seed) != i%2 { // each shape once, with or without a limit of moves
+				continue
+			}
 			p := Generate(300, 40, shape, seed)
 			p.Policy.MaxMoves = int64(seed) * 200
 			r, w := Solve(&p, nil, decide.Budget{})
@@ -74,7 +77,7 @@ func TestRelaxationIsAboveTheBestPlan(t *testing.T) {
 }
 
 func TestWithoutPivotsTheWalkStillProves(t *testing.T) {
-	for seed := range uint64(4) {
+	for seed := range seeds(4, 1) {
 		p := Generate(600, 60, ShapeDefault, seed)
 		r, w := Solve(&p, nil, decide.Budget{})
 		low, lw := Solve(&p, nil, decide.Budget{Pivots: 1})

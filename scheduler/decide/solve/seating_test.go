@@ -262,13 +262,10 @@ func TestReminingIsLegalAndNoWorse(t *testing.T) {
 // Small fleets are solved to half a percent: of fleets on which nothing was tuned
 // most are, and this test would notice a search that no longer searches.
 func TestSmallFleetsAreSolvedClosely(t *testing.T) {
-	if testing.Short() {
-		t.Skip("two full solves")
-	}
 	for _, c := range []struct {
 		devices, jobs int
 		seed          uint64
-	}{{1000, 120, 9}, {2000, 200, 1}} {
+	}{{1000, 120, 9}, {2000, 200, 1}}[:seeds(2, 1)] {
 		p := Generate(c.devices, c.jobs, ShapeDefault, c.seed)
 		p.Policy.HoldGapPPM = 0
 		r, w := Solve(&p, nil, decide.Budget{})

@@ -22,6 +22,14 @@ func mustVerify(t testing.TB, p *decide.Problem, r *decide.Result) {
 	}
 }
 
+// seeds is the number of fleets that a test generates: all, or few under -short.
+func seeds(all, few uint64) uint64 {
+	if testing.Short() {
+		return few
+	}
+	return all
+}
+
 func TestEmptyProblemsHaveACertifiedPlan(t *testing.T) {
 	for _, p := range []decide.Problem{
 		{Policy: decide.Policy{HorizonMinutes: 60}},
@@ -41,7 +49,7 @@ func TestEmptyProblemsHaveACertifiedPlan(t *testing.T) {
 
 func TestShapesAreCertified(t *testing.T) {
 	for _, shape := range []string{ShapeDefault, ShapeTightPower, ShapeTightCoin, ShapeHardAI} {
-		for seed := range uint64(2) {
+		for seed := range seeds(2, 1) {
 			p := Generate(600, 60, shape, seed)
 			if issues := decide.Validate(&p); issues != nil {
 				t.Fatal(issues)

@@ -247,7 +247,7 @@ func TestSetsOfAClassAgainstEnumeration(t *testing.T) {
 // before then speaks of another problem.
 func TestTreeOfAnotherContractIsDropped(t *testing.T) {
 	trees := 0
-	for seed := range uint64(60) {
+	for seed := range seeds(60, 15) {
 		p := Generate(60, 12, ShapeDefault, seed)
 		p.Policy.HoldGapPPM = decide.PPM
 		_, w := Solve(&p, nil, decide.Budget{})
