@@ -24,6 +24,7 @@ import (
 // head that was signed shows a history that was altered, a lost list comes back from the
 // history, and one that was altered is found out.
 func TestWhoDidWhat(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	s1 := g.start("s1")
 	g.await("s1 leads", s1.leads)
@@ -138,6 +139,7 @@ func signedAs(s *Server, edit func(*sluicev1.AuditHead)) *sluicev1.AuditHead {
 
 // An older server could not read from where a word came: it is left out until all can.
 func TestMixedClusterTellsNoOrigin(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	g.reads = 7
 	s := g.start("s1")

@@ -18,6 +18,7 @@ import (
 // A leader takes the backup that is due, keeps as many as it was told, and a cluster that is
 // restored from one has and proves the history from before.
 func TestBackupsBySchedule(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	s := g.start("s1")
 	g.await("s1 leads", s.leads)
@@ -110,6 +111,7 @@ func (d damaging) Put(ctx context.Context, name, file string) error {
 
 // What is cut or of another history is no backup to rely on.
 func TestABackupIsReadBack(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	dir := filepath.Join(g.dir, "backups")
 	if err := os.Mkdir(dir, 0o700); err != nil {

@@ -11,6 +11,7 @@ import (
 // A server that runs for longer than a certificate lives shows a new one, also
 // after a restart.
 func TestCertificateIsRenewedWhileTheServerRuns(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	s := g.start("s1")
 	g.await("s1 leads", s.leads)

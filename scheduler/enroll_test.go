@@ -13,6 +13,7 @@ import (
 // away with a spent token; nobody else can use it, and a request that cannot be
 // answered spends none.
 func TestJoinTokenSurvivesALostAnswer(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	ctx := t.Context()
 	s := g.start("s1")

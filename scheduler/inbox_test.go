@@ -83,6 +83,7 @@ func TestInboxCountsWhatIsNotAnswered(t *testing.T) {
 // Who begins ever more large messages and ends none is cut off; others at the same address are
 // served, and may send large ones again once those are gone.
 func TestUnfinishedMessagesAreBounded(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	s := g.start("s1")
 	g.await("s1 leads", s.leads)

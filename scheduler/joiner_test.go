@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -34,10 +35,20 @@ type testGroup struct {
 	raft   map[string]string // where the others look for a server that starts again
 }
 
+// roomyMemory is /dev/shm where it has room for eight clusters side by side, else "" for the
+// usual temporary folder. Docker, for example, gives it 64 MiB.
+func roomyMemory() string {
+	var fs syscall.Statfs_t
+	if err := syscall.Statfs("/dev/shm", &fs); err != nil || int64(fs.Bavail)*fs.Bsize < 1<<30 {
+		return ""
+	}
+	return "/dev/shm"
+}
+
 func newTestGroup(t *testing.T) *testGroup {
 	// In memory where that can be had: a disk that others keep busy may take longer
 	// for a write than a server may wait. Short, for the sockets of etcd.
-	dir, err := os.MkdirTemp("/dev/shm", "slj")
+	dir, err := os.MkdirTemp(roomyMemory(), "slj")
 	if err != nil {
 		dir, err = os.MkdirTemp("", "slj")
 	}
@@ -120,9 +131,7 @@ func (g *testGroup) again(f func() error) error {
 // A server that joins when most of the log has been folded away gets its state
 // as a snapshot and the history from the others, and can then recompute all.
 func TestJoinerBySnapshotHasWholeHistory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("writes 20 MiB to each of four servers")
-	}
+	t.Parallel()
 	g := newTestGroup(t)
 	ctx := t.Context()
 	s1 := g.start("s1")

@@ -23,6 +23,7 @@ import (
 // The authority's key is taken off servers, and all that needs a signature goes on: also with a
 // leader that has no key, through its restart, and while the authority is replaced.
 func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	ctx := t.Context()
 	s1 := g.start("s1")

@@ -101,6 +101,7 @@ func (b *browser) do(method, path, from string) (int, string) {
 // A person logs in on the page: who they are the provider says, and what they may do the
 // bindings of their groups, in the tenant or the site of each.
 func TestLoginByPage(t *testing.T) {
+	t.Parallel()
 	p := startProvider(t)
 	s, _ := loginServer(t, p)
 	for _, c := range []struct {
@@ -175,6 +176,7 @@ func TestLoginByPage(t *testing.T) {
 
 // A session's cookie is out of reach of scripts and of other sites.
 func TestSessionCookie(t *testing.T) {
+	t.Parallel()
 	p := startProvider(t)
 	s, _ := loginServer(t, p)
 	p.is(map[string]any{"email": "bob@example.org", "groups": "staff"})
@@ -199,6 +201,7 @@ func TestSessionCookie(t *testing.T) {
 // The same by terminal, with a code that is typed at the provider; and a provider that is gone
 // keeps nobody out who has a token or is logged in.
 func TestLoginByTerminal(t *testing.T) {
+	t.Parallel()
 	p := startProvider(t)
 	s, admin := loginServer(t, p)
 	op := sluicev1.NewOperatorClient(connect(t, s, credentials.NewTLS(identity.ClientTLS(s.trust))))

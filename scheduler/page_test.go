@@ -70,6 +70,7 @@ func fetch(t *testing.T, c *http.Client, url string) (*http.Response, string, er
 
 // Beyond loopback the page speaks TLS, whoever asks: no token passes in the clear.
 func TestPageBeyondLoopbackIsOverTLS(t *testing.T) {
+	t.Parallel()
 	s, err := lone(t, func(c *Config) { c.HTTP = ":0" })
 	if err != nil {
 		t.Fatal(err)
@@ -89,6 +90,7 @@ func TestPageBeyondLoopbackIsOverTLS(t *testing.T) {
 
 // A certificate of the company's own is shown, and the next one without a restart.
 func TestPageWithACertificateOfItsOwn(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	cert, key := filepath.Join(dir, "page.pem"), filepath.Join(dir, "page.key")
 	bring := func(at time.Time) []byte {

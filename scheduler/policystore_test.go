@@ -105,6 +105,7 @@ func guaranteed(s *Server) int {
 // that what people write through that one comes into force. Where nobody can read the
 // policy it goes on leading.
 func TestALeaderWithoutPolicyStoreHandsOver(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	one, two := newStoreWay(t, g.dir, "w1", g.store), newStoreWay(t, g.dir, "w2", g.store)
 	store := g.store
@@ -160,6 +161,7 @@ func TestRelayBacksOff(t *testing.T) {
 // says what to do, and what is written next comes into force on top of it, also for a
 // server that has started since.
 func TestAnEtcdRestoredFromAnOlderCopy(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	open := func(name string) *etcd.Embedded {
 		e, err := etcd.Embed(filepath.Join(g.dir, name), etcd.EmbedOptions{Volatile: true})
@@ -185,8 +187,8 @@ func TestAnEtcdRestoredFromAnOlderCopy(t *testing.T) {
 	e = open("e1")
 	w.lead(e.Endpoint())
 	g.write(s, "2")
-	last := g.write(s, "3")
-	g.await("the newest policy is in force", func() bool { return guaranteed(s) == 3 })
+	last := g.write(s, "3") // a repeated write may have two revisions
+	g.await("the newest policy is in force", func() bool { return s.machine.View().InForce(last) && guaranteed(s) == 3 })
 	w.lead("")
 	e.Close()
 	g.stop["s1"]()
@@ -218,6 +220,7 @@ func TestAnEtcdRestoredFromAnOlderCopy(t *testing.T) {
 
 // While a server that has just started may lack a token, who shows one comes again.
 func TestATokenIsNotRefusedBeforeItCanBeKnown(t *testing.T) {
+	t.Parallel()
 	s := &Server{machine: newMachine("s1", nil, nil)}
 	s.machine.state.Index = 1
 	store := tokenStore{s.machine, &s.caughtUp}

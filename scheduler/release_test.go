@@ -13,6 +13,7 @@ import (
 // Of the calls to the servers themselves this is the only one about what is a site's: the
 // others go by role alone.
 func TestWhoReleasesWhoseDevice(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	s := g.start("s1")
 	g.await("s1 leads", s.leads)

@@ -23,6 +23,7 @@ import (
 // A restored cluster stays frozen until somebody thaws it, also where its servers use
 // another etcd than the restore was told of, and where it is restored a second time.
 func TestRestoredClusterStaysFrozen(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	s := g.start("s1")
 	g.await("s1 leads and reads all commands", func() bool { return s.leads() && s.machine.View().Agreed() == state.SchemaVersion })
@@ -107,6 +108,7 @@ func TestRestoredClusterStaysFrozen(t *testing.T) {
 
 // A join token for a server lets one server in, which then certifies nodes as the others do.
 func TestServerJoinsByToken(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	s1 := g.start("s1")
 	g.await("s1 leads", s1.leads)

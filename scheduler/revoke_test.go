@@ -73,6 +73,7 @@ func (g *testGroup) ended(what string, began time.Time, end <-chan error) {
 
 // A token that is revoked is refused by every server, also on streams that are open.
 func TestRevokedTokenIsRefusedEverywhere(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	servers, ctx := g.trio(), t.Context()
 	admin, err := servers[0].IssueToken(ctx, "person", "ann", []string{"admin"}, 0, "test")
@@ -152,6 +153,7 @@ func agentOf(t *testing.T, s *Server, node string) *identity.Credential {
 // A node that is shut out loses its session, is refused by every server and gets no newer
 // certificate; a new join token lets it in again.
 func TestNodeIsShutOut(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	servers, ctx := g.trio(), t.Context()
 	cred := agentOf(t, servers[0], "n1")
@@ -210,6 +212,7 @@ func TestNodeIsShutOut(t *testing.T) {
 // A node that was off for longer than its certificate is good comes back by its key, unless
 // it was shut out or removed meanwhile.
 func TestNodeComesBackAfterAnyTime(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	s, ctx := g.start("s1"), t.Context()
 	g.await("s1 leads and reads all", func() bool { return s.leads() && s.machine.View().Agreed() == state.SchemaVersion })
@@ -273,6 +276,7 @@ func TestNodeComesBackAfterAnyTime(t *testing.T) {
 
 // What servers of one cluster sealed opens on each of them.
 func TestServersShareTheKeyToSecrets(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	servers := g.trio()
 	sealed, err := servers[0].seal.Seal("research/hf-token/", []byte("canary"))

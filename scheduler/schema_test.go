@@ -13,6 +13,7 @@ import (
 // every server. Once it is upgraded a person may raise the version, after a backup;
 // then the same is taken, and no older server is taken in any more.
 func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	ctx := t.Context()
 	g.reads = 4
@@ -43,23 +44,36 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 	if err := raise(true); workload.KindOf(err) != workload.Conflict || !strings.Contains(err.Error(), "s1") {
 		t.Errorf("raised beside an older server: %v", err)
 	}
+	// A busy machine lets a question to s1 time out, and s2 then knows neither its version nor
+	// its backup.
+	raiseHeard := func() (err error) {
+		backedUp := !s1.lastBackup().at.IsZero()
+		g.await("s1 answers", func() bool {
+			if err = g.again(func() error { return raise(false) }); err == nil {
+				return true
+			}
+			unheard := strings.Contains(err.Error(), "does not answer") || backedUp && strings.Contains(err.Error(), "no backup")
+			return !unheard
+		})
+		return err
+	}
 	s1.schema.Store(state.SchemaVersion) // it is upgraded
 	g.await("nobody holds the cluster back", func() bool { return s2.schemaText() == "" })
 	if _, _, err := s1.Propose(ctx, remove); !strings.Contains(workload.NextOf(err), "sluice cluster raise") {
 		t.Errorf("before anybody has raised the version: %v, next: %s", err, workload.NextOf(err))
 	}
-	if err := raise(false); workload.KindOf(err) != workload.Conflict || !strings.Contains(err.Error(), "no backup") {
+	if err := raiseHeard(); workload.KindOf(err) != workload.Conflict || !strings.Contains(err.Error(), "no backup") {
 		t.Errorf("raised without a backup: %v", err)
 	}
 	s1.noteBackup(s2.machine.View().Index) // another than the leader may have taken it
 	if err := g.again(func() error { _, err := s2.IssueToken(ctx, "person", "ann", []string{"viewer"}, 0, "bob"); return err }); workload.KindOf(err) != workload.Unavailable && err != nil {
 		t.Fatal(err)
 	}
-	if err := raise(false); workload.KindOf(err) != workload.Conflict || !strings.Contains(err.Error(), "older than the last change") {
+	if err := raiseHeard(); workload.KindOf(err) != workload.Conflict || !strings.Contains(err.Error(), "older than the last change") {
 		t.Errorf("raised with a backup that lacks a change: %v", err)
 	}
 	s1.noteBackup(s2.machine.View().Index)
-	if err := g.again(func() error { return raise(false) }); err != nil {
+	if err := raiseHeard(); err != nil {
 		t.Fatal(err)
 	}
 	g.await("the version rises on both", func() bool {

@@ -8,6 +8,7 @@ import (
 // Agents that lost their leader must not be sent back to it by a server that has not
 // missed it yet.
 func TestAgentsAreNotSentToALeaderThatIsGone(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	ctx := t.Context()
 	s1 := g.start("s1")
@@ -38,6 +39,7 @@ func TestAgentsAreNotSentToALeaderThatIsGone(t *testing.T) {
 // When the leader changes, every node is gone for a moment: who wants something of a job
 // then waits for its node, and not for one that has long been silent.
 func TestANodeThatComesBackIsWaitedFor(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	s1 := g.start("s1")
 	g.await("s1 leads", s1.leads)

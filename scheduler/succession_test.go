@@ -19,6 +19,7 @@ import (
 // One authority follows another while servers work and a node is connected: nobody is refused
 // who followed, the old one is dropped by itself, and who still has its certificate is out.
 func TestAuthorityIsReplaced(t *testing.T) {
+	t.Parallel()
 	g := newTestGroup(t)
 	s1 := g.start("s1")
 	g.await("s1 leads", s1.leads)

@@ -73,6 +73,7 @@ func TestMetricsAreWellFormed(t *testing.T) {
 
 // TestAlerts plays each fault to the rules, and follows each alert to the page that it names.
 func TestAlerts(t *testing.T) {
+	t.Parallel()
 	rules, err := os.ReadFile(monitoring + "alerts.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -128,6 +129,7 @@ type board struct {
 // TestBoards has a Prometheus scrape this server and asks it every query of the boards and
 // of the alerts: it answers each, and those of the boards with something to draw.
 func TestBoards(t *testing.T) {
+	t.Parallel()
 	prometheus := tool(t, "prometheus")
 	s := hall(t)
 	dir := t.TempDir()

@@ -18,6 +18,7 @@ import (
 // is asked for no vote and sent no entry; it is taken in again when its former
 // life was removed.
 func TestLostDiskNeitherVotesNorFollows(t *testing.T) {
+	t.Parallel()
 	g := newGroup(t)
 	ms := g.three()
 	last := g.must(ms[0], 0)
@@ -61,6 +62,7 @@ func TestLostDiskNeitherVotesNorFollows(t *testing.T) {
 // A server that made a group of its own on an empty disk ends when the group that
 // it belonged to calls.
 func TestSecondGroupEnds(t *testing.T) {
+	t.Parallel()
 	g := newGroup(t)
 	ms := g.three()
 	g.kill(ms[2])
@@ -112,6 +114,7 @@ func TestOldCopyIsRefused(t *testing.T) {
 // when there is room, without a hand on it. Where all are full, writes are
 // refused and the group stays up.
 func TestFullDisk(t *testing.T) {
+	t.Parallel()
 	g := newGroup(t)
 	var full [3]atomic.Bool
 	ms := g.three(func(c *Config) {
@@ -166,6 +169,7 @@ func (d *turningDisk) GetLog(i uint64, l *raft.Log) error {
 // The checkpoints of the log find entries that are read back otherwise than they
 // were written, and say nothing while all is well.
 func TestCheckpointsCompareTheLogs(t *testing.T) {
+	t.Parallel()
 	g := newGroup(t)
 	disks := map[string]*turningDisk{}
 	ms := g.three(func(c *Config) {
@@ -307,6 +311,7 @@ func TestCheckpointOfReplacedEntries(t *testing.T) {
 // A voter that was down while another was replaced votes for it all the same: with
 // the third gone there is nobody who could tell it of the new member.
 func TestVoteForAMemberNotHeardOf(t *testing.T) {
+	t.Parallel()
 	g := newGroup(t)
 	ms := g.three()
 	first, away, lost := ms[0], ms[1], ms[2]

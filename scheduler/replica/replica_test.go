@@ -102,6 +102,7 @@ func (m mute) Propose(ctx context.Context, leader Server, command []byte) (uint6
 
 // Who waits for a leader that is stopped or cut off is let go when another leads.
 func TestForwardedCommandDoesNotWaitForADeposedLeader(t *testing.T) {
+	t.Parallel()
 	g := newGroup(t)
 	m := mute{g, "s1", make(chan struct{}, 1)}
 	ms := g.three(func(c *Config) { c.Forwarder = m })
@@ -251,6 +252,7 @@ func TestMembersComeAndGo(t *testing.T) {
 
 // Without a majority writes are refused within 2 s, with who and since when.
 func TestNoMajorityIsSaidQuickly(t *testing.T) {
+	t.Parallel()
 	g := newGroup(t)
 	ms := g.three()
 	g.caughtUp(ms[2], g.must(ms[0], 0))

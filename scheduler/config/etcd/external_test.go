@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -106,12 +107,19 @@ func prepareExternal(t *testing.T, program string, members int, quota int64) *ex
 	return x
 }
 
+// A run counts its ports up from a random place, so that tests side by side never get the
+// same one.
+var (
+	firstPort  = rand.Int32N(22_000)
+	portsTried atomic.Int32
+)
+
 // freePort is taken by nobody, and stays so while its member is down: it lies below
 // those that the system hands out to whoever asks for any.
 func freePort(t *testing.T) string {
 	t.Helper()
 	for range 100 {
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 10_000+rand.IntN(22_000)))
+		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 10_000+(firstPort+portsTried.Add(1))%22_000))
 		if err == nil {
 			defer l.Close()
 			return l.Addr().String()
@@ -222,8 +230,10 @@ func write(s *etcd.Source, guarantee int) error {
 // Members of a cluster of three are killed, stopped and started again, and its
 // history is forgotten meanwhile; what is read is always the newest policy written.
 func TestB1B3B10ThreeMembers(t *testing.T) {
+	t.Parallel()
 	for name, program := range builds(t) {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			x := startExternal(t, program, 3, 0)
 			s := x.source(1500 * time.Millisecond)
 			eventually(t, "first write", func() error { return write(s, 1) })
@@ -285,8 +295,10 @@ func TestB1B3B10ThreeMembers(t *testing.T) {
 
 // An etcd that has used up its space keeps its policy readable and says what to do.
 func TestB6NoSpace(t *testing.T) {
+	t.Parallel()
 	for name, program := range builds(t) {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			x := startExternal(t, program, 1, 1<<20)
 			s := x.source(3 * time.Second)
 			eventually(t, "first write", func() error { return write(s, 1) })

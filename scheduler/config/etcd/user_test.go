@@ -137,8 +137,10 @@ func (x *external) as(user, password string) *etcd.Source {
 // A token that has expired is replaced within the call that finds it so. And a source is
 // made while etcd is down, and works as soon as that is back.
 func TestUserOutlivesItsToken(t *testing.T) {
+	t.Parallel()
 	for name, program := range builds(t) {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			x, _ := guarded(t, program)
 			s := x.as("sluice", "sluice")
 			if err := write(s, 1); err != nil {
@@ -165,6 +167,7 @@ func TestUserOutlivesItsToken(t *testing.T) {
 
 // What etcd refuses is told as that, with what to do, and not as a silence.
 func TestRefusalsAreNamed(t *testing.T) {
+	t.Parallel()
 	x, _ := guarded(t, "")
 	for name, c := range map[string]struct{ user, password, text, next string }{
 		"without rights": {"nobody", "nobody", "permission denied", "grant-permission"},
