@@ -141,7 +141,7 @@ func signedAs(s *Server, edit func(*sluicev1.AuditHead)) *sluicev1.AuditHead {
 func TestMixedClusterTellsNoOrigin(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
-	g.reads = 7
+	g.reads = state.Version4
 	s := g.start("s1")
 	g.await("s1 leads", s.leads)
 	ctx := identity.WithCaller(context.Background(), identity.Caller{Name: "ann", Roles: []identity.Role{identity.Admin}, TokenID: "t", From: "192.0.2.7", Client: "cli"})
@@ -153,7 +153,7 @@ func TestMixedClusterTellsNoOrigin(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v := state.VersionOf(e.Command); v > 7 {
+		if v := state.VersionOf(e.Command); v > state.Version4 {
 			t.Errorf("entry %d has version %d: %s", e.Index, v, e.Command)
 		}
 	}

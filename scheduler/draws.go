@@ -22,16 +22,13 @@ func (s *Server) recordDraws(ctx context.Context) error {
 		case <-tick.C:
 		}
 		v := s.machine.View()
-		if v.Agreed() < (state.Command{Drew: &state.DevicesDrew{}}).Needs() {
+		if v.AtVersion4() {
 			continue
 		}
 		if c, some := draws.Look(v, s.hub.sample); some {
 			if _, _, err := s.Propose(ctx, c); err != nil && ctx.Err() == nil {
 				s.log.Warn("what devices draw was not noted", "err", err)
 			}
-		}
-		if v.Agreed() < (state.Command{Handed: &state.MinersHanded{}}).Needs() {
-			continue
 		}
 		for _, c := range handed.Look(v, s.marketNow(v), s.hub.sample) {
 			if _, _, err := s.Propose(ctx, c); err != nil && ctx.Err() == nil {

@@ -77,9 +77,6 @@ func (s *Server) spend(ctx context.Context, r *sluicev1.EnrollRequest) (identity
 	defer release()
 	proof := token.Proof()
 	spend := state.Command{Actor: "node/" + r.Name, Consume: &state.TokenConsumed{ID: proof.ID, Hash: proof.Hash, Name: r.Name, Key: key}}
-	if spend.Needs() > s.machine.View().Agreed() {
-		spend.Consume.Key = "" // not every server can read it yet
-	}
 	index, result, err := s.Propose(ctx, spend)
 	if err == nil {
 		err = s.replica.WaitApplied(ctx, index)
@@ -163,7 +160,7 @@ func (s *Server) issueToken(ctx context.Context, kind, name string, roles []stri
 		if life > 0 {
 			issued.Bearer.Expires = now.Add(life)
 		}
-		if s.machine.View().Agreed() < 7 {
+		if s.machine.View().AtVersion4() {
 			issued.Bearer.By = "" // not every server can read it yet
 		}
 		return s.token(ctx, issued, token)
@@ -180,7 +177,7 @@ func (s *Server) issueToken(ctx context.Context, kind, name string, roles []stri
 			return "", err
 		}
 		issued := state.Command{Actor: by, Via: api.Via(ctx), Token: &state.TokenIssued{ID: rec.ID, Hash: rec.Hash, Role: string(role), Name: name, Expires: workload.Instant(rec.Expires), By: by}}
-		if s.machine.View().Agreed() < 7 {
+		if s.machine.View().AtVersion4() {
 			issued.Token.By = ""
 		}
 		return s.token(ctx, issued, token.Text())

@@ -23,7 +23,7 @@ func (s *Server) noteIncidents(ctx context.Context) error {
 	var watch incident.Watch
 	for {
 		began := time.Now()
-		if s.machine.View().Agreed() >= (state.Command{Incidents: &state.IncidentsChanged{}}).Needs() {
+		if !s.machine.View().AtVersion4() {
 			found := s.operator.Incidents(ctx)
 			if c, some := watch.Changes(s.machine.View().Incidents, found, Wall()); some {
 				if _, _, err := s.Propose(ctx, state.Command{Actor: "scheduler", Incidents: &c}); err != nil && ctx.Err() == nil {

@@ -23,7 +23,7 @@ const (
 // priceLate tells the log what energy cost in hours that were booked without a price,
 // as soon as the feeds tell it: a file that was extended, an exchange rate that came.
 func (s *Server) priceLate(ctx context.Context, v *state.View, now workload.Instant) error {
-	if v.Agreed() < 6 {
+	if v.AtVersion4() {
 		return nil
 	}
 	priced := map[workload.SiteName][]state.PricedHour{}
@@ -49,9 +49,6 @@ func (s *Server) priceLate(ctx context.Context, v *state.View, now workload.Inst
 
 // earnLate does the same for coins that were mined without a price.
 func (s *Server) earnLate(ctx context.Context, v *state.View, now workload.Instant) error {
-	if v.Agreed() < 7 {
-		return nil
-	}
 	earned := map[workload.CoinName][]state.EarnedHour{}
 	var order []workload.CoinName
 	for _, gap := range s.machine.unearned(now - lateReach) {

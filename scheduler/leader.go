@@ -108,7 +108,7 @@ func (s *Server) propose(ctx context.Context, c state.Command) (uint64, state.Re
 	if s.wall.look() > 0 {
 		return 0, state.Result{}, s.wall.trouble()
 	}
-	if s.machine.View().Agreed() < 8 { // an older server could not read it
+	if s.machine.View().AtVersion4() { // an older server could not read it
 		c.Via = state.Via{}
 	}
 	c.Version = c.Needs()

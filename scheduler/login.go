@@ -27,8 +27,8 @@ func (c *core) IssueLogin(ctx context.Context, who login.Person) (string, worklo
 	}
 	expires := now.Add(s.login.Life)
 	token, rec := identity.NewLogin(who.Name, who.Groups, int64(now), int64(expires))
-	if agreed := c.View().Agreed(); agreed < 8 {
-		return "", 0, api.Unraised(8, agreed)
+	if c.View().AtVersion4() {
+		return "", 0, api.Unraised(state.Version10, state.Version4)
 	}
 	text, err := s.token(ctx, state.Command{Actor: who.Name, Via: api.Via(ctx),
 		Bearer: &state.BearerIssued{ID: rec.ID, Hash: rec.HashSHA256, Name: who.Name, Created: now, Expires: expires, By: who.Name, Login: true, Groups: rec.Groups}}, token)

@@ -10,13 +10,8 @@ import (
 // quit is what the log keeps of mining that failed. While some server is too old to read
 // it, it is left out: the end itself must not wait for an upgrade.
 func (s *Server) quit(e *sluicev1.WorkloadEvent) *workload.Quit {
-	q := wire.QuitFromProto(e.GetQuit())
-	if q == nil {
+	if s.machine.View().AtVersion4() {
 		return nil
 	}
-	command := state.Command{Events: &state.WorkloadsReported{Events: []state.WorkloadEvent{{Quit: q}}}}
-	if command.Needs() > s.machine.View().Agreed() {
-		return nil
-	}
-	return q
+	return wire.QuitFromProto(e.GetQuit())
 }

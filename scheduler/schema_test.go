@@ -27,7 +27,7 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 	remove := state.Command{Actor: "test", Remove: &state.NodeRemoved{Node: "n1"}}
 	for _, s := range []*Server{s1, s2} {
 		_, _, err := s.Propose(ctx, remove)
-		if workload.KindOf(err) != workload.Unavailable || !strings.Contains(err.Error(), "version 7") {
+		if workload.KindOf(err) != workload.Unavailable || !strings.Contains(err.Error(), "version 10") {
 			t.Fatalf("a command that server s1 cannot read, through %s: %v", s.conf.ID, err)
 		}
 	}

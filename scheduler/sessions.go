@@ -57,8 +57,8 @@ func (s *Server) serveAgent(stream sluicev1.AgentService_SessionServer) error {
 	}
 	told := s.machine.View()
 	cmd.Devices = told.Tellable(cmd.Devices)
-	cmd.Paces = hello.PacesJobs && told.Agreed() >= 6 // an older server could not read it
-	if told.Agreed() >= 7 {
+	if !told.AtVersion4() {
+		cmd.Paces = hello.PacesJobs
 		cmd.Machine = workload.Machine{Processors: int(max(hello.Processors, 0)), Memory: max(hello.Memory, 0)}
 	}
 	select {

@@ -69,7 +69,7 @@ func (s *Server) compareTrail(ctx context.Context, changes *trail.Digest, upTo u
 // note puts into the history what a person did to the servers themselves. It is done
 // already: what cannot be noted is in the server's log.
 func (s *Server) note(ctx context.Context, what, kind, name string) {
-	if s.machine.View().Agreed() < 8 {
+	if s.machine.View().AtVersion4() {
 		return // not every server can read it yet
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), noteWithin)

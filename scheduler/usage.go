@@ -104,7 +104,7 @@ func (s *Server) tellRuns(m *sluicev1.Live) *sluicev1.Live {
 // used is what a node says that its part of a job used in all. While some server is too
 // old to read that it is left out: the end itself must not wait for an upgrade.
 func (s *Server) used(e *sluicev1.WorkloadEvent) *workload.Usage {
-	if s.machine.View().Agreed() < 8 {
+	if s.machine.View().AtVersion4() {
 		return nil
 	}
 	return wire.UsedFromProto(e.GetUsage())

@@ -157,7 +157,7 @@ func (o *operator) submitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 			return nil, placed(file, req.GetDocument(), err)
 		}
 	}
-	if array != nil && v.Agreed() < 10 {
+	if array != nil && v.AtVersion4() {
 		return nil, workload.Errorf(workload.Invalid, "array: older servers of this cluster know none").Hint("submit one job for each index, or upgrade them: sluice cluster status")
 	}
 	if req.GetDryRun() {
@@ -320,7 +320,7 @@ func (o *operator) cancelJob(ctx context.Context, req *sluicev1.CancelJobRequest
 	}
 	caller := identity.CallerFrom(ctx)
 	c := state.Command{Request: id, Cancel: &state.JobCancelled{Job: j.ID, By: caller.Actor(), From: caller.From}}
-	if o.core.View().Agreed() < c.Needs() { // an older server could not read who it was
+	if o.core.View().AtVersion4() { // an older server could not read who it was
 		c.Cancel = &state.JobCancelled{Job: j.ID}
 	}
 	if _, _, err := o.commit(ctx, c); err != nil {

@@ -10,7 +10,7 @@ import (
 // older says what an array asks for in the words of a cluster whose oldest server does not
 // know groups: a chain for each place at once, and conditions on each of its jobs.
 func older(v *state.View, s workload.Spec) workload.Spec {
-	if v.Agreed() >= 7 {
+	if !v.AtVersion4() {
 		return s
 	}
 	var after []workload.After

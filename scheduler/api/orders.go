@@ -30,7 +30,7 @@ func ordersIn(v *state.View, c change, check int64) (*state.OrdersGiven, bool) {
 	if check != config.AnyRevision {
 		given.Check = check
 	}
-	return given, v.Agreed() >= (state.Command{Orders: given}).Needs() && (check == config.AnyRevision || check == v.Revision)
+	return given, !v.AtVersion4() && (check == config.AnyRevision || check == v.Revision)
 }
 
 // storedWithin is how long the answer to an order waits for the revision under which

@@ -56,11 +56,6 @@ func (o *operator) importPayments(ctx context.Context, req *sluicev1.ImportPayme
 	if req.GetCheck() {
 		return m, nil
 	}
-	if o.core.View().Agreed() < 9 { // an older server could not read it
-		for i := range payments {
-			payments[i].Fee = 0
-		}
-	}
 	n := 0
 	for some := range slices.Chunk(payments, state.MostPayments) {
 		if _, _, err := o.commit(ctx, state.Command{Request: fmt.Sprintf("%s/%d", id, n), Payments: &state.PaymentsTold{Payments: some}}); err != nil {

@@ -80,7 +80,7 @@ func readChange(v *state.View, file, document string, remove []string) (change, 
 			if keys := planner.NotActedOn(d); len(keys) > 0 {
 				c.notes = append(c.notes, d.Key().String()+": stored, but this version does not act on "+strings.Join(keys, ", "))
 			}
-			if _, keys := d.ActedOnAt(v.Agreed()); len(keys) > 0 {
+			if _, keys := d.ForVersion4(); v.AtVersion4() && len(keys) > 0 {
 				c.notes = append(c.notes, d.Key().String()+": "+strings.Join(keys, ", ")+" will count after sluice cluster raise")
 			}
 			c.edits = append(c.edits, config.Edit{Put: &docs[i]})

@@ -92,7 +92,7 @@ func (o *operator) noteTended(ctx context.Context, done []string, because string
 		name += fmt.Sprintf(" and %d more", len(done)-1)
 	}
 	c := state.Command{Request: RequestID(ctx, "", "tend"), Noted: &state.DeedNoted{What: "restarted", Kind: "device", Name: name, Why: clipped(strings.TrimSpace(because))}}
-	if o.core.View().Agreed() < c.Needs() {
+	if o.core.View().AtVersion4() {
 		return // an older server could not read it
 	}
 	if _, _, err := o.commit(ctx, c); err != nil {

@@ -5,21 +5,15 @@ import "slices"
 // What a policy says and what servers do about it are two things while a cluster
 // is upgraded: an older server stores a field that it does not act on. If a newer
 // one did, decisions would change with the leader, and what each replica works out
-// from the policy would differ. So a field that servers began to act on with a
-// version of the log's commands counts only once every voter reads that version.
+// from the policy would differ. So the fields that servers of version 4 store without
+// obeying them count only once the cluster is raised.
 
-// actedSince is the newest version with which servers began to act on a field.
-const actedSince = 8
-
-// ActedOnAt is the policy as a cluster acts on it whose servers all read commands
-// up to a version. It is the set itself where that leaves nothing out.
-func (s *Set) ActedOnAt(version int) *Set {
-	if version >= actedSince {
-		return s
-	}
+// ForVersion4 is the policy as servers of version 4 act on it. It is the set itself where
+// that leaves nothing out.
+func (s *Set) ForVersion4() *Set {
 	var out []Document
 	for i, d := range s.documents() {
-		acted, missing := d.ActedOnAt(version)
+		acted, missing := d.ForVersion4()
 		if len(missing) > 0 && out == nil {
 			out = append(out, s.docs...)
 		}
@@ -40,46 +34,8 @@ func (s *Set) documents() []Document {
 	return s.docs
 }
 
-// ActedOnAt is the same of one document, with the keys that do not count yet.
-func (d Document) ActedOnAt(version int) (acted Document, missing []string) {
-	if version < 8 {
-		d, missing = d.before8()
-	}
-	if version < 7 {
-		older, keys := d.before7()
-		d, missing = older, append(missing, keys...)
-	}
-	if version < 6 {
-		older, keys := d.before6()
-		return older, append(missing, keys...)
-	}
-	return d, missing
-}
-
-// before8 leaves out what servers act on since version 8.
-func (d Document) before8() (Document, []string) {
-	if d.Coin == nil || d.Coin.Risk.Convert == "" || d.Coin.Risk.Convert == "never" {
-		return d, nil
-	}
-	c := *d.Coin
-	c.Risk.Convert = ""
-	d.Coin = &c
-	return d, []string{"risk.convert"}
-}
-
-// before7 leaves out what servers act on since version 7.
-func (d Document) before7() (Document, []string) {
-	if d.RoleBinding == nil || d.RoleBinding.Site() == "" {
-		return d, nil
-	}
-	b := *d.RoleBinding
-	b.Subjects = nil // to widen it to all sites would be the opposite
-	d.RoleBinding = &b
-	return d, []string{"scope.site"}
-}
-
-// before6 leaves out what servers act on since version 6.
-func (d Document) before6() (Document, []string) {
+// ForVersion4 is the same of one document, with the keys that do not count yet.
+func (d Document) ForVersion4() (acted Document, missing []string) {
 	var keys []string
 	drop := func(key string, is bool) bool {
 		if is {
@@ -88,6 +44,18 @@ func (d Document) before6() (Document, []string) {
 		return is
 	}
 	switch {
+	case d.Coin != nil:
+		c := *d.Coin
+		if drop("risk.convert", c.Risk.Convert != "" && c.Risk.Convert != "never") {
+			c.Risk.Convert = ""
+		}
+		d.Coin = &c
+	case d.RoleBinding != nil:
+		b := *d.RoleBinding
+		if drop("scope.site", b.Site() != "") {
+			b.Subjects = nil // to widen it to all sites would be the opposite
+		}
+		d.RoleBinding = &b
 	case d.Tariff != nil:
 		t := *d.Tariff
 		if drop("demandCharge", t.DemandCharge != nil) {
@@ -120,9 +88,6 @@ func (d Document) before6() (Document, []string) {
 			t.Budget = nil
 		}
 		d.Tenant = &t
-	}
-	if len(keys) == 0 {
-		return d, nil
 	}
 	return d, keys
 }

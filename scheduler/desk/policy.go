@@ -26,14 +26,8 @@ func Policy(v *state.View, s config.Snapshot) (state.Command, bool) {
 		return state.Command{}, false
 	}
 	changed := &state.PolicyChanged{Revision: s.Revision, Documents: s.Set()}
-	if v.Agreed() >= 5 { // an older server could not read it
-		changed.Batch = s.Batch
-	}
-	if v.Agreed() >= 6 {
-		changed.Over = &v.Revision
-	}
-	if v.Agreed() >= 8 {
-		changed.Words = words(v, s)
+	if !v.AtVersion4() {
+		changed.Batch, changed.Over, changed.Words = s.Batch, &v.Revision, words(v, s)
 	}
 	return state.Command{Actor: "scheduler", Policy: changed}, true
 }
@@ -43,9 +37,6 @@ func words(v *state.View, s config.Snapshot) []config.Word {
 	var out []config.Word
 	after := s.Set()
 	for _, w := range s.Words {
-		if v.Agreed() < 9 { // older servers could not read it
-			w.Foreseen = nil
-		}
 		old, was := v.Policy.Get(w.Key)
 		now, is := after.Get(w.Key)
 		if is && (!was || !old.Equal(now)) || was && !is && s.Batch > v.Revision {
@@ -61,14 +52,14 @@ func words(v *state.View, s config.Snapshot) []config.Word {
 func Quotes(v *state.View, readings []market.Observation, now workload.Instant) (state.Command, bool) {
 	q := state.QuotesObserved{}
 	for _, o := range readings {
-		if v.Agreed() < 6 && o.FX != (market.Conversion{}) {
+		if v.AtVersion4() && o.FX != (market.Conversion{}) {
 			continue // older servers could not read it
 		}
 		if old, seen := v.Quotes[o.Feed]; !seen || old.Observation != o && (old.Pending == nil || *old.Pending != o) {
 			q.Observations = append(q.Observations, o)
 		}
 	}
-	if v.Agreed() >= 6 {
+	if !v.AtVersion4() {
 		q.Gone = gone(v, readings)
 	}
 	q.Energy, q.Offers, q.Peaks = energySteps(v, q, now), offerSteps(v, now), peakTerms(v, now)
@@ -97,7 +88,7 @@ func energySteps(v *state.View, news state.QuotesObserved, now workload.Instant)
 	for _, o := range news.Observations {
 		old, seen := quotes[o.Feed]
 		if feed := v.Policy.Feed(o.Feed); feed != nil {
-			seen = seen && (v.Agreed() < 6 || !quotes.Misquoted(v.Policy, o.Feed))
+			seen = seen && (v.AtVersion4() || !quotes.Misquoted(v.Policy, o.Feed))
 			quotes[o.Feed] = market.Observe(old, seen, o, feed.Gate)
 		}
 	}
@@ -106,7 +97,7 @@ func energySteps(v *state.View, news state.QuotesObserved, now workload.Instant)
 		site := workload.SiteName(d.Name)
 		want := planner.EnergyAhead(v, v.Policy, quotes, site, now, now+orders.BanHorizon)
 		for i := range want {
-			if v.Agreed() < 6 { // older servers know of no assumptions
+			if v.AtVersion4() { // older servers know of no assumptions
 				want[i].Assumed = 0
 			}
 		}

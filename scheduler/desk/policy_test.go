@@ -66,7 +66,7 @@ func TestTheLogFollowsThePolicyStore(t *testing.T) {
 		}
 	}
 	// By the last batch an older copy is known later; an older server could not read it.
-	for schema, want := range map[int]int64{4: 0, 5: 4} {
+	for schema, want := range map[int]int64{state.Version4: 0, state.Version10: 4} {
 		if cmd, _ := Policy(&state.View{Revision: 3, Schema: schema}, config.Snapshot{Revision: 4, Batch: 4}); cmd.Policy.Batch != want {
 			t.Errorf("with commands of version %d the batch is %d", schema, cmd.Policy.Batch)
 		}

@@ -22,7 +22,7 @@ const (
 // some rounds' time.
 func Targets(v *state.View, r *planner.Round, market workload.Instant) (state.Command, bool) {
 	list := r.Targets()
-	if v.Agreed() < 6 || !due(v, list, market) {
+	if v.AtVersion4() || !due(v, list, market) {
 		return state.Command{}, false
 	}
 	trial := r.Trial()

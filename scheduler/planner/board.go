@@ -65,7 +65,7 @@ type terms struct {
 
 // compose builds the question on such terms.
 func compose(v *state.View, policy *config.Set, now, wall workload.Instant, t terms) *Board {
-	policy = policy.ActedOnAt(v.Agreed())
+	policy = v.Acting(policy)
 	b := &Board{View: v, Policy: policy, Cluster: policy.Cluster(), Now: now, Wall: wall, ids: v.DeviceIDs(), terms: t}
 	// 1. What each site allows now, and who asks for what.
 	b.addOverrides()

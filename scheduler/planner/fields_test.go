@@ -77,14 +77,14 @@ func TestFieldsWaitForTheOldestServer(t *testing.T) {
 	}
 	var missing []string
 	for _, d := range docs {
-		_, keys := d.ActedOnAt(5)
+		_, keys := d.ForVersion4()
 		missing = append(missing, keys...)
 	}
 	if got := strings.Join(missing, " "); got != "credit window.notice budget demandCharge training.powerSteps" {
 		t.Errorf("version 5 misses %s", got)
 	}
 	set := config.NewSet(docs...)
-	if set.ActedOnAt(6) != set || !set.ActedOnAt(5).ActedOnAt(5).Equal(set.ActedOnAt(5)) || set.Tenant("lab").Budget == nil {
+	if !set.ForVersion4().ForVersion4().Equal(set.ForVersion4()) || set.Tenant("lab").Budget == nil {
 		t.Error("the policy itself changed")
 	}
 }

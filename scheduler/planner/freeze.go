@@ -20,7 +20,7 @@ const stageFrozen = "frozen"
 
 // Owed is what has to stop though the whole fleet is frozen; false where that is nothing.
 func Owed(v *state.View, policy *config.Set, now, wall workload.Instant) (state.Plan, bool) {
-	policy = policy.ActedOnAt(v.Agreed())
+	policy = v.Acting(policy)
 	b := &Board{View: v, Policy: policy, Cluster: policy.Cluster(), Now: now, Wall: wall, ids: v.DeviceIDs()}
 	b.addOverrides()
 	b.addSites()

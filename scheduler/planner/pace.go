@@ -26,10 +26,6 @@ type paces struct {
 // pace counts the steps down: all jobs go at least so many, willing ones further.
 type pace struct{ all, willing int }
 
-// flexActs is the version of the log's commands with which servers began to act on
-// value.flex; see config/acting.go.
-const flexActs = 8
-
 // paceGain is how much better another pace must be, as a part of what the plan brings:
 // limits shall not be set to and fro for next to nothing.
 const paceGain = 1000
@@ -49,7 +45,7 @@ func (b *Board) addPaces() {
 
 // flexOf is by how much a job may be slowed before others are.
 func (b *Board) flexOf(s workload.Spec) workload.PPM {
-	if b.View.Agreed() < flexActs {
+	if b.View.AtVersion4() {
 		return 0
 	}
 	return s.Value.Flex

@@ -195,7 +195,7 @@ func (s *State) applyQuotes(c QuotesObserved) Result {
 		if feed == nil {
 			continue // the feed was removed while the value was on its way
 		}
-		if s.convertsPrices() && s.Quotes.Misquoted(s.Policy, o.Feed) {
+		if !s.AtVersion4() && s.Quotes.Misquoted(s.Policy, o.Feed) {
 			seen = false // nothing to compare with
 		}
 		o.At = min(o.At, s.At) // a value dated ahead would never go stale and could never be followed
@@ -297,7 +297,7 @@ func (s *State) account(d Device) {
 	case workload.Offline:
 	default:
 		do.Watts = max(s.idleWatts(d), market.DefiedWatts(s.Policy, d.Device, d.Site, d.Hall))
-		if s.Agreed() >= 8 {
+		if !s.AtVersion4() {
 			if d.Unstopped() {
 				do.Watts = max(do.Watts, market.WorkingAtMeter(s.Policy, d.Device, d.Site, d.Hall))
 			}

@@ -34,7 +34,7 @@ func (s *State) stop(id workload.JobID, why workload.Reason, preempted bool) {
 func (s *State) halt(id workload.JobID, a Attempt, why workload.Reason) {
 	a.Phase, a.Reason = workload.Stopping, why
 	s.attempt(id, a)
-	if s.Agreed() >= 6 { // an older server would keep it whole
+	if !s.AtVersion4() { // an older server would keep it whole
 		why = why.Open() // everybody sees the devices
 	}
 	s.release(id, a, why)

@@ -22,7 +22,7 @@ func (s *State) applyPlan(p Plan) Result {
 	}
 	for _, w := range p.Waits {
 		if j, ok := s.Jobs.Get(w.Job); ok && (j.Phase == workload.Queued) {
-			if s.Agreed() >= 7 && j.Reason.Code != w.Reason.Code {
+			if !s.AtVersion4() && j.Reason.Code != w.Reason.Code {
 				j.Since = s.At
 			}
 			j.Reason = w.Reason
@@ -38,7 +38,7 @@ func (s *State) applyPlan(p Plan) Result {
 				s.touch(d.Node)
 			}
 			s.put(d)
-			if !known && d.Decided() && s.Agreed() >= 5 { // its node is to know that it rests, see workload.Assignment
+			if !known && d.Decided() && !s.AtVersion4() { // its node is to know that it rests, see workload.Assignment
 				s.touch(d.Node)
 			}
 		}

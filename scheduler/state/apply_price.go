@@ -50,11 +50,6 @@ func (s *State) applyEarned(c CoinPriced) Result {
 	return Result{}
 }
 
-// convertsPrices reports whether the cluster agreed on commands that tell in which
-// currency a price was. Before that all were taken one for one, and a history of that
-// time must come to what it came to then.
-func (s *State) convertsPrices() bool { return s.Agreed() >= 6 }
-
 // tellsUnknown reports whether older servers would take a price for what it is not.
 func (c *QuotesObserved) tellsUnknown() bool {
 	if c.Gone != nil {

@@ -18,7 +18,7 @@ func TestAnArrayIsItsJobs(t *testing.T) {
 		spec.After = []workload.After{{Job: c.submit("before", 1, func(*workload.Spec) {}).String(), On: workload.OnEnd}}
 	}
 	submit := Command{Actor: "ann", Submit: &JobSubmitted{Spec: spec, Indices: []int32{1, 3, 7}}}
-	if submit.Needs() != SchemaVersion {
+	if submit.Needs() != Version10 {
 		t.Errorf("an older server is sent an array: %d", submit.Needs())
 	}
 	first := whole.do(submit).Job

@@ -106,7 +106,7 @@ func MonthName(month int) string {
 
 // late notes that an hour that is over has changed.
 func (s *State) late() {
-	if s.Agreed() >= 7 {
+	if !s.AtVersion4() {
 		s.Late = s.Index
 	}
 }

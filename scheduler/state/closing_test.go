@@ -85,7 +85,7 @@ func TestAMonthThatTwoPeopleClose(t *testing.T) {
 	}
 	do("", Command{Raise: &SchemaRaised{To: SchemaVersion}})
 	policy := Command{Policy: &PolicyChanged{Revision: 1, Documents: config.NewSet(config.Document{Kind: config.KindCluster, Name: config.ClusterName, Cluster: &config.Cluster{SecondCloser: true}})}}
-	if policy.Needs() != 8 {
+	if policy.Needs() != Version10 {
 		t.Errorf("the policy needs version %d", policy.Needs())
 	}
 	do("", policy)

@@ -43,7 +43,7 @@ func TestChainWaitsForTheLastProcess(t *testing.T) {
 	for _, tt := range []struct {
 		schema int
 		waits  workload.Phase
-	}{{SchemaVersion, workload.Waiting}, {5, workload.Queued}} {
+	}{{SchemaVersion, workload.Waiting}, {Version4, workload.Queued}} {
 		c := newCluster(t)
 		c.do(Command{Raise: &SchemaRaised{To: tt.schema}})
 		c.register("n1", 1)

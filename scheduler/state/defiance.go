@@ -26,14 +26,12 @@ func defying(devices []workload.Device) bool {
 // Tellable is what of devices the log can hold while the cluster still has servers that
 // know nothing of devices that do not obey, or that stand apart from their nodes.
 func (s *State) Tellable(devices []workload.Device) []workload.Device {
-	if (s.Agreed() >= 5 || !defying(devices)) && (s.Agreed() >= 9 || !seated(devices)) {
+	if !s.AtVersion4() || !defying(devices) && !seated(devices) {
 		return devices
 	}
 	out := slices.Clone(devices)
 	for i := range out {
-		if out[i].Seat = (workload.Seat{}); s.Agreed() < 5 {
-			out[i].Defies = workload.Defiance{}
-		}
+		out[i].Seat, out[i].Defies = workload.Seat{}, workload.Defiance{}
 	}
 	return out
 }

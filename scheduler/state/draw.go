@@ -33,7 +33,7 @@ func (s *State) applyDrew(c DevicesDrew) Result {
 // measures it. Of simulated devices nothing is measured, nor has to be.
 func (s *State) meter(d Device, do *ledger.Doing) {
 	switch {
-	case s.Agreed() < 8 || d.Sim || do.Watts == 0 && d.Draw == 0:
+	case s.AtVersion4() || d.Sim || do.Watts == 0 && d.Draw == 0:
 	case d.Draw > 0:
 		do.Watts = market.MeterWatts(d.Draw, market.PUE(s.Policy, d.Site, d.Hall))
 	default:

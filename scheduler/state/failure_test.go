@@ -99,10 +99,10 @@ func TestOlderEndsCountNothing(t *testing.T) {
 	c := mining(t)
 	c.report(c.event(EventExited, "n1/0", exit(2)))
 	c.failing("", 0, false)
-	if v := (Command{Events: &WorkloadsReported{Events: []WorkloadEvent{{Cause: "self"}}}}).Needs(); v != 2 {
+	if v := (Command{Events: &WorkloadsReported{Events: []WorkloadEvent{{Cause: "self"}}}}).Needs(); v != Version4 {
 		t.Errorf("an older end needs version %d", v)
 	}
-	if v := (Command{Events: &WorkloadsReported{Events: []WorkloadEvent{{}, {Cause: "self", Quit: &workload.Quit{}}}}}).Needs(); v != 5 {
+	if v := (Command{Events: &WorkloadsReported{Events: []WorkloadEvent{{}, {Cause: "self", Quit: &workload.Quit{}}}}}).Needs(); v != Version10 {
 		t.Errorf("one with its last words needs version %d", v)
 	}
 }

@@ -9,13 +9,13 @@ import (
 // read it: one that forgot to would stop the older servers of a cluster.
 func TestEveryKindSaysItsVersion(t *testing.T) {
 	since := map[string]int{
-		"Policy": 1, "Quotes": 1, "Node": 1, "Devices": 1, "Silent": 1, "Lost": 1, "Events": 1, "Submit": 1, "Cancel": 1, "Plan": 1, "Server": 1, "Token": 1, "Consume": 1,
-		"Orders": 5, "Stored": 5,
-		"Incidents": 6, "Taken": 6, "Targets": 6, "Priced": 6,
-		"Changed": 7, "Earned": 7, "Secret": 7, "Revoke": 7, "Remove": 7, "Closed": 7,
-		"Handed": 9, "Proposed": 9, "Judged": 9, "Authority": 9,
-		"Payments": 8, "Noted": 8, "Drew": 8,
-		"Fence": 2, "Release": 2, "Steer": 2, "Saved": 2, "Bearer": 2, "Summed": 2, "Raise": 2,
+		"Policy": Version4, "Quotes": Version4, "Node": Version4, "Devices": Version4, "Silent": Version4, "Lost": Version4, "Events": Version4, "Submit": Version4, "Cancel": Version4, "Plan": Version4, "Server": Version4, "Token": Version4, "Consume": Version4,
+		"Orders": Version10, "Stored": Version10,
+		"Incidents": Version10, "Taken": Version10, "Targets": Version10, "Priced": Version10,
+		"Changed": Version10, "Earned": Version10, "Secret": Version10, "Revoke": Version10, "Remove": Version10, "Closed": Version10,
+		"Handed": Version10, "Proposed": Version10, "Judged": Version10, "Authority": Version10,
+		"Payments": Version10, "Noted": Version10, "Drew": Version10,
+		"Fence": Version4, "Release": Version4, "Steer": Version4, "Saved": Version4, "Bearer": Version4, "Summed": Version4, "Raise": Version4,
 	}
 	for f := range reflect.TypeFor[Command]().Fields() {
 		if f.Type.Kind() != reflect.Pointer {

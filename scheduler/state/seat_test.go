@@ -13,7 +13,7 @@ func TestDevicesStandApartFromTheirNode(t *testing.T) {
 	s.Apply(1, Command{Version: 2, Raise: &SchemaRaised{To: SchemaVersion}})
 	devices := []workload.Device{{ID: "n1/0", UUID: "a"}, {ID: "n1/1", UUID: "b", Seat: workload.Seat{Address: "10.0.0.7", Hall: "east", Rack: "r4"}}, {ID: "n1/2", UUID: "c", Seat: workload.Seat{Address: "10.0.0.8"}}}
 	c := Command{Version: 9, Node: &NodeRegistered{Node: "n1", Site: "s", Hall: "west", Rack: "r1", Devices: devices}}
-	if c.Needs() != 9 {
+	if c.Needs() != Version10 {
 		t.Errorf("it needs version %d", c.Needs())
 	}
 	if err := s.Apply(2, c).Err(); err != nil {
@@ -32,7 +32,7 @@ func TestDevicesStandApartFromTheirNode(t *testing.T) {
 		t.Errorf("after a move it stands at %s, %v", at("n1/1"), err)
 	}
 	old := New()
-	old.Apply(1, Command{Version: 2, Raise: &SchemaRaised{To: 8}})
+	old.Apply(1, Command{Version: 2, Raise: &SchemaRaised{To: Version4}})
 	if got := old.Tellable(devices); got[1].Seat != (workload.Seat{}) || got[1].UUID != "b" || devices[1].Seat.Hall != "east" {
 		t.Errorf("an older server is told %+v", got)
 	}

@@ -21,7 +21,7 @@ func TestAnAttemptKeepsWhatItUsed(t *testing.T) {
 			r.Events = append(r.Events, WorkloadEvent{Seq: seq + uint64(i), Kind: EventExited, Device: d, Epoch: a.Epoch, Job: job, Attempt: 1, Used: &used})
 		}
 		command := Command{Events: r}
-		if command.Needs() != 8 {
+		if command.Needs() != Version10 {
 			t.Errorf("it needs version %d", command.Needs())
 		}
 		c.do(command)
