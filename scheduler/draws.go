@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/desk"
-	"github.com/sluice-project/sluice/scheduler/state"
 )
 
 // recordDraws is a duty of the leader: it has the log know what devices are measured to

@@ -74,7 +74,6 @@ func (s *Server) lead(ctx context.Context) error {
 	s.log.Info("leads", "server", s.conf.ID, "index", s.machine.View().Index)
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return s.policy.follow(ctx) })
-	g.Go(func() error { return s.policy.carryOrders(ctx) })
 	g.Go(func() error { return s.observe(ctx) })
 	g.Go(func() error { return s.decide(ctx) })
 	g.Go(func() error { return s.insert(ctx) })

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -196,16 +197,21 @@ func (w *orderWorld) settle() {
 	w.end([]*words.Word{x}, last.ask(0, reqOf(x)))
 	time.Sleep(5 * time.Second)
 	snap, err := w.servers[0].policy.source.Load(w.ctx)
+	for _, s := range w.servers {
+		if text, _, _ := s.policy.state(); strings.Contains(text, "is left out") {
+			w.count("an edit by hand left out, and told")
+		}
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	v := w.state.View()
 	switch {
 	case x.Fate != words.Success:
 		w.breaks("once all is well the store has what is in force: %s", x)
-	case err != nil || snap.Regressed || !snap.Set().Equal(v.Policy):
-		w.breaks("once all is well the store has what is in force: revision %d of the store (older copy: %v) differs from %d in force: %v, %v", snap.Revision, snap.Regressed, v.Revision, config.Diff(snap.Set(), v.Policy), err)
-	case len(v.Orders) > 0:
-		w.breaks("once all is well the store has what is in force: orders wait: %v", v.Orders)
+	case err != nil || snap.Regressed || !snap.Set().Equal(v.Stored()):
+		w.breaks("once all is well the store has what is in force: revision %d of the store (older copy: %v) differs from %d in force: %v, %v", snap.Revision, snap.Regressed, v.Revision, config.Diff(snap.Set(), v.Stored()), err)
+	case len(snap.Orders) > 0:
+		w.breaks("once all is well the store holds no order: %+v", snap.Orders)
 	}
 	w.hold(v)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -69,7 +68,7 @@ func (p *person) say() {
 	}
 	req := reqOf(said...)
 	if p.rng.IntN(5) == 0 { // as planned
-		req.CheckIndex = v.Revision
+		req.CheckIndex = v.Edition().Number()
 	}
 	p.w.end(said, p.ask(first, req))
 }
@@ -115,11 +114,8 @@ func (p *person) ask(first int, req *sluicev1.ApplyPolicyRequest) words.Fate {
 		if p.w.rest(ctx, p.name+"asks", time.Millisecond, 5*time.Millisecond) != nil {
 			break
 		}
-		m, err := s.operator.ApplyPolicy(ctx, req)
+		_, err := s.operator.ApplyPolicy(ctx, req)
 		if err == nil {
-			if strings.Contains(strings.Join(m.Notes, " "), "is left out") {
-				p.w.count("an edit by hand left out, and told")
-			}
 			return words.Success
 		}
 		err = wire.FromStatus(err)

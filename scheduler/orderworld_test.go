@@ -353,7 +353,7 @@ func commandText(c state.Command) string {
 	case c.Stored != nil:
 		return fmt.Sprintf("stored %v", c.Stored.Orders)
 	case c.Policy != nil:
-		return fmt.Sprintf("policy %d of batch %d", c.Policy.Revision, c.Policy.Batch)
+		return fmt.Sprintf("policy %d of batch %d with %d orders", c.Policy.Revision, c.Policy.Batch, len(c.Policy.Orders))
 	}
 	return "other"
 }
@@ -383,11 +383,6 @@ func (w *orderWorld) elect(s *orderServer) {
 		s.show(w.views[n-1])
 	}
 	w.spawn(func() { _ = s.policy.follow(as(ctx, "follow")) })
-	w.spawn(func() {
-		if w.rest(ctx, "carry", time.Microsecond, time.Millisecond) == nil {
-			_ = s.policy.carryOrders(as(ctx, "carry"))
-		}
-	})
 }
 
 // orderCore is what the API needs of a server to change policy.

@@ -4,30 +4,30 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"maps"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/config/etcd"
 	"github.com/sluice-project/sluice/scheduler/desk"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// policyKeeper keeps the policy store and the log together: what people write to the
-// store comes into the log, and what they order through the log into the store. It
-// knows nothing of Raft and agents, so that a simulation can play it.
+// policyKeeper copies what people write to the policy store into the log. It knows nothing of
+// Raft and agents, so that a simulation can play it.
 type policyKeeper struct {
-	source  config.Source
+	source  *etcd.Source
 	applied replicated
 	propose func(context.Context, state.Command) (uint64, state.Result, error)
 	log     *slog.Logger
 
-	mu      sync.Mutex
-	status  policyStatus
-	read    map[state.StoredOrder]int64 // revision of the store that was read first once an order stood
-	leftOut map[string]config.Issue     // edits by hand that an order stands over, by its document
+	mu     sync.Mutex
+	status policyStatus
+	// seen is an index of the log at which the store held no Override that the log awaits. It
+	// dates those that people write by hand afterwards.
+	seen    uint64
+	leftOut map[string]uint64 // such Overrides that an order outranked: its index, by name
 }
 
 // replicated is the state as this server has it.
@@ -36,9 +36,9 @@ type replicated interface {
 	Changed() <-chan struct{} // is closed at the next change
 }
 
-func newPolicyKeeper(source config.Source, applied replicated, propose func(context.Context, state.Command) (uint64, state.Result, error), log *slog.Logger) *policyKeeper {
+func newPolicyKeeper(source *etcd.Source, applied replicated, propose func(context.Context, state.Command) (uint64, state.Result, error), log *slog.Logger) *policyKeeper {
 	return &policyKeeper{source: source, applied: applied, propose: propose, log: log, status: policyStatus{text: "not read yet", heard: time.Now()},
-		read: map[state.StoredOrder]int64{}, leftOut: map[string]config.Issue{}}
+		leftOut: map[string]uint64{}}
 }
 
 // policyStatus is what is known of the policy store.
@@ -50,7 +50,7 @@ type policyStatus struct {
 }
 
 func (k *policyKeeper) setState(snap config.Snapshot, err error) {
-	inForce := k.applied.View().Revision
+	v := k.applied.View()
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if err != nil {
@@ -63,15 +63,13 @@ func (k *policyKeeper) setState(snap config.Snapshot, err error) {
 		}
 		return
 	}
-	for _, name := range slices.Sorted(maps.Keys(k.leftOut)) {
-		snap.Invalid = append(snap.Invalid, k.leftOut[name])
-	}
+	snap.Invalid = append(snap.Invalid, k.faultyOrders(v, snap)...)
 	k.status.heard, k.status.failing, k.status.invalid = time.Now(), time.Time{}, snap.Invalid
 	switch {
 	case snap.Regressed:
 		k.status.invalid = nil // of documents that nobody obeys
 		k.status.text = fmt.Sprintf("etcd holds an older copy of the policy, as if it was restored; revision %d stays in force"+
-			"; next: sluice policy restore puts that back into etcd, or accept the older copy: deploy/docs/operations.md", inForce)
+			"; next: sluice policy restore puts that back into etcd, or accept the older copy: deploy/docs/operations.md", v.Edition().Number())
 	case len(snap.Invalid) > 0:
 		k.status.text = "ok, but " + snap.Invalid[0].String()
 	default:
@@ -98,6 +96,9 @@ func (k *policyKeeper) look(ctx context.Context) {
 	snap, err := k.source.Load(ctx)
 	if ctx.Err() == nil {
 		k.setState(snap, err)
+	}
+	if _, news := desk.Policy(k.applied.View(), snap); err == nil && !news && !snap.Regressed {
+		k.saw(snap)
 	}
 }
 
@@ -133,60 +134,97 @@ func (k *policyKeeper) follow(ctx context.Context) error {
 func (k *policyKeeper) copy(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	snap, err := k.source.Load(ctx)
-	if err != nil {
-		return err
-	}
-	k.setState(snap, nil)
-	if err := k.take(ctx, snap); err != nil {
-		return err
-	}
-	changes := k.source.Watch(ctx, snap.Revision)
+	var changes <-chan config.Snapshot
 	for {
-		var ok bool
-		select {
-		case snap, ok = <-changes:
-			if !ok {
-				return ctx.Err()
-			}
-		case <-time.After(policyProbe):
-			if snap, err = k.source.Load(ctx); err != nil {
-				return err
-			}
+		ordered := k.applied.View().Edition().Order
+		snap, err := k.source.Load(ctx)
+		if err == nil {
+			err = k.take(ctx, snap)
 		}
-		k.setState(snap, nil)
-		if err := k.take(ctx, snap); err != nil {
+		if err != nil {
+			return err
+		}
+		if changes == nil {
+			changes = k.source.Watch(ctx, snap.Revision)
+		}
+		if err := k.watch(ctx, changes, ordered); err != nil {
 			return err
 		}
 	}
 }
 
+// watch takes what the store tells, until the store is to be read again: after a while, and
+// after an order, so that an edit by hand which follows the order is known to be newer.
+func (k *policyKeeper) watch(ctx context.Context, changes <-chan config.Snapshot, ordered uint64) error {
+	probe := time.NewTimer(policyProbe)
+	defer probe.Stop()
+	for {
+		changed := k.applied.Changed()
+		if k.applied.View().Edition().Order != ordered {
+			return nil
+		}
+		select {
+		case <-changed:
+		case <-probe.C:
+			return nil
+		case snap, open := <-changes:
+			if !open {
+				return ctx.Err()
+			}
+			if err := k.take(ctx, snap); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// take brings the log to a revision of the store.
 func (k *policyKeeper) take(ctx context.Context, snap config.Snapshot) error {
+	k.setState(snap, nil)
 	if snap.Regressed {
 		return k.settle(ctx)
 	}
+	byHand := k.date(&snap)
 	for {
 		cmd, newer := desk.Policy(k.applied.View(), snap)
 		if !newer {
-			return nil
+			break
 		}
-		if _, _, err := k.propose(ctx, cmd); workload.KindOf(err) != workload.Conflict {
+		index, _, err := k.propose(ctx, cmd)
+		if workload.KindOf(err) == workload.Conflict {
+			continue // a former leader's copy came first
+		}
+		if err == nil {
+			err = k.applies(ctx, index)
+		}
+		if err != nil {
 			return err
 		}
-		// What a leader before had sent came first: the log is looked at anew.
+		k.noteLeftOut(cmd.Policy.Orders, byHand, index)
+		break
+	}
+	k.saw(snap)
+	return k.tidy(ctx, snap)
+}
+
+func (k *policyKeeper) applies(ctx context.Context, index uint64) error {
+	for {
+		changed := k.applied.Changed()
+		if k.applied.View().Index >= index {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-changed:
+		}
 	}
 }
 
 // settle deals with a store that holds an older copy. Where a person has to decide, the
 // policy in force stays and the state of the store tells what to do.
 func (k *policyKeeper) settle(ctx context.Context) error {
-	store, can := k.source.(interface {
-		Settle(ctx context.Context) (bool, error)
-	})
-	if !can {
-		return nil
-	}
-	settled, err := store.Settle(ctx)
+	settled, err := k.source.Settle(ctx)
 	if settled {
 		k.log.Info("the policy store held an older copy; it is followed again", "revision", k.applied.View().Revision)
 	}

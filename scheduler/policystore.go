@@ -22,7 +22,7 @@ func (c *core) PolicyState() (string, time.Duration, []config.Issue) { return c.
 func (s *Server) loggedPolicy() etcd.Logged { return loggedIn(s.trust.Cluster, s.machine.View()) }
 
 func loggedIn(cluster string, v *state.View) etcd.Logged {
-	return etcd.Logged{Policy: v.Policy, Revision: v.Revision, Batch: v.PolicyBatch, Cluster: cluster, Index: v.Index}
+	return etcd.Logged{Policy: v.Stored(), Revision: v.Revision, Batch: v.PolicyBatch, Cluster: cluster, Index: v.Index, HoldsOrders: v.HoldsOrders()}
 }
 
 // Pace of looking at the store on a server that does not lead, and of a leader that

@@ -58,7 +58,7 @@ func (o Restore) Restore(ctx context.Context, f *backup.File) (r Restored, err e
 			}
 		}
 	}()
-	documents := slices.Collect(f.State.Policy.All())
+	documents := slices.Collect(f.State.Stored().All()) // orders stay in the state
 	o.Etcd.Logged = func() etcd.Logged { return etcd.Logged{Cluster: f.Cluster} }
 	var known uint64
 	if r.Documents, known, err = o.restorePolicy(ctx, documents); err != nil {

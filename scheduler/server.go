@@ -110,7 +110,7 @@ type Server struct {
 	machine  *machine
 	replica  *replica.Replica
 	history  *history.Log
-	source   config.Source
+	source   *etcd.Source
 	store    *etcd.Source // the same, nil where this server embeds it
 	policy   *policyKeeper
 	poller   *feed.Poller

@@ -322,7 +322,6 @@ func (c checkup) member(s *sluicev1.Member) {
 }
 
 func (c checkup) policyStore(st *sluicev1.Status) {
-	c.unstored(st)
 	age := time.Duration(st.GetConfigAgeMs()) * time.Millisecond
 	switch state := st.GetConfigState(); {
 	case state == "followed by the leader":

@@ -82,9 +82,6 @@ func TestDoctorVerdicts(t *testing.T) {
 		{"store", store("ok", time.Second), ""},
 		{"store old", store("ok", time.Hour), "warn policy store"},
 		{"store with a bad document", store("ok, but Site/x is bad", time.Second), "warn policy store"},
-		{"orders that wait for it", func(c checkup) {
-			c.policyStore(&sluicev1.Status{ConfigState: "ok", UnstoredOrders: []string{"Override/x by ann"}})
-		}, "warn orders"},
 		{"store gone", store("etcd does not answer", time.Second), "fail policy store"},
 		{"feeds", func(c checkup) {
 			c.quotes(&sluicev1.Status{Quotes: []*sluicev1.Quote{{Feed: "a"}, {Feed: "b", Stale: true}}})

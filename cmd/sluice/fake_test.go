@@ -440,8 +440,8 @@ func (f *fakeServer) ListPolicies(_ context.Context, req *sluicev1.ListPoliciesR
 			resp.Policies = append(resp.Policies, p)
 		}
 	}
-	if req.GetKind() == "Override" { // given while etcd was away
-		resp.Policies = append(resp.Policies, &sluicev1.Policy{Kind: "Override", Name: "device-n07-3", Yaml: "kind: Override\nname: device-n07-3\nuse: park\nreason: fan\n", Revision: f.revision, Unstored: true})
+	if req.GetKind() == "Override" {
+		resp.Policies = append(resp.Policies, &sluicev1.Policy{Kind: "Override", Name: "device-n07-3", Yaml: "kind: Override\nname: device-n07-3\nuse: park\nreason: fan\n", Revision: f.revision})
 	}
 	if req.GetKind() == "" {
 		resp.Invalid = []string{"Tariff/old: price: is missing"}
@@ -521,7 +521,7 @@ func (f *fakeServer) ApplyPolicy(_ context.Context, req *sluicev1.ApplyPolicyReq
 		return nil, workload.Errorf(workload.Conflict, "the policy is at revision %d, not %d", f.revision, i).Hint("plan again: sluice policy plan -f %s", req.GetFile())
 	}
 	if strings.Contains(req.GetDocument(), "kind: Override") { // as where etcd is away
-		return &sluicev1.ApplyPolicyResponse{Changes: []*sluicev1.PolicyChange{{Kind: "Override", Name: "x", What: "added"}}, Notes: []string{"in force; not yet in etcd"}}, nil
+		return &sluicev1.ApplyPolicyResponse{Changes: []*sluicev1.PolicyChange{{Kind: "Override", Name: "x", What: "added"}}}, nil
 	}
 	changes, err := f.diff(req.GetDocument(), req.GetDelete())
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -56,9 +57,6 @@ func (a *app) policyGet(ctx context.Context, what string, formatGiven bool) erro
 	// what apply takes.
 	if a.view.format == "yaml" || one && !formatGiven && a.forPeople() {
 		for i, p := range resp.GetPolicies() {
-			if p.GetUnstored() {
-				fmt.Fprintf(a.err, "note: %s is %s\n", policyKey(p), unstoredWords)
-			}
 			if i > 0 {
 				fmt.Fprintln(a.out, "---")
 			}
@@ -97,7 +95,7 @@ func policyList() list[*sluicev1.Policy] {
 		columns: []column[policy]{
 			{name: "kind", head: "KIND", cell: policy.GetKind},
 			{name: "name", head: "NAME", cell: policy.GetName},
-			{name: "revision", head: "REVISION", num: policy.GetRevision, cell: revisionOf},
+			{name: "revision", head: "REVISION", num: policy.GetRevision, cell: func(p policy) string { return strconv.FormatInt(p.GetRevision(), 10) }},
 		},
 	}
 }
@@ -311,7 +309,7 @@ func (a *app) apply(ctx context.Context, e edit, o applyOptions, question string
 		switch {
 		case r.GetProposal() != nil: // the note says how it goes on
 			fmt.Fprintf(a.out, "proposed as change %s\n", clean(r.GetProposal().GetId()))
-		case r.GetUnstored(), r.GetRevision() == 0:
+		case r.GetRevision() == 0:
 			fmt.Fprintln(a.out, "applied") // the notes say the rest
 		case len(r.GetChanges()) > 0:
 			fmt.Fprintf(a.out, "applied as revision %d\n", r.GetRevision())

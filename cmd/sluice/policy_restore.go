@@ -3,10 +3,12 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -32,16 +34,17 @@ func (a *app) policyRestore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(all.GetPolicies()) == 0 {
+	stored := slices.DeleteFunc(all.GetPolicies(), func(p *sluicev1.Policy) bool { return p.GetKind() == string(config.KindOverride) }) // the log holds those
+	if len(stored) == 0 {
 		return workload.Errorf(workload.NotFound, "no policy is in force").Hint("sluice policy apply -f FILE")
 	}
-	first := all.GetPolicies()[0]
+	first := stored[0]
 	resp, err := c.ApplyPolicy(ctx, &sluicev1.ApplyPolicyRequest{Document: first.GetYaml(), File: policyKey(first), Comment: "put back into etcd"})
 	if err != nil {
 		return err
 	}
 	name := func(*sluicev1.ApplyPolicyResponse) string { return "" }
 	return showOne(a, resp, name, func(r *sluicev1.ApplyPolicyResponse) {
-		fmt.Fprintf(a.out, "etcd holds the policy in force, %s, as revision %d\n", count(int64(len(all.GetPolicies())), "document"), r.GetRevision())
+		fmt.Fprintf(a.out, "etcd holds the policy in force, %s, as revision %d\n", count(int64(len(stored)), "document"), r.GetRevision())
 	})
 }

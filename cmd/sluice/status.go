@@ -77,9 +77,6 @@ func (a *app) showStatus(s *sluicev1.Status) {
 		l.add("server", "%s  %s  %s%s", srv.GetId(), srv.GetAddress(), srv.GetState(), voter)
 	}
 	l.add("policy", "revision %d  %s", s.GetConfigRevision(), configWords(s))
-	if text := unstoredLine(s); text != "" {
-		l.add("orders", "%s", text)
-	}
 	d := s.GetDevices()
 	l.add("devices", "%d on %s: %d training, %d mining, %d parked, %d other%s", d.GetTotal(), count(s.GetNodes(), "node"),
 		d.GetTraining(), d.GetMining(), d.GetParked(), d.GetOther(), simWords(s.GetSim()))

@@ -75,17 +75,13 @@ func (o *operator) awaitForce(ctx context.Context, revision int64, edits []confi
 }
 
 // inForce reports whether the cluster goes by edits that the store has under a revision:
-// the log has it, and of each document it says the same. An order stands over them until
-// the log knows which of the two is newer.
+// the log has it, and of each document it says the same.
 func inForce(v *state.View, revision int64, edits []config.Edit) bool {
 	return v.InForce(revision) && !slices.ContainsFunc(edits, func(e config.Edit) bool { return otherwise(v, e) })
 }
 
 // otherwise reports whether another word than an edit's is in force on its document.
 func otherwise(v *state.View, e config.Edit) bool {
-	if _, waits := v.Order(e.Key().Name); waits && e.Key().Kind == config.KindOverride {
-		return true
-	}
 	d, there := v.Policy.Get(e.Key())
 	return there != (e.Put != nil) || there && !d.Equal(*e.Put)
 }

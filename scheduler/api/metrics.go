@@ -115,7 +115,7 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 		gauge(gapDesc, float64(summary(v, m.o.core.Round()).GetGapPpm()))
 		gauge(planDesc, float64(v.Plan.ID))
 	}
-	gauge(policyDesc, float64(v.Revision))
+	gauge(policyDesc, float64(v.Edition().Number()))
 	store, _, _ := m.o.core.PolicyState()
 	gauge(storeDesc, one(strings.HasPrefix(store, "ok"))) // also where a document in it is invalid
 	gauge(appliedDesc, float64(v.Index))

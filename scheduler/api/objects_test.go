@@ -193,7 +193,7 @@ func newEstate(t *testing.T) *estate {
 	person("held", identity.Operator, "research") // whose token is good there alone
 
 	var err error
-	if e.face, err = NewHandler(Options{Operator: unstoredOrders{op}, Guard: &identity.Guard{Tokens: binders{store, f}}, Core: f, Log: quiet()}); err != nil {
+	if e.face, err = NewHandler(Options{Operator: op, Guard: &identity.Guard{Tokens: binders{store, f}}, Core: f, Log: quiet()}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -230,18 +230,6 @@ func newEstate(t *testing.T) *estate {
 	do("operator", "ApplyPolicy", `{"document":"{kind: Wallet, name: kas, coin: KAS, address: kaspa-new}"}`)
 	e.state, e.index, e.policy, e.at = f.bytes(), f.View().Index, f.source.set, f.source.revision
 	return e
-}
-
-// unstoredOrders does not wait until the policy store has an order, which this one never does.
-type unstoredOrders struct{ sluicev1.OperatorServer }
-
-func (o unstoredOrders) ApplyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyRequest) (*sluicev1.ApplyPolicyResponse, error) {
-	if strings.Contains(req.GetDocument()+strings.Join(req.GetDelete(), " "), "Override") {
-		over, cancel := context.WithCancel(ctx)
-		cancel()
-		ctx = over
-	}
-	return o.OperatorServer.ApplyPolicy(ctx, req)
 }
 
 // back makes undone what a call has changed, and says whether there was something.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/desk"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -27,11 +26,10 @@ func (o *operator) listPolicies(req *sluicev1.ListPoliciesRequest) (*sluicev1.Li
 		_, err := config.ParseKey(kind + "/x") // says which kinds there are
 		return nil, workload.Errorf(workload.Invalid, "kind: there is no kind of policy named %.40q", kind).Hint("%s", workload.NextOf(err))
 	}
-	m := &sluicev1.ListPoliciesResponse{Revision: v.Revision}
+	m := &sluicev1.ListPoliciesResponse{Revision: v.Edition().Number()}
 	for d := range v.Policy.All() {
 		if (kind == "" || strings.EqualFold(string(d.Kind), kind)) && (name == "" || d.Name == name) {
-			_, waits := v.Order(d.Name)
-			m.Policies = append(m.Policies, &sluicev1.Policy{Kind: string(d.Kind), Name: d.Name, Yaml: string(config.Render(d)), Revision: v.Revision, Unstored: waits && d.Kind == config.KindOverride})
+			m.Policies = append(m.Policies, &sluicev1.Policy{Kind: string(d.Kind), Name: d.Name, Yaml: string(config.Render(d)), Revision: m.Revision})
 		}
 	}
 	_, _, invalid := o.core.PolicyState()
@@ -204,7 +202,7 @@ func (o *operator) preview(ctx context.Context, v *state.View, c change) (*sluic
 	now, wall := o.clock(v)
 	ahead, notes := o.readAhead(ctx, v, c, now)
 	p := planner.PlanChange(v, c.after, ahead, now, wall)
-	m := &sluicev1.PolicyPlan{CheckIndex: v.Revision, Changes: c.messages(), Notes: slices.Concat(c.notes, c.rateNotes(v.Quotes, now), notes), CostMicroPerHour: int64(p.Cost.Rate), PlanCostMicroPerHour: int64(p.Cost.Rate),
+	m := &sluicev1.PolicyPlan{CheckIndex: v.Edition().Number(), Changes: c.messages(), Notes: slices.Concat(c.notes, c.rateNotes(v.Quotes, now), notes), CostMicroPerHour: int64(p.Cost.Rate), PlanCostMicroPerHour: int64(p.Cost.Rate),
 		BelowResolution: p.Cost.Unclear, Targets: targets(p.Targets, c.after), Dates: targetDates(p.Dates, c.after), Currency: c.after.Cluster().Currency,
 		MovedDevices: int64(p.MovedDevices), AnywayDevices: int64(p.AnywayDevices), Before: perHour(p.Before.Money()), After: perHour(p.After.Money())}
 	for _, site := range p.Cost.Unpriced {
@@ -294,10 +292,10 @@ func (o *operator) applyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyReq
 	switch {
 	case check < 0:
 		return nil, workload.Errorf(workload.Invalid, "check_index: must not be negative; 0 is whatever is in force")
-	case check == 0:
-		check = config.AnyRevision
+	case check != 0 && check != v.Edition().Number():
+		return nil, state.Overtaken(check)
 	}
-	now, wall := o.clock(v)
+	now, _ := o.clock(v)
 	m := &sluicev1.ApplyPolicyResponse{Changes: c.messages(), Notes: append(c.notes, c.rateNotes(v.Quotes, now)...)}
 	if c.guarded(v.Policy) {
 		return m, o.propose(ctx, v, c, req, m)
@@ -305,21 +303,8 @@ func (o *operator) applyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyReq
 	if err := o.priceTargets(ctx, v, c, m); err != nil {
 		return nil, err
 	}
-	if given, ok := ordersIn(v, c, check); ok {
-		given.Comment = req.GetComment()
-		if err := o.order(ctx, given, m); err != nil {
-			return nil, err
-		}
-		return m, nil
-	}
-	m.Revision, err = o.core.Policy().Apply(ctx, config.Batch{Edits: c.edits, Actor: caller.Actor(), From: caller.From, Client: caller.Client, Comment: req.GetComment(), Foreseen: o.previews.of(c.digest(v.Policy)), At: desk.DateOf(v, wall), Index: v.Index}, check)
-	if err != nil {
-		if workload.KindOf(err) == workload.Unavailable && workload.NextOf(err) == "" {
-			err = workload.Errorf(workload.Unavailable, "%w", err).Hint("the policy in force stays and scheduling goes on; apply again when the policy store answers")
-		}
-		return nil, err
-	}
-	if err := o.awaitForce(ctx, m.Revision, c.edits); err != nil {
+	b := config.Batch{Edits: c.edits, Actor: caller.Actor(), From: caller.From, Client: caller.Client, Comment: req.GetComment(), Foreseen: o.previews.of(c.digest(v.Policy))}
+	if m.Revision, err = o.putInForce(ctx, v, b, check != 0); err != nil {
 		return nil, err
 	}
 	m.Notes = append(m.Notes, o.unread(ctx, c.edits)...)

@@ -153,7 +153,7 @@ func TestRefusedPolicyChangesNothing(t *testing.T) {
 		{name: "nothing", kind: workload.Invalid, want: "no document"},
 		{name: "role", document: "kind: Tenant\nname: x", roles: []identity.Role{identity.Finance}, kind: workload.Denied, want: "may not change a Tenant"},
 		{name: "removal by role", remove: []string{"Tenant/research"}, roles: []identity.Role{identity.Finance}, kind: workload.Denied, want: "Tenant"},
-		{name: "index", document: target("5%"), check: 7, kind: workload.Conflict, want: "revision 101, not 7"},
+		{name: "index", document: target("5%"), check: 7, kind: workload.Conflict, want: "changed after revision 7"},
 		{name: "negative index", document: target("5%"), check: -1, kind: workload.Invalid, want: "check_index"},
 	} {
 		if c.roles == nil {

@@ -121,8 +121,8 @@ type author struct {
 	at    workload.Instant
 }
 
-// addAuthors says who gave each order. Of one that the store does not have yet the log
-// knows it.
+// addAuthors says who gave each order. The log knows it of Overrides, the store of other
+// documents.
 func (o *operator) addAuthors(ctx context.Context, v *state.View, list []*sluicev1.PowerOrder) {
 	ctx, cancel := context.WithTimeout(ctx, authorWait)
 	defer cancel()
@@ -132,7 +132,7 @@ func (o *operator) addAuthors(ctx context.Context, v *state.View, list []*sluice
 	o.authors.mu.Unlock()
 	for _, m := range list {
 		key := config.Key{Kind: config.Kind(m.Kind), Name: m.Name}
-		if given, waits := v.Order(m.Name); waits && key.Kind == config.KindOverride {
+		if given, known := v.Order(m.Name); known && key.Kind == config.KindOverride {
 			m.Actor, m.SetMs = given.Actor, int64(given.At)
 			continue
 		}

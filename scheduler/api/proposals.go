@@ -13,7 +13,6 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/desk"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -57,9 +56,6 @@ func (c change) digest(before *config.Set) string {
 
 // propose keeps a change until another person has approved it.
 func (o *operator) propose(ctx context.Context, v *state.View, c change, req *sluicev1.ApplyPolicyRequest, m *sluicev1.ApplyPolicyResponse) error {
-	if check := req.GetCheckIndex(); check != 0 && check != v.Revision {
-		return workload.Errorf(workload.Conflict, "the policy changed after revision %d", check).Hint("plan again against the policy of now")
-	}
 	if len(req.GetDocument()) > maxProposed {
 		return workload.Errorf(workload.Exhausted, "%d bytes are too many for a change that waits for another person; at most %d", len(req.GetDocument()), maxProposed).Hint("propose it in parts")
 	}
@@ -203,7 +199,7 @@ func (o *operator) judgeProposal(ctx context.Context, req *sluicev1.JudgeProposa
 			return nil, err
 		}
 		m, _ := o.proposal(v, caller, p)
-		return &sluicev1.ApplyPolicyResponse{Revision: v.Revision, Proposal: m}, nil
+		return &sluicev1.ApplyPolicyResponse{Revision: v.Edition().Number(), Proposal: m}, nil
 	}
 	c, err := again(v, p)
 	if err != nil {
@@ -246,15 +242,13 @@ func (o *operator) enact(ctx context.Context, p state.Proposal, approver string)
 		if err != nil {
 			return nil, err
 		}
-		_, wall := o.clock(v)
-		revision, err := o.core.Policy().Apply(ctx, config.Batch{Edits: c.edits, Actor: p.By, Comment: why, Foreseen: p.Foreseen, At: desk.DateOf(v, wall), Index: v.Index}, v.Revision)
+		revision, err := o.store(ctx, v, config.Batch{Edits: c.edits, Actor: p.By, Comment: why, Foreseen: p.Foreseen}, true)
 		if workload.KindOf(err) == workload.Conflict && tries < approveTries {
 			continue
 		}
-		if err != nil {
+		if err != nil && !workload.IsKept(err) {
 			return nil, workload.Errorf(workload.KindOf(err), "change %d is approved, and not in force: %w", p.ID, err).Hint("approve it again once that is mended")
 		}
-		err = o.awaitForce(ctx, revision, c.edits)
 		if _, _, told := o.commit(ctx, state.Command{Request: RequestID(ctx, "", "stored"), Judged: &state.ProposalJudged{ID: p.ID, Stored: true}}); told != nil {
 			o.log.Warn("a change that is in force still stands among those that wait", "change", p.ID, "err", told)
 		}

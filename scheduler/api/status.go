@@ -18,7 +18,7 @@ func (o *operator) GetStatus(ctx context.Context, _ *sluicev1.GetStatusRequest) 
 	now = max(now, v.At)
 	info := o.core.Round()
 	m := &sluicev1.Status{
-		LogIndex: v.Index, ConfigRevision: v.Revision, Nodes: int64(v.Nodes.Len()), Devices: &sluicev1.DeviceCounts{}, PowerW: &sluicev1.PowerNow{Cap: -1},
+		LogIndex: v.Index, ConfigRevision: v.Edition().Number(), Nodes: int64(v.Nodes.Len()), Devices: &sluicev1.DeviceCounts{}, PowerW: &sluicev1.PowerNow{Cap: -1},
 		Plan: summary(v, info), Currency: v.Policy.Cluster().Currency, MarketMs: int64(now), MarketSpeed: speed, Jobs: jobCounts(v), Quotes: quotes(v, now),
 		AllMining: &sluicev1.MoneyPerHour{}, AllParked: &sluicev1.MoneyPerHour{},
 	}
@@ -36,7 +36,7 @@ func (o *operator) GetStatus(ctx context.Context, _ *sluicev1.GetStatusRequest) 
 	_, wall := o.clock(v)
 	m.Budgets = budgets(v, now, wall)
 	store, age, _ := o.core.PolicyState()
-	m.ConfigState, m.ConfigAgeMs, m.UnstoredOrders = store, age.Milliseconds(), unstored(v)
+	m.ConfigState, m.ConfigAgeMs = store, age.Milliseconds()
 	o.addFleet(m, v)
 	return m, nil
 }

@@ -77,32 +77,27 @@ func (s *Set) OfKind(kind Kind) iter.Seq[Document] {
 
 // With returns the policy after the edits, in their order.
 func (s *Set) With(edits ...Edit) *Set {
-	gone := map[Key]bool{}
-	put := map[Key]Document{}
-	var order []Key
-	for _, e := range edits {
-		k := e.Key()
-		if e.Put != nil {
-			if _, seen := put[k]; !seen {
-				order = append(order, k)
-			}
-			put[k] = *e.Put
-		} else {
-			delete(put, k)
-			order = slices.DeleteFunc(order, func(o Key) bool { return o == k })
-		}
-		gone[k] = true
+	last := make(map[Key]int, len(edits))
+	for i, e := range edits {
+		last[e.Key()] = i
 	}
 	var docs []Document
 	for d := range s.All() {
-		if !gone[d.Key()] {
+		if _, edited := last[d.Key()]; !edited {
 			docs = append(docs, d)
 		}
 	}
-	for _, k := range order {
-		docs = append(docs, put[k])
+	for i, e := range edits {
+		if e.Put != nil && last[e.Key()] == i {
+			docs = append(docs, *e.Put)
+		}
 	}
 	return NewSet(docs...)
+}
+
+// Without returns the policy without the documents of a kind.
+func (s *Set) Without(kind Kind) *Set {
+	return &Set{docs: slices.DeleteFunc(slices.Clone(s.documents()), func(d Document) bool { return d.Kind == kind })}
 }
 
 // MarshalJSON writes the documents in order of Key.

@@ -27,7 +27,28 @@ type Snapshot struct {
 	// Words are the last ones on documents that came by Apply, and on those which the last
 	// Batch deleted.
 	Words []Word `json:"words,omitempty"`
+	// Orders describe the documents of kind Override, and those that a batch took back.
+	Orders []PostedOrder `json:"orders,omitempty"`
+	// Seen is the index that the reader's log had before the store was read.
+	Seen uint64 `json:"seen,omitempty"`
 }
+
+// PostedOrder is a word on an Override as the store holds it.
+type PostedOrder struct {
+	Name       string
+	Override   *Override // nil: it is taken back
+	Unreadable bool      // Override is the last good version, if any
+	Revision   int64     // of the policy, at which it was written
+	Stamp      int64     // the same by the store's own count
+	// Seen is the newest entry of the log that its writer had seen; 0 of a word that somebody
+	// wrote by hand, which has no Actor either.
+	Seen           uint64
+	Actor, Comment string
+	At             workload.Instant
+}
+
+// Key is the document's.
+func (o PostedOrder) Key() Key { return Key{Kind: KindOverride, Name: o.Name} }
 
 // Word is who changed a document, and why.
 type Word struct {
@@ -68,8 +89,7 @@ func (e Edit) Key() Key {
 	return Key{}
 }
 
-// Batch is edits that are made together or not at all. One without edits notes in the
-// store how far the log is, so that who is behind it notices.
+// Batch is edits that are made together or not at all.
 type Batch struct {
 	Edits   []Edit `json:"edits"`
 	Actor   string `json:"actor"`
@@ -81,8 +101,7 @@ type Batch struct {
 	Foreseen *Foreseen `json:"foreseen,omitempty"`
 	// At is the writer's clock, recorded with each document.
 	At workload.Instant `json:"at"`
-	// Index is the entry of the log that gave the words, or the newest that their writer
-	// had seen; 0: not known.
+	// Index is the newest entry of the log that the writer had seen; 0: not known.
 	Index uint64 `json:"index,omitempty"`
 }
 
@@ -94,7 +113,6 @@ type Version struct {
 	Actor    string           `json:"actor,omitempty"`
 	Comment  string           `json:"comment,omitempty"`
 	At       workload.Instant `json:"at,omitempty"`
-	Index    uint64           `json:"index,omitempty"` // see Batch
 	Deleted  bool             `json:"deleted,omitempty"`
 }
 

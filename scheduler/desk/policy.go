@@ -17,15 +17,18 @@ import (
 // log, whose copy alone is obeyed; none where the log has it, or where the store has
 // gone back in time and has to be put right first.
 func Policy(v *state.View, s config.Snapshot) (state.Command, bool) {
-	if s.Regressed || s.Revision <= v.Revision {
-		return state.Command{}, false
-	}
-	// Others who write to the same etcd move its revision, not the policy. An order that
-	// waits is in the policy already, and the log has to hear that the store has it too.
-	if v.Revision != 0 && len(v.Orders) == 0 && s.Batch <= v.Revision && s.Set().Equal(v.Policy) {
+	if s.Regressed || s.Revision < v.Revision {
 		return state.Command{}, false
 	}
 	changed := &state.PolicyChanged{Revision: s.Revision, Documents: s.Set()}
+	if v.HoldsOrders() {
+		changed.Documents, changed.Orders = changed.Documents.Without(config.KindOverride), takeOver(v, s)
+	}
+	// Others who write to the same etcd move its revision, not the policy.
+	same := s.Revision == v.Revision || v.Revision != 0 && s.Batch <= v.Revision && changed.Documents.Equal(v.Stored())
+	if same && changed.Orders == nil {
+		return state.Command{}, false
+	}
 	if !v.AtVersion4() {
 		changed.Batch, changed.Over, changed.Words = s.Batch, &v.Revision, words(v, s)
 	}

@@ -48,14 +48,13 @@ const (
 	TargetMissed   Kind = "target-missed"
 	FeedLate       Kind = "feed-late"
 	FeedUnreadable Kind = "feed-unreadable"
-	Unstored       Kind = "unstored" // a person's order is in force and not yet in the policy store
 	ServerLost     Kind = "server-lost"
 	BackupFailing  Kind = "backup-failing"
 )
 
 // Kinds lists them all.
 var Kinds = []Kind{NoLeader, OverCap, DoesNotObey, Payout, OrderUnheard, PolicyStore, PolicyInvalid, CrashLoop, LoginRefused, RefusesOrders, Quarantined, Failing,
-	Degraded, Probation, Foreign, Offline, Stuck, Driver, NotHeard, Fenced, TargetMissed, FeedLate, FeedUnreadable, Unstored, ServerLost, BackupFailing}
+	Degraded, Probation, Foreign, Offline, Stuck, Driver, NotHeard, Fenced, TargetMissed, FeedLate, FeedUnreadable, ServerLost, BackupFailing}
 
 // Critical reports whether a limit or a person's word is not kept, or nobody decides.
 func (k Kind) Critical() bool { return slices.Index(Kinds, k) <= slices.Index(Kinds, PolicyInvalid) }

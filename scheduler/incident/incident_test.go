@@ -200,7 +200,7 @@ func TestWhatIsBroken(t *testing.T) {
 			f.Invalid = []config.Issue{{Document: config.Key{Kind: "Override", Name: "x"}, Text: "unknown field"}, {Document: config.Key{Kind: "Override", Name: "x"}, Text: "more"}}
 			f.View.Orders = []state.Order{{Name: "new", At: now - 1000, Actor: "ann"}, {Name: "old", At: now - hour, Actor: "ann"}}
 		}, "policy-invalid/Override/x -1 Override/x|not in force: Override/x: unknown field|policy get Override/x, policy-store -1 policy store|revision 0 stays in force: etcd does not answer|doctor, " +
-			"target-missed/ai 70 ai|Target ai is missed: 1 %|policy get Target/ai, unstored/old 0 Override/old|order of ann is in force and not yet in etcd|doctor"},
+			"target-missed/ai 70 ai|Target ai is missed: 1 %|policy get Target/ai"},
 		"backups": {func(f *Facts) { f.Backup = "there is no folder /backup; next: mount it" }, "backup-failing 0 backups|cannot be taken: there is no folder /backup|doctor"},
 		"servers": {func(f *Facts) { f.Leader, f.Lost = "", []string{"s2"} }, "no-leader -1 servers|No server leads|doctor, server-lost/s2 0 s2|not reached|cluster members"},
 	} {

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
@@ -137,7 +136,7 @@ func (l *list) unstarted() workload.Rate {
 	return sum
 }
 
-// policy finds what people wrote that is not in force, or not stored.
+// policy finds what people wrote that is not in force.
 func (l *list) policy() {
 	if text := l.Store; text != "" && !strings.HasPrefix(text, "ok") {
 		text, next, told := strings.Cut(text, "; next: ")
@@ -145,7 +144,7 @@ func (l *list) policy() {
 			next = "see to etcd"
 		}
 		l.add(Incident{Key: key(PolicyStore), Kind: PolicyStore, Code: "POLICY_STORE", What: "policy store", Cost: Unpriced, Next: next, Command: "sluice doctor",
-			Text: fmt.Sprintf("The policy store is not followed, revision %d stays in force: %s", l.View.Revision, text)})
+			Text: fmt.Sprintf("The policy store is not followed, revision %d stays in force: %s", l.View.Edition().Number(), text)})
 	}
 	issues := map[config.Key]config.Issue{}
 	for _, issue := range slices.Backward(l.Invalid) { // the first of each counts
@@ -159,17 +158,7 @@ func (l *list) policy() {
 		l.add(Incident{Key: key(PolicyInvalid, string(doc.Kind), doc.Name), Kind: PolicyInvalid, Code: "POLICY_INVALID", Document: doc, What: doc.String(), Cost: Unpriced,
 			Text: "Stored, but not in force: " + issues[doc].String(), Next: next, Command: getDocument(doc)})
 	}
-	for _, o := range l.View.Orders {
-		if l.Wall-o.At < storeWait {
-			continue
-		}
-		l.add(Incident{Key: key(Unstored, o.Name), Kind: Unstored, Code: "UNSTORED", Document: o.Key(), What: o.Key().String(), Since: l.Now - l.real(int64(l.Wall-o.At)),
-			Text: fmt.Sprintf("The order of %s is in force and not yet in etcd", o.Actor), Next: "it gets there by itself when etcd answers", Command: "sluice doctor"})
-	}
 }
-
-// storeWait is how long an order takes to the policy store where all is well.
-const storeWait = workload.Instant(10 * time.Second / time.Millisecond)
 
 // orders finds what people ordered of devices that cannot hear it.
 func (l *list) orders() {

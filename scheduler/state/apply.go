@@ -178,6 +178,7 @@ func (s *State) applyPolicy(c PolicyChanged) Result {
 	if c.Over != nil && *c.Over != s.Revision {
 		return refuse(workload.Errorf(workload.Conflict, "policy revision %d was to follow %d, and the log has %d", c.Revision, *c.Over, s.Revision))
 	}
+	s.takeOrders(c.Orders)
 	s.Policy, s.Revision, s.PolicyBatch = s.underOrders(c.Documents), c.Revision, c.Batch
 	s.memo.idle, s.memo.keys = nil, nil
 	s.memo.sheets++ // rows are of others now

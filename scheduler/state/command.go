@@ -118,6 +118,8 @@ type PolicyChanged struct {
 	// Words say who changed the documents that differ; who wrote into the store by hand is
 	// not known.
 	Words []config.Word `json:"words,omitempty"`
+	// Orders are the Overrides that came with the revision. Documents has none of them.
+	Orders []TakenOrder `json:"orders,omitempty"`
 }
 
 // QuotesObserved carries what the feeds read, the energy prices that follow

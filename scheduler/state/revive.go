@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/config"
@@ -70,8 +69,7 @@ type Revival struct {
 func (s *State) freeze(now workload.Instant) {
 	o := Order{Name: RestoreFreeze, Index: s.Index, At: now, Actor: "restore", Comment: "restored from a backup",
 		Override: &config.Override{Freeze: true, Reason: "restored from a backup; thaw when the nodes are back"}}
-	s.Orders = append(slices.DeleteFunc(slices.Clone(s.Orders), func(old Order) bool { return old.Name == o.Name }), o)
-	slices.SortFunc(s.Orders, func(a, b Order) int { return cmp.Compare(a.Name, b.Name) })
+	s.putOrders([]Order{o})
 	s.Policy = s.Policy.With(o.Edit())
 }
 

@@ -18,15 +18,21 @@ const (
 	Version4 = 4
 	// Version10 is that of the release a1e2795. Needs lists what it added.
 	Version10 = 10
+	// Version11 makes the log the home of every order: a revision of the policy brings orders
+	// with it, and an order checks for other orders.
+	Version11 = 11
 
 	// SchemaVersion is the newest. A new kind of command, or a new field of an old kind, needs
 	// a version that was not released yet, and a line in Needs.
-	SchemaVersion = Version10
+	SchemaVersion = Version11
 )
 
 // Needs is the version that a server must read to take the command.
 func (c Command) Needs() int {
-	if c.newKind() || c.newField() {
+	switch {
+	case c.Policy != nil && c.Policy.Orders != nil, c.Orders != nil && c.Orders.After != nil:
+		return Version11
+	case c.newKind() || c.newField():
 		return Version10
 	}
 	return Version4
@@ -116,6 +122,10 @@ func (s *State) Agreed() int { return max(s.Schema, Version4) }
 // AtVersion4 reports that the release b4e9d63 may still serve in this cluster, or come back.
 // Servers then propose and apply nothing that it would not.
 func (s *State) AtVersion4() bool { return s.Agreed() < Version10 }
+
+// HoldsOrders reports that the log is the home of every order. Before that, etcd keeps the
+// Overrides that were written there, for a release that may come back.
+func (s *State) HoldsOrders() bool { return s.Agreed() >= Version11 }
 
 // Acted is the policy in force as every server of the cluster acts on it.
 func (s *State) Acted() *config.Set { return s.Acting(s.Policy) }

@@ -22,8 +22,8 @@ type State struct {
 	Revision int64       `json:"revision"`
 	// PolicyBatch is the newest change of the policy that was made through Sluice.
 	PolicyBatch int64 `json:"policy_batch,omitempty"`
-	// Orders of people that the policy store does not have yet, by name. Policy has
-	// them laid over the store's documents.
+	// Orders are people's last words on Overrides, by name. Policy has them laid over the
+	// store's documents.
 	Orders []Order `json:"orders,omitempty"`
 	// Incidents that are not over, by key.
 	Incidents []Incident `json:"incidents,omitempty"`
@@ -73,7 +73,8 @@ type State struct {
 	// Targets is how each target stands and has stood, by day.
 	Targets map[string]TargetRecord `json:"targets,omitempty"`
 
-	memo *memo // derived, never saved; nil in a View
+	newestOrder uint64 // derived from Orders, see setOrders
+	memo        *memo  // derived, never saved; nil in a View
 }
 
 // Node is one machine.
@@ -322,5 +323,6 @@ func Load(r io.Reader) (*State, error) {
 		j.Spec = sharing(j.Spec)
 		s.putJob(j)
 	}
+	s.setOrders(s.Orders)
 	return s, nil
 }

@@ -8,8 +8,8 @@ import (
 )
 
 // With etcd gone a person parks a device, answers the grid and freezes the cluster,
-// whichever server is asked; a freeze from before is taken back. Etcd has all of it when
-// it is back, and the newest word of a person still stands.
+// whichever server is asked; a freeze from before is taken back. The newest word of a
+// person still stands when etcd is back.
 func TestOrdersWithoutEtcd(t *testing.T) {
 	t.Parallel()
 	h := newHome(t)
@@ -32,18 +32,13 @@ func TestOrdersWithoutEtcd(t *testing.T) {
 		figure(t, "without etcd %s: %.1f s", strings.Join(args[:2], " "), time.Since(began).Seconds())
 		return out
 	}
-	if out := order("cluster", "thaw"); !strings.Contains(out, "not yet in etcd") {
-		t.Errorf("thaw says:\n%s", out)
-	}
+	order("cluster", "thaw")
 	order("gpu", "park", "n1/0", "--reason", "its fan is changed")
 	mining(2)
 	order("site", "curtail", "hall", "--to", "100W", "--within", "1m", "--reason", "the grid calls")
 	mining(0)
 	order("cluster", "freeze", "--reason", "prices look wrong")
 	order("gpu", "resume", "n1/0")
-	if out := cli.must("", "policy", "get", "override"); strings.Count(out, "not yet in etcd") != 2 {
-		t.Errorf("policy get says:\n%s", out)
-	}
 
 	for _, s := range c.servers { // one answer, whoever is asked
 		poll(t, time.Minute, s.id+" tells that etcd is gone, and since when", func() (bool, string) {
@@ -53,9 +48,9 @@ func TestOrdersWithoutEtcd(t *testing.T) {
 	}
 
 	c.openStore()
-	poll(t, time.Minute, "etcd has the orders", func() (bool, string) {
-		out := cli.must("", "policy", "get", "override")
-		return !strings.Contains(out, "not yet in etcd"), out
+	poll(t, time.Minute, "etcd takes a document", func() (bool, string) {
+		a := cli.run("kind: Tenant\nname: beside\n", "policy", "apply", "-f", "-")
+		return a.code == 0, a.err
 	})
 	out := cli.must("", "policy", "get", "override")
 	if !strings.Contains(out, "cluster-freeze") || !strings.Contains(out, "curtail-hall") || strings.Contains(out, "device-n1-0") {

@@ -248,7 +248,7 @@ func (o *standing) restoreStore() {
 	o.openStore()
 }
 
-// calm waits until a leader follows the store and no order waits. A store that was
+// calm waits until a leader follows the store. A store that was
 // restored is put right by the next change, which is made here.
 func (o *standing) calm() {
 	o.t.Helper()
@@ -262,7 +262,7 @@ func (o *standing) calm() {
 			a := o.cli().run("", "policy", "apply", "--yes", "-f", file)
 			return false, a.err
 		}
-		return st.ConfigState == "ok" && len(st.UnstoredOrders) == 0, fmt.Sprint(st.ConfigState, st.UnstoredOrders)
+		return st.ConfigState == "ok", st.ConfigState
 	})
 }
 

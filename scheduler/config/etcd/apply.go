@@ -9,22 +9,24 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/workload"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // Apply makes a batch of edits in one transaction. See config.Source.
 func (s *Source) Apply(ctx context.Context, batch config.Batch, check int64) (int64, error) {
-	if len(batch.Edits) == 0 && batch.Index == 0 {
+	if len(batch.Edits) == 0 {
 		return 0, workload.Errorf(workload.Invalid, "nothing to apply")
 	}
 	if len(batch.Edits) > MaxEdits {
 		return 0, workload.Errorf(workload.Exhausted, "%d documents at once; at most %d", len(batch.Edits), MaxEdits).Hint("apply them in parts")
 	}
-	n := note{Actor: batch.Actor, At: batch.At, Comment: batch.Comment, Index: batch.Index, Log: s.logged().Cluster, From: batch.From, Client: batch.Client, Foreseen: batch.Foreseen}
-	ops, err := s.operations(n, batch.Edits)
+	logged := s.logged()
+	n := note{Actor: batch.Actor, At: batch.At, Comment: batch.Comment, Index: batch.Index, Log: logged.Cluster, From: batch.From, Client: batch.Client, Foreseen: batch.Foreseen}
+	ops, err := s.operations(n, batch.Edits, logged.passing)
 	if err != nil {
 		return 0, err
 	}
@@ -77,8 +79,9 @@ func conflict(check int64) error {
 	return workload.Errorf(workload.Conflict, "the policy changed after revision %d", check).Hint("plan again against the policy of now")
 }
 
-// operations turns edits into operations on etcd and checks their size.
-func (s *Source) operations(n note, edits []config.Edit) ([]clientv3.Op, error) {
+// operations turns edits into operations on etcd and checks their size. The deletion of a
+// passing document is a word to the log.
+func (s *Source) operations(n note, edits []config.Edit, passing func(config.Key) bool) ([]clientv3.Op, error) {
 	size, seen := len(n.line()), map[config.Key]bool{}
 	var ops []clientv3.Op
 	for _, e := range edits {
@@ -88,6 +91,10 @@ func (s *Source) operations(n note, edits []config.Edit) ([]clientv3.Op, error) 
 		}
 		seen[key] = true
 		at := s.prefix + key.String()
+		if e.Put == nil && passing(key) {
+			ops = append(ops, clientv3.OpPut(at, n.above(takenBack)))
+			continue
+		}
 		if e.Put == nil {
 			ops = append(ops, clientv3.OpDelete(at))
 			continue
@@ -113,7 +120,7 @@ func (s *Source) operations(n note, edits []config.Edit) ([]clientv3.Op, error) 
 // it already has do not stand in the way of mending them one by one.
 func admit(now *config.Set, edits []config.Edit) error {
 	for _, e := range edits {
-		if e.Delete != nil {
+		if e.Delete != nil && e.Delete.Kind != config.KindOverride { // the log may hold that
 			if _, ok := now.Get(*e.Delete); !ok {
 				return workload.Errorf(workload.NotFound, "there is no %s", *e.Delete)
 			}
@@ -161,7 +168,7 @@ func (s *Source) unchanged(ctx context.Context, check int64, now config.Snapshot
 		return s.failure("compare policy", err)
 	}
 	for _, kv := range then.Kvs {
-		if key, err := config.ParseKey(strings.TrimPrefix(string(kv.Key), s.prefix)); err == nil && !at.live[key] {
+		if key, err := config.ParseKey(strings.TrimPrefix(string(kv.Key), s.prefix)); err == nil && !at.live[key] && !at.logged.passing(key) {
 			return conflict(check)
 		}
 	}
@@ -217,18 +224,18 @@ func (s *Source) History(ctx context.Context, key config.Key) ([]config.Version,
 	if oldest > 1 {
 		// What stood when etcd last forgot; it is the oldest that is known.
 		if then, err := s.client.Get(call, at, clientv3.WithRev(oldest)); err == nil && len(then.Kvs) == 1 && then.Kvs[0].ModRevision < oldest {
-			out = append(out, version(key, then.Kvs[0].ModRevision, string(then.Kvs[0].Value), where.logged.Cluster))
+			out = append(out, version(key, then.Kvs[0].ModRevision, string(then.Kvs[0].Value)))
 		}
 	}
 	for _, e := range events {
 		if e.Type == clientv3.EventTypePut {
-			out = append(out, version(key, e.Kv.ModRevision, string(e.Kv.Value), where.logged.Cluster))
+			out = append(out, version(key, e.Kv.ModRevision, string(e.Kv.Value)))
 			continue
 		}
 		v := config.Version{Revision: e.Kv.ModRevision, Deleted: true}
 		if meta, err := s.client.Get(call, s.prefix+metaKey, clientv3.WithRev(e.Kv.ModRevision)); err == nil && len(meta.Kvs) == 1 && meta.Kvs[0].ModRevision == e.Kv.ModRevision {
 			n := noteOf(header + string(meta.Kvs[0].Value))
-			v.Actor, v.Comment, v.At, v.Index = n.Actor, n.Comment, n.At, n.indexIn(where.logged.Cluster)
+			v.Actor, v.Comment, v.At = n.Actor, n.Comment, n.At
 		}
 		out = append(out, v)
 	}
@@ -242,9 +249,9 @@ func (s *Source) History(ctx context.Context, key config.Key) ([]config.Version,
 	return out, nil
 }
 
-func version(key config.Key, revision int64, text, cluster string) config.Version {
+func version(key config.Key, revision int64, text string) config.Version {
 	n := noteOf(text)
-	v := config.Version{Revision: revision, Text: text, Actor: n.Actor, Comment: n.Comment, At: n.At, Index: n.indexIn(cluster)}
+	v := config.Version{Revision: revision, Text: text, Actor: n.Actor, Comment: n.Comment, At: n.At}
 	v.Document, _ = decode(key, fmt.Sprintf("%s@%d", key, revision), []byte(text)) // nil: invalid then
 	return v
 }

@@ -28,8 +28,17 @@ type note struct {
 const header = "# sluice "
 
 // encode puts the note, as one comment line of JSON, above the document.
-func encode(n note, d config.Document) string {
-	text := string(config.Render(d))
+func encode(n note, d config.Document) string { return n.above(string(config.Render(d))) }
+
+// takenBack stands in the place of an order that a batch ends: etcd has no document to delete.
+const takenBack = "# taken back\n"
+
+func takesBack(value string) bool {
+	_, text, _ := strings.Cut(value, "\n")
+	return text == takenBack
+}
+
+func (n note) above(text string) string {
 	n.Sum = sumOf(text)
 	return header + n.line() + "\n" + text
 }

@@ -22,7 +22,7 @@ import (
 // both are equal, or a person has said that the older one is right, by writing the word
 // accepted into meta.
 
-// Logged is the policy that is in force, with the revision and the last batch that the
+// Logged is the log's copy of what etcd holds, with the revision and the last batch that the
 // log has of it; the zero value where there is none.
 type Logged struct {
 	Policy   *config.Set
@@ -30,6 +30,8 @@ type Logged struct {
 	Batch    int64
 	Cluster  string // whose log it is
 	Index    uint64 // of its newest entry
+	// HoldsOrders says that the log is the home of Overrides: they only pass through etcd.
+	HoldsOrders bool
 }
 
 // accepted, written into meta by hand, says that the older copy is right.
@@ -113,7 +115,7 @@ func (s *Source) Settle(ctx context.Context) (bool, error) {
 	case at.accepted:
 		_, done, err := s.commit(ctx, nil, mark{note: note{Actor: "scheduler", Comment: "the older copy was accepted", Log: at.logged.Cluster}, At: at.logged.Revision + 1, Known: at.logged.Index}, at.raw, at.meta)
 		return done, err
-	case !now.Set().Equal(at.logged.Policy):
+	case !at.logged.own(now.Set()).Equal(at.logged.own(at.logged.Policy)):
 		return false, nil
 	}
 	return s.putBack(ctx, now, at)
@@ -132,7 +134,7 @@ func (s *Source) putBack(ctx context.Context, now config.Snapshot, at position) 
 		if done = len(edits) == 0; done {
 			m.At = at.logged.Revision
 		}
-		ops, err := s.operations(m.note, part)
+		ops, err := s.operations(m.note, part, func(config.Key) bool { return false })
 		if err != nil {
 			return false, err
 		}

@@ -18,9 +18,10 @@ import (
 	"sync"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
-	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 const (
@@ -85,7 +86,7 @@ func (s *Source) read(ctx context.Context) (config.Snapshot, position, error) {
 	at.raw, at.cluster = resp.Header.Revision, resp.Header.ClusterId
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var snap config.Snapshot
+	snap := config.Snapshot{Seen: at.logged.Index}
 	for _, kv := range resp.Kvs {
 		name := strings.TrimPrefix(string(kv.Key), s.prefix)
 		if name == metaKey {
@@ -109,7 +110,13 @@ func (s *Source) read(ctx context.Context) (config.Snapshot, position, error) {
 		if p.word != nil {
 			snap.Words = append(snap.Words, *p.word)
 		}
+		if key.Kind == config.KindOverride {
+			snap.Orders = append(snap.Orders, p.posted(key.Name, at.logged.Cluster))
+		}
 		snap.Invalid = append(snap.Invalid, p.issues...)
+	}
+	for i, o := range snap.Orders {
+		snap.Orders[i].Revision = o.Stamp + at.ahead
 	}
 	for key := range s.parsed {
 		if !at.live[key] {
@@ -130,6 +137,9 @@ func (s *Source) read(ctx context.Context) (config.Snapshot, position, error) {
 // parse reads one stored document. Where it is invalid the last good one
 // stands: the one seen before, or the newest in etcd's history.
 func (s *Source) parse(ctx context.Context, key config.Key, file string, value []byte, mod int64, before parsed) parsed {
+	if w, known := wordOf(key, string(value)); known && takesBack(string(value)) {
+		return parsed{mod: mod, text: string(value), word: &w}
+	}
 	d, err := decode(key, file, value)
 	if err == nil {
 		p := parsed{mod: mod, text: string(value), good: d}
