@@ -48,6 +48,7 @@ func (s *server) resident(t testing.TB) int64 {
 // TestAbuseIsRefused has a server of its own treated as by people who mean no good, or whose
 // script runs wild, while somebody else works.
 func TestAbuseIsRefused(t *testing.T) {
+	longOnly(t, "it times calls for half a minute, with no other test beside it")
 	h := newHome(t)
 	c := lone(h)
 	s := c.servers[0]

@@ -127,13 +127,13 @@ func TestAgentKilled(t *testing.T) {
 	died := time.Now()
 	agent.kill(t)
 	promised := c.h.leaseLeft("n1", first)
-	poll(t, lease+grace+slack, "the shim ends its workload at the end of the lease", func() (bool, string) { return !first.lives(), first.String() })
+	pollClosely(t, lease+grace+slack, "the shim ends its workload at the end of the lease", func() (bool, string) { return !first.lives(), first.String() })
 	ended := time.Since(died)
 	figure(t, "agent killed -> workload ended by its lease of %s: %.1f s", lease, ended.Seconds())
 	if ended < promised {
 		t.Errorf("the workload ended %s after its agent: its lease had %s to run", ended, promised)
 	}
-	poll(t, time.Minute, "the job runs on the other node", func() (bool, string) {
+	pollClosely(t, time.Minute, "the job runs on the other node", func() (bool, string) {
 		j := c.job(job)
 		return len(j.Attempts) > 1 && j.Attempts[1].Phase == "running", fmt.Sprint(j.Phase, j.Attempts)
 	})
@@ -156,7 +156,7 @@ func TestAgentStopped(t *testing.T) {
 
 	began := time.Now()
 	agent.signal(t, syscall.SIGSTOP)
-	poll(t, lease+grace+slack, "the shim ends its workload though the agent is stopped", func() (bool, string) { return !first.lives(), first.String() })
+	pollClosely(t, lease+grace+slack, "the shim ends its workload though the agent is stopped", func() (bool, string) { return !first.lives(), first.String() })
 	figure(t, "agent stopped -> workload ended by its lease of %s: %.1f s", lease, time.Since(began).Seconds())
 	poll(t, 30*time.Second, "the node is unknown", func() (bool, string) { s := c.nodeState("n1"); return s == "unknown", s })
 	agent.signal(t, syscall.SIGCONT)

@@ -81,11 +81,19 @@ func (d *demo) resident(t testing.TB) int64 {
 	return kb >> 10
 }
 
+// Bad input changes nothing, so that one demo takes all of it.
+func TestBadInput(t *testing.T) {
+	t.Parallel()
+	d := startDemo(t, "--no-jobs", "--nodes", "2")
+	d.step(t, "IsRefusedWithItsPlace", d.refusesWithThePlace)
+	d.step(t, "OfAMegabyteCostsNothing", d.refusesMegabytes)
+	d.stop(t)
+	d.noneLeft()
+}
+
 // Whatever is wrong with a document: one clear error with its place, the
 // documented exit code, and nothing changed anywhere.
-func TestBadInputIsRefusedWithItsPlace(t *testing.T) {
-	t.Parallel() // it mostly waits
-	d := startDemo(t, "--no-jobs", "--nodes", "2")
+func (d *demo) refusesWithThePlace(t *testing.T) {
 	before := d.quiet(t)
 	job := func(gang, value string) string {
 		return "kind: Job\nname: bad\ngang: " + gang + "\n" + goodRun + "value: " + value + "\n"
@@ -153,8 +161,6 @@ func TestBadInputIsRefusedWithItsPlace(t *testing.T) {
 			t.Errorf("sluice %s: exit code %d, want %d: %s", strings.Join(c.args, " "), a.code, c.code, a.err)
 		}
 	}
-	d.stop(t)
-	d.noneLeft()
 }
 
 // refusedOverREST sends the same document over REST.
@@ -178,8 +184,7 @@ func (d *demo) refusedOverREST(t testing.TB, name, verb, doc string, want []stri
 
 // The documents that kill YAML libraries are refused in no time, and the server
 // does not grow.
-func TestBadInputOfAMegabyteCostsNothing(t *testing.T) {
-	d := startDemo(t, "--no-jobs", "--nodes", "2")
+func (d *demo) refusesMegabytes(t *testing.T) {
 	before := d.quiet(t)
 	warm := func() {
 		for name, doc := range abuses() {
@@ -213,6 +218,4 @@ func TestBadInputOfAMegabyteCostsNothing(t *testing.T) {
 	if after := d.quiet(t); after != before {
 		t.Errorf("something changed:\n%+v\n%+v", before, after)
 	}
-	d.stop(t)
-	d.noneLeft()
 }

@@ -5,6 +5,16 @@ import (
 	"testing"
 )
 
+// frugalMiner is the practice miner on a quarter of a core.
+const frugalMiner = `kind: Miner
+name: practice
+program: sluice
+algorithms: [sha256d]
+devices: [cpu]
+args: [practice, miner, --pool, "{pool.endpoint}", --worker, "{wallet.address}", --api, "127.0.0.1:{api.port}", --duty-ppm, "250000"]
+api: {kind: practice}
+`
+
 // A benchmark runs a real miner against a real pool, ends by its rule and gives
 // an interval around what was seen.
 func TestMinerBenchmark(t *testing.T) {
@@ -17,7 +27,11 @@ func TestMinerBenchmark(t *testing.T) {
 		Watts                 int64
 		HalfWidth             int64 `json:"half_width_ppm"`
 	}
-	cli{h: h}.json(&got, "miner", "benchmark", "--warm-up", "1s", "--limit", "50s", "--precision", "60%", "--data-dir", h.path("none"))
+	args := []string{"miner", "benchmark", "--warm-up", "1s", "--limit", "50s", "--precision", "60%", "--data-dir", h.path("none")}
+	if testing.Short() { // the built-in entry takes nine tenths of a core
+		args = append(args, "-f", h.write("miner.yaml", frugalMiner))
+	}
+	cli{h: h}.json(&got, args...)
 	if got.Miner != "practice" || got.Algorithm != "sha256d" || got.Shares < 4 || got.Seconds < 9 || got.End != "precision" || got.Low <= 0 || got.Low >= got.Hashrate || got.High <= got.Hashrate || got.Watts != -1 ||
 		got.HalfWidth <= 0 || got.HalfWidth > 600_000 {
 		t.Errorf("%+v", got)

@@ -35,14 +35,14 @@ var hyphen = regexp.MustCompile(`(^|[\s(])-\b`)
 func TestBrowserShowsTheDemo(t *testing.T) {
 	t.Parallel() // it mostly waits
 	d := startDemo(t)
-	d.write("steady.yaml", tariff("0.03"))
-	d.must("", "policy", "apply", "-f", "steady.yaml", "--yes")
+	d.steady("0.03")
 	d.settled(t, 3, 17)
 	if code, head, body := d.rest(t, "GET", "/", "", ""); code != http.StatusOK || !strings.Contains(head.Get("Content-Security-Policy"), "default-src 'none'") ||
 		strings.Contains(string(body), d.ready.Env["SLUICE_TOKEN"]) {
 		t.Errorf("page: %d, policy %q", code, head.Get("Content-Security-Policy"))
 	}
 	p := openChromium(t, d.home)
+	p.checkHears(t)
 	p.look(1440, 1000, "light")
 	began := time.Now()
 	p.open(d.ready.HTTP + "/#token=" + d.ready.Env["SLUICE_TOKEN"])
@@ -204,10 +204,9 @@ func (p *page) checkSubmit(t *testing.T, d *demo) {
 	p.forgive("status of 400") // the browser notes the answer itself
 }
 
-// What a page complains of is heard, or the test above could not fail by it.
-func TestBrowserHearsComplaints(t *testing.T) {
-	t.Parallel()
-	p := openChromium(t, newHome(t))
+// checkHears shows that the test hears the complaints of a page, and so could fail by them.
+func (p *page) checkHears(t *testing.T) {
+	t.Helper()
 	p.open("data:text/html,<script>console.info('fine');console.warn('odd');console.error('bad');setTimeout(() => { throw new Error('thrown') })</script>")
 	for _, part := range []string{"odd", "bad", "thrown"} {
 		p.forgive(part)

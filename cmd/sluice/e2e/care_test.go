@@ -30,7 +30,7 @@ func TestCareOfServers(t *testing.T) {
 	c.policy("127.0.0.1:1")
 	agent := c.agent("n1", "2xRTX 3080")
 	c.ready("n1", time.Minute)
-	job := c.submit("kind: Job\nname: kept\ngang: {gpus: 1}\nrun: {command: [sleep, \"60\"]}\n")
+	job := c.submit("kind: Job\nname: kept\ngang: {gpus: 1}\nrun: {command: [sleep, \"100000\"]}\n")
 
 	c.running(job, 20*time.Second)
 	poll(t, 15*time.Second, "doctor finds nothing that fails", func() (bool, string) {

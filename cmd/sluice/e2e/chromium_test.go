@@ -159,8 +159,10 @@ func (p *page) until(what, expression string) {
 	p.t.Helper()
 	poll(p.t, 20*time.Second, what, func() (bool, string) {
 		var ok bool
-		p.eval("Boolean("+expression+")", &ok)
-		return ok, tail(p.text("document.body ? document.body.innerText : ''"), 600)
+		if p.eval("Boolean("+expression+")", &ok); ok {
+			return true, ""
+		}
+		return false, tail(p.text("document.body ? document.body.innerText : ''"), 600)
 	})
 }
 

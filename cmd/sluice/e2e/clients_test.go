@@ -16,9 +16,7 @@ import (
 )
 
 // A program in Go and one in Python submit a job, follow it and read the books.
-func TestProgramsUseTheCluster(t *testing.T) {
-	t.Parallel()
-	d := startDemo(t)
+func (d *demo) programsUseIt(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 

@@ -122,7 +122,17 @@ func (w *watcher) setAway(s *server, away bool) {
 	w.away[s.id] = away
 }
 
+func (w *watcher) looked() int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.looks
+}
+
 func (w *watcher) end(t *testing.T) {
+	// A single failover may be over sooner than twenty looks.
+	for late := time.Now().Add(patience * 2 * time.Second); !t.Failed() && w.looked() < 20 && time.Now().Before(late); {
+		time.Sleep(100 * time.Millisecond)
+	}
 	w.stop()
 	w.done.Wait()
 	if w.looks < 20 {
@@ -208,7 +218,7 @@ func TestLeaderKilled(t *testing.T) {
 		}
 		writes = append(writes, time.Since(began))
 		ids = append(ids, id)
-		poll(t, time.Minute, "both agents speak to the new leader", func() (bool, string) {
+		pollClosely(t, time.Minute, "both agents speak to the new leader", func() (bool, string) {
 			var state string
 			for _, s := range others {
 				r, err := s.ListNodes(brief(t, time.Second), &sluicev1.ListNodesRequest{})

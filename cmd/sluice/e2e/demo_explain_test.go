@@ -92,8 +92,7 @@ func sameMoney(a, b breakdown) bool {
 func TestDemoExplainsWithTrueNumbers(t *testing.T) {
 	t.Parallel()                                      // it mostly waits
 	d := startDemo(t, "--nodes", "6", "--asics", "4") // of two models
-	d.write("steady.yaml", tariff("0.042"))
-	d.must("", "policy", "apply", "-f", "steady.yaml", "--yes", "--timeout", "50s") // a busy machine takes its time
+	d.steady("0.042")
 	d.settled(t, 3, 25)
 	kinds := map[string]bool{}
 	for _, g := range d.gpus() {

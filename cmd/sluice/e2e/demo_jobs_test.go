@@ -28,15 +28,8 @@ type job struct {
 
 func (d *demo) job(id string) (j job) {
 	d.h.t.Helper()
-	var shown struct{ Job *job }
-	var bare job
-	out := d.must("", "job", "show", id, "-o", "json")
-	unmarshal(d.h.t, out, &shown)
-	if shown.Job != nil {
-		return *shown.Job
-	}
-	unmarshal(d.h.t, out, &bare)
-	return bare
+	d.get(d.h.t, "/api/v1/jobs/"+id, &j)
+	return j
 }
 
 // oneGPU is a one-device training job with a bid in USD/GPU-h.
@@ -62,13 +55,29 @@ func tariff(price string) string {
 	return "kind: Tariff\nname: demo-hourly\ncurrency: USD\nbands: [{price: " + price + " USD/kWh}]\n"
 }
 
+// steadyCoins replaces the demo's hashprices, which move every 45 s: a move between a plan and
+// its outcome would part the two.
+const steadyCoins = `kind: Feed
+name: btc-hashprice
+sources: [{value: 0.056}]
+unit: USD/TH/day
+---
+kind: Feed
+name: kas-hashprice
+sources: [{value: 0.62}]
+unit: USD/GH/day
+---
+kind: Feed
+name: rvn-hashprice
+sources: [{value: 0.0145}]
+unit: USD/MH/day
+`
+
 var lossLine = regexp.MustCompile(`(?m)^step=\d+ loss=\d+\.\d+`)
 
 // The example job moves devices from mining to training, shows its work, and
 // its end is its exit code.
-func TestDemoRunsTheExampleJob(t *testing.T) {
-	t.Parallel() // it mostly waits
-	d := startDemo(t)
+func (d *demo) runsTheExampleJob(t *testing.T) {
 	before := d.settled(t, 3, 17)
 	id := d.must("", "job", "submit", filepath.Join(examplesDir(t), "jobs/train.yaml"))
 	began := time.Now()
@@ -99,8 +108,9 @@ func TestDemoRunsTheExampleJob(t *testing.T) {
 	if a := d.run("", "job", "wait", id); a.code == 0 {
 		t.Errorf("waiting for a cancelled job: exit code 0, %s", a.out)
 	}
-	if got := d.job(id).Phase; got != "cancelled" {
-		t.Errorf("phase %s", got)
+	var shown job
+	if d.json(&shown, "job", "show", id); shown.Phase != "cancelled" || !slices.Equal(shown.Attempts[0].Devices, j.Attempts[0].Devices) {
+		t.Errorf("job show: %+v", shown)
 	}
 	d.settled(t, 3, 17)
 	// Done: the job's own exit code.
@@ -114,8 +124,6 @@ func TestDemoRunsTheExampleJob(t *testing.T) {
 	if a := d.run("", "job", "wait", "99"); a.code != 3 {
 		t.Errorf("waiting for no job: exit code %d", a.code)
 	}
-	d.stop(t)
-	d.noneLeft()
 }
 
 // Raising the price of power parks what no longer pays, within seconds, and
@@ -195,8 +203,8 @@ func (d *demo) plan(file string) (p policyPlan) {
 func TestDemoTargetChangesTheSplit(t *testing.T) {
 	t.Parallel() // it mostly waits
 	d := startDemo(t, "--no-jobs")
-	d.write("steady.yaml", tariff("0.03"))
-	d.must("", "policy", "apply", "-f", "steady.yaml", "--yes")
+	d.steady("0.03")
+	d.apply(d.write("coins.yaml", steadyCoins))
 	d.settled(t, 0, 20)
 	var ids []string
 	for i := range 10 {
@@ -248,6 +256,7 @@ func TestDemoTargetChangesTheSplit(t *testing.T) {
 func TestDemoPreemptsMiningFirstAndResumesJobs(t *testing.T) {
 	t.Parallel() // it mostly waits
 	d := startDemo(t, "--no-jobs", "--nodes", "2", "--gpus-per-node", "4", "--asics", "0")
+	d.steady("0.03")
 	d.settled(t, 0, 8)
 	low := d.must(gangJob("low", "0.10", 4, 400_000), "job", "submit", "-")
 	d.settled(t, 4, 4)

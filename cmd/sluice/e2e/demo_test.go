@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"slices"
@@ -35,6 +36,22 @@ type readyFile struct {
 func startDemo(t testing.TB, args ...string) *demo {
 	t.Helper()
 	return startDemoIn(t, newHome(t), args...)
+}
+
+// startDemoAt starts a demo whose market begins at ten o'clock of a fixed day, for tests that
+// depend on the calendar. The day must lie ahead: a kept market clock never falls behind today.
+func startDemoAt(t testing.TB, month time.Month, day int, args ...string) *demo {
+	t.Helper()
+	h := newHome(t)
+	h.write("kept/market-clock", fmt.Sprintln(time.Date(2100, month, day, 10, 0, 0, 0, time.UTC).UnixMilli()))
+	return startDemoIn(t, h, append(args, "--data-dir", h.path("kept"))...)
+}
+
+// steady fixes the price of power, in USD/kWh. The demo's own price reaches its evening peak
+// after 75 s, and the miners of a slow test would park.
+func (d *demo) steady(price string) {
+	d.h.t.Helper()
+	d.apply(d.write("steady.yaml", tariff(price)))
 }
 
 func startDemoIn(t testing.TB, h *home, args ...string) *demo {
@@ -177,8 +194,20 @@ type gpu struct {
 	Pid                                     int
 }
 
-func (d *demo) status() (s status) { d.json(&s, "status"); return s }
-func (d *demo) gpus() (g []gpu)    { d.json(&g, "gpu", "list"); return g }
+// status, gpus and job ask over REST: a look by the command line costs twenty times as much.
+// disagreements holds the two against each other.
+func (d *demo) status() (s status) {
+	d.h.t.Helper()
+	d.get(d.h.t, "/api/v1/status", &s)
+	return s
+}
+
+func (d *demo) gpus() []gpu {
+	d.h.t.Helper()
+	var list struct{ GPUs []gpu }
+	d.get(d.h.t, "/api/v1/gpus", &list)
+	return list.GPUs
+}
 
 func uses(list []gpu) map[string]int64 {
 	n := map[string]int64{}
@@ -203,7 +232,7 @@ func (d *demo) settled(t testing.TB, training, mining int64) status {
 // A newcomer's first minute: ready at once, and gone without a trace.
 func TestDemoIsReadyAtOnceAndLeavesNothing(t *testing.T) {
 	var ready, ended []time.Duration
-	for range 3 {
+	for range shortOr(1, 3) {
 		d := startDemo(t)
 		ready = append(ready, d.took)
 		if d.ready.Pid != d.p.pid || d.ready.Seconds <= 0 || d.ready.Seconds > d.took.Seconds() || !strings.HasPrefix(d.ready.HTTP, "http://127.0.0.1:") {
@@ -249,10 +278,20 @@ func TestDemoIsReadyAtOnceAndLeavesNothing(t *testing.T) {
 	}
 }
 
-// What a script reads agrees with itself, on the command line and over REST.
-func TestDemoTellsOneStory(t *testing.T) {
-	t.Parallel() // it mostly waits
+// One demo serves the errands that need no cluster of their own.
+func TestDemo(t *testing.T) {
+	t.Parallel()
 	d := startDemo(t)
+	d.steady("0.03")
+	d.step(t, "TellsOneStory", d.tellsOneStory)
+	d.step(t, "RunsTheExampleJob", d.runsTheExampleJob)
+	d.step(t, "GuideToATarget", d.guideToATarget) // last: it changes the tariff
+	d.stop(t)
+	d.noneLeft()
+}
+
+// What a script reads agrees with itself, on the command line and over REST.
+func (d *demo) tellsOneStory(t *testing.T) {
 	d.settled(t, 3, 17)
 	checkFields(t, d)
 	poll(t, 30*time.Second, "all answers agree", func() (bool, string) {
@@ -283,9 +322,14 @@ func TestDemoTellsOneStory(t *testing.T) {
 func disagreements(t *testing.T, d *demo) (wrong []string) {
 	t.Helper()
 	complain := func(format string, args ...any) { wrong = append(wrong, fmt.Sprintf(format, args...)) }
-	list, s := d.gpus(), d.status()
-	var over status
-	d.get(t, "/api/v1/status", &over)
+	var list []gpu
+	var s status
+	d.json(&list, "gpu", "list")
+	d.json(&s, "status")
+	over := d.status()
+	if n, m := uses(list), uses(d.gpus()); !maps.Equal(n, m) {
+		complain("the list counts %v, REST says %v", n, m)
+	}
 	if over.Devices != s.Devices || over.Leader != s.Leader {
 		complain("the status is %+v, REST says %+v", s, over)
 	}
@@ -394,8 +438,9 @@ func checkShares(t *testing.T, d *demo) {
 }
 
 func TestDemoSaysWhichPortIsTaken(t *testing.T) {
+	t.Parallel()
 	h := newHome(t)
-	first := startDemoIn(t, h, "--nodes", "1", "--no-jobs")
+	first := startDemoIn(t, h, "--nodes", "1", "--no-jobs", "--speed", "1") // no price changes, so that its processes stay the same
 	first.settled(t, 0, 4)
 	lies := files(t, h.path("tmp"))
 	for _, c := range []struct{ flag, addr, other string }{

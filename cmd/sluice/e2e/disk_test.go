@@ -150,7 +150,7 @@ func TestLostDisks(t *testing.T) {
 		out := admin.run("", "cluster", "status").out
 		return strings.Contains(out, "3 of 3 can be reached"), out + tail(lost.log(), 500)
 	})
-	id := c.submit("kind: Job\nname: kept\ngang: {gpus: 1}\nrun: {command: [sleep, \"60\"]}\n")
+	id := c.submit("kind: Job\nname: kept\ngang: {gpus: 1}\nrun: {command: [sleep, \"100000\"]}\n")
 	// The server that will be left: what two others alone know is lost with them.
 	var left *server
 	for _, s := range c.servers[1:] {

@@ -54,7 +54,7 @@ exec 9>> "$LANE/held.$me.${SLURM_PROCID:-$RANK}"; flock 9
 // ends by itself. It notes how many of its lines have surely been written.
 const endRank = endEnter + `[ "$SLUICE_ATTEMPT" = 1 ] || exit 0
 r=$SLURM_PROCID n=0
-tell() { sed -n "$((n+1)),$((n+$1))s/^/$r: /p" "$LANE/../lines" && n=$((n+$1)) && echo $n > "$LANE/wrote.$r"; }
+tell() { sed -n "$((n+1)),$((n+$1))s/^/$r: /p;$((n+$1))q" "$LANE/../lines" && n=$((n+$1)) && echo $n > "$LANE/wrote.$r"; }
 leave() { tell $SAVED; sleep $SAVING; tell 1; exit 0; }
 trap leave TERM
 [ "$DEAF" = $r ] && trap '' TERM
@@ -125,7 +125,7 @@ func (e *ends) play(t *testing.T, part int) {
 			policy += "---\nkind: DeviceProfile\nmodel: " + model + "\ntraining: {speed: 1.0, power: 300W}\nidle: 30W\nswitch: {warmup: 1s}\n"
 		}
 	}
-	c.cli().must("", "policy", "apply", "--yes", "-f", h.write("policy.yaml", policy))
+	c.cli().apply(h.write("policy.yaml", policy))
 	agents := map[string]*process{}
 	for _, n := range []string{"n1", "n2"} {
 		agents[n] = c.agent(n, devices...)

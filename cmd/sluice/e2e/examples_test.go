@@ -9,6 +9,16 @@ import (
 	"time"
 )
 
+// startExampleDemo begins on a Saturday early in a month, where the example's tariff has no
+// evening peak. Its demand charge spreads over the hours that the month has left, and parks
+// every miner of a new site in the last days.
+func startExampleDemo(t *testing.T) *demo {
+	t.Helper()
+	d := startDemoAt(t, time.January, 2, "--no-jobs", "--nodes", "1", "--asics", "1", "--speed", "60")
+	d.steady("0.03")
+	return d
+}
+
 // examplePolicy copies the example policy with the address of a pool that is surely
 // the demo's own: another may have the port that the example names.
 func (d *demo) examplePolicy(t *testing.T) (dir string, files []string) {
@@ -35,8 +45,8 @@ func (d *demo) examplePolicy(t *testing.T) (dir string, files []string) {
 func (d *demo) mines(t *testing.T, nodes map[string]int) {
 	t.Helper()
 	poll(t, time.Minute, "every node mines", func() (bool, string) {
-		mine, paid := map[string]int{}, map[string]int{}
-		for _, g := range d.gpus() {
+		mine, paid, list := map[string]int{}, map[string]int{}, d.gpus()
+		for _, g := range list {
 			if g.Use == "mining" {
 				mine[g.Node]++
 				if g.Accepted > 0 {
@@ -46,7 +56,7 @@ func (d *demo) mines(t *testing.T, nodes map[string]int) {
 		}
 		for node, n := range nodes {
 			if mine[node] != n || paid[node] == 0 {
-				return false, fmt.Sprintf("mine %v, with shares %v\n%s", mine, paid, d.must("", "gpu", "list"))
+				return false, fmt.Sprintf("mine %v, with shares %v\n%+v", mine, paid, list)
 			}
 		}
 		return true, ""
@@ -68,7 +78,7 @@ func (d *demo) trains(t *testing.T, example string, gpus int) {
 // place that it describes.
 func TestExamplePolicyAsAFolder(t *testing.T) {
 	t.Parallel() // it mostly waits
-	d := startDemo(t, "--no-jobs", "--nodes", "1", "--asics", "1", "--speed", "60")
+	d := startExampleDemo(t)
 	dir, files := d.examplePolicy(t)
 	before := d.status().ConfigRevision
 
@@ -116,7 +126,7 @@ func slicesIndex(t *testing.T, files []string, name string) int {
 // and devices go on to mine and train.
 func TestExamplePolicyFileByFile(t *testing.T) {
 	t.Parallel() // it mostly waits
-	d := startDemo(t, "--no-jobs", "--nodes", "1", "--asics", "1", "--speed", "60")
+	d := startExampleDemo(t)
 	_, files := d.examplePolicy(t)
 	order := []string{"cluster", "feeds", "coins", "wallets", "pools", "miners", "profiles", "tenants", "tariff", "site", "calendars", "targets"}
 	if len(order) != len(files) {

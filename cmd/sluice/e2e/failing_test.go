@@ -27,7 +27,7 @@ func TestARefusedLoginIsTold(t *testing.T) {
 		t.Fatal(err)
 	}
 	policy := strings.NewReplacer("{pool}", h.pool(), "Antminer S19 Pro", "Whatsminer of unknown model").Replace(string(text))
-	c.cli().must("", "policy", "apply", "--yes", "-f", h.write("netminer.yaml", policy))
+	c.cli().apply(h.write("netminer.yaml", policy))
 	token := c.cli().must("", "token", "node", "n1")
 	logins := h.write("logins", "whatsminer super wrong\n")
 	args := append(c.agentArgs("n1"), "--miners", asic.Host, "--miner-ports", asic.Ports, "--miner-logins", logins)

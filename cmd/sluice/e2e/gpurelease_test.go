@@ -19,7 +19,7 @@ func TestC5MemoryHeldThenReleased(t *testing.T) {
 	t.Parallel()
 	h := newHome(t)
 	c := lone(h)
-	c.cli().must("", "policy", "apply", "--yes", "-f", h.write("policy.yaml", slurmPolicy))
+	c.cli().apply(h.write("policy.yaml", slurmPolicy))
 	dir := h.path("nvml")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)

@@ -51,9 +51,18 @@ func runBlocks(t *testing.T, page, fence, dir string, env []string) string {
 	return string(out)
 }
 
-func TestGuideToTheFirstJob(t *testing.T) {
+// One node serves the errands that leave it as empty as they found it.
+func TestOneNode(t *testing.T) {
 	t.Parallel()
 	s := newSlurmSite(t, 1)
+	s.h.step(t, "GuideToTheFirstJob", s.guideToTheFirstJob)
+	s.h.step(t, "GuideToCheckpoints", s.guideToCheckpoints)
+	s.h.step(t, "HoldReleaseRequeue", s.holdReleaseRequeue)
+	s.h.step(t, "EveryLinkAnswersAlike", s.everyLinkAnswersAlike)
+	s.h.step(t, "GuideToIsolation", s.guideToIsolation) // last: it changes the tenant
+}
+
+func (s *slurmSite) guideToTheFirstJob(t *testing.T) {
 	out := s.runGuide(t, "first-job.md")
 	for _, want := range []string{"valid; nothing was submitted", "node 0 of 1, attempt 1, sees 0,1", "SUCCEEDED", " of processor time", " GPU-h for ", "NO_FIT", "held", "active, and held once this attempt ends", "cancelled"} {
 		if !strings.Contains(out, want) {
@@ -64,9 +73,7 @@ func TestGuideToTheFirstJob(t *testing.T) {
 
 // The page on checkpoints: a job that is sent back to the queue goes on at the
 // very step at which it was told to leave, and has lost nothing.
-func TestGuideToCheckpoints(t *testing.T) {
-	t.Parallel()
-	s := newSlurmSite(t, 1)
+func (s *slurmSite) guideToCheckpoints(t *testing.T) {
 	out := s.runGuide(t, "checkpointing.md")
 	for _, want := range []string{`progress +step \d+ of 300`, `starts at step [1-9]`, `saved step 300: True`, `saved +step 300 of attempt 2, acknowledged .*step-300\.txt \(every byte compared\)`,
 		`attempt +1  preempted .* REQUEUED .* saved step [1-9]\d*  lost nothing`} {
@@ -77,9 +84,8 @@ func TestGuideToCheckpoints(t *testing.T) {
 }
 
 // The page for finance: from a publisher's file to the cost of a target.
-func TestGuideToATarget(t *testing.T) {
-	t.Parallel()
-	d := startDemo(t)
+func (d *demo) guideToATarget(t *testing.T) {
+	d.settled(t, 3, 17) // the target costs money only while less than a fifth trains
 	out := runPage(t, "finance.md", t.TempDir(), append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
 	for _, want := range []string{`unit +EUR/MWh`, `, 96 values`, `1 EUR = 1\.0800 USD`, `from \S+-01 +ai-by-march +at least 20\.00 %: costs [0-9.]+ USD/h = [0-9.]+ USD/day`, `ai-by-march +training +devices .* TARGET_`, `why +\S`,
 		`1 payment, 1 of them new: would be booked`, `BTC +0\.03242367 +paid .* practice-btc +practice +7d1f2a`} {
@@ -92,7 +98,8 @@ func TestGuideToATarget(t *testing.T) {
 // The same page goes on to the signed month and the accountant's file.
 func TestGuideToTheSignedMonth(t *testing.T) {
 	t.Parallel()
-	d := startDemo(t, "--speed", "50000", "--nodes", "1", "--asics", "1", "--no-jobs")
+	// The month has four days left, or two weeks; a day passes in under two seconds.
+	d := startDemoAt(t, time.March, shortOr(27, 17), "--speed", "50000", "--nodes", "1", "--asics", "1", "--no-jobs")
 	var month string
 	poll(t, 180*time.Second, "a month is over", func() (bool, string) {
 		out := d.must("", "report", "months", "-o", "name")
@@ -169,7 +176,7 @@ func TestGuideToAddingAMiner(t *testing.T) {
 	}
 	// Nothing can mine yet.
 	text := strings.NewReplacer("{pool}", h.pool(), "algorithms: [kawpow]", "algorithms: [sha256d]").Replace(string(policy))
-	c.cli().must("", "policy", "apply", "--yes", "-f", h.write("policy.yaml", text))
+	c.cli().apply(h.write("policy.yaml", text))
 	c.agent("n01", "1xRTX 3080")
 	c.ready("n01", 20*time.Second)
 	s := &slurmSite{cluster: c, work: h.path("work")}
@@ -191,9 +198,7 @@ func TestGuideToAddingAMiner(t *testing.T) {
 // The page on isolation: users are the policy's, and a job beyond its memory says
 // so where the node can bound it. Elsewhere it ends by itself, with a note that no
 // limit held.
-func TestGuideToIsolation(t *testing.T) {
-	t.Parallel()
-	s := newSlurmSite(t, 1)
+func (s *slurmSite) guideToIsolation(t *testing.T) {
 	out := s.runGuide(t, "isolation.md")
 	wants := []string{`tenant default has no user "alice"`, "refused, as it should be", "valid; nothing was submitted"}
 	have, lack, told := strings.Cut(regexp.MustCompile("isolation .*").FindString(out), "; not: ")

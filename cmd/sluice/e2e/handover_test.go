@@ -14,6 +14,7 @@ var handOvers = flag.Int("handovers", 3, "hand-overs from mining to training tha
 func TestHandOver(t *testing.T) {
 	t.Parallel()
 	d := startDemo(t, "--no-jobs", "--nodes", "1", "--gpus-per-node", "4", "--asics", "0", "--speed", "60")
+	d.steady("0.03")
 	var took []time.Duration
 	for range *handOvers {
 		d.settled(t, 0, 4)

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"os/exec"
@@ -35,17 +36,43 @@ func TestMain(m *testing.M) {
 		os.Exit(sweepMain(os.Args[2]))
 	}
 	flag.Parse()
-	// The tests wait for leases and elections most of the time: more of them than
-	// cores may run at once.
-	flag.Set("test.parallel", "6")
+	setDefaults()
 	os.Exit(buildAndRun(m))
 }
 
-func buildAndRun(m *testing.M) int {
-	if testing.Short() {
-		fmt.Println("end-to-end tests are skipped with -short")
-		return 0
+// setDefaults sets the flags that the command line has left out.
+func setDefaults() {
+	// The tests wait for leases and elections most of the time: more of them than
+	// cores may run at once.
+	defaults := map[string]string{"test.parallel": "16"}
+	if testing.Short() { // each campaign plays one round
+		maps.Copy(defaults, map[string]string{"kills": "1", "stops": "0", "orders": "1", "ends": "3", "handovers": "1"})
 	}
+	flag.Visit(func(given *flag.Flag) { delete(defaults, given.Name) })
+	for name, value := range defaults {
+		if err := flag.Set(name, value); err != nil {
+			panic(err)
+		}
+	}
+}
+
+// shortOr picks the first value under -short and the second without it.
+func shortOr[T any](short, long T) T {
+	if testing.Short() {
+		return short
+	}
+	return long
+}
+
+// longOnly leaves a test to make test-all.
+func longOnly(t testing.TB, why string) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("not with -short: " + why)
+	}
+}
+
+func buildAndRun(m *testing.M) int {
 	// Short, as Unix sockets below it allow about a hundred bytes of path.
 	dir, err := os.MkdirTemp("", "sle2e-")
 	if err != nil {
@@ -113,6 +140,17 @@ func newHome(t testing.TB) *home {
 	return h
 }
 
+// step runs a subtest on the processes that the home has already. Steps follow each other,
+// and each step must also pass alone.
+func (h *home) step(t *testing.T, name string, f func(*testing.T)) {
+	t.Helper()
+	t.Run(name, func(step *testing.T) {
+		h.t = step
+		defer func() { h.t = t }()
+		f(step)
+	})
+}
+
 func (h *home) path(elem ...string) string { return filepath.Join(append([]string{h.dir}, elem...)...) }
 
 // write makes a file below the home and returns its path.
@@ -131,6 +169,7 @@ func (h *home) write(name, text string) string {
 // environ is all that a process gets; extra goes on top.
 func (h *home) environ(extra ...string) []string {
 	return append([]string{"PATH=/usr/local/bin:/usr/bin:/bin", "HOME=" + h.dir, "TMPDIR=" + h.path("tmp"), "XDG_CONFIG_HOME=" + h.path("config"),
+		"TZ=UTC", // the guides ask date(1) for today, and a demo's day is that of UTC
 		"GORACE=log_path=" + h.path("race") + " exitcode=66 atexit_sleep_ms=20"}, extra...)
 }
 
@@ -233,8 +272,10 @@ func (h *home) launch(host, name string, cmd *exec.Cmd, env []string) *process {
 	defer out.Close()
 	p.cmd = cmd
 	p.cmd.Env, p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = h.environ(env...), h.dir, out, out
-	// Not in our group: a Ctrl-C at the tests must not reach what they measure.
-	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	// A session of its own, as a service has: a Ctrl-C at the tests must not reach what they
+	// measure. Linux also shares the processors out by session, so that a server in ours would
+	// miss its heartbeats behind the compiler and the other tests.
+	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := h.on(host, p.cmd.Start); err != nil {
 		h.t.Fatal(err)
 	}
@@ -323,6 +364,19 @@ func (c cli) must(stdin string, args ...string) string {
 	return strings.TrimSpace(a.out)
 }
 
+// apply brings a policy file into force as the ground of a test. A server waits four seconds
+// for that, which a busy machine may exceed: exit code 6 then asks for another try.
+func (c cli) apply(file string) {
+	c.h.t.Helper()
+	poll(c.h.t, 20*time.Second, file+" is in force", func() (bool, string) {
+		a := c.run("", "policy", "apply", "--yes", "-f", file)
+		if a.code != 0 && a.code != 6 {
+			c.h.t.Fatalf("sluice policy apply -f %s: exit code %d\n%s%s", file, a.code, a.out, a.err)
+		}
+		return a.code == 0, a.err
+	})
+}
+
 // json runs a command with -o json and reads what it printed.
 func (c cli) json(v any, args ...string) {
 	c.h.t.Helper()
@@ -336,8 +390,20 @@ func (c cli) json(v any, args ...string) {
 // else to do, and a test shall not judge the machine.
 const patience = 3
 
-// poll waits until f reports true; its text says what is wrong so far.
+// poll waits until f reports true; its text says what is wrong so far. The pauses grow with
+// the wait, so that poll may return a sixth late, and a second at most.
 func poll(t testing.TB, limit time.Duration, what string, f func() (bool, string)) {
+	t.Helper()
+	pollWithin(t, time.Second, limit, what, f)
+}
+
+// pollClosely is poll for a test that judges or reports the length of the wait.
+func pollClosely(t testing.TB, limit time.Duration, what string, f func() (bool, string)) {
+	t.Helper()
+	pollWithin(t, 0, limit, what, f)
+}
+
+func pollWithin(t testing.TB, late, limit time.Duration, what string, f func() (bool, string)) {
 	t.Helper()
 	limit *= patience
 	began := time.Now()
@@ -351,7 +417,7 @@ func poll(t testing.TB, limit time.Duration, what string, f func() (bool, string
 			t.Fatalf("%s: not within %s: %s", what, limit, state)
 		}
 		// Most looks start a program: who waits leaves the processors to what it waits for.
-		time.Sleep(min(max(20*time.Millisecond, 6*time.Since(look)), 1500*time.Millisecond))
+		time.Sleep(min(max(20*time.Millisecond, 6*time.Since(look), min(time.Since(began)/6, late)), 1500*time.Millisecond))
 	}
 }
 
@@ -381,11 +447,8 @@ type alive struct {
 
 func (p alive) String() string { return fmt.Sprintf("%d %s", p.pid, strings.Join(p.args, " ")) }
 
-// left lists every live process of this home, but what answers Slurm's tools, which ends by
-// itself when nobody has called for a minute.
-func (h *home) left() []alive { return slices.DeleteFunc(below(h.dir), alive.stays) }
-
-func (p alive) stays() bool { return slices.Equal(p.args, []string{"sluice-slurm", "stay"}) }
+// left lists every live process of this home.
+func (h *home) left() []alive { return below(h.dir) }
 
 // startTicks is field 22 of /proc/PID/stat, which with the pid names a process
 // for as long as the machine is up, and its state; 0 when there is none.

@@ -131,34 +131,34 @@ func names(list []alive) []string {
 	return out
 }
 
-// The whole demo, with its etcd, agents, miners and jobs, goes without a trace.
+// The whole demo, with its etcd, agents, miners and jobs, goes without a trace after SIGTERM.
+// TestDemoIsReadyAtOnceAndLeavesNothing tries Ctrl-C.
 func TestStoppedDevLeavesNothing(t *testing.T) {
 	t.Parallel()
-	for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
-		h := newHome(t)
-		host, ready := ownHost(), h.path("ready.json")
-		p := h.start("dev", nil, "dev", "--nodes", "1", "--http", host+":7080", "--grpc", host+":7070", "--ready-file", ready)
-		poll(t, 30*time.Second, "dev is ready and work runs", func() (bool, string) {
-			_, err := os.Stat(ready)
-			return err == nil && len(h.works()) >= 2, tail(p.log(), 1000)
-		})
-		began := time.Now()
-		p.signal(t, sig)
-		if code := p.exit(t, 15*time.Second); code != 0 && code != 130 {
-			t.Errorf("dev ended with %d after %s:\n%s", code, sig, tail(p.log(), 1000))
+	const sig = syscall.SIGTERM
+	h := newHome(t)
+	host, ready := ownHost(), h.path("ready.json")
+	p := h.start("dev", nil, "dev", "--nodes", "1", "--http", host+":7080", "--grpc", host+":7070", "--ready-file", ready)
+	poll(t, 30*time.Second, "dev is ready and work runs", func() (bool, string) {
+		_, err := os.Stat(ready)
+		return err == nil && len(h.works()) >= 2, tail(p.log(), 1000)
+	})
+	began := time.Now()
+	p.signal(t, sig)
+	if code := p.exit(t, 15*time.Second); code != 0 && code != 130 {
+		t.Errorf("dev ended with %d after %s:\n%s", code, sig, tail(p.log(), 1000))
+	}
+	figure(t, "dev, %s -> ended: %.1f s", sig, time.Since(began).Seconds())
+	h.noneLeft()
+	for _, addr := range []string{host + ":7080", host + ":7070"} {
+		if listening(addr) {
+			t.Errorf("dev still listens on %s after %s", addr, sig)
 		}
-		figure(t, "dev, %s -> ended: %.1f s", sig, time.Since(began).Seconds())
-		h.noneLeft()
-		for _, addr := range []string{host + ":7080", host + ":7070"} {
-			if listening(addr) {
-				t.Errorf("dev still listens on %s after %s", addr, sig)
-			}
-		}
-		if left := files(t, h.path("tmp")); len(left) > 0 {
-			t.Errorf("left in the temporary directory after %s: %v", sig, left)
-		}
-		if _, err := os.Stat(ready); err == nil {
-			t.Errorf("the ready file is left after %s", sig)
-		}
+	}
+	if left := files(t, h.path("tmp")); len(left) > 0 {
+		t.Errorf("left in the temporary directory after %s: %v", sig, left)
+	}
+	if _, err := os.Stat(ready); err == nil {
+		t.Errorf("the ready file is left after %s", sig)
 	}
 }

@@ -34,7 +34,7 @@ func (l *links) write(what string, servers []*server) time.Duration {
 // powerless waits until a server neither leads nor acknowledges anything.
 func (l *links) powerless(s *server, what string) {
 	l.t.Helper()
-	poll(l.t, time.Minute, what+": "+s.id+" stops leading", func() (bool, string) {
+	pollClosely(l.t, time.Minute, what+": "+s.id+" stops leading", func() (bool, string) {
 		st, err := l.status(s)
 		return err == nil && st.Leader != s.id, fmt.Sprint(st.GetLeader(), err)
 	})
@@ -48,7 +48,7 @@ func (l *links) powerless(s *server, what string) {
 func (l *links) whole(what string) *server {
 	l.t.Helper()
 	leader := l.leader()
-	poll(l.t, time.Minute, what+": the servers are one group again", func() (bool, string) {
+	pollClosely(l.t, time.Minute, what+": the servers are one group again", func() (bool, string) {
 		leader = l.leader()
 		for _, s := range l.servers {
 			select {
@@ -131,12 +131,12 @@ func TestCutLinks(t *testing.T) {
 	l.whole("slow")
 	l.write("slow", l.servers)
 
-	poll(t, time.Minute, "the shim ends the training of the lone node", func() (bool, string) { return !first.lives(), first.String() })
+	pollClosely(t, time.Minute, "the shim ends the training of the lone node", func() (bool, string) { return !first.lives(), first.String() })
 	if !miner.lives() {
 		t.Error("the lone node has ceased to mine")
 	}
 	var last, before *sluicev1.Attempt
-	poll(t, 2*time.Minute, "the job runs on the other node", func() (bool, string) {
+	pollClosely(t, 2*time.Minute, "the job runs on the other node", func() (bool, string) {
 		j := l.job(job)
 		if n := len(j.Attempts); n > 1 {
 			last, before = j.Attempts[n-1], j.Attempts[n-2]

@@ -63,7 +63,7 @@ func TestNetworkMiner(t *testing.T) {
 		t.Fatal(err)
 	}
 	pool := h.pool()
-	c.cli().must("", "policy", "apply", "--yes", "-f", h.write("netminer.yaml", strings.ReplaceAll(string(text), "{pool}", pool)))
+	c.cli().apply(h.write("netminer.yaml", strings.ReplaceAll(string(text), "{pool}", pool)))
 	token := c.cli().must("", "token", "node", "n1")
 	args := append(append(c.agentArgs("n1"), "--miners", asic.Host), reach...)
 	agent := h.start("agent-n1", []string{"SLUICE_JOIN_TOKEN=" + token}, args...)

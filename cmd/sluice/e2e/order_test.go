@@ -12,8 +12,7 @@ import (
 func TestOrdersByHand(t *testing.T) {
 	t.Parallel() // it mostly waits
 	d := startDemo(t, "--no-jobs", "--nodes", "2", "--gpus-per-node", "2", "--asics", "1", "--speed", "1")
-	d.write("steady.yaml", tariff("0.03"))
-	d.must("", "policy", "apply", "-f", "steady.yaml", "--yes")
+	d.steady("0.03")
 	d.settled(t, 0, 5)
 
 	a := d.run("", "site", "curtail", "--to", "500W", "--for", "1h", "--within", "1m", "--reason", "the grid calls")

@@ -114,6 +114,7 @@ func pagesOf(d *demo, busy bool) []shownPage {
 // a cap, jobs that run and jobs that cannot.
 func (d *demo) makeBusy(t *testing.T) {
 	t.Helper()
+	d.steady("0.03")
 	d.write("busy.yaml", "kind: Target\nname: ai-share\nmeasure: devices\nof: owned\nuse: training\nmin: 20%\n---\n"+
 		"kind: Feed\nname: gone\nsources: [{file: /nowhere/x.csv, column: usd}]\ncurrency: USD\n---\n"+
 		"kind: Override\nname: fan\nuse: park\nscope: {node: n03}\nreason: a fan is loud\n")

@@ -70,8 +70,10 @@ func (d *demo) doErrands(t testing.TB) {
 }
 
 // The README's commands are what a newcomer types, and the banner's what is copied.
+// Programs go on in the same demo.
 func TestReadme(t *testing.T) {
 	t.Parallel()
 	d := startDemo(t)
-	d.doErrands(t)
+	d.step(t, "Errands", func(t *testing.T) { d.doErrands(t) })
+	d.step(t, "ProgramsUseTheCluster", d.programsUseIt)
 }

@@ -17,9 +17,7 @@ func (d *demo) moved(t testing.TB, least time.Duration, enough int) (changes int
 	low, high = math.MaxInt64, math.MinInt64
 	last := map[string]string{}
 	for began := time.Now(); time.Since(began) < least || changes < enough && time.Since(began) < patience*time.Minute; {
-		var list struct{ GPUs []gpu }
-		d.get(t, "/api/v1/gpus", &list)
-		for _, g := range list.GPUs {
+		for _, g := range d.gpus() {
 			use := g.Use + " " + g.Coin
 			if g.Use == "draining" {
 				continue // on its way: counted when it arrives
@@ -29,9 +27,7 @@ func (d *demo) moved(t testing.TB, least time.Duration, enough int) (changes int
 			}
 			last[g.ID] = use
 		}
-		var s status
-		d.get(t, "/api/v1/status", &s)
-		p := s.Sites[0].Energy
+		p := d.status().Sites[0].Energy
 		low, high = min(low, p), max(high, p)
 		time.Sleep(100 * time.Millisecond)
 	}
@@ -102,7 +98,7 @@ func TestReplayOfGeneratedSeriesMovesDevices(t *testing.T) {
 	coin.WriteString("]\n")
 	csv, js := h.write("power.csv", power.String()), h.write("coin.json", coin.String())
 	d := startDemoIn(t, h, "--power", csv, "--region", "XB", "--hashprice", js+":btc", "--fx", "1.25", "--speed", "3600")
-	changes, low, high := d.moved(t, 10*time.Second, 10)
+	changes, low, high := d.moved(t, shortOr(0, 10*time.Second), 10)
 	for began := time.Now(); (low != -31_875 || high != 500_000) && time.Since(began) < patience*time.Minute; { // an hour passes in a second
 		n, l, h := d.moved(t, time.Second, 0)
 		changes, low, high = changes+n, min(low, l), max(high, h)
@@ -123,9 +119,10 @@ func TestReplayOfRecordedSeriesMovesDevices(t *testing.T) {
 	if data == "" {
 		t.Skip("SLUICE_DATA is not set: no recorded series")
 	}
-	d := startDemo(t, "--hashprice", filepath.Join(data, "replay/btc_hashprice_daily.csv"), "--power", filepath.Join(data, "replay/power_price_hourly.csv"),
+	// The market's date decides which recorded days are played.
+	d := startDemoAt(t, time.January, 2, "--hashprice", filepath.Join(data, "replay/btc_hashprice_daily.csv"), "--power", filepath.Join(data, "replay/power_price_hourly.csv"),
 		"--region", "DE-LU", "--speed", "3600")
-	changes, low, high := d.moved(t, 20*time.Second, 5)
+	changes, low, high := d.moved(t, shortOr(3*time.Second, 20*time.Second), 5)
 	figure(t, "recorded series DE-LU at 3600 x: %d changes of use of 20 devices, energy %.4f to %.4f USD/kWh", changes, float64(low)/1e6, float64(high)/1e6)
 	if high <= low {
 		t.Errorf("the energy price stood at %d", low)

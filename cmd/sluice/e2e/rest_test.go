@@ -41,7 +41,7 @@ func TestMinersThatJoinHashingRest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.cli().must("", "policy", "apply", "--yes", "-f", h.write("netminer.yaml", strings.ReplaceAll(string(text), "{pool}", "127.0.0.1:1")+
+	c.cli().apply(h.write("netminer.yaml", strings.ReplaceAll(string(text), "{pool}", "127.0.0.1:1")+
 		"---\nkind: Calendar\nname: ban\nsite: hall\nforbids: [mine]\n"))
 	args := append(append(c.agentArgs("n1"), "--miners", good.Host+","+bad.Host), reach...)
 	agent := h.start("agent-n1", []string{"SLUICE_JOIN_TOKEN=" + c.cli().must("", "token", "node", "n1")}, args...)

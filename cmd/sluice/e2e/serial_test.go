@@ -32,7 +32,7 @@ func TestSerialChips(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.cli().must("", "policy", "apply", "--yes", "-f", h.write("serial.yaml", strings.ReplaceAll(string(text), "{pool}", h.pool())))
+	c.cli().apply(h.write("serial.yaml", strings.ReplaceAll(string(text), "{pool}", h.pool())))
 	token := c.cli().must("", "token", "node", "n1")
 	args := append(c.agentArgs("n1"), "--serial", port+",zero-bits=12")
 	agent := h.start("agent-n1", []string{"SLUICE_JOIN_TOKEN=" + token}, args...)

@@ -27,7 +27,7 @@ var hosts atomic.Uint32
 
 func ownHost() string {
 	n, pid := hosts.Add(1), os.Getpid()
-	return fmt.Sprintf("127.%d.%d.%d", 2+pid%250, pid/250%250, n)
+	return fmt.Sprintf("127.%d.%d.%d", 2+pid%250, pid/250%250, 1+n%254) // the hosts of the round before are long gone
 }
 
 // server is one scheduler server, which may be killed and started again.
@@ -245,7 +245,7 @@ func (c *cluster) policy(pool string) {
 		c.h.t.Fatal(err)
 	}
 	file := c.h.write("policy.yaml", strings.ReplaceAll(string(text), "{pool}", pool))
-	c.cli().must("", "policy", "apply", "--yes", "-f", file)
+	c.cli().apply(file)
 }
 
 // pool starts a practice pool and returns its address.

@@ -135,9 +135,7 @@ func TestSlurmOptionsHaveTheirEffect(t *testing.T) {
 
 // A person's word about a job: hold, release, requeue; and what --no-requeue
 // makes of the last.
-func TestSlurmHoldReleaseRequeue(t *testing.T) {
-	t.Parallel()
-	s := newSlurmSite(t, 1)
+func (s *slurmSite) holdReleaseRequeue(t *testing.T) {
 	works := func(args ...string) {
 		t.Helper()
 		if a := s.tool("scontrol", args...); a.code != 0 {

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -58,7 +59,7 @@ const stub = "#!/bin/sh\necho \"stub ${0##*/} proc=$SLURM_PROCID/$SLURM_NTASKS n
 func newSlurmSite(t *testing.T, nodes int) *slurmSite {
 	h := newHome(t)
 	c := lone(h)
-	c.cli().must("", "policy", "apply", "--yes", "-f", h.write("policy.yaml", slurmPolicy))
+	c.cli().apply(h.write("policy.yaml", slurmPolicy))
 	for i := range nodes {
 		c.agent(fmt.Sprintf("n%02d", i+1), "4xV100")
 	}
@@ -85,9 +86,18 @@ func newSlurmSite(t *testing.T, nodes int) *slurmSite {
 // those of Slurm: whether the machine has any is not what is tested.
 func (s *slurmSite) withoutSlurm(t *testing.T) {
 	t.Helper()
-	dir := s.h.path("programs")
-	if err := os.Mkdir(dir, 0o755); err != nil {
+	dir, err := programsButSlurm()
+	if err != nil {
 		t.Fatal(err)
+	}
+	s.h.write(".bash_profile", "PATH="+dir+"\n")
+}
+
+// programsButSlurm is a directory of links that all sites share.
+var programsButSlurm = sync.OnceValues(func() (string, error) {
+	dir := filepath.Join(filepath.Dir(binary), "programs")
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		return "", err
 	}
 	for _, from := range []string{"/usr/local/bin", "/usr/bin", "/bin"} {
 		entries, _ := os.ReadDir(from)
@@ -96,12 +106,12 @@ func (s *slurmSite) withoutSlurm(t *testing.T) {
 				continue
 			}
 			if err := os.Symlink(filepath.Join(from, e.Name()), filepath.Join(dir, e.Name())); err != nil && !os.IsExist(err) {
-				t.Fatal(err)
+				return "", err
 			}
 		}
 	}
-	s.h.write(".bash_profile", "PATH="+dir+"\n")
-}
+	return dir, nil
+})
 
 // tool runs one of Slurm's commands as a user does.
 func (s *slurmSite) tool(name string, args ...string) answer {

@@ -17,7 +17,7 @@ func TestWorkWithARunningJob(t *testing.T) {
 	t.Parallel()
 	h := newHome(t)
 	c := trio(h)
-	c.cli().must("", "policy", "apply", "--yes", "-f", h.write("policy.yaml", slurmPolicy))
+	c.cli().apply(h.write("policy.yaml", slurmPolicy))
 	var agent *process
 	for _, n := range []string{"n01", "n02"} {
 		agent = c.agent(n, "2xV100")
