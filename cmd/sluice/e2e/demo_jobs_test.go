@@ -56,7 +56,8 @@ func tariff(price string) string {
 }
 
 // steadyCoins replaces the demo's hashprices, which move every 45 s: a move between a plan and
-// its outcome would part the two.
+// its outcome would part the two. KAS leads clearly, as a device keeps a coin that pays nearly
+// as well, and a plan counts with the best one.
 const steadyCoins = `kind: Feed
 name: btc-hashprice
 sources: [{value: 0.056}]
@@ -69,7 +70,7 @@ unit: USD/GH/day
 ---
 kind: Feed
 name: rvn-hashprice
-sources: [{value: 0.0145}]
+sources: [{value: 0.01}]
 unit: USD/MH/day
 `
 

@@ -43,6 +43,9 @@ func TestPageBehindAProxy(t *testing.T) {
 	for name, arguments := range programs {
 		exe, err := exec.LookPath(name)
 		if err != nil {
+			exe, err = exec.LookPath("/usr/sbin/" + name) // Debian leaves it off an ordinary user's PATH
+		}
+		if err != nil {
 			continue
 		}
 		tried++

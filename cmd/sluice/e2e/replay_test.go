@@ -97,13 +97,14 @@ func TestReplayOfGeneratedSeriesMovesDevices(t *testing.T) {
 	}
 	coin.WriteString("]\n")
 	csv, js := h.write("power.csv", power.String()), h.write("coin.json", coin.String())
-	d := startDemoIn(t, h, "--power", csv, "--region", "XB", "--hashprice", js+":btc", "--fx", "1.25", "--speed", "3600")
+	d := startDemoIn(t, h, "--power", csv, "--region", "XB", "--hashprice", js+":btc", "--fx", "1.25", "--speed", "3600",
+		"--nodes", shortOr("1", "4")) // each change of use starts a process
 	changes, low, high := d.moved(t, shortOr(0, 10*time.Second), 10)
 	for began := time.Now(); (low != -31_875 || high != 500_000) && time.Since(began) < patience*time.Minute; { // an hour passes in a second
 		n, l, h := d.moved(t, time.Second, 0)
 		changes, low, high = changes+n, min(low, l), max(high, h)
 	}
-	figure(t, "generated series at 3600 x: %d changes of use of 20 devices, energy %.4f to %.4f USD/kWh", changes, float64(low)/1e6, float64(high)/1e6)
+	figure(t, "generated series at 3600 x: %d changes of use of %d devices, energy %.4f to %.4f USD/kWh", changes, len(d.gpus()), float64(low)/1e6, float64(high)/1e6)
 	if low != -31_875 || high != 500_000 {
 		t.Errorf("energy prices from %d to %d", low, high)
 	}
