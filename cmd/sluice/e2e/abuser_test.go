@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -15,6 +16,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"google.golang.org/grpc"
@@ -131,12 +133,18 @@ func (a abused) guessed() abuseResult {
 // bombs sends what unpacks to a thousand times its size.
 func (a abused) bombs() (r abuseResult) {
 	packed := gigabyte()
-	for range 10 {
+	for resets := 0; r.All < 10; {
 		req := must(http.NewRequestWithContext(context.Background(), http.MethodPost, "http://"+a.HTTP+"/api/v1/jobs", bytes.NewReader(packed)))
 		req.Header.Set("Authorization", "Bearer "+a.Token)
 		req.Header.Set("Content-Encoding", "gzip")
-		resp := must(http.DefaultClient.Do(req))
-		resp.Body.Close()
+		resp, err := http.DefaultClient.Do(req)
+		// The server answers and hangs up before it reads the body. The reset may overtake the
+		// answer, and the request then goes again.
+		if resets < 10 && (errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)) {
+			resets++
+			continue
+		}
+		must(resp, err).Body.Close()
 		if r.All++; resp.StatusCode == http.StatusBadRequest || resp.StatusCode == http.StatusRequestEntityTooLarge || resp.StatusCode == http.StatusUnsupportedMediaType {
 			r.Refused++
 		}
