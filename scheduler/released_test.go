@@ -70,7 +70,10 @@ func releasedBackup(t *testing.T, release released.Release) *backup.File {
 // A server goes on from the data of the released program: jobs, orders, accounts and
 // tokens are there, and the history still proves them. It goes on with the commands of that
 // program, which could come back, until a person says otherwise.
-func TestReleasedDataOpens(t *testing.T) { released.Each(t, releasedDataOpens) }
+func TestReleasedDataOpens(t *testing.T) {
+	t.Parallel()
+	released.Each(t, releasedDataOpens)
+}
 
 func releasedDataOpens(t *testing.T, release released.Release) {
 	t.Parallel()
@@ -116,7 +119,10 @@ func releasedDataOpens(t *testing.T, release released.Release) {
 }
 
 // A backup that the released program took is restored.
-func TestReleasedBackupIsRestored(t *testing.T) { released.Each(t, releasedBackupIsRestored) }
+func TestReleasedBackupIsRestored(t *testing.T) {
+	t.Parallel()
+	released.Each(t, releasedBackupIsRestored)
+}
 
 func releasedBackupIsRestored(t *testing.T, release released.Release) {
 	t.Parallel()

@@ -86,9 +86,7 @@ func buildReleased(commit, program string) error {
 // released puts the released program into a home and returns its path.
 func (h *home) released(r released.Release) string {
 	h.t.Helper()
-	if testing.Short() {
-		h.t.Skip("make test-all builds the releases")
-	}
+	longOnly(h.t, "it builds a release")
 	from, err := releasedProgram(r.Commit)
 	if errors.As(err, new(missing)) {
 		h.t.Skipf("no released program: %v", err)
