@@ -110,19 +110,21 @@ func TestWatchdogReactsToEachFault(t *testing.T) {
 			s.l.send(private, nil, s.order(0, dir, "scripted", a, b), s.order(1, neighbour, "scripted", a, b))
 			s.l.await("started", "n1/0", 5)
 			s.l.await("started", "n1/1", 5)
-			until(t, "it is known to be well", func() bool {
+			until(t, "both are known to be well", func() bool {
 				s.l.mu.Lock()
 				defer s.l.mu.Unlock()
-				return s.l.samples["n1/0"].GetProcessHashrate() == 100_000
+				return s.l.samples["n1/0"].GetProcessHashrate() == 100_000 && s.l.samples["n1/1"].GetProcessHashrate() == 100_000
 			})
+			// A miner whose port another program took has been started twice by now.
+			own, others := len(startsOf(dir)), len(startsOf(neighbour))
 			say(t, dir, c.answer)
 			r := s.l.await("stopped", "n1/0", 5)
 			if !strings.Contains(r.Note, c.note) || r.Cause != "order" {
 				t.Errorf("stopped: %+v, want %q", r, c.note)
 			}
 			say(t, dir, wellAnswer)
-			until(t, "it is started anew", func() bool { return len(startsOf(dir)) >= 2 })
-			if got := startsOf(dir); got[0] != a || got[1] != c.next {
+			until(t, "it is started anew", func() bool { return len(startsOf(dir)) > own })
+			if got := startsOf(dir); got[0] != a || got[own] != c.next {
 				t.Errorf("started for %v, want %s and then %s", got, a, c.next)
 			}
 			until(t, "its device says why", func() bool {
@@ -131,7 +133,7 @@ func TestWatchdogReactsToEachFault(t *testing.T) {
 				d := s.l.devices["n1/0"]
 				return d.GetCode() == c.code && strings.Contains(d.GetNote(), c.note)
 			})
-			if _, told := s.l.told("stopped", "n1/1", 5); told || len(startsOf(neighbour)) != 1 {
+			if _, told := s.l.told("stopped", "n1/1", 5); told || len(startsOf(neighbour)) != others {
 				t.Error("its neighbour was stopped, too")
 			}
 		})

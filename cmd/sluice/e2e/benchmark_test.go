@@ -3,6 +3,7 @@ package e2e
 import (
 	"strings"
 	"testing"
+	"time"
 )
 
 // frugalMiner is the practice miner on a quarter of a core.
@@ -31,8 +32,13 @@ func TestMinerBenchmark(t *testing.T) {
 	if testing.Short() { // the built-in entry takes nine tenths of a core
 		args = append(args, "-f", h.write("miner.yaml", frugalMiner))
 	}
+	began := time.Now()
 	cli{h: h}.json(&got, args...)
-	if got.Miner != "practice" || got.Algorithm != "sha256d" || got.Shares < 4 || got.Seconds < 9 || got.End != "precision" || got.Low <= 0 || got.Low >= got.Hashrate || got.High <= got.Hashrate || got.Watts != -1 ||
+	// Seconds counts from the last change of the rate, which a busy machine causes at any time.
+	if took := time.Since(began); took < 10*time.Second {
+		t.Errorf("it ended after %s, before the pool had settled", took)
+	}
+	if got.Miner != "practice" || got.Algorithm != "sha256d" || got.Shares < 4 || got.Seconds < 1 || got.End != "precision" || got.Low <= 0 || got.Low >= got.Hashrate || got.High <= got.Hashrate || got.Watts != -1 ||
 		got.HalfWidth <= 0 || got.HalfWidth > 600_000 {
 		t.Errorf("%+v", got)
 	}
