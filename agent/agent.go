@@ -160,29 +160,29 @@ type Agent struct {
 	ctx   context.Context // of Run
 	calls chan func()     // from other goroutines into the loop
 
-	desk    *reconcile.Desk
-	record  record        // what desk does not keep itself
-	dirty   bool          // record differs from the disk in something that can wait
-	failed  bool          // the newest save did not succeed
-	saved   time.Duration // CLOCK_BOOTTIME, of the newest save
-	savedIn time.Duration // how long it took
-	workers map[reconcile.RunID]*worker
-	session *session
-	samples samples
-	usage   usage
-	defying defiance
-	health  watched
-	bench   benchmarks
-	minders map[reconcile.RunID]*minder
-	lows    map[workload.DeviceID]int // times that a miner was started anew for doing too little
-	payouts payouts
-	pulls   []*pull
-	heat    heat
-	spread  atomic.Int64 // nanoseconds, of the newest welcome: see reconcile.BackOff
-	wg      sync.WaitGroup
-	starts  chan struct{} // bounds concurrent starts
-	ports   ports
-	boards  chan struct{} // the same of what the pilot runs, which costs no process
+	controller *reconcile.Controller
+	record     record        // what the controller does not keep itself
+	dirty      bool          // record differs from the disk in something that can wait
+	failed     bool          // the newest save did not succeed
+	saved      time.Duration // CLOCK_BOOTTIME, of the newest save
+	savedIn    time.Duration // how long it took
+	workers    map[reconcile.RunID]*worker
+	session    *session
+	samples    samples
+	usage      usage
+	defying    defiance
+	health     watched
+	bench      benchmarks
+	minders    map[reconcile.RunID]*minder
+	lows       map[workload.DeviceID]int // times that a miner was started anew for doing too little
+	payouts    payouts
+	pulls      []*pull
+	heat       heat
+	spread     atomic.Int64 // nanoseconds, of the newest welcome: see reconcile.BackOff
+	wg         sync.WaitGroup
+	starts     chan struct{} // bounds concurrent starts
+	ports      ports
+	boards     chan struct{} // the same of what the pilot runs, which costs no process
 	// clearing bounds how many run directories are removed at once.
 	clearing chan struct{}
 	drivers  map[string]string
@@ -254,7 +254,7 @@ func (a *Agent) open() error {
 	if plan != nil {
 		a.record.Payees, _ = a.record.Payees.judge(plan) // people are told with the first plan of a session
 	}
-	a.desk = reconcile.NewDesk(a.config.Node, a.boot, rec.Memory, plan)
+	a.controller = reconcile.NewController(a.config.Node, a.boot, rec.Memory, plan)
 	return nil
 }
 
@@ -306,7 +306,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		case <-heartbeat.C:
 			a.heartbeat()
 		case <-save.C:
-			if (a.dirty || a.desk.Dirty) && a.config.Boottime()-a.saved > patience*a.savedIn {
+			if (a.dirty || a.controller.Dirty) && a.config.Boottime()-a.saved > patience*a.savedIn {
 				a.save()
 			}
 		}
@@ -344,7 +344,7 @@ func (a *Agent) leave(cancel context.CancelFunc) error {
 	// Starts that were under way are abandoned with their context; calls into
 	// the loop give up on theirs.
 	a.wg.Wait()
-	if a.dirty || a.desk.Dirty {
+	if a.dirty || a.controller.Dirty {
 		a.save()
 	}
 	a.keepBenchmarks(true)

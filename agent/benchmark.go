@@ -125,7 +125,7 @@ func (a *Agent) addEnergy(list []workload.Sample) {
 
 // addWork takes what a miner says it has done since it was last asked.
 func (a *Agent) addWork(id reconcile.RunID, d workload.DeviceID, stats mining.Stats) {
-	run, ok := a.desk.State.Runs[id]
+	run, ok := a.controller.State.Runs[id]
 	dev, there := a.devices.Device(d)
 	now := a.config.Boottime()
 	if !ok || run.Mine == nil || !there || dev.Sim || stats.Work < 0 || stats.Accepted < 0 || now-run.Began < a.config.WarmUp {
@@ -227,7 +227,7 @@ func (a *Agent) dropOldest(uuid string) {
 // tellBenchmarks sends the figures that the leader does not have, or that have
 // moved by more than a quarter of their uncertainty.
 func (a *Agent) tellBenchmarks() {
-	if !a.desk.Up() {
+	if !a.controller.Up() {
 		return
 	}
 	if a.bench.session != a.session {

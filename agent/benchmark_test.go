@@ -39,7 +39,7 @@ func newBench(t *testing.T, dir string) *bench {
 	t.Cleanup(func() { b.a.Close() })
 	b.a.ctx = context.Background()
 	b.a.discover(context.Background())
-	b.a.desk.State.Runs = map[reconcile.RunID]reconcile.Run{"r1": {ID: "r1", Kind: workload.Mining, Phase: reconcile.RunRunning, Devices: []workload.DeviceID{"n1/0"},
+	b.a.controller.State.Runs = map[reconcile.RunID]reconcile.Run{"r1": {ID: "r1", Kind: workload.Mining, Phase: reconcile.RunRunning, Devices: []workload.DeviceID{"n1/0"},
 		Mine: &workload.MineOrder{Miner: "trex", Version: "1.2", Algorithm: "kawpow", PowerCap: 200, Command: []string{"trex", "--cclock", "100"}}}}
 	return b
 }
@@ -83,11 +83,11 @@ func TestBenchmarkFromAcceptedWork(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	// What it was set up with is part of what was measured.
-	run := b.a.desk.State.Runs["r1"]
+	run := b.a.controller.State.Runs["r1"]
 	order := *run.Mine
 	order.Command = []string{"trex", "--cclock", "200"}
 	run.Mine = &order
-	b.a.desk.State.Runs["r1"] = run
+	b.a.controller.State.Runs["r1"] = run
 	for range 4 {
 		b.minute(90, 300)
 	}

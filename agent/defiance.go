@@ -80,7 +80,7 @@ func (a *Agent) defied() map[workload.DeviceID]int64 {
 // rest tells drivers which devices are to rest by order: those that work by themselves
 // would go on for whoever set them to it last.
 func (a *Agent) rest() {
-	resting := a.desk.State.Resting(a.desk.Now(a.reading()))
+	resting := a.controller.State.Resting(a.controller.Now(a.reading()))
 	for _, d := range a.devices.Devices() {
 		a.devices.Rest(d.ID, resting[d.ID])
 	}

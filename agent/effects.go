@@ -28,7 +28,7 @@ import (
 // disk.
 func (a *Agent) apply(event reconcile.Event) {
 	a.catchUp()
-	a.execute(a.desk.Apply(event, a.reading()))
+	a.execute(a.controller.Apply(event, a.reading()))
 }
 
 func (a *Agent) execute(effects []reconcile.Effect) {
@@ -77,7 +77,7 @@ func (a *Agent) execute(effects []reconcile.Effect) {
 
 // save writes the record; failures are loud and harmless to what runs.
 func (a *Agent) save() bool {
-	a.record.Memory = a.desk.Memory
+	a.record.Memory = a.controller.Memory
 	began := a.config.Boottime()
 	defer func() { a.saved = a.config.Boottime(); a.savedIn = a.saved - began }()
 	if err := a.store.save(a.record); err != nil {
@@ -85,7 +85,7 @@ func (a *Agent) save() bool {
 		a.dirty, a.failed = true, true
 		return false
 	}
-	a.dirty, a.desk.Dirty, a.failed = false, false, false
+	a.dirty, a.controller.Dirty, a.failed = false, false, false
 	return true
 }
 
@@ -171,7 +171,7 @@ func (w *worker) start() {
 	w.ok = true
 	a.call(w.ctx, func() {
 		// It may have ended before this is read; then all of it has been told.
-		if _, known := a.desk.State.Runs[run.ID]; known {
+		if _, known := a.controller.State.Runs[run.ID]; known {
 			if a.workers[run.ID] == w { // else its end has freed the devices already
 				w.use(run)
 			}
@@ -373,10 +373,10 @@ func (a *Agent) ended(end runner.Ended) {
 		delete(a.samples.stats, d)
 	}
 	a.stuck(m.Run, end.Exit.Stuck) // told before the end: nothing new shall come here
-	run, known := a.desk.State.Runs[m.Run.ID]
+	run, known := a.controller.State.Runs[m.Run.ID]
 	if known && (run.Phase == reconcile.RunStarting || run.PID == 0) {
 		a.catchUp() // its start may have been noted just before
-		run, known = a.desk.State.Runs[m.Run.ID]
+		run, known = a.controller.State.Runs[m.Run.ID]
 	}
 	if !known {
 		a.release(end)

@@ -127,7 +127,7 @@ func (a *Agent) released(plan *workload.NodePlan) {
 
 // busy reports whether anything uses a device.
 func (a *Agent) busy(id workload.DeviceID) bool {
-	for _, run := range a.desk.State.Runs {
+	for _, run := range a.controller.State.Runs {
 		if slices.Contains(run.Devices, id) {
 			return true
 		}
@@ -284,7 +284,7 @@ func (a *Agent) findForeign(seen []tenants) {
 // roots are the processes that all of ours descend from.
 func (a *Agent) roots() map[int]bool {
 	out := map[int]bool{}
-	for _, run := range a.desk.State.Runs {
+	for _, run := range a.controller.State.Runs {
 		if run.Phase != reconcile.RunStarting && run.PID > 0 {
 			out[int(run.PID)] = true
 			if parent := parentOf(int(run.PID)); parent > 1 {

@@ -219,8 +219,8 @@ func TestHeatIsCutWithoutALeader(t *testing.T) {
 	runs := func() (n int, first bool) {
 		done := make(chan struct{})
 		a.call(t.Context(), func() {
-			_, first = a.desk.State.RunOn("n1/0")
-			n = len(a.desk.State.Runs)
+			_, first = a.controller.State.RunOn("n1/0")
+			n = len(a.controller.State.Runs)
 			close(done)
 		})
 		<-done

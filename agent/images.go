@@ -44,7 +44,7 @@ func (a *Agent) fetched(p *pull, err error) {
 	a.pulls = slices.DeleteFunc(a.pulls, func(o *pull) bool { return o == p })
 	for _, at := range p.attempts {
 		switch {
-		case errors.Is(err, context.Canceled) && a.desk.State.Awaits(at): // it came to be wanted again
+		case errors.Is(err, context.Canceled) && a.controller.State.Awaits(at): // it came to be wanted again
 			a.fetch(reconcile.Fetch{Attempt: at, Image: p.image})
 		case err != nil:
 			a.config.Log.Warn("image", "image", p.image, "error", err)
@@ -66,7 +66,7 @@ func faultOf(err error) string {
 // imagesInUse asks the loop which images must stay.
 func (a *Agent) imagesInUse(ctx context.Context) []string {
 	refs := make(chan []string, 1)
-	a.call(ctx, func() { refs <- a.desk.State.Images() })
+	a.call(ctx, func() { refs <- a.controller.State.Images() })
 	select {
 	case list := <-refs:
 		return append(list, a.runner.StepImages()...)
@@ -82,7 +82,7 @@ func (a *Agent) pulling() map[workload.AttemptID]workload.ImageProgress {
 	for _, p := range a.pulls {
 		wanted := false
 		for _, at := range p.attempts {
-			if a.desk.State.Awaits(at) {
+			if a.controller.State.Awaits(at) {
 				wanted = true
 				if progress := p.progress.Load(); progress != nil {
 					far[at] = *progress

@@ -83,7 +83,7 @@ func (a *Agent) minded(id reconcile.RunID, d workload.DeviceID, stats mining.Sta
 
 // miner is a mining run of this node, and its device.
 func (a *Agent) miner(id reconcile.RunID, d workload.DeviceID) (reconcile.Run, workload.Device, bool) {
-	run, ok := a.desk.State.Runs[id]
+	run, ok := a.controller.State.Runs[id]
 	dev, there := a.devices.Device(d)
 	return run, dev, ok && there && run.Mine != nil
 }

@@ -44,7 +44,7 @@ func (a *Agent) catchUp() {
 	}
 	now := a.noted
 	a.noted = noted{}
-	a.execute(a.desk.Apply(reconcile.Together(now.events), a.reading()))
+	a.execute(a.controller.Apply(reconcile.Together(now.events), a.reading()))
 	for _, then := range now.then {
 		then()
 	}

@@ -132,7 +132,7 @@ func (a *Agent) checkPayees(fresh []workload.Sample) {
 	if len(named) == 0 {
 		return
 	}
-	for id, run := range a.desk.State.Runs { // each has a device of its own: order does not matter
+	for id, run := range a.controller.State.Runs { // each has a device of its own: order does not matter
 		w := a.workers[id]
 		if run.Phase != reconcile.RunRunning || !steers(run) || w == nil || w.meta.Port == 0 {
 			continue

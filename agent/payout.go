@@ -65,8 +65,8 @@ func (a *Agent) checkPayouts(ctx context.Context) {
 			return
 		}
 		var checks []*payoutCheck
-		for _, id := range a.desk.State.RunIDs() {
-			run, dev, ok := a.miner(id, a.desk.State.Runs[id].Devices[0])
+		for _, id := range a.controller.State.RunIDs() {
+			run, dev, ok := a.miner(id, a.controller.State.Runs[id].Devices[0])
 			w := a.workers[id] // whose meta is complete once its run is there
 			if !ok || run.Phase != reconcile.RunRunning || run.PID <= 0 || w == nil || w.meta.Port == 0 {
 				continue

@@ -38,8 +38,8 @@ func (a *Agent) progressLoop(ctx context.Context) {
 		asked := make(chan []reconcile.Run, 1)
 		a.call(ctx, func() {
 			var runs []reconcile.Run
-			for _, id := range a.desk.State.RunIDs() {
-				if run := a.desk.State.Runs[id]; run.Kind == workload.Training && run.Phase != reconcile.RunStarting {
+			for _, id := range a.controller.State.RunIDs() {
+				if run := a.controller.State.Runs[id]; run.Kind == workload.Training && run.Phase != reconcile.RunStarting {
 					runs = append(runs, run)
 				}
 			}
@@ -65,14 +65,14 @@ func (a *Agent) progressLoop(ctx context.Context) {
 		}
 		a.call(ctx, func() {
 			a.progressed(heard)
-			a.usage.heard(used, a.desk.State.Runs)
+			a.usage.heard(used, a.controller.State.Runs)
 		})
 	}
 }
 
 // progressed tells the leader what has changed, to each new leader all of it.
 func (a *Agent) progressed(heard map[reconcile.RunID]*checkpoint.Progress) {
-	if !a.desk.Up() {
+	if !a.controller.Up() {
 		return
 	}
 	var report pb.Report
@@ -90,7 +90,7 @@ func (a *Agent) progressed(heard map[reconcile.RunID]*checkpoint.Progress) {
 	a.session.pulling = pulling
 	told := map[reconcile.RunID]*checkpoint.Progress{}
 	for id, p := range heard {
-		run, live := a.desk.State.Runs[id]
+		run, live := a.controller.State.Runs[id]
 		if !live {
 			continue
 		}

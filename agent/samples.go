@@ -157,7 +157,7 @@ func (a *Agent) sampleAll(ctx context.Context, all bool) {
 // filled up with figures of a moment ago.
 func (a *Agent) takeSamples(fresh []workload.Sample, tenants []tenants) {
 	a.addEnergy(fresh)
-	a.usage.watch(fresh, a.desk.State.Runs, a.config.Boottime())
+	a.usage.watch(fresh, a.controller.State.Runs, a.config.Boottime())
 	a.defying.take(fresh)
 	a.checkPayees(fresh)
 	a.rest()
@@ -190,7 +190,7 @@ func (a *Agent) yieldToHeat(fresh []workload.Sample) {
 // queueSamples joins what devices and miners say and has the next heartbeat carry
 // what changed.
 func (a *Agent) queueSamples(list []workload.Sample) {
-	if !a.desk.Up() {
+	if !a.controller.Up() {
 		return
 	}
 	now := a.config.Boottime()
@@ -257,8 +257,8 @@ func (a *Agent) pollLoop(ctx context.Context) {
 		case <-ticker.C:
 		}
 		a.call(ctx, func() {
-			for _, id := range a.desk.State.RunIDs() {
-				run, w := a.desk.State.Runs[id], a.workers[id]
+			for _, id := range a.controller.State.RunIDs() {
+				run, w := a.controller.State.Runs[id], a.workers[id]
 				if run.PID < 0 && (run.Devices[0].Slot()+round)%pilotedPolls != 0 {
 					continue
 				}
@@ -278,7 +278,7 @@ func (a *Agent) pollLoop(ctx context.Context) {
 
 // polled takes what a miner has said, or that it has said nothing.
 func (a *Agent) polled(id reconcile.RunID, d workload.DeviceID, stats mining.Stats, err error) {
-	if _, ok := a.desk.State.Runs[id]; !ok {
+	if _, ok := a.controller.State.Runs[id]; !ok {
 		return
 	}
 	a.minded(id, d, stats, err)

@@ -184,15 +184,15 @@ func (a *Agent) openSession(s *session) {
 	for _, d := range devices {
 		hello.Sim = hello.Sim && d.Sim
 	}
-	for _, id := range a.desk.State.RunIDs() {
-		if run := a.desk.State.Runs[id]; run.Phase != reconcile.RunStarting {
+	for _, id := range a.controller.State.RunIDs() {
+		if run := a.controller.State.Runs[id]; run.Phase != reconcile.RunStarting {
 			hello.Running = append(hello.Running, wire.RunToProto(run))
 		}
 	}
 	hello.Processors, hello.Memory = machine(hello.Sim, len(devices))
 	hello.Drivers = wire.DriversToProto(a.health.drivers)
 	a.health.remember(devices)
-	a.desk.Open(a.config.Boottime())
+	a.controller.Open(a.config.Boottime())
 	a.send(&pb.AgentMessage{Body: &pb.AgentMessage_Hello{Hello: hello}})
 	a.heartbeat()
 }
@@ -222,7 +222,7 @@ func (a *Agent) dropSession() {
 	}
 	a.session.cancel()
 	a.session = nil
-	a.desk.Close()
+	a.controller.Close()
 	a.samples.sent, a.samples.waiting = nil, nil // the next leader has seen none of them
 	a.usage.retell()
 }
@@ -248,7 +248,7 @@ func (a *Agent) heartbeat() {
 	if a.session == nil {
 		return
 	}
-	seq, ok := a.desk.Beat(a.config.Boottime(), a.config.Silence)
+	seq, ok := a.controller.Beat(a.config.Boottime(), a.config.Silence)
 	if !ok {
 		a.config.Log.Warn("the server is silent; starting over")
 		a.dropSession()
@@ -263,7 +263,7 @@ func (a *Agent) receive(s *session, m *pb.ServerMessage) {
 		return
 	}
 	a.catchUp()
-	a.desk.Heard(a.config.Boottime())
+	a.controller.Heard(a.config.Boottime())
 	switch body := m.GetBody().(type) {
 	case *pb.ServerMessage_Welcome:
 		a.welcomed(body.Welcome)
@@ -272,7 +272,7 @@ func (a *Agent) receive(s *session, m *pb.ServerMessage) {
 	case *pb.ServerMessage_Heartbeat:
 		a.acknowledged(s, body.Heartbeat)
 	case *pb.ServerMessage_Event:
-		a.desk.Taken(body.Event.GetSeq())
+		a.controller.Taken(body.Event.GetSeq())
 	case *pb.ServerMessage_Log:
 		a.tail(s, body.Log)
 	case *pb.ServerMessage_Visit:
@@ -281,7 +281,7 @@ func (a *Agent) receive(s *session, m *pb.ServerMessage) {
 }
 
 func (a *Agent) welcomed(w *pb.Welcome) {
-	if a.desk.Welcomed(w.GetLastSeq(), workload.Instant(w.GetMarketMs()), workload.Instant(w.GetWallMs()), w.GetMarketSpeed(), a.reading()) {
+	if a.controller.Welcomed(w.GetLastSeq(), workload.Instant(w.GetMarketMs()), workload.Instant(w.GetWallMs()), w.GetMarketSpeed(), a.reading()) {
 		a.save()
 	}
 	a.config.Log.Info("session", "server", w.GetServer())
@@ -296,10 +296,10 @@ func (a *Agent) planned(signed *pb.SignedPlan) {
 	known, barred := a.record.Payees.judge(plan)
 	body, signature := a.record.PlanBody, a.record.PlanSignature
 	a.record.PlanBody, a.record.PlanSignature = signed.GetBody(), signed.GetSignature()
-	effects, ok := a.desk.Planned(plan, a.reading())
+	effects, ok := a.controller.Planned(plan, a.reading())
 	if !ok {
 		a.record.PlanBody, a.record.PlanSignature = body, signature
-		a.config.Log.Warn("plan refused", "serial", plan.Serial, "obeyed", a.desk.State.Serial, "expires", plan.ExpiresAt)
+		a.config.Log.Warn("plan refused", "serial", plan.Serial, "obeyed", a.controller.State.Serial, "expires", plan.ExpiresAt)
 		return
 	}
 	if known.Key != a.record.Payees.Key {
@@ -320,7 +320,7 @@ func (a *Agent) acknowledged(s *session, ack *pb.HeartbeatAck) {
 	if wanted := ack.GetTrusts(); len(wanted) > 0 && a.config.Trusts != nil {
 		s.trusts = a.config.Trusts(wanted)
 	}
-	a.execute(a.desk.Acked(ack.GetSeq(), workload.Instant(ack.GetMarketMs()), workload.Instant(ack.GetWallMs()), a.reading()))
+	a.execute(a.controller.Acked(ack.GetSeq(), workload.Instant(ack.GetMarketMs()), workload.Instant(ack.GetWallMs()), a.reading()))
 }
 
 // pump sends the reports that are due; half of the queue stays for the rest.
@@ -329,7 +329,7 @@ func (a *Agent) pump() {
 	if s == nil {
 		return
 	}
-	for _, r := range a.desk.Post(cap(s.out)/2 - len(s.out)) {
+	for _, r := range a.controller.Post(cap(s.out)/2 - len(s.out)) {
 		a.send(&pb.AgentMessage{Body: &pb.AgentMessage_Event{Event: wire.ReportToProto(r)}})
 	}
 }

@@ -137,7 +137,7 @@ func TestWhatEndsAtOnceLeavesItsDeviceParked(t *testing.T) {
 
 // endsMeanwhile keeps the agent's loop until what is being started has ended.
 func endsMeanwhile(a *Agent) bool {
-	for id, r := range a.desk.State.Runs {
+	for id, r := range a.controller.State.Runs {
 		if r.PID != 0 {
 			continue
 		}

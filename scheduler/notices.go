@@ -23,7 +23,7 @@ func (s *Server) notify(ctx context.Context) error {
 		return nil
 	}
 	sender := notify.Sender{Cluster: s.trust.Cluster, Page: s.conf.Notify.Page}
-	desks, busy := make([]notify.Desk, len(s.conf.Notify.To)), make([]bool, len(s.conf.Notify.To))
+	desks, busy := make([]notify.Outbox, len(s.conf.Notify.To)), make([]bool, len(s.conf.Notify.To))
 	for i, r := range s.conf.Notify.To {
 		desks[i].Route = r
 	}

@@ -2,7 +2,7 @@
 // chats. What belongs together is told together, and nobody is told more often than they
 // asked for.
 //
-// Desk decides when who is told what, as a function of what came in and of the time. Sender
+// Outbox decides when who is told what, as a function of what came in and of the time. Sender
 // carries it out.
 package notify
 

@@ -61,9 +61,9 @@ to:
 }
 
 // A hall that fails fails in hundreds of devices: who is told gets one message.
-func TestDesk(t *testing.T) {
+func TestOutbox(t *testing.T) {
 	start := time.Unix(1_800_000_000, 0)
-	d := Desk{Route: Route{About: []About{Critical, Warning}, Every: 5 * time.Minute}}
+	d := Outbox{Route: Route{About: []About{Critical, Warning}, Every: 5 * time.Minute}}
 	add := func(key string, about About, over bool, at time.Duration) {
 		d.Add(Notice{Key: key, About: about, Over: over}, start.Add(at))
 	}

@@ -39,7 +39,7 @@ type node struct {
 	// Of the agent process.
 	instance int // 0: none yet
 	up       bool
-	desk     *reconcile.Desk
+	desk     *reconcile.Controller
 	plan     *workload.NodePlan // what the agent believes is on disk
 	link     *link
 	backOff  reconcile.BackOff
@@ -88,7 +88,7 @@ func (n *node) begin() {
 	n.instance++
 	n.up, n.plan, n.backOff, n.knows = true, n.disk.plan, reconcile.BackOff{}, 0
 	boot := n.read().BootID
-	n.desk = reconcile.NewDesk(n.id, boot, n.disk.memory, n.disk.plan)
+	n.desk = reconcile.NewController(n.id, boot, n.disk.memory, n.disk.plan)
 	e := reconcile.Restarted{Boot: boot, Ended: slices.Clone(n.ends)}
 	for _, id := range sorted(n.procs) {
 		p := n.procs[id]

@@ -17,14 +17,14 @@ type Memory struct {
 	Clock   Clock    `json:"market,omitzero"`
 }
 
-// Desk is the agent's side of the conversation with its leader: journal, session
+// Controller is the agent's side of the conversation with its leader: journal, session
 // and clocks around the reconciler. It is a function of its arguments alone. The
 // agent gives it real messages, disks and clocks, scheduler/sim drawn ones.
 //
-// A Desk belongs to one agent process. Effects that it returns are to be executed
+// A Controller belongs to one agent process. Effects that it returns are to be executed
 // in order; when a Persist cannot be, what follows it must not be, except that leases
 // are cut short.
-type Desk struct {
+type Controller struct {
 	Memory
 	State State
 	// Dirty: Memory differs from the disk in something that can wait a second.
@@ -46,53 +46,53 @@ type Session struct {
 	sent   map[uint64]time.Duration // heartbeats that were not acknowledged
 }
 
-// NewDesk is the desk of an agent process that has just begun. plan is the newest
+// NewController serves an agent process that has just begun. plan is the newest
 // plan obeyed before, or nil. Restarted must be its first event.
-func NewDesk(node workload.NodeID, boot workload.BootID, memory Memory, plan *workload.NodePlan) *Desk {
+func NewController(node workload.NodeID, boot workload.BootID, memory Memory, plan *workload.NodePlan) *Controller {
 	memory.Journal = slices.Clone(memory.Journal)
-	return &Desk{Memory: memory, State: New(node, memory.Durable, plan), boot: boot, loaded: memory.Durable.Seq}
+	return &Controller{Memory: memory, State: New(node, memory.Durable, plan), boot: boot, loaded: memory.Durable.Seq}
 }
 
 // Now of all clocks.
-func (d *Desk) Now(r Reading) Now { return d.Clock.now(r) }
+func (c *Controller) Now(r Reading) Now { return c.Clock.now(r) }
 
 // Apply steps the reconciler and keeps what it reports.
-func (d *Desk) Apply(e Event, r Reading) []Effect {
-	if clock := d.Clock.carried(r); clock != d.Clock {
-		d.Clock, d.Dirty = clock, true
+func (c *Controller) Apply(e Event, r Reading) []Effect {
+	if clock := c.Clock.carried(r); clock != c.Clock {
+		c.Clock, c.Dirty = clock, true
 	}
-	if clock, set := d.Clock.follow(r); set {
-		d.Clock, d.Dirty = clock, true
+	if clock, set := c.Clock.follow(r); set {
+		c.Clock, c.Dirty = clock, true
 	}
 	var effects []Effect
-	d.State, effects = Step(d.State, e, d.Now(r))
+	c.State, effects = Step(c.State, e, c.Now(r))
 	for _, e := range effects {
 		switch e := e.(type) {
 		case Persist:
-			d.Durable = e.Durable
+			c.Durable = e.Durable
 		case Emit:
-			d.Journal = trim(append(d.Journal, e.Report))
+			c.Journal = trim(append(c.Journal, e.Report))
 		}
 	}
 	return effects
 }
 
 // Open begins a session: Hello is about to be sent.
-func (d *Desk) Open(boot time.Duration) *Session {
-	d.session = &Session{Hello: boot, heard: boot, sent: map[uint64]time.Duration{}}
-	return d.session
+func (c *Controller) Open(boot time.Duration) *Session {
+	c.session = &Session{Hello: boot, heard: boot, sent: map[uint64]time.Duration{}}
+	return c.session
 }
 
 // Close ends the session.
-func (d *Desk) Close() { d.session = nil }
+func (c *Controller) Close() { c.session = nil }
 
 // Up reports whether a leader has welcomed this agent and may be spoken to.
-func (d *Desk) Up() bool { return d.session != nil && d.session.up }
+func (c *Controller) Up() bool { return c.session != nil && c.session.up }
 
 // Beat numbers the next heartbeat. It reports false, and nothing is to be sent,
 // when the leader has said nothing for longer than silence: the session is over.
-func (d *Desk) Beat(boot, silence time.Duration) (seq uint64, ok bool) {
-	s := d.session
+func (c *Controller) Beat(boot, silence time.Duration) (seq uint64, ok bool) {
+	s := c.session
 	if boot-s.heard > silence {
 		return 0, false
 	}
@@ -103,18 +103,18 @@ func (d *Desk) Beat(boot, silence time.Duration) (seq uint64, ok bool) {
 }
 
 // Heard notes that a message of the session's leader has come.
-func (d *Desk) Heard(boot time.Duration) { d.session.heard = boot }
+func (c *Controller) Heard(boot time.Duration) { c.session.heard = boot }
 
 // Welcomed takes the leader's welcome: its clocks, and the newest report that it
 // knows of this node. It reports whether the numbers of reports have changed, so
 // that Memory must be on disk before more is sent.
-func (d *Desk) Welcomed(last uint64, market, real workload.Instant, speed int64, r Reading) (renumbered bool) {
+func (c *Controller) Welcomed(last uint64, market, real workload.Instant, speed int64, r Reading) (renumbered bool) {
 	// The leader spoke at some time since Hello; a message may have lain about for
 	// long while this process was stopped.
-	d.Clock, d.Dirty = word(r, d.session.Hello, market, real, speed), true
-	renumbered = d.renumber(last)
-	d.Taken(last)
-	d.session.up = true
+	c.Clock, c.Dirty = word(r, c.session.Hello, market, real, speed), true
+	renumbered = c.renumber(last)
+	c.Taken(last)
+	c.session.up = true
 	return renumbered
 }
 
@@ -122,60 +122,60 @@ func (d *Desk) Welcomed(last uint64, market, real workload.Instant, speed int64,
 // seen. It knows later ones than the disk held when this process began if that
 // was older than what had been sent: a save that failed, or a previous
 // generation. Reports under those numbers would be taken for repeats.
-func (d *Desk) renumber(last uint64) bool {
-	from := d.loaded
-	d.loaded = math.MaxUint64 // from here on the leader knows only what we sent
+func (c *Controller) renumber(last uint64) bool {
+	from := c.loaded
+	c.loaded = math.MaxUint64 // from here on the leader knows only what we sent
 	if last <= from {
 		return false
 	}
-	d.Journal = slices.Clone(d.Journal)
-	for i := range d.Journal {
-		if r := &d.Journal[i]; r.Seq > from {
+	c.Journal = slices.Clone(c.Journal)
+	for i := range c.Journal {
+		if r := &c.Journal[i]; r.Seq > from {
 			r.Seq += last - from
 		}
 	}
-	d.State.Seq += last - from
-	d.Durable.Seq = d.State.Seq
+	c.State.Seq += last - from
+	c.Durable.Seq = c.State.Seq
 	return true
 }
 
 // Planned obeys a plan whose signature has been verified. It returns nil, and
 // false, for one that is older than the plan in force or has expired.
-func (d *Desk) Planned(p *workload.NodePlan, r Reading) ([]Effect, bool) {
-	if p.Serial < d.State.Serial || d.Now(r).Real >= p.ExpiresAt {
+func (c *Controller) Planned(p *workload.NodePlan, r Reading) ([]Effect, bool) {
+	if p.Serial < c.State.Serial || c.Now(r).Real >= p.ExpiresAt {
 		return nil, false
 	}
-	d.session.obeyed = true
+	c.session.obeyed = true
 	// The leader had certainly seen our Hello when it sent the plan.
-	return d.Apply(PlanReceived{Plan: p, Heard: d.session.Hello}, r), true
+	return c.Apply(PlanReceived{Plan: p, Heard: c.session.Hello}, r), true
 }
 
 // Acked takes the acknowledgement of a heartbeat, with the leader's clocks where
 // it told them. One that is unknown, or of a session without a plan of its own,
 // gives no lease new life: this leader may have overtaken the plan of before.
-func (d *Desk) Acked(seq uint64, market, real workload.Instant, r Reading) []Effect {
-	at, ok := d.session.sent[seq]
+func (c *Controller) Acked(seq uint64, market, real workload.Instant, r Reading) []Effect {
+	at, ok := c.session.sent[seq]
 	if !ok {
 		return nil
 	}
-	delete(d.session.sent, seq)
+	delete(c.session.sent, seq)
 	if market != 0 {
-		d.Clock = d.Clock.surer(word(r, at, market, real, d.Clock.Speed), r)
+		c.Clock = c.Clock.surer(word(r, at, market, real, c.Clock.Speed), r)
 	}
-	if !d.session.obeyed {
+	if !c.session.obeyed {
 		return nil
 	}
-	return d.Apply(HeartbeatAcked{SentAt: at}, r)
+	return c.Apply(HeartbeatAcked{SentAt: at}, r)
 }
 
 // Taken forgets reports that the leader has committed.
-func (d *Desk) Taken(through uint64) {
+func (c *Controller) Taken(through uint64) {
 	n := 0
-	for n < len(d.Journal) && d.Journal[n].Seq <= through {
+	for n < len(c.Journal) && c.Journal[n].Seq <= through {
 		n++
 	}
 	if n > 0 {
-		d.Journal, d.Dirty = slices.Clone(d.Journal[n:]), true
+		c.Journal, c.Dirty = slices.Clone(c.Journal[n:]), true
 	}
 }
 
@@ -185,14 +185,14 @@ const window = 64
 // Post returns the reports to send now: those of the window that were not sent in
 // this session, at most limit. It does not wait for a disk that takes no writes:
 // what is told twice changes nothing, and what is not told keeps devices idle.
-func (d *Desk) Post(limit int) []Report {
-	if !d.Up() {
+func (c *Controller) Post(limit int) []Report {
+	if !c.Up() {
 		return nil
 	}
 	var out []Report
-	for _, r := range d.Journal[:min(len(d.Journal), window)] {
-		if r.Seq > d.session.posted && len(out) < limit {
-			d.session.posted = r.Seq
+	for _, r := range c.Journal[:min(len(c.Journal), window)] {
+		if r.Seq > c.session.posted && len(out) < limit {
+			c.session.posted = r.Seq
 			out = append(out, r)
 		}
 	}

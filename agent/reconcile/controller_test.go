@@ -22,7 +22,7 @@ func TestTrimKeepsWhatIsToldOnce(t *testing.T) {
 // A state file that is older than what was sent by one report: the first report
 // of the next process must not bear the number that the leader has seen.
 func TestOlderMemoryDoesNotRepeatNumbers(t *testing.T) {
-	d := NewDesk(node, "b1", Memory{Durable: Durable{Seq: 5}, Journal: []Report{{Seq: 5}}}, nil)
+	d := NewController(node, "b1", Memory{Durable: Durable{Seq: 5}, Journal: []Report{{Seq: 5}}}, nil)
 	d.State.Seq = 6
 	d.Journal = append(d.Journal, Report{Seq: 6, Kind: "exited"})
 	welcome := func(last uint64) bool {
@@ -43,7 +43,7 @@ func TestOlderMemoryDoesNotRepeatNumbers(t *testing.T) {
 // What was sent in a session is sent again only in the next one, a window at a
 // time, until the leader has taken it.
 func TestReportsArePostedOncePerSession(t *testing.T) {
-	d := NewDesk(node, "b1", Memory{}, nil)
+	d := NewController(node, "b1", Memory{}, nil)
 	for i := range window + 10 {
 		d.Journal = append(d.Journal, Report{Seq: uint64(i + 1)})
 	}
@@ -121,7 +121,7 @@ func TestClockSetAfterABoot(t *testing.T) {
 	r := Reading{BootID: "b1", Boot: time.Hour, Wall: 100_000_000}
 	memory := Memory{Clock: word(r, r.Boot, 5_000_000, 7_000_000, 1)}
 	r = Reading{BootID: "b2", Boot: time.Minute, Wall: 100_060_000}
-	d := NewDesk(node, "b2", memory, nil)
+	d := NewController(node, "b2", memory, nil)
 	d.Apply(Restarted{Boot: "b2"}, r)
 	before := d.Now(r)
 	if before.Market > 5_060_000 || before.Market+before.Late < 5_060_000 || before.Real < 7_060_000 {
@@ -133,7 +133,7 @@ func TestClockSetAfterABoot(t *testing.T) {
 		t.Errorf("after it was set: %+v", now)
 	}
 	// One that had gone back is not believed later either.
-	d = NewDesk(node, "b3", d.Memory, nil)
+	d = NewController(node, "b3", d.Memory, nil)
 	r = Reading{BootID: "b3", Boot: time.Minute, Wall: 5}
 	d.Apply(Restarted{Boot: "b3"}, r)
 	r.Wall = 300_000_000
@@ -146,7 +146,7 @@ func TestClockSetAfterABoot(t *testing.T) {
 // A plan ends by the leader's clock, whatever the node's shows.
 func TestExpiryIgnoresTheNodesRealClock(t *testing.T) {
 	r := Reading{BootID: "b1", Boot: time.Hour, Wall: 1_000_000}
-	d := NewDesk(node, "b1", Memory{}, nil)
+	d := NewController(node, "b1", Memory{}, nil)
 	d.Apply(Restarted{Boot: "b1"}, r)
 	d.Open(r.Boot)
 	d.Welcomed(0, 5_000_000, 50_000_000, 1, r)
