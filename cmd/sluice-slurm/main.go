@@ -15,9 +15,9 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/sluice-project/sluice/cmd/sluice/front"
 	"github.com/sluice-project/sluice/cmd/sluice/jobproc"
 	"github.com/sluice-project/sluice/cmd/sluice/release"
+	"github.com/sluice-project/sluice/cmd/sluice/slurmtools"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -40,9 +40,9 @@ func main() {
 		}
 	}
 	name := filepath.Base(args[0])
-	if front.Has(name) {
+	if slurmtools.Has(name) {
 		debug.SetGCPercent(400) // most tools end before there is garbage worth collecting
-		os.Exit(front.Process(release.Version(version), pin, name, args[1:]))
+		os.Exit(slurmtools.Process(release.Version(version), pin, name, args[1:]))
 	}
 	err := whole(name, args)
 	fmt.Fprintf(os.Stderr, "%s: error: %v\n", name, err)

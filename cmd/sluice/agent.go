@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/nvml"
 	"github.com/sluice-project/sluice/agent/device/serial"
 	"github.com/sluice-project/sluice/agent/device/sim"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/payout"
@@ -50,7 +51,7 @@ func agentVerb(a *app) *cobra.Command {
 			conf.HotGPU, conf.HotASIC = limitOf(hotGPU), limitOf(hotASIC)
 			if conf.PayoutKey != "" && conf.PayoutKey != agent.NoPayoutKey {
 				if err := payout.CheckKey(conf.PayoutKey); err != nil {
-					return &exit{exitUsage, workload.Errorf(workload.Invalid, "--payout-key: %w", err).Hint("%s", workload.NextOf(err))}
+					return &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "--payout-key: %w", err).Hint("%s", workload.NextOf(err))}
 				}
 			}
 			ports, err := parsePorts(serialPorts)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 )
 
 // agentPilot does what "sluice agent steer" does, for all ASICs of an agent in one
@@ -49,7 +50,7 @@ func steerOne(life, asked context.Context, spec shim.Spec, log io.Writer) int {
 		err = s.Within(life, asked)
 	}
 	a.report(err)
-	return codeOf(err)
+	return cli.CodeOf(err)
 }
 
 // valueIn is what an environment says of a variable.

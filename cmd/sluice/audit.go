@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
@@ -207,7 +208,7 @@ func auditVerifyVerb(a *app) *cobra.Command {
 				return err
 			}
 			if !v.GetOk() {
-				return &exit{exitFailed, errors.New("the history is not what it was: " + v.GetText())}
+				return &cli.Exit{Code: cli.ExitFailed, Err: errors.New("the history is not what it was: " + v.GetText())}
 			}
 			return nil
 		},
@@ -222,7 +223,7 @@ const maxHead = 64 << 10
 func readHead(file string) (*sluicev1.AuditHead, error) {
 	f, err := os.Open(file)
 	if err != nil {
-		return nil, &exit{exitUsage, workload.Errorf(workload.Invalid, "--head: %w", err)}
+		return nil, &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "--head: %w", err)}
 	}
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, maxHead))

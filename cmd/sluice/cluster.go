@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -66,7 +67,7 @@ func clusterStatusVerb(a *app) *cobra.Command {
 				_ = memberList(a).show(a, m.GetMembers())
 			})
 			if err == nil && m.GetLeader() == "" {
-				return &exit{code: exitUnreachable}
+				return &cli.Exit{Code: cli.ExitUnreachable}
 			}
 			return err
 		},

@@ -15,6 +15,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/scheduler"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
@@ -160,7 +161,7 @@ func (a *app) ask(ctx context.Context, in *bufio.Reader, q question) (string, er
 		return "", ctx.Err()
 	case t := <-got:
 		if t.err != nil && t.line == "" {
-			return "", &exit{exitFailed, workload.Errorf(workload.Invalid, "nothing was changed: the questions were not answered to their end")}
+			return "", &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "nothing was changed: the questions were not answered to their end")}
 		}
 		return strings.TrimSpace(t.line), nil
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/scheduler"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/workload"
@@ -75,7 +76,7 @@ func TestInitWritesWhatTheUnitsRead(t *testing.T) {
 		}
 	}
 	before := read(t, root, serverSettings)
-	if _, _, err := setUp(t, root, "", false); codeOf(err) != exitConflict || read(t, root, serverSettings) != before {
+	if _, _, err := setUp(t, root, "", false); cli.CodeOf(err) != cli.ExitConflict || read(t, root, serverSettings) != before {
 		t.Errorf("a second time: %v", err)
 	}
 }
@@ -124,7 +125,7 @@ func TestInitTakesAFile(t *testing.T) {
 			if err != nil || !strings.Contains(out, "sluice cluster join s2 ") || !strings.Contains(out, " --etcd https://10.0.0.9:2379") {
 				t.Errorf("%v\n%s", err, out)
 			}
-		case codeOf(err) != exitUsage || !strings.Contains(err.Error()+workload.NextOf(err), says):
+		case cli.CodeOf(err) != cli.ExitUsage || !strings.Contains(err.Error()+workload.NextOf(err), says):
 			t.Errorf("%q: %v (%s)", text, err, workload.NextOf(err))
 		case len(left) > 0:
 			t.Errorf("%q leaves %v", text, left)
@@ -144,7 +145,7 @@ func TestInitKeepsWhatIsThere(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, _, err := setUp(t, root, "", false, "--servers", "a,b,c"); codeOf(err) != exitConflict || !strings.Contains(err.Error(), "ETCD_NAME") {
+	if _, _, err := setUp(t, root, "", false, "--servers", "a,b,c"); cli.CodeOf(err) != cli.ExitConflict || !strings.Contains(err.Error(), "ETCD_NAME") {
 		t.Errorf("an etcd that is used: %v", err)
 	}
 	if _, err := os.Stat(filepath.Join(root, serverData, "ca")); err == nil || read(t, root, serverSettings) != files[serverSettings] {
@@ -169,7 +170,7 @@ func TestSeats(t *testing.T) {
 		}
 	}
 	for _, bad := range []string{"", "a,,b", "a b", "a:7070", "a,a", "https://a"} {
-		if got, err := seats(strings.Split(bad, ",")); codeOf(err) != exitUsage {
+		if got, err := seats(strings.Split(bad, ",")); cli.CodeOf(err) != cli.ExitUsage {
 			t.Errorf("%q: %v, %v", bad, got, err)
 		}
 	}
@@ -195,7 +196,7 @@ func TestNodeJoin(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	j.site = "other"
-	if err := j.node(a); codeOf(err) != exitConflict {
+	if err := j.node(a); cli.CodeOf(err) != cli.ExitConflict {
 		t.Errorf("another site: %v", err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -91,7 +92,7 @@ func (a *app) writeTo(file string, fill func(io.Writer) error) error {
 	}
 	f, err := os.CreateTemp(filepath.Dir(file), ".sluice-*")
 	if err != nil {
-		return &exit{exitFailed, workload.Errorf(workload.Invalid, "%w", err)}
+		return &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "%w", err)}
 	}
 	defer os.Remove(f.Name())
 	w := bufio.NewWriter(f)
@@ -109,7 +110,7 @@ func (a *app) writeTo(file string, fill func(io.Writer) error) error {
 		err = os.Rename(f.Name(), file)
 	}
 	if err != nil {
-		return &exit{exitFailed, workload.Errorf(workload.Invalid, "%s: %w", file, err)}
+		return &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "%s: %w", file, err)}
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/decide/solve"
 )
@@ -128,7 +129,7 @@ func TestVerifyRefusesEachChangedLeaf(t *testing.T) {
 		"searched": searched(), "targets": cut(solve.Generate(60, 8, solve.ShapeHardAI, 4)), "coins": cut(solve.Generate(60, 6, solve.ShapeTightCoin, 1)),
 	} {
 		write(problem, p)
-		if code, errs := quietly("solve", "--in", problem, "--out", result); code != exitOK {
+		if code, errs := quietly("solve", "--in", problem, "--out", result); code != cli.ExitOK {
 			t.Fatalf("%s: solve ends with %d: %s", name, code, errs)
 		}
 		raw, err := os.ReadFile(result)
@@ -156,13 +157,13 @@ func TestVerifyRefusesEachChangedLeaf(t *testing.T) {
 			}
 			write(result, doc)
 			code, errs := quietly("verify", "--in", problem, "--result", result)
-			if code == exitOK && strings.Contains(what, "duals") {
+			if code == cli.ExitOK && strings.Contains(what, "duals") {
 				// A price that the bound does not depend on, say of a target that
 				// every plan misses by as much: another proof of the same bound.
 				idle++
 				return
 			}
-			if code != exitInvalid || !strings.Contains(errs, "result.json") {
+			if code != cli.ExitInvalid || !strings.Contains(errs, "result.json") {
 				t.Errorf("%s: %s: exit code %d %s", name, what, code, errs)
 			}
 		})
@@ -170,7 +171,7 @@ func TestVerifyRefusesEachChangedLeaf(t *testing.T) {
 			t.Fatalf("%s: the walk left a change behind", name)
 		}
 		write(result, doc)
-		if code, errs := quietly("verify", "--in", problem, "--result", result); code != exitOK {
+		if code, errs := quietly("verify", "--in", problem, "--result", result); code != cli.ExitOK {
 			t.Errorf("%s: the unchanged result is refused: %s", name, errs)
 		}
 	}

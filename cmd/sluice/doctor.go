@@ -13,6 +13,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/planner"
@@ -77,7 +78,7 @@ func (a *app) doctor(ctx context.Context) error {
 	bad := slices.ContainsFunc(c.Findings, func(f *sluicev1.Finding) bool { return f.Verdict == "fail" })
 	err := showOne(a, c.Checkup, func(m *sluicev1.Checkup) string { return "" }, a.showCheckup)
 	if err == nil && bad {
-		return &exit{code: exitFailed}
+		return &cli.Exit{Code: cli.ExitFailed}
 	}
 	return err
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/cmd/sluice/slurmtools"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
@@ -40,7 +40,7 @@ func slurmFakeJobs() []*sluicev1.Job {
 			s.Run.Env[k] = v
 		}
 		j := &sluicev1.Job{Id: fmt.Sprint(id), Name: "job", Tenant: "research", Phase: string(phase), Gpus: 2, SubmittedMs: ago(time.Hour), Actor: "admin", ExitCode: int32(code),
-			SpecYaml: front.Document(s), Reason: &sluicev1.Reason{Code: "EXIT"}}
+			SpecYaml: slurmtools.Document(s), Reason: &sluicev1.Reason{Code: "EXIT"}}
 		if r == nil {
 			return j
 		}

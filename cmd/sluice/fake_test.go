@@ -24,7 +24,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
@@ -275,7 +275,7 @@ func (f *fakeServer) ListJobs(_ context.Context, req *sluicev1.ListJobsRequest) 
 		resp.MarketMs, resp.MarketSpeed, resp.WallMs = base, slurmSpeed, slurmNow
 	}
 	for _, j := range f.jobs {
-		if req.GetAll() || !front.Gone(j) {
+		if req.GetAll() || !cli.Gone(j) {
 			resp.Jobs = append(resp.Jobs, proto.CloneOf(j))
 		}
 	}

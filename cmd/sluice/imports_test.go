@@ -78,7 +78,9 @@ var forbidden = []struct {
 	{"proto/sluicev1", nil, []string{module, "github.com/grpc-ecosystem/"}, "generated messages know nothing of us, nor of REST"},
 	{"proto", []string{"proto/gateway"}, []string{"net/http", "github.com/grpc-ecosystem/"}, "REST lives in proto/gateway, which only servers need"},
 	{"proto/client", nil, []string{module + "cmd", module + "scheduler", module + "agent"}, "other people's programs import the client"},
-	{"cmd/sluice/front", nil, []string{"google.golang.org/grpc", "crypto/tls"}, "Slurm's tools reach the servers through proto/client"},
+	{"cmd/sluice/cli", nil, []string{module + "cmd", module + "scheduler", module + "agent", "google.golang.org/grpc", "crypto/tls"},
+		"the common parts of both programs know neither program, and reach the servers through proto/client"},
+	{"cmd/sluice/slurmtools", nil, []string{"google.golang.org/grpc", "crypto/tls"}, "Slurm's tools reach the servers through proto/client"},
 	{"scheduler/config", []string{"scheduler/config/etcd"}, []string{module + "proto", module + "scheduler/state", "os", "net/http", "math/rand"},
 		"documents are read and judged without looking at the machine"},
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
@@ -76,7 +77,7 @@ func (a *app) confirm(ctx context.Context, question string) error {
 		if got == "y" || got == "yes" {
 			return nil
 		}
-		return &exit{exitFailed, workload.Errorf(workload.Invalid, "nothing was changed")}
+		return &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "nothing was changed")}
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 	"google.golang.org/grpc"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
@@ -37,7 +38,7 @@ func execVerb(a *app) *cobra.Command {
 			}
 			code, err := a.visit(cmd.Context(), c, terminal)
 			if err == nil && code != 0 {
-				return &exit{code: code}
+				return &cli.Exit{Code: code}
 			}
 			return err
 		},

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/cmd/sluice/slurmtools"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
@@ -15,14 +15,14 @@ func (a *app) submitScript(ctx context.Context, file string, script []byte, args
 	if err != nil {
 		return err
 	}
-	in.Command = front.Path(a.world(), file)
+	in.Command = slurmtools.Path(a.world(), file)
 	j, err := slurm.Compile(in)
 	if err != nil {
 		return err
 	}
 	if o.dryRun {
 		if a.forPeople() {
-			front.Warn(a.world(), j)
+			slurmtools.Warn(a.world(), j)
 		}
 		raw, err := json.Marshal(j)
 		if err != nil {

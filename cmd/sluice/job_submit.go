@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-project/sluice/agent/runner/oci"
-	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
@@ -19,7 +19,7 @@ import (
 )
 
 // maxDocument is what servers accept, in bytes.
-const maxDocument = front.MaxDocument
+const maxDocument = cli.MaxDocument
 
 func submitVerb(a *app) *cobra.Command {
 	var o submitOptions
@@ -123,7 +123,7 @@ func (a *app) followPlacement(ctx context.Context, c *client.Client, id string, 
 		defer cancel()
 	}
 	unplaced := func(why string) error {
-		return &exit{exitUnplaced, workload.Errorf(workload.Exhausted, "job %s was accepted but is not placed: %s", id, why).Hint("sluice explain job %s", id)}
+		return &cli.Exit{Code: cli.ExitUnplaced, Err: workload.Errorf(workload.Exhausted, "job %s was accepted but is not placed: %s", id, why).Hint("sluice explain job %s", id)}
 	}
 	last, moving := "", false // last line, and whether it is one that only counts on
 	err := c.Repeat(ctx, func() error {
@@ -171,5 +171,5 @@ func (a *app) readDocument(file string) ([]byte, error) { return a.readUpTo(file
 func unixLines(data []byte) []byte { return bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")) }
 
 func (a *app) readUpTo(file string, limit int64) ([]byte, error) {
-	return front.Read(a.world(), file, limit)
+	return cli.Read(cli.Stdin{In: a.in, TTY: a.inTTY, Prompt: a.err}, file, limit)
 }

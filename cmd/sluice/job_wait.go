@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -41,7 +41,7 @@ func (a *app) wait(ctx context.Context, id string, limit time.Duration) error {
 	if err != nil {
 		return err
 	}
-	ended, err := front.Await(ctx, c, id)
+	ended, err := cli.Await(ctx, c, id)
 	if err != nil {
 		if limit > 0 && ctx.Err() == context.DeadlineExceeded {
 			return workload.Errorf(workload.Unavailable, "job %s has not ended within %s", id, limit).Hint("it keeps running; sluice job wait %s", id)
@@ -56,8 +56,8 @@ func (a *app) wait(ctx context.Context, id string, limit time.Duration) error {
 	} else if err := showOne(a, ended, (*sluicev1.Job).GetId, nil); err != nil {
 		return err
 	}
-	if code := front.ExitCode(ended); code != 0 {
-		return &exit{code: code}
+	if code := cli.JobExitCode(ended); code != 0 {
+		return &cli.Exit{Code: code}
 	}
 	return nil
 }

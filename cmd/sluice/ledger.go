@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -35,7 +36,7 @@ func ledgerVerb(a *app) *cobra.Command {
 				return err
 			}
 			if !v.GetOk() {
-				return &exit{exitFailed, errors.New("the ledger does not agree with the history: " + v.GetText())}
+				return &cli.Exit{Code: cli.ExitFailed, Err: errors.New("the ledger does not agree with the history: " + v.GetText())}
 			}
 			return nil
 		},

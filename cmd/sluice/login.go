@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -53,7 +53,7 @@ func loginVerb(a *app) *cobra.Command {
 				}
 				if done.GetPending() {
 					if ends := began.GetExpiresMs(); ends != 0 && time.Now().UnixMilli() >= ends {
-						return &exit{exitFailed, workload.Errorf(workload.Denied, "nobody typed the code in time").Hint("sluice login")}
+						return &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Denied, "nobody typed the code in time").Hint("sluice login")}
 					}
 					continue
 				}
@@ -98,7 +98,7 @@ func logoutVerb(a *app) *cobra.Command {
 func (a *app) loginFile() (string, error) {
 	file, err := a.remote.LoginFile(a.env)
 	if err != nil {
-		return "", fromFront(front.Misconfigured(err))
+		return "", cli.Misconfigured(err)
 	}
 	return file, nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/stratum/practice"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -102,7 +103,7 @@ func (a *app) benchmark(ctx context.Context, b benchmarkFlags) error {
 		defer func() { stop(); <-done }()
 		m.Order.Endpoints = []string{"stratum+tcp://" + pool.Addr()}
 	}
-	if isTerminal(a.err) && a.forPeople() {
+	if cli.IsTerminal(a.err) && a.forPeople() {
 		m.Progress = func(now workload.Benchmark) {
 			fmt.Fprintf(a.err, "\r%s +- %s %% by %d shares in %d s   ", workload.FormatHashrate(now.Hashrate), workload.Decimal(int64(now.HalfWidth())*100, 1), now.Shares, now.Seconds)
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/scheduler"
 	"github.com/sluice-project/sluice/scheduler/notify"
 	"github.com/sluice-project/sluice/workload"
@@ -35,7 +36,7 @@ func notifyVerb(a *app) *cobra.Command {
 				fmt.Fprintf(a.out, "%s: sent\n", clean(r.Name()))
 			}
 			if failed > 0 {
-				return &exit{exitUnreachable, workload.Errorf(workload.Unavailable, "%d of %d could not be told", failed, len(c.To))}
+				return &cli.Exit{Code: cli.ExitUnreachable, Err: workload.Errorf(workload.Unavailable, "%d of %d could not be told", failed, len(c.To))}
 			}
 			return nil
 		},

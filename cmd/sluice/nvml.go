@@ -5,6 +5,7 @@ import (
 	"os"
 
 	"github.com/sluice-project/sluice/agent/device/nvml"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 )
 
 // runNVMLHelper calls NVIDIA's library on behalf of an agent, which kills it
@@ -12,7 +13,7 @@ import (
 func runNVMLHelper(args []string) int {
 	if err := nvml.Helper(args, os.Stdin, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "nvml-helper:", err)
-		return exitFailed
+		return cli.ExitFailed
 	}
 	return 0
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
@@ -196,7 +197,7 @@ func (a *app) policyPlan(cmd *cobra.Command, files fileFlags, exitCode bool, sho
 		return err
 	}
 	if exitCode && len(p.GetChanges()) > 0 {
-		return &exit{code: exitChanges}
+		return &cli.Exit{Code: cli.ExitChanges}
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/agent/minerapi"
 	"github.com/sluice-project/sluice/agent/runner/trainee"
 	"github.com/sluice-project/sluice/agent/stratum/practice"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -71,7 +72,7 @@ func practiceTrain(a *app) *cobra.Command {
 			conf.Out = a.out
 			err := trainee.Run(cmd.Context(), conf)
 			if errors.Is(err, trainee.ErrSaved) { // it has said so
-				return &exit{code: trainee.ExitCode(err)}
+				return &cli.Exit{Code: trainee.ExitCode(err)}
 			}
 			return err
 		},

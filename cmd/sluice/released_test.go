@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/deploy/tools/released"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
@@ -41,8 +42,8 @@ func TestReleasedCommandLine(t *testing.T) {
 	}
 	walk(newRoot(a))
 	now.Add("sluice slurm batch") // main answers it before cobra
-	for what, code := range map[string]int{"ok": exitOK, "failed": exitFailed, "usage": exitUsage, "not found": exitNotFound, "conflict": exitConflict, "denied": exitDenied,
-		"unreachable": exitUnreachable, "invalid": exitInvalid, "unplaced": exitUnplaced, "changes": exitChanges, "interrupted": exitInterrupted} {
+	for what, code := range map[string]int{"ok": cli.ExitOK, "failed": cli.ExitFailed, "usage": cli.ExitUsage, "not found": cli.ExitNotFound, "conflict": cli.ExitConflict, "denied": cli.ExitDenied,
+		"unreachable": cli.ExitUnreachable, "invalid": cli.ExitInvalid, "unplaced": cli.ExitUnplaced, "changes": cli.ExitChanges, "interrupted": cli.ExitInterrupted} {
 		now.Add("exit codes", fmt.Sprintf("%d %s", code, what))
 	}
 	released.Hold(t, "commands.txt", now)

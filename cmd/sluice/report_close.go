@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -28,7 +29,7 @@ func reportMonths(a *app) *cobra.Command {
 			}
 			for _, month := range m.GetMonths() {
 				if month.GetClosed() && !month.GetAgrees() {
-					return &exit{exitFailed, fmt.Errorf("the books of %s are not those that were signed", month.GetMonth())}
+					return &cli.Exit{Code: cli.ExitFailed, Err: fmt.Errorf("the books of %s are not those that were signed", month.GetMonth())}
 				}
 			}
 			return nil

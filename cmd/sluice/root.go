@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -64,7 +64,7 @@ type app struct {
 	env                   func(string) string
 	now                   func() time.Time
 
-	remote front.Remote
+	remote cli.Remote
 	view   viewFlags
 	client *client.Client // nil until connect
 }
@@ -78,7 +78,7 @@ func run(args []string, in io.Reader, out, errOut io.Writer) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	a := &app{in: in, out: out, err: errOut, env: os.Getenv, now: time.Now}
-	a.inTTY, a.outTTY, a.errTTY = isTerminal(in), isTerminal(out), isTerminal(errOut)
+	a.inTTY, a.outTTY, a.errTTY = cli.IsTerminal(in), cli.IsTerminal(out), cli.IsTerminal(errOut)
 	// Scripts call these thousands of times, so they do not wait for the other verbs.
 	if name := slurmTool(args[0]); slurmMissing[name] != nil {
 		return a.end(ctx, slurmMissing[name](a, ctx, args[1:]))
@@ -104,11 +104,11 @@ func (a *app) end(ctx context.Context, err error) int {
 	if err != nil && cobraUsage(err) {
 		err = usagef("%v", err).Hint("sluice --help")
 	}
-	if _, chosen := errors.AsType[*exit](err); err != nil && ctx.Err() != nil && !chosen {
-		err = &exit{code: exitInterrupted, err: err}
+	if _, chosen := errors.AsType[*cli.Exit](err); err != nil && ctx.Err() != nil && !chosen {
+		err = &cli.Exit{Code: cli.ExitInterrupted, Err: err}
 	}
 	a.report(err)
-	return codeOf(err)
+	return cli.CodeOf(err)
 }
 
 func newRoot(a *app) *cobra.Command {
@@ -197,7 +197,7 @@ func flagError(cmd *cobra.Command, err error) error {
 // cobraUsage recognises the usage errors of cobra itself, which have no type;
 // its completion command makes them.
 func cobraUsage(err error) bool {
-	if _, ours := errors.AsType[*exit](err); ours {
+	if _, ours := errors.AsType[*cli.Exit](err); ours {
 		return false
 	}
 	for _, start := range []string{"unknown command ", "accepts ", "requires at ", "invalid argument ", "required flag"} {
@@ -233,6 +233,4 @@ func nearest(word string, known []string) string {
 	return best
 }
 
-func usagef(format string, args ...any) *exit {
-	return &exit{code: exitUsage, err: workload.Errorf(workload.Invalid, format, args...)}
-}
+func usagef(format string, args ...any) *cli.Exit { return cli.Usagef(format, args...) }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
@@ -101,7 +102,7 @@ func (a *app) readSecret(name, file string) ([]byte, error) {
 	if file != "-" {
 		f, err := os.Open(file)
 		if err != nil {
-			return nil, &exit{exitFailed, workload.Errorf(workload.Invalid, "the value of %s: %w", name, err)}
+			return nil, &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "the value of %s: %w", name, err)}
 		}
 		defer f.Close()
 		in = f
@@ -114,7 +115,7 @@ func (a *app) readSecret(name, file string) ([]byte, error) {
 	}
 	value, err := io.ReadAll(io.LimitReader(in, workload.MaxSecret+3))
 	if err != nil {
-		return nil, &exit{exitFailed, workload.Errorf(workload.Invalid, "the value of %s cannot be read", name)}
+		return nil, &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "the value of %s cannot be read", name)}
 	}
 	// An editor and echo end a line; a key of many lines needs its last end.
 	if line := bytes.TrimSuffix(bytes.TrimSuffix(value, []byte("\n")), []byte("\r")); !bytes.ContainsAny(line, "\n") {

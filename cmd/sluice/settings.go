@@ -8,11 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/client"
 )
-
-const defaultTimeout = front.DefaultTimeout
 
 func (a *app) addRemoteFlags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
@@ -20,7 +18,7 @@ func (a *app) addRemoteFlags(cmd *cobra.Command) {
 	f.StringVar(&a.remote.CACert, "cacert", "", "file with the servers' CA (SLUICE_CACERT)")
 	f.StringVar(&a.remote.TokenFile, "token-file", "", "file with the token (SLUICE_TOKEN_FILE)")
 	f.StringVar(&a.remote.Context, "context", "", "context of the configuration file (SLUICE_CONTEXT)")
-	f.DurationVar(&a.remote.Timeout, "timeout", defaultTimeout, "longest wait for one answer")
+	f.DurationVar(&a.remote.Timeout, "timeout", cli.DefaultTimeout, "longest wait for one answer")
 }
 
 // connect returns the client that all calls of a verb share; end closes it.
@@ -41,8 +39,7 @@ func (a *app) dial(addr string) (*client.Client, error) {
 	}
 	r := a.remote
 	r.Addr = addr
-	c, err := r.Dial(a.env, buildVersion(), terminal)
-	return c, fromFront(err)
+	return r.Dial(a.env, buildVersion(), terminal)
 }
 
 // allow gives a slow call more time, unless a person has set --timeout. It precedes connect.

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -12,17 +11,18 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/slurmtools"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// slurmTools are those of Slurm's commands that need more than package front has. The others
-// are there, where they start quickly.
-var slurmTools = map[string]func(*app, context.Context, []string) error{"srun": (*app).srun, "salloc": (*app).salloc}
+// interactiveTools are those of Slurm's commands that need more than package slurmtools has.
+// The others are there, where they start quickly.
+var interactiveTools = map[string]func(*app, context.Context, []string) error{"srun": (*app).srun, "salloc": (*app).salloc}
 
 // slurmTool is the tool as which this program was called, or "".
 func slurmTool(argv0 string) string {
-	if name := filepath.Base(argv0); front.Has(name) || slurmTools[name] != nil || slurmMissing[name] != nil {
+	if name := filepath.Base(argv0); slurmtools.Has(name) || interactiveTools[name] != nil || slurmMissing[name] != nil {
 		return name
 	}
 	return ""
@@ -53,40 +53,31 @@ func slurmVerb(a *app) *cobra.Command {
 
 // slurm runs one tool.
 func (a *app) slurm(ctx context.Context, name string, args []string) error {
-	a.remote.Timeout = defaultTimeout
+	a.remote.Timeout = cli.DefaultTimeout
 	a.view.format, a.view.color = "table", "auto"
 	w := a.world()
-	if run := slurmTools[name]; run != nil {
+	if run := interactiveTools[name]; run != nil {
 		w.Other = func(ctx context.Context, args []string) error { return run(a, ctx, args) }
 	}
-	if code := front.Run(ctx, w, name, args); code != 0 {
-		return &exit{code: code}
+	if code := slurmtools.Run(ctx, w, name, args); code != 0 {
+		return &cli.Exit{Code: code}
 	}
 	return nil
 }
 
-// world is what package front sees of ours.
-func (a *app) world() front.World {
-	return front.World{In: a.in, Out: a.out, Err: a.err, InTTY: a.inTTY, Env: a.env, Now: a.now, Version: buildVersion(), Connect: a.connect, Pin: a.pinContainer}
-}
-
-// fromFront gives an error of package front the exit code that it asks for.
-func fromFront(err error) error {
-	if coded, ok := err.(interface{ ExitCode() int }); ok {
-		return &exit{code: coded.ExitCode(), err: errors.Unwrap(err)}
-	}
-	return err
+// world is what package slurmtools sees of ours.
+func (a *app) world() slurmtools.World {
+	return slurmtools.World{In: a.in, Out: a.out, Err: a.err, InTTY: a.inTTY, Env: a.env, Now: a.now, Version: buildVersion(), Connect: a.connect, Pin: a.pinContainer}
 }
 
 func (a *app) slurmInput(file string, script []byte, options, args []string) (slurm.Input, error) {
-	return front.Input(a.world(), file, script, options, args)
+	return slurmtools.Input(a.world(), file, script, options, args)
 }
 
 // submitSlurm hands a compiled script in and returns the ids: one, or one for each index of
 // its array.
 func (a *app) submitSlurm(ctx context.Context, j slurm.Job) ([]string, error) {
-	ids, err := front.Submit(ctx, a.world(), j)
-	return ids, fromFront(err)
+	return slurmtools.Submit(ctx, a.world(), j)
 }
 
 func cmpOr(a, b string) string { return cmp.Or(a, b) }

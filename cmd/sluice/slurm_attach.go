@@ -16,7 +16,8 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/batch"
-	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/slurmtools"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
@@ -61,9 +62,9 @@ const fromHere = `cd "$0" 2> /dev/null || echo "srun: warning: couldn't chdir to
 
 // stepIn runs a step of srun in a job that runs, from outside it.
 func (a *app) stepIn(ctx context.Context, s slurm.Step) error {
-	id, err := front.Confirm(ctx, a.world(), s.Job)
+	id, err := slurmtools.Confirm(ctx, a.world(), s.Job)
 	if err != nil {
-		return fromFront(err)
+		return err
 	}
 	// Here, where the caller's credentials are.
 	for i, o := range s.Options {
@@ -84,7 +85,7 @@ func (a *app) stepIn(ctx context.Context, s slurm.Step) error {
 // attach has the srun of a job's first node, or of the one where a terminal is wanted, run a
 // step there, behind a command of ours if any.
 func (a *app) attach(ctx context.Context, id string, s slurm.Step, behind []string) error {
-	c := &sluicev1.JobCommand{Id: id, Argv: slices.Concat(behind, a.innerStep(s)), Env: []string{visitVar + "=" + front.Umask()}}
+	c := &sluicev1.JobCommand{Id: id, Argv: slices.Concat(behind, a.innerStep(s)), Env: []string{visitVar + "=" + slurmtools.Umask()}}
 	if s.PTY && len(s.Nodes) > 0 {
 		c.Node = s.Nodes[0]
 	}
@@ -102,7 +103,7 @@ func (a *app) attach(ctx context.Context, id string, s slurm.Step, behind []stri
 	}
 	code, err := a.visit(ctx, c, s.PTY)
 	if err == nil && code != 0 {
-		return &exit{code: code}
+		return &cli.Exit{Code: code}
 	}
 	return err
 }
@@ -166,7 +167,7 @@ func (a *app) stepHere(s slurm.Step, box slurm.Container) error {
 	if err != nil && !errors.Is(err, exec.ErrDot) {
 		words, _ := batch.NotStarted(s.Argv[0], err)
 		fmt.Fprintln(a.err, words)
-		return &exit{code: 127}
+		return &cli.Exit{Code: 127}
 	}
 	if mask, err := strconv.ParseUint(a.umask(), 8, 9); err == nil {
 		syscall.Umask(int(mask))
@@ -229,7 +230,7 @@ func (a *app) runAttached(ctx context.Context, s slurm.Step) error {
 		s.More[i].Options = slices.DeleteFunc(slices.Clone(m.Options), given)
 	}
 	err = a.attach(ctx, id, s, []string{"bash", "-c", inPlaceOf, "srun"})
-	if coded, ok := errors.AsType[*exit](err); err != nil && (!ok || coded.err != nil) || ctx.Err() != nil {
+	if coded, ok := errors.AsType[*cli.Exit](err); err != nil && (!ok || coded.Err != nil) || ctx.Err() != nil {
 		end()
 	}
 	return err
@@ -279,7 +280,7 @@ func (a *app) placed(ctx context.Context, c *client.Client, id string, patience 
 		if err != nil {
 			return err
 		}
-		if n := len(j.GetAttempts()); front.Gone(j) || n > 0 && j.GetAttempts()[n-1].GetStartedMs() > 0 {
+		if n := len(j.GetAttempts()); cli.Gone(j) || n > 0 && j.GetAttempts()[n-1].GetStartedMs() > 0 {
 			at = j
 			return errEnough
 		}
@@ -290,7 +291,7 @@ func (a *app) placed(ctx context.Context, c *client.Client, id string, patience 
 		return nil, workload.Errorf(workload.Conflict, "Unable to allocate resources: Requested nodes are busy").Hint("without --immediate the job waits for them")
 	case at == nil:
 		return nil, err
-	case front.Gone(at):
+	case cli.Gone(at):
 		return nil, workload.Errorf(workload.Conflict, "job %s has ended before it ran: %s", id, at.GetPhase()).Hint("sluice explain job %s", id)
 	}
 	return at, nil

@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/agent/runner/oci"
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -23,7 +24,7 @@ func runStep(args []string) int {
 		}
 	}
 	fmt.Fprintln(os.Stderr, "error: sluice shim is called by agents")
-	return exitUsage
+	return cli.ExitUsage
 }
 
 // pinContainer finds what the tag of --container-image names now: all of a job's tasks are to

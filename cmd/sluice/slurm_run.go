@@ -16,7 +16,8 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/batch"
-	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/slurmtools"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -120,7 +121,7 @@ func (a *app) srun(ctx context.Context, args []string) error {
 		return workload.Errorf(workload.Unavailable, "srun: %w", err)
 	}
 	if code != 0 {
-		return &exit{code: code}
+		return &cli.Exit{Code: code}
 	}
 	return nil
 }
@@ -130,7 +131,7 @@ func (a *app) umask() string {
 	if mask := a.env(visitVar); mask != "1" && mask != "" { // an older srun says 1
 		return mask
 	}
-	return front.Umask()
+	return slurmtools.Umask()
 }
 
 // stepDefaults are the options that the environment gives a step.

@@ -9,7 +9,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/slurmtools"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload/slurm"
@@ -82,7 +83,7 @@ func (a *app) runJob(ctx context.Context, s slurm.Step) error {
 		return err
 	}
 	if s.TestOnly {
-		fmt.Fprintf(a.err, "srun: %s\n", front.Tested(j))
+		fmt.Fprintf(a.err, "srun: %s\n", slurmtools.Tested(j))
 		return nil
 	}
 	if !s.Quiet {
@@ -97,11 +98,11 @@ func (a *app) runJob(ctx context.Context, s slurm.Step) error {
 	}
 	var ended *sluicev1.Job
 	if err = a.followLogs(ctx, c, ids[0]); err == nil {
-		ended, err = front.Await(ctx, c, ids[0])
+		ended, err = cli.Await(ctx, c, ids[0])
 	}
 	switch {
-	case err == nil && front.ExitCode(ended) != 0:
-		return &exit{code: front.ExitCode(ended)}
+	case err == nil && cli.JobExitCode(ended) != 0:
+		return &cli.Exit{Code: cli.JobExitCode(ended)}
 	case err == nil || ctx.Err() == nil:
 		return err
 	}
@@ -127,7 +128,7 @@ func (a *app) followLogs(ctx context.Context, c *client.Client, id string) error
 			started = true
 			return errEnough
 		}
-		if front.Gone(j) {
+		if cli.Gone(j) {
 			return errEnough
 		}
 		return nil

@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 )
 
 // A signal is sent to whom Slurm's manual names, and the job goes on.
@@ -53,7 +55,7 @@ func TestSrunPassesSignalsOn(t *testing.T) {
 	f := newFake(t, "slurm")
 	env := frontOf(t, f).env
 	a := &app{in: strings.NewReader(""), out: io.Discard, err: io.Discard, env: func(k string) string { return env[k] }, now: time.Now}
-	a.remote.Timeout = defaultTimeout
+	a.remote.Timeout = cli.DefaultTimeout
 	c, err := a.connect()
 	if err != nil {
 		t.Fatal(err)

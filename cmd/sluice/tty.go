@@ -1,10 +1,8 @@
 package main
 
 import (
-	"github.com/sluice-project/sluice/cmd/sluice/front"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 )
-
-func isTerminal(stream any) bool { return front.IsTerminal(stream) }
 
 type colour string
 
@@ -41,7 +39,7 @@ func (a *app) painter(tty bool) painter {
 
 // clean replaces control characters and those that reorder or hide text, so
 // that no text from elsewhere can drive or deceive the reader's terminal.
-func clean(s string) string { return front.Clean(s) }
+func clean(s string) string { return cli.Clean(s) }
 
 func useColour(use string) colour {
 	switch use {

@@ -16,7 +16,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 )
 
 func fakeEnv(t *testing.T, mode string) (*fakeServer, func(string) string) {
@@ -69,8 +69,8 @@ func TestWatchJSONLines(t *testing.T) {
 	}
 	cancel()
 	go io.Copy(io.Discard, r)
-	if got := <-code; got != exitInterrupted {
-		t.Errorf("exit code %d, want %d", got, exitInterrupted)
+	if got := <-code; got != cli.ExitInterrupted {
+		t.Errorf("exit code %d, want %d", got, cli.ExitInterrupted)
 	}
 }
 
@@ -97,8 +97,8 @@ func TestInterruptSignal(t *testing.T) {
 	}
 	go io.Copy(io.Discard, out)
 	err = cmd.Wait()
-	if failed, ok := errors.AsType[*exec.ExitError](err); !ok || failed.ExitCode() != exitInterrupted {
-		t.Errorf("ended with %v, want exit code %d", err, exitInterrupted)
+	if failed, ok := errors.AsType[*exec.ExitError](err); !ok || failed.ExitCode() != cli.ExitInterrupted {
+		t.Errorf("ended with %v, want exit code %d", err, cli.ExitInterrupted)
 	}
 }
 
@@ -115,19 +115,6 @@ func TestFailover(t *testing.T) {
 	code := a.run(t.Context(), []string{"node", "list", "-o", "name", "--addr", lost.addr + "," + good.addr, "--cacert", ca})
 	if code != 0 || out.String() != "n07\nedge-1\n" {
 		t.Errorf("code %d, out %q, err %q", code, out.String(), errOut.String())
-	}
-}
-
-func TestEveryKindHasItsExitCode(t *testing.T) {
-	want := map[workload.Kind]int{workload.Internal: 1, workload.Invalid: 7, workload.NotFound: 3, workload.Conflict: 4,
-		workload.Unavailable: 6, workload.NotLeader: 6, workload.Denied: 5, workload.Exhausted: 1}
-	for kind, code := range want {
-		if got := codeOf(workload.Errorf(kind, "x")); got != code {
-			t.Errorf("%v: %d, want %d", kind, got, code)
-		}
-	}
-	if codeOf(nil) != 0 || codeOf(errors.New("x")) != 1 || codeOf(usagef("x")) != 2 {
-		t.Error("nil, plain or usage error")
 	}
 }
 
@@ -153,12 +140,6 @@ func TestGuard(t *testing.T) {
 		if got := guard(in); got != want {
 			t.Errorf("%q: %q, want %q", in, got, want)
 		}
-	}
-}
-
-func TestClean(t *testing.T) {
-	if got := clean("a\x1b[31m\u202eb\n"); got != "a\uFFFD[31m\uFFFDb\uFFFD" {
-		t.Errorf("%q", got)
 	}
 }
 
@@ -220,7 +201,7 @@ func TestWatchOutlivesAServer(t *testing.T) {
 	}
 	cancel()
 	go io.Copy(io.Discard, r)
-	if got := <-code; got != exitInterrupted {
+	if got := <-code; got != cli.ExitInterrupted {
 		t.Errorf("exit code %d", got)
 	}
 }

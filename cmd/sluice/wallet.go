@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
@@ -136,11 +137,11 @@ func readPrivate(flag, file string) (ed25519.PrivateKey, error) {
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil, &exit{exitUsage, workload.Errorf(workload.Invalid, "%s: %w", flag, err)}
+		return nil, &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "%s: %w", flag, err)}
 	}
 	key, err := payout.ReadKey(text)
 	if err != nil {
-		return nil, &exit{exitUsage, workload.Errorf(workload.Invalid, "%s: %s: %w", flag, file, err).Hint("%s", workload.NextOf(err))}
+		return nil, &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "%s: %s: %w", flag, file, err).Hint("%s", workload.NextOf(err))}
 	}
 	return key, nil
 }
@@ -240,7 +241,7 @@ func walletVerifyVerb(a *app) *cobra.Command {
 				return workload.Errorf(workload.NotFound, "the policy names no payout key: nobody signs whom miners pay").Hint("sluice wallet sign --help")
 			}
 			if err := payout.CheckKey(public); err != nil {
-				return &exit{exitUsage, err}
+				return &cli.Exit{Code: cli.ExitUsage, Err: err}
 			}
 			return a.verifyWallets(set, public)
 		},
@@ -265,7 +266,7 @@ func (a *app) verifyWallets(set *config.Set, public string) error {
 		fmt.Fprintf(a.out, "%-10s  %s  %s  Wallet/%s\n", word, clean(string(terms.Coin)), clean(terms.Address), clean(d.Name))
 	}
 	if wrong > 0 {
-		return &exit{exitFailed, workload.Errorf(workload.Invalid, "the payout key has not signed %s", count(int64(wrong), "wallet")).Hint("sluice wallet sign")}
+		return &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "the payout key has not signed %s", count(int64(wrong), "wallet")).Hint("sluice wallet sign")}
 	}
 	return nil
 }

@@ -1,0 +1,48 @@
+package cli
+
+import (
+	"context"
+	"errors"
+
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// errGone ends the watch of Await.
+var errGone = errors.New("the job is gone")
+
+// Await returns a job once it is gone.
+func Await(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+	var j *sluicev1.Job
+	err := c.Repeat(ctx, func() (err error) {
+		if j, err = c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id}); err == nil && Gone(j) {
+			return errGone
+		}
+		return err
+	})
+	if !errors.Is(err, errGone) {
+		return nil, err
+	}
+	return j, nil
+}
+
+// Gone tells whether a job has ended and its processes with it. A cancelled job may still
+// save what the next of a chain will read.
+func Gone(j *sluicev1.Job) bool {
+	n := len(j.GetAttempts())
+	return workload.Phase(j.GetPhase()).Final() && (n == 0 || workload.AttemptPhase(j.GetAttempts()[n-1].GetPhase()).Final())
+}
+
+// JobExitCode gives an ended job's own exit code; a job that failed or was cancelled without
+// one exits 1.
+func JobExitCode(j *sluicev1.Job) int {
+	code := int(j.GetExitCode())
+	switch {
+	case workload.Phase(j.GetPhase()) == workload.Succeeded:
+		return 0
+	case code <= 0 || code > 255:
+		return ExitFailed
+	}
+	return code
+}

@@ -1,0 +1,69 @@
+package slurmtools
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// foldArrays puts one entry in the place of the indices of an array that wait together,
+// as Slurm's tools list them: 155_[1-4,7]. Each keeps the place of its first.
+func foldArrays(jobs []slurmJob, waits func(slurmJob) bool) []slurmJob {
+	type array struct{ first, name, partition string }
+	at := map[array]int{}
+	var out []slurmJob
+	for _, j := range jobs {
+		first, index := j.array()
+		n, err := strconv.Atoi(index)
+		if err != nil || !waits(j) {
+			out = append(out, j)
+			continue
+		}
+		if j.tasks == nil { // a newer server has put those together that wait alike
+			j.tasks = []int{n}
+		}
+		key := array{first, j.name(), j.partition()}
+		i, seen := at[key]
+		if !seen {
+			at[key] = len(out)
+			out = append(out, j)
+			continue
+		}
+		out[i].tasks = append(out[i].tasks, j.tasks...)
+		if why := j.why(); !slices.Contains(out[i].reasons, why) && why != out[i].why() {
+			out[i].reasons = append(out[i].reasons, why)
+		}
+	}
+	return out
+}
+
+// spans writes indices as Slurm does: 0-3,7.
+func spans(indices []int) string {
+	indices = slices.Compact(slices.Sorted(slices.Values(indices)))
+	var parts []string
+	for i := 0; i < len(indices); {
+		k := i
+		for k+1 < len(indices) && indices[k+1] == indices[k]+1 {
+			k++
+		}
+		text := strconv.Itoa(indices[i])
+		if k > i {
+			text += "-" + strconv.Itoa(indices[k])
+		}
+		parts = append(parts, text)
+		i = k + 1
+	}
+	return strings.Join(parts, ",")
+}
+
+// indices are those of an array that an entry stands for.
+func (j slurmJob) indices() string {
+	if len(j.tasks) > 1 {
+		return spans(j.tasks)
+	}
+	_, index := j.array()
+	return cmpOr(index, "N/A")
+}
+
+// whys are what an entry waits for, each word once.
+func (j slurmJob) whys() string { return strings.Join(append([]string{j.why()}, j.reasons...), ",") }

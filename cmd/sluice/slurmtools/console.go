@@ -1,0 +1,115 @@
+package slurmtools
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/slurm"
+)
+
+// scontrolLines asks for one command after the other, as scontrol does that is given none.
+func (a *app) scontrolLines(ctx context.Context) error {
+	lines, last, failed := bufio.NewScanner(a.in), []string(nil), false
+	for {
+		fmt.Fprint(a.out, "scontrol: ")
+		if !lines.Scan() {
+			fmt.Fprintln(a.out)
+			break
+		}
+		words := strings.Fields(lines.Text())
+		if len(words) == 0 {
+			continue
+		}
+		if words[0] == "!!" {
+			words = last
+		}
+		if len(words) > 0 && slices.Contains([]string{"exit", "quit"}, strings.ToLower(words[0])) {
+			break
+		}
+		if last = words; len(words) == 0 {
+			continue
+		}
+		if err := a.scontrol(ctx, words); err != nil {
+			failed = true
+			a.reportSlurm("scontrol", err)
+		}
+	}
+	if failed {
+		return &cli.Exit{Code: cli.ExitFailed}
+	}
+	return lines.Err()
+}
+
+// scontrolPing says who leads.
+func (a *app) scontrolPing(ctx context.Context, given slurmGiven) error {
+	c, err := a.connect()
+	if err != nil {
+		return err
+	}
+	began := time.Now()
+	s, err := c.GetStatus(ctx, &sluicev1.GetStatusRequest{})
+	if err != nil {
+		return err
+	}
+	if given.documented() {
+		return a.printSlurmDocument(given, "scontrol", "pings", []object{{"hostname": s.GetLeader(), "pinged": "UP", "responding": true, "latency": time.Since(began).Microseconds(), "mode": "primary", "primary": true}})
+	}
+	fmt.Fprintf(a.out, "Slurmctld(primary) at %s is UP\n", clean(s.GetLeader()))
+	return nil
+}
+
+// scontrolCompleting lists the jobs that have ended and whose processes have not.
+func (a *app) scontrolCompleting(ctx context.Context) error {
+	jobs, err := a.slurmJobs(ctx, everyJob())
+	for _, j := range jobs {
+		if j.queued() == "COMPLETING" {
+			since := max(time.Duration(j.wall()-first2(j.endMs(), j.wall()))*time.Millisecond, 0)
+			fmt.Fprintf(a.out, "JobId=%s EndTime=%s CompletingTime=%s Nodes(COMPLETING)=%s\n", j.GetId(), j.stamp(j.endMs(), "Unknown"), slurmTime(since, true), slurm.Compress(j.nodes))
+		}
+	}
+	return err
+}
+
+// scontrolWait waits until a job has its nodes.
+func (a *app) scontrolWait(ctx context.Context, words []string) error {
+	refs := slurm.JobRefs(strings.Join(words, ","))
+	if len(refs) != 1 {
+		return workload.Errorf(workload.Invalid, "scontrol wait_job: takes one job").Hint("scontrol wait_job JOB")
+	}
+	if err := checkJobs("scontrol", refs); err != nil {
+		return err
+	}
+	for told := false; ; told = true {
+		jobs, err := a.slurmJobs(ctx, everyJob(), refs...)
+		if err != nil {
+			return err
+		}
+		at := slices.IndexFunc(jobs, func(j slurmJob) bool { return j.is(refs[0]) })
+		if at < 0 {
+			return workload.Errorf(workload.NotFound, "scontrol wait_job: Invalid job id specified: %s", refs[0].Text)
+		}
+		switch state := jobs[at].queued(); state {
+		case "RUNNING":
+			fmt.Fprintf(a.err, "scontrol: Nodes are ready for job %s\n", jobs[at].id())
+			return nil
+		case "PENDING", "CONFIGURING":
+		default:
+			return workload.Errorf(workload.Conflict, "scontrol wait_job: Job %s no longer running", jobs[at].id())
+		}
+		if !told {
+			fmt.Fprintln(a.err, "scontrol: Waiting for nodes to boot")
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(time.Second):
+		}
+	}
+}

@@ -1,0 +1,170 @@
+package slurmtools
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/slurm"
+)
+
+var scontrolOptions = []slurmOption{
+	{names: "all", short: 'a'},
+	{names: "cluster clusters", short: 'M', takes: hasValue, idle: oneCluster},
+	{names: "details", short: 'd'},
+	{names: "federation"},
+	{names: "future", short: 'F'},
+	{names: "help", short: 'h'},
+	{names: "hide"},
+	{names: "json", takes: mayHaveValue},
+	{names: "local"},
+	{names: "oneliner", short: 'o'},
+	{names: "quiet", short: 'Q'},
+	{names: "sibling"},
+	{names: "uid", short: 'u', takes: hasValue, refuse: "acts for nobody else: who may what goes by the token"},
+	{names: "verbose", short: 'v'},
+	{names: "yaml", takes: mayHaveValue},
+}
+
+// scontrolVerbs are those that have an answer here, each with the fewest letters that mean
+// it, in the order in which Slurm looks for them.
+var scontrolVerbs = []shortWord{{"completing", 2}, {"help", 2}, {"ping", 3}, {"requeue", 3}, {"requeuehold", 11}, {"hold", 4}, {"holdu", 5}, {"uhold", 5}, {"release", 3}, {"suspend", 2}, {"resume", 3}, {"top", 3},
+	{"wait_job", 2}, {"show", 3}, {"write", 5}, {"update", 1}, {"version", 4}, {"notify", 1}}
+
+// shortWord is a word that may be typed as its beginning.
+type shortWord struct {
+	word  string
+	least int
+}
+
+// wholeWord finds what a beginning means; "" where it means nothing.
+func wholeWord(words []shortWord, typed string) string {
+	typed = strings.ToLower(typed)
+	for _, w := range words {
+		if len(typed) >= w.least && strings.HasPrefix(w.word, typed) {
+			return w.word
+		}
+	}
+	return ""
+}
+
+// scontrol has the verbs that scripts use.
+func (a *app) scontrol(ctx context.Context, args []string) error {
+	given, words, err := a.slurmArgs("scontrol", args, scontrolOptions)
+	if err != nil {
+		return err
+	}
+	at := func(i int) string {
+		if i < len(words) {
+			return words[i]
+		}
+		return ""
+	}
+	verb := wholeWord(scontrolVerbs, at(0))
+	if given.has("help") || verb == "help" {
+		a.slurmHelp("scontrol", scontrolOptions)
+		return nil
+	}
+	switch verb {
+	case "":
+		if len(words) == 0 {
+			return a.scontrolLines(ctx)
+		}
+	case "completing":
+		return a.scontrolCompleting(ctx)
+	case "wait_job":
+		return a.scontrolWait(ctx, words[1:])
+	case "top":
+		return workload.Errorf(workload.Invalid, "scontrol top: is not built: which job goes first is what it is worth").Hint("scontrol update JobId=JOB Priority=high")
+	case "notify":
+		return workload.Errorf(workload.Invalid, "scontrol notify: is not built: no message reaches a job").Hint("scancel --batch --signal=USR1 JOB reaches its script")
+	case "show":
+		return a.scontrolShow(ctx, given, words[1:])
+	case "hold", "holdu", "uhold", "release", "requeue", "requeuehold":
+		return a.scontrolJobs(ctx, verb, words[1:])
+	case "update":
+		return a.scontrolUpdate(ctx, words[1:])
+	case "write":
+		return a.scontrolWrite(ctx, given, words[1:])
+	case "suspend", "resume":
+		return workload.Errorf(workload.Invalid, "scontrol %s: is not built: the scheduler cannot be told to %s a job", verb, verb).Hint("scontrol requeuehold lets a job save and leave")
+	case "ping":
+		return a.scontrolPing(ctx, given)
+	case "version":
+		fmt.Fprintln(a.out, slurmVersion)
+		return nil
+	}
+	return workload.Errorf(workload.Invalid, "scontrol %s: is not built", at(0)).Hint("scontrol show, update, hold, release, requeue, requeuehold, wait_job, completing, write or ping")
+}
+
+// scontrolJobs holds, releases or requeues jobs: ids, arrays or parts of them, in lists
+// with commas, or all that wait or run under a name. Slurm's "requeue Incomplete," and
+// the like are errors.
+func (a *app) scontrolJobs(ctx context.Context, verb string, args []string) error {
+	list := strings.Join(args, ",")
+	key, value, _ := strings.Cut(list, "=")
+	name := ""
+	switch strings.ToLower(key) {
+	case "jobid", "job":
+		list = value
+	case "jobname", "name":
+		list, name = "", value
+	}
+	refs := slurm.JobRefs(list)
+	if err := checkJobs("scontrol "+verb, refs); err != nil {
+		return err
+	}
+	if err := wholly("scontrol "+verb, refs); err != nil {
+		return err
+	}
+	if len(refs) == 0 && name == "" {
+		return usagef("scontrol %s: too few arguments", verb).Hint("scontrol %s JOB...", verb)
+	}
+	jobs, err := a.slurmJobs(ctx, everyJob(), refs...)
+	if err != nil {
+		return err
+	}
+	c, err := a.connect()
+	if err != nil {
+		return err
+	}
+	var failed []error
+	do := func(typed string, wanted func(slurmJob) bool) {
+		found := false
+		for _, j := range jobs {
+			if wanted(j) {
+				found = true
+				failed = append(failed, a.scontrolJob(ctx, c, verb, j))
+			}
+		}
+		if !found {
+			failed = append(failed, workload.Errorf(workload.NotFound, "scontrol %s: Invalid job id specified: %s", verb, typed))
+		}
+	}
+	for _, ref := range refs {
+		do(ref.Text, func(j slurmJob) bool { return j.is(ref) })
+	}
+	if name != "" {
+		do(name, func(j slurmJob) bool { return j.name() == name && !workload.Phase(j.GetPhase()).Final() })
+	}
+	return errors.Join(failed...)
+}
+
+func (a *app) scontrolJob(ctx context.Context, c *client.Client, verb string, j slurmJob) error {
+	var err error
+	switch verb {
+	case "hold", "holdu", "uhold":
+		_, err = a.hold(ctx, c, j.GetId())
+	case "release":
+		_, err = a.release(ctx, c, j.GetId())
+	default:
+		_, err = a.requeue(ctx, c, j.GetId(), verb == "requeuehold")
+	}
+	if workload.KindOf(err) == workload.Denied {
+		return workload.Errorf(workload.Denied, "%s for job %s", slurmDenied, j.id()).Hint("%s", workload.NextOf(err))
+	}
+	return err
+}

@@ -1,0 +1,102 @@
+package slurmtools
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/slurm"
+)
+
+// slurmJob is a job as Slurm's tools show it.
+type slurmJob struct {
+	*sluicev1.Job
+	spec  workload.Spec
+	nodes []string // of the live, else the last attempt
+	now   int64
+	clock slurmClock
+	sizes slurmUnits
+	asks  bool // who asks is a process of this job: it runs, whether the servers have heard or not
+
+	since, until int64 // times are cut to these; 0: they are not
+
+	// Of an array whose indices wait together, what the first of them stands for.
+	tasks   []int
+	reasons []string
+
+	parts []slurm.Part // of a job of unlike ones
+	part  int          // which of them this entry is, from 1; 0: the whole job
+}
+
+func newSlurmJob(j *sluicev1.Job, now time.Time) slurmJob {
+	s := slurmJob{Job: j, now: now.UnixMilli()}
+	s.spec = specOf(j)
+	if n := len(j.GetAttempts()); n > 0 {
+		var ids []workload.DeviceID
+		for _, d := range j.GetAttempts()[n-1].GetDevices() {
+			ids = append(ids, workload.DeviceID(d))
+		}
+		for _, id := range ids {
+			if node := string(id.Node()); !slices.Contains(s.nodes, node) {
+				s.nodes = append(s.nodes, node)
+			}
+		}
+	}
+	if text := s.env(slurm.VarParts, ""); text != "" {
+		if p := s.spec.Gang.PerNode; p > 0 {
+			s.parts, _ = slurm.Parts(text, s.spec.Gang.GPUs/p, p) // one that a person made up names none
+		}
+	}
+	for _, n := range j.GetTasks() {
+		s.tasks = append(s.tasks, int(n))
+	}
+	return s
+}
+
+func (j slurmJob) env(name, otherwise string) string {
+	if v := j.spec.Run.Env[name]; v != "" {
+		return v
+	}
+	return otherwise
+}
+
+func (j slurmJob) name() string { return j.env("SLURM_JOB_NAME", j.GetName()) }
+func (j slurmJob) user() string { return j.env("SLURM_JOB_USER", j.GetActor()) }
+
+// array is the id of the array's first job, and the index; "" outside one.
+func (j slurmJob) array() (first, index string) {
+	if index = j.env("SLURM_ARRAY_TASK_ID", ""); index == "" {
+		return "", ""
+	}
+	return j.env("SLURM_ARRAY_JOB_ID", j.GetId()), index
+}
+
+// id is as squeue prints it: 12, or 12_3 for index 3 of an array.
+func (j slurmJob) id() string {
+	first, index := j.array()
+	switch {
+	case j.part > 0:
+		return j.GetId() + "+" + strconv.Itoa(j.part-1)
+	case index == "":
+		return j.GetId()
+	case len(j.tasks) > 1:
+		return first + "_[" + j.waiting() + "]"
+	}
+	return first + "_" + index
+}
+
+// of reports whether a job is a user's: by the account that called sbatch, as squeue
+// shows it, or by the name of the token with which the job was submitted.
+func (j slurmJob) of(user string) bool { return user == j.user() || user == j.GetActor() }
+
+// is reports whether what a person typed names this job.
+func (j slurmJob) is(typed slurm.JobRef) bool {
+	first, index := j.array()
+	part := typed.Part()
+	return typed.Names(j.GetId(), first, index) && (part < 0 || part < len(j.parts) && (j.part == 0 || j.part == part+1))
+}
+
+// everyJob asks for those that have ended as well.
+func everyJob() *sluicev1.ListJobsRequest { return &sluicev1.ListJobsRequest{All: true} }

@@ -1,0 +1,25 @@
+package slurmtools
+
+import (
+	"context"
+	"io"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/proto/client"
+)
+
+// Process is a process that is nothing but one call of a tool; it returns its exit code.
+func Process(version string, pin func(context.Context, string) (string, error), name string, args []string) int {
+	w := World{Pin: pin, In: os.Stdin, Out: os.Stdout, Err: os.Stderr, InTTY: cli.IsTerminal(os.Stdin), Env: os.Getenv, Now: time.Now, Version: version}
+	w.Connect = sync.OnceValues(func() (*client.Client, error) {
+		var terminal io.Writer
+		if cli.IsTerminal(os.Stderr) {
+			terminal = os.Stderr
+		}
+		return cli.Remote{Timeout: cli.DefaultTimeout}.Dial(os.Getenv, version, terminal)
+	})
+	return Run(context.Background(), w, name, args)
+}

@@ -1,0 +1,174 @@
+package slurmtools
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+var sacctmgrOptions = []slurmOption{
+	{names: "associations", short: 's'},
+	{names: "help", short: 'h'},
+	{names: "immediate", short: 'i'},
+	{names: "json", takes: mayHaveValue, refuse: "is not built; sluice policy get has the documents"},
+	{names: "noheader", short: 'n'},
+	{names: "oneliner", short: 'o'},
+	{names: "parsable", short: 'p'},
+	{names: "parsable2", short: 'P'},
+	{names: "quiet", short: 'Q'},
+	{names: "readonly", short: 'r'},
+	{names: "verbose", short: 'v'},
+	{names: "yaml", takes: mayHaveValue, refuse: "is not built; sluice policy get has the documents"},
+}
+
+// sacctmgrShows are the fields that each thing has where none are asked for.
+var sacctmgrShows = map[string]string{
+	"account": "account,descr,org", "association": "cluster,account,user,qos", "cluster": "cluster", "qos": "name", "user": "user,defaultaccount,admin",
+}
+
+// sacctmgrFields are the widths of fields, in the order in which a beginning finds them.
+var sacctmgrFields = []wideColumn{
+	{"Account", 10}, {"Admin", 9}, {"Cluster", 10}, {"DefaultAccount", 10}, {"DefaultQOS", 9}, {"Descr", 20}, {"Name", 10}, {"Org", 20}, {"Partition", 10}, {"QOS", 20}, {"User", 10},
+}
+
+// sacctmgrLimits are fields of limits and shares, of which there are none here.
+const sacctmgrLimits = "ControlHost ControlPort Coordinators DefaultWCKey Fairshare Flags GraceTime GrpJobs GrpJobsAccrue GrpSubmit GrpTRES GrpTRESMins GrpTRESRunMins GrpWall ID LFT MaxJobs MaxJobsAccrue MaxSubmit MaxTRES " +
+	"MaxTRESMins MaxTRESPerNode MaxTRESPU MaxWall MinPrioThreshold MinTRES ParentID ParentName Preempt PreemptMode Priority RGT RPC Share UsageFactor WCKeys"
+
+// sacctmgr lists accounts, which are tenants, and who may use them: everybody, as far as
+// this tells. Clients ask it whether an account is there.
+func (a *app) sacctmgr(ctx context.Context, args []string) error {
+	given, words, err := a.slurmArgs("sacctmgr", args, sacctmgrOptions)
+	if err != nil {
+		return err
+	}
+	if given.has("help") || len(words) == 0 {
+		a.slurmHelp("sacctmgr", sacctmgrOptions)
+		return nil
+	}
+	if verb := strings.ToLower(words[0]); verb != "show" && verb != "list" {
+		return workload.Errorf(workload.Invalid, "sacctmgr %s: is not built: accounts are tenants, which are policy", words[0]).Hint("sluice policy apply -f tenant.yaml")
+	}
+	thing := ""
+	if len(words) > 1 {
+		if thing = strings.ToLower(words[1]); thing != "qos" {
+			thing = strings.TrimSuffix(thing, "s")
+		}
+	}
+	switch thing {
+	case "assoc":
+		thing = "association"
+	case "tre":
+		a.printWide(given, []wideColumn{{"Type", 8}, {"Name", 15}, {"ID", 6}}, [][]string{{"cpu", "", "1"}, {"mem", "", "2"}, {"energy", "", "3"}, {"node", "", "4"}, {"billing", "", "5"}, {"gres", "gpu", "1001"}})
+		return nil
+	}
+	format, known := sacctmgrShows[thing]
+	if !known {
+		return workload.Errorf(workload.Invalid, "sacctmgr %s: is not built", strings.Join(words, " ")).Hint("sacctmgr show account, association, cluster, qos or user")
+	}
+	if thing == "user" && given.has("associations") {
+		format += ",cluster,account,qos"
+	}
+	user, wanted := callerName(), []string{}
+	for _, word := range words[2:] {
+		key, value, assigned := strings.Cut(word, "=")
+		switch key = strings.TrimSuffix(strings.ToLower(key), "s"); {
+		case key == "where", key == "tree", strings.HasPrefix(key, "with"), strings.HasPrefix(key, "wop"), key == "cluster", thing == "cluster" && word == slurmPartition:
+		case !assigned && thing == "user", key == "user", key == "name" && thing == "user":
+			user = cmpOr(value, word)
+		case !assigned && (thing == "account" || thing == "qos"), key == "account" && thing != "qos", key == "name" && (thing == "account" || thing == "qos"):
+			wanted = append(wanted, commas(cmpOr(value, word))...)
+		case key == "format":
+			format = value
+		default:
+			return workload.Errorf(workload.Invalid, "sacctmgr: %s: is not a condition that Sluice knows", word).Hint("user=, account= and format=")
+		}
+	}
+	fields, empty := slices.Clone(sacctmgrFields), []string{}
+	for limit := range strings.FieldsSeq(sacctmgrLimits) {
+		fields = append(fields, wideColumn{limit, 10})
+	}
+	var columns []wideColumn
+	for _, item := range commas(format) {
+		name, size, sized := strings.Cut(item, "%")
+		at := slices.IndexFunc(fields, func(c wideColumn) bool {
+			return name != "" && (strings.HasPrefix(strings.ToLower(c.name), strings.ToLower(name)) || strings.HasPrefix(strings.ToLower(name), strings.ToLower(c.name)))
+		})
+		if at < 0 {
+			return workload.Errorf(workload.Invalid, "sacctmgr: Unknown field %q", name).Hint("account, user, cluster, qos, name or defaultaccount")
+		}
+		c := fields[at]
+		if at >= len(sacctmgrFields) {
+			empty = append(empty, c.name)
+		}
+		if sized {
+			if c.width, err = strconv.Atoi(size); err != nil || c.width == 0 || max(c.width, -c.width) > 4096 {
+				return workload.Errorf(workload.Invalid, "sacctmgr: %s: width %q is no number", name, size)
+			}
+		}
+		columns = append(columns, c)
+	}
+	if len(empty) > 0 {
+		fmt.Fprintf(a.err, "sacctmgr: warning: not kept here, and left empty: %s\n", strings.Join(empty, ", "))
+	}
+	tenants, err := a.tenants(ctx)
+	if err != nil {
+		return err
+	}
+	entries := tenants
+	switch {
+	case thing == "qos":
+		entries = []string{"normal", "low", "high"}
+	case thing == "cluster", thing == "user" && !slices.ContainsFunc(columns, func(c wideColumn) bool { return c.name == "Account" }):
+		entries = []string{""}
+	}
+	var rows [][]string
+	for _, e := range entries {
+		if len(wanted) > 0 && !slices.Contains(wanted, e) {
+			continue
+		}
+		cell := map[string]string{"Account": e, "Admin": "None", "Cluster": slurmPartition, "DefaultAccount": "default", "DefaultQOS": "normal", "Descr": e, "Name": cmpOr(e, map[string]string{"user": user, "cluster": slurmPartition}[thing]), "Org": e, "QOS": "high,low,normal", "User": user}
+		if thing == "account" {
+			cell["User"] = ""
+		}
+		var cells []string
+		for _, c := range columns {
+			cells = append(cells, cell[c.name])
+		}
+		rows = append(rows, cells)
+	}
+	for i, c := range columns {
+		switch c.name { // their heads are others
+		case "DefaultAccount":
+			columns[i].name = "Def Acct"
+		case "DefaultQOS":
+			columns[i].name = "Def QOS"
+		}
+	}
+	a.printWide(given, columns, rows)
+	return nil
+}
+
+// tenants are the names that --account takes.
+func (a *app) tenants(ctx context.Context) ([]string, error) {
+	c, err := a.connect()
+	if err != nil {
+		return nil, err
+	}
+	resp, err := c.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{Kind: string(config.KindTenant)})
+	if err != nil {
+		return nil, err
+	}
+	names := []string{"default"}
+	for _, p := range resp.GetPolicies() {
+		names = append(names, p.GetName())
+	}
+	slices.Sort(names)
+	return slices.Compact(names), nil
+}

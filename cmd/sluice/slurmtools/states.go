@@ -1,0 +1,414 @@
+package slurmtools
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/slurm"
+)
+
+// slurmStates are the states of jobs that filters take, by both of their names. Some
+// occur in no job of ours: a filter for them finds nothing.
+var slurmStates = [][2]string{
+	{"PENDING", "PD"}, {"RUNNING", "R"}, {"SUSPENDED", "S"}, {"COMPLETED", "CD"}, {"CANCELLED", "CA"}, {"FAILED", "F"}, {"TIMEOUT", "TO"},
+	{"NODE_FAIL", "NF"}, {"PREEMPTED", "PR"}, {"BOOT_FAIL", "BF"}, {"DEADLINE", "DL"}, {"OUT_OF_MEMORY", "OOM"}, {"COMPLETING", "CG"},
+	{"CONFIGURING", "CF"}, {"RESIZING", "RS"}, {"RESV_DEL_HOLD", "RD"}, {"REQUEUED", "RQ"}, {"REQUEUE_FED", "RF"}, {"REQUEUE_HOLD", "RH"},
+	{"SPECIAL_EXIT", "SE"}, {"STOPPED", "ST"}, {"REVOKED", "RV"}, {"SIGNALING", "SI"}, {"STAGE_OUT", "SO"},
+}
+
+// stateFilter reads a list of states; nil for none, and for all of them with any.
+func stateFilter(tool, list string) (states []string, any bool, err error) {
+	for _, typed := range commas(list) {
+		if strings.EqualFold(typed, "all") {
+			any = true
+			continue
+		}
+		at := slices.IndexFunc(slurmStates, func(s [2]string) bool { return strings.EqualFold(s[0], typed) || strings.EqualFold(s[1], typed) })
+		if at < 0 {
+			var known []string
+			for _, s := range slurmStates {
+				known = append(known, strings.ToLower(s[0]))
+			}
+			return nil, false, workload.Errorf(workload.Invalid, "%s: Invalid job state specified: %s", tool, typed).
+				Hint("Valid job states include: %s", strings.Join(known, ","))
+		}
+		states = append(states, slurmStates[at][0])
+	}
+	return states, any, nil
+}
+
+// slurmReasons are the words of why.
+var slurmReasons = []string{"None", "AssocGrpBillingMinutes", "AssocGrpGRES", "BeginTime", "Dependency", "DependencyNeverSatisfied", "JobArrayTaskLimit", "JobHeldUser", "JobLaunchFailure", "NodeDown",
+	"NonZeroExitCode", "OutOfMemory", "Priority", "ReqNodeNotAvail", "Resources", "TimeLimit"}
+
+// helpStates lists the states that filters take.
+func (a *app) helpStates() {
+	for _, s := range slurmStates {
+		fmt.Fprintln(a.out, s[0])
+	}
+}
+
+// shortState is the short name of a state.
+func shortState(long string) string {
+	for _, s := range slurmStates {
+		if s[0] == long {
+			return s[1]
+		}
+	}
+	return long
+}
+
+// attempt is the newest run of a job; nil before the first.
+func (j slurmJob) attempt() *sluicev1.Attempt {
+	if n := len(j.GetAttempts()); n > 0 {
+		return j.GetAttempts()[n-1]
+	}
+	return nil
+}
+
+// ended is the state of a job that has ended, and whether it has.
+func (j slurmJob) ended() (string, bool) {
+	switch workload.Phase(j.GetPhase()) {
+	case workload.Succeeded:
+		return "COMPLETED", true
+	case workload.Cancelled:
+		return "CANCELLED", true
+	case workload.Failed:
+	default:
+		return "", false
+	}
+	if workload.Code(j.GetReason().GetCode()) == workload.CodeTimeLimit {
+		return "TIMEOUT", true
+	}
+	switch workload.Code(j.attempt().GetReason().GetCode()) {
+	case workload.CodeOOM:
+		return "OUT_OF_MEMORY", true
+	case workload.CodeLost, workload.CodeRebooted, workload.CodeFenced, workload.CodeSilent:
+		return "NODE_FAIL", true
+	case workload.CodePreempted:
+		return "PREEMPTED", true
+	case workload.CodeStartFailed:
+		return "BOOT_FAIL", true
+	}
+	return "FAILED", true
+}
+
+// queued is the state in the queue, which a job leaves with its last process.
+func (j slurmJob) queued() string {
+	if state, ended := j.ended(); ended {
+		if !cli.Gone(j.Job) {
+			return "COMPLETING"
+		}
+		return state
+	}
+	if workload.Phase(j.GetPhase()) != workload.Active {
+		return "PENDING"
+	}
+	switch workload.AttemptPhase(j.attempt().GetPhase()) {
+	case workload.Reserved, workload.Starting:
+		if !j.asks {
+			return "CONFIGURING"
+		}
+	case workload.Stopping:
+		return "COMPLETING"
+	}
+	return "RUNNING"
+}
+
+// recorded is the state in the records, which know neither coming nor going: a job waits
+// until it is started and runs until it has ended.
+func (j slurmJob) recorded() string {
+	if state, ended := j.ended(); ended {
+		return state
+	}
+	if at := j.attempt(); workload.Phase(j.GetPhase()) != workload.Active || at != nil && at.GetStartedMs() == 0 && !j.asks {
+		return "PENDING"
+	}
+	return "RUNNING"
+}
+
+// phasesOf lists the phases in which a job may be in one of these states, as queued has them,
+// and whether some of them are of jobs whose processes have gone.
+func phasesOf(states []string) (phases []string, gone bool) {
+	var in []workload.Phase
+	for _, state := range states {
+		switch state {
+		case "PENDING":
+			in = append(in, workload.Waiting, workload.Held, workload.Queued)
+		case "COMPLETING":
+			in = append(in, workload.Active, workload.Succeeded, workload.Failed, workload.Cancelled)
+		case "COMPLETED":
+			in, gone = append(in, workload.Succeeded), true
+		case "CANCELLED":
+			in, gone = append(in, workload.Cancelled), true
+		case "TIMEOUT", "OUT_OF_MEMORY", "NODE_FAIL", "PREEMPTED", "BOOT_FAIL", "FAILED":
+			in, gone = append(in, workload.Failed), true
+		default: // RUNNING, CONFIGURING, and those that no job is in
+			in = append(in, workload.Active)
+		}
+	}
+	slices.Sort(in)
+	for _, phase := range slices.Compact(in) {
+		phases = append(phases, string(phase))
+	}
+	return phases, gone
+}
+
+// pending reports whether it has no devices yet.
+func (j slurmJob) pending() bool { return j.queued() == "PENDING" }
+
+// why is the word for what a waiting job waits for, and for how another ended.
+func (j slurmJob) why() string {
+	switch workload.Phase(j.GetPhase()) {
+	case workload.Waiting:
+		switch workload.Code(j.GetReason().GetCode()) {
+		case workload.CodeNever:
+			return "DependencyNeverSatisfied"
+		case workload.CodeGroup:
+			return "JobArrayTaskLimit"
+		}
+		return "Dependency"
+	case workload.Held:
+		return "JobHeldUser"
+	case workload.Queued:
+		if int64(j.spec.NotBefore) > j.wall() {
+			return "BeginTime"
+		}
+		switch workload.Code(j.GetReason().GetCode()) {
+		case workload.CodePrice, workload.CodeReserved, workload.CodeQueue:
+			return "Priority"
+		case workload.CodeGroup:
+			return "JobArrayTaskLimit"
+		case workload.CodeWaitsOn: // for a time after its start
+			return "Dependency"
+		case workload.CodeQuota:
+			return "AssocGrpGRES"
+		case workload.CodeBudget:
+			return "AssocGrpBillingMinutes"
+		case workload.CodeNoModel:
+			return "ReqNodeNotAvail"
+		}
+		return "Resources"
+	}
+	switch state, _ := j.ended(); state {
+	case "CANCELLED":
+		if workload.Code(j.GetReason().GetCode()) == workload.CodeWaitsOn { // in vain
+			return "DependencyNeverSatisfied"
+		}
+	case "TIMEOUT":
+		return "TimeLimit"
+	case "OUT_OF_MEMORY":
+		return "OutOfMemory"
+	case "NODE_FAIL":
+		return "NodeDown"
+	case "BOOT_FAIL":
+		return "JobLaunchFailure"
+	case "FAILED":
+		return "NonZeroExitCode"
+	}
+	return "None"
+}
+
+// slurmClock turns the market's times, which dev runs faster, into those of this world.
+// An older server names neither: there they are the same.
+type slurmClock struct {
+	market, speed, wall int64
+	form                string // SLURM_TIME_FORMAT
+}
+
+func (c slurmClock) real(ms int64) int64 {
+	if ms == 0 || c.speed <= 1 {
+		return ms
+	}
+	return c.wall - (c.market-ms)/c.speed
+}
+
+func (j slurmJob) submitMs() int64 { return j.clock.real(j.GetSubmittedMs()) }
+
+// startMs is when the newest run began; 0 for a job that waits.
+func (j slurmJob) startMs() int64 {
+	if j.pending() {
+		return 0
+	}
+	if start := j.clock.real(j.attempt().GetStartedMs()); start != 0 {
+		if start = max(start, j.since); j.until != 0 {
+			return min(start, j.until)
+		}
+		return start
+	}
+	return 0
+}
+
+// beginMs is when a job started or will, and of one whose nodes get ready when it got them. One that ended before has its end for it, as under
+// Slurm: clients reckon with both.
+func (j slurmJob) beginMs() int64 {
+	if start := first2(j.startMs(), j.expectedMs()); start != 0 {
+		return start
+	}
+	if j.queued() == "CONFIGURING" {
+		return j.clock.real(j.attempt().GetCreatedMs())
+	}
+	return j.finishedMs()
+}
+
+// expectedMs is when a job that waits starts at the latest, as far as that can be said, or
+// at the earliest where it asks for a time.
+func (j slurmJob) expectedMs() int64 {
+	if at := j.GetExpectedStartMs(); at != 0 {
+		return j.clock.real(at)
+	}
+	if begin := int64(j.spec.NotBefore); j.pending() && begin > j.wall() {
+		return begin
+	}
+	return 0
+}
+
+// eligibleMs is from when on a job could start: --begin, or when it was submitted.
+func (j slurmJob) eligibleMs() int64 { return max(j.submitMs(), int64(j.spec.NotBefore)) }
+
+// wall is now by the server's clock where it tells, as clocks differ between machines.
+func (j slurmJob) wall() int64 { return cmp.Or(j.clock.wall, j.now) }
+
+// endMs is when a job ended, or will at the latest; 0 where nothing says so.
+func (j slurmJob) endMs() int64 {
+	if _, ended := j.ended(); ended {
+		return j.clock.real(j.GetEndedMs())
+	}
+	if start := j.startMs(); start != 0 && j.spec.Limits.Time > 0 {
+		return start + j.spec.Limits.Time.Milliseconds()
+	}
+	return 0
+}
+
+// elapsed is how long the newest run has lasted.
+func (j slurmJob) elapsed() time.Duration {
+	start := j.startMs()
+	if start == 0 {
+		return 0
+	}
+	end := j.wall()
+	if at := j.attempt().GetEndedMs(); at != 0 {
+		end = j.clock.real(at)
+	}
+	if j.until != 0 {
+		end = min(end, j.until)
+	}
+	return max(time.Duration(end-start)*time.Millisecond, 0)
+}
+
+// nodeCount is what it has, or will have.
+func (j slurmJob) nodeCount() int {
+	if j.part > 0 {
+		return len(j.parts[j.part-1].Seats)
+	}
+	if len(j.nodes) > 0 {
+		return len(j.nodes)
+	}
+	if p := j.spec.Gang.PerNode; p > 0 {
+		return j.spec.Gang.GPUs / p
+	}
+	return 1
+}
+
+// taskCount is how many srun starts: one on each node where the script names no number.
+func (j slurmJob) taskCount() string { return j.env("SLURM_NTASKS", strconv.Itoa(j.nodeCount())) }
+
+func (j slurmJob) cpuCount() int {
+	n, _ := strconv.Atoi(j.taskCount())
+	c, _ := strconv.Atoi(j.env("SLURM_CPUS_PER_TASK", "1"))
+	return n * c
+}
+
+// allocated reports whether a job has devices, or had some when it ended: what one that was
+// cancelled while it waited had before counts no more.
+func (j slurmJob) allocated() bool {
+	at := j.attempt()
+	return at != nil && !j.pending() && (workload.Phase(j.GetPhase()) != workload.Cancelled || at.GetEndedMs() == 0 || at.GetEndedMs() >= j.GetEndedMs())
+}
+
+// nodelist is the nodes that a job has, or had when it ended.
+func (j slurmJob) nodelist() string {
+	if !j.allocated() {
+		return ""
+	}
+	return slurm.Compress(j.nodes)
+}
+
+// batchHost is where the script runs or ran.
+func (j slurmJob) batchHost() string {
+	if len(j.nodes) == 0 || !j.allocated() {
+		return ""
+	}
+	return j.nodes[0]
+}
+
+func (j slurmJob) partition() string { return j.env("SLURM_JOB_PARTITION", slurmPartition) }
+func (j slurmJob) qos() string       { return j.env("SLURM_JOB_QOS", "normal") }
+
+// slurmPartition is the one queue that there is.
+const slurmPartition = "sluice"
+
+// priority is 0 for a job that is held. Others are not ranked by a number: what they are
+// worth changes with prices.
+func (j slurmJob) priority() int64 {
+	if workload.Phase(j.GetPhase()) == workload.Held {
+		return 0
+	}
+	return 1
+}
+
+// slurmTime writes a duration as squeue does: m:ss, h:mm:ss or d-hh:mm:ss; long as sacct
+// and scontrol do: hh:mm:ss.
+func slurmTime(d time.Duration, long bool) string {
+	s := int64(d / time.Second)
+	days, h, m, s := s/86400, s/3600%24, s/60%60, s%60
+	switch {
+	case days > 0:
+		return fmt.Sprintf("%d-%02d:%02d:%02d", days, h, m, s)
+	case long:
+		return fmt.Sprintf("%02d:%02d:%02d", h, m, s)
+	case h > 0:
+		return fmt.Sprintf("%d:%02d:%02d", h, m, s)
+	}
+	return fmt.Sprintf("%d:%02d", m, s)
+}
+
+func (j slurmJob) limit(long bool) string {
+	if j.spec.Limits.Time == 0 {
+		return "UNLIMITED"
+	}
+	return slurmTime(j.spec.Limits.Time, long)
+}
+
+// slurmExit writes how a process ended as code:signal.
+func slurmExit(code int) string {
+	if code > 128 {
+		return fmt.Sprintf("0:%d", code-128)
+	}
+	return fmt.Sprintf("%d:0", code)
+}
+
+func cmpOr(a, b string) string {
+	if a != "" {
+		return a
+	}
+	return b
+}
+
+// commas splits a list, in which empty parts say nothing.
+func commas(s string) []string {
+	var out []string
+	for part := range strings.SplitSeq(s, ",") {
+		if part = strings.TrimSpace(part); part != "" {
+			out = append(out, part)
+		}
+	}
+	return out
+}

@@ -1,0 +1,172 @@
+package slurmtools
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/slurm"
+)
+
+// scontrolUpdate changes jobs that have not ended. Each takes all of a change or nothing.
+func (a *app) scontrolUpdate(ctx context.Context, words []string) error {
+	if err := notOfJobs(words); err != nil {
+		return err
+	}
+	u, err := slurm.ParseUpdate(words, a.now())
+	if err != nil {
+		return err
+	}
+	refs := slurm.JobRefs(u.Jobs)
+	if err := wholly("scontrol update", refs); err != nil {
+		return err
+	}
+	asked := refs
+	if u.Named != "" {
+		asked = nil
+	}
+	jobs, err := a.slurmJobs(ctx, everyJob(), asked...)
+	if err != nil {
+		return err
+	}
+	found := 0
+	var live []slurmJob
+	for _, j := range jobs {
+		if u.Named != "" && j.name() == u.Named || slices.ContainsFunc(refs, j.is) {
+			found++
+			if !workload.Phase(j.GetPhase()).Final() {
+				live = append(live, j)
+			}
+		}
+	}
+	switch {
+	case found == 0:
+		return workload.Errorf(workload.NotFound, "scontrol update: Invalid job id specified: %s", cmpOr(u.Jobs, u.Named))
+	case len(live) == 0:
+		return workload.Errorf(workload.Conflict, "scontrol update: Job has already finished: %s", cmpOr(u.Jobs, u.Named)).Hint("to run it again, submit it again")
+	}
+	for _, note := range u.Notes {
+		fmt.Fprintf(a.err, "warning: %s\n", note)
+	}
+	c, err := a.connect()
+	if err != nil {
+		return err
+	}
+	var failed []error
+	before := map[string][]slurmJob{} // by user
+	for i, j := range live {
+		if _, asked := before[j.user()]; u.After != nil && !asked {
+			if before[j.user()], err = a.jobsBefore(ctx, *u.After, u.Singleton, j.user()); err != nil {
+				return err
+			}
+		}
+		req := updateOf(u, j, before[j.user()])
+		if i > 0 { // one job speaks for its whole array
+			req.Parallel = nil
+		}
+		_, err := c.UpdateJob(ctx, req)
+		if err == nil && u.Hold {
+			_, err = a.hold(ctx, c, j.GetId())
+		}
+		if workload.KindOf(err) == workload.Denied && j.GetWithheld() {
+			err = workload.Errorf(workload.Denied, "%s for job %s", slurmDenied, j.id()).Hint("%s", workload.NextOf(err))
+		}
+		failed = append(failed, err)
+	}
+	return errors.Join(failed...)
+}
+
+// notOfJobs refuses to update what is no job, and says what does the same here.
+func notOfJobs(words []string) error {
+	for _, word := range words {
+		key, _, _ := strings.Cut(word, "=")
+		switch key = strings.ToLower(key); key {
+		case "nodename", "node":
+			return workload.Errorf(workload.Invalid, "scontrol update: nodes are not changed by it; nothing was").Hint("sluice gpu mine NODE has the jobs of a node save and move, and keeps others off; sluice gpu resume NODE lets them back")
+		case "partitionname", "reservationname", "stepid", "topology":
+			return workload.Errorf(workload.Invalid, "scontrol update: %s: only jobs are changed by it; nothing was", word).Hint("scontrol update JobId=JOB TimeLimit=2:00:00")
+		}
+	}
+	return nil
+}
+
+// updateOf is a change as one job takes it.
+func updateOf(u slurm.Update, j slurmJob, jobs []slurmJob) *sluicev1.UpdateJobRequest {
+	req := &sluicev1.UpdateJobRequest{Id: j.GetId(), Name: u.Name, Tenant: u.Account, Env: map[string]string{}}
+	for name, value := range u.Env { // a copy: order does not matter
+		req.Env[name] = value
+	}
+	if u.Priority != nil {
+		p := string(*u.Priority)
+		req.Priority = &p
+	}
+	if u.Time != nil {
+		limit := *u.Time
+		if u.By {
+			limit = max(j.spec.Limits.Time+limit, time.Minute)
+		}
+		req.TimeMs = count64(limit.Milliseconds())
+		req.Env[slurm.VarTimeLimit] = ""
+		if limit > 0 {
+			req.Env[slurm.VarTimeLimit] = strconv.FormatInt(int64(limit/time.Second), 10)
+		}
+	}
+	if u.Begin != nil {
+		req.NotBeforeMs = count64(0)
+		if u.Begin.After(time.UnixMilli(j.now)) {
+			req.NotBeforeMs = count64(u.Begin.UnixMilli())
+		}
+	}
+	if u.Deadline != nil {
+		req.DeadlineMs = count64(u.Deadline.UnixMilli())
+	}
+	if u.Throttle != nil {
+		req.Parallel = count64(int64(*u.Throttle))
+	}
+	if u.Nodes != nil || u.PerNode != nil {
+		each := max(j.spec.Gang.PerNode, 1)
+		nodes := max(j.spec.Gang.GPUs/each, 1)
+		if u.Nodes != nil {
+			nodes = *u.Nodes
+		}
+		if u.PerNode != nil {
+			each = *u.PerNode
+		}
+		req.Gpus, req.PerNode = count64(int64(nodes)*int64(each)), count64(int64(each))
+	}
+	if u.After != nil {
+		req.After = conditionsOf(u, j, jobs)
+	}
+	return req
+}
+
+func count64(n int64) *int64 { return &n }
+
+// conditionsOf puts jobs in the place of what a new dependency names.
+func conditionsOf(u slurm.Update, j slurmJob, jobs []slurmJob) *sluicev1.JobConditions {
+	own, _ := strconv.ParseUint(j.GetId(), 10, 64)
+	as := slurm.Job{Spec: workload.Spec{After: *u.After, Run: workload.Run{Env: map[string]string{"SLURM_JOB_NAME": j.name(), "SLURM_JOB_USER": j.user()}}},
+		Like: u.Like, Singleton: u.Singleton, SingletonWay: u.SingletonWay}
+	if u.Singleton { // it waits for the elder ones alone
+		jobs = slices.DeleteFunc(slices.Clone(jobs), func(o slurmJob) bool {
+			id, _ := strconv.ParseUint(o.GetId(), 10, 64)
+			return id >= own
+		})
+	}
+	_, at := j.array()
+	index, err := strconv.Atoi(at)
+	if err == nil {
+		as.Array = &slurm.Array{Indices: []int{index}}
+	}
+	m := &sluicev1.JobConditions{Unmet: j.spec.Unmet}
+	for _, x := range likeIndex(waitsFor(as, jobs), index, jobs) {
+		m.Conditions = append(m.Conditions, &sluicev1.JobCondition{Job: x.Job, On: x.On, DelayMs: x.Delay.Milliseconds(), Whole: x.Whole, Way: int64(x.Way)})
+	}
+	return m
+}
