@@ -35,3 +35,11 @@ func (a *app) report(err error) {
 		fmt.Fprintf(a.err, "  next: %s\n", clean(next))
 	}
 }
+
+// asUsage makes a refusal of a package an error of usage, where flags gave the values that it refuses.
+func asUsage(err error) error {
+	if workload.KindOf(err) == workload.Invalid {
+		return &cli.Exit{Code: cli.ExitUsage, Err: err}
+	}
+	return err
+}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -10,6 +9,7 @@ import (
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/books/export"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -52,22 +52,12 @@ func unearned(ms int64, coins []*sluicev1.CoinAmount) string {
 	s := workload.Decimal(workload.MulDiv(ms, 100, workload.HourMillis, workload.Up)*10_000, 2) + " device-hours of mining at an unknown price"
 	var amounts []string
 	for _, c := range coins {
-		amounts = append(amounts, coinUnits(c.GetNano())+" "+c.GetCoin())
+		amounts = append(amounts, export.Coins(c.GetNano())+" "+c.GetCoin())
 	}
 	if len(amounts) > 0 {
 		s += " (about " + strings.Join(amounts, ", ") + ")"
 	}
 	return s
-}
-
-// coinUnits shows billionths of a coin as coins, with no more zeros than it takes.
-func coinUnits(nano int64) string {
-	whole, part := nano/1_000_000_000, nano%1_000_000_000
-	sign := ""
-	if nano < 0 {
-		sign, whole, part = "-", -whole, -part
-	}
-	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%s%d.%09d", sign, whole, part), "0"), ".")
 }
 
 func (a *app) showVerification(v *sluicev1.LedgerVerification) {

@@ -2,9 +2,7 @@ package main
 
 import (
 	"cmp"
-	"encoding/csv"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/books/sheet"
 )
 
 // column is one property of the items of a list.
@@ -55,9 +54,9 @@ func (l list[T]) show(a *app, items []T) error {
 		_, err := a.out.Write(b)
 		return err
 	case "csv":
-		return writeCSV(a.out, l.fields(a, cols, items))
+		return sheet.WriteCSV(a.out, l.fields(a, cols, items))
 	case "xlsx":
-		return writeWorkbook(a.out, l.fields(a, cols, items), heads(a))
+		return sheet.WriteWorkbook(a.out, l.fields(a, cols, items), heads(a))
 	case "jsonl":
 		for _, it := range items {
 			if _, err := a.out.Write(append(wire.JSON(it), '\n')); err != nil {
@@ -231,27 +230,27 @@ func leadingDigits(s string) (string, string) {
 }
 
 // fields are the cells of a file: bare numbers with their unit in the head.
-func (l list[T]) fields(a *app, cols []column[T], items []T) [][]sheetCell {
-	rows := make([][]sheetCell, 0, len(items)+1)
+func (l list[T]) fields(a *app, cols []column[T], items []T) [][]sheet.Cell {
+	rows := make([][]sheet.Cell, 0, len(items)+1)
 	if !a.view.noHeaders {
-		row := make([]sheetCell, len(cols))
+		row := make([]sheet.Cell, len(cols))
 		for i, c := range cols {
-			row[i].text = first(c.csv, c.name)
+			row[i].Text = first(c.csv, c.name)
 		}
 		rows = append(rows, row)
 	}
 	for _, it := range items {
-		row := make([]sheetCell, len(cols))
+		row := make([]sheet.Cell, len(cols))
 		for i, c := range cols {
 			switch {
 			case c.raw != nil:
-				row[i] = sheetCell{c.raw(it), c.num != nil}
-				row[i].number = row[i].number && isNumber(row[i].text)
+				row[i] = sheet.Cell{Text: c.raw(it), Number: c.num != nil}
+				row[i].Number = row[i].Number && sheet.IsNumber(row[i].Text)
 			case c.num != nil && c.text(it) == unknown: // what is not known is no number
 			case c.num != nil:
-				row[i] = sheetCell{strconv.FormatInt(c.num(it), 10), true}
+				row[i] = sheet.Cell{Text: strconv.FormatInt(c.num(it), 10), Number: true}
 			default:
-				row[i].text = c.cell(it)
+				row[i].Text = c.cell(it)
 			}
 		}
 		rows = append(rows, row)
@@ -265,41 +264,6 @@ func heads(a *app) int {
 		return 0
 	}
 	return 1
-}
-
-func isNumber(s string) bool {
-	_, err := strconv.ParseFloat(s, 64)
-	return err == nil && !strings.ContainsAny(s, "xXpPnNiI_")
-}
-
-// writeCSV writes rows such that no spreadsheet runs what people typed.
-func writeCSV(out io.Writer, rows [][]sheetCell) error {
-	w := csv.NewWriter(out)
-	for _, cells := range rows {
-		row := make([]string, len(cells))
-		for i, f := range cells {
-			if row[i] = f.text; !f.number {
-				row[i] = guard(f.text)
-			}
-		}
-		if err := w.Write(row); err != nil {
-			return err
-		}
-	}
-	w.Flush()
-	return w.Error()
-}
-
-// guard keeps a spreadsheet from running a cell as a formula: text that starts
-// like one is quoted with an apostrophe. Numbers pass.
-func guard(s string) string {
-	if s == "" || !strings.ContainsRune("=+-@\t\r\n|%", rune(s[0])) {
-		return s
-	}
-	if _, err := strconv.ParseInt(s, 10, 64); err == nil {
-		return s
-	}
-	return "'" + s
 }
 
 type cell struct {

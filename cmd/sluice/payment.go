@@ -4,12 +4,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/books/export"
+	"github.com/sluice-project/sluice/scheduler/books/sheet"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -18,25 +19,11 @@ type lot = *sluicev1.Payment
 // longestExport bounds a file that is imported: more than a server takes at once.
 const longestExport = 3 << 20
 
-// coinForms are the files that programs for taxes on coins import, with the columns that
-// they ask for.
-var coinForms = map[string]struct {
-	heads []string
-	row   func(lot) []string
-}{
-	"koinly": {[]string{"Koinly Date", "Amount", "Currency", "Label", "TxHash"}, func(l lot) []string {
-		return []string{workload.Instant(l.GetAtMs()).Time().UTC().Format("2006-01-02 15:04 UTC"), coinUnits(l.GetNano()), l.GetCoin(), "mining", l.GetTx()}
-	}},
-	"cointracking": {[]string{"Type", "Buy Amount", "Buy Currency", "Sell Amount", "Sell Currency", "Fee", "Fee Currency", "Exchange", "Trade-Group", "Comment", "Date"}, func(l lot) []string {
-		return []string{"Mining", coinUnits(l.GetNano()), l.GetCoin(), "", "", "", "", first(l.GetWallet(), l.GetPool()), l.GetEntity(), l.GetTx(), workload.Instant(l.GetAtMs()).Time().UTC().Format("2006-01-02 15:04:05")}
-	}},
-}
-
 func paymentVerb(a *app) *cobra.Command {
 	cmd := a.operator(noun("payment", "Keep account of the coins that come in", paymentImport(a), paymentList(a)))
 	cmd.PersistentFlags().Lookup("output").Usage = strings.Join(append(formats, "xlsx", "koinly", "cointracking"), "|") + " (SLUICE_FORMAT)"
 	cmd.PersistentPreRunE = func(*cobra.Command, []string) error {
-		if a.view.format != "xlsx" && coinForms[a.view.format].row == nil {
+		if a.view.format != "xlsx" && export.CoinTaxes[a.view.format] == nil {
 			return a.checkView()
 		}
 		return nil
@@ -56,7 +43,7 @@ func paymentImport(a *app) *cobra.Command {
 		Example: "  sluice payment import payouts.csv --pool example-btc --check",
 		Args:    arguments("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if coinForms[a.view.format].row != nil {
+			if export.CoinTaxes[a.view.format] != nil {
 				return usagef("-o %s is for sluice payment list", a.view.format)
 			}
 			data, err := os.ReadFile(args[0])
@@ -138,19 +125,8 @@ func paymentList(a *app) *cobra.Command {
 }
 
 func (a *app) showLots(m *sluicev1.ListPaymentsResponse) error {
-	if form := coinForms[a.view.format]; form.row != nil {
-		rows := make([][]sheetCell, 1)
-		for _, h := range form.heads {
-			rows[0] = append(rows[0], sheetCell{text: h})
-		}
-		for _, l := range received(m.GetPayments()) {
-			var row []sheetCell
-			for _, text := range form.row(l) {
-				row = append(row, sheetCell{text: text, number: text == coinUnits(l.GetNano())})
-			}
-			rows = append(rows, row)
-		}
-		return writeCSV(a.out, rows)
+	if form := export.CoinTaxes[a.view.format]; form != nil {
+		return sheet.WriteCSV(a.out, form.Rows(m.GetPayments()))
 	}
 	if a.view.format == "json" || a.view.format == "yaml" {
 		return showOne(a, m, (*sluicev1.ListPaymentsResponse).GetFrom, nil)
@@ -159,23 +135,13 @@ func (a *app) showLots(m *sluicev1.ListPaymentsResponse) error {
 		return err
 	}
 	for _, s := range m.GetCoins() {
-		fmt.Fprintf(a.err, "%s: mined %s, credited %s, paid %s: %s\n", clean(s.GetCoin()), coinUnits(s.GetExpectedNano()), coinUnits(s.GetCreditedNano()), coinUnits(s.GetPaidNano()), clean(s.GetText()))
+		fmt.Fprintf(a.err, "%s: mined %s, credited %s, paid %s: %s\n", clean(s.GetCoin()), export.Coins(s.GetExpectedNano()), export.Coins(s.GetCreditedNano()), export.Coins(s.GetPaidNano()), clean(s.GetText()))
 		for _, w := range s.GetWorkers() {
 			fmt.Fprintf(a.err, "  %s at %s: %d of %s refused, brings %s of %s\n", clean(w.GetWorker()), clean(w.GetPool()), w.GetRejected(), count(w.GetAccepted()+w.GetRejected(), "share"),
-				coinUnits(w.GetExpectedNano()-w.GetRefusedNano()-w.GetSlowNano()), coinUnits(w.GetExpectedNano()))
+				export.Coins(w.GetExpectedNano()-w.GetRefusedNano()-w.GetSlowNano()), export.Coins(w.GetExpectedNano()))
 		}
 	}
 	return nil
-}
-
-// received leaves out what a pool credited where it is known what it paid: that is the
-// same coins once more.
-func received(all []lot) []lot {
-	paid := map[string]bool{}
-	for _, l := range all {
-		paid[l.GetCoin()] = paid[l.GetCoin()] || l.GetKind() == "paid"
-	}
-	return slices.DeleteFunc(slices.Clone(all), func(l lot) bool { return l.GetKind() != "paid" && paid[l.GetCoin()] })
 }
 
 func lotList(valued bool, currency *string) list[lot] {
@@ -185,7 +151,7 @@ func lotList(valued bool, currency *string) list[lot] {
 	l := list[lot]{noun: "payments", currency: currency, name: lot.GetTx, columns: []column[lot]{
 		{name: "time", head: "TIME (UTC)", cell: func(l lot) string { return workload.Instant(l.GetAtMs()).Time().UTC().Format("2006-01-02 15:04") }, raw: func(l lot) string { return stamp(l.GetAtMs()) }},
 		{name: "coin", head: "COIN", cell: lot.GetCoin},
-		{name: "units", head: "UNITS", num: lot.GetNano, cell: func(l lot) string { return coinUnits(l.GetNano()) }, raw: func(l lot) string { return coinUnits(l.GetNano()) }},
+		{name: "units", head: "UNITS", num: lot.GetNano, cell: func(l lot) string { return export.Coins(l.GetNano()) }, raw: func(l lot) string { return export.Coins(l.GetNano()) }},
 		{name: "kind", head: "KIND", cell: lot.GetKind},
 	}}
 	if valued {

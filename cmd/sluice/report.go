@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/books/export"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -174,29 +175,15 @@ func (a *app) aboutBooks(m *sluicev1.Books) {
 	}
 }
 
-// inTurn rounds amounts one after the other, such that they add up to their rounded sum.
-type inTurn struct{ sum, told int64 }
-
-// next takes an amount of which so many are one, and returns how many parts of one it is.
-func (t *inTurn) next(v, one, parts int64) int64 {
-	t.sum = workload.AddClamped(t.sum, v)
-	now := workload.MulDiv(max(t.sum, -t.sum)+one/parts/2, parts, one, workload.Down)
-	if t.sum < 0 {
-		now = -now
-	}
-	v, t.told = now-t.told, now
-	return v
-}
-
 // column shows hundredths, and files get millionths: of either the rows add up to the total.
 func (f figure) column(m *sluicev1.Books) column[booksRow] {
 	shown, whole := map[booksRow]string{}, map[booksRow]string{}
-	var short, long inTurn
+	var short, long export.Rounder
 	for _, row := range m.GetRows() {
-		shown[row] = workload.Decimal(short.next(f.of(row), f.micro, 100)*10_000, 2)
-		whole[row] = workload.Decimal(long.next(f.of(row), f.micro, microUnits), 6)
+		shown[row] = workload.Decimal(short.Next(f.of(row), f.micro, 100)*10_000, 2)
+		whole[row] = workload.Decimal(long.Next(f.of(row), f.micro, microUnits), 6)
 	}
-	shown[m.GetTotal()] = workload.Decimal(short.told*10_000, 2)
+	shown[m.GetTotal()] = workload.Decimal(short.Total()*10_000, 2)
 	head := f.name
 	if f.unit != "" {
 		head += "_" + strings.ToLower(m.GetCurrency())
@@ -213,7 +200,7 @@ func coinColumn(name, head string, of, time func(booksRow) int64, wide bool) col
 		if row.GetKeys()["coin"] == "" || of(row) == 0 && time(row) > 0 {
 			return ""
 		}
-		return coinUnits(of(row))
+		return export.Coins(of(row))
 	}
 	return column[booksRow]{name: name, head: head, wide: wide, num: of, raw: raw, cell: func(row booksRow) string {
 		if row.GetKeys()["coin"] == "" {
@@ -308,8 +295,8 @@ var targetUnits = map[string]struct {
 		}
 		return workload.Decimal(d.GetCost(), 6)
 	}},
-	"recorded": {"recorded_hours", func(d *sluicev1.TargetDay) string { return hoursText(d.GetMillis()) }},
-	"priced":   {"priced_hours", func(d *sluicev1.TargetDay) string { return hoursText(d.GetCostMillis()) }},
+	"recorded": {"recorded_hours", func(d *sluicev1.TargetDay) string { return export.Hours(d.GetMillis()) }},
+	"priced":   {"priced_hours", func(d *sluicev1.TargetDay) string { return export.Hours(d.GetCostMillis()) }},
 }
 
 func percent(ppm int64) string {
@@ -317,10 +304,6 @@ func percent(ppm int64) string {
 		return ""
 	}
 	return workload.Decimal(ppm*100, 4)
-}
-
-func hoursText(ms int64) string {
-	return workload.Decimal(workload.MulDiv(ms, microUnits, milliHours, workload.Down), 6)
 }
 
 func (a *app) showTargetDays(all []*sluicev1.TargetHistory, currency string) error {

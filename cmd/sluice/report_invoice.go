@@ -2,14 +2,13 @@ package main
 
 import (
 	"fmt"
-	"math/big"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/books/invoice"
 	"github.com/sluice-project/sluice/scheduler/feed"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -79,34 +78,11 @@ func reportInvoice(a *app) *cobra.Command {
 
 // compare puts the invoice beside the books.
 func (in *invoiced) compare(m *sluicev1.Books) (*sluicev1.InvoiceComparison, []string, error) {
-	out := &sluicev1.InvoiceComparison{From: m.GetFrom(), To: m.GetTo(), Currency: m.GetCurrency(), Total: &sluicev1.InvoiceRow{}}
-	t := out.Total
-	var err error
+	var amount int64
 	if in.amount != "" {
-		if t.InvoicedAmount, err = workload.ParseMicro(in.amount); err != nil {
+		var err error
+		if amount, err = workload.ParseMicro(in.amount); err != nil {
 			return nil, nil, usagef("--amount: %v", err)
-		}
-	}
-	days := map[string]*sluicev1.InvoiceRow{}
-	dayOf := map[int64]*sluicev1.InvoiceRow{} // by the hour
-	for _, r := range m.GetRows() {
-		day := r.GetKeys()["day"]
-		row := days[day]
-		if row == nil {
-			row = &sluicev1.InvoiceRow{Day: day}
-			days[day], out.Rows = row, append(out.Rows, row)
-		}
-		if hour := r.GetKeys()["hour"]; hour != "" {
-			at, err := hourOfText(hour)
-			if err != nil {
-				return nil, nil, err
-			}
-			dayOf[at] = row
-		}
-		for _, to := range []*sluicev1.InvoiceRow{row, t} {
-			to.MeteredWh += r.GetWh()
-			to.EstimatedWh += r.GetEstimatedWh()
-			to.BookedAmount += r.GetEnergy() + r.GetPeakCharges()
 		}
 	}
 	if in.readings == "" {
@@ -114,22 +90,16 @@ func (in *invoiced) compare(m *sluicev1.Books) (*sluicev1.InvoiceComparison, []s
 		if err != nil {
 			return nil, nil, usagef("--kwh: %v", err)
 		}
-		t.InvoicedWh, out.Rows = micro/1000, nil
-		return out, nil, nil
+		return invoice.CompareTotal(m, amount, micro/1000), nil, nil
 	}
 	in.ask.Bounded, in.ask.AnyCurrency = true, true // consumption may leap
 	s, err := feed.ReadFile(in.readings, in.ask)
 	if err != nil {
 		return nil, nil, err
 	}
-	sums, left, err := in.byDay(s, dayOf)
+	out, left, err := invoice.CompareReadings(m, amount, invoice.Readings{Series: s, File: in.readings, Unit: in.unit})
 	if err != nil {
-		return nil, nil, err
-	}
-	for row, sum := range sums { // each has its own: order does not matter
-		whole := new(big.Int).Quo(new(big.Int).Add(new(big.Int).Mul(sum.Num(), big.NewInt(2)), sum.Denom()), new(big.Int).Mul(sum.Denom(), big.NewInt(2)))
-		row.InvoicedWh = whole.Int64()
-		t.InvoicedWh += row.InvoicedWh
+		return nil, nil, asUsage(err)
 	}
 	notes := s.Notes
 	if left > 0 {
@@ -139,55 +109,6 @@ func (in *invoiced) compare(m *sluicev1.Books) (*sluicev1.InvoiceComparison, []s
 		notes = append(notes, fmt.Sprintf("the readings have %s, the first from %s UTC", count(int64(len(gaps)), "gap"), gaps[0].From.Time().UTC().Format("2006-01-02 15:04")))
 	}
 	return out, notes, nil
-}
-
-// byDay adds readings up in watt-hours. left are those of hours that the books do not have.
-func (in *invoiced) byDay(s feed.Series, dayOf map[int64]*sluicev1.InvoiceRow) (sums map[*sluicev1.InvoiceRow]*big.Rat, left int, err error) {
-	size, power, err := in.size(s.Column)
-	if err != nil {
-		return nil, 0, err
-	}
-	sums = map[*sluicev1.InvoiceRow]*big.Rat{}
-	span := int64(workload.HourMillis)
-	for i, p := range s.Points {
-		if i+1 < len(s.Points) {
-			span = min(int64(s.Points[i+1].At-p.At), workload.HourMillis)
-		}
-		v, ok := new(big.Rat).SetString(p.Value)
-		if !ok {
-			return nil, 0, usagef("%s: %q is no number", in.readings, p.Value)
-		}
-		row := dayOf[int64(p.At-p.At%workload.HourMillis)]
-		if row == nil {
-			left++
-			continue
-		}
-		if v.Mul(v, size); power {
-			v.Mul(v, big.NewRat(span, workload.HourMillis))
-		}
-		if sums[row] == nil {
-			sums[row] = new(big.Rat)
-		}
-		sums[row].Add(sums[row], v)
-	}
-	return sums, left, nil
-}
-
-var readingUnits = []struct {
-	name  string
-	size  int64
-	power bool
-}{{"MWh", 1_000_000, false}, {"kWh", 1000, false}, {"Wh", 1, false}, {"MW", 1_000_000, true}, {"kW", 1000, true}}
-
-// size is how many watt-hours, or watts, a reading of 1 is.
-func (in *invoiced) size(column string) (*big.Rat, bool, error) {
-	text := first(in.unit, column)
-	for _, u := range readingUnits {
-		if in.unit != "" && strings.EqualFold(in.unit, u.name) || in.unit == "" && strings.Contains(strings.ToLower(text), strings.ToLower(u.name)) {
-			return big.NewRat(u.size, 1), u.power, nil
-		}
-	}
-	return nil, false, usagef("what do the readings in %q count?", column).Hint("--unit kWh, or one of Wh, MWh, kW, MW")
 }
 
 func (a *app) showInvoice(m *sluicev1.InvoiceComparison, notes []string) error {
@@ -209,7 +130,7 @@ func (a *app) showInvoice(m *sluicev1.InvoiceComparison, notes []string) error {
 		energy("invoiced_kwh", "INVOICED kWh", row.GetInvoicedWh),
 		energy("metered_kwh", "OWN METER kWh", row.GetMeteredWh),
 		energy("difference_kwh", "DIFFERENCE kWh", func(r row) int64 { return r.GetInvoicedWh() - r.GetMeteredWh() }),
-		{name: "difference_percent", head: "DIFFERENCE", cell: func(r row) string { return dash(offBy(r)) + " %" }, raw: offBy},
+		{name: "difference_percent", head: "DIFFERENCE", cell: func(r row) string { return dash(invoice.OffBy(r)) + " %" }, raw: invoice.OffBy},
 		energy("estimated_kwh", "ESTIMATED kWh", row.GetEstimatedWh),
 	}}
 	if foot == nil || m.GetTotal().GetInvoicedAmount() != 0 {
@@ -226,26 +147,4 @@ func (a *app) showInvoice(m *sluicev1.InvoiceComparison, notes []string) error {
 		fmt.Fprintf(a.err, "note: %s\n", clean(n))
 	}
 	return nil
-}
-
-// offBy is by how much the invoice differs, in percent of what was metered.
-func offBy(r *sluicev1.InvoiceRow) string {
-	if r.GetMeteredWh() <= 0 {
-		return ""
-	}
-	diff := r.GetInvoicedWh() - r.GetMeteredWh()
-	share := workload.MulDiv(max(diff, -diff), 100_000_000, r.GetMeteredWh(), workload.Down)
-	if diff < 0 {
-		share = -share
-	}
-	return workload.Decimal(share, 2)
-}
-
-// hourOfText reads an hour as the books write it.
-func hourOfText(text string) (int64, error) {
-	t, err := time.Parse(time.RFC3339, text)
-	if err != nil {
-		return 0, fmt.Errorf("the server's hour %q: %w", text, err)
-	}
-	return t.UnixMilli(), nil
 }

@@ -1,4 +1,4 @@
-package main
+package sheet
 
 import (
 	"archive/zip"
@@ -13,8 +13,8 @@ import (
 // number; figures are numbers.
 func TestWorkbook(t *testing.T) {
 	var b bytes.Buffer
-	rows := [][]sheetCell{{{text: "entity"}, {text: "net_usd"}}, {{text: `=HYPERLINK("x")`}, {text: "-1.250000", number: true}}, {{text: "0012 <&>"}, {number: true}}}
-	if err := writeWorkbook(&b, rows, 1); err != nil {
+	rows := [][]Cell{{{Text: "entity"}, {Text: "net_usd"}}, {{Text: `=HYPERLINK("x")`}, {Text: "-1.250000", Number: true}}, {{Text: "0012 <&>"}, {Number: true}}}
+	if err := WriteWorkbook(&b, rows, 1); err != nil {
 		t.Fatal(err)
 	}
 	z, err := zip.NewReader(bytes.NewReader(b.Bytes()), int64(b.Len()))
@@ -59,5 +59,13 @@ func TestWorkbook(t *testing.T) {
 	want := []string{"inlineStr1|entity", "inlineStr1|net_usd", `inlineStr|=HYPERLINK("x")`, "|-1.250000", "inlineStr|0012 <&>", "inlineStr|"}
 	if !slices.Equal(got, want) {
 		t.Errorf("%q\nwant %q", got, want)
+	}
+}
+
+func TestGuard(t *testing.T) {
+	for in, want := range map[string]string{"": "", "n07/3": "n07/3", "-12": "-12", "+1": "+1", "=1+1": "'=1+1", "@SUM(A1)": "'@SUM(A1)", "-1+cmd": "'-1+cmd", "\tx": "'\tx"} {
+		if got := guard(in); got != want {
+			t.Errorf("%q: %q, want %q", in, got, want)
+		}
 	}
 }

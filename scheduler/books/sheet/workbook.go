@@ -1,4 +1,4 @@
-package main
+package sheet
 
 import (
 	"archive/zip"
@@ -7,12 +7,6 @@ import (
 	"io"
 	"strings"
 )
-
-// sheetCell is one cell of a file: what people typed stays text, whatever it looks like.
-type sheetCell struct {
-	text   string
-	number bool
-}
 
 // The parts of a workbook of one sheet, as ECMA-376 wants them. Style 1 is bold.
 const (
@@ -34,8 +28,8 @@ const (
 		`<cellStyleXfs count="1"><xf/></cellStyleXfs><cellXfs count="2"><xf xfId="0"/><xf xfId="0" fontId="1" applyFont="1"/></cellXfs></styleSheet>`
 )
 
-// writeWorkbook writes rows as an Excel workbook; bold is how many of them are heads.
-func writeWorkbook(out io.Writer, rows [][]sheetCell, bold int) error {
+// WriteWorkbook writes rows as an Excel workbook; bold is how many of them are heads.
+func WriteWorkbook(out io.Writer, rows [][]Cell, bold int) error {
 	z := zip.NewWriter(out)
 	for _, part := range []struct{ name, text string }{
 		{"[Content_Types].xml", contentTypes}, {"_rels/.rels", rootLinks}, {"xl/workbook.xml", bookSheets}, {"xl/_rels/workbook.xml.rels", bookLinks}, {"xl/styles.xml", bookStyles},
@@ -58,7 +52,7 @@ func writeWorkbook(out io.Writer, rows [][]sheetCell, bold int) error {
 	return z.Close()
 }
 
-func writeSheet(w io.Writer, rows [][]sheetCell, bold int) error {
+func writeSheet(w io.Writer, rows [][]Cell, bold int) error {
 	var b strings.Builder
 	b.WriteString(xmlHead + `<worksheet xmlns="` + spreadsheet + `"><sheetData>`)
 	for i, row := range rows {
@@ -68,12 +62,12 @@ func writeSheet(w io.Writer, rows [][]sheetCell, bold int) error {
 			if i < bold {
 				style = ` s="1"`
 			}
-			if f.number && f.text != "" {
-				b.WriteString("<c" + style + "><v>" + f.text + "</v></c>")
+			if f.Number && f.Text != "" {
+				b.WriteString("<c" + style + "><v>" + f.Text + "</v></c>")
 				continue
 			}
 			b.WriteString("<c" + style + ` t="inlineStr"><is><t xml:space="preserve">`)
-			if err := xml.EscapeText(&b, []byte(f.text)); err != nil {
+			if err := xml.EscapeText(&b, []byte(f.Text)); err != nil {
 				return err
 			}
 			b.WriteString("</t></is></c>")

@@ -1,4 +1,4 @@
-package main
+package export
 
 import (
 	"testing"
@@ -26,7 +26,7 @@ func TestFocusHasWhatItsImportersAskFor(t *testing.T) {
 			{"BilledCost": "0.000005"},
 		},
 	} {
-		rows, err := focusForms[name].rows(books)
+		rows, err := Focuses[name].Rows(books)
 		if err != nil || len(rows) != len(want)+1 {
 			t.Fatalf("%s: %d rows, %v", name, len(rows), err)
 		}
@@ -36,7 +36,7 @@ func TestFocusHasWhatItsImportersAskFor(t *testing.T) {
 			}
 			got := map[string]string{}
 			for k, cell := range rows[i+1] {
-				got[rows[0][k].text] = cell.text
+				got[rows[0][k].Text] = cell.Text
 			}
 			for column, value := range fields {
 				if has, known := got[column]; !known || has != value {
