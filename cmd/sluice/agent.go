@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/sim"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/identity/enroll"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/payout"
 )
@@ -112,7 +113,7 @@ func limitOf(celsius int64) int64 {
 // runAgent enrols the node where it has no certificate, and runs its agent.
 func runAgent(ctx context.Context, conf agent.Config, token string) error {
 	home := filepath.Join(conf.DataDir, "identity")
-	cred, err := enroll(ctx, conf.Servers, token, string(conf.Node), home)
+	cred, err := enroll.Node(ctx, conf.Servers, token, string(conf.Node), home)
 	if err != nil {
 		return err
 	}
@@ -143,7 +144,7 @@ func runAgent(ctx context.Context, conf agent.Config, token string) error {
 	tellReady()
 	parts, ctx := errgroup.WithContext(ctx)
 	parts.Go(func() error { return ag.Run(ctx) })
-	parts.Go(func() error { return renew(ctx, cred, early, conf.Servers, string(conf.Node), home, conf.Log) })
+	parts.Go(func() error { return enroll.Renew(ctx, cred, early, conf.Servers, string(conf.Node), home, conf.Log) })
 	err = parts.Wait()
 	if errors.Is(err, context.Canceled) {
 		err = nil

@@ -16,9 +16,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
-	"github.com/sluice-project/sluice/scheduler"
+	"github.com/sluice-project/sluice/deploy/setup"
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -30,8 +29,8 @@ type newCluster struct {
 	life time.Duration
 	file string
 
-	place sysroot
-	seats []seat
+	machine setup.Machine
+	seats   []setup.Server
 }
 
 // question is one of `sluice cluster init`. Its name is that of its flag and of its key in
@@ -55,7 +54,7 @@ func (n *newCluster) questions(a *app) []question {
 	return []question{
 		{"name", "Name of the cluster", "sluice", &n.name, named(&n.name)},
 		{"servers", "Servers, by name or address, this one first (three survive the loss of one)", cmp.Or(host, "127.0.0.1"), &n.servers, func() (err error) {
-			n.seats, err = seats(strings.Split(n.servers, ","))
+			n.seats, err = serversOf(n.servers)
 			return err
 		}},
 		{"etcd", "etcd that keeps the policy: own sets one up here, or https://HOST:2379 of yours", ownEtcd, &n.etcd.at, n.etcd.check},
@@ -95,7 +94,7 @@ func clusterInitWith(a *app, n *newCluster) *cobra.Command {
 		Example: "  sluice cluster init\n  sluice cluster init --servers s1.example.org,s2.example.org,s3.example.org --cap 120kW --nodes n1,n2",
 		Args:    arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := n.place.mine(); err != nil {
+			if err := n.machine.Writable(); err != nil {
 				return err
 			}
 			if err := n.answer(a, cmd); err != nil {
@@ -253,105 +252,40 @@ func localZone(a *app) string {
 	return "UTC"
 }
 
-// write makes the authority and all files, or leaves nothing.
-func (n *newCluster) write(a *app) (err error) {
-	me, own := n.seats[0], n.etcd.at == ownEtcd && len(n.seats) > 1
-	data := n.place.at(serverData)
-	if _, err := os.Stat(filepath.Join(data, "ca")); err == nil {
-		return workload.Errorf(workload.Conflict, "this machine is a server already: %s holds an authority", serverData).
-			Hint("sluice cluster status; to begin anew, move that directory away")
-	}
-	if err := n.place.has(own); err != nil {
-		return err
-	}
-	if err := os.MkdirAll(filepath.Dir(data), 0o755); err != nil { // units of other accounts pass through it
-		return err
-	}
-	now := time.Now()
-	ca, err := identity.CreateCA(filepath.Join(data, "ca"), n.name, now)
+// write sets up this machine, and tells what comes next.
+func (n *newCluster) write(a *app) error {
+	c := setup.Cluster{Name: n.name, Admin: n.admin, Servers: n.seats, Nodes: n.nodeNames(), Etcd: n.etcd.named(a),
+		Policy: firstPolicy(n.site, n.zone, n.cap, n.currency), TokenLife: n.life}
+	tokens, err := n.machine.Init(c, time.Now())
 	if err != nil {
 		return err
 	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(data, "ca")), scheduler.First{}.Save(data))
-		}
-	}()
-	set := []setting{{"SLUICE_ID", me.id}, {"SLUICE_BOOTSTRAP", "true"}}
-	var files []file
-	var more []setting
-	switch {
-	case own:
-		files, more, err = n.place.member(ca, me, n.seats, me.id+"="+peerURL(me), "new")
-	case n.etcd.at != ownEtcd:
-		files, more, err = n.etcd.theirs(a)
-	}
-	if err != nil {
-		return err
-	}
-	settings, err := n.place.settings(serverSettings, slices.Concat(set, listening(me), more)...)
-	if err != nil {
-		return err
-	}
-	first := scheduler.First{Admin: n.admin, Policy: firstPolicy(n.site, n.zone, n.cap, n.currency)}
-	tokens := map[string]string{}
-	for i, name := range slices.Concat(ids(n.seats[1:]), n.nodeNames()) {
-		role := identity.Server
-		if i >= len(n.seats)-1 {
-			role = identity.Agent
-		}
-		token, rec, err := identity.NewJoinToken(ca.Trust, role, name, n.admin, now.UnixMilli(), now.Add(n.life).UnixMilli())
-		if err != nil {
-			return err
-		}
-		first.Tokens = append(first.Tokens, rec)
-		tokens[string(role)+name] = token.Text()
-	}
-	if err := first.Save(data); err != nil {
-		return err
-	}
-	if err := errors.Join(n.place.give(data, serverAccount), n.place.write(append(files, settings))); err != nil {
-		return err
-	}
-	n.tell(a, own, tokens, now.Add(n.life))
+	n.tell(a, c.RunsEtcd(), tokens)
 	return nil
 }
 
-// listening are the settings by which a server is reached.
-func listening(s seat) []setting {
-	return []setting{{"SLUICE_GRPC", s.listen("7070")}, {"SLUICE_RAFT", s.listen("7071")}, {"SLUICE_HTTP", s.listen("7080")}, {"SLUICE_ADVERTISE", s.host}}
-}
-
-func ids(list []seat) []string {
-	names := make([]string, len(list))
-	for i, s := range list {
-		names[i] = s.id
-	}
-	return names
-}
-
 // tell prints what comes next, to be copied line by line.
-func (n *newCluster) tell(a *app, own bool, tokens map[string]string, until time.Time) {
+func (n *newCluster) tell(a *app, own bool, tokens setup.Tokens) {
 	hosts := make([]string, len(n.seats))
 	for i, s := range n.seats {
-		hosts[i] = s.host
+		hosts[i] = s.Host
 	}
 	servers := strings.Join(hosts, ",")
 	start := "  systemctl enable --now sluice-server\n"
 	if own {
 		start = "  systemctl restart etcd\n" + start
 	}
-	fmt.Fprintf(a.out, "Cluster %s is set up, and server %s on this machine. Start it:\n%s", n.name, n.seats[0].id, start)
+	fmt.Fprintf(a.out, "Cluster %s is set up, and server %s on this machine. Start it:\n%s", n.name, n.seats[0].ID, start)
 	for _, s := range n.seats[1:] {
-		fmt.Fprintf(a.out, "\nThen on %s:\n  sluice cluster join %s %s --servers %s%s\n%s", s.host, s.id, tokens[string(identity.Server)+s.id], servers, n.etcd, start)
+		fmt.Fprintf(a.out, "\nThen on %s:\n  sluice cluster join %s %s --servers %s%s\n%s", s.Host, s.ID, tokens.Servers[s.ID], servers, n.etcd, start)
 	}
 	for _, node := range n.nodeNames() {
-		fmt.Fprintf(a.out, "\nThen on node %s:\n  sluice node join %s %s --servers %s --site %s\n  systemctl enable --now sluice-agent\n", node, node, tokens[string(identity.Agent)+node], servers, n.site)
+		fmt.Fprintf(a.out, "\nThen on node %s:\n  sluice node join %s %s --servers %s --site %s\n  systemctl enable --now sluice-agent\n", node, node, tokens.Nodes[node], servers, n.site)
 	}
-	if len(tokens) > 0 {
-		fmt.Fprintf(a.out, "\nEach token lets one machine in, until %s.", a.at(until.UnixMilli()))
+	if len(tokens.Servers)+len(tokens.Nodes) > 0 {
+		fmt.Fprintf(a.out, "\nEach token lets one machine in, until %s.", a.at(tokens.Until.UnixMilli()))
 	}
-	fmt.Fprintf(a.out, "\nThe page is at https://%s:7080/. %s\n", n.seats[0].host, n.context(a))
+	fmt.Fprintf(a.out, "\nThe page is at https://%s:7080/. %s\n", n.seats[0].Host, n.context(a))
 }
 
 // context lets root call the cluster without settings, where it has none of its own, and
@@ -361,13 +295,13 @@ func (n *newCluster) context(a *app) string {
 	if dir == "" && a.env("HOME") != "" {
 		dir = filepath.Join(a.env("HOME"), ".config")
 	}
-	cacert, token := filepath.Join(serverData, "ca", "ca.pem"), filepath.Join(serverData, "admin-token")
+	cacert, token := filepath.Join(setup.ServerData, "ca", "ca.pem"), filepath.Join(setup.ServerData, "admin-token")
 	path := filepath.Join(dir, "sluice", "config.yaml")
-	text := fmt.Sprintf("current: %s\ncontexts:\n  %s: {addr: %q, cacert: %s, tokenFile: %s}\n", n.name, n.name, addrs(n.seats), cacert, token)
+	text := fmt.Sprintf("current: %s\ncontexts:\n  %s: {addr: %q, cacert: %s, tokenFile: %s}\n", n.name, n.name, setup.Addresses(n.seats), cacert, token)
 	if dir != "" && os.MkdirAll(filepath.Dir(path), 0o700) == nil && writeNew(path, text) == nil {
 		return n.admin + " is admin; here `sluice status` works as soon as the server runs."
 	}
-	return fmt.Sprintf("%s is admin; here:\n  export SLUICE_ADDR=%s SLUICE_CACERT=%s SLUICE_TOKEN_FILE=%s", n.admin, addrs(n.seats), cacert, token)
+	return fmt.Sprintf("%s is admin; here:\n  export SLUICE_ADDR=%s SLUICE_CACERT=%s SLUICE_TOKEN_FILE=%s", n.admin, setup.Addresses(n.seats), cacert, token)
 }
 
 // writeNew writes a file that is not there yet.

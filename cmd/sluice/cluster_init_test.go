@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/deploy/setup"
 	"github.com/sluice-project/sluice/scheduler"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/workload"
@@ -25,7 +26,7 @@ func setUp(t *testing.T, root, typed string, tty bool, args ...string) (out, err
 	a := &app{in: strings.NewReader(typed), out: &o, err: &e, inTTY: tty, errTTY: tty, now: time.Now,
 		env: func(name string) string { return map[string]string{"HOME": home, "TZ": "Europe/Berlin"}[name] }}
 	a.view.format = "table"
-	n := &newCluster{place: sysroot{root}}
+	n := &newCluster{machine: setup.Machine{Root: root}}
 	cmd := clusterInitWith(a, n)
 	cmd.SetArgs(args)
 	cmd.SilenceErrors, cmd.SilenceUsage = true, true
@@ -48,7 +49,7 @@ func TestInitWritesWhatTheUnitsRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server, member := read(t, root, serverSettings), read(t, root, etcdSettings)
+	server, member := read(t, root, setup.ServerSettings), read(t, root, setup.EtcdSettings)
 	for _, want := range []string{"SLUICE_ID=s1\n", "SLUICE_BOOTSTRAP=true\n", "SLUICE_GRPC=:7070\n", "SLUICE_ADVERTISE=s1.example.org\n",
 		"SLUICE_ETCD_ENDPOINTS=https://s1.example.org:2379,https://s2.example.org:2379,https://s3.example.org:2379\n", "SLUICE_ETCD_KEY=/etc/sluice/etcd.key\n"} {
 		if !strings.Contains(server, want) {
@@ -60,7 +61,7 @@ func TestInitWritesWhatTheUnitsRead(t *testing.T) {
 			t.Errorf("etcd's settings lack %s%s", want, member)
 		}
 	}
-	first, err := scheduler.LoadFirst(filepath.Join(root, serverData))
+	first, err := scheduler.LoadFirst(filepath.Join(root, setup.ServerData))
 	if err != nil || first.Admin != "ann" || len(first.Tokens) != 4 || !strings.Contains(first.Policy, "cap: 120kW") || !strings.Contains(first.Policy, "Europe/Berlin") {
 		t.Errorf("%+v, %v", first, err)
 	}
@@ -70,13 +71,13 @@ func TestInitWritesWhatTheUnitsRead(t *testing.T) {
 			t.Errorf("%s is told a token that the cluster does not know: %v", m[1], err)
 		}
 	}
-	for _, secret := range []string{"/etc/sluice/etcd.key", "/etc/etcd/etcd.key", serverData + "/first.json", serverData + "/ca/ca.key"} {
+	for _, secret := range []string{"/etc/sluice/etcd.key", "/etc/etcd/etcd.key", setup.ServerData + "/first.json", setup.ServerData + "/ca/ca.key"} {
 		if info, err := os.Stat(filepath.Join(root, secret)); err != nil || info.Mode().Perm() != 0o600 {
 			t.Errorf("%s: %v, %v", secret, info, err)
 		}
 	}
-	before := read(t, root, serverSettings)
-	if _, _, err := setUp(t, root, "", false); cli.CodeOf(err) != cli.ExitConflict || read(t, root, serverSettings) != before {
+	before := read(t, root, setup.ServerSettings)
+	if _, _, err := setUp(t, root, "", false); cli.CodeOf(err) != cli.ExitConflict || read(t, root, setup.ServerSettings) != before {
 		t.Errorf("a second time: %v", err)
 	}
 }
@@ -88,13 +89,13 @@ func TestInitAsks(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, asked)
 	}
-	if first, err := scheduler.LoadFirst(filepath.Join(root, serverData)); err != nil || !strings.Contains(first.Policy, "cap: 120kW") || first.Admin != "admin" {
+	if first, err := scheduler.LoadFirst(filepath.Join(root, setup.ServerData)); err != nil || !strings.Contains(first.Policy, "cap: 120kW") || first.Admin != "admin" {
 		t.Errorf("%+v, %v", first, err)
 	}
 	if strings.Count(asked, "Name of the cluster") != 2 || strings.Count(asked, "most that it may draw") != 2 || !strings.Contains(out, "Cluster hall is set up") {
 		t.Errorf("%s\n%s", asked, out)
 	}
-	if strings.Contains(out, "restart etcd") || strings.Contains(read(t, root, serverSettings), "ETCD") {
+	if strings.Contains(out, "restart etcd") || strings.Contains(read(t, root, setup.ServerSettings), "ETCD") {
 		t.Errorf("a lone server has its etcd inside:\n%s", out)
 	}
 }
@@ -107,6 +108,7 @@ func TestInitTakesAFile(t *testing.T) {
 		"cap: lots\n":                "--cap",
 		"zone: Mars/Olympus\n":       "--zone",
 		"servers: s1:7070\n":         "has a port",
+		"servers: \"a\\eb\"\n":       "\"a\uFFFDb\" is neither a name",
 		"servers: [s1, s1]\n":        "named twice",
 		"etcd: 10.0.0.9\n":           "neither own nor an address",
 		"nodes: [N1]\n":              "not a node name",
@@ -136,7 +138,7 @@ func TestInitTakesAFile(t *testing.T) {
 // A machine that has settings of its own keeps them, and is not half set up.
 func TestInitKeepsWhatIsThere(t *testing.T) {
 	root := t.TempDir()
-	files := map[string]string{serverSettings: "#SLUICE_ID=x\nSLUICE_METRICS=:7090", etcdSettings: "ETCD_NAME=other\n"}
+	files := map[string]string{setup.ServerSettings: "#SLUICE_ID=x\nSLUICE_METRICS=:7090", setup.EtcdSettings: "ETCD_NAME=other\n"}
 	for path, text := range files {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(root, path)), 0o755); err != nil {
 			t.Fatal(err)
@@ -148,31 +150,11 @@ func TestInitKeepsWhatIsThere(t *testing.T) {
 	if _, _, err := setUp(t, root, "", false, "--servers", "a,b,c"); cli.CodeOf(err) != cli.ExitConflict || !strings.Contains(err.Error(), "ETCD_NAME") {
 		t.Errorf("an etcd that is used: %v", err)
 	}
-	if _, err := os.Stat(filepath.Join(root, serverData, "ca")); err == nil || read(t, root, serverSettings) != files[serverSettings] {
+	if _, err := os.Stat(filepath.Join(root, setup.ServerData, "ca")); err == nil || read(t, root, setup.ServerSettings) != files[setup.ServerSettings] {
 		t.Error("it is half set up")
 	}
-	if _, _, err := setUp(t, root, "", false, "--servers", "a"); err != nil || !strings.HasPrefix(read(t, root, serverSettings), files[serverSettings]+"\nSLUICE_ID=a\n") {
-		t.Errorf("%v\n%s", err, read(t, root, serverSettings))
-	}
-}
-
-func TestSeats(t *testing.T) {
-	for list, want := range map[string]string{
-		"s1.example.org,s2.example.org":      "s1 s2",
-		"gpu.eu.example.org,gpu.example.org": "s1 s2", // one name for two
-		"10.0.0.1,10.0.0.2,[2001:db8::1]":    "s1 s2 s3",
-		"Rack7.example.org,b":                "rack7 b",
-		"a_b,c":                              "s1 s2",
-	} {
-		got, err := seats(strings.Split(list, ","))
-		if err != nil || strings.Join(ids(got), " ") != want {
-			t.Errorf("%s: %v, %v", list, got, err)
-		}
-	}
-	for _, bad := range []string{"", "a,,b", "a b", "a:7070", "a,a", "https://a"} {
-		if got, err := seats(strings.Split(bad, ",")); cli.CodeOf(err) != cli.ExitUsage {
-			t.Errorf("%q: %v, %v", bad, got, err)
-		}
+	if _, _, err := setUp(t, root, "", false, "--servers", "a"); err != nil || !strings.HasPrefix(read(t, root, setup.ServerSettings), files[setup.ServerSettings]+"\nSLUICE_ID=a\n") {
+		t.Errorf("%v\n%s", err, read(t, root, setup.ServerSettings))
 	}
 }
 
@@ -187,11 +169,11 @@ func TestNodeJoin(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := &app{out: &bytes.Buffer{}, err: &bytes.Buffer{}, env: func(string) string { return "" }}
-	j := &joining{id: "n1", token: token.Text(), servers: "s1.example.org,10.0.0.2", site: "main", place: sysroot{root}}
+	j := &joining{id: "n1", token: token.Text(), servers: "s1.example.org,10.0.0.2", site: "main", machine: setup.Machine{Root: root}}
 	if err := j.node(a); err != nil {
 		t.Fatal(err)
 	}
-	got := strings.Split(strings.TrimSpace(read(t, root, agentSettings)), "\n")
+	got := strings.Split(strings.TrimSpace(read(t, root, setup.AgentSettings)), "\n")
 	if want := []string{"SLUICE_NODE=n1", "SLUICE_SERVERS=s1.example.org:7070,10.0.0.2:7070", "SLUICE_SITE=main", "SLUICE_JOIN_TOKEN=" + token.Text()}; !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}

@@ -4,15 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/scheduler"
+	"github.com/sluice-project/sluice/deploy/setup"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -22,7 +19,7 @@ type joining struct {
 	id, token, servers string
 	etcd               etcdFlags
 	site, hall, rack   string
-	place              sysroot
+	machine            setup.Machine
 }
 
 // args takes the machine's name and its token.
@@ -56,7 +53,7 @@ func clusterJoinVerb(a *app) *cobra.Command {
 			if err := j.args(cmd, args); err != nil {
 				return err
 			}
-			if err := errors.Join(j.etcd.check(), j.place.mine()); err != nil {
+			if err := errors.Join(j.etcd.check(), j.machine.Writable()); err != nil {
 				return err
 			}
 			return j.server(cmd.Context(), a)
@@ -69,71 +66,38 @@ func clusterJoinVerb(a *app) *cobra.Command {
 }
 
 // server sets up one more server.
-func (j *joining) server(ctx context.Context, a *app) (err error) {
-	all, err := seats(strings.Split(j.servers, ","))
+func (j *joining) server(ctx context.Context, a *app) error {
+	all, err := serversOf(j.servers)
 	if err != nil {
 		return err
 	}
-	at := slices.IndexFunc(all, func(s seat) bool { return s.id == j.id })
+	at := slices.IndexFunc(all, func(s setup.Server) bool { return s.ID == j.id })
 	if at < 0 || len(all) < 2 {
-		return usagef("--servers names no host for %s, but for %s", j.id, strings.Join(ids(all), ", ")).Hint("add this machine's host to the list; its name is the first part of it")
+		return usagef("--servers names no host for %s, but for %s", j.id, strings.Join(setup.IDs(all), ", ")).Hint("add this machine's host to the list; its name is the first part of it")
 	}
-	own := j.etcd.at == ownEtcd
-	if err := j.place.has(own); err != nil {
-		return err
-	}
-	me, others := all[at], slices.Delete(slices.Clone(all), at, at+1)
-	data, join := j.place.at(serverData), strings.Split(addrs(others), ",")
-	authority := filepath.Join(data, "ca")
-	set := slices.Concat([]setting{{"SLUICE_ID", me.id}, {"SLUICE_JOIN", strings.Join(join, ",")}}, listening(me))
-	if _, err := j.place.settings(serverSettings, set...); err != nil { // before the token is spent
-		return err
-	}
-	if err := os.MkdirAll(filepath.Dir(data), 0o755); err != nil { // units of other accounts pass through it
-		return err
-	}
-	ca, err := identity.LoadCA(authority)
-	if workload.KindOf(err) == workload.NotFound { // else a start before this one had come so far
-		for until := time.Now().Add(startsWithin); ; time.Sleep(time.Second / 2) {
-			ca, err = scheduler.FetchAuthority(me.id, join, j.token, filepath.Join(data, "identity"), authority)
-			if workload.KindOf(err) != workload.Unavailable || time.Now().After(until) {
-				break
-			}
-		}
-	}
+	cluster, err := j.machine.JoinServer(ctx, all, at, j.token, j.etcd.named(a))
 	if err != nil {
 		return err
 	}
-	var files []file
-	var more []setting
-	if own {
-		members, err := joinEtcd(ctx, ca, me, others)
-		if err != nil {
-			return err
-		}
-		if files, more, err = j.place.member(ca, me, all, members, "existing"); err != nil {
-			return err
-		}
-	} else if files, more, err = j.etcd.theirs(a); err != nil {
-		return err
-	}
-	settings, err := j.place.settings(serverSettings, append(set, more...)...)
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(j.place.give(data, serverAccount), j.place.write(append(files, settings))); err != nil {
-		return err
-	}
-	fmt.Fprintf(a.out, "Server %s of cluster %s is set up. Start it now:\n", me.id, ca.Cluster)
-	if own {
+	fmt.Fprintf(a.out, "Server %s of cluster %s is set up. Start it now:\n", j.id, cluster)
+	if j.etcd.at == ownEtcd {
 		fmt.Fprintln(a.out, "  systemctl restart etcd")
 	}
 	fmt.Fprintln(a.out, "  systemctl enable --now sluice-server")
 	return nil
 }
 
-// startsWithin is how long a server may take to answer that somebody has just started.
-const startsWithin = 20 * time.Second
+// serversOf reads the list of --servers.
+func serversOf(list string) ([]setup.Server, error) {
+	all, err := setup.Servers(strings.Split(list, ","))
+	if err == nil {
+		return all, nil
+	}
+	if bad, ok := errors.AsType[*setup.HostError](err); ok {
+		return nil, usagef("%v", &setup.HostError{Text: clean(bad.Text)})
+	}
+	return nil, asUsage(err)
+}
 
 func nodeJoinVerb(a *app) *cobra.Command {
 	j := &joining{}
@@ -146,7 +110,7 @@ func nodeJoinVerb(a *app) *cobra.Command {
 			if err := j.args(cmd, args); err != nil {
 				return err
 			}
-			if err := j.place.mine(); err != nil {
+			if err := j.machine.Writable(); err != nil {
 				return err
 			}
 			return j.node(a)
@@ -161,20 +125,11 @@ func nodeJoinVerb(a *app) *cobra.Command {
 }
 
 func (j *joining) node(a *app) error {
-	all, err := seats(strings.Split(j.servers, ","))
+	all, err := serversOf(j.servers)
 	if err != nil {
 		return err
 	}
-	if _, err := os.Stat(j.place.at("/var/lib/sluice/agent/identity")); err == nil {
-		return workload.Errorf(workload.Conflict, "this machine is a node already").
-			Hint("a new token goes into %s, as SLUICE_JOIN_TOKEN; to begin anew, move /var/lib/sluice/agent away", agentSettings)
-	}
-	settings, err := j.place.settings(agentSettings, setting{"SLUICE_NODE", j.id}, setting{"SLUICE_SERVERS", addrs(all)},
-		setting{"SLUICE_SITE", j.site}, setting{"SLUICE_HALL", j.hall}, setting{"SLUICE_RACK", j.rack}, setting{"SLUICE_JOIN_TOKEN", j.token})
-	if err != nil {
-		return err
-	}
-	if err := j.place.write([]file{settings}); err != nil {
+	if err := j.machine.JoinNode(setup.Node{Name: j.id, Token: j.token, Servers: all, Site: j.site, Hall: j.hall, Rack: j.rack}); err != nil {
 		return err
 	}
 	fmt.Fprintf(a.out, "Node %s is set up. Start it:\n  systemctl enable --now sluice-agent\n", j.id)

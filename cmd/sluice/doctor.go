@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/deploy/setup"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/planner"
@@ -70,7 +71,7 @@ func (c checkup) failed(check string, err error) {
 func (a *app) doctor(ctx context.Context) error {
 	c := checkup{&sluicev1.Checkup{}}
 	c.isolation()
-	c.settings(serverSettings, serverAccount)
+	c.settings(setup.ServerSettings, setup.ServerAccount)
 	c.node(agentIdentity, time.Now())
 	if err := a.examine(ctx, c); err != nil {
 		return err

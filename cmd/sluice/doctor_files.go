@@ -18,11 +18,6 @@ import (
 // what they put down is often theirs alone. The server then ends at its start, and says no
 // more than "permission denied".
 
-const (
-	serverSettings = "/etc/sluice/server.env"
-	serverAccount  = "sluice"
-)
-
 // fileSettings are the settings of a server that name what it reads, and those that name
 // what it writes.
 var (

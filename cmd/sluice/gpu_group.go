@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/agent/device/netminer/places"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -61,7 +62,7 @@ func (g group) scope() string {
 func (g group) orderName() string {
 	parts := []string{"group"}
 	for _, p := range []string{g.site, g.hall, g.model} {
-		if name := placeName([]string{strings.ReplaceAll(p, "+", "-plus")}); name != "" {
+		if name := places.Name([]string{strings.ReplaceAll(p, "+", "-plus")}); name != "" {
 			parts = append(parts, name)
 		}
 	}

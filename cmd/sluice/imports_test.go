@@ -78,6 +78,8 @@ var forbidden = []struct {
 	{"proto/sluicev1", nil, []string{module, "github.com/grpc-ecosystem/"}, "generated messages know nothing of us, nor of REST"},
 	{"proto", []string{"proto/gateway"}, []string{"net/http", "github.com/grpc-ecosystem/"}, "REST lives in proto/gateway, which only servers need"},
 	{"proto/client", nil, []string{module + "cmd", module + "scheduler", module + "agent"}, "other people's programs import the client"},
+	{"scheduler", nil, []string{module + "cmd"}, "other programs can use the scheduler's packages: none knows a command line"},
+	{"deploy/setup", nil, []string{module + "cmd", "github.com/spf13/", "go.etcd.io/"}, "other programs can set up a machine; flags and questions are the verbs'"},
 	{"cmd/sluice/cli", nil, []string{module + "cmd", module + "scheduler", module + "agent", "google.golang.org/grpc", "crypto/tls"},
 		"the common parts of both programs know neither program, and reach the servers through proto/client"},
 	{"cmd/sluice/slurmtools", nil, []string{"google.golang.org/grpc", "crypto/tls"}, "Slurm's tools reach the servers through proto/client"},

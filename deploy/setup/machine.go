@@ -1,10 +1,8 @@
-package main
+package setup
 
 import (
 	"errors"
 	"io/fs"
-	"net"
-	"net/netip"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -12,34 +10,36 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// sysroot is where the units of a machine read their settings and keep their data. A test has
-// a root of its own.
-type sysroot struct{ root string }
+// Machine is where the units of a machine read their settings and keep their data. Root is empty
+// for this machine. Below another root, files keep their owner and no account has to exist.
+type Machine struct{ Root string }
 
+// The places and accounts that the packaged units use.
 const (
-	agentSettings = "/etc/sluice/agent.env"
-	etcdSettings  = "/etc/default/etcd" // as Debian's unit of etcd reads them
-	serverData    = "/var/lib/sluice/server"
-	etcdAccount   = "etcd"
+	ServerSettings = "/etc/sluice/server.env"
+	AgentSettings  = "/etc/sluice/agent.env"
+	EtcdSettings   = "/etc/default/etcd" // as Debian's unit of etcd reads them
+	ServerData     = "/var/lib/sluice/server"
+	ServerAccount  = "sluice"
+	etcdAccount    = "etcd"
 )
 
-func (p sysroot) at(path string) string { return filepath.Join(p.root, path) }
+func (m Machine) at(path string) string { return filepath.Join(m.Root, path) }
 
-// mine refuses who may not write there, before anything is written.
-func (p sysroot) mine() error {
-	if p.root == "" && os.Geteuid() != 0 {
+// Writable refuses a caller who may not write there. It precedes every step.
+func (m Machine) Writable() error {
+	if m.Root == "" && os.Geteuid() != 0 {
 		return workload.Errorf(workload.Denied, "this sets up the machine: only root may").Hint("type it with sudo")
 	}
 	return nil
 }
 
 // give makes a file or folder an account's own, with all that is in it.
-func (p sysroot) give(path, account string) error {
-	if p.root != "" || account == "" {
+func (m Machine) give(path, account string) error {
+	if m.Root != "" || account == "" {
 		return nil
 	}
 	u, err := user.Lookup(account)
@@ -63,13 +63,13 @@ func (p sysroot) give(path, account string) error {
 }
 
 // has checks that there are the accounts under which a server's units run.
-func (p sysroot) has(etcd bool) error {
-	accounts := []string{serverAccount}
+func (m Machine) has(etcd bool) error {
+	accounts := []string{ServerAccount}
 	if etcd {
 		accounts = append(accounts, etcdAccount)
 	}
 	for _, account := range accounts {
-		if _, err := user.Lookup(account); err != nil && p.root == "" {
+		if _, err := user.Lookup(account); err != nil && m.Root == "" {
 			return noAccount(account)
 		}
 	}
@@ -93,7 +93,7 @@ type file struct {
 }
 
 // write makes all files, or leaves everything as it was.
-func (p sysroot) write(files []file) (err error) {
+func (m Machine) write(files []file) (err error) {
 	type kept struct {
 		path string
 		text []byte // nil: there was none
@@ -113,7 +113,7 @@ func (p sysroot) write(files []file) (err error) {
 		}
 	}()
 	for _, f := range files {
-		path, mode, text := p.at(f.path), fs.FileMode(0o600), []byte(f.text)
+		path, mode, text := m.at(f.path), fs.FileMode(0o600), []byte(f.text)
 		if f.public {
 			mode = 0o644
 		}
@@ -137,7 +137,7 @@ func (p sysroot) write(files []file) (err error) {
 			return err
 		}
 		before = append(before, was)
-		if err := errors.Join(os.WriteFile(path, text, mode), os.Chmod(path, mode), p.give(path, f.account)); err != nil {
+		if err := errors.Join(os.WriteFile(path, text, mode), os.Chmod(path, mode), m.give(path, f.account)); err != nil {
 			return err
 		}
 	}
@@ -157,9 +157,9 @@ type setting struct{ key, value string }
 
 // settings adds lines to a file of them. Where another value stands already a person has to
 // decide: it may be in use.
-func (p sysroot) settings(path string, add ...setting) (file, error) {
-	f := file{path: path, settings: true, public: path == etcdSettings}
-	text, err := os.ReadFile(p.at(path))
+func (m Machine) settings(path string, add ...setting) (file, error) {
+	f := file{path: path, settings: true, public: path == EtcdSettings}
+	text, err := os.ReadFile(m.at(path))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return f, err
 	}
@@ -179,60 +179,4 @@ func (p sysroot) settings(path string, add ...setting) (file, error) {
 		}
 	}
 	return f, nil
-}
-
-// seat is one server of a cluster that is being set up: each machine works it out alike from
-// the same list.
-type seat struct{ id, host string }
-
-// listen is where this machine listens for a port: at the address it is known by, where that
-// is one of its own, else at all.
-func (s seat) listen(port string) string {
-	if ip := net.ParseIP(s.host); ip != nil {
-		if own, err := net.InterfaceAddrs(); err == nil && slices.ContainsFunc(own, func(a net.Addr) bool {
-			n, ok := a.(*net.IPNet)
-			return ok && (n.IP.Equal(ip) || ip.IsLoopback() && n.IP.IsLoopback())
-		}) {
-			return net.JoinHostPort(s.host, port)
-		}
-	}
-	return ":" + port
-}
-
-// seats names servers by the first part of their host names, or s1, s2 and so on.
-func seats(hosts []string) ([]seat, error) {
-	list, byName := make([]seat, len(hosts)), map[string]bool{}
-	for i, h := range hosts {
-		h = strings.TrimSpace(h)
-		if _, err := client.Addresses(h); err != nil || strings.ContainsRune(h, ',') {
-			return nil, usagef("%q is neither a name nor an address of a server", clean(h))
-		}
-		if _, port, err := net.SplitHostPort(h); err == nil && port != "" {
-			return nil, usagef("%q has a port; servers that are set up this way listen on 7070", h).Hint("SLUICE_GRPC in %s sets another, for a server that is set up by hand", serverSettings)
-		}
-		if slices.ContainsFunc(list[:i], func(s seat) bool { return s.host == h }) {
-			return nil, usagef("%s is named twice", h)
-		}
-		h = strings.TrimSuffix(strings.TrimPrefix(h, "["), "]")
-		label, _, _ := strings.Cut(strings.ToLower(h), ".")
-		if _, err := netip.ParseAddr(h); err == nil || !workload.ValidName(label) {
-			label = ""
-		}
-		list[i], byName[label] = seat{label, h}, true
-	}
-	if len(byName) < len(list) || byName[""] {
-		for i := range list {
-			list[i].id = "s" + strconv.Itoa(i+1)
-		}
-	}
-	return list, nil
-}
-
-// addrs are the servers as clients and nodes name them.
-func addrs(list []seat) string {
-	all := make([]string, len(list))
-	for i, s := range list {
-		all[i] = net.JoinHostPort(s.host, "7070")
-	}
-	return strings.Join(all, ",")
 }

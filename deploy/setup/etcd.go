@@ -1,81 +1,49 @@
-package main
+package setup
 
 import (
 	"context"
 	"net"
 	"strings"
 
-	"github.com/spf13/pflag"
-
 	"github.com/sluice-project/sluice/scheduler/config/etcd"
 	"github.com/sluice-project/sluice/scheduler/identity"
 )
 
-// ownEtcd is the word for an etcd that is set up beside the servers.
-const ownEtcd = "own"
-
-// etcdFlags say which etcd keeps the policy.
-type etcdFlags struct {
-	at, cacert, cert, key string
+// Etcd is an etcd that is there already. The zero value asks for one beside the servers.
+type Etcd struct {
+	Endpoints         string // URLs, with commas between them
+	CACert, Cert, Key string // names of files; each may be empty
+	// Read returns the text of one of those files.
+	Read func(name string) ([]byte, error)
 }
 
-func (e *etcdFlags) add(f *pflag.FlagSet) {
-	f.StringVar(&e.cacert, "etcd-cacert", "", "CA certificate of an etcd that is there already")
-	f.StringVar(&e.cert, "etcd-cert", "", "client certificate for it")
-	f.StringVar(&e.key, "etcd-key", "", "key of that certificate")
-}
-
-func (e *etcdFlags) check() error {
-	if e.at == ownEtcd {
-		if e.cacert+e.cert+e.key != "" {
-			return usagef("certificates are for an etcd that is there already: name it with --etcd https://HOST:2379")
-		}
-		return nil
-	}
-	for url := range strings.SplitSeq(e.at, ",") {
-		if !strings.HasPrefix(url, "https://") && !strings.HasPrefix(url, "http://") {
-			return usagef("--etcd %q is neither %s nor an address like https://HOST:2379", clean(url), ownEtcd)
-		}
-	}
-	return nil
-}
-
-// String repeats the flags for another machine.
-func (e etcdFlags) String() string {
-	text := ""
-	for _, f := range []setting{{"etcd", e.at}, {"etcd-cacert", e.cacert}, {"etcd-cert", e.cert}, {"etcd-key", e.key}} {
-		if f.value != "" && f.value != ownEtcd {
-			text += " --" + f.key + " " + quoteArg(f.value)
-		}
-	}
-	return text
-}
+func (e Etcd) own() bool { return e.Endpoints == "" }
 
 // theirs are the settings for an etcd that was there before. Its files become readable by
 // the server's account, as copies.
-func (e etcdFlags) theirs(a *app) (files []file, set []setting, err error) {
-	set = []setting{{"SLUICE_ETCD_ENDPOINTS", e.at}}
-	for _, f := range []struct{ from, to, key string }{{e.cacert, "etcd-ca.pem", "SLUICE_ETCD_CACERT"}, {e.cert, "etcd.pem", "SLUICE_ETCD_CERT"}, {e.key, "etcd.key", "SLUICE_ETCD_KEY"}} {
+func (e Etcd) theirs() (files []file, set []setting, err error) {
+	set = []setting{{"SLUICE_ETCD_ENDPOINTS", e.Endpoints}}
+	for _, f := range []struct{ from, to, key string }{{e.CACert, "etcd-ca.pem", "SLUICE_ETCD_CACERT"}, {e.Cert, "etcd.pem", "SLUICE_ETCD_CERT"}, {e.Key, "etcd.key", "SLUICE_ETCD_KEY"}} {
 		if f.from == "" {
 			continue
 		}
-		text, err := a.readUpTo(f.from, 1<<20)
+		text, err := e.Read(f.from)
 		if err != nil {
 			return nil, nil, err
 		}
-		files = append(files, file{path: "/etc/sluice/" + f.to, text: string(text), account: serverAccount})
+		files = append(files, file{path: "/etc/sluice/" + f.to, text: string(text), account: ServerAccount})
 		set = append(set, setting{f.key, "/etc/sluice/" + f.to})
 	}
 	return files, set, nil
 }
 
 // member sets up this machine's etcd, and the server's way to it.
-func (p sysroot) member(ca *identity.CA, s seat, all []seat, cluster, state string) (files []file, set []setting, err error) {
+func (m Machine) member(ca *identity.CA, s Server, all []Server, cluster, state string) (files []file, set []setting, err error) {
 	authority, err := ca.Etcd()
 	if err != nil {
 		return nil, nil, err
 	}
-	cert, key, err := authority.Issue(s.id, s.host, "localhost", "127.0.0.1", "::1")
+	cert, key, err := authority.Issue(s.ID, s.Host, "localhost", "127.0.0.1", "::1")
 	if err != nil {
 		return nil, nil, err
 	}
@@ -83,8 +51,8 @@ func (p sysroot) member(ca *identity.CA, s seat, all []seat, cluster, state stri
 	if err != nil {
 		return nil, nil, err
 	}
-	own, err := p.settings(etcdSettings,
-		setting{"ETCD_NAME", s.id},
+	own, err := m.settings(EtcdSettings,
+		setting{"ETCD_NAME", s.ID},
 		setting{"ETCD_DATA_DIR", "/var/lib/etcd/sluice"},
 		setting{"ETCD_LISTEN_CLIENT_URLS", "https://" + everywhere(s.listen("2379"))},
 		setting{"ETCD_ADVERTISE_CLIENT_URLS", clientURL(s)},
@@ -112,8 +80,8 @@ func (p sysroot) member(ca *identity.CA, s seat, all []seat, cluster, state stri
 		{path: "/etc/etcd/etcd.pem", text: string(cert), public: true},
 		{path: "/etc/etcd/etcd.key", text: string(key), account: etcdAccount},
 		{path: "/etc/sluice/etcd-ca.pem", text: string(authority.PEM()), public: true},
-		{path: "/etc/sluice/etcd.pem", text: string(client), account: serverAccount},
-		{path: "/etc/sluice/etcd.key", text: string(clientKey), account: serverAccount},
+		{path: "/etc/sluice/etcd.pem", text: string(client), account: ServerAccount},
+		{path: "/etc/sluice/etcd.key", text: string(clientKey), account: ServerAccount},
 		own,
 	}
 	endpoints := make([]string, len(all))
@@ -126,8 +94,8 @@ func (p sysroot) member(ca *identity.CA, s seat, all []seat, cluster, state stri
 	}, nil
 }
 
-func clientURL(s seat) string { return "https://" + net.JoinHostPort(s.host, "2379") }
-func peerURL(s seat) string   { return "https://" + net.JoinHostPort(s.host, "2380") }
+func clientURL(s Server) string { return "https://" + net.JoinHostPort(s.Host, "2379") }
+func peerURL(s Server) string   { return "https://" + net.JoinHostPort(s.Host, "2380") }
 
 // everywhere writes an address without a host as etcd takes it.
 func everywhere(addr string) string {
@@ -138,7 +106,7 @@ func everywhere(addr string) string {
 }
 
 // joinEtcd takes this machine into the etcd that the servers before it run.
-func joinEtcd(ctx context.Context, ca *identity.CA, s seat, others []seat) (cluster string, err error) {
+func joinEtcd(ctx context.Context, ca *identity.CA, s Server, others []Server) (cluster string, err error) {
 	authority, err := ca.Etcd()
 	if err != nil {
 		return "", err
@@ -151,5 +119,5 @@ func joinEtcd(ctx context.Context, ca *identity.CA, s seat, others []seat) (clus
 	for _, o := range others {
 		endpoints = append(endpoints, clientURL(o))
 	}
-	return etcd.Join(ctx, endpoints, conf, s.id, peerURL(s))
+	return etcd.Join(ctx, endpoints, conf, s.ID, peerURL(s))
 }

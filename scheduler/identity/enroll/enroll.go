@@ -1,4 +1,5 @@
-package main
+// Package enroll gets a node's certificate from the servers, and renews it.
+package enroll
 
 import (
 	"context"
@@ -19,10 +20,10 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// enroll returns the node's certificate: the one in dir, or one for a join token that was
+// Node returns the node's certificate: the one in dir, or one for a join token that was
 // not used here before, as of a node that was shut out and is let in again. One that ran
 // out while the node was off is renewed by its key.
-func enroll(ctx context.Context, servers []string, token, node, dir string) (*identity.Credential, error) {
+func Node(ctx context.Context, servers []string, token, node, dir string) (*identity.Credential, error) {
 	cred, err := identity.LoadCredential(dir)
 	known := err == nil
 	if !known && !errors.Is(err, os.ErrNotExist) && workload.KindOf(err) != workload.NotFound {
@@ -184,9 +185,9 @@ func awaitRenewal(ctx context.Context, due time.Time, early <-chan struct{}, now
 	}
 }
 
-// renew replaces the node's certificate when two thirds of its life are over, or early where
+// Renew replaces the node's certificate when two thirds of its life are over, or early where
 // the cluster has another authority.
-func renew(ctx context.Context, cred *identity.Credential, early <-chan struct{}, servers []string, node, dir string, log *slog.Logger) error {
+func Renew(ctx context.Context, cred *identity.Credential, early <-chan struct{}, servers []string, node, dir string, log *slog.Logger) error {
 	for {
 		if err := awaitRenewal(ctx, identity.RenewAfter(cred.Leaf()), early, time.Now); err != nil {
 			return err

@@ -1,0 +1,115 @@
+// Package places reads an operator's list of which miner stands where.
+package places
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+
+	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pattern"
+)
+
+// placeColumns are what people call the columns of a list of miners.
+var placeColumns = []struct {
+	what string
+	name *pattern.Pattern
+}{
+	{"mac", pattern.New(`\bmac\b`)},
+	{"address", pattern.New(`\b(ip|ipv4|ip ?address|address|host|adresse)\b`)},
+	{"hall", pattern.New(`\b(hall|halle|building|container|room|shed|warehouse)\b`)},
+	{"rack", pattern.New(`\b(rack|cabinet|regal)\b`)},
+	{"place", pattern.New(`\b(place|position|pos|slot|shelf|row|column|col|level|spot|location|bay|unit|platz|fach)\b`)},
+}
+
+// Parse reads a table with a row for each miner. The name of its file and lines, the line of each
+// row there, serve the errors.
+func Parse(name string, rows [][]string, lines []int) (netminer.Places, error) {
+	p := netminer.Places{ByAddress: map[netip.Addr]workload.Seat{}, ByMAC: map[string]workload.Seat{}}
+	top, columns := placeHeader(rows)
+	if top < 0 {
+		return p, workload.Errorf(workload.Invalid, "%s: no line names a column of addresses or MACs", name).Hint("write a line such as address,hall,rack,place above the rows")
+	}
+	seen := map[string]int{}
+	for i, row := range rows[top+1:] {
+		line := lines[top+1+i]
+		at := fmt.Sprintf("%s:%d", name, line)
+		texts := map[string][]string{}
+		for c, cell := range row {
+			if what := columns[c]; what != "" && strings.TrimSpace(cell) != "" {
+				texts[what] = append(texts[what], strings.Join(strings.Fields(cell), " "))
+			}
+		}
+		seat := workload.Seat{Hall: workload.HallName(Name(texts["hall"])), Rack: workload.RackName(Name(texts["rack"])), Place: strings.Join(texts["place"], " / ")}
+		for _, text := range texts["address"] {
+			addr, err := netip.ParseAddr(text)
+			if err != nil {
+				return p, workload.Errorf(workload.Invalid, "%s: %q is no address", at, text).Hint("write it as 10.0.3.17, or leave the cell empty where nothing stands")
+			}
+			if err := placedOnce(seen, addr.Unmap().String(), at, line); err != nil {
+				return p, err
+			}
+			p.ByAddress[addr.Unmap()] = seat
+		}
+		for _, text := range texts["mac"] {
+			mac, ok := netminer.MAC(text)
+			if !ok {
+				return p, workload.Errorf(workload.Invalid, "%s: %q is no MAC", at, text).Hint("write it as 02:00:0a:00:03:11")
+			}
+			if err := placedOnce(seen, mac, at, line); err != nil {
+				return p, err
+			}
+			p.ByMAC[mac] = seat
+		}
+	}
+	return p, nil
+}
+
+// placedOnce refuses a miner that the list has in two places.
+func placedOnce(seen map[string]int, what, at string, line int) error {
+	if before := seen[what]; before > 0 {
+		return workload.Errorf(workload.Invalid, "%s: %s stands in line %d, too", at, what, before).Hint("leave one of the two out")
+	}
+	seen[what] = line
+	return nil
+}
+
+// placeHeader finds the line that names the columns, below a title perhaps.
+func placeHeader(rows [][]string) (top int, columns map[int]string) {
+	for i, row := range rows {
+		columns, found, cells := map[int]string{}, map[string]bool{}, 0
+		for c, cell := range row {
+			if strings.TrimSpace(cell) != "" {
+				cells++
+			}
+			text := strings.ToLower(strings.NewReplacer("_", " ", "-", " ").Replace(cell))
+			for _, known := range placeColumns {
+				if known.name.MatchString(text) {
+					columns[c], found[known.what] = known.what, true
+					break
+				}
+			}
+		}
+		if cells > 1 && (found["address"] || found["mac"]) { // a title has one
+			return i, columns
+		}
+	}
+	return -1, nil
+}
+
+// Name makes a name of what people call a hall or a rack: "Hall 1" is hall-1, as it is
+// in the policy.
+func Name(texts []string) string {
+	name := strings.Map(func(c rune) rune {
+		switch {
+		case c >= 'a' && c <= 'z', c >= '0' && c <= '9':
+			return c
+		}
+		return '-'
+	}, strings.ToLower(strings.Join(texts, "-")))
+	for strings.Contains(name, "--") {
+		name = strings.ReplaceAll(name, "--", "-")
+	}
+	return strings.Trim(name[:min(len(name), 63)], "-")
+}

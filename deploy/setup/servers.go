@@ -1,0 +1,91 @@
+package setup
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Server is one server of a cluster that is being set up: each machine works it out alike from
+// the same list.
+type Server struct{ ID, Host string }
+
+// listen is where this machine listens for a port: at the address it is known by, where that
+// is one of its own, else at all.
+func (s Server) listen(port string) string {
+	if ip := net.ParseIP(s.Host); ip != nil {
+		if own, err := net.InterfaceAddrs(); err == nil && slices.ContainsFunc(own, func(a net.Addr) bool {
+			n, ok := a.(*net.IPNet)
+			return ok && (n.IP.Equal(ip) || ip.IsLoopback() && n.IP.IsLoopback())
+		}) {
+			return net.JoinHostPort(s.Host, port)
+		}
+	}
+	return ":" + port
+}
+
+// HostError refuses a text that names no host.
+type HostError struct{ Text string }
+
+func (e *HostError) Error() string {
+	return fmt.Sprintf("%q is neither a name nor an address of a server", e.Text)
+}
+
+// Servers names servers by the first part of their host names, or s1, s2 and so on. Every
+// error is about the list.
+func Servers(hosts []string) ([]Server, error) {
+	list, byName := make([]Server, len(hosts)), map[string]bool{}
+	for i, h := range hosts {
+		h = strings.TrimSpace(h)
+		if _, err := client.Addresses(h); err != nil || strings.ContainsRune(h, ',') {
+			return nil, &HostError{h}
+		}
+		if _, port, err := net.SplitHostPort(h); err == nil && port != "" {
+			return nil, workload.Errorf(workload.Invalid, "%q has a port; servers that are set up this way listen on 7070", h).Hint("SLUICE_GRPC in %s sets another, for a server that is set up by hand", ServerSettings)
+		}
+		if slices.ContainsFunc(list[:i], func(s Server) bool { return s.Host == h }) {
+			return nil, workload.Errorf(workload.Invalid, "%s is named twice", h)
+		}
+		h = strings.TrimSuffix(strings.TrimPrefix(h, "["), "]")
+		label, _, _ := strings.Cut(strings.ToLower(h), ".")
+		if _, err := netip.ParseAddr(h); err == nil || !workload.ValidName(label) {
+			label = ""
+		}
+		list[i], byName[label] = Server{label, h}, true
+	}
+	if len(byName) < len(list) || byName[""] {
+		for i := range list {
+			list[i].ID = "s" + strconv.Itoa(i+1)
+		}
+	}
+	return list, nil
+}
+
+// Addresses are the servers as clients and nodes name them.
+func Addresses(list []Server) string {
+	all := make([]string, len(list))
+	for i, s := range list {
+		all[i] = net.JoinHostPort(s.Host, "7070")
+	}
+	return strings.Join(all, ",")
+}
+
+// IDs are the names of the servers.
+func IDs(list []Server) []string {
+	names := make([]string, len(list))
+	for i, s := range list {
+		names[i] = s.ID
+	}
+	return names
+}
+
+// listening are the settings by which a server is reached.
+func listening(s Server) []setting {
+	return []setting{{"SLUICE_GRPC", s.listen("7070")}, {"SLUICE_RAFT", s.listen("7071")}, {"SLUICE_HTTP", s.listen("7080")}, {"SLUICE_ADVERTISE", s.Host}}
+}

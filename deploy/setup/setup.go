@@ -1,0 +1,172 @@
+// Package setup writes the settings, keys and certificates with which the packaged units make a
+// machine the first server of a cluster, a further server, or a node. It starts nothing.
+package setup
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Cluster describes a new cluster.
+type Cluster struct {
+	Name, Admin string
+	Servers     []Server // this machine first
+	Nodes       []string
+	Etcd        Etcd
+	Policy      string        // the first documents
+	TokenLife   time.Duration // of the tokens with which the others join
+}
+
+// RunsEtcd reports whether each server gets an etcd beside it. A lone server has its own inside.
+func (c Cluster) RunsEtcd() bool { return c.Etcd.own() && len(c.Servers) > 1 }
+
+// Tokens let the other machines in, each by its name.
+type Tokens struct {
+	Servers, Nodes map[string]string
+	Until          time.Time
+}
+
+// Init makes the authority and all files of a cluster's first server, or leaves nothing.
+func (m Machine) Init(c Cluster, now time.Time) (_ Tokens, err error) {
+	me, data := c.Servers[0], m.at(ServerData)
+	if _, err := os.Stat(filepath.Join(data, "ca")); err == nil {
+		return Tokens{}, workload.Errorf(workload.Conflict, "this machine is a server already: %s holds an authority", ServerData).
+			Hint("sluice cluster status; to begin anew, move that directory away")
+	}
+	if err := m.has(c.RunsEtcd()); err != nil {
+		return Tokens{}, err
+	}
+	if err := os.MkdirAll(filepath.Dir(data), 0o755); err != nil { // units of other accounts pass through it
+		return Tokens{}, err
+	}
+	ca, err := identity.CreateCA(filepath.Join(data, "ca"), c.Name, now)
+	if err != nil {
+		return Tokens{}, err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(data, "ca")), scheduler.First{}.Save(data))
+		}
+	}()
+	set := []setting{{"SLUICE_ID", me.ID}, {"SLUICE_BOOTSTRAP", "true"}}
+	var files []file
+	var more []setting
+	switch {
+	case c.RunsEtcd():
+		files, more, err = m.member(ca, me, c.Servers, me.ID+"="+peerURL(me), "new")
+	case !c.Etcd.own():
+		files, more, err = c.Etcd.theirs()
+	}
+	if err != nil {
+		return Tokens{}, err
+	}
+	settings, err := m.settings(ServerSettings, slices.Concat(set, listening(me), more)...)
+	if err != nil {
+		return Tokens{}, err
+	}
+	first := scheduler.First{Admin: c.Admin, Policy: c.Policy}
+	tokens := Tokens{Servers: map[string]string{}, Nodes: map[string]string{}, Until: now.Add(c.TokenLife)}
+	for i, name := range slices.Concat(IDs(c.Servers[1:]), c.Nodes) {
+		role, texts := identity.Server, tokens.Servers
+		if i >= len(c.Servers)-1 {
+			role, texts = identity.Agent, tokens.Nodes
+		}
+		token, rec, err := identity.NewJoinToken(ca.Trust, role, name, c.Admin, now.UnixMilli(), tokens.Until.UnixMilli())
+		if err != nil {
+			return Tokens{}, err
+		}
+		first.Tokens = append(first.Tokens, rec)
+		texts[name] = token.Text()
+	}
+	if err := first.Save(data); err != nil {
+		return Tokens{}, err
+	}
+	if err := errors.Join(m.give(data, ServerAccount), m.write(append(files, settings))); err != nil {
+		return Tokens{}, err
+	}
+	return tokens, nil
+}
+
+// startsWithin is how long a server may take to answer that somebody has just started.
+const startsWithin = 20 * time.Second
+
+// JoinServer sets up all[at] as one more server, and returns the name of its cluster. One of the
+// other servers has to run.
+func (m Machine) JoinServer(ctx context.Context, all []Server, at int, token string, etcd Etcd) (cluster string, err error) {
+	if err := m.has(etcd.own()); err != nil {
+		return "", err
+	}
+	me, others := all[at], slices.Delete(slices.Clone(all), at, at+1)
+	data, join := m.at(ServerData), strings.Split(Addresses(others), ",")
+	authority := filepath.Join(data, "ca")
+	set := slices.Concat([]setting{{"SLUICE_ID", me.ID}, {"SLUICE_JOIN", strings.Join(join, ",")}}, listening(me))
+	if _, err := m.settings(ServerSettings, set...); err != nil { // before the token is spent
+		return "", err
+	}
+	if err := os.MkdirAll(filepath.Dir(data), 0o755); err != nil { // units of other accounts pass through it
+		return "", err
+	}
+	ca, err := identity.LoadCA(authority)
+	if workload.KindOf(err) == workload.NotFound { // else a start before this one had come so far
+		for until := time.Now().Add(startsWithin); ; time.Sleep(time.Second / 2) {
+			ca, err = scheduler.FetchAuthority(me.ID, join, token, filepath.Join(data, "identity"), authority)
+			if workload.KindOf(err) != workload.Unavailable || time.Now().After(until) {
+				break
+			}
+		}
+	}
+	if err != nil {
+		return "", err
+	}
+	var files []file
+	var more []setting
+	if etcd.own() {
+		members, err := joinEtcd(ctx, ca, me, others)
+		if err != nil {
+			return "", err
+		}
+		if files, more, err = m.member(ca, me, all, members, "existing"); err != nil {
+			return "", err
+		}
+	} else if files, more, err = etcd.theirs(); err != nil {
+		return "", err
+	}
+	settings, err := m.settings(ServerSettings, append(set, more...)...)
+	if err != nil {
+		return "", err
+	}
+	if err := errors.Join(m.give(data, ServerAccount), m.write(append(files, settings))); err != nil {
+		return "", err
+	}
+	return ca.Cluster, nil
+}
+
+// Node describes a node that joins a cluster. Site, Hall and Rack may be empty.
+type Node struct {
+	Name, Token      string
+	Servers          []Server
+	Site, Hall, Rack string
+}
+
+// JoinNode writes the settings of a node's agent.
+func (m Machine) JoinNode(n Node) error {
+	if _, err := os.Stat(m.at("/var/lib/sluice/agent/identity")); err == nil {
+		return workload.Errorf(workload.Conflict, "this machine is a node already").
+			Hint("a new token goes into %s, as SLUICE_JOIN_TOKEN; to begin anew, move /var/lib/sluice/agent away", AgentSettings)
+	}
+	settings, err := m.settings(AgentSettings, setting{"SLUICE_NODE", n.Name}, setting{"SLUICE_SERVERS", Addresses(n.Servers)},
+		setting{"SLUICE_SITE", n.Site}, setting{"SLUICE_HALL", n.Hall}, setting{"SLUICE_RACK", n.Rack}, setting{"SLUICE_JOIN_TOKEN", n.Token})
+	if err != nil {
+		return err
+	}
+	return m.write([]file{settings})
+}

@@ -1,0 +1,51 @@
+package setup
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestServers(t *testing.T) {
+	for list, want := range map[string]string{
+		"s1.example.org,s2.example.org":      "s1 s2",
+		"gpu.eu.example.org,gpu.example.org": "s1 s2", // one name for two
+		"10.0.0.1,10.0.0.2,[2001:db8::1]":    "s1 s2 s3",
+		"Rack7.example.org,b":                "rack7 b",
+		"a_b,c":                              "s1 s2",
+	} {
+		got, err := Servers(strings.Split(list, ","))
+		if err != nil || strings.Join(IDs(got), " ") != want {
+			t.Errorf("%s: %v, %v", list, got, err)
+		}
+	}
+	for _, bad := range []string{"", "a,,b", "a b", "a:7070", "a,a", "https://a"} {
+		if got, err := Servers(strings.Split(bad, ",")); err == nil {
+			t.Errorf("%q: %v, %v", bad, got, err)
+		}
+	}
+}
+
+// A failed start leaves no authority behind, so the next one works.
+func TestInitIsWholeOrNothing(t *testing.T) {
+	m := Machine{Root: t.TempDir()}
+	c := Cluster{Name: "hall", Admin: "ann", Servers: []Server{{"a", "a.example.org"}, {"b", "b.example.org"}}, Nodes: []string{"b"}, TokenLife: time.Hour,
+		Etcd: Etcd{Endpoints: "https://etcd.example.org:2379", Key: "key", Read: func(string) ([]byte, error) { return nil, fs.ErrPermission }}}
+	if _, err := m.Init(c, time.Now()); !errors.Is(err, fs.ErrPermission) {
+		t.Fatalf("a key that cannot be read: %v", err)
+	}
+	c.Etcd.Read = func(string) ([]byte, error) { return []byte("secret"), nil }
+	tokens, err := m.Init(c, time.Now())
+	if err != nil || len(tokens.Servers) != 1 || tokens.Nodes["b"] == "" || tokens.Nodes["b"] == tokens.Servers["b"] {
+		t.Fatalf("%+v, %v", tokens, err)
+	}
+	if key, err := os.ReadFile(m.at("/etc/sluice/etcd.key")); err != nil || string(key) != "secret" {
+		t.Errorf("the copy of the key: %q, %v", key, err)
+	}
+	if _, err := os.Stat(m.at(EtcdSettings)); err == nil {
+		t.Error("a second etcd is set up beside the one that was named")
+	}
+}
