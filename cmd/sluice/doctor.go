@@ -13,6 +13,8 @@ import (
 
 	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/deploy/setup"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/planner"
@@ -69,7 +71,7 @@ func (c checkup) failed(check string, err error) {
 func (a *app) doctor(ctx context.Context) error {
 	c := checkup{&sluicev1.Checkup{}}
 	c.isolation()
-	c.settings(serverSettings, serverAccount)
+	c.settings(setup.ServerSettings, setup.ServerAccount)
 	c.node(agentIdentity, time.Now())
 	if err := a.examine(ctx, c); err != nil {
 		return err
@@ -77,7 +79,7 @@ func (a *app) doctor(ctx context.Context) error {
 	bad := slices.ContainsFunc(c.Findings, func(f *sluicev1.Finding) bool { return f.Verdict == "fail" })
 	err := showOne(a, c.Checkup, func(m *sluicev1.Checkup) string { return "" }, a.showCheckup)
 	if err == nil && bad {
-		return &exit{code: exitFailed}
+		return &cli.Exit{Code: cli.ExitFailed}
 	}
 	return err
 }
