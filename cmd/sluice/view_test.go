@@ -16,7 +16,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 )
 
 func fakeEnv(t *testing.T, mode string) (*fakeServer, func(string) string) {
@@ -69,8 +69,8 @@ func TestWatchJSONLines(t *testing.T) {
 	}
 	cancel()
 	go io.Copy(io.Discard, r)
-	if got := <-code; got != exitInterrupted {
-		t.Errorf("exit code %d, want %d", got, exitInterrupted)
+	if got := <-code; got != cli.ExitInterrupted {
+		t.Errorf("exit code %d, want %d", got, cli.ExitInterrupted)
 	}
 }
 
@@ -97,8 +97,8 @@ func TestInterruptSignal(t *testing.T) {
 	}
 	go io.Copy(io.Discard, out)
 	err = cmd.Wait()
-	if failed, ok := errors.AsType[*exec.ExitError](err); !ok || failed.ExitCode() != exitInterrupted {
-		t.Errorf("ended with %v, want exit code %d", err, exitInterrupted)
+	if failed, ok := errors.AsType[*exec.ExitError](err); !ok || failed.ExitCode() != cli.ExitInterrupted {
+		t.Errorf("ended with %v, want exit code %d", err, cli.ExitInterrupted)
 	}
 }
 
@@ -118,19 +118,6 @@ func TestFailover(t *testing.T) {
 	}
 }
 
-func TestEveryKindHasItsExitCode(t *testing.T) {
-	want := map[workload.Kind]int{workload.Internal: 1, workload.Invalid: 7, workload.NotFound: 3, workload.Conflict: 4,
-		workload.Unavailable: 6, workload.NotLeader: 6, workload.Denied: 5, workload.Exhausted: 1}
-	for kind, code := range want {
-		if got := codeOf(workload.Errorf(kind, "x")); got != code {
-			t.Errorf("%v: %d, want %d", kind, got, code)
-		}
-	}
-	if codeOf(nil) != 0 || codeOf(errors.New("x")) != 1 || codeOf(usagef("x")) != 2 {
-		t.Error("nil, plain or usage error")
-	}
-}
-
 func TestEarlyVerbsSkipEverything(t *testing.T) {
 	early["test-shim"] = func(args []string) int { return len(args) + 40 }
 	defer delete(early, "test-shim")
@@ -145,20 +132,6 @@ func TestNearest(t *testing.T) {
 		if got := nearest(word, known); got != want {
 			t.Errorf("%s: %q, want %q", word, got, want)
 		}
-	}
-}
-
-func TestGuard(t *testing.T) {
-	for in, want := range map[string]string{"": "", "n07/3": "n07/3", "-12": "-12", "+1": "+1", "=1+1": "'=1+1", "@SUM(A1)": "'@SUM(A1)", "-1+cmd": "'-1+cmd", "\tx": "'\tx"} {
-		if got := guard(in); got != want {
-			t.Errorf("%q: %q, want %q", in, got, want)
-		}
-	}
-}
-
-func TestClean(t *testing.T) {
-	if got := clean("a\x1b[31m\u202eb\n"); got != "a\uFFFD[31m\uFFFDb\uFFFD" {
-		t.Errorf("%q", got)
 	}
 }
 
@@ -220,7 +193,7 @@ func TestWatchOutlivesAServer(t *testing.T) {
 	}
 	cancel()
 	go io.Copy(io.Discard, r)
-	if got := <-code; got != exitInterrupted {
+	if got := <-code; got != cli.ExitInterrupted {
 		t.Errorf("exit code %d", got)
 	}
 }

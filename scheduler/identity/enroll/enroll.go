@@ -1,0 +1,221 @@
+// Package enroll gets a node's certificate from the servers, and renews it.
+package enroll
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"log/slog"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Node returns the node's certificate: the one in dir, or one for a join token that was
+// not used here before, as of a node that was shut out and is let in again. One that ran
+// out while the node was off is renewed by its key.
+func Node(ctx context.Context, servers []string, token, node, dir string) (*identity.Credential, error) {
+	cred, err := identity.LoadCredential(dir)
+	known := err == nil
+	if !known && !errors.Is(err, os.ErrNotExist) && workload.KindOf(err) != workload.NotFound {
+		return nil, err
+	}
+	if token == "" && !known {
+		return nil, workload.Errorf(workload.Denied, "node %s has no certificate yet", node).
+			Hint("make a join token with `sluice token node %s` and give it with --join-token or SLUICE_JOIN_TOKEN", node)
+	}
+	if token != "" {
+		t, err := identity.ParseJoinToken(token)
+		switch {
+		case err != nil:
+			return nil, err
+		case !known:
+			return enrollBy(ctx, servers, t, node, dir)
+		case !seenToken(dir, t):
+			short, cancel := context.WithTimeout(ctx, joinPatience) // it has a certificate
+			defer cancel()
+			again, err := enrollBy(short, servers, t, node, dir)
+			if err == nil {
+				return again, nil
+			}
+			if workload.KindOf(err) == workload.Denied { // used up: no server need hear of it again
+				noteToken(dir, t)
+			}
+		}
+	}
+	return cred, comeBack(ctx, servers, cred, node, dir)
+}
+
+// joinPatience is how long a node that has a certificate waits for another.
+const joinPatience = 5 * time.Second
+
+// tokenFile has the id of the newest join token that was tried here.
+const tokenFile = "token"
+
+func seenToken(dir string, t identity.JoinToken) bool {
+	id, err := os.ReadFile(filepath.Join(dir, tokenFile))
+	return err == nil && string(id) == t.ID
+}
+
+func noteToken(dir string, t identity.JoinToken) {
+	if err := os.WriteFile(filepath.Join(dir, tokenFile), []byte(t.ID), 0o600); err != nil {
+		slog.Warn("the join token will be tried again at the next start", "err", err)
+	}
+}
+
+// enrollBy trades a join token for a certificate.
+func enrollBy(ctx context.Context, servers []string, token identity.JoinToken, node, dir string) (*identity.Credential, error) {
+	req, err := identity.ResumeRequest(dir)
+	if err != nil {
+		return nil, err
+	}
+	resp, err := askForCertificate(ctx, servers, identity.EnrollTLS(token.Pin), &sluicev1.EnrollRequest{Token: token.Text(), Csr: req.CSR, Name: node})
+	if err != nil {
+		return nil, err
+	}
+	trust, err := identity.ParseTrust(resp.Ca)
+	if err != nil {
+		return nil, err
+	}
+	if trust.Pin() != token.Pin {
+		return nil, workload.Errorf(workload.Denied, "the server showed another authority than the join token names")
+	}
+	if err := trust.With(resp.Authorities...); err != nil {
+		return nil, err
+	}
+	cred, err := req.Accept(trust, resp.Certificate)
+	if err != nil {
+		return nil, err
+	}
+	if err := cred.Save(dir); err != nil {
+		return nil, err
+	}
+	noteToken(dir, token)
+	return cred, nil
+}
+
+// comeBack replaces a certificate that ran out. Servers that do not answer are asked again
+// until they do: a node whose hall was off comes up when they may still be down.
+func comeBack(ctx context.Context, servers []string, cred *identity.Credential, node, dir string) error {
+	for pause := time.Second; cred.Expired(time.Now()); pause = min(2*pause, time.Minute) {
+		req, err := identity.NewRequest()
+		if err != nil {
+			return err
+		}
+		old, proof, err := cred.Vouch(req.CSR)
+		if err != nil {
+			return err
+		}
+		resp, err := askForCertificate(ctx, servers, identity.ClientTLS(cred.Trust()), &sluicev1.EnrollRequest{Csr: req.CSR, Name: node, Expired: old, Proof: proof})
+		if err == nil {
+			if err = cred.Follow(req, resp.Certificate, resp.Ca, resp.Authorities...); err == nil {
+				err = cred.Save(dir)
+			}
+			return err
+		}
+		if kind := workload.KindOf(err); kind != workload.Unavailable && kind != workload.NotLeader {
+			return err
+		}
+		slog.Warn("this node's certificate has run out, and no server answers yet", "since", cred.Leaf().NotAfter, "err", err)
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(pause):
+		}
+	}
+	return nil
+}
+
+// askForCertificate tries each server until one answers.
+func askForCertificate(ctx context.Context, servers []string, conf *tls.Config, req *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
+	err := error(workload.Errorf(workload.Invalid, "no server is named").Hint("give --servers host:port"))
+	for _, addr := range servers {
+		var conn *grpc.ClientConn
+		if conn, err = grpc.NewClient(addr, grpc.WithTransportCredentials(credentials.NewTLS(conf))); err != nil {
+			continue
+		}
+		// Patient: in a mass start many ask at once.
+		call, cancel := context.WithTimeout(ctx, time.Minute)
+		var resp *sluicev1.EnrollResponse
+		resp, err = sluicev1.NewAgentServiceClient(conn).Enroll(call, req)
+		cancel()
+		conn.Close()
+		if err == nil {
+			return resp, nil
+		}
+		err = wire.FromStatus(err)
+	}
+	return nil, err
+}
+
+// earlyPause is the longest that a node waits with an early renewal: a fleet hears at once
+// that it is due.
+const earlyPause = 5 * time.Second
+
+// awaitRenewal returns when a certificate is due. It looks at the clock again and again: a
+// machine that was off for long may start in another year, and be told the time later.
+func awaitRenewal(ctx context.Context, due time.Time, early <-chan struct{}, now func() time.Time) error {
+	look := time.NewTicker(time.Minute)
+	defer look.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-look.C:
+			if now().After(due) {
+				return nil
+			}
+		case <-early:
+			select {
+			case <-ctx.Done():
+				return ctx.Err()
+			case <-time.After(rand.N(earlyPause)):
+				return nil
+			}
+		}
+	}
+}
+
+// Renew replaces the node's certificate when two thirds of its life are over, or early where
+// the cluster has another authority.
+func Renew(ctx context.Context, cred *identity.Credential, early <-chan struct{}, servers []string, node, dir string, log *slog.Logger) error {
+	for {
+		if err := awaitRenewal(ctx, identity.RenewAfter(cred.Leaf()), early, time.Now); err != nil {
+			return err
+		}
+		if cred.Expired(time.Now()) { // no server was heard for days
+			if err := comeBack(ctx, servers, cred, node, dir); err != nil {
+				log.Error("this node's certificate has run out", "err", err, "next", workload.NextOf(err))
+			}
+			continue
+		}
+		req, err := identity.NewRequest()
+		if err != nil {
+			return err
+		}
+		// The server that answers may have to ask another one, which goes by the proof.
+		old, proof, err := cred.Vouch(req.CSR)
+		if err != nil {
+			return err
+		}
+		resp, err := askForCertificate(ctx, servers, identity.AgentTLS(cred), &sluicev1.EnrollRequest{Csr: req.CSR, Name: node, Expired: old, Proof: proof})
+		if err == nil {
+			err = cred.Follow(req, resp.Certificate, resp.Ca, resp.Authorities...)
+		}
+		if err == nil {
+			err = cred.Save(dir)
+		}
+		if err != nil {
+			log.Warn("the certificate was not renewed", "until", cred.Leaf().NotAfter, "err", err)
+		}
+	}
+}
