@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -20,6 +21,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/config/configtest"
 	"github.com/sluice-project/sluice/scheduler/config/etcd"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/replica"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -182,7 +184,7 @@ func arrivalServers(b *testing.B, ctx context.Context) *Server {
 	if _, err := leader.PolicySource().Apply(ctx, config.Batch{Actor: "bench", Edits: edits}, config.AnyRevision); err != nil {
 		b.Fatal(err)
 	}
-	if err := leader.WaitFor(ctx, func(v *state.View) bool { return v.Revision > 0 && len(leader.replica.Servers()) == 3 }); err != nil {
+	if err := leader.WaitFor(ctx, func(v *state.View) bool { return v.Revision > 0 && len(leader.cluster.Servers()) == 3 }); err != nil {
 		b.Fatal(err)
 	}
 	return leader
@@ -207,18 +209,17 @@ func arrivalClient(b *testing.B, ctx context.Context, s *Server) (sluicev1.Opera
 func arrivalFleet(b *testing.B, ctx context.Context, s *Server) int {
 	var all sync.WaitGroup
 	slots := make(chan struct{}, 64)
+	go func() { // no agent speaks for these nodes: their silence is counted anew
+		for part.Wait(ctx, nil, time.Second) {
+			s.sessions.Open()
+		}
+	}()
 	for n := range *arrivalNodes {
 		reg := &state.NodeRegistered{Node: workload.NodeID(fmt.Sprintf("n%05d", n)), Site: "north", Boot: "boot-1", Instance: "i", Sim: true}
 		for slot := range 8 {
 			id := workload.NewDeviceID(reg.Node, slot)
 			reg.Devices = append(reg.Devices, workload.Device{ID: id, UUID: "sim-" + string(id), Kind: workload.GPU, Model: "g1", Memory: 24 << 30, Driver: "sim", Sim: true, Health: workload.Healthy})
 		}
-		s.hub.mu.Lock()
-		if _, _, err := s.hub.nodes.Join(reg.Node, "i", nil, s.hub.steady()+24*time.Hour); err != nil { // nobody will speak for it
-			b.Error(err)
-		}
-		s.hub.nodes.Leave(reg.Node, nil)
-		s.hub.mu.Unlock()
 		slots <- struct{}{}
 		all.Go(func() {
 			defer func() { <-slots }()
@@ -229,4 +230,11 @@ func arrivalFleet(b *testing.B, ctx context.Context, s *Server) int {
 	}
 	all.Wait()
 	return *arrivalNodes * 8
+}
+
+// cpuTime is the processor time that this process has taken.
+func cpuTime() time.Duration {
+	var r syscall.Rusage
+	syscall.Getrusage(syscall.RUSAGE_SELF, &r)
+	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
 }

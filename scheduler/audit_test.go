@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"context"
+	"encoding/base64"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,8 +14,10 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/audit"
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/history"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -30,7 +33,7 @@ func TestWhoDidWhat(t *testing.T) {
 	g.await("s1 leads", s1.leads)
 	s2 := g.start("s2", s1.GRPCAddr())
 	g.await("both read all commands", func() bool {
-		return s2.announced() && s2.caughtUp.Load() && s2.machine.View().Agreed() == state.SchemaVersion
+		return s2.announced() && s2.cluster.Started() && s2.machine.View().Agreed() == state.SchemaVersion
 	})
 	token, err := s1.IssueToken(t.Context(), "person", "ann", []string{"admin"}, 0, "test")
 	if err != nil {
@@ -39,7 +42,7 @@ func TestWhoDidWhat(t *testing.T) {
 	ctx := metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer "+token)
 	g.await("s2 knows ann", func() bool { return len(s2.machine.View().Bearers) == 1 })
 	of := func(s *Server) (sluicev1.OperatorClient, sluicev1.ClusterClient) {
-		conn := connect(t, s, credentials.NewTLS(identity.ClientTLS(s.trust)))
+		conn := connect(t, s, credentials.NewTLS(identity.ClientTLS(s.keys.Trust())))
 		return sluicev1.NewOperatorClient(conn), sluicev1.NewClusterClient(conn)
 	}
 	op, cluster := of(s2)
@@ -51,7 +54,7 @@ func TestWhoDidWhat(t *testing.T) {
 		t.Fatal(err)
 	}
 	// As another program of the cluster writes it.
-	if _, err := s1.source.Apply(t.Context(), config.Batch{Edits: []config.Edit{{Put: &config.Document{Kind: config.KindTenant, Name: "t", Tenant: &config.Tenant{}}}}, Actor: "bob"}, config.AnyRevision); err != nil {
+	if _, err := s1.store.Apply(t.Context(), config.Batch{Edits: []config.Edit{{Put: &config.Document{Kind: config.KindTenant, Name: "t", Tenant: &config.Tenant{}}}}, Actor: "bob"}, config.AnyRevision); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := cluster.TransferLeadership(ctx, &sluicev1.TransferLeadershipRequest{Server: "s2"}); err != nil {
@@ -98,10 +101,10 @@ func TestWhoDidWhat(t *testing.T) {
 	if ok, kind := verify(op, forged); ok || kind != workload.Invalid {
 		t.Errorf("a forged head: %v, %s", ok, kind)
 	}
-	if text, err := (*core)(s1).CheckHead(signedAs(s1, func(m *sluicev1.AuditHead) { m.Hash = "00" })); text == "" || err != nil {
+	if text, err := s1.record.CheckHead(signedAs(s1, func(m *sluicev1.AuditHead) { m.Hash = "00" })); text == "" || err != nil {
 		t.Errorf("another history: %q, %v", text, err)
 	}
-	if text, err := (*core)(s1).CheckHead(signedAs(s1, func(m *sluicev1.AuditHead) { m.LogIndex += 1000 })); text == "" || err != nil {
+	if text, err := s1.record.CheckHead(signedAs(s1, func(m *sluicev1.AuditHead) { m.LogIndex += 1000 })); text == "" || err != nil {
 		t.Errorf("a history that was cut: %q, %v", text, err)
 	}
 
@@ -111,16 +114,16 @@ func TestWhoDidWhat(t *testing.T) {
 		t.Fatal(err)
 	}
 	s1 = g.start("s1", s2.GRPCAddr())
-	g.await("s1 is back", func() bool { return s1.caughtUp.Load() })
+	g.await("s1 is back", func() bool { return s1.cluster.Started() })
 	op, _ = of(s1)
-	g.await("the list is made anew", func() bool { return s1.machine.trail.Missing() == 0 })
+	g.await("the list is made anew", func() bool { return s1.record.Changes().Missing() == 0 })
 	if got := list(&sluicev1.ListAuditRequest{}); !slices.Equal(got, all) {
 		t.Errorf("after a loss %q, before %q", got, all)
 	}
 	if ok, _ := verify(op, head); !ok {
 		t.Error("after a loss the history does not agree")
 	}
-	if err := s1.machine.trail.Fill([]audit.Entry{{Index: 2, Actor: "eve"}}); err != nil {
+	if err := s1.record.Changes().Fill([]audit.Entry{{Index: 2, Actor: "eve"}}); err != nil {
 		t.Fatal(err)
 	}
 	if ok, _ := verify(op, nil); ok {
@@ -130,10 +133,9 @@ func TestWhoDidWhat(t *testing.T) {
 
 // signedAs is a head that says something else, as a server would have signed it.
 func signedAs(s *Server, edit func(*sluicev1.AuditHead)) *sluicev1.AuditHead {
-	c := (*core)(s)
-	m := c.SignHead()
+	m := s.record.SignHead()
 	edit(m)
-	c.signHead(m)
+	m.Signature = base64.StdEncoding.EncodeToString(s.keys.PlanKey().SignHead(api.HeadText(m)))
 	return m
 }
 
@@ -148,8 +150,14 @@ func TestMixedClusterTellsNoOrigin(t *testing.T) {
 	if _, err := s.IssueToken(ctx, "person", "bob", []string{"viewer"}, 0, "ann"); err != nil {
 		t.Fatal(err)
 	}
-	s.note(ctx, "removed", "server", "s9")
-	for e, err := range s.history.Read(0) {
+	s.cluster.Note(ctx, "removed", "server", "s9")
+	g.stop["s1"]()
+	kept, err := history.Open(filepath.Join(g.dir, "s1", "history"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer kept.Close()
+	for e, err := range kept.Read(0) {
 		if err != nil {
 			t.Fatal(err)
 		}

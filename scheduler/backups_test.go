@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/backup"
 	"github.com/sluice-project/sluice/scheduler/backup/place"
 	"github.com/sluice-project/sluice/scheduler/books/trail"
+	"github.com/sluice-project/sluice/scheduler/record"
 )
 
 // A leader takes the backup that is due, keeps as many as it was told, and a cluster that is
@@ -35,13 +36,13 @@ func TestBackupsBySchedule(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g.backup = BackupPlan{To: to, Every: time.Hour, Keep: 2}
+	g.backup = record.BackupPlan{To: to, Every: time.Hour, Keep: 2}
 	s = g.start("s1")
-	g.await("it says that the folder is not there", func() bool { return strings.Contains(s.backups().GetTrouble(), "there is no folder") })
-	if !s.lastBackup().at.IsZero() || s.backups().GetTroubleSinceMs() == 0 {
-		t.Errorf("a backup that failed counts: %v", s.backups())
+	g.await("it says that the folder is not there", func() bool { return strings.Contains(s.described().Backups.GetTrouble(), "there is no folder") })
+	if s.described().Backups.NewestMs != 0 || s.described().Backups.GetTroubleSinceMs() == 0 {
+		t.Errorf("a backup that failed counts: %v", s.described().Backups)
 	}
-	prefix := "sluice-" + s.trust.Cluster + "-"
+	prefix := "sluice-" + s.keys.Trust().Cluster + "-"
 	g.stop["s1"]()
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
@@ -60,13 +61,17 @@ func TestBackupsBySchedule(t *testing.T) {
 	if names[0] != "notes" || names[1] != prefix+"20250103T000000Z.backup" || names[3] != prefix+"before-the-move" {
 		t.Fatalf("there are %q", names)
 	}
-	if last := s.lastBackup(); time.Since(last.at) > time.Hour || last.index == 0 || s.backups().GetTrouble() != "" {
-		t.Errorf("its backup: %v", s.backups())
+	if last := s.described().Backups; time.Since(time.UnixMilli(last.NewestMs)) > time.Hour || last.Index == 0 || s.described().Backups.GetTrouble() != "" {
+		t.Errorf("its backup: %v", s.described().Backups)
 	}
-	if wait, err := s.backUpWhenDue(t.Context()); err != nil || wait < 50*time.Minute {
-		t.Errorf("the next one is due in %s, %v", wait, err)
+	look, enough := context.WithTimeout(t.Context(), 1500*time.Millisecond) // names have seconds
+	defer enough()
+	time.Sleep(time.Second)
+	_ = s.record.Lead(look) // as the next leader would
+	if now, err := to.List(t.Context(), ""); err != nil || !slices.Equal(now, names) {
+		t.Errorf("no backup was due, and there are %q, %v", now, err)
 	}
-	entries := s.history.Head().Index
+	entries := s.machine.Recorded()
 	g.stop["s1"]()
 
 	f, err := backup.Open(filepath.Join(dir, names[2]))
@@ -76,20 +81,20 @@ func TestBackupsBySchedule(t *testing.T) {
 	if f.HistorySize() == 0 || f.Index > entries {
 		t.Fatalf("%+v has %d bytes of history", f.Header, f.HistorySize())
 	}
-	g.backup, g.store = BackupPlan{}, ""
+	g.backup, g.store = record.BackupPlan{}, ""
 	if r, err := (Restore{ID: "r1", Dir: filepath.Join(g.dir, "r1"), Raft: "127.0.0.1:0"}).Restore(t.Context(), f); err != nil || !r.History {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	s = g.start("r1")
-	g.await("r1 leads", func() bool { return s.leads() && s.caughtUp.Load() })
+	g.await("r1 leads", func() bool { return s.leads() && s.cluster.Started() })
 	if _, err := s.IssueToken(t.Context(), "person", "eve", []string{"viewer"}, 0, "bob"); err != nil {
 		t.Fatal(err)
 	}
-	if p, err := (*core)(s).VerifyHistory(t.Context()); err != nil || !p.OK {
+	if p, err := s.record.VerifyHistory(t.Context()); err != nil || !p.OK {
 		t.Errorf("the history over a restore: %+v, %v", p, err)
 	}
-	g.await("the changes from before are known", func() bool { return s.machine.trail.Missing() == 0 && s.machine.books.Missing() == 0 })
-	changes, err := s.machine.trail.Ask(t.Context(), trail.Question{Actor: "bob"})
+	g.await("the changes from before are known", func() bool { return s.record.Changes().Missing() == 0 && s.record.Books().Missing() == 0 })
+	changes, err := s.record.Changes().Ask(t.Context(), trail.Question{Actor: "bob"})
 	if err != nil || !slices.ContainsFunc(changes, func(e audit.Entry) bool { return e.Name == "ann" }) || changes[0].Name != "eve" {
 		t.Errorf("what bob changed: %+v, %v", changes, err)
 	}
@@ -121,9 +126,9 @@ func TestABackupIsReadBack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g.backup = BackupPlan{To: damaging{to}, Every: time.Hour, Keep: 2}
+	g.backup = record.BackupPlan{To: damaging{to}, Every: time.Hour, Keep: 2}
 	s := g.start("s1")
-	g.await("it finds the damage", func() bool { return strings.Contains(s.backups().GetTrouble(), "cannot be restored") })
+	g.await("it finds the damage", func() bool { return strings.Contains(s.described().Backups.GetTrouble(), "cannot be restored") })
 	if names, err := to.List(t.Context(), ""); err != nil || len(names) > 0 {
 		t.Errorf("%q, %v: it was left for somebody to rely on", names, err)
 	}

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"crypto/tls"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -17,7 +18,7 @@ func TestCertificateIsRenewedWhileTheServerRuns(t *testing.T) {
 	g.await("s1 leads", s.leads)
 	shown := func() string {
 		t.Helper()
-		conn, err := tls.Dial("tcp", s.GRPCAddr(), identity.ClientTLS(s.trust))
+		conn, err := tls.Dial("tcp", s.GRPCAddr(), identity.ClientTLS(s.keys.Trust()))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -25,14 +26,14 @@ func TestCertificateIsRenewedWhileTheServerRuns(t *testing.T) {
 		return conn.ConnectionState().PeerCertificates[0].SerialNumber.String()
 	}
 	first := shown()
-	if err := s.takeCertificate(t.Context(), time.Now()); err != nil {
+	if err := s.authority.Renew(t.Context(), time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	second := shown()
-	if second == first || second != s.cred.Leaf().SerialNumber.String() {
+	if second == first || second != s.keys.Credential().Leaf().SerialNumber.String() {
 		t.Errorf("shows %s after %s", second, first)
 	}
-	kept, err := identity.LoadCredential(s.identityDir())
+	kept, err := identity.LoadCredential(filepath.Join(s.conf.Dir, "identity"))
 	if err != nil || kept.Leaf().SerialNumber.String() != second {
 		t.Errorf("on disk is %v, %v", kept.Leaf().SerialNumber, err)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -17,7 +18,7 @@ func TestJoinTokenSurvivesALostAnswer(t *testing.T) {
 	g := newTestGroup(t)
 	ctx := t.Context()
 	s := g.start("s1")
-	g.await("s1 leads and reads all", func() bool { return s.leads() && s.machine.View().Agreed() == int(s.schema.Load()) })
+	g.await("s1 leads and reads all", func() bool { return s.leads() && s.machine.View().Agreed() == state.SchemaVersion })
 	token, err := s.IssueToken(ctx, "node", "n1", nil, time.Hour, "test")
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -76,7 +77,7 @@ func (s *Server) TakeFirst(ctx context.Context, f First) error {
 		return err
 	}
 	if err := again(ctx, func() error {
-		have, err := s.source.Load(ctx)
+		have, err := s.store.Load(ctx)
 		if err != nil || len(have.Documents) > 0 || len(docs) == 0 {
 			return err
 		}
@@ -84,7 +85,7 @@ func (s *Server) TakeFirst(ctx context.Context, f First) error {
 		for i := range docs {
 			edits[i].Put = &docs[i]
 		}
-		_, err = s.source.Apply(ctx, config.Batch{Edits: edits, Actor: f.Admin, Comment: "the cluster's first policy", At: Wall()}, have.Revision)
+		_, err = s.store.Apply(ctx, config.Batch{Edits: edits, Actor: f.Admin, Comment: "the cluster's first policy", At: part.Wall()}, have.Revision)
 		return err
 	}); err != nil {
 		return err

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -36,7 +35,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 		}
 		s := g.start(id, through.GRPCAddr())
 		g.await(id+" has caught up", func() bool {
-			return s.announced() && s.caughtUp.Load() && s.machine.View().Agreed() == state.SchemaVersion
+			return s.announced() && s.cluster.Started() && s.machine.View().Agreed() == state.SchemaVersion
 		})
 		return s
 	}
@@ -50,7 +49,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 	}
 	keep := func(by *Server, servers ...string) error {
 		return g.again(func() error {
-			_, err := by.keepAuthorityOn(ctx, &sluicev1.KeepAuthorityRequest{Servers: servers})
+			_, err := by.authority.KeepOn(ctx, &sluicev1.KeepAuthorityRequest{Servers: servers})
 			return err
 		})
 	}
@@ -63,8 +62,8 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 	if err := keep(s1, "s1"); err != nil {
 		t.Fatal(err)
 	}
-	g.await("s2 has dropped the key", func() bool { return s2.keyless() && !onDisk(s2) })
-	sealed, err := s1.seal.Seal("research/key/", []byte("canary"))
+	g.await("s2 has dropped the key", func() bool { return s2.described().Keyless && !onDisk(s2) })
+	sealed, err := s1.keys.Seal().Seal("research/key/", []byte("canary"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,14 +72,14 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 	s3 := join("s3", s2)
 	g.stop["s2"]()
 	s2 = g.start("s2", s1.GRPCAddr())
-	g.await("s2 is back", func() bool { return s2.caughtUp.Load() })
+	g.await("s2 is back", func() bool { return s2.cluster.Started() })
 	for _, s := range []*Server{s2, s3} {
-		value, err := s.seal.Open("research/key/", sealed)
-		if onDisk(s) || !s.keyless() || string(value) != "canary" {
+		value, err := s.keys.Seal().Open("research/key/", sealed)
+		if onDisk(s) || !s.described().Keyless || string(value) != "canary" {
 			t.Errorf("server %s: key on disk %v, %v", s.conf.ID, onDisk(s), err)
 		}
-		before := s.cred.Leaf()
-		if err := g.again(func() error { return s.takeCertificate(ctx, time.Now()) }); err != nil || before.Equal(s.cred.Leaf()) || !s.cred.Names([]string{"127.0.0.1"}) {
+		before := s.keys.Credential().Leaf()
+		if err := g.again(func() error { return s.authority.Renew(ctx, time.Now()) }); err != nil || before.Equal(s.keys.Credential().Leaf()) || !s.keys.Credential().Names([]string{"127.0.0.1"}) {
 			t.Errorf("server %s does not renew its certificate: %v", s.conf.ID, err)
 		}
 	}
@@ -98,8 +97,8 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 			}
 		}
 		return g.again(func() error {
-			resp, err := enrollAt(ctx, through.GRPCAddr(), grpc.WithTransportCredentials(credentials.NewTLS(identity.AgentTLS(cred))), r)
-			if err == nil {
+			resp, err := sluicev1.NewAgentServiceClient(connect(t, through, credentials.NewTLS(identity.AgentTLS(cred)))).Enroll(ctx, r)
+			if err = wire.FromStatus(err); err == nil {
 				err = cred.Renew(req, resp.Certificate)
 			}
 			return err
@@ -121,7 +120,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 	if err := renew(s2, node, "n2", true); workload.KindOf(err) != workload.Denied {
 		t.Errorf("a node asks for another's certificate: %v", err)
 	}
-	peer := sluicev1.NewPeerClient(connect(t, s1, credentials.NewTLS(identity.AgentTLS(s2.cred))))
+	peer := sluicev1.NewPeerClient(connect(t, s1, credentials.NewTLS(identity.AgentTLS(s2.keys.Credential()))))
 	forged, err := identity.NewRequest()
 	if err != nil {
 		t.Fatal(err)
@@ -137,20 +136,20 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 
 	// A leader without the key replaces the authority, and does not let the last holder go.
 	if err := g.again(func() error {
-		_, err := s1.transfer(ctx, &sluicev1.TransferLeadershipRequest{Server: "s2"})
+		_, err := s1.cluster.HandOver(ctx, &sluicev1.TransferLeadershipRequest{Server: "s2"})
 		return err
 	}); err != nil {
 		t.Fatal(err)
 	}
 	g.await("s2 leads", s2.leads)
-	if _, err := s2.remove(ctx, &sluicev1.RemoveServerRequest{Server: "s1"}); workload.KindOf(err) != workload.Conflict {
+	if _, err := s2.admin.RemoveServer(ctx, &sluicev1.RemoveServerRequest{Server: "s1"}); workload.KindOf(wire.FromStatus(err)) != workload.Conflict {
 		t.Errorf("the last server with the key is removed: %v", err)
 	}
-	first, all := s1.trust.CA(), []*Server{s1, s2, s3}
+	first, all := s1.keys.Trust().CA(), []*Server{s1, s2, s3}
 	replace := func(step, force bool) {
 		t.Helper()
 		if err := g.again(func() error {
-			_, err := s2.replaceAuthority(ctx, &sluicev1.ReplaceAuthorityRequest{Switch: step, Force: force})
+			_, err := s2.authority.Replace(ctx, &sluicev1.ReplaceAuthorityRequest{Switch: step, Force: force})
 			return err
 		}); err != nil {
 			t.Fatal(err)
@@ -158,12 +157,12 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 	}
 	replace(false, false)
 	for _, s := range all {
-		g.await("both are trusted", func() bool { return len(s.trust.Authorities()) == 2 })
+		g.await("both are trusted", func() bool { return len(s.keys.Trust().Authorities()) == 2 })
 	}
 	replace(true, true) // the node is not connected
 	for _, s := range all {
 		g.await("server "+s.conf.ID+" goes by the next authority", func() bool {
-			return !s.trust.CA().Equal(first) && slices.Equal(s.cred.Leaf().AuthorityKeyId, s.trust.CA().SubjectKeyId)
+			return !s.keys.Trust().CA().Equal(first) && slices.Equal(s.keys.Credential().Leaf().AuthorityKeyId, s.keys.Trust().CA().SubjectKeyId)
 		})
 	}
 	if onDisk(s2) || !onDisk(s1) {
@@ -174,7 +173,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 	if err := keep(s2, "s3"); err != nil {
 		t.Fatal(err)
 	}
-	g.await("s3 has the key, and s1 does not", func() bool { return !s3.keyless() && onDisk(s3) && s1.keyless() && !onDisk(s1) })
+	g.await("s3 has the key, and s1 does not", func() bool { return !s3.described().Keyless && onDisk(s3) && s1.described().Keyless && !onDisk(s1) })
 	agentOf(t, s1, "n3")
 
 	// A server that was off for weeks comes back by its old key.
@@ -182,20 +181,20 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	old, err := s3.ca.Issue(req.CSR, identity.Server, "s1", nil, time.Now().Add(-30*24*time.Hour))
+	old, err := s3.ca(t).Issue(req.CSR, identity.Server, "s1", nil, time.Now().Add(-30*24*time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s1.cred.Renew(req, old); err != nil {
+	if err := s1.keys.Credential().Renew(req, old); err != nil {
 		t.Fatal(err)
 	}
-	if err := g.again(func() error { return s1.takeCertificate(ctx, time.Now()) }); err != nil || s1.cred.Expired(time.Now()) {
+	if err := g.again(func() error { return s1.authority.Renew(ctx, time.Now()) }); err != nil || s1.keys.Credential().Expired(time.Now()) {
 		t.Errorf("it does not come back: %v", err)
 	}
 	if err := keep(s2); err != nil {
 		t.Fatal(err)
 	}
 	for _, s := range all {
-		g.await("every server has the key", func() bool { return !s.keyless() && onDisk(s) })
+		g.await("every server has the key", func() bool { return !s.described().Keyless && onDisk(s) })
 	}
 }

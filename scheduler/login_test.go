@@ -57,7 +57,7 @@ func loginServer(t *testing.T, p *oidcProvider) (*Server, string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	op := sluicev1.NewOperatorClient(connect(t, s, credentials.NewTLS(identity.ClientTLS(s.trust))))
+	op := sluicev1.NewOperatorClient(connect(t, s, credentials.NewTLS(identity.ClientTLS(s.keys.Trust()))))
 	if _, err := op.ApplyPolicy(metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer "+admin), &sluicev1.ApplyPolicyRequest{Document: bindings}); err != nil {
 		t.Fatal(wire.FromStatus(err))
 	}
@@ -204,7 +204,7 @@ func TestLoginByTerminal(t *testing.T) {
 	t.Parallel()
 	p := startProvider(t)
 	s, admin := loginServer(t, p)
-	op := sluicev1.NewOperatorClient(connect(t, s, credentials.NewTLS(identity.ClientTLS(s.trust))))
+	op := sluicev1.NewOperatorClient(connect(t, s, credentials.NewTLS(identity.ClientTLS(s.keys.Trust()))))
 	ctx := t.Context()
 	began, err := op.BeginLogin(ctx, &sluicev1.BeginLoginRequest{})
 	if err != nil || began.GetUserCode() != "BDFG-HJKL" || began.GetVerificationUri() != p.URL+"/activate" || began.GetIntervalMs() != 1000 {
@@ -244,7 +244,7 @@ func TestLoginByTerminal(t *testing.T) {
 		return wire.FromStatus(err)
 	}
 	p.Close()
-	s.login.Forget()
+	s.authority.Login().Forget()
 	if err := as(done.GetToken()); err != nil {
 		t.Errorf("without the provider: %v", err)
 	}

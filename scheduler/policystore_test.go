@@ -8,11 +8,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/config/etcd"
-	"github.com/sluice-project/sluice/workload"
 )
 
 // storeWay is one server's way to etcd, which can be cut and lead elsewhere.
@@ -86,7 +85,7 @@ func (g *testGroup) write(s *Server, guarantee string) int64 {
 	g.t.Helper()
 	var rev int64
 	if err := g.again(func() (err error) {
-		rev, err = s.source.Apply(g.t.Context(), config.Batch{Actor: "test", Edits: []config.Edit{tenantEdit(g.t, guarantee)}}, config.AnyRevision)
+		rev, err = s.store.Apply(g.t.Context(), config.Batch{Actor: "test", Edits: []config.Edit{tenantEdit(g.t, guarantee)}}, config.AnyRevision)
 		return err
 	}); err != nil {
 		g.t.Fatal(err)
@@ -117,7 +116,7 @@ func TestALeaderWithoutPolicyStoreHandsOver(t *testing.T) {
 	g.await("s2 is announced", s2.announced)
 	rev := g.write(s1, "1")
 	g.await("the policy is in force", func() bool { return s2.machine.View().InForce(rev) })
-	g.await("a follower says that the store is well", func() bool { text, _, _ := (*core)(s2).PolicyState(); return text == "ok" })
+	g.await("a follower says that the store is well", func() bool { text, _, _ := s2.policy.PolicyState(); return text == "ok" })
 
 	one.lead("")
 	g.await("s2 leads", s2.leads)
@@ -125,36 +124,13 @@ func TestALeaderWithoutPolicyStoreHandsOver(t *testing.T) {
 	g.await("what was written is in force", func() bool { return s1.machine.View().InForce(rev) && guaranteed(s1) == 2 })
 
 	two.lead("")
-	g.await("s2 notices", func() bool { return s2.policy.fails(time.Now()) })
-	if to := s2.whoReadsStore(t.Context()); to != "" {
-		t.Errorf("nobody can read the store, and %s is to lead", to)
+	told := &sluicev1.DescribeResponse{}
+	g.await("s2 notices", func() bool { text, _, _ := s2.policy.PolicyState(); return text != "ok" })
+	if s1.policy.Tell(t.Context(), &sluicev1.DescribeRequest{Policy: true}, told); told.Policy {
+		t.Error("s1 cannot read the store, and offers to lead")
 	}
 	one.lead(store)
-	g.await("s1 is asked and can", func() bool { return s2.whoReadsStore(t.Context()) == "s1" })
-}
-
-// The ways to etcd may come and go everywhere: a server hands on at most so often.
-func TestRelayBacksOff(t *testing.T) {
-	var r relay
-	now := time.Unix(1_800_000_000, 0)
-	if !r.may(now) {
-		t.Error("the first is held back")
-	}
-	handed := 0
-	for range 24 * 3600 {
-		now = now.Add(time.Second)
-		if r.may(now) {
-			r.handed(now)
-			handed++
-		}
-	}
-	if handed < 20 || handed > 32 { // six while the pause grows to an hour, then one an hour
-		t.Errorf("%d times in a day", handed)
-	}
-	now = now.Add(3 * relayMax)
-	if r.handed(now); r.may(now.Add(relayMin-1)) || !r.may(now.Add(relayMin)) {
-		t.Errorf("after a quiet time the pause is %s", r.pause)
-	}
+	g.await("s1 can again, and leads", s1.leads)
 }
 
 // etcd comes back as it was before the newest change. The policy in force stays, the state
@@ -195,7 +171,7 @@ func TestAnEtcdRestoredFromAnOlderCopy(t *testing.T) {
 
 	w.lead(open("e2").Endpoint())
 	s = g.start("s1")
-	state := func() string { text, _, _ := (*core)(s).PolicyState(); return text }
+	state := func() string { text, _, _ := s.policy.PolicyState(); return text }
 	g.await("the older copy is named", func() bool {
 		return strings.Contains(state(), "older copy") && strings.Contains(state(), "sluice policy restore")
 	})
@@ -207,7 +183,7 @@ func TestAnEtcdRestoredFromAnOlderCopy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rev, err := s.source.Apply(t.Context(), config.Batch{Actor: "test", Edits: []config.Edit{{Put: &docs[0]}}}, last)
+	rev, err := s.store.Apply(t.Context(), config.Batch{Actor: "test", Edits: []config.Edit{{Put: &docs[0]}}}, last)
 	if err != nil || rev <= last {
 		t.Fatalf("revision %d after %d: %v", rev, last, err)
 	}
@@ -216,22 +192,4 @@ func TestAnEtcdRestoredFromAnOlderCopy(t *testing.T) {
 		t.Errorf("the older policy came with it: %d", guaranteed(s))
 	}
 	g.await("all is well", func() bool { return state() == "ok" })
-}
-
-// While a server that has just started may lack a token, who shows one comes again.
-func TestATokenIsNotRefusedBeforeItCanBeKnown(t *testing.T) {
-	t.Parallel()
-	s := &Server{machine: newMachine("s1", nil, nil)}
-	s.machine.state.Index = 1
-	store := tokenStore{s.machine, &s.caughtUp}
-	if err := store.Waiting(); workload.KindOf(err) != workload.Unavailable {
-		t.Errorf("before it has caught up: %v", err)
-	}
-	s.caughtUp.Store(true)
-	if err := store.Waiting(); err != nil {
-		t.Error(err)
-	}
-	g := newTestGroup(t)
-	s = g.start("s1")
-	g.await("a lone server has caught up", func() bool { return s.guard.Tokens.(tokenStore).Waiting() == nil })
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -32,8 +33,8 @@ func TestWhoReleasesWhoseDevice(t *testing.T) {
 		if err := identity.Authorize("/sluice.v1.Cluster/ReleaseDevice", caller); err != nil {
 			t.Errorf("%s may not ask at all: %v", name, err)
 		}
-		_, err := s.release(identity.WithCaller(t.Context(), caller), &sluicev1.ReleaseDeviceRequest{Device: "n1/0", Because: "new fan"})
-		if denied := workload.KindOf(err) == workload.Denied; denied != (want == workload.Denied) {
+		_, err := s.admin.ReleaseDevice(identity.WithCaller(t.Context(), caller), &sluicev1.ReleaseDeviceRequest{Device: "n1/0", Because: "new fan"})
+		if denied := workload.KindOf(wire.FromStatus(err)) == workload.Denied; denied != (want == workload.Denied) {
 			t.Errorf("%s releases a device of north: %v", name, err)
 		}
 	}

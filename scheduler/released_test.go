@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/config/etcd"
 	"github.com/sluice-project/sluice/scheduler/history"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -79,9 +80,9 @@ func releasedDataOpens(t *testing.T, release released.Release) {
 	t.Parallel()
 	g := newTestGroup(t)
 	unpackReleased(t, release, filepath.Join(g.dir, "dev"))
-	g.clock, g.store = NewMarketClock(workload.Instant(release.Market), 1), ""
+	g.clock, g.store = part.NewClock(workload.Instant(release.Market), 1), ""
 	s := g.start("dev")
-	g.await("it leads and reads its policy", func() bool { return s.leads() && s.caughtUp.Load() })
+	g.await("it leads and reads its policy", func() bool { return s.leads() && s.cluster.Started() })
 	if was := s.machine.View().Agreed(); was != release.Commands {
 		t.Errorf("it uses commands of version %d before anybody has raised them from %d", was, release.Commands)
 	}
@@ -112,7 +113,7 @@ func releasedDataOpens(t *testing.T, release released.Release) {
 	if names != 1 || v.Devices.Len() != 3 {
 		t.Errorf("%d tokens of ann and %d devices, want 1 and 3", names, v.Devices.Len())
 	}
-	p, err := (*core)(s).VerifyHistory(t.Context())
+	p, err := s.record.VerifyHistory(t.Context())
 	if err != nil || !p.OK || p.Entries < release.Entries || p.DeviceMillis < workload.HourMillis {
 		t.Errorf("the history: %+v, %v; it had %d entries", p, err, release.Entries)
 	}

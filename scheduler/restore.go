@@ -11,9 +11,12 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/backup"
+	"github.com/sluice-project/sluice/scheduler/cluster"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/config/etcd"
 	"github.com/sluice-project/sluice/scheduler/history"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/policy"
 	"github.com/sluice-project/sluice/scheduler/replica"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -70,9 +73,9 @@ func (o Restore) Restore(ctx context.Context, f *backup.File) (r Restored, err e
 		}
 		r.History = true
 	}
-	f.State.Revive(Wall(), known)
+	f.State.Revive(part.Wall(), known)
 	r.Index = f.State.Index
-	err = replica.Plant(filepath.Join(o.Dir, "raft"), replica.Seed{ID: o.ID, Address: o.Raft, Index: r.Index, Term: f.Term, State: f.Body})
+	err = replica.Plant(cluster.Dir(o.Dir), replica.Seed{ID: o.ID, Address: o.Raft, Index: r.Index, Term: f.Term, State: f.Body})
 	if err == nil {
 		err = giveToOwner(o.Dir)
 	}
@@ -132,15 +135,7 @@ func (o Restore) restorePolicy(ctx context.Context, documents []config.Document)
 	if opts.Timeout <= 0 {
 		opts.Timeout = 10 * time.Second
 	}
-	if len(opts.Endpoints) == 0 {
-		embedded, e := etcd.Embed(filepath.Join(o.Dir, "etcd"), etcd.EmbedOptions{})
-		if e != nil {
-			return 0, 0, e
-		}
-		defer func() { err = errors.Join(err, embedded.Close()) }()
-		opts.Endpoints = []string{embedded.Endpoint()}
-	}
-	source, err := etcd.Dial(opts)
+	source, err := policy.OpenStore(opts, o.Dir, false)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -157,8 +152,8 @@ func (o Restore) restorePolicy(ctx context.Context, documents []config.Document)
 	for i := range documents {
 		edits[i].Put = &documents[i]
 	}
-	for part := range slices.Chunk(edits, 50) {
-		if _, err := source.Apply(ctx, config.Batch{Edits: part, Actor: "restore", Comment: "restored from a backup", At: Wall()}, config.AnyRevision); err != nil {
+	for some := range slices.Chunk(edits, 50) {
+		if _, err := source.Apply(ctx, config.Batch{Edits: some, Actor: "restore", Comment: "restored from a backup", At: part.Wall()}, config.AnyRevision); err != nil {
 			return 0, 0, err
 		}
 	}

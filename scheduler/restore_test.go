@@ -11,10 +11,11 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/backup"
+	"github.com/sluice-project/sluice/scheduler/cluster"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/config/etcd"
-	"github.com/sluice-project/sluice/scheduler/desk"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/leader"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -34,7 +35,7 @@ func TestRestoredClusterStaysFrozen(t *testing.T) {
 	ctx := metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer "+token)
 	apply := func(s *Server, req *sluicev1.ApplyPolicyRequest) {
 		t.Helper()
-		op := sluicev1.NewOperatorClient(connect(t, s, credentials.NewTLS(identity.ClientTLS(s.trust))))
+		op := sluicev1.NewOperatorClient(connect(t, s, credentials.NewTLS(identity.ClientTLS(s.keys.Trust()))))
 		if _, err := op.ApplyPolicy(ctx, req); err != nil {
 			t.Fatal(err)
 		}
@@ -45,15 +46,11 @@ func TestRestoredClusterStaysFrozen(t *testing.T) {
 		t.Fatal(err)
 	}
 	file := filepath.Join(g.dir, "backup")
-	body, index, err := s.machine.capture()
-	if err != nil {
-		t.Fatal(err)
-	}
 	f, err := os.Create(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := backup.Write(f, backup.Header{Cluster: s.trust.Cluster, Server: "s1", Index: index, Term: 1}, body); err != nil {
+	if _, err := s.record.WriteBackup(f, false, false); err != nil {
 		t.Fatal(err)
 	}
 	if err := f.Close(); err != nil {
@@ -87,15 +84,15 @@ func TestRestoredClusterStaysFrozen(t *testing.T) {
 			t.Errorf("account %d cannot read what %d made", dir, made)
 		}
 		s := g.start(id, "127.0.0.1:1") // restored servers do not bootstrap
-		frozen := func() bool { _, is := desk.Freezer(s.machine.View(), s.MarketNow()); return is }
+		frozen := func() bool { _, is := leader.Freezer(s.machine.View(), s.MarketNow()); return is }
 		g.await("the policy of etcd is in force", func() bool {
 			_, there := s.machine.View().Policy.Get(config.Key{Kind: config.KindSite, Name: "north"})
-			return s.leads() && s.caughtUp.Load() && there && s.machine.View().Revision > 0
+			return s.leads() && s.cluster.Started() && there && s.machine.View().Revision > 0
 		})
 		if !frozen() {
 			t.Errorf("%s decides at once", id)
 		}
-		if told, err := s.machine.books.Told(t.Context()); err != nil || len(told.Payments) != 1 || told.Payments[0] != paid {
+		if told, err := s.record.Books().Told(t.Context()); err != nil || len(told.Payments) != 1 || told.Payments[0] != paid {
 			t.Errorf("%s has the payments %+v, %v", id, told.Payments, err)
 		}
 		apply(s, &sluicev1.ApplyPolicyRequest{Delete: []string{"Override/" + state.RestoreFreeze}})
@@ -128,9 +125,9 @@ func TestServerJoinsByToken(t *testing.T) {
 		g.token = token
 	}
 	s2 := g.start("s2", s1.GRPCAddr())
-	g.await("s2 follows", func() bool { return s2.announced() && s2.caughtUp.Load() })
+	g.await("s2 follows", func() bool { return s2.announced() && s2.cluster.Started() })
 	agentOf(t, s2, "n1")
-	if err := s2.mayBootstrap(); err != nil {
+	if err := s2.keys.MayBootstrap(cluster.Dir(s2.conf.Dir)); err != nil {
 		t.Errorf("a server that has the log: %v", err)
 	}
 }

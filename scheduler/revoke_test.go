@@ -28,7 +28,7 @@ func (g *testGroup) trio() []*Server {
 	all := []*Server{s1, g.start("s2", s1.GRPCAddr()), g.start("s3", s1.GRPCAddr())}
 	for _, s := range all {
 		g.await("all are announced and have caught up", func() bool {
-			return s.announced() && s.caughtUp.Load() && s.machine.View().Agreed() == state.SchemaVersion
+			return s.announced() && s.cluster.Started() && s.machine.View().Agreed() == state.SchemaVersion
 		})
 	}
 	return all
@@ -88,14 +88,14 @@ func TestRevokedTokenIsRefusedEverywhere(t *testing.T) {
 		return metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+token)
 	}
 	ask := func(s *Server, token string) error {
-		conn := connect(t, s, credentials.NewTLS(identity.ClientTLS(s.trust)))
+		conn := connect(t, s, credentials.NewTLS(identity.ClientTLS(s.keys.Trust())))
 		_, err := sluicev1.NewOperatorClient(conn).GetCaller(as(token), &sluicev1.GetCallerRequest{})
 		return wire.FromStatus(err)
 	}
 	var ends []<-chan error
 	for _, s := range servers {
 		g.await("bob is known everywhere", func() bool { return ask(s, bob) == nil })
-		conn := connect(t, s, credentials.NewTLS(identity.ClientTLS(s.trust)))
+		conn := connect(t, s, credentials.NewTLS(identity.ClientTLS(s.keys.Trust())))
 		stream, err := sluicev1.NewOperatorClient(conn).Watch(as(bob), &sluicev1.WatchRequest{})
 		if err != nil {
 			t.Fatal(err)
@@ -107,7 +107,7 @@ func TestRevokedTokenIsRefusedEverywhere(t *testing.T) {
 	}
 	began := time.Now()
 	revoke := func(who string) error {
-		conn := connect(t, servers[1], credentials.NewTLS(identity.ClientTLS(servers[1].trust)))
+		conn := connect(t, servers[1], credentials.NewTLS(identity.ClientTLS(servers[1].keys.Trust())))
 		_, err := sluicev1.NewOperatorClient(conn).RevokeToken(as(admin), &sluicev1.RevokeTokenRequest{Name: who})
 		return wire.FromStatus(err)
 	}
@@ -139,7 +139,7 @@ func agentOf(t *testing.T, s *Server, node string) *identity.Credential {
 	if err != nil {
 		t.Fatal(err)
 	}
-	trust, err := identity.ParseTrust(s.trust.CA().Raw) // its own, as a machine has
+	trust, err := identity.ParseTrust(s.keys.Trust().CA().Raw) // its own, as a machine has
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -174,7 +174,8 @@ func TestNodeIsShutOut(t *testing.T) {
 	}
 	end := closed(func() error { _, err := stream.Recv(); return err })
 	remove := func(revoke bool) (*sluicev1.RemoveNodeResponse, error) {
-		return servers[1].removeNode(ctx, &sluicev1.RemoveNodeRequest{Node: "n1", Revoke: revoke})
+		out, err := servers[1].admin.RemoveNode(ctx, &sluicev1.RemoveNodeRequest{Node: "n1", Revoke: revoke})
+		return out, wire.FromStatus(err)
 	}
 	if _, err := remove(false); workload.KindOf(err) != workload.Conflict {
 		t.Errorf("a node that is heard: %v", err)
@@ -220,11 +221,11 @@ func TestNodeComesBackAfterAnyTime(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	der, err := s.ca.Issue(req.CSR, identity.Agent, "n1", nil, time.Now().Add(-9*24*time.Hour))
+	der, err := s.ca(t).Issue(req.CSR, identity.Agent, "n1", nil, time.Now().Add(-9*24*time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
-	old, err := req.Accept(s.trust, der)
+	old, err := req.Accept(s.keys.Trust(), der)
 	if err != nil || !old.Expired(time.Now()) {
 		t.Fatal(err)
 	}
@@ -239,7 +240,7 @@ func TestNodeComesBackAfterAnyTime(t *testing.T) {
 		}
 		r, err := s.enroll(ctx, &sluicev1.EnrollRequest{Csr: next.CSR, Name: as, Expired: certificate, Proof: proof})
 		if err == nil {
-			_, err = next.Accept(s.trust, r.Certificate)
+			_, err = next.Accept(s.keys.Trust(), r.Certificate)
 		}
 		return err
 	}
@@ -266,7 +267,7 @@ func TestNodeComesBackAfterAnyTime(t *testing.T) {
 	if _, err := s.enroll(ctx, &sluicev1.EnrollRequest{Csr: stranger.CSR, Name: "n1", Expired: der, Proof: proof}); workload.KindOf(err) != workload.Denied {
 		t.Errorf("without its key: %v", err)
 	}
-	if _, err := s.removeNode(ctx, &sluicev1.RemoveNodeRequest{Node: "n1", Revoke: true}); err != nil {
+	if _, err := s.admin.RemoveNode(ctx, &sluicev1.RemoveNodeRequest{Node: "n1", Revoke: true}); err != nil {
 		t.Fatal(err)
 	}
 	if err := back("n1", old); workload.KindOf(err) != workload.Denied {
@@ -279,12 +280,12 @@ func TestServersShareTheKeyToSecrets(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	servers := g.trio()
-	sealed, err := servers[0].seal.Seal("research/hf-token/", []byte("canary"))
+	sealed, err := servers[0].keys.Seal().Seal("research/hf-token/", []byte("canary"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, s := range servers {
-		if got, err := s.seal.Open("research/hf-token/", sealed); string(got) != "canary" {
+		if got, err := s.keys.Seal().Open("research/hf-token/", sealed); string(got) != "canary" {
 			t.Errorf("server %s: %v", s.conf.ID, err)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -22,7 +23,8 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 	g.reads = 0
 	s2 := g.start("s2", s1.GRPCAddr())
 	g.await("s2 is announced", s2.announced)
-	g.await("s2 leads", func() bool { return s2.leads() || s1.replica.Transfer(ctx, "s2") == nil && s2.leads() })
+	s2Leads := func() bool { return s2.leads() || s1.cluster.Transfer(ctx, "s2") == nil && s2.leads() }
+	g.await("s2 leads", s2Leads)
 
 	remove := state.Command{Actor: "test", Remove: &state.NodeRemoved{Node: "n1"}}
 	for _, s := range []*Server{s1, s2} {
@@ -31,7 +33,11 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 			t.Fatalf("a command that server s1 cannot read, through %s: %v", s.conf.ID, err)
 		}
 	}
-	g.await("s2 says whom it waits for", func() bool { return strings.Contains(s2.schemaText(), "s1") })
+	waitsForS1 := func() bool {
+		_, _, err := s2.Propose(ctx, remove)
+		return strings.Contains(err.Error(), "waiting for server s1")
+	}
+	g.await("s2 says whom it waits for", waitsForS1)
 	index, _, err := s2.Propose(ctx, state.Command{Actor: "test", Cancel: &state.JobCancelled{Job: 99}})
 	if workload.KindOf(err) != workload.NotFound || index == 0 {
 		t.Errorf("a command that all can read: entry %d, %v", index, err)
@@ -47,7 +53,7 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 	// A busy machine lets a question to s1 time out, and s2 then knows neither its version nor
 	// its backup.
 	raiseHeard := func() (err error) {
-		backedUp := !s1.lastBackup().at.IsZero()
+		backedUp := s1.described().Backups.NewestMs != 0
 		g.await("s1 answers", func() bool {
 			if err = g.again(func() error { return raise(false) }); err == nil {
 				return true
@@ -57,22 +63,25 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 		})
 		return err
 	}
-	s1.schema.Store(state.SchemaVersion) // it is upgraded
-	g.await("nobody holds the cluster back", func() bool { return s2.schemaText() == "" })
+	g.stop["s1"]()
+	s1 = g.start("s1") // it is upgraded
+	g.await("s1 is back", func() bool { return s1.announced() && s1.cluster.Started() })
+	g.await("s2 leads again", s2Leads)
+	g.await("nobody holds the cluster back", func() bool { return !waitsForS1() })
 	if _, _, err := s1.Propose(ctx, remove); !strings.Contains(workload.NextOf(err), "sluice cluster raise") {
 		t.Errorf("before anybody has raised the version: %v, next: %s", err, workload.NextOf(err))
 	}
 	if err := raiseHeard(); workload.KindOf(err) != workload.Conflict || !strings.Contains(err.Error(), "no backup") {
 		t.Errorf("raised without a backup: %v", err)
 	}
-	s1.noteBackup(s2.machine.View().Index) // another than the leader may have taken it
+	s1.record.NoteBackup(s2.machine.View().Index) // another than the leader may have taken it
 	if err := g.again(func() error { _, err := s2.IssueToken(ctx, "person", "ann", []string{"viewer"}, 0, "bob"); return err }); workload.KindOf(err) != workload.Unavailable && err != nil {
 		t.Fatal(err)
 	}
 	if err := raiseHeard(); workload.KindOf(err) != workload.Conflict || !strings.Contains(err.Error(), "older than the last change") {
 		t.Errorf("raised with a backup that lacks a change: %v", err)
 	}
-	s1.noteBackup(s2.machine.View().Index)
+	s1.record.NoteBackup(s2.machine.View().Index)
 	if err := raiseHeard(); err != nil {
 		t.Fatal(err)
 	}
@@ -87,14 +96,14 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 	s3 := g.start("s3", s2.GRPCAddr())
 	err = nil
 	g.await("s3 is answered", func() bool {
-		for _, s := range []*Server{s1, s2} {
-			if _, err = s3.askOne(ctx, s.GRPCAddr()); workload.KindOf(err) == workload.Conflict {
-				return true
-			}
+		conn, e := s3.cluster.Dial(s2.GRPCAddr())
+		if e != nil {
+			t.Fatal(e)
 		}
-		return false
+		_, err = sluicev1.NewPeerClient(conn).Join(ctx, &sluicev1.JoinRequest{Id: "s3", RaftAddress: s3.cluster.RaftAddress(), Schema: s3.described().Schema})
+		return workload.KindOf(wire.FromStatus(err)) == workload.Conflict
 	})
-	if !strings.Contains(err.Error(), "reads commands to version 1") || s3.isMember() {
+	if !strings.Contains(err.Error(), "reads commands to version 1") || len(s2.cluster.Servers()) != 2 {
 		t.Errorf("an older server asks to join: %v", err)
 	}
 }

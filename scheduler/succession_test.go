@@ -32,15 +32,15 @@ func TestAuthorityIsReplaced(t *testing.T) {
 	servers := []*Server{s1, s2}
 	for _, s := range servers {
 		g.await("all have caught up", func() bool {
-			return s.announced() && s.caughtUp.Load() && s.machine.View().Agreed() == state.SchemaVersion
+			return s.announced() && s.cluster.Started() && s.machine.View().Agreed() == state.SchemaVersion
 		})
 	}
-	sealed, err := s1.seal.Seal("research/key/", []byte("canary"))
+	sealed, err := s1.keys.Seal().Seal("research/key/", []byte("canary"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	head := (*core)(s1).SignHead()
-	first := s1.trust.CA()
+	head := s1.record.SignHead()
+	first := s1.keys.Trust().CA()
 	person, err := s1.IssueToken(t.Context(), "person", "ann", []string{"admin"}, 0, "test")
 	if err != nil {
 		t.Fatal(err)
@@ -49,7 +49,7 @@ func TestAuthorityIsReplaced(t *testing.T) {
 	stay, stranger := agentOf(t, s1, "n1"), agentOf(t, s1, "n2")
 	node := follow(t, g, servers, stay)
 	ask := func(step bool, force bool) (*sluicev1.Authority, error) {
-		conn := connect(t, s2, credentials.NewTLS(identity.ClientTLS(s2.trust)))
+		conn := connect(t, s2, credentials.NewTLS(identity.ClientTLS(s2.keys.Trust())))
 		m, err := sluicev1.NewClusterClient(conn).ReplaceAuthority(metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer "+person), &sluicev1.ReplaceAuthorityRequest{Switch: step, Force: force})
 		return m, wire.FromStatus(err)
 	}
@@ -63,19 +63,19 @@ func TestAuthorityIsReplaced(t *testing.T) {
 		t.Errorf("a third authority: %v", err)
 	}
 	for _, s := range servers {
-		g.await("both are trusted", func() bool { return len(s.trust.Authorities()) == 2 && s.trust.CA().Equal(first) })
+		g.await("both are trusted", func() bool { return len(s.keys.Trust().Authorities()) == 2 && s.keys.Trust().CA().Equal(first) })
 	}
 	g.await("all know the next one", func() bool {
 		_, err = ask(true, false)
 		return err == nil
 	})
 	for _, s := range servers {
-		g.await("the old one is dropped", func() bool { return len(s.trust.Authorities()) == 1 && !s.trust.CA().Equal(first) })
-		if _, err := s.trust.Verify(s.cred.Leaf(), time.Now(), identity.Server); err != nil {
+		g.await("the old one is dropped", func() bool { return len(s.keys.Trust().Authorities()) == 1 && !s.keys.Trust().CA().Equal(first) })
+		if _, err := s.keys.Trust().Verify(s.keys.Credential().Leaf(), time.Now(), identity.Server); err != nil {
 			t.Errorf("server %s: %v", s.conf.ID, err)
 		}
 	}
-	g.await("the node has come again", func() bool { return len(s1.waits(t.Context())) == 0 })
+	g.await("the node has come again", func() bool { return len(s1.authority.Describe(t.Context()).Waits) == 0 })
 	if err := node.refused(); err != nil {
 		t.Errorf("the node was refused: %v", err)
 	}
@@ -94,19 +94,19 @@ func TestAuthorityIsReplaced(t *testing.T) {
 	}
 	// What hangs on the first key goes on: secrets, and what was signed.
 	for _, s := range servers {
-		if value, err := s.seal.Open("research/key/", sealed); string(value) != "canary" {
+		if value, err := s.keys.Seal().Open("research/key/", sealed); string(value) != "canary" {
 			t.Errorf("server %s: %v", s.conf.ID, err)
 		}
 	}
-	if why, err := (*core)(s2).CheckHead(head); err != nil || why != "" {
+	if why, err := s2.record.CheckHead(head); err != nil || why != "" {
 		t.Errorf("a head of before: %s, %v", why, err)
 	}
 	// What lies on a server's disk belongs together, and a server that joins gets the same.
-	text, err := s2.ca.KeyPEM()
+	text, err := s2.ca(t).KeyPEM()
 	if err != nil {
 		t.Fatal(err)
 	}
-	kept, err := identity.KeepCA(t.TempDir(), s2.trust, text)
+	kept, err := identity.KeepCA(t.TempDir(), s2.keys.Trust(), text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -114,12 +114,12 @@ func TestAuthorityIsReplaced(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	was, err := s1.ca.Derive("secrets")
+	was, err := s1.ca(t).Derive("secrets")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, ca := range []*identity.CA{kept, disk} {
-		if key, err := ca.Derive("secrets"); !ca.CA().Equal(s1.trust.CA()) || !bytes.Equal(key, was) {
+		if key, err := ca.Derive("secrets"); !ca.CA().Equal(s1.keys.Trust().CA()) || !bytes.Equal(key, was) {
 			t.Errorf("another authority, or another key to the secrets: %v", err)
 		}
 	}

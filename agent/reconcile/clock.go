@@ -9,7 +9,7 @@ import (
 
 // Drift is how wrong the rate of a machine's clock may be: one part in Drift. Two
 // machines may then differ by two parts, which the leader's margin after a lease
-// covers (orders.Margin).
+// covers (nodeplan.Margin).
 const Drift = 120
 
 // drift is how far a clock may have gone wrong in a span, rounded up.

@@ -24,7 +24,9 @@ import (
 	"github.com/sluice-project/sluice/scheduler"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/scheduler/sessions"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -110,7 +112,7 @@ func (a *app) dev(ctx context.Context, o devOptions) (err error) {
 	if err != nil {
 		return err
 	}
-	d := &dev{a: a, o: o, log: log, market: morning(scheduler.Wall())}
+	d := &dev{a: a, o: o, log: log, market: morning(part.Wall())}
 	defer func() { err = errors.Join(err, d.close()) }()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -180,7 +182,7 @@ func (d *dev) prepare(fatal func(error)) error {
 	}
 	d.server, err = scheduler.New(scheduler.Config{
 		ID: "dev", Dir: filepath.Join(dir, "server"), GRPC: d.o.grpc, HTTP: d.o.http, Raft: "127.0.0.1:0", Bootstrap: true,
-		Volatile: d.o.dir == "", Clock: scheduler.NewMarketClock(base, d.o.speed), Replay: true, Held: true, Demo: true, Timers: replica.LoneTimers(),
+		Volatile: d.o.dir == "", Clock: part.NewClock(base, d.o.speed), Replay: true, Held: true, Demo: true, Timers: replica.LoneTimers(),
 		Version: buildVersion(), Fatal: fatal, Log: d.log})
 	if err != nil {
 		return err
@@ -329,7 +331,7 @@ func (d *dev) applyPolicy(ctx context.Context) error {
 			edits = append(edits, config.Edit{Put: &docs[i]})
 		}
 	}
-	revision, err := d.server.PolicySource().Apply(ctx, config.Batch{Edits: edits, Actor: "dev", At: scheduler.Wall()}, config.AnyRevision)
+	revision, err := d.server.PolicySource().Apply(ctx, config.Batch{Edits: edits, Actor: "dev", At: part.Wall()}, config.AnyRevision)
 	if err != nil {
 		return err
 	}
@@ -430,7 +432,7 @@ func (d *dev) announce(_ context.Context, took time.Duration, fl fleet) error {
 		}
 		d.onClose(func() error { return os.Remove(d.o.ready) })
 	}
-	scheduler.CollectSeldom() // not before, as a start makes much garbage
+	sessions.CollectSeldom() // not before, as a start makes much garbage
 	return nil
 }
 

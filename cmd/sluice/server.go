@@ -13,7 +13,9 @@ import (
 	"github.com/sluice-project/sluice/scheduler"
 	backupplace "github.com/sluice-project/sluice/scheduler/backup/place"
 	"github.com/sluice-project/sluice/scheduler/notify"
+	"github.com/sluice-project/sluice/scheduler/record"
 	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/scheduler/sessions"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -91,7 +93,7 @@ func serverVerb(a *app) *cobra.Command {
 
 // backupPlace reads where backups go. The key of a bucket comes from the environment, under
 // the names that Amazon's own tools know.
-func backupPlace(a *app, address string, plan scheduler.BackupPlan) (backupplace.Place, error) {
+func backupPlace(a *app, address string, plan record.BackupPlan) (backupplace.Place, error) {
 	switch {
 	case address == "":
 		return nil, nil
@@ -115,7 +117,7 @@ func runServer(ctx context.Context, conf scheduler.Config) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	conf.Fatal = func(err error) { cancel(err) }
-	scheduler.CollectSeldom()
+	sessions.CollectSeldom()
 	s, err := scheduler.New(conf)
 	if err != nil {
 		return ofAccount(err)

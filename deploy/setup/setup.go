@@ -118,7 +118,7 @@ func (m Machine) JoinServer(ctx context.Context, all []Server, at int, token str
 	ca, err := identity.LoadCA(authority)
 	if workload.KindOf(err) == workload.NotFound { // else a start before this one had come so far
 		for until := time.Now().Add(startsWithin); ; time.Sleep(time.Second / 2) {
-			ca, err = scheduler.FetchAuthority(me.ID, join, token, filepath.Join(data, "identity"), authority)
+			ca, err = authority.Fetch(me.ID, join, token, filepath.Join(data, "identity"), authority)
 			if workload.KindOf(err) != workload.Unavailable || time.Now().After(until) {
 				break
 			}

@@ -117,7 +117,7 @@ func TestWhoMayWhatWithAJob(t *testing.T) {
 		}
 		store.recs[rec.ID], shown[name] = rec, text
 	}
-	h, err := NewHandler(Options{Operator: op, Guard: &identity.Guard{Tokens: binders{store, f}}, Core: f, Metrics: NewMetrics(f, nil), Log: quiet()})
+	h, err := NewHandler(Options{Operator: op, Guard: &identity.Guard{Tokens: binders{store, f}}, Core: f.core(), Metrics: NewMetrics(f.core(), nil), Log: quiet()})
 	if err != nil {
 		t.Fatal(err)
 	}

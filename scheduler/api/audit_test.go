@@ -23,7 +23,7 @@ func (f *fake) CheckHead(m *sluicev1.AuditHead) (string, error) {
 
 func TestListAudit(t *testing.T) {
 	f := newFake(t)
-	op := NewOperator(f, quiet())
+	op := NewOperator(f.core(), quiet())
 	if _, err := op.ListAudit(t.Context(), &sluicev1.ListAuditRequest{}); workload.KindOf(wire.FromStatus(err)) != workload.Unavailable {
 		t.Errorf("without a trail: %v", err)
 	}

@@ -20,7 +20,7 @@ func BenchmarkAnswers(b *testing.B) {
 	for i := 3; i <= 2500; i++ {
 		f.register(fmt.Sprintf("n%04d", i))
 	}
-	op := NewOperator(f, quiet())
+	op := NewOperator(f.core(), quiet())
 	b.Run("status", func(b *testing.B) {
 		for b.Loop() {
 			m, err := op.GetStatus(b.Context(), &sluicev1.GetStatusRequest{})
@@ -39,7 +39,7 @@ func BenchmarkAnswers(b *testing.B) {
 			b.SetBytes(int64(len(wire.JSON(m))))
 		}
 	})
-	metrics := NewMetrics(f, nil)
+	metrics := NewMetrics(f.core(), nil)
 	for _, d := range f.state.Devices.All() {
 		f.samples[d.ID] = workload.Sample{Device: d.ID, At: workload.InstantOf(time.Now().Add(20 * time.Second)), Watts: 280, MilliC: 61_500, Utilisation: 990_000, MemoryUsed: 5 << 30, Hashrate: 612_000_000_000}
 	}

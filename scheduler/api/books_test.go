@@ -32,7 +32,7 @@ func TestBooksOfDaysMonthsAndYears(t *testing.T) {
 			ledger.Sum{Millis: workload.HourMillis, Booked: ledger.Booked{Revenue: 3, Energy: 1, WattMillis: 1000 * workload.HourMillis}})
 		kept.Applied(uint64(day)+1, s)
 	}
-	op := NewOperator(f, slog.New(slog.DiscardHandler))
+	op := NewOperator(f.core(), slog.New(slog.DiscardHandler))
 	for _, c := range []struct {
 		from, to string
 		first    string
@@ -90,7 +90,7 @@ func TestCloseAMonth(t *testing.T) {
 	enter(f.View().Index+1, november, 0)
 	enter(f.View().Index+2, november+31*24*hour, workload.HourMillis)
 	enter(f.View().Index+3, november-40*24*hour, workload.HourMillis)
-	op := NewOperator(f, slog.New(slog.DiscardHandler))
+	op := NewOperator(f.core(), slog.New(slog.DiscardHandler))
 	closes := func(month string) error {
 		_, err := op.CloseMonth(t.Context(), &sluicev1.CloseMonthRequest{Month: month, Note: "n"})
 		return wire.FromStatus(err)

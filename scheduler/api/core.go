@@ -22,14 +22,24 @@ import (
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
 
-// Core is the server behind the API.
-type Core interface {
+// Core is the server behind the API, part by part.
+type Core struct {
+	Log
+	Members
+	Records
+	Policies
+	Prices
+	Rounds
+	Sessions
+	Keys
+}
+
+// Log is the replicated state.
+type Log interface {
 	// View is a consistent copy of the state; it must not be changed.
 	View() *state.View
 	// Changed returns a channel that is closed at the next change.
 	Changed() <-chan struct{}
-	// Book lets f read the accounts as they stand now; f must not change them.
-	Book(f func(*ledger.Book))
 	// Propose commits a command, through the leader where another server is.
 	// A command that was refused is an error of the refusal's kind.
 	Propose(ctx context.Context, c state.Command) (index uint64, r state.Result, err error)
@@ -38,13 +48,50 @@ type Core interface {
 	// CaughtUp returns once View holds all that was committed before the call.
 	// Unavailable: no leader is known or heard.
 	CaughtUp(ctx context.Context) error
-	// Market is the market clock and its speed.
-	Market() (now workload.Instant, speed int64)
+}
+
+// Members are the servers.
+type Members interface {
+	// Group describes the servers.
+	Group(ctx context.Context) Group
+	// Leader is the service of the server that leads, with the context in which it hears
+	// who asks; false where this one leads, or none is known.
+	Leader(ctx context.Context) (context.Context, sluicev1.OperatorClient, bool)
+	// AwaitLeader lets an election end that is on, a moment at most, for what only the
+	// leader can do.
+	AwaitLeader(ctx context.Context)
+}
+
+// Records tell what happened.
+type Records interface {
+	// Book lets f read the accounts as they stand now; f must not change them.
+	Book(f func(*ledger.Book))
+	// Books tell what the accounts came to by every key, for years.
+	Books() *books.Books
+	// Changes are what people changed, as the history tells it.
+	Changes() *trail.Trail
+	// SignHead signs the newest entry of the history, and CheckHead says whether one that
+	// was signed is still in it: what is wrong, or "".
+	SignHead() *sluicev1.AuditHead
+	CheckHead(*sluicev1.AuditHead) (string, error)
+	// VerifyHistory recomputes the state and the accounts from the history and
+	// compares them with those in force.
+	VerifyHistory(ctx context.Context) (Verification, error)
+}
+
+// Policies are the documents in etcd.
+type Policies interface {
 	// Policy is where documents are stored.
 	Policy() config.Source
 	// PolicyState says whether policy can be written ("ok" or why not), how
 	// long ago the store was last heard, and which stored documents are invalid.
 	PolicyState() (state string, age time.Duration, invalid []config.Issue)
+}
+
+// Prices come from the feeds.
+type Prices interface {
+	// Market is the market clock and its speed.
+	Market() (now workload.Instant, speed int64)
 	// FeedFaults are the feeds that the leader cannot read now, by name.
 	FeedFaults(ctx context.Context) []*sluicev1.FeedFault
 	// ReadFeed reads a feed now. Errors: NotFound, NotLeader, and why it cannot be read.
@@ -52,17 +99,23 @@ type Core interface {
 	// ReadAhead is what the feeds of a policy, in force or not, say at an instant now
 	// or later, as far as constants and files tell.
 	ReadAhead(set *config.Set, at workload.Instant) []feed.Reading
-	// Group describes the servers.
-	Group(ctx context.Context) Group
+}
+
+// Rounds are the decisions.
+type Rounds interface {
 	// Round is the newest decision this server made or, on a follower, makes
 	// from its own view.
 	Round() RoundInfo
+}
+
+// Sessions reach the nodes.
+type Sessions interface {
 	// Sample is the newest measurement of a device and LastSeen when its node
 	// was heard; both are known to the leader only.
 	Sample(id workload.DeviceID) (workload.Sample, bool)
+	LastSeen(id workload.NodeID) (time.Time, bool)
 	// Benchmarks lists what a device has been seen to do, the newest first.
 	Benchmarks(id workload.DeviceID) []workload.Benchmark
-	LastSeen(id workload.NodeID) (time.Time, bool)
 	// Progress is what the running attempt of a job last said of itself, by the
 	// real clock, nil where it said nothing; and the nodes that still bring its
 	// image, the furthest behind first. Only the leader knows.
@@ -76,12 +129,10 @@ type Core interface {
 	JobLog(ctx context.Context, job workload.JobID, attempt int, offset int64, follow, progress bool, send func(data []byte, offset int64) error) error
 	// Visit opens a line to the agent of a node until hangUp is called. Errors: Unavailable.
 	Visit(ctx context.Context, node workload.NodeID) (line Visit, hangUp func(), err error)
-	// Leader is the service of the server that leads, with the context in which it hears
-	// who asks; false where this one leads, or none is known.
-	Leader(ctx context.Context) (context.Context, sluicev1.OperatorClient, bool)
-	// AwaitLeader lets an election end that is on, a moment at most, for what only the
-	// leader can do.
-	AwaitLeader(ctx context.Context)
+}
+
+// Keys say who is who, and keep secrets.
+type Keys interface {
 	// IssueToken makes a join token ("node", "server") or a person's token
 	// ("person"), which may be good in one tenant alone, and returns its text, which is
 	// stored nowhere.
@@ -92,17 +143,6 @@ type Core interface {
 	IssueLogin(ctx context.Context, who login.Person) (token string, expires workload.Instant, err error)
 	// Seal is the key to the secrets of jobs.
 	Seal() seal.Key
-	// Books tell what the accounts came to by every key, for years.
-	Books() *books.Books
-	// Changes are what people changed, as the history tells it.
-	Changes() *trail.Trail
-	// SignHead signs the newest entry of the history, and CheckHead says whether one that
-	// was signed is still in it: what is wrong, or "".
-	SignHead() *sluicev1.AuditHead
-	CheckHead(*sluicev1.AuditHead) (string, error)
-	// VerifyHistory recomputes the state and the accounts from the history and
-	// compares them with those in force.
-	VerifyHistory(ctx context.Context) (Verification, error)
 }
 
 // Group is the servers as this one sees them.

@@ -482,5 +482,8 @@ func working(t *testing.T) (*fake, sluicev1.OperatorServer) {
 	f := newFake(t)
 	f.work()
 	f.advance(15 * time.Minute) // beyond the minimum dwell
-	return f, NewOperator(f, quiet())
+	return f, NewOperator(f.core(), quiet())
 }
+
+// core has the fake stand in for every part.
+func (f *fake) core() Core { return Core{f, f, f, f, f, f, f, f} }

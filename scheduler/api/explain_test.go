@@ -85,7 +85,7 @@ func TestVerdicts(t *testing.T) {
 func TestExplainFollowsTheView(t *testing.T) {
 	f := newFake(t)
 	f.work() // decided on a fleet that was parked, and moved it
-	op := NewOperator(f, quiet())
+	op := NewOperator(f.core(), quiet())
 	if x := explain(t, op, "n01/1"); !strings.HasPrefix(x.Verdict, "Mines KAS") || x.Now.Gross == 0 {
 		t.Errorf("%s %v", x.Verdict, x.Now)
 	}

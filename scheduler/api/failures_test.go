@@ -54,7 +54,7 @@ func TestFailuresAreCounted(t *testing.T) {
 	f.crash("n01/0", 2, workload.Quit{})
 	f.crash("n01/1", 5, workload.Quit{Refused: workload.LoginRefused})
 	quit := &workload.Quit{}
-	m := NewMetrics(f, nil)
+	m := NewMetrics(f.core(), nil)
 	m.CountWorkloads(10, []state.WorkloadEvent{
 		{Seq: 10, Kind: state.EventStarted}, // told again
 		{Seq: 11, Kind: state.EventStarted},

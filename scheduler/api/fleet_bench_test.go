@@ -35,11 +35,11 @@ func BenchmarkFleetPage(b *testing.B) {
 	}
 	for name, ask := range map[string]func() []byte{
 		"now": func() []byte {
-			m, _ := NewOperator(f, quiet()).GetFleet(b.Context(), &sluicev1.GetFleetRequest{}) // it cannot fail
+			m, _ := NewOperator(f.core(), quiet()).GetFleet(b.Context(), &sluicev1.GetFleetRequest{}) // it cannot fail
 			return wire.JSON(m)
 		},
 		"past": func() []byte {
-			m, err := NewOperator(f, quiet()).GetFleetPast(b.Context(), &sluicev1.GetFleetPastRequest{})
+			m, err := NewOperator(f.core(), quiet()).GetFleetPast(b.Context(), &sluicev1.GetFleetPastRequest{})
 			if err != nil {
 				b.Fatal(err)
 			}

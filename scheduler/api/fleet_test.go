@@ -69,7 +69,7 @@ func TestParkedDevicesCostEnergy(t *testing.T) {
 // apply changes policy as a person would.
 func (f *fake) apply(document string) {
 	f.t.Helper()
-	op := NewOperator(f, quiet())
+	op := NewOperator(f.core(), quiet())
 	if _, err := op.ApplyPolicy(as(f.t, "ann", identity.Admin), &sluicev1.ApplyPolicyRequest{Document: document}); err != nil {
 		f.t.Fatal(err)
 	}

@@ -58,12 +58,12 @@ func serveAt(t *testing.T, path string) *site {
 		store.recs[rec.ID], s.tokens[role] = rec, text
 	}
 	dist := fstest.MapFS{"index.html": {Data: []byte(`<base href="/" /><title>Sluice</title>`)}, "assets/app.js": {Data: []byte("let x")}}
-	m := NewMetrics(f, func() int { return 2 })
+	m := NewMetrics(f.core(), func() int { return 2 })
 	m.ObserveDecision("optimal", 3*time.Millisecond)
 	m.Tell(func() Host {
 		return Host{Free: 4 << 30, Size: 9 << 30, Commands: state.SchemaVersion, Certificates: map[string]time.Time{"server": time.Now().Add(time.Hour)}, Backup: time.Now(), Stopped: s.stopped}
 	})
-	h, err := NewHandler(Options{Operator: op, Guard: &identity.Guard{Tokens: store}, Core: f, Dist: dist, Metrics: m, Log: quiet(), Path: path})
+	h, err := NewHandler(Options{Operator: op, Guard: &identity.Guard{Tokens: store}, Core: f.core(), Dist: dist, Metrics: m, Log: quiet(), Path: path})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,7 +40,7 @@ func queue(t testing.TB) *fake {
 }
 
 func TestJobsArePickedByTheServer(t *testing.T) {
-	op := NewOperator(queue(t), quiet())
+	op := NewOperator(queue(t).core(), quiet())
 	ctx := as(t, "ann", identity.Admin)
 	for name, c := range map[string]struct {
 		req  *sluicev1.ListJobsRequest
@@ -75,7 +75,7 @@ func TestJobsArePickedByTheServer(t *testing.T) {
 // page, keeps them apart.
 func TestArraysAreFoldedOnlyWhereTheyWaitAlike(t *testing.T) {
 	f := queue(t)
-	op := NewOperator(f, quiet())
+	op := NewOperator(f.core(), quiet())
 	ctx := as(t, "ann", identity.Admin)
 	list := func(req *sluicev1.ListJobsRequest) string {
 		t.Helper()
@@ -122,7 +122,7 @@ func TestArraysAreFoldedOnlyWhereTheyWaitAlike(t *testing.T) {
 }
 
 func TestPagesOfJobsMeetAndDoNotOverlap(t *testing.T) {
-	op := NewOperator(queue(t), quiet())
+	op := NewOperator(queue(t).core(), quiet())
 	ctx := as(t, "ann", identity.Admin)
 	for _, newest := range []bool{false, true} {
 		var got []string
@@ -154,7 +154,7 @@ func TestPagesOfJobsMeetAndDoNotOverlap(t *testing.T) {
 
 // With specs a list has no documents, shows what they say, and tells others no more.
 func TestSpecsInListsTellWhatDocumentsDo(t *testing.T) {
-	op := NewOperator(queue(t), quiet())
+	op := NewOperator(queue(t).core(), quiet())
 	for who, role := range map[string]identity.Role{"ann": identity.Admin, "tom": identity.Submitter} {
 		m, err := op.ListJobs(as(t, who, role), &sluicev1.ListJobsRequest{Ids: []string{"2_1"}, Specs: true})
 		if err != nil || len(m.Jobs) != 1 {
@@ -186,7 +186,7 @@ func TestOneJobOfManyIsFoundAtOnce(t *testing.T) {
 		f.state.Jobs.Put(id, j)
 	}
 	f.state.NextJob = jobs + 1
-	op, ctx := NewOperator(f, quiet()), as(t, "sue", identity.Submitter)
+	op, ctx := NewOperator(f.core(), quiet()), as(t, "sue", identity.Submitter)
 	for id, n := range map[string]int{"77777": 1, "50000": 2, "50001": 1} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
@@ -203,7 +203,7 @@ func TestOneJobOfManyIsFoundAtOnce(t *testing.T) {
 
 // A page offers other phases and tenants with how many jobs there are, whatever is chosen now.
 func TestJobsAreCountedByWhatCouldBeChosen(t *testing.T) {
-	op := NewOperator(queue(t), quiet())
+	op := NewOperator(queue(t).core(), quiet())
 	m, err := op.ListJobs(as(t, "ann", identity.Admin), &sluicev1.ListJobsRequest{All: true, Counts: true, Phases: []string{"queued"}, Search: "train", Limit: 1})
 	if err != nil || len(m.Jobs) != 1 || m.Total != 5 || m.Phases["queued"] != 5 || m.Phases["active"] != 1 || m.Phases["failed"] != 1 || m.Tenants["research"] != 5 {
 		t.Errorf("%v, %v", m, err)
@@ -226,7 +226,7 @@ func many(t testing.TB, f *fake, n int) {
 func BenchmarkJobsPage(b *testing.B) {
 	f := newFake(b)
 	many(b, f, 100_000)
-	op := NewOperator(f, quiet())
+	op := NewOperator(f.core(), quiet())
 	ctx := identity.WithCaller(b.Context(), identity.Caller{Name: "ann", Roles: []identity.Role{identity.Admin}})
 	for name, req := range map[string]*sluicev1.ListJobsRequest{
 		"first":  {},

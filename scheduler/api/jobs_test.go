@@ -28,7 +28,7 @@ func jobText(name string, gpus int, bid string) string {
 // submit adds a job that pays well.
 func (f *fake) submit(gpus int) string {
 	f.t.Helper()
-	op := NewOperator(f, quiet())
+	op := NewOperator(f.core(), quiet())
 	m, err := op.SubmitJob(as(f.t, "sue", identity.Submitter), &sluicev1.SubmitJobRequest{Document: jobText(fmt.Sprintf("job-%d", gpus), gpus, "2")})
 	if err != nil {
 		f.t.Fatal(err)

@@ -193,7 +193,7 @@ func newEstate(t *testing.T) *estate {
 	person("held", identity.Operator, "research") // whose token is good there alone
 
 	var err error
-	if e.face, err = NewHandler(Options{Operator: op, Guard: &identity.Guard{Tokens: binders{store, f}}, Core: f, Log: quiet()}); err != nil {
+	if e.face, err = NewHandler(Options{Operator: op, Guard: &identity.Guard{Tokens: binders{store, f}}, Core: f.core(), Log: quiet()}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {

@@ -147,7 +147,7 @@ func TestOpenAPIIsWhole(t *testing.T) {
 	}
 
 	// What the server answers, below the gateway and beside it.
-	h, err := NewHandler(Options{Operator: NewOperator(newFake(t), quiet()), Guard: &identity.Guard{}, Core: newFake(t), Metrics: NewMetrics(newFake(t), nil), Log: quiet()})
+	h, err := NewHandler(Options{Operator: NewOperator(newFake(t).core(), quiet()), Guard: &identity.Guard{}, Core: newFake(t).core(), Metrics: NewMetrics(newFake(t).core(), nil), Log: quiet()})
 	if err != nil {
 		t.Fatal(err)
 	}

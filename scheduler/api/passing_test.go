@@ -61,7 +61,9 @@ func TestTheStoresGauge(t *testing.T) {
 	f, _ := working(t)
 	for text, want := range map[string]string{"ok": "1", "ok, but Site/x is invalid": "1", "read policy: etcd did not answer": "0"} {
 		w := httptest.NewRecorder()
-		NewMetrics(told{f, text}, nil).handler().ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+		core := f.core()
+		core.Policies = told{f, text}
+		NewMetrics(core, nil).handler().ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 		if !strings.Contains(w.Body.String(), "sluice_policy_store_ok "+want+"\n") {
 			t.Errorf("%q is not shown as %s", text, want)
 		}

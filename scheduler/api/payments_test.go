@@ -73,7 +73,7 @@ func TestPaymentsFromAPoolsExport(t *testing.T) {
 	mined := &ledger.Sheet{At: november + 60*24*hour, Prices: map[ledger.CoinHour]ledger.CoinPrice{{Coin: "BTC", At: november + 3*24*hour}: {Micro: 100_000_000_000, Feed: "usd"}}}
 	mined.Add(ledger.Key{Hour: november, Day: 20261101, Whose: ledger.Whose{Site: "s", Use: workload.Mining, Coin: "BTC"}}, ledger.Sum{Millis: 1, Coins: 50_000_000})
 	kept.Applied(1, mined)
-	op := NewOperator(f, slog.New(slog.DiscardHandler))
+	op := NewOperator(f.core(), slog.New(slog.DiscardHandler))
 	ask := func(req *sluicev1.ImportPaymentsRequest) *sluicev1.ImportPaymentsResponse {
 		t.Helper()
 		req.File = "payouts.csv"

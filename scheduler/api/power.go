@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
-	nodeplan "github.com/sluice-project/sluice/scheduler/orders"
+	nodeplan "github.com/sluice-project/sluice/scheduler/nodeplan"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )

@@ -42,7 +42,7 @@ func TestBackupOverHTTP(t *testing.T) {
 		}
 		store.recs[rec.ID], shown[role] = rec, text
 	}
-	h, err := NewHandler(Options{Operator: NewOperator(f, quiet()), Cluster: saver{}, Guard: &identity.Guard{Tokens: store}, Core: f, Log: quiet()})
+	h, err := NewHandler(Options{Operator: NewOperator(f.core(), quiet()), Cluster: saver{}, Guard: &identity.Guard{Tokens: store}, Core: f.core(), Log: quiet()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/desk"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/leader"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -42,7 +42,7 @@ budget: 500 USD/month
 // it is stand in the answers, once every server of the cluster acts on it.
 func TestStandingsAreTold(t *testing.T) {
 	f := newFake(t)
-	op := NewOperator(f, quiet())
+	op := NewOperator(f.core(), quiet())
 	f.observe()
 	apply := func() []string {
 		t.Helper()
@@ -53,7 +53,7 @@ func TestStandingsAreTold(t *testing.T) {
 		return m.GetNotes()
 	}
 	follow := func() {
-		if c, some := desk.Quotes(f.View(), nil, f.now); some {
+		if c, some := leader.Quotes(f.View(), nil, f.now); some {
 			f.must(c)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/desk"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/leader"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -18,7 +18,7 @@ import (
 // stand has the leader tell the log how the targets stand.
 func (f *fake) stand() {
 	f.t.Helper()
-	if cmd, some := desk.Targets(f.View(), f.Round().Round, f.now); some {
+	if cmd, some := leader.Targets(f.View(), f.Round().Round, f.now); some {
 		f.must(cmd)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/feed"
 	"github.com/sluice-project/sluice/scheduler/market"
-	"github.com/sluice-project/sluice/scheduler/orders"
+	"github.com/sluice-project/sluice/scheduler/nodeplan"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -130,7 +130,7 @@ KEY
 		do(state.Command{Plan: &state.Plan{Starts: []state.Start{{Group: 1, Job: job, Reason: workload.Why(workload.CodeJob),
 			Devices: []state.Seat{{Device: "n1/0", Epoch: s.Devices.At("n1/0").Epoch}}}}}})
 		v := s.View()
-		return orders.NodePlan(v, orders.NewOutlook(v, s.At), "c", "n1", s.Wall).Assignments[0].Train.Isolation
+		return nodeplan.For(v, nodeplan.NewOutlook(v, s.At), "c", "n1", s.Wall).Assignments[0].Train.Isolation
 	}},
 }
 

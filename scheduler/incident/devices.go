@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/ledger"
-	"github.com/sluice-project/sluice/scheduler/orders"
+	"github.com/sluice-project/sluice/scheduler/nodeplan"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -266,7 +266,7 @@ func (l *list) nodes() {
 // standsStill reports whether a device that is not heard does nothing for certain: a job
 // ends with its lease, and miners go on alone for as long as a plan lives.
 func (l *list) standsStill(d state.Device) bool {
-	return d.Assigned.Kind == workload.Parked || l.Now-d.Since > l.real(orders.PlanLife.Milliseconds())
+	return d.Assigned.Kind == workload.Parked || l.Now-d.Since > l.real(nodeplan.PlanLife.Milliseconds())
 }
 
 // isolation is how nodes call what they can set workloads apart by, which they tell among

@@ -243,11 +243,11 @@ func (w *world) checkRest() {
 		}
 	}
 	for _, n := range w.nodes {
-		if s.Nodes.At(n.id).Silent || !n.up || n.link == nil || !n.desk.Up() {
+		if s.Nodes.At(n.id).Silent || !n.up || n.link == nil || !n.control.Up() {
 			w.fail(ruleBack, "node %s has not come back", n.id)
 		}
-		if len(n.desk.Journal) > 0 {
-			w.fail(ruleBack, "node %s still holds %d reports", n.id, len(n.desk.Journal))
+		if len(n.control.Journal) > 0 {
+			w.fail(ruleBack, "node %s still holds %d reports", n.id, len(n.control.Journal))
 		}
 		w.checkProcs(n)
 	}

@@ -4,7 +4,7 @@
 // checks what the cluster promises after every event. The same seed gives the same
 // run, to the last event, so that a violation is its own replay command.
 //
-// Real here are packages state, planner, decide, desk, orders, ledger and
+// Real here are packages state, planner, decide, leader, nodeplan, ledger and
 // agent/reconcile; a total order of commits that may lose its leader stands for
 // Raft (whose own behaviour scheduler/replica tests), delayed, cut and stalled
 // streams for gRPC, and timed processes for workloads.

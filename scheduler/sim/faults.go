@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/desk"
+	"github.com/sluice-project/sluice/scheduler/leader"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -146,7 +146,7 @@ func (w *world) health(n *node, h workload.Health) {
 				return
 			}
 			l.reads.take(func() {
-				changed := desk.Changed(w.view(), []workload.Device{d})
+				changed := leader.Changed(w.view(), []workload.Device{d})
 				if len(changed) == 0 {
 					l.reads.release()
 					return

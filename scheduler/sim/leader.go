@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decide/solve"
-	"github.com/sluice-project/sluice/scheduler/desk"
+	"github.com/sluice-project/sluice/scheduler/leader"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -18,16 +18,16 @@ type server struct {
 	skew  time.Duration // of its real clock
 	rate  int64         // how much faster its clocks run than the world's, in ppm
 	down  bool
-	nodes desk.Nodes[*link]
+	nodes leader.Nodes[*link]
 	stale *state.View // what a deposed leader that has not noticed still believes
 	term
 }
 
 // term is what a leader begins without.
 type term struct {
-	plans   desk.Plans
-	saves   desk.Saves
-	rounds  desk.Rounds
+	plans   leader.Plans
+	saves   leader.Saves
+	rounds  leader.Rounds
 	lock    lock // of rounds, as long as a plan of theirs is being committed
 	warm    *solve.Warm
 	stirred bool // it will look at the state in a moment
@@ -102,8 +102,8 @@ func (w *world) depose(s *server) {
 func (s *server) steady() time.Duration  { return scaled(s.w.now, s.rate) }
 func (s *server) real() workload.Instant { return began.Add(s.steady() + s.skew) }
 
-func (s *server) now(v *state.View) desk.Now {
-	return desk.Now{Steady: s.steady(), Real: s.real(), Market: desk.MarketAt(v, s.w.wall()), Speed: 1}
+func (s *server) now(v *state.View) leader.Now {
+	return leader.Now{Steady: s.steady(), Real: s.real(), Market: leader.MarketAt(v, s.w.wall()), Speed: 1}
 }
 
 // inTerm returns f for as long as the present term lasts.
@@ -132,7 +132,7 @@ func (s *server) stir() {
 }
 
 func (s *server) followPolicy() bool {
-	if cmd, newer := desk.Policy(s.w.view(), s.w.store); newer && !s.copying {
+	if cmd, newer := leader.Policy(s.w.view(), s.w.store); newer && !s.copying {
 		s.copying = true
 		s.w.propose(s, cmd, func(state.Result, error) { s.copying = false })
 	}
@@ -145,7 +145,7 @@ func (s *server) liveness() bool {
 		at, heard := s.nodes.LastHeard(id)
 		return s.steady() - at, heard
 	}
-	for _, c := range desk.Conclude(w.view(), silence) {
+	for _, c := range leader.Conclude(w.view(), silence) {
 		w.cover["node silent"] += len(c.End)
 		if c.Command.Lost != nil {
 			w.cover["attempt lost by lease"]++
@@ -164,7 +164,7 @@ func (s *server) liveness() bool {
 func (s *server) dispatch(clock bool) bool {
 	v := s.w.view()
 	for _, l := range s.nodes.Concerned(v, s.w.state.TakeTouched(), clock) {
-		if l.desk.Due(v, l.node.id, s.now(v)) {
+		if l.session.Due(v, l.node.id, s.now(v)) {
 			l.plan(v)
 		}
 	}
@@ -208,13 +208,13 @@ func (s *server) heardFrom(l *link) bool { return s.nodes.Heard(l.node.id, l, s.
 
 // report lets an event of a node be committed.
 func (s *server) report(l *link, e state.WorkloadEvent) {
-	if l.desk.Report(e) {
+	if l.session.Report(e) {
 		s.commitReports(l)
 	}
 }
 
 func (s *server) commitReports(l *link) {
-	events := l.desk.Uncommitted()
+	events := l.session.Uncommitted()
 	if len(events) == 0 {
 		return
 	}
@@ -223,7 +223,7 @@ func (s *server) commitReports(l *link) {
 			l.closeServer()
 			return
 		}
-		l.toAgent(func(n *node) { n.desk.Taken(events[len(events)-1].Seq) })
+		l.toAgent(func(n *node) { n.control.Taken(events[len(events)-1].Seq) })
 		s.commitReports(l)
 	})
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/desk"
+	"github.com/sluice-project/sluice/scheduler/leader"
 	"github.com/sluice-project/sluice/scheduler/state"
 )
 
@@ -22,9 +22,9 @@ type link struct {
 	atServer bool
 	agentAt  time.Duration // when the newest message to the agent arrives
 	serverAt time.Duration
-	stalled  time.Duration // nothing arrives before
-	desk     desk.Session  // what the server remembers of it
-	reads    lock          // the server reads what it is told of devices once what it was told before is committed
+	stalled  time.Duration  // nothing arrives before
+	session  leader.Session // what the server remembers of it
+	reads    lock           // the server reads what it is told of devices once what it was told before is committed
 }
 
 func (l *link) arrival(last *time.Duration) time.Duration {
@@ -53,7 +53,7 @@ func (l *link) toAgent(do func(*node)) {
 		}
 		l.node.awake(l.instance, func() {
 			if l.atAgent && l.node.link == l {
-				l.node.desk.Heard(l.node.bootClock())
+				l.node.control.Heard(l.node.bootClock())
 				l.node.heard = l.w.now
 				do(l.node)
 			}
@@ -67,7 +67,7 @@ func (l *link) plan(v *state.View) {
 		return
 	}
 	now := l.server.now(v)
-	l.desk.Told(v, l.node.id, now)
+	l.session.Told(v, l.node.id, now)
 	p := l.server.plans.Plan(v, "sim", l.node.id, now)
 	l.toAgent(func(n *node) { n.planned(&p) })
 }
@@ -90,7 +90,7 @@ func (l *link) closeAgent() {
 	l.atAgent = false
 	if l.node.link == l {
 		l.node.link = nil
-		l.node.desk.Close()
+		l.node.control.Close()
 	}
 	l.toServer(func(*server) { l.closeServer() })
 }

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/reconcile"
-	"github.com/sluice-project/sluice/scheduler/desk"
-	"github.com/sluice-project/sluice/scheduler/orders"
+	"github.com/sluice-project/sluice/scheduler/leader"
+	"github.com/sluice-project/sluice/scheduler/nodeplan"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -39,7 +39,7 @@ type node struct {
 	// Of the agent process.
 	instance int // 0: none yet
 	up       bool
-	desk     *reconcile.Controller
+	control  *reconcile.Controller
 	plan     *workload.NodePlan // what the agent believes is on disk
 	link     *link
 	backOff  reconcile.BackOff
@@ -88,7 +88,7 @@ func (n *node) begin() {
 	n.instance++
 	n.up, n.plan, n.backOff, n.knows = true, n.disk.plan, reconcile.BackOff{}, 0
 	boot := n.read().BootID
-	n.desk = reconcile.NewController(n.id, boot, n.disk.memory, n.disk.plan)
+	n.control = reconcile.NewController(n.id, boot, n.disk.memory, n.disk.plan)
 	e := reconcile.Restarted{Boot: boot, Ended: slices.Clone(n.ends)}
 	for _, id := range sorted(n.procs) {
 		p := n.procs[id]
@@ -108,7 +108,7 @@ func (n *node) begin() {
 	instance := n.instance
 	n.w.every(time.Second, func() bool {
 		n.awake(instance, func() {
-			if n.step(reconcile.Tick{}); n.desk.Dirty {
+			if n.step(reconcile.Tick{}); n.control.Dirty {
 				n.save()
 			}
 			n.pump()
@@ -163,7 +163,7 @@ func (n *node) powerUp() {
 // step steps the reconciler and executes its effects, as the agent does. It
 // reports whether all that had to be on disk is.
 func (n *node) step(e reconcile.Event) bool {
-	return n.execute(n.desk.Apply(e, n.read()))
+	return n.execute(n.control.Apply(e, n.read()))
 }
 
 func (n *node) execute(effects []reconcile.Effect) bool {
@@ -206,7 +206,7 @@ func (n *node) save() bool {
 		n.w.cover["save refused"]++
 		return false
 	}
-	m := n.desk.Memory
+	m := n.control.Memory
 	for _, d := range sorted(n.disk.memory.Durable.Epochs) {
 		if was := n.disk.memory.Durable.Epochs[d]; m.Durable.Epochs[d] < was {
 			n.w.fail(ruleEpochs, "the epoch of %s falls from %d to %d", d, was, m.Durable.Epochs[d])
@@ -214,7 +214,7 @@ func (n *node) save() bool {
 	}
 	m.Journal = slices.Clone(m.Journal)
 	n.disk = disk{memory: m, plan: n.plan}
-	n.desk.Dirty, n.kept = false, n.skew
+	n.control.Dirty, n.kept = false, n.skew
 	return true
 }
 
@@ -241,11 +241,11 @@ func (n *node) connect(instance int) {
 	n.w.cover["sessions"]++
 	l := &link{w: n.w, node: n, server: s, instance: instance, atAgent: true, atServer: true}
 	n.link = l
-	n.desk.Open(n.bootClock())
+	n.control.Open(n.bootClock())
 	reg := state.NodeRegistered{Node: n.id, Site: "north", Boot: workload.BootID(fmt.Sprint(n.boot)), Instance: fmt.Sprint(instance), Address: string(n.id) + ":1",
 		Devices: n.devices, Sim: true, Paces: true}
-	for _, id := range n.desk.State.RunIDs() {
-		if run := n.desk.State.Runs[id]; run.Phase != reconcile.RunStarting {
+	for _, id := range n.control.State.RunIDs() {
+		if run := n.control.State.Runs[id]; run.Phase != reconcile.RunStarting {
 			reg.Running = append(reg.Running, state.Running{Devices: run.Devices, Epoch: run.Epoch(), Pid: run.PID})
 		}
 	}
@@ -261,7 +261,7 @@ func (n *node) heartbeat() {
 	if l == nil {
 		return
 	}
-	beat, ok := n.desk.Beat(n.bootClock(), silence)
+	beat, ok := n.control.Beat(n.bootClock(), silence)
 	if !ok {
 		l.closeAgent()
 		n.connectLater(n.instance)
@@ -269,7 +269,7 @@ func (n *node) heartbeat() {
 	}
 	n.tellProgress(l)
 	l.toServer(func(s *server) {
-		if !s.heardFrom(l) || s.w.leader != s || !orders.Answers(beat) {
+		if !s.heardFrom(l) || s.w.leader != s || !nodeplan.Answers(beat) {
 			return
 		}
 		// Whom a leader answers it has told of a new policy before: it looks at all
@@ -281,7 +281,7 @@ func (n *node) heartbeat() {
 				n.knows = n.w.now
 			}
 			n.backOff = reconcile.BackOff{}
-			n.execute(n.desk.Acked(beat, now.Market, now.Real, n.read()))
+			n.execute(n.control.Acked(beat, now.Market, now.Real, n.read()))
 		})
 	})
 }
@@ -292,7 +292,7 @@ func (n *node) closed(l *link) {
 }
 
 func (n *node) welcomed(last uint64, market, real workload.Instant) {
-	if n.desk.Welcomed(last, market, real, 1, n.read()) {
+	if n.control.Welcomed(last, market, real, 1, n.read()) {
 		n.w.cover["journal renumbered"]++
 		n.save()
 	}
@@ -302,7 +302,7 @@ func (n *node) welcomed(last uint64, market, real workload.Instant) {
 func (n *node) planned(p *workload.NodePlan) {
 	before := n.plan
 	n.plan = p
-	effects, ok := n.desk.Planned(p, n.read())
+	effects, ok := n.control.Planned(p, n.read())
 	if !ok {
 		n.plan = before
 		n.w.cover["stale plan refused"]++
@@ -319,7 +319,7 @@ func (n *node) pump() {
 	if l == nil {
 		return
 	}
-	for _, r := range n.desk.Post(128) {
+	for _, r := range n.control.Post(128) {
 		e := state.WorkloadEvent{Seq: r.Seq, Kind: state.EventKind(r.Kind), Device: r.Device, Epoch: r.Epoch, Job: r.Job, Attempt: r.Attempt,
 			Pid: r.PID, Code: r.ExitCode, Saved: r.Progress != nil && r.Progress.Answered, Cause: r.Cause, Note: r.Note, Quit: r.Quit}
 		progress, age := r.Progress, time.Duration(0)
@@ -329,7 +329,7 @@ func (n *node) pump() {
 		l.toServer(func(s *server) {
 			if s.heardFrom(l) {
 				if progress != nil {
-					e.Told = desk.Told(n.id, s.hears(progress, age), s.now(s.w.view()))
+					e.Told = leader.Told(n.id, s.hears(progress, age), s.now(s.w.view()))
 				}
 				s.report(l, e)
 			}

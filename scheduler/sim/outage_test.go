@@ -75,7 +75,7 @@ func TestAnHourWithoutServers(t *testing.T) {
 				t.Errorf("seed %d: job %s after the outage: %+v", w.o.Seed, j.Spec.Name, j.Attempts)
 			}
 		}
-		if slices.ContainsFunc(w.nodes, func(n *node) bool { return len(n.desk.Journal) > 0 }) {
+		if slices.ContainsFunc(w.nodes, func(n *node) bool { return len(n.control.Journal) > 0 }) {
 			t.Errorf("seed %d: reports are left", w.o.Seed)
 		}
 	}

@@ -83,7 +83,7 @@ func (p *proc) spawn(instance int) {
 	w.tracef("%s spawns %s on %v", n.id, p.run.ID, p.run.Devices)
 	w.spawned(p)
 	n.awake(instance, func() {
-		if _, known := n.desk.State.Runs[p.run.ID]; known {
+		if _, known := n.control.State.Runs[p.run.ID]; known {
 			n.step(reconcile.Started{Run: p.run.ID, PID: p.pid, StartTicks: uint64(p.pid)})
 			n.pump()
 		}

@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/desk"
+	"github.com/sluice-project/sluice/scheduler/leader"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 )
@@ -36,7 +36,7 @@ func (l *lock) release() {
 type pace struct {
 	began, ended     time.Duration // of the last one
 	resting          bool          // none is under way
-	changed, hurried bool          // see desk.RestAfter
+	changed, hurried bool          // see leader.RestAfter
 	alarm            int           // which of them counts
 }
 
@@ -65,7 +65,7 @@ func (p *pace) set(s *server) {
 	}
 	p.alarm++
 	alarm := p.alarm
-	s.w.after(p.ended+desk.RestAfter(p.ended-p.began, p.changed, p.hurried)-s.w.now, s.inTerm(func() {
+	s.w.after(p.ended+leader.RestAfter(p.ended-p.began, p.changed, p.hurried)-s.w.now, s.inTerm(func() {
 		if p.resting && p.alarm == alarm {
 			s.round()
 		}
@@ -95,7 +95,7 @@ func (s *server) round() {
 			}))
 			return
 		}
-		r, next, err := desk.Decide(v, s.warm, s.now(v))
+		r, next, err := leader.Decide(v, s.warm, s.now(v))
 		if err != nil {
 			w.fail(ruleDecision, "%v", err)
 			return
@@ -119,7 +119,7 @@ func (s *server) carryOut(r *planner.Round) {
 			s.pace.rest(s)
 		}
 		v := s.w.view()
-		cmd, some := s.rounds.CarryOut(r, &plan, changes, v, s.now(v))
+		cmd, some := s.rounds.Enact(r, &plan, changes, v, s.now(v))
 		if !some {
 			if changes {
 				s.w.cover["round overtaken"]++
@@ -156,7 +156,7 @@ func (s *server) place(then func()) {
 		then()
 	}
 	v := s.w.view()
-	cmd, some := s.rounds.Insert(v, s.now(v))
+	cmd, some := s.rounds.StartArrivals(v, s.now(v))
 	if !some {
 		done(nil)
 		return

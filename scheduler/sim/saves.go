@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/desk"
+	"github.com/sluice-project/sluice/scheduler/leader"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
@@ -52,7 +52,7 @@ func (n *node) tellProgress(l *link) {
 			continue
 		}
 		p.told, p.toldTo = p.step, l
-		run := desk.Run{Job: p.run.Train.Job, Attempt: p.run.Train.Attempt}
+		run := leader.Run{Job: p.run.Train.Job, Attempt: p.run.Train.Attempt}
 		said, age := &checkpoint.Progress{Step: p.step, Saved: p.saved}, p.age()
 		l.toServer(func(s *server) {
 			if s.heardFrom(l) {

@@ -21,6 +21,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/config/configtest"
 	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/scheduler/sessions"
 	"github.com/sluice-project/sluice/scheduler/state"
 )
 
@@ -66,7 +67,7 @@ func newRig(ctx context.Context, more string) (r *rig, err error) {
 		return nil, err
 	}
 	r = &rig{dir: dir, stop: func() {}, ran: make(chan error, 1), nodes: *fleetNodes, devices: 1}
-	scheduler.CollectSeldom() // as `sluice server`
+	sessions.CollectSeldom() // as `sluice server`
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, r.close())

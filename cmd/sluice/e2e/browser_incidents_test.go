@@ -49,7 +49,7 @@ func (p *page) checkAddNode(t *testing.T, d *demo) {
 	p.until("the command can be made", "document.querySelector('[role=dialog] [type=submit]:not(:disabled)')")
 	p.press("Make the command")
 	p.until("the command", "document.querySelector('[role=dialog] code')")
-	edge := d.home.launch(desk, "edge-1", exec.Command("sh", "-c", "exec "+p.text("document.querySelector('[role=dialog] code').innerText")),
+	edge := d.home.launch(workstation, "edge-1", exec.Command("sh", "-c", "exec "+p.text("document.querySelector('[role=dialog] code').innerText")),
 		[]string{"PATH=" + d.home.path() + ":" + os.Getenv("PATH"), "SLUICE_DATA_DIR=" + d.home.path("edge-1")})
 	p.until("the page says that it has joined", "document.querySelector('[role=dialog]').innerText.includes('edge-1 is heard')")
 	p.shot("add-node")

@@ -219,8 +219,8 @@ type process struct {
 	done chan struct{} // closed when it has ended and was reaped
 }
 
-// desk is the host where the test itself sits, and the command line with it.
-const desk = "desk"
+// workstation is the host where the test itself sits, and the command line with it.
+const workstation = "workstation"
 
 // address is where a host listens.
 func (h *home) address(host string) string {
@@ -247,10 +247,10 @@ func (h *home) dial(ctx context.Context, host, addr string) (conn net.Conn, err 
 	return conn, err
 }
 
-// start runs the binary in the background, on the desk.
+// start runs the binary in the background, on the workstation.
 func (h *home) start(name string, env []string, args ...string) *process {
 	h.t.Helper()
-	return h.startOn(desk, name, env, args...)
+	return h.startOn(workstation, name, env, args...)
 }
 
 func (h *home) startOn(host, name string, env []string, args ...string) *process {
@@ -344,7 +344,7 @@ func (c cli) run(stdin string, args ...string) answer {
 	var out, errOut bytes.Buffer
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(stdin), &out, &errOut
 	cmd.Env, cmd.Dir = c.h.environ(c.env...), c.h.dir
-	err := c.h.on(desk, cmd.Start)
+	err := c.h.on(workstation, cmd.Start)
 	if err == nil {
 		err = cmd.Wait()
 	}
@@ -430,7 +430,7 @@ func listening(addr string) bool { return new(home).listening(addr) }
 func (h *home) listening(addr string) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), 200*time.Millisecond)
 	defer cancel()
-	conn, err := h.dial(ctx, desk, addr)
+	conn, err := h.dial(ctx, workstation, addr)
 	if err == nil {
 		conn.Close()
 	}

@@ -56,7 +56,7 @@ func TestPageBehindAProxy(t *testing.T) {
 			s.start(h)
 			c.connect()
 			addr := freePort()
-			h.launch(desk, name, exec.Command(exe, arguments(h, addr, s.http)...), []string{"HOME=" + filepath.Join(h.path(), name)})
+			h.launch(workstation, name, exec.Command(exe, arguments(h, addr, s.http)...), []string{"HOME=" + filepath.Join(h.path(), name)})
 			p := openChromium(t, h)
 			url := "http://" + addr + "/sluice/"
 			poll(t, 20*time.Second, name+" answers", func() (bool, string) {

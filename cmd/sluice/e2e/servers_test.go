@@ -149,7 +149,7 @@ func (c *cluster) connect() {
 			continue
 		}
 		s.conn, err = grpc.NewClient("passthrough:///"+s.grpc, grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS13})),
-			grpc.WithPerRPCCredentials(bearer(c.token)), grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) { return c.h.dial(ctx, desk, addr) }),
+			grpc.WithPerRPCCredentials(bearer(c.token)), grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) { return c.h.dial(ctx, workstation, addr) }),
 			grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.5, MaxDelay: 200 * time.Millisecond}, MinConnectTimeout: time.Second}))
 		if err != nil {
 			c.h.t.Fatal(err)

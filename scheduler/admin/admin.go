@@ -1,0 +1,99 @@
+// Package admin answers what an admin asks of the servers themselves: the Cluster service. It
+// keeps nothing and has no loop. It passes a request to the leader, or to the part that owns it.
+package admin
+
+import (
+	"context"
+
+	"google.golang.org/grpc"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/authority"
+	"github.com/sluice-project/sluice/scheduler/cluster"
+	"github.com/sluice-project/sluice/scheduler/leader"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/policy"
+	"github.com/sluice-project/sluice/scheduler/record"
+)
+
+// Service implements the Cluster service.
+type Service struct {
+	sluicev1.UnimplementedClusterServer
+	part.Env
+	group     *cluster.Service
+	record    *record.Service
+	authority *authority.Service
+	policy    *policy.Service
+}
+
+// New makes the service.
+func New(env part.Env, group *cluster.Service, record *record.Service, authority *authority.Service, policy *policy.Service) *Service {
+	return &Service{Env: env, group: group, record: record, authority: authority, policy: policy}
+}
+
+// byLeader has a request answered here where this server leads, and else by the leader.
+func byLeader[Q, R any](ctx context.Context, s *Service, req Q, here func(context.Context, Q) (R, error), there func(sluicev1.ClusterClient, context.Context, Q, ...grpc.CallOption) (R, error)) (R, error) {
+	var none R
+	conn, ctx, err := s.group.ToLeader(ctx)
+	if err != nil {
+		return none, wire.ToStatus(err)
+	}
+	if conn != nil {
+		return there(sluicev1.NewClusterClient(conn), ctx, req)
+	}
+	resp, err := here(ctx, req)
+	if err != nil {
+		return none, wire.ToStatus(err)
+	}
+	return resp, nil
+}
+
+// GetMembers asks every server about itself, and the members of etcd.
+func (s *Service) GetMembers(ctx context.Context, _ *sluicev1.GetMembersRequest) (*sluicev1.GetMembersResponse, error) {
+	store := make(chan []*sluicev1.StoreMember, 1)
+	go func() { store <- s.policy.StoreMembers(ctx) }()
+	out := s.group.Members(ctx)
+	out.Store = <-store
+	v := s.group.View()
+	if doc, frozen := leader.Freezer(v, s.Clock.At(v)); frozen {
+		out.Frozen, out.FrozenBy, out.FrozenBecause = true, doc.Name, doc.Override.Reason
+	}
+	return out, nil
+}
+
+// TransferLeadership hands over in the orderly way.
+func (s *Service) TransferLeadership(ctx context.Context, req *sluicev1.TransferLeadershipRequest) (*sluicev1.TransferLeadershipResponse, error) {
+	return byLeader(ctx, s, req, s.group.HandOver, sluicev1.ClusterClient.TransferLeadership)
+}
+
+// RemoveServer takes a server out of the group, one at a time.
+func (s *Service) RemoveServer(ctx context.Context, req *sluicev1.RemoveServerRequest) (*sluicev1.RemoveServerResponse, error) {
+	return byLeader(ctx, s, req, func(ctx context.Context, req *sluicev1.RemoveServerRequest) (*sluicev1.RemoveServerResponse, error) {
+		return s.group.Remove(ctx, req, s.authority.MayGo)
+	}, sluicev1.ClusterClient.RemoveServer)
+}
+
+// RaiseCommands takes a person's word that nobody will go back to an older program.
+func (s *Service) RaiseCommands(ctx context.Context, req *sluicev1.RaiseCommandsRequest) (*sluicev1.RaiseCommandsResponse, error) {
+	return byLeader(ctx, s, req, func(ctx context.Context, req *sluicev1.RaiseCommandsRequest) (*sluicev1.RaiseCommandsResponse, error) {
+		return s.group.Raise(ctx, req, s.record.BackupCovers)
+	}, sluicev1.ClusterClient.RaiseCommands)
+}
+
+// GetAuthority is answered by the leader, which hears the nodes.
+func (s *Service) GetAuthority(ctx context.Context, req *sluicev1.GetAuthorityRequest) (*sluicev1.Authority, error) {
+	return byLeader(ctx, s, req, func(ctx context.Context, _ *sluicev1.GetAuthorityRequest) (*sluicev1.Authority, error) {
+		return s.authority.Describe(ctx), nil
+	}, sluicev1.ClusterClient.GetAuthority)
+}
+
+// KeepAuthority says which servers shall hold the authority's key.
+func (s *Service) KeepAuthority(ctx context.Context, req *sluicev1.KeepAuthorityRequest) (*sluicev1.Authority, error) {
+	return byLeader(ctx, s, req, s.authority.KeepOn, sluicev1.ClusterClient.KeepAuthority)
+}
+
+// ReplaceAuthority takes one of the two steps that a person decides on.
+func (s *Service) ReplaceAuthority(ctx context.Context, req *sluicev1.ReplaceAuthorityRequest) (*sluicev1.Authority, error) {
+	return byLeader(ctx, s, req, s.authority.Replace, sluicev1.ClusterClient.ReplaceAuthority)
+}

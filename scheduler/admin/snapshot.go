@@ -1,0 +1,68 @@
+package admin
+
+import (
+	"bufio"
+	"io"
+	"slices"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/record"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// SaveSnapshot streams a backup of all that the leader acknowledged until now.
+// Where no server leads, this one gives what it has and says so in the file.
+func (s *Service) SaveSnapshot(req *sluicev1.SaveSnapshotRequest, stream sluicev1.Cluster_SaveSnapshotServer) error {
+	ctx := stream.Context()
+	leader, out, err := s.group.ToLeader(ctx)
+	switch {
+	case err != nil && workload.KindOf(err) != workload.NotLeader:
+		return wire.ToStatus(err)
+	case leader != nil:
+		from, err := sluicev1.NewClusterClient(leader).SaveSnapshot(out, req)
+		for err == nil {
+			var m *sluicev1.SaveSnapshotResponse
+			if m, err = from.Recv(); err == nil {
+				err = stream.Send(m)
+			}
+		}
+		if err == io.EOF {
+			return nil
+		}
+		return err
+	}
+	stale := err != nil
+	if !stale {
+		if err := s.group.Barrier(ctx); err != nil {
+			return wire.ToStatus(err)
+		}
+	}
+	w := bufio.NewWriterSize(&pieces{send: stream.Send}, record.BackupPiece)
+	index, err := s.record.WriteBackup(w, req.History, stale)
+	if err == nil {
+		err = w.Flush()
+	}
+	if err == nil {
+		s.group.Note(ctx, "backed up", "cluster", s.Cluster)
+		s.record.NoteBackup(index)
+	}
+	s.Logger.Info("a backup was taken", "index", index, "by", identity.CallerFrom(ctx).Actor(), "err", err)
+	return wire.ToStatus(err)
+}
+
+// pieces sends what is written in messages of bounded size.
+type pieces struct {
+	send func(*sluicev1.SaveSnapshotResponse) error
+}
+
+func (p *pieces) Write(data []byte) (int, error) {
+	for piece := range slices.Chunk(data, record.BackupPiece) {
+		// Sending encodes the message before it returns, so the bytes may be reused.
+		if err := p.send(&sluicev1.SaveSnapshotResponse{Data: piece}); err != nil {
+			return 0, err
+		}
+	}
+	return len(data), nil
+}

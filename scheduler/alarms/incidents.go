@@ -1,0 +1,41 @@
+package alarms
+
+import (
+	"context"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/incident"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/state"
+)
+
+// Pace of looking for incidents. In a large fleet it takes at most one part in
+// incidentsShare of a processor, but nothing may go unnoticed for long.
+const (
+	incidentsEvery = 2 * time.Second
+	incidentsShare = 50
+	incidentsLate  = 20 * time.Second
+)
+
+// noteIncidents is a duty of the leader: it has the log know which incidents there are, so
+// that every server says since when, and who sees to them. What comes new into the log is
+// also what makes pages ask again.
+func (s *Service) noteIncidents(ctx context.Context) error {
+	var watch incident.Watch
+	for {
+		began := time.Now()
+		if !s.log.View().AtVersion4() {
+			found := s.find(ctx)
+			if c, some := watch.Changes(s.log.View().Incidents, found, part.Wall()); some {
+				if _, _, err := s.log.Propose(ctx, state.Command{Actor: "scheduler", Incidents: &c}); err != nil && ctx.Err() == nil {
+					s.Logger.Warn("incidents were not noted; trying again", "err", err)
+				}
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(min(max(incidentsEvery, incidentsShare*time.Since(began)), incidentsLate)):
+		}
+	}
+}

@@ -1,0 +1,84 @@
+// Package authority is the part of a server that says who is who: it keeps the cluster's
+// certificate authority and the server's own keys, certifies machines, and issues tokens.
+// The formats and the checks are in package identity.
+package authority
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/login"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/scheduler/seal"
+	"github.com/sluice-project/sluice/workload"
+
+	"google.golang.org/grpc"
+)
+
+// Group is what the authority needs of the cluster.
+type Group interface {
+	part.Log
+	WaitApplied(ctx context.Context, index uint64) error
+	CatchUp(ctx context.Context) error
+	Started() bool
+	Leads() bool
+	Servers() []replica.Server
+	Ask(ctx context.Context, m replica.Server) *sluicev1.DescribeResponse
+	Others() []string
+	Dial(addr string) (*grpc.ClientConn, error)
+	Reconnect()
+}
+
+// Nodes are the agents' sessions.
+type Nodes interface {
+	Trusts(workload.NodeID) []byte
+	EndAll(why error)
+}
+
+// Service certifies machines and gives people tokens.
+type Service struct {
+	part.Env
+	group   Group
+	nodes   Nodes
+	keys    *Keys
+	login   *login.Provider // nil: none
+	guard   *identity.Guard
+	leaving atomic.Bool // the authority's key, to other servers
+}
+
+// New makes the part.
+func New(env part.Env, group Group, nodes Nodes, keys *Keys, login *login.Provider) *Service {
+	return &Service{Env: env, group: group, nodes: nodes, keys: keys, login: login, guard: &identity.Guard{Trust: keys.trust, Tokens: tokenStore{group}}}
+}
+
+// Run renews the server's certificates, follows the authority, and ends the calls of those
+// that were shut out.
+func (s *Service) Run(ctx context.Context) error {
+	return part.Run(ctx, s.keepCertificate, s.keepAuthority, s.guard.Watch)
+}
+
+// Guard tells who calls.
+func (s *Service) Guard() *identity.Guard { return s.guard }
+
+// Seal is the key to the secrets of jobs.
+func (s *Service) Seal() seal.Key { return s.keys.seal }
+
+// Tell adds to a server's description.
+func (s *Service) Tell(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
+	d.CertificateUntilMs, d.Trusts, d.Keyless = s.keys.cred.Leaf().NotAfter.UnixMilli(), s.keys.cred.Digest(), s.keyless()
+}
+
+// Enroller answers machines that ask for a certificate.
+type Enroller struct{ s *Service }
+
+// Enroller returns it.
+func (s *Service) Enroller() Enroller { return Enroller{s} }
+
+// Holder answers servers that lack the authority's key.
+type Holder struct{ s *Service }
+
+// Holder returns it.
+func (s *Service) Holder() Holder { return Holder{s} }

@@ -1,0 +1,163 @@
+package authority
+
+import (
+	"context"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Enroll trades a join token for a certificate; an agent that already has one
+// shows it instead of a token and gets a newer one under the same name.
+func (a Enroller) Enroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
+	out, err := a.s.enroll(ctx, r)
+	return out, wire.ToStatus(err)
+}
+
+func (s *Service) enroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
+	if !s.keys.ca.Holds() {
+		return s.enrollElsewhere(ctx, r)
+	}
+	role, now := identity.Agent, time.Now() // before it is asked whether the node was shut out
+	caller := identity.CallerFrom(ctx)
+	switch {
+	case len(r.Expired) > 0 && identity.MaySpeakFor(caller, identity.Agent, r.Name) != nil:
+		var err error
+		if role, err = s.comesBack(ctx, r); err != nil {
+			return nil, err
+		}
+	case r.Token != "":
+		var err error
+		if role, err = s.spend(ctx, r); err != nil {
+			return nil, err
+		}
+		// Certificates have seconds: this one must not look as if it were from before the
+		// node was shut out.
+		if shut := s.group.View().ShutOut(workload.NodeID(r.Name)); shut != 0 {
+			now = later(now, shut.Add(time.Second).Time())
+		}
+	default:
+		if caller.TokenID == "" && caller.Has(identity.Server) {
+			role = identity.Server
+		}
+		if err := identity.MaySpeakFor(caller, role, r.Name); err != nil {
+			return nil, err
+		}
+		if role == identity.Server {
+			if err := s.ofGroup(ctx, r.Name); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return s.grant(r, role, now)
+}
+
+// spend uses a join token up.
+func (s *Service) spend(ctx context.Context, r *sluicev1.EnrollRequest) (identity.Role, error) {
+	token, err := identity.ParseJoinToken(r.Token)
+	if err != nil {
+		return "", err
+	}
+	if !workload.ValidName(r.Name) {
+		return "", workload.Errorf(workload.Invalid, "%q is not a node name: use 1 to 63 of a-z, 0-9 and -", r.Name)
+	}
+	key, err := identity.KeyOf(r.Csr)
+	if err != nil {
+		return "", err // before the token is spent
+	}
+	release, err := s.maySpend(ctx, token)
+	if err != nil {
+		return "", err
+	}
+	defer release()
+	proof := token.Proof()
+	spend := state.Command{Actor: "node/" + r.Name, Consume: &state.TokenConsumed{ID: proof.ID, Hash: proof.Hash, Name: r.Name, Key: key}}
+	index, result, err := s.group.Propose(ctx, spend)
+	if err == nil {
+		err = s.group.WaitApplied(ctx, index)
+	}
+	return identity.Role(result.Role), err
+}
+
+// maySpend counts join tokens that are newer than what this server knows, or made up. Those
+// that another server passed on were counted there.
+func (s *Service) maySpend(ctx context.Context, token identity.JoinToken) (release func(), err error) {
+	if s.group.View().Tokens.Has(token.Proof().ID) || identity.CallerFrom(ctx).Has(identity.Server) {
+		return func() {}, nil
+	}
+	return s.guard.Limits.Take("join "+identity.CallerAddress(ctx), identity.UnknownTokens, time.Now())
+}
+
+// hostsMax is how many names and addresses a server may have.
+const hostsMax = 32
+
+// grant signs what a machine asks for that has shown who it is.
+func (s *Service) grant(r *sluicev1.EnrollRequest, role identity.Role, now time.Time) (*sluicev1.EnrollResponse, error) {
+	authorities := s.keys.trust.Authorities()
+	out := &sluicev1.EnrollResponse{Ca: authorities[0].Raw, Cluster: s.Cluster}
+	for _, beside := range authorities[1:] {
+		out.Authorities = append(out.Authorities, beside.Raw)
+	}
+	var err error
+	if role != identity.Server {
+		out.Certificate, err = s.keys.ca.Issue(r.Csr, role, r.Name, nil, now)
+		return out, err
+	}
+	if len(r.Hosts) > hostsMax {
+		return nil, workload.Errorf(workload.Invalid, "a server has at most %d names and addresses, not %d", hostsMax, len(r.Hosts))
+	}
+	if len(r.PlanCsr) > 0 {
+		if out.PlanCertificate, err = s.keys.ca.Issue(r.PlanCsr, identity.PlanSigner, "", nil, now); err != nil {
+			return nil, err
+		}
+	}
+	if len(r.Csr) > 0 || len(r.PlanCsr) == 0 {
+		if out.Certificate, err = s.keys.ca.Issue(r.Csr, role, r.Name, r.Hosts, now); err != nil {
+			return nil, err
+		}
+	}
+	switch {
+	case r.Token == "":
+	case len(s.group.View().Authority.Keepers) == 0:
+		out.CaKey, err = s.keys.ca.KeyPEM()
+	default:
+		out.CaKey, err = s.keys.ca.DerivedPEM()
+	}
+	return out, err
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// comesBack says as what a machine may have a new certificate for its old one. What this
+// server knows must be new: the machine may have been shut out since.
+func (s *Service) comesBack(ctx context.Context, r *sluicev1.EnrollRequest) (identity.Role, error) {
+	id, issued, err := s.keys.trust.Returning(r.Expired, r.Proof, r.Csr)
+	if err != nil {
+		return "", err
+	}
+	if id.Name != r.Name {
+		return "", workload.Errorf(workload.Denied, "%s may not speak for %.80q", id, r.Name)
+	}
+	if id.Role == identity.Server {
+		return id.Role, s.ofGroup(ctx, id.Name)
+	}
+	if err := s.group.CatchUp(ctx); err != nil {
+		return "", workload.Errorf(workload.Unavailable, "this server cannot tell whether %s was shut out: %w", id, err)
+	}
+	switch {
+	case (tokenStore{s.group}).Revoked(id, issued):
+		return "", workload.Errorf(workload.Denied, "%s was shut out of the cluster", id).Hint("an admin lets it in again with a new join token: sluice token node %s", id.Name)
+	case !s.group.View().Nodes.Has(workload.NodeID(id.Name)):
+		return "", workload.Errorf(workload.Denied, "node %s was removed from the cluster", id.Name).Hint("an admin lets it in again with a new join token: sluice token node %s", id.Name)
+	}
+	return id.Role, nil
+}

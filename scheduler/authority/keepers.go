@@ -1,0 +1,268 @@
+package authority
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/api"
+	"github.com/sluice-project/sluice/scheduler/cluster"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/seal"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// The log says which servers hold the authority's key. One that shall and does not gets it
+// from another; one that does and shall not drops it once all that are named have it. Who
+// has none asks for signatures, and the holder goes by what the machine itself has proved.
+
+// signWithin bounds the wait for one server that may hold the key.
+const signWithin = 5 * time.Second
+
+// byHolder asks the servers that hold the key, and the others after them, until one answers.
+func byHolder[R any](ctx context.Context, s *Service, ask func(context.Context, sluicev1.PeerClient) (R, error)) (R, error) {
+	var none R
+	v := s.group.View()
+	var addrs []string
+	for _, id := range v.Authority.Keepers {
+		if addr := v.Servers[id].GRPC; addr != "" && id != s.Self {
+			addrs = append(addrs, addr)
+		}
+	}
+	for _, addr := range s.group.Others() {
+		if !slices.Contains(addrs, addr) {
+			addrs = append(addrs, addr)
+		}
+	}
+	for _, addr := range addrs {
+		conn, err := s.group.Dial(addr)
+		if err != nil || !cluster.Connected(ctx, conn) {
+			continue
+		}
+		short, cancel := context.WithTimeout(ctx, signWithin)
+		r, err := ask(short, sluicev1.NewPeerClient(conn))
+		cancel()
+		if err = wire.FromStatus(err); err == nil {
+			return r, nil
+		}
+		if kind := workload.KindOf(err); kind != workload.Unavailable && kind != workload.NotLeader {
+			return none, err
+		}
+	}
+	return none, workload.Errorf(workload.Unavailable, "no server that holds the authority's key answers").Hint("sluice cluster authority shows which do")
+}
+
+func (s *Service) certify(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
+	return byHolder(ctx, s, func(ctx context.Context, p sluicev1.PeerClient) (*sluicev1.EnrollResponse, error) {
+		return p.Certify(ctx, r)
+	})
+}
+
+// enrollElsewhere passes a machine's request on, with the proof that it brought.
+func (s *Service) enrollElsewhere(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
+	if r.Token == "" && len(r.Expired) == 0 { // an old agent: another server may have the key
+		return nil, workload.Errorf(workload.Unavailable, "server %s does not hold the authority's key, and %s proves nothing that another one could check", s.Self, identity.CallerFrom(ctx).Actor()).
+			Hint("name all servers to the agent, or upgrade it")
+	}
+	if r.Token != "" {
+		token, err := identity.ParseJoinToken(r.Token)
+		if err != nil {
+			return nil, err
+		}
+		release, err := s.maySpend(ctx, token)
+		if err != nil {
+			return nil, err
+		}
+		defer release()
+	}
+	return s.certify(ctx, r)
+}
+
+// Certify never passes on in turn.
+func (p Holder) Certify(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
+	err := p.s.ofGroup(ctx, identity.CallerFrom(ctx).Name)
+	if err == nil && !p.s.keys.ca.Holds() {
+		err = workload.Errorf(workload.Unavailable, "server %s does not hold the authority's key", p.s.Self)
+	}
+	if err != nil {
+		return nil, wire.ToStatus(err)
+	}
+	out, err := p.s.enroll(ctx, r)
+	return out, wire.ToStatus(err)
+}
+
+// ofGroup refuses a server that was removed, though its certificate is still good.
+func (s *Service) ofGroup(ctx context.Context, id string) error {
+	if err := s.group.CatchUp(ctx); err != nil {
+		return workload.Errorf(workload.Unavailable, "server %s cannot tell whether %s is still of the cluster: %w", s.Self, id, err)
+	}
+	for _, m := range s.group.Servers() {
+		if m.ID == id {
+			return nil
+		}
+	}
+	return workload.Errorf(workload.Denied, "server %s is not of this cluster", id).Hint("an admin lets it in with a new join token: sluice token server %s", id)
+}
+
+// ShareAuthority gives the key to who shall hold it.
+func (p Holder) ShareAuthority(ctx context.Context, r *sluicev1.ShareAuthorityRequest) (*sluicev1.ShareAuthorityResponse, error) {
+	out, err := p.s.shareAuthority(ctx, identity.CallerFrom(ctx).Name, r.Next)
+	return out, wire.ToStatus(err)
+}
+
+func (s *Service) shareAuthority(ctx context.Context, to string, next bool) (*sluicev1.ShareAuthorityResponse, error) {
+	if err := s.ofGroup(ctx, to); err != nil {
+		return nil, err
+	}
+	if next {
+		return s.nextAuthority(ctx)
+	}
+	if keepers := s.group.View().Authority.Keepers; len(keepers) > 0 && !slices.Contains(keepers, to) {
+		return nil, workload.Errorf(workload.Denied, "server %s shall not hold the authority's key", to)
+	}
+	key, err := s.keys.ca.KeyPEM()
+	return &sluicev1.ShareAuthorityResponse{Key: key}, err
+}
+
+// nextAuthority makes the authority that may follow; who does not hold today's key cannot
+// open that of the next either.
+func (s *Service) nextAuthority(ctx context.Context) (*sluicev1.ShareAuthorityResponse, error) {
+	if !s.keys.ca.Holds() {
+		return byHolder(ctx, s, func(ctx context.Context, p sluicev1.PeerClient) (*sluicev1.ShareAuthorityResponse, error) {
+			return p.ShareAuthority(ctx, &sluicev1.ShareAuthorityRequest{Next: true})
+		})
+	}
+	next, key, err := s.keys.ca.Next(time.Now())
+	if err != nil {
+		return nil, err
+	}
+	by, err := s.holdersKey()
+	if err != nil {
+		return nil, err
+	}
+	sealed, err := by.Seal(authoritySeal, key)
+	return &sluicev1.ShareAuthorityResponse{Key: sealed, Certificate: next.Raw}, err
+}
+
+// holdersKey opens what only servers with the authority's key may read.
+func (s *Service) holdersKey() (seal.Key, error) {
+	root, err := s.keys.ca.Derive("next authority")
+	return seal.NewKey(root), err
+}
+
+// keepKey brings this server to where the log says that the key is.
+func (s *Service) keepKey(ctx context.Context, keepers []string) error {
+	mine := len(keepers) == 0 || slices.Contains(keepers, s.Self)
+	switch {
+	case mine && s.keys.ca.Holds():
+		return s.keys.ca.Restore()
+	case mine:
+		r, err := byHolder(ctx, s, func(ctx context.Context, p sluicev1.PeerClient) (*sluicev1.ShareAuthorityResponse, error) {
+			return p.ShareAuthority(ctx, &sluicev1.ShareAuthorityRequest{})
+		})
+		if err == nil {
+			err = s.keys.ca.Take(r.Key)
+		}
+		if err == nil {
+			s.Logger.Info("this server holds the authority's key from now on")
+		}
+		return err
+	case s.keys.ca.Holds() && s.allHold(ctx, keepers):
+		// Of two servers that would leave the key to one another, at least one sees now that
+		// the other is about to.
+		s.leaving.Store(true)
+		defer s.leaving.Store(false)
+		if !s.allHold(ctx, keepers) {
+			return nil
+		}
+		if err := s.keys.ca.Drop(); err != nil {
+			return err
+		}
+		s.Logger.Info("this server does not hold the authority's key any more", "on", keepers)
+	}
+	return nil
+}
+
+// keyless reports whether others have to reckon without the key of this server.
+func (s *Service) keyless() bool { return !s.keys.ca.Holds() || s.leaving.Load() }
+
+// allHold asks those of the named servers that are in the group.
+func (s *Service) allHold(ctx context.Context, keepers []string) bool {
+	n := 0
+	for _, m := range s.group.Servers() {
+		if !slices.Contains(keepers, m.ID) {
+			continue
+		}
+		if d := s.group.Ask(ctx, m); d == nil || d.Keyless {
+			return false
+		}
+		n++
+	}
+	return n > 0
+}
+
+// holders are the servers that answer and hold the key.
+func (s *Service) holders(ctx context.Context) (ids []string) {
+	for _, m := range s.group.Servers() {
+		if d := s.group.Ask(ctx, m); d != nil && !d.Keyless {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
+}
+
+// KeepOn says which servers shall hold the key.
+func (s *Service) KeepOn(ctx context.Context, req *sluicev1.KeepAuthorityRequest) (*sluicev1.Authority, error) {
+	members := s.group.Servers()
+	var keepers []string
+	for _, m := range members {
+		if !slices.Contains(req.Servers, m.ID) {
+			continue
+		}
+		if d := s.group.Ask(ctx, m); d == nil {
+			return nil, workload.Errorf(workload.Unavailable, "server %s does not answer, and could not take the authority's key", m.ID).Hint("name servers that run: sluice cluster members")
+		}
+		keepers = append(keepers, m.ID)
+	}
+	for _, id := range req.Servers {
+		if !slices.Contains(keepers, id) {
+			return nil, workload.Errorf(workload.NotFound, "server %.80q is not of this cluster", id).Hint("sluice cluster members")
+		}
+	}
+	if len(s.holders(ctx)) == 0 {
+		return nil, workload.Errorf(workload.Unavailable, "no server that answers holds the authority's key").
+			Hint("start one of %s, or put a copy of ca.key back on a server and restart it", some(s.group.View().Authority.Keepers))
+	}
+	slices.Sort(keepers)
+	if err := s.changeAuthority(ctx, &state.AuthorityChanged{Step: state.AuthorityKept, Keepers: keepers}); err != nil {
+		return nil, err
+	}
+	return s.Describe(ctx), nil
+}
+
+// changeAuthority puts a person's word into the log.
+func (s *Service) changeAuthority(ctx context.Context, change *state.AuthorityChanged) error {
+	c := state.Command{Request: api.RequestID(ctx, "", "authority"), Actor: identity.CallerFrom(ctx).Actor(), Via: api.Via(ctx), Authority: change}
+	if need, has := c.Needs(), s.group.View().Agreed(); need > has {
+		return api.Unraised(need, has)
+	}
+	index, _, err := s.group.Propose(ctx, c)
+	if err != nil {
+		return err
+	}
+	return s.group.WaitApplied(ctx, index)
+}
+
+// MayGo refuses to remove the last server that holds the key.
+func (s *Service) MayGo(ctx context.Context, removed string) error {
+	keepers := s.group.View().Authority.Keepers
+	stay := slices.DeleteFunc(s.holders(ctx), func(id string) bool { return id == removed })
+	if len(stay) > 0 && (len(keepers) == 0 || slices.ContainsFunc(stay, func(id string) bool { return slices.Contains(keepers, id) })) {
+		return nil
+	}
+	return workload.Errorf(workload.Conflict, "no other server that answers keeps the authority's key: without %s nobody could certify a machine", removed).
+		Hint("sluice cluster authority keep SERVER gives it to another one first; --force removes %s all the same", removed)
+}

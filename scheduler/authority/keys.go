@@ -1,0 +1,181 @@
+package authority
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"net"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/seal"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Config says where a server's keys lie, and how it gets them at its first start.
+type Config struct {
+	ID, Dir string // the server's name and data directory
+	CADir   string // of the authority; default Dir/ca
+
+	Bootstrap bool     // makes an authority where there is none
+	Join      []string // gRPC addresses of servers that give it
+	JoinToken string
+
+	GRPC, Advertise string // their hosts stand in the certificate
+}
+
+// Keys are the authority as this server has it, the server's certificate and the key that signs
+// plans. They are opened before all parts, as the log already needs the certificate.
+type Keys struct {
+	conf    Config
+	ca      *identity.CA
+	trust   identity.Trust
+	cred    *identity.Credential
+	planKey atomic.Pointer[identity.PlanKey]
+	seal    seal.Key
+}
+
+// OpenKeys reads them, or makes them, or gets them from another server.
+func OpenKeys(conf Config) (*Keys, error) {
+	conf.CADir = cmp.Or(conf.CADir, filepath.Join(conf.Dir, "ca"))
+	k := &Keys{conf: conf}
+	if err := k.open(); err != nil {
+		return nil, err
+	}
+	return k, nil
+}
+
+// Trust holds the authorities that the cluster goes by; it follows their changes.
+func (k *Keys) Trust() identity.Trust { return k.trust }
+
+// Credential is this server's certificate; it follows renewals.
+func (k *Keys) Credential() *identity.Credential { return k.cred }
+
+// PlanKey signs plans and heads of the history.
+func (k *Keys) PlanKey() *identity.PlanKey { return k.planKey.Load() }
+
+// Seal is the key to the secrets of jobs.
+func (k *Keys) Seal() seal.Key { return k.seal }
+
+// signer answers a request for a certificate.
+type signer func(ctx context.Context, csr []byte, now time.Time) ([]byte, error)
+
+func (k *Keys) signServer(_ context.Context, csr []byte, now time.Time) ([]byte, error) {
+	return k.ca.Issue(csr, identity.Server, k.conf.ID, k.hosts(), now)
+}
+
+func (k *Keys) signPlans(_ context.Context, csr []byte, now time.Time) ([]byte, error) {
+	return k.ca.Issue(csr, identity.PlanSigner, "", nil, now)
+}
+
+// open makes or takes the authority, and this server's certificate and
+// plan key from it.
+func (k *Keys) open() error {
+	dir, now := k.conf.CADir, time.Now()
+	ca, err := identity.LoadCA(dir)
+	if err != nil && workload.KindOf(err) == workload.NotFound {
+		switch {
+		case k.conf.JoinToken != "":
+			ca, err = Fetch(k.conf.ID, k.conf.Join, k.conf.JoinToken, k.identityDir(), dir)
+		case !k.conf.Bootstrap:
+			return workload.Errorf(workload.Invalid, "%s holds no authority", dir).
+				Hint("give --join-token with what `sluice token server %s` prints, or start with --bootstrap to make a new cluster", k.conf.ID)
+		default:
+			ca, err = identity.CreateCA(dir, "c-"+entropy(4), now)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	k.ca, k.trust = ca, ca.Trust
+	root, err := ca.Derive(identity.ForSecrets)
+	if err != nil {
+		return err
+	}
+	k.seal = seal.NewKey(root)
+	if k.cred, err = identity.LoadCredential(k.identityDir()); err != nil || k.cred.Share(k.trust) != nil {
+		k.cred = nil // what cannot be read is replaced as a whole
+	}
+	if !ca.Holds() {
+		return k.openWithoutKey(now)
+	}
+	if k.cred == nil || now.After(identity.RenewAfter(k.cred.Leaf())) {
+		if err := k.takeCertificate(context.Background(), now, k.signServer); err != nil {
+			return err
+		}
+	}
+	return k.takePlanKey(context.Background(), now, k.signPlans)
+}
+
+func (k *Keys) takePlanKey(ctx context.Context, now time.Time, sign signer) error {
+	key, err := k.ca.PlanKey(now, func(csr []byte) ([]byte, error) { return sign(ctx, csr, now) })
+	if err == nil {
+		k.planKey.Store(key)
+	}
+	return err
+}
+
+func (k *Keys) identityDir() string { return filepath.Join(k.conf.Dir, "identity") }
+
+// takeCertificate gives this server a certificate from its authority, with a new
+// key: its first, or another for every connection from now on.
+func (k *Keys) takeCertificate(ctx context.Context, now time.Time, sign signer) error {
+	req, err := identity.NewRequest()
+	if err != nil {
+		return err
+	}
+	der, err := sign(ctx, req.CSR, now)
+	if err != nil {
+		return err
+	}
+	if k.cred == nil {
+		k.cred, err = req.Accept(k.trust, der)
+	} else {
+		err = k.cred.Renew(req, der)
+	}
+	if err != nil {
+		return err
+	}
+	return k.cred.Save(k.identityDir())
+}
+
+// hosts are the names that this server's certificate is good for.
+func (k *Keys) hosts() []string {
+	hosts := []string{"localhost", "127.0.0.1", "::1"}
+	if k.conf.Advertise != "" {
+		hosts = append(hosts, k.conf.Advertise)
+	}
+	if host, _, err := net.SplitHostPort(k.conf.GRPC); err == nil && host != "" && !isUnspecified(host) {
+		hosts = append(hosts, host)
+	}
+	return hosts
+}
+
+func isUnspecified(host string) bool {
+	ip := net.ParseIP(host)
+	return ip != nil && ip.IsUnspecified()
+}
+
+// openWithoutKey goes on with the certificates that this server has: others renew them once
+// it has found them.
+func (k *Keys) openWithoutKey(now time.Time) error {
+	const missing = "%s has neither the authority's key nor a certificate of server %s"
+	if k.cred == nil {
+		return workload.Errorf(workload.Invalid, missing, k.conf.CADir, k.conf.ID).Hint("put ca.key there from a server that holds it, or move the directory away and join with --join-token")
+	}
+	key, err := identity.LoadPlanKey(k.conf.CADir, k.trust, now)
+	if err != nil {
+		return workload.Errorf(workload.Invalid, missing+" that signs plans: %w", k.conf.CADir, k.conf.ID, err).Hint("move the directory away and join with --join-token")
+	}
+	k.planKey.Store(key)
+	return nil
+}
+
+func entropy(n int) string {
+	b := make([]byte, n)
+	rand.Read(b) // never fails
+	return hex.EncodeToString(b)
+}

@@ -1,0 +1,31 @@
+package authority
+
+import (
+	"testing"
+
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// starting is the cluster of a server that has a state, and may not know the newest.
+type starting struct {
+	Group
+	started bool
+}
+
+func (g starting) Started() bool { return g.started }
+func (g starting) View() *state.View {
+	s := state.New()
+	s.Index = 1
+	return s.View()
+}
+
+// While a server that has just started may lack a token, who shows one comes again.
+func TestATokenIsNotRefusedBeforeItCanBeKnown(t *testing.T) {
+	if err := (tokenStore{starting{}}).Waiting(); workload.KindOf(err) != workload.Unavailable {
+		t.Errorf("before it has caught up: %v", err)
+	}
+	if err := (tokenStore{starting{started: true}}).Waiting(); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,126 @@
+package cluster
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/workload"
+
+	"google.golang.org/grpc"
+
+	"google.golang.org/grpc/credentials"
+
+	"google.golang.org/grpc/backoff"
+
+	"google.golang.org/grpc/connectivity"
+)
+
+// quickReconnect suits servers that restart within a second.
+var quickReconnect = grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
+	MinConnectTimeout: time.Second}
+
+// peerConns keeps one connection per address.
+type peerConns struct {
+	mu    sync.Mutex
+	conns map[string]*grpc.ClientConn
+}
+
+// Dial returns the connection to another server.
+func (s *Service) Dial(addr string) (*grpc.ClientConn, error) {
+	if addr == "" {
+		return nil, workload.Errorf(workload.Unavailable, "the leader's address is not known yet")
+	}
+	s.peers.mu.Lock()
+	defer s.peers.mu.Unlock()
+	if c, ok := s.peers.conns[addr]; ok {
+		return c, nil
+	}
+	c, err := grpc.NewClient(addr, append(s.Traces.DialOptions(), grpc.WithTransportCredentials(credentials.NewTLS(identity.AgentTLS(s.conf.Credential))),
+		grpc.WithConnectParams(quickReconnect))...)
+	if err != nil {
+		return nil, err
+	}
+	if s.peers.conns == nil {
+		s.peers.conns = map[string]*grpc.ClientConn{}
+	}
+	s.peers.conns[addr] = c
+	return c, nil
+}
+
+func (p *peerConns) close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, c := range p.conns {
+		c.Close()
+	}
+	p.conns = nil
+}
+
+// renew has calls from now on make connections of their own, with the certificate that this
+// server has then. Those under way end on the ones before.
+func (p *peerConns) renew() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	before := p.conns
+	p.conns = nil
+	time.AfterFunc(renewPatience, func() {
+		for _, c := range before {
+			c.Close()
+		}
+	})
+}
+
+const renewPatience = 30 * time.Second
+
+// connectWait bounds one look at a connection: who leads may change meanwhile.
+const connectWait = 100 * time.Millisecond
+
+// Connected waits a moment for a connection. One that failed is tried again at
+// once: the server behind it may be back.
+func Connected(ctx context.Context, conn *grpc.ClientConn) bool {
+	ctx, cancel := context.WithTimeout(ctx, connectWait)
+	defer cancel()
+	for {
+		st := conn.GetState()
+		switch st {
+		case connectivity.Ready:
+			return true
+		case connectivity.Shutdown:
+			return false
+		case connectivity.TransientFailure:
+			conn.ResetConnectBackoff()
+		default:
+			conn.Connect()
+		}
+		if !conn.WaitForStateChange(ctx, st) {
+			return false
+		}
+	}
+}
+
+// Others lists the gRPC addresses of the other servers, the leader's first.
+func (s *Service) Others() []string {
+	v := s.View()
+	own := s.parts.GRPC
+	var out []string
+	add := func(addr string) {
+		if addr != "" && addr != own && !slices.Contains(out, addr) {
+			out = append(out, addr)
+		}
+	}
+	add(s.LeaderAddress())
+	for _, id := range slices.Sorted(maps.Keys(v.Servers)) {
+		add(v.Servers[id].GRPC)
+	}
+	for _, addr := range s.conf.Join {
+		add(addr)
+	}
+	return out
+}
+
+// Reconnect has later calls show the certificate that this server has now.
+func (s *Service) Reconnect() { s.peers.renew() }

@@ -1,0 +1,54 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Raise takes a person's word that nobody will go back to an older program. covers says whether
+// the newest backup would do for the way back. Only the leader can.
+func (s *Service) Raise(ctx context.Context, req *sluicev1.RaiseCommandsRequest, covers func(context.Context, *sluicev1.Backups) error) (*sluicev1.RaiseCommandsResponse, error) {
+	s.joining.Lock()
+	defer s.joining.Unlock()
+	from, to := s.View().Agreed(), int(s.schema)
+	out := &sluicev1.RaiseCommandsResponse{From: int32(from), To: int32(to)}
+	newest := s.newestBackup(ctx)
+	out.BackupMs = newest.GetNewestMs()
+	if from >= to {
+		out.To = out.From
+		return out, nil
+	}
+	s.lookBehind(ctx)
+	if behind := s.behindNow(); len(behind) > 0 {
+		return nil, workload.Errorf(workload.Conflict, "server %s does not read commands of version %d, or does not answer", strings.Join(behind, ", "), to).
+			Hint("upgrade and start it, or remove it if it is gone for good: sluice cluster members")
+	}
+	if !req.WithoutBackup {
+		if err := covers(ctx, newest); err != nil {
+			return nil, err
+		}
+	}
+	actor := identity.CallerFrom(ctx).Actor()
+	if err := s.raise(ctx, actor); err != nil {
+		return nil, err
+	}
+	s.Note(ctx, "raised", "commands", fmt.Sprintf("%d to %d", from, to))
+	s.Logger.Info("the cluster uses newer commands; an older program cannot come back", "from", from, "to", to, "by", actor, "without backup", req.WithoutBackup)
+	return out, nil
+}
+
+// newestBackup is what the server knows that took the newest one.
+func (s *Service) newestBackup(ctx context.Context) *sluicev1.Backups {
+	var newest *sluicev1.Backups
+	for _, m := range s.replica.Servers() {
+		if d := s.Ask(ctx, m); d != nil && d.GetBackups().GetNewestMs() > newest.GetNewestMs() {
+			newest = d.GetBackups()
+		}
+	}
+	return newest
+}

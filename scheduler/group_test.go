@@ -1,0 +1,160 @@
+package scheduler
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/config/etcd"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/login"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/record"
+	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// testGroup runs servers of one cluster in this process.
+type testGroup struct {
+	login login.Config
+	token string // with which servers join, instead of a copy of the authority
+	t     *testing.T
+	dir   string
+	store string // "" where the server embeds its own
+	stop  map[string]func()
+	reads int32 // newest version of commands that servers started now read; 0 = all
+	clock *part.Clock
+
+	log    *slog.Logger
+	backup record.BackupPlan
+	raft   map[string]string // where the others look for a server that starts again
+}
+
+// roomyMemory is /dev/shm where it has room for eight clusters side by side, else "" for the
+// usual temporary folder. Docker, for example, gives it 64 MiB.
+func roomyMemory() string {
+	var fs syscall.Statfs_t
+	if err := syscall.Statfs("/dev/shm", &fs); err != nil || int64(fs.Bavail)*fs.Bsize < 1<<30 {
+		return ""
+	}
+	return "/dev/shm"
+}
+
+func newTestGroup(t *testing.T) *testGroup {
+	// In memory where that can be had: a disk that others keep busy may take longer
+	// for a write than a server may wait. Short, for the sockets of etcd.
+	dir, err := os.MkdirTemp(roomyMemory(), "slj")
+	if err != nil {
+		dir, err = os.MkdirTemp("", "slj")
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	e, err := etcd.Embed(filepath.Join(dir, "etcd"), etcd.EmbedOptions{Volatile: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { e.Close() })
+	g := &testGroup{t: t, dir: dir, store: e.Endpoint(), stop: map[string]func(){}, raft: map[string]string{}}
+	t.Cleanup(func() {
+		for _, stop := range g.stop {
+			stop()
+		}
+	})
+	return g
+}
+
+// start runs a server whose log is folded into a snapshot all the time, so that
+// hardly any entry is left in it.
+func (g *testGroup) start(id string, join ...string) *Server {
+	g.t.Helper()
+	ca := filepath.Join(g.dir, "ca")
+	if g.token != "" {
+		ca = "" // it has to get one of its own
+	}
+	s, err := New(Config{ID: id, Dir: filepath.Join(g.dir, id), JoinToken: g.token, Login: g.login, GRPC: "127.0.0.1:0", HTTP: "127.0.0.1:0", Raft: cmp.Or(g.raft[id], "127.0.0.1:0"),
+		CADir: ca, Bootstrap: len(join) == 0, Join: join, Etcd: etcd.Options{Endpoints: slices.DeleteFunc([]string{g.store}, func(e string) bool { return e == "" })}, Clock: g.clock, Backup: g.backup, Log: g.log, reads: g.reads,
+		// Patient, as entries of 2 MiB take their time where the race detector
+		// looks on.
+		WriteDeadline: time.Minute,
+		Timers:        replica.Timers{Heartbeat: time.Second, Election: time.Second, Lease: time.Second, Commit: 25 * time.Millisecond},
+		Snapshots:     replica.Snapshots{Interval: 20 * time.Millisecond, Threshold: 8, Trailing: 2},
+		Fatal:         func(err error) { g.t.Errorf("server %s: %v", id, err) }})
+	if err != nil {
+		g.t.Fatal(err)
+	}
+	g.raft[id] = s.cluster.RaftAddress()
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan error, 1)
+	go func() { done <- s.Run(ctx) }()
+	g.stop[id] = func() {
+		cancel()
+		if err := <-done; err != nil {
+			g.t.Errorf("server %s: %v", id, err)
+		}
+		if err := s.Close(); err != nil {
+			g.t.Errorf("closing server %s: %v", id, err)
+		}
+		delete(g.stop, id)
+	}
+	return s
+}
+
+func (g *testGroup) await(what string, ok func() bool) {
+	g.t.Helper()
+	for end := time.Now().Add(90 * time.Second); !ok(); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(end) {
+			g.t.Fatalf("not within 90 s: %s", what)
+		}
+	}
+}
+
+// again repeats what a leader that was deposed, as on a busy machine, left undone.
+// It must be harmless to do twice.
+func (g *testGroup) again(f func() error) error {
+	err := f()
+	for end := time.Now().Add(90 * time.Second); workload.KindOf(err) == workload.Unavailable && time.Now().Before(end); err = f() {
+		time.Sleep(10 * time.Millisecond)
+	}
+	return err
+}
+
+func (s *Server) leads() bool { return s.cluster.Leads() }
+
+// announced reports whether the log knows where the server is.
+func (s *Server) announced() bool { return s.cluster.View().Servers[s.conf.ID].GRPC == s.GRPCAddr() }
+
+// described is what the server tells others of itself.
+func (s *Server) described() *sluicev1.DescribeResponse {
+	return s.cluster.Ask(context.Background(), replica.Server{ID: s.conf.ID})
+}
+
+func (s *Server) caDir() string { return cmp.Or(s.conf.CADir, filepath.Join(s.conf.Dir, "ca")) }
+
+// ca is the authority as the server has it on disk.
+func (s *Server) ca(t *testing.T) *identity.CA {
+	t.Helper()
+	ca, err := identity.LoadCA(s.caDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return ca
+}
+
+func (s *Server) enroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
+	out, err := s.authority.Enroller().Enroll(ctx, r)
+	return out, wire.FromStatus(err)
+}
+
+func (s *Server) raiseCommands(ctx context.Context, r *sluicev1.RaiseCommandsRequest) (*sluicev1.RaiseCommandsResponse, error) {
+	return s.cluster.Raise(ctx, r, s.record.BackupCovers)
+}

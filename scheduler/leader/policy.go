@@ -1,0 +1,185 @@
+package leader
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/nodeplan"
+	"github.com/sluice-project/sluice/scheduler/planner"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Policy returns the command that copies the policy store's newest revision into the
+// log, whose copy alone is obeyed; none where the log has it, or where the store has
+// gone back in time and has to be put right first.
+func Policy(v *state.View, s config.Snapshot) (state.Command, bool) {
+	if s.Regressed || s.Revision < v.Revision {
+		return state.Command{}, false
+	}
+	changed := &state.PolicyChanged{Revision: s.Revision, Documents: s.Set()}
+	if v.HoldsOrders() {
+		changed.Documents, changed.Orders = changed.Documents.Without(config.KindOverride), takeOver(v, s)
+	}
+	// Others who write to the same etcd move its revision, not the policy.
+	same := s.Revision == v.Revision || v.Revision != 0 && s.Batch <= v.Revision && changed.Documents.Equal(v.Stored())
+	if same && changed.Orders == nil {
+		return state.Command{}, false
+	}
+	if !v.AtVersion4() {
+		changed.Batch, changed.Over, changed.Words = s.Batch, &v.Revision, words(v, s)
+	}
+	return state.Command{Actor: "scheduler", Policy: changed}, true
+}
+
+// words are those on documents that the store has otherwise than the policy in force.
+func words(v *state.View, s config.Snapshot) []config.Word {
+	var out []config.Word
+	after := s.Set()
+	for _, w := range s.Words {
+		old, was := v.Policy.Get(w.Key)
+		now, is := after.Get(w.Key)
+		if is && (!was || !old.Equal(now)) || was && !is && s.Batch > v.Revision {
+			out = append(out, w)
+		}
+	}
+	return out
+}
+
+// Quotes returns the command that tells the log what has changed of the market: of the
+// newest reading of each feed those that it does not have, and the energy prices and
+// payments for undrawn power that follow.
+func Quotes(v *state.View, readings []market.Observation, now workload.Instant) (state.Command, bool) {
+	q := state.QuotesObserved{}
+	for _, o := range readings {
+		if v.AtVersion4() && o.FX != (market.Conversion{}) {
+			continue // older servers could not read it
+		}
+		if old, seen := v.Quotes[o.Feed]; !seen || old.Observation != o && (old.Pending == nil || *old.Pending != o) {
+			q.Observations = append(q.Observations, o)
+		}
+	}
+	if !v.AtVersion4() {
+		q.Gone = gone(v, readings)
+	}
+	q.Energy, q.Offers, q.Peaks = energySteps(v, q, now), offerSteps(v, now), peakTerms(v, now)
+	q.Promises = promises(v, now)
+	return state.Command{Actor: "scheduler", Quotes: &q}, len(q.Observations)+len(q.Gone)+len(q.Energy)+len(q.Offers)+len(q.Peaks)+len(q.Promises) > 0
+}
+
+// gone lists the feeds whose quote is in the wrong currency and that were not read anew.
+func gone(v *state.View, readings []market.Observation) []string {
+	var out []string
+	for d := range v.Policy.OfKind(config.KindFeed) {
+		if v.Quotes.Misquoted(v.Policy, d.Name) && !slices.ContainsFunc(readings, func(o market.Observation) bool { return o.Feed == d.Name }) {
+			out = append(out, d.Name)
+		}
+	}
+	return out
+}
+
+// energySteps returns the sites whose price, now or within a day, is not what
+// the book holds.
+func energySteps(v *state.View, news state.QuotesObserved, now workload.Instant) map[workload.SiteName][]ledger.Step {
+	quotes := maps.Clone(v.Quotes)
+	for _, name := range news.Gone {
+		delete(quotes, name)
+	}
+	for _, o := range news.Observations {
+		old, seen := quotes[o.Feed]
+		if feed := v.Policy.Feed(o.Feed); feed != nil {
+			seen = seen && (v.AtVersion4() || !quotes.Misquoted(v.Policy, o.Feed))
+			quotes[o.Feed] = market.Observe(old, seen, o, feed.Gate)
+		}
+	}
+	out := map[workload.SiteName][]ledger.Step{}
+	for d := range v.Policy.OfKind(config.KindSite) {
+		site := workload.SiteName(d.Name)
+		want := planner.EnergyAhead(v, v.Policy, quotes, site, now, now+nodeplan.BanHorizon)
+		for i := range want {
+			if v.AtVersion4() { // older servers know of no assumptions
+				want[i].Assumed = 0
+			}
+		}
+		if !sameSteps(v.Book.Energy[site], want, now) {
+			out[site] = want
+		}
+	}
+	return out
+}
+
+// offerSteps returns the sites that are paid for undrawn power, now or within a
+// day, otherwise than the book holds.
+func offerSteps(v *state.View, now workload.Instant) map[workload.SiteName][]ledger.OfferStep {
+	out := map[workload.SiteName][]ledger.OfferStep{}
+	soon := func(list []ledger.OfferStep) []ledger.OfferStep {
+		return slices.DeleteFunc(slices.Clone(list), func(s ledger.OfferStep) bool { return s.At <= now || s.At > now+nodeplan.BanHorizon/2 })
+	}
+	for d := range v.Policy.OfKind(config.KindSite) {
+		site := workload.SiteName(d.Name)
+		want, have := planner.OfferSteps(v.Policy, site, now, now+nodeplan.BanHorizon), v.Book.Offers[site]
+		have.Now.At = want[0].At
+		if have.Now != want[0] || !slices.Equal(soon(have.Ahead), soon(want[1:])) {
+			out[site] = want
+		}
+	}
+	return out
+}
+
+// peakTerms returns the sites that pay otherwise for their highest draw than the book
+// holds.
+func peakTerms(v *state.View, now workload.Instant) map[workload.SiteName][2]ledger.PeakTerms {
+	var out map[workload.SiteName][2]ledger.PeakTerms
+	for d := range v.Acted().OfKind(config.KindSite) {
+		site := workload.SiteName(d.Name)
+		want, have := planner.PeakTerms(v.Acted(), site, now), v.Book.Peaks[site]
+		if have.MicroPerKW == 0 && want[0].MicroPerKW == 0 || have.PeakTerms == want[0] && have.Next == want[1] {
+			continue
+		}
+		if out == nil {
+			out = map[workload.SiteName][2]ledger.PeakTerms{}
+		}
+		out[site] = want
+	}
+	return out
+}
+
+// promises returns the sites that earn otherwise by promises to the grid than the book
+// holds.
+func promises(v *state.View, now workload.Instant) map[workload.SiteName]workload.Rate {
+	var out map[workload.SiteName]workload.Rate
+	for d := range v.Acted().OfKind(config.KindSite) {
+		site, rate := workload.SiteName(d.Name), workload.Rate(0)
+		for _, p := range planner.Promises(v.Acted(), site, now) {
+			rate += p.Rate
+		}
+		if rate == v.Book.Promises[site].Rate {
+			continue
+		}
+		if out == nil {
+			out = map[workload.SiteName]workload.Rate{}
+		}
+		out[site] = rate
+	}
+	return out
+}
+
+func sameSteps(have ledger.Energy, want []ledger.Step, now workload.Instant) bool {
+	if !have.Now.Alike(want[0]) {
+		return false
+	}
+	soon := func(s ledger.Step) bool { return s.At > now && s.At <= now+nodeplan.BanHorizon/2 }
+	near := func(list []ledger.Step) []ledger.Step {
+		var out []ledger.Step
+		for _, s := range list {
+			if soon(s) {
+				out = append(out, s)
+			}
+		}
+		return out
+	}
+	return slices.Equal(near(have.Ahead), near(want[1:]))
+}

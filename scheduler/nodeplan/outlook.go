@@ -1,0 +1,186 @@
+package nodeplan
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Outlook is what the calendars and overrides of each site hold for the time that
+// a node may be alone. It depends on no single node, so that drawing up the plans
+// of a whole fleet asks each calendar once.
+type Outlook struct {
+	Edition state.Edition    // of the policy
+	At      workload.Instant // market clock
+
+	view  *state.View
+	bans  map[workload.SiteName][]workload.Window
+	zones map[zone][]share
+}
+
+// zone is a site, or one of its halls.
+type zone struct {
+	site workload.SiteName
+	hall workload.HallName
+}
+
+// share is the part of what a zone draws for mining now that fits under a cap.
+type share struct {
+	workload.Window
+	part workload.PPM
+}
+
+// NewOutlook looks ahead from an instant of the market clock.
+func NewOutlook(v *state.View, from workload.Instant) *Outlook {
+	return &Outlook{Edition: v.Edition(), At: from, view: v, bans: map[workload.SiteName][]workload.Window{}, zones: map[zone][]share{}}
+}
+
+// Bans lists the windows in which a site must not mine.
+func (o *Outlook) Bans(site workload.SiteName) []workload.Window {
+	w, known := o.bans[site]
+	if !known {
+		w = bansAhead(o.view.Acted(), site, o.At, config.ActivityMine, config.ActivityPool)
+		o.bans[site] = w
+	}
+	return w
+}
+
+// bansOn are those that bind a node. One that mines without a pool alone may go on
+// where only pools are forbidden.
+func (o *Outlook) bansOn(site workload.SiteName, as []workload.Assignment) []workload.Window {
+	solo := false
+	for _, a := range as {
+		if a.Mine != nil {
+			if solo = market.Solo(o.view.Policy, a.Mine.Coin); !solo {
+				break
+			}
+		}
+	}
+	if solo {
+		return bansAhead(o.view.Policy, site, o.At, config.ActivityMine)
+	}
+	return o.Bans(site)
+}
+
+// caps are a node's parts of the caps above it, which add up to no more than them
+// as long as every node keeps its own: what cannot give way and what idles is
+// taken out of a cap first, the rest is shared in proportion.
+func (o *Outlook) caps(node state.Node, as []workload.Assignment) []workload.Cap {
+	shares := o.shares(zone{site: node.Site})
+	if node.Hall != "" {
+		shares = slices.Concat(shares, o.shares(zone{node.Site, node.Hall}))
+	}
+	var train, mine int64
+	for _, a := range as {
+		switch {
+		case a.Train != nil:
+			train += a.Train.Watts
+		case a.Mine != nil:
+			mine += a.Mine.Watts
+		}
+	}
+	var out []workload.Cap
+	for _, s := range shares {
+		out = append(out, workload.Cap{Window: s.Window, Watts: train + s.part.Of(mine, workload.Down)})
+	}
+	return out
+}
+
+// maxCaps bounds the windows of one zone in a plan.
+const maxCaps = 64
+
+// shares lists the windows in which a zone's cap is below what it draws now.
+func (o *Outlook) shares(z zone) []share {
+	out, known := o.zones[z]
+	if known {
+		return out
+	}
+	until := o.At + BanHorizon
+	edges := o.view.Policy.CapEdges(z.site, o.At, until)
+	if len(edges) > 0 { // a cap that never changes is the decision's affair
+		fixed, mining, idle := o.draw(z)
+		from := o.At
+		for _, edge := range append(edges, until) {
+			limit, by := o.limit(z, from)
+			if limit >= 0 && fixed+mining > limit && mining > 0 && len(out) < maxCaps {
+				part := workload.PPM(workload.MulDiv(max(limit-fixed-idle, 0), int64(workload.One), mining, workload.Down))
+				if n := len(out); n > 0 && out[n-1].Until == from && out[n-1].part == part {
+					out[n-1].Until = edge
+				} else {
+					out = append(out, share{workload.Window{From: from, Until: edge, Name: by}, part})
+				}
+			}
+			from = edge
+		}
+	}
+	o.zones[z] = out
+	return out
+}
+
+func (o *Outlook) limit(z zone, at workload.Instant) (int64, string) {
+	if z.hall != "" {
+		return o.view.Policy.HallCap(z.site, z.hall, at)
+	}
+	var price *int64
+	if e := o.view.Book.Energy[z.site]; e.Now.Known {
+		price = &e.Now.MicroPerKWh
+		for _, s := range e.Ahead {
+			if s.At <= at {
+				if price = &s.MicroPerKWh; !s.Known {
+					price = nil
+				}
+			}
+		}
+	}
+	return o.view.Policy.SiteCap(z.site, at, price)
+}
+
+// draw is what a zone is ordered to draw, at the meter: what stays whatever the
+// cap, what mining draws, and how much of that is left where it has given way.
+func (o *Outlook) draw(z zone) (fixed, mining, idle int64) {
+	doc := o.view.Policy.Site(z.site)
+	for _, d := range o.view.Devices.All() { // a sum: order does not matter
+		if d.Site != z.site || z.hall != "" && d.Hall != z.hall || d.Use.Kind == workload.Offline {
+			continue
+		}
+		if d.Assigned.Kind != workload.Mining {
+			fixed += max(d.Work.Watts, market.DefiedWatts(o.view.Policy, d.Device, d.Site, d.Hall))
+			continue
+		}
+		mining += d.Work.Watts
+		if p := o.view.Policy.Profile(d.Model); p != nil {
+			idle += market.MeterWatts(p.Idle, doc.PUE(d.Hall, nil))
+		}
+	}
+	return fixed, mining, idle
+}
+
+// bansAhead lists the windows in which one of some activities is forbidden at a site.
+func bansAhead(set *config.Set, name workload.SiteName, from workload.Instant, activities ...config.Activity) []workload.Window {
+	site := set.Site(name)
+	if site == nil {
+		return nil
+	}
+	var out []workload.Window
+	for d := range set.OfKind(config.KindCalendar) {
+		c := d.Calendar
+		if !slices.ContainsFunc(activities, c.Forbidding) || !c.Applies(name, site) {
+			continue
+		}
+		zone := site.Location()
+		for at := from; at < from+BanHorizon && len(out) < 64; {
+			edge, more := c.NextEdge(at, zone)
+			if !more || edge > from+BanHorizon {
+				edge = from + BanHorizon
+			}
+			if c.ActiveAt(at, zone) {
+				out = append(out, workload.Window{From: at, Until: edge, Name: d.Name})
+			}
+			at = edge
+		}
+	}
+	return out
+}

@@ -1,0 +1,82 @@
+// Package part is what the parts of a server share: the log, the clocks and a way to run
+// loops. A part has New, and Run for work on every server or Lead for that of a leader's term.
+package part
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tracing"
+
+	"golang.org/x/sync/errgroup"
+)
+
+// Log is the replicated log as a part sees it. A part that needs more of the cluster names
+// those methods in an interface of its own.
+type Log interface {
+	// View is a consistent copy of the state; it must not be changed.
+	View() *state.View
+	// Changed returns a channel that the next change closes. Take it before the view.
+	Changed() <-chan struct{}
+	// Propose commits a command, through the leader where another server leads. A command
+	// that the state refused is an error of the refusal's kind.
+	Propose(ctx context.Context, c state.Command) (index uint64, r state.Result, err error)
+}
+
+// Env tells every part in which server it runs.
+type Env struct {
+	Self    string // name of the server
+	Cluster string
+	Version string // of the program
+	Dir     string // data directory
+	Demo    bool   // nobody goes back to an older program or misses a backup
+	Clock   *Clock
+	Logger  *slog.Logger
+	Traces  *tracing.Tracer // nil: nobody asked for them
+}
+
+// Loop is work that goes on until its context ends. A loop with nothing left to do returns nil.
+type Loop func(context.Context) error
+
+// Run runs loops side by side. The first error ends all of them.
+func Run(ctx context.Context, loops ...Loop) error {
+	all, ctx := errgroup.WithContext(ctx)
+	for _, loop := range loops {
+		all.Go(func() error { return loop(ctx) })
+	}
+	return all.Wait()
+}
+
+// Wait waits until something happens or some time has passed. It reports false where ctx
+// ended first.
+func Wait(ctx context.Context, happens <-chan struct{}, limit time.Duration) bool {
+	late := time.NewTimer(limit)
+	defer late.Stop()
+	select {
+	case <-ctx.Done():
+		return false
+	case <-happens:
+	case <-late.C:
+	}
+	return true
+}
+
+// Await waits until the state satisfies a condition.
+func Await(ctx context.Context, log Log, ok func(*state.View) bool) error {
+	for {
+		changed := log.Changed()
+		if ok(log.View()) {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-changed:
+		}
+	}
+}
+
+// Clip bounds a text that a node or a person sends into the log.
+func Clip(s string) string { return s[:min(len(s), 512)] }

@@ -1,0 +1,63 @@
+// Package policy is the part of a server that brings documents from etcd into force: the leader
+// copies each valid revision into the log, and hands over where it cannot read etcd.
+// Package config defines the documents.
+package policy
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/policy/orders"
+	"github.com/sluice-project/sluice/scheduler/replica"
+
+	"google.golang.org/grpc"
+)
+
+// Group is what the policy needs of the cluster. Only Run and Tell need more than the log.
+type Group interface {
+	part.Log
+	Leads() bool
+	Trouble() error
+	Servers() []replica.Server
+	Dial(addr string) (*grpc.ClientConn, error)
+	Transfer(ctx context.Context, to string) error
+}
+
+// Service brings what people write to the store into force.
+type Service struct {
+	part.Env
+	group  Group
+	source *Store
+	orders *orders.Intake
+
+	mu     sync.Mutex
+	status policyStatus
+}
+
+// New makes the part.
+func New(env part.Env, group Group, store *Store) *Service {
+	return &Service{Env: env, group: group, source: store, orders: orders.New(group, store.Source, env.Logger), status: policyStatus{text: "not read yet", heard: time.Now()}}
+}
+
+// Policy is where documents are stored.
+func (s *Service) Policy() config.Source { return s.source.Source }
+
+// Tell adds to a server's description.
+func (s *Service) Tell(ctx context.Context, r *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
+	d.Policy = r.GetPolicy() && s.readsStore(ctx)
+}
+
+// StoreMembers asks the members of etcd about themselves. An embedded etcd has none to show.
+func (s *Service) StoreMembers(ctx context.Context) (out []*sluicev1.StoreMember) {
+	if s.source.embedded != nil {
+		return nil
+	}
+	for _, m := range s.source.Members(ctx) {
+		out = append(out, &sluicev1.StoreMember{Endpoint: m.Endpoint, Version: m.Version, Leads: m.Leads, Trouble: m.Trouble, Bytes: m.Bytes})
+	}
+	return out
+}

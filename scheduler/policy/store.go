@@ -1,0 +1,61 @@
+package policy
+
+import (
+	"cmp"
+	"errors"
+	"path/filepath"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/config/etcd"
+	"github.com/sluice-project/sluice/scheduler/state"
+)
+
+// storeTimeout bounds a call to etcd. A command line asks three servers in turn
+// before it gives up, which shall not keep a person for more than five seconds;
+// a write that was late all the same may be made again.
+// An embedded etcd is the only one there is, on a disk that may be slow.
+const (
+	storeTimeout    = 1200 * time.Millisecond
+	embeddedTimeout = 8 * time.Second
+)
+
+// Store is the etcd that holds the documents.
+type Store struct {
+	*etcd.Source
+	embedded *etcd.Embedded // nil where others run it
+}
+
+// OpenStore dials etcd. Without endpoints it embeds one in a data directory; volatile spares
+// that one the fsyncs.
+func OpenStore(opts etcd.Options, dir string, volatile bool) (*Store, error) {
+	s := &Store{}
+	var err error
+	if len(opts.Endpoints) == 0 {
+		if s.embedded, err = etcd.Embed(filepath.Join(dir, "etcd"), etcd.EmbedOptions{Volatile: volatile}); err != nil {
+			return nil, err
+		}
+		opts.Endpoints = []string{s.embedded.Endpoint()}
+		opts.Timeout = cmp.Or(opts.Timeout, embeddedTimeout)
+	}
+	opts.Timeout = cmp.Or(opts.Timeout, storeTimeout)
+	if s.Source, err = etcd.Dial(opts); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+// Close hangs up, and stops an embedded etcd.
+func (s *Store) Close() (err error) {
+	if s.Source != nil {
+		err = s.Source.Close()
+	}
+	if s.embedded != nil {
+		err = errors.Join(err, s.embedded.Close())
+	}
+	return err
+}
+
+// Logged is what the log knows of the store. An older copy of the store shows by it.
+func Logged(cluster string, v *state.View) etcd.Logged {
+	return etcd.Logged{Policy: v.Stored(), Revision: v.Revision, Batch: v.PolicyBatch, Cluster: cluster, Index: v.Index, HoldsOrders: v.HoldsOrders()}
+}

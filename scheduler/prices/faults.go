@@ -1,0 +1,94 @@
+package prices
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// feedFaults are the feeds that this server cannot read, and those that the leader
+// told of.
+type feedFaults struct {
+	own   map[string]*sluicev1.FeedFault
+	told  []*sluicev1.FeedFault
+	until time.Time // told is new enough
+}
+
+// noteFeeds keeps why feeds cannot be read, and returns what the others said.
+func (s *Service) noteFeeds(readings []feed.Reading) []market.Observation {
+	var out []market.Observation
+	faults := make(map[string]*sluicev1.FeedFault)
+	s.mu.Lock()
+	before := s.feeds.own
+	s.mu.Unlock()
+	for _, r := range readings {
+		if r.Known() {
+			out = append(out, r.Observation)
+		}
+		if r.Err == nil {
+			continue
+		}
+		f := &sluicev1.FeedFault{Feed: r.Feed, Text: r.Err.Error(), Next: workload.NextOf(r.Err), SinceMs: time.Now().UnixMilli()}
+		if old := before[r.Feed]; old != nil {
+			f.SinceMs = old.GetSinceMs()
+		}
+		if before[r.Feed].GetText() != f.GetText() {
+			s.Logger.Warn("a feed cannot be read", "feed", r.Feed, "err", r.Err)
+		}
+		faults[r.Feed] = f
+	}
+	s.mu.Lock()
+	s.feeds.own = faults
+	s.mu.Unlock()
+	return out
+}
+
+// ownFaults are those of a leader, by feed: no other server reads feeds.
+func (s *Service) ownFaults() []*sluicev1.FeedFault {
+	if !s.group.Leads() {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var out []*sluicev1.FeedFault
+	now := time.Now().UnixMilli()
+	for _, f := range s.feeds.own { // sorted below
+		out = append(out, &sluicev1.FeedFault{Feed: f.GetFeed(), Text: f.GetText(), Next: f.GetNext(), SinceMs: f.GetSinceMs(), AgeMs: max(now-f.GetSinceMs(), 0)})
+	}
+	slices.SortFunc(out, func(a, b *sluicev1.FeedFault) int { return cmp.Compare(a.GetFeed(), b.GetFeed()) })
+	return out
+}
+
+// faultsWait bounds the question to the leader: an answer about everything else does
+// not wait for one that just died.
+const faultsWait = 300 * time.Millisecond
+
+// FeedFaults are the feeds that the leader cannot read now, by name.
+func (s *Service) FeedFaults(ctx context.Context) []*sluicev1.FeedFault {
+	if s.group.Leads() {
+		return s.ownFaults()
+	}
+	now := time.Now()
+	s.mu.Lock()
+	told, fresh := s.feeds.told, now.Before(s.feeds.until)
+	if !fresh {
+		s.feeds.until = now.Add(time.Second)
+	}
+	s.mu.Unlock()
+	if fresh {
+		return told
+	}
+	ctx, cancel := context.WithTimeout(ctx, faultsWait)
+	defer cancel()
+	d := s.group.AskLeader(ctx, &sluicev1.DescribeRequest{})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.feeds.told = d.GetFeedsFailing()
+	return s.feeds.told
+}

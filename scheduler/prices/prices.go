@@ -1,0 +1,122 @@
+// Package prices is the part of a server that brings prices into the log: the leader polls the
+// feeds, and prices hours afterwards that were booked without one.
+package prices
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/scheduler/leader"
+	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Group is what the prices need of the cluster.
+type Group interface {
+	part.Log
+	Leads() bool
+	AskLeader(context.Context, *sluicev1.DescribeRequest, ...grpc.CallOption) *sluicev1.DescribeResponse
+}
+
+// Gaps lists the hours since an instant that were booked without a price.
+type Gaps interface {
+	Unpriced(since workload.Instant) []ledger.SiteHour
+	Unearned(since workload.Instant) []ledger.CoinHour
+}
+
+// Service reads the feeds.
+type Service struct {
+	part.Env
+	group  Group
+	gaps   Gaps
+	poller *feed.Poller
+
+	mu    sync.Mutex
+	feeds feedFaults
+}
+
+// New makes the part. With replay, recorded feeds are shifted onto the market clock.
+func New(env part.Env, group Group, gaps Gaps, replay bool) *Service {
+	return &Service{Env: env, group: group, gaps: gaps, poller: &feed.Poller{Replay: replay}}
+}
+
+// Lead polls the feeds and proposes what changed, with the energy prices
+// that follow.
+func (s *Service) Lead(ctx context.Context) error {
+	// A quarter of a market hour, but at least ten times a second is of no use
+	// and less than once a second too slow.
+	every := min(max(15*time.Minute/time.Duration(s.Clock.Speed()), 100*time.Millisecond), time.Second)
+	tick := time.NewTicker(every)
+	defer tick.Stop()
+	s.noteFeeds(nil)   // those of an earlier term are over
+	var late time.Time // when hours without a price were looked at
+	for {
+		changed := s.group.Changed()
+		v := s.group.View()
+		now := s.Clock.At(v)
+		readings := s.noteFeeds(feed.Convert(v.Policy, v.Quotes, s.poller.Poll(ctx, v.Policy, now), now))
+		if cmd, some := leader.Quotes(v, readings, now); some {
+			if _, _, err := s.group.Propose(ctx, cmd); err != nil && ctx.Err() == nil {
+				s.Logger.Warn("quotes were not committed", "err", err)
+			}
+		}
+		if time.Since(late) >= lateEvery {
+			late = time.Now()
+			if err := s.priceLate(ctx, v, now); err != nil && ctx.Err() == nil {
+				s.Logger.Warn("late prices were not committed", "err", err)
+			}
+		}
+		// A new policy wakes the feeds early; other changes do not concern them.
+		for waiting := true; waiting; {
+			select {
+			case <-ctx.Done():
+				return ctx.Err()
+			case <-tick.C:
+				waiting = false
+			case <-changed:
+				changed = s.group.Changed()
+				waiting = s.group.View().Revision == v.Revision
+			}
+		}
+	}
+}
+
+// Tell adds to a server's description.
+func (s *Service) Tell(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
+	d.FeedsFailing = s.ownFaults()
+}
+
+// Market is the market clock and its speed.
+func (s *Service) Market() (workload.Instant, int64) {
+	return s.Clock.At(s.group.View()), s.Clock.Speed()
+}
+
+// ReadAhead is what the feeds of a policy say at an instant, as far as constants and files tell.
+func (s *Service) ReadAhead(set *config.Set, at workload.Instant) []feed.Reading {
+	return feed.Convert(set, s.group.View().Quotes, s.poller.Ahead(set, at), at)
+}
+
+// ReadFeed reads a feed now.
+func (s *Service) ReadFeed(ctx context.Context, name string) (*sluicev1.FeedSeries, error) {
+	if !s.group.Leads() {
+		return nil, workload.Errorf(workload.NotLeader, "server %s does not lead, and reads no feeds", s.Self)
+	}
+	v := s.group.View()
+	series, source, err := s.poller.Series(ctx, v.Policy, name, s.Clock.At(v))
+	if err != nil {
+		return nil, err
+	}
+	out := &sluicev1.FeedSeries{Source: source, Column: series.Column, Zone: series.Zone, Unit: series.Unit, Currency: series.Currency, Notes: series.Notes}
+	for _, p := range series.Points {
+		out.Points = append(out.Points, &sluicev1.FeedPoint{AtMs: int64(p.At), Value: strings.TrimSpace(p.Value)})
+	}
+	return out, nil
+}

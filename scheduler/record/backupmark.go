@@ -1,0 +1,56 @@
+package record
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// backupFile tells of the newest backup that was taken from this server: its date is when,
+// its text up to which entry of the log. The newest of all servers is the cluster's.
+const backupFile = "last-backup"
+
+type backupMark struct {
+	at    time.Time // zero: none was taken
+	index uint64    // 0: an older program took it
+}
+
+// NoteBackup remembers that a backup was taken now, up to an entry.
+func (s *Service) NoteBackup(index uint64) {
+	s.mu.Lock()
+	s.backupMark = backupMark{time.Now(), index}
+	s.mu.Unlock()
+	if err := os.WriteFile(filepath.Join(s.Dir, backupFile), fmt.Appendln(nil, index), 0o600); err != nil {
+		s.Logger.Warn("the date of the backup was not noted", "err", err)
+	}
+}
+
+func (s *Service) lastBackup() backupMark {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.backupMark
+}
+
+// Backed tells when the newest backup was taken from this server, and whether the next fails.
+func (s *Service) Backed() (at time.Time, fails bool) {
+	return s.lastBackup().at, s.backups().GetTrouble() != ""
+}
+
+func readBackupMark(dir string) (m backupMark, err error) {
+	file := filepath.Join(dir, backupFile)
+	info, err := os.Stat(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return m, nil
+	} else if err != nil {
+		return m, err
+	}
+	text, err := os.ReadFile(file)
+	if err == nil && len(text) > 0 {
+		_, err = fmt.Sscan(string(text), &m.index)
+	}
+	m.at = info.ModTime()
+	return m, err
+}

@@ -1,0 +1,230 @@
+package record
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/backup"
+	"github.com/sluice-project/sluice/scheduler/backup/place"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// BackupPlan says where the leader puts backups by itself, how often, and how many stay.
+type BackupPlan struct {
+	To    place.Place // nil: nowhere
+	Every time.Duration
+	Keep  int
+}
+
+const (
+	backupLook  = time.Hour        // what others put or took away is seen by then
+	backupRetry = 10 * time.Minute // after one that failed
+	backupStamp = "20060102T150405Z"
+)
+
+// BackupPiece is how much of a backup is written or sent at once.
+const BackupPiece = 64 << 10
+
+// Lead takes backups by schedule. The files at the place say when the next is due, so that a
+// change of leader changes nothing.
+func (s *Service) Lead(ctx context.Context) error {
+	if s.conf.Backup.To == nil {
+		return nil
+	}
+	for {
+		wait, err := s.backUpWhenDue(ctx)
+		if err != nil && ctx.Err() == nil {
+			wait = min(backupRetry, s.conf.Backup.Every)
+			s.Logger.Error("no backup could be taken; trying again", "to", s.conf.Backup.To.String(), "err", err, "next", workload.NextOf(err))
+		}
+		if ctx.Err() == nil {
+			s.backupTrouble(err)
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(wait):
+		}
+	}
+}
+
+// backupTrouble notes how the last one went, for people, metrics and the list of incidents.
+func (s *Service) backupTrouble(err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err == nil {
+		s.backupFault = backupFault{}
+		return
+	}
+	if s.backupFault.since == 0 {
+		s.backupFault.since = part.Wall()
+	}
+	s.backupFault.err = err
+}
+
+type backupFault struct {
+	err   error
+	since workload.Instant // real clock
+}
+
+// backUpWhenDue returns how long there is nothing to do.
+func (s *Service) backUpWhenDue(ctx context.Context) (time.Duration, error) {
+	plan, prefix := s.conf.Backup, "sluice-"+s.Cluster+"-"
+	there, err := plan.To.List(ctx, prefix)
+	if err != nil {
+		return 0, err
+	}
+	there = ofSchedule(there, prefix)
+	for _, name := range slices.Backward(there) {
+		last, _ := stampOf(name, prefix) // ofSchedule has read it
+		if since := time.Since(last); since < 0 {
+			continue // by a clock that was wrong
+		} else if since < plan.Every {
+			return min(plan.Every-since, backupLook), nil
+		}
+		break
+	}
+	name := prefix + time.Now().UTC().Format(backupStamp) + ".backup"
+	began := time.Now()
+	index, size, err := s.backUp(ctx, name)
+	if err != nil {
+		return 0, err
+	}
+	s.NoteBackup(index)
+	s.Logger.Info("a backup was taken and read back", "to", plan.To.String(), "name", name, "index", index, "bytes", size, "took", time.Since(began))
+	// Only now, as a backup that failed must not cost an older one.
+	for _, old := range there[:max(0, len(there)+1-plan.Keep)] {
+		if err := plan.To.Remove(ctx, old); err != nil {
+			return 0, fmt.Errorf("removing the old backup %s: %w", old, err)
+		}
+	}
+	return min(plan.Every, backupLook), nil
+}
+
+// ofSchedule are the names that a schedule gave: others are people's, and stay.
+func ofSchedule(names []string, prefix string) (out []string) {
+	for _, n := range names {
+		if _, ok := stampOf(n, prefix); ok {
+			out = append(out, n)
+		}
+	}
+	return out
+}
+
+func stampOf(name, prefix string) (time.Time, bool) {
+	at, err := time.Parse(backupStamp, strings.TrimSuffix(strings.TrimPrefix(name, prefix), ".backup"))
+	return at, err == nil && strings.HasSuffix(name, ".backup")
+}
+
+// backUp puts a backup to its place, gets it back from there and restores it in memory.
+func (s *Service) backUp(ctx context.Context, name string) (index uint64, size int64, err error) {
+	temp := filepath.Join(s.Dir, "backup.tmp")
+	defer func() {
+		if gone := os.Remove(temp); gone != nil && !errors.Is(gone, os.ErrNotExist) {
+			err = errors.Join(err, gone)
+		}
+	}()
+	if err := s.group.Barrier(ctx); err != nil {
+		return 0, 0, err
+	}
+	if err := fill(temp, func(w io.Writer) error {
+		index, err = s.WriteBackup(w, true, false)
+		return err
+	}); err != nil {
+		return 0, 0, err
+	}
+	to := s.conf.Backup.To
+	if err := to.Put(ctx, name, temp); err != nil {
+		return 0, 0, err
+	}
+	if err := fill(temp, func(w io.Writer) error { return to.Get(ctx, name, w) }); err != nil {
+		return 0, 0, fmt.Errorf("reading the backup %s back: %w", name, err)
+	}
+	f, err := backup.Open(temp)
+	if err == nil {
+		err = f.Check()
+	}
+	if err != nil { // nobody shall rely on it
+		return 0, 0, errors.Join(fmt.Errorf("the backup %s cannot be restored: %w", name, err), to.Remove(ctx, name))
+	}
+	return index, f.Size, nil
+}
+
+// fill writes a file anew.
+func fill(file string, write func(io.Writer) error) error {
+	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	w := bufio.NewWriterSize(f, BackupPiece)
+	if err = write(w); err == nil {
+		err = w.Flush()
+	}
+	return errors.Join(err, f.Close())
+}
+
+// WriteBackup writes the state as it stands, and the history up to it where that is asked
+// for and all of it is here. It returns up to which entry it goes.
+func (s *Service) WriteBackup(w io.Writer, whole, stale bool) (uint64, error) {
+	body, index, err := s.machine.capture()
+	if err != nil {
+		return 0, err
+	}
+	h := backup.Header{Cluster: s.Cluster, Server: s.Self, Version: s.Version, Wall: part.Wall(), Stale: stale, Index: index, Term: s.group.Stats().Term}
+	var lines iter.Seq2[[]byte, error]
+	if whole && s.historyComplete() {
+		lines = s.machine.history.LinesTo(body.head.Index)
+	}
+	return index, backup.WriteWith(w, h, body, lines)
+}
+
+// backups is what this server tells of its backups, nil where nobody misses any.
+func (s *Service) backups() *sluicev1.Backups {
+	if s.Demo {
+		return nil
+	}
+	last := s.lastBackup()
+	m := &sluicev1.Backups{Index: last.index}
+	if !last.at.IsZero() {
+		m.NewestMs = last.at.UnixMilli()
+	}
+	if s.conf.Backup.To != nil {
+		m.To, m.EveryMs = s.conf.Backup.To.String(), s.conf.Backup.Every.Milliseconds()
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if f := s.backupFault; f.err != nil {
+		m.Trouble, m.TroubleSinceMs = f.err.Error(), int64(f.since)
+		if next := workload.NextOf(f.err); next != "" {
+			m.Trouble += "; next: " + next
+		}
+	}
+	return m
+}
+
+// BackupCovers refuses where something would be lost on the way back that people had set up.
+func (s *Service) BackupCovers(ctx context.Context, newest *sluicev1.Backups) error {
+	const save, without = "sluice cluster snapshot save FILE, then sluice cluster raise", "; --without-backup does without"
+	if newest.GetNewestMs() == 0 {
+		return workload.Errorf(workload.Conflict, "there is no backup, and the program before can only come back by one").Hint(save + without)
+	}
+	last, what, err := s.lastSetUp(ctx)
+	if err != nil {
+		return err
+	}
+	if last > newest.GetIndex() {
+		return workload.Errorf(workload.Conflict, "the newest backup is older than the last change: %s", what).Hint(save + without)
+	}
+	return nil
+}

@@ -1,0 +1,306 @@
+package record
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/audit"
+	"github.com/sluice-project/sluice/scheduler/backup"
+	"github.com/sluice-project/sluice/scheduler/books"
+	"github.com/sluice-project/sluice/scheduler/books/trail"
+	"github.com/sluice-project/sluice/scheduler/history"
+	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Machine joins the replicated state and the history: every applied entry goes
+// to both. It gives readers views and wakes those who wait for a change.
+type Machine struct {
+	history *history.Log
+	books   *books.Books // nil in tests of other things
+	trail   *trail.Trail // likewise
+	fatal   func(error)
+
+	restored chan struct{} // has room for one: a snapshot came from another server
+
+	mu      sync.Mutex
+	state   *state.State
+	view    *state.View // of the state as it is, or nil
+	changed chan struct{}
+	stopped error // why nothing is applied any more
+	sums    *sums
+
+	book      *ledger.Book // copy for readers
+	bookIndex uint64
+	bookMade  time.Time
+}
+
+var (
+	_ replica.Machine       = (*Machine)(nil)
+	_ replica.BatchObserver = (*Machine)(nil)
+)
+
+func newMachine(self string, h *history.Log, fatal func(error)) *Machine {
+	return &Machine{history: h, fatal: fatal, restored: make(chan struct{}, 1), state: state.New(), changed: make(chan struct{}), sums: newSums(self)}
+}
+
+// Open opens the history, the books and the trail in a data directory. The state is empty until
+// Raft restores and applies. fatal is called when the machine cannot go on.
+func Open(self, dir string, fatal func(error)) (*Machine, error) {
+	h, err := history.Open(filepath.Join(dir, "history"))
+	if err != nil {
+		return nil, err
+	}
+	m := newMachine(self, h, fatal)
+	if m.books, err = books.Open(filepath.Join(dir, "books")); err == nil {
+		m.trail, err = trail.Open(filepath.Join(dir, "books"))
+	}
+	if err != nil {
+		return nil, errors.Join(err, m.Close())
+	}
+	m.enterBooks(ledger.Told{})
+	return m, nil
+}
+
+// Close closes what Open opened.
+func (m *Machine) Close() error {
+	var errs []error
+	if m.trail != nil {
+		errs = append(errs, m.trail.Close())
+	}
+	if m.books != nil {
+		errs = append(errs, m.books.Close())
+	}
+	return errors.Join(append(errs, m.history.Close())...)
+}
+
+// Recorded is the newest entry that the history holds.
+func (m *Machine) Recorded() uint64 { return m.history.Head().Index }
+
+// Restored says that a snapshot came from another server: the history may have a gap now.
+func (m *Machine) Restored(uint64) {
+	select {
+	case m.restored <- struct{}{}:
+	default:
+	}
+}
+
+// Apply takes one entry. An entry that this version cannot read stops the
+// server: skipping it would make its state differ from the others'.
+func (m *Machine) Apply(index, term uint64, command []byte) []byte {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.stopped != nil {
+		return encodeResult(state.Result{Kind: workload.Internal, Error: m.stopped.Error()})
+	}
+	c, err := state.Decode(command)
+	if err == nil {
+		err = m.history.Append(history.Entry{Index: index, Term: term, At: int64(c.Wall), Command: command})
+	}
+	if err != nil {
+		m.stopped = err
+		go m.fatal(fmt.Errorf("applying entry %d: %w", index, err))
+		return encodeResult(state.Result{Kind: workload.Internal, Error: err.Error()})
+	}
+	tell := audit.Watch(m.state, c)
+	r := m.state.Apply(index, c)
+	if m.trail != nil {
+		m.trail.Applied(index, tell(r))
+	}
+	if m.books != nil {
+		m.books.Applied(index, m.state.TakeSheet())
+	}
+	if c.Summed != nil {
+		m.halt(m.sums.agree(*c.Summed))
+	}
+	if m.stopped == nil && due(m.state) {
+		m.sum()
+	}
+	return encodeResult(r)
+}
+
+// halt stops applying for good where there is an error.
+func (m *Machine) halt(err error) {
+	if err != nil && m.stopped == nil {
+		m.stopped = err
+		go m.fatal(fmt.Errorf("after entry %d: %w", m.state.Index, err))
+	}
+}
+
+func encodeResult(r state.Result) []byte {
+	data, err := json.Marshal(r)
+	if err != nil { // a Result holds nothing that cannot be encoded
+		panic(err)
+	}
+	return data
+}
+
+// BatchApplied wakes the readers once for many commands.
+func (m *Machine) BatchApplied(uint64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.view = nil
+	close(m.changed)
+	m.changed = make(chan struct{})
+}
+
+// View returns a consistent copy of the state; it must not be changed.
+func (m *Machine) View() *state.View {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.view == nil {
+		m.view = m.state.View()
+	}
+	return m.view
+}
+
+// Touched returns the nodes whose orders have changed since it was last called.
+func (m *Machine) Touched() []workload.NodeID {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.state.TakeTouched()
+}
+
+// Changed returns a channel that is closed at the next change. Take it before
+// the view whose successor is waited for.
+func (m *Machine) Changed() <-chan struct{} {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.changed
+}
+
+// bookAt returns a copy of the accounts, carried on to an instant. It is shared
+// between readers for a moment, so it must not be changed.
+func (m *Machine) bookAt(now workload.Instant) *ledger.Book {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.state.Book == nil {
+		return ledger.New(now)
+	}
+	if m.book == nil || m.bookIndex != m.state.Index || time.Since(m.bookMade) > bookFresh {
+		m.book, m.bookIndex, m.bookMade = m.state.Book.Clone(), m.state.Index, time.Now()
+		m.book.Advance(now)
+	}
+	return m.book
+}
+
+// bookFresh is how long a copy of the accounts may be shown while nothing
+// happens.
+const bookFresh = 500 * time.Millisecond
+
+// clone copies the whole state for a comparison.
+func (m *Machine) clone() *state.State {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.state.Clone()
+}
+
+type snapshotWriter struct {
+	history *history.Log
+	books   *books.Books
+	whole   bool // a person keeps it, and nothing may be missing
+	trail   *trail.Trail
+	head    history.Head
+	state   *state.State
+}
+
+// Snapshot copies the state and remembers where the history stands.
+func (m *Machine) Snapshot() (io.WriterTo, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return &snapshotWriter{history: m.history, books: m.books, trail: m.trail, head: m.history.Head(), state: m.state.Clone()}, nil
+}
+
+// capture is Snapshot for a backup, with the index of what it holds.
+func (m *Machine) capture() (*snapshotWriter, uint64, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.stopped != nil {
+		return nil, 0, m.stopped
+	}
+	s := m.state.Clone()
+	return &snapshotWriter{history: m.history, books: m.books, whole: true, head: m.history.Head(), state: s}, s.Index, nil
+}
+
+// WriteTo syncs the history first: the Raft log behind the snapshot is cut
+// afterwards, and the history could not be made again.
+func (s *snapshotWriter) WriteTo(w io.Writer) (int64, error) {
+	if err := s.history.Sync(); err != nil {
+		return 0, err
+	}
+	var told ledger.Told
+	if s.books != nil {
+		var err error
+		if told, err = s.books.Told(context.Background()); err != nil && s.whole { // else it is made anew from the history
+			return 0, err
+		}
+	}
+	if s.trail != nil {
+		_ = s.trail.Sync() // likewise
+	}
+	return backup.Body{History: s.head, State: s.state, Told: told}.WriteTo(w)
+}
+
+// Restore replaces the state. The history up to the snapshot may have to be
+// fetched from another server; Adopt notes what is missing.
+func (m *Machine) Restore(r io.Reader) error {
+	b, err := backup.ReadBody(r)
+	if err != nil {
+		return err
+	}
+	if err := m.history.Adopt(b.History); err != nil {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.state, m.view = b.State, nil
+	m.enterBooks(b.Told)
+	close(m.changed)
+	m.changed = make(chan struct{})
+	return nil
+}
+
+// enterBooks has the books and the trail follow the state from where it stands. mu is held, or nobody
+// else has the machine yet.
+func (m *Machine) enterBooks(told ledger.Told) {
+	if m.books != nil {
+		m.state.KeepSheet()
+		m.books.From(m.state.Index, func() *ledger.Sheet {
+			sheet := m.state.SheetOfHours()
+			told.Enter(sheet)
+			return sheet
+		})
+	}
+	if m.trail != nil {
+		m.trail.From(m.state.Index)
+	}
+}
+
+// Unearned lists the hours since an instant in which a coin was mined whose price is
+// not known yet.
+func (m *Machine) Unearned(since workload.Instant) []ledger.CoinHour {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.state.Book == nil {
+		return nil
+	}
+	return m.state.Book.Unearned(since)
+}
+
+// Unpriced lists the hours since an instant whose energy has no price yet.
+func (m *Machine) Unpriced(since workload.Instant) []ledger.SiteHour {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.state.Book == nil {
+		return nil
+	}
+	return m.state.Book.Unpriced(since)
+}

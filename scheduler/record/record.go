@@ -1,0 +1,83 @@
+// Package record is the part of a server that keeps what happened: the state as the log made it,
+// the history, the books, the trail of changes, and backups of all of them.
+package record
+
+import (
+	"context"
+	"sync"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/books"
+	"github.com/sluice-project/sluice/scheduler/books/postgres"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/replica"
+
+	"google.golang.org/grpc"
+)
+
+// Group is what the record needs of the cluster.
+type Group interface {
+	part.Log
+	Barrier(ctx context.Context) error
+	Stats() replica.Stats
+	Others() []string
+	Dial(addr string) (*grpc.ClientConn, error)
+}
+
+// Signer signs the head of the history, and knows whose signatures count.
+type Signer interface {
+	PlanKey() *identity.PlanKey
+	Trust() identity.Trust
+}
+
+// Config says where copies of the record go.
+type Config struct {
+	Backup   BackupPlan       // zero: the leader takes no backups by itself
+	Postgres *postgres.Copier // nil: no database gets a copy of the books
+}
+
+// Service keeps the record of a machine whole, written and backed up.
+type Service struct {
+	part.Env
+	conf    Config
+	group   Group
+	machine *Machine
+	signer  Signer
+	copier  copier
+
+	mu          sync.Mutex
+	backupMark  backupMark
+	backupFault backupFault
+}
+
+// New makes the part.
+func New(env part.Env, conf Config, group Group, machine *Machine, signer Signer) *Service {
+	s := &Service{Env: env, conf: conf, group: group, machine: machine, signer: signer}
+	if conf.Postgres != nil {
+		s.copier = copier{to: conf.Postgres, waiting: map[int]bool{}, state: "not begun yet"}
+	}
+	var err error
+	if s.backupMark, err = readBackupMark(env.Dir); err != nil {
+		s.Logger.Warn("the date of the last backup cannot be read", "err", err)
+	}
+	return s
+}
+
+// Run completes the history, writes the books and compares the state with other servers'.
+func (s *Service) Run(ctx context.Context) error {
+	return part.Run(ctx, s.keepHistory, s.keepBooks, s.copyBooks, s.compareStates)
+}
+
+// Tell adds to a server's description.
+func (s *Service) Tell(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
+	d.HistoryComplete, d.BooksCopy, d.Backups = s.historyComplete(), s.copier.says(), s.backups()
+}
+
+// Book shows the accounts as they stand now. The log's own book ends at its last entry; the
+// prices in force value what has run since.
+func (s *Service) Book(f func(*ledger.Book)) { f(s.machine.bookAt(s.Clock.At(s.group.View()))) }
+
+// Books are the accounts of past hours, by every key.
+func (s *Service) Books() *books.Books { return s.machine.books }

@@ -1,0 +1,50 @@
+package record
+
+import (
+	"context"
+	"math"
+
+	"github.com/sluice-project/sluice/scheduler/audit"
+	"github.com/sluice-project/sluice/scheduler/state"
+)
+
+// replay plays the history into a state from its first entry up to one, and calls each
+// after every entry, with what people changed by it. Where the cluster was restored from a
+// backup that had the history, the state is revived again as it was then.
+func (s *Service) replay(ctx context.Context, again *state.State, upTo uint64, each func(index uint64, changes []audit.Entry) error) error {
+	revived := s.machine.View().Revived
+	revive := func(before uint64) error {
+		for len(revived) > 0 && revived[0].Index < before && revived[0].Index <= upTo {
+			r := revived[0]
+			revived = revived[1:]
+			again.Revive(r.At, r.Beyond)
+			if err := each(r.Index, nil); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	for e, err := range s.machine.history.Read(0) {
+		if err != nil {
+			return err
+		}
+		if e.Index > upTo {
+			break
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		cmd, err := state.Decode(e.Command)
+		if err != nil {
+			return err
+		}
+		if err := revive(e.Index); err != nil {
+			return err
+		}
+		tell := audit.Watch(again, cmd)
+		if err := each(e.Index, tell(again.Apply(e.Index, cmd))); err != nil {
+			return err
+		}
+	}
+	return revive(math.MaxUint64)
+}

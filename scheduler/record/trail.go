@@ -1,0 +1,137 @@
+package record
+
+import (
+	"context"
+	"encoding/base64"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/api"
+	"github.com/sluice-project/sluice/scheduler/audit"
+	"github.com/sluice-project/sluice/scheduler/books/trail"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// keepTrail writes what people changed, and fills in from the history what the trail did
+// not follow: all of it on the first start of a server that has one.
+func (s *Service) keepTrail(ctx context.Context) error {
+	kept := s.machine.trail
+	if upTo := kept.Missing(); upTo > 0 && s.historyComplete() {
+		if err := s.fillTrail(ctx, upTo); err != nil {
+			return err
+		}
+	}
+	if !kept.Pending() {
+		return nil
+	}
+	return kept.Sync()
+}
+
+// fillTrail plays the history up to an entry, and enters what people changed by it.
+func (s *Service) fillTrail(ctx context.Context, upTo uint64) error {
+	kept, turns := s.machine.trail, turns{time.Now()}
+	s.Logger.Info("reading the history into the trail of changes", "up to entry", upTo)
+	var found []audit.Entry
+	err := s.replay(ctx, state.New(), upTo, func(_ uint64, changes []audit.Entry) error {
+		if found = append(found, changes...); len(found) >= fillRows {
+			if err := kept.Fill(found); err != nil {
+				return err
+			}
+			found = nil
+		}
+		turns.rest(ctx)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if err := kept.Fill(found); err != nil {
+		return err
+	}
+	return kept.Filled(upTo)
+}
+
+// compareTrail says whether the trail tells what the history does; "" where it does, or is
+// not complete yet.
+func (s *Service) compareTrail(ctx context.Context, changes *trail.Digest, upTo uint64) (string, error) {
+	if s.machine.trail.Missing() > 0 {
+		return "", nil
+	}
+	digest, err := s.machine.trail.Digest(ctx, upTo)
+	if err != nil || digest == changes.String() {
+		return "", err
+	}
+	return "the list of changes on this server is not what the history tells: stop the server, remove books/trail.db and start it, which makes the list anew", nil
+}
+
+// Changes are what people changed, as the history tells it.
+func (s *Service) Changes() *trail.Trail { return s.machine.trail }
+
+// SignHead signs the newest entry of the history.
+func (s *Service) SignHead() *sluicev1.AuditHead {
+	head := s.machine.history.Head()
+	m := &sluicev1.AuditHead{Cluster: s.Cluster, LogIndex: head.Index, Hash: head.Hash.String(), AtMs: int64(part.Wall()), Server: s.Self}
+	s.signHead(m)
+	return m
+}
+
+func (s *Service) signHead(m *sluicev1.AuditHead) {
+	m.Signature = base64.StdEncoding.EncodeToString(s.signer.PlanKey().SignHead(api.HeadText(m)))
+}
+
+// CheckHead looks for an entry that was signed before.
+func (s *Service) CheckHead(m *sluicev1.AuditHead) (string, error) {
+	if m.GetCluster() != s.Cluster {
+		return "", workload.Errorf(workload.Invalid, "head: is of cluster %.80q, not of %s", m.GetCluster(), s.Cluster)
+	}
+	signature, err := base64.StdEncoding.DecodeString(m.GetSignature())
+	if err != nil {
+		return "", workload.Errorf(workload.Invalid, "head: its signature is not base64")
+	}
+	if err := s.signer.Trust().Also(s.group.View().Authority.Past...).VerifyHead(api.HeadText(m), signature, time.UnixMilli(m.GetAtMs())); err != nil {
+		return "", workload.Errorf(workload.Invalid, "head: no server of this cluster signed it: %w", err)
+	}
+	for e, err := range s.machine.history.Read(m.GetLogIndex() - 1) {
+		switch {
+		case err != nil:
+			return "", err
+		case e.Index == m.GetLogIndex() && e.Hash.String() == m.GetHash():
+			return "", nil
+		}
+		return "entry " + workload.JobID(m.GetLogIndex()).String() + " is not the one that was signed: the history was written anew since", nil
+	}
+	return "the history ends before entry " + workload.JobID(m.GetLogIndex()).String() + ", which was signed: its tail is missing", nil
+}
+
+// passing are the kinds of things that come and go while a cluster works: a backup that
+// lacked the newest of them would be no worse for it.
+var passing = []string{"job", "device", "node", "incident", "person", "cluster", "commands"}
+
+// lastSetUp is the newest entry by which people changed something to last: policy, tokens,
+// secrets, servers, books; 0 where there is none.
+func (s *Service) lastSetUp(ctx context.Context) (index uint64, what string, err error) {
+	unread := s.machine.trail.Missing() // nobody can say what was changed before
+	q := trail.Question{Most: 500}
+	for {
+		page, err := s.machine.trail.Ask(ctx, q)
+		if err != nil {
+			return 0, "", err
+		}
+		for _, e := range page {
+			if e.Index <= unread {
+				break
+			}
+			if !slices.Contains(passing, e.Kind) && e.What != "made leader" {
+				return e.Index, strings.Join([]string{e.Actor, e.What, e.Kind, e.Name}, " "), nil
+			}
+		}
+		if len(page) < q.Most || page[len(page)-1].Index <= unread {
+			return unread, "this server knows of none since then, and not yet of those before", nil
+		}
+		q.Before, q.Part = page[len(page)-1].Index, page[len(page)-1].Part
+	}
+}

@@ -1,0 +1,81 @@
+package record
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"strconv"
+
+	"github.com/sluice-project/sluice/scheduler/api"
+	"github.com/sluice-project/sluice/scheduler/audit"
+	"github.com/sluice-project/sluice/scheduler/books/trail"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// VerifyHistory replays the history into a fresh state and compares it, byte by
+// byte, with the one in force at the same entry.
+func (s *Service) VerifyHistory(ctx context.Context) (api.Verification, error) {
+	live := s.machine.clone()
+	if _, complete := s.machine.history.Contiguous(); !complete {
+		return api.Verification{}, workload.Errorf(workload.Unavailable, "the history before this server's snapshot is still being fetched")
+	}
+	chain, err := s.machine.history.Verify()
+	if err != nil {
+		return api.Verification{}, err
+	}
+	if p := chain.Problem; p != nil {
+		return api.Verification{Entries: uint64(chain.Entries), ToIndex: chain.Head.Index, Head: chain.Head.Hash.String(),
+			Text: "history/" + p.File + ":" + strconv.FormatInt(p.Line, 10) + ": " + p.Text + "; the entries before it are good"}, nil
+	}
+	again := state.New()
+	proof, err := proofOf(live.Closed)
+	if err != nil {
+		return api.Verification{}, err
+	}
+	defer proof.close()
+	proof.follow(again)
+	v := api.Verification{ToIndex: live.Index, Head: s.machine.history.Head().Hash.String()}
+	changes := trail.NewDigest()
+	if err := s.replay(ctx, again, live.Index, func(index uint64, told []audit.Entry) error {
+		v.Entries++
+		for _, e := range told {
+			if err := changes.Add(e); err != nil {
+				return err
+			}
+		}
+		return proof.add(index, again)
+	}); err != nil {
+		return v, err
+	}
+	if live.Book != nil {
+		t := live.Book.Totals()
+		v.DeviceMillis, v.Net = t.DeviceMillis, t.Net()
+		v.UnpricedWh, v.UnpricedMining = workload.MulDiv(t.UnpricedWattMillis, 1, workload.HourMillis, workload.Up), t.UnpricedMining
+		if err := live.Book.Check(); err != nil {
+			v.Text = err.Error()
+			return v, nil
+		}
+	}
+	v.Changes = changes.Count
+	if text, err := s.compareTrail(ctx, changes, live.Index); err != nil || text != "" {
+		v.Text = text
+		return v, err
+	}
+	if text, err := proof.compare(ctx); err != nil || text != "" {
+		v.Text = text
+		return v, err
+	}
+	a, err1 := json.Marshal(live)
+	b, err2 := json.Marshal(again)
+	if err1 != nil || err2 != nil {
+		return v, workload.Errorf(workload.Internal, "the state cannot be encoded")
+	}
+	v.OK = bytes.Equal(a, b)
+	if v.OK {
+		v.Text = "state and accounts, recomputed from the history, are equal to the last unit"
+	} else {
+		v.Text = "state and accounts differ from what the history gives"
+	}
+	return v, nil
+}

@@ -1,0 +1,77 @@
+package scheduler
+
+import (
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/reflection"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/api"
+	"github.com/sluice-project/sluice/scheduler/api/web"
+	"github.com/sluice-project/sluice/scheduler/authority"
+	"github.com/sluice-project/sluice/scheduler/cluster"
+	"github.com/sluice-project/sluice/scheduler/ports"
+	"github.com/sluice-project/sluice/scheduler/record"
+	"github.com/sluice-project/sluice/scheduler/sessions"
+
+	"google.golang.org/grpc"
+)
+
+// core gives the API each part that it reads.
+func (s *Server) core() api.Core {
+	return api.Core{Log: s.cluster, Members: s.cluster, Records: s.record, Policies: s.policy, Prices: s.prices, Rounds: s.rounds, Sessions: s.sessions, Keys: s.authority}
+}
+
+// host is what this server tells of itself and its machine, as series and for its health.
+func (s *Server) host() api.Host {
+	h := s.cluster.Host()
+	h.Backup, h.BackupFails = s.record.Backed()
+	h.Certificates = map[string]time.Time{"server": s.keys.Credential().Leaf().NotAfter, "authority": s.keys.Trust().CA().NotAfter}
+	return h
+}
+
+// Several parts answer these two services. The compiler names a method that none of them has.
+type (
+	agentService struct {
+		sluicev1.UnsafeAgentServiceServer
+		sessions.Agents
+		authority.Enroller
+	}
+	peerService struct {
+		sluicev1.UnsafePeerServer
+		cluster.Peer
+		record.History
+		authority.Holder
+	}
+)
+
+// listen puts the services behind their ports.
+func (s *Server) listen() error {
+	conf, guard, traced := s.conf, s.authority.Guard(), s.env.Traces.ServerOptions()
+
+	services := grpc.NewServer(slices.Concat(api.ServerOptions(guard), traced, []grpc.ServerOption{grpc.Creds(ports.Admission(s.keys.Credential(), &guard.Held))})...)
+	sluicev1.RegisterOperatorServer(services, s.operator)
+	sluicev1.RegisterClusterServer(services, s.admin)
+	sluicev1.RegisterAgentServiceServer(services, agentService{Agents: s.sessions.Agents(), Enroller: s.authority.Enroller()})
+	sluicev1.RegisterPeerServer(services, peerService{Peer: s.cluster.Peer(), History: s.record.History(), Holder: s.authority.Holder()})
+	reflection.Register(services)
+
+	path, err := api.CleanPath(conf.Path)
+	if err != nil {
+		return err
+	}
+	handler, err := api.NewHandler(api.Options{Operator: s.operator, Cluster: s.admin, Guard: guard, Core: s.core(), Dist: web.Dist(), Metrics: s.metrics, Log: conf.Log, Path: path, Server: traced})
+	if err != nil {
+		return err
+	}
+	s.undo = append(s.undo, handler.Close)
+
+	s.ports, err = ports.New(ports.Config{GRPC: conf.GRPC, HTTP: conf.HTTP, HTTPCert: conf.HTTPCert, HTTPKey: conf.HTTPKey, Metrics: conf.Metrics, Advertise: conf.Advertise,
+		Credential: s.keys.Credential(), Services: services, Handler: handler, Logger: conf.Log})
+	if err != nil {
+		return err
+	}
+	s.undo = append(s.undo, s.ports.Close)
+	return nil
+}

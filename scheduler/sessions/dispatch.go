@@ -1,0 +1,72 @@
+package sessions
+
+import (
+	"context"
+	"encoding/json"
+	"sync"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/leader"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// dispatch sends each connected node its plan whenever what it shall do has
+// changed, and anew well before the last one expires.
+func (s *Service) dispatch(ctx context.Context) error {
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	clock := true // it has moved on
+	for {
+		changed := s.group.Changed()
+		touched := s.conf.Touched()
+		v := s.group.View()
+		now := s.Clock.Read(v)
+		for _, ses := range s.hub.concerned(v, touched, clock) {
+			s.sendPlan(ses, v, now, false)
+		}
+		clock = false
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-changed:
+		case <-tick.C:
+			clock = true
+		}
+	}
+}
+
+// sendPlan sends a node its plan where it is due, and the first one of a session in
+// any case.
+func (s *Service) sendPlan(ses *session, v *state.View, now leader.Now, first bool) {
+	ses.mu.Lock()
+	due := first || ses.rules.Due(v, ses.node, now)
+	if due {
+		ses.rules.Told(v, ses.node, now)
+	}
+	ses.mu.Unlock()
+	if !due {
+		return
+	}
+	plan := s.plans.plan(v, s.Cluster, ses.node, s.Clock.Read(v))
+	s.addSecrets(&plan, v, ses.sealTo)
+	body, err := json.Marshal(plan)
+	if err != nil {
+		s.Logger.Error("a plan cannot be encoded", "node", ses.node, "err", err)
+		return
+	}
+	ses.send(&sluicev1.ServerMessage{Body: &sluicev1.ServerMessage_Plan{Plan: &sluicev1.SignedPlan{Body: body, Signature: s.conf.Keys.PlanKey().SignPlan(body)}}})
+}
+
+// plans lets sessions draw up plans at the same time.
+type plans struct {
+	mu    sync.Mutex
+	drawn leader.Plans
+}
+
+func (p *plans) plan(v *state.View, cluster string, id workload.NodeID, now leader.Now) workload.NodePlan {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.drawn.Plan(v, cluster, id, now)
+}

@@ -1,0 +1,227 @@
+package sessions
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/leader"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// hub guards what only the leader knows of its nodes and nobody needs after it: who is
+// connected, when each was last heard, and the newest samples. None of it is ever
+// logged.
+type hub struct {
+	steady func() time.Duration // the clock by which silence is counted
+
+	mu      sync.Mutex
+	nodes   leader.Nodes[*session]
+	samples map[workload.DeviceID]workload.Sample
+	// benchmarks are the newest of every device that has any, by what they hold
+	// for.
+	benchmarks map[workload.DeviceID][]workload.Benchmark
+}
+
+func newHub(steady func() time.Duration) *hub {
+	return &hub{steady: steady, samples: map[workload.DeviceID]workload.Sample{}, benchmarks: map[workload.DeviceID][]workload.Benchmark{}}
+}
+
+// session is one agent's stream.
+type session struct {
+	node          workload.NodeID
+	instance      string
+	sealTo        []byte // public key of the agent process, for its jobs' secrets
+	answersVisits bool
+	out           chan *sluicev1.ServerMessage
+	cancel        context.CancelCauseFunc
+
+	mu       sync.Mutex
+	rules    leader.Session
+	readers  map[uint64]func(*sluicev1.LogChunk)
+	nextRead uint64
+	clock    nodeClock
+	trusts   []byte // digest of the authorities that the node goes by
+}
+
+// nodeClock is a node's wall clock less this server's. What travels long makes a clock
+// look late, never early, so that the best reading of some time counts, and none before a
+// few have come: a node that was stopped for a moment would else stop its leader.
+type nodeClock struct {
+	best, before time.Duration // since begun, and in the span before
+	begun        time.Time
+	words        int
+}
+
+const (
+	clockFresh = 30 * time.Second
+	clockWords = 3
+)
+
+func (c *nodeClock) hear(off time.Duration, now time.Time) {
+	if now.Sub(c.begun) > clockFresh {
+		if c.before = c.best; c.words == 0 {
+			c.before = off
+		}
+		c.best, c.begun = off, now
+	}
+	c.best = max(c.best, off)
+	c.words++
+}
+
+func (c *nodeClock) off() (time.Duration, bool) { return max(c.best, c.before), c.words >= clockWords }
+
+// hearClock notes the wall clock that a heartbeat carried.
+func (s *session) hearClock(wall workload.Instant) {
+	off := time.Duration(wall-part.Wall()) * time.Millisecond
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.clock.hear(off, time.Now())
+}
+
+// clocks lists the nodes' clocks as differences from this server's.
+func (h *hub) clocks() []time.Duration {
+	var out []time.Duration
+	for _, s := range h.all() {
+		s.mu.Lock()
+		if off, known := s.clock.off(); known {
+			out = append(out, off)
+		}
+		s.mu.Unlock()
+	}
+	return out
+}
+
+// lead opens the hub for agents. What was heard in an earlier term is old.
+func (h *hub) lead() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	clear(h.samples)
+	h.nodes.Lead(h.steady())
+}
+
+// depose closes it and ends every session.
+func (h *hub) depose() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, s := range h.nodes.Depose() {
+		s.cancel(workload.Errorf(workload.NotLeader, "this server no longer leads"))
+	}
+}
+
+func (h *hub) leads() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.nodes.Leads()
+}
+
+// woke counts everyone's silence anew.
+func (h *hub) woke() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.nodes.Woke(h.steady())
+}
+
+// join enters a session and ends the one that it replaces.
+func (h *hub) join(s *session) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	old, replaced, err := h.nodes.Join(s.node, s.instance, s, h.steady())
+	if replaced {
+		old.cancel(workload.Errorf(workload.Conflict, "node %s has connected anew", s.node))
+	}
+	if h.nodes.Len() >= manyAgents {
+		collectSeldom()
+	}
+	return err
+}
+
+func (h *hub) leave(s *session) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.nodes.Leave(s.node, s)
+}
+
+// touch notes that a node was heard; it reports false when the session is no
+// longer the node's.
+func (h *hub) touch(s *session) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.nodes.Heard(s.node, s, h.steady())
+}
+
+// lastHeard is when a node was last heard, or from when its silence counts if it
+// has not been; the second result tells which.
+func (h *hub) lastHeard(id workload.NodeID) (time.Time, bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	at, heard := h.nodes.LastHeard(id)
+	return time.Now().Add(at - h.steady()), heard // as the real clock has it now
+}
+
+// silence is an nodeplan.Silence.
+func (h *hub) silence(id workload.NodeID) (time.Duration, bool) {
+	at, heard := h.lastHeard(id)
+	return time.Since(at), heard
+}
+
+func (h *hub) connected() int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.nodes.Len()
+}
+
+func (h *hub) all() []*session {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.nodes.All()
+}
+
+func (h *hub) concerned(v *state.View, touched []workload.NodeID, clock bool) []*session {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.nodes.Concerned(v, touched, clock)
+}
+
+// session is a node's, or nil.
+func (h *hub) session(id workload.NodeID) *session {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	s, _ := h.nodes.Session(id)
+	return s
+}
+
+// sampled keeps the newest samples of a node's devices.
+func (h *hub) sampled(node workload.NodeID, list []*sluicev1.Sample) {
+	if len(list) == 0 {
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, m := range list {
+		if s := wire.SampleFromProto(m); s.Device.Node() == node {
+			h.samples[s.Device] = s
+		}
+	}
+}
+
+func (h *hub) sample(id workload.DeviceID) (workload.Sample, bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	s, ok := h.samples[id]
+	return s, ok
+}
+
+// send queues a message; a session that does not drain its queue is ended
+// rather than waited for.
+func (s *session) send(m *sluicev1.ServerMessage) {
+	select {
+	case s.out <- m:
+	default:
+		s.cancel(workload.Errorf(workload.Exhausted, "node %s does not read what it is sent", s.node))
+	}
+}

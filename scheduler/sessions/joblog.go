@@ -1,0 +1,129 @@
+package sessions
+
+import (
+	"context"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+
+	"google.golang.org/grpc"
+
+	"google.golang.org/grpc/metadata"
+)
+
+// JobLog reads a job's log from the node of its first rank, through the leader,
+// who has the agents' sessions.
+func (s *Service) JobLog(ctx context.Context, id workload.JobID, attempt int, offset int64, follow, progress bool, send func([]byte, int64) error) error {
+	if s.group.AwaitLeader(ctx); !s.group.Leads() {
+		return s.proxyLog(ctx, &sluicev1.JobLogsRequest{Id: id.String(), Attempt: int32(attempt), Offset: offset, Follow: follow, Progress: progress}, send)
+	}
+	j, ok := s.group.View().Jobs.Get(id)
+	if !ok {
+		return workload.Errorf(workload.NotFound, "there is no job %d", id)
+	}
+	var of state.Attempt
+	for _, a := range j.Attempts { // old ones may be forgotten: go by number
+		// An attempt that is still to start has no log; what the last one said is
+		// of more use, except to who waits for more.
+		begun := a.Started != 0 || a.Ended != 0 || of.Number == 0 || follow
+		if a.Number == attempt || attempt == 0 && begun {
+			of = a
+		}
+	}
+	if of.Number == 0 {
+		return workload.Errorf(workload.NotFound, "job %d has no attempt %d", id, max(attempt, 1)).Hint("sluice explain job %d says what it waits on", id)
+	}
+	attempt = of.Number
+	node := of.Devices[0].Node()
+	ses := s.returning(ctx, node)
+	if ses == nil {
+		return workload.Errorf(workload.Unavailable, "node %s, which holds the log, is not connected", node)
+	}
+	chunks := make(chan *sluicev1.LogChunk, 64)
+	ses.mu.Lock()
+	ses.nextRead++
+	read := ses.nextRead
+	done := make(chan struct{})
+	defer close(done)
+	ses.readers[read] = func(m *sluicev1.LogChunk) {
+		select {
+		case chunks <- m:
+		case <-done:
+		}
+	}
+	ses.mu.Unlock()
+	request := func(cancel bool) {
+		ses.send(&sluicev1.ServerMessage{Body: &sluicev1.ServerMessage_Log{Log: &sluicev1.LogRequest{Id: read, Job: uint64(id), Attempt: int32(attempt),
+			Offset: offset, Follow: follow, Progress: progress, Cancel: cancel}}})
+	}
+	defer func() {
+		ses.mu.Lock()
+		delete(ses.readers, read)
+		ses.mu.Unlock()
+		request(true)
+	}()
+	request(false)
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case m := <-chunks:
+			if m.Error != "" {
+				return workload.Errorf(workload.NotFound, "%s", m.Error)
+			}
+			if len(m.Data) > 0 {
+				if err := send(m.Data, m.Offset); err != nil {
+					return err
+				}
+			}
+			if m.End {
+				return nil
+			}
+		case <-time.After(30 * time.Second):
+			if s.hub.session(node) != ses {
+				return workload.Errorf(workload.Unavailable, "node %s has disconnected", node)
+			}
+			if !follow {
+				return workload.Errorf(workload.Unavailable, "node %s does not send the log", node)
+			}
+		}
+	}
+}
+
+// proxyLog asks the leader with the caller's own token.
+func (s *Service) proxyLog(ctx context.Context, req *sluicev1.JobLogsRequest, send func([]byte, int64) error) error {
+	conn, err := s.group.Dial(s.group.LeaderAddress())
+	if err != nil {
+		return err
+	}
+	if md, ok := metadata.FromIncomingContext(ctx); ok {
+		ctx = metadata.NewOutgoingContext(ctx, metadata.MD{"authorization": md.Get("authorization")})
+	}
+	stream, err := sluicev1.NewOperatorClient(conn).JobLogs(ctx, req)
+	if err != nil {
+		return wire.FromStatus(err)
+	}
+	return copyLog(stream, send)
+}
+
+// copyLog sends a log to its end. A connection that broke is none: who reads would take
+// half a log for the whole.
+func copyLog(stream grpc.ServerStreamingClient[sluicev1.JobLogsResponse], send func([]byte, int64) error) error {
+	for {
+		m, err := stream.Recv()
+		if err != nil {
+			if errors.Is(err, io.EOF) {
+				return nil
+			}
+			return wire.FromStatus(err)
+		}
+		if err := send(m.Data, m.Offset); err != nil {
+			return err
+		}
+	}
+}
