@@ -453,8 +453,8 @@ func (f *fakeServer) diff(document string, deleted []string) ([]*sluicev1.Policy
 	if strings.Contains(document, "min: 200%") {
 		return nil, workload.Errorf(workload.Invalid, "target.yaml:3:6: min: share \"200%%\" is not between 0 %% and 100 %%\n    2 | name: ai-share\n >  3 | min: 200%%")
 	}
-	for _, key := range deleted {
-		if key != "Target/ai-share" {
+	if len(deleted) > 0 {
+		if key := deleted[0]; key != "Target/ai-share" {
 			return nil, workload.Errorf(workload.NotFound, "there is no policy %s", key)
 		}
 		return []*sluicev1.PolicyChange{{Kind: "Target", Name: "ai-share", What: "removed"}}, nil

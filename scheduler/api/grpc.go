@@ -2,14 +2,15 @@ package api
 
 import (
 	"context"
-	"errors"
 	"net"
 	"slices"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/tap"
 	"google.golang.org/grpc/test/bufconn"
 
@@ -46,7 +47,6 @@ func ServerOptions(g *identity.Guard) []grpc.ServerOption {
 		// of its own, so that none is needed before it.
 		grpc.ReadBufferSize(0),
 		grpc.WriteBufferSize(smallBuffer),
-		grpc.SharedWriteBuffer(true),
 		// Fixed windows: to adapt them gRPC would answer each message with a ping, which
 		// doubles what a fleet's heartbeats cost.
 		grpc.StaticStreamWindowSize(wire.Window),
@@ -92,7 +92,7 @@ func (l *loop) close() error {
 	err := l.conn.Close()
 	l.server.Stop()
 	<-l.done
-	if errors.Is(err, grpc.ErrClientConnClosing) {
+	if status.Code(err) == codes.Canceled {
 		return nil
 	}
 	return err

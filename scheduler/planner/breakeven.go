@@ -10,9 +10,9 @@ import (
 // Bounds of the search for a bid: the highest that is tried, per GPU and hour,
 // and how close it comes, as a part of the bid found.
 const (
-	highestBid   workload.Rate = 1_000_000_000
-	bidPrecision               = 200
-	bidSteps                   = 40
+	highestBid   = workload.Rate(1_000_000_000)
+	bidPrecision = 200
+	bidSteps     = 40
 )
 
 // shownBid is the step in which bids are shown, four decimals: one that is named

@@ -94,6 +94,7 @@ func (r *Replica) header() raft.RPCHeader {
 // asks as raft itself does that has nothing new to send.
 func (r *Replica) levelWith(ctx context.Context, s Server, term, last uint64) bool {
 	head := r.header()
+	//lint:ignore SA1019 raft itself still fills in both
 	q := raft.AppendEntriesRequest{RPCHeader: head, Leader: head.Addr, Term: term, PrevLogEntry: last, PrevLogTerm: term}
 	for r.raft.CurrentTerm() == term {
 		var a raft.AppendEntriesResponse

@@ -125,7 +125,8 @@ func (c *coverage) add(d coverage) {
 func play(t *testing.T, seed uint64, total *coverage, loud bool, much load) {
 	// Raft draws its timeouts from the old generator. With GOMAXPROCS=1 a schedule
 	// mostly goes the same way again.
-	oldrand.Seed(int64(seed)) //nolint:staticcheck
+	//lint:ignore SA1019 no other call seeds it
+	oldrand.Seed(int64(seed))
 	dir := t.TempDir()
 	if shm, err := os.MkdirTemp("/dev/shm", "sluice-s2-"); err == nil { // snapshots and names are real files
 		dir = shm

@@ -81,7 +81,7 @@ func describes(t *testing.T, d device.Driver) {
 	if again := discover(t, d); !slices.Equal(again, devices) {
 		t.Errorf("a second look finds %+v, the first found %+v", again, devices)
 	}
-	if d.Name() == "" || d.Name() != d.Name() {
+	if name := d.Name(); name == "" || name != d.Name() {
 		t.Error("the driver has no constant name")
 	}
 }

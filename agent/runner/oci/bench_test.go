@@ -3,9 +3,9 @@ package oci
 import (
 	"bytes"
 	"compress/gzip"
+	"go/build"
 	"os"
 	"path/filepath"
-	"runtime"
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
@@ -15,7 +15,7 @@ import (
 // BenchmarkUnpack takes the Go compiler for what images are made of: libraries
 // and programs. Its figure counts processor time, as the disk's is another's.
 func BenchmarkUnpack(b *testing.B) {
-	files, _ := filepath.Glob(filepath.Join(runtime.GOROOT(), "pkg/tool/*/*"))
+	files, _ := filepath.Glob(filepath.Join(build.ToolDir, "*"))
 	program, err := os.ReadFile(files[0])
 	for _, f := range files[1:] {
 		data, e := os.ReadFile(f)
