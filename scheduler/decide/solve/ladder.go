@@ -134,7 +134,7 @@ func (l *ladder) first() {
 // its values to other plans. It tells whether the prices in the pricer are the
 // relaxation's.
 func (l *ladder) relax() bool {
-	if l.b.Pivots == Quick.Pivots {
+	if !relaxes(l.b) {
 		l.g.restore()
 		return false
 	}

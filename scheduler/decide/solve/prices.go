@@ -22,19 +22,19 @@ type pricer struct {
 	relax  []float64 // per row: shortfall that the plan may have
 
 	// Of the last sweep, per class.
-	floor   []float64 // what the best cell to enter pays
-	top     []int     // that cell, or -1
-	perDev  []float64 // what targets pay for a device and for a watt of jobs
-	perW    []float64
-	mineDev []float64 // and of miners
-	mineW   []float64
-	zprice  []float64 // of a watt, under all caps
-	useC    []float64 // devices and watts in use, then those of jobs and of miners
-	wattC   []float64
-	jobDevC []float64
-	jobWC   []float64
-	minDevC []float64
-	minWC   []float64
+	floor    []float64 // what the best cell to enter pays
+	top      []int     // that cell, or -1
+	perDev   []float64 // what targets pay for a device and for a watt of jobs
+	perW     []float64
+	mineDev  []float64 // and of miners
+	mineW    []float64
+	zprice   []float64 // of a watt, under all caps
+	useC     []float64 // devices and watts in use, then those of jobs and of miners
+	wattC    []float64
+	jobDevC  []float64
+	jobWC    []float64
+	mineDevC []float64
+	mineWC   []float64
 
 	gross  []float64 // per coin
 	cellRC []float64 // per cell: what all rows but its class make of a device there
@@ -75,7 +75,7 @@ func newPricer(in *instance) *pricer {
 		perDev: make([]float64, nC), perW: make([]float64, nC), mineDev: make([]float64, nC), mineW: make([]float64, nC),
 		zprice: make([]float64, nC), chosen: make([]float32, len(p.Offers)),
 		useC: make([]float64, nC), wattC: make([]float64, nC), jobDevC: make([]float64, nC), jobWC: make([]float64, nC),
-		minDevC: make([]float64, nC), minWC: make([]float64, nC), gross: make([]float64, p.Coins), cellRC: make([]float64, len(p.Mining)),
+		mineDevC: make([]float64, nC), mineWC: make([]float64, nC), gross: make([]float64, p.Coins), cellRC: make([]float64, len(p.Mining)),
 		keepF: floatsOf(in.keep), enterF: floatsOf(in.enter), cellWF: floatsOf(in.cellW)}
 	g.meterF, g.grossF = make([]float64, len(p.Mining)), make([]float64, len(p.Mining))
 	for k, m := range p.Mining {
@@ -229,7 +229,7 @@ func (g *pricer) sweep(late float64) float64 {
 			mw += float64(g.price.row[r] * float64(cr.mineW))
 		}
 		g.perDev[c], g.perW[c], g.mineDev[c], g.mineW[c] = jd, jw, md, mw
-		g.useC[c], g.wattC[c], g.jobDevC[c], g.jobWC[c], g.minDevC[c], g.minWC[c] = 0, 0, 0, 0, 0, 0
+		g.useC[c], g.wattC[c], g.jobDevC[c], g.jobWC[c], g.mineDevC[c], g.mineWC[c] = 0, 0, 0, 0, 0, 0
 		g.floor[c], g.top[c] = 0, -1
 	}
 	for k := range p.Mining {
@@ -300,8 +300,8 @@ func (g *pricer) mine(k int, n float64) {
 	m := &g.in.p.Mining[k]
 	g.useC[m.Class] += n
 	g.wattC[m.Class] += float64(n * g.cellWF[k])
-	g.minDevC[m.Class] += n
-	g.minWC[m.Class] += float64(n * g.meterF[k])
+	g.mineDevC[m.Class] += n
+	g.mineWC[m.Class] += float64(n * g.meterF[k])
 	g.gross[m.Coin] += float64(n * g.grossF[k])
 	if g.in.wide != nil {
 		for _, r := range g.in.wide[m.Class] {
@@ -463,7 +463,7 @@ func (g *pricer) slacks(moved float64) float64 {
 		for _, r := range in.scope[c] {
 			cr := &in.rows[r]
 			g.slack.row[r] += float64(float64(cr.jobDev)*g.jobDevC[c]) + float64(float64(cr.jobW)*g.jobWC[c]) +
-				float64(float64(cr.mineDev)*g.minDevC[c]) + float64(float64(cr.mineW)*g.minWC[c])
+				float64(float64(cr.mineDev)*g.mineDevC[c]) + float64(float64(cr.mineW)*g.mineWC[c])
 		}
 	}
 	for i, n := range in.places {

@@ -13,7 +13,14 @@ const (
 // Quick is the budget of the first certified plan: greedy at the prices of the
 // walk, with a little local search and no relaxation. From cold at 100,000
 // devices it takes a tenth of a full round.
-var Quick = decide.Budget{Pivots: 1, PriceSweeps: 320, Moves: 4000}
+var Quick = decide.Budget{Pivots: noRelaxation, PriceSweeps: 320, Moves: 4000}
+
+// noRelaxation is the number of pivots that turns the relaxation off. Zero cannot say so,
+// as it takes the default, and a single pivot would solve nothing anyway.
+const noRelaxation = 1
+
+// relaxes reports whether a budget allows the linear relaxation.
+func relaxes(b decide.Budget) bool { return b.Pivots != noRelaxation }
 
 // BudgetOf spreads a number of work units, counted in pivots of the relaxation,
 // over all parts of Solve in the proportion of the defaults; 0 or less is the

@@ -31,7 +31,7 @@ func (in *instance) worthless() *instance {
 // whose program does not come to an end keeps what the plan misses.
 func (l *ladder) serveTiers() {
 	l.goal = l.s.shorts()
-	if !anyPositive(l.goal) || l.b.Pivots == Quick.Pivots {
+	if !anyPositive(l.goal) || !relaxes(l.b) {
 		return
 	}
 	l.free = l.in.worthless()
