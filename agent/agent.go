@@ -113,20 +113,18 @@ func (c *Config) defaults() error {
 	case c.TLS == nil && !c.Plaintext:
 		return workload.Errorf(workload.Invalid, "the agent needs a certificate")
 	}
-	for d, standard := range map[*time.Duration]time.Duration{&c.Heartbeat: 2 * time.Second, &c.SampleEvery: 2 * time.Second, &c.ReportEvery: 15 * time.Second, &c.PollMiners: 5 * time.Second, &c.LookEvery: time.Minute, &c.WarmUp: warmUp,
-		&c.VacateLimit: 10 * time.Second, &c.ReturnAfter: 10 * time.Minute, &c.CheckPayouts: 15 * time.Second} {
-		if *d <= 0 {
-			*d = standard
-		}
-	}
-	if c.Silence <= 0 {
-		c.Silence = silence*c.Heartbeat + time.Second
-	}
-	for limit, standard := range map[*int64]int64{&c.HotGPU: hotGPU, &c.HotASIC: hotASIC} {
-		if *limit == 0 {
-			*limit = standard
-		}
-	}
+	c.Heartbeat = positiveOr(c.Heartbeat, 2*time.Second)
+	c.SampleEvery = positiveOr(c.SampleEvery, 2*time.Second)
+	c.ReportEvery = positiveOr(c.ReportEvery, 15*time.Second)
+	c.PollMiners = positiveOr(c.PollMiners, 5*time.Second)
+	c.LookEvery = positiveOr(c.LookEvery, time.Minute)
+	c.WarmUp = positiveOr(c.WarmUp, warmUp)
+	c.VacateLimit = positiveOr(c.VacateLimit, 10*time.Second)
+	c.ReturnAfter = positiveOr(c.ReturnAfter, 10*time.Minute)
+	c.CheckPayouts = positiveOr(c.CheckPayouts, 15*time.Second)
+	c.Silence = positiveOr(c.Silence, silence*c.Heartbeat+time.Second)
+	c.HotGPU = cmp.Or(c.HotGPU, hotGPU)
+	c.HotASIC = cmp.Or(c.HotASIC, hotASIC)
 	if c.Boottime == nil {
 		c.Boottime = func() time.Duration { return time.Duration(shim.Boottime()) }
 	}
@@ -146,6 +144,14 @@ func (c *Config) defaults() error {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
 	return nil
+}
+
+// positiveOr returns d, or the standard where d is not positive.
+func positiveOr(d, standard time.Duration) time.Duration {
+	if d <= 0 {
+		return standard
+	}
+	return d
 }
 
 // Agent is one node's agent. Everything below calls is owned by Run's loop.

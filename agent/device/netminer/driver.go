@@ -103,23 +103,28 @@ func (f *Fleet) run(ctx context.Context) {
 	scan := time.NewTimer(f.scanAfter())
 	defer scan.Stop()
 	scanned := make(chan struct{}, 1)
-	late := time.After(readLimit)
-	for first := f.first; ; {
+	patience := time.NewTimer(readLimit)
+	defer patience.Stop()
+	ready := false // Discover waits no more
+	becomeReady := func() {
+		if !ready {
+			ready = true
+			patience.Stop()
+			close(f.first)
+			notify(f.joined)
+		}
+	}
+	for {
 		f.lull(ctx)
 		f.poll(ctx)
-		if first != nil && f.allRead() {
-			late = nil
-			close(first)
-			first = nil
-			notify(f.joined)
+		if !ready && f.allRead() {
+			becomeReady()
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-late: // one that never answers is not waited for
-			close(first)
-			first = nil
-			notify(f.joined)
+		case <-patience.C: // one that never answers is not waited for
+			becomeReady()
 		case <-scan.C: // beside the readings
 			f.done.Go(func() {
 				f.scan(ctx)
