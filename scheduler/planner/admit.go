@@ -17,48 +17,48 @@ type admission struct {
 // with reservations what is free beyond them and beyond what jobs before it may
 // take. A job that will certainly have ended when the gang can start may have
 // everything.
-func (b *Board) admit() {
-	if len(b.holds) == 0 {
+func (rb *reservationBuilder) admit() {
+	if len(rb.holds) == 0 {
 		return
 	}
-	b.admitted = map[admission]int{}
+	rb.admitted = map[admission]int{}
 	type turn struct {
 		of *kin
 		member
 	}
 	var queue []turn // a kind has a strong member and many that have only just come
-	for i := range b.kins {
-		k := &b.kins[i]
+	for i := range rb.queue.kins {
+		k := &rb.queue.kins[i]
 		for _, m := range k.members[:k.asked] {
 			queue = append(queue, turn{k, m})
 		}
 	}
 	slices.SortStableFunc(queue, func(x, y turn) int { return stronger(x.member, y.member) })
-	free := b.freeDevices()
+	free := rb.freeDevices()
 	for _, t := range queue {
-		b.admitOne(t.of, t.member, free)
+		rb.admitOne(t.of, t.member, free)
 	}
 }
 
-func (b *Board) admitOne(k *kin, m member, free []int) {
+func (rb *reservationBuilder) admitOne(k *kin, m member, free []int) {
 	done := map[int]bool{}
-	for _, h := range b.holds {
-		if done[h.class] || stronger(h.by, m) >= 0 || !b.suits(k.spec, b.classes[h.class]) {
+	for _, h := range rb.holds {
+		if done[h.class] || stronger(h.by, m) >= 0 || !rb.stock.suits(k.spec, rb.stock.classes[h.class]) {
 			continue
 		}
 		done[h.class] = true
 		held, late := 0, false
-		for _, other := range b.holds {
+		for _, other := range rb.holds {
 			if other.class == h.class && stronger(other.by, m) < 0 {
 				held += other.kept
-				late = late || !b.endsBefore(k.spec, m.id, other.at)
+				late = late || !rb.endsBefore(k.spec, m.id, other.at)
 			}
 		}
 		if !late {
 			continue
 		}
 		room := max(free[h.class]-held, 0)
-		b.admitted[admission{m.id, h.class}] = room
+		rb.admitted[admission{m.id, h.class}] = room
 		if width := narrowest(k.spec.Gang); width <= room {
 			free[h.class] -= min(widest(k.spec.Gang), room)
 		}
@@ -67,7 +67,7 @@ func (b *Board) admitOne(k *kin, m member, free []int) {
 
 // endsBefore reports whether a job that starts now has certainly ended by an
 // instant.
-func (b *Board) endsBefore(spec workload.Spec, id workload.JobID, at workload.Instant) bool {
+func (b *base) endsBefore(spec workload.Spec, id workload.JobID, at workload.Instant) bool {
 	if spec.Limits.Time == 0 || at >= never {
 		return false
 	}
@@ -86,19 +86,19 @@ func widest(g workload.Gang) int {
 }
 
 // freeDevices counts by class the devices that no job holds.
-func (b *Board) freeDevices() []int {
-	free := make([]int, len(b.classes))
-	for i, c := range b.classes {
+func (rb *reservationBuilder) freeDevices() []int {
+	free := make([]int, len(rb.stock.classes))
+	for i, c := range rb.stock.classes {
 		free[i] = len(c.devices)
 	}
-	for _, id := range b.active {
-		_, a, runs := b.attempt(id)
-		if _, ends := b.ends[id]; !runs || ends {
+	for _, id := range rb.active {
+		_, a, runs := rb.attempt(id)
+		if _, ends := rb.asides.ends[id]; !runs || ends {
 			continue
 		}
 		for _, dev := range a.Devices {
-			if i, inside := b.place[dev]; inside {
-				free[b.Inventory.Devices[i].Class]--
+			if i, inside := rb.stock.place[dev]; inside {
+				free[rb.stock.units[i].class]--
 			}
 		}
 	}
@@ -107,8 +107,8 @@ func (b *Board) freeDevices() []int {
 
 // admittedWidth is the width up to which a job may be offered a class; every width where
 // nothing is reserved from it.
-func (b *Board) admittedWidth(id workload.JobID, ci int) int {
-	if room, limited := b.admitted[admission{id, ci}]; limited {
+func (rs *reservations) admittedWidth(id workload.JobID, ci int) int {
+	if room, limited := rs.admitted[admission{id, ci}]; limited {
 		return room
 	}
 	return workload.MaxGang
@@ -116,39 +116,34 @@ func (b *Board) admittedWidth(id workload.JobID, ci int) int {
 
 // keepOff tells Place the nodes that a job which may have the rest of a class
 // must leave alone: those whose shares stronger gangs wait for.
-func (b *Board) keepOff(pos int, id workload.JobID) {
+func (ob *offerBuilder) keepOff(pos int, id workload.JobID) {
 	n := 0 // the reservations come by strength, so that those in its way are the first
 	limited := false
-	for i, h := range b.holds {
-		if _, limits := b.admitted[admission{id, h.class}]; limits && h.perNode > 0 && stronger(h.by, b.memberOf(id)) < 0 {
+	for i, h := range ob.reservations.holds {
+		if _, limits := ob.reservations.admitted[admission{id, h.class}]; limits && h.perNode > 0 && stronger(h.by, ob.queue.memberOf(id)) < 0 {
 			n, limited = i+1, true
 		}
 	}
 	if !limited {
 		return
 	}
-	if b.outsideOf == nil {
-		b.outsideOf = make([][]int, len(b.holds)+1)
+	if ob.outsideOf == nil {
+		ob.outsideOf = make([][]int, len(ob.reservations.holds)+1)
 	}
-	if b.outsideOf[n] == nil {
+	if ob.outsideOf[n] == nil {
 		off := map[int]bool{}
-		for _, h := range b.holds[:n] {
+		for _, h := range ob.reservations.holds[:n] {
 			for _, node := range h.nodes {
 				off[node] = true
 			}
 		}
-		rest := make([]int, 0, len(b.nodes))
-		for node := range b.nodes {
+		rest := make([]int, 0, len(ob.stock.nodes))
+		for node := range ob.stock.nodes {
 			if !off[node] {
 				rest = append(rest, node)
 			}
 		}
-		b.outsideOf[n] = rest
+		ob.outsideOf[n] = rest
 	}
-	b.setLocal(pos, b.outsideOf[n])
-}
-
-func (b *Board) memberOf(id workload.JobID) member {
-	k := &b.kins[b.kinAt[id]]
-	return k.members[slices.IndexFunc(k.members[:k.asked], func(m member) bool { return m.id == id })]
+	ob.setLocal(pos, ob.outsideOf[n])
 }

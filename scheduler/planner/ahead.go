@@ -251,14 +251,12 @@ func (a Ahead) sample(v *state.View, policy *config.Set, now, from workload.Inst
 
 // conditions spells out what a decision depends on that changes with the clock.
 func conditions(v *state.View, policy *config.Set, at workload.Instant) string {
-	b := &Board{View: v, Policy: policy, Now: at}
-	b.addOverrides()
-	b.addSites()
+	s := newSites(&base{View: v, Policy: policy, Now: at})
 	var text strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(b.sites)) {
-		fmt.Fprintf(&text, "%s %+v\n", name, b.sites[name])
+	for _, name := range slices.Sorted(maps.Keys(s.byName)) {
+		fmt.Fprintf(&text, "%s %+v\n", name, s.byName[name])
 	}
-	for _, o := range b.overrides {
+	for _, o := range s.overrides {
 		text.WriteString(o.Name + "\n")
 	}
 	for d := range policy.OfKind(config.KindCoin) {

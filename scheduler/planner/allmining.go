@@ -23,17 +23,17 @@ func (b *Board) mayMine(best []Flow, watts []int64) []int64 {
 			}
 		}
 	}
-	order, worth := make([]int, len(b.classes)), make([]int64, len(b.classes))
-	for i, c := range b.classes {
+	order, worth := make([]int, len(b.stock.classes)), make([]int64, len(b.stock.classes))
+	for i, c := range b.stock.classes {
 		order[i] = i
 		capped(i, func(z int) { room[z] -= int64(len(c.devices)) * c.idle.Watts })
 		gain := int64(best[i].Net() + c.idle.Energy)
 		worth[i] = workload.MulDiv(gain, 1000, max(watts[i]-c.idle.Watts, 1), workload.Down)
 	}
 	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(worth[j], worth[i]) })
-	out := make([]int64, len(b.classes))
+	out := make([]int64, len(b.stock.classes))
 	for _, i := range order {
-		n, more := int64(len(b.classes[i].devices)), watts[i]-b.classes[i].idle.Watts
+		n, more := int64(len(b.stock.classes[i].devices)), watts[i]-b.stock.classes[i].idle.Watts
 		if more > 0 {
 			capped(i, func(z int) { n = min(n, max(room[z], 0)/more) })
 			capped(i, func(z int) { room[z] -= n * more })

@@ -1,8 +1,6 @@
 package planner
 
 import (
-	"slices"
-
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -12,6 +10,10 @@ import (
 // asides are what the decision is not asked about: devices and jobs that it must
 // leave alone, and those that stop whatever it says.
 type asides struct {
+	*base
+	sites *sites
+	zones *zones
+
 	// forced are devices that must park; fixed are left alone, with why nothing
 	// may be decided for them. A device is in one of them at most. mates are the
 	// fixed ones that stand aside only because a device of their gang does.
@@ -25,47 +27,32 @@ type asides struct {
 	outside map[workload.TenantName]int64 // devices of jobs that stand aside
 }
 
-// addLive lists the jobs that a decision can concern: of the ten thousand that
-// a state remembers most have ended. It looks at each job once, since a queue
-// may be long.
-func (b *Board) addLive() {
-	at := map[kinKey]int{}
-	for id, j := range b.View.Jobs.All() { // sorted below, kinds and their members in addQueue
-		switch {
-		case j.Phase == workload.Active:
-			b.active = append(b.active, id)
-			b.topBid = max(b.topBid, market.Bid(b.Policy, j.Spec))
-		case j.Phase == workload.Queued && j.NotBefore <= b.Wall && !b.terms.withheld[id]:
-			b.lineUp(&j, at) // others back off or have no placement: their reason says so
-		}
-	}
-	slices.Sort(b.active)
-}
-
-// attempt returns a job's attempt if it holds devices that may be decided on.
-func (b *Board) attempt(id workload.JobID) (state.Job, state.Attempt, bool) {
-	j := b.View.Jobs.At(id)
-	a, ok := j.Current()
-	return j, a, ok && j.Phase == workload.Active && !a.Phase.Final() && a.Phase != workload.Stopping
+// newAsides looks at devices one by one, then at the caps above frozen ones, then at gangs.
+func newAsides(in *base, s *sites, zs *zones) *asides {
+	as := &asides{base: in, sites: s, zones: zs}
+	as.setAside()
+	as.yieldToCaps()
+	as.setAsideGangs()
+	return as
 }
 
 // setAside fixes what the decision must leave alone, and forces what must park
 // whatever it nets.
-func (b *Board) setAside() {
-	b.forced, b.fixed = map[workload.DeviceID]workload.Reason{}, map[workload.DeviceID]workload.Reason{}
-	for _, id := range b.ids {
-		d := b.View.Devices.At(id)
+func (as *asides) setAside() {
+	as.forced, as.fixed = map[workload.DeviceID]workload.Reason{}, map[workload.DeviceID]workload.Reason{}
+	for _, id := range as.ids {
+		d := as.View.Devices.At(id)
 		if d.Use.Kind == workload.Unknown || d.Use.Kind == workload.Offline {
-			b.fixed[id] = workload.Why(workload.CodeSilent) // nobody hears an order
+			as.fixed[id] = workload.Why(workload.CodeSilent) // nobody hears an order
 			continue
 		}
 		if d.Health == workload.InQuarantine { // what runs there is moved, and nothing follows it
-			b.forced[id] = unhealthy(d)
+			as.forced[id] = unhealthy(d)
 			continue
 		}
-		why, aside := b.unfit(d)
+		why, aside := as.unfit(d)
 		frozen := false
-		for _, doc := range b.overrides {
+		for _, doc := range as.sites.overrides {
 			o := doc.Override
 			if !o.Freeze && o.Use != config.OverridePark || !inScope(o.Scope, d) {
 				continue
@@ -73,37 +60,37 @@ func (b *Board) setAside() {
 			by := workload.Why(workload.CodeOverride, workload.Name("override", doc.Name), workload.Name("because", o.Reason))
 			if o.Freeze {
 				why, aside, frozen = by, true, true
-			} else if _, twice := b.forced[id]; !twice {
-				b.forced[id] = by
+			} else if _, twice := as.forced[id]; !twice {
+				as.forced[id] = by
 			}
 		}
 		if frozen {
-			if b.frozen == nil {
-				b.frozen = map[workload.DeviceID]bool{}
+			if as.frozen == nil {
+				as.frozen = map[workload.DeviceID]bool{}
 			}
-			b.frozen[id] = true
+			as.frozen[id] = true
 		}
-		if _, forced := b.forced[id]; forced || !aside {
+		if _, forced := as.forced[id]; forced || !aside {
 			continue
 		}
 		// Neither a fault nor a person may let a device mine where it is
 		// forbidden, and what no profile describes cannot be told how to mine.
 		if d.Assigned.Kind == workload.Mining {
-			if ban := b.banOn(d.Site, d.Work.Coin); ban != "" {
-				b.forced[id] = workload.Why(workload.CodeBan, workload.Name("calendar", ban))
+			if ban := as.sites.banOn(d.Site, d.Work.Coin); ban != "" {
+				as.forced[id] = workload.Why(workload.CodeBan, workload.Name("calendar", ban))
 				continue
 			}
 			if why.Code == workload.CodeNoProfile {
-				b.forced[id] = why
+				as.forced[id] = why
 				continue
 			}
 		}
-		b.fixed[id] = why
+		as.fixed[id] = why
 	}
 }
 
 // unfit says why a device can be given no work, if so.
-func (b *Board) unfit(d state.Device) (workload.Reason, bool) {
+func (b *base) unfit(d state.Device) (workload.Reason, bool) {
 	switch {
 	case d.Foreign != "":
 		return workload.Why(workload.CodeForeign, workload.Name("by", d.Foreign)), true
@@ -138,57 +125,58 @@ func unhealthy(d state.Device) workload.Reason {
 // setAsideGangs treats every gang as one: it ends as a whole where a time limit
 // or a forced device ends it, and is left alone as a whole where one device is,
 // or where no single class describes it.
-func (b *Board) setAsideGangs(keys map[workload.DeviceID]classKey) {
-	b.mates, b.ends, b.outside = map[workload.DeviceID]bool{}, map[workload.JobID]workload.Reason{}, map[workload.TenantName]int64{}
-	for _, id := range b.active {
-		j, a, ok := b.attempt(id)
+func (as *asides) setAsideGangs() {
+	as.mates, as.ends, as.outside = map[workload.DeviceID]bool{}, map[workload.JobID]workload.Reason{}, map[workload.TenantName]int64{}
+	for _, id := range as.active {
+		j, a, ok := as.attempt(id)
 		if !ok {
 			continue
 		}
-		if why, ends := b.endOf(j, a); ends {
-			b.ends[id] = why
+		if why, ends := as.endOf(j, a); ends {
+			as.ends[id] = why
 			continue
 		}
-		why, aside := b.standsAside(a, keys)
+		why, aside := as.standsAside(a)
 		if !aside {
 			continue
 		}
-		b.outside[j.Spec.Tenant] += int64(len(a.Devices))
+		as.outside[j.Spec.Tenant] += int64(len(a.Devices))
 		for _, dev := range a.Devices {
-			if _, also := b.fixed[dev]; !also {
-				b.fixed[dev], b.mates[dev] = why, true
+			if _, also := as.fixed[dev]; !also {
+				as.fixed[dev], as.mates[dev] = why, true
 			}
 		}
 	}
 }
 
 // endOf says why a running job must stop whatever the decision.
-func (b *Board) endOf(j state.Job, a state.Attempt) (workload.Reason, bool) {
+func (as *asides) endOf(j state.Job, a state.Attempt) (workload.Reason, bool) {
 	for _, dev := range a.Devices {
-		if why, ok := b.forced[dev]; ok {
+		if why, ok := as.forced[dev]; ok {
 			return why, true
 		}
 	}
 	limit := j.Spec.Limits.Time
-	if a.Phase == workload.Running && limit > 0 && ranFor(j, b.Wall) >= workload.Instant(limit.Milliseconds()) {
+	if a.Phase == workload.Running && limit > 0 && ranFor(j, as.Wall) >= workload.Instant(limit.Milliseconds()) {
 		return workload.Why(workload.CodeTimeLimit, workload.Span("limit", limit)), true
 	}
 	return workload.Reason{}, false
 }
 
-func (b *Board) standsAside(a state.Attempt, keys map[workload.DeviceID]classKey) (workload.Reason, bool) {
+func (as *asides) standsAside(a state.Attempt) (workload.Reason, bool) {
 	for _, dev := range a.Devices {
-		if why, ok := b.fixed[dev]; ok {
+		if why, ok := as.fixed[dev]; ok {
 			return why, true
 		}
 	}
-	first := a.Devices[0]
-	for _, dev := range a.Devices {
-		if keys[dev] != keys[first] {
+	first := as.View.Devices.At(a.Devices[0])
+	key := as.sites.classKey(first, as.zones.of(first))
+	for _, dev := range a.Devices[1:] {
+		if d := as.View.Devices.At(dev); as.sites.classKey(d, as.zones.of(d)) != key {
 			return workload.Why(workload.CodeJob), true
 		}
 	}
-	if p := b.Policy.Profile(b.View.Devices.At(first).Model); p == nil || p.Training == nil {
+	if p := as.Policy.Profile(first.Model); p == nil || p.Training == nil {
 		return workload.Why(workload.CodeJob), true // what it nets is no longer known
 	}
 	return workload.Reason{}, false
@@ -212,18 +200,41 @@ func ranFor(j state.Job, wall workload.Instant) workload.Instant {
 }
 
 // draw is what a device outside the decision takes from its zone.
-func (b *Board) draw(id workload.DeviceID) int64 {
-	d := b.View.Devices.At(id)
-	return max(b.ordered(d), b.defied(d))
+func (as *asides) draw(id workload.DeviceID) int64 {
+	d := as.View.Devices.At(id)
+	return max(as.ordered(d), as.defied(d))
 }
 
 // ordered is what it draws where it obeys.
-func (b *Board) ordered(d state.Device) int64 {
-	if _, forced := b.forced[d.ID]; !forced && (d.Assigned.Kind == workload.Mining || d.Assigned.Kind == workload.Training) {
+func (as *asides) ordered(d state.Device) int64 {
+	if _, forced := as.forced[d.ID]; !forced && (d.Assigned.Kind == workload.Mining || d.Assigned.Kind == workload.Training) {
 		return d.Work.Watts
 	}
 	if d.Use.Kind == workload.Offline {
 		return 0
 	}
-	return market.ParkedMoney(b.Policy.Profile(d.Model), market.PUE(b.Policy, d.Site, d.Hall), 0).Watts
+	return market.ParkedMoney(as.Policy.Profile(d.Model), market.PUE(as.Policy, d.Site, d.Hall), 0).Watts
+}
+
+func (as *asides) has(id workload.DeviceID) bool {
+	if _, fixed := as.fixed[id]; fixed {
+		return true
+	}
+	_, forced := as.forced[id]
+	return forced
+}
+
+// watts is what the devices of a site draw whatever is decided.
+func (as *asides) watts(site workload.SiteName) int64 {
+	var watts int64
+	for _, id := range as.ids {
+		switch d := as.View.Devices.At(id); {
+		case d.Site != site:
+		case as.has(id):
+			watts += as.draw(id)
+		default:
+			watts += as.sites.surplus(d)
+		}
+	}
+	return watts
 }

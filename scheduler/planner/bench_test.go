@@ -58,7 +58,7 @@ func benchRound(b *testing.B, devices, jobs int, hold bool) {
 	b.ReportMetric(float64(compose.Microseconds())/n/1000, "compose-ms")
 	b.ReportMetric(float64(solving.Microseconds())/n/1000, "solve-ms")
 	b.ReportMetric(float64(plan.Microseconds())/n/1000, "place+plan-ms")
-	b.ReportMetric(float64(len(w.round.Board.classes)), "classes")
+	b.ReportMetric(float64(len(w.round.Board.stock.classes)), "classes")
 }
 
 func BenchmarkRound1k(b *testing.B)       { benchRound(b, 1000, 120, false) }
@@ -78,7 +78,7 @@ func BenchmarkComposeQueue100k(b *testing.B) {
 				board = Compose(v, v.Policy, w.at, w.at)
 			}
 			b.ReportMetric(float64(len(board.Problem.Jobs)), "asked")
-			b.ReportMetric(float64(len(board.kins)), "kinds")
+			b.ReportMetric(float64(len(board.queue.kins)), "kinds")
 		})
 	}
 }

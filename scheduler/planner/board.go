@@ -13,32 +13,33 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Board is one round's question with the names behind its numbers.
+// Board is one round's question with the names behind its numbers. It does not change
+// once compose returns it, so the leader and the API may read it at the same time.
 type Board struct {
-	View    *state.View
-	Policy  *config.Set
-	Cluster config.Cluster
-	// Now is the market clock, Wall the real one.
-	Now, Wall workload.Instant
+	*base
 
 	Problem   decide.Problem
 	Inventory decide.Inventory
 
-	ids    []workload.DeviceID // of the view, in natural order
-	active []workload.JobID    // jobs that have an attempt, ascending
-	terms  terms
-
-	// What the steps of compose find out, in their order.
-	surroundings // zones.go: the sites, and the tree of power below them
-	asides       // aside.go: who is not asked about
-	stock        // classes.go: the devices that are
-	paces        // pace.go: how fast jobs go
-	lifts        // dwell.go: whose dwell gives way to jobs
-	queue        // queue.go: who waits, by claim
-	mining       // mining.go: what each class could mine
-	reservations // reserve.go: what waits for gangs
-	offering     // jobs.go: who could run where
-	rules        // rows.go: what couples them
+	// The findings of the steps, in their order. A step writes its own alone, while it is built.
+	sites        *sites
+	zones        *zones
+	budgets      *budgets
+	asides       *asides
+	stock        *stock
+	headroom     *headroom
+	paces        *paces
+	queue        *queue
+	dwell        *dwell
+	mining       *mining
+	values       *values
+	calls        *calls
+	reservations *reservations
+	exchanges    exchanges
+	offering     *offering
+	energy       *energy
+	rows         []rowName             // as Problem.Rows
+	tenants      []workload.TenantName // as Problem numbers them
 }
 
 // Compose builds the question. policy is usually the view's own; a preview
@@ -47,58 +48,73 @@ func Compose(v *state.View, policy *config.Set, now, wall workload.Instant) *Boa
 	return compose(v, policy, now, wall, terms{})
 }
 
-// terms narrow a question after an answer was found wanting.
-type terms struct {
-	withheld map[workload.JobID]bool            // queued jobs that are left out
-	lent     map[workload.DeviceID]bool         // the only devices that jobs may take from their dwell; nil: any
-	because  map[workload.JobID]workload.Reason // of those withheld, where it is no lack of room
-	declined map[workload.SiteName]bool         // sites that leave an offer
-	pace     map[workload.SiteName]pace         // see pace.go; nil: as it stands
-	sides    map[workload.SiteName]side         // see peak.go; absent: that of the standing draw
-	// later asks what a policy comes to in the end: nothing is too new to move, and
-	// what may change in one round bounds nothing.
-	later bool
-	// sunk leaves out what a change costs once. A target would else look free as
-	// soon as what it holds has run for long.
-	sunk bool
-}
-
-// compose builds the question on such terms.
+// compose builds the question on such terms. Each step gets the earlier ones that it
+// reads and returns its numbers; compose alone puts them into the Problem.
 func compose(v *state.View, policy *config.Set, now, wall workload.Instant, t terms) *Board {
 	policy = policy.ActedOnAt(v.Agreed())
-	b := &Board{View: v, Policy: policy, Cluster: policy.Cluster(), Now: now, Wall: wall, ids: v.DeviceIDs(), terms: t}
-	// 1. What each site allows now, and who asks for what.
-	b.addOverrides()
-	b.addSites()
-	b.budgets = Budgets(v, policy, now, wall)
-	b.addLive()
-	// 2. Devices that stand outside the decision, one by one, then with their
-	//    gangs, which needs to know what makes devices alike.
-	b.setAside()
-	keys := b.classKeys()
-	b.yieldToCaps()
-	b.setAsideGangs(keys)
-	b.addGuarantees()
-	// 3. Classes and the concrete inventory, with the queue that wants them.
-	b.addClasses(keys)
-	// 4. What each class could mine.
-	b.addMining()
+	in, waiting := newBase(v, policy, now, wall, t)
+	b := &Board{base: in}
+	p := &b.Problem
+
+	// 1. What each site and each tenant may do now.
+	b.sites = newSites(in)
+	b.zones = newZones(in, b.sites)
+	b.budgets = &budgets{base: in, byTenant: Budgets(v, policy, now, wall)}
+
+	// 2. The devices that are decided on, and the power that is left for them.
+	b.asides = newAsides(in, b.sites, b.zones)
+	b.stock = newStock(in, b.sites, b.zones, b.asides)
+	b.headroom = newHeadroom(b.zones, b.stock)
+	b.paces = newPaces(in, b.sites, b.stock)
+	p.Zones = b.headroom.problemZones(b.sites)
+
+	// 3. The queue, and the dwells that give way to it.
+	b.queue = newQueue(in, waiting, b.asides, b.stock)
+	b.dwell = newDwell(in, b.sites, b.asides, b.stock, b.queue)
+	p.Classes, b.Inventory.Devices = b.dwell.problemClasses(), b.dwell.inventory()
+
+	// 4. What each class could mine, which a job has to beat.
+	b.mining, p.Mining = newMining(in, b.sites, b.stock, b.dwell)
+	b.values = newValues(b.stock, b.paces, b.mining, b.queue.topBid)
+
 	// 5. Jobs and where they could run.
-	b.addJobs()
-	// 6. Rules that couple them.
-	b.addRows()
-	b.Problem.Policy = decide.Policy{HorizonMinutes: b.horizonMinutes(), HoldGapPPM: holdGapPPM,
-		MaxMoves: int64(min(b.Cluster.MaxMoves, decide.MaxCount))}
-	b.Problem.Tenants, b.Problem.Coins = len(b.tenants), len(b.coins)
-	if t.later {
-		b.Problem.Policy.MaxMoves = 0
-	}
-	if t.sunk {
-		b.Problem.Policy.HoldGapPPM = 0
-	}
-	b.clamp()
-	b.dropUncountable()
+	b.calls = newCalls(in, b.stock)
+	reserve := reservationBuilder{base: in, asides: b.asides, stock: b.stock, headroom: b.headroom, paces: b.paces,
+		queue: b.queue, values: b.values}
+	b.reservations = reserve.build()
+	match := exchangeBuilder{base: in, asides: b.asides, stock: b.stock, headroom: b.headroom, paces: b.paces,
+		queue: b.queue, dwell: b.dwell, values: b.values}
+	b.exchanges = match.build()
+	offers := offerBuilder{base: in, budgets: b.budgets, asides: b.asides, stock: b.stock, paces: b.paces, queue: b.queue,
+		dwell: b.dwell, values: b.values, calls: b.calls, reservations: b.reservations, exchanges: b.exchanges}
+	var jobs jobNumbers
+	b.offering, jobs = offers.build()
+	p.Jobs, p.Offers, b.Inventory.Local = jobs.jobs, jobs.offers, jobs.local
+
+	// 6. What a kWh costs beyond its tariff, and the rules that couple all of it.
+	b.energy, p.Zones = newEnergy(in, b.sites, b.zones, b.asides, b.stock, p)
+	rows := rowBuilder{base: in, zones: b.zones, asides: b.asides, stock: b.stock, energy: b.energy}
+	rules := rows.build(b.mining.coins, jobs.tenants)
+	p.Rows, p.Coins, p.Tenants = rules.rows, len(rules.coins), len(rules.tenants)
+	b.tenants = rules.tenants
+
+	// 7. Figures that a decision can count.
+	p.Policy = in.problemPolicy()
+	clamp(p)
+	b.rows, p.Rows = countable(rules.names, p)
 	return b
+}
+
+// problemPolicy is the operator's part of the question.
+func (b *base) problemPolicy() decide.Policy {
+	p := decide.Policy{HorizonMinutes: b.horizonMinutes(), HoldGapPPM: holdGapPPM, MaxMoves: int64(min(b.Cluster.MaxMoves, decide.MaxCount))}
+	if b.terms.later {
+		p.MaxMoves = 0
+	}
+	if b.terms.sunk {
+		p.HoldGapPPM = 0
+	}
+	return p
 }
 
 // holdGapPPM is the limit of the hold test: a standing plan within 0.5 % of the

@@ -50,7 +50,7 @@ func (b *Board) startsAt(id workload.JobID, bid workload.Rate) bool {
 	j.Spec.Value.Bid = bid
 	v.Jobs.Put(id, j)
 	at, _ := Compose(&v, b.Policy, b.Now, b.Wall).Decide(nil, decide.Budget{})
-	pos, known := at.Board.jobAt[id]
+	pos, known := at.Board.offering.jobAt[id]
 	return known && len(at.Jobs[pos]) > 0
 }
 
@@ -63,7 +63,7 @@ const bidLimit = 2_000
 // helps, or when the fleet is too large to ask.
 func (r *Round) startingBid(id workload.JobID, guess workload.Rate) (bid workload.Rate, ok bool) {
 	b := r.Board
-	pos, known := b.jobAt[id]
+	pos, known := b.offering.jobAt[id]
 	if !known || b.Problem.Jobs[pos].Current != decide.None || len(r.Jobs[pos]) > 0 || b.View.Devices.Len() > bidLimit {
 		return 0, false
 	}

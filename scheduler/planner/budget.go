@@ -98,20 +98,27 @@ func duesOf(j *state.Job, rate workload.Rate, now, until, wall workload.Instant)
 	return dues{rate.Over(max(rest, 0), workload.Up), rate.Over(later, workload.Up)}
 }
 
+// budgets is how the tenants that have one stand in this round.
+type budgets struct {
+	*base
+
+	byTenant map[workload.TenantName]Budget
+}
+
 // costOf is what a job can cost its tenant on devices that bring so much; nothing
 // where that has no budget.
-func (b *Board) costOf(j *state.Job, money market.Money, width int) dues {
-	u, has := b.budgets[j.Spec.Tenant]
+func (bs *budgets) costOf(j *state.Job, money market.Money, width int) dues {
+	u, has := bs.byTenant[j.Spec.Tenant]
 	if !has {
 		return dues{}
 	}
-	return duesOf(j, money.Gross, b.Now, u.Until, b.Wall).times(width)
+	return duesOf(j, money.Gross, bs.Now, u.Until, bs.Wall).times(width)
 }
 
 // whyBudget says that a job could pass its tenant's budget, of which so much is left
 // for it.
-func (b *Board) whyBudget(j *state.Job, cost, left dues) workload.Reason {
-	u := b.budgets[j.Spec.Tenant]
+func (bs *budgets) whyBudget(j *state.Job, cost, left dues) workload.Reason {
+	u := bs.byTenant[j.Spec.Tenant]
 	month, could, has := "this month", cost.now, left.now
 	if cost.now <= left.now {
 		month, could, has = "in a later month", cost.later, left.later
@@ -127,12 +134,12 @@ func (b *Board) whyBudget(j *state.Job, cost, left dues) workload.Reason {
 // leastCost is the least that a job can cost on any class that suits it.
 func (b *Board) leastCost(j *state.Job) dues {
 	least := dues{}
-	for ci, c := range b.classes {
-		if !b.trains(j.Spec, c) {
+	for ci, c := range b.stock.classes {
+		if !b.stock.trains(j.Spec, c) {
 			continue
 		}
-		money, _ := b.training(ci, market.Bid(b.Policy, j.Spec), b.flexOf(j.Spec))
-		if cost := b.costOf(j, money, narrowest(j.Spec.Gang)); least == (dues{}) || cost.now+cost.later < least.now+least.later {
+		money, _ := b.paces.training(ci, market.Bid(b.Policy, j.Spec), b.flexOf(j.Spec))
+		if cost := b.budgets.costOf(j, money, narrowest(j.Spec.Gang)); least == (dues{}) || cost.now+cost.later < least.now+least.later {
 			least = cost
 		}
 	}
@@ -143,12 +150,14 @@ func (b *Board) leastCost(j *state.Job) dues {
 func (r *Round) starting() []int {
 	b := r.Board
 	var out []int
-	for pos := range b.jobs {
+	for pos := range b.offering.jobs {
 		if b.Problem.Jobs[pos].Current == decide.None && len(r.Jobs[pos]) > 0 {
 			out = append(out, pos)
 		}
 	}
-	slices.SortStableFunc(out, func(x, y int) int { return stronger(b.memberOf(b.jobs[x]), b.memberOf(b.jobs[y])) })
+	slices.SortStableFunc(out, func(x, y int) int {
+		return stronger(b.queue.memberOf(b.offering.jobs[x]), b.queue.memberOf(b.offering.jobs[y]))
+	})
 	return out
 }
 
@@ -157,29 +166,29 @@ func (r *Round) starting() []int {
 // next round, which knows what is left then.
 func (r *Round) overspent() map[workload.JobID]workload.Reason {
 	b := r.Board
-	if len(b.budgets) == 0 {
+	if len(b.budgets.byTenant) == 0 {
 		return nil
 	}
 	left, kept, over := map[workload.TenantName]dues{}, map[workload.JobID]bool{}, map[workload.TenantName]bool{}
-	for tenant, u := range b.budgets { // a map again: order does not matter
+	for tenant, u := range b.budgets.byTenant { // a map again: order does not matter
 		left[tenant] = u.left()
 	}
 	for _, pos := range r.starting() {
-		j := b.View.Jobs.At(b.jobs[pos])
+		j := b.View.Jobs.At(b.offering.jobs[pos])
 		rest, has := left[j.Spec.Tenant]
 		if !has {
 			continue
 		}
-		if cost := b.costOf(&j, b.offers[r.Placed.Uses[r.Jobs[pos][0]].Index].money, len(r.Jobs[pos])); cost.fits(rest) {
+		if cost := b.budgets.costOf(&j, b.offering.offers[r.Placed.Uses[r.Jobs[pos][0]].Index].money, len(r.Jobs[pos])); cost.fits(rest) {
 			left[j.Spec.Tenant], kept[j.ID] = rest.less(cost), true
 		} else {
 			over[j.Spec.Tenant] = true
 		}
 	}
 	out := map[workload.JobID]workload.Reason{}
-	for pos, id := range b.jobs {
+	for pos, id := range b.offering.jobs {
 		if j := b.View.Jobs.At(id); over[j.Spec.Tenant] && !kept[id] && b.Problem.Jobs[pos].Current == decide.None {
-			out[id] = b.whyBudget(&j, b.leastCost(&j), left[j.Spec.Tenant])
+			out[id] = b.budgets.whyBudget(&j, b.leastCost(&j), left[j.Spec.Tenant])
 		}
 	}
 	return out
@@ -189,16 +198,16 @@ func (r *Round) overspent() map[workload.JobID]workload.Reason {
 func (r *Round) purse() map[workload.TenantName]dues {
 	b := r.Board
 	var out map[workload.TenantName]dues
-	for tenant, u := range b.budgets { // a map again: order does not matter
+	for tenant, u := range b.budgets.byTenant { // a map again: order does not matter
 		if out == nil {
 			out = map[workload.TenantName]dues{}
 		}
 		out[tenant] = u.left()
 	}
-	for pos, id := range b.jobs {
+	for pos, id := range b.offering.jobs {
 		if j := b.View.Jobs.At(id); len(r.Jobs[pos]) > 0 && b.Problem.Jobs[pos].Current == decide.None {
 			if left, has := out[j.Spec.Tenant]; has {
-				out[j.Spec.Tenant] = left.less(b.costOf(&j, b.offers[r.Placed.Uses[r.Jobs[pos][0]].Index].money, len(r.Jobs[pos])))
+				out[j.Spec.Tenant] = left.less(b.budgets.costOf(&j, b.offering.offers[r.Placed.Uses[r.Jobs[pos][0]].Index].money, len(r.Jobs[pos])))
 			}
 		}
 	}

@@ -211,11 +211,11 @@ func (k zoneKey) name() string {
 // widestUnder is how many devices of a class a gang could have now under a cap, if all
 // else below it stood still; by whole shares of nodes.
 func (b *Board) widestUnder(zone, ci int, watts int64, perNode int) int64 {
-	limit, more, share := b.Problem.Zones[zone].CapW, watts-b.classes[ci].idle.Watts, int64(max(perNode, 1))
+	limit, more, share := b.Problem.Zones[zone].CapW, watts-b.stock.classes[ci].idle.Watts, int64(max(perNode, 1))
 	if limit < 0 || more <= 0 {
-		return int64(len(b.classes[ci].devices))
+		return int64(len(b.stock.classes[ci].devices))
 	}
-	return max(limit-b.idleBelow(zone), 0) / more / share * share
+	return max(limit-b.headroom.idle[zone], 0) / more / share * share
 }
 
 // WouldFit names, in a reason, how many devices a cap leaves power for.
@@ -224,14 +224,14 @@ const WouldFit = "would fit"
 // whyCapped says which cap keeps a job from starting, by the figures: what the gang
 // draws, what the cap is and leaves, and since when or until when it is lower than usual.
 func (b *Board) whyCapped(zone int, o offer) workload.Reason {
-	watts := max(o.money.Watts, b.classes[o.class].idle.Watts)
-	figures := []workload.Figure{workload.Name("zone", b.zoneName(zone)), workload.Power("needs", watts*int64(o.width))}
+	watts := max(o.money.Watts, b.stock.classes[o.class].idle.Watts)
+	figures := []workload.Figure{workload.Name("zone", b.zones.name(zone)), workload.Power("needs", watts*int64(o.width))}
 	if limit := b.Problem.Zones[zone].CapW; limit >= 0 {
-		left := limit - b.idleBelow(zone) + int64(o.width)*b.classes[o.class].idle.Watts
-		figures = append(figures, workload.Power("may draw", b.zones[zone].capW), workload.Power("left for it", max(left, 0)),
-			workload.Count(WouldFit, b.widestUnder(zone, o.class, watts, b.View.Jobs.At(b.jobs[o.job]).Spec.Gang.PerNode)))
+		left := limit - b.headroom.idle[zone] + int64(o.width)*b.stock.classes[o.class].idle.Watts
+		figures = append(figures, workload.Power("may draw", b.zones.list[zone].capW), workload.Power("left for it", max(left, 0)),
+			workload.Count(WouldFit, b.widestUnder(zone, o.class, watts, b.View.Jobs.At(b.offering.jobs[o.job]).Spec.Gang.PerNode)))
 	}
-	by, from, until := b.cappedBy(zone)
+	by, from, until := b.zones.cappedBy(zone)
 	if by != "" {
 		figures = append(figures, workload.Name(capBy, by))
 	}
@@ -246,22 +246,22 @@ func (b *Board) whyCapped(zone int, o offer) workload.Reason {
 
 // cappedBy is what lowers a zone's cap below its own, and from when to when; 0 where that
 // is not known.
-func (b *Board) cappedBy(z int) (by string, from, until workload.Instant) {
-	k := b.zones[z].key
-	for _, doc := range b.overrides {
+func (zs *zones) cappedBy(z int) (by string, from, until workload.Instant) {
+	k := zs.list[z].key
+	for _, doc := range zs.sites.overrides {
 		o := doc.Override
-		if o.Power == nil || o.Power.To != b.zones[z].capW {
+		if o.Power == nil || o.Power.To != zs.list[z].capW {
 			continue
 		}
 		if s := o.Scope; s == nil || (s.Site == "" || s.Site == k.site) && s.Hall == k.hall && s.Node == k.node && s.Device == k.device {
 			return doc.Name, o.From, o.Until
 		}
 	}
-	if by = b.sites[k.site].by; by == "" || k.hall != "" {
+	if by = zs.sites.byName[k.site].by; by == "" || k.hall != "" {
 		return "", 0, 0
 	}
-	for _, at := range b.Policy.CapEdges(k.site, b.Now, b.Now+yearAhead) { // in order
-		if limit, _ := b.Policy.SiteCap(k.site, at, nil); limit < 0 || limit > b.zones[z].capW {
+	for _, at := range zs.Policy.CapEdges(k.site, zs.Now, zs.Now+yearAhead) { // in order
+		if limit, _ := zs.Policy.SiteCap(k.site, at, nil); limit < 0 || limit > zs.list[z].capW {
 			return by, 0, at
 		}
 	}

@@ -55,7 +55,7 @@ type claim struct {
 
 // claimOf works out a job's standing at an instant of the market clock. The
 // guarantee of its tenant is not known here; see guarantee.go.
-func (b *Board) claimOf(j *state.Job) claim {
+func (b *base) claimOf(j *state.Job) claim {
 	c := claim{bid: market.Bid(b.Policy, j.Spec), factor: workload.One}
 	switch j.Spec.Value.Priority {
 	case workload.Low:

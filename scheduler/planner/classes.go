@@ -1,11 +1,7 @@
 package planner
 
 import (
-	"cmp"
-	"slices"
-
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -13,14 +9,23 @@ import (
 
 // stock is the devices that are decided on, by class, node, rack and island.
 type stock struct {
+	*base
+
 	classes   []class
 	devices   []workload.DeviceID // of the inventory
+	units     []unit              // as devices
 	place     map[workload.DeviceID]int
 	nodes     []workload.NodeID
 	nodeAt    map[workload.NodeID]int
-	rackAt    map[zoneKey]int
-	islandAt  map[islandKey]int
 	asideKind []state.Device // one of each kind that stands aside
+	undecided []int64        // by zone: watts drawn right there whatever is decided
+}
+
+// unit is a device by the numbers of a decision. Racks and islands count from 1, so that
+// gangs can stay in one; 0 is not known.
+type unit struct {
+	class, node, rack, island int
+	dwells                    bool // before any job lifts it; see dwell.locked
 }
 
 // classKey is what makes devices interchangeable.
@@ -49,57 +54,30 @@ type class struct {
 	kind    workload.DeviceKind
 	options []market.Option
 	idle    market.Money
-	devices []int // positions in Board.devices
+	devices []int // positions in stock.devices
 	banned  string
 	priced  bool            // the energy price of its site is known, or one is assumed
 	blind   bool            // there is nothing to price its energy by
 	by      workload.Reason // what narrows it, if anything does
 }
 
-// classKeys says of every device that does not stand aside by itself what it is
-// interchangeable with.
-func (b *Board) classKeys() map[workload.DeviceID]classKey {
-	keys := make(map[workload.DeviceID]classKey, len(b.ids))
-	for _, id := range b.ids {
-		d := b.View.Devices.At(id)
-		zone := b.zoneFor(d) // also of those aside: they draw power
-		if b.aside(id) {
-			continue
-		}
-		k := classKey{zone: zone, hall: d.Hall, model: d.Model, devices: market.DeviceClassOf(d.Device), memory: d.Memory,
-			nodeSize: len(b.View.Nodes.At(d.Node).Devices), awake: sleepless(d), fails: b.failing(d)}
-		k.noMine, k.noTrain, _ = b.restriction(d)
-		if len(d.Measured) > 0 && !k.noMine {
-			_, k.rates = market.Measure(market.Options(b.Policy, d.Model, k.devices), d.Measured)
-		}
-		keys[id] = k
+// classKey says what a device in a zone is interchangeable with.
+func (s *sites) classKey(d state.Device, zone int) classKey {
+	k := classKey{zone: zone, hall: d.Hall, model: d.Model, devices: market.DeviceClassOf(d.Device), memory: d.Memory,
+		nodeSize: len(s.View.Nodes.At(d.Node).Devices), awake: sleepless(d), fails: s.failing(d)}
+	k.noMine, k.noTrain, _ = s.restriction(d)
+	if len(d.Measured) > 0 && !k.noMine {
+		_, k.rates = market.Measure(market.Options(s.Policy, d.Model, k.devices), d.Measured)
 	}
-	return keys
+	return k
 }
 
-// rack numbers the racks from 1, so that gangs over several nodes can stay in
-// one; 0 is a device whose rack is not known.
-func (b *Board) rack(d state.Device) int {
-	if d.Rack == "" {
-		return 0
+// numberOf numbers keys from 1, in the order in which they come.
+func numberOf[K comparable](seen map[K]int, k K) int {
+	if seen[k] == 0 {
+		seen[k] = len(seen) + 1
 	}
-	k := zoneKey{site: d.Site, hall: d.Hall, rack: d.Rack}
-	if b.rackAt[k] == 0 {
-		b.rackAt[k] = len(b.rackAt) + 1
-	}
-	return b.rackAt[k]
-}
-
-// island numbers the islands from 1; 0 is a device of which it is not known.
-func (b *Board) island(d state.Device) int {
-	if d.Island == "" {
-		return 0
-	}
-	k := islandKey{d.Node, d.Island}
-	if b.islandAt[k] == 0 {
-		b.islandAt[k] = len(b.islandAt) + 1
-	}
-	return b.islandAt[k]
+	return seen[k]
 }
 
 type islandKey struct {
@@ -111,24 +89,16 @@ type islandKey struct {
 // of. Out of that are GPUs that are broken or silent, and those that a person parked, froze
 // or gave to mining.
 func (b *Board) Trainable(id workload.DeviceID) bool {
-	i, inside := b.place[id]
+	i, inside := b.stock.place[id]
 	return inside && b.Problem.Classes[b.Inventory.Devices[i].Class].Trainable
 }
 
-func (b *Board) aside(id workload.DeviceID) bool {
-	if _, fixed := b.fixed[id]; fixed {
-		return true
-	}
-	_, forced := b.forced[id]
-	return forced
-}
-
 // restriction reads the overrides that narrow a device's uses.
-func (b *Board) restriction(d state.Device) (noMine, noTrain bool, by workload.Reason) {
+func (s *sites) restriction(d state.Device) (noMine, noTrain bool, by workload.Reason) {
 	if d.Health == workload.OnProbation {
 		noTrain, by = true, unhealthy(d)
 	}
-	for _, doc := range b.overrides {
+	for _, doc := range s.overrides {
 		o := doc.Override
 		if (o.Use == config.OverrideTrain || o.Use == config.OverrideMine) && inScope(o.Scope, d) {
 			noMine = noMine || o.Use == config.OverrideTrain
@@ -139,51 +109,54 @@ func (b *Board) restriction(d state.Device) (noMine, noTrain bool, by workload.R
 	return noMine, noTrain, by
 }
 
-func (b *Board) addClasses(keys map[workload.DeviceID]classKey) {
-	b.place, b.nodeAt = make(map[workload.DeviceID]int, len(b.ids)), map[workload.NodeID]int{}
-	b.rackAt, b.islandAt = map[zoneKey]int{}, map[islandKey]int{}
+func newStock(in *base, sites *sites, zs *zones, as *asides) *stock {
+	s := &stock{base: in, devices: make([]workload.DeviceID, 0, len(in.ids)), units: make([]unit, 0, len(in.ids)),
+		place: make(map[workload.DeviceID]int, len(in.ids)), nodeAt: map[workload.NodeID]int{}, undecided: make([]int64, len(zs.list))}
+	racks, islands := map[zoneKey]int{}, map[islandKey]int{}
 	byKey := map[classKey]int{}
 	kinds := map[kindKey]bool{}
-	for _, id := range b.ids {
-		d := b.View.Devices.At(id)
-		if b.aside(id) { // what stands aside draws power all the same
-			b.deduct(b.zoneFor(d), b.draw(id))
+	for _, id := range in.ids {
+		d := in.View.Devices.At(id)
+		zone := zs.of(d)
+		if as.has(id) { // what stands aside draws power all the same
+			s.undecided[zone] += as.draw(id)
 			if k := (kindKey{d.Kind, d.Model, d.Memory, d.Site}); !kinds[k] {
 				kinds[k] = true
-				b.asideKind = append(b.asideKind, d)
+				s.asideKind = append(s.asideKind, d)
 			}
 			continue
 		}
-		k := keys[id]
-		if w := b.surplus(d); w > 0 {
-			b.deduct(k.zone, w)
-		}
+		s.undecided[zone] += sites.surplus(d)
+		k := sites.classKey(d, zone)
 		i, ok := byKey[k]
 		if !ok {
-			i = len(b.classes)
+			i = len(s.classes)
 			byKey[k] = i
-			b.classes = append(b.classes, b.newClass(k, d))
+			s.classes = append(s.classes, sites.newClass(k, d))
 		}
-		b.classes[i].devices = append(b.classes[i].devices, len(b.devices))
-		b.place[id] = len(b.devices)
-		b.devices = append(b.devices, id)
-		n, ok := b.nodeAt[d.Node]
+		s.classes[i].devices = append(s.classes[i].devices, len(s.devices))
+		s.place[id] = len(s.devices)
+		s.devices = append(s.devices, id)
+		n, ok := s.nodeAt[d.Node]
 		if !ok {
-			n = len(b.nodes)
-			b.nodeAt[d.Node] = n
-			b.nodes = append(b.nodes, d.Node)
+			n = len(s.nodes)
+			s.nodeAt[d.Node] = n
+			s.nodes = append(s.nodes, d.Node)
 		}
-		b.Inventory.Devices = append(b.Inventory.Devices, decide.Device{Class: i, Node: n, Rack: b.rack(d), Island: b.island(d), Dwell: b.dwells(d)})
+		u := unit{class: i, node: n, dwells: sites.dwells(d)}
+		if d.Rack != "" {
+			u.rack = numberOf(racks, zoneKey{site: d.Site, hall: d.Hall, rack: d.Rack})
+		}
+		if d.Island != "" {
+			u.island = numberOf(islands, islandKey{d.Node, d.Island})
+		}
+		s.units = append(s.units, u)
 	}
-	b.keepSpare()
-	b.addPaces()
-	b.addQueue()
-	b.liftDwell()
-	for i, c := range b.classes {
-		b.Problem.Classes = append(b.Problem.Classes, decide.Class{Zone: c.key.zone, NodeSize: int64(c.key.nodeSize),
-			Devices: int64(len(c.devices)), Resting: b.resting(c), IdleWatts: c.idle.Watts, Trainable: c.kind == workload.GPU && !c.key.noTrain, Nodes: b.shapes(i)})
-	}
+	return s
 }
+
+// trainable reports whether jobs may be given devices of the class.
+func (c *class) trainable() bool { return c.kind == workload.GPU && !c.key.noTrain }
 
 // kindKey is what a gang can ask for.
 type kindKey struct {
@@ -193,37 +166,38 @@ type kindKey struct {
 	site   workload.SiteName
 }
 
-func (b *Board) newClass(k classKey, d state.Device) class {
-	site := b.sites[d.Site]
-	pue := market.PUE(b.Policy, d.Site, d.Hall)
+func (s *sites) newClass(k classKey, d state.Device) class {
+	site := s.byName[d.Site]
+	pue := market.PUE(s.Policy, d.Site, d.Hall)
 	c := class{key: k, site: d.Site, pue: pue, kind: d.Kind, banned: site.ban, priced: site.known || site.micro > 0,
-		idle: b.atRest(d)}
-	_, _, c.by = b.restriction(d)
-	if c.blind = !c.priced && tariffOf(b.Policy, d.Site); c.blind && !k.noTrain {
+		idle: s.atRest(d)}
+	_, _, c.by = s.restriction(d)
+	if c.blind = !c.priced && tariffOf(s.Policy, d.Site); c.blind && !k.noTrain {
 		c.by = noEnergyPrice(d.Site)
 	}
 	if !k.noMine {
-		c.options, _ = market.Measure(market.Options(b.Policy, d.Model, k.devices), d.Measured)
+		c.options, _ = market.Measure(market.Options(s.Policy, d.Model, k.devices), d.Measured)
 	}
 	return c
 }
 
-func (b *Board) shapes(i int) []decide.NodeShape {
-	var out []decide.NodeShape
-	at := map[int]int{}
-	for _, dev := range b.classes[i].devices {
-		d := b.Inventory.Devices[dev]
-		j, ok := at[d.Node]
-		if !ok {
-			j = len(out)
-			at[d.Node] = j
-			out = append(out, decide.NodeShape{Node: d.Node})
-		}
-		out[j].Total++
-		if !d.Dwell {
-			out[j].Free++
+// suits reports whether a class's devices are of the kind that a spec asks for.
+func (s *stock) suits(spec workload.Spec, c class) bool {
+	return state.Eligible(spec, s.View.Devices.At(s.devices[c.devices[0]]))
+}
+
+// trains reports whether a job may run on a class: its devices suit, and nothing keeps them from training.
+func (s *stock) trains(spec workload.Spec, c class) bool {
+	return c.trainable() && !c.blind && s.suits(spec, c)
+}
+
+// idleWatts is what the devices of a site that are decided on draw at rest.
+func (s *stock) idleWatts(site workload.SiteName) int64 {
+	sum := int64(0)
+	for _, c := range s.classes {
+		if c.site == site {
+			sum += int64(len(c.devices)) * c.idle.Watts
 		}
 	}
-	slices.SortFunc(out, func(a, b decide.NodeShape) int { return cmp.Compare(a.Node, b.Node) })
-	return out
+	return sum
 }

@@ -69,7 +69,7 @@ func (r *Round) nameRivals(list []Target) {
 		return
 	}
 	var fleet []ground
-	for _, c := range b.classes {
+	for _, c := range b.stock.classes {
 		fleet = addGround(fleet, b.Policy, c.site, c.key.hall, c.key.model, c.kind, len(c.devices))
 	}
 	for _, core := range newPuzzle(b.Policy, fleet, missed, b.Now).cores(missed) {
@@ -200,6 +200,19 @@ type demand struct {
 	amount float64      // of the others: devices or kW
 	// ofMining: the share is one of what mining brings.
 	ofMining bool
+}
+
+// isShareOf tells whether a use is part of the total that the demand asks a share of.
+func (c demand) isShareOf(use string) bool {
+	switch {
+	case c.ofMining:
+		return isPart(use, allMine)
+	case c.target == nil: // it asks for an amount
+		return false
+	case use == allRest: // only a share of all owned devices counts those that rest
+		return c.target.Measure == config.MeasureDevices && c.target.Of != config.OfActive
+	}
+	return true
 }
 
 // puzzle asks whether rules can hold together on one day.
@@ -394,7 +407,7 @@ func (p *puzzle) holds(demands []demand) bool {
 	}
 	cells := make([]cell, 0, len(p.grounds)*len(p.uses))
 	for _, g := range p.grounds {
-		whole := m.AddRow(g.n/p.all, g.n/p.all)
+		sharedOut := m.AddRow(g.n/p.all, g.n/p.all)
 		for _, use := range p.uses {
 			if !g.trains && isPart(use, allTrain) {
 				continue
@@ -403,7 +416,7 @@ func (p *puzzle) holds(demands []demand) bool {
 			put := func(u, row int, v float64) {
 				c.rows[u], c.values[u] = append(c.rows[u], int32(row)), append(c.values[u], v)
 			}
-			put(inDevices, whole, 1)
+			put(inDevices, sharedOut, 1)
 			draws := g.drawsAt(use)
 			least, most := m.AddRow(0, lp.Inf), m.AddRow(-lp.Inf, 0)
 			put(inPower, least, 1)
@@ -424,11 +437,7 @@ func (p *puzzle) holds(demands []demand) bool {
 			if isPart(x.use, c.use) {
 				v = 1
 			}
-			whole := c.target != nil && c.target.Measure == config.MeasureDevices && c.target.Of != config.OfActive || x.use != allRest
-			if c.ofMining {
-				whole = isPart(x.use, allMine)
-			}
-			if whole && (c.target != nil || c.ofMining) {
+			if c.isShareOf(x.use) {
 				v -= float64(c.share) / float64(workload.One)
 			}
 			if v != 0 {

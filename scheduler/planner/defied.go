@@ -13,7 +13,7 @@ import (
 // surplus, beside what the decision itself counts for it.
 
 // defied is what a device draws at the meter against orders, or may draw.
-func (b *Board) defied(d state.Device) int64 {
+func (b *base) defied(d state.Device) int64 {
 	if d.Unstopped() {
 		return market.WorkingAtMeter(b.Policy, d.Device, d.Site, d.Hall)
 	}
@@ -31,12 +31,12 @@ const unlistedFor = workload.HourMillis / 4
 // surplus is what a device that is decided on draws beyond what its rest is reckoned at.
 // To have it mine needs that power once more: nobody can tell whether it then draws it
 // instead, so the cap is kept and not used to the last watt.
-func (b *Board) surplus(d state.Device) int64 {
-	w := b.defied(d)
+func (s *sites) surplus(d state.Device) int64 {
+	w := s.defied(d)
 	if w == 0 {
 		return 0
 	}
-	return max(w-b.atRest(d).Watts, 0)
+	return max(w-s.atRest(d).Watts, 0)
 }
 
 // sleepless reports whether a device takes its orders and goes on when it is told to
@@ -45,8 +45,8 @@ func (b *Board) surplus(d state.Device) int64 {
 func sleepless(d state.Device) bool { return d.Defies.Cause == workload.SleepRefused }
 
 // atRest is what a device comes to that is told to rest.
-func (b *Board) atRest(d state.Device) market.Money {
-	profile, pue, micro := b.Policy.Profile(d.Model), market.PUE(b.Policy, d.Site, d.Hall), b.sites[d.Site].micro
+func (s *sites) atRest(d state.Device) market.Money {
+	profile, pue, micro := s.Policy.Profile(d.Model), market.PUE(s.Policy, d.Site, d.Hall), s.byName[d.Site].micro
 	if !sleepless(d) {
 		return market.ParkedMoney(profile, pue, micro)
 	}
@@ -56,7 +56,7 @@ func (b *Board) atRest(d state.Device) market.Money {
 
 // failing is the way to mine that a device is ordered to and does not get to: its miner
 // ends again and again, or it refuses to be steered. Until it runs it earns nothing.
-func (b *Board) failing(d state.Device) workload.OptionID {
+func (b *base) failing(d state.Device) workload.OptionID {
 	if d.Assigned.Kind != workload.Mining || !d.Looping(b.Wall) || d.Failed.Again != 0 {
 		return ""
 	}
@@ -71,11 +71,11 @@ func (c *class) fruitless(money market.Money) market.Money {
 
 // fruitful leaves out of a target's classes, where none means all, those whose mining
 // fails: what they were to earn or to mine says nothing of how the target is met.
-func (b *Board) fruitful(classes []int) (kept []int, ok bool) {
-	if !slices.ContainsFunc(b.classes, func(c class) bool { return c.key.fails != "" }) {
+func (s *stock) fruitful(classes []int) (kept []int, ok bool) {
+	if !slices.ContainsFunc(s.classes, func(c class) bool { return c.key.fails != "" }) {
 		return classes, true
 	}
-	for i, c := range b.classes {
+	for i, c := range s.classes {
 		if c.key.fails == "" && (classes == nil || slices.Contains(classes, i)) {
 			kept = append(kept, i)
 		}

@@ -10,41 +10,50 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// lifts are the dwells that give way to jobs.
-type lifts struct {
+// dwell is the devices and jobs that are too new to move, after those have given way that
+// queued jobs need.
+type dwell struct {
+	*base
+	sites  *sites
+	asides *asides
+	stock  *stock
+	queue  *queue
+
+	locked []bool        // by device: it keeps its dwell
 	lifted []bool        // by class: a newly queued job may break the dwell of its devices
+	roomy  []bool        // by kind of the queue: it found no room, and there is some now
 	freed  bool          // a device left its dwell for a job
-	vacant []map[int]int // see vacantIn
+	vacant []map[int]int // by class, see countVacant
 }
 
 // dwells reports whether a device changed too recently to be moved by a price, or
 // mines where the price was just lost. A ban is no price.
-func (b *Board) dwells(d state.Device) bool {
-	site, mines := b.sites[d.Site], d.Assigned.Kind == workload.Mining
-	if b.terms.later || site.ban != "" || mines && b.banOn(d.Site, d.Work.Coin) != "" {
+func (s *sites) dwells(d state.Device) bool {
+	site, mines := s.byName[d.Site], d.Assigned.Kind == workload.Mining
+	if s.terms.later || site.ban != "" || mines && s.banOn(d.Site, d.Work.Coin) != "" {
 		return false
 	}
 	if mines && site.lost {
 		return true
 	}
-	if b.Now-d.AssignedAt >= workload.Instant(b.Cluster.MinDwell.Milliseconds()) {
+	if s.Now-d.AssignedAt >= workload.Instant(s.Cluster.MinDwell.Milliseconds()) {
 		return false
 	}
-	return d.Assigned.Kind == workload.Mining || d.Assigned.Kind == workload.Parked && d.Left != "" && b.parkedByPrice(d)
+	return d.Assigned.Kind == workload.Mining || d.Assigned.Kind == workload.Parked && d.Left != "" && s.parkedByPrice(d)
 }
 
 // parkedByPrice reports whether it was the money that parked a device, so that
 // more of it shall not wake the device at once. What a job left, what a ban, a
 // person, a fault or a missing price stopped may work again as soon as it can,
 // and so may what a curtailment or an offer stopped that is over.
-func (b *Board) parkedByPrice(d state.Device) bool {
+func (s *sites) parkedByPrice(d state.Device) bool {
 	switch d.Reason.Code {
 	case workload.CodeUnprofit, workload.CodeStable, workload.CodeHeld, workload.CodeTarget, workload.CodeDwell, workload.CodePeak:
 		return true
 	case workload.CodeCap:
-		return figure(d.Reason, capBy) == b.curtailedBy(d)
+		return figure(d.Reason, capBy) == s.curtailedBy(d)
 	case workload.CodeOffer:
-		return figure(d.Reason, offerBy) == b.sites[d.Site].offer.name
+		return figure(d.Reason, offerBy) == s.byName[d.Site].offer.name
 	}
 	return false
 }
@@ -68,97 +77,97 @@ const (
 
 // curtailedBy is the calendar or the override that lowers the power a device
 // may draw now, or "".
-func (b *Board) curtailedBy(d state.Device) string {
-	for _, doc := range b.overrides {
+func (s *sites) curtailedBy(d state.Device) string {
+	for _, doc := range s.overrides {
 		if o := doc.Override; o.Power != nil && levelOf(o.Scope) != ofSite && inScope(o.Scope, d) {
 			return doc.Name
 		}
 	}
-	return b.sites[d.Site].by
+	return s.byName[d.Site].by
 }
 
-// resting counts the parked devices of a class that their dwell keeps parked.
-func (b *Board) resting(c class) int64 {
-	n := int64(0)
-	for _, i := range c.devices {
-		if b.Inventory.Devices[i].Dwell && b.View.Devices.At(b.devices[i]).Assigned.Kind == workload.Parked {
-			n++
-		}
-	}
-	return n
-}
-
-// liftDwell frees the devices of every class that a newly queued job could run
+// newDwell frees the devices of every class that a newly queued job could run
 // on: dwell keeps prices from moving a device to and fro, and is no reason to
 // let a job wait. Once the job has been answered, it holds again, but for jobs
 // that go before all bids, and for those that found no room and would have it
 // now. Where terms.lent is set, only the devices named there are freed.
-func (b *Board) liftDwell() {
-	b.lifted = make([]bool, len(b.classes))
-	for _, k := range b.unanswered() {
-		for ci, c := range b.classes {
-			b.lifted[ci] = b.lifted[ci] || b.trains(k.spec, c)
+func newDwell(in *base, sites *sites, as *asides, s *stock, q *queue) *dwell {
+	dw := &dwell{base: in, sites: sites, asides: as, stock: s, queue: q, locked: make([]bool, len(s.units)),
+		lifted: make([]bool, len(s.classes)), roomy: make([]bool, len(q.kins)), vacant: make([]map[int]int, len(s.classes))}
+	for i, u := range s.units {
+		dw.locked[i] = u.dwells
+	}
+	for _, k := range q.unanswered() {
+		for ci, c := range s.classes {
+			dw.lifted[ci] = dw.lifted[ci] || s.trains(k.spec, c)
 		}
 	}
-	opened := b.openForRoom()
-	for i := range b.Inventory.Devices {
-		if d := &b.Inventory.Devices[i]; (b.lifted[d.Class] || opened[d.Class]) && (b.terms.lent == nil || b.terms.lent[b.devices[i]]) {
-			b.freed = b.freed || d.Dwell
-			d.Dwell = false
+	counted := make([]bool, len(s.classes))
+	opened := dw.openForRoom(counted)
+	for i, u := range s.units {
+		if (dw.lifted[u.class] || opened[u.class]) && (in.terms.lent == nil || in.terms.lent[s.devices[i]]) {
+			dw.freed = dw.freed || dw.locked[i]
+			dw.locked[i] = false
 		}
 	}
+	// The reasons of waiting jobs ask about the other classes, which count as the lift leaves them.
+	for ci, c := range s.classes {
+		if len(q.asked) > 0 && !counted[ci] && c.trainable() {
+			dw.vacant[ci] = dw.countVacant(c)
+		}
+	}
+	return dw
 }
 
 // openForRoom finds the classes where a gang that was told NO_FIT would fit if
 // devices without a job left their dwell: the first of them went back to mining
 // while the gang waited for the last. Jobs that run keep what protects them.
-func (b *Board) openForRoom() []bool {
-	opened := make([]bool, len(b.classes))
-	for i := range b.kins {
-		k := &b.kins[i]
-		if k.asked == 0 || b.View.Jobs.At(k.members[0].id).Reason.Code != workload.CodeNoFit {
+// It marks the classes whose vacant devices it has counted.
+func (dw *dwell) openForRoom(counted []bool) []bool {
+	opened := make([]bool, len(dw.stock.classes))
+	for i := range dw.queue.kins {
+		k := &dw.queue.kins[i]
+		if k.asked == 0 || dw.View.Jobs.At(k.members[0].id).Reason.Code != workload.CodeNoFit {
 			continue
 		}
-		for _, ci := range b.dwellsInTheWay(k.spec) {
-			opened[ci], k.roomy = true, true
+		for ci, c := range dw.stock.classes {
+			if !dw.stock.trains(k.spec, c) {
+				continue
+			}
+			if !counted[ci] {
+				dw.vacant[ci], counted[ci] = dw.countVacant(c), true
+			}
+			if hasRoom(dw.vacant[ci], k.spec.Gang) {
+				opened[ci], dw.roomy[i] = true, true
+			}
 		}
 	}
 	return opened
 }
 
-// dwellsInTheWay lists the classes that would have room for a gang if nothing
+// inTheWay reports whether some class would have room for a queued gang if nothing
 // there kept its dwell.
-func (b *Board) dwellsInTheWay(spec workload.Spec) []int {
-	var out []int
-	for ci, c := range b.classes {
-		if b.trains(spec, c) && hasRoom(b.vacantIn(ci), spec.Gang) {
-			out = append(out, ci)
+func (dw *dwell) inTheWay(spec workload.Spec) bool {
+	for ci, c := range dw.stock.classes {
+		if dw.stock.trains(spec, c) && hasRoom(dw.vacant[ci], spec.Gang) {
+			return true
 		}
 	}
-	return out
+	return false
 }
 
-// vacantIn counts the devices of a class that no job has, by node; none where
+// countVacant counts the devices of a class that no job has, by node; none where
 // nothing keeps its dwell, as then no dwell is in the way.
-func (b *Board) vacantIn(ci int) map[int]int {
-	if b.vacant == nil {
-		b.vacant = make([]map[int]int, len(b.classes))
+func (dw *dwell) countVacant(c class) map[int]int {
+	if !slices.ContainsFunc(c.devices, func(i int) bool { return dw.locked[i] }) {
+		return nil
 	}
-	if b.vacant[ci] != nil {
-		return b.vacant[ci]
-	}
-	out, dwells := map[int]int{}, false
-	for _, i := range b.classes[ci].devices {
-		d := b.Inventory.Devices[i]
-		dwells = dwells || d.Dwell
-		if b.View.Devices.At(b.devices[i]).Assigned.Kind != workload.Training {
-			out[d.Node]++
+	out := map[int]int{}
+	for _, i := range c.devices {
+		if dw.View.Devices.At(dw.stock.devices[i]).Assigned.Kind != workload.Training {
+			out[dw.stock.units[i].node]++
 		}
 	}
-	if !dwells {
-		clear(out)
-	}
-	b.vacant[ci] = out
 	return out
 }
 
@@ -180,13 +189,13 @@ func hasRoom(vacant map[int]int, g workload.Gang) bool {
 // takes: freed for a job, it would go after a price.
 func (r *Round) strays() bool {
 	b := r.Board
-	if !b.freed {
+	if !b.dwell.freed {
 		return false
 	}
 	now := b.placement().Uses
 	return slices.ContainsFunc(b.ids, func(id workload.DeviceID) bool {
-		i, ok := b.place[id]
-		return ok && r.Placed.Uses[i] != now[i] && r.Placed.Uses[i].Kind != decide.UseJob && b.dwells(b.View.Devices.At(id))
+		i, ok := b.stock.place[id]
+		return ok && r.Placed.Uses[i] != now[i] && r.Placed.Uses[i].Kind != decide.UseJob && b.sites.dwells(b.View.Devices.At(id))
 	})
 }
 
@@ -195,7 +204,7 @@ func (r *Round) taken() map[workload.DeviceID]bool {
 	out := map[workload.DeviceID]bool{}
 	for i, use := range r.Placed.Uses {
 		if use.Kind == decide.UseJob {
-			out[r.Board.devices[i]] = true
+			out[r.Board.stock.devices[i]] = true
 		}
 	}
 	return out
@@ -211,8 +220,8 @@ func (r *Round) settled(w *solve.Warm, budget decide.Budget) (*Round, *solve.War
 	result, next := solve.Solve(&again.Problem, w, budget)
 	s := again.settle(result)
 	s.warm = next
-	for pos, id := range b.jobs {
-		if at, ok := again.jobAt[id]; len(r.Jobs[pos]) > 0 && (!ok || len(s.Jobs[at]) != len(r.Jobs[pos])) {
+	for pos, id := range b.offering.jobs {
+		if at, ok := again.offering.jobAt[id]; len(r.Jobs[pos]) > 0 && (!ok || len(s.Jobs[at]) != len(r.Jobs[pos])) {
 			return nil, nil, false
 		}
 	}

@@ -113,7 +113,7 @@ func TestAWildCoinHasToPayBackSooner(t *testing.T) {
 	w.node("n1", "north", "g1", 1)
 	horizon := func(coin string) int64 {
 		w.run()
-		for i, c := range w.round.Board.cells {
+		for i, c := range w.round.Board.mining.cells {
 			if string(c.option.Coin) == coin {
 				return w.round.Board.Problem.Mining[i].HorizonMinutes
 			}

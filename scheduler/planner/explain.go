@@ -47,15 +47,15 @@ func (r *Round) ExplainDevice(id workload.DeviceID) (DeviceExplanation, error) {
 	if !ok {
 		return DeviceExplanation{}, workload.Errorf(workload.NotFound, "there is no device %s", id).Hint("sluice gpu list")
 	}
-	site := b.sites[d.Site]
+	site := b.sites.byName[d.Site]
 	x := DeviceExplanation{Device: id, ParksBelow: -1, ParksAbove: -1, Micro: site.micro, Priced: site.known,
 		PUE: market.PUE(b.Policy, d.Site, d.Hall), Horizon: b.Cluster.Horizon}
-	i, inside := b.place[id]
+	i, inside := b.stock.place[id]
 	if !inside {
 		why := d.Reason
-		if forced, ok := b.forced[id]; ok {
+		if forced, ok := b.asides.forced[id]; ok {
 			why = forced
-		} else if fixed, ok := b.fixed[id]; ok {
+		} else if fixed, ok := b.asides.fixed[id]; ok {
 			why = fixed
 		}
 		watts := max(d.Work.Watts, b.defied(d))
@@ -65,14 +65,14 @@ func (r *Round) ExplainDevice(id workload.DeviceID) (DeviceExplanation, error) {
 		return x, nil
 	}
 	ci := b.Inventory.Devices[i].Class
-	c := b.classes[ci]
+	c := b.stock.classes[ci]
 	parked := Alternative{Use: workload.Use{Kind: workload.Parked}, Money: c.idle}
-	if more := b.surplus(d); more > 0 { // it costs what it draws, though it be told to rest
+	if more := b.sites.surplus(d); more > 0 { // it costs what it draws, though it be told to rest
 		parked.Money.Watts += more
 		parked.Money.Energy = market.EnergyRate(parked.Money.Watts, site.micro)
 	}
 	x.Alternatives = append(x.Alternatives, parked)
-	for k, cl := range b.cells {
+	for k, cl := range b.mining.cells {
 		if cl.class == ci {
 			x.Alternatives = append(x.Alternatives, r.miningAlternative(&x, k))
 		}
@@ -93,7 +93,7 @@ func (r *Round) ExplainDevice(id workload.DeviceID) (DeviceExplanation, error) {
 
 func (r *Round) miningAlternative(x *DeviceExplanation, k int) Alternative {
 	b := r.Board
-	cl := b.cells[k]
+	cl := b.mining.cells[k]
 	_, at, ok := market.Yield(b.Policy, cl.option.Coin, b.View.Quotes, b.Now)
 	if ok && (x.QuoteAt == 0 || at < x.QuoteAt) {
 		x.QuoteAt = at
@@ -101,7 +101,7 @@ func (r *Round) miningAlternative(x *DeviceExplanation, k int) Alternative {
 	alt := Alternative{Use: workload.Use{Kind: workload.Mining, Option: cl.option.ID}, Money: cl.money}
 	if b.Problem.Mining[k].Banned {
 		alt.Reason = workload.Why(workload.CodeNoPrice, workload.Name("coin", string(cl.option.Coin)))
-		if ban := b.banOn(b.classes[cl.class].site, cl.option.Coin); ban != "" {
+		if ban := b.sites.banOn(b.stock.classes[cl.class].site, cl.option.Coin); ban != "" {
 			alt.Reason = workload.Why(workload.CodeBan, workload.Name("calendar", ban))
 		}
 	}
@@ -116,9 +116,9 @@ const maxJobsShown = 20
 func (r *Round) jobAlternatives(ci int, assigned workload.Use) []Alternative {
 	b := r.Board
 	var best []offer // the first of each job: a device brings the same at every width
-	for i, o := range b.offers {
+	for i, o := range b.offering.offers {
 		if o.class == ci && (len(best) == 0 || best[len(best)-1].job != o.job) && (b.Problem.Jobs[o.job].Current == decide.None ||
-			b.Problem.Jobs[o.job].Current == i && assigned.Kind == workload.Training && assigned.Job == b.jobs[o.job]) {
+			b.Problem.Jobs[o.job].Current == i && assigned.Kind == workload.Training && assigned.Job == b.offering.jobs[o.job]) {
 			best = append(best, o)
 		}
 	}
@@ -126,7 +126,7 @@ func (r *Round) jobAlternatives(ci int, assigned workload.Use) []Alternative {
 	var out []Alternative
 	var x *solve.Explainer
 	for _, o := range best {
-		id := b.jobs[o.job]
+		id := b.offering.jobs[o.job]
 		alt := Alternative{Use: workload.Use{Kind: workload.Training, Job: id}, Money: o.money}
 		switch {
 		case b.Problem.Jobs[o.job].Current != decide.None:
@@ -134,7 +134,7 @@ func (r *Round) jobAlternatives(ci int, assigned workload.Use) []Alternative {
 		case len(out) >= maxJobsShown:
 			continue
 		case len(r.Jobs[o.job]) > 0:
-			alt.Reason = workload.Why(workload.CodeJob, workload.Name("placed on", string(b.devices[r.Jobs[o.job][0]])))
+			alt.Reason = workload.Why(workload.CodeJob, workload.Name("placed on", string(b.stock.devices[r.Jobs[o.job][0]])))
 		default:
 			if x == nil {
 				x = solve.NewExplainer(&b.Problem, &r.Result)
@@ -192,7 +192,7 @@ func (r *Round) settleNow(x *DeviceExplanation, i int, assigned workload.Use, re
 	if assigned.Kind != workload.Mining {
 		return
 	}
-	for k, cl := range b.cells {
+	for k, cl := range b.mining.cells {
 		if cl.class != ci || b.Problem.Mining[k].Banned {
 			continue
 		}
@@ -211,7 +211,7 @@ func (r *Round) whyNot(ci int, own market.Money, assigned workload.Use, alt Alte
 	if gain <= 0 {
 		return workload.Why(workload.CodePrice, workload.RateOf("nets less by", -gain))
 	}
-	for k, cl := range b.cells {
+	for k, cl := range b.mining.cells {
 		if cl.class == ci && alt.Use.Kind == workload.Mining && cl.option.ID == alt.Use.Option {
 			if late, ok := r.late(k, gain); ok {
 				return workload.Why(workload.CodeStable, append([]workload.Figure{workload.RateOf("gain", gain)}, late...)...)
@@ -274,8 +274,8 @@ type JobExplanation struct {
 func (r *Round) ExplainJob(id workload.JobID) JobExplanation {
 	b := r.Board
 	x := JobExplanation{BreakEvenBid: -1}
-	pos, asked := b.jobAt[id]
-	if why, ok := b.waits[id]; ok {
+	pos, asked := b.offering.jobAt[id]
+	if why, ok := b.offering.waits[id]; ok {
 		x.Reasons = append(x.Reasons, why)
 	} else if asked && b.Problem.Jobs[pos].Current != decide.None {
 		if len(r.Jobs[pos]) > 0 { // else it gives way with this round
@@ -287,7 +287,7 @@ func (r *Round) ExplainJob(id workload.JobID) JobExplanation {
 	} else if asked {
 		r.explainWaiting(&x, pos)
 	}
-	if stands, ok := b.standingReason(id); ok {
+	if stands, ok := b.queue.standingReason(id); ok {
 		x.Reasons = append(x.Reasons, stands)
 	}
 	return x
@@ -296,7 +296,7 @@ func (r *Round) ExplainJob(id workload.JobID) JobExplanation {
 // explainWaiting says why the decision did not place a job that it weighed.
 func (r *Round) explainWaiting(x *JobExplanation, pos int) {
 	b := r.Board
-	id := b.jobs[pos]
+	id := b.offering.jobs[pos]
 	explainer := solve.NewExplainer(&b.Problem, &r.Result)
 	why := r.whyJob(explainer, pos)
 	x.Reasons = append(x.Reasons, why)
@@ -309,11 +309,11 @@ func (r *Round) explainWaiting(x *JobExplanation, pos int) {
 			}
 		}
 	}
-	if len(b.devices) <= whatIfLimit {
+	if len(b.stock.devices) <= whatIfLimit {
 		a := solve.WhatIf(&b.Problem, r.warm, decide.Budget{}, decide.Delta{Kind: decide.ForceIn, Job: pos, Offer: decide.None})
 		if a.Feasible {
 			for _, e := range a.Evicted {
-				x.Evicts = append(x.Evicts, b.jobs[e])
+				x.Evicts = append(x.Evicts, b.offering.jobs[e])
 			}
 			x.EvictCost = workload.Rate(-a.ValueDeltaMicro)
 		}

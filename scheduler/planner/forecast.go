@@ -31,7 +31,7 @@ type slot struct {
 func (r *Round) Forecast() map[workload.JobID]Expected {
 	b := r.Board
 	out := map[workload.JobID]Expected{}
-	free := make([]slot, len(b.devices))
+	free := make([]slot, len(b.stock.devices))
 	for i := range free {
 		free[i].dev = i
 	}
@@ -39,7 +39,7 @@ func (r *Round) Forecast() map[workload.JobID]Expected {
 		if len(on) == 0 {
 			continue
 		}
-		j := b.View.Jobs.At(b.jobs[pos])
+		j := b.View.Jobs.At(b.offering.jobs[pos])
 		end := b.endOfRun(&j)
 		for _, i := range on {
 			free[i] = slot{end, i, j.ID}
@@ -48,24 +48,24 @@ func (r *Round) Forecast() map[workload.JobID]Expected {
 			out[j.ID] = Expected{End: end}
 		}
 	}
-	classes := make([][]slot, len(b.classes))
-	for ci, c := range b.classes {
+	classes := make([][]slot, len(b.stock.classes))
+	for ci, c := range b.stock.classes {
 		for _, i := range c.devices {
 			classes[ci] = append(classes[ci], free[i])
 		}
 		slices.SortStableFunc(classes[ci], func(x, y slot) int { return cmp.Compare(x.at, y.at) })
 	}
 	var queue []member
-	for _, k := range b.kins {
+	for _, k := range b.queue.kins {
 		queue = append(queue, k.members[:k.asked]...)
 	}
 	slices.SortFunc(queue, stronger)
 	for _, m := range queue {
-		pos, on := b.jobAt[m.id]
+		pos, on := b.offering.jobAt[m.id]
 		if on && len(r.Jobs[pos]) > 0 || !dated(b.View.Jobs.At(m.id).Reason.Code) {
 			continue
 		}
-		if e, ok := b.expect(m.id, classes); ok {
+		if e, ok := b.stock.expect(m.id, classes); ok {
 			out[m.id] = e
 		}
 	}
@@ -82,15 +82,15 @@ func dated(c workload.Code) bool {
 }
 
 // expect seats a waiting job where it could start first, and has it leave at its limit.
-func (b *Board) expect(id workload.JobID, classes [][]slot) (Expected, bool) {
-	j := b.View.Jobs.At(id)
+func (s *stock) expect(id workload.JobID, classes [][]slot) (Expected, bool) {
+	j := s.View.Jobs.At(id)
 	width := narrowest(j.Spec.Gang)
 	best, seats := decide.None, []int(nil)
-	for ci := range b.classes {
-		if _, bound := b.localTo(j); bound || !b.trains(j.Spec, b.classes[ci]) {
+	for ci := range s.classes {
+		if _, bound := s.localTo(j); bound || !s.trains(j.Spec, s.classes[ci]) {
 			continue
 		}
-		on := b.seats(classes[ci], width, min(j.Spec.Gang.PerNode, width))
+		on := s.seats(classes[ci], width, min(j.Spec.Gang.PerNode, width))
 		if on != nil && (best == decide.None || classes[ci][on[width-1]].at < classes[best][seats[width-1]].at) {
 			best, seats = ci, on
 		}
@@ -99,7 +99,7 @@ func (b *Board) expect(id workload.JobID, classes [][]slot) (Expected, bool) {
 		return Expected{}, false
 	}
 	slots := classes[best]
-	e := Expected{Start: max(slots[seats[width-1]].at, b.Now)}
+	e := Expected{Start: max(slots[seats[width-1]].at, s.Now)}
 	end, known := never, e.Start < never
 	if limit := j.Spec.Limits.Time; known && limit > 0 {
 		e.End = e.Start.Add(limit)
@@ -119,17 +119,17 @@ func (b *Board) expect(id workload.JobID, classes [][]slot) (Expected, bool) {
 
 // seats picks the devices that come free first, by whole shares of nodes where there are
 // any; slots ascend. nil: there are too few.
-func (b *Board) seats(slots []slot, width, share int) []int {
+func (s *stock) seats(slots []slot, width, share int) []int {
 	if len(slots) < width {
 		return nil
 	}
 	out := make([]int, 0, width)
 	byNode := map[int][]int{}
-	for i, s := range slots {
+	for i, free := range slots {
 		if share <= 1 && len(out) < width {
 			out = append(out, i)
 		} else if share > 1 {
-			n := b.Inventory.Devices[s.dev].Node
+			n := s.units[free.dev].node
 			if byNode[n] = append(byNode[n], i); len(byNode[n]) == share {
 				out = append(out, byNode[n]...) // complete with its last, so that these ascend
 			}

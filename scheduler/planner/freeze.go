@@ -21,18 +21,12 @@ const stageFrozen = "frozen"
 // Owed is what has to stop though the whole fleet is frozen; false where that is nothing.
 func Owed(v *state.View, policy *config.Set, now, wall workload.Instant) (state.Plan, bool) {
 	policy = policy.ActedOnAt(v.Agreed())
-	b := &Board{View: v, Policy: policy, Cluster: policy.Cluster(), Now: now, Wall: wall, ids: v.DeviceIDs()}
-	b.addOverrides()
-	b.addSites()
-	b.budgets = Budgets(v, policy, now, wall)
-	b.addLive()
-	b.setAside()
-	keys := b.classKeys()
-	b.yieldToCaps()
-	b.setAsideGangs(keys)
+	in, _ := newBase(v, policy, now, wall, terms{})
+	s := newSites(in)
+	as := newAsides(in, s, newZones(in, s))
 	p := state.Plan{Basis: v.Index, PlanSummary: state.PlanSummary{Stage: stageFrozen}}
-	b.addEnds(&p)
-	b.addForced(&p)
+	as.addEnds(&p)
+	as.addForced(&p)
 	return p, len(p.Stops)+len(p.Moves) > 0
 }
 
@@ -46,80 +40,72 @@ type yielder struct {
 
 // yieldToCaps forces frozen devices to rest where all others together cannot keep a cap:
 // miners first, who earn least for their power first.
-func (b *Board) yieldToCaps() {
-	if len(b.frozen) == 0 {
+func (as *asides) yieldToCaps() {
+	if len(as.frozen) == 0 {
 		return
 	}
-	must := make([]int64, len(b.zones)) // what each zone draws at least
+	must := make([]int64, len(as.zones.list)) // what each zone draws at least
 	add := func(zone int, watts int64) {
-		for z := zone; z != decide.None; z = b.Problem.Zones[z].Parent {
+		for z := zone; z != decide.None; z = as.zones.parent[z] {
 			must[z] += watts
 		}
 	}
-	for _, id := range b.ids {
-		d := b.View.Devices.At(id)
-		if b.aside(id) {
-			add(b.zoneFor(d), b.draw(id))
+	for _, id := range as.ids {
+		d := as.View.Devices.At(id)
+		if as.has(id) {
+			add(as.zones.of(d), as.draw(id))
 		} else {
-			add(b.zoneFor(d), b.atRest(d).Watts+b.surplus(d))
+			add(as.zones.of(d), as.sites.atRest(d).Watts+as.sites.surplus(d))
 		}
 	}
 	var order []yielder
-	for z := len(b.zones) - 1; z >= 0; z-- { // a parent stands before its children
-		limit := b.zones[z].capW
+	for z := len(as.zones.list) - 1; z >= 0; z-- { // a parent stands before its children
+		limit := as.zones.list[z].capW
 		if limit < 0 || must[z] <= limit {
 			continue
 		}
 		if order == nil {
-			order = b.yielders()
+			order = as.yielders()
 		}
 		for i := 0; i < len(order) && must[z] > limit; i++ {
 			y := order[i]
-			if len(y.devices) == 0 || !slices.ContainsFunc(y.devices, func(id workload.DeviceID) bool { return b.below(b.zoneFor(b.View.Devices.At(id)), z) }) {
+			if len(y.devices) == 0 || !slices.ContainsFunc(y.devices, func(id workload.DeviceID) bool { return as.zones.below(as.zones.of(as.View.Devices.At(id)), z) }) {
 				continue
 			}
 			for _, id := range y.devices {
-				d := b.View.Devices.At(id)
-				before := b.draw(id)
-				b.forced[id] = b.whyYields(d, z)
-				delete(b.fixed, id)
-				add(b.zoneFor(d), b.draw(id)-before)
+				d := as.View.Devices.At(id)
+				before := as.draw(id)
+				as.forced[id] = as.whyYields(d, z)
+				delete(as.fixed, id)
+				add(as.zones.of(d), as.draw(id)-before)
 			}
 			order[i].devices = nil
 		}
 	}
 }
 
-// below reports whether a zone is another or lies in it.
-func (b *Board) below(zone, top int) bool {
-	for zone != decide.None && zone != top {
-		zone = b.Problem.Zones[zone].Parent
-	}
-	return zone == top
-}
-
-func (b *Board) whyYields(d state.Device, z int) workload.Reason {
-	figures := []workload.Figure{workload.Name("zone", b.zoneName(z)), workload.Power("may draw", b.zones[z].capW)}
-	if by := b.curtailedBy(d); by != "" {
+func (as *asides) whyYields(d state.Device, z int) workload.Reason {
+	figures := []workload.Figure{workload.Name("zone", as.zones.name(z)), workload.Power("may draw", as.zones.list[z].capW)}
+	if by := as.sites.curtailedBy(d); by != "" {
 		figures = append(figures, workload.Name(capBy, by))
 	}
 	return workload.Why(workload.CodeCap, figures...)
 }
 
 // yielders lists what frozen devices do, in the order in which it gives way.
-func (b *Board) yielders() []yielder {
+func (as *asides) yielders() []yielder {
 	var out []yielder
 	jobs := map[workload.JobID]int{}
-	for _, id := range b.ids {
-		d := b.View.Devices.At(id)
-		if _, fixed := b.fixed[id]; !fixed || !b.frozen[id] {
+	for _, id := range as.ids {
+		d := as.View.Devices.At(id)
+		if _, fixed := as.fixed[id]; !fixed || !as.frozen[id] {
 			continue
 		}
-		frees := d.Work.Watts - max(b.defied(d), market.ParkedMoney(b.Policy.Profile(d.Model), market.PUE(b.Policy, d.Site, d.Hall), 0).Watts)
+		frees := d.Work.Watts - max(as.defied(d), market.ParkedMoney(as.Policy.Profile(d.Model), market.PUE(as.Policy, d.Site, d.Hall), 0).Watts)
 		switch d.Assigned.Kind {
 		case workload.Mining:
 			if frees > 0 {
-				out = append(out, yielder{devices: []workload.DeviceID{id}, worth: b.earns(d), frees: frees})
+				out = append(out, yielder{devices: []workload.DeviceID{id}, worth: as.earns(d), frees: frees})
 			}
 		case workload.Training:
 			i, known := jobs[d.Assigned.Job]
@@ -141,7 +127,7 @@ func (b *Board) yielders() []yielder {
 }
 
 // earns is what a device mines, at today's price.
-func (b *Board) earns(d state.Device) workload.Rate {
+func (b *base) earns(d state.Device) workload.Rate {
 	if b.View.Book == nil {
 		return 0
 	}

@@ -19,11 +19,11 @@ const gateTries = 6
 // that Round.Board may be another board than this.
 func (b *Board) Decide(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm) {
 	r, next := b.decide(w, budget)
-	if len(b.reliefs) > 0 {
+	if len(b.energy.reliefs) > 0 {
 		r = r.weigh(budget)
 		next = r.warm
 	}
-	if len(r.Board.peaks) > 0 {
+	if len(r.Board.energy.peaks) > 0 {
 		r = r.cross(budget)
 		next = r.warm
 	}
@@ -88,20 +88,20 @@ func (b *Board) decide(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm
 func (r *Round) vain() []workload.JobID {
 	b := r.Board
 	stops := map[int]bool{} // by class
-	for pos := range b.jobs {
+	for pos := range b.offering.jobs {
 		if f := b.Problem.Jobs[pos].Current; f != decide.None && len(r.Jobs[pos]) == 0 {
-			stops[b.offers[f].class] = true
+			stops[b.offering.offers[f].class] = true
 		}
 	}
 	var out []workload.JobID
 	for _, pos := range r.Placed.Unplaced {
 		f := r.Result.Plan.Jobs[pos]
-		if b.Problem.Jobs[pos].Current == decide.None && f != decide.None && stops[b.offers[f].class] {
-			out = append(out, b.jobs[pos])
+		if b.Problem.Jobs[pos].Current == decide.None && f != decide.None && stops[b.offering.offers[f].class] {
+			out = append(out, b.offering.jobs[pos])
 		}
 	}
 	for _, x := range b.exchanges {
-		if len(r.Jobs[x.pos]) != len(x.devices) {
+		if len(r.Jobs[b.offering.jobAt[x.job]]) != len(x.devices) {
 			out = append(out, x.job)
 		}
 	}
@@ -109,17 +109,17 @@ func (r *Round) vain() []workload.JobID {
 }
 
 // addWithheld says why the jobs wait that the gate held back.
-func (b *Board) addWithheld() {
-	for id := range b.terms.withheld { // each stands alone: order does not matter
-		j := b.View.Jobs.At(id)
-		if why, told := b.terms.because[id]; told {
-			b.waits[id] = why
+func (ob *offerBuilder) addWithheld() {
+	for id := range ob.terms.withheld { // each stands alone: order does not matter
+		j := ob.View.Jobs.At(id)
+		if why, told := ob.terms.because[id]; told {
+			ob.waits[id] = why
 			continue
 		}
-		if _, bound := b.localTo(j); bound {
-			b.waits[id] = b.whyLocal(j)
+		if _, bound := ob.localTo(j); bound {
+			ob.waits[id] = ob.whyLocal(j)
 			continue
 		}
-		b.waits[id] = workload.Why(workload.CodeNoFit, workload.Count("needs", int64(narrowest(j.Spec.Gang))))
+		ob.waits[id] = workload.Why(workload.CodeNoFit, workload.Count("needs", int64(narrowest(j.Spec.Gang))))
 	}
 }

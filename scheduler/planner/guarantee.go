@@ -21,9 +21,9 @@ type owing struct {
 // ones that run already, then to the oldest; a gang that no longer fits as a
 // whole is borrowed as a whole, and a narrower one after it may still fit. What
 // is covered is never preempted, and started before all else.
-func (b *Board) addGuarantees() {
+func (q *queue) addGuarantees() {
 	owings := map[workload.TenantName][]owing{}
-	for d := range b.Policy.OfKind(config.KindTenant) {
+	for d := range q.Policy.OfKind(config.KindTenant) {
 		if d.Tenant.Guarantee > 0 {
 			owings[workload.TenantName(d.Name)] = nil
 		}
@@ -31,14 +31,14 @@ func (b *Board) addGuarantees() {
 	if len(owings) == 0 {
 		return
 	}
-	b.owed = map[workload.JobID]bool{}
-	for _, id := range b.active {
-		j, a, runs := b.attempt(id)
+	q.owed = map[workload.JobID]bool{}
+	for _, id := range q.active {
+		j, a, runs := q.attempt(id)
 		if list, has := owings[j.Spec.Tenant]; has && runs {
 			owings[j.Spec.Tenant] = append(list, owing{id: id, width: len(a.Devices), priority: priorityOf(j.Spec.Value.Priority), runs: true})
 		}
 	}
-	for _, k := range b.kins {
+	for _, k := range q.kins {
 		if _, has := owings[k.key.tenant]; !has {
 			continue
 		}
@@ -56,11 +56,11 @@ func (b *Board) addGuarantees() {
 			}
 			return 1
 		})
-		left := b.Policy.Tenant(tenant).Guarantee
+		left := q.Policy.Tenant(tenant).Guarantee
 		for _, o := range list {
 			if o.width <= left {
 				left -= o.width
-				b.owed[o.id] = true
+				q.owed[o.id] = true
 			}
 		}
 	}

@@ -13,15 +13,38 @@ import (
 
 // offering is the jobs on the board, running and queued, and where they could run.
 type offering struct {
-	jobs      []workload.JobID
-	jobAt     map[workload.JobID]int
-	offers    []offer
-	tenants   []workload.TenantName
-	exchanges []exchange
-	waits     map[workload.JobID]workload.Reason // jobs kept out of the problem
-	bound     map[int]bool                       // by position: held to the nodes of its checkpoint
-	others    []workload.Rate                    // by class: the best net of a device without a job
-	top       workload.Rate                      // the greatest surplus over that
+	jobs   []workload.JobID
+	jobAt  map[workload.JobID]int
+	offers []offer
+	waits  map[workload.JobID]workload.Reason // jobs kept out of the problem
+	bound  map[int]bool                       // by position: held to the nodes of its checkpoint
+}
+
+// jobNumbers is an offering as a decision sees it.
+type jobNumbers struct {
+	jobs    []decide.Job
+	offers  []decide.Offer
+	local   [][]int // see decide.Inventory
+	tenants []workload.TenantName
+}
+
+// offerBuilder passes each job through all that may keep it from a class.
+type offerBuilder struct {
+	*base
+	budgets      *budgets
+	asides       *asides
+	stock        *stock
+	paces        *paces
+	queue        *queue
+	dwell        *dwell
+	values       *values
+	calls        *calls
+	reservations *reservations
+	exchanges    exchanges
+
+	*offering
+	numbers   jobNumbers
+	outsideOf [][]int // nodes that the first n reservations leave
 }
 
 type offer struct {
@@ -32,71 +55,53 @@ type offer struct {
 	flex  workload.PPM // see pace.go
 }
 
-// addJobs puts the running jobs on the board, and those of the queue that this
+// build puts the running jobs on the board, and those of the queue that this
 // round asks about, in order of id.
-func (b *Board) addJobs() {
-	b.jobAt, b.waits, b.bound = map[workload.JobID]int{}, map[workload.JobID]workload.Reason{}, map[int]bool{}
-	b.addOthers()
-	b.addWithheld()
-	b.addCalls()
-	b.addHolds()
-	b.addExchanges()
-	b.admit()
-	ids := slices.Concat(b.active, b.asked)
+func (ob *offerBuilder) build() (*offering, jobNumbers) {
+	ob.offering = &offering{jobAt: map[workload.JobID]int{}, waits: map[workload.JobID]workload.Reason{}, bound: map[int]bool{}}
+	ob.addWithheld()
+	ids := slices.Concat(ob.active, ob.queue.asked)
 	slices.Sort(ids)
 	for _, id := range ids {
-		j, _, runs := b.attempt(id)
+		j, _, runs := ob.attempt(id)
 		switch {
 		case runs:
-			b.addRunning(j)
+			ob.addRunning(j)
 		case j.Phase == workload.Queued:
-			if x := b.exchangeOf(id); x != nil {
-				b.addExchanged(x)
+			if x := ob.exchanges.of(id); x != nil {
+				ob.addExchanged(x)
 			} else {
-				b.addQueued(j)
+				ob.addQueued(j)
 			}
 		}
 	}
-	b.putFirst()
-}
-
-// addOthers finds what each class nets best without a job, and the greatest
-// surplus that a job could bring over it.
-func (b *Board) addOthers() {
-	b.others = make([]workload.Rate, len(b.classes))
-	for ci := range b.classes {
-		_, b.others[ci] = b.bestOther(ci, decide.Use{Kind: decide.UseJob, Index: decide.None})
-	}
-	for ci := range b.classes {
-		if money, ok := b.training(ci, b.topBid, 0); ok {
-			b.top = max(b.top, min(money.Net()-b.others[ci], maxBidMicro))
-		}
-	}
+	ob.putFirst()
+	return ob.offering, ob.numbers
 }
 
 // addQueued offers a job to every class it may run on. Where there is none, the
 // filter that it came furthest through is the reason.
-func (b *Board) addQueued(j state.Job) {
-	if t := b.Policy.Tenant(j.Spec.Tenant); t != nil && t.Guarantee+t.Borrow > 0 && narrowest(j.Spec.Gang) > t.Guarantee+t.Borrow {
-		b.waits[j.ID] = workload.Why(workload.CodeQuota, workload.Name("rule", string(config.KindTenant)+"/"+string(j.Spec.Tenant)),
+func (ob *offerBuilder) addQueued(j state.Job) {
+	if t := ob.Policy.Tenant(j.Spec.Tenant); t != nil && t.Guarantee+t.Borrow > 0 && narrowest(j.Spec.Gang) > t.Guarantee+t.Borrow {
+		ob.waits[j.ID] = workload.Why(workload.CodeQuota, workload.Name("rule", string(config.KindTenant)+"/"+string(j.Spec.Tenant)),
 			workload.Count("needs", int64(narrowest(j.Spec.Gang))), workload.Count("may have", int64(t.Guarantee+t.Borrow)))
 		return
 	}
-	bid := market.Bid(b.Policy, j.Spec)
+	bid := market.Bid(ob.Policy, j.Spec)
 	pos := -1
-	why := obstacle{b: b, j: j}
-	local, bound := b.localTo(j)
-	for ci := range b.classes {
-		c := b.classes[ci]
-		if !b.trains(j.Spec, c) {
+	why := obstacle{j: j}
+	local, bound := ob.localTo(j)
+	for ci := range ob.stock.classes {
+		c := ob.stock.classes[ci]
+		if !ob.stock.trains(j.Spec, c) {
 			continue
 		}
-		money, ok := b.training(ci, bid, b.flexOf(j.Spec))
+		money, ok := ob.paces.training(ci, bid, ob.flexOf(j.Spec))
 		if !ok {
 			why.noProfile = c.key.model
 			continue
 		}
-		admitted := b.admittedWidth(j.ID, ci)
+		admitted := ob.reservations.admittedWidth(j.ID, ci)
 		for _, w := range widths(j.Spec.Gang, len(c.devices)) {
 			why.place(w, len(c.devices))
 			if w > len(c.devices) {
@@ -106,39 +111,38 @@ func (b *Board) addQueued(j state.Job) {
 				why.reserved = true
 				continue
 			}
-			if cost := b.costOf(&j, money, w); !cost.fits(b.budgets[j.Spec.Tenant].left()) {
+			if cost := ob.budgets.costOf(&j, money, w); !cost.fits(ob.budgets.byTenant[j.Spec.Tenant].left()) {
 				why.dear(cost)
 				continue
 			}
-			if unready, is := b.unready(&j, ci, money.Watts*int64(w), w); is {
+			if unready, is := ob.calls.unready(&j, ci, money.Watts*int64(w), w); is {
 				why.unready = unready
 				continue
 			}
-			if bound && b.room(ci, local, min(j.Spec.Gang.PerNode, w)) < w {
+			if bound && ob.dwell.room(ci, local, min(j.Spec.Gang.PerNode, w)) < w {
 				why.local = true
 				continue
 			}
 			if pos < 0 {
-				pos = b.addJob(j, decide.Job{Current: decide.None, Arrived: !answered(j.Reason.Code) || b.kins[b.kinAt[j.ID]].roomy})
+				pos = ob.addJob(j, decide.Job{Current: decide.None, Arrived: !answered(j.Reason.Code) || ob.dwell.roomy[ob.queue.kinAt[j.ID]]})
 			}
-			b.addOffer(pos, ci, w, j.Spec.Gang.PerNode, money)
+			ob.addOffer(pos, ob.queue.claims[j.ID], ci, w, j.Spec.Gang.PerNode, money)
 		}
 	}
 	if pos < 0 {
-		b.waits[j.ID] = why.reason()
+		ob.waits[j.ID] = ob.whyWaits(&why)
 		return
 	}
 	if bound {
-		b.setLocal(pos, b.positions(local))
-		b.bound[pos] = true
+		ob.setLocal(pos, ob.stock.positions(local))
+		ob.bound[pos] = true
 	} else {
-		b.keepOff(pos, j.ID)
+		ob.keepOff(pos, j.ID)
 	}
 }
 
 // obstacle remembers how far a job came through the filters.
 type obstacle struct {
-	b          *Board
 	j          state.Job
 	noProfile  workload.ModelName
 	need, have int
@@ -160,34 +164,34 @@ func (o *obstacle) place(need, have int) {
 	}
 }
 
-func (o *obstacle) reason() workload.Reason {
+func (ob *offerBuilder) whyWaits(o *obstacle) workload.Reason {
 	switch {
 	case o.cost != dues{}:
-		return o.b.whyBudget(&o.j, o.cost, o.b.budgets[o.j.Spec.Tenant].left())
+		return ob.budgets.whyBudget(&o.j, o.cost, ob.budgets.byTenant[o.j.Spec.Tenant].left())
 	case o.unready.Code != "":
 		return o.unready
 	case o.reserved:
-		if why, ok := o.b.whyReserved(o.j.ID); ok {
+		if why, ok := ob.reservations.whyReserved(o.j.ID); ok {
 			return why
 		}
 		return workload.Why(workload.CodeReserved)
 	case o.local:
-		if h, ok := o.b.holdOf(o.j.ID); ok && h.known() {
+		if h, ok := ob.reservations.holdOf(o.j.ID); ok && h.known() {
 			return workload.Why(workload.CodeDataLocal, workload.Count("needs", int64(h.width)), workload.Count("reserved", int64(h.free)), workload.When("starts by", h.at))
 		}
-		return o.b.whyLocal(o.j)
+		return ob.whyLocal(o.j)
 	case o.need > 0:
 		return workload.Why(workload.CodeNoFit, workload.Count("needs", int64(o.need)), workload.Count("best place has", int64(o.have)))
 	case o.noProfile != "":
 		return workload.Why(workload.CodeNoProfile, workload.Name("model", string(o.noProfile)))
 	}
-	for _, d := range o.b.asideKind { // there are such devices, but they stand aside
+	for _, d := range ob.stock.asideKind { // there are such devices, but they stand aside
 		if state.Eligible(o.j.Spec, d) {
 			return workload.Why(workload.CodeNoFit, workload.Count("needs", int64(o.j.Spec.Gang.GPUs)), workload.Count("best place has", 0))
 		}
 	}
-	for _, c := range o.b.classes {
-		if (c.key.noTrain || c.blind) && o.b.suits(o.j.Spec, c) {
+	for _, c := range ob.stock.classes {
+		if (c.key.noTrain || c.blind) && ob.stock.suits(o.j.Spec, c) {
 			return c.by
 		}
 	}
@@ -245,31 +249,30 @@ func widths(g workload.Gang, room int) []int {
 
 // addRunning offers a running job what it holds, and nothing else: it is kept
 // or stopped, never moved under way.
-func (b *Board) addRunning(j state.Job) {
-	if _, ends := b.ends[j.ID]; ends || b.yields(j.ID) {
+func (ob *offerBuilder) addRunning(j state.Job) {
+	if _, ends := ob.asides.ends[j.ID]; ends || ob.exchanges.yields(j.ID) {
 		return
 	}
 	a, _ := j.Current()
 	on := map[int]int64{}
 	ci := decide.None
 	for _, dev := range a.Devices {
-		i, inside := b.place[dev]
+		i, inside := ob.stock.place[dev]
 		if !inside {
 			return // left alone as a whole
 		}
-		d := b.Inventory.Devices[i]
-		ci = d.Class
-		on[d.Node]++
+		u := ob.stock.units[i]
+		ci = u.class
+		on[u.node]++
 	}
-	money, _ := b.training(ci, market.Bid(b.Policy, j.Spec), b.flexOf(j.Spec))
+	money, _ := ob.paces.training(ci, market.Bid(ob.Policy, j.Spec), ob.flexOf(j.Spec))
 	width := len(a.Devices)
-	b.claims[j.ID] = b.claimOf(&j)
-	job := decide.Job{KillMicro: b.killMicro(&j, a, money), Current: len(b.offers), On: nodeUses(on), Protected: b.protected(j, a, ci)}
-	if b.terms.sunk {
+	job := decide.Job{KillMicro: ob.killMicro(&j, a, money), Current: len(ob.offers), On: nodeUses(on), Protected: ob.dwell.protected(j, a, ci)}
+	if ob.terms.sunk {
 		job.KillMicro = 0
 	}
-	pos := b.addJob(j, job)
-	b.addOffer(pos, ci, width, j.Spec.Gang.PerNode, money)
+	pos := ob.addJob(j, job)
+	ob.addOffer(pos, ob.claimOf(&j), ci, width, j.Spec.Gang.PerNode, money)
 }
 
 func nodeUses(on map[int]int64) []decide.NodeUse {
@@ -287,14 +290,14 @@ func nodeUses(on map[int]int64) []decide.NodeUse {
 // lost, with no new job to make room for.
 // Without the dwell a job that has only just started would be stopped again for
 // any better idea of the next round.
-func (b *Board) protected(j state.Job, a state.Attempt, class int) bool {
-	young := b.Now-a.Started < workload.Instant(b.Cluster.MinDwell.Milliseconds())
-	return !b.preemptible(&j, a) || !b.terms.later && !b.lifted[class] && (young || b.sites[b.classes[class].site].lost)
+func (dw *dwell) protected(j state.Job, a state.Attempt, class int) bool {
+	young := dw.Now-a.Started < workload.Instant(dw.Cluster.MinDwell.Milliseconds())
+	return !dw.queue.preemptible(&j, a) || !dw.terms.later && !dw.lifted[class] && (young || dw.sites.byName[dw.stock.classes[class].site].lost)
 }
 
 // preemptible is what the job itself allows, whatever the dwell says.
-func (b *Board) preemptible(j *state.Job, a state.Attempt) bool {
-	if a.Phase != workload.Running || b.owed[j.ID] || b.Now-a.Started < workload.Instant(j.Spec.Limits.Protected.Milliseconds()) {
+func (q *queue) preemptible(j *state.Job, a state.Attempt) bool {
+	if a.Phase != workload.Running || q.owed[j.ID] || q.Now-a.Started < workload.Instant(j.Spec.Limits.Protected.Milliseconds()) {
 		return false
 	}
 	limit := j.Spec.Limits.Preemptions
@@ -312,51 +315,51 @@ func preemptions(j *state.Job) int {
 	return n
 }
 
-func (b *Board) addJob(j state.Job, job decide.Job) int {
+func (ob *offerBuilder) addJob(j state.Job, job decide.Job) int {
 	job.Priority = priorityOf(j.Spec.Value.Priority)
-	job.Tenant = b.tenant(j.Spec.Tenant)
+	job.Tenant = enlist(&ob.numbers.tenants, j.Spec.Tenant)
 	job.Key = uint64(j.ID)
-	pos := len(b.jobs)
-	b.jobs = append(b.jobs, j.ID)
-	b.jobAt[j.ID] = pos
-	b.Problem.Jobs = append(b.Problem.Jobs, job)
+	pos := len(ob.jobs)
+	ob.jobs = append(ob.jobs, j.ID)
+	ob.jobAt[j.ID] = pos
+	ob.numbers.jobs = append(ob.numbers.jobs, job)
 	return pos
 }
 
-func (b *Board) addOffer(job, ci, width, perNode int, money market.Money) {
-	c := b.classes[ci]
-	b.offers = append(b.offers, offer{job: job, class: ci, width: width, money: money, flex: b.flexOf(b.View.Jobs.At(b.jobs[job]).Spec)})
+func (ob *offerBuilder) addOffer(job int, cl claim, ci, width, perNode int, money market.Money) {
+	c := ob.stock.classes[ci]
+	ob.offers = append(ob.offers, offer{job: job, class: ci, width: width, money: money, flex: ob.flexOf(ob.View.Jobs.At(ob.jobs[job]).Spec)})
 	if perNode > width {
 		perNode = width
 	}
-	b.Problem.Offers = append(b.Problem.Offers, decide.Offer{Job: job, Class: ci, Width: int64(width), PerNode: int64(perNode),
-		NetMicroPerHour: b.worth(job, ci, money) * int64(width), WattsMeter: max(money.Watts, c.idle.Watts) * int64(width)})
+	ob.numbers.offers = append(ob.numbers.offers, decide.Offer{Job: job, Class: ci, Width: int64(width), PerNode: int64(perNode),
+		NetMicroPerHour: ob.worth(cl, ci, money) * int64(width), WattsMeter: max(money.Watts, c.idle.Watts) * int64(width)})
 }
 
 // worth is what one device counts for in a job's offers, gross per hour.
-func (b *Board) worth(pos, ci int, money market.Money) int64 {
-	return min(int64(b.claims[b.jobs[pos]].worth(money, b.others[ci], b.top)), maxBidMicro)
+func (ob *offerBuilder) worth(cl claim, ci int, money market.Money) int64 {
+	return min(int64(cl.worth(money, ob.values.others[ci], ob.values.top)), maxBidMicro)
 }
 
 // putFirst lifts the queued jobs that a guarantee covers above all else that the
 // devices could do: by more, for each device, than any one job that would have
 // to give way brings, its lost work included. Once they run they are protected
 // and count for their bid alone, so that the lift leaves the figures again.
-func (b *Board) putFirst() {
-	p := &b.Problem
+func (ob *offerBuilder) putFirst() {
+	p := &ob.numbers
 	lift := int64(0)
-	owed := func(pos int) bool { return p.Jobs[pos].Current == decide.None && b.owed[b.jobs[pos]] }
+	owed := func(pos int) bool { return p.jobs[pos].Current == decide.None && ob.queue.owed[ob.jobs[pos]] }
 	any := false
 	best := int64(0)
-	for i, o := range p.Offers {
+	for i, o := range p.offers {
 		if owed(o.Job) { // a bid of nothing has to carry the energy, too
 			any = true
-			lift = max(lift, int64(b.others[b.offers[i].class]+b.offers[i].money.Energy))
+			lift = max(lift, int64(ob.values.others[ob.offers[i].class]+ob.offers[i].money.Energy))
 		}
-		if j := p.Jobs[o.Job]; !owed(o.Job) && !j.Protected {
+		if j := p.jobs[o.Job]; !owed(o.Job) && !j.Protected {
 			kill := int64(0)
 			if j.Current == i {
-				kill = workload.MulDiv(j.KillMicro, 60, b.horizonMinutes(), workload.Up)
+				kill = workload.MulDiv(j.KillMicro, 60, ob.horizonMinutes(), workload.Up)
 			}
 			best = max(best, o.NetMicroPerHour+kill)
 		}
@@ -364,79 +367,14 @@ func (b *Board) putFirst() {
 	if lift = min(lift+best+1, maxBidMicro); !any {
 		return
 	}
-	for i := range p.Offers {
-		if o := &p.Offers[i]; owed(o.Job) {
-			o.NetMicroPerHour += lift * int64(narrowest(b.View.Jobs.At(b.jobs[o.Job]).Spec.Gang))
+	for i := range p.offers {
+		if o := &p.offers[i]; owed(o.Job) {
+			o.NetMicroPerHour += lift * int64(narrowest(ob.View.Jobs.At(ob.jobs[o.Job]).Spec.Gang))
 		}
 	}
 }
-
-func (b *Board) horizonMinutes() int64 { return max(int64(b.Cluster.Horizon.Minutes()), 1) }
 
 // uplift is by how much an offer counts for more than its money, per hour.
 func (b *Board) uplift(f int) int64 {
-	return b.Problem.Offers[f].NetMicroPerHour - min(int64(b.offers[f].money.Gross), maxBidMicro)*int64(b.offers[f].width)
-}
-
-// What a decision can count has an end (decide.Validate): figures beyond are
-// cut, so that one absurd bid or price cannot end all deciding.
-const (
-	maxBidMicro    = 1_000_000_000_000   // per device and hour
-	maxOffersMicro = 100_000_000_000_000 // of all jobs together
-	maxMiningMicro = 3_000_000_000_000   // gross of the fleet per hour
-)
-
-// clamp lowers the ceiling on single figures until their sums can be counted.
-func (b *Board) clamp() {
-	for ceiling := int64(maxBidMicro); b.offered() > maxOffersMicro && ceiling > 1; ceiling /= 10 {
-		for i := range b.Problem.Offers {
-			o := &b.Problem.Offers[i]
-			o.NetMicroPerHour = min(o.NetMicroPerHour, ceiling*o.Width)
-			if j := &b.Problem.Jobs[o.Job]; j.Current == i {
-				j.KillMicro = min(j.KillMicro, ceiling*o.Width)
-			}
-		}
-	}
-	for ceiling := int64(maxMiningMicro); b.mined() > maxMiningMicro && ceiling > 1; ceiling /= 10 {
-		for i := range b.Problem.Mining {
-			m := &b.Problem.Mining[i]
-			m.GrossMicroPerHour, m.EnterMicro = min(m.GrossMicroPerHour, ceiling), min(m.EnterMicro, ceiling)
-		}
-	}
-}
-
-// offered is the most that all jobs together could bring or cost.
-func (b *Board) offered() int64 {
-	sum, best := int64(0), int64(0)
-	for i, o := range b.Problem.Offers {
-		kill := b.Problem.Jobs[o.Job].KillMicro * 60 / b.horizonMinutes()
-		if best = max(best, o.NetMicroPerHour, kill); i+1 == len(b.Problem.Offers) || b.Problem.Offers[i+1].Job != o.Job {
-			if sum, best = sum+best, 0; sum > maxOffersMicro {
-				return sum
-			}
-		}
-	}
-	return sum
-}
-
-func (b *Board) mined() int64 {
-	sum, best := int64(0), int64(0)
-	for i, m := range b.Problem.Mining {
-		if best = max(best, m.GrossMicroPerHour, m.EnterMicro); i+1 == len(b.Problem.Mining) || b.Problem.Mining[i+1].Class != m.Class {
-			n := max(b.Problem.Classes[m.Class].Devices, 1)
-			if best > (maxMiningMicro-sum)/n {
-				return maxMiningMicro + 1
-			}
-			sum, best = sum+best*n, 0
-		}
-	}
-	return sum
-}
-
-func (b *Board) tenant(name workload.TenantName) int {
-	if i := slices.Index(b.tenants, name); i >= 0 {
-		return i
-	}
-	b.tenants = append(b.tenants, name)
-	return len(b.tenants) - 1
+	return b.Problem.Offers[f].NetMicroPerHour - min(int64(b.offering.offers[f].money.Gross), maxBidMicro)*int64(b.offering.offers[f].width)
 }

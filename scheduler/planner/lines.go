@@ -31,12 +31,12 @@ func (b *Board) PriceLines() []PriceLine {
 	at := map[place]int{}
 	var out []PriceLine
 	counted := map[int]bool{}
-	for k, cl := range b.cells {
+	for k, cl := range b.mining.cells {
 		_, parks := b.thresholds(k)
 		if b.Problem.Mining[k].Banned || parks < 0 {
 			continue
 		}
-		c := b.classes[cl.class]
+		c := b.stock.classes[cl.class]
 		p := place{c.site, c.key.hall, c.key.model}
 		i, ok := at[p]
 		if !ok {

@@ -12,7 +12,7 @@ import (
 // localTo lists the nodes on which a job that has run before finds its
 // checkpoint: those it ran on and, where their site shares the directory, every
 // node of that site. bound is false when any node will do.
-func (b *Board) localTo(j state.Job) (nodes []workload.NodeID, bound bool) {
+func (b *base) localTo(j state.Job) (nodes []workload.NodeID, bound bool) {
 	if j.Spec.Checkpoint.Dir == "" || len(j.CheckpointNodes) == 0 {
 		return nil, false
 	}
@@ -55,17 +55,17 @@ func under(dir string, paths []string) bool {
 // room counts a class's devices on some nodes that no job holds, in portions of
 // perNode where that is not 0. A job that is bound to nodes waits until they
 // have room: counts alone could stop another job elsewhere for it, in vain.
-func (b *Board) room(ci int, nodes []workload.NodeID, perNode int) int {
+func (dw *dwell) room(ci int, nodes []workload.NodeID, perNode int) int {
 	sum := 0
 	for _, n := range nodes {
 		here := 0
-		for _, dev := range b.View.Nodes.At(n).Devices {
-			i, inside := b.place[dev]
-			if !inside || b.Inventory.Devices[i].Class != ci || b.Inventory.Devices[i].Dwell {
+		for _, dev := range dw.View.Nodes.At(n).Devices {
+			i, inside := dw.stock.place[dev]
+			if !inside || dw.stock.units[i].class != ci || dw.locked[i] {
 				continue
 			}
-			use := b.View.Devices.At(dev).Assigned
-			if _, ends := b.ends[use.Job]; use.Kind != workload.Training || ends {
+			use := dw.View.Devices.At(dev).Assigned
+			if _, ends := dw.asides.ends[use.Job]; use.Kind != workload.Training || ends {
 				here++
 			}
 		}
@@ -80,18 +80,18 @@ func (b *Board) room(ci int, nodes []workload.NodeID, perNode int) int {
 }
 
 // setLocal tells Place on which nodes a job may stand.
-func (b *Board) setLocal(pos int, nodes []int) {
-	for len(b.Inventory.Local) <= pos {
-		b.Inventory.Local = append(b.Inventory.Local, nil)
+func (ob *offerBuilder) setLocal(pos int, nodes []int) {
+	for len(ob.numbers.local) <= pos {
+		ob.numbers.local = append(ob.numbers.local, nil)
 	}
-	b.Inventory.Local[pos] = nodes
+	ob.numbers.local[pos] = nodes
 }
 
 // positions translates nodes into those of the inventory, ascending.
-func (b *Board) positions(nodes []workload.NodeID) []int {
+func (s *stock) positions(nodes []workload.NodeID) []int {
 	at := []int{}
 	for _, n := range nodes {
-		if i, ok := b.nodeAt[n]; ok {
+		if i, ok := s.nodeAt[n]; ok {
 			at = append(at, i)
 		}
 	}

@@ -14,7 +14,7 @@ const restartSeconds = 60
 
 // killMicro is what stopping a running job loses: the time to save, the restart,
 // and the work since the last checkpoint that can be relied on.
-func (b *Board) killMicro(j *state.Job, a state.Attempt, money market.Money) int64 {
+func (b *base) killMicro(j *state.Job, a state.Attempt, money market.Money) int64 {
 	lost := saving(j, a) + restartSeconds*1000 + int64(unsaved(j, a, b.Now))
 	return min(int64(money.Gross.Over(lost, workload.Up)), maxBidMicro) * int64(len(a.Devices))
 }

@@ -11,6 +11,8 @@ import (
 
 // mining is what the classes could mine.
 type mining struct {
+	stock *stock
+
 	cells []cell
 	coins []workload.CoinName
 }
@@ -19,35 +21,52 @@ type cell struct {
 	class  int
 	option market.Option
 	money  market.Money
+	banned bool // devices run it and may not keep it
 }
 
-// addMining adds a cell per class and option that may be mined now, and banned
+// miningBuilder makes the cells, with their names and with their numbers.
+type miningBuilder struct {
+	*base
+	sites *sites
+	dwell *dwell
+
+	*mining
+	numbers   []decide.MiningCell // as cells
+	optionIDs map[workload.OptionID]int
+}
+
+// newMining makes a cell per class and option that may be mined now, and banned
 // cells for options that devices run but may not keep.
-func (b *Board) addMining() {
-	optionIDs := map[workload.OptionID]int{}
-	for ci := range b.classes {
-		c := &b.classes[ci]
-		current, locked := b.onOptions(c)
-		var runs []market.Option
-		for _, o := range c.options {
-			money, ok := b.miningMoney(c, o)
-			open := ok && c.priced && b.banOn(c.site, o.Coin) == ""
-			if !open && current[o.ID] == 0 {
-				continue
-			}
-			if !ok {
-				money = market.MiningMoney(o, workload.Hashprice{}, 0, c.pue, b.sites[c.site].micro)
-			}
-			runs = append(runs, o)
-			b.addCell(ci, o, money, optionIDs, current[o.ID], locked[o.ID], !open)
-		}
-		b.addStray(ci, runs, optionIDs, current)
+func newMining(in *base, sites *sites, s *stock, dw *dwell) (*mining, []decide.MiningCell) {
+	mb := miningBuilder{base: in, sites: sites, dwell: dw, mining: &mining{stock: s}, optionIDs: map[workload.OptionID]int{}}
+	for ci := range s.classes {
+		mb.addClass(ci)
 	}
+	return mb.mining, mb.numbers
+}
+
+func (mb *miningBuilder) addClass(ci int) {
+	c := &mb.stock.classes[ci]
+	current, locked := mb.onOptions(c)
+	var runs []market.Option
+	for _, o := range c.options {
+		money, ok := mb.miningMoney(c, o)
+		open := ok && c.priced && mb.sites.banOn(c.site, o.Coin) == ""
+		if !open && current[o.ID] == 0 {
+			continue
+		}
+		if !ok {
+			money = market.MiningMoney(o, workload.Hashprice{}, 0, c.pue, mb.sites.byName[c.site].micro)
+		}
+		runs = append(runs, o)
+		mb.addCell(ci, o, money, current[o.ID], locked[o.ID], !open)
+	}
+	mb.addStray(ci, runs, current)
 }
 
 // addStray adds banned cells for what devices mine though the policy no longer
 // offers it: a coin, pool or profile that is gone.
-func (b *Board) addStray(ci int, offered []market.Option, optionIDs map[workload.OptionID]int, current map[workload.OptionID]int64) {
+func (mb *miningBuilder) addStray(ci int, offered []market.Option, current map[workload.OptionID]int64) {
 	ids := make([]workload.OptionID, 0, len(current))
 	for id := range current {
 		if !slices.ContainsFunc(offered, func(o market.Option) bool { return o.ID == id }) {
@@ -55,63 +74,55 @@ func (b *Board) addStray(ci int, offered []market.Option, optionIDs map[workload
 		}
 	}
 	slices.Sort(ids)
-	c := b.classes[ci]
+	c := mb.stock.classes[ci]
 	for _, id := range ids {
 		stray := market.Option{ID: id, Coin: id.Coin()}
-		b.addCell(ci, stray, market.Money{Watts: c.idle.Watts, Energy: c.idle.Energy}, optionIDs, current[id], 0, true)
+		mb.addCell(ci, stray, market.Money{Watts: c.idle.Watts, Energy: c.idle.Energy}, current[id], 0, true)
 	}
 }
 
-func (b *Board) addCell(ci int, o market.Option, money market.Money, optionIDs map[workload.OptionID]int, current, locked int64, banned bool) {
-	c := b.classes[ci]
-	id, ok := optionIDs[o.ID]
+func (mb *miningBuilder) addCell(ci int, o market.Option, money market.Money, current, locked int64, banned bool) {
+	c := mb.stock.classes[ci]
+	id, ok := mb.optionIDs[o.ID]
 	if !ok {
-		id = len(optionIDs)
-		optionIDs[o.ID] = id
+		id = len(mb.optionIDs)
+		mb.optionIDs[o.ID] = id
 	}
 	var enter workload.Money
-	payBack := b.Cluster.Horizon
-	if profile := b.Policy.Profile(c.key.model); profile != nil && profile.Switch != nil {
+	payBack := mb.Cluster.Horizon
+	if profile := mb.Policy.Profile(c.key.model); profile != nil && profile.Switch != nil {
 		enter = market.SwitchCost(profile.Switch.Warmup, money)
-		payBack = market.PayBack(profile.Switch.Warmup, market.Swing(b.Policy, o.Coin, b.View.Quotes), payBack)
+		payBack = market.PayBack(profile.Switch.Warmup, market.Swing(mb.Policy, o.Coin, mb.View.Quotes), payBack)
 	}
-	if b.terms.sunk {
+	if mb.terms.sunk {
 		enter = 0
 	}
-	haircut := market.Haircut(b.Policy, o.Coin, b.View.Quotes)
+	haircut := market.Haircut(mb.Policy, o.Coin, mb.View.Quotes)
 	gross := money.Gross
 	if o.ID == c.key.fails { // to try again is worth as much as to rest, and yields to everything else
 		money = c.fruitless(money)
-		gross, haircut, enter = max(market.EnergyRate(money.Watts, b.sites[c.site].micro)-c.idle.Energy, 0), 0, 0
+		gross, haircut, enter = max(market.EnergyRate(money.Watts, mb.sites.byName[c.site].micro)-c.idle.Energy, 0), 0, 0
 	}
-	b.cells = append(b.cells, cell{class: ci, option: o, money: money})
-	b.Problem.Mining = append(b.Problem.Mining, decide.MiningCell{Class: ci, Option: id, Coin: b.coin(o.Coin),
+	mb.cells = append(mb.cells, cell{class: ci, option: o, money: money, banned: banned})
+	mb.numbers = append(mb.numbers, decide.MiningCell{Class: ci, Option: id, Coin: enlist(&mb.coins, o.Coin),
 		GrossMicroPerHour: int64(gross), HaircutPPM: int64(haircut), WattsMeter: max(money.Watts, c.idle.Watts),
 		EnterMicro: int64(enter), HorizonMinutes: minutes(payBack), Current: current, Locked: locked, Banned: banned})
 	// Cells ascend by option within a class, as Problem wants.
-	for i := len(b.cells) - 1; i > 0 && b.cells[i-1].class == ci && b.Problem.Mining[i-1].Option > b.Problem.Mining[i].Option; i-- {
-		b.cells[i-1], b.cells[i] = b.cells[i], b.cells[i-1]
-		b.Problem.Mining[i-1], b.Problem.Mining[i] = b.Problem.Mining[i], b.Problem.Mining[i-1]
+	for i := len(mb.cells) - 1; i > 0 && mb.cells[i-1].class == ci && mb.numbers[i-1].Option > mb.numbers[i].Option; i-- {
+		mb.cells[i-1], mb.cells[i] = mb.cells[i], mb.cells[i-1]
+		mb.numbers[i-1], mb.numbers[i] = mb.numbers[i], mb.numbers[i-1]
 	}
-}
-
-func (b *Board) coin(name workload.CoinName) int {
-	if i := slices.Index(b.coins, name); i >= 0 {
-		return i
-	}
-	b.coins = append(b.coins, name)
-	return len(b.coins) - 1
 }
 
 // onOptions counts a class's devices by the option they are ordered to, and
 // those still inside their dwell.
-func (b *Board) onOptions(c *class) (current, locked map[workload.OptionID]int64) {
+func (mb *miningBuilder) onOptions(c *class) (current, locked map[workload.OptionID]int64) {
 	current, locked = map[workload.OptionID]int64{}, map[workload.OptionID]int64{}
 	for _, i := range c.devices {
-		d := b.View.Devices.At(b.devices[i])
+		d := mb.View.Devices.At(mb.stock.devices[i])
 		if d.Assigned.Kind == workload.Mining {
 			current[d.Assigned.Option]++
-			if b.Inventory.Devices[i].Dwell {
+			if mb.dwell.locked[i] {
 				locked[d.Assigned.Option]++
 			}
 		}
@@ -121,9 +132,9 @@ func (b *Board) onOptions(c *class) (current, locked map[workload.OptionID]int64
 
 // miningMoney values an option for a class at the prices now; ok is false when
 // a price is missing or stale.
-func (b *Board) miningMoney(c *class, o market.Option) (market.Money, bool) {
-	price, _, ok := market.Yield(b.Policy, o.Coin, b.View.Quotes, b.Now)
-	return market.MiningMoney(o, price, market.Haircut(b.Policy, o.Coin, b.View.Quotes), c.pue, b.sites[c.site].micro), ok
+func (mb *miningBuilder) miningMoney(c *class, o market.Option) (market.Money, bool) {
+	price, _, ok := market.Yield(mb.Policy, o.Coin, mb.View.Quotes, mb.Now)
+	return market.MiningMoney(o, price, market.Haircut(mb.Policy, o.Coin, mb.View.Quotes), c.pue, mb.sites.byName[c.site].micro), ok
 }
 
 // Flow is revenue and energy cost per hour.
@@ -141,36 +152,36 @@ func (b *Board) Baseline() (allMining, allParked workload.Rate) {
 
 // Counterfactuals are the flows of both rules.
 func (b *Board) Counterfactuals() (allMining, allParked Flow) {
-	best, watts := make([]Flow, len(b.classes)), make([]int64, len(b.classes))
-	for i, c := range b.classes {
+	best, watts := make([]Flow, len(b.stock.classes)), make([]int64, len(b.stock.classes))
+	for i, c := range b.stock.classes {
 		best[i], watts[i] = Flow{Energy: c.idle.Energy}, c.idle.Watts // what cannot mine is parked
 	}
-	seen := make([]bool, len(b.classes))
-	for i, c := range b.cells {
+	seen := make([]bool, len(b.stock.classes))
+	for _, c := range b.mining.cells {
 		f := Flow{c.money.Gross, c.money.Energy}
-		if !b.Problem.Mining[i].Banned && (!seen[c.class] || f.Net() > best[c.class].Net()) {
+		if !c.banned && (!seen[c.class] || f.Net() > best[c.class].Net()) {
 			best[c.class], seen[c.class], watts[c.class] = f, true, c.money.Watts
 		}
 	}
 	mine := b.mayMine(best, watts) // a rule that breaks the caps would be no comparison
-	for i, c := range b.classes {
+	for i, c := range b.stock.classes {
 		n, on := workload.Rate(len(c.devices)), workload.Rate(mine[i])
 		allParked.Energy += n * c.idle.Energy
 		allMining.Revenue += on * best[i].Revenue
 		allMining.Energy += on*best[i].Energy + (n-on)*c.idle.Energy
 	}
-	rest := func(i int) int64 { return int64(len(b.classes[i].devices)) * b.classes[i].idle.Watts }
-	allMining.Revenue += b.undrawn(func(i int) int64 { return rest(i) + mine[i]*(watts[i]-b.classes[i].idle.Watts) })
-	allParked.Revenue += b.undrawn(rest)
-	for name, p := range b.peaks { // sums: order does not matter
+	rest := func(i int) int64 { return int64(len(b.stock.classes[i].devices)) * b.stock.classes[i].idle.Watts }
+	allMining.Revenue += b.energy.undrawn(func(i int) int64 { return rest(i) + mine[i]*(watts[i]-b.stock.classes[i].idle.Watts) })
+	allParked.Revenue += b.energy.undrawn(rest)
+	for name, p := range b.energy.peaks { // sums: order does not matter
 		resting, working := p.aside, p.aside
-		for i, c := range b.classes {
+		for i, c := range b.stock.classes {
 			if c.site == name {
 				resting, working = resting+rest(i), working+rest(i)+mine[i]*(watts[i]-c.idle.Watts)
 			}
 		}
-		allMining.Energy += b.peakOf(name, working)
-		allParked.Energy += b.peakOf(name, resting)
+		allMining.Energy += b.energy.peakOf(name, working)
+		allParked.Energy += b.energy.peakOf(name, resting)
 	}
 	return allMining, allParked
 }
@@ -210,4 +221,19 @@ func EnergySteps(set *config.Set, quotes market.Quotes, name workload.SiteName, 
 		}
 		at = next
 	}
+}
+
+// bestOther is the best a device of a class could net on another use than the
+// given one, among those that are open now.
+func (m *mining) bestOther(ci int, use decide.Use) (other decide.Use, net workload.Rate) {
+	other, net = decide.Use{Kind: decide.UseParked, Index: decide.None}, -m.stock.classes[ci].idle.Energy
+	if use.Kind == decide.UseParked {
+		net = -1 << 62
+	}
+	for i, c := range m.cells {
+		if c.class == ci && !c.banned && (use.Kind != decide.UseMining || use.Index != i) && c.money.Net() > net {
+			other, net = decide.Use{Kind: decide.UseMining, Index: i}, c.money.Net()
+		}
+	}
+	return other, net
 }

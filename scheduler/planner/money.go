@@ -14,8 +14,8 @@ func (r *Round) Money() (revenue, energy workload.Rate) {
 		gross, cost := r.moneyOf(id)
 		revenue, energy = revenue+gross, energy+cost
 	}
-	for name, p := range r.Board.peaks { // a sum: order does not matter
-		energy += r.Board.peakCost(name, r.draw[p.root]+p.aside)
+	for name, p := range r.Board.energy.peaks { // a sum: order does not matter
+		energy += r.Board.energy.peakCost(name, r.draw[p.root]+p.aside)
 	}
 	return revenue, energy
 }
@@ -23,32 +23,32 @@ func (r *Round) Money() (revenue, energy workload.Rate) {
 // moneyOf is what one device would earn and pay per hour.
 func (r *Round) moneyOf(id workload.DeviceID) (revenue, energy workload.Rate) {
 	b := r.Board
-	i, inside := b.place[id]
-	if _, fixed := b.fixed[id]; !inside || fixed {
-		return b.asideMoney(id)
+	i, inside := b.stock.place[id]
+	if _, fixed := b.asides.fixed[id]; !inside || fixed {
+		return b.asides.money(id)
 	}
-	money := b.classes[b.Inventory.Devices[i].Class].idle
+	money := b.stock.classes[b.Inventory.Devices[i].Class].idle
 	switch use := r.Placed.Uses[i]; use.Kind {
 	case decide.UseMining:
-		money = b.cells[use.Index].money
+		money = b.mining.cells[use.Index].money
 	case decide.UseJob:
-		money = b.offers[use.Index].money
+		money = b.offering.offers[use.Index].money
 	}
 	// Caps count what a device may draw; money is counted on what it draws.
-	return money.Gross, market.EnergyRate(money.Watts, b.sites[b.View.Devices.At(id).Site].micro)
+	return money.Gross, market.EnergyRate(money.Watts, b.sites.byName[b.View.Devices.At(id).Site].micro)
 }
 
-func (b *Board) asideMoney(id workload.DeviceID) (revenue, energy workload.Rate) {
-	d := b.View.Devices.At(id)
-	energy = market.EnergyRate(b.draw(id), b.sites[d.Site].micro)
-	if _, forced := b.forced[id]; forced {
+func (as *asides) money(id workload.DeviceID) (revenue, energy workload.Rate) {
+	d := as.View.Devices.At(id)
+	energy = market.EnergyRate(as.draw(id), as.sites.byName[d.Site].micro)
+	if _, forced := as.forced[id]; forced {
 		return 0, energy
 	}
 	switch d.Assigned.Kind {
 	case workload.Training:
 		revenue = d.Work.Rate
 	case workload.Mining:
-		if price, _, ok := market.Yield(b.Policy, d.Work.Coin, b.View.Quotes, b.Now); ok {
+		if price, _, ok := market.Yield(as.Policy, d.Work.Coin, as.View.Quotes, as.Now); ok {
 			revenue = price.Gross(d.Work.Hash)
 		}
 	}
@@ -58,7 +58,7 @@ func (b *Board) asideMoney(id workload.DeviceID) (revenue, energy workload.Rate)
 // SiteCap is the power cap in force at a site, in watts at the meter, negative
 // where there is none, and the calendar or override that set it.
 func (b *Board) SiteCap(name workload.SiteName) (capW int64, by string) {
-	s, ok := b.sites[name]
+	s, ok := b.sites.byName[name]
 	if !ok {
 		return -1, ""
 	}

@@ -52,15 +52,15 @@ func (o *opening) put(together []int) {
 // round's plan must not be carried out.
 func (r *Round) Openings(v *state.View) (o *Openings, fits bool) {
 	b := r.Board
-	o = &Openings{round: r, draw: slices.Clone(r.draw), classes: make([]opening, len(b.classes)), held: map[workload.TenantName]int{}, elders: map[kinKey]workload.Rate{}, ridge: r.ridge(), purse: r.purse()}
-	for pos, id := range b.jobs {
+	o = &Openings{round: r, draw: slices.Clone(r.draw), classes: make([]opening, len(b.stock.classes)), held: map[workload.TenantName]int{}, elders: map[kinKey]workload.Rate{}, ridge: r.ridge(), purse: r.purse()}
+	for pos, id := range b.offering.jobs {
 		o.held[b.View.Jobs.At(id).Spec.Tenant] += len(r.Jobs[pos])
 	}
-	for tenant, n := range b.outside { // sums: order does not matter
+	for tenant, n := range b.asides.outside { // sums: order does not matter
 		o.held[tenant] += int(n)
 	}
 	off := map[int]bool{} // nodes of which gangs wait for whole shares
-	for _, h := range b.holds {
+	for _, h := range b.reservations.holds {
 		if h.perNode == 0 {
 			o.classes[h.class].kept += h.kept
 		}
@@ -81,9 +81,9 @@ func (r *Round) Openings(v *state.View) (o *Openings, fits bool) {
 		if use.Kind == decide.UseJob {
 			continue
 		}
-		if d := v.Devices.At(b.devices[i]); d.Assigned.Kind == workload.Training && d.Epoch > workload.Epoch(b.View.Index) { // inserted
+		if d := v.Devices.At(b.stock.devices[i]); d.Assigned.Kind == workload.Training && d.Epoch > workload.Epoch(b.View.Index) { // inserted
 			o.held[d.Work.Tenant]++
-			zone, more := b.classes[dev.Class].key.zone, d.Work.Watts-r.watts(i)
+			zone, more := b.stock.classes[dev.Class].key.zone, d.Work.Watts-r.watts(i)
 			fits = fits && o.carries(zone, more) && o.held[d.Work.Tenant] <= b.limit(d.Work.Tenant)
 			o.add(zone, more)
 			continue
@@ -110,8 +110,14 @@ func (r *Round) Openings(v *state.View) (o *Openings, fits bool) {
 	if v.Edition() != b.View.Edition() || b.coupled() {
 		return nil, fits
 	}
-	for id := range b.claims { // of each kind the best: order does not matter
-		if pos, on := b.jobAt[id]; !on || len(r.Jobs[pos]) == 0 {
+	for pos, id := range b.offering.jobs {
+		if len(r.Jobs[pos]) == 0 {
+			j := b.View.Jobs.At(id)
+			o.waits(&j)
+		}
+	}
+	for _, id := range b.queue.asked {
+		if _, on := b.offering.jobAt[id]; !on {
 			j := b.View.Jobs.At(id)
 			o.waits(&j)
 		}
@@ -152,7 +158,7 @@ func (o *Openings) passes(j *state.Job) bool {
 }
 
 // limit is how many devices a tenant's jobs may hold.
-func (b *Board) limit(name workload.TenantName) int {
+func (b *base) limit(name workload.TenantName) int {
 	if t := b.Policy.Tenant(name); t != nil && t.Guarantee+t.Borrow > 0 {
 		return t.Guarantee + t.Borrow
 	}
@@ -163,7 +169,7 @@ func (b *Board) limit(name workload.TenantName) int {
 // rule bounds jobs or power by more than caps and tenants' limits, or jobs stand in
 // the queue that the round did not ask about.
 func (b *Board) coupled() bool {
-	if b.cut || b.Cluster.MaxMoves > 0 || len(b.quotas)+len(b.reliefs) > 0 {
+	if b.queue.cut || b.Cluster.MaxMoves > 0 || len(b.energy.quotas)+len(b.energy.reliefs) > 0 {
 		return true
 	}
 	for d := range b.Policy.OfKind(config.KindTarget) {
@@ -233,8 +239,8 @@ func (o *Openings) Insert(v *state.View, arrived []workload.JobID, wall workload
 func (o *Openings) leave(spec workload.Spec) {
 	b, n := o.round.Board, widest(spec.Gang)
 	o.held[spec.Tenant] += n
-	for ci, c := range b.classes {
-		if p := b.Policy.Profile(c.key.model); p != nil && p.Training != nil && b.suits(spec, c) {
+	for ci, c := range b.stock.classes {
+		if p := b.Policy.Profile(c.key.model); p != nil && p.Training != nil && b.stock.suits(spec, c) {
 			o.classes[ci].kept += n
 			o.add(c.key.zone, int64(n)*max(market.MeterWatts(p.Training.Power, c.pue)-c.idle.Watts, 0))
 		}
@@ -249,7 +255,7 @@ const StageInserted = "inserted"
 // it on devices of one node there.
 func (o *Openings) place(v *state.View, j state.Job) (state.Start, bool) {
 	b, g := o.round.Board, j.Spec.Gang
-	if g.Elastic != nil || g.PerNode > 0 && g.PerNode < g.GPUs || len(j.CheckpointNodes) > 0 || o.passes(&j) || b.lingers(&j) {
+	if g.Elastic != nil || g.PerNode > 0 && g.PerNode < g.GPUs || len(j.CheckpointNodes) > 0 || o.passes(&j) || b.calls.lingers(&j) {
 		return state.Start{}, false
 	}
 	if o.held[j.Spec.Tenant]+g.GPUs > b.limit(j.Spec.Tenant) {
@@ -258,13 +264,13 @@ func (o *Openings) place(v *state.View, j state.Job) (state.Start, bool) {
 	bid, flex := market.Bid(b.Policy, j.Spec), b.flexOf(j.Spec)
 	budget, bounded := o.purse[j.Spec.Tenant]
 	var places []offer
-	gain := func(f offer) workload.Rate { return f.money.Net() - b.others[f.class] }
-	for ci, c := range b.classes {
-		if o.classes[ci].free-o.classes[ci].kept < g.GPUs || !b.trains(j.Spec, c) {
+	gain := func(f offer) workload.Rate { return f.money.Net() - b.values.others[f.class] }
+	for ci, c := range b.stock.classes {
+		if o.classes[ci].free-o.classes[ci].kept < g.GPUs || !b.stock.trains(j.Spec, c) {
 			continue
 		}
-		money, ok := b.training(ci, bid, flex)
-		if f := (offer{class: ci, width: g.GPUs, money: money, flex: flex}); ok && gain(f) > 0 && (!bounded || b.costOf(&j, money, g.GPUs).fits(budget)) {
+		money, ok := b.paces.training(ci, bid, flex)
+		if f := (offer{class: ci, width: g.GPUs, money: money, flex: flex}); ok && gain(f) > 0 && (!bounded || b.budgets.costOf(&j, money, g.GPUs).fits(budget)) {
 			places = append(places, f)
 		}
 	}
@@ -273,11 +279,11 @@ func (o *Openings) place(v *state.View, j state.Job) (state.Start, bool) {
 		if on := o.take(v, f); on != nil {
 			o.held[j.Spec.Tenant] += len(on)
 			if bounded {
-				o.purse[j.Spec.Tenant] = budget.less(b.costOf(&j, f.money, g.GPUs))
+				o.purse[j.Spec.Tenant] = budget.less(b.budgets.costOf(&j, f.money, g.GPUs))
 			}
-			st := state.Start{Job: j.ID, Reason: workload.Why(workload.CodeJob, b.figures(f)...)}
+			st := state.Start{Job: j.ID, Reason: workload.Why(workload.CodeJob, b.paces.figures(f)...)}
 			for _, d := range on {
-				st.Devices = append(st.Devices, state.Seat{Device: d.ID, Epoch: d.Epoch, Work: b.work(f, j.Spec.Tenant)})
+				st.Devices = append(st.Devices, state.Seat{Device: d.ID, Epoch: d.Epoch, Work: b.paces.work(f, j.Spec.Tenant)})
 			}
 			return st, true
 		}
@@ -289,7 +295,7 @@ func (o *Openings) place(v *state.View, j state.Job) (state.Start, bool) {
 // ones stay whole.
 func (o *Openings) take(v *state.View, f offer) []state.Device {
 	b, c := o.round.Board, &o.classes[f.class]
-	zone := b.classes[f.class].key.zone
+	zone := b.stock.classes[f.class].key.zone
 	for n := f.width; n < len(c.of); n++ {
 		for last := len(c.of[n]) - 1; last >= 0; last = len(c.of[n]) - 1 {
 			together := c.of[n][last]
@@ -315,7 +321,7 @@ func (o *Openings) take(v *state.View, f offer) []state.Device {
 			c.free -= f.width
 			var on []state.Device
 			for _, i := range together[len(rest):] {
-				on = append(on, v.Devices.At(b.devices[i]))
+				on = append(on, v.Devices.At(b.stock.devices[i]))
 			}
 			c.put(rest)
 			return on
@@ -326,7 +332,7 @@ func (o *Openings) take(v *state.View, f offer) []state.Device {
 
 // stands reports whether a device is still what the round knew it to be.
 func (o *Openings) stands(v *state.View, i int) bool {
-	id := o.round.Board.devices[i]
+	id := o.round.Board.stock.devices[i]
 	was, d := o.round.Board.View.Devices.At(id), v.Devices.At(id)
 	return d.Usable() && d.Health == was.Health && d.Failures == was.Failures && d.Assigned.Kind != workload.Training
 }

@@ -55,8 +55,8 @@ func TestInsertedIsWhatARoundWouldStart(t *testing.T) {
 			for other, j := range v.Jobs.All() {
 				alone = alone && (other == id || j.Phase != workload.Queued)
 			}
-			if pos, asked := r.Board.jobAt[id]; alone && r.Result.GapMicroPerHour == 0 && (!asked || len(r.Jobs[pos]) == 0) {
-				rt.Fatalf("job %d was inserted on %v, a round would start %v of %v where devices do %v", id, p.Starts[0].Devices, r.Jobs, r.Board.jobs, w.uses())
+			if pos, asked := r.Board.offering.jobAt[id]; alone && r.Result.GapMicroPerHour == 0 && (!asked || len(r.Jobs[pos]) == 0) {
+				rt.Fatalf("job %d was inserted on %v, a round would start %v of %v where devices do %v", id, p.Starts[0].Devices, r.Jobs, r.Board.offering.jobs, w.uses())
 			}
 			inserted++
 			w.do(state.Command{Plan: &p})

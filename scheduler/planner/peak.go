@@ -77,62 +77,58 @@ func PeakPrice(t ledger.PeakTerms, now workload.Instant) int64 {
 }
 
 // addPeaks lets the highest draw of a period count where a site could exceed it.
-func (b *Board) addPeaks() {
-	b.peaks = map[workload.SiteName]Peak{}
-	for _, name := range slices.Sorted(maps.Keys(b.sites)) {
-		root, ok := b.zoneOf[zoneKey{site: name}]
-		terms := PeakTerms(b.Policy, name, b.Now)[0]
+func (eb *energyBuilder) addPeaks() {
+	eb.peaks = map[workload.SiteName]Peak{}
+	for _, name := range slices.Sorted(maps.Keys(eb.sites.byName)) {
+		root, ok := eb.zones.at[zoneKey{site: name}]
+		terms := PeakTerms(eb.Policy, name, eb.Now)[0]
 		if !ok || terms.MicroPerKW == 0 {
 			continue
 		}
-		p := Peak{PeakTerms: terms, root: root, aside: b.asideWatts(name)}
-		p.Micro = PeakPrice(terms, b.Now)
-		standing := b.standingWatts(name)
+		p := Peak{PeakTerms: terms, root: root, aside: eb.asides.watts(name)}
+		p.Micro = PeakPrice(terms, eb.Now)
+		standing := eb.asides.standingWatts(name)
 		p.Watts = standing // of a charge that the book does not have yet
-		if b.View.Book != nil {
-			if known := b.View.Book.Peaks[name]; known.From == terms.From && known.Until == terms.Until {
+		if eb.View.Book != nil {
+			if known := eb.View.Book.Peaks[name]; known.From == terms.From && known.Until == terms.Until {
 				p.Watts = known.Watts
 			}
 		}
 		if standing > p.Watts {
 			p.side.beyond = true
 		}
-		if s, set := b.terms.sides[name]; set {
+		if s, set := eb.terms.sides[name]; set {
 			p.side = s
 		}
-		if p.open = b.most(name)+p.aside > p.Watts; p.open {
-			b.pose(name, p)
+		if p.open = eb.stock.most(eb.problem, name, root)+p.aside > p.Watts; p.open {
+			eb.pose(name, p)
 		}
-		b.peaks[name] = p
+		eb.peaks[name] = p
 	}
 }
 
 // pose puts a site's question to the problem.
-func (b *Board) pose(name workload.SiteName, p Peak) {
+func (eb *energyBuilder) pose(name workload.SiteName, p Peak) {
 	if !p.side.beyond {
 		line := max(p.Watts+p.side.across-p.aside, 0)
-		if limit := &b.Problem.Zones[p.root].CapW; *limit < 0 || *limit > line {
+		if limit := &eb.priced[p.root].CapW; *limit < 0 || *limit > line {
 			*limit = line
 		}
 		return
 	}
-	for z := range b.zones {
-		if b.zones[z].key.site == name {
-			b.Problem.Zones[z].EnergyMicroPerKWh = min(b.Problem.Zones[z].EnergyMicroPerKWh+p.Micro, maxEnergyMicro)
-		}
-	}
+	eb.raise(name, p.Micro)
 }
 
 // greatestStep is the most that one device or gang of a site adds to its draw.
 func (b *Board) greatestStep(site workload.SiteName) int64 {
 	step := int64(0)
 	for _, m := range b.Problem.Mining {
-		if c := b.classes[m.Class]; c.site == site && !m.Banned {
+		if c := b.stock.classes[m.Class]; c.site == site && !m.Banned {
 			step = max(step, m.WattsMeter-c.idle.Watts)
 		}
 	}
 	for _, o := range b.Problem.Offers {
-		if c := b.classes[o.Class]; c.site == site {
+		if c := b.stock.classes[o.Class]; c.site == site {
 			step = max(step, o.WattsMeter-o.Width*c.idle.Watts)
 		}
 	}
@@ -140,40 +136,29 @@ func (b *Board) greatestStep(site workload.SiteName) int64 {
 }
 
 // standingWatts is what a site's devices are ordered to draw now.
-func (b *Board) standingWatts(site workload.SiteName) int64 {
+func (as *asides) standingWatts(site workload.SiteName) int64 {
 	sum := int64(0)
-	for _, id := range b.ids {
-		if b.View.Devices.At(id).Site == site {
-			sum += b.draw(id)
+	for _, id := range as.ids {
+		if as.View.Devices.At(id).Site == site {
+			sum += as.draw(id)
 		}
 	}
 	return sum
 }
 
 // Peaks are the sites that pay for their highest draw.
-func (b *Board) Peaks() map[workload.SiteName]Peak { return b.peaks }
+func (b *Board) Peaks() map[workload.SiteName]Peak { return b.energy.peaks }
 
 // crossed is what the problem leaves out of the charges, in micro per hour: above the
 // line the draw below it was charged, too, and under it nothing was, though the idle
 // draw alone may exceed it.
-func (b *Board) crossed() int64 {
+func (e *energy) crossed() int64 {
 	sum := int64(0)
-	for name, p := range b.peaks { // a sum: order does not matter
+	for name, p := range e.peaks { // a sum: order does not matter
 		if p.open && p.side.beyond {
 			sum += workload.MulDiv(p.Micro, p.Watts-p.aside, 1000, workload.Down)
 		} else if p.open && p.side.across == 0 {
-			sum -= workload.MulDiv(p.Micro, max(0, b.idleWatts(name)+p.aside-p.Watts), 1000, workload.Up)
-		}
-	}
-	return sum
-}
-
-// idleWatts is what the devices of a site that are decided on draw at rest.
-func (b *Board) idleWatts(site workload.SiteName) int64 {
-	sum := int64(0)
-	for _, c := range b.classes {
-		if c.site == site {
-			sum += int64(len(c.devices)) * c.idle.Watts
+			sum -= workload.MulDiv(p.Micro, max(0, e.stock.idleWatts(name)+p.aside-p.Watts), 1000, workload.Up)
 		}
 	}
 	return sum
@@ -183,7 +168,7 @@ func (b *Board) idleWatts(site workload.SiteName) int64 {
 // where it stays below it after all, astride where it crosses it.
 func (r *Round) missed() int64 {
 	sum := int64(0)
-	for _, p := range r.Board.peaks { // a sum: order does not matter
+	for _, p := range r.Board.energy.peaks { // a sum: order does not matter
 		over := r.draw[p.root] + p.aside - p.Watts
 		if p.open && (p.side.beyond && over < 0 || p.side.across > 0 && over > 0) {
 			sum += workload.MulDiv(p.Micro, max(over, -over), 1000, workload.Up)
@@ -198,10 +183,10 @@ func (r *Round) cross(budget decide.Budget) *Round {
 	if r.Result.Stage == decide.StageHeld {
 		return r // a price that moves ends the hold
 	}
-	few := len(r.Board.devices) <= fewDevices
+	few := len(r.Board.stock.devices) <= fewDevices
 	sides := map[workload.SiteName]side{}
-	for _, name := range slices.Sorted(maps.Keys(r.Board.peaks)) {
-		p := r.Board.peaks[name]
+	for _, name := range slices.Sorted(maps.Keys(r.Board.energy.peaks)) {
+		p := r.Board.energy.peaks[name]
 		switch {
 		case !p.open:
 		case few:
@@ -247,7 +232,7 @@ func (r *Round) asked(sides map[workload.SiteName]side, budget decide.Budget) *R
 	b := r.Board
 	t := b.terms
 	t.sides = maps.Clone(sides)
-	for name, p := range b.peaks { // a set: order does not matter
+	for name, p := range b.energy.peaks { // a set: order does not matter
 		if _, changed := sides[name]; !changed {
 			t.sides[name] = p.side
 		}
@@ -260,7 +245,7 @@ func (r *Round) asked(sides map[workload.SiteName]side, budget decide.Budget) *R
 // highest draw of the period by more than it gains, if that is what stops it.
 func (r *Round) tooHigh(ci int, more int64, gain workload.Rate) ([]workload.Figure, bool) {
 	b := r.Board
-	p, ok := b.peaks[b.classes[ci].site]
+	p, ok := b.energy.peaks[b.stock.classes[ci].site]
 	if !ok || !p.open || more <= 0 || r.draw[p.root]+p.aside+more <= p.Watts {
 		return nil, false
 	}
@@ -277,24 +262,24 @@ func (p Peak) figures() []workload.Figure {
 
 // peakCost is what a site's highest draw costs per hour if it draws so much, as the
 // ledger books it: what is owed and not booked yet, over what is left of the period.
-func (b *Board) peakCost(name workload.SiteName, watts int64) workload.Rate {
-	p, ok := b.peaks[name]
+func (e *energy) peakCost(name workload.SiteName, watts int64) workload.Rate {
+	p, ok := e.peaks[name]
 	if !ok {
 		return 0
 	}
 	booked := workload.Money(0)
-	if b.View.Book != nil {
-		if known := b.View.Book.Peaks[name]; known.From == p.From {
+	if e.View.Book != nil {
+		if known := e.View.Book.Peaks[name]; known.From == p.From {
 			booked = known.Booked
 		}
 	}
 	owed := int64(p.Owes(max(watts, p.Watts)) - booked)
-	return workload.Rate(workload.MulDiv(owed, workload.HourMillis, max(int64(p.Until-b.Now), workload.HourMillis), workload.Up))
+	return workload.Rate(workload.MulDiv(owed, workload.HourMillis, max(int64(p.Until-e.Now), workload.HourMillis), workload.Up))
 }
 
 // peakOf is what a steady draw would cost per hour in a whole period.
-func (b *Board) peakOf(name workload.SiteName, watts int64) workload.Rate {
-	p := b.peaks[name]
+func (e *energy) peakOf(name workload.SiteName, watts int64) workload.Rate {
+	p := e.peaks[name]
 	return workload.Rate(workload.MulDiv(int64(p.Owes(watts)), workload.HourMillis, max(int64(p.Until-p.From), 1), workload.Up))
 }
 
@@ -302,7 +287,7 @@ func (b *Board) peakOf(name workload.SiteName, watts int64) workload.Rate {
 // highest.
 func (r *Round) ridge() map[int]int64 {
 	var out map[int]int64
-	for _, p := range r.Board.peaks { // a map again: order does not matter
+	for _, p := range r.Board.energy.peaks { // a map again: order does not matter
 		if !p.open || p.side == (side{}) {
 			continue // the cap holds
 		}

@@ -26,11 +26,11 @@ type Round struct {
 
 // settle maps the counts of an answer to devices.
 func (b *Board) settle(result decide.Result) *Round {
-	r := &Round{Board: b, Result: result, Jobs: make([][]int, len(b.jobs))}
+	r := &Round{Board: b, Result: result, Jobs: make([][]int, len(b.offering.jobs))}
 	r.Placed, _ = solve.Place(b.Inventory, b.placement(), &b.Problem, result.Plan)
 	for i, use := range r.Placed.Uses {
 		if use.Kind == decide.UseJob {
-			job := b.offers[use.Index].job
+			job := b.offering.offers[use.Index].job
 			r.Jobs[job] = append(r.Jobs[job], i)
 		}
 	}
@@ -41,9 +41,9 @@ func (b *Board) settle(result decide.Result) *Round {
 // drawn adds up what the placement draws, by zone.
 func (r *Round) drawn() []int64 {
 	b := r.Board
-	draw := make([]int64, len(b.zones))
+	draw := make([]int64, len(b.zones.list))
 	for i := range r.Placed.Uses {
-		draw[b.classes[b.Inventory.Devices[i].Class].key.zone] += r.watts(i)
+		draw[b.stock.classes[b.Inventory.Devices[i].Class].key.zone] += r.watts(i)
 	}
 	for z := len(draw) - 1; z >= 0; z-- { // a parent stands before its children
 		if up := b.Problem.Zones[z].Parent; up != decide.None {
@@ -62,7 +62,7 @@ const QuickFleet = 2_000
 // time; the round after it improves on that in full. From a warm start the full
 // round is as fast.
 func (b *Board) Budget(w *solve.Warm) decide.Budget {
-	if w == nil && len(b.devices) > QuickFleet && slices.ContainsFunc(b.Problem.Jobs, func(j decide.Job) bool { return j.Arrived }) {
+	if w == nil && len(b.stock.devices) > QuickFleet && slices.ContainsFunc(b.Problem.Jobs, func(j decide.Job) bool { return j.Arrived }) {
 		return solve.Quick
 	}
 	return decide.Budget{}
@@ -70,12 +70,12 @@ func (b *Board) Budget(w *solve.Warm) decide.Budget {
 
 // placement is what the inventory is ordered to do now.
 func (b *Board) placement() decide.Placement {
-	uses := make([]decide.Use, len(b.devices))
+	uses := make([]decide.Use, len(b.stock.devices))
 	cellOf := map[classOption]int{}
-	for i, c := range b.cells {
+	for i, c := range b.mining.cells {
 		cellOf[classOption{c.class, c.option.ID}] = i
 	}
-	for i, id := range b.devices {
+	for i, id := range b.stock.devices {
 		d := b.View.Devices.At(id)
 		uses[i] = decide.Use{Kind: decide.UseParked, Index: decide.None}
 		switch d.Assigned.Kind {
@@ -84,7 +84,7 @@ func (b *Board) placement() decide.Placement {
 				uses[i] = decide.Use{Kind: decide.UseMining, Index: c}
 			}
 		case workload.Training:
-			if j, ok := b.jobAt[d.Assigned.Job]; ok {
+			if j, ok := b.offering.jobAt[d.Assigned.Job]; ok {
 				if o := b.Problem.Jobs[j].Current; o != decide.None {
 					uses[i] = decide.Use{Kind: decide.UseJob, Index: o}
 				}
@@ -93,7 +93,7 @@ func (b *Board) placement() decide.Placement {
 	}
 	for _, x := range b.exchanges {
 		for _, i := range x.devices {
-			uses[i] = decide.Use{Kind: decide.UseJob, Index: b.Problem.Jobs[x.pos].Current}
+			uses[i] = decide.Use{Kind: decide.UseJob, Index: b.Problem.Jobs[b.offering.jobAt[x.job]].Current}
 		}
 	}
 	return decide.Placement{Uses: uses}
@@ -108,7 +108,7 @@ func (r *Round) watts(i int) int64 {
 	case decide.UseJob:
 		return b.Problem.Offers[use.Index].WattsMeter / b.Problem.Offers[use.Index].Width
 	}
-	return b.classes[b.Inventory.Devices[i].Class].idle.Watts
+	return b.stock.classes[b.Inventory.Devices[i].Class].idle.Watts
 }
 
 type classOption struct {
@@ -121,7 +121,7 @@ func (r *Round) Plan() (state.Plan, bool) {
 	b := r.Board
 	p := state.Plan{Basis: b.View.Index, PlanSummary: state.PlanSummary{
 		Stage: string(r.Result.Stage), GapPPM: r.Result.GapPPM, Gap: workload.Rate(r.Result.GapMicroPerHour),
-		Objective: workload.Rate(r.worth() - r.uplift()), Bound: workload.Rate(r.Result.BoundMicroPerHour + b.relieved() - r.uplift())}}
+		Objective: workload.Rate(r.worth() - r.uplift()), Bound: workload.Rate(r.Result.BoundMicroPerHour + b.energy.relieved() - r.uplift())}}
 	mining, parked := b.Baseline()
 	p.Baseline = &ledger.Baseline{AllMining: mining, AllParked: parked}
 
@@ -151,14 +151,14 @@ func (r *Round) uplift() int64 {
 func (r *Round) addStops(p *state.Plan) map[workload.DeviceID]int {
 	b := r.Board
 	groups := map[workload.DeviceID]int{}
-	for pos, id := range b.jobs {
-		if b.Problem.Jobs[pos].Current == decide.None || len(r.Jobs[pos]) > 0 || b.exchangeOf(id) != nil {
+	for pos, id := range b.offering.jobs {
+		if b.Problem.Jobs[pos].Current == decide.None || len(r.Jobs[pos]) > 0 || b.exchanges.of(id) != nil {
 			continue
 		}
 		a, _ := b.View.Jobs.At(id).Current()
 		group := len(p.Stops) + 1
 		why := workload.Why(workload.CodePreempted, workload.RateOf("bid", market.Bid(b.Policy, b.View.Jobs.At(id).Spec)))
-		if c := b.classes[b.offers[b.Problem.Jobs[pos].Current].class]; c.key.noTrain {
+		if c := b.stock.classes[b.offering.offers[b.Problem.Jobs[pos].Current].class]; c.key.noTrain {
 			why = c.by
 		}
 		p.Stops = append(p.Stops, state.Stop{Group: group, Job: id, Attempt: a.Number, Reason: why})
@@ -177,16 +177,16 @@ func (r *Round) addStops(p *state.Plan) map[workload.DeviceID]int {
 			}
 		}
 	}
-	b.addEnds(p)
+	b.asides.addEnds(p)
 	return groups
 }
 
 // addEnds stops the jobs that end whatever is decided. They stand in no group: nothing
 // that takes the devices may hinder it.
-func (b *Board) addEnds(p *state.Plan) {
-	for _, id := range b.active {
-		if why, ends := b.ends[id]; ends {
-			a, _ := b.View.Jobs.At(id).Current()
+func (as *asides) addEnds(p *state.Plan) {
+	for _, id := range as.active {
+		if why, ends := as.ends[id]; ends {
+			a, _ := as.View.Jobs.At(id).Current()
 			p.Stops = append(p.Stops, state.Stop{Job: id, Attempt: a.Number, Reason: why})
 		}
 	}
@@ -195,7 +195,7 @@ func (b *Board) addEnds(p *state.Plan) {
 func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
 	b := r.Board
 	known := map[reasonKey]workload.Reason{}
-	for i, id := range b.devices {
+	for i, id := range b.stock.devices {
 		use := r.Placed.Uses[i]
 		if use.Kind == decide.UseJob {
 			continue
@@ -218,12 +218,12 @@ func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
 			p.Reasons = append(p.Reasons, state.DeviceReason{Device: id, Epoch: d.Epoch, Reason: why})
 		}
 	}
-	b.addForced(p)
+	b.asides.addForced(p)
 	for _, id := range b.ids {
 		d := b.View.Devices.At(id)
-		why, forced := b.forced[id]
+		why, forced := b.asides.forced[id]
 		if !forced {
-			if why, forced = b.fixed[id]; !forced || b.mates[id] {
+			if why, forced = b.asides.fixed[id]; !forced || b.asides.mates[id] {
 				continue
 			}
 		} else if d.Assigned.Kind != workload.Parked {
@@ -234,19 +234,19 @@ func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
 }
 
 // addForced parks what must park whatever is decided.
-func (b *Board) addForced(p *state.Plan) {
-	for _, id := range b.ids {
-		d := b.View.Devices.At(id)
-		if why, forced := b.forced[id]; forced && d.Assigned.Kind != workload.Parked {
+func (as *asides) addForced(p *state.Plan) {
+	for _, id := range as.ids {
+		d := as.View.Devices.At(id)
+		if why, forced := as.forced[id]; forced && d.Assigned.Kind != workload.Parked {
 			p.Moves = append(p.Moves, state.Move{Device: id, Epoch: d.Epoch, Use: workload.Use{Kind: workload.Parked},
-				Work: state.Work{Watts: b.draw(id)}, Reason: why})
+				Work: state.Work{Watts: as.draw(id)}, Reason: why})
 		}
 	}
 }
 
 // note records why a device that is not moved does what it does.
 func (r *Round) note(p *state.Plan, d state.Device, why workload.Reason) {
-	if d.Reason.Code == workload.CodeNew && r.Board.frozen[d.ID] {
+	if d.Reason.Code == workload.CodeNew && r.Board.asides.frozen[d.ID] {
 		return // nothing is decided: what it does by itself goes on
 	}
 	if d.Reason.Code != why.Code {
@@ -256,11 +256,11 @@ func (r *Round) note(p *state.Plan, d state.Device, why workload.Reason) {
 
 // useOf translates a use back into names, with the work it comes to.
 func (b *Board) useOf(i int, use decide.Use) (workload.Use, state.Work) {
-	c := b.classes[b.Inventory.Devices[i].Class]
+	c := b.stock.classes[b.Inventory.Devices[i].Class]
 	if use.Kind != decide.UseMining {
 		return workload.Use{Kind: workload.Parked}, state.Work{Watts: c.idle.Watts}
 	}
-	cell := b.cells[use.Index]
+	cell := b.mining.cells[use.Index]
 	return workload.Use{Kind: workload.Mining, Option: cell.option.ID},
 		state.Work{Watts: cell.money.Watts, Hash: cell.option.Hash, Coin: cell.option.Coin}
 }
@@ -270,20 +270,20 @@ func (b *Board) useOf(i int, use decide.Use) (workload.Use, state.Work) {
 // without the other.
 func (r *Round) addStarts(p *state.Plan, groups map[workload.DeviceID]int) {
 	b := r.Board
-	for pos, id := range b.jobs {
-		if b.Problem.Jobs[pos].Current != decide.None && b.exchangeOf(id) == nil || len(r.Jobs[pos]) == 0 {
+	for pos, id := range b.offering.jobs {
+		if b.Problem.Jobs[pos].Current != decide.None && b.exchanges.of(id) == nil || len(r.Jobs[pos]) == 0 {
 			continue
 		}
 		f := r.Placed.Uses[r.Jobs[pos][0]].Index
-		o := b.offers[f]
+		o := b.offering.offers[f]
 		st := state.Start{Job: id, Reason: r.whyTrains(f)}
 		for _, i := range r.Jobs[pos] {
-			dev := b.devices[i]
+			dev := b.stock.devices[i]
 			if g := groups[dev]; g > 0 {
 				st.Group = merge(p, groups, st.Group, g)
 			}
 			st.Devices = append(st.Devices, state.Seat{Device: dev, Epoch: b.View.Devices.At(dev).Epoch,
-				Work: b.work(o, b.View.Jobs.At(id).Spec.Tenant)})
+				Work: b.paces.work(o, b.View.Jobs.At(id).Spec.Tenant)})
 		}
 		p.Starts = append(p.Starts, st)
 	}
@@ -330,14 +330,14 @@ func (r *Round) addWaits(p *state.Plan) {
 		}
 	}
 	var x *solve.Explainer
-	asked := slices.Concat(b.asked, slices.Collect(maps.Keys(b.terms.withheld)))
+	asked := slices.Concat(b.queue.asked, slices.Collect(maps.Keys(b.terms.withheld)))
 	slices.Sort(asked)
 	for _, id := range slices.Compact(asked) {
-		if why, ok := b.waits[id]; ok {
+		if why, ok := b.offering.waits[id]; ok {
 			note(id, why)
 			continue
 		}
-		pos, ok := b.jobAt[id]
+		pos, ok := b.offering.jobAt[id]
 		if !ok || b.Problem.Jobs[pos].Current != decide.None || len(r.Jobs[pos]) > 0 {
 			continue
 		}
@@ -349,7 +349,7 @@ func (r *Round) addWaits(p *state.Plan) {
 		}
 		// A dwell hides what a job waits for: the answer that it has stands.
 		j := b.View.Jobs.At(id)
-		if why := r.whyJob(x, pos); !answered(j.Reason.Code) || !b.hides(why, j.Spec) {
+		if why := r.whyJob(x, pos); !answered(j.Reason.Code) || !b.dwell.hides(why, j.Spec) {
 			note(id, why)
 		}
 	}
@@ -357,8 +357,8 @@ func (r *Round) addWaits(p *state.Plan) {
 
 // hides reports whether a dwell stands between a job and its reason to wait: it found no
 // room because devices without a job keep theirs.
-func (b *Board) hides(why workload.Reason, spec workload.Spec) bool {
-	return why.Code == workload.CodeDwell || why.Code == workload.CodeNoFit && len(b.dwellsInTheWay(spec)) > 0
+func (dw *dwell) hides(why workload.Reason, spec workload.Spec) bool {
+	return why.Code == workload.CodeDwell || why.Code == workload.CodeNoFit && dw.inTheWay(spec)
 }
 
 // answered reports whether a queued job's code is one that a round gave it: it

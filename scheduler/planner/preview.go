@@ -60,8 +60,8 @@ func PlanChange(v *state.View, changed *config.Set, ahead Ahead, now, wall workl
 // stops reports whether the plan ends a job that runs.
 func (r *Round) stops(id workload.JobID) bool {
 	b := r.Board
-	pos, on := b.jobAt[id]
-	_, ends := b.ends[id]
+	pos, on := b.offering.jobAt[id]
+	_, ends := b.asides.ends[id]
 	return ends || on && b.Problem.Jobs[pos].Current != decide.None && len(r.Jobs[pos]) == 0
 }
 
@@ -71,7 +71,7 @@ func (p *Preview) priceTargets(v *state.View, changed *config.Set, ahead Ahead, 
 	p.Targets = p.After.Targets()
 	b := p.After.Board
 	names, alone := editedTargets(v.Policy, changed)
-	if len(names) == 0 || len(b.devices) > costLimit {
+	if len(names) == 0 || len(b.stock.devices) > costLimit {
 		return
 	}
 	var s *Trial
@@ -239,7 +239,7 @@ func (r *Round) Targets() []Target {
 func (r *Round) addCeiling(t *Target, row int) {
 	b := r.Board
 	tenant := b.Problem.Rows[row].Tenant
-	has, all := b.outside[b.tenants[tenant]], int64(0)
+	has, all := b.asides.outside[b.tenants[tenant]], int64(0)
 	for pos, f := range r.Result.Plan.Jobs {
 		if f != decide.None && b.Problem.Jobs[pos].Tenant == tenant {
 			has += b.Problem.Offers[f].Width

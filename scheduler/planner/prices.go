@@ -33,32 +33,22 @@ func powerStep(capW int64) int64 {
 // Fleets too large to decide again while a person waits have none.
 func (r *Round) PowerPrices(class int) []PowerPrice {
 	b := r.Board
-	if len(b.devices) > whatIfLimit {
+	if len(b.stock.devices) > whatIfLimit {
 		return nil
 	}
 	var out []PowerPrice
 	for _, bind := range r.Result.Binding {
-		if bind.Scope != "zone" || class >= 0 && !b.above(class, bind.Index) {
+		if bind.Scope != "zone" || class >= 0 && !b.zones.below(b.stock.classes[class].key.zone, bind.Index) {
 			continue
 		}
 		asked := r.Result
 		asked.Binding = []decide.RowReport{bind}
 		for _, m := range solve.Marginals(&b.Problem, &asked, r.warm, decide.Budget{}, powerStep(bind.Limit)) {
-			out = append(out, PowerPrice{Zone: b.zoneName(m.Index), StepW: m.Step, More: workload.Rate(m.MoreMicro), Less: workload.Rate(m.LessMicro),
+			out = append(out, PowerPrice{Zone: b.zones.name(m.Index), StepW: m.Step, More: workload.Rate(m.MoreMicro), Less: workload.Rate(m.LessMicro),
 				LessOK: m.LessOK, SaturatesW: m.Saturates})
 		}
 	}
 	return out
-}
-
-// above tells whether a zone is a class's or around it.
-func (b *Board) above(class, zone int) bool {
-	for z := b.classes[class].key.zone; z != decide.None; z = b.Problem.Zones[z].Parent {
-		if z == zone {
-			return true
-		}
-	}
-	return false
 }
 
 // figures are the price as parts of a reason.
@@ -90,7 +80,7 @@ func (r *Round) limits(rep decide.TargetReport) []string {
 	for _, l := range solve.Limiting(&b.Problem, &r.Result.Cert.Tiers[at]) {
 		switch l.Scope {
 		case "zone":
-			out = append(out, "power of "+b.zoneName(l.Index))
+			out = append(out, "power of "+b.zones.name(l.Index))
 		case "row":
 			out = append(out, b.rowText(l.Index))
 		case "class":

@@ -84,7 +84,7 @@ type call struct {
 }
 
 // callsAhead are the windows for which a site has to be ready.
-func (b *Board) callsAhead(name workload.SiteName, site *config.Site) []call {
+func (b *base) callsAhead(name workload.SiteName, site *config.Site) []call {
 	var out []call
 	for d := range b.Policy.OfKind(config.KindCalendar) {
 		c := d.Calendar
@@ -101,7 +101,7 @@ func (b *Board) callsAhead(name workload.SiteName, site *config.Site) []call {
 }
 
 // slow reports whether a job could still run, and not stop in time, when a call comes.
-func (b *Board) slow(j *state.Job, c call) bool {
+func (b *base) slow(j *state.Job, c call) bool {
 	grace := j.Grace(b.Cluster.MaxGrace)
 	if a, ok := j.Current(); ok && j.Phase == workload.Active {
 		grace = j.StopGrace(a, b.Cluster.MaxGrace)
@@ -114,9 +114,9 @@ func (b *Board) slow(j *state.Job, c call) bool {
 
 // lingers reports whether a job might not stop in time for some site's call, so that
 // only a round may start it.
-func (b *Board) lingers(j *state.Job) bool {
-	for _, list := range b.calls { // any of them: order does not matter
-		if slices.ContainsFunc(list, func(l ahead) bool { return b.slow(j, l.call) }) {
+func (cs *calls) lingers(j *state.Job) bool {
+	for _, list := range cs.bySite { // any of them: order does not matter
+		if slices.ContainsFunc(list, func(l ahead) bool { return cs.slow(j, l.call) }) {
 			return true
 		}
 	}
@@ -125,17 +125,17 @@ func (b *Board) lingers(j *state.Job) bool {
 
 // stuck is what a site would draw in spite of a call: what rests, and jobs that do not
 // stop in time.
-func (b *Board) stuck(site workload.SiteName, c call) int64 {
-	sum := b.idleWatts(site)
-	for _, id := range b.active {
-		j := b.View.Jobs.At(id)
-		if !b.slow(&j, c) {
+func (cs *calls) stuck(site workload.SiteName, c call) int64 {
+	sum := cs.stock.idleWatts(site)
+	for _, id := range cs.active {
+		j := cs.View.Jobs.At(id)
+		if !cs.slow(&j, c) {
 			continue
 		}
 		a, _ := j.Current()
 		for _, dev := range a.Devices {
-			if d := b.View.Devices.At(dev); d.Site == site && d.Assigned.Job == id {
-				sum += max(d.Work.Watts-market.ParkedMoney(b.Policy.Profile(d.Model), market.PUE(b.Policy, d.Site, d.Hall), 0).Watts, 0)
+			if d := cs.View.Devices.At(dev); d.Site == site && d.Assigned.Job == id {
+				sum += max(d.Work.Watts-market.ParkedMoney(cs.Policy.Profile(d.Model), market.PUE(cs.Policy, d.Site, d.Hall), 0).Watts, 0)
 			}
 		}
 	}
@@ -144,14 +144,14 @@ func (b *Board) stuck(site workload.SiteName, c call) int64 {
 
 // unready says why a job may not start on a class: with it the site could not keep a
 // promise. draw is what its devices draw together.
-func (b *Board) unready(j *state.Job, ci int, draw int64, width int) (workload.Reason, bool) {
-	c := b.classes[ci]
-	for _, l := range b.calls[c.site] {
-		if !b.slow(j, l.call) {
+func (cs *calls) unready(j *state.Job, ci int, draw int64, width int) (workload.Reason, bool) {
+	c := cs.stock.classes[ci]
+	for _, l := range cs.bySite[c.site] {
+		if !cs.slow(j, l.call) {
 			continue
 		}
 		if more := draw - int64(width)*c.idle.Watts; l.stuck+more > l.boundW {
-			return workload.Why(workload.CodeNotice, workload.Name("calendar", l.calendar), workload.When("from", l.from), workload.Span("takes to stop", j.Grace(b.Cluster.MaxGrace)),
+			return workload.Why(workload.CodeNotice, workload.Name("calendar", l.calendar), workload.When("from", l.from), workload.Span("takes to stop", j.Grace(cs.Cluster.MaxGrace)),
 				workload.Power("may be drawn then", l.boundW), workload.Power("would be", l.stuck+more)), true
 		}
 	}
@@ -164,33 +164,39 @@ type ahead struct {
 	stuck int64
 }
 
-// addCalls prepares the sites that have to be ready for the grid.
-func (b *Board) addCalls() {
-	for d := range b.Policy.OfKind(config.KindSite) {
+// calls are the windows for which sites have to be ready for the grid.
+type calls struct {
+	*base
+	stock *stock
+
+	bySite map[workload.SiteName][]ahead
+}
+
+func newCalls(in *base, s *stock) *calls {
+	cs := &calls{base: in, stock: s, bySite: map[workload.SiteName][]ahead{}}
+	for d := range in.Policy.OfKind(config.KindSite) {
 		name := workload.SiteName(d.Name)
-		for _, c := range b.callsAhead(name, d.Site) {
-			if b.calls == nil {
-				b.calls = map[workload.SiteName][]ahead{}
-			}
-			b.calls[name] = append(b.calls[name], ahead{c, b.stuck(name, c)})
+		for _, c := range in.callsAhead(name, d.Site) {
+			cs.bySite[name] = append(cs.bySite[name], ahead{c, cs.stuck(name, c)})
 		}
 	}
+	return cs
 }
 
 // unkept finds the queued jobs that the round would start though they could not stop
 // in time together: the strongest start.
 func (r *Round) unkept() map[workload.JobID]workload.Reason {
 	b := r.Board
-	if len(b.calls) == 0 {
+	if len(b.calls.bySite) == 0 {
 		return nil
 	}
 	out := map[workload.JobID]workload.Reason{}
 	more := map[string]int64{} // by site and calendar
 	for _, pos := range r.starting() {
-		j, o := b.View.Jobs.At(b.jobs[pos]), b.offers[r.Placed.Uses[r.Jobs[pos][0]].Index]
-		c := b.classes[o.class]
+		j, o := b.View.Jobs.At(b.offering.jobs[pos]), b.offering.offers[r.Placed.Uses[r.Jobs[pos][0]].Index]
+		c := b.stock.classes[o.class]
 		draw := (o.money.Watts - c.idle.Watts) * int64(o.width)
-		for _, l := range b.calls[c.site] {
+		for _, l := range b.calls.bySite[c.site] {
 			if key := string(c.site) + "/" + l.calendar; b.slow(&j, l.call) {
 				if more[key] += draw; l.stuck+more[key] > l.boundW {
 					more[key] -= draw

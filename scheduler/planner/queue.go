@@ -10,15 +10,16 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// queue is the jobs that wait, and the claims of these and of running ones.
+// queue is the jobs that wait, by their claims.
 type queue struct {
+	*base
+
 	kins   []kin                    // the strongest claim first
 	kinAt  map[workload.JobID]int   // of the jobs asked about
 	asked  []workload.JobID         // ascending
-	claims map[workload.JobID]claim // of those asked about and of running jobs
+	claims map[workload.JobID]claim // of those asked about
 	owed   map[workload.JobID]bool  // within their tenants' guarantees; see guarantee.go
 	cut    bool                     // some that could start are not asked about
-	open   []int                    // by class: devices that a queued job could have
 	topBid workload.Rate
 }
 
@@ -52,7 +53,6 @@ type kin struct {
 	members []member
 	spec    workload.Spec // of one of them
 	asked   int           // how many, from the head, this round asks about
-	roomy   bool          // it found no room, and there is some now
 }
 
 // member is one job of a kind, kept small: a queue may hold 100,000.
@@ -69,117 +69,129 @@ func stronger(x, y member) int {
 	return cmp.Or(cmp.Compare(y.level, x.level), cmp.Compare(y.score, x.score), cmp.Compare(x.id, y.id))
 }
 
-// lineUp puts a queued job among its kind. The order comes in addQueue.
-func (b *Board) lineUp(j *state.Job, at map[kinKey]int) {
-	k := b.kinOf(j)
-	i, ok := at[k]
-	if !ok {
-		i = len(b.kins)
-		at[k] = i
-		b.kins = append(b.kins, kin{key: k, spec: j.Spec})
-	}
-	c := b.claimOf(j)
-	b.topBid = max(b.topBid, c.bid)
-	b.kins[i].members = append(b.kins[i].members, member{id: j.ID, base: c.base(), age: c.age, level: c.level})
+// lineup is the queued jobs by kind, in no order. newQueue takes it over.
+type lineup struct {
+	kins   []kin
+	at     map[kinKey]int
+	topBid workload.Rate // of running jobs as well
 }
 
-// addQueue orders the queue: jobs of one kind together, kinds by the claim of
+// add puts a queued job among its kind.
+func (l *lineup) add(in *base, j *state.Job) {
+	k := in.kinOf(j)
+	i, ok := l.at[k]
+	if !ok {
+		i = len(l.kins)
+		l.at[k] = i
+		l.kins = append(l.kins, kin{key: k, spec: j.Spec})
+	}
+	c := in.claimOf(j)
+	l.topBid = max(l.topBid, c.bid)
+	l.kins[i].members = append(l.kins[i].members, member{id: j.ID, base: c.base(), age: c.age, level: c.level})
+}
+
+// newQueue orders the queue: jobs of one kind together, kinds by the claim of
 // their head. It picks those that this round asks about: of each kind as many as
 // could start if every device it may use were free, and of all kinds no more
 // than a decision can weigh in good time, the strongest first but each kind once
 // before any kind twice.
-func (b *Board) addQueue() {
-	for i := range b.kins {
-		k := &b.kins[i]
+func newQueue(in *base, waiting lineup, as *asides, s *stock) *queue {
+	q := &queue{base: in, kins: waiting.kins, topBid: waiting.topBid}
+	q.addGuarantees()
+	for i := range q.kins {
+		k := &q.kins[i]
 		for n := range k.members {
 			m := &k.members[n]
-			m.score = score(m.base, m.age, b.topBid)
-			if b.owed[m.id] {
+			m.score = score(m.base, m.age, q.topBid)
+			if q.owed[m.id] {
 				m.level = guaranteed
 			}
 		}
 		slices.SortFunc(k.members, stronger)
 	}
-	slices.SortFunc(b.kins, func(x, y kin) int { return stronger(x.members[0], y.members[0]) })
-	b.ask()
+	slices.SortFunc(q.kins, func(x, y kin) int { return stronger(x.members[0], y.members[0]) })
+	q.ask(as, s)
+	return q
 }
 
-func (b *Board) ask() {
-	b.kinAt, b.claims = map[workload.JobID]int{}, map[workload.JobID]claim{}
+func (q *queue) ask(as *asides, s *stock) {
+	q.kinAt, q.claims = map[workload.JobID]int{}, map[workload.JobID]claim{}
 	left := maxAsked
-	for i := range b.kins {
+	for i := range q.kins {
 		if left == 0 {
-			b.cut = true
+			q.cut = true
 			break
 		}
-		b.kins[i].asked = 1
+		q.kins[i].asked = 1
 		left--
 	}
-	for i := range b.kins {
-		k := &b.kins[i]
+	var open []int
+	for i := range q.kins {
+		k := &q.kins[i]
 		if k.asked == 0 {
 			break
 		}
 		if len(k.members) > 1 {
-			more := min(b.couldStart(k)+kinSpare, len(k.members)) - k.asked
-			b.cut = b.cut || more > left
+			if open == nil {
+				open = q.openDevices(as, s)
+			}
+			more := min(q.couldStart(k, s, open)+kinSpare, len(k.members)) - k.asked
+			q.cut = q.cut || more > left
 			more = max(min(more, left), 0)
 			k.asked += more
 			left -= more
 		}
 	}
-	for i := range b.kins {
-		for _, m := range b.kins[i].members[:b.kins[i].asked] {
-			j := b.View.Jobs.At(m.id)
-			c := b.claimOf(&j)
+	for i := range q.kins {
+		for _, m := range q.kins[i].members[:q.kins[i].asked] {
+			j := q.View.Jobs.At(m.id)
+			c := q.claimOf(&j)
 			c.level = m.level
-			b.claims[m.id] = c
-			b.kinAt[m.id] = i
-			b.asked = append(b.asked, m.id)
+			q.claims[m.id] = c
+			q.kinAt[m.id] = i
+			q.asked = append(q.asked, m.id)
 		}
 	}
-	slices.Sort(b.asked)
+	slices.Sort(q.asked)
 }
 
 // couldStart is how many of a kind the devices that no protected job holds
 // could carry, each class on its own.
-func (b *Board) couldStart(k *kin) int {
+func (q *queue) couldStart(k *kin, s *stock, open []int) int {
 	n, width := 0, max(narrowest(k.spec.Gang), 1)
-	for ci, c := range b.classes {
-		if b.trains(k.spec, c) {
-			n += b.openDevices(ci) / width
+	for ci, c := range s.classes {
+		if s.trains(k.spec, c) {
+			n += open[ci] / width
 		}
 	}
-	if t := b.Policy.Tenant(k.key.tenant); t != nil && t.Guarantee+t.Borrow > 0 {
+	if t := q.Policy.Tenant(k.key.tenant); t != nil && t.Guarantee+t.Borrow > 0 {
 		n = min(n, (t.Guarantee+t.Borrow)/width)
 	}
 	return n
 }
 
-// openDevices counts a class's devices that a queued job could have: all but
+// openDevices counts by class the devices that a queued job could have: all but
 // those of jobs that nothing may preempt now.
-func (b *Board) openDevices(ci int) int {
-	if b.open == nil {
-		b.open = make([]int, len(b.classes))
-		for i, c := range b.classes {
-			b.open[i] = len(c.devices)
+func (q *queue) openDevices(as *asides, s *stock) []int {
+	open := make([]int, len(s.classes))
+	for i, c := range s.classes {
+		open[i] = len(c.devices)
+	}
+	for _, id := range q.active {
+		j, a, runs := q.attempt(id)
+		if _, ends := as.ends[id]; !runs || ends || q.preemptible(&j, a) {
+			continue
 		}
-		for _, id := range b.active {
-			j, a, runs := b.attempt(id)
-			if _, ends := b.ends[id]; !runs || ends || b.preemptible(&j, a) {
-				continue
-			}
-			for _, dev := range a.Devices {
-				if i, inside := b.place[dev]; inside {
-					b.open[b.Inventory.Devices[i].Class]--
-				}
+		for _, dev := range a.Devices {
+			if i, inside := s.place[dev]; inside {
+				open[s.units[i].class]--
 			}
 		}
 	}
-	return b.open[ci]
+	return open
 }
 
-func (b *Board) kinOf(j *state.Job) kinKey {
+func (b *base) kinOf(j *state.Job) kinKey {
 	g := j.Spec.Gang
 	k := kinKey{tenant: j.Spec.Tenant, priority: j.Spec.Value.Priority, bid: j.Spec.Value.Bid, flex: b.flexOf(j.Spec), gpus: g.GPUs, perNode: g.PerNode, memory: g.Memory,
 		site: g.Site, limit: j.Spec.Limits.Time}
@@ -210,16 +222,6 @@ func (b *Board) kinOf(j *state.Job) kinKey {
 	return k
 }
 
-// suits reports whether a class's devices are of the kind that a spec asks for.
-func (b *Board) suits(spec workload.Spec, c class) bool {
-	return state.Eligible(spec, b.View.Devices.At(b.devices[c.devices[0]]))
-}
-
-// trains reports whether a job may run on a class: its devices suit, and nothing keeps them from training.
-func (b *Board) trains(spec workload.Spec, c class) bool {
-	return c.kind == workload.GPU && !c.key.noTrain && !c.blind && b.suits(spec, c)
-}
-
 // Standing is where a queued job stands among those that wait.
 type Standing struct {
 	Position int // in the whole queue, from 1
@@ -231,23 +233,25 @@ type Standing struct {
 
 // Standing tells a queued job's place, by the claims of this round; ok is false
 // for a job that is not in the queue, or backs off.
-func (b *Board) Standing(id workload.JobID) (Standing, bool) {
+func (b *Board) Standing(id workload.JobID) (Standing, bool) { return b.queue.standing(id) }
+
+func (q *queue) standing(id workload.JobID) (Standing, bool) {
 	s := Standing{}
 	var own member
 	found := false
-	for i := range b.kins {
-		s.Queue += len(b.kins[i].members)
-		if n := slices.IndexFunc(b.kins[i].members, func(m member) bool { return m.id == id }); n >= 0 {
-			own, found = b.kins[i].members[n], true
-			s.OfKind, s.Kind, s.Asked = n+1, len(b.kins[i].members), n < b.kins[i].asked
+	for i := range q.kins {
+		s.Queue += len(q.kins[i].members)
+		if n := slices.IndexFunc(q.kins[i].members, func(m member) bool { return m.id == id }); n >= 0 {
+			own, found = q.kins[i].members[n], true
+			s.OfKind, s.Kind, s.Asked = n+1, len(q.kins[i].members), n < q.kins[i].asked
 		}
 	}
 	if !found {
 		return s, false
 	}
 	s.Position = 1
-	for i := range b.kins {
-		for _, m := range b.kins[i].members {
+	for i := range q.kins {
+		for _, m := range q.kins[i].members {
 			if stronger(m, own) >= 0 {
 				break // they are in order
 			}
@@ -258,13 +262,13 @@ func (b *Board) Standing(id workload.JobID) (Standing, bool) {
 }
 
 // standingReason says where a queued job stands and what its claim is made of.
-func (b *Board) standingReason(id workload.JobID) (workload.Reason, bool) {
-	s, ok := b.Standing(id)
+func (q *queue) standingReason(id workload.JobID) (workload.Reason, bool) {
+	s, ok := q.standing(id)
 	if !ok {
 		return workload.Reason{}, false
 	}
-	j := b.View.Jobs.At(id)
-	c := b.claimOf(&j)
+	j := q.View.Jobs.At(id)
+	c := q.claimOf(&j)
 	figures := []workload.Figure{workload.Count("position", int64(s.Position)), workload.Count("of", int64(s.Queue))}
 	if s.Kind > 1 {
 		figures = append(figures, workload.Count("among its kind", int64(s.OfKind)), workload.Count("alike", int64(s.Kind)))
@@ -279,23 +283,28 @@ func (b *Board) standingReason(id workload.JobID) (workload.Reason, bool) {
 	case j.Spec.Value.Deadline != 0:
 		figures = append(figures, workload.When("too late for", j.Spec.Value.Deadline))
 	}
-	if b.owed[id] {
+	if q.owed[id] {
 		figures = append(figures, workload.Name("guarantee of", string(j.Spec.Tenant)))
 	}
 	return workload.Why(workload.CodeQueue, figures...), true
 }
 
 // unanswered lists the kinds with a job that no round has answered yet.
-func (b *Board) unanswered() []*kin {
+func (q *queue) unanswered() []*kin {
 	var out []*kin
-	for i := range b.kins {
-		k := &b.kins[i]
+	for i := range q.kins {
+		k := &q.kins[i]
 		fresh := func(m member) bool {
-			return m.level != plain || !answered(b.View.Jobs.At(m.id).Reason.Code)
+			return m.level != plain || !answered(q.View.Jobs.At(m.id).Reason.Code)
 		}
 		if slices.ContainsFunc(k.members[:k.asked], fresh) {
 			out = append(out, k)
 		}
 	}
 	return out
+}
+
+func (q *queue) memberOf(id workload.JobID) member {
+	k := &q.kins[q.kinAt[id]]
+	return k.members[slices.IndexFunc(k.members[:k.asked], func(m member) bool { return m.id == id })]
 }

@@ -495,7 +495,7 @@ func TestAcknowledgedCheckpointsMakeAStopCheaper(t *testing.T) {
 	w.pass(time.Hour)
 	kill := func() int64 {
 		b := Compose(w.s.View(), w.s.Policy, w.at, w.at)
-		return b.Problem.Jobs[b.jobAt[id]].KillMicro
+		return b.Problem.Jobs[b.offering.jobAt[id]].KillMicro
 	}
 	// 3.6 USD/h is 1000 micro a second, of one GPU.
 	if got := kill(); got < 3_600_000+90_000 {
@@ -559,12 +559,12 @@ func TestEveryKindIsAskedOnce(t *testing.T) {
 	}
 	v := w.s.View()
 	b := Compose(v, v.Policy, w.at, w.at)
-	if len(b.Problem.Jobs) != maxAsked || len(b.asked) != maxAsked {
+	if len(b.Problem.Jobs) != maxAsked || len(b.queue.asked) != maxAsked {
 		t.Fatalf("asks about %d of 1200", len(b.Problem.Jobs))
 	}
-	for i := range b.kins {
-		if b.kins[i].asked == 0 {
-			t.Fatalf("kind %d of %d is not asked about", i, len(b.kins))
+	for i := range b.queue.kins {
+		if b.queue.kins[i].asked == 0 {
+			t.Fatalf("kind %d of %d is not asked about", i, len(b.queue.kins))
 		}
 	}
 	if issues := decide.Validate(&b.Problem); len(issues) > 0 {

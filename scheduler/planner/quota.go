@@ -25,49 +25,38 @@ type Quota struct {
 	LimitW      int64 // what may be drawn now
 }
 
-// addQuotas prices and bounds the energy of the sites that have a quota.
-func (b *Board) addQuotas() {
-	for d := range b.Policy.OfKind(config.KindSite) {
-		if d.Site.EnergyQuota == nil || b.View.Book == nil {
+// addQuotas prices the energy of the sites that have a quota.
+func (eb *energyBuilder) addQuotas() {
+	for d := range eb.Policy.OfKind(config.KindSite) {
+		if d.Site.EnergyQuota == nil || eb.View.Book == nil {
 			continue
 		}
 		name := workload.SiteName(d.Name)
-		root, ok := b.zoneOf[zoneKey{site: name}]
-		if !ok {
+		if _, ok := eb.zones.at[zoneKey{site: name}]; !ok {
 			continue // no device there
 		}
-		q := b.quota(name, d.Site)
-		if b.quotas == nil {
-			b.quotas = map[workload.SiteName]Quota{}
+		q := eb.quota(name, d.Site)
+		if eb.quotas == nil {
+			eb.quotas = map[workload.SiteName]Quota{}
 		}
-		b.quotas[name] = q
-		for z := range b.zones {
-			if b.zones[z].key.site == name {
-				b.Problem.Zones[z].EnergyMicroPerKWh = min(b.Problem.Zones[z].EnergyMicroPerKWh+q.MicroPerKWh, maxEnergyMicro)
-			}
+		eb.quotas[name] = q
+		eb.raise(name, q.MicroPerKWh)
+	}
+}
+
+// addQuotas bounds the draw of the sites that have a quota.
+func (rb *rowBuilder) addQuotas() {
+	for d := range rb.Policy.OfKind(config.KindSite) {
+		name := workload.SiteName(d.Name)
+		if q, ok := rb.energy.quotas[name]; ok {
+			rb.row(rowName{kind: config.KindSite, name: d.Name}, decide.Row{Kind: decide.RowPower, Tier: tierOf(quotaTier, inPower), Sense: decide.AtMost,
+				Limit: max(q.LimitW-rb.asides.watts(name), 0), Zones: []int{rb.zones.at[zoneKey{site: name}]}})
 		}
-		b.row(rowName{kind: config.KindSite, name: d.Name}, decide.Row{Kind: decide.RowPower, Tier: tierOf(quotaTier, inPower), Sense: decide.AtMost,
-			Limit: max(q.LimitW-b.asideWatts(name), 0), Zones: []int{root}})
 	}
 }
 
 // Quotas are the sites' quotas of energy as this board saw them.
-func (b *Board) Quotas() map[workload.SiteName]Quota { return b.quotas }
-
-// asideWatts is what the devices of a site draw whatever is decided.
-func (b *Board) asideWatts(site workload.SiteName) int64 {
-	var watts int64
-	for _, id := range b.ids {
-		switch d := b.View.Devices.At(id); {
-		case d.Site != site:
-		case b.aside(id):
-			watts += b.draw(id)
-		default:
-			watts += b.surplus(d)
-		}
-	}
-	return watts
-}
+func (b *Board) Quotas() map[workload.SiteName]Quota { return b.energy.quotas }
 
 // block is one class of devices through one span of a known energy price.
 type block struct {
@@ -78,35 +67,35 @@ type block struct {
 }
 
 // quota works out the price and the limit of one site.
-func (b *Board) quota(name workload.SiteName, site *config.Site) Quota {
-	from, until := site.QuotaPeriod(b.Now)
-	drawn, counted := b.View.Book.Drawn[name]
+func (eb *energyBuilder) quota(name workload.SiteName, site *config.Site) Quota {
+	from, until := site.QuotaPeriod(eb.Now)
+	drawn, counted := eb.View.Book.Drawn[name]
 	used := drawn / workload.HourMillis
 	if !counted { // a preview of a new quota: as if it had been kept to so far
-		used = workload.MulDiv(site.EnergyQuota.Amount, int64(b.Now-from), int64(until-from), workload.Down)
+		used = workload.MulDiv(site.EnergyQuota.Amount, int64(eb.Now-from), int64(until-from), workload.Down)
 	}
 	q := Quota{Until: until, LeftWh: max(site.EnergyQuota.Amount-used, 0)}
-	rest := max(int64(until-b.Now), 1)
+	rest := max(int64(until-eb.Now), 1)
 	pace := min(workload.MulDiv(q.LeftWh, workload.HourMillis, rest, workload.Down), decide.MaxCount*1000)
 
 	// What is drawn in any case: idle devices, those aside, and running jobs.
-	floor := b.asideWatts(name)
-	free := make([]int64, len(b.classes)) // devices that no running job holds
-	for i, c := range b.classes {
+	floor := eb.asides.watts(name)
+	free := make([]int64, len(eb.stock.classes)) // devices that no running job holds
+	for i, c := range eb.stock.classes {
 		if free[i] = int64(len(c.devices)); c.site == name {
 			floor += free[i] * c.idle.Watts
 		}
 	}
-	for _, j := range b.Problem.Jobs {
+	for _, j := range eb.problem.Jobs {
 		if j.Current != decide.None {
-			o := b.Problem.Offers[j.Current]
+			o := eb.problem.Offers[j.Current]
 			free[o.Class] -= o.Width
-			if c := b.classes[o.Class]; c.site == name {
+			if c := eb.stock.classes[o.Class]; c.site == name {
 				floor += o.WattsMeter - o.Width*c.idle.Watts
 			}
 		}
 	}
-	blocks := b.blocks(name, free, until)
+	blocks := eb.blocks(name, free, until)
 	left := q.LeftWh - workload.MulDiv(floor, rest, workload.HourMillis, workload.Up)
 	drawNow := floor
 	for i := 0; i < len(blocks); {
@@ -137,18 +126,18 @@ func (b *Board) quota(name workload.SiteName, site *config.Site) Quota {
 
 // blocks lists what mining could use, best first: each class at its best option
 // through each span of the tariff that is known to come.
-func (b *Board) blocks(name workload.SiteName, free []int64, until workload.Instant) []block {
-	steps := EnergySteps(b.Policy, b.View.Quotes, name, b.Now, until)
+func (eb *energyBuilder) blocks(name workload.SiteName, free []int64, until workload.Instant) []block {
+	steps := EnergySteps(eb.Policy, eb.View.Quotes, name, eb.Now, until)
 	type use struct{ perKWh, watts int64 }
-	best := make([]use, len(b.classes))
-	for _, m := range b.Problem.Mining {
-		above := m.WattsMeter - b.Problem.Classes[m.Class].IdleWatts
-		if b.classes[m.Class].site != name || m.Banned || above <= 0 {
+	best := make([]use, len(eb.stock.classes))
+	for _, m := range eb.problem.Mining {
+		above := m.WattsMeter - eb.problem.Classes[m.Class].IdleWatts
+		if eb.stock.classes[m.Class].site != name || m.Banned || above <= 0 {
 			continue
 		}
 		kept := workload.MulDiv(m.GrossMicroPerHour, decide.PPM-m.HaircutPPM, decide.PPM, workload.Down)
 		u := use{workload.MulDiv(kept, 1000, above, workload.Down), above}
-		tariff := b.sites[name].micro // the option that mines best now
+		tariff := eb.sites.byName[name].micro // the option that mines best now
 		if old := best[m.Class]; old.watts == 0 || workload.MulDiv(u.perKWh-tariff, u.watts, 1000, workload.Down) > workload.MulDiv(old.perKWh-tariff, old.watts, 1000, workload.Down) {
 			best[m.Class] = u
 		}

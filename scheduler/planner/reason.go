@@ -14,24 +14,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// bestOther is the best a device of a class could net on another use than the
-// given one, among those that are open now.
-func (b *Board) bestOther(ci int, use decide.Use) (other decide.Use, net workload.Rate) {
-	other, net = decide.Use{Kind: decide.UseParked, Index: decide.None}, -b.classes[ci].idle.Energy
-	if use.Kind == decide.UseParked {
-		net = -1 << 62
-	}
-	for i, c := range b.cells {
-		if c.class == ci && !b.Problem.Mining[i].Banned && (use.Kind != decide.UseMining || use.Index != i) && c.money.Net() > net {
-			other, net = decide.Use{Kind: decide.UseMining, Index: i}, c.money.Net()
-		}
-	}
-	return other, net
-}
-
-func (b *Board) nameOf(use decide.Use) string {
+func (m *mining) nameOf(use decide.Use) string {
 	if use.Kind == decide.UseMining {
-		return "mining " + string(b.cells[use.Index].option.ID)
+		return "mining " + string(m.cells[use.Index].option.ID)
 	}
 	return "parked"
 }
@@ -50,10 +35,10 @@ type reasonKey struct {
 func (r *Round) keyOf(i int, d state.Device, use decide.Use) reasonKey {
 	k := reasonKey{class: r.Board.Inventory.Devices[i].Class, use: use}
 	if use.Kind == decide.UseMining {
-		k.kept = d.Assigned.Kind == workload.Mining && d.Assigned.Option == r.Board.cells[use.Index].option.ID
+		k.kept = d.Assigned.Kind == workload.Mining && d.Assigned.Option == r.Board.mining.cells[use.Index].option.ID
 	} else {
 		k.kept = d.Assigned.Kind == workload.Parked
-		k.cap = r.Board.curtailedBy(d)
+		k.cap = r.Board.sites.curtailedBy(d)
 	}
 	k.dwell = k.kept && r.Board.Inventory.Devices[i].Dwell
 	k.capped = k.dwell && use.Kind == decide.UseParked && d.Reason.Code == workload.CodeCap
@@ -62,7 +47,7 @@ func (r *Round) keyOf(i int, d state.Device, use decide.Use) reasonKey {
 
 // reason says why a device mines or parks, with the figures that made it so.
 func (r *Round) reason(k reasonKey) workload.Reason {
-	other, net := r.Board.bestOther(k.class, k.use)
+	other, net := r.Board.mining.bestOther(k.class, k.use)
 	if k.use.Kind == decide.UseMining {
 		return r.whyMining(k, other, net)
 	}
@@ -71,13 +56,13 @@ func (r *Round) reason(k reasonKey) workload.Reason {
 
 func (r *Round) whyMining(k reasonKey, other decide.Use, otherNet workload.Rate) workload.Reason {
 	b := r.Board
-	own := b.cells[k.use.Index].money.Net()
+	own := b.mining.cells[k.use.Index].money.Net()
 	gain := otherNet - own
 	if gain <= 0 {
-		return workload.Why(workload.CodePrice, workload.RateOf("net", own), workload.Name("next", b.nameOf(other)), workload.RateOf("next nets", otherNet))
+		return workload.Why(workload.CodePrice, workload.RateOf("net", own), workload.Name("next", b.mining.nameOf(other)), workload.RateOf("next nets", otherNet))
 	}
-	figures := []workload.Figure{workload.RateOf("net", own), workload.Name("better", b.nameOf(other)), workload.RateOf("gain", gain)}
-	if site := b.classes[k.class].site; k.dwell && b.sites[site].lost {
+	figures := []workload.Figure{workload.RateOf("net", own), workload.Name("better", b.mining.nameOf(other)), workload.RateOf("gain", gain)}
+	if site := b.stock.classes[k.class].site; k.dwell && b.sites.byName[site].lost {
 		return workload.Why(workload.CodeDwell, append(figures, noEnergyPrice(site).Figures...)...)
 	}
 	if k.dwell {
@@ -105,15 +90,15 @@ func noEnergyPrice(site workload.SiteName) workload.Reason {
 
 func (r *Round) whyParked(k reasonKey, other decide.Use, otherNet workload.Rate) workload.Reason {
 	b, ci := r.Board, k.class
-	c := b.classes[ci]
+	c := b.stock.classes[ci]
 	idle := -c.idle.Energy
 	switch {
 	case c.key.noMine:
 		return c.by
 	case c.banned != "":
 		return workload.Why(workload.CodeBan, workload.Name("calendar", c.banned))
-	case b.sites[c.site].pools != "" && other.Kind != decide.UseMining:
-		return workload.Why(workload.CodeBan, workload.Name("calendar", b.sites[c.site].pools), workload.Name("forbids", "to take part in pools"))
+	case b.sites.byName[c.site].pools != "" && other.Kind != decide.UseMining:
+		return workload.Why(workload.CodeBan, workload.Name("calendar", b.sites.byName[c.site].pools), workload.Name("forbids", "to take part in pools"))
 	case !c.priced:
 		return noEnergyPrice(c.site)
 	case len(c.options) == 0:
@@ -121,25 +106,25 @@ func (r *Round) whyParked(k reasonKey, other decide.Use, otherNet workload.Rate)
 	case other.Kind != decide.UseMining:
 		return workload.Why(workload.CodeNoPrice, workload.Name("missing", "a fresh price of any coin for "+string(c.key.model)))
 	case otherNet <= idle:
-		return workload.Why(workload.CodeUnprofit, workload.Name("best", b.nameOf(other)), workload.RateOf("would net", otherNet), workload.RateOf("parked nets", idle))
+		return workload.Why(workload.CodeUnprofit, workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net", otherNet), workload.RateOf("parked nets", idle))
 	}
 	gain := otherNet - idle
 	if pays, offer := b.paid(ci, other.Index); pays >= gain {
-		return workload.Why(workload.CodeOffer, workload.Name("best", b.nameOf(other)), workload.RateOf("would net more", gain), workload.Name(offerBy, offer), workload.RateOf("pays to leave it", pays))
+		return workload.Why(workload.CodeOffer, workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net more", gain), workload.Name(offerBy, offer), workload.RateOf("pays to leave it", pays))
 	}
-	if figures, ok := r.tooHigh(ci, b.cells[other.Index].money.Watts-c.idle.Watts, gain); ok {
-		return workload.Why(workload.CodePeak, append([]workload.Figure{workload.Name("best", b.nameOf(other)), workload.RateOf("would net more", gain)}, figures...)...)
+	if figures, ok := r.tooHigh(ci, b.mining.cells[other.Index].money.Watts-c.idle.Watts, gain); ok {
+		return workload.Why(workload.CodePeak, append([]workload.Figure{workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net more", gain)}, figures...)...)
 	}
 	if late, ok := r.late(other.Index, gain); ok {
-		return workload.Why(workload.CodeStable, append([]workload.Figure{workload.Name("better", b.nameOf(other)), workload.RateOf("gain", gain)}, late...)...)
+		return workload.Why(workload.CodeStable, append([]workload.Figure{workload.Name("better", b.mining.nameOf(other)), workload.RateOf("gain", gain)}, late...)...)
 	}
-	figures := []workload.Figure{workload.Name("best", b.nameOf(other)), workload.RateOf("would net", otherNet)}
+	figures := []workload.Figure{workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net", otherNet)}
 	why := r.whyLimited(ci, true, figures...)
 	if k.capped && why.Code != workload.CodeCap { // there is room by now, but it shall be known by what stopped it, see parkedByPrice
 		why = workload.Why(workload.CodeCap, figures...)
 	}
 	if k.dwell && why.Code != workload.CodeCap {
-		return workload.Why(workload.CodeDwell, workload.Name("better", b.nameOf(other)), workload.RateOf("gain", gain), workload.Span("dwell", b.Cluster.MinDwell))
+		return workload.Why(workload.CodeDwell, workload.Name("better", b.mining.nameOf(other)), workload.RateOf("gain", gain), workload.Span("dwell", b.Cluster.MinDwell))
 	}
 	if why.Code == workload.CodeCap && k.cap != "" {
 		why.Figures = append(why.Figures, workload.Name(capBy, k.cap))
@@ -152,10 +137,10 @@ func (r *Round) whyParked(k reasonKey, other decide.Use, otherNet workload.Rate)
 // parking.
 func (r *Round) whyLimited(ci int, works bool, figures ...workload.Figure) workload.Reason {
 	b := r.Board
-	for z := b.classes[ci].key.zone; works && z != decide.None; z = b.Problem.Zones[z].Parent {
+	for z := b.stock.classes[ci].key.zone; works && z != decide.None; z = b.Problem.Zones[z].Parent {
 		if limit := b.Problem.Zones[z].CapW; limit >= 0 && r.draw[z]+b.headroomStep(ci) > limit {
-			if b.spare[z] > 0 {
-				figures = append(figures, workload.Power(spareName, b.spare[z]))
+			if b.headroom.spare[z] > 0 {
+				figures = append(figures, workload.Power(spareName, b.headroom.spare[z]))
 			}
 			return workload.Why(workload.CodeCap, figures...)
 		}
@@ -194,9 +179,9 @@ func (r *Round) decidingRow(ci int) int {
 // headroomStep is the least that one more working device of a class would add.
 func (b *Board) headroomStep(ci int) int64 {
 	step := int64(-1)
-	for i, c := range b.cells {
+	for i, c := range b.mining.cells {
 		if c.class == ci && !b.Problem.Mining[i].Banned {
-			if more := b.Problem.Mining[i].WattsMeter - b.classes[ci].idle.Watts; step < 0 || more < step {
+			if more := b.Problem.Mining[i].WattsMeter - b.stock.classes[ci].idle.Watts; step < 0 || more < step {
 				step = more
 			}
 		}
@@ -213,8 +198,8 @@ const postedPrice = "prices ask"
 // whyJob says why a queued job is not placed.
 func (r *Round) whyJob(x *solve.Explainer, pos int) workload.Reason {
 	b := r.Board
-	id := b.jobs[pos]
-	if b.bound[pos] && r.Result.Plan.Jobs[pos] != decide.None {
+	id := b.offering.jobs[pos]
+	if b.offering.bound[pos] && r.Result.Plan.Jobs[pos] != decide.None {
 		return b.whyLocal(b.View.Jobs.At(id))
 	}
 	lines := x.Explain(solve.Query{Class: decide.None, Cell: decide.None, Job: pos}).Lines
@@ -223,18 +208,18 @@ func (r *Round) whyJob(x *solve.Explainer, pos int) workload.Reason {
 	}
 	l := lines[0]
 	bid := market.Bid(b.Policy, b.View.Jobs.At(id).Spec)
-	if h, ok := b.holdOf(id); ok && l.Code != solve.CodeQuota {
-		return b.whyHeld(h)
+	if h, ok := b.reservations.holdOf(id); ok && l.Code != solve.CodeQuota {
+		return h.why()
 	}
 	switch l.Code {
 	case solve.CodeNoFit, solve.CodeEligibility, solve.CodeRunning:
-		if why, ok := b.whyReserved(id); ok {
+		if why, ok := b.reservations.whyReserved(id); ok {
 			return why
 		}
 	}
 	switch l.Code {
 	case solve.CodeNoFit, solve.CodeEligibility:
-		if spec := b.View.Jobs.At(id).Spec; len(b.dwellsInTheWay(spec)) > 0 {
+		if spec := b.View.Jobs.At(id).Spec; b.dwell.inTheWay(spec) {
 			return workload.Why(workload.CodeDwell, workload.Count("needs", l.Need), workload.Span("dwell", b.Cluster.MinDwell))
 		}
 		return workload.Why(workload.CodeNoFit, workload.Count("needs", l.Need), workload.Count("best place has", l.Have))
@@ -242,13 +227,13 @@ func (r *Round) whyJob(x *solve.Explainer, pos int) workload.Reason {
 		return workload.Why(workload.CodePrice, workload.RateOf("bids per GPU", bid), workload.RateOf(postedPrice, b.bidFor(l)))
 	case solve.CodeQuota:
 		if l.Zone != decide.None {
-			if p := b.peaks[b.zones[l.Zone].key.site]; p.open && !p.side.beyond && p.root == l.Zone {
+			if p := b.energy.peaks[b.zones.list[l.Zone].key.site]; p.open && !p.side.beyond && p.root == l.Zone {
 				return workload.Why(workload.CodePeak, p.figures()...)
 			}
 			if l.Offer == decide.None {
-				return workload.Why(workload.CodeCap, workload.Name("zone", b.zoneName(l.Zone)))
+				return workload.Why(workload.CodeCap, workload.Name("zone", b.zones.name(l.Zone)))
 			}
-			return b.whyCapped(l.Zone, b.offers[l.Offer])
+			return b.whyCapped(l.Zone, b.offering.offers[l.Offer])
 		}
 		return r.whyQuota(l, pos)
 	case solve.CodeRunning: // the counts place it, the concrete nodes do not
@@ -264,9 +249,9 @@ func (r *Round) whyJob(x *solve.Explainer, pos int) workload.Reason {
 func (b *Board) bidFor(l solve.Line) workload.Rate {
 	speed := workload.One
 	if l.Offer != decide.None {
-		if p := b.Policy.Profile(b.classes[b.offers[l.Offer].class].key.model); p != nil && p.Training != nil {
+		if p := b.Policy.Profile(b.stock.classes[b.offering.offers[l.Offer].class].key.model); p != nil && p.Training != nil {
 			speed = p.Training.Speed
-			if s := b.step(b.offers[l.Offer].class, b.offers[l.Offer].flex); s.Cap > 0 {
+			if s := b.paces.step(b.offering.offers[l.Offer].class, b.offering.offers[l.Offer].flex); s.Cap > 0 {
 				speed = workload.PPM(s.Speed.Of(int64(speed), workload.Down))
 			}
 		}
@@ -274,11 +259,9 @@ func (b *Board) bidFor(l solve.Line) workload.Rate {
 	return workload.Rate(workload.MulDiv(l.BidMicro, int64(workload.One), int64(max(speed, 1)), workload.Up))
 }
 
-func (b *Board) zoneName(z int) string { return b.zones[z].key.name() }
-
 // whyLocal says on which nodes a job's checkpoint lies, and how many of their devices no
 // job holds.
-func (b *Board) whyLocal(j state.Job) workload.Reason {
+func (b *base) whyLocal(j state.Job) workload.Reason {
 	nodes, _ := b.localTo(j)
 	names, free := "", int64(0)
 	for i, n := range nodes {
@@ -306,14 +289,14 @@ func (r *Round) whyQuota(l solve.Line, pos int) workload.Reason {
 	}
 	figures := []workload.Figure{workload.Name("rule", string(b.rows[l.Row].kind)+"/"+b.rows[l.Row].name)}
 	if b.rows[l.Row].kind == config.KindTenant {
-		tenant := b.View.Jobs.At(b.jobs[pos]).Spec.Tenant
-		used := b.outside[tenant]
-		for other, id := range b.jobs {
+		tenant := b.View.Jobs.At(b.offering.jobs[pos]).Spec.Tenant
+		used := b.asides.outside[tenant]
+		for other, id := range b.offering.jobs {
 			if b.View.Jobs.At(id).Spec.Tenant == tenant {
 				used += int64(len(r.Jobs[other]))
 			}
 		}
-		figures = append(figures, workload.Count("needs", int64(narrowest(b.View.Jobs.At(b.jobs[pos]).Spec.Gang))), workload.Count("in use", used), workload.Count("may have", int64(b.limit(tenant))))
+		figures = append(figures, workload.Count("needs", int64(narrowest(b.View.Jobs.At(b.offering.jobs[pos]).Spec.Gang))), workload.Count("in use", used), workload.Count("may have", int64(b.limit(tenant))))
 	}
 	return workload.Why(workload.CodeQuota, figures...)
 }
@@ -321,30 +304,30 @@ func (r *Round) whyQuota(l solve.Line, pos int) workload.Reason {
 // whyTrains says why a gang gets devices of a class: it pays best there, or a
 // target asks for it at a loss against the better use.
 func (r *Round) whyTrains(f int) workload.Reason {
-	o := r.Board.offers[f]
-	other, net := r.Board.bestOther(o.class, decide.Use{Kind: decide.UseJob, Index: decide.None})
+	o := r.Board.offering.offers[f]
+	other, net := r.Board.mining.bestOther(o.class, decide.Use{Kind: decide.UseJob, Index: decide.None})
 	if less := net - o.money.Net(); less > 0 {
 		if target := r.floorOver(f); target != "" {
-			return workload.Why(workload.CodeTarget, append(r.Board.figures(o), workload.Name("target", target), workload.Name("instead of", r.Board.nameOf(other)),
+			return workload.Why(workload.CodeTarget, append(r.Board.paces.figures(o), workload.Name("target", target), workload.Name("instead of", r.Board.mining.nameOf(other)),
 				workload.RateOf("gives up", less))...)
 		}
 	}
-	return workload.Why(workload.CodeJob, r.Board.figures(o)...)
+	return workload.Why(workload.CodeJob, r.Board.paces.figures(o)...)
 }
 
 // figures are what an offer brings and costs, as parts of a reason.
-func (b *Board) figures(o offer) []workload.Figure {
-	return append([]workload.Figure{workload.RateOf("pays", o.money.Gross), workload.RateOf("energy", o.money.Energy), workload.Count("devices", int64(o.width))}, b.paced(o)...)
+func (ps *paces) figures(o offer) []workload.Figure {
+	return append([]workload.Figure{workload.RateOf("pays", o.money.Gross), workload.RateOf("energy", o.money.Energy), workload.Count("devices", int64(o.width))}, ps.paced(o)...)
 }
 
 // whyRuns says why a running job goes on: it pays best where it is, or why it
 // stays though another use would pay more there now.
 func (r *Round) whyRuns(pos int) workload.Reason {
 	f := r.Board.Problem.Jobs[pos].Current
-	o := r.Board.offers[f]
-	_, net := r.Board.bestOther(o.class, decide.Use{Kind: decide.UseJob, Index: decide.None})
+	o := r.Board.offering.offers[f]
+	_, net := r.Board.mining.bestOther(o.class, decide.Use{Kind: decide.UseJob, Index: decide.None})
 	if gain := net - o.money.Net(); gain > 0 {
-		return r.whyKept(r.Board.jobs[pos], gain)
+		return r.whyKept(r.Board.offering.jobs[pos], gain)
 	}
 	return r.whyTrains(f)
 }
@@ -384,9 +367,9 @@ func (r *Round) reachedWithout(rep decide.TargetReport, f int) int64 {
 		case decide.MeasurePower:
 			return b.Problem.Offers[f].WattsMeter
 		case decide.MeasureRevenue:
-			return int64(b.offers[f].money.Gross) * int64(b.offers[f].width)
+			return int64(b.offering.offers[f].money.Gross) * int64(b.offering.offers[f].width)
 		}
-		return int64(b.offers[f].width)
+		return int64(b.offering.offers[f].width)
 	}
 	all := int64(0)
 	for _, placed := range r.Result.Plan.Jobs {
@@ -401,7 +384,7 @@ func (r *Round) reachedWithout(rep decide.TargetReport, f int) int64 {
 func (r *Round) whyKept(job workload.JobID, gain workload.Rate) workload.Reason {
 	b := r.Board
 	figures := []workload.Figure{workload.Count("job", int64(job)), workload.RateOf("gain", gain)}
-	pos, ok := b.jobAt[job]
+	pos, ok := b.offering.jobAt[job]
 	if !ok || b.Problem.Jobs[pos].Current == decide.None {
 		return workload.Why(workload.CodeJob, figures...)
 	}

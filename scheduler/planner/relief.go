@@ -78,32 +78,28 @@ func OfferSteps(set *config.Set, name workload.SiteName, from, until workload.In
 }
 
 // addReliefs makes the energy of sites with an offer dearer by what it pays.
-func (b *Board) addReliefs() {
-	for _, name := range slices.Sorted(maps.Keys(b.sites)) {
-		r := b.sites[name].offer
-		root, ok := b.zoneOf[zoneKey{site: name}]
-		if r.micro == 0 || !ok || b.terms.declined[name] {
+func (eb *energyBuilder) addReliefs() {
+	for _, name := range slices.Sorted(maps.Keys(eb.sites.byName)) {
+		r := eb.sites.byName[name].offer
+		root, ok := eb.zones.at[zoneKey{site: name}]
+		if r.micro == 0 || !ok || eb.terms.declined[name] {
 			continue
 		}
-		r.root, r.aside = root, b.asideWatts(name)
-		if b.reliefs == nil {
-			b.reliefs = map[workload.SiteName]relief{}
+		r.root, r.aside = root, eb.asides.watts(name)
+		if eb.reliefs == nil {
+			eb.reliefs = map[workload.SiteName]relief{}
 		}
-		b.reliefs[name] = r
-		for z := range b.zones {
-			if b.zones[z].key.site == name {
-				b.Problem.Zones[z].EnergyMicroPerKWh = min(b.Problem.Zones[z].EnergyMicroPerKWh+r.micro, maxEnergyMicro)
-			}
-		}
+		eb.reliefs[name] = r
+		eb.raise(name, r.micro)
 	}
 }
 
 // relieved is what the offers that were taken up, and the charges for highest
 // draws, add to the objective, in micro per hour. It counts each once: the rest of it
 // is in the price of energy.
-func (b *Board) relieved() int64 {
-	sum := b.crossed()
-	for _, r := range b.reliefs {
+func (e *energy) relieved() int64 {
+	sum := e.crossed()
+	for _, r := range e.reliefs {
 		sum += r.worth()
 	}
 	return sum
@@ -111,38 +107,38 @@ func (b *Board) relieved() int64 {
 
 // undrawn is what the offers now open would pay if the devices of each class drew
 // so much together.
-func (b *Board) undrawn(watts func(class int) int64) workload.Rate {
+func (e *energy) undrawn(watts func(class int) int64) workload.Rate {
 	left := map[workload.SiteName]int64{}
-	for name, s := range b.sites { // each alone: order does not matter
+	for name, s := range e.sites.byName { // each alone: order does not matter
 		if s.offer.micro > 0 {
-			left[name] = s.offer.baseline - b.asideWatts(name)
+			left[name] = s.offer.baseline - e.asides.watts(name)
 		}
 	}
-	for i, c := range b.classes {
+	for i, c := range e.stock.classes {
 		if _, ok := left[c.site]; ok {
 			left[c.site] -= watts(i)
 		}
 	}
 	sum := workload.Rate(0)
 	for name, w := range left { // a sum: order does not matter
-		sum += workload.Rate(workload.MulDiv(b.sites[name].offer.micro, max(0, w), 1000, workload.Down))
+		sum += workload.Rate(workload.MulDiv(e.sites.byName[name].offer.micro, max(0, w), 1000, workload.Down))
 	}
 	return sum
 }
 
 // worth is the round's objective with what the offers pay and highest draws cost.
 func (r *Round) worth() int64 {
-	return r.Result.ObjectiveMicroPerHour + r.Board.relieved() - r.missed()
+	return r.Result.ObjectiveMicroPerHour + r.Board.energy.relieved() - r.missed()
 }
 
 // weigh asks of each offer taken up whether its site had better decline it: it
 // has where the plan draws more than the baseline even at the dearer price, and
 // it may have where it could draw more at its own.
 func (r *Round) weigh(budget decide.Budget) *Round {
-	for _, name := range slices.Sorted(maps.Keys(r.Board.reliefs)) {
-		b, offer := r.Board, r.Board.reliefs[name]
+	for _, name := range slices.Sorted(maps.Keys(r.Board.energy.reliefs)) {
+		b, offer := r.Board, r.Board.energy.reliefs[name]
 		over := r.draw[offer.root]+offer.aside > offer.baseline
-		if !over && (r.Result.Stage == decide.StageHeld || b.most(name)+offer.aside <= offer.baseline) {
+		if !over && (r.Result.Stage == decide.StageHeld || b.stock.most(&b.Problem, name, offer.root)+offer.aside <= offer.baseline) {
 			continue
 		}
 		t := b.terms
@@ -159,27 +155,28 @@ func (r *Round) weigh(budget decide.Budget) *Round {
 	return r
 }
 
-// most is what the devices of a site that are decided on could draw together.
-func (b *Board) most(name workload.SiteName) int64 {
-	peak := make([]int64, len(b.classes))
-	for i, c := range b.classes {
+// most is what the devices of a site that are decided on could draw together;
+// root is the zone of the site.
+func (s *stock) most(p *decide.Problem, name workload.SiteName, root int) int64 {
+	peak := make([]int64, len(s.classes))
+	for i, c := range s.classes {
 		peak[i] = c.idle.Watts
 	}
-	for _, m := range b.Problem.Mining {
+	for _, m := range p.Mining {
 		if !m.Banned {
 			peak[m.Class] = max(peak[m.Class], m.WattsMeter)
 		}
 	}
-	for _, o := range b.Problem.Offers {
+	for _, o := range p.Offers {
 		peak[o.Class] = max(peak[o.Class], o.WattsMeter/o.Width)
 	}
 	sum := int64(0)
-	for i, c := range b.classes {
+	for i, c := range s.classes {
 		if c.site == name {
 			sum += peak[i] * int64(len(c.devices))
 		}
 	}
-	if limit := b.Problem.Zones[b.zoneOf[zoneKey{site: name}]].CapW; limit >= 0 {
+	if limit := p.Zones[root].CapW; limit >= 0 {
 		sum = min(sum, limit)
 	}
 	return sum
@@ -188,6 +185,6 @@ func (b *Board) most(name workload.SiteName) int64 {
 // paid is what an offer pays for what one device of a class leaves undrawn
 // instead of mining on a cell, and the offer's name.
 func (b *Board) paid(ci, cell int) (workload.Rate, string) {
-	r := b.reliefs[b.classes[ci].site]
-	return workload.Rate(workload.MulDiv(r.micro, max(0, b.Problem.Mining[cell].WattsMeter-b.classes[ci].idle.Watts), 1000, workload.Down)), r.name
+	r := b.energy.reliefs[b.stock.classes[ci].site]
+	return workload.Rate(workload.MulDiv(r.micro, max(0, b.Problem.Mining[cell].WattsMeter-b.stock.classes[ci].idle.Watts), 1000, workload.Down)), r.name
 }

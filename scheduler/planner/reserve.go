@@ -4,17 +4,34 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
 // reservations are the devices that wait for gangs, and what that leaves to others.
 type reservations struct {
-	holds     []hold            // the strongest claim first
-	idle      []int64           // by zone: idle draw of all classes below it
-	admitted  map[admission]int // what they leave to weaker jobs; see admit.go
-	outsideOf [][]int           // nodes that the first n of them leave
+	holds    []hold            // the strongest claim first
+	admitted map[admission]int // what they leave to weaker jobs; see admit.go
+}
+
+// reservationBuilder works the reservations out.
+type reservationBuilder struct {
+	*base
+	asides   *asides
+	stock    *stock
+	headroom *headroom
+	paces    *paces
+	queue    *queue
+	values   *values
+
+	*reservations
+}
+
+func (rb *reservationBuilder) build() *reservations {
+	rb.reservations = &reservations{}
+	rb.addHolds()
+	rb.admit()
+	return rb.reservations
 }
 
 const (
@@ -48,31 +65,31 @@ func (h hold) known() bool { return h.at < never }
 // together, could pass over them for ever. Only a gang that
 // could start there if they had ended holds any: one that its bid, a quota or a
 // cap keeps waiting keeps nobody else off.
-func (b *Board) addHolds() {
+func (rb *reservationBuilder) addHolds() {
 	var r *releases
-	for i := range b.kins {
-		if i == maxLooks || len(b.holds) == maxHolds {
+	for i := range rb.queue.kins {
+		if i == maxLooks || len(rb.holds) == maxHolds {
 			return
 		}
-		k := &b.kins[i]
+		k := &rb.queue.kins[i]
 		width := narrowest(k.spec.Gang)
-		if k.asked == 0 || width < 2 && !b.claims[k.members[0].id].first() || !b.withinLimit(k.key.tenant, width) {
+		if k.asked == 0 || width < 2 && !rb.queue.claims[k.members[0].id].first() || !rb.withinLimit(k.key.tenant, width) {
 			continue
 		}
 		if r == nil {
-			r = b.releases()
+			r = rb.releases()
 		}
-		if h, ok := b.holdFor(r, k, width); ok {
+		if h, ok := rb.holdFor(r, k, width); ok {
 			r.take(h)
 			h.kept = r.kept(h)
-			b.holds = append(b.holds, h.hold)
+			rb.holds = append(rb.holds, h.hold)
 		}
 	}
 }
 
 // withinLimit reports whether a tenant may have so many devices beside those of
 // its running jobs.
-func (b *Board) withinLimit(name workload.TenantName, width int) bool {
+func (b *base) withinLimit(name workload.TenantName, width int) bool {
 	t := b.Policy.Tenant(name)
 	if t == nil || t.Guarantee+t.Borrow == 0 {
 		return true
@@ -88,22 +105,22 @@ func (b *Board) withinLimit(name workload.TenantName, width int) bool {
 
 // releases says when each device of the inventory will be free of jobs.
 type releases struct {
-	b     *Board
+	stock *stock
 	at    []workload.Instant // 0: now
 	taken []bool             // by a reservation
 	order [][]int            // by class: devices, the earliest free first
 }
 
-func (b *Board) releases() *releases {
-	r := &releases{b: b, at: make([]workload.Instant, len(b.devices)), taken: make([]bool, len(b.devices)), order: make([][]int, len(b.classes))}
-	for _, id := range b.active {
-		j, a, runs := b.attempt(id)
-		if _, ends := b.ends[id]; !runs || ends {
+func (rb *reservationBuilder) releases() *releases {
+	r := &releases{stock: rb.stock, at: make([]workload.Instant, len(rb.stock.devices)), taken: make([]bool, len(rb.stock.devices)), order: make([][]int, len(rb.stock.classes))}
+	for _, id := range rb.active {
+		j, a, runs := rb.attempt(id)
+		if _, ends := rb.asides.ends[id]; !runs || ends {
 			continue
 		}
-		end := b.endOfRun(&j)
+		end := rb.endOfRun(&j)
 		for _, dev := range a.Devices {
-			if i, inside := b.place[dev]; inside {
+			if i, inside := rb.stock.place[dev]; inside {
 				r.at[i] = end
 			}
 		}
@@ -112,7 +129,7 @@ func (b *Board) releases() *releases {
 }
 
 // endOfRun is when a running job will have left its devices at the latest.
-func (b *Board) endOfRun(j *state.Job) workload.Instant {
+func (b *base) endOfRun(j *state.Job) workload.Instant {
 	if j.Spec.Limits.Time == 0 {
 		return never
 	}
@@ -121,7 +138,7 @@ func (b *Board) endOfRun(j *state.Job) workload.Instant {
 
 func (r *releases) byRelease(ci int) []int {
 	if r.order[ci] == nil {
-		r.order[ci] = slices.Clone(r.b.classes[ci].devices)
+		r.order[ci] = slices.Clone(r.stock.classes[ci].devices)
 		slices.SortStableFunc(r.order[ci], func(x, y int) int { return cmp.Compare(r.at[x], r.at[y]) })
 	}
 	return r.order[ci]
@@ -139,8 +156,8 @@ func (r *releases) kept(h chosen) int {
 	n := h.free
 	if h.perNode > 0 {
 		n = 0
-		for _, i := range r.b.classes[h.class].devices {
-			if r.at[i] == 0 && contains(h.nodes, r.b.Inventory.Devices[i].Node) {
+		for _, i := range r.stock.classes[h.class].devices {
+			if r.at[i] == 0 && contains(h.nodes, r.stock.units[i].node) {
 				n++
 			}
 		}
@@ -154,26 +171,26 @@ type chosen struct {
 	devices []int
 }
 
-func (b *Board) holdFor(r *releases, k *kin, width int) (chosen, bool) {
+func (rb *reservationBuilder) holdFor(r *releases, k *kin, width int) (chosen, bool) {
 	var best chosen
 	found := false
-	nodes := b.boundTo(k)
+	nodes := rb.boundTo(k)
 	m := k.members[0]
-	own := b.claims[m.id]
-	for ci := range b.classes {
-		c := &b.classes[ci]
-		if len(c.devices) < width || !b.trains(k.spec, *c) {
+	own := rb.queue.claims[m.id]
+	for ci := range rb.stock.classes {
+		c := &rb.stock.classes[ci]
+		if len(c.devices) < width || !rb.stock.trains(k.spec, *c) {
 			continue
 		}
-		money, ok := b.training(ci, own.bid, b.flexOf(k.spec))
-		if !ok || money.Net() < b.others[ci] && m.level != guaranteed || !b.powers(ci, int64(width), money.Watts) {
+		money, ok := rb.paces.training(ci, own.bid, rb.flexOf(k.spec))
+		if !ok || money.Net() < rb.values.others[ci] && m.level != guaranteed || !rb.headroom.powers(ci, int64(width), money.Watts) {
 			continue
 		}
 		h := chosen{hold: hold{by: m, class: ci, width: width, perNode: min(k.spec.Gang.PerNode, width)}}
 		if !r.choose(&h, nodes) {
 			continue
 		}
-		h.at = max(h.at, b.Now) // what is free is free from now on
+		h.at = max(h.at, rb.Now) // what is free is free from now on
 		if h.free == width && !own.first() {
 			return chosen{}, false // it can start now; the decision weighs it against the others
 		}
@@ -186,35 +203,12 @@ func (b *Board) holdFor(r *releases, k *kin, width int) (chosen, bool) {
 
 // boundTo lists the nodes a kind is bound to by its checkpoint; nil when any
 // will do.
-func (b *Board) boundTo(k *kin) []int {
+func (rb *reservationBuilder) boundTo(k *kin) []int {
 	if k.key.bound == "" {
 		return nil
 	}
-	local, _ := b.localTo(b.View.Jobs.At(k.members[0].id))
-	return b.positions(local)
-}
-
-// powers reports whether the caps above a class could carry a gang if all else
-// below them idled.
-func (b *Board) powers(ci int, width, watts int64) bool {
-	for z := b.classes[ci].key.zone; z != decide.None; z = b.Problem.Zones[z].Parent {
-		if limit := b.Problem.Zones[z].CapW; limit >= 0 && b.idleBelow(z)+width*(watts-b.classes[ci].idle.Watts) > limit {
-			return false
-		}
-	}
-	return true
-}
-
-func (b *Board) idleBelow(zone int) int64 {
-	if b.idle == nil {
-		b.idle = make([]int64, len(b.Problem.Zones))
-		for _, c := range b.classes {
-			for z := c.key.zone; z != decide.None; z = b.Problem.Zones[z].Parent {
-				b.idle[z] += int64(len(c.devices)) * c.idle.Watts
-			}
-		}
-	}
-	return b.idle[zone]
+	local, _ := rb.localTo(rb.View.Jobs.At(k.members[0].id))
+	return rb.stock.positions(local)
 }
 
 // choose picks a gang's devices: those that are free first, by whole shares of
@@ -223,7 +217,7 @@ func (r *releases) choose(h *chosen, nodes []int) bool {
 	share := max(h.perNode, 1)
 	byNode := map[int][]int{}
 	for _, i := range r.byRelease(h.class) {
-		n := r.b.Inventory.Devices[i].Node
+		n := r.stock.units[i].node
 		if r.taken[i] || nodes != nil && !contains(nodes, n) {
 			continue
 		}
@@ -259,8 +253,8 @@ func contains(sorted []int, n int) bool {
 }
 
 // holdOf is the reservation that a job holds.
-func (b *Board) holdOf(id workload.JobID) (hold, bool) {
-	for _, h := range b.holds {
+func (rs *reservations) holdOf(id workload.JobID) (hold, bool) {
+	for _, h := range rs.holds {
 		if h.by.id == id {
 			return h, true
 		}
@@ -268,8 +262,8 @@ func (b *Board) holdOf(id workload.JobID) (hold, bool) {
 	return hold{}, false
 }
 
-// whyHeld says what a gang with a reservation waits for.
-func (b *Board) whyHeld(h hold) workload.Reason {
+// why says what a gang with a reservation waits for.
+func (h hold) why() workload.Reason {
 	figures := []workload.Figure{workload.Count("needs", int64(h.width)), workload.Count("best place has", int64(h.free)), workload.Count("reserved", int64(h.free))}
 	if h.known() {
 		figures = append(figures, workload.When("starts by", h.at))
@@ -278,9 +272,9 @@ func (b *Board) whyHeld(h hold) workload.Reason {
 }
 
 // whyReserved says for whom devices are kept that a weaker job could have had.
-func (b *Board) whyReserved(id workload.JobID) (workload.Reason, bool) {
-	for _, h := range b.holds {
-		if _, limited := b.admitted[admission{id, h.class}]; limited {
+func (rs *reservations) whyReserved(id workload.JobID) (workload.Reason, bool) {
+	for _, h := range rs.holds {
+		if _, limited := rs.admitted[admission{id, h.class}]; limited {
 			figures := []workload.Figure{workload.Count("for job", int64(h.by.id)), workload.Count("gang", int64(h.width)), workload.Count("free of it", int64(h.free))}
 			if h.known() {
 				figures = append(figures, workload.When("starts by", h.at))

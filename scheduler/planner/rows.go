@@ -14,10 +14,23 @@ import (
 
 // rules are the policy's rules that couple classes and jobs.
 type rules struct {
-	rows    []rowName
-	quotas  map[workload.SiteName]Quota
-	reliefs map[workload.SiteName]relief // offers taken up
-	peaks   map[workload.SiteName]Peak
+	names []rowName
+	rows  []decide.Row
+	// A floor may name a coin that nothing mines, or a tenant without a job, so these lists
+	// go on from those of the cells and the jobs.
+	coins   []workload.CoinName
+	tenants []workload.TenantName
+}
+
+// rowBuilder turns the documents into rules.
+type rowBuilder struct {
+	*base
+	zones  *zones
+	asides *asides
+	stock  *stock
+	energy *energy
+
+	rules
 }
 
 type rowName struct {
@@ -79,99 +92,80 @@ func Unsupported(d config.Document) string {
 	return ""
 }
 
-func (b *Board) addRows() {
-	for d := range b.Policy.OfKind(config.KindTarget) {
-		b.addTarget(d.Name, d.Target)
+func (rb *rowBuilder) build(coins []workload.CoinName, tenants []workload.TenantName) rules {
+	rb.coins, rb.tenants = slices.Clone(coins), slices.Clone(tenants)
+	for d := range rb.Policy.OfKind(config.KindTarget) {
+		rb.addTarget(d.Name, d.Target)
 	}
-	for d := range b.Policy.OfKind(config.KindCoin) {
+	for d := range rb.Policy.OfKind(config.KindCoin) {
 		if limit := d.Coin.Risk.MaxShare; limit != nil {
-			if coin := indexOf(b.coins, workload.CoinName(d.Name)); coin >= 0 {
-				b.row(rowName{kind: config.KindCoin, name: d.Name}, decide.Row{Kind: decide.RowCoin, Tier: tierOf(defaultTier+1, inMoney),
+			if coin := indexOf(rb.coins, workload.CoinName(d.Name)); coin >= 0 {
+				rb.row(rowName{kind: config.KindCoin, name: d.Name}, decide.Row{Kind: decide.RowCoin, Tier: tierOf(defaultTier+1, inMoney),
 					Sense: decide.AtMost, SharePPM: int64(*limit), Coin: coin})
 			}
 		}
 	}
-	for i, name := range b.tenants {
-		t := b.Policy.Tenant(name)
+	for i, name := range rb.tenants {
+		t := rb.Policy.Tenant(name)
 		if t != nil && t.Guarantee+t.Borrow > 0 {
-			b.row(rowName{kind: config.KindTenant, name: string(name)}, decide.Row{Kind: decide.RowTenant, Sense: decide.AtMost,
-				Limit: b.left(name, int64(t.Guarantee)+int64(t.Borrow)), Tenant: i})
+			rb.row(rowName{kind: config.KindTenant, name: string(name)}, decide.Row{Kind: decide.RowTenant, Sense: decide.AtMost,
+				Limit: rb.left(name, int64(t.Guarantee)+int64(t.Borrow)), Tenant: i})
 		}
 	}
-	b.addQuotas()
-	b.addReliefs()
-	b.addPeaks()
-	b.addBudgets()
+	rb.addQuotas()
+	rb.addBudgets()
+	return rb.rules
 }
 
 // addBudgets adds the rules of the cluster as a whole: a floor of cash and a
 // limit on preemptions. The limit on moves is hard and stands in the policy of
 // the problem.
-func (b *Board) addBudgets() {
+func (rb *rowBuilder) addBudgets() {
 	n := rowName{kind: config.KindCluster, name: config.ClusterName}
-	if floor := b.Cluster.CashFloor; floor != nil {
+	if floor := rb.Cluster.CashFloor; floor != nil {
 		row := decide.Row{Kind: decide.RowCash, Tier: tierOf(cashTier, inMoney), Sense: decide.AtLeast, Limit: min(max(floor.Micro, 0), maxMiningMicro)}
-		for i, name := range b.coins {
-			if c := b.Policy.Coin(name); c != nil && c.Risk.Convert != "never" {
+		for i, name := range rb.coins {
+			if c := rb.Policy.Coin(name); c != nil && c.Risk.Convert != "never" {
 				row.Coins = append(row.Coins, i)
 			}
 		}
-		b.row(n, row)
+		rb.row(n, row)
 	}
-	if limit := b.Cluster.MaxPreemptions; limit != nil && !b.terms.later {
-		b.row(n, decide.Row{Kind: decide.RowPreempt, Tier: tierOf(preemptTier, inJobs), Sense: decide.AtMost, Limit: int64(min(max(*limit, 0), decide.MaxCount))})
+	if limit := rb.Cluster.MaxPreemptions; limit != nil && !rb.terms.later {
+		rb.row(n, decide.Row{Kind: decide.RowPreempt, Tier: tierOf(preemptTier, inJobs), Sense: decide.AtMost, Limit: int64(min(max(*limit, 0), decide.MaxCount))})
 	}
-}
-
-// dropUncountable leaves out the rows that add up money where there is too much
-// of it to count in parts per million: one absurd figure must not end all
-// deciding.
-func (b *Board) dropUncountable() {
-	money := func(r decide.Row) bool { return r.Kind == decide.RowCash || r.Measure == decide.MeasureRevenue }
-	if !slices.ContainsFunc(b.Problem.Rows, money) || len(decide.Validate(&b.Problem)) == 0 {
-		return
-	}
-	var rows []rowName
-	var kept []decide.Row
-	for i, r := range b.Problem.Rows {
-		if !money(r) {
-			rows, kept = append(rows, b.rows[i]), append(kept, r)
-		}
-	}
-	b.rows, b.Problem.Rows = rows, kept
 }
 
 // left is what a tenant's limit leaves beside its jobs that stand outside the
 // decision.
-func (b *Board) left(name workload.TenantName, limit int64) int64 {
-	return min(max(limit-b.outside[name], 0), decide.MaxCount)
+func (rb *rowBuilder) left(name workload.TenantName, limit int64) int64 {
+	return min(max(limit-rb.asides.outside[name], 0), decide.MaxCount)
 }
 
-func (b *Board) row(n rowName, r decide.Row) {
-	b.rows = append(b.rows, n)
-	b.Problem.Rows = append(b.Problem.Rows, r)
+func (rb *rowBuilder) row(n rowName, r decide.Row) {
+	rb.names, rb.rows = append(rb.names, n), append(rb.rows, r)
 }
 
-func (b *Board) addTarget(name string, t *config.Target) {
+func (rb *rowBuilder) addTarget(name string, t *config.Target) {
 	if Unsupported(config.Document{Target: t}) != "" {
 		return // stored by hand or by a later version; listed as such on the targets page
 	}
-	lo, hi, hasMin, hasMax := t.BoundsAt(b.Now, TargetZone(b.Policy, t))
+	lo, hi, hasMin, hasMax := t.BoundsAt(rb.Now, TargetZone(rb.Policy, t))
 	n := rowName{kind: config.KindTarget, name: name, target: t}
-	classes, ok := b.scopeOf(t.Scope)
+	classes, ok := rb.stock.scopeOf(t.Scope)
 	if ok && t.Use != "training" {
-		classes, ok = b.fruitful(classes)
+		classes, ok = rb.stock.fruitful(classes)
 	}
 	if !ok {
 		return
 	}
-	row, ok := b.shareRow(t, classes, hasMin)
+	row, ok := rb.shareRow(t, classes, hasMin)
 	if !ok {
 		return
 	}
 	if hasMin {
 		row.Sense, row.SharePPM = decide.AtLeast, int64(lo)
-		b.row(n, row)
+		rb.row(n, row)
 	}
 	if !hasMax {
 		return
@@ -180,14 +174,14 @@ func (b *Board) addTarget(name string, t *config.Target) {
 	if row.Part == decide.PartTenant && row.Measure == decide.MeasureOwned && t.Scope == nil {
 		// A plain ceiling on a tenant is a contract and does not yield.
 		trainable := int64(0)
-		for _, c := range b.Problem.Classes {
-			if c.Trainable {
-				trainable += c.Devices
+		for _, c := range rb.stock.classes {
+			if c.trainable() {
+				trainable += int64(len(c.devices))
 			}
 		}
-		row = decide.Row{Kind: decide.RowTenant, Sense: decide.AtMost, Limit: b.left(b.tenants[row.Tenant], hi.Of(trainable, workload.Down)), Tenant: row.Tenant}
+		row = decide.Row{Kind: decide.RowTenant, Sense: decide.AtMost, Limit: rb.left(rb.tenants[row.Tenant], hi.Of(trainable, workload.Down)), Tenant: row.Tenant}
 	}
-	b.row(n, row)
+	rb.row(n, row)
 }
 
 func unitOf(m config.Measure) int {
@@ -196,7 +190,7 @@ func unitOf(m config.Measure) int {
 
 // shareRow is a target's row without its bound; ok is false where nothing that
 // it speaks of exists, and a ceiling is kept by itself.
-func (b *Board) shareRow(t *config.Target, classes []int, floor bool) (row decide.Row, ok bool) {
+func (rb *rowBuilder) shareRow(t *config.Target, classes []int, floor bool) (row decide.Row, ok bool) {
 	kind, subject, _ := strings.Cut(t.Use, "/")
 	row = decide.Row{Kind: decide.RowShare, Tier: tierOf(t.Tier, unitOf(t.Measure)), Measure: measureOf(t), Classes: classes}
 	switch kind {
@@ -207,18 +201,18 @@ func (b *Board) shareRow(t *config.Target, classes []int, floor bool) (row decid
 	case "mining":
 		row.Part = decide.PartMining
 	case "coin":
-		row.Part, row.Coin = decide.PartCoin, indexOf(b.coins, workload.CoinName(subject))
+		row.Part, row.Coin = decide.PartCoin, indexOf(rb.coins, workload.CoinName(subject))
 		if row.Coin < 0 && floor { // a floor on what nothing can mine is missed, and has to be seen
-			row.Coin = b.coin(workload.CoinName(subject))
+			row.Coin = enlist(&rb.coins, workload.CoinName(subject))
 		}
 		if t.Measure == config.MeasureRevenue && t.Scope == nil && !floor { // of mining alone
 			row = decide.Row{Kind: decide.RowCoin, Tier: row.Tier, Coin: row.Coin}
 		}
 		return row, row.Coin >= 0
 	case "tenant":
-		row.Part, row.Tenant = decide.PartTenant, indexOf(b.tenants, workload.TenantName(subject))
+		row.Part, row.Tenant = decide.PartTenant, indexOf(rb.tenants, workload.TenantName(subject))
 		if row.Tenant < 0 && floor {
-			row.Tenant = b.tenant(workload.TenantName(subject))
+			row.Tenant = enlist(&rb.tenants, workload.TenantName(subject))
 		}
 		return row, row.Tenant >= 0
 	}
@@ -232,6 +226,15 @@ func indexOf[T comparable](list []T, v T) int {
 		}
 	}
 	return -1
+}
+
+// enlist returns the position of a name in a list, at whose end a new one goes.
+func enlist[T comparable](list *[]T, name T) int {
+	if i := slices.Index(*list, name); i >= 0 {
+		return i
+	}
+	*list = append(*list, name)
+	return len(*list) - 1
 }
 
 func measureOf(t *config.Target) decide.Measure {
@@ -262,16 +265,16 @@ func TargetZone(set *config.Set, t *config.Target) *time.Location {
 
 // scopeOf translates a target's scope into classes, where empty means all; ok is
 // false when the scope holds nothing, which must not turn into all.
-func (b *Board) scopeOf(s *config.Scope) (classes []int, ok bool) {
-	if s == nil {
-		return nil, len(b.classes) > 0
+func (s *stock) scopeOf(in *config.Scope) (classes []int, ok bool) {
+	if in == nil {
+		return nil, len(s.classes) > 0
 	}
-	for i, c := range b.classes {
-		if (s.Site == "" || c.site == s.Site) && (s.Hall == "" || c.key.hall == s.Hall) && (s.Model == "" || c.key.model == s.Model) {
+	for i, c := range s.classes {
+		if (in.Site == "" || c.site == in.Site) && (in.Hall == "" || c.key.hall == in.Hall) && (in.Model == "" || c.key.model == in.Model) {
 			classes = append(classes, i)
 		}
 	}
-	if len(classes) == len(b.classes) {
+	if len(classes) == len(s.classes) {
 		return nil, len(classes) > 0
 	}
 	return classes, len(classes) > 0

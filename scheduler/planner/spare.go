@@ -26,16 +26,16 @@ func ownMinded(d workload.Device) bool { return !d.Sim && market.DeviceClassOf(d
 
 // keepSpare lowers the caps that are below what is ordered now by what may turn out not to
 // obey. Only miners make that room, never jobs.
-func (b *Board) keepSpare() {
-	b.spare = make([]int64, len(b.zones))
-	if b.terms.later || b.Cluster.MinDwell.Milliseconds() < spareDwell {
+func (h *headroom) keepSpare() {
+	in := h.stock.base
+	if in.terms.later || in.Cluster.MinDwell.Milliseconds() < spareDwell {
 		return
 	}
 	type sum struct{ drawn, gives, miners int64 }
-	sums := make([]sum, len(b.zones))
-	for i, id := range b.devices {
-		d := b.View.Devices.At(id)
-		c := b.classes[b.Inventory.Devices[i].Class]
+	sums := make([]sum, len(h.zones.list))
+	for i, id := range h.stock.devices {
+		d := in.View.Devices.At(id)
+		c := h.stock.classes[h.stock.units[i].class]
 		s := sum{drawn: c.idle.Watts}
 		if d.Assigned.Kind == workload.Mining || d.Assigned.Kind == workload.Training {
 			s.drawn = d.Work.Watts
@@ -43,18 +43,18 @@ func (b *Board) keepSpare() {
 		if gives := s.drawn - c.idle.Watts; gives > 0 && d.Assigned.Kind == workload.Mining && ownMinded(d.Device) {
 			s.gives, s.miners = gives, 1
 		}
-		for z := c.key.zone; z != decide.None; z = b.Problem.Zones[z].Parent {
+		for z := c.key.zone; z != decide.None; z = h.zones.parent[z] {
 			sums[z].drawn, sums[z].gives, sums[z].miners = sums[z].drawn+s.drawn, sums[z].gives+s.gives, sums[z].miners+s.miners
 		}
 	}
 	for z, s := range sums {
-		limit := &b.Problem.Zones[z].CapW
+		limit := &h.capW[z]
 		over := s.drawn - *limit
 		if *limit < 0 || over <= 0 || s.gives <= over { // all of them stop anyway
 			continue
 		}
 		stop := workload.MulDiv(over, s.miners, s.gives, workload.Up)
-		b.spare[z] = min(workload.MulDiv(stop/sparePer, s.gives, s.miners, workload.Down), s.gives-over, *limit)
-		*limit -= b.spare[z]
+		h.spare[z] = min(workload.MulDiv(stop/sparePer, s.gives, s.miners, workload.Down), s.gives-over, *limit)
+		*limit -= h.spare[z]
 	}
 }

@@ -38,11 +38,11 @@ func (r *Round) earns() workload.Rate {
 // undrawn is what the offers now open pay for the power that the plan leaves.
 func (r *Round) undrawn() workload.Rate {
 	b := r.Board
-	watts := make([]int64, len(b.classes))
+	watts := make([]int64, len(b.stock.classes))
 	for i := range r.Placed.Uses {
 		watts[b.Inventory.Devices[i].Class] += r.watts(i)
 	}
-	return b.undrawn(func(class int) int64 { return watts[class] })
+	return b.energy.undrawn(func(class int) int64 { return watts[class] })
 }
 
 // costOf is what the second plan costs against the first.
@@ -50,7 +50,7 @@ func costOf(without, with *Round) Cost {
 	c := Cost{Rate: without.earns() - with.earns(), Unpriced: unpriced(without, with)}
 	c.Known = len(c.Unpriced) == 0
 	plans := without.worth() - with.worth()
-	bounds := without.Result.BoundMicroPerHour + without.Board.relieved() - with.Result.BoundMicroPerHour - with.Board.relieved()
+	bounds := without.Result.BoundMicroPerHour + without.Board.energy.relieved() - with.Result.BoundMicroPerHour - with.Board.energy.relieved()
 	c.Unclear = c.Rate != 0 && (plans > 0 && bounds < 0 || plans < 0 && bounds > 0)
 	return c
 }
@@ -60,8 +60,8 @@ func costOf(without, with *Round) Cost {
 // something, and nobody knows how much.
 func unpriced(a, b *Round) []workload.SiteName {
 	dark := map[workload.SiteName]bool{}
-	for name, s := range b.Board.sites { // a set: order does not matter
-		if was, seen := a.Board.sites[name]; !s.known || seen && !was.known {
+	for name, s := range b.Board.sites.byName { // a set: order does not matter
+		if was, seen := a.Board.sites.byName[name]; !s.known || seen && !was.known {
 			dark[name] = s.known != was.known
 		}
 	}
@@ -82,9 +82,9 @@ func unpriced(a, b *Round) []workload.SiteName {
 // uses is what a device does by the plan, whatever its rank.
 func (r *Round) uses(id workload.DeviceID) workload.Use {
 	b := r.Board
-	i, inside := b.place[id]
-	if _, fixed := b.fixed[id]; !inside || fixed {
-		if _, forced := b.forced[id]; forced {
+	i, inside := b.stock.place[id]
+	if _, fixed := b.asides.fixed[id]; !inside || fixed {
+		if _, forced := b.asides.forced[id]; forced {
 			return workload.Use{Kind: workload.Parked}
 		}
 		use := b.View.Devices.At(id).Assigned
@@ -93,7 +93,7 @@ func (r *Round) uses(id workload.DeviceID) workload.Use {
 	}
 	use := r.Placed.Uses[i]
 	if use.Kind == decide.UseJob {
-		return workload.Use{Kind: workload.Training, Job: b.jobs[b.offers[use.Index].job]}
+		return workload.Use{Kind: workload.Training, Job: b.offering.jobs[b.offering.offers[use.Index].job]}
 	}
 	named, _ := b.useOf(i, use)
 	return named
@@ -127,12 +127,12 @@ const costLimit = 20_000
 // the relaxation finds it slack: a small fleet is asked about all of them.
 func (r *Round) Trial() *Trial {
 	b := r.Board
-	if len(b.devices) > costLimit {
+	if len(b.stock.devices) > costLimit {
 		return nil
 	}
 	var names []string
 	for _, t := range r.Targets() {
-		if t.Code != string(decide.TargetNotBinding) || len(b.devices) <= QuickFleet {
+		if t.Code != string(decide.TargetNotBinding) || len(b.stock.devices) <= QuickFleet {
 			names = append(names, t.Name)
 		}
 	}

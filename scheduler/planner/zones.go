@@ -3,32 +3,18 @@ package planner
 import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/decide"
-	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// surroundings are the sites and the zones of power that devices stand in, with
-// what is allowed there now.
-type surroundings struct {
-	sites     map[workload.SiteName]siteNow
-	overrides []config.Document // those in force
-	zones     []zone
-	zoneOf    map[zoneKey]int
-	spare     []int64                        // by zone, spare.go
-	budgets   map[workload.TenantName]Budget // budget.go
-	calls     map[workload.SiteName][]ahead  // promise.go
-}
+// zones is the tree of power that the devices stand in.
+type zones struct {
+	*base
+	sites *sites
 
-type siteNow struct {
-	micro int64
-	known bool   // else micro is what is assumed, see EnergyAhead; 0: nothing to go by
-	lost  bool   // it has not been known for less than lostFor
-	ban   string // calendar that forbids mining now
-	pools string // calendar that forbids to take part in pools now
-	cap   int64  // -1 = none
-	by    string // what set the cap: "", calendar or override
-	offer relief // the best that pays for what is not drawn; micro 0: none
+	list   []zone
+	parent []int // as list; a parent stands before its children
+	at     map[zoneKey]int
 }
 
 // zoneKey names a zone: what is below the last name given belongs to it. node
@@ -44,81 +30,6 @@ type zoneKey struct {
 type zone struct {
 	key  zoneKey
 	capW int64
-}
-
-func (b *Board) addOverrides() {
-	for d := range b.Policy.OfKind(config.KindOverride) {
-		if d.Override.ActiveAt(b.Now) {
-			b.overrides = append(b.overrides, d)
-		}
-	}
-}
-
-func (b *Board) addSites() {
-	b.sites, b.zoneOf = map[workload.SiteName]siteNow{}, map[zoneKey]int{}
-	names := map[workload.SiteName]bool{}
-	for d := range b.Policy.OfKind(config.KindSite) {
-		names[workload.SiteName(d.Name)] = true
-	}
-	for _, n := range b.View.Nodes.All() {
-		names[n.Site] = true
-	}
-	for name := range names { // each site stands alone: order does not matter
-		b.sites[name] = b.siteNow(name)
-	}
-}
-
-// lostFor is how long what runs goes on when the price of its energy is lost, whatever
-// is assumed meanwhile: a feed that is an hour late shall not turn a hall upside down.
-const lostFor = 24 * workload.HourMillis
-
-// maxEnergyMicro is the energy price, per kWh and of either sign, beyond which
-// it is not believed: it would leave the figures that a decision can count.
-const maxEnergyMicro = 10_000_000_000
-
-func (b *Board) siteNow(name workload.SiteName) siteNow {
-	s := siteNow{cap: -1}
-	if s.micro, s.known = b.View.EnergyPrice(name); !s.known && b.View.Book != nil {
-		now := b.View.Book.Energy[name].Now
-		s.micro, s.lost = now.Assumed, now.Assumed > 0 && b.Now-now.At < lostFor
-	}
-	if s.micro > maxEnergyMicro || s.micro < -maxEnergyMicro {
-		s.micro, s.known = 0, false
-	}
-	doc := b.Policy.Site(name)
-	if doc == nil {
-		return s
-	}
-	for d := range b.Policy.OfKind(config.KindCalendar) {
-		c := d.Calendar
-		if !c.Applies(name, doc) {
-			continue
-		}
-		if c.ActiveAt(b.Now, doc.Location()) && c.Forbidding(config.ActivityMine) && s.ban == "" {
-			s.ban = d.Name
-		}
-		if c.ActiveAt(b.Now, doc.Location()) && c.Forbidding(config.ActivityPool) && s.pools == "" {
-			s.pools = d.Name
-		}
-		if c.Offer != nil && c.ActiveAt(b.Now, doc.Location()) {
-			s.better(d.Name, c.Offer)
-		}
-	}
-	price := &s.micro
-	if !s.known {
-		price = nil
-	}
-	s.cap, s.by = b.Policy.SiteCap(name, b.Now, price)
-	return s
-}
-
-// banOn is the calendar that forbids to mine a coin at a site now, or "".
-func (b *Board) banOn(site workload.SiteName, coin workload.CoinName) string {
-	s := b.sites[site]
-	if s.ban == "" && s.pools != "" && !market.Solo(b.Policy, coin) {
-		return s.pools
-	}
-	return s.ban
 }
 
 // level is how far down the tree of power an override's scope reaches.
@@ -149,52 +60,63 @@ func inScope(s *config.Scope, d state.Device) bool {
 	return d.In(s)
 }
 
-func (b *Board) zone(k zoneKey, parent int, capW int64) int {
-	if i, ok := b.zoneOf[k]; ok {
-		return i
+func newZones(in *base, s *sites) *zones {
+	zs := &zones{base: in, sites: s, at: map[zoneKey]int{}}
+	for _, id := range in.ids { // also of those that will stand aside: they draw power
+		parent := decide.None
+		s.path(in.View.Devices.At(id), func(k zoneKey, capW int64) {
+			z, known := zs.at[k]
+			if !known {
+				z = len(zs.list)
+				zs.at[k] = z
+				zs.list, zs.parent = append(zs.list, zone{key: k, capW: capW}), append(zs.parent, parent)
+			}
+			parent = z
+		})
 	}
-	i := len(b.zones)
-	b.zoneOf[k] = i
-	b.zones = append(b.zones, zone{key: k, capW: capW})
-	b.Problem.Zones = append(b.Problem.Zones, decide.Zone{Parent: parent, CapW: capW, EnergyMicroPerKWh: b.sites[k.site].micro})
-	return i
+	return zs
 }
 
-// zoneFor returns the smallest zone with a rule of its own that a device
-// stands in.
-func (b *Board) zoneFor(d state.Device) int {
+// of returns the smallest zone with a rule of its own that a device stands in.
+func (zs *zones) of(d state.Device) int {
+	var last zoneKey
+	zs.sites.path(d, func(k zoneKey, _ int64) { last = k })
+	return zs.at[last]
+}
+
+// path visits the zones that a device stands in, from its site down.
+func (s *sites) path(d state.Device, visit func(k zoneKey, capW int64)) {
 	k := zoneKey{site: d.Site}
-	z := b.zone(k, decide.None, b.sites[d.Site].cap)
-	if site := b.Policy.Site(d.Site); site != nil {
+	visit(k, s.byName[d.Site].cap)
+	if site := s.Policy.Site(d.Site); site != nil {
 		if hall := site.Hall(d.Hall); hall != nil {
 			k.hall = d.Hall
-			z = b.zone(k, z, b.lowest(orNone(hall.Cap), ofHall, d))
+			visit(k, s.lowest(orNone(hall.Cap), ofHall, d))
 			for _, r := range hall.Racks {
 				if r.Name == d.Rack && r.Cap > 0 {
 					k.rack = d.Rack
-					z = b.zone(k, z, r.Cap)
+					visit(k, r.Cap)
 				}
 			}
 		}
 	}
-	if len(b.overrides) == 0 {
-		return z
+	if len(s.overrides) == 0 {
+		return
 	}
-	if limit := b.lowest(decide.None, ofNode, d); limit >= 0 {
+	if limit := s.lowest(decide.None, ofNode, d); limit >= 0 {
 		k.node = d.Node
-		z = b.zone(k, z, limit)
+		visit(k, limit)
 	}
-	if limit := b.lowest(decide.None, ofDevice, d); limit >= 0 {
+	if limit := s.lowest(decide.None, ofDevice, d); limit >= 0 {
 		k.device = d.ID
-		z = b.zone(k, z, limit)
+		visit(k, limit)
 	}
-	return z
 }
 
 // lowest is the lower one of a cap (negative: none) and what overrides at a
 // level of the tree set for it.
-func (b *Board) lowest(limit int64, at level, d state.Device) int64 {
-	for _, doc := range b.overrides {
+func (s *sites) lowest(limit int64, at level, d state.Device) int64 {
+	for _, doc := range s.overrides {
 		o := doc.Override
 		if o.Power != nil && levelOf(o.Scope) == at && inScope(o.Scope, d) && (limit < 0 || o.Power.To < limit) {
 			limit = o.Power.To
@@ -210,11 +132,12 @@ func orNone(capW int64) int64 {
 	return capW
 }
 
-// deduct takes a draw that is not decided on out of the caps above it.
-func (b *Board) deduct(zone int, watts int64) {
-	for z := zone; z != decide.None; z = b.Problem.Zones[z].Parent {
-		if limit := &b.Problem.Zones[z].CapW; *limit >= 0 {
-			*limit = max(*limit-watts, 0)
-		}
+// below reports whether a zone is another or lies in it.
+func (zs *zones) below(zone, top int) bool {
+	for zone != decide.None && zone != top {
+		zone = zs.parent[zone]
 	}
+	return zone == top
 }
+
+func (zs *zones) name(z int) string { return zs.list[z].key.name() }

@@ -1,0 +1,80 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decide"
+)
+
+// What a decision can count has an end (decide.Validate): figures beyond are
+// cut, so that one absurd bid or price cannot end all deciding.
+const (
+	maxBidMicro    = 1_000_000_000_000   // per device and hour
+	maxOffersMicro = 100_000_000_000_000 // of all jobs together
+	maxMiningMicro = 3_000_000_000_000   // gross of the fleet per hour
+)
+
+// clamp lowers the ceiling on single figures until their sums can be counted.
+func clamp(p *decide.Problem) {
+	for ceiling := int64(maxBidMicro); offered(p) > maxOffersMicro && ceiling > 1; ceiling /= 10 {
+		for i := range p.Offers {
+			o := &p.Offers[i]
+			o.NetMicroPerHour = min(o.NetMicroPerHour, ceiling*o.Width)
+			if j := &p.Jobs[o.Job]; j.Current == i {
+				j.KillMicro = min(j.KillMicro, ceiling*o.Width)
+			}
+		}
+	}
+	for ceiling := int64(maxMiningMicro); mined(p) > maxMiningMicro && ceiling > 1; ceiling /= 10 {
+		for i := range p.Mining {
+			m := &p.Mining[i]
+			m.GrossMicroPerHour, m.EnterMicro = min(m.GrossMicroPerHour, ceiling), min(m.EnterMicro, ceiling)
+		}
+	}
+}
+
+// offered is the most that all jobs together could bring or cost.
+func offered(p *decide.Problem) int64 {
+	sum, best := int64(0), int64(0)
+	for i, o := range p.Offers {
+		kill := p.Jobs[o.Job].KillMicro * 60 / p.Policy.HorizonMinutes
+		if best = max(best, o.NetMicroPerHour, kill); i+1 == len(p.Offers) || p.Offers[i+1].Job != o.Job {
+			if sum, best = sum+best, 0; sum > maxOffersMicro {
+				return sum
+			}
+		}
+	}
+	return sum
+}
+
+func mined(p *decide.Problem) int64 {
+	sum, best := int64(0), int64(0)
+	for i, m := range p.Mining {
+		if best = max(best, m.GrossMicroPerHour, m.EnterMicro); i+1 == len(p.Mining) || p.Mining[i+1].Class != m.Class {
+			n := max(p.Classes[m.Class].Devices, 1)
+			if best > (maxMiningMicro-sum)/n {
+				return maxMiningMicro + 1
+			}
+			sum, best = sum+best*n, 0
+		}
+	}
+	return sum
+}
+
+// countable returns a problem's rows and their names. It leaves out those that add up
+// money where there is too much of it to count in parts per million: one absurd figure
+// must not end all deciding.
+func countable(names []rowName, p *decide.Problem) ([]rowName, []decide.Row) {
+	money := func(r decide.Row) bool { return r.Kind == decide.RowCash || r.Measure == decide.MeasureRevenue }
+	if !slices.ContainsFunc(p.Rows, money) || len(decide.Validate(p)) == 0 {
+		return names, p.Rows
+	}
+	var named []rowName
+	var kept []decide.Row
+	for i, r := range p.Rows {
+		if !money(r) {
+			named, kept = append(named, names[i]), append(kept, r)
+		}
+	}
+	return named, kept
+}

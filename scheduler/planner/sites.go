@@ -1,0 +1,99 @@
+package planner
+
+import (
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// sites is what each site allows now and what its energy costs.
+type sites struct {
+	*base
+
+	byName    map[workload.SiteName]siteNow
+	overrides []config.Document // those in force
+}
+
+type siteNow struct {
+	micro int64
+	known bool   // else micro is what is assumed, see EnergyAhead; 0: nothing to go by
+	lost  bool   // it has not been known for less than lostFor
+	ban   string // calendar that forbids mining now
+	pools string // calendar that forbids to take part in pools now
+	cap   int64  // -1 = none
+	by    string // what set the cap: "", calendar or override
+	offer relief // the best that pays for what is not drawn; micro 0: none
+}
+
+func newSites(in *base) *sites {
+	s := &sites{base: in, byName: map[workload.SiteName]siteNow{}}
+	for d := range in.Policy.OfKind(config.KindOverride) {
+		if d.Override.ActiveAt(in.Now) {
+			s.overrides = append(s.overrides, d)
+		}
+	}
+	names := map[workload.SiteName]bool{}
+	for d := range in.Policy.OfKind(config.KindSite) {
+		names[workload.SiteName(d.Name)] = true
+	}
+	for _, n := range in.View.Nodes.All() {
+		names[n.Site] = true
+	}
+	for name := range names { // each site stands alone: order does not matter
+		s.byName[name] = in.siteNow(name)
+	}
+	return s
+}
+
+// lostFor is how long what runs goes on when the price of its energy is lost, whatever
+// is assumed meanwhile: a feed that is an hour late shall not turn a hall upside down.
+const lostFor = 24 * workload.HourMillis
+
+// maxEnergyMicro is the energy price, per kWh and of either sign, beyond which
+// it is not believed: it would leave the figures that a decision can count.
+const maxEnergyMicro = 10_000_000_000
+
+func (b *base) siteNow(name workload.SiteName) siteNow {
+	s := siteNow{cap: -1}
+	if s.micro, s.known = b.View.EnergyPrice(name); !s.known && b.View.Book != nil {
+		now := b.View.Book.Energy[name].Now
+		s.micro, s.lost = now.Assumed, now.Assumed > 0 && b.Now-now.At < lostFor
+	}
+	if s.micro > maxEnergyMicro || s.micro < -maxEnergyMicro {
+		s.micro, s.known = 0, false
+	}
+	doc := b.Policy.Site(name)
+	if doc == nil {
+		return s
+	}
+	for d := range b.Policy.OfKind(config.KindCalendar) {
+		c := d.Calendar
+		if !c.Applies(name, doc) {
+			continue
+		}
+		if c.ActiveAt(b.Now, doc.Location()) && c.Forbidding(config.ActivityMine) && s.ban == "" {
+			s.ban = d.Name
+		}
+		if c.ActiveAt(b.Now, doc.Location()) && c.Forbidding(config.ActivityPool) && s.pools == "" {
+			s.pools = d.Name
+		}
+		if c.Offer != nil && c.ActiveAt(b.Now, doc.Location()) {
+			s.better(d.Name, c.Offer)
+		}
+	}
+	price := &s.micro
+	if !s.known {
+		price = nil
+	}
+	s.cap, s.by = b.Policy.SiteCap(name, b.Now, price)
+	return s
+}
+
+// banOn is the calendar that forbids to mine a coin at a site now, or "".
+func (s *sites) banOn(site workload.SiteName, coin workload.CoinName) string {
+	now := s.byName[site]
+	if now.ban == "" && now.pools != "" && !market.Solo(s.Policy, coin) {
+		return now.pools
+	}
+	return now.ban
+}
