@@ -73,7 +73,7 @@ faults: deps
 	play ./scheduler/sim -run 'TestSeeds$$' -args $(if $(FOR),-for $(FOR),-seeds $(SEEDS)) & \
 	play ./scheduler/replica -run 'TestSchedules$$|TestLinearizable$$|TestTurnedBits|TestCutLogs|TestTornWrite' -args -flips 2000 -windows $(WINDOWS) -window 10000 $(if $(FOR),-schedules-for $(FOR),-schedules $(SCHEDULES)) || failed=1; \
 	wait $$! || failed=1; \
-	play ./scheduler -run 'TestOrdersStand$$' -args -order-seeds $(SEEDS) || failed=1; \
+	play ./scheduler/policy -run 'TestOrdersStand$$' -args -order-seeds $(SEEDS) || failed=1; \
 	play ./agent -run 'TestPreemptionLosesNothingAcknowledged$$' -args -preemptions $(PREEMPTIONS) || failed=1; \
 	play ./agent/runner -run '^TestF7' -args -adopt.workloads 64 -adopt.restarts 200 || failed=1; \
 	TMPDIR=/tmp play ./cmd/sluice/e2e -run 'TestLeaderKilled$$|TestHistoryKeepsItsPromises$$|TestLostDisks$$|TestDiskHang$$|TestCutLinks$$|TestCrashPoints$$|TestOrdersStand$$|TestEndsOfJobs$$' -args -ends $(ENDS) -ends-clusters 4 -orders $(ORDERS) $(if $(filter 0,$(shell id -u)),-cuts) -kills $(KILLS) -stops $(KILLS) -rounds $(ROUNDS) -hangs $(HANGS) -crashes $(CRASHES) || failed=1; \

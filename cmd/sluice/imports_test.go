@@ -150,6 +150,28 @@ func TestImportRule(t *testing.T) {
 	}
 }
 
+// The parts of a server meet through the log and through interfaces of their own. Only
+// server.go and the Cluster service know them by name.
+func TestPartsKnowNoOtherPart(t *testing.T) {
+	t.Parallel()
+	var parts []string
+	for _, name := range strings.Fields("admin alarms authority cluster policy ports prices record rounds sessions") {
+		parts = append(parts, module+"scheduler/"+name)
+	}
+	out, err := exec.Command("go", append([]string{"list", "-f", `{{.ImportPath}} {{join .Deps " "}}`}, parts[1:]...)...).Output()
+	if err != nil {
+		t.Fatalf("go list: %v", err)
+	}
+	for line := range strings.Lines(string(out)) {
+		names := strings.Fields(line)
+		for _, dep := range names[1:] {
+			if slices.Contains(parts, dep) {
+				t.Errorf("%s needs %s: name its methods in an interface, and join the two in server.go", names[0], dep)
+			}
+		}
+	}
+}
+
 // within reports whether path is the package or below it.
 func within(path, pkg string) bool { return path == pkg || strings.HasPrefix(path, pkg+"/") }
 

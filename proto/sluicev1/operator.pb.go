@@ -216,7 +216,7 @@ type Status struct {
 	ConfigAgeMs int64         `protobuf:"varint,23,opt,name=config_age_ms,json=configAgeMs,proto3" json:"config_age_ms,omitempty"`
 	Sites       []*SiteStatus `protobuf:"bytes,24,rep,name=sites,proto3" json:"sites,omitempty"`
 	Sim         bool          `protobuf:"varint,25,opt,name=sim,proto3" json:"sim,omitempty"` // some devices are simulated: their rate and money are modelled
-	// unstored_orders are people's orders that are in force and not yet in etcd.
+	// unstored_orders is empty: the log is the home of orders, and none waits for etcd.
 	UnstoredOrders []string  `protobuf:"bytes,26,rep,name=unstored_orders,json=unstoredOrders,proto3" json:"unstored_orders,omitempty"`
 	Budgets        []*Budget `protobuf:"bytes,27,rep,name=budgets,proto3" json:"budgets,omitempty"`
 	// feeds_failing are the feeds that cannot be read now.
@@ -6176,7 +6176,7 @@ type Policy struct {
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Yaml          string                 `protobuf:"bytes,3,opt,name=yaml,proto3" json:"yaml,omitempty"`
 	Revision      int64                  `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
-	Unstored      bool                   `protobuf:"varint,5,opt,name=unstored,proto3" json:"unstored,omitempty"` // an order of a person that is in force and not yet in etcd
+	Unstored      bool                   `protobuf:"varint,5,opt,name=unstored,proto3" json:"unstored,omitempty"` // false: no order waits for etcd
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6391,7 +6391,7 @@ type ApplyPolicyResponse struct {
 	// notes say what else there is to know: what is stored though this version does not
 	// act on it, what etcd does not have yet, what an order was written over.
 	Notes    []string `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`
-	Unstored bool     `protobuf:"varint,4,opt,name=unstored,proto3" json:"unstored,omitempty"` // in force, and not yet in etcd, which has no revision of it
+	Unstored bool     `protobuf:"varint,4,opt,name=unstored,proto3" json:"unstored,omitempty"` // false: no order waits for etcd
 	// targets are those that were added or changed, as they come out, with their cost;
 	// dates those on which they begin to count, or ask for more. Fleets that take long
 	// to decide get neither.

@@ -14,8 +14,6 @@ import (
 	"github.com/sluice-project/sluice/scheduler/replica"
 	"github.com/sluice-project/sluice/scheduler/seal"
 	"github.com/sluice-project/sluice/workload"
-
-	"google.golang.org/grpc"
 )
 
 // Group is what the authority needs of the cluster.
@@ -28,7 +26,7 @@ type Group interface {
 	Servers() []replica.Server
 	Ask(ctx context.Context, m replica.Server) *sluicev1.DescribeResponse
 	Others() []string
-	Dial(addr string) (*grpc.ClientConn, error)
+	Reach(ctx context.Context, addr string) (sluicev1.PeerClient, bool)
 	Reconnect()
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/api"
-	"github.com/sluice-project/sluice/scheduler/cluster"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/seal"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -38,12 +37,12 @@ func byHolder[R any](ctx context.Context, s *Service, ask func(context.Context, 
 		}
 	}
 	for _, addr := range addrs {
-		conn, err := s.group.Dial(addr)
-		if err != nil || !cluster.Connected(ctx, conn) {
+		peer, ok := s.group.Reach(ctx, addr)
+		if !ok {
 			continue
 		}
 		short, cancel := context.WithTimeout(ctx, signWithin)
-		r, err := ask(short, sluicev1.NewPeerClient(conn))
+		r, err := ask(short, peer)
 		cancel()
 		if err = wire.FromStatus(err); err == nil {
 			return r, nil

@@ -17,6 +17,8 @@ import (
 	"google.golang.org/grpc/backoff"
 
 	"google.golang.org/grpc/connectivity"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
 // quickReconnect suits servers that restart within a second.
@@ -76,12 +78,21 @@ func (p *peerConns) renew() {
 
 const renewPatience = 30 * time.Second
 
+// Reach returns another server's service where a connection stands after a moment.
+func (s *Service) Reach(ctx context.Context, addr string) (sluicev1.PeerClient, bool) {
+	conn, err := s.Dial(addr)
+	if err != nil || !connected(ctx, conn) {
+		return nil, false
+	}
+	return sluicev1.NewPeerClient(conn), true
+}
+
 // connectWait bounds one look at a connection: who leads may change meanwhile.
 const connectWait = 100 * time.Millisecond
 
-// Connected waits a moment for a connection. One that failed is tried again at
+// connected waits a moment for a connection. One that failed is tried again at
 // once: the server behind it may be back.
-func Connected(ctx context.Context, conn *grpc.ClientConn) bool {
+func connected(ctx context.Context, conn *grpc.ClientConn) bool {
 	ctx, cancel := context.WithTimeout(ctx, connectWait)
 	defer cancel()
 	for {

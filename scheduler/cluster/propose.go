@@ -122,12 +122,9 @@ func (f *forwarder) reach(ctx context.Context, leader replica.Server) (sluicev1.
 	if addr == "" {
 		return nil, workload.Errorf(workload.NotLeader, "the address of server %s is not known yet", leader.ID)
 	}
-	conn, err := s.Dial(addr)
-	if err != nil {
-		return nil, err
-	}
-	if !Connected(ctx, conn) {
+	to, ok := s.Reach(ctx, addr)
+	if !ok {
 		return nil, workload.Errorf(workload.NotLeader, "server %s at %s cannot be reached", leader.ID, addr)
 	}
-	return sluicev1.NewPeerClient(conn), nil
+	return to, nil
 }
