@@ -112,7 +112,7 @@ func (a *app) dev(ctx context.Context, o devOptions) (err error) {
 	if err != nil {
 		return err
 	}
-	d := &dev{a: a, o: o, log: log, market: morning(part.Wall())}
+	d := &dev{a: a, o: o, log: log, market: morning(workload.InstantOf(time.Now()))}
 	defer func() { err = errors.Join(err, d.close()) }()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -331,7 +331,7 @@ func (d *dev) applyPolicy(ctx context.Context) error {
 			edits = append(edits, config.Edit{Put: &docs[i]})
 		}
 	}
-	revision, err := d.server.PolicySource().Apply(ctx, config.Batch{Edits: edits, Actor: "dev", At: part.Wall()}, config.AnyRevision)
+	revision, err := d.server.PolicySource().Apply(ctx, config.Batch{Edits: edits, Actor: "dev", At: workload.InstantOf(time.Now())}, config.AnyRevision)
 	if err != nil {
 		return err
 	}

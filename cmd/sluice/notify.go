@@ -2,12 +2,12 @@ package main
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/scheduler/notify"
-	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -24,7 +24,7 @@ func notifyVerb(a *app) *cobra.Command {
 				return err
 			}
 			failed := 0
-			test := []notify.Notice{{Key: "test", Title: "a test of notifications", At: int64(part.Wall())}}
+			test := []notify.Notice{{Key: "test", Title: "a test of notifications", At: time.Now().UnixMilli()}}
 			for _, r := range c.To {
 				told := test
 				told[0].About, told[0].Text = r.About[0], fmt.Sprintf("Nothing happened. You are told about: %v", r.About)

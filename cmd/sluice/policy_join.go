@@ -19,14 +19,14 @@ type joint struct {
 	name  string // by which the server calls the text
 	text  strings.Builder
 	lines int // in text
-	parts []part
+	parts []excerpt
 	known map[config.Key]found
 
 	faults config.Errors
 }
 
-// part is whole lines of a source: one document.
-type part struct {
+// excerpt is whole lines of a source: one document.
+type excerpt struct {
 	*source
 	line int // of the source, at which it begins
 	text string
@@ -92,7 +92,7 @@ func (j *joint) add(s *source) error {
 }
 
 // append adds a document, behind a marker.
-func (j *joint) append(p part) {
+func (j *joint) append(p excerpt) {
 	if !isMarker(p.text, "---") {
 		j.text.WriteString("---\n")
 		j.lines++
@@ -139,13 +139,13 @@ func (f found) contradiction(g found) error {
 
 // parts cuts a source where YAML ends a document, which no quote and no block of
 // text can hide.
-func (s *source) parts() []part {
-	list := []part{{source: s, line: 1}}
+func (s *source) parts() []excerpt {
+	list := []excerpt{{source: s, line: 1}}
 	line, ended := 0, false
 	for text := range strings.Lines(s.text) {
 		line++
 		if line > 1 && (ended || isMarker(text, "---")) {
-			list = append(list, part{source: s, line: line})
+			list = append(list, excerpt{source: s, line: line})
 		}
 		list[len(list)-1].text += text
 		ended = isMarker(text, "...")
@@ -187,7 +187,7 @@ func (j *joint) told(err error) error {
 		return err
 	}
 	var out []string
-	var in *part
+	var in *excerpt
 	for line := range strings.SplitSeq(e.Text, "\n") {
 		if rest, ours := strings.CutPrefix(line, j.name); ours {
 			if m := placeLine.FindStringSubmatch(rest); m != nil {
@@ -210,7 +210,7 @@ func (j *joint) told(err error) error {
 }
 
 // from finds the document and the line of its file for a line of the joint.
-func (j *joint) from(number string) (*part, int) {
+func (j *joint) from(number string) (*excerpt, int) {
 	n, _ := strconv.Atoi(number)
 	for i := range j.parts {
 		if p := &j.parts[i]; n >= p.at && n < p.at+p.n {

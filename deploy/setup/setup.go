@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler"
+	"github.com/sluice-project/sluice/scheduler/authority"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -107,7 +108,7 @@ func (m Machine) JoinServer(ctx context.Context, all []Server, at int, token str
 	}
 	me, others := all[at], slices.Delete(slices.Clone(all), at, at+1)
 	data, join := m.at(ServerData), strings.Split(Addresses(others), ",")
-	authority := filepath.Join(data, "ca")
+	caDir := filepath.Join(data, "ca")
 	set := slices.Concat([]setting{{"SLUICE_ID", me.ID}, {"SLUICE_JOIN", strings.Join(join, ",")}}, listening(me))
 	if _, err := m.settings(ServerSettings, set...); err != nil { // before the token is spent
 		return "", err
@@ -115,10 +116,10 @@ func (m Machine) JoinServer(ctx context.Context, all []Server, at int, token str
 	if err := os.MkdirAll(filepath.Dir(data), 0o755); err != nil { // units of other accounts pass through it
 		return "", err
 	}
-	ca, err := identity.LoadCA(authority)
+	ca, err := identity.LoadCA(caDir)
 	if workload.KindOf(err) == workload.NotFound { // else a start before this one had come so far
 		for until := time.Now().Add(startsWithin); ; time.Sleep(time.Second / 2) {
-			ca, err = authority.Fetch(me.ID, join, token, filepath.Join(data, "identity"), authority)
+			ca, err = authority.Fetch(me.ID, join, token, filepath.Join(data, "identity"), caDir)
 			if workload.KindOf(err) != workload.Unavailable || time.Now().After(until) {
 				break
 			}

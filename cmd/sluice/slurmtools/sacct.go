@@ -363,8 +363,8 @@ func (a *app) sacct(ctx context.Context, args []string) error {
 		return err
 	}
 	every := everyJob()
-	// The server folds waiting arrays where no answer needs their single jobs.
-	every.Fold = !given.documented() && !slices.ContainsFunc([]string{"array", "jobs", "batch-script", "env-vars"}, given.has)
+	// The server folds waiting arrays, unless the answer shows single jobs or picks by what an update may change.
+	every.Fold = !given.documented() && !slices.ContainsFunc([]string{"array", "jobs", "batch-script", "env-vars", "timelimit-min", "timelimit-max", "qos", "nnodes", "ncpus"}, given.has)
 	every.Spent = given.documented() || slices.ContainsFunc(columns, func(c sacctColumn) bool { return strings.HasPrefix(c.name, "ConsumedEnergy") })
 	all, err := a.slurmJobs(ctx, every, slurm.JobRefs(given.all("jobs"))...)
 	if err != nil {
