@@ -3,8 +3,8 @@
 // Package shim is the small process that owns one workload: it starts it,
 // keeps its log, enforces its lease, stops it with everything it spawned, and
 // leaves its exit status on disk. It outlives the agent, so that an agent may
-// be killed, restarted or upgraded without a job noticing; it is the agent's
-// own binary called again, and therefore imports nothing but the standard
+// be killed, restarted or upgraded without a job noticing; it runs
+// beside every workload, and therefore imports nothing but the standard
 // library, x/sys and the contract with jobs, package workload/checkpoint.
 package shim
 

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -17,6 +18,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/deploy/tools/released"
+	"github.com/sluice-project/sluice/scheduler/state"
 )
 
 // building lets tests take turns, so that each release is built once.
@@ -194,6 +196,20 @@ func upgradeAndBack(t *testing.T, release released.Release) {
 	long := c.submit(fmt.Sprintf(longJob, 1, 1))
 	c.running(long, 20*time.Second)
 	process := c.work(long)
+	var orders []string // in force; they cover a node that never comes
+	order := func(by cli, name string) {
+		by.must("kind: Override\nname: "+name+"\nuse: park\nscope: {site: hall, node: n9}\nreason: test\n", "policy", "apply", "--yes", "-f", "-")
+		orders = append(orders, name)
+	}
+	ordersStand := func(by cli, when string) {
+		t.Helper()
+		poll(t, 20*time.Second, "the orders stand "+when, func() (bool, string) {
+			out := by.run("", "policy", "get", "Override", "-o", "yaml").out
+			missing := slices.ContainsFunc(orders, func(name string) bool { return !strings.Contains(out, name) })
+			return !missing && strings.Count(out, "order-") == len(orders), out
+		})
+	}
+	order(c.cli(), "order-of-the-release")
 
 	var writes, failed atomic.Int64
 	var newest atomic.Value
@@ -251,6 +267,7 @@ func upgradeAndBack(t *testing.T, release released.Release) {
 	}
 	admin := c.cli()
 	admin.program = today
+	order(admin, "order-before-the-raise")
 	back := others[0]
 	replace(back, old) // nothing was written that it cannot read
 	admin.must("", "cluster", "transfer", back.id)
@@ -258,6 +275,7 @@ func upgradeAndBack(t *testing.T, release released.Release) {
 		a := admin.run("", "job", "wait", newest.Load().(string), "--for", "20s")
 		return a.code == 0, a.err
 	})
+	ordersStand(admin, "under a released leader")
 	replace(back, today)
 	rest()
 	figure(t, "%d writes while five servers were replaced, %d failed", writes.Load(), failed.Load())
@@ -268,10 +286,6 @@ func upgradeAndBack(t *testing.T, release released.Release) {
 	if int(was.Commands) != release.Commands {
 		t.Fatalf("the cluster raised itself: %+v", was)
 	}
-	if was.Ready == was.Commands { // the release reads every command of today: nothing is left to raise
-		admin.must("", "ledger", "verify")
-		return
-	}
 
 	refused := func(code int, want, stdin string, args ...string) {
 		t.Helper()
@@ -279,7 +293,9 @@ func upgradeAndBack(t *testing.T, release released.Release) {
 			t.Errorf("sluice %s: exit code %d, want %d and a word about %q\n%s", strings.Join(args, " "), a.code, code, want, a.err)
 		}
 	}
-	refused(4, "sluice cluster raise", "s3cret", "secret", "set", "key")
+	if release.Commands == state.Version4 {
+		refused(4, "sluice cluster raise", "s3cret", "secret", "set", "key")
+	}
 	refused(4, "sluice cluster snapshot save", "", "cluster", "raise", "--yes")
 	file := h.path("backup")
 	admin.must("", "cluster", "snapshot", "save", file)
@@ -287,6 +303,11 @@ func upgradeAndBack(t *testing.T, release released.Release) {
 	if now := members(); now.Commands != was.Ready {
 		t.Errorf("after the raise: %+v", now)
 	}
+	ordersStand(admin, "after the raise")
+	admin.must("", "policy", "delete", "Override", orders[0], "--yes")
+	orders = orders[1:]
+	admin.must("", "cluster", "transfer")
+	ordersStand(admin, "after one was taken back")
 	admin.must("s3cret", "secret", "set", "key")
 	admin.must("", "job", "wait", c.submit(shortJob), "--for", "50s")
 	admin.must("", "ledger", "verify") // the history that both wrote
