@@ -118,6 +118,19 @@ func (g *testGroup) await(what string, ok func() bool) {
 	}
 }
 
+// elect has a server lead. On a busy machine any of the others may do so by now.
+func (g *testGroup) elect(s *Server, others ...*Server) {
+	g.t.Helper()
+	g.await(s.conf.ID+" leads", func() bool {
+		for _, o := range others {
+			if o.leads() {
+				_ = o.cluster.Transfer(g.t.Context(), s.conf.ID) // asked again where it fails
+			}
+		}
+		return s.leads()
+	})
+}
+
 // again repeats what a leader that was deposed, as on a busy machine, left undone.
 // It must be harmless to do twice.
 func (g *testGroup) again(f func() error) error {

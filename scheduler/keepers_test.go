@@ -105,12 +105,13 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 		})
 	}
 	node := agentOf(t, s2, "n1")
-	session, leave := context.WithCancel(ctx)
-	done := make(chan error, 1)
-	go func() { done <- keepSession(session, t, s1, node) }()
-	g.await("the node is known", func() bool { return s1.machine.View().Nodes.Has("n1") })
-	leave()
-	<-done
+	g.await("the node is known", func() bool {
+		g.elect(s1, s2, s3)
+		session, leave := context.WithTimeout(ctx, time.Second)
+		defer leave()
+		_ = keepSession(session, t, s1, node) // it ends with its time, or with s1's term
+		return s1.machine.View().Nodes.Has("n1")
+	})
 	if err := renew(s2, node, "n1", true); err != nil {
 		t.Errorf("a node renews through a server without the key: %v", err)
 	}
@@ -135,13 +136,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 	}
 
 	// A leader without the key replaces the authority, and does not let the last holder go.
-	if err := g.again(func() error {
-		_, err := s1.cluster.HandOver(ctx, &sluicev1.TransferLeadershipRequest{Server: "s2"})
-		return err
-	}); err != nil {
-		t.Fatal(err)
-	}
-	g.await("s2 leads", s2.leads)
+	g.elect(s2, s1, s3)
 	if _, err := s2.admin.RemoveServer(ctx, &sluicev1.RemoveServerRequest{Server: "s1"}); workload.KindOf(wire.FromStatus(err)) != workload.Conflict {
 		t.Errorf("the last server with the key is removed: %v", err)
 	}

@@ -23,8 +23,7 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 	g.reads = 0
 	s2 := g.start("s2", s1.GRPCAddr())
 	g.await("s2 is announced", s2.announced)
-	s2Leads := func() bool { return s2.leads() || s1.cluster.Transfer(ctx, "s2") == nil && s2.leads() }
-	g.await("s2 leads", s2Leads)
+	g.elect(s2, s1)
 
 	remove := state.Command{Actor: "test", Remove: &state.NodeRemoved{Node: "n1"}}
 	for _, s := range []*Server{s1, s2} {
@@ -66,7 +65,7 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 	g.stop["s1"]()
 	s1 = g.start("s1") // it is upgraded
 	g.await("s1 is back", func() bool { return s1.announced() && s1.cluster.Started() })
-	g.await("s2 leads again", s2Leads)
+	g.elect(s2, s1)
 	g.await("nobody holds the cluster back", func() bool { return !waitsForS1() })
 	if _, _, err := s1.Propose(ctx, remove); !strings.Contains(workload.NextOf(err), "sluice cluster raise") {
 		t.Errorf("before anybody has raised the version: %v, next: %s", err, workload.NextOf(err))

@@ -52,7 +52,7 @@ func (s *Service) schemaText() string {
 // finds out which servers hold the cluster back.
 func (s *Service) raiseSchema(ctx context.Context) error {
 	v := s.View()
-	if v.Agreed() >= int(s.schema) {
+	if v.Schema >= int(s.schema) {
 		s.setBehind(nil)
 		return nil
 	}

@@ -122,7 +122,7 @@ func (d *demo) makeBusy(t *testing.T) {
 	for i, bid := range []string{"0.44", "0.31", "0.002"} {
 		d.must(gangJob(fmt.Sprintf("job-%d", i), bid, 4, 100_000), "job", "submit", "-")
 	}
-	d.settled(t, 8, 12)
+	d.settled(t, 8, 4) // the demo's own jobs may have all other GPUs
 }
 
 // draw keeps a picture of the whole page, however long it is.

@@ -204,7 +204,7 @@ func upgradeAndBack(t *testing.T, release released.Release) {
 	ordersStand := func(by cli, when string) {
 		t.Helper()
 		poll(t, 20*time.Second, "the orders stand "+when, func() (bool, string) {
-			out := by.run("", "policy", "get", "Override", "-o", "yaml").out
+			out := by.run("", "policy", "get", "Override").out
 			missing := slices.ContainsFunc(orders, func(name string) bool { return !strings.Contains(out, name) })
 			return !missing && strings.Count(out, "order-") == len(orders), out
 		})
@@ -304,7 +304,7 @@ func upgradeAndBack(t *testing.T, release released.Release) {
 		t.Errorf("after the raise: %+v", now)
 	}
 	ordersStand(admin, "after the raise")
-	admin.must("", "policy", "delete", "Override", orders[0], "--yes")
+	admin.must("", "policy", "delete", "Override/"+orders[0], "--yes")
 	orders = orders[1:]
 	admin.must("", "cluster", "transfer")
 	ordersStand(admin, "after one was taken back")
