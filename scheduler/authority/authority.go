@@ -72,11 +72,11 @@ func (s *Service) Tell(_ context.Context, _ *sluicev1.DescribeRequest, d *sluice
 // Enroller answers machines that ask for a certificate.
 type Enroller struct{ s *Service }
 
-// Enroller returns it.
+// Enroller is this part's share of the agents' service.
 func (s *Service) Enroller() Enroller { return Enroller{s} }
 
 // Holder answers servers that lack the authority's key.
 type Holder struct{ s *Service }
 
-// Holder returns it.
+// Holder is this part's share of the Peer service.
 func (s *Service) Holder() Holder { return Holder{s} }

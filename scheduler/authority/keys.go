@@ -38,7 +38,7 @@ type Keys struct {
 	seal    seal.Key
 }
 
-// OpenKeys reads them, or makes them, or gets them from another server.
+// OpenKeys reads a server's keys. At the first start it makes them, or gets them from another server.
 func OpenKeys(conf Config) (*Keys, error) {
 	conf.CADir = cmp.Or(conf.CADir, filepath.Join(conf.Dir, "ca"))
 	k := &Keys{conf: conf}

@@ -18,7 +18,7 @@ import (
 // Peer answers what servers ask one another about the group.
 type Peer struct{ s *Service }
 
-// Peer returns it.
+// Peer is this part's share of the Peer service.
 func (s *Service) Peer() Peer { return Peer{s} }
 
 // Propose takes a command that another server forwards. It never forwards in

@@ -80,8 +80,8 @@ const (
 	policyProbe = 2 * time.Second
 )
 
-// Lead copies every valid revision of the policy into the
-// log. With etcd gone the last good one stays in force.
+// Lead copies every valid revision of the policy into the log. With etcd gone the last good
+// one stays in force.
 func (s *Service) Lead(ctx context.Context) error {
 	for {
 		err := s.copy(ctx)

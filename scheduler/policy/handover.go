@@ -22,8 +22,8 @@ const (
 )
 
 // Run reads the store on followers, and hands leadership over where this server
-// leads, cannot follow the policy and another can. Until then no order of a person and
-// no change of policy would come into force.
+// leads, cannot follow the policy and another can. Until then no change of a document
+// would come into force.
 func (s *Service) Run(ctx context.Context) error {
 	tick := time.NewTicker(storeEvery)
 	defer tick.Stop()

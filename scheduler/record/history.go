@@ -14,7 +14,7 @@ import (
 // History is the service by which servers give one another the history.
 type History struct{ s *Service }
 
-// History returns it.
+// History is this part's share of the Peer service.
 func (s *Service) History() History { return History{s} }
 
 // historyChunk is about how much of the history travels in one message.

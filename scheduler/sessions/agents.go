@@ -19,7 +19,7 @@ import (
 // Agents answers the agents.
 type Agents struct{ s *Service }
 
-// Agents returns it.
+// Agents is this part's share of the agents' service.
 func (s *Service) Agents() Agents { return Agents{s} }
 
 // Session is one agent's conversation with the leader.
