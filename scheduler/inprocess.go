@@ -19,13 +19,13 @@ func (s *Server) Ready(ctx context.Context) error { return s.cluster.Ready(ctx) 
 func (s *Server) Begin() { s.rounds.Begin() }
 
 // GRPCAddr is where gRPC listens.
-func (s *Server) GRPCAddr() string { return s.ports.GRPCAddr() }
+func (s *Server) GRPCAddr() string { return s.listeners.GRPCAddr() }
 
 // HTTPAddr is where the page and REST listen.
-func (s *Server) HTTPAddr() string { return s.ports.HTTPAddr() }
+func (s *Server) HTTPAddr() string { return s.listeners.HTTPAddr() }
 
 // PageURL is where a browser finds the page.
-func (s *Server) PageURL() string { return s.ports.PageURL() }
+func (s *Server) PageURL() string { return s.listeners.PageURL() }
 
 // CAPEM is the file of the cluster's authority.
 func (s *Server) CAPEM() []byte { return s.keys.Trust().PEM() }

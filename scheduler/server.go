@@ -17,11 +17,11 @@ import (
 	"github.com/sluice-project/sluice/scheduler/books/postgres"
 	"github.com/sluice-project/sluice/scheduler/cluster"
 	"github.com/sluice-project/sluice/scheduler/config/etcd"
+	"github.com/sluice-project/sluice/scheduler/listeners"
 	"github.com/sluice-project/sluice/scheduler/login"
 	"github.com/sluice-project/sluice/scheduler/notify"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/policy"
-	"github.com/sluice-project/sluice/scheduler/ports"
 	"github.com/sluice-project/sluice/scheduler/prices"
 	"github.com/sluice-project/sluice/scheduler/record"
 	"github.com/sluice-project/sluice/scheduler/replica"
@@ -112,7 +112,7 @@ type Server struct {
 	operator  api.Operator
 	alarms    *alarms.Service
 	admin     *admin.Service
-	ports     *ports.Service
+	listeners *listeners.Service
 
 	undo []func() error // in order of making; Close runs them in reverse
 }
@@ -185,7 +185,7 @@ func (s *Server) make() error {
 		return err
 	}
 	s.cluster.Attach(cluster.Parts{
-		GRPC: s.ports.GRPCAdvertised(), HTTP: s.ports.HTTPAddr(), Nodes: s.sessions,
+		GRPC: s.listeners.GRPCAdvertised(), HTTP: s.listeners.HTTPAddr(), Nodes: s.sessions,
 		Tellers: []cluster.Teller{s.record, s.policy, s.prices, s.sessions, s.authority},
 		Duties:  []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.alarms.Lead, s.record.Lead},
 	})
@@ -233,12 +233,12 @@ func (s *Server) openLog() (err error) {
 			return err
 		}
 	}
-	listener, err := ports.Listen("raft", "--raft", conf.Raft)
+	listener, err := listeners.Listen("raft", "--raft", conf.Raft)
 	if err != nil {
 		return err
 	}
 	s.cluster, err = cluster.New(s.env, cluster.Config{
-		Machine: s.machine, Credential: s.keys.Credential(), Listener: listener, Advertise: ports.Advertised(listener, conf.Advertise),
+		Machine: s.machine, Credential: s.keys.Credential(), Listener: listener, Advertise: listeners.Advertised(listener, conf.Advertise),
 		Bootstrap: conf.Bootstrap, Join: conf.Join, Timers: conf.Timers, WriteDeadline: conf.WriteDeadline, Snapshots: conf.Snapshots, Fatal: conf.Fatal, Reads: conf.reads,
 	})
 	if err != nil {
@@ -253,7 +253,7 @@ func (s *Server) openLog() (err error) {
 
 // Run serves until ctx ends or a part fails.
 func (s *Server) Run(ctx context.Context) error {
-	err := part.Run(ctx, s.ports.Run, s.cluster.Run, s.record.Run, s.policy.Run, s.authority.Run, s.operator.Record)
+	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.record.Run, s.policy.Run, s.authority.Run, s.operator.Record)
 	if errors.Is(err, context.Canceled) {
 		return nil
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/api/web"
 	"github.com/sluice-project/sluice/scheduler/authority"
 	"github.com/sluice-project/sluice/scheduler/cluster"
-	"github.com/sluice-project/sluice/scheduler/ports"
+	"github.com/sluice-project/sluice/scheduler/listeners"
 	"github.com/sluice-project/sluice/scheduler/record"
 	"github.com/sluice-project/sluice/scheduler/sessions"
 
@@ -50,7 +50,7 @@ type (
 func (s *Server) listen() error {
 	conf, guard, traced := s.conf, s.authority.Guard(), s.env.Traces.ServerOptions()
 
-	services := grpc.NewServer(slices.Concat(api.ServerOptions(guard), traced, []grpc.ServerOption{grpc.Creds(ports.Admission(s.keys.Credential(), &guard.Held))})...)
+	services := grpc.NewServer(slices.Concat(api.ServerOptions(guard), traced, []grpc.ServerOption{grpc.Creds(listeners.Admission(s.keys.Credential(), &guard.Held))})...)
 	sluicev1.RegisterOperatorServer(services, s.operator)
 	sluicev1.RegisterClusterServer(services, s.admin)
 	sluicev1.RegisterAgentServiceServer(services, agentService{Agents: s.sessions.Agents(), Enroller: s.authority.Enroller()})
@@ -67,11 +67,11 @@ func (s *Server) listen() error {
 	}
 	s.undo = append(s.undo, handler.Close)
 
-	s.ports, err = ports.New(ports.Config{GRPC: conf.GRPC, HTTP: conf.HTTP, HTTPCert: conf.HTTPCert, HTTPKey: conf.HTTPKey, Metrics: conf.Metrics, Advertise: conf.Advertise,
+	s.listeners, err = listeners.New(listeners.Config{GRPC: conf.GRPC, HTTP: conf.HTTP, HTTPCert: conf.HTTPCert, HTTPKey: conf.HTTPKey, Metrics: conf.Metrics, Advertise: conf.Advertise,
 		Credential: s.keys.Credential(), Services: services, Handler: handler, Logger: conf.Log})
 	if err != nil {
 		return err
 	}
-	s.undo = append(s.undo, s.ports.Close)
+	s.undo = append(s.undo, s.listeners.Close)
 	return nil
 }

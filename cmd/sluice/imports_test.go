@@ -155,7 +155,7 @@ func TestImportRule(t *testing.T) {
 func TestPartsKnowNoOtherPart(t *testing.T) {
 	t.Parallel()
 	var parts []string
-	for _, name := range strings.Fields("admin alarms authority cluster policy ports prices record rounds sessions") {
+	for _, name := range strings.Fields("admin alarms authority cluster listeners policy prices record rounds sessions") {
 		parts = append(parts, module+"scheduler/"+name)
 	}
 	out, err := exec.Command("go", append([]string{"list", "-f", `{{.ImportPath}} {{join .Deps " "}}`}, parts[1:]...)...).Output()

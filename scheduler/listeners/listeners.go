@@ -1,6 +1,6 @@
-// Package ports is the part of a server that listens: for gRPC, for the page and REST, and for
+// Package listeners is the part of a server that listens: for gRPC, for the page and REST, and for
 // metrics. It bounds what callers without a name may cost.
-package ports
+package listeners
 
 import (
 	"cmp"
