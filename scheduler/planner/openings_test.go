@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -54,6 +55,11 @@ func TestInsertedIsWhatARoundWouldStart(t *testing.T) {
 			alone := true
 			for other, j := range v.Jobs.All() {
 				alone = alone && (other == id || j.Phase != workload.Queued)
+			}
+			// Under a floor on the share of power each job lets more mine, and a round may give
+			// the last watts of a cap to that.
+			for d := range v.Policy.OfKind(config.KindTarget) {
+				alone = alone && d.Target.Measure != "power"
 			}
 			if pos, asked := r.Board.offering.jobAt[id]; alone && r.Result.GapMicroPerHour == 0 && (!asked || len(r.Jobs[pos]) == 0) {
 				rt.Fatalf("job %d was inserted on %v, a round would start %v of %v where devices do %v", id, p.Starts[0].Devices, r.Jobs, r.Board.offering.jobs, w.uses())

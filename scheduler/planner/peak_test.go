@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -92,7 +93,14 @@ func TestPeaksAreWeighedExactly(t *testing.T) {
 			}
 		}
 		// What starts is charged for nothing here: no profile names a warm-up.
-		if got := int64(plan.Objective); got < best-2 || got > best+2 {
+		// A standing plan is held while its proven gap is small, on either side of the line.
+		held := int64(0)
+		for _, r := range []*Round{w.round, w.round.asked(map[workload.SiteName]side{"north": {beyond: true}}, decide.Budget{})} {
+			if r.Result.Stage == decide.StageHeld {
+				held = max(held, r.Result.GapMicroPerHour)
+			}
+		}
+		if got := int64(plan.Objective); got < best-held-2 || got > best+2 {
 			t.Fatalf("the plan nets %d, the best %d; %+v", got, best, peak)
 		}
 	})
