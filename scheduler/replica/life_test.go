@@ -313,7 +313,11 @@ func TestCheckpointOfReplacedEntries(t *testing.T) {
 func TestVoteForAMemberNotHeardOf(t *testing.T) {
 	t.Parallel()
 	g := newGroup(t)
-	ms := g.three()
+	// The first server has to add the new one within its lease, as nobody else is left to renew it.
+	patient := func(c *Config) {
+		c.Timers = Timers{Heartbeat: 2 * time.Second, Election: 2 * time.Second, Lease: 2 * time.Second, Commit: 25 * time.Millisecond}
+	}
+	ms := g.three(patient)
 	first, away, lost := ms[0], ms[1], ms[2]
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -323,15 +327,15 @@ func TestVoteForAMemberNotHeardOf(t *testing.T) {
 	}
 	g.poll("its former life is removed", func() bool { return g.waitLeader(first, away).Remove(ctx, "s3") == nil })
 	g.caughtUp(away, g.must(first, 1))
+	again := g.start("s3", patient)
 	g.kill(away)
 
-	again := g.start("s3")
 	g.poll("it joins anew", func() bool { return first.AddVoter(ctx, again.self()) == nil })
 	last := g.must(first, 2)
 	g.caughtUp(again, last)
 	g.kill(first) // and its disk is never seen again
 
-	back := g.start("s2", func(c *Config) { c.Listener = listenOn(t, away.conf.Advertise) })
+	back := g.start("s2", patient, func(c *Config) { c.Listener = listenOn(t, away.conf.Advertise) })
 	g.poll("the new member leads", again.IsLeader)
 	g.caughtUp(back, last)
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/sluice-project/sluice/workload"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 // badDisk hangs or fails on demand.
@@ -160,7 +162,9 @@ func TestLeaderWithABadDiskLeaves(t *testing.T) {
 			g := newGroup(t)
 			disks := map[string]*badDisk{}
 			ms := g.three(func(conf *Config) {
-				conf.WriteDeadline = 500 * time.Millisecond
+				// The logs are in memory: a real disk that others keep busy would miss the deadline too.
+				conf.WriteDeadline = time.Second
+				conf.openStore = func(string, hclog.Logger) (store, error) { return memory{raft.NewInmemStore()}, nil }
 				conf.wrapStore = func(s store) store {
 					d := &badDisk{store: s, hang: make(chan struct{})}
 					disks[conf.ID] = d
