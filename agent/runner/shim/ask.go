@@ -82,12 +82,19 @@ func (f family) ask(pid int, sig unix.Signal) (asked int) {
 	return asked
 }
 
+// processes reads those of this shim. /proc may be the machine's, where other jobs have the same
+// local pids, and namespaces with numbers that one of this job had a moment ago.
 func processes() family {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
 		return nil
 	}
-	depth := len(statusOf("self")["NSpid"]) - 1
+	own := statusOf("self")["NSpid"]
+	if len(own) == 0 {
+		return nil
+	}
+	self, _ := strconv.Atoi(string(own[0])) // the kernel wrote it
+	depth := len(own) - 1
 	all := family{}
 	for _, e := range entries {
 		pid, err := strconv.Atoi(e.Name())
@@ -99,7 +106,22 @@ func processes() family {
 			all[pid] = m
 		}
 	}
-	return all
+	return all.from(self)
+}
+
+// from keeps a process and its descendants, by the pids of /proc.
+func (f family) from(root int) family {
+	kept := family{}
+	for pid, p := range f { // each by itself: order does not matter
+		at := pid
+		for steps := 0; at != root && at != 0 && steps < len(f); steps++ { // pids that changed hands may form a ring
+			at = f[at].parent
+		}
+		if at == root {
+			kept[pid] = p
+		}
+	}
+	return kept
 }
 
 // statusOf reads the fields of a status file; none of a process that has gone.
