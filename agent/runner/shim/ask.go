@@ -113,11 +113,7 @@ func processes() family {
 func (f family) from(root int) family {
 	kept := family{}
 	for pid, p := range f { // each by itself: order does not matter
-		at := pid
-		for steps := 0; at != root && at != 0 && steps < len(f); steps++ { // pids that changed hands may form a ring
-			at = f[at].parent
-		}
-		if at == root {
+		if f.below(pid, root) {
 			kept[pid] = p
 		}
 	}
