@@ -186,7 +186,7 @@ type Agent struct {
 	heat       heat
 	spread     atomic.Int64 // nanoseconds, of the newest welcome: see reconcile.BackOff
 	wg         sync.WaitGroup
-	starts     chan struct{} // bounds concurrent starts
+	starts     chan struct{} // bounds whole starts, which may wait for an image; the runner bounds their use of processors
 	ports      ports
 	boards     chan struct{} // the same of what the pilot runs, which costs no process
 	// clearing bounds how many run directories are removed at once.
