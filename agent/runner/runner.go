@@ -312,12 +312,22 @@ func (r *Runner) launch(ctx context.Context, dir string, spec Spec, file shim.Sp
 	if err != nil {
 		return Run{}, err
 	}
-	go cmd.Wait() // collects the shim should it end before us
+	gone := make(chan struct{})
+	go func() { // collects the shim should it end before us
+		cmd.Wait()
+		close(gone)
+	}()
+	answer.SetReadDeadline(time.Now().Add(startLimit))
 	stop := context.AfterFunc(ctx, func() { answer.SetReadDeadline(time.Now()) })
 	defer stop()
-	answer.SetReadDeadline(time.Now().Add(startLimit))
 	line, err := bufio.NewReader(io.LimitReader(answer, 4096)).ReadString('\n')
 	if err != nil {
+		// The shim may not have written its state yet, by which abandon would find it.
+		cmd.Process.Kill()
+		select {
+		case <-gone:
+		case <-time.After(time.Second): // it sleeps in the kernel, and runs no more code
+		}
 		return Run{}, fmt.Errorf("shim gave no answer: %w", err)
 	}
 	if line = strings.TrimSpace(line); line != "ok" {

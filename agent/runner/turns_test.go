@@ -2,6 +2,11 @@ package runner
 
 import (
 	"context"
+	"crypto/rand"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -45,4 +50,34 @@ func TestStartsTakeTurns(t *testing.T) {
 			t.Errorf("%d turns are never given back", len(r.turns))
 		}
 	})
+}
+
+// A start that is called off before the shim has written anything leaves no process.
+func TestAStartThatIsCalledOffLeavesNoShim(t *testing.T) {
+	t.Parallel()
+	r := newRunner(t, t.TempDir(), "")
+	mark := "called-off-" + rand.Text()
+	r.config.Shim = []string{"/bin/sh", "-c", "sleep 15; :", mark}
+	lives := func() bool {
+		lines, _ := filepath.Glob("/proc/[0-9]*/cmdline")
+		return slices.ContainsFunc(lines, func(file string) bool {
+			line, _ := os.ReadFile(file) // empty where it has ended
+			return strings.Contains(string(line), mark)
+		})
+	}
+	ctx, callOff := context.WithCancel(t.Context())
+	go func() {
+		defer callOff()
+		for !lives() && ctx.Err() == nil {
+			time.Sleep(5 * time.Millisecond)
+		}
+	}()
+	if _, err := r.Start(ctx, spec("w1", time.Hour, "true")); err == nil || !strings.Contains(err.Error(), "no answer") {
+		t.Fatalf("the start: %v", err)
+	}
+	for end := time.Now().Add(10 * time.Second); lives(); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatal("the shim lives on")
+		}
+	}
 }
