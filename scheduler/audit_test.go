@@ -57,6 +57,7 @@ func TestWhoDidWhat(t *testing.T) {
 	if _, err := s1.store.Apply(t.Context(), config.Batch{Edits: []config.Edit{{Put: &config.Document{Kind: config.KindTenant, Name: "t", Tenant: &config.Tenant{}}}}, Actor: "bob"}, config.AnyRevision); err != nil {
 		t.Fatal(err)
 	}
+	g.await("the tenant is in force", func() bool { return s1.machine.View().Policy.Tenant("t") != nil })
 	if _, err := cluster.TransferLeadership(ctx, &sluicev1.TransferLeadershipRequest{Server: "s2"}); err != nil {
 		t.Fatal(err)
 	}
