@@ -79,6 +79,7 @@ func RightsOf(c Caller, policy *config.Set) Rights {
 		return r.within(c.Tenant) // so that no binding's end gives a right
 	}
 	var given []Role
+	keepsBooks := false
 	var tenants []workload.TenantName // of the person's bindings; "" for one that has none
 	for d := range policy.OfKind(config.KindRoleBinding) {
 		b := d.RoleBinding
@@ -109,6 +110,7 @@ func RightsOf(c Caller, policy *config.Set) Rights {
 			role = Viewer
 		}
 		given = append(given, role.covers()...)
+		keepsBooks = keepsBooks || role == Finance || role == Admin
 	}
 	if r.required {
 		if r.named = true; !c.Login {
@@ -120,6 +122,9 @@ func RightsOf(c Caller, policy *config.Set) Rights {
 	}
 	if r.named {
 		r.Roles = slices.DeleteFunc(covered(c.Roles), func(role Role) bool { return !slices.Contains(given, role) })
+	}
+	if r.named && !keepsBooks && slices.Contains(r.Roles, Operator) { // being an operator closes no month, with a binding as without
+		r.Roles = slices.DeleteFunc(r.Roles, func(role Role) bool { return role == Finance })
 	}
 	if c.Login && !r.named {
 		r.Roles = nil

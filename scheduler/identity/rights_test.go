@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -149,5 +150,17 @@ func TestTokenOfOneTenant(t *testing.T) {
 	}
 	if r := RightsOf(Caller{Name: "ann", Roles: []Role{Viewer}, TokenID: "t", Tenant: "lab"}, policy); r.Has(Submitter) {
 		t.Error("a viewer's token submits")
+	}
+}
+
+func TestAnOperatorClosesNoMonth(t *testing.T) {
+	policy := bindings(t, "role: operator, subjects: [oscar, both]", "role: finance, subjects: [both]")
+	for _, c := range []Caller{
+		{Name: "oscar", Roles: []Role{Operator}}, {Name: "oscar", Roles: []Role{Admin}, Login: true}, {Name: "both", Roles: []Role{Operator}},
+	} {
+		c.TokenID = "t"
+		if roles := RightsOf(c, policy).Roles; !slices.Contains(roles, Operator) || slices.Contains(roles, Finance) != (c.Name == "both") {
+			t.Errorf("%+v has %v", c, roles)
+		}
 	}
 }
