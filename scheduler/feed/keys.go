@@ -1,10 +1,13 @@
 package feed
 
 import (
+	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
@@ -31,13 +34,27 @@ func (r request) url() string {
 	return strings.ReplaceAll(r.address, config.SecretInURL, strings.ReplaceAll(url.QueryEscape(r.key), "+", "%20"))
 }
 
-// without takes the key out of an answer: some publishers repeat it in their complaints.
+// without takes the key out of an answer: some publishers repeat it in their complaints. Each
+// character may be escaped there, as in an address, in JSON or in XML.
 func (r request) without(text string) string {
 	const shortest = 8 // a shorter one may be a part of a price
 	if len(r.key) < shortest {
 		return text
 	}
-	return strings.ReplaceAll(text, r.key, workload.Masked)
+	var pattern strings.Builder
+	for _, c := range r.key {
+		var inAddress string
+		for _, b := range []byte(string(c)) {
+			inAddress += fmt.Sprintf("%%(?:25)*%02x", b)
+		}
+		named := ""
+		if !unicode.IsLetter(c) && !unicode.IsDigit(c) {
+			named = `|\+|%2b|&[a-z]+;` // a space in a form; &amp; and its like
+		}
+		fmt.Fprintf(&pattern, `(?:(?i:%s|\\u%04x|&#0*%[2]d;|&#x0*%[2]x;%s)|\\?%s)`, inAddress, c, named, regexp.QuoteMeta(string(c)))
+	}
+	plain := strings.ReplaceAll(text, r.key, workload.Masked) // also a key that is not UTF-8
+	return regexp.MustCompile(pattern.String()).ReplaceAllLiteralString(plain, workload.Masked)
 }
 
 // forgetKeys keeps the key of a request from the host to which it is redirected.
