@@ -45,7 +45,15 @@ func (c change) readableFeeds(ctx context.Context, v *state.View) (readable *con
 	may := c.may(v, identity.CallerFrom(ctx)) == nil
 	for _, d := range c.diff {
 		feed := c.after.Feed(d.Key.Name)
-		if d.Key.Kind != config.KindFeed || feed == nil || len(feed.Sources) == 0 || feed.Sources[0].Value != "" {
+		if d.Key.Kind != config.KindFeed || feed == nil || len(feed.Sources) == 0 {
+			continue
+		}
+		for _, src := range feed.Sources {
+			if _, set := v.Secrets[state.Secret{Name: src.Secret}.Key()]; src.Secret != "" && !set {
+				notes = append(notes, fmt.Sprintf("%s cannot be read until its secret is set: sluice secret set %s --policy", d.Key, src.Secret))
+			}
+		}
+		if feed.Sources[0].Value != "" {
 			continue
 		}
 		if feed.Sources[0].File != "" && may {

@@ -56,13 +56,16 @@ func submitter(ctx context.Context, v *state.View, req *sluicev1.SubmitJobReques
 }
 
 // warnings tell what a job that is accepted will do against its owner's likely wish.
-func warnings(v *state.View, spec workload.Spec) []string {
-	dir := spec.Checkpoint.Dir
-	if !path.IsAbs(dir) || v.Nodes.Len() < 2 || planner.SharedAnywhere(v.Policy, dir) {
-		return nil
+func warnings(v *state.View, spec workload.Spec) (all []string) {
+	if tenant := spec.Default().Tenant; tenant != (workload.Spec{}).Default().Tenant && v.Policy.Tenant(tenant) == nil {
+		all = append(all, fmt.Sprintf("tenant: the policy has no Tenant %q, so the job has no quota or price and the books gain that name; "+
+			"sluice policy get tenant lists the tenants", tenant))
 	}
-	return []string{fmt.Sprintf("checkpoint.dir: %s is in no Site's sharedPaths, so the job restarts only on the nodes where it has run; "+
-		"if all nodes see the directory, have an admin list %s there", dir, sharedRoot(dir))}
+	if dir := spec.Checkpoint.Dir; path.IsAbs(dir) && v.Nodes.Len() > 1 && !planner.SharedAnywhere(v.Policy, dir) {
+		all = append(all, fmt.Sprintf("checkpoint.dir: %s is in no Site's sharedPaths, so the job restarts only on the nodes where it has run; "+
+			"if all nodes see the directory, have an admin list %s there", dir, sharedRoot(dir)))
+	}
+	return all
 }
 
 // sharedRoot is the part of a checkpoint directory that is the same for all jobs.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 
@@ -19,6 +20,11 @@ import (
 // JobLog reads a job's log from the node of its first rank, through the leader,
 // who has the agents' sessions.
 func (s *Service) JobLog(ctx context.Context, id workload.JobID, attempt int, offset int64, follow, progress bool, send func([]byte, int64) error) error {
+	if follow {
+		if err := awaitLog(ctx, s.group, id, attempt); err != nil {
+			return err
+		}
+	}
 	if s.group.AwaitLeader(ctx); !s.group.Leads() {
 		return s.proxyLog(ctx, &sluicev1.JobLogsRequest{Id: id.String(), Attempt: int32(attempt), Offset: offset, Follow: follow, Progress: progress}, send)
 	}
@@ -91,6 +97,24 @@ func (s *Service) JobLog(ctx context.Context, id workload.JobID, attempt int, of
 			if !follow {
 				return workload.Errorf(workload.Unavailable, "node %s does not send the log", node)
 			}
+		}
+	}
+}
+
+// awaitLog waits while the job is queued or its attempt is still to start: no node has a log
+// before that. Attempt 0 is the newest.
+func awaitLog(ctx context.Context, log part.Log, id workload.JobID, attempt int) error {
+	for {
+		changed := log.Changed()
+		j, known := log.View().Jobs.Get(id)
+		newest, _ := j.Current()
+		if !known || j.Phase.Final() || attempt != 0 && attempt != newest.Number || newest.Started != 0 || newest.Ended != 0 {
+			return nil
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return ctx.Err()
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"log"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httptrace"
 	"net/http/httputil"
 	"net/url"
 	"os"
@@ -202,5 +203,39 @@ func TestFolderIsPruned(t *testing.T) {
 	d.must("", "policy", "apply", "-f", dir, "-R", "--prune")
 	if out := d.must("", "policy", "diff", "-f", dir, "-R", "--prune", "--exit-code"); out != "no changes" || strings.Contains(d.must("", "policy", "get", "tenant"), "teamx") {
 		t.Errorf("after the pruning: %s", out)
+	}
+}
+
+// A follower waits for a log that has not begun, and a plan or dry run names a missing
+// secret or tenant.
+func TestCallsThatComeEarly(t *testing.T) {
+	t.Parallel()
+	d := startDemo(t, "--no-jobs", "--nodes", "1", "--gpus-per-node", "1")
+	gate := d.path("gate")
+	d.must(shellJob("first", "while [ ! -e "+gate+" ]; do sleep 0.1; done"), "job", "submit", "-")
+	second := d.must(shellJob("second", "echo at last")+"after: [{job: first}]\n", "job", "submit", "-")
+	req, err := http.NewRequestWithContext(brief(t, 3*time.Minute), http.MethodGet, d.ready.HTTP+"/api/v1/jobs/"+second+"/logs?follow=true&plain=true", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	req.Header.Set("Authorization", "Bearer "+d.ready.Env["SLUICE_TOKEN"])
+	req = req.WithContext(httptrace.WithClientTrace(req.Context(), &httptrace.ClientTrace{
+		WroteRequest: func(httptrace.WroteRequestInfo) { _ = os.WriteFile(gate, nil, 0o600) }, // without it the request runs out of time
+	}))
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	if text, err := io.ReadAll(resp.Body); err != nil || string(text) != "at last\n" {
+		t.Errorf("%s, %q, %v", resp.Status, text, err)
+	}
+
+	if a := d.run(shellJob("typo", "true")+"tenant: nope\n", "job", "submit", "--dry-run", "-"); !strings.Contains(a.err, `no Tenant "nope"`) {
+		t.Errorf("a job of an unknown tenant: %+v", a)
+	}
+	feed := "kind: Feed\nname: keyed\nsources: [{url: 'http://127.0.0.1:1/?key={secret}', secret: unset}]\ncurrency: USD\nunit: USD/kWh\n"
+	if a := d.run(feed, "policy", "plan", "-f", "-"); !strings.Contains(a.out+a.err, "sluice secret set unset --policy") {
+		t.Errorf("a feed without its secret: %+v", a)
 	}
 }
