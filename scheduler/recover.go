@@ -101,7 +101,7 @@ func SetAside(dir string) error {
 		return nil
 	case !replica.Dismissed(log):
 		return workload.Errorf(workload.Conflict, "this machine is a server already: %s holds a log", dir).
-			Hint("start it: a server that was removed then finds that out, and may join anew; for another address: sluice cluster move")
+			Hint("start it: a server that was removed then finds that out, and may join anew; if it cannot start, remove it and move that directory away; for another address: sluice cluster move")
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {

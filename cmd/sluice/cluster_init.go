@@ -291,6 +291,7 @@ func (n *newCluster) tell(a *app, own bool, tokens setup.Tokens) {
 		fmt.Fprintf(a.out, "\nEach token lets one machine in, until %s.", a.at(tokens.Until.UnixMilli()))
 	}
 	fmt.Fprintf(a.out, "\nThe page is at https://%s:7080/. %s\n", n.seats[0].Host, n.context(a))
+	fmt.Fprintf(a.out, "Only this machine gets the admin's token. Keep a secret copy of %s elsewhere: you need it to replace this server.\n", filepath.Join(setup.ServerData, scheduler.AdminToken))
 }
 
 // context says how root calls the cluster.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -320,6 +321,17 @@ func upgradeAndBack(t *testing.T, release released.Release) {
 	if code := back.exit(t, time.Minute); code == 0 || !strings.Contains(back.log(), "upgrade this server") {
 		t.Errorf("the released program on a log that it cannot read: exit code %d\n%s", code, tail(back.log(), 1000))
 	}
+	signs := regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(failuresOfThePage(t)[needsARelease], -1)
+	if !slices.ContainsFunc(signs, func(sign []string) bool { return strings.Contains(back.log(), sign[1]) }) {
+		t.Errorf("the log has none of the page's signs %q:\n%s", signs, tail(back.log(), 1000))
+	}
+	began := time.Now()
+	h.exe = today
+	back.start(h)
+	c.catchUp(back, c.submit(shortJob), time.Minute)
+	figure(t, "%s: %.0f s from the fix to a working cluster", needsARelease, time.Since(began).Seconds())
+	back.kill(t)
+	h.exe = old
 	for _, s := range c.servers {
 		if s != back {
 			s.kill(t)

@@ -61,23 +61,31 @@ func (m *machine) changesPolicy(tenant string) {
 	m.shows("printf 'kind: Tenant\\nname: "+tenant+"\\n' | sluice policy apply --yes -f - && echo it is done", "it is done")
 }
 
-// The worst days of a cluster that `cluster init` has built, one after the other. Every command of
-// a rescue is typed as its page has it.
-func TestTheWorstDays(t *testing.T) {
-	longOnly(t, "a company's cluster is moved, lost and restored")
-	t.Parallel() // in a network of its own
+// installed is a cluster that `cluster init` has built: three servers, and a node with a job.
+type installed struct {
+	t                *testing.T
+	all              map[string]*machine
+	s1, s2, s3, node *machine
+	policy, job      string
+}
+
+// install builds it under the names sN.old.example.org. Each machine goes through prepare first.
+func install(t *testing.T, node string, prepare func(*machine)) *installed {
+	t.Helper()
 	h := newHome(t)
 	h.wire = newWire(t)
-	all := company(t, h, "s1", "s2", "s3", "n1")
-	s1, s2, s3, n1 := all["s1"], all["s2"], all["s3"], all["n1"]
+	all := company(t, h, "s1", "s2", "s3", node)
+	c := &installed{t: t, all: all, s1: all["s1"], s2: all["s2"], s3: all["s3"], node: all[node]}
+	h.startOn(node, "pool", nil, "practice", "pool", "--listen", "127.0.0.1:3333")
 	said := ""
-	for _, m := range []*machine{s1, s2, s3, n1} {
+	for _, m := range append(c.servers(), c.node) {
+		prepare(m)
 		m.run(`hosts=$(sed -E 's/ (s[123])$/ \1 \1.old.example.org/' /etc/hosts); echo "$hosts" > /etc/hosts`)
 		m.run("apt install ./sluice_*.deb ./sluice-server_*.deb ./sluice-agent_*.deb etcd-server")
 		switch m {
-		case s1:
-			said = m.run("sluice cluster init --servers s1.old.example.org,s2.old.example.org,s3.old.example.org --nodes n1 --site hall")
-		case n1:
+		case c.s1:
+			said = m.run("sluice cluster init --servers s1.old.example.org,s2.old.example.org,s3.old.example.org --nodes " + node + " --site hall")
+		case c.node:
 			command, _ := printed(t, said, "node", m.name)
 			m.run(command + " --hall air && systemctl enable --now sluice-agent")
 			continue
@@ -92,14 +100,51 @@ func TestTheWorstDays(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s1.run("cat > policy.yaml <<'END'\n" + strings.ReplaceAll(string(policy), "{pool}", "127.0.0.1:1") + "\nEND")
-	s1.shows("sluice policy apply --yes -f policy.yaml && echo it is done", "it is done")
-	job := strings.TrimSpace(s1.run("sluice job submit - <<'END'\n" + fmt.Sprintf(longJob, 1, 1) + "END"))
-	runs := func(on *machine, attempt int) {
-		t.Helper()
-		on.shows("sluice job show "+job+" -o json | tr -d ' \\n'", fmt.Sprintf(`"number":%d,[^{]*"phase":"running"`, attempt))
+	c.policy = strings.ReplaceAll(string(policy), "{pool}", "127.0.0.1:3333")
+	c.applies(c.policy)
+	c.job = strings.TrimSpace(c.s1.run("sluice job submit - <<'END'\n" + fmt.Sprintf(longJob, 1, 1) + "END"))
+	c.runs(c.s1, 1)
+	return c
+}
+
+func (c *installed) servers() []*machine { return []*machine{c.s1, c.s2, c.s3} }
+
+func (c *installed) applies(policy string) {
+	c.t.Helper()
+	c.s1.run("cat > policy.yaml <<'END'\n" + policy + "\nEND")
+	c.s1.shows("sluice policy apply --yes -f policy.yaml && echo it is done", "it is done")
+}
+
+// runs waits until a machine sees an attempt of the job running.
+func (c *installed) runs(on *machine, attempt int) {
+	c.t.Helper()
+	on.shows("sluice job show "+c.job+" -o json | tr -d ' \\n'", fmt.Sprintf(`"number":%d,[^{]*"phase":"running"`, attempt))
+}
+
+func (c *installed) leads(m *machine) {
+	c.t.Helper()
+	m.shows("sluice cluster transfer "+m.name+"; sluice cluster members", m.name+" +leader")
+}
+
+// comesBack types the section "A server comes back" for a machine.
+func (c *installed) comesBack(m, running *machine, domain string) {
+	c.t.Helper()
+	page := blocksOf(c.t, "rescue.md", "A server comes back", 2)
+	own := strings.NewReplacer("s1.example.org,s3.example.org", m.name+"."+domain+","+running.name+"."+domain, "s1", m.name)
+	token := strings.Fields(running.types(own.Replace(page[0][0]) + " 2>/dev/null"))[0]
+	for _, command := range page[1] {
+		m.types(strings.Replace(own.Replace(command), "TOKEN", token, 1))
 	}
-	runs(s1, 1)
+	running.shows("sluice cluster members", m.name+" +(follower|leader)")
+}
+
+// The worst days of a cluster, one after the other. Every command of a rescue is typed as its
+// page has it.
+func TestTheWorstDays(t *testing.T) {
+	longOnly(t, "a company's cluster is moved, lost and restored")
+	t.Parallel() // in a network of its own
+	c := install(t, "n1", func(*machine) {})
+	all, s1, s2, s3, n1, runs := c.all, c.s1, c.s2, c.s3, c.node, c.runs
 	day := func(name string, play func()) {
 		began := time.Now()
 		play()
@@ -155,17 +200,11 @@ func TestTheWorstDays(t *testing.T) {
 	s3.changesPolicy("rescued")
 
 	day("both machines come back", func() {
-		page := blocksOf(t, "rescue.md", "A server comes back", 2)
 		s1.boots()
 		s2.boots()
 		for _, m := range []*machine{s1, s2} {
 			m.shows("cat /root/server.env.log", "is out of the cluster")
-			own := strings.NewReplacer("s1", m.name)
-			token := strings.Fields(s3.types(own.Replace(page[0][0]) + " 2>/dev/null"))[0]
-			for _, command := range page[1] {
-				m.types(strings.Replace(own.Replace(command), "TOKEN", token, 1))
-			}
-			s3.shows("sluice cluster members", m.name+" +(follower|leader)")
+			c.comesBack(m, s3, "example.org")
 		}
 		s3.shows("sluice doctor", `(?s)all 3 voters.*etcd +all 3 answer`)
 	})
@@ -174,7 +213,7 @@ func TestTheWorstDays(t *testing.T) {
 	day("a server is removed", func() {
 		s2.run(": > /root/server.env.log")
 		s3.run("sluice cluster transfer s3")
-		s3.types(blocksOf(t, "operations.md", "A server is down", 1)[0][0] + " --yes")
+		s3.types(blocksOf(t, "operations.md", "A server is down", 2)[1][0] + " --yes")
 		s2.shows("cat /root/server.env.log", "is out of the cluster: it was removed")
 		s3.shows("sluice doctor", `(?s)all 2 voters.*etcd +all 2 answer`)
 		s3.changesPolicy("fewer")
