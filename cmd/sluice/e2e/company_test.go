@@ -86,7 +86,10 @@ esac
 for unit; do case "$unit" in
 etcd) start /etc/default/etcd etcd 2379 /usr/bin/etcd ;;
 sluice-server) install -d -o sluice -g sluice -m 700 /var/lib/sluice/server; start /etc/sluice/server.env sluice 7070 sluice server ;;
-sluice-agent) export SLUICE_SIM="2xRTX 3080" SLUICE_OWN_ACCOUNTS=false SLUICE_DATA_DIR=/var/lib/sluice/agent; start /etc/sluice/agent.env root 0 sluice agent ;;
+sluice-agent) # All machines share the kernel's cgroups, and an agent names its own after its directory.
+  own=/var/lib/agent-$(echo "$M" | cksum | cut -d' ' -f1)
+  [ -d "$own" ] || { mkdir -p /var/lib/sluice/agent "$own"; mount --bind /var/lib/sluice/agent "$own"; }
+  export SLUICE_SIM="2xRTX 3080" SLUICE_OWN_ACCOUNTS=false SLUICE_DATA_DIR=$own; start /etc/sluice/agent.env root 0 sluice agent ;;
 *) echo "no unit $unit" >&2; exit 1 ;;
 esac; done
 `

@@ -188,7 +188,7 @@ var plays = []struct {
 		f.s3.run("systemctl kill etcd")
 		f.s1.shows("sluice doctor", "fail +"+f.quoted("policy store"))
 		f.s1.shows(`printf 'kind: Tenant\nname: refused\n' | sluice policy apply --yes -f -; echo exit $?`, "exit 6")
-		f.s1.run("sluice gpu park n07/1 --reason test --yes && sluice gpu resume n07/1 --yes")
+		f.s1.run("sluice gpu pin n07/1 --reason test --yes && sluice gpu resume n07/1 --yes")
 		start := f.fix(1)[0]
 		f.s2.types(start)
 		f.s3.types(start)
