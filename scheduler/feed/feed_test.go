@@ -316,12 +316,13 @@ func TestFileInAnotherUnit(t *testing.T) {
 		micro int64 // per kWh
 		err   string
 	}{
-		"power of ten":     {"time,EUR/kWh\n2026-01-01,0.08\n", 80_000, ""},
-		"of several":       {"time,USD/MWh,EUR/MWh\n2026-01-01,90,80\n", 80_000, ""},
-		"JSON of one line": {`[{"time":"2026-01-01","price":80}]`, 80_000, ""},
-		"another currency": {"time,USD/MWh\n2026-01-01,90\n", 0, `f:1: column "USD/MWh" is in USD, the feed in EUR`},
-		"UTF-16":           {"\xff\xfe" + strings.Join(strings.Split("time\tEUR/MWh\r\n2026-01-01\t80\r\n", ""), "\x00") + "\x00", 80_000, ""},
-		"UTF-8, marked":    {"\ufefftime,EUR/MWh\n2026-01-01,80\n", 80_000, ""},
+		"power of ten":       {"time,EUR/kWh\n2026-01-01,0.08\n", 80_000, ""},
+		"of several":         {"time,USD/MWh,EUR/MWh\n2026-01-01,90,80\n", 80_000, ""},
+		"JSON of one line":   {`[{"time":"2026-01-01","price":80}]`, 80_000, ""},
+		"a damaged currency": {"time,price,currency\n2026-01-01,90,EURR\n", 0, `its currency "EURR" is not known`},
+		"another currency":   {"time,USD/MWh\n2026-01-01,90\n", 0, `f:1: column "USD/MWh" is in USD, the feed in EUR`},
+		"UTF-16":             {"\xff\xfe" + strings.Join(strings.Split("time\tEUR/MWh\r\n2026-01-01\t80\r\n", ""), "\x00") + "\x00", 80_000, ""},
+		"UTF-8, marked":      {"\ufefftime,EUR/MWh\n2026-01-01,80\n", 80_000, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "f")

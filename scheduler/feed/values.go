@@ -29,7 +29,10 @@ func (t *table) unit(column int, money string) (unit, error) {
 		}
 	}
 	if u.money == "" && currency != "" {
-		return unitOf(currency, money)
+		if u, err = unitOf(currency, money); err == nil && u.money == "" && money != "" && !strings.EqualFold(currency, money) {
+			err = workload.Errorf(workload.Invalid, "its currency %.20q is not known", currency).Hint("correct it in the file to a code such as %s", money)
+		}
+		return u, err
 	}
 	return u, nil
 }
