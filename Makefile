@@ -17,7 +17,7 @@ $(BIN)/staticcheck: deploy/tools/checks/go.sum
 	@$(GO) build -C deploy/tools/checks -o $@ honnef.co/go/tools/cmd/staticcheck
 
 .DEFAULT_GOAL = run
-.PHONY: generators run build packages try-packages try-clients test test-all race test-gpu test-vm faults soak fuzz mutants deps bench bench-hall bench-page bench-slurm bench-decide replay web screenshots generate lint
+.PHONY: generators run build packages try-packages try-clients test test-all race test-gpu test-vm faults soak fuzz mutants deps bench bench-hall bench-page bench-slurm bench-decide replay measurements web screenshots generate lint
 
 ## run: build and start a small cluster in this terminal (needs Go alone)
 run: build
@@ -173,6 +173,10 @@ bench-decide:
 ## replay: the worth of looking ahead, on the recorded series in SLUICE_DATA (ROWS=quota,peak for some rows; ROWS=year times 10,000 devices; ARGS="-seeds 2" for a trial)
 replay:
 	@$(PRIVATE) $(GO) run ./cmd/sluice/bench/replay $(if $(ROWS),-rows $(ROWS)) $(ARGS)
+
+## measurements: run the benchmarks of deploy/docs/measurements.md and write their output there (ONLY=hall for some)
+measurements:
+	@deploy/tools/measure $(ONLY)
 
 # What npm installs stays until the versions that are pinned change.
 WEB = scheduler/api/web
