@@ -17,6 +17,7 @@ contents:
   - {src: "${WORK}/sluice-slurm", dst: /usr/bin/sluice-slurm, file_info: {mode: 0755}}
   - {src: "${WORK}/sluice.bash", dst: /usr/share/bash-completion/completions/sluice, file_info: {mode: 0644}}
   - {src: "${WORK}/_sluice", dst: /usr/share/zsh/vendor-completions/_sluice, file_info: {mode: 0644}}
-  - {src: NOTICE, dst: /usr/share/doc/sluice/NOTICE, file_info: {mode: 0644}}
+  - {src: "${WORK}/man/*.gz", dst: /usr/share/man/man1/, file_info: {mode: 0644}}
+  - {src: "${WORK}/docs", dst: /usr/share/doc/sluice, type: tree}
   - {src: LICENSE, dst: /usr/share/doc/sluice/copyright, file_info: {mode: 0644}}
   - {src: deploy/monitoring, dst: /usr/share/doc/sluice/monitoring, type: tree}

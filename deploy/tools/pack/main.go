@@ -1,8 +1,10 @@
 // Command pack makes what no package tool makes of one static program: an image for
-// containers, laid out without an engine, and the list of what is in it.
+// containers, laid out without an engine, and the list of what is in it. It also collects
+// the documents for a package.
 //
 //	pack image -program FILE -version V -roots FILE -o sluice.oci.tar
 //	pack sbom -program FILE -version V -npm package-lock.json -o sluice.cdx.json
+//	pack docs -o FOLDER
 //
 // The same input gives the same bytes: times are those of $SOURCE_DATE_EPOCH.
 package main
@@ -24,14 +26,14 @@ func main() {
 
 func run(args []string) error {
 	if len(args) == 0 {
-		return fmt.Errorf("say image or sbom")
+		return fmt.Errorf("say image, sbom or docs")
 	}
 	f := flag.NewFlagSet(args[0], flag.ContinueOnError)
 	program := f.String("program", "", "the program")
 	version := f.String("version", "", "its version")
 	roots := f.String("roots", "", "of an image: certificates of authorities, PEM")
 	npm := f.String("npm", "", "of a list: the lock file of the page")
-	out := f.String("o", "", "file to write")
+	out := f.String("o", "", "file or folder to write")
 	if err := f.Parse(args[1:]); err != nil {
 		return err
 	}
@@ -46,8 +48,10 @@ func run(args []string) error {
 		data, err = imageOf(*program, *version, *roots, at)
 	case "sbom":
 		data, err = listOf(*program, *version, *npm, at)
+	case "docs":
+		return copyDocuments(*out)
 	default:
-		return fmt.Errorf("%q is neither image nor sbom", args[0])
+		return fmt.Errorf("%q is not image, sbom or docs", args[0])
 	}
 	if err != nil {
 		return err
