@@ -98,7 +98,7 @@ func (a *Agent) openBenchmarks() {
 	a.bench = benchmarks{known: map[rate.Key]*rate.Estimate{}, looks: map[reconcile.RunID]*looking{}, energy: map[workload.DeviceID]*meter{}, told: map[rate.Key]workload.Benchmark{}}
 	list, err := LoadBenchmarks(a.config.DataDir)
 	if err != nil {
-		a.config.Log.Error("what devices were measured to do is lost; it is measured anew", "error", err)
+		a.config.Log.Error("the devices' measured rates are lost; the agent measures them again", "error", err)
 	}
 	for _, e := range list {
 		a.bench.known[e.Key] = e

@@ -133,7 +133,7 @@ func (a *Agent) checkSite(occasion string) error {
 			err = fmt.Errorf("the health check ended with %w%s", err, lastLines(said))
 		}
 		if err != nil {
-			err = workload.Errorf(workload.Unavailable, "%w", err).Hint("mend that; the node starts jobs again once the check passes")
+			err = workload.Errorf(workload.Unavailable, "%w", err).Hint("fix that; the node starts jobs again once the check passes")
 		}
 		a.checked(workload.CheckSite, err)
 		return err

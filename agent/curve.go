@@ -134,7 +134,7 @@ func sendCurve(ctx context.Context, s *session, r *pb.LogRequest, dir string) {
 		n := min(len(text), 32<<10)
 		c := &pb.LogChunk{Id: r.GetId(), Offset: at, Data: text[:n], End: n == len(text)}
 		if err != nil {
-			c.Error = "what the job told of its progress cannot be read"
+			c.Error = "the job's progress file cannot be read"
 		}
 		select {
 		case s.logs <- chunk(c):

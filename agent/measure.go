@@ -149,7 +149,7 @@ func (m *Measurement) watch(ctx context.Context, about meta, e *rate.Estimate, e
 		now := time.Now()
 		if now.Sub(began) > m.WarmUp+m.Limit {
 			if first.IsZero() {
-				return "", workload.Errorf(workload.Unavailable, "miner %s did not tell the work that was accepted", m.Order.Miner).
+				return "", workload.Errorf(workload.Unavailable, "miner %s did not report its accepted work", m.Order.Miner).
 					Hint("its statistics must have accepted shares and the hashes they stand for")
 			}
 			return EndLimit, nil

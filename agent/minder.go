@@ -78,7 +78,7 @@ func (a *Agent) minded(id reconcile.RunID, d workload.DeviceID, stats mining.Sta
 	case run.Ailing != "" && reactions[fault] != reconcile.SamePool: // it waits for its turn
 	case fault == watchdog.Low && a.lows[d] >= lowTries:
 		if !m.healed {
-			a.tellAil(dev, fault, text+"; starting it anew has not helped")
+			a.tellAil(dev, fault, text+"; restarting it has not helped")
 		}
 		m.healed = true // said once
 	default:

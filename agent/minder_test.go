@@ -205,7 +205,7 @@ func TestForeignPayoutIsStopped(t *testing.T) {
 	os.WriteFile(filepath.Join(connected, "dial"), []byte(stranger.Addr().String()), 0o644)
 	os.WriteFile(filepath.Join(honest, "dial"), []byte(pool.Addr().String()), 0o644)
 	s.l.send(private, nil, s.order(0, swapped, "swapped", pool.Addr().String()), s.order(1, connected, "scripted", pool.Addr().String()), s.order(2, honest, "scripted", pool.Addr().String()))
-	if r := s.l.await("stopped", "n1/0", 5); !strings.Contains(r.Note, `command line is not what was ordered: "scripted" instead of "swapped"`) {
+	if r := s.l.await("stopped", "n1/0", 5); !strings.Contains(r.Note, `command line differs from the order: "scripted" instead of "swapped"`) {
 		t.Errorf("%+v", r)
 	}
 	if r := s.l.await("stopped", "n1/1", 5); !strings.Contains(r.Note, stranger.Addr().String()+", which is no endpoint of pool p") {

@@ -115,11 +115,11 @@ func TestLoginByPage(t *testing.T) {
 		{map[string]any{"email": "nora@example.org", "groups": "north"}, 200, "", []string{"GetStatus", "ApplyPolicy"}},
 		{map[string]any{"email": "eve@example.org", "groups": []string{"golf"}}, 403, "no RoleBinding names them or a group of theirs (golf)", nil},
 		{map[string]any{"email": "bob@example.org", "email_verified": false, "groups": []string{"staff"}}, 403, "is not verified", nil},
-		{map[string]any{"email": "group:staff", "groups": []string{"staff"}}, 403, "tells no name that can be used", nil},
-		{map[string]any{"email": "node/n1", "groups": []string{"staff"}}, 403, "tells no name that can be used", nil},
+		{map[string]any{"email": "group:staff", "groups": []string{"staff"}}, 403, "sends no usable name", nil},
+		{map[string]any{"email": "node/n1", "groups": []string{"staff"}}, 403, "sends no usable name", nil},
 		{map[string]any{"email": "ann", "groups": []string{"staff"}}, 403, "has a token of this cluster", nil},
-		{map[string]any{"email": "bob@example.org", "groups": []string{"staff"}, "aud": "another"}, 403, "is not good", nil},
-		{map[string]any{"email": "bob@example.org", "groups": []string{"staff"}, "exp": 5}, 403, "is not good", nil},
+		{map[string]any{"email": "bob@example.org", "groups": []string{"staff"}, "aud": "another"}, 403, "is not valid", nil},
+		{map[string]any{"email": "bob@example.org", "groups": []string{"staff"}, "exp": 5}, 403, "is not valid", nil},
 		{map[string]any{"email": "bob@example.org", "groups": []string{"staff"}, "nonce": "another"}, 403, "for another login", nil},
 	} {
 		p.is(c.claims)

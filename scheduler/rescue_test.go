@@ -128,7 +128,7 @@ func TestRecoveryFromOneDisk(t *testing.T) {
 	g.proves(s3)
 
 	g.store, g.mayEnd = former, true
-	g.endsOut(g.start("s2", s3.GRPCAddr()), "began anew without it")
+	g.endsOut(g.start("s2", s3.GRPCAddr()), "was rebuilt without it")
 	if err := s3.cluster.Trouble(); err != nil || !s3.leads() {
 		t.Errorf("the recovered server after that: %v", err)
 	}

@@ -60,7 +60,7 @@ func Observe[T any](ctx context.Context, s Setting[T], want T) (T, error) {
 		}
 		if !time.Now().Before(end) {
 			if err == nil {
-				err = workload.Errorf(workload.Unavailable, "%s: the device was told %v and shows %v", s.Name, want, got)
+				err = workload.Errorf(workload.Unavailable, "%s: the device was set to %v and shows %v", s.Name, want, got)
 			}
 			return got, err
 		}

@@ -219,7 +219,7 @@ func (cfg *CheckConfig) failed(stage string, err error) error {
 		return fail(workload.Denied, "the pool refused the call")
 	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &timeout) && timeout.Timeout():
 		err = fmt.Errorf("no answer within %s", cfg.Limit)
-		hint := "a firewall may drop what is sent there"
+		hint := "a firewall may drop packets to that address"
 		if stage == StageSubscribe {
 			hint = "it takes connections and says nothing: perhaps it wants TLS (stratum+ssl://), or speaks another protocol than Stratum v1"
 		}
@@ -229,5 +229,5 @@ func (cfg *CheckConfig) failed(stage string, err error) error {
 	case stage == StageResolve, stage == StageConnect:
 		return fail(workload.Unavailable, "is the address right, and can this node reach it?")
 	}
-	return fail(workload.Unavailable, "the connection ended, or what was said is neither Stratum v1 nor a dialect of it that we know")
+	return fail(workload.Unavailable, "the connection ended, or the answer is neither Stratum v1 nor a known dialect of it")
 }

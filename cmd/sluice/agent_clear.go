@@ -13,10 +13,11 @@ import (
 func agentClear(a *app) *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
-		Use: "clear", Short: "End what a stopped agent has left running on this node", Args: cobra.NoArgs,
-		Long: "End what a stopped agent has left running on this node, and wait for it: each job\n" +
-			"is asked to save and has its own grace. The next agent reports them, and they go\n" +
-			"back to the queue. `systemctl stop sluice-workloads` and a shutdown call it.",
+		Use: "clear", Short: "End the workloads that a stopped agent has left on this node", Args: cobra.NoArgs,
+		Long: "End the workloads that a stopped agent has left on this node, and wait for them.\n" +
+			"Each job is asked to save and gets its own grace period. The next agent reports\n" +
+			"the jobs, and they return to the queue. `systemctl stop sluice-workloads` and a\n" +
+			"shutdown run this command.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := flagsFromEnvironment(a, cmd); err != nil {
 				return err

@@ -44,9 +44,9 @@ func agentDevices(a *app) *cobra.Command {
 	var supports bool
 	var dir string
 	cmd := &cobra.Command{
-		Use: "devices", Short: "Show what the drivers see on this machine, and how they fare", Args: arguments(),
-		Long: "Show what the drivers see on this machine, and how they fare. Nothing is changed,\n" +
-			"and no server is asked. A driver that cannot work says why and what to do.",
+		Use: "devices", Short: "Show this machine's devices and the state of their drivers", Args: arguments(),
+		Long: "Show this machine's devices and the state of their drivers. The command changes\n" +
+			"nothing and needs no server. A failing driver gives the cause and the next step.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := a.checkView(); err != nil {
 				return err
@@ -71,8 +71,8 @@ func agentDevices(a *app) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringArrayVar(&simulate, "sim", nil, "simulated devices, as COUNTxMODEL")
-	cmd.Flags().BoolVar(&supports, "supported", false, "list what hardware the drivers support, and their abilities")
-	cmd.Flags().StringVar(&dir, "data-dir", "/var/lib/sluice/agent", "data directory of this machine's agent, for what it has measured")
+	cmd.Flags().BoolVar(&supports, "supported", false, "list the supported hardware and the drivers' abilities")
+	cmd.Flags().StringVar(&dir, "data-dir", "/var/lib/sluice/agent", "data directory of this machine's agent, which has its measured rates")
 	a.addViewFlags(cmd)
 	return cmd
 }

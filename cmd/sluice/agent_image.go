@@ -33,9 +33,9 @@ func agentImage(a *app) *cobra.Command {
 	}
 	pull := &cobra.Command{
 		Use: "pull IMAGE", Short: "Bring an image from its registry before a job asks for it", Args: arguments("IMAGE"),
-		Long: "Bring an image from its registry to this node, and print its digest. Agents do so\n" +
-			"by themselves when a job names it; here it is at hand at once, and what is in the\n" +
-			"way of it shows. Credentials are those of docker login.",
+		Long: "Pull an image from its registry to this node, and print its digest. Agents pull a\n" +
+			"job's image by themselves. Use this command to have an image ready in advance, or\n" +
+			"to see why a pull fails. Credentials come from docker login.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ref, err := oci.Login{}.Resolve(cmd.Context(), args[0])
 			if err != nil {

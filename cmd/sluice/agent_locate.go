@@ -26,8 +26,8 @@ func agentLocate(a *app) *cobra.Command {
 func agentReboot(a *app) *cobra.Command {
 	return a.byHand(&cobra.Command{
 		Use: "reboot ADDRESS|RANGE|FILE...", Short: "Restart miners on the network",
-		Long: "Restart every miner at the addresses given. They come back with the settings that\n" +
-			"they hold; what an agent steers is mining again within minutes.",
+		Long: "Restart every miner at the given addresses. The miners keep their settings. Those\n" +
+			"that an agent steers mine again within minutes.",
 	}, func(ctx context.Context, m *netminer.Miner) error { return m.Reboot(ctx) })
 }
 

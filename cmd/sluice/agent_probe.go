@@ -7,11 +7,11 @@ func agentProbe(a *app) *cobra.Command {
 	var miners probeFlags
 	var port string
 	cmd := &cobra.Command{
-		Use: "probe [ADDRESS|RANGE|FILE...]", Short: "Ask miners what they are, or read recorded replies",
-		Long: "Ask miners on the network what they are and what they do; nothing is changed.\n" +
-			"Only the addresses given are asked. With --replay, recorded replies are read\n" +
-			"instead, of any kind: their content tells which. With --serial, a chain of\n" +
-			"hashing chips is brought up and described.",
+		Use: "probe [ADDRESS|RANGE|FILE...]", Short: "Identify miners on the network, or read recorded replies",
+		Long: "Identify miners on the network and show their figures. The command changes\n" +
+			"nothing, and asks only the given addresses. With --replay it reads recorded\n" +
+			"replies of any kind instead. With --serial it starts and describes a chain of\n" +
+			"hashing chips.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if port != "" {
 				if len(args) > 0 {

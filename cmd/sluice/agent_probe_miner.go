@@ -77,7 +77,7 @@ func (p *probeFlags) add(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringArrayVar(&p.replay, "replay", nil, "recorded reply to read instead, - for standard input; repeat for more")
 	f.BoolVar(&p.one, "one", false, "all recorded replies are of one device")
-	f.BoolVar(&p.models, "models", false, "list the families of miners, and what can be read and set on each")
+	f.BoolVar(&p.models, "models", false, "list the families of miners, with their readings and controls")
 	p.minerFlags.add(cmd)
 }
 

@@ -50,7 +50,7 @@ func (o *steerFlags) add(f *pflag.FlagSet) {
 	f.Int64Var(&o.with.Power, "power", 0, "power target in watts; 0 leaves it")
 	f.StringVar(&o.with.API, "api", "", "loopback address of the statistics API; its token comes from "+minerapi.TokenEnv)
 	f.DurationVar(&o.with.Every, "every", 15*time.Second, "how often the device is looked at")
-	f.DurationVar(&o.with.Watch.Within, "settle", 10*time.Minute, "how long the device may take to do what is ordered")
+	f.DurationVar(&o.with.Watch.Within, "settle", 10*time.Minute, "how long the device may take to obey")
 	f.StringVar(&o.level, "log-level", "info", "debug, info, warn or error")
 }
 
@@ -65,7 +65,7 @@ func (o *steerFlags) steer(a *app) (*netminer.Steer, error) {
 		return nil, err
 	}
 	if len(o.pools) == 0 || o.worker == "" {
-		return nil, workload.Errorf(workload.Invalid, "a miner without pool and worker would mine for whom it did before").Hint("give --pool and --worker")
+		return nil, workload.Errorf(workload.Invalid, "a miner without pool and worker would keep mining for its previous pool").Hint("give --pool and --worker")
 	}
 	for url := range strings.SplitSeq(strings.Join(o.pools, ","), ",") {
 		_, address, _ := strings.Cut(url, "://")

@@ -18,8 +18,8 @@ import (
 )
 
 func auditVerb(a *app) *cobra.Command {
-	cmd := noun("audit", "Tell who changed what, from where and why, and prove it", auditListVerb(a), auditHeadVerb(a), auditVerifyVerb(a))
-	cmd.Long = "Tell who changed what, from where and why, and prove it.\n\n" +
+	cmd := noun("audit", "List and verify changes, with their author, origin and reason", auditListVerb(a), auditHeadVerb(a), auditVerifyVerb(a))
+	cmd.Long = "List and verify changes, with their author, origin and reason.\n\n" +
 		"Every change of policy, jobs, devices, nodes, tokens and secrets has one entry. The list is\n" +
 		"read from the history, which every server has and whose entries are chained by hashes."
 	return a.operator(cmd)
@@ -31,9 +31,9 @@ func auditListVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list [OBJECT]",
 		Aliases: []string{"ls"},
-		Short:   "List what people changed, the newest first",
-		Long: "List what people changed, the newest first.\n\n" +
-			"OBJECT is one, such as job/31, node/n07, token/bob, secret/hf-token or Target/ai-share, or\n" +
+		Short:   "List people's changes, the newest first",
+		Long: "List people's changes, the newest first.\n\n" +
+			"OBJECT is a name such as job/31, node/n07, token/bob, secret/hf-token or Target/ai-share, or\n" +
 			"a kind alone, such as job. --from and --to take a day, an instant or how long ago: 2026-11-03,\n" +
 			"2026-11-03T14:00:00Z or 24h.",
 		Example: "  sluice audit list --from 24h\n  sluice audit list Wallet --person alice -o csv",
@@ -70,7 +70,7 @@ func auditListVerb(a *app) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&req.Actor, "person", "", "who it was: a person, node/NAME or server/NAME")
+	f.StringVar(&req.Actor, "person", "", "author of the change: a person, node/NAME or server/NAME")
 	f.StringVar(&from, "from", "", "changes since then")
 	f.StringVar(&to, "to", "", "changes until then; a day is included")
 	f.Int64Var(&req.Limit, "limit", 100, "at most so many")
@@ -158,9 +158,9 @@ func auditHeadVerb(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "head",
 		Short: "Print the signed head of the history, to be kept elsewhere",
-		Long: "Print the signed head of the history, to be kept elsewhere: it names the newest entry by its\n" +
-			"hash. `sluice audit verify --head FILE` shows later that nothing before it was altered or\n" +
-			"left out since, whoever had the servers meanwhile.",
+		Long: "Print the signed head of the history, which names the newest entry by its hash.\n" +
+			"Keep it outside the cluster. `sluice audit verify --head FILE` later proves that\n" +
+			"no earlier entry was altered or removed, even by the servers' administrators.",
 		Example: "  sluice audit head > head-$(date +%F).json",
 		Args:    arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -184,7 +184,7 @@ func auditVerifyVerb(a *app) *cobra.Command {
 		Use:   "verify",
 		Short: "Recompute all changes from the history, and check its chain of hashes",
 		Long: "Recompute all changes from the history, and check its chain of hashes. With --head the history\n" +
-			"must also hold the entry that was signed then.",
+			"must also contain the entry that was signed then.",
 		Example: "  sluice audit verify --head head-2026-11-03.json",
 		Args:    arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -232,7 +232,7 @@ func readHead(file string) (*sluicev1.AuditHead, error) {
 	}
 	m := &sluicev1.AuditHead{}
 	if err := protojson.Unmarshal(data, m); err != nil || m.GetSignature() == "" {
-		return nil, usagef("--head: %s holds no signed head", file).Hint("sluice audit head > %s", file)
+		return nil, usagef("--head: %s contains no signed head", file).Hint("sluice audit head > %s", file)
 	}
 	return m, nil
 }

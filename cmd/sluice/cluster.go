@@ -30,8 +30,8 @@ func (a *app) members(ctx context.Context) (*sluicev1.GetMembersResponse, error)
 func clusterStatusVerb(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
-		Short: "Show who leads, how far each server is and whether decisions are frozen",
-		Long:  "Show who leads, how far each server is and whether decisions are frozen.\n\nExits 6 where no server leads.",
+		Short: "Show the leader, each server's progress and whether decisions are frozen",
+		Long:  "Show the leader, each server's progress and whether decisions are frozen.\n\nExits 6 if no server leads.",
 		Args:  arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			m, err := a.members(cmd.Context())
@@ -208,11 +208,10 @@ func clusterRemoveVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "remove SERVER",
 		Short: "Take a server out of the group for good",
-		Long: "Take a server out of the group for good: one that is lost, or that lost its disk.\n" +
-			"A removed server ends, and comes back only with an empty data directory. Its member\n" +
-			"leaves the cluster's own etcd too. The leader is not removed: transfer leadership\n" +
-			"first. Refused while fewer of the servers that stay can be reached than must agree\n" +
-			"on anything.",
+		Long: "Remove a server for good, because it is lost or has lost its disk. A removed\n" +
+			"server ends, and can return only with an empty data directory. It also leaves the\n" +
+			"cluster's own etcd. To remove the leader, transfer leadership first. The command\n" +
+			"is refused unless a majority of the remaining servers is reachable.",
 		Args: arguments("SERVER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.agreed(cmd.Context(), yes, fmt.Sprintf("Remove server %s from the group?", clean(args[0])))
@@ -241,14 +240,14 @@ func clusterFreezeVerb(a *app) *cobra.Command {
 	var o orderFlags
 	cmd := &cobra.Command{
 		Use:   "freeze --reason TEXT",
-		Short: "Stop new decisions: what runs goes on, nothing is moved or started",
-		Long: "Stop new decisions: what runs goes on, nothing is moved, stopped or started.\n" +
+		Short: "Stop new decisions: running work goes on, nothing is moved or started",
+		Long: "Stop new decisions: running work goes on, nothing is moved, stopped or started.\n" +
 			"Agents keep bans, caps and thermal limits by themselves. It is a policy document,\n" +
-			"Override/" + freezeName + "; without --for it holds until thaw.",
+			"Override/" + freezeName + "; without --for it lasts until thaw.",
 		Args: arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if o.reason == "" {
-				return usagef("%s: --reason is missing", cmd.CommandPath()).Hint("who reads it later wants to know why")
+				return usagef("%s: --reason is missing", cmd.CommandPath()).Hint("later readers need the reason")
 			}
 			o.yes = true
 			return a.order(cmd.Context(), "freeze", []override{{freezeName, "freeze: true\n"}}, o, "")

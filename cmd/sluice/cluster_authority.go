@@ -14,12 +14,13 @@ func authorityVerb(a *app) *cobra.Command {
 	var pem bool
 	cmd := &cobra.Command{
 		Use:   "authority",
-		Short: "Show who certifies servers and nodes, or replace it without stopping anything",
-		Long: "Show who certifies servers, nodes and the keys that sign plans, and how far its replacement\n" +
-			"is. `replace` has all machines trust the next authority beside the old one. Then hand out\n" +
-			"the file that --pem prints to whoever calls the cluster, and `switch`: the next authority\n" +
-			"issues, all certificates are renewed, and the old one is dropped when nobody needs it.\n\n" +
-			"Each server holds its key, until `keep` leaves it to some of them.",
+		Short: "Show the cluster's certificate authority, or replace it without stopping anything",
+		Long: "Show the authority that certifies servers, nodes and the keys that sign plans. To\n" +
+			"replace it, first run `replace`: all machines then trust the next authority beside\n" +
+			"the old one. Give every client the file that --pem prints. Then run `switch`: the\n" +
+			"next authority renews all certificates. The old authority is dropped once nobody\n" +
+			"needs it.\n\n" +
+			"Every server has the authority's key, until `keep` limits it to some servers.",
 		Args: arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()
@@ -46,10 +47,12 @@ func authorityKeepVerb(a *app) *cobra.Command {
 	var yes, everywhere bool
 	cmd := &cobra.Command{
 		Use:   "keep SERVER...",
-		Short: "Say which servers hold the authority's key; the others drop it",
-		Long: "Say which servers hold the authority's key. The others drop it as soon as these have it, and\n" +
-			"ask them to sign: machines join and renew their certificates while one of them runs, and\n" +
-			"for days without. Name two, and keep a copy of ca/ca.key of one where nobody gets at it.",
+		Short: "Choose the servers that keep the authority's key; the others delete it",
+		Long: "Choose the servers that keep the authority's key. The other servers delete their\n" +
+			"copies once the chosen servers have it, and then ask those to sign. Machines can\n" +
+			"join and renew certificates while one chosen server runs. Existing certificates\n" +
+			"last for days without one. Choose two servers, and keep a copy of ca/ca.key in a\n" +
+			"safe place.",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if everywhere == (len(args) > 0) {
 				return usagef("%s: name servers, or give --everywhere", cmd.CommandPath()).Hint("sluice cluster members")
@@ -74,7 +77,7 @@ func authorityKeepVerb(a *app) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
-	cmd.Flags().BoolVar(&everywhere, "everywhere", false, "every server holds it, also those that join")
+	cmd.Flags().BoolVar(&everywhere, "everywhere", false, "every server keeps the key, including servers that join later")
 	return cmd
 }
 
@@ -89,8 +92,8 @@ func authorityStepVerb(a *app, change bool) *cobra.Command {
 	question := "Make another authority for this cluster?"
 	if change {
 		cmd.Use, cmd.Short = "switch", "Have the next authority issue, and drop the old one when nobody needs it"
-		question = "Renew all certificates by the next authority? Who calls the cluster needs the new file: sluice cluster authority --pem"
-		cmd.Flags().BoolVar(&force, "force", false, "also where machines do not know the next one: they have to enrol anew")
+		question = "Renew all certificates by the next authority? Every client needs the new file: sluice cluster authority --pem"
+		cmd.Flags().BoolVar(&force, "force", false, "switch even if some machines do not know the next authority; they must enrol again")
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

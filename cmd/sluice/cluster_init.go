@@ -86,13 +86,13 @@ func clusterInitVerb(a *app) *cobra.Command { return clusterInitWith(a, &newClus
 func clusterInitWith(a *app, n *newCluster) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init",
-		Short: "Set up a new cluster: this machine's server, and what to type on the others",
-		Long: "Set up a new cluster. It asks a few questions, each with an answer to fall back on, and\n" +
-			"writes the settings of this machine's units: the cluster's authority, its server, an etcd\n" +
-			"where there shall be one, and a first policy. Nothing is started. It then prints what to\n" +
-			"type here, on the other servers and on the nodes.\n\n" +
-			"Flags, or a file of `flag: value` lines, answer beforehand; without a terminal nothing is\n" +
-			"asked. A lone server keeps its own etcd inside.",
+		Short: "Set up a new cluster: this machine's server, and the commands for the other machines",
+		Long: "Set up a new cluster. The command asks a few questions, each with a default. It\n" +
+			"writes the cluster's authority, a first policy, and the settings of this machine's\n" +
+			"server and etcd. It starts nothing. It then prints the commands to run here, on\n" +
+			"the other servers and on the nodes.\n\n" +
+			"Flags, or a file of `flag: value` lines, answer the questions in advance. Without\n" +
+			"a terminal the command asks nothing. A lone server embeds its own etcd.",
 		Example: "  sluice cluster init\n  sluice cluster init --servers s1.example.org,s2.example.org,s3.example.org --cap 120kW --nodes n1,n2",
 		Args:    arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -185,7 +185,7 @@ func (n *newCluster) read(a *app, cmd *cobra.Command, told map[string]bool) erro
 	}
 	answers := map[string]any{}
 	if err := yaml.Unmarshal(data, &answers); err != nil {
-		return usagef("%s: %s", n.file, firstLine(err.Error())).Hint("it holds lines such as cap: 120kW")
+		return usagef("%s: %s", n.file, firstLine(err.Error())).Hint("write lines such as cap: 120kW")
 	}
 	var known []string
 	for _, q := range n.questions(a) {

@@ -118,7 +118,7 @@ func nodeJoinVerb(a *app) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&j.servers, "servers", "", "the cluster's servers, by name or address")
-	f.StringVar(&j.site, "site", "", "site where the node stands")
+	f.StringVar(&j.site, "site", "", "site of the node")
 	f.StringVar(&j.hall, "hall", "", "hall of the site")
 	f.StringVar(&j.rack, "rack", "", "rack of the hall")
 	return cmd

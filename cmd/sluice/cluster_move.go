@@ -16,12 +16,14 @@ func clusterMoveVerb(a *app) *cobra.Command {
 	var newEtcd bool
 	cmd := &cobra.Command{
 		Use:   "move --servers HOST,HOST...",
-		Short: "Tell this server or node where the servers are now",
-		Long: "Tell this server or node where the servers are now: after a change of addresses, or\n" +
-			"after a server was replaced. It rewrites the machine's settings, and gives a server's\n" +
-			"member of the cluster's own etcd its new address. Nothing is started.\n\n" +
-			"etcd cannot follow where most servers have moved. --new-etcd on the first server then\n" +
-			"begins it anew, and the leader fills it with the policy in force.",
+		Short: "Give this server or node the servers' new addresses",
+		Long: "Give this server or node the servers' new addresses, after they have moved or a\n" +
+			"server was replaced. The command rewrites the machine's settings. On a server it\n" +
+			"also updates the address of its member of the cluster's own etcd. It starts\n" +
+			"nothing.\n\n" +
+			"etcd cannot follow if most servers have moved. In that case use --new-etcd on the\n" +
+			"first server. It creates an empty etcd, which the leader fills with the policy in\n" +
+			"force.",
 		Example: "  sluice cluster move --servers 10.1.0.1,10.1.0.2,10.1.0.3\n  sluice cluster move --servers s1=10.0.0.1,s3=10.0.0.3,s4=10.0.0.4",
 		Args:    arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -50,6 +52,6 @@ func clusterMoveVerb(a *app) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&servers, "servers", "", "all servers in the order of the first setup, or each as NAME=HOST")
-	cmd.Flags().BoolVar(&newEtcd, "new-etcd", false, "begin the cluster's own etcd anew on this server")
+	cmd.Flags().BoolVar(&newEtcd, "new-etcd", false, "recreate the cluster's own etcd on this server")
 	return cmd
 }

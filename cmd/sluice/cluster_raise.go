@@ -12,12 +12,13 @@ func clusterRaiseVerb(a *app) *cobra.Command {
 	var yes, without bool
 	cmd := &cobra.Command{
 		Use:   "raise",
-		Short: "End an upgrade: use what only the new program can do, with no way back to the old one",
-		Long: "End an upgrade: use what only the new program can do. Until then servers can go back\n" +
-			"to the program before, one by one; afterwards only by restoring a backup with it.\n\n" +
-			"Refused while a server is older or cannot be asked, and while the newest backup is\n" +
-			"older than the last change that people made to policy, tokens, secrets, servers or\n" +
-			"books. Nothing else has to be raised: the cluster goes on as before without.",
+		Short: "End an upgrade: enable the new version's features, with no way back to the old version",
+		Long: "End an upgrade, and enable the features of the new version. Before this command,\n" +
+			"servers can return to the old version one by one. Afterwards the only way back is\n" +
+			"to restore a backup.\n\n" +
+			"The command is refused while a server is older or unreachable. It is also refused\n" +
+			"while the newest backup lacks the last change to policy, tokens, secrets, servers\n" +
+			"or books. There is no hurry: all older features work without it.",
 		Args: arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			m, err := a.members(cmd.Context())
@@ -60,7 +61,7 @@ func unraised(m *sluicev1.GetMembersResponse) (text, next string) {
 	case m.GetCommands() == 0 || newest <= m.GetCommands(): // 0: an older server answers
 		return "", ""
 	case m.GetCommandsReady() > m.GetCommands():
-		return fmt.Sprintf("at version %d, though all servers read %d: what is new waits, and the program before can come back", m.GetCommands(), m.GetCommandsReady()),
+		return fmt.Sprintf("at version %d, though all servers read %d: new features wait, and the old version can come back", m.GetCommands(), m.GetCommandsReady()),
 			"sluice cluster snapshot save FILE, then sluice cluster raise"
 	}
 	return fmt.Sprintf("at version %d, and some servers read %d", m.GetCommands(), newest), "upgrade the others: sluice cluster members -o wide"

@@ -22,13 +22,13 @@ func clusterRecoverVerb(a *app) *cobra.Command {
 	disk := scheduler.Disk{Version: buildVersion()}
 	cmd := &cobra.Command{
 		Use:   "recover",
-		Short: "Begin the cluster anew from the disk of this stopped server",
-		Long: "Begin the cluster anew from the disk of this stopped server, when most servers are gone\n" +
-			"for good. It takes all that the disk holds: jobs, policy, accounts, tokens and history.\n" +
-			"The former log stays below the data directory. The cluster's own etcd begins anew too.\n" +
-			"Nothing is started.\n\n" +
-			"The cluster starts frozen, with this server alone. Running jobs are stopped and queue\n" +
-			"again. A former server that comes back ends when it meets this one.",
+		Short: "Rebuild the cluster from the disk of this stopped server",
+		Long: "Rebuild the cluster from the disk of this stopped server, when most servers are\n" +
+			"gone for good. Jobs, policy, accounts, tokens and history are kept. The former log\n" +
+			"stays below the data directory. The cluster's own etcd is recreated. The command\n" +
+			"starts nothing.\n\n" +
+			"The cluster starts frozen, with this server alone. Running jobs are stopped and\n" +
+			"queued again. A former server that comes back ends when it meets this one.",
 		Args: arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			in, installed := installedAt(machine, disk.Dir)
@@ -66,11 +66,11 @@ func (a *app) restored(o scheduler.Restore, r scheduler.Restored, machine setup.
 	ca, noCA := identity.LoadCA(caDir)
 	next := "sluice server --id " + o.ID + " --data-dir " + o.Dir + "   (with its addresses and without --join; the server fills an empty etcd)"
 	if noCA != nil {
-		next = "sluice server --id " + o.ID + " --data-dir " + o.Dir + " --bootstrap   (makes a new authority: enrol every node anew; or copy the old one to " + caDir + ")"
+		next = "sluice server --id " + o.ID + " --data-dir " + o.Dir + " --bootstrap   (makes a new authority: enrol every node again; or copy the old one to " + caDir + ")"
 	} else if installed {
 		units, err := machine.Alone(in, time.Now())
 		if err != nil {
-			return workload.Errorf(workload.KindOf(err), "the cluster is restored, but the machine's settings are as before: %w", err).Hint("mend that, then: sluice cluster recover")
+			return workload.Errorf(workload.KindOf(err), "the cluster is restored, but the machine's settings are as before: %w", err).Hint("fix that, then: sluice cluster recover")
 		}
 		next = "systemctl restart " + strings.Join(units, " ")
 		if exports := a.keepContext(ca.Cluster, in.Addresses[0], caDir, token); exports != "" {

@@ -31,13 +31,14 @@ func snapshotSaveVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "save FILE",
 		Short: "Save all that the leader has acknowledged until now",
-		Long: "Save all that the leader has acknowledged until now. The file holds no secret in\n" +
-			"clear, but every job and who submitted it. Keep a copy of the authority, the ca\n" +
-			"directory of a server, beside it: without it every node has to be enrolled anew.\n\n" +
-			"With --history a restored cluster also has the accounts and changes from before, and\n" +
-			"can prove them. The file is as much larger. Backups by schedule always have it.\n\n" +
-			"Where no server leads, the file holds all that the answering server has. --data-dir\n" +
-			"takes the same from the directory of a stopped server.",
+		Long: "Save everything that the leader has acknowledged. The file contains no readable\n" +
+			"secret, but it lists every job and its submitter. Also keep a copy of the\n" +
+			"authority, which is a server's ca directory. Without it, every node must enrol\n" +
+			"again after a restore.\n\n" +
+			"With --history the file is larger, and a restored cluster can show and prove its\n" +
+			"earlier accounts and changes. Scheduled backups always include the history.\n\n" +
+			"If no server leads, the file contains the state of the answering server.\n" +
+			"--data-dir reads the directory of a stopped server instead.",
 		Args: arguments("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			write := func(to *os.File) error { return a.fetchSnapshot(cmd.Context(), to, whole) }
@@ -112,7 +113,7 @@ func (a *app) fetchSnapshot(ctx context.Context, temp *os.File, whole bool) erro
 func snapshotInspectVerb(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "inspect FILE",
-		Short: "Check a backup and show what it holds; needs no server",
+		Short: "Check a backup and show its contents; needs no server",
 		Args:  arguments("FILE"),
 		RunE:  func(_ *cobra.Command, args []string) error { return a.snapshotShow(args[0]) },
 	}
@@ -137,7 +138,7 @@ func (a *app) snapshotShow(file string) error {
 		l.add("cluster", "%s, by %s %s", m.GetCluster(), m.GetServer(), m.GetVersion())
 		l.add("taken", "%s at log index %d in term %d", a.at(m.GetWallMs()), m.GetIndex(), m.GetTerm())
 		if m.GetStale() {
-			l.add("warning", "no server led: what others had acknowledged may be missing")
+			l.add("warning", "no server led: changes that other servers had acknowledged may be missing")
 		}
 		within := "not in it"
 		if m.GetHistorySize() > 0 {
@@ -165,17 +166,18 @@ func snapshotRestoreVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE --data-dir DIR",
 		Short: "Make the data directory of a lone server that begins a new cluster",
-		Long: "Make, from a backup and without any server, the data directory of a lone server.\n" +
-			"Its next start begins a new cluster of one; others then join it empty. The old\n" +
-			"servers must never run again.\n\n" +
-			"The cluster starts frozen: every node is unknown until it registers, what runs is\n" +
-			"stopped and jobs queue again. Thaw it when the nodes are back, or when the longest\n" +
-			"lease of a job has passed. What came after the backup is lost; job ids go on far\n" +
-			"beyond the last one. Put the old cluster's ca directory into DIR first, or every\n" +
-			"node has to be enrolled anew. Tokens and nodes that were revoked since the backup stay\n" +
-			"so, as far as that ca directory knows of them.\n\n" +
-			"Where DIR is that of this machine's server, its settings give name and address, and the\n" +
-			"cluster's own etcd begins anew.",
+		Long: "Create the data directory of a lone server from a backup. No server needs to run.\n" +
+			"The next start begins a new cluster of one, and other servers then join with empty\n" +
+			"directories. The old servers must never run again.\n\n" +
+			"The cluster starts frozen. Every node is unknown until it registers. Running work\n" +
+			"is stopped, and jobs are queued again. Thaw the cluster when the nodes are back,\n" +
+			"or when the longest lease of a job has passed. Changes after the backup are lost.\n" +
+			"Job ids continue far beyond the last one.\n\n" +
+			"Put the old cluster's ca directory into DIR first, or every node must enrol again.\n" +
+			"Tokens and nodes that were revoked after the backup stay revoked, if that ca\n" +
+			"directory records them.\n\n" +
+			"If DIR belongs to this machine's server, that server's settings give the name and\n" +
+			"address, and the cluster's own etcd is recreated.",
 		Args: arguments("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.Dir == "" {

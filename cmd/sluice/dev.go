@@ -73,7 +73,7 @@ func devVerb(a *app) *cobra.Command {
 	f.StringVar(&o.hashprice, "hashprice", "", "recorded BTC hashprice series, CSV or JSON, as FILE or FILE:COLUMN; in USD/TH/day unless it says its unit")
 	f.StringVar(&o.power, "power", "", "recorded power price series, CSV or JSON; in USD/MWh unless it says its unit")
 	f.StringVar(&o.region, "region", "", "column of --power, or a part of its name")
-	f.StringVar(&o.fx, "fx", "", "what 1 of the currency of a recorded series costs in USD, such as 1.08")
+	f.StringVar(&o.fx, "fx", "", "exchange rate: USD for one unit of a recorded series' currency, such as 1.08")
 	f.Int64Var(&o.speed, "speed", 240, "market clock: how many times as fast as real time")
 	f.StringSliceVar(&o.origins, "origins", nil, "origins whose pages may call REST with a token, such as http://localhost:5173; * for all")
 	f.StringVar(&o.level, "log-level", "warn", "debug, info, warn or error")
@@ -281,7 +281,7 @@ func (d *dev) replay(docs []config.Document, name, file, column string) ([]confi
 	if s.Currency != "" && s.Currency != f.Currency {
 		if d.o.fx == "" {
 			return nil, workload.Errorf(workload.Invalid, "%s: column %q is in %s, and the demo counts in %s", file, s.Column, s.Currency, f.Currency).
-				Hint("say what 1 %s costs in %s: --fx 1.08, or what it is", s.Currency, f.Currency)
+				Hint("give the price of 1 %s in %s, for example --fx 1.08", s.Currency, f.Currency)
 		}
 		rate := config.Feed{Sources: []config.FeedSource{{Value: d.o.fx}}, Currency: f.Currency}
 		f.FX = "demo-" + strings.ToLower(s.Currency)

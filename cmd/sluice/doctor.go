@@ -46,7 +46,7 @@ func doctorVerb(a *app) *cobra.Command {
 		Short: "Check this machine and the cluster, one line a check, with the next step",
 		Long: "Check this machine and the cluster, one line a check, with the next step.\n" +
 			"Root on a server or a node needs no token: the machine shows its certificate. Anywhere\n" +
-			"else an admin's token opens what the servers tell of themselves.\n\n" +
+			"else, the servers' own checks need an admin's token.\n\n" +
 			"Exits 0 when nothing fails (warnings do not count), else 1.",
 		Args: arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.doctor(cmd.Context()) },
@@ -340,7 +340,7 @@ func (c checkup) group(m *sluicev1.GetMembersResponse) {
 func (c checkup) member(s *sluicev1.Member) {
 	before := len(c.Findings)
 	if s.GetTrouble() != "" {
-		c.fail(s.GetId(), "see below what it lacks; deploy/docs/operations.md", "%s", s.GetTrouble())
+		c.fail(s.GetId(), "see its checks below; deploy/docs/operations.md", "%s", s.GetTrouble())
 	}
 	clock := time.Duration(s.GetClockMs()) * time.Millisecond
 	unsure := time.Duration(s.GetClockErrorMs()) * time.Millisecond
@@ -389,7 +389,7 @@ func (c checkup) policyStore(st *sluicev1.Status) {
 	case state == "followed by the leader":
 		c.warn("policy store", "sluice doctor again when a server leads", "the server that answered does not follow it")
 	case strings.HasPrefix(state, "ok") && state != "ok":
-		c.warn("policy store", "sluice policy get shows which; apply it anew", "%s", state)
+		c.warn("policy store", "sluice policy get shows which; apply it again", "%s", state)
 	case state != "ok":
 		text, next, told := strings.Cut(state, "; next: ")
 		if !told {
@@ -420,7 +420,7 @@ func (c checkup) quotes(st *sluicev1.Status) {
 	}
 	for _, s := range st.GetSites() {
 		if assumed := s.GetEnergyAssumedMicroPerKwh(); !s.GetEnergyKnown() && assumed > 0 {
-			c.warn("energy at "+s.GetName(), "check the feed of its tariff; its hours are priced when the price comes", "price not known: what is not worth %s, the highest of the last day, is not started",
+			c.warn("energy at "+s.GetName(), "check the feed of its tariff; its hours are priced when the price comes", "price not known: work starts only if it pays at %s, the highest price of the last day",
 				perKWh(assumed, st.GetCurrency()))
 		}
 	}
@@ -487,7 +487,7 @@ func (c checkup) documents(docs *sluicev1.ListPoliciesResponse) {
 	}
 	c.algorithms(all)
 	if len(docs.GetInvalid()) > 0 {
-		c.fail("policy", "apply them anew", "cannot be used: %s", some(docs.GetInvalid()))
+		c.fail("policy", "apply them again", "cannot be used: %s", some(docs.GetInvalid()))
 	}
 	if len(idle) > 0 {
 		c.warn("policy", "do not rely on them", "stored, but not acted on: %s", some(idle))

@@ -27,7 +27,7 @@ func (c checkup) backups(m *sluicev1.GetMembersResponse, now time.Time) {
 		}
 		if b.GetTrouble() != "" {
 			text, next, _ := strings.Cut(b.GetTrouble(), "; next: ")
-			c.warn("backups", first(next, "see to "+b.GetTo()), "%s has failed to take one for %s: %s", s.GetId(), span(now.UnixMilli()-b.GetTroubleSinceMs()), text)
+			c.warn("backups", first(next, "check "+b.GetTo()), "%s has failed to take one for %s: %s", s.GetId(), span(now.UnixMilli()-b.GetTroubleSinceMs()), text)
 			return
 		}
 	}

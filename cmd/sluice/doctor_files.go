@@ -139,7 +139,7 @@ func (c checkup) settings(file, name string) {
 		}
 	}
 	if err := lines.Err(); err != nil {
-		c.warn("settings", "write it anew", "%s cannot be read to its end: %s", file, err)
+		c.warn("settings", "write it again", "%s cannot be read to its end: %s", file, err)
 	} else if bad == 0 && seen > 0 {
 		c.ok("settings", "the account %s can use the %s that %s names", name, count(int64(seen), "file"), file)
 	}

@@ -133,7 +133,7 @@ func (c checkup) asMachine(ctx context.Context, cred *identity.Credential, serve
 	for _, addr := range slices.Sorted(maps.Keys(reached)) {
 		f := reached[addr]
 		if f.Verdict != "ok" && answer != nil && !slices.Contains(answer.Servers, addr) {
-			f.Verdict, f.Text, f.Next = "warn", "stands in this machine's settings, and is no server of the cluster", "sluice cluster move --servers HOST,HOST..."
+			f.Verdict, f.Text, f.Next = "warn", "is in this machine's settings, but is not a server of the cluster", "sluice cluster move --servers HOST,HOST..."
 		}
 		ways = append(ways, f)
 	}

@@ -27,6 +27,6 @@ func (c checkup) profiles(gpus []*sluicev1.Gpu) {
 		c.warn("profiles", "for mining, a Coin with a Pool and a Miner has to name the algorithm of one of the profile's modes", "nothing is there to mine for %s", some(slices.Sorted(maps.Keys(unminable))))
 	}
 	if n > 0 {
-		c.warn("profiles", "sluice example profiles shows what one says; sluice policy apply -f FILE", "%s no work: no DeviceProfile names %s", count(n, "device")+" can be given", some(slices.Sorted(maps.Keys(models))))
+		c.warn("profiles", "sluice example profiles shows examples; sluice policy apply -f FILE", "%s no work: no DeviceProfile names %s", count(n, "device")+" can be given", some(slices.Sorted(maps.Keys(models))))
 	}
 }

@@ -3,5 +3,5 @@ package main
 import "github.com/spf13/cobra"
 
 func feedVerb(a *app) *cobra.Command {
-	return noun("feed", "See what is read of prices and other numbers", feedCheck(a))
+	return noun("feed", "Check how prices and other series are read", feedCheck(a))
 }

@@ -36,12 +36,12 @@ func feedCheck(a *app) *cobra.Command {
 	var least, most string
 	cmd := &cobra.Command{
 		Use:   "check FILE|NAME",
-		Short: "Show what is read from a file, or from a Feed of the cluster",
-		Long: "Show a series as the servers read it: its zone, unit and currency, its span and\n" +
-			"gaps, and its first and last values; -o json has all of it.\n\n" +
-			"A FILE is read here, without a server. What neither it nor a flag tells is asked\n" +
-			"for; the flags are called as the keys of a Feed's source. Any other NAME is that of\n" +
-			"a Feed, which the leader reads now.",
+		Short: "Show how the servers read a file or a Feed",
+		Long: "Show a series as the servers read it: its zone, unit, currency, span, gaps, and\n" +
+			"first and last values. -o json prints all values.\n\n" +
+			"A FILE is read locally, without a server. If a fact is missing, the error names\n" +
+			"the flag that gives it. The flags have the names of the keys in a Feed's source.\n" +
+			"Any other NAME is a Feed, which the leader reads now.",
 		Example: "  sluice feed check prices.csv --zone Europe/Berlin\n" +
 			"  sluice feed check ercot.csv --where SettlementPoint=HB_NORTH -o json",
 		Args: arguments("FILE or NAME"),
@@ -62,7 +62,7 @@ func feedCheck(a *app) *cobra.Command {
 	f.StringVar(&ask.Column, "column", "", "the column with the values, or a part of its name")
 	f.StringArrayVar(&where, "where", nil, "COLUMN=VALUE: the rows that count; may be given again")
 	f.StringVar(&ask.Zone, "zone", "", "the zone of times that name none, such as Europe/Berlin")
-	f.StringVar(&ask.Unit, "unit", "", "what the values count, such as EUR/MWh")
+	f.StringVar(&ask.Unit, "unit", "", "unit of the values, such as EUR/MWh")
 	f.StringVar(&ask.Times, "times", "", "start|end: whether times begin or end their interval")
 	f.StringVar(&ask.Hours, "hours", "", "clock|counted: how hours are numbered when the clocks change")
 	f.StringVar(&ask.Dates, "dates", "", "day-first|month-first: the order in 01/02/2026")

@@ -20,7 +20,7 @@ func gpuVerb(a *app) *cobra.Command {
 	ls := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
-		Short:   "List devices: what each does, earns and draws, and why",
+		Short:   "List devices with their use, income, draw and reason",
 		Args:    arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()

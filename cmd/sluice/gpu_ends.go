@@ -50,5 +50,5 @@ func unsavedWords(j *sluicev1.Job, now int64) string {
 	if saved := last.GetCheckpoint(); saved != nil {
 		return fmt.Sprintf("%s of its work are not saved; it gets %s to save", span(max(now-saved.GetAtMs(), 0)), span(j.GetGraceMs()))
 	}
-	return fmt.Sprintf("it has told of no checkpoint in %s of work; it gets %s to save", span(max(now-last.GetStartedMs(), 0)), span(j.GetGraceMs()))
+	return fmt.Sprintf("it has reported no checkpoint in %s of work; it gets %s to save", span(max(now-last.GetStartedMs(), 0)), span(j.GetGraceMs()))
 }

@@ -15,8 +15,9 @@ func gpuForget(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "forget DEVICE...",
 		Short: "Take devices out of the lists that their nodes no longer have",
-		Long: "Take devices out of the lists that were sold, moved or scrapped. Their past stays in\n" +
-			"the books. Refused while a node still has the device; one that is put back is listed again.",
+		Long: "Remove sold, moved or scrapped devices from the lists. Their past stays in the\n" +
+			"books. The command is refused while a node still has the device. A device that is\n" +
+			"put back is listed again.",
 		Args: devicesOrNodes,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, arg := range args {
@@ -39,7 +40,7 @@ func gpuForget(a *app) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&req.Because, "because", "", "what became of them, for the record")
+	cmd.Flags().StringVar(&req.Because, "because", "", "reason, for the record")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
 	return cmd
 }

@@ -14,10 +14,10 @@ import (
 // gpuOrders are the verbs by which a person decides what devices do.
 func gpuOrders(a *app) []*cobra.Command {
 	return []*cobra.Command{
-		gpuOrder(a, "park", "use: "+string(config.OverridePark), "Have devices rest, whatever they would earn"),
+		gpuOrder(a, "park", "use: "+string(config.OverridePark), "Park devices, whatever they would earn"),
 		gpuOrder(a, "mine", "use: "+string(config.OverrideMine), "End the jobs on devices and keep others off: they mine, or rest where nothing pays"),
 		gpuOrder(a, "train", "use: "+string(config.OverrideTrain), "Keep mining off devices: they train, or rest until a job fits"),
-		gpuOrder(a, "pin", "freeze: true", "Have devices go on with what they do; a job runs to its end, and nothing follows it"),
+		gpuOrder(a, "pin", "freeze: true", "Keep devices at their present use; a job runs to its end, and nothing follows it"),
 		gpuResume(a), gpuLocate(a), gpuReboot(a),
 	}
 }
@@ -28,7 +28,7 @@ func gpuOrder(a *app, verb, rule, short string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   verb + " [DEVICE|NODE...]",
 		Short: short,
-		Long:  short + ".\n\nIt holds until --for has passed or \"sluice gpu resume\"; a later order for the same\ndevice or node replaces it. \"sluice explain gpu\" names it with its reason.",
+		Long:  short + ".\n\nThe order lasts until --for has passed or \"sluice gpu resume\"; a later order for the same\ndevice or node replaces it. \"sluice explain gpu\" names it with its reason.",
 		Args:  g.args,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if verb == "park" || verb == "mine" {

@@ -20,17 +20,17 @@ func gpuRelease(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "release DEVICE|NODE...",
 		Short: "Say that devices which wait for service were looked after",
-		Long: "Say that devices which wait for service were looked after; a node stands for those of\n" +
-			"its devices that wait. Their node tests them; one that passes mines on probation for\n" +
-			"half an hour and then returns to all work. One that fails waits on. A node that is\n" +
-			"away hears of it when it is back.\n\n" +
-			"The word, its reason and who gave it stay in the record.",
+		Long: "Report that devices have been serviced. Naming a node releases all its devices\n" +
+			"that wait for service. The node tests each device. A device that passes mines on\n" +
+			"probation for half an hour, and then returns to all work. A device that fails\n" +
+			"keeps waiting. An offline node gets the release when it is back.\n\n" +
+			"The audit records the release, its reason and its author.",
 		Args: devicesOrNodes,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.releaseDevices(cmd.Context(), args, because, yes)
 		},
 	}
-	cmd.Flags().StringVar(&because, "because", "", "what was done, for the record")
+	cmd.Flags().StringVar(&because, "because", "", "the repair, for the record")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
 	return cmd
 }

@@ -16,8 +16,8 @@ func gpuLocate(a *app) *cobra.Command {
 	var off bool
 	cmd := &cobra.Command{
 		Use: "locate [DEVICE|NODE...]", Short: "Have devices blink, so that a person finds them",
-		Long: "Switch on the light of devices, or off with --off. Miners on the network have one that\n" +
-			"Sluice can steer; for GPUs it has none.",
+		Long: "Switch the locator light of network miners on, or off with --off. Sluice cannot\n" +
+			"control a light on GPUs.",
 		Example: "  sluice gpu locate --site bratsk-1 --hall tank --model \"Antminer S21\"",
 		Args:    g.args,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -40,8 +40,8 @@ func gpuReboot(a *app) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use: "reboot [DEVICE|NODE...]", Short: "Restart miners on the network",
-		Long: "Restart miners on the network. They come back with the settings that they hold, and mine\n" +
-			"again within minutes. Who did it, and why, stays in the record.",
+		Long: "Restart miners on the network. They keep their settings, and mine again within\n" +
+			"minutes. The audit records the author and the reason.",
 		Args: g.args,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.tendDevices(cmd.Context(), args, g, &sluicev1.TendDevicesRequest{Action: "reboot", Because: because}, yes)

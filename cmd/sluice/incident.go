@@ -15,7 +15,7 @@ func incidentVerb(a *app) *cobra.Command {
 	ls := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
-		Short:   "List what is broken, the worst first: since when, what it costs, what to do, who sees to it",
+		Short:   "List incidents, the worst first, with their start, cost, next step and owner",
 		Args:    arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()
@@ -34,10 +34,10 @@ func incidentVerb(a *app) *cobra.Command {
 	f.StringVar(&req.Site, "site", "", "only those of one site")
 	f.StringVar(&req.Node, "node", "", "only those of one node")
 	f.StringVar(&req.Kind, "kind", "", "only those of one kind, such as crash-loop")
-	f.BoolVar(&req.Free, "free", false, "only those that nobody sees to")
+	f.BoolVar(&req.Free, "free", false, "only incidents without an owner")
 	a.addListFlags(ls)
 	a.addWatchFlag(ls)
-	return a.operator(noun("incident", "See what is broken, and say who sees to it", ls, incidentTake(a), incidentDrop(a)))
+	return a.operator(noun("incident", "List incidents, and take or drop them", ls, incidentTake(a), incidentDrop(a)))
 }
 
 // incidentList shows incidents as they are at the market clock of an answer.

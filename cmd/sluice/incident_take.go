@@ -14,9 +14,10 @@ func incidentTake(a *app) *cobra.Command {
 	var note string
 	cmd := &cobra.Command{
 		Use:   "take KEY",
-		Short: "Say that you see to an incident",
-		Long: "Say that you see to an incident. Everybody reads it until the incident is over or\n" +
-			"dropped; what another person has is refused. Taking it again changes the note.",
+		Short: "Become the owner of an incident",
+		Long: "Become the owner of an incident. Everybody sees your name until the incident ends\n" +
+			"or you drop it. You cannot take another person's incident. Taking your own again\n" +
+			"changes the note.",
 		Example: "  sluice incident take crash-loop/n07/xmrig --note \"new arguments at noon\"",
 		Args:    arguments("KEY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -25,14 +26,14 @@ func incidentTake(a *app) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&note, "note", "", "what the others shall know")
+	cmd.Flags().StringVar(&note, "note", "", "note for your colleagues")
 	return cmd
 }
 
 func incidentDrop(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "drop KEY",
-		Short: "Say that nobody sees to an incident any more",
+		Short: "Remove the owner of an incident",
 		Args:  arguments("KEY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.ownIncident(cmd.Context(), func(ctx context.Context, c *client.Client) (*sluicev1.Incident, error) {

@@ -41,7 +41,7 @@ func jobVerb(a *app) *cobra.Command {
 		},
 	}
 	ls.Flags().BoolVarP(&all, "all", "a", false, "finished jobs too")
-	ls.Flags().BoolVar(&mine, "mine", false, "those that you submitted")
+	ls.Flags().BoolVar(&mine, "mine", false, "only your own jobs")
 	ls.Flags().StringSliceVar(&req.Tenants, "tenant", nil, "those of this tenant")
 	ls.Flags().StringSliceVar(&req.Phases, "phase", nil, "those in this phase: queued, waiting, held, active, succeeded, failed, cancelled")
 	ls.Flags().StringVar(&req.Search, "search", "", "those with this in their name, or with this number")

@@ -15,7 +15,7 @@ func logsVerb(a *app) *cobra.Command {
 	req := &sluicev1.JobLogsRequest{}
 	cmd := &cobra.Command{
 		Use:   "logs JOB",
-		Short: "Print what a job has written",
+		Short: "Print a job's output",
 		Args:  arguments("JOB"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			req.Id = args[0]
@@ -25,7 +25,7 @@ func logsVerb(a *app) *cobra.Command {
 	cmd.Flags().BoolVarP(&req.Follow, "follow", "f", false, "go on until the job ends")
 	cmd.Flags().Int64Var(&req.Offset, "offset", 0, "start at this byte")
 	cmd.Flags().Int32Var(&req.Attempt, "attempt", 0, "attempt number; 0 = the newest")
-	cmd.Flags().BoolVar(&req.Progress, "progress", false, "the steps, losses and checkpoints that it told, thinned out")
+	cmd.Flags().BoolVar(&req.Progress, "progress", false, "the job's reported steps, losses and checkpoints, thinned out")
 	return cmd
 }
 

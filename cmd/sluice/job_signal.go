@@ -16,10 +16,11 @@ func signalVerb(a *app) *cobra.Command {
 	req := &sluicev1.SignalJobRequest{}
 	cmd := &cobra.Command{
 		Use:   "signal JOB SIGNAL",
-		Short: "Send a signal to what a running job runs",
-		Long: "Send a signal, such as TERM or USR1, to what a running job runs; the job goes on.\n" +
-			"Of a batch script it goes to the tasks that srun has started (steps), to its shell\n" +
-			"alone (script) or to all that it runs (all). Of other jobs it goes to the program.",
+		Short: "Send a signal to the processes of a running job",
+		Long: "Send a signal, such as TERM or USR1, to the processes of a running job. Sluice\n" +
+			"does not end the job. In a batch script, the signal goes to the tasks that srun\n" +
+			"has started (steps), to the shell alone (script), or to every process (all). In\n" +
+			"other jobs it goes to the program.",
 		Args: arguments("JOB", "SIGNAL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			req.Id, req.Signal = args[0], args[1]

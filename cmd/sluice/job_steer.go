@@ -14,11 +14,11 @@ import (
 )
 
 func holdVerb(a *app) *cobra.Command {
-	return a.steerVerb("hold", "Keep jobs from being started; what runs goes on", a.hold)
+	return a.steerVerb("hold", "Keep jobs from starting; running jobs go on", a.hold)
 }
 
 func releaseVerb(a *app) *cobra.Command {
-	return a.steerVerb("release", "Let jobs that a person holds be started again", a.release)
+	return a.steerVerb("release", "Let held jobs start again", a.release)
 }
 
 func requeueVerb(a *app) *cobra.Command {

@@ -26,11 +26,11 @@ func submitVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "submit FILE [-- ARGUMENT...]",
 		Short: "Submit a job; prints its id. FILE - is standard input",
-		Long: "Submit a job and print its id. The document is checked here before it is sent.\n" +
-			"On a terminal the job is followed until it runs, unless --detach is given.\n\n" +
-			"FILE may be a batch script with #SBATCH lines too; arguments behind it are the\n" +
-			"script's. --dry-run -o json then prints what the script asks for, with warnings,\n" +
-			"and asks no server.",
+		Long: "Submit a job and print its id. The command checks the document before it sends it.\n" +
+			"On a terminal it follows the job until it runs, unless you give --detach.\n\n" +
+			"FILE may also be a batch script with #SBATCH lines. Further arguments go to the\n" +
+			"script. For a script, --dry-run -o json prints its requests and any warnings,\n" +
+			"without a server.",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if o.file != "" {
 				return nil
@@ -44,7 +44,7 @@ func submitVerb(a *app) *cobra.Command {
 			return a.submit(cmd.Context(), args[0], args[1:], o)
 		},
 	}
-	cmd.Flags().VarP((*once)(&o.file), "file", "f", "FILE, for those who are used to name it so")
+	cmd.Flags().VarP((*once)(&o.file), "file", "f", "the same as the argument FILE")
 	cmd.Flags().BoolVarP(&o.detach, "detach", "d", false, "return at once, also on a terminal")
 	cmd.Flags().BoolVar(&o.waitPlaced, "wait-placed", false, "wait for the decision; exit 8 if the job cannot be placed now")
 	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "let the server check the job, submit nothing")

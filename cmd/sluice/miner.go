@@ -44,11 +44,11 @@ func minerSerial(a *app) *cobra.Command {
 	f.StringVar(&port, "port", "", "port, as PATH[,model=bm1370][,chips=4]; default "+serial.PortEnv)
 	f.StringSliceVar(&conf.Pools, "pool", nil, "pool endpoints, in order of preference")
 	f.StringVar(&conf.Worker, "worker", "", "worker name")
-	f.StringVar(&conf.Password, "password", "x", "what the pool wants as a password")
+	f.StringVar(&conf.Password, "password", "x", "password for the pool")
 	f.StringArrayVar(&conf.AllowHosts, "allow-redirect", nil, "host to which a pool may send us; all others are ignored")
 	f.StringVar(&conf.API, "api", "", "loopback address of the statistics API; its token comes from "+minerapi.TokenEnv)
 	f.IntVar(&conf.MHz, "mhz", 0, "clock; default the model's")
 	f.DurationVar(&conf.Ramp, "ramp", 100*time.Millisecond, "pause between the steps in which the clock rises")
-	f.DurationVar(&conf.Silence, "silence", 2*time.Minute, "time without a good nonce after which the chain is brought up anew")
+	f.DurationVar(&conf.Silence, "silence", 2*time.Minute, "time without a good nonce after which the chain is restarted")
 	return cmd
 }

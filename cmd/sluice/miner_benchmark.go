@@ -30,14 +30,14 @@ type benchmarkFlags struct {
 func minerBenchmark(a *app) *cobra.Command {
 	var b benchmarkFlags
 	cmd := &cobra.Command{
-		Use: "benchmark", Short: "Measure what a device does with a miner and an algorithm", Args: arguments(),
-		Long: "Measure what a device does with a miner and an algorithm, by the shares that a pool\n" +
-			"accepts. It ends when the 95 % interval of the hashrate is within --precision, or\n" +
-			"when --limit is over, and prints the rate with that interval. Shares come by\n" +
-			"chance: n of them tell a rate to about 2/sqrt(n), so 3 % needs some 4,300.\n\n" +
-			"Without --pool a practice pool of this program is mined for (sha256d only). Without\n" +
-			"-f the practice miner runs on the processor. The figure is kept for the agent of\n" +
-			"this machine, which must not run; an agent that does measures by itself, see\n" +
+		Use: "benchmark", Short: "Measure a device's hashrate with a miner and an algorithm", Args: arguments(),
+		Long: "Measure a device's hashrate with a miner and an algorithm, from the shares that a\n" +
+			"pool accepts. The run ends when the 95 % interval is within --precision, or after\n" +
+			"--limit. It prints the rate with that interval. Shares arrive by chance: n shares\n" +
+			"give a precision of about 2/sqrt(n), so 3 % needs about 4,300.\n\n" +
+			"Without --pool, the miner uses the built-in practice pool (sha256d only). Without\n" +
+			"-f, the practice miner runs on the processor. The result is saved for this\n" +
+			"machine's agent, which must be stopped. A running agent measures by itself: see\n" +
 			"`sluice agent devices`.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := a.checkView(); err != nil {
@@ -70,7 +70,7 @@ func (a *app) benchmark(ctx context.Context, b benchmarkFlags) error {
 	}
 	if agent.AgentRuns(b.dir) {
 		return workload.Errorf(workload.Conflict, "the agent of %s runs, and may want the device", b.dir).
-			Hint("it measures what it mines by itself: `sluice agent devices`; or stop it first")
+			Hint("a running agent measures by itself: `sluice agent devices`; or stop it first")
 	}
 	order, err := a.benchmarkOrder(b)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 func minerCheck(a *app) *cobra.Command {
 	var file, name, reply string
 	cmd := &cobra.Command{
-		Use: "check", Short: "Show what a Miner document makes of a command line and of an answer", Args: arguments(),
+		Use: "check", Short: "Show the command line of a Miner document, and how it reads an answer", Args: arguments(),
 		Long: "Read a Miner document, show the command line that a node would start, and, with\n" +
 			"--reply, the figures that its mapping finds in an answer of the miner's API.\n" +
 			"Nothing is started, and no server is asked.",

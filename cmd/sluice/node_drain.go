@@ -45,8 +45,8 @@ func nodeDrainVerb(a *app) *cobra.Command {
 	f.BoolVar(&req.Reboot, "reboot", false, "run the agent's --reboot-command on the empty node, after the update")
 	f.BoolVar(&req.Stay, "stay", false, "stay drained after the test")
 	f.Int32Var(&req.AtOnce, "at-once", 0, "nodes that leave work together; 0 = all")
-	f.StringVarP(&req.Reason, "reason", "r", "", "why, for everybody who looks")
-	f.BoolVar(&wait, "wait", false, "tell the progress until the end, as \"sluice node wait\" does")
+	f.StringVarP(&req.Reason, "reason", "r", "", "reason, shown to everybody")
+	f.BoolVar(&wait, "wait", false, "show the progress until the end, as \"sluice node wait\" does")
 	f.BoolVarP(&yes, "yes", "y", false, "do not ask")
 	return cmd
 }
@@ -90,7 +90,7 @@ func (a *app) drain(ctx context.Context, req *sluicev1.DrainNodesRequest, wait, 
 		for _, m := range r.GetNodes() {
 			fmt.Fprintf(a.out, "%s %s\n", m.GetNode(), a.maintenanceWords(m))
 		}
-		fmt.Fprintf(a.err, "next: sluice node wait '%s' tells the progress\n", slurm.Compress(req.Nodes))
+		fmt.Fprintf(a.err, "next: sluice node wait '%s' shows the progress\n", slurm.Compress(req.Nodes))
 	})
 	if err != nil || !wait {
 		return err
@@ -113,10 +113,10 @@ func (a *app) maintenanceWords(m *sluicev1.NodeMaintenance) string {
 func nodeWaitVerb(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "wait NODE...",
-		Short: "Tell the progress of a drain until its end",
-		Long: "Tell the progress of a drain until each node is empty, or back at work after its update\n" +
-			"and reboot. It fails as soon as the maintenance of a node does. The drain goes on\n" +
-			"where this command is interrupted.",
+		Short: "Show the progress of a drain until its end",
+		Long: "Show the progress of a drain until each node is empty, or back at work after its\n" +
+			"update and reboot. The command fails as soon as the maintenance of a node fails.\n" +
+			"Interrupting it does not stop the drain.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			nodes, err := nodeNames(cmd, args)
 			if err != nil {
@@ -154,7 +154,7 @@ func (a *app) awaitNodes(ctx context.Context, c *client.Client, names []string) 
 			m := nodes[name].GetMaintenance()
 			if m.GetState() == string(workload.StepFailed) {
 				return workload.Errorf(workload.Conflict, "the maintenance of %s failed: %s", name, clean(m.GetText())).
-					Hint("mend it, then drain it again or resume it; nodes that wait for their turn go on then")
+					Hint("repair it, then drain it again or resume it; the waiting nodes then continue")
 			}
 			if words := a.maintenanceWords(m); told[name] != words {
 				told[name] = words
@@ -197,6 +197,6 @@ func nodeResumeVerb(a *app) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVarP(&req.Reason, "reason", "r", "", "what was done, for the record")
+	cmd.Flags().StringVarP(&req.Reason, "reason", "r", "", "the repair, for the record")
 	return cmd
 }

@@ -37,7 +37,7 @@ func (a *app) fence(ctx context.Context, node string, yes bool) error {
 		return err
 	}
 	if !yes {
-		fmt.Fprintf(a.err, "node %s is %s; what may run there:\n", clean(now.GetNode()), now.GetState())
+		fmt.Fprintf(a.err, "node %s is %s; this work may still run there:\n", clean(now.GetNode()), now.GetState())
 		for _, r := range now.GetRanks() {
 			fmt.Fprintf(a.err, "  %s\n", clean(rankWords(r)))
 		}

@@ -14,11 +14,11 @@ func nodeRemoveVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "remove NODE",
 		Short: "Take a node that is gone out of the lists, or shut one out",
-		Long: "Take a node that is gone out of the lists. Refused while it is heard, and while a\n" +
-			"job may still run there.\n\n" +
-			"With --revoke a node is shut out at once, heard or not: its certificates are good no\n" +
-			"more on any server. What it was told last may run until its lease is over; then it\n" +
-			"leaves the lists. A new join token lets a machine of that name in again.",
+		Long: "Remove a node that is gone from the lists. The command is refused while the node\n" +
+			"answers, or while a job may still run there.\n\n" +
+			"--revoke shuts a node out at once, even if it answers: every server refuses its\n" +
+			"certificates. Its last work may run until the lease ends. The node then leaves the\n" +
+			"lists. A new join token admits a machine of that name again.",
 		Args: arguments("NODE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !workload.ValidName(args[0]) {

@@ -29,7 +29,7 @@ type orderFlags struct {
 
 func (o *orderFlags) add(cmd *cobra.Command, until string) {
 	spanVar(cmd.Flags(), &o.life, "for", 0, "how long, by the market clock; without it until "+until)
-	cmd.Flags().StringVarP(&o.reason, "reason", "r", "", "why, for everybody who looks")
+	cmd.Flags().StringVarP(&o.reason, "reason", "r", "", "reason, shown to everybody")
 }
 
 // order puts overrides in force. Their end is counted on the market clock, which

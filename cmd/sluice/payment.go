@@ -36,13 +36,15 @@ func paymentImport(a *app) *cobra.Command {
 	req := &sluicev1.ImportPaymentsRequest{}
 	cmd := &cobra.Command{
 		Use:   "import FILE",
-		Short: "Read what a pool credited, or what arrived in a wallet, into the books",
-		Long: "Read what a pool credited, or what arrived in a wallet, into the books: the CSV, JSON or\n" +
-			"Excel file that it exports. What neither the file nor the policy tells is asked for.\n\n" +
-			"Only mined coins count: withdrawals, trades, transfers and bank money are left out.\n" +
-			"Payments that are in the books already are not taken again, so that files may overlap;\n" +
-			"what a wallet and its pool both tell of is known by its transaction.\n\n" +
-			"sluice payment undo takes an import back, and --replace does it again in one step.",
+		Short: "Import a pool's credits or a wallet's receipts into the books",
+		Long: "Import a pool's credits or a wallet's receipts into the books, from its CSV, JSON\n" +
+			"or Excel export. If neither the file nor the policy gives a needed fact, the error\n" +
+			"asks for it.\n\n" +
+			"Only mined coins count. Withdrawals, trades, transfers and bank money are left\n" +
+			"out. Files may overlap, because known payments are skipped. A payment that both a\n" +
+			"wallet and its pool list is recognised by its transaction.\n\n" +
+			"sluice payment undo takes an import back. --replace undoes and repeats it in one\n" +
+			"step.",
 		Example: "  sluice payment import payouts.csv --pool example-btc --check",
 		Args:    arguments("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -90,11 +92,11 @@ func paymentImport(a *app) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&req.Pool, "pool", "", "the Pool that paid, where the coin has several")
 	f.StringVar(&req.Wallet, "wallet", "", "the Wallet that they arrived in, where the file has no address")
-	f.StringVar(&req.Coin, "coin", "", "the coin, where neither the file nor the pool tells")
+	f.StringVar(&req.Coin, "coin", "", "the coin, if neither the file nor the pool names it")
 	f.StringVar(&req.Zone, "zone", "", "the zone of times that name none, such as Europe/Berlin")
 	f.StringVar(&req.Amount, "amount", "", "the column of the amounts, where several may be meant")
-	f.StringVar(&req.Dates, "dates", "", "day-first, month-first or year-first, where no row tells")
-	f.StringVar(&req.Encoding, "encoding", "", "the code page of its letters, such as gb18030, where they do not tell")
+	f.StringVar(&req.Dates, "dates", "", "day-first, month-first or year-first, if the rows are ambiguous")
+	f.StringVar(&req.Encoding, "encoding", "", "the file's code page, such as gb18030, if it cannot be detected")
 	f.StringArrayVar(&req.Where, "where", nil, "COLUMN=VALUE: the rows that count; may be given again")
 	f.StringVar(&req.Entity, "entity", "", "the legal entity whose coins they are, where the sites have several")
 	f.StringArrayVar(&req.Income, "income", nil, "a word of the file for mined coins, or all for a pool's list of withdrawals; may be given again")
@@ -102,7 +104,7 @@ func paymentImport(a *app) *cobra.Command {
 	f.StringVar(&req.Alike, "alike", "", "same|separate: whether payments that resemble booked ones are these")
 	f.StringVar(&req.Replace, "replace", "", "the import that this one takes the place of")
 	f.BoolVar(&req.Large, "large", false, "book an amount that is too large to be believed")
-	f.BoolVar(&req.Check, "check", false, "show what is read, and book nothing")
+	f.BoolVar(&req.Check, "check", false, "show the payments, and book nothing")
 	a.addListFlags(cmd)
 	return cmd
 }
@@ -111,11 +113,12 @@ func paymentList(a *app) *cobra.Command {
 	req := &sluicev1.ListPaymentsRequest{}
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List coins that came in as lots, beside what was mined",
-		Long: "List coins that came in as lots: time, units, fair value and its source, transaction,\n" +
-			"wallet and legal entity; and beside what was mined of each coin.\n\n" +
-			"-o koinly and -o cointracking write the files that these programs import. They have what\n" +
-			"was paid; of a coin that no payout is known of, what its pool credited.",
+		Short: "List received coins as lots, next to the mined amounts",
+		Long: "List received coins as lots: time, units, fair value and its source, transaction,\n" +
+			"wallet and legal entity. The mined amount of each coin is shown next to them.\n\n" +
+			"-o koinly and -o cointracking write the files that these programs import. The\n" +
+			"files contain the payouts. For a coin without known payouts, they contain the\n" +
+			"pool's credits.",
 		Args: arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()
@@ -133,7 +136,7 @@ func paymentList(a *app) *cobra.Command {
 	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default this month")
 	f.StringVar(&req.To, "to", "", "last day, month or year; default the period that --from names")
 	f.StringVar(&req.Coin, "coin", "", "only this coin")
-	f.StringVar(&req.ImportId, "import", "", "in place of days: all that this import told, also after it was taken back")
+	f.StringVar(&req.ImportId, "import", "", "list this import's payments instead of a period, even after an undo")
 	a.addListFlags(cmd)
 	return cmd
 }

@@ -70,7 +70,7 @@ func paymentUndo(a *app) *cobra.Command {
 		Use:   "undo IMPORT",
 		Short: "Take an import back: its payments leave the lists, the values and the exports",
 		Long: "Take an import back: its payments leave the lists, the values and the exports. A payment\n" +
-			"that another import tells of as well stays. sluice payment imports goes on showing the\n" +
+			"that another import also contains stays. sluice payment imports goes on showing the\n" +
 			"import, and its file can be imported again.",
 		Example: "  sluice payment undo 3f9a1c07d2 --because 'amounts were satoshis'",
 		Args:    arguments("IMPORT"),
@@ -87,7 +87,7 @@ func paymentUndo(a *app) *cobra.Command {
 			return showOne(a, m, imported.GetId, func(m imported) {
 				fmt.Fprintf(a.out, "import %s of %s is taken back: %s, %s\n", clean(m.GetId()), clean(m.GetFile()), count(m.GetPayments(), "payment"), clean(importedCoins(m)))
 				if m.GetStaying() > 0 {
-					fmt.Fprintf(a.err, "note: other imports tell of %d of them too, and still count\n", m.GetStaying())
+					fmt.Fprintf(a.err, "note: other imports contain %d of them too, and still count\n", m.GetStaying())
 				}
 			})
 		},

@@ -14,7 +14,7 @@ import (
 func policyProposalsVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "proposals [ID]",
-		Short: "List changes that wait for another person, or show what one would do",
+		Short: "List changes that wait for another person, or preview one of them",
 		Args:  cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.connect()
@@ -92,9 +92,10 @@ func policyApproveVerb(a *app) *cobra.Command {
 	req := &sluicev1.JudgeProposalRequest{}
 	cmd := &cobra.Command{
 		Use:   "approve ID",
-		Short: "Put in force what another person has proposed; on a terminal shows it and asks",
-		Long: "Put in force what another person has proposed, exactly as it was previewed. Where the policy\n" +
-			"has moved on since, it is refused. On a terminal it is shown first, and you are asked.",
+		Short: "Put another person's proposal in force; asks first on a terminal",
+		Long: "Put another person's proposal in force, exactly as it was previewed. The command\n" +
+			"is refused if the policy has changed since. On a terminal it shows the proposal\n" +
+			"and asks first.",
 		Args: arguments("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.connect()
@@ -134,7 +135,7 @@ func policyRejectVerb(a *app) *cobra.Command {
 	req := &sluicev1.JudgeProposalRequest{Reject: true}
 	cmd := &cobra.Command{
 		Use:   "reject ID",
-		Short: "Drop what another person has proposed, or take back your own",
+		Short: "Reject another person's proposal, or withdraw your own",
 		Args:  arguments("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.connect()

@@ -24,9 +24,9 @@ func (f kindField) String() string { return string(f.Kind) + "." + f.Path }
 func policyFieldsVerb(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "fields [KIND[.KEY] | KEY]",
-		Short: "Tell what documents can say: keys, values, defaults, meanings",
-		Long: "Tell what documents can say: each key with its value, what holds without it,\n" +
-			"and its meaning. A kind comes with an example. No server is asked.",
+		Short: "Describe the keys of documents: values, defaults, meanings",
+		Long: "Describe each key of a document: its values, its default and its meaning. Each\n" +
+			"kind has an example. The command needs no server.",
 		Example: "  sluice policy fields Site\n  sluice policy fields Site.power.halls\n  sluice policy fields haircut\n  sluice policy fields Job",
 		Args:    cobra.MaximumNArgs(1),
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {

@@ -11,11 +11,11 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-const filesHelp = `All that -f names is one change: it comes into force whole, or not at all. FILE may
-hold several documents, with lines of --- between them. Of a folder, *.yaml, *.yml
-and *.json are taken in the order of their names; hidden files, other files, files of
-comments alone and, without -R, folders inside it are not. A document may stand in two
-files if it says the same in both.
+const filesHelp = `All files of -f form one change, which comes into force whole or not at all. FILE may
+contain several documents, separated by lines of ---. A folder gives its *.yaml, *.yml
+and *.json files in the order of their names. Hidden files and files with only comments
+are skipped, and so are subfolders without -R. A document may appear in two
+files if both copies are equal.
 
 Documents in force that a folder lacks are named, and stay. With --prune they are removed
 in the same change, except orders (Override).`

@@ -56,7 +56,7 @@ func joinSources(name string, sources []source) (*joint, error) {
 		return nil, &j.faults
 	}
 	if j.text.Len() > maxDocument {
-		return nil, workload.Errorf(workload.Invalid, "%s: the files are larger than %d MiB together", name, maxDocument>>20).Hint("apply them in parts, what others refer to first")
+		return nil, workload.Errorf(workload.Invalid, "%s: the files are larger than %d MiB together", name, maxDocument>>20).Hint("apply them in parts; begin with the documents that others refer to")
 	}
 	return j, nil
 }
@@ -71,7 +71,7 @@ func (j *joint) add(s *source) error {
 		}
 		docs, err := config.Parse(s.name, []byte(p.text))
 		if err != nil { // the whole was read without one
-			return workload.Errorf(workload.Invalid, "%s:%d: a line of --- stands inside of a value", s.name, p.line).Hint("indent the lines of the value")
+			return workload.Errorf(workload.Invalid, "%s:%d: a line of --- is inside a value", s.name, p.line).Hint("indent the lines of the value")
 		}
 		said := true // all of it, by another file
 		for _, d := range docs {

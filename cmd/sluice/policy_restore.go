@@ -15,7 +15,7 @@ import (
 func policyRestoreVerb(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "restore",
-		Short: "Put the policy in force back into an etcd that holds an older copy",
+		Short: "Put the policy in force back into an etcd that has an older copy",
 		Long: "Put the policy in force back into etcd, after etcd was restored from an older copy.\n" +
 			"Nothing changes for the fleet. Any other change of policy does the same first.",
 		Args: cobra.NoArgs,

@@ -17,7 +17,7 @@ func policyRevertVerb(a *app) *cobra.Command {
 		Use:   "revert CHANGE",
 		Short: "Put a document back as it was before a change; on a terminal shows the plan and asks",
 		Long: "Put a document back as it was before a change, by the ID that `sluice audit list -o wide` shows.\n" +
-			"What came after that change to the same document goes with it: the plan says what differs.",
+			"Later changes to the same document are undone too. The plan shows the differences.",
 		Example: "  sluice audit list Target --from 24h -o wide\n  sluice policy revert 1204.0",
 		Args:    arguments("CHANGE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -52,7 +52,7 @@ func (a *app) before(ctx context.Context, id string) (edit, string, error) {
 	case change.GetWhat() == "added":
 		return edit{delete: []string{change.GetObject()}}, why, nil
 	case change.GetDocument() == "":
-		return edit{}, "", workload.Errorf(workload.Invalid, "what %s said before held keys, which are kept nowhere", change.GetObject()).Hint("write it anew: sluice policy apply -f FILE")
+		return edit{}, "", workload.Errorf(workload.Invalid, "the earlier version of %s contained keys, which are not stored", change.GetObject()).Hint("write it again: sluice policy apply -f FILE")
 	}
 	return edit{file: change.GetObject(), document: change.GetDocument()}, why, nil
 }

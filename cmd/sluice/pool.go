@@ -30,19 +30,20 @@ type poolFlags struct {
 func poolCheck(a *app) *cobra.Command {
 	var f poolFlags
 	cmd := &cobra.Command{
-		Use: "check URL|POOL", Short: "Connect to a pool as a miner does, and tell what it offers", Args: arguments("URL or POOL"),
+		Use: "check URL|POOL", Short: "Connect to a pool as a miner does, and show its offer", Args: arguments("URL or POOL"),
 		Long: "Connect to a pool as a miner does: subscribe, authorise, take the first job, and\n" +
-			"time some round trips, in the dialect of Stratum that it speaks. No share is sent. URL is an endpoint such as\n" +
-			"stratum+ssl://pool.example:3333; POOL is a Pool document of the cluster, whose\n" +
-			"endpoints are all tried in order, with its wallet. It fails if one of them does.",
+			"time some round trips. The command uses the pool's dialect of Stratum, and sends\n" +
+			"no share. URL is an endpoint such as stratum+ssl://pool.example:3333. POOL is a\n" +
+			"Pool document of the cluster: the command tries each of its endpoints with its\n" +
+			"wallet, and fails if any endpoint fails.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.poolCheck(cmd.Context(), args[0], f)
 		},
 	}
 	g := cmd.Flags()
 	g.StringVarP(&f.user, "user", "u", "", "worker, often WALLET.NAME; default the pool's wallet, or \"check\"")
-	g.StringVarP(&f.password, "password", "p", "x", "what the pool wants as a password")
-	g.StringVar(&f.ca, "ca", "", "PEM file of who vouches for a pool with TLS; default the system's")
+	g.StringVarP(&f.password, "password", "p", "x", "password for the pool")
+	g.StringVar(&f.ca, "ca", "", "PEM file with the CA of a pool with TLS; default the system's")
 	g.IntVarP(&f.samples, "samples", "n", 5, "round trips to time")
 	g.DurationVar(&f.limit, "limit", 10*time.Second, "longest time for each stage")
 	return a.operator(cmd)

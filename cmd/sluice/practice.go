@@ -81,6 +81,6 @@ func practiceTrain(a *app) *cobra.Command {
 	f.StringVar(&conf.Dir, "dir", "", "where checkpoints go; default SLUICE_CHECKPOINT_DIR")
 	f.Int64Var(&conf.Steps, "steps", 2000, "steps to train for")
 	f.DurationVar(&conf.StepEvery, "step-every", 50*time.Millisecond, "pace of the steps")
-	f.Uint64Var(&conf.Seed, "seed", 1, "of data, first weights and batches")
+	f.Uint64Var(&conf.Seed, "seed", 1, "seed of data, first weights and batches")
 	return cmd
 }

@@ -75,9 +75,9 @@ func reportClose(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "close MONTH",
 		Short: "Close a month: its books stay as they are, and later news are corrections",
-		Long: "Close a month: its books stay as they are, for good, and their digest stands in the log.\n" +
-			"What becomes known of it later, such as a price, is booked as a correction on the day on\n" +
-			"which it does: sluice report pnl --by month,corrects.",
+		Long: "Close a month. Its books never change again, and the log records their digest. A\n" +
+			"fact that arrives later, such as a price, is booked as a correction on the day of\n" +
+			"its arrival: sluice report pnl --by month,corrects.",
 		Args: arguments("MONTH"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.connect()
@@ -98,7 +98,7 @@ func reportClose(a *app) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&req.Note, "note", "", "what to remember of it")
+	cmd.Flags().StringVar(&req.Note, "note", "", "note for the record")
 	cmd.Flags().BoolVar(&req.Unpriced, "unpriced", false, "close it though a price is missing")
 	return cmd
 }

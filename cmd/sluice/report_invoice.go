@@ -29,11 +29,12 @@ func reportInvoice(a *app) *cobra.Command {
 	req := &sluicev1.GetBooksRequest{}
 	cmd := &cobra.Command{
 		Use:   "invoice",
-		Short: "Compare a supplier's invoice for electricity with what the site's devices drew",
-		Long: "Compare a supplier's invoice for electricity with what the site's devices drew and what\n" +
-			"that cost by its tariff. --readings takes the file of the supplier's meter, by the hour or\n" +
-			"finer, and compares day by day. Several meters in it add up; energy that was fed in does not\n" +
-			"count. What the books estimate is told apart.",
+		Short: "Compare a supplier's electricity invoice with the energy that the site's devices drew",
+		Long: "Compare a supplier's electricity invoice with the energy that the site's devices\n" +
+			"drew, and with its cost under the tariff. --readings takes the file of the\n" +
+			"supplier's meter, by the hour or finer, and compares day by day. Several meters in\n" +
+			"the file add up. Energy that was fed in does not count. Estimated energy is shown\n" +
+			"separately.",
 		Example: "  sluice report invoice --site bratsk-1 --from 2026-11 --kwh 412300 --amount 21500.50\n" +
 			"  sluice report invoice --site bratsk-1 --from 2026-11 --readings profile.csv --zone Asia/Irkutsk",
 		Args: arguments(),
@@ -42,7 +43,7 @@ func reportInvoice(a *app) *cobra.Command {
 				return usagef("--site NAME says whose invoice it is").Hint("sluice site list")
 			}
 			if (in.kwh == "") == (in.readings == "") {
-				return usagef("give --kwh with what the invoice says, or --readings FILE")
+				return usagef("give the invoice's energy with --kwh, or --readings FILE")
 			}
 			c, err := a.connect()
 			if err != nil {
@@ -71,7 +72,7 @@ func reportInvoice(a *app) *cobra.Command {
 	f.StringVar(&in.kwh, "kwh", "", "energy on the invoice")
 	f.StringVar(&in.amount, "amount", "", "money on the invoice, without taxes that the tariff has not")
 	f.StringVar(&in.readings, "readings", "", "file with the supplier's readings: CSV, JSON, Excel, NEM12 or Green Button")
-	f.StringVar(&in.unit, "unit", "", "Wh|kWh|MWh|kW|MW: what the readings count, where their column does not tell")
+	f.StringVar(&in.unit, "unit", "", "Wh|kWh|MWh|kW|MW: unit of the readings, if their column does not name it")
 	f.StringArrayVar(&in.columns, "column", nil, "the column with the readings, or a part of its name; repeat it to add meters up")
 	f.StringArrayVar(&in.where, "where", nil, "COLUMN=VALUE: the rows that count; may be given again")
 	f.StringVar(&in.ask.Hours, "hours", "", "clock|counted: how hours are numbered when the clocks change")

@@ -85,7 +85,7 @@ func reportJournal(a *app) *cobra.Command {
 	f.Int64Var(&datev.Consultant, "consultant", 0, "DATEV: the Beraternummer")
 	f.Int64Var(&datev.Client, "client", 0, "DATEV: the Mandantennummer")
 	f.Int64Var(&datev.FirstMonth, "first-month", 1, "DATEV: the month in which the fiscal year begins")
-	f.StringVar(&datev.Rate, "rate", "", "DATEV: what 1 EUR costs, where the books are in another currency")
+	f.StringVar(&datev.Rate, "rate", "", "DATEV: the price of 1 EUR, if the books are in another currency")
 	return cmd
 }
 

@@ -12,11 +12,13 @@ func reportReprice(a *app) *cobra.Command {
 	req := &sluicev1.RepriceRequest{}
 	cmd := &cobra.Command{
 		Use:   "reprice",
-		Short: "Let a mended tariff, feed or exchange rate hold for past days too",
-		Long: "Let a mended tariff, feed or exchange rate hold for past days too. A change of policy holds from\n" +
-			"its moment on, unless this command says otherwise. A mended file needs no command.\n\n" +
-			"The leader prices these days anew and books the differences as corrections: on their own days\n" +
-			"in an open month, and today for a closed one. Hours for which the files have no price stay.",
+		Short: "Apply a corrected tariff, feed or exchange rate to past days too",
+		Long: "Apply a corrected tariff, feed or exchange rate to past days too. Without this\n" +
+			"command, a change of policy affects only the future. A corrected price file needs\n" +
+			"no command.\n\n" +
+			"The leader prices these days again and books the differences as corrections. In an\n" +
+			"open month they go to their own days; for a closed month they go to today. Hours\n" +
+			"without a price in the files stay unchanged.",
 		Example: "  sluice report reprice --from 2026-11 --site bratsk-1 --because 'network fee had a zero too many'",
 		Args:    arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -29,15 +31,15 @@ func reportReprice(a *app) *cobra.Command {
 				return err
 			}
 			return showOne(a, m, (*sluicev1.RepriceResponse).GetFrom, func(m *sluicev1.RepriceResponse) {
-				fmt.Fprintf(a.out, "today's prices hold from %s to %s; the corrections follow within a minute: sluice report corrections --from %[1]s --to 9999\n", clean(m.GetFrom()), clean(m.GetTo()))
+				fmt.Fprintf(a.out, "today's prices apply from %s to %s; the corrections follow within a minute: sluice report corrections --from %[1]s --to 9999\n", clean(m.GetFrom()), clean(m.GetTo()))
 			})
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026")
 	f.StringVar(&req.To, "to", "", "last day, month or year; default up to now")
-	f.StringArrayVar(&req.Sites, "site", nil, "a site whose energy is priced anew; repeat for more")
-	f.StringArrayVar(&req.Coins, "coin", nil, "a coin whose mining and payments are priced anew; repeat for more")
+	f.StringArrayVar(&req.Sites, "site", nil, "a site whose energy is repriced; repeat for more")
+	f.StringArrayVar(&req.Coins, "coin", nil, "a coin whose mining and payments are repriced; repeat for more")
 	f.StringVar(&req.Tariff, "tariff", "", "the Tariff of these days, where the sites name another one by now")
 	f.StringVar(&req.Because, "because", "", "why, for the record")
 	return cmd

@@ -113,9 +113,9 @@ func reportCosts(a *app) *cobra.Command {
 		Use:   "costs",
 		Short: "Each tenant's full cost, with its share of idle power and peak charges",
 		Long: "Each tenant's full cost, with its share of idle power and peak charges.\n\n" +
-			"Those who worked on a model at a site share the energy of its idle devices by their\n" +
-			"device-hours, and the site's peak charges by their kWh. Mining bears its share as a tenant does,\n" +
-			"so that the rows add up to all that power cost.",
+			"The tenants that used a model at a site share the energy of its idle devices by\n" +
+			"device-hours. They share the site's peak charges by kWh. Mining pays its share\n" +
+			"like a tenant, so the rows add up to the whole cost of power.",
 		Args: arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()

@@ -254,7 +254,7 @@ func secretRotateVerb(a *app) *cobra.Command {
 	var f from
 	cmd := &cobra.Command{
 		Use:   "rotate [NAME]",
-		Short: "Replace the value of a secret, or seal all anew",
+		Short: "Replace the value of a secret, or seal all secrets under new keys",
 		Long: "Replace the value of a secret that there is by one from standard input or a file. Jobs\n" +
 			"that start from then on get it.\n\n" +
 			"Without a name, an admin has the servers seal every secret under a new key. Values stay.",

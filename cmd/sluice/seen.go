@@ -45,7 +45,7 @@ func whyOver(ctx context.Context, c *client.Client, site string) string {
 			return i.GetText() + "; " + i.GetNext() + ": " + i.GetCommand()
 		}
 	}
-	return "sluice node list shows what each node draws; silent ones keep their part by themselves"
+	return "sluice node list shows each node's draw; silent nodes keep to their share by themselves"
 }
 
 // defiantWords names the devices of a site that do not obey, each with its remedy.

@@ -27,7 +27,7 @@ func serverVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "server", Short: "Run a scheduler server", Args: cobra.NoArgs,
 		Long: "Run a scheduler server.\n\nThe first server of a cluster starts with --bootstrap and makes the authority (CA).\n" +
-			"Others --join it with what `sluice token server NAME` prints; all servers of a\n" +
+			"Others --join it with a token from `sluice token server NAME`. All servers of a\n" +
 			"cluster use one etcd, named with --etcd-endpoints. A lone server\n" +
 			"embeds etcd. The first start writes an admin's token to <data-dir>/admin-token." + environmentHelp,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -58,12 +58,12 @@ func serverVerb(a *app) *cobra.Command {
 	f.StringVar(&conf.Dir, "data-dir", "/var/lib/sluice/server", "data directory")
 	f.StringVar(&conf.GRPC, "grpc", "127.0.0.1:7070", "address for agents, people and other servers")
 	f.StringVar(&conf.HTTP, "http", "127.0.0.1:7080", "address of the dashboard and REST; over TLS where it is not on loopback alone")
-	f.StringVar(&conf.HTTPCert, "http-cert", "", "certificate for it that browsers know, with those above it; default one of the cluster's authority")
+	f.StringVar(&conf.HTTPCert, "http-cert", "", "certificate chain for --http that browsers trust; by default the cluster's authority issues one")
 	f.StringVar(&conf.HTTPKey, "http-key", "", "key of that certificate")
 	f.StringVar(&conf.Raft, "raft", "127.0.0.1:7071", "address for the other servers' Raft")
 	f.StringVar(&conf.Path, "base-path", "", "path below which a proxy offers the dashboard, such as /sluice/")
 	f.StringSliceVar(&conf.Origins, "origins", nil, "origins whose pages may call REST with a token, such as https://dash.example.org; * for all")
-	f.StringVar(&notices, "notify", "", "file that says who is told of incidents, orders and jobs; the same on all servers")
+	f.StringVar(&notices, "notify", "", "file with the receivers of notifications about incidents, orders and jobs; the same on all servers")
 	f.StringVar(&backups, "backup-to", "", "folder or s3:https://HOST/BUCKET/PREFIX to which the leader takes backups by itself; the same on all servers")
 	spanVar(f, &conf.Backup.Every, "backup-every", 24*time.Hour, "how often it does")
 	f.IntVar(&conf.Backup.Keep, "backup-keep", 14, "how many of them stay")
@@ -71,7 +71,7 @@ func serverVerb(a *app) *cobra.Command {
 	f.StringVar(&conf.Traces, "traces", "", "OpenTelemetry collector that gets traces by OTLP over gRPC, such as http://127.0.0.1:4317")
 	f.StringVar(&conf.Advertise, "advertise", "", "host by which others reach this server")
 	f.StringVar(&conf.CADir, "ca-dir", "", "directory of the cluster's authority; default <data-dir>/ca")
-	f.BoolVar(&conf.Bootstrap, "bootstrap", false, "make a new cluster if the data directory holds none")
+	f.BoolVar(&conf.Bootstrap, "bootstrap", false, "make a new cluster if the data directory has none")
 	f.StringSliceVar(&conf.Join, "join", nil, "gRPC address of a server to join; repeat for more")
 	f.StringVar(&conf.JoinToken, "join-token", "", "token for the first start of a server that joins; better in SLUICE_JOIN_TOKEN")
 	f.StringSliceVar(&conf.Etcd.Endpoints, "etcd-endpoints", nil, "etcd to keep the policy in; required for a server with peers")
@@ -129,7 +129,7 @@ func runServer(ctx context.Context, conf scheduler.Config) error {
 	go func() {
 		first, err := scheduler.LoadFirst(conf.Dir)
 		if err != nil {
-			conf.Log.Error("what the cluster was to begin with cannot be read", "err", err)
+			conf.Log.Error("the cluster's first policy cannot be read", "err", err)
 		}
 		if err := firstToken(ctx, s, conf.Dir, cmp.Or(first.Admin, "admin")); err != nil && ctx.Err() == nil {
 			conf.Log.Error("no admin token could be made", "err", err)

@@ -21,11 +21,11 @@ import (
 const simHelp = `Play a fleet through recorded prices and jobs, with the leader's own planner, solver and
 accounts, and compare the net with that of simpler rules. No cluster is needed.
 
---fleet is what sluice gpu list -o csv writes, or a CSV file with the columns model and
+--fleet is the output of sluice gpu list -o csv, or a CSV file with the columns model and
 count. Its other columns are node, kind, site, hall, rack, hashrate (100TH/s) and power
 (3050W). --jobs is a CSV file with submit_s, duration_s and gpus, and where needed bid,
 deadline_s and tenant. --power and --hashprice are series in any form that a Feed reads.
-A series that does not hold the first day is played from its own start. The report lists
+A series that lacks the first day is played from its own start. The report lists
 every assumption.`
 
 func simVerb(a *app) *cobra.Command {
@@ -80,10 +80,10 @@ func simVerb(a *app) *cobra.Command {
 	f.StringVar(&in.From, "from", "", "the first day, such as 2024-01-01; default: the start of the prices")
 	f.StringVar(&in.To, "to", "", "the last day; default: the end of the shortest series")
 	f.StringVar(&in.Zone, "zone", "", "time zone of sites that no document describes; default UTC")
-	f.StringVar(&in.Quota, "quota", "", "energy a month: 70% of what the fleet could draw, or 500MWh")
+	f.StringVar(&in.Quota, "quota", "", "energy a month: 70% of the fleet's full draw, or 500MWh")
 	f.StringVar(&in.DemandCharge, "demand-charge", "", "price of a month's highest draw, such as '10 USD/kW'")
-	f.StringVar(&in.Bid, "bid", "", "what jobs without a bid pay, such as '1.20 USD/GPU-h'; default: their tenant's price, or 0.30")
-	f.DurationVar(&in.Slack, "slack", 0, "give jobs without a deadline one that lets them wait so long")
+	f.StringVar(&in.Bid, "bid", "", "price for jobs without a bid, such as '1.20 USD/GPU-h'; default: their tenant's price, or 0.30")
+	f.DurationVar(&in.Slack, "slack", 0, "how long jobs without a deadline may wait")
 	f.DurationVar(&in.Step, "step", 0, "how soon a round follows a job's arrival or end; default 1h")
 	f.StringVar(&plots, "plots", "sim-plots", "`FOLDER` for the plots of power, use and money; '' writes none")
 	f.BoolVar(&alone, "no-baselines", false, "play Sluice alone, in a sixth of the time")

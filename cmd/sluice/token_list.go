@@ -67,8 +67,8 @@ func tokenRevokeVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "revoke NAME|ID",
 		Short: "End a token at once, or all tokens of a person",
-		Long: "End a token at once, or all tokens of a person: within two seconds no server takes\n" +
-			"them, and what they have open ends. The jobs of the person stay.",
+		Long: "Revoke a token, or all tokens of a person. Within two seconds every server refuses\n" +
+			"them and ends their open calls. The person's jobs stay.",
 		Example: "  sluice token revoke bob",
 		Args:    arguments("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -19,11 +19,11 @@ import (
 )
 
 func walletVerb(a *app) *cobra.Command {
-	cmd := noun("wallet", "Sign whom miners pay, with a key that no server has", walletKeygenVerb(a), walletSignVerb(a), walletVerifyVerb(a))
-	cmd.Long = "Sign whom miners pay, with a key that no server has.\n\n" +
-		"Once the Cluster document names a payout key, nodes mine for nobody whom that key has not\n" +
-		"signed, whatever a server says. The private key belongs on a machine of its own: give sign\n" +
-		"the policy as a file there, from `sluice policy get -o yaml`."
+	cmd := noun("wallet", "Sign the wallets that miners pay, with a key that no server has", walletKeygenVerb(a), walletSignVerb(a), walletVerifyVerb(a))
+	cmd.Long = "Sign the wallets that miners pay, with a key that no server has.\n\n" +
+		"Once the Cluster document names a payout key, nodes mine only for wallets that\n" +
+		"this key has signed, whatever a server orders. Keep the private key on a separate\n" +
+		"machine. There, give sign the policy as a file from `sluice policy get -o yaml`."
 	a.addRemoteFlags(cmd)
 	return cmd
 }
@@ -68,12 +68,13 @@ func walletSignVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sign --key FILE",
 		Short: "Sign the wallets that pools pay to, and print the documents to apply",
-		Long: "Sign the wallets that pools pay to, and print the documents to apply. Whom is signed is told\n" +
-			"on standard error: read it before you apply. A wallet is signed anew when its address, an\n" +
-			"endpoint of a pool that pays to it, or a miner of its coin has changed.\n\n" +
-			"Without -f the policy in force is read from the cluster. A new key takes --old-key, by which\n" +
-			"nodes go over to it by themselves; where the old one is lost, --lost, and then each node has\n" +
-			"to be told: sluice agent --payout-key.",
+		Long: "Sign the wallets that pools pay to, and print the documents to apply. Standard\n" +
+			"error lists the signed payees: read it before you apply. A wallet needs a new\n" +
+			"signature after a change of its address, of an endpoint of its pools, or of a\n" +
+			"miner of its coin.\n\n" +
+			"Without -f, the command reads the cluster's policy. To change the key, give\n" +
+			"--old-key; the nodes then switch by themselves. If the old key is lost, give\n" +
+			"--lost, and set the new key on each node with sluice agent --payout-key.",
 		Example: "  sluice wallet sign --key payout.key > signed.yaml\n  sluice policy apply -f signed.yaml",
 		Args:    onlyFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -229,7 +230,7 @@ func payer(set *config.Set, key ed25519.PrivateKey, f payoutFiles) (*config.Docu
 		}
 		next.Before = append([]config.PayoutKey{config.PayoutKey(payout.Succeed(old, next.Key))}, c.Payout.Before...)
 	case c.Payout != nil && !f.lost:
-		return nil, usagef("--key: %s holds %s, and the policy names %s", f.key, next.Key, c.Payout.Key).Hint("to go over to it, give the other one with --old-key; where that is lost, --lost")
+		return nil, usagef("--key: %s holds %s, and the policy names %s", f.key, next.Key, c.Payout.Key).Hint("to change the key, give the old key with --old-key, or --lost if it is lost")
 	}
 	c.Payout = &next
 	return &config.Document{Kind: config.KindCluster, Name: config.ClusterName, Cluster: &c}, nil
@@ -241,8 +242,9 @@ func walletVerifyVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify",
 		Short: "Say which wallets the payout key has signed",
-		Long: "Say which of the wallets that pools pay to the payout key has signed, in the policy in force or,\n" +
-			"with -f, in files. With --payout-key by that key, whatever the policy names.",
+		Long: "Show which of the pools' wallets the payout key has signed. The command reads the\n" +
+			"policy in force, or the files of -f. --payout-key checks against that key instead\n" +
+			"of the policy's.",
 		Args: onlyFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			set, err := a.policySet(cmd, files)
@@ -253,7 +255,7 @@ func walletVerifyVerb(a *app) *cobra.Command {
 				public = p.Key
 			}
 			if public == "" {
-				return workload.Errorf(workload.NotFound, "the policy names no payout key: nobody signs whom miners pay").Hint("sluice wallet sign --help")
+				return workload.Errorf(workload.NotFound, "the policy names no payout key: the miners' wallets are not signed").Hint("sluice wallet sign --help")
 			}
 			if err := payout.CheckKey(public); err != nil {
 				return &cli.Exit{Code: cli.ExitUsage, Err: err}

@@ -182,7 +182,7 @@ func (m Machine) settings(path string, add ...setting) (file, error) {
 	add = slices.DeleteFunc(slices.Clone(add), func(s setting) bool { return s.value == "" })
 	for _, s := range add {
 		if old, is := have[s.key]; is && old != s.value {
-			return file{}, workload.Errorf(workload.Conflict, "%s sets %s to %q already", path, s.key, old).Hint("take that line out if this machine is to be set up anew")
+			return file{}, workload.Errorf(workload.Conflict, "%s sets %s to %q already", path, s.key, old).Hint("take that line out if this machine is to be set up again")
 		}
 	}
 	return m.rewrite(path, add...)

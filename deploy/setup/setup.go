@@ -40,8 +40,8 @@ type Tokens struct {
 func (m Machine) Init(c Cluster, now time.Time) (_ Tokens, err error) {
 	me, data := c.Servers[0], m.at(ServerData)
 	if _, err := os.Stat(filepath.Join(data, "ca")); err == nil {
-		return Tokens{}, workload.Errorf(workload.Conflict, "this machine is a server already: %s holds an authority", ServerData).
-			Hint("sluice cluster status; to begin anew, move that directory away")
+		return Tokens{}, workload.Errorf(workload.Conflict, "this machine is a server already: %s contains an authority", ServerData).
+			Hint("sluice cluster status; to start over, move that directory away")
 	}
 	if err := m.has(c.RunsEtcd()); err != nil {
 		return Tokens{}, err
@@ -178,7 +178,7 @@ type Node struct {
 func (m Machine) JoinNode(n Node) error {
 	if _, err := os.Stat(m.at(AgentData + "/identity")); err == nil {
 		return workload.Errorf(workload.Conflict, "this machine is a node already").
-			Hint("a new token goes into %s, as SLUICE_JOIN_TOKEN; to begin anew, move /var/lib/sluice/agent away", AgentSettings)
+			Hint("a new token goes into %s, as SLUICE_JOIN_TOKEN; to start over, move /var/lib/sluice/agent away", AgentSettings)
 	}
 	settings, err := m.settings(AgentSettings, setting{"SLUICE_NODE", n.Name}, setting{"SLUICE_SERVERS", Addresses(n.Servers)},
 		setting{"SLUICE_SITE", n.Site}, setting{"SLUICE_HALL", n.Hall}, setting{"SLUICE_RACK", n.Rack}, setting{"SLUICE_JOIN_TOKEN", n.Token})

@@ -162,7 +162,7 @@ func (r Settings) contextValues(env func(string) string) (contextValues, error) 
 	}
 	var file contextFile
 	if err := yaml.UnmarshalWithOptions(raw, &file, yaml.Strict()); err != nil {
-		return contextValues{}, invalidf("%s: %s", path, firstLine(err.Error())).Hint("it holds current: NAME and contexts: {NAME: {addr, cacert, tokenFile}}")
+		return contextValues{}, invalidf("%s: %s", path, firstLine(err.Error())).Hint("its keys are current: NAME and contexts: {NAME: {addr, cacert, tokenFile}}")
 	}
 	name := cmp.Or(wanted, file.Current)
 	if name == "" {

@@ -126,7 +126,7 @@ func readAllocation(v url.Values, now time.Time) (*allocationQuery, error) {
 		text := v.Get(name)
 		is, err := strconv.ParseBool(text)
 		if text != "" && err != nil || name == "idleByNode" && is {
-			return nil, wrong(name, "true or false; idleByNode is not told apart")
+			return nil, wrong(name, "true or false; idleByNode is not supported separately")
 		}
 		*to = is
 	}

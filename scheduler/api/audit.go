@@ -136,7 +136,7 @@ func (o *operator) verifyAudit(ctx context.Context, head *sluicev1.AuditHead) (*
 	}
 	m.Ok, m.Text, m.Entries, m.Changes = r.OK, r.Text, r.Entries, r.Changes
 	if m.Ok {
-		m.Text = "every change stands in the history as it was made"
+		m.Text = "every change is in the history, unaltered"
 		m.Head = o.core.SignHead()
 	}
 	return m, nil

@@ -56,7 +56,7 @@ func (o *operator) execJob(stream sluicev1.Operator_ExecJobServer) error {
 		size += len(text)
 	}
 	if size > maxCommand {
-		return workload.Errorf(workload.Invalid, "argv: a command and its variables may have %d KiB", maxCommand>>10).Hint("put what is longer into a file, or pass it as input")
+		return workload.Errorf(workload.Invalid, "argv: a command and its variables may have %d KiB", maxCommand>>10).Hint("put longer text into a file, or pass it as input")
 	}
 	j, err := o.target(ctx, identity.Steer, c.GetId())
 	if err != nil {
@@ -165,7 +165,7 @@ func running(j state.Job) (state.Attempt, []workload.NodeID, error) {
 	case j.Phase.Final():
 		return at, nil, workload.Errorf(workload.Conflict, "job %s has ended: %s", j.ID, j.Phase)
 	case !tried || at.Phase.Final() || at.Started == 0:
-		return at, nil, workload.Errorf(workload.Conflict, "job %s does not run yet", j.ID).Hint("sluice explain job %s says what it waits on", j.ID)
+		return at, nil, workload.Errorf(workload.Conflict, "job %s does not run yet", j.ID).Hint("sluice explain job %s says why it waits", j.ID)
 	}
 	var nodes []workload.NodeID
 	for _, d := range at.Devices {
@@ -273,5 +273,5 @@ func (o *operator) give(ctx context.Context, node workload.NodeID, order *sluice
 }
 
 func lostSignal(node workload.NodeID) error {
-	return workload.Errorf(workload.Unavailable, "%s was cut off before it told what came of the signal", node).Hint("look at the job before you send it again")
+	return workload.Errorf(workload.Unavailable, "%s was cut off before it reported the signal's outcome", node).Hint("look at the job before you send it again")
 }

@@ -87,14 +87,14 @@ func otherwise(v *state.View, e config.Edit) bool {
 }
 
 func (o *operator) notInForce(ctx context.Context, revision int64, edits []config.Edit) error {
-	why, next := "no server leads", "it comes into force by itself once a server leads and reads etcd; sluice doctor says what keeps them"
+	why, next := "no server leads", "it comes into force by itself once a server leads and reads etcd; sluice doctor shows the obstacle"
 	v := o.core.View()
 	if i := slices.IndexFunc(edits, func(e config.Edit) bool { return otherwise(v, e) }); i >= 0 && v.InForce(revision) {
 		why = "another word on " + edits[i].Key().String() + " is"
-		next = "somebody else changed it, or etcd was restored; sluice policy get shows what is in force: apply again if it is not what you want"
+		next = "somebody else changed it, or etcd was restored; sluice policy get shows the policy in force: apply again if you want another"
 	} else if leader := o.core.Group(ctx).Leader; leader != "" {
 		why = "server " + leader + ", which leads, has not read it from etcd"
-		next = "it comes into force by itself once " + leader + " reads etcd: see that it reaches it; sluice doctor says what it hears, sluice status which revision is in force"
+		next = "it comes into force by itself once " + leader + " reads etcd: check its connection with sluice doctor; sluice status shows the revision in force"
 	}
 	o.log.Warn("a stored policy is not in force", "revision", revision, "why", why)
 	err := workload.Errorf(workload.Unavailable, "stored in etcd as revision %d, but not in force yet: %s", revision, why).Hint("%s", next)

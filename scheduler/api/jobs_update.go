@@ -57,7 +57,7 @@ func (o *operator) checkPlace(ctx context.Context, v *state.View, old, spec work
 		}
 		if name := spec.Run.User; name != "" {
 			if _, ok := v.Policy.Tenant(spec.Tenant).User(name); !ok {
-				return workload.Errorf(workload.Denied, "tenant: %s has no user %q, as whom the job is to run", spec.Tenant, name)
+				return workload.Errorf(workload.Denied, "tenant: %s has no user %q to run the job", spec.Tenant, name)
 			}
 		}
 	}

@@ -29,14 +29,14 @@ type Metrics struct {
 var (
 	_ prometheus.Collector = (*Metrics)(nil)
 
-	devicesDesc  = describe("devices", "Devices by what they do.", "use")
+	devicesDesc  = describe("devices", "Devices by use.", "use")
 	jobsDesc     = describe("jobs", "Jobs that have not ended, by phase.", "phase")
 	moneyDesc    = describe("money_rate", "Money per hour at the prices now, in units of the currency.", "kind", "currency")
 	powerDesc    = describe("power_watts", "Draw at the meter.", "site")
 	reckonedDesc = describe("power_estimated_watts", "Part of the draw that nobody measures.", "site")
 	energyDesc   = describe("energy_price", "Energy price now, in units of the currency per kWh.", "site", "currency")
 	targetDesc   = describe("target_share", "Share of a target, from 0 to 1: reached, and wanted at least and at most.", "target", "kind")
-	costDesc     = describe("target_cost_rate", "What a target takes from the net per hour, in units of the currency.", "target", "currency")
+	costDesc     = describe("target_cost_rate", "Cost of a target per hour, in units of the currency.", "target", "currency")
 	gapDesc      = describe("plan_gap_ppm", "Proven gap of the standing plan, in millionths of its scale.")
 	planDesc     = describe("plan_log_index", "Log index of the standing plan.")
 	policyDesc   = describe("policy_revision", "Revision of the policy in force.")

@@ -10,7 +10,7 @@ import (
 var (
 	defyingDesc      = describe("devices_defying", "Devices that work, or may, against orders, by why they cannot be made to stop.", "cause")
 	defiedPowerDesc  = describe("power_defied_watts", "Draw at the meter of the devices that work, or may, against orders.", "site")
-	orderedPowerDesc = describe("power_ordered_watts", "Draw at the meter if every device did what it is ordered to.", "site")
+	orderedPowerDesc = describe("power_ordered_watts", "Draw at the meter if every device obeyed its order.", "site")
 )
 
 // collectDefying counts the devices that do not obey. Each cause has a series though it be

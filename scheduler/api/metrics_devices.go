@@ -36,11 +36,11 @@ type reported struct {
 func known(v int64, per float64) (float64, bool) { return float64(v) / per, v >= 0 }
 
 var everyDevice = []deviceSeries{
-	{name: "sluice_device_info", kind: "gauge", help: "1, with what a device is and where.", more: func(line []byte, d *reported) []byte {
+	{name: "sluice_device_info", kind: "gauge", help: "Always 1; the labels give a device's identity and place.", more: func(line []byte, d *reported) []byte {
 		line = tag(tag(tag(line, "site", string(d.Site)), "hall", string(d.Hall)), "rack", string(d.Rack))
 		return tag(tag(tag(line, "kind", string(d.Kind)), "model", string(d.Model)), "uuid", d.UUID)
 	}, value: func(*reported) (float64, bool) { return 1, true }},
-	{name: "sluice_device_use", kind: "gauge", help: "1, with what a device does, and the coin that it mines.", more: func(line []byte, d *reported) []byte {
+	{name: "sluice_device_use", kind: "gauge", help: "Always 1; the labels give a device's use and coin.", more: func(line []byte, d *reported) []byte {
 		coin := ""
 		if d.Use.Kind == workload.Mining {
 			coin = string(d.Use.Option.Coin())
@@ -84,7 +84,7 @@ var everyDevice = []deviceSeries{
 	dcgmVital("DCGM_FI_DEV_ROW_REMAP_PENDING", "gauge", "1 while a remapping of rows waits for a reset.", 1, func(v *workload.Vitals) int64 { return v.RowsPending }),
 	dcgmVital("DCGM_FI_DEV_ROW_REMAP_FAILURE", "gauge", "1 if a remapping of rows has failed.", 1, func(v *workload.Vitals) int64 { return v.RowsFailed }),
 	{name: "DCGM_FI_DEV_XID_ERRORS", kind: "gauge", dcgm: true, help: "The last Xid since the agent started; 0 if there was none.", value: lastXid},
-	{name: "sluice_device_xids_total", kind: "counter", help: "Xids since the agent started. One that both the library and the kernel's log tell counts twice.", value: vital(1, func(v *workload.Vitals) int64 { return v.Xids })},
+	{name: "sluice_device_xids_total", kind: "counter", help: "Xids since the agent started. An Xid counts twice if both the library and the kernel's log report it.", value: vital(1, func(v *workload.Vitals) int64 { return v.Xids })},
 	{name: "sluice_device_nvlinks_up", kind: "gauge", help: "NVLinks that are up.", value: vital(1, func(v *workload.Vitals) int64 { return v.Links })},
 	{name: "sluice_device_fault", kind: "gauge", help: "1, with the health and the fault of a device that is not healthy.", more: func(line []byte, d *reported) []byte {
 		return tag(tag(line, "health", string(d.Health)), "code", d.Code)

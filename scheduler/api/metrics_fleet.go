@@ -19,14 +19,14 @@ var (
 	waitingDesc   = describe("tenant_queued_jobs", "Jobs of a tenant that wait for devices.", "tenant")
 	longestDesc   = describe("tenant_queue_oldest_seconds", "For how long the longest waiting job of a tenant has waited, by the market clock.", "tenant")
 	drawnDesc     = describe("power_drawn_watts", "Draw at the meter of a site, a hall or a rack.", "site", "hall", "rack")
-	capDesc       = describe("power_cap_watts", "What a site, a hall or a rack may draw now, at the meter.", "site", "hall", "rack")
-	ordersDesc    = describe("orders_in_force", "Orders of people that hold now, by what they ask for.", "order")
-	incidentsDesc = describe("incidents", "What is broken now, by kind.", "kind", "severity")
+	capDesc       = describe("power_cap_watts", "Present power cap of a site, hall or rack, at the meter.", "site", "hall", "rack")
+	ordersDesc    = describe("orders_in_force", "People's orders in force, by action.", "order")
+	incidentsDesc = describe("incidents", "Open incidents, by kind.", "kind", "severity")
 	revenueDesc   = describe("revenue_total", "Money earned, in units of the currency.", "site", "use", "currency")
 	costTotalDesc = describe("energy_cost_total", "Money paid for energy, in units of the currency.", "site", "use", "currency")
 	creditDesc    = describe("energy_credit_total", "Money received for drawing energy at negative prices, in units of the currency.", "site", "use", "currency")
 	joulesDesc    = describe("energy_joules_total", "Energy drawn at the meter.", "site", "use")
-	secondsDesc   = describe("device_seconds_total", "Time of devices, by what they did.", "site", "use")
+	secondsDesc   = describe("device_seconds_total", "Time of devices, by use.", "site", "use")
 )
 
 // How a node is, as a label. The lists are whole: an alert on a series that is not there

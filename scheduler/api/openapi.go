@@ -77,7 +77,7 @@ func describeREST(generated []byte, version, path string) ([]byte, error) {
 	delete(doc.Definitions, "googleRpcStatus")
 	delete(doc.Definitions, "protobufAny")
 	doc.Definitions["Failure"] = object{"type": "object", "required": []string{"kind", "text", "next"},
-		"properties": object{"kind": object{"type": "string", "enum": wire.ErrorKinds()}, "text": text, "next": object{"type": "string", "description": "what a person can do; may be empty"}}}
+		"properties": object{"kind": object{"type": "string", "enum": wire.ErrorKinds()}, "text": text, "next": object{"type": "string", "description": "the next step for a person; may be empty"}}}
 	doc.Definitions["Error"] = object{"type": "object", "required": []string{"error"}, "properties": object{"error": object{"$ref": "#/definitions/Failure"}}}
 	failed := object{"description": "It failed, and nothing was changed.", "schema": object{"$ref": "#/definitions/Error"}}
 	asSent(doc.Definitions)

@@ -7,12 +7,12 @@ import (
 	"unicode/utf8"
 )
 
-const aboutREST = "Every request but those for health, login and this description carries a person's token. An error has a kind for programs, a text for people, and what to do next. " +
+const aboutREST = "Every request but those for health, login and this description carries a person's token. An error has a kind for programs, a text for people, and the next step. " +
 	"Money is in millionths of `currency`, rates are per hour, power is in watts at the meter, shares are in millionths, instants in milliseconds since 1970. " +
 	"Every field is there: a message that is not known is null, and a number that is not known is -1. " +
 	"An unknown parameter is an error. A list is a repeated parameter, or has commas between its values.\n\n" +
-	"Answers to GET are compressed for those who accept gzip. Whoever asks the same again may ask for what changed since: with `A-IM: sluice-changes`, and the ETag of " +
-	"the answer that they have as `If-None-Match`, status 226 says that the body is a change. `{\"v\": value}` is the value now, `{\"o\": {name: change}, \"d\": [names]}` " +
+	"Answers to GET are compressed if the client accepts gzip. A client that repeats a request can ask for the changes only. It sends `A-IM: sluice-changes`, and the ETag of " +
+	"its last answer as `If-None-Match`. Status 226 then says that the body is a change. `{\"v\": value}` is the value now, `{\"o\": {name: change}, \"d\": [names]}` " +
 	"an object's members that changed and that are gone, `{\"l\": [parts]}` a list made of parts of the former one: `[i, n]` are n elements from i on, `[i, change]` " +
 	"is element i with a change, and `{\"v\": value}` a new one."
 
@@ -20,34 +20,34 @@ const aboutREST = "Every request but those for health, login and this descriptio
 var summaries = map[string]string{
 	"GetAuditHead":     "The newest entry of the history, signed, to be kept elsewhere and checked later.",
 	"CloseMonth":       "Closes a month of the books, or agrees to its closing.",
-	"GetCaller":        "Who the servers take you for, and what you may call.",
-	"ExplainGpu":       "Why a device does what it does, and at which prices it would do something else.",
+	"GetCaller":        "Your identity, and the calls that you may make.",
+	"ExplainGpu":       "The reason for a device's use, and the prices that would change it.",
 	"ExplainJob":       "Why a job waits or runs, and what would start it.",
-	"ExplainTarget":    "Whether a target is met, what it costs, and what stands in its way.",
-	"ListGpus":         "Every device, ASICs included, with what it does, draws and earns.",
-	"DropIncident":     "Says that the caller no longer sees to an incident.",
+	"ExplainTarget":    "Whether a target is met, with its cost and obstacles.",
+	"ListGpus":         "Every device, ASICs included, with its use, draw and income.",
+	"DropIncident":     "Removes the owner of an incident.",
 	"ListJobs":         "Jobs, by id, phase, tenant, person or a part of the name, in pages.",
 	"SubmitJob":        "Submits a job.",
-	"GetFleet":         "How many devices do what, and what they draw and earn, by place: what a picture of the fleet is drawn from.",
-	"GetFleetPast":     "What the devices of a place did in steps of equal length, those of a few racks one by one.",
+	"GetFleet":         "Counts of devices by place and use, with their draw and income. The fleet's picture is drawn from these.",
+	"GetFleetPast":     "Past uses of a place's devices, in steps of equal length. For a few racks, each device is listed.",
 	"GetJob":           "One job, with its attempts.",
-	"CancelJob":        "Cancels a job: one that runs is told to save first.",
-	"JobLogs":          "What a job writes, as one JSON object a line. The last line has `end`; a stream without it broke off, and goes on from an offset.",
+	"CancelJob":        "Cancels a job. A running job gets SIGTERM and its grace period.",
+	"JobLogs":          "A job's output, as one JSON object a line. The last line has `end`; a stream without it broke off, and goes on from an offset.",
 	"ReleaseJob":       "Lets a held job start.",
 	"VerifyLedger":     "Recomputes the accounts from the history and compares them.",
-	"GetMoney":         "What the fleet earned and paid in each hour.",
-	"ListPayments":     "What pools credited and what arrived in wallets, with its worth, beside what was mined.",
+	"GetMoney":         "The fleet's income and costs in each hour.",
+	"ListPayments":     "Pool credits and wallet receipts with their value, next to the mined amounts.",
 	"ListNodes":        "The nodes, with their devices counted.",
 	"ListPolicies":     "The documents of policy.",
 	"ApplyPolicy":      "Stores documents of policy.",
-	"PlanPolicy":       "What documents of policy would move and cost, before they are stored.",
-	"GetPower":         "What every place draws and drew, against its cap.",
+	"PlanPolicy":       "A preview of policy documents: the moves and costs that they would cause.",
+	"GetPower":         "Present and past draw of every place, against its cap.",
 	"JudgeProposal":    "Puts a change that waits for another person in force, or drops it.",
 	"ListSecrets":      "The names of secrets that jobs may use.",
 	"DeleteSecret":     "Deletes a secret.",
 	"GetStatus":        "The cluster in one answer: servers, plan, devices, power, money, targets.",
-	"GetTargetHistory": "What a target asked for and what was reached, day by day.",
-	"GetTimeline":      "What every device did, interval by interval.",
+	"GetTargetHistory": "A target's goal and result, day by day.",
+	"GetTimeline":      "Every device's use, interval by interval.",
 	"ListTokens":       "The tokens that are good, without their texts.",
 	"ListMonths":       "The months of the books, and who closed them.",
 }
@@ -55,11 +55,11 @@ var summaries = map[string]string{
 // parameters say what a parameter means where its comment in operator.proto does not. A
 // name means the same in all calls.
 var parameters = map[string]string{
-	"actor": "only what this person did", "from": "first day, such as 2026-10-01", "to": "last day", "id": "id, or a name that only one has",
+	"actor": "only this person's changes", "from": "first day, such as 2026-10-01", "to": "last day", "id": "id, or a name that only one has",
 	"name": "of the document", "node": "only of this node", "site": "only of this site", "kind": "only of this kind", "phases": "only in these phases",
 	"tenants": "only of these tenants", "dry_run": "check it, and change nothing", "request_id": "a repeat within a day does nothing again; other content under the same id is refused with 409",
 	"follow": "go on until the job has ended", "offset": "of the first byte that is wanted", "hours": "of the past", "coin": "only of this coin",
-	"document": "YAML or JSON as it is, or as one JSON string", "file": "what errors call the document", "delete": "documents to delete, as Kind/name",
+	"document": "YAML or JSON as it is, or as one JSON string", "file": "the document's name in errors", "delete": "documents to delete, as Kind/name",
 	"comment": "kept with the change", "body": "what is asked for",
 }
 
@@ -127,7 +127,7 @@ var costs = []object{
 	query("window", "today, yesterday, week, month, lastweek, lastmonth, 7d or 24h, or two instants with a comma between them"),
 	query("aggregate", "cluster, namespace, controller, pod, container, label:user or label:model, with commas between several"),
 	query("step", "length of each part, such as 1d"), query("resolution", "is taken and changes nothing"), query("accumulate", "true: all parts as one"),
-	query("includeIdle", "true: with the cost of what nobody used"), query("shareIdle", "true: that cost among the others"), query("idleByNode", "is taken and changes nothing"),
+	query("includeIdle", "true: with the cost of unused devices"), query("shareIdle", "true: that cost among the others"), query("idleByNode", "is taken and changes nothing"),
 	formatQuery,
 }
 
@@ -145,8 +145,8 @@ var besides = map[string]beside{
 	"/metrics":            {id: "Metrics", summary: "Metrics of the fleet and of this server, for Prometheus.", kind: "text/plain"},
 	"/metrics/devices":    {id: "DeviceMetrics", summary: "Metrics of each device and node, for Prometheus.", kind: "text/plain"},
 	"/healthz":            {id: "Healthy", summary: "Whether this server works; where it does not, a restart helps.", kind: "text/plain", open: true, codes: health},
-	"/readyz":             {id: "Ready", summary: "Whether this server can answer those who ask now.", kind: "text/plain", open: true, codes: health},
-	"/allocation":         {id: "Allocation", summary: "What jobs cost, in the form of OpenCost's API: tenants are its namespaces, jobs its controllers, sites its clusters.", kind: "application/json", answer: object{"type": "object"}, parameters: costs},
+	"/readyz":             {id: "Ready", summary: "Whether this server can answer requests now.", kind: "text/plain", open: true, codes: health},
+	"/allocation":         {id: "Allocation", summary: "The cost of jobs, in the form of OpenCost's API: tenants are its namespaces, jobs its controllers, sites its clusters.", kind: "application/json", answer: object{"type": "object"}, parameters: costs},
 	"/allocation/compute": {id: "ComputeAllocation", summary: "The same as /allocation.", kind: "application/json", answer: object{"type": "object"}, parameters: costs},
 	"/api/login": {id: "Provider", summary: "Whether people can log in at a provider.", kind: "application/json", open: true,
 		answer: object{"type": "object", "required": []string{"provider"}, "properties": object{"provider": object{"type": "boolean"}}}},

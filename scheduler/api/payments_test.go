@@ -139,7 +139,7 @@ func TestWhyPaidIsNotMined(t *testing.T) {
 	}{
 		{docs, nil, 0, 5, 5, 0, "is not known", ""},
 		{docs, nil, 1000, 0, 0, 0, "no payment", ""},
-		{docs, nil, 1000, 950, 950, 0, "5.00 % less than mined: -0.00000005 not known (it may be what it has not paid out yet, shares that nobody counted)", "not known -50"},
+		{docs, nil, 1000, 950, 950, 0, "5.00 % less than mined: -0.00000005 not known (it may be its unpaid balance, shares that nobody counted)", "not known -50"},
 		{docs, nil, 1000, 0, 1100, 0, "10.00 % more than mined: +0.0000001 not known (it may be payments of days before", "not known 100"},
 		{docs, handed, 1000, 950, 950, 0, "5.00 % less than mined: -0.00000002 refused shares, -0.00000001 miners slower than counted, -0.00000002 not known", "refused shares -20, miners slower than counted -10, not known -20"},
 		{docs, nil, 1000, 990, 990, 30, "1.00 % less than mined: -0.00000001 fee", "fee -10"},

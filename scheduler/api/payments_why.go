@@ -121,7 +121,7 @@ func mayBe(nano int64, scheme config.Scheme, unwatched bool) string {
 	if nano > 0 {
 		out = append(out, "payments of days before", "fees of transactions that the pool shares")
 	} else {
-		out = append(out, "what it has not paid out yet")
+		out = append(out, "its unpaid balance")
 	}
 	if unwatched {
 		out = append(out, "shares that nobody counted")

@@ -247,10 +247,10 @@ func (o *operator) enact(ctx context.Context, p state.Proposal, approver string)
 			continue
 		}
 		if err != nil && !workload.IsKept(err) {
-			return nil, workload.Errorf(workload.KindOf(err), "change %d is approved, and not in force: %w", p.ID, err).Hint("approve it again once that is mended")
+			return nil, workload.Errorf(workload.KindOf(err), "change %d is approved, and not in force: %w", p.ID, err).Hint("approve it again once that is fixed")
 		}
 		if _, _, told := o.commit(ctx, state.Command{Request: RequestID(ctx, "", "stored"), Judged: &state.ProposalJudged{ID: p.ID, Stored: true}}); told != nil {
-			o.log.Warn("a change that is in force still stands among those that wait", "change", p.ID, "err", told)
+			o.log.Warn("a change that is in force is still listed as waiting", "change", p.ID, "err", told)
 		}
 		if err != nil {
 			return nil, err

@@ -38,7 +38,7 @@ func pruned(v *state.View, req edited) ([]string, error) {
 		return nil, err
 	}
 	if len(docs) == 0 {
-		return nil, workload.Errorf(workload.Invalid, "prune: without a document it would remove the whole policy").Hint("send all documents that shall stay")
+		return nil, workload.Errorf(workload.Invalid, "prune: without a document it would remove the whole policy").Hint("send all documents that should stay")
 	}
 	named := map[config.Key]bool{}
 	for _, d := range docs {

@@ -108,7 +108,7 @@ func (c *change) pastNotes(v *state.View) []string {
 	if len(flags) == 0 {
 		return nil
 	}
-	return []string{"the new prices hold from now on; if they mend a mistake, correct the past with: sluice report reprice --from DAY " + strings.Join(flags, " ")}
+	return []string{"the new prices apply from now on; if they fix a mistake, correct the past with: sluice report reprice --from DAY " + strings.Join(flags, " ")}
 }
 
 // oneCurrency refuses another accounting currency once money was booked or bid in the
@@ -130,7 +130,7 @@ func (o *operator) oneCurrency(v *state.View, after *config.Set) error {
 		return nil
 	}
 	return workload.Errorf(workload.Invalid, "Cluster/%s: currency: cannot become %s, as the books and bids of this cluster are in %s", config.ClusterName, other, ours).
-		Hint("keep %s and let feeds in %s name an exchange rate in fx; a cluster that accounts in %s has to begin anew", ours, other, other)
+		Hint("keep %s and let feeds in %s name an exchange rate in fx; a cluster that accounts in %s has to be a new cluster", ours, other, other)
 }
 
 // feeds are those that a change adds or edits.

@@ -21,7 +21,7 @@ func (o *operator) reprice(ctx context.Context, req *sluicev1.RepriceRequest) (*
 	v := o.core.View()
 	switch n := len(req.GetSites()) + len(req.GetCoins()); {
 	case req.GetFrom() == "":
-		return nil, workload.Errorf(workload.Invalid, "from: since when do today's prices hold?").Hint("such as 2026-11-03 or 2026-11")
+		return nil, workload.Errorf(workload.Invalid, "from: since when do today's prices apply?").Hint("such as 2026-11-03 or 2026-11")
 	case n == 0:
 		return nil, workload.Errorf(workload.Invalid, "whose prices were wrong?").Hint("--site NAME for energy, --coin NAME for mining")
 	case n > v.Policy.Len():

@@ -121,7 +121,7 @@ func (o *operator) rotateSecrets(ctx context.Context) (*sluicev1.RotateSecretsRe
 		s := v.Secrets[key]
 		value, err := o.core.Seal().Open(key, s.Sealed)
 		if err != nil {
-			return nil, workload.Errorf(workload.Conflict, "secret %s cannot be opened: %w", s.Name, err).Hint("set it anew, or delete it")
+			return nil, workload.Errorf(workload.Conflict, "secret %s cannot be opened: %w", s.Name, err).Hint("set it again, or delete it")
 		}
 		sealed, err := o.core.Seal().Seal(key, value)
 		if err != nil {

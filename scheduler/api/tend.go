@@ -77,7 +77,7 @@ func (o *operator) tendDevices(ctx context.Context, req *sluicev1.TendDevicesReq
 	for _, id := range req.GetDevices() {
 		d := ends[id]
 		if d == nil {
-			d = &sluicev1.TendedDevice{Id: id, Error: "its node tells nothing of it"}
+			d = &sluicev1.TendedDevice{Id: id, Error: "its node does not report it"}
 		}
 		out.Devices = append(out.Devices, d)
 	}
@@ -104,7 +104,7 @@ func (o *operator) tendOn(ctx context.Context, node workload.NodeID, order *slui
 		m, err := line.Recv()
 		switch {
 		case err != nil:
-			return failed(workload.Errorf(workload.Unavailable, "%s was cut off before it told what came of it", node))
+			return failed(workload.Errorf(workload.Unavailable, "%s was cut off before it reported the outcome", node))
 		case m.GetEnd().GetError() != "":
 			return failed(workload.Errorf(workload.Unavailable, "%s: %s", node, m.GetEnd().GetError()).Hint("install this version there"))
 		case m.GetEnd() != nil:

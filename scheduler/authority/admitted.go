@@ -43,7 +43,7 @@ func LoadAdmitted(caDir string) (a Admitted, err error) {
 	}
 	if err != nil {
 		return Admitted{}, workload.Errorf(workload.Invalid, "%s: %w", file, err).
-			Hint("take it from another server; or remove it, and revoke anew what was revoked since the backup")
+			Hint("take it from another server; or remove it, and repeat every revocation since the backup")
 	}
 	slices.Sort(a.Tokens)
 	return a, nil

@@ -25,7 +25,7 @@ func (s *Service) IssueLogin(ctx context.Context, who login.Person) (string, wor
 	for _, b := range v.Bearers { // a yes or no: order does not matter
 		if !b.Login && b.Name != who.Name && identity.SameName(b.Name, who.Name) { // the log refuses the same spelling
 			return "", 0, workload.Errorf(workload.Denied, "%.128q is somebody who has a token of this cluster", b.Name).
-				Hint("an admin revokes that token, or has the provider tell another name: --oidc-name")
+				Hint("an admin revokes that token, or makes the provider send another name: --oidc-name")
 		}
 	}
 	who.Name = knownAs(v, who.Name)

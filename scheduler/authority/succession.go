@@ -34,7 +34,7 @@ func (s *Service) keepAuthority(ctx context.Context) error {
 			}
 		}
 		if err := s.keepKey(ctx, s.group.View().Authority.Keepers); err != nil && workload.KindOf(err) != workload.Unavailable {
-			s.Logger.Error("the authority's key is not where it shall be yet", "err", err)
+			s.Logger.Error("the authority's key has not reached its chosen servers yet", "err", err)
 		}
 		if done.Step == state.AuthorityUsed && s.group.Leads() && len(s.waits(ctx)) == 0 {
 			if _, _, err := s.group.Propose(ctx, state.Command{Actor: "scheduler", Authority: &state.AuthorityChanged{Step: state.AuthorityDropped}}); err != nil {
@@ -149,7 +149,7 @@ func (s *Service) Replace(ctx context.Context, req *sluicev1.ReplaceAuthorityReq
 		step = &state.AuthorityChanged{Step: state.AuthorityTrusted, CA: next.Certificate, Key: next.Key, From: s.keys.trust.CA().Raw}
 	} else if waits := s.waits(ctx); len(waits) > 0 && !req.Force && s.group.View().Authority.Step == state.AuthorityTrusted {
 		return nil, workload.Errorf(workload.Conflict, "%d machines do not know the next authority yet: %s", len(waits), some(waits)).
-			Hint("wait for them, upgrade those that are old, remove those that are gone; --force leaves them behind, to be enrolled anew")
+			Hint("wait for them, upgrade those that are old, remove those that are gone; --force leaves them behind, and they must enrol again")
 	}
 	if err := s.changeAuthority(ctx, step); err != nil {
 		return nil, err

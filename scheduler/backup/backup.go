@@ -200,7 +200,7 @@ func read(f io.ReaderAt, size int64) (*File, error) {
 		return nil, err
 	}
 	if out.State.Index != out.Index {
-		return nil, fmt.Errorf("its header tells of entry %d, its state of entry %d", out.Index, out.State.Index)
+		return nil, fmt.Errorf("its header names entry %d, but its state is at entry %d", out.Index, out.State.Index)
 	}
 	return out, nil
 }

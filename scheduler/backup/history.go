@@ -112,7 +112,7 @@ func (f *File) Check() error {
 		return fmt.Errorf("its history: %w", err)
 	}
 	if head != f.History {
-		return fmt.Errorf("its history ends with entry %d, and its state stands at entry %d of another or a longer one", head.Index, f.History.Index)
+		return fmt.Errorf("its history ends with entry %d, and its state is at entry %d of another or a longer history", head.Index, f.History.Index)
 	}
 	return nil
 }

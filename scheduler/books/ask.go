@@ -101,7 +101,7 @@ func (q Question) check() error {
 		for i, k := range keys {
 			names[i] = string(k)
 		}
-		return workload.Errorf(workload.Invalid, "the books know no %q", unknown[0]).Hint("they tell apart %s", strings.Join(names, ", "))
+		return workload.Errorf(workload.Invalid, "the books know no %q", unknown[0]).Hint("they can be grouped by %s", strings.Join(names, ", "))
 	}
 	if q.Known && (slices.Contains(q.By, "day") || slices.Contains(q.By, "hour") || q.From%100 > 1 || midnight(q.To).AddDate(0, 0, 1).Day() != 1) {
 		return workload.Errorf(workload.Invalid, "a correction names its month, not its day").Hint("ask for whole months, and not by day or hour")

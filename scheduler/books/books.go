@@ -163,7 +163,7 @@ func (b *Books) Sync() error {
 		b.sheet, b.anew = sheet, begun
 	}
 	if err != nil {
-		return workload.Errorf(workload.Internal, "writing the books: %w", err).Hint("look at the disk of this server; what is missing is entered once it can be written")
+		return workload.Errorf(workload.Internal, "writing the books: %w", err).Hint("check this server's disk; the missing entries are added once it can be written")
 	}
 	return nil
 }

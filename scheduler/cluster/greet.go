@@ -74,7 +74,7 @@ func (s *Service) met(m replica.Server, grpc string) {
 func (s *Service) whyOut(ctx context.Context, r *sluicev1.JoinRequest) string {
 	v := s.View()
 	if n := len(v.Revived); n > 0 && 0 < r.LastIndex && r.LastIndex < v.Revived[n-1].Index {
-		return fmt.Sprintf("the cluster began anew without it at %s", v.Revived[n-1].At.Time().UTC().Format(time.RFC3339))
+		return fmt.Sprintf("the cluster was rebuilt without it at %s", v.Revived[n-1].At.Time().UTC().Format(time.RFC3339))
 	}
 	// A caller far ahead is of a cluster that was restored from this one.
 	if _, known := v.Servers[r.Id]; !known || r.LastIndex == 0 || r.LastIndex > v.Index+state.ReviveLeap/2 || !s.Leads() {

@@ -78,7 +78,7 @@ func (s *Service) Note(ctx context.Context, what, kind, name string) {
 	defer cancel()
 	c := state.Command{Request: api.RequestID(ctx, "", "note"), Actor: identity.CallerFrom(ctx).Actor(), Via: api.Via(ctx), Noted: &state.DeedNoted{What: what, Kind: kind, Name: name}}
 	if _, _, err := s.Propose(ctx, c); err != nil {
-		s.Logger.Error("the history lacks what a person did", "what", what, "kind", kind, "name", name, "by", c.Actor, "err", err)
+		s.Logger.Error("the history lacks a person's action", "what", what, "kind", kind, "name", name, "by", c.Actor, "err", err)
 	}
 }
 

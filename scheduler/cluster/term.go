@@ -144,7 +144,7 @@ func (s *Service) ToLeader(ctx context.Context) (*grpc.ClientConn, context.Conte
 	addr := s.LeaderAddress()
 	if !known || leader.ID == s.Self || addr == "" || len(md.Get(passedOn)) > 0 {
 		return nil, nil, workload.Errorf(workload.NotLeader, "server %s does not lead, and knows of none that does", s.Self).
-			Hint("wait for an election; sluice cluster status shows who is reachable")
+			Hint("wait for an election; sluice cluster status shows which servers are reachable")
 	}
 	conn, err := s.Dial(addr)
 	if err != nil {

@@ -57,7 +57,7 @@ func TestTablesWithoutTheUsualHeader(t *testing.T) {
 			Ask{FeedSource: source{Column: "PUN"}}, "EUR/MWh 24 1.123456@11-12T23:00 24.123456@11-13T22:00"},
 		"ECB":               {ecb, Ask{FeedSource: source{Column: "GBP"}}, "GBP 2 0.875@11-11T23:00 0.876@11-12T23:00"},
 		"ECB, one day":      {fmt.Sprintf(ecbXML, ""), Ask{FeedSource: source{Column: "USD"}, Converts: [][2]string{{"EUR", "USD"}}}, "USD 1 1.178@11-12T23:00 1.178@11-12T23:00"},
-		"ECB, no such pair": {ecb, Ask{FeedSource: source{Column: "USD"}, Converts: [][2]string{{"GBP", "USD"}}}, "is what 1 EUR costs, and does not convert GBP into USD"},
+		"ECB, no such pair": {ecb, Ask{FeedSource: source{Column: "USD"}, Converts: [][2]string{{"GBP", "USD"}}}, "is the price of 1 EUR, and does not convert GBP into USD"},
 		"SDMX":              {`<m><DataSet><Series FREQ="D"><Obs TIME_PERIOD="2026-11-12" OBS_VALUE="1.177"/><Obs TIME_PERIOD="2026-11-13" OBS_VALUE="1.178"/></Series></DataSet></m>`, Ask{SiteZone: "UTC"}, " 2 1.177@11-12T00:00 1.178@11-13T00:00"},
 		"Bank of Russia": {`<?xml version="1.0" encoding="windows-1251"?><ValCurs Date="13.11.2026"><Valute><CharCode>USD</CharCode><Nominal>1</Nominal><VunitRate>81,2345</VunitRate></Valute>` +
 			`<Valute><CharCode>EUR</CharCode><Nominal>1</Nominal><VunitRate>95,1</VunitRate></Valute></ValCurs>`, Ask{FeedSource: source{Column: "VunitRate", Zone: "UTC", Where: map[string]string{"CharCode": "USD"}}}, " 1 81.2345@11-13T00:00 81.2345@11-13T00:00"},

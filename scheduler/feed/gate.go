@@ -39,7 +39,7 @@ func (p *Poller) gate(d config.Document, point Point, o market.Observation) erro
 	}
 	if ratio := now / last; ratio >= aLeap || ratio <= 1.0/aLeap {
 		return workload.Errorf(workload.Invalid, "%s is hundreds of times more, or less, than the value before: more likely another unit, column or decimal mark", point.Value).
-			Hint("look at the source; if the value is right, say what is believed: gate: {max: %s}", point.Value)
+			Hint("check the source; if the value is right, raise the limit: gate: {max: %s}", point.Value)
 	}
 	return nil
 }

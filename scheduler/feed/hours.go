@@ -114,7 +114,7 @@ func (c *clocks) byNumber() error {
 	case c.ask.Hours == "counted" || errShown != nil:
 		take, err = counted, errCounted
 	case differ >= 0:
-		return choice(workload.Errorf(workload.Invalid, "%s: the clocks change on this day, and no row tells how its hours are numbered", c.place(c.rows[differ].index)),
+		return choice(workload.Errorf(workload.Invalid, "%s: the clocks change on this day, and no row shows how its hours are numbered", c.place(c.rows[differ].index)),
 			"hours", "counted", " where they are counted through, to 23 or 25, or hours: clock where they are numbered as the clocks show them")
 	}
 	if err != nil {
@@ -201,7 +201,7 @@ func (c *clocks) lengthOf() (int64, error) {
 	case most > 25:
 		return 1800, nil
 	case periodName.MatchString(name) && most < 23:
-		return 0, workload.Errorf(workload.Invalid, "%s: part of a day does not tell how long a %q is", c.head(), name).Hint("take a file with a whole day")
+		return 0, workload.Errorf(workload.Invalid, "%s: part of a day does not show how long a %q is", c.head(), name).Hint("take a file with a whole day")
 	case periodName.MatchString(name):
 		c.note("%q counts hours", name)
 	}

@@ -66,6 +66,6 @@ func (s *Series) leapAt(name string, i int) error {
 	if i == 0 {
 		beside = s.Points[1]
 	}
-	return workload.Errorf(workload.Invalid, "%s: %s at %s stands beside %s: such a leap is more likely a wrong unit, column or decimal mark", name, p.Value, clock(p.At), beside.Value).
-		Hint("mend the line, or say what is believed: gate: {max: %s} in the Feed (sluice feed check: --max %s)", p.Value, p.Value)
+	return workload.Errorf(workload.Invalid, "%s: %s at %s is next to %s: such a leap is more likely a wrong unit, column or decimal mark", name, p.Value, clock(p.At), beside.Value).
+		Hint("correct the line, or set a limit that allows it: gate: {max: %s} in the Feed (sluice feed check: --max %s)", p.Value, p.Value)
 }

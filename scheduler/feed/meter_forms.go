@@ -62,7 +62,7 @@ func readNEM12(name, text string) (*table, error) {
 			}
 			at, again := days[[2]string{meter, cell(row, 1)}]
 			if again && (at+len(values) > len(t.rows) || t.lines[at] != t.lines[at+len(values)-1]) {
-				return nil, wrong("the day %s stands a second time, with other intervals", cell(row, 1))
+				return nil, wrong("the day %s appears a second time, with other intervals", cell(row, 1))
 			}
 			if !again { // else the later version counts
 				at, t.rows, t.lines = len(t.rows), append(t.rows, make([][]string, len(values))...), append(t.lines, make([]int, len(values))...)
@@ -110,7 +110,7 @@ func readGreenButton(name string, root *element) (*table, error) {
 		kind := types[of]
 		if kind == nil {
 			if kind = types[""]; kind == nil {
-				return nil, workload.Errorf(workload.Invalid, "%s: expected a ReadingType that tells the unit of %q, and found none", name, place).Hint("download the whole Green Button file")
+				return nil, workload.Errorf(workload.Invalid, "%s: expected a ReadingType that gives the unit of %q, and found none", name, place).Hint("download the whole Green Button file")
 			}
 		}
 		if how := kind.value("accumulationBehaviour"); kind.value("uom") != espiWattHours || how != "" && how != espiDelta {

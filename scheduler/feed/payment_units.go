@@ -126,10 +126,10 @@ func (p *payments) coinOf(i int) (workload.CoinName, error) {
 		coin = name
 	}
 	if coin != "" && !ticker.MatchString(strings.ToUpper(coin)) && !strings.EqualFold(coin, p.ask.Coin) {
-		return "", workload.Errorf(workload.Invalid, "%s: expected the short name of a coin, such as BTC, and found %q", p.place(i), coin).Hint("mend the line, or pick rows with --where")
+		return "", workload.Errorf(workload.Invalid, "%s: expected the short name of a coin, such as BTC, and found %q", p.place(i), coin).Hint("correct the line, or pick rows with --where")
 	}
 	if written := p.writtenCoin(i); p.unit != "" && cell(p.rows[i], p.coin) == "" && !strings.EqualFold(written, p.unit) {
-		return "", workload.Errorf(workload.Invalid, "%s: %q is not in %s, as its column says", p.place(i), cell(p.rows[i], p.amount), p.unit).Hint("mend the line")
+		return "", workload.Errorf(workload.Invalid, "%s: %q is not in %s, as its column says", p.place(i), cell(p.rows[i], p.amount), p.unit).Hint("correct the line")
 	}
 	if p.ask.Coin != "" && coin != "" && !strings.EqualFold(coin, p.ask.Coin) {
 		return "", workload.Errorf(workload.Invalid, "%s is of %s, not of %s", p.place(i), coin, p.ask.Coin).Hint("leave --coin away, or pick rows with --where")

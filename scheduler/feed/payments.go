@@ -57,7 +57,7 @@ func paymentTable(name string, data []byte, encoding string) (*table, error) {
 		return nil, err
 	}
 	if in.doubt != "" { // a worker or wallet would have another name
-		return nil, workload.Errorf(workload.Invalid, "%s: its letters may be in %s", name, in.doubt).Hint("give --encoding with the one that it is, or save the file as CSV UTF-8")
+		return nil, workload.Errorf(workload.Invalid, "%s: its letters may be in %s", name, in.doubt).Hint("name the file's encoding with --encoding, or save the file as CSV UTF-8")
 	}
 	head := strings.TrimLeft(in.body[:min(len(in.body), 4096)], " \t\r\n")
 	var t *table
@@ -73,7 +73,7 @@ func paymentTable(name string, data []byte, encoding string) (*table, error) {
 		}
 	default:
 		if t, err = readTable(name, in.body); err == nil && slices.ContainsFunc(t.columns, hasTime) {
-			err = workload.Errorf(workload.Invalid, "%s:%d: no time and amount can be read there", name, t.lines[0]-1).Hint("leave the line out, or mend what the export has not")
+			err = workload.Errorf(workload.Invalid, "%s:%d: no time and amount can be read there", name, t.lines[0]-1).Hint("leave the line out, or add the missing value")
 		}
 	}
 	if err == nil && t.bare {

@@ -59,7 +59,7 @@ func TestFormsOfPublishers(t *testing.T) {
 		"a thousand, or not":   {"time,price\n2024-01-01,\"1,234\"\n", "", "no cell tells > decimal: point", ""},
 
 		"local times of no zone": {"time;price\n27.10.2024 02:00;1\n27.10.2024 02:00;2\n", "", "f:3: times do not ascend at 27.10.2024 02:00 > Europe/Berlin", ""},
-		"day or month":           {"date,price\n01/02/2024,1\n02/02/2024,2\n", "", `f:2: "01/02/2024" has the day or the month first: no row tells which`, ""},
+		"day or month":           {"date,price\n01/02/2024,1\n02/02/2024,2\n", "", `f:2: "01/02/2024" has the day or the month first: no row shows which`, ""},
 		"an hour that was not":   {"time (Europe/Berlin),price\n2024-03-31 02:30,1\n", "", "f:2: 2024-03-31 02:30 is left out by the clocks of Europe/Berlin", ""},
 		"no header":              {"2024-01-01,5\n2024-01-02,6\n", "", "5@01-01T00:00 6@01-02T00:00", ""},
 		"no hour":                {"date,hour,price\n2024-01-01,1,5\n2024-01-01,25,6\n", "", `f:3: "25" is no hour of 2024-01-01`, ""},

@@ -109,7 +109,7 @@ func (t *table) series(ask Ask) (Series, error) {
 	r, ends := t.clock()
 	if r.at < 0 {
 		return Series{}, workload.Errorf(workload.Invalid, "%s: %q is not a time: use 2026-11-20, 2026-11-20T15 or RFC 3339", t.place(0), cell(t.rows[0], 0)).
-			Hint("one column has to tell the time; these were found: %s", few(t.columns))
+			Hint("one column has to give the time; these were found: %s", few(t.columns))
 	}
 	if t.zoned(r.at) && slices.ContainsFunc(t.timeColumns(), func(c int) bool { return !t.zoned(c) && !lateName.MatchString(t.columns[c]) }) {
 		ask.Zone = "" // it is that of the other column

@@ -127,7 +127,7 @@ func (c *clocks) setOrder() error {
 	default:
 		days, months := c.widest(dayFirst), c.widest(monthFirst)
 		if min(days, months) > 7200 || days == months {
-			return choice(workload.Errorf(workload.Invalid, "%s: %q has the day or the month first: no row tells which", c.place(c.rows[open].index), cell(c.table.rows[c.rows[open].index], c.roles.at)),
+			return choice(workload.Errorf(workload.Invalid, "%s: %q has the day or the month first: no row shows which", c.place(c.rows[open].index), cell(c.table.rows[c.rows[open].index], c.roles.at)),
 				"dates", "day-first", ", or dates: month-first")
 		}
 		if months < days {
@@ -236,7 +236,7 @@ func (c *clocks) setEnds() error {
 		c.ends = true
 	}
 	if c.ends && c.step == 0 {
-		return workload.Errorf(workload.Invalid, "%s: one time alone does not tell how long the interval is that it ends", c.head()).Hint("take a file with more rows")
+		return workload.Errorf(workload.Invalid, "%s: a single end time does not give the length of its interval", c.head()).Hint("take a file with more rows")
 	}
 	return nil
 }

@@ -136,7 +136,7 @@ func unitOf(text, money string) (unit, error) {
 	}
 	if m := priced.FindString(text); m != "" {
 		return unit{}, workload.Errorf(workload.Invalid, "%q is no price that is known", m).
-			Hint("write unit: EUR/MWh, or what it is, in the Feed (sluice feed check: --unit EUR/MWh), and name the column")
+			Hint("write the unit in the Feed, such as unit: EUR/MWh (sluice feed check: --unit EUR/MWh), and name the column")
 	}
 	for _, x := range w {
 		if m, known := moneyOf(x); known && m.decimals == 0 && standsAlone(text, x) {

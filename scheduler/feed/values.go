@@ -153,7 +153,7 @@ func (t *table) signed(u unit, rows []row, r roles, money string) (unit, error) 
 		case err != nil:
 			return u, t.bad(row.index, err)
 		case of.money == "" && money == "":
-			return u, choice(workload.Errorf(workload.Invalid, "%s: %q has the sign of no currency that is known", t.place(row.index), text), "unit", "EUR/MWh", ", or what it counts")
+			return u, choice(workload.Errorf(workload.Invalid, "%s: %q has the sign of no currency that is known", t.place(row.index), text), "unit", "EUR/MWh", ", or the right unit")
 		case u.money == "":
 			u = of
 		case of.money != "" && of.money != u.money:
@@ -214,7 +214,7 @@ func (t *table) marks(rows []row, r roles, ask Ask) (marks, error) {
 			return other, nil
 		}
 	}
-	return m, choice(workload.Errorf(workload.Invalid, "%s: %q may be more than a thousand, or a small number with three decimals: no cell tells", t.head(), open), "decimal", "comma", ", or decimal: point")
+	return m, choice(workload.Errorf(workload.Invalid, "%s: %q may be more than a thousand, or a small number with three decimals: no cell shows which", t.head(), open), "decimal", "comma", ", or decimal: point")
 }
 
 // told reports that the file tells how an amount such as 1.234 is meant: a program wrote it. Of

@@ -286,7 +286,7 @@ func (b *workbook) table(s sheet) (*table, error) {
 			t.rows, t.lines = append(t.rows, nil), append(t.lines, at)
 		case "c":
 			if len(t.rows) == 0 {
-				return errors.New("is a broken workbook: a cell stands outside of the rows")
+				return errors.New("is a broken workbook: a cell is outside the rows")
 			}
 			row := &t.rows[len(t.rows)-1]
 			column := len(*row)

@@ -78,7 +78,7 @@ func (l *Log) Verify() (Report, error) {
 			return rep, nil
 		case rep.Head != s.end:
 			rep.Problem = &Problem{Kind: Altered, After: rep.Head.Index, Index: rep.Head.Index, File: s.name, Line: s.lines,
-				Text: "the file holds another history than it did"}
+				Text: "the file's history has changed"}
 			return rep, nil
 		}
 	}

@@ -23,7 +23,7 @@ func (l *list) machines() {
 		if s.Store != "" && strings.HasPrefix(l.Store, "ok") { // else the store itself is the incident
 			text, _, _ := strings.Cut(s.Store, "; next: ")
 			l.add(Incident{Key: key(StoreUnreached, s.ID), Kind: StoreUnreached, Code: "STORE_UNREACHED", What: s.ID,
-				Text: "Server " + s.ID + " cannot read the policy store, which the leader can: " + text, Next: "mend the way from that server to etcd", Command: "sluice doctor"})
+				Text: "Server " + s.ID + " cannot read the policy store, which the leader can: " + text, Next: "repair that server's connection to etcd", Command: "sluice doctor"})
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(l.Clocks)) {

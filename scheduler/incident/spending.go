@@ -35,7 +35,7 @@ func (l *list) spending() {
 	for _, u := range l.Spending.Unusual {
 		l.add(Incident{Key: key(CostUnusual, string(u.Site)), Kind: CostUnusual, Code: "COST_UNUSUAL", Place: Place{Site: u.Site}, What: string(u.Site), Cost: Unpriced,
 			Text:    fmt.Sprintf("Energy at site %s cost %s on %s; a usual day costs %s", u.Site, show(u.Cost), u.Day, show(u.Usual)),
-			Next:    "check the price of that day; a mended file corrects the books",
+			Next:    "check the price of that day; fixing the file corrects the books",
 			Command: fmt.Sprintf("sluice report energy --from %s --by hour --where site=%s", u.Day, u.Site)})
 	}
 	for _, b := range l.Spending.Budgets {

@@ -79,7 +79,7 @@ func (l *list) maintenance(n state.Node, i Incident) {
 	switch limit := overdue[d.Step]; {
 	case d.Step == workload.StepFailed:
 		i.Code, i.Text = "MAINTENANCE_FAILED", fmt.Sprintf("The maintenance of node %s failed, and it stays drained: %s", n.ID, d.Text)
-		i.Next = "mend it, then drain it again or resume it; nodes that wait for their turn go on then"
+		i.Next = "repair it, then drain it again or resume it; the waiting nodes then continue"
 	case limit > 0 && l.Wall.Sub(d.Since) > limit:
 		i.Code, i.Text = "MAINTENANCE_OVERDUE", fmt.Sprintf("Node %s has been %s for more than %s", n.ID, d.Step, workload.FormatSpan(limit))
 		i.Next = "look at its console, and at the log of its agent"
@@ -104,16 +104,16 @@ func (l *list) failsJobs(v state.Verdict, i Incident) {
 	if v.Until != 0 {
 		i.Text += " until " + v.Until.Time().UTC().Format("15:04Z")
 	}
-	i.Next, i.Command = "read the logs of these jobs and mend the node, then resume or reboot it", "sluice node resume "+string(i.Node)
+	i.Next, i.Command = "read the logs of these jobs and repair the node, then resume or reboot it", "sluice node resume "+string(i.Node)
 	l.add(i)
 }
 
 // slowNext is what helps a slow GPU, by its code.
 var slowNext = map[string]string{
-	workload.FaultPowerBrake:  "see to its power cables and the node's power supplies",
-	workload.FaultThermal:     "see to its fans, its heat sink and the air of its rack",
-	workload.FaultSlowdown:    "see to its power and its cooling",
-	workload.FaultNVLink:      "reseat it or its bridge, and see to the fabric manager",
+	workload.FaultPowerBrake:  "check its power cables and the node's power supplies",
+	workload.FaultThermal:     "check its fans, its heat sink and the air of its rack",
+	workload.FaultSlowdown:    "check its power and its cooling",
+	workload.FaultNVLink:      "reseat it or its bridge, and check the fabric manager",
 	workload.FaultRowsPending: "reboot its node: sluice node drain --reboot",
 }
 

@@ -154,7 +154,7 @@ func (p *Provider) told(err error) error {
 		return Refusal(refused.ErrorCode, refused.ErrorDescription)
 	}
 	return workload.Errorf(workload.Unavailable, "the login provider %s does not answer as it should: %w", p.Issuer, err).
-		Hint("who is logged in stays so; else use a token: an admin makes one with `sluice token person NAME --role ROLE`")
+		Hint("existing logins stay valid; otherwise use a token: an admin makes one with `sluice token person NAME --role ROLE`")
 }
 
 // Forget has the provider's description read anew.
@@ -261,10 +261,10 @@ func (p *Provider) person(ctx context.Context, found *oidc.Provider, token *oaut
 	raw, _ := token.Extra("id_token").(string)
 	signed, err := found.Verifier(&oidc.Config{ClientID: p.Client}).Verify(ctx, raw)
 	if err != nil {
-		return Person{}, workload.Errorf(workload.Denied, "the login provider's word is not good: %w", err).Hint("log in again")
+		return Person{}, workload.Errorf(workload.Denied, "the login provider's answer is not valid: %w", err).Hint("log in again")
 	}
 	if signed.Nonce != nonce {
-		return Person{}, workload.Errorf(workload.Denied, "the login provider's word is for another login").Hint("log in again")
+		return Person{}, workload.Errorf(workload.Denied, "the login provider's answer is for another login").Hint("log in again")
 	}
 	claims := map[string]any{}
 	if err := signed.Claims(&claims); err != nil {

@@ -71,7 +71,7 @@ func (p *Provider) name(claims map[string]any) (string, error) {
 		name, _ = claims["preferred_username"].(string)
 	}
 	if !validName(name) {
-		return "", workload.Errorf(workload.Denied, "the login provider tells no name that can be used: its claim %s is %.80q", p.Name, name).Hint("--oidc-name names another claim")
+		return "", workload.Errorf(workload.Denied, "the login provider sends no usable name: its claim %s is %.80q", p.Name, name).Hint("--oidc-name names another claim")
 	}
 	if p.Name == "email" && !p.Unverified && unverified(claims["email_verified"]) {
 		return "", workload.Errorf(workload.Denied, "the address %s is not verified by the login provider", name).
@@ -103,8 +103,8 @@ func (p *Provider) groups(ctx context.Context, found *oidc.Provider, token *oaut
 		return nil, nil
 	}
 	if names, err = p.graphGroups(ctx, found, token); err != nil {
-		return nil, workload.Errorf(workload.Unavailable, "the login provider tells this person's groups only when asked, and that failed: %v", err).
-			Hint("an admin grants the application User.Read, or has the provider tell only the groups that are assigned to it")
+		return nil, workload.Errorf(workload.Unavailable, "the login provider sends this person's groups only on request, and the request failed: %v", err).
+			Hint("an admin grants the application User.Read, or makes the provider send only the groups that are assigned to it")
 	}
 	return names, nil
 }

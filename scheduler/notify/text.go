@@ -62,7 +62,7 @@ func body(page string, told []Notice, lost int) string {
 		}
 	}
 	if lost > 0 {
-		fmt.Fprintf(&b, "%d older ones were left out: nobody could be told.\n", lost)
+		fmt.Fprintf(&b, "%d older notices were left out: they could not be delivered.\n", lost)
 	}
 	if page != "" {
 		fmt.Fprintf(&b, "%s\n", strings.TrimSuffix(page, "/")+"/incidents")

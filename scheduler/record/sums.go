@@ -103,7 +103,7 @@ func (c *sums) judge(index uint64) error {
 	for _, sum := range c.votes[index] {
 		if others[sum]++; known && sum != own && others[sum] == 2 {
 			return fmt.Errorf("the state after entry %d has checksum %.12s here and %.12s on %d other servers: this server's memory, disk or version cannot be trusted; "+
-				"check all three, then empty its data directory and let it join anew", index, own, sum, others[sum])
+				"check all three, then empty its data directory and let it join again", index, own, sum, others[sum])
 		}
 	}
 	return nil

@@ -148,7 +148,7 @@ func (s *diskStore) GetLog(i uint64, l *raft.Log) error {
 		return err
 	}
 	if err == nil && l.Index != i {
-		err = fmt.Errorf("entry %d stands in its place", l.Index)
+		err = fmt.Errorf("entry %d is in its place", l.Index)
 	}
 	if err == nil {
 		err = checkSum(l)

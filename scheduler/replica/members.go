@@ -27,7 +27,7 @@ func (r *Replica) AddVoter(ctx context.Context, n Server) error {
 		switch {
 		case s.ID == n.ID && s.Life != n.Life:
 			return workload.Errorf(workload.Conflict, "server %s is in the group with the log of another data directory: this one was lost or replaced", n.ID).
-				Hint("bring that directory back; or, if it is gone for good, run sluice cluster remove %s, and it joins anew", n.ID)
+				Hint("bring that directory back; or, if it is gone for good, run sluice cluster remove %s, and it joins again", n.ID)
 		case s.ID == n.ID && s.Address == n.Address && s.Voter:
 			return r.VerifyLeader(ctx)
 		case s.ID != n.ID && s.Address == n.Address:

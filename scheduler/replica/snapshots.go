@@ -59,7 +59,7 @@ func openSnapshots(dir string, log hclog.Logger) (*sealedSnapshots, error) {
 			return nil, err
 		}
 		if sum, err := metaSum(one); err != nil || sum != string(said) {
-			return nil, errors.Join(fmt.Errorf("the snapshot %s is damaged: its description is not what was written", one), err)
+			return nil, errors.Join(fmt.Errorf("the snapshot %s is damaged: its description has changed since it was written", one), err)
 		}
 		_, state, err := s.Open(e.Name())
 		if err != nil {

@@ -29,7 +29,7 @@ func (s *Service) recordTargets(ctx context.Context) error {
 			took = time.Since(begun)
 			if some {
 				if _, _, err := s.group.Propose(ctx, cmd); err != nil && ctx.Err() == nil {
-					s.Logger.Warn("how the targets stand was not recorded", "err", err)
+					s.Logger.Warn("the targets' status was not recorded", "err", err)
 				}
 			}
 		}

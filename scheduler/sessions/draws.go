@@ -26,12 +26,12 @@ func (s *Service) recordDraws(ctx context.Context) error {
 		}
 		if c, some := draws.Look(v, s.hub.sample); some {
 			if _, _, err := s.group.Propose(ctx, c); err != nil && ctx.Err() == nil {
-				s.Logger.Warn("what devices draw was not noted", "err", err)
+				s.Logger.Warn("the devices' draw was not recorded", "err", err)
 			}
 		}
 		for _, c := range handed.Look(v, s.Clock.At(v), s.hub.sample) {
 			if _, _, err := s.group.Propose(ctx, c); err != nil && ctx.Err() == nil {
-				s.Logger.Warn("what miners handed in was not noted", "err", err)
+				s.Logger.Warn("the miners' shares were not recorded", "err", err)
 			}
 		}
 	}

@@ -36,13 +36,13 @@ func (s *Service) JobLog(ctx context.Context, id workload.JobID, attempt int, of
 		}
 	}
 	if of.Number == 0 {
-		return workload.Errorf(workload.NotFound, "job %d has no attempt %d", id, max(attempt, 1)).Hint("sluice explain job %d says what it waits on", id)
+		return workload.Errorf(workload.NotFound, "job %d has no attempt %d", id, max(attempt, 1)).Hint("sluice explain job %d says why it waits", id)
 	}
 	attempt = of.Number
 	node := of.Devices[0].Node()
 	ses := s.returning(ctx, node)
 	if ses == nil {
-		return workload.Errorf(workload.Unavailable, "node %s, which holds the log, is not connected", node)
+		return workload.Errorf(workload.Unavailable, "node %s, which has the log, is not connected", node)
 	}
 	chunks := make(chan *sluicev1.LogChunk, 64)
 	ses.mu.Lock()

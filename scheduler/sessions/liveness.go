@@ -21,7 +21,7 @@ func (s *Service) watchLiveness(ctx context.Context) error {
 		case <-tick.C:
 		}
 		if waited := time.Since(began); !nodeplan.Awake(waited) {
-			s.Logger.Warn("this server did not run for a while; silence is counted anew", "seconds", waited.Seconds())
+			s.Logger.Warn("this server did not run for a while; it counts the nodes' silence from now", "seconds", waited.Seconds())
 			s.hub.woke()
 		}
 		for _, c := range leader.Conclude(s.group.View(), s.hub.silence) {

@@ -63,7 +63,7 @@ func (b *build) avalon(v lenient.Value) {
 		}
 		list, whole := brackets(m.Value.Str())
 		if !whole {
-			b.warn(m.Key, "", "a bracket is not closed; what is before it is used")
+			b.warn(m.Key, "", "a bracket is not closed; only the text before it is used")
 			b.Partial = true
 		}
 		if len(list) > 0 && len(modules) < listLimit {

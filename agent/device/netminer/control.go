@@ -127,7 +127,7 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 			case err != nil:
 				missing = first(missing, "its settings cannot be read: "+err.Error())
 			case !settled(back, changes(from, to)):
-				missing, holding, write = first(missing, "it holds other settings than were written"), back, due
+				missing, holding, write = first(missing, "its settings differ from those that were written"), back, due
 			case missing == "":
 				m.fulfilled(order)
 				return out, nil
@@ -208,7 +208,7 @@ func (m *Miner) Release(ctx context.Context, asleep bool, watch Watch) (Outcome,
 	// Awake and without pools of its own, it would go on for ours.
 	out, err := m.Apply(ctx, Order{Asleep: new(asleep || len(own.Pools) == 0), Pools: own.Pools, OwnPower: true, releases: true}, watch)
 	if len(own.Pools) == 0 {
-		out.Warning = "it had told no pools of its own, and sleeps"
+		out.Warning = "it had no pools of its own, and sleeps"
 	}
 	return out, err
 }
@@ -378,7 +378,7 @@ func (o Order) shown(before, now Report) string {
 	case asleep && now.Hashrate != nil && now.Hashrate.Milli > 0:
 		return "it still hashes"
 	case asleep && now.Power != nil && before.Power != nil && before.Hashrate != nil && before.Hashrate.Milli > 0 && now.Power.Watts > before.Power.Watts/2:
-		return "it still draws more than half of what it drew"
+		return "it still draws more than half of its former power"
 	case asleep:
 		return ""
 	case (o.Asleep != nil || len(o.Pools) > 0) && (now.Hashrate == nil || now.Hashrate.Milli == 0):

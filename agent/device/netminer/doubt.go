@@ -77,10 +77,10 @@ func (b *build) counted(list []rate) []rate {
 		case c.told || c.milli <= 0:
 		case near(c.milli / 1000):
 			list[i].milli /= 1000
-			b.warn(c.source, c.text, "a thousand times what its chips do: it counts in a lower unit")
+			b.warn(c.source, c.text, "a thousand times its chips' ability: it counts in a lower unit")
 		case c.milli < b.Nominal.Milli/100 && near(c.milli*1000):
 			list[i].milli *= 1000
-			b.warn(c.source, c.text, "a thousandth of what its chips do: it counts in a higher unit")
+			b.warn(c.source, c.text, "a thousandth of its chips' ability: it counts in a higher unit")
 		}
 	}
 	return list
@@ -130,7 +130,7 @@ func (b *build) faint(list []rate) []rate {
 		b.warn(list[0].source, list[0].text, "far less than one board of this model does: its unit is not known")
 		return nil
 	}
-	b.warn(list[0].source, list[0].text, "labelled %s, but so is what the device is made for: it counts in a unit a thousand times that", list[0].prefix)
+	b.warn(list[0].source, list[0].text, "labelled %s, but its nominal rate is equally small: its unit is a thousand times larger", list[0].prefix)
 	b.Nominal.Milli, b.Nominal.PerSecond = b.Nominal.Milli*1000, b.Nominal.PerSecond*1000
 	for i := range list {
 		list[i].milli *= 1000
@@ -226,6 +226,6 @@ func (b *build) spike(list []rate) bool {
 	if n < 2 || most/100 > least/100*135/100 || now.milli/3*2 <= most {
 		return false
 	}
-	b.warn(now.source, now.text, "stands apart from every longer average: not believed")
+	b.warn(now.source, now.text, "differs from every longer average: not believed")
 	return true
 }

@@ -34,12 +34,12 @@ func TestReadersDoubt(t *testing.T) {
 			reply("innominer a11-1", `"SUMMARY":[{"Elapsed":9000,"MHS av":1500000000.0,"MHS 5s":1500000000.0}]`)}},
 		{"a label that no device of the maker reaches", want{"Innosilicon", "", "stock ", -1, "", -1, -1, 0, 0, 0, "", "unit is not known", ""}, []string{
 			reply("innominer", `"SUMMARY":[{"Elapsed":9000,"MHS av":1500000000.0,"MHS 5s":1500000000.0}]`)}},
-		{"five seconds of luck", want{"SealMiner", "", "stock ", 220_000_000_000_000, "MHS 1m", -1, -1, 0, 0, 0, "", "stands apart", "mining"}, seal[:1]},
+		{"five seconds of luck", want{"SealMiner", "", "stock ", 220_000_000_000_000, "MHS 1m", -1, -1, 0, 0, 0, "", "differs from every", "mining"}, seal[:1]},
 		{"one flat list of parts", want{"SealMiner", "SealMiner A2", "stock 7", 220_000_000_000_000, "MHS(30s)", 3500, 70_000, 3, 2, 0, "", "", "mining"}, seal[1:]},
 		{"a name within another", want{"Auradine", "", "stock ", -1, "", -1, -1, 0, 0, 0, "", "", ""}, []string{reply("FluxOS-2024-01.01-0000", `"VERSION":[{"API":"1.0","GCMiner":"0.5"}]`)}},
 		{"inlet and outlet under new names", want{"Antminer", "Antminer L9", "stock x", 16_200_000_000, "GHS 5s", -1, 57_000, 0, 0, 0, "", "", "mining"}, []string{
 			antminer("Antminer L9", "GH", "16.2", `,"temp_in_pcb_1":"47","temp_out_pcb_1":"57","temp_in_pcb_2":"47","temp_out_pcb_2":"56","temp_max_limit":"95"`)}},
-		{"terahashes under the old label, by what it is made for", want{"Antminer", "Antminer S21", "stock x", 200_500_000_000_000, "GHS 5s", -1, -1, 0, 0, 0, "", "a thousand times that", "mining"}, []string{
+		{"terahashes under the old label, by what it is made for", want{"Antminer", "Antminer S21", "stock x", 200_500_000_000_000, "GHS 5s", -1, -1, 0, 0, 0, "", "a thousand times larger", "mining"}, []string{
 			antminer("Antminer S21", "", "200.5", `,"total_rateideal":200`)}},
 		{"terahashes under the old label, and nothing to hold them against", want{"Antminer", "Antminer S21", "stock x", -1, "", -1, -1, 0, 0, 0, "", "unit is not known", ""}, []string{antminer("Antminer S21", "", "200.5", "")}},
 		{"a device that stands for all boards", want{"Antminer", "", "stock ", -1, "", -1, -1, 0, 0, 0, "", "", ""}, []string{

@@ -88,7 +88,7 @@ func (b *build) epicOff(v lenient.Value) {
 		board := b.board(epicIndex(h, i))
 		board.Rate, board.Status = 0, "disabled"
 		if v.Get("Disable Board On Failure").True() && b.State == StateMining {
-			b.fault("", "board "+strconv.Itoa(board.Index)+" is switched off, as one that fails is", "HBStatus")
+			b.fault("", "board "+strconv.Itoa(board.Index)+" is switched off, which is usual after a failure", "HBStatus")
 		}
 	}
 }

@@ -160,7 +160,7 @@ func (b *build) name() {
 		// cgminer labels its summary MHS; bmminer, which names itself
 		// "cgminer" there, GHS.
 		b.Family = Antminer
-		b.warn("make", "", "told by the labels of the summary alone")
+		b.warn("make", "", "recognised only by the labels of the summary")
 	default:
 		b.Family = CGMiner
 	}

@@ -145,7 +145,7 @@ func (b *build) withinNominal(list []rate) []rate {
 		}
 	}
 	if above > 1 && within == 0 {
-		b.warn(b.Nominal.Source, b.Nominal.Text, "less than half of every average: not what the device is made for")
+		b.warn(b.Nominal.Source, b.Nominal.Text, "less than half of every average: not the device's nominal rate")
 		b.Nominal = nil
 		return list
 	}
@@ -248,7 +248,7 @@ func (b *build) explainRate() {
 	}
 	b.warn(b.Hashrate.Source, b.Hashrate.Text, "no device does that with %d W: not believed", b.Power.Watts)
 	if b.Hashrate = nil; b.State == StateMining {
-		b.fault("", "it tells a rate that its draw cannot explain", boardsFault)
+		b.fault("", "it reports a rate that its draw cannot explain", boardsFault)
 	}
 }
 

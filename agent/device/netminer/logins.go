@@ -34,7 +34,7 @@ func ParseLogins(text string) (Logins, error) {
 			continue
 		}
 		if len(words) != 3 {
-			return nil, workload.Errorf(workload.Invalid, "line %d: want what it is for, a user and a password", i+1)
+			return nil, workload.Errorf(workload.Invalid, "line %d: want a family, address or range, then a user and a password", i+1)
 		}
 		rule := LoginRule{Login: Login{words[1], words[2]}}
 		if addr, err := netip.ParseAddr(words[0]); err == nil {

@@ -58,7 +58,7 @@ func (m *Miner) recall(fact string, into any) bool {
 	if file := m.file(fact); file != "" && !unwritten {
 		var err error
 		if data, err = os.ReadFile(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			m.Log.Error("what the miner had before cannot be read", "address", m.Host, "error", err)
+			m.Log.Error("the miner's former settings cannot be read", "address", m.Host, "error", err)
 		}
 	}
 	if len(data) == 0 || string(data) == "null" {
@@ -66,7 +66,7 @@ func (m *Miner) recall(fact string, into any) bool {
 	}
 	err := json.Unmarshal(data, into)
 	if err != nil {
-		m.Log.Error("what the miner had before is damaged", "file", m.file(fact), "error", err)
+		m.Log.Error("the miner's former settings are damaged", "file", m.file(fact), "error", err)
 	}
 	return err == nil
 }
@@ -82,7 +82,7 @@ func (m *Miner) remember(fact string, value any) {
 		}
 	}
 	if err != nil {
-		m.Log.Error("what the miner had before is not kept on disk", "address", m.Host, "error", err)
+		m.Log.Error("the miner's former settings are not saved to disk", "address", m.Host, "error", err)
 	}
 	m.facts[fact] = data
 }

@@ -228,7 +228,7 @@ func (b *build) status(v lenient.Value) {
 // a page that is not there.
 func (b *build) complains(v lenient.Value) bool {
 	if v.Has("enc") && len(v.Members) <= 3 {
-		b.refused = append(b.refused, "its reply is encrypted, for who asked alone")
+		b.refused = append(b.refused, "its reply is encrypted for the original caller")
 		return true
 	}
 	if v.Has("STATUS") || len(v.Members) > 5 {

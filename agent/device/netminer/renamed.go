@@ -35,7 +35,7 @@ func (b *build) renamed() {
 	var order []sensor
 	rates, watts := len(b.rates) > 0, len(b.estimates) > 0
 	take := func(key string, v lenient.Value) {
-		b.warn(key, v.Str(), "under a name that is not known: taken for what it says")
+		b.warn(key, v.Str(), "under an unknown name: interpreted by the words of that name")
 	}
 	for _, heard := range b.heard {
 		heard.Unread(func(keys []string, v, in lenient.Value) {

@@ -151,7 +151,7 @@ func TestSingleReplies(t *testing.T) {
 			reply("cgminer 4.11.1", `"STATS":[{"MM ID0":"Ver[1166Pro-S-72-21042001_4ec6bb0] GHSspd[74000]"}]`)},
 		{"innosilicon, which signs nothing", want{"Innosilicon", "", "stock ", 8_300_000_000_000, "DEVS sum of 5s", -1, 70_000, 0, 1, 0, "", "", "mining"},
 			reply("cgminer 4.10.0", `"DEVS":[{"ASC":0,"Enabled":"Y","Status":"Alive","Temperature":70,"MHS 5s":8300000,"VidOptimal":true}]`)},
-		{"whatsminer whose nominal rate is of one board", want{"Whatsminer", "", "stock ", 67_000_000_000_000, "HS RT", -1, -1, 0, 0, 0, "", "not what the device is made for", "mining"},
+		{"whatsminer whose nominal rate is of one board", want{"Whatsminer", "", "stock ", 67_000_000_000_000, "HS RT", -1, -1, 0, 0, 0, "", "not the device's nominal rate", "mining"},
 			reply("btminer", `"SUMMARY":[{"Elapsed":900,"MHS av":67100000,"HS RT":67000000,"Factory GHS":22929,"Power Mode":"Low"}]`)},
 		{"the last of a repeated key", want{"", "", " ", 2_000_000_000_000, "MHS 5s", -1, -1, 0, 0, 0, "", "", "mining"}, reply("cgminer 4.12", `"SUMMARY":[{"Elapsed":900,"MHS 5s":1000000,"MHS 5s":2000000}]`)},
 	} {

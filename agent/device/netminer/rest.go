@@ -130,7 +130,7 @@ func (f *Fleet) sleep(ctx context.Context, addr netip.Addr, k *known, now time.T
 	}
 	miner := f.machine(k) // its own: the other is being read
 	miner.Turns = f.places.tell
-	f.config.Log.Info("a miner that shall rest hashes; it is put to sleep", "address", addr)
+	f.config.Log.Info("a parked miner is hashing; the agent puts it to sleep", "address", addr)
 	f.done.Go(func() {
 		defer stop()
 		done := miner.turn(ctx)

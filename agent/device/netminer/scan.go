@@ -69,7 +69,7 @@ func span(word string) ([]netip.Addr, error) {
 	if addr, err := netip.ParseAddr(word); err == nil {
 		return []netip.Addr{addr.Unmap()}, nil
 	}
-	tooMany := workload.Errorf(workload.Invalid, "%s holds more than %d addresses", word, scanMax).Hint("name the ranges that hold miners")
+	tooMany := workload.Errorf(workload.Invalid, "%s has more than %d addresses", word, scanMax).Hint("name the ranges that contain miners")
 	if prefix, err := netip.ParsePrefix(word); err == nil {
 		if prefix.Addr().BitLen()-prefix.Bits() > 16 {
 			return nil, tooMany

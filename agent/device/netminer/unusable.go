@@ -73,7 +73,7 @@ func (d *Driver) Unusable() (text string, fault bool) {
 		}
 	}
 	if more > 0 {
-		parts = append(parts, fmt.Sprintf("%d more stand in the agent's log", more))
+		parts = append(parts, fmt.Sprintf("%d more are in the agent's log", more))
 	}
 	return strings.Join(parts, "; "), fault
 }

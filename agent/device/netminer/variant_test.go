@@ -209,7 +209,7 @@ func TestFamilies(t *testing.T) {
 			envelope("STATS", "cgminer 4.11.1", `[{"STATS":0,"ID":"AVANANO0","Elapsed":900,"MM ID0":"HashStatus[1] Ver[nano3-24071801_42c628d] TMax[87] Fan1[3030] FanR[41%] PS[0 0 0 3 2792 89 324] GHSspd[2630.98] SoftOFF[0] MPO[90]"}]`)}},
 		{"avalon whose supply gives nothing", want{"Avalon", "Avalon nano3", "stock 24071801_42c628d", 0, "GHSspd", -1, 30_000, 0, 0, 0, "", "", "idle"}, []string{
 			envelope("STATS", "cgminer 4.11.1", `[{"STATS":0,"ID":"AVANANO0","Elapsed":900,"MM ID0":"HashStatus[1] Ver[nano3-24071801_42c628d] TMax[30] PS[0 0 0 0 2792 0 324] GHSspd[0] SoftOFF[1]"}]`)}},
-		{"rates whose labels are spelled out", want{"", "", " ", 110_200_000_000_000, "TH/s 5s", -1, -1, 0, 0, 0, "", "name that is not known", "mining"}, []string{
+		{"rates whose labels are spelled out", want{"", "", " ", 110_200_000_000_000, "TH/s 5s", -1, -1, 0, 0, 0, "", "an unknown name", "mining"}, []string{
 			envelope("SUMMARY", "cgminer 4.12", `[{"Elapsed":900,"TH/s 5s":110.2,"TH/s av":110.1,"Accepted":5}]`)}},
 		{"avalon by its version alone", want{"Avalon", "Avalon 1246-85", "stock 22042701", -1, "", -1, -1, 0, 0, 0, "", "", ""}, []string{
 			envelope("VERSION", "cgminer 4.11.1", `[{"CGMiner":"4.11.1","API":"3.7","PROD":"AvalonMiner 1246-85","MODEL":"1246-85","SWTYPE":"MM314","LVERSION":"22042701","DNA":"0201000012345678","MAC":"b4a2eb123456"}]`)}},

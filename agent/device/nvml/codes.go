@@ -44,7 +44,7 @@ const (
 
 // openState turns a failure to open the library into a state with a next step.
 func openState(ret int, access string) *device.OpenError {
-	state, kind, text, next := workload.DriverFailed, workload.Unavailable, fmt.Sprintf("NVML does not start (code %d)", ret), "nvidia-smi -q on that machine tells more"
+	state, kind, text, next := workload.DriverFailed, workload.Unavailable, fmt.Sprintf("NVML does not start (code %d)", ret), "nvidia-smi -q on that machine shows more"
 	switch {
 	case ret == notBuilt:
 		state, text, next = workload.DriverNotBuilt, "built without NVML", "use a build for Linux with cgo"
@@ -60,7 +60,7 @@ func openState(ret int, access string) *device.OpenError {
 		state, kind, text, next = workload.DriverDenied, workload.Denied, "the agent may not open the GPUs",
 			"run it as root, or give its user /dev/nvidiactl and /dev/nvidia*"
 	case ret == driverNotLoaded:
-		state, text, next = workload.DriverNotLoaded, "NVIDIA's kernel driver is not loaded", "modprobe nvidia; dmesg tells why where that fails"
+		state, text, next = workload.DriverNotLoaded, "NVIDIA's kernel driver is not loaded", "modprobe nvidia; if that fails, dmesg shows why"
 	case ret == unknownError && access == accessMissing:
 		state, text, next = workload.DriverIsolated, "the GPUs' device nodes are not there", "nvidia-modprobe -u -c=0, or give the container its devices"
 	}

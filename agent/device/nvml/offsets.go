@@ -18,7 +18,7 @@ func (d *Driver) Offsets(ctx context.Context, uuid string) (device.Offsets, erro
 func (d *Driver) SetOffsets(ctx context.Context, uuid string, want device.Offsets) error {
 	got, err := d.offsets(ctx, uuid, &offsets{Core: int(want.Core), Memory: int(want.Memory)}, "set the clock offsets of")
 	if err == nil && got != want {
-		return workload.Errorf(workload.Unavailable, "nvml: %s was told offsets of %d and %d MHz and shows %d and %d", uuid, want.Core, want.Memory, got.Core, got.Memory)
+		return workload.Errorf(workload.Unavailable, "nvml: %s was set to offsets of %d and %d MHz and shows %d and %d", uuid, want.Core, want.Memory, got.Core, got.Memory)
 	}
 	return err
 }

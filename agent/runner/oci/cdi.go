@@ -174,7 +174,7 @@ func (h Host) find() (found cdiSpec, ok bool, err error) {
 			s, err := readCDI(f)
 			if err != nil { // perhaps another vendor's: the others count
 				broken = workload.Errorf(workload.Unavailable, "CDI specification %s: %w", f, err).
-					Hint("write it anew: nvidia-ctk cdi generate --output=%s", f)
+					Hint("generate it again: nvidia-ctk cdi generate --output=%s", f)
 				continue
 			}
 			if s.Kind == CDIKind {

@@ -150,7 +150,7 @@ func (s Store) Import(dir string) ([]string, error) {
 		digests = append(digests, d...)
 	}
 	if len(digests) == 0 {
-		return nil, workload.Errorf(workload.Invalid, "%s holds no image for linux/%s", dir, runtime.GOARCH)
+		return nil, workload.Errorf(workload.Invalid, "%s has no image for linux/%s", dir, runtime.GOARCH)
 	}
 	return digests, nil
 }

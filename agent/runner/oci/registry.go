@@ -114,7 +114,7 @@ func (l Login) refusal(ref string, at registry.Reference, err error) error {
 	case asked:
 		return workload.Errorf(workload.Unavailable, "image %s: %s is out of service: %w", ref, at.Registry, pause)
 	case errors.Is(err, errdef.ErrNotFound) || status == http.StatusNotFound:
-		return workload.Errorf(workload.NotFound, "image %s: %s has no such image", ref, at.Registry).Hint("see its tags and digests there; a digest goes when its tag is deleted or pushed anew")
+		return workload.Errorf(workload.NotFound, "image %s: %s has no such image", ref, at.Registry).Hint("see its tags and digests there; a digest disappears when its tag is deleted or overwritten")
 	case status == http.StatusUnauthorized || status == http.StatusForbidden || errors.Is(err, auth.ErrBasicCredentialNotFound):
 		return workload.Errorf(workload.Denied, "image %s: %s gives no access to %s, or has no such repository", ref, at.Registry, at.Repository).
 			Hint("%s", l.next(at.Registry))

@@ -102,7 +102,7 @@ func (s *store) refusal(res *http.Response) error {
 	case why.Code == "RequestTimeTooSkewed":
 		return err.Hint("make NTP work on this server")
 	case why.Code == "ExpiredToken" || why.Code == "InvalidToken":
-		return err.Hint("renew the temporary key; a server reads AWS_SHARED_CREDENTIALS_FILE anew for each request")
+		return err.Hint("renew the temporary key; a server reads AWS_SHARED_CREDENTIALS_FILE again for each request")
 	case res.StatusCode == http.StatusForbidden:
 		return err.Hint("the key needs to list the bucket, and to put, get and delete below %s%s", s.bucket, "/"+s.prefix)
 	case res.StatusCode == http.StatusNotFound:

@@ -153,7 +153,7 @@ func (in Readings) size(meter feed.Meter) (*big.Rat, bool, error) {
 			return big.NewRat(u.size, 1), u.power, nil
 		}
 	}
-	return nil, false, workload.Errorf(workload.Invalid, "what do the readings in %q count?", meter.Column).Hint("--unit kWh, or one of Wh, MWh, kW, MW")
+	return nil, false, workload.Errorf(workload.Invalid, "which unit do the readings in %q have?", meter.Column).Hint("--unit kWh, or one of Wh, MWh, kW, MW")
 }
 
 // OffBy is by how much the invoice differs, in percent of what was metered.

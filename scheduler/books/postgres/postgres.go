@@ -165,7 +165,7 @@ func (c *Copier) prepare(ctx context.Context, tx pgx.Tx) error {
 	}
 	if is != version || of != c.of {
 		return workload.Errorf(workload.Conflict, "the schema sluice there has the books of cluster %s in version %d, not those of %s in version %d", of, is, c.of, version).
-			Hint("name another database, or drop the schema: it is made anew")
+			Hint("name another database, or drop the schema: the server creates it again")
 	}
 	if keyed {
 		return nil

@@ -45,7 +45,7 @@ func (l *loader) describe(rated map[workload.ModelName]rating) error {
 		}
 		d, words, ok := rated[model].profile(model)
 		if !ok {
-			return workload.Errorf(workload.Invalid, "%s: nothing says what a %.60q does", l.Fleet, model).
+			return workload.Errorf(workload.Invalid, "%s: no profile describes the model %.60q", l.Fleet, model).
 				Hint("give the file the columns hashrate and power, such as 100TH/s and 3050W, or give --policy a DeviceProfile")
 		}
 		l.put(d)

@@ -55,19 +55,19 @@ func TestSeriesOfOtherYearsArePlayedFromTheirStart(t *testing.T) {
 
 func TestBadInputIsToldWithItsPlace(t *testing.T) {
 	for want, spoil := range map[string]func(*Inputs){
-		`in.csv:3: count "1,000"`:     func(in *Inputs) { in.Fleet = file(t, "model;count\nS9;1\nS9;1,000\n") },
-		"count the fleet twice":       func(in *Inputs) { in.Fleet = file(t, "model,count\nS9,1\nTotal,1\n") },
-		"has no column model":         func(in *Inputs) { in.Fleet = file(t, "a,b\n1,2\n") },
-		`nothing says what a "X9"`:    func(in *Inputs) { in.Fleet = file(t, "model,kind\nX9,asic\n") },
-		"more than 100000 devices":    func(in *Inputs) { in.Fleet = file(t, "model,count\nS9,1\nS9,100000\n") },
-		`in.csv:2: duration_s "-5"`:   func(in *Inputs) { in.Jobs = file(t, "submit_s,duration_s,gpus\n0,-5,1\n") },
-		"and for how long":            func(in *Inputs) { in.Jobs = file(t, "arrival_s,steps,gpus\n0,5,1\n") },
-		"--quota \"0.7\"":             func(in *Inputs) { in.Quota = "0.7" },
-		"no price of a kW in EUR":     func(in *Inputs) { in.DemandCharge = "10 USD/kW" },
-		"--to 2024-04-01 lies beyond": func(in *Inputs) { in.To = "2024-04-01" },
-		"no full hour":                func(in *Inputs) { in.From, in.To = "2024-03-02", "2024-03-01" },
-		"energy has no price":         func(in *Inputs) { in.Power = "" },
-		"holds no history":            func(in *Inputs) { in.History = t.TempDir() },
+		`in.csv:3: count "1,000"`:             func(in *Inputs) { in.Fleet = file(t, "model;count\nS9;1\nS9;1,000\n") },
+		"count the fleet twice":               func(in *Inputs) { in.Fleet = file(t, "model,count\nS9,1\nTotal,1\n") },
+		"has no column model":                 func(in *Inputs) { in.Fleet = file(t, "a,b\n1,2\n") },
+		`no profile describes the model "X9"`: func(in *Inputs) { in.Fleet = file(t, "model,kind\nX9,asic\n") },
+		"more than 100000 devices":            func(in *Inputs) { in.Fleet = file(t, "model,count\nS9,1\nS9,100000\n") },
+		`in.csv:2: duration_s "-5"`:           func(in *Inputs) { in.Jobs = file(t, "submit_s,duration_s,gpus\n0,-5,1\n") },
+		"and for how long":                    func(in *Inputs) { in.Jobs = file(t, "arrival_s,steps,gpus\n0,5,1\n") },
+		"--quota \"0.7\"":                     func(in *Inputs) { in.Quota = "0.7" },
+		"no price of a kW in EUR":             func(in *Inputs) { in.DemandCharge = "10 USD/kW" },
+		"--to 2024-04-01 lies beyond":         func(in *Inputs) { in.To = "2024-04-01" },
+		"no full hour":                        func(in *Inputs) { in.From, in.To = "2024-03-02", "2024-03-01" },
+		"energy has no price":                 func(in *Inputs) { in.Power = "" },
+		"holds no history":                    func(in *Inputs) { in.History = t.TempDir() },
 	} {
 		in := quick(t)
 		spoil(&in)

@@ -46,7 +46,7 @@ func Parse(name string, rows [][]string, lines []int) (netminer.Places, error) {
 		for _, text := range texts["address"] {
 			addr, err := netip.ParseAddr(text)
 			if err != nil {
-				return p, workload.Errorf(workload.Invalid, "%s: %q is no address", at, text).Hint("write it as 10.0.3.17, or leave the cell empty where nothing stands")
+				return p, workload.Errorf(workload.Invalid, "%s: %q is no address", at, text).Hint("write it as 10.0.3.17, or leave the cell empty for an empty slot")
 			}
 			if err := placedOnce(seen, addr.Unmap().String(), at, line); err != nil {
 				return p, err
@@ -70,7 +70,7 @@ func Parse(name string, rows [][]string, lines []int) (netminer.Places, error) {
 // placedOnce refuses a miner that the list has in two places.
 func placedOnce(seen map[string]int, what, at string, line int) error {
 	if before := seen[what]; before > 0 {
-		return workload.Errorf(workload.Invalid, "%s: %s stands in line %d, too", at, what, before).Hint("leave one of the two out")
+		return workload.Errorf(workload.Invalid, "%s: %s is also in line %d", at, what, before).Hint("leave one of the two out")
 	}
 	seen[what] = line
 	return nil
