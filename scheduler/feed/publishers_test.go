@@ -56,7 +56,7 @@ func TestFormsOfPublishers(t *testing.T) {
 		"hours to 24:00":       {"time;price\n2024-01-01 23:00;1\n2024-01-01 24:00;2\n", "", "1@01-01T22:00 2@01-01T23:00", ""},
 		"as browsers write it": {"time;price\nTue Nov 03 2026 12:00:00 GMT+0100 (CET);1\nTue Nov 03 2026 13:00:00 GMT+0100 (CET);2\n", "", "1@11-03T11:00 2@11-03T12:00", ""},
 		"an offset of UTC":     {"time;price\n2024-01-01 00:00 UTC+2;1\n", "", "1@12-31T22:00", ""},
-		"a thousand, or not":   {"time,price\n2024-01-01,\"1,234\"\n", "", "no cell tells > decimal: point", ""},
+		"a thousand, or not":   {"time,price\n2024-01-01,\"1,234\"\n", "", "no cell shows which > decimal: point", ""},
 
 		"local times of no zone": {"time;price\n27.10.2024 02:00;1\n27.10.2024 02:00;2\n", "", "f:3: times do not ascend at 27.10.2024 02:00 > Europe/Berlin", ""},
 		"day or month":           {"date,price\n01/02/2024,1\n02/02/2024,2\n", "", `f:2: "01/02/2024" has the day or the month first: no row shows which`, ""},

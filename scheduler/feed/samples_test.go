@@ -90,7 +90,7 @@ func TestSamplesOfPublishers(t *testing.T) {
 		"crowns":              {"time (UTC);kr/kWh\n2026-07-15 00:00;0,55\n", source{}, "", `"kr" may be SEK, NOK, DKK, ISK > unit: SEK/kWh`},
 		"crowns, told":        {"time (UTC);kr/kWh\n2026-07-15 00:00;0,55\n", source{}, "NOK/MWh", "UTC NOK/MWh 550@07-15T00:00"},
 		"a thousand or one":   {"time (UTC);EUR/MWh\n2026-07-15 00:00;1.234\n", source{}, "", `"1.234" may be more than a thousand > decimal: comma`},
-		"a lost mark":         {"time (UTC),EUR/MWh\n2026-07-15 00:00,40.5\n2026-07-15 01:00,41500\n2026-07-15 02:00,42.5\n", source{}, "", "41500 at 2026-07-15T01:00:00Z stands beside 40.5 > gate: {max: 41500}"},
+		"a lost mark":         {"time (UTC),EUR/MWh\n2026-07-15 00:00,40.5\n2026-07-15 01:00,41500\n2026-07-15 02:00,42.5\n", source{}, "", "41500 at 2026-07-15T01:00:00Z is next to 40.5 > gate: {max: 41500}"},
 		"nearly free":         {"time (UTC),EUR/MWh\n2026-07-15 00:00,80\n2026-07-15 01:00,0.01\n2026-07-15 02:00,90\n", source{}, "", "UTC EUR/MWh 80@07-15T00:00 0.01@07-15T01:00 90@07-15T02:00"},
 		"unquoted commas":     {"time (UTC),EUR/MWh\n2026-07-15 00:00,40,5\n", source{}, "", "f:2 has 3 fields, and the header 2 > semicolons"},
 		"an Excel workbook":   {"\xd0\xcf\x11\xe0\xa1", source{}, "", "f is an old Excel workbook, or one with a password: save it as .xlsx"},
