@@ -100,8 +100,8 @@ func SetAside(dir string) error {
 	case !replica.HasState(log):
 		return nil
 	case !replica.Dismissed(log):
-		return workload.Errorf(workload.Conflict, "this machine is a server already: %s contains a log", dir).
-			Hint("start it: a server that was removed then finds that out, and may join again; for another address: sluice cluster move")
+		return workload.Errorf(workload.Conflict, "this machine is a server already: %s holds a log", dir).
+			Hint("start it: a server that was removed then finds that out, and may join anew; for another address: sluice cluster move")
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
