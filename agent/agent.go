@@ -54,6 +54,8 @@ type Config struct {
 	// that of those which it does; nil: it is asked by nobody.
 	Trusts  func(wanted []byte) []byte
 	Drivers []device.Driver
+	// Shares says which GPUs are divided, and into how many shares.
+	Shares device.Cut
 	// SelfPath is the binary that becomes a shim when called as
 	// "SelfPath shim <dir>", and the pilot of network miners when called as
 	// "SelfPath agent pilot". A workload whose command is "sluice" runs it too.
@@ -253,6 +255,7 @@ func (a *Agent) open() error {
 	}
 	a.openBenchmarks()
 	a.devices = device.NewSet(a.config.Node, a.config.Drivers, rec.Slots, 0)
+	a.devices.Divide(a.cut())
 	a.tuning = openTuning(a.config.DataDir, a.devices, a.config.Log)
 	var plan *workload.NodePlan
 	if len(rec.PlanBody) > 0 {

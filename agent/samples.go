@@ -137,6 +137,7 @@ func (a *Agent) sampleAll(ctx context.Context, all bool) {
 		tenants[i].device = d.ID
 		if err == nil {
 			tenants[i].pids, tenants[i].known = a.devices.Processes(ctx, d.ID)
+			tenants[i].held = a.devices.Holdings(ctx, d.ID)
 		}
 	}
 	for i, d := range devices {
@@ -158,6 +159,7 @@ func (a *Agent) sampleAll(ctx context.Context, all bool) {
 // Devices are judged by what was measured just now; only what the leader is told is
 // filled up with figures of a moment ago.
 func (a *Agent) takeSamples(fresh []workload.Sample, tenants []tenants) {
+	a.boundShares(fresh, tenants)
 	a.addEnergy(fresh)
 	a.usage.watch(fresh, a.controller.State.Runs, a.config.Boottime())
 	a.defying.take(fresh)

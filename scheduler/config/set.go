@@ -139,6 +139,9 @@ func (s *Set) Miner(name string) *Miner   { d, _ := s.Get(Key{KindMiner, name});
 func (s *Set) Feed(name string) *Feed     { d, _ := s.Get(Key{KindFeed, name}); return d.Feed }
 func (s *Set) Profile(model workload.ModelName) *DeviceProfile {
 	d, _ := s.Get(Key{KindDeviceProfile, string(model)})
+	if d.DeviceProfile == nil {
+		return s.partProfile(model)
+	}
 	return d.DeviceProfile
 }
 func (s *Set) Tenant(name workload.TenantName) *Tenant {
