@@ -291,6 +291,8 @@ type JobSubmitted struct {
 // JobCancelled ends a job.
 type JobCancelled struct {
 	Job workload.JobID `json:"job"`
+	// Others are cancelled with it. Then a job that has ended or is forgotten is passed over.
+	Others []workload.JobID `json:"others,omitempty" since:"11"`
 	// By is who cancelled it, From the address that the word came from; the job's end
 	// tells both.
 	By   string `json:"by,omitempty"`
