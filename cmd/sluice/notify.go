@@ -23,7 +23,7 @@ func notifyVerb(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			failed, routes, now := 0, c.Routes(), time.Now().UnixMilli()
+			failed, routes, now := 0, c.Trials(), time.Now().UnixMilli()
 			for _, r := range routes {
 				test := notify.Notice{ID: fmt.Sprint("test@", now), Key: "test", About: r.About[0], Title: "a test of notifications", At: now,
 					Text: fmt.Sprintf("Nothing happened. You are told about: %v", r.About)}

@@ -26,6 +26,7 @@ type Service struct {
 	log    Group
 	find   func(context.Context) []incident.Incident
 	routes []notify.Route
+	owners *notify.Route                                             // nil where owners get no mail
 	send   func(context.Context, notify.Route, notify.Message) error // from this server
 
 	trouble atomic.Pointer[string] // why a route is not told, while this server leads
@@ -35,7 +36,7 @@ type Service struct {
 func New(env part.Env, group Group, find func(context.Context) []incident.Incident, conf *notify.Config) *Service {
 	s := &Service{Env: env, log: group, find: find}
 	if conf != nil {
-		s.routes, s.send = conf.Routes(), notify.Sender{Cluster: env.Cluster, Page: conf.Page}.Send
+		s.routes, s.owners, s.send = conf.Routes(), conf.Owners(), notify.Sender{Cluster: env.Cluster, Page: conf.Page}.Send
 	}
 	return s
 }

@@ -23,7 +23,7 @@ func idleNotices(v *state.View) (out []notify.Notice) {
 		if j.Spec.Limits.OnIdle == workload.IdleHold {
 			then = "stopped and held"
 		}
-		out = append(out, notify.Notice{Key: fmt.Sprintf("idle/%d", id), About: notify.Jobs, Next: fmt.Sprintf("sluice job show %d", id),
+		out = append(out, notify.Notice{Key: fmt.Sprintf("idle/%d", id), About: notify.Jobs, Owner: j.Actor, Next: fmt.Sprintf("sluice job show %d", id),
 			Title: fmt.Sprintf("job %d, %s of %s, leaves its GPUs idle", id, j.Spec.Name, j.Actor),
 			Text:  fmt.Sprintf("It is %s at %s unless it uses them.", then, a.IdleUntil.Time().Format(time.RFC3339))})
 	}

@@ -19,12 +19,13 @@ const noticesEvery = 5 * time.Second
 
 // notify is a duty of the leader. It goes on from the outbox in the log, and keeps that up to date.
 func (s *Service) notify(ctx context.Context) error {
-	if len(s.routes) == 0 {
+	if len(s.routes) == 0 && s.owners == nil {
 		return nil
 	}
 	defer s.trouble.Store(nil)
 	v := s.log.View()
 	box := newOutbox(s.routes, v)
+	box.owners = s.owners
 	if v.Agreed() < state.Version11 {
 		box.presume(v, s.standing(ctx, v), part.Wall())
 	}
@@ -62,7 +63,7 @@ func (s *Service) serve(ctx context.Context, box *outbox, look func() []letter) 
 		letter
 		err error
 	}
-	outcomes := make(chan outcome, len(s.routes)) // a route has one letter under way at most
+	outcomes := make(chan outcome)
 	var sending sync.WaitGroup
 	defer sending.Wait()
 	for {
@@ -71,7 +72,12 @@ func (s *Service) serve(ctx context.Context, box *outbox, look func() []letter) 
 			return ctx.Err()
 		}
 		for _, l := range due {
-			sending.Go(func() { outcomes <- outcome{l, s.deliver(ctx, l.desk.Route, l.Message)} })
+			sending.Go(func() {
+				select {
+				case outcomes <- outcome{l, s.deliver(ctx, l.desk.Route, l.Message)}:
+				case <-ctx.Done():
+				}
+			})
 		}
 		select {
 		case <-ctx.Done():

@@ -41,9 +41,10 @@ const (
 // so a new leader needs nothing but the log's copy to go on.
 type outbox struct {
 	state.Outbox
-	desks []*desk
-	now   map[string]notify.Notice    // at the last look
-	gone  map[string]workload.Instant // since when a matter is not seen
+	desks  []*desk
+	owners *notify.Route               // see seatOwners
+	now    map[string]notify.Notice    // at the last look
+	gone   map[string]workload.Instant // since when a matter is not seen
 }
 
 // desk is what this server alone knows of a route.
@@ -52,6 +53,8 @@ type desk struct {
 	id   string
 	busy bool
 	jobs workload.Instant // since when ends of jobs wait; 0: none does
+	// matters are the keys that stand for an owner.
+	matters map[string]bool
 
 	err           error            // of the last try
 	tries         int              // that failed in a row
@@ -98,9 +101,10 @@ func (o *outbox) presume(v *state.View, standing []notify.Notice, wall workload.
 
 // see takes the incidents and orders that stand now.
 func (o *outbox) see(standing []notify.Notice, wall workload.Instant) {
+	o.seatOwners(standing, wall)
 	o.now = make(map[string]notify.Notice, len(standing))
 	for _, n := range standing {
-		if !slices.ContainsFunc(o.desks, func(d *desk) bool { return slices.Contains(d.About, n.About) }) {
+		if !slices.ContainsFunc(o.desks, func(d *desk) bool { return d.hears(n.Key, n.About) }) {
 			continue
 		}
 		m, known := o.Matters[n.Key]
@@ -129,7 +133,7 @@ func (o *outbox) see(standing []notify.Notice, wall workload.Instant) {
 			m.Stand.Over, m.Changed = true, wall
 			o.Matters[key] = m
 		}
-		owed := slices.ContainsFunc(o.desks, func(d *desk) bool { return d.busy || d.owed(m) })
+		owed := slices.ContainsFunc(o.desks, func(d *desk) bool { return d.busy || d.owed(key, m) })
 		if m.Stand.Over && (!m.Ripe || !owed || wall.Sub(m.Changed) >= forgetAfter) {
 			delete(o.Matters, key)
 		}
@@ -142,9 +146,9 @@ func clip(text string) string { return strings.ToValidUTF8(part.Clip(text), "") 
 
 // owed reports whether a route has yet to hear how a matter stands. A warning that passes untold
 // stays so. Something critical is told even then.
-func (d *desk) owed(m state.Matter) bool {
+func (d *desk) owed(key string, m state.Matter) bool {
 	told, heard := m.Told[d.id]
-	if !slices.Contains(d.About, notify.About(m.About)) || heard && told == m.Stand {
+	if !d.hears(key, notify.About(m.About)) || heard && told == m.Stand {
 		return false
 	}
 	return !m.Stand.Over || heard && !told.Over || notify.About(m.About) == notify.Critical
@@ -191,7 +195,7 @@ func within(from workload.Instant, span time.Duration, wall workload.Instant) bo
 func (o *outbox) compose(d *desk, v *state.View, wall workload.Instant) (l letter, ripe bool) {
 	l = letter{desk: d, stands: map[string]state.Stand{}, served: o.Routes[d.id]}
 	for key, m := range o.Matters { // sorted below
-		if _, stands := o.now[key]; d.owed(m) && (m.Ripe || stands) {
+		if _, stands := o.now[key]; d.owed(key, m) && (m.Ripe || stands) {
 			l.Notices, ripe = append(l.Notices, o.notice(d, key, m)), ripe || m.Ripe
 		}
 	}
@@ -202,7 +206,7 @@ func (o *outbox) compose(d *desk, v *state.View, wall workload.Instant) (l lette
 	for _, n := range l.Notices {
 		l.stands[n.Key] = o.Matters[n.Key].Stand
 	}
-	if !slices.Contains(d.About, notify.Jobs) {
+	if d.Owners || !slices.Contains(d.About, notify.Jobs) {
 		return l, ripe
 	}
 	ended := endedSince(v, l.served)
@@ -232,7 +236,7 @@ func endedSince(v *state.View, served state.Route) []workload.JobID {
 func (o *outbox) notice(d *desk, key string, m state.Matter) notify.Notice {
 	n := notify.Notice{ID: fmt.Sprintf("%s@%d", key, m.Stand.Began), Key: key, About: notify.About(m.About), Title: m.Title, Text: m.Text, Next: m.Next, At: int64(m.Changed)}
 	if now, stands := o.now[key]; stands {
-		n.Text, n.Next = clip(now.Text), clip(now.Next)
+		n.Text, n.Next, n.Owner = clip(now.Text), clip(now.Next), now.Owner
 	}
 	told, heard := m.Told[d.id]
 	switch {

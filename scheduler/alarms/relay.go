@@ -47,13 +47,19 @@ func (s *Service) Relay() Relay { return Relay{s} }
 
 // Notify sends to a route of this server's own file alone, and never passes on in turn.
 func (p Relay) Notify(ctx context.Context, r *sluicev1.NotifyRequest) (*sluicev1.NotifyResponse, error) {
-	i := slices.IndexFunc(p.s.routes, func(own notify.Route) bool { return own.Digest() == r.Route })
+	var m notify.Message
+	readable, routes := json.Unmarshal(r.Message, &m) == nil && len(m.Notices) > 0, p.s.routes
+	if readable && p.s.owners != nil {
+		if owner, has := p.s.owners.For(m.Notices[0].Owner); has {
+			routes = append(slices.Clip(routes), owner)
+		}
+	}
+	i := slices.IndexFunc(routes, func(own notify.Route) bool { return own.Digest() == r.Route })
 	if i < 0 {
 		return nil, wire.ToStatus(workload.Errorf(workload.NotFound, "server %s has no such receiver", p.s.Self))
 	}
-	var m notify.Message
-	if err := json.Unmarshal(r.Message, &m); err != nil || len(m.Notices) == 0 {
+	if !readable {
 		return nil, wire.ToStatus(workload.Errorf(workload.Invalid, "this is no message"))
 	}
-	return &sluicev1.NotifyResponse{}, wire.ToStatus(p.s.send(ctx, p.s.routes[i], m))
+	return &sluicev1.NotifyResponse{}, wire.ToStatus(p.s.send(ctx, routes[i], m))
 }

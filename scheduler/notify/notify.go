@@ -3,6 +3,7 @@
 package notify
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -44,6 +45,7 @@ type Notice struct {
 	Late  bool   `json:"late,omitempty"`  // it has passed before anybody could be told
 	By    string `json:"by,omitempty"`    // who sees to it since it was told
 	Again bool   `json:"again,omitempty"` // it was told before, and nobody sees to it
+	Owner string `json:"owner,omitempty"` // of an idle job
 	At    int64  `json:"at_ms"`           // real clock
 }
 
@@ -72,9 +74,12 @@ type Route struct {
 	Webhook string   `yaml:"webhook"`
 	As      string   `yaml:"as"` // form of what a webhook gets
 	Mail    []string `yaml:"mail"`
-	From    string   `yaml:"from"`
-	Server  string   `yaml:"server"`
-	User    string   `yaml:"user"`
+	// Owners writes to the owner of an idle job in place of Mail. Domain completes names that are no addresses.
+	Owners bool   `yaml:"owners"`
+	Domain string `yaml:"domain"`
+	From   string `yaml:"from"`
+	Server string `yaml:"server"`
+	User   string `yaml:"user"`
 	// PasswordFile keeps the secret out of this file, and out of what shows it.
 	PasswordFile string        `yaml:"passwordFile"`
 	OAuth        *OAuth        `yaml:"oauth"` // in place of a password
@@ -96,7 +101,12 @@ type OAuth struct {
 }
 
 // Digest names a route in the log and between servers, without its secret.
-func (r Route) Digest() string { return digest(r.Webhook, r.Server, r.recipient, fmt.Sprint(r.About)) }
+func (r Route) Digest() string {
+	if r.Owners { // the same person may get all notices about jobs by another entry
+		return digest("owner", r.Server, r.recipient)
+	}
+	return digest(r.Webhook, r.Server, r.recipient, fmt.Sprint(r.About))
+}
 
 // Name is how messages and logs call a route. A webhook's address holds its secret.
 func (r Route) Name() string {
@@ -172,6 +182,9 @@ func Read(file string) (*Config, error) {
 		if err := c.To[i].check(); err != nil {
 			return nil, workload.Errorf(workload.Invalid, "%s: to[%d]: %w", file, i, err)
 		}
+		if c.To[i].Owners && c.Owners() != &c.To[i] {
+			return nil, workload.Errorf(workload.Invalid, "%s: to[%d]: an earlier entry writes to owners already", file, i)
+		}
 	}
 	return c, nil
 }
@@ -187,8 +200,12 @@ func address(text string) (*url.URL, error) {
 func (r *Route) check() error {
 	bad := func(format string, args ...any) error { return workload.Errorf(workload.Invalid, format, args...) }
 	switch {
-	case r.Webhook == "" && len(r.Mail) == 0:
-		return bad("give webhook or mail")
+	case r.Owners && (r.Webhook != "" || len(r.Mail) > 0 || len(r.About) > 0):
+		return bad("owners needs an entry of its own, without webhook, mail and about")
+	case r.Domain != "" && !r.Owners:
+		return bad("domain belongs to owners")
+	case r.Webhook == "" && len(r.Mail) == 0 && !r.Owners:
+		return bad("give webhook or mail, or owners: true")
 	case r.Webhook != "" && len(r.Mail) > 0:
 		return bad("give webhook or mail, and an entry to each")
 	case r.Webhook != "":
@@ -234,6 +251,12 @@ func (r *Route) check() error {
 				return bad("oauth needs client and secretFile")
 			}
 		}
+	}
+	if r.Owners {
+		if _, ok := r.For("name"); !ok && r.Domain != "" {
+			return bad("domain: %q is not the part of an address behind the @", r.Domain)
+		}
+		r.About, r.Every = []About{Jobs}, cmp.Or(r.Every, ownersEvery)
 	}
 	if len(r.About) == 0 {
 		r.About = []About{Critical, Warning, Orders}
