@@ -294,7 +294,8 @@ func (w *worker) compileMining(spec *runner.Spec) error {
 		return err
 	}
 	spec.SHA256 = run.Mine.SHA256
-	spec.Env = []string{"SLUICE_MINER_TOKEN=" + w.meta.Token, "SLUICE_DEVICE=" + string(dev.ID), "CUDA_VISIBLE_DEVICES=" + dev.UUID, "NVIDIA_VISIBLE_DEVICES=" + dev.UUID,
+	card, _ := workload.CardOf(dev.UUID)
+	spec.Env = []string{"SLUICE_MINER_TOKEN=" + w.meta.Token, "SLUICE_DEVICE=" + string(dev.ID), "CUDA_VISIBLE_DEVICES=" + card, "NVIDIA_VISIBLE_DEVICES=" + card,
 		"CUDA_DEVICE_ORDER=PCI_BUS_ID"}
 	equipment, own, err := a.devices.Equip(dev.ID)
 	if err != nil {
@@ -420,6 +421,7 @@ func (a *Agent) exitOf(id reconcile.RunID, end runner.Ended) reconcile.Exited {
 	if end.Exit.OOMKills > 0 && e.Cause == shim.CauseSelf && e.Code != 0 {
 		e.Cause, e.Note = reconcile.CauseOOM, outOfMemory(end.Exit)
 	}
+	a.overdrew(&e)
 	if end.Exit.Strays > 0 && e.Note == "" {
 		e.Note = fmt.Sprintf("%d processes outlived it and were ended", end.Exit.Strays)
 	}

@@ -308,7 +308,7 @@ func (h *hall) second(busy bool) {
 			if r.drew = watts; !fell || time.Since(r.touched) < 2*time.Minute {
 				continue
 			}
-			if d, _ := h.set.Find(netminer.Steered, r.UUID()); !h.parked(d.Slot()) {
+			if d := h.set.Find(netminer.Steered, r.UUID())[0].ID; !h.parked(d.Slot()) {
 				h.sleeps++
 				h.Errorf("after %v %s (%s) fell asleep though it shall mine: %v", time.Since(h.began), d, r.Kind, r.Ordered())
 			}
@@ -349,7 +349,7 @@ func (h *hall) handle() {
 // judge looks at every machine that obeys and that nobody has handled of late.
 func (h *hall) judge() {
 	for _, r := range h.rigs {
-		d, _ := h.set.Find(netminer.Steered, r.UUID())
+		d := h.set.Find(netminer.Steered, r.UUID())[0].ID
 		if r.disobeys || time.Since(r.touched) < 5*time.Minute+15*h.poll {
 			continue
 		}

@@ -27,6 +27,7 @@ type watched struct {
 	foreign     map[workload.DeviceID]string
 	repairing   map[workload.DeviceID]bool
 	listed      map[workload.DeviceID]bool // that a driver has listed to this agent
+	overdrawn   map[reconcile.RunID]string // why a workload on a share was killed
 }
 
 // tenants are the processes that a driver sees on a device.
@@ -34,6 +35,7 @@ type tenants struct {
 	device workload.DeviceID
 	pids   []int
 	known  bool
+	held   map[int]int64 // bytes by process, of a share's whole card
 }
 
 // remember notes which devices the leader knows from Hello.
@@ -55,8 +57,8 @@ func (a *Agent) watch(ctx context.Context, driver string, w device.Watcher) {
 // faulted takes one fault. The driver is asked at once what else it now says
 // of its devices.
 func (a *Agent) faulted(driver string, f device.Fault) {
-	id, ok := a.devices.Find(driver, f.UUID)
-	if !ok {
+	struck := a.devices.Find(driver, f.UUID)
+	if len(struck) == 0 {
 		return
 	}
 	var told health.Told
@@ -68,9 +70,11 @@ func (a *Agent) faulted(driver string, f device.Fault) {
 		told.Code, told.Text, _ = strings.Cut(f.Text, " ")
 		told.Action, _ = health.DriverFault(told.Code)
 	}
-	a.config.Log.Warn("device fault", "device", id, "uuid", f.UUID, "code", told.Code, "count", f.Count, "text", told.Text, "action", string(told.Action))
-	if told.Action != "" {
-		a.step(id, f.UUID, told)
+	for _, d := range struck {
+		a.config.Log.Warn("device fault", "device", d.ID, "uuid", d.UUID, "code", told.Code, "count", f.Count, "text", told.Text, "action", string(told.Action))
+		if told.Action != "" {
+			a.step(d.ID, d.UUID, told)
+		}
 	}
 	a.tellDevices()
 	a.searchSoon()
@@ -308,14 +312,19 @@ func (a *Agent) findForeign(seen []tenants) {
 func (a *Agent) roots() map[int]bool {
 	out := map[int]bool{}
 	for _, run := range a.controller.State.Runs {
-		if run.Phase != reconcile.RunStarting && run.PID > 0 {
-			out[int(run.PID)] = true
-			if parent := parentOf(int(run.PID)); parent > 1 {
-				out[parent] = true // its shim, which inherits orphans
-			}
-		}
+		addRoots(out, run)
 	}
 	return out
+}
+
+// addRoots adds those of one run.
+func addRoots(roots map[int]bool, run reconcile.Run) {
+	if run.Phase != reconcile.RunStarting && run.PID > 0 {
+		roots[int(run.PID)] = true
+		if parent := parentOf(int(run.PID)); parent > 1 {
+			roots[parent] = true // its shim, which inherits orphans
+		}
+	}
 }
 
 // maxAncestors bounds the climb from a process to its shim.

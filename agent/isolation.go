@@ -23,9 +23,10 @@ func (w *worker) isolate(spec *runner.Spec, own bool) {
 	spec.NodeOf = map[string]string{}
 	for _, id := range run.Devices {
 		if d, ok := a.devices.Device(id); ok {
-			spec.UUIDs = append(spec.UUIDs, d.UUID)
-			if node := a.runner.GPUNode(d.UUID); node != "" {
-				spec.NodeOf[d.UUID] = node
+			card, _ := workload.CardOf(d.UUID)
+			spec.UUIDs = append(spec.UUIDs, card)
+			if node := a.runner.GPUNode(card); node != "" {
+				spec.NodeOf[card] = node
 			}
 		}
 	}

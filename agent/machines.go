@@ -54,7 +54,8 @@ func (c *Config) local(dev workload.Device) mining.Local {
 	if seat.Hall == "" {
 		seat.Hall, seat.Rack = c.Hall, cmp.Or(seat.Rack, c.Rack)
 	}
-	return mining.Local{Node: c.Node, DeviceUUID: dev.UUID, Slot: max(dev.ID.Slot(), 0), Site: c.Site, Seat: seat}
+	card, _ := workload.CardOf(dev.UUID)
+	return mining.Local{Node: c.Node, DeviceUUID: card, Slot: max(dev.ID.Slot(), 0), Site: c.Site, Seat: seat}
 }
 
 // reliefFile is what device.EnvRelief names. A process of its own sees its working directory alone.

@@ -76,6 +76,9 @@ func (a *Agent) vacate(ctx context.Context, id workload.DeviceID) (why string, e
 // occupied says what holds a device, or nothing; told is false where its driver gave
 // no answer.
 func (a *Agent) occupied(ctx context.Context, d workload.Device) (why string, told bool) {
+	if isShare(d.UUID) { // its neighbours stay
+		return a.devices.Crowded(ctx, d.ID)
+	}
 	if pids, known := a.devices.Processes(ctx, d.ID); known && len(pids) > 0 {
 		// One that is on its way out is listed for a moment longer.
 		return "it is used by " + nameProcesses(pids), true

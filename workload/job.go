@@ -33,6 +33,9 @@ type Gang struct {
 	Memory  int64       `json:"memory,omitempty"`   // bytes per device, at least
 	Site    SiteName    `json:"site,omitempty"`
 	Elastic *Elastic    `json:"elastic,omitempty"`
+	// Part asks for less than one GPU. The server that takes the job puts models in its place,
+	// so no log holds it.
+	Part PartWish `json:"-"`
 }
 
 // Elastic lets a gang run narrower or wider than asked.
@@ -238,6 +241,9 @@ func (s Spec) Default() Spec {
 // environment variable, which Linux bounds at 128 KiB.
 const MaxScript = 96 << 10
 
+// MaxCancelled bounds the further jobs of one call that cancels, and so the time for which it holds the log.
+const MaxCancelled = 1000
+
 // MaxGang bounds a gang so that no request can ask for unbounded memory.
 const MaxGang = 65_536
 
@@ -268,6 +274,9 @@ func (s Spec) Validate() []Problem {
 	}
 	if e := g.Elastic; e != nil && g.PerNode > 0 && (e.Min%g.PerNode != 0 || e.Step%g.PerNode != 0) {
 		bad("gang.elastic", "gang.perNode %d does not divide min %d and step %d", g.PerNode, e.Min, e.Step)
+	}
+	if g.Part != (PartWish{}) && (g.GPUs > 1 || g.Elastic != nil) {
+		bad("gang.part", "is for a job of one GPU: write gpus: 1 without elastic, or leave part out")
 	}
 	if g.Memory < 0 {
 		bad("gang.memory", "must not be negative")

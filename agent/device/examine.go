@@ -23,7 +23,8 @@ func (s *Set) Examine(ctx context.Context, ids []workload.DeviceID) error {
 		var uuids []string
 		for _, id := range ids {
 			if e, err := s.entry(id); err == nil && e.device.Driver == d.Name() {
-				uuids = append(uuids, e.device.UUID)
+				card, _ := workload.CardOf(e.device.UUID)
+				uuids = append(uuids, card)
 			}
 		}
 		if x, can := d.(Examiner); can && len(uuids) > 0 {

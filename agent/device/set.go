@@ -22,13 +22,15 @@ type Set struct {
 	node    workload.NodeID
 	drivers []Driver
 	limit   time.Duration
+	cut     Cut
 
 	mu      sync.Mutex
 	slots   map[string]int // by UUID; none is ever free again
 	devices map[workload.DeviceID]entry
 	list    []workload.Device // of devices, in the order of their ids
 	status  []DriverStatus
-	busy    map[string]bool // calls that have not come back, by driver and UUID
+	busy    map[string]bool  // calls that have not come back, by driver and UUID
+	cards   map[string]*card // by UUID; nil for hardware that stays whole
 }
 
 type entry struct {
@@ -67,7 +69,7 @@ func (s *Set) Discover(ctx context.Context) []DriverStatus {
 	var wg sync.WaitGroup
 	for i, d := range s.drivers {
 		wg.Go(func() {
-			answers[i].devices, answers[i].err = within(ctx, s, discoverLimits*s.limit, d.Name()+"/", func(ctx context.Context) ([]workload.Device, error) { return d.Discover(ctx) })
+			answers[i].devices, answers[i].err = within(ctx, s, discoverLimits*s.limit, d.Name()+"/", func(ctx context.Context) ([]workload.Device, error) { return s.search(ctx, d) })
 		})
 	}
 	wg.Wait()
@@ -85,7 +87,7 @@ func (s *Set) Discover(ctx context.Context) []DriverStatus {
 		status[i] = DriverStatus{Driver: d.Name(), Devices: len(answers[i].devices), Err: answers[i].err}
 		if c, ok := d.(Counter); ok && answers[i].err == nil {
 			if n, known := c.Expected(); known {
-				status[i].Missing = max(n-len(answers[i].devices), 0)
+				status[i].Missing = max(n-hardware(answers[i].devices), 0)
 			}
 		}
 		found := answers[i].devices
@@ -103,7 +105,7 @@ func (s *Set) Discover(ctx context.Context) []DriverStatus {
 				continue // two drivers see the same hardware: the first has it
 			}
 			seen[dev.ID] = true
-			s.devices[dev.ID] = entry{dev, d}
+			s.devices[dev.ID] = entry{dev, s.driverOf(d, dev.UUID)}
 		}
 	}
 	for id, e := range s.devices {
@@ -244,16 +246,26 @@ func (s *Set) Driver(id workload.DeviceID) (Driver, bool) {
 	return e.driver, err == nil
 }
 
-// Find gives the id of the hardware that a driver calls uuid.
-func (s *Set) Find(driver, uuid string) (workload.DeviceID, bool) {
+// Find lists the devices on the hardware that a driver calls uuid: itself, or its shares.
+func (s *Set) Find(driver, uuid string) (found []workload.Device) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for id, e := range s.devices {
-		if e.device.UUID == uuid && e.driver.Name() == driver {
-			return id, true
+	for _, d := range s.list {
+		if card, _ := workload.CardOf(d.UUID); card == uuid && d.Driver == driver {
+			found = append(found, d)
 		}
 	}
-	return "", false
+	return found
+}
+
+// hardware counts devices, and all shares of a card as one.
+func hardware(devices []workload.Device) int {
+	cards := map[string]bool{}
+	for _, d := range devices {
+		card, _ := workload.CardOf(d.UUID)
+		cards[card] = true
+	}
+	return len(cards)
 }
 
 // repairLimit bounds a reset and a self-test; both may be long at work.

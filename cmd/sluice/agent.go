@@ -28,7 +28,7 @@ func agentVerb(a *app) *cobra.Command {
 	var conf agent.Config
 	var node, site, hall, rack, token, places string
 	var logs logFlags
-	var simulate, miners, serialPorts []string
+	var simulate, miners, serialPorts, shares []string
 	var reach minerFlags
 	var hotGPU, hotASIC int64
 	host, _ := os.Hostname()
@@ -54,6 +54,9 @@ func agentVerb(a *app) *cobra.Command {
 				if err := payout.CheckKey(conf.PayoutKey); err != nil {
 					return &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "--payout-key: %w", err).Hint("%s", workload.NextOf(err))}
 				}
+			}
+			if conf.Shares, err = device.ParseCut(shares); err != nil {
+				return usagef("--gpu-shares: %v", err)
 			}
 			ports, err := parsePorts(serialPorts)
 			if err != nil {
@@ -89,6 +92,7 @@ func agentVerb(a *app) *cobra.Command {
 	f.StringSliceVar(&conf.Servers, "servers", []string{"127.0.0.1:7070"}, "gRPC addresses of the scheduler's servers")
 	f.StringVar(&token, "join-token", "", "join token for the first start")
 	f.StringArrayVar(&simulate, "sim", nil, "simulated devices, as COUNTxMODEL, such as '4xRTX 3080'; repeat for more")
+	f.StringSliceVar(&shares, "gpu-shares", nil, "divide each GPU into so many shares for small jobs, or one GPU as UUID=NUMBER; 1 leaves it whole")
 	f.StringSliceVar(&miners, "miners", nil, "ASIC miners of this node, as addresses, ranges (10.0.1.0/24, 10.0.1.10-10.0.1.99) and CSV files; nothing else is looked at")
 	f.StringVar(&places, "miner-places", "", "CSV file of addresses or MACs with the hall, rack and place of each miner; without it they stand where this node does")
 	reach.add(cmd)

@@ -148,7 +148,13 @@ func (o *operator) submitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 	if err != nil {
 		return nil, err
 	}
+	if spec.Gang.Part != (workload.PartWish{}) { // the choice needs the whole fleet
+		if err := o.core.CaughtUp(ctx); err != nil {
+			return nil, err
+		}
+	}
 	v := o.core.View()
+	spec, whole := o.capacity.parted(v, spec)
 	spec.Tenant = ownTenant(ctx, v, spec.Tenant)
 	if err := o.checkJob(ctx, v, spec); err != nil {
 		// A server that has just begun may not have seen the fleet or the policy
@@ -166,7 +172,7 @@ func (o *operator) submitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 	}
 	if req.GetDryRun() {
 		full := spec.Default()
-		m := &sluicev1.SubmitJobResponse{LogIndex: v.Index, Warnings: warnings(v, spec), Job: job(v, state.Job{Spec: full, YAML: state.TextOf(req.GetDocument()), Phase: workload.Queued,
+		m := &sluicev1.SubmitJobResponse{LogIndex: v.Index, Warnings: append(warnings(v, spec), whole...), Job: job(v, state.Job{Spec: full, YAML: state.TextOf(req.GetDocument()), Phase: workload.Queued,
 			Reason: workload.Why(workload.CodeNew), Actor: identity.CallerFrom(ctx).Actor()})}
 		if req.GetExpected() {
 			return m, o.expectNew(ctx, v, spec, m.Job)
@@ -191,7 +197,7 @@ func (o *operator) submitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 		return nil, err
 	}
 	m := &sluicev1.SubmitJobResponse{Id: r.Job.String(), LogIndex: index, Jobs: int32(len(submit.Indices))} //nolint:gosec // at most slurm.MaxArray
-	m.Warnings = warnings(v, spec)
+	m.Warnings = append(warnings(v, spec), whole...)
 	v = o.core.View()
 	if j, ok := v.Jobs.Get(r.Job); ok {
 		m.Job = job(v, j)
@@ -351,6 +357,9 @@ func (o *operator) CancelJob(ctx context.Context, req *sluicev1.CancelJobRequest
 }
 
 func (o *operator) cancelJob(ctx context.Context, req *sluicev1.CancelJobRequest) (*sluicev1.Job, error) {
+	if len(req.GetIds()) > 0 {
+		return o.cancelJobs(ctx, req)
+	}
 	j, err := o.target(ctx, identity.Steer, req.GetId())
 	if err != nil {
 		return nil, err

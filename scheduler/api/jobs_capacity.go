@@ -36,6 +36,23 @@ func (c *capacity) holds(v *state.View, spec workload.Spec) error {
 	return nil
 }
 
+// parted puts models in the place of a job's wish for a part, and warns where it gets a whole GPU.
+func (c *capacity) parted(v *state.View, spec workload.Spec) (_ workload.Spec, warnings []string) {
+	if spec.Gang.Part == (workload.PartWish{}) {
+		return spec, nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.counted == nil || c.index != v.Index { // the job keeps these models for good
+		c.count(v)
+	}
+	spec, found := c.counted.Parted(spec)
+	if !found {
+		warnings = []string{"gang.part: the fleet has no part that fits, so the job gets a whole GPU and pays for it"}
+	}
+	return spec, warnings
+}
+
 func (c *capacity) count(v *state.View) {
 	c.counted, c.edition, c.index = planner.CapacityOf(v, v.Acted()), v.Edition(), v.Index
 }

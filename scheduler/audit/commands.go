@@ -108,10 +108,7 @@ func jobs(s *state.State, c state.Command) func(state.Result) []Entry {
 			return one("submitted", "job", r.Job.String(), "", fields...)
 		}
 	case c.Cancel != nil:
-		before := s.Jobs.At(c.Cancel.Job)
-		return func(state.Result) []Entry {
-			return one("cancelled", "job", before.ID.String(), "", Field{"phase", string(before.Phase), string(s.Jobs.At(before.ID).Phase)})
-		}
+		return cancelled(s, *c.Cancel)
 	case c.Steer != nil:
 		what, before := c.Steer.Deed(), s.Jobs.At(c.Steer.Job)
 		return func(state.Result) []Entry {

@@ -141,6 +141,7 @@ type DeviceProfile struct {
 	// resort, the agent's own limit (--hot-gpu, --hot-asic), which cuts off all work.
 	Hottest int64   `json:"hottest,omitempty" doc:"hottest,temperature,the agent's limit,the temperature at which a device stops mining; jobs go on"`
 	Switch  *Switch `json:"switch,omitempty" doc:"switch,,none,what it costs to begin something else"`
+	Parts   bool    `json:"parts,omitempty" since:"11" doc:"parts,bool,=false,the MIG instances and shares of this GPU take jobs, each with its fraction of this profile's speed and power"`
 }
 
 // Mode is one way to mine: hashrate in milli-hashes/s, watts at the board.

@@ -46,6 +46,7 @@ type jobGang struct {
 	PerNode int         `doc:"perNode,int,any spread,exactly so many on each node"`
 	Models  []string    `doc:"models,model,any GPU,the models that will do"`
 	Memory  int64       `doc:"memory,bytes,any,the least memory of a device"`
+	Part    string      `doc:"part,text,a whole GPU,the least part of one GPU that will do, as a percentage or an amount of memory"`
 	Site    string      `doc:"site,name,any,the site where it has to run"`
 	Elastic *jobElastic `doc:"elastic,,exactly gpus,the widths at which it may run instead; a change comes with the next start"`
 }
@@ -195,6 +196,12 @@ func (r *reader) job(n ast.Node) (workload.Spec, *slurm.Array) {
 	var doc jobDoc
 	r.fields("", reflect.ValueOf(&doc).Elem(), all, r.first, "kind")
 	spec := doc.spec()
+	if text := doc.Gang.Part; text != "" {
+		var err error
+		if spec.Gang.Part, err = workload.ParsePartWish(text); err != nil {
+			r.consequence("gang.part", "%v", err)
+		}
+	}
 	array := r.array(doc, &spec)
 	for _, p := range spec.Validate() {
 		r.consequence(p.Path, "%s", p.Text)

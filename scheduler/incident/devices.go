@@ -137,6 +137,8 @@ func (l *list) fault(d state.Device) fault {
 		return l.loop(d, f)
 	case d.Health == workload.InQuarantine:
 		f.kind, f.next, f.command = Quarantined, "look after it, then say so", "sluice gpu release "+string(d.ID)
+	case d.Code == "mig" && strings.HasPrefix(d.Note, "cut into"): // its instances work in its place
+		return fault{}
 	case d.Health == workload.Failing:
 		f.kind, f.next = Failing, "see to the device and its node"
 	case d.Foreign != "":

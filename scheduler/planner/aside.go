@@ -113,11 +113,7 @@ func (b *base) unfit(d state.Device) (workload.Reason, bool) {
 	case d.Defies.Cause == workload.NoAnswer:
 		return workload.Why(workload.CodeUnhealthy, workload.Name("fault", string(d.Defies.Cause)), workload.Name("note", d.Defies.Cause.Text())), true
 	case b.Policy.Profile(d.Model) == nil:
-		why := workload.Why(workload.CodeNoProfile, workload.Name("model", string(d.Model)))
-		if name := b.Policy.SimilarProfile(d.Model); name != "" {
-			why = workload.Why(workload.CodeNoProfile, workload.Name("model", string(d.Model)), workload.Name("similar", name))
-		}
-		return why, true
+		return undescribed(b.Policy, d.Model), true
 	case d.NotBefore > b.Wall && d.Assigned.Kind == workload.Parked:
 		why := workload.Why(workload.CodeStartFailed, workload.Count("failures", int64(d.Failures)))
 		if d.Reason.Code == workload.CodeStartFailed {

@@ -21,10 +21,11 @@ type Capacity struct {
 
 // group is devices that one gang may have together.
 type group struct {
-	key   groupKey
-	kind  state.Device // one of them
-	nodes map[workload.NodeID]int
-	n     int
+	key    groupKey
+	kind   state.Device // one of them
+	nodes  map[workload.NodeID]int
+	n      int
+	listed bool // a node still lists one of them
 }
 
 type groupKey struct {
@@ -60,6 +61,7 @@ func CapacityOf(v *state.View, policy *config.Set) *Capacity {
 		}
 		c.groups[i].nodes[d.Node]++
 		c.groups[i].n++
+		c.groups[i].listed = c.groups[i].listed || d.Use.Kind != workload.Offline
 	}
 	return c
 }
@@ -122,7 +124,7 @@ func (c *Capacity) Holds(spec workload.Spec) *workload.Error {
 	}
 	var best *shortage
 	for i := range c.groups {
-		if !state.Eligible(spec, c.groups[i].kind) {
+		if !mayHave(c.policy, spec, c.groups[i].kind) {
 			continue
 		}
 		s, ok := c.room(spec, &c.groups[i], width)
@@ -134,7 +136,7 @@ func (c *Capacity) Holds(spec workload.Spec) *workload.Error {
 		}
 	}
 	if best == nil {
-		return nil // state.Fits says it
+		return c.onlyParts(spec) // else state.Fits says it
 	}
 	return best.refusal(c, spec, width)
 }

@@ -192,7 +192,7 @@ func (s *sites) newClass(k classKey, d state.Device) class {
 
 // suits reports whether a class's devices are of the kind that a spec asks for.
 func (s *stock) suits(spec workload.Spec, c class) bool {
-	return state.Eligible(spec, s.View.Devices.At(s.devices[c.devices[0]]))
+	return mayHave(s.Policy, spec, s.View.Devices.At(s.devices[c.devices[0]]))
 }
 
 // trains reports whether a job may run on a class: its devices suit, and nothing keeps them from training.

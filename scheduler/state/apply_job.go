@@ -165,14 +165,19 @@ func (s *State) dropWaiting(id workload.JobID) {
 // ended notes that a job has reached a final phase: those that wait on it are
 // settled and jobs that ended long ago are forgotten.
 func (s *State) ended(id workload.JobID) {
+	s.finished(id)
+	s.settleDependents()
+	s.forget()
+}
+
+// finished is the share of ended that concerns the job and its group alone.
+func (s *State) finished(id workload.JobID) {
 	if j := s.Jobs.At(id); j.Key != "" { // no attempt will need it
 		j.Key = ""
 		s.putJob(j)
 	}
 	s.Finished = append(s.Finished, id)
 	s.regroup(id)
-	s.settleDependents()
-	s.forget()
 }
 
 // forget drops the jobs that ended longest ago, a tenth at a time. What a
@@ -211,6 +216,17 @@ func (s *State) forget() {
 }
 
 func (s *State) applyCancel(c JobCancelled) Result {
+	if len(c.Others) > 0 {
+		for _, id := range append([]workload.JobID{c.Job}, c.Others...) {
+			if j, ok := s.Jobs.Get(id); ok && !j.Phase.Final() {
+				s.withdraw(j, c.reason())
+				s.finished(id)
+			}
+		}
+		s.settleDependents() // once: it looks at every waiting job
+		s.forget()
+		return Result{Job: c.Job}
+	}
 	j, ok := s.Jobs.Get(c.Job)
 	switch {
 	case !ok:
@@ -226,13 +242,18 @@ func (s *State) applyCancel(c JobCancelled) Result {
 
 // cancel ends a job for good. Its processes get SIGTERM.
 func (s *State) cancel(j Job, why workload.Reason) {
+	s.withdraw(j, why)
+	s.ended(j.ID)
+}
+
+// withdraw marks a job as cancelled, and stops its attempt.
+func (s *State) withdraw(j Job, why workload.Reason) {
 	j.Phase, j.Reason, j.Ended = workload.Cancelled, why, s.At
 	s.putJob(j)
 	if a, _ := j.Current(); a.Phase == workload.Stopping && s.steersCourses() { // it was told that it would go on
 		s.touchAll(a)
 	}
 	s.stop(j.ID, why, false)
-	s.ended(j.ID)
 }
 
 // reason is why the job ended.

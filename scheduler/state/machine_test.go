@@ -89,6 +89,9 @@ func (m *machine) command() Command {
 		c.Submit = m.submission()
 	case k < 32:
 		c.Cancel = &JobCancelled{Job: m.job(), By: "ann", From: "192.0.2.1"}
+		if c.Cancel.Job%3 == 0 {
+			c.Cancel.Others = []workload.JobID{c.Cancel.Job - 1, c.Cancel.Job + 1, c.Cancel.Job}
+		}
 		if m.chance(60) {
 			c.Cancel, c.Steer = nil, &JobSteered{Job: m.job(), Hold: m.chance(50), Release: m.chance(40), Requeue: m.chance(40)}
 		}

@@ -156,7 +156,7 @@ func Join(parts []Job, room func(nodes int) int) (Job, error) {
 	j.Parts, j.Spreads, j.Whole, j.Warnings = parts, false, false, nil
 	j.Hold, j.Wait, j.Quiet, j.Parsable, j.TestOnly = last.Hold, last.Wait, last.Quiet, last.Parsable, last.TestOnly
 	file := j.input.File
-	j.Spec.Gang.Models = nil
+	j.Spec.Gang.Models, j.Spec.Gang.Part = nil, workload.PartWish{}
 	var asked []claim
 	bare := !slices.ContainsFunc(parts, func(p Job) bool { return !p.bare })
 	for _, p := range parts {
@@ -164,6 +164,9 @@ func Join(parts []Job, room func(nodes int) int) (Job, error) {
 			return Job{}, workload.Errorf(workload.Invalid, "%s: --array: a job of unlike parts cannot be an array, under Slurm neither", file).Hint("submit it once for each index")
 		}
 		g := p.Spec.Gang
+		if g.Part != (workload.PartWish{}) {
+			j.Warnings = append(j.Warnings, Warning{At: file, Option: "--gres", Text: "shard or mps" + onePart})
+		}
 		c := claim{nodes: g.GPUs / g.PerNode, gpus: g.PerNode}
 		if p.bare {
 			c.gpus = 0

@@ -65,6 +65,8 @@ type Job struct {
 	// GPUType is the type as written in --gres or --gpus. Spec names it as a
 	// model; whoever knows the fleet may put the models it stands for there.
 	GPUType string `json:"gpu_type,omitempty"`
+	// Shards is the count of --gres=shard. Whoever knows the fleet turns it into a fraction.
+	Shards int `json:"shards,omitempty"`
 	// Account is --account as written. A tenant of that name pays.
 	Account string `json:"account,omitempty"`
 	// What whoever knows the fleet and its jobs still has to settle, and With

@@ -129,6 +129,7 @@ func Build(order workload.TrainOrder, local Local) (Process, error) {
 		delete(env, "LOCAL_RANK")
 		delete(env, "LOCAL_WORLD_SIZE")
 	}
+	addShare(env, order, local)
 	maps.Copy(env, slurmEnv(order, local, nodes, rank))
 	if spec.Run.User != "" && order.Account == "" {
 		return Process{}, workload.Errorf(workload.Denied, "job %d: tenant %s no longer has a user %q", order.Job, spec.Tenant, spec.Run.User)
@@ -215,7 +216,8 @@ func localUUIDs(order workload.TrainOrder, local Local) ([]string, error) {
 		if i < 0 {
 			return nil, workload.Errorf(workload.Invalid, "job %d asks for device %s, which this node does not have", order.Job, id)
 		}
-		uuids = append(uuids, local.Devices[i].UUID)
+		card, _ := workload.CardOf(local.Devices[i].UUID)
+		uuids = append(uuids, card)
 	}
 	return uuids, nil
 }

@@ -324,24 +324,30 @@ func (d *Driver) Sample(ctx context.Context, uuid string) (workload.Sample, erro
 // Processes implements device.Tenants. What the last sample saw is taken, so
 // that asking costs no call.
 func (d *Driver) Processes(ctx context.Context, uuid string) ([]int, error) {
+	r, err := d.listed(ctx, uuid)
+	return slices.Clone(r.Processes), err
+}
+
+// listed returns a recent reading that lists the processes of a device.
+func (d *Driver) listed(ctx context.Context, uuid string) (none reading, _ error) {
 	g, err := d.find(uuid)
 	if err != nil {
-		return nil, err
+		return none, err
 	}
 	if ns, err := os.Readlink(d.config.PIDNamespace); err == nil && ns != firstNamespace {
-		return nil, workload.Errorf(workload.Unavailable, "nvml: process ids are told by the host's count, which this container does not share").Hint("run the agent in the host's pid namespace")
+		return none, workload.Errorf(workload.Unavailable, "nvml: process ids are told by the host's count, which this container does not share").Hint("run the agent in the host's pid namespace")
 	}
 	if d.config.Now().Sub(g.read) > processLife {
 		r, err := d.asked(ctx, uuid, request{Op: opSample}, "processes of")
 		if err != nil {
-			return nil, err
+			return none, err
 		}
 		g.last = *r.Reading
 	}
 	if !g.last.Listed {
-		return nil, workload.Errorf(workload.Unavailable, "nvml: %s does not tell its processes", uuid)
+		return none, workload.Errorf(workload.Unavailable, "nvml: %s does not tell its processes", uuid)
 	}
-	return slices.Clone(g.last.Processes), nil
+	return g.last, nil
 }
 
 // Traits implements device.Describer.

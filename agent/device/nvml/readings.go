@@ -46,12 +46,13 @@ func (h *helper) read(dev nvml.Device) reading {
 	v, ret = dev.GetClockInfo(nvml.CLOCK_MEM)
 	get(&r.Worst, &r.MemoryMHz, v, ret)
 	if list, ret := dev.GetComputeRunningProcesses(); ret == nvml.SUCCESS {
-		r.Listed = true
+		r.Listed, r.Held = true, map[int]int64{}
 		held := uint64(0)
 		for _, p := range list {
 			r.Processes = append(r.Processes, int(p.Pid))
 			if p.UsedGpuMemory != notTold {
 				held += p.UsedGpuMemory
+				r.Held[int(p.Pid)] = int64(min(p.UsedGpuMemory, 1<<50))
 			}
 		}
 		// Where the GPU's memory is a part of the machine's, the system keeps its own pages

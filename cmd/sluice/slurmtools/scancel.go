@@ -148,7 +148,15 @@ func (a *app) scancel(ctx context.Context, args []string) error {
 	}
 	ended := make([]error, len(chosen))
 	cancel := func(from, to int) {
-		atOnce(from, to, func(i int) { ended[i] = a.scancelJob(ctx, c, chosen[i].slurmJob, chosen[i].signals) })
+		for ; from < to; from += workload.MaxCancelled {
+			end := min(from+workload.MaxCancelled, to)
+			done := cancelTogether(ctx, c, chosen[from:end])
+			atOnce(from, end, func(i int) {
+				if !done || !chosen[i].plain() {
+					ended[i] = a.scancelJob(ctx, c, chosen[i].slurmJob, chosen[i].signals)
+				}
+			})
+		}
 	}
 	cancel(0, waiting)
 	cancel(waiting, len(chosen))
@@ -167,6 +175,25 @@ func (a *app) scancel(ctx context.Context, args []string) error {
 		return &cli.Exit{Code: code, Err: err}
 	}
 	return nil
+}
+
+// plain reports a job that is to be cancelled, not signalled, and is not known to be somebody else's.
+func (e ending) plain() bool { return e.signals == nil && !e.GetWithheld() }
+
+// cancelTogether cancels the plain ones of some jobs by one call, and reports whether it has. A server
+// refuses all where it refuses one, and an older server finds no id: single calls then tell each job's error.
+func cancelTogether(ctx context.Context, c *client.Client, jobs []ending) bool {
+	var ids []string
+	for _, j := range jobs {
+		if j.plain() {
+			ids = append(ids, j.GetId())
+		}
+	}
+	if len(ids) < 2 {
+		return false
+	}
+	_, err := c.CancelJob(ctx, &sluicev1.CancelJobRequest{Ids: ids})
+	return err == nil
 }
 
 // atOnce does something for each of some numbers, for a few of them at a time: a server writes

@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -132,6 +133,11 @@ func (a *app) submit(ctx context.Context, c *client.Client, document, name strin
 	resp, err := c.SubmitJob(ctx, cli.FromHere(a.env, &sluicev1.SubmitJobRequest{Document: document, File: name, DryRun: dry, Expected: a.tested != nil}))
 	if a.tested != nil && resp.GetJob() != nil {
 		a.tested = resp.GetJob()
+	}
+	for _, text := range resp.GetWarnings() {
+		if why, ours := strings.CutPrefix(text, "gang.part: "); ours {
+			fmt.Fprintf(a.err, "warning: --gres: %s\n", clean(why))
+		}
 	}
 	return resp, err
 }
@@ -305,6 +311,9 @@ func documentOf(s workload.Spec) fields {
 	gang := fields{"gpus": s.Gang.GPUs, "perNode": s.Gang.PerNode}
 	if len(s.Gang.Models) > 0 {
 		gang["models"] = s.Gang.Models
+	}
+	if part := s.Gang.Part.String(); part != "" {
+		gang["part"] = part
 	}
 	limits := fields{"attempts": s.Limits.Attempts}
 	if s.Limits.Time > 0 {

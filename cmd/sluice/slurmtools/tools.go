@@ -170,18 +170,19 @@ func defaultAccount(me *sluicev1.Caller) string {
 // fitGPUs settles which models the script means, and, where it does not say,
 // over how many nodes its GPUs spread or how many a whole node has.
 func (a *app) fitGPUs(ctx context.Context, c *client.Client, j *slurm.Job) error {
-	if j.GPUType == "" && j.Constraint == "" && !j.Whole && (!j.Spreads || j.Spec.Gang.GPUs == 1) {
+	if j.GPUType == "" && j.Constraint == "" && j.Spec.Gang.Part == (workload.PartWish{}) && !j.Whole && (!j.Spreads || j.Spec.Gang.GPUs == 1) {
 		return nil
 	}
 	resp, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{})
 	if err != nil {
 		return err
 	}
+	fitShards(j, resp.GetGpus())
 	f := fleetGPUs{}
 	real := false
 	for _, g := range resp.GetGpus() {
 		if g.GetKind() == "gpu" {
-			f.add(g.GetModel(), g.GetNode())
+			f.add(typeOf(j, g.GetModel()), g.GetNode())
 			real = real || !g.GetSim()
 		}
 	}
@@ -200,9 +201,10 @@ func (a *app) fitGPUs(ctx context.Context, c *client.Client, j *slurm.Job) error
 	}
 	slices.Sort(fit)
 	fit = slices.Compact(fit)
-	if len(fit) > 0 {
-		maps.DeleteFunc(f, func(model string, _ map[string]int) bool { return !slices.Contains(fit, model) })
-	}
+	maps.DeleteFunc(f, func(model string, _ map[string]int) bool {
+		_, part := workload.PartOf(workload.ModelName(model))
+		return (len(fit) > 0 || part) && !slices.Contains(fit, model)
+	})
 	if option := f.shape(*j); option != "" {
 		shaped, err := j.With(option)
 		if err != nil {
@@ -241,6 +243,12 @@ func (f fleetGPUs) named(kind string) []string {
 	}
 	var fit, whole []string
 	for model := range f {
+		if p, is := workload.PartOf(workload.ModelName(model)); is {
+			if namesPart(want, p) {
+				fit = append(fit, model)
+			}
+			continue
+		}
 		if want != "" && strings.Contains(squeezed(model), want) {
 			fit = append(fit, model)
 		}

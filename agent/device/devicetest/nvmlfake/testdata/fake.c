@@ -6,6 +6,7 @@
 //   [gpu]                begins a device, in index order; keys below
 //   ret.FUNCTION=CODE    that call of this device (or of the library) fails
 //   hang=FUNCTION        that call never returns; hang=* any call
+//   pids=PID[:BYTES],... the processes on it; -1 bytes is NVML_VALUE_NOT_AVAILABLE
 //   mig, mig_instances   whether it is cut, and into how many; an instance tells
 //                        name (with mig_profile), mig_memory and mig_pids only
 //
@@ -363,7 +364,8 @@ EXPORT int nvmlDeviceGetComputeRunningProcesses_v3(struct handle *d, u32 *n, str
         for (char *at = text, *end; ; at = end + 1) {
             u32 pid = strtoul(at, &end, 10);
             if (end == at) break;
-            if (found < *n && out) out[found] = (struct process){pid, 0, ~0u, ~0u};
+            u64 used = *end == ':' ? strtoull(end + 1, &end, 10) : 0;
+            if (found < *n && out) out[found] = (struct process){pid, used, ~0u, ~0u};
             found++;
             if (*end != ',') break;
         }

@@ -1,0 +1,42 @@
+package device
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Cut says into how many shares GPUs are divided, by UUID; the empty one stands for all others.
+type Cut map[string]int
+
+// ParseCut reads entries such as "4" and "GPU-8f6c...=2".
+func ParseCut(entries []string) (Cut, error) {
+	cut := Cut{}
+	for _, entry := range entries {
+		uuid, count, named := strings.Cut(entry, "=")
+		if !named {
+			uuid, count = "", entry
+		}
+		n, err := strconv.Atoi(count)
+		if err != nil || n < 1 || n > workload.MaxShares || named && uuid == "" {
+			return nil, workload.Errorf(workload.Invalid, "%q is neither a number from 1 to %d nor UUID=NUMBER", entry, workload.MaxShares)
+		}
+		if _, twice := cut[uuid]; twice {
+			return nil, workload.Errorf(workload.Invalid, "%q divides a GPU that an earlier entry has divided", entry)
+		}
+		cut[uuid] = n
+	}
+	return cut, nil
+}
+
+// Of is the number of shares of a card; 1 leaves it whole.
+func (c Cut) Of(uuid string) int {
+	if n, named := c[uuid]; named {
+		return n
+	}
+	return max(c[""], 1)
+}
+
+// Divide has the set list the shares of GPUs in their place. It is called before the first search.
+func (s *Set) Divide(cut Cut) { s.cut, s.cards = cut, map[string]*card{} }

@@ -1,0 +1,34 @@
+package nvml
+
+import (
+	"context"
+	"maps"
+
+	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/workload"
+)
+
+var (
+	_ device.Meter   = (*Driver)(nil)
+	_ device.Floored = (*Driver)(nil)
+)
+
+// Held implements device.Meter.
+func (d *Driver) Held(ctx context.Context, uuid string) (map[int]int64, error) {
+	r, err := d.listed(ctx, uuid)
+	if err != nil {
+		return nil, err
+	}
+	if len(r.Held) < len(r.Processes) {
+		return nil, workload.Errorf(workload.Unavailable, "nvml: %s does not tell the memory of its processes", uuid)
+	}
+	held := map[int]int64{}
+	maps.Copy(held, r.Held)
+	return held, nil
+}
+
+// LowestCap implements device.Floored.
+func (d *Driver) LowestCap(uuid string) int64 {
+	g, _ := d.find(uuid) // SetPowerCap tells of an unknown GPU
+	return (int64(g.facts.MinMW) + 999) / 1000
+}

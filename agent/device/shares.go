@@ -1,0 +1,267 @@
+package device
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/sluice-project/sluice/agent/device/health"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Meter is a driver that can tell how much of a device's memory each process holds.
+type Meter interface {
+	// Held returns bytes by process id of the host.
+	Held(ctx context.Context, uuid string) (map[int]int64, error)
+}
+
+// Floored is a driver whose devices take no power cap below some lowest one.
+type Floored interface {
+	PowerCapper
+	LowestCap(uuid string) int64
+}
+
+const (
+	// reservedShare of a card's memory is in no share: the driver keeps some for itself.
+	reservedShare = 32
+	// resetServes is how long one reset of a card serves its other shares. One that had to wait asks
+	// again after a minute.
+	resetServes = 3 * time.Minute
+)
+
+// card is the driver of the shares of one GPU. It offers only the abilities that make sense for a
+// share: no share sets a power cap or clocks.
+type card struct {
+	Driver
+	uuid   string
+	memory int64
+
+	mu       sync.Mutex
+	uses     map[string]Activity // of the shares at work
+	idle     int64               // the lowest draw since the card was first seen at rest
+	capped   int64               // the sum of watts for which the card's limit was last set
+	uncapped error               // why that failed
+
+	setting sync.Mutex      // held while the limit is set
+	repair  sync.Mutex      // held during a reset
+	wasSet  time.Time       // the last reset
+	served  map[string]bool // the shares that it has served
+}
+
+// search asks a driver for its devices, and puts shares in the place of divided GPUs. A card that
+// MIG has cut, and its instances, stay as they are.
+func (s *Set) search(ctx context.Context, d Driver) ([]workload.Device, error) {
+	found, err := d.Discover(ctx)
+	if err != nil || len(s.cut) == 0 {
+		return found, err
+	}
+	var out []workload.Device
+	for _, dev := range found {
+		n := s.cut.Of(dev.UUID)
+		s.mu.Lock()
+		c, known := s.cards[dev.UUID]
+		if !known && n > 1 && dev.Kind == workload.GPU && dev.Code != health.CodeMIG && !strings.HasPrefix(dev.UUID, "MIG-") {
+			c = &card{Driver: d, uuid: dev.UUID, uses: map[string]Activity{}}
+		}
+		s.cards[dev.UUID] = c // whole or divided for good: a job may hold it as it is
+		s.mu.Unlock()
+		if c == nil {
+			out = append(out, dev)
+		} else {
+			out = append(out, c.shares(ctx, dev, n)...)
+		}
+	}
+	return out, nil
+}
+
+// driverOf is what a device that a driver has listed is spoken to by; s.mu is held.
+func (s *Set) driverOf(d Driver, uuid string) Driver {
+	if whole, n := workload.CardOf(uuid); n > 1 && s.cards[whole] != nil {
+		return s.cards[whole]
+	}
+	return d
+}
+
+// shares describes the n shares of the card. A share whose memory limit nobody can watch takes no job.
+func (c *card) shares(ctx context.Context, whole workload.Device, n int) []workload.Device {
+	if m, meters := c.Driver.(Meter); meters && whole.Health.Usable() {
+		if _, err := m.Held(ctx, c.uuid); err != nil {
+			whole.Health, whole.Code, whole.Note = workload.Failing, "share-unwatched", "the memory of a share cannot be limited: "+err.Error()
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.memory = whole.Memory; c.uncapped != nil && whole.Health == workload.Healthy {
+		whole.Health, whole.Code, whole.Note = workload.Degraded, "share-uncapped", "a job may draw the power of the whole card: "+c.uncapped.Error()
+	}
+	share := whole
+	share.Model, share.Memory = workload.ShareModel(whole.Model, n), (whole.Memory-whole.Memory/reservedShare)/int64(n)>>20<<20
+	list := slices.Repeat([]workload.Device{share}, n)
+	for i := range list {
+		list[i].UUID = workload.ShareUUID(c.uuid, i, n)
+	}
+	return list
+}
+
+// SetUse implements UseSetter: the card works while any share does.
+func (c *card) SetUse(uuid string, a Activity) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.uses[uuid] = a; a.Use != workload.Training && a.Use != workload.Mining {
+		delete(c.uses, uuid)
+	}
+	sum := Activity{Use: workload.Parked}
+	for _, use := range c.uses { // sums: order does not matter
+		sum.Hashrate, sum.Watts = sum.Hashrate+use.Hashrate, sum.Watts+use.Watts
+		if sum.Use != workload.Training {
+			sum.Use = use.Use
+		}
+	}
+	if len(c.uses) == 0 {
+		c.capped = 0 // the driver lifts the limit
+	}
+	if u, ok := c.Driver.(UseSetter); ok {
+		u.SetUse(c.uuid, sum)
+	}
+}
+
+// Sample implements Driver. All shares divide the card's idle draw. Those at work divide the rest,
+// and show the card's utilisation. The memory of a share is that of its processes, which the agent knows.
+func (c *card) Sample(ctx context.Context, uuid string) (workload.Sample, error) {
+	c.limit(ctx)
+	s, err := c.Driver.Sample(ctx, c.uuid)
+	if err != nil {
+		return s, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	_, shares := workload.CardOf(uuid)
+	n, working := int64(shares), int64(len(c.uses))
+	if s.Watts > 0 && (c.idle == 0 && working == 0 || s.Watts < c.idle) {
+		c.idle = s.Watts
+	}
+	rest := c.idle
+	if working == 0 {
+		rest = s.Watts
+	}
+	watts := (rest + n/2) / n
+	if _, works := c.uses[uuid]; works {
+		watts += (s.Watts - rest + working/2) / working
+		if s.MemoryUsed = -1; s.Hashrate > 0 {
+			s.Hashrate /= working
+		}
+	} else {
+		s.MemoryUsed, s.Utilisation, s.Hashrate = 0, min(s.Utilisation, 0), min(s.Hashrate, 0)
+	}
+	if s.Watts > 0 {
+		s.Watts = watts
+	}
+	return s, nil
+}
+
+// limit holds the card to the watts that were decided for its shares at work. Shares take turns,
+// so that a lone job would otherwise draw all that the card can.
+func (c *card) limit(ctx context.Context) {
+	f, can := c.Driver.(Floored)
+	if !can || !c.setting.TryLock() {
+		return
+	}
+	defer c.setting.Unlock()
+	c.mu.Lock()
+	watts, capped := int64(0), c.capped
+	for _, use := range c.uses { // a sum: order does not matter
+		watts += use.Watts
+	}
+	c.mu.Unlock()
+	if watts == capped || watts == 0 {
+		return
+	}
+	_, err := f.SetPowerCap(ctx, c.uuid, max(watts, f.LowestCap(c.uuid)))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.uncapped = err; workload.KindOf(err) != workload.Unavailable && len(c.uses) > 0 { // else it is tried again
+		c.capped = watts
+	}
+}
+
+// Processes implements Tenants with those of the whole card.
+func (c *card) Processes(ctx context.Context, _ string) ([]int, error) {
+	if t, ok := c.Driver.(Tenants); ok {
+		return t.Processes(ctx, c.uuid)
+	}
+	return nil, workload.Errorf(workload.Invalid, "driver %s cannot list processes", c.Name())
+}
+
+// Reset implements Resetter. A reset reaches the whole card, so it waits for all shares.
+func (c *card) Reset(ctx context.Context, uuid string) error {
+	r, ok := c.Driver.(Resetter)
+	if !ok {
+		return workload.Errorf(workload.Invalid, "driver %s cannot reset a device", c.Name())
+	}
+	c.mu.Lock()
+	working := len(c.uses)
+	c.mu.Unlock()
+	if working > 0 {
+		return workload.Errorf(workload.Conflict, "another share of %s is at work", c.uuid)
+	}
+	c.repair.Lock()
+	defer c.repair.Unlock()
+	if time.Since(c.wasSet) < resetServes && !c.served[uuid] {
+		c.served[uuid] = true
+		return nil
+	}
+	err := r.Reset(ctx, c.uuid)
+	if err == nil {
+		c.wasSet, c.served = time.Now(), map[string]bool{uuid: true}
+	}
+	return err
+}
+
+// SelfTest implements Tester.
+func (c *card) SelfTest(ctx context.Context, _ string) error {
+	if t, ok := c.Driver.(Tester); ok {
+		return t.SelfTest(ctx, c.uuid)
+	}
+	return workload.Errorf(workload.Invalid, "driver %s cannot test a device", c.Name())
+}
+
+// cardOf finds the card of a share; nil for any other device.
+func (s *Set) cardOf(id workload.DeviceID) (*card, workload.Device) {
+	e, _ := s.entry(id) // an unknown device has no driver
+	c, _ := e.driver.(*card)
+	return c, e.device
+}
+
+// Holdings lists the bytes that each process holds of the card of a share; nil for any other
+// device, and where the driver does not tell.
+func (s *Set) Holdings(ctx context.Context, id workload.DeviceID) map[int]int64 {
+	c, share := s.cardOf(id)
+	if c == nil {
+		return nil
+	}
+	m, meters := c.Driver.(Meter)
+	if !meters {
+		return nil
+	}
+	held, _ := bounded(ctx, s, c.Name()+"/"+share.UUID+"/held", func(ctx context.Context) (map[int]int64, error) { return m.Held(ctx, c.uuid) })
+	return held
+}
+
+// Crowded says why the card of a share has no room for the share's memory, or nothing. told is
+// false where the driver gave no answer.
+func (s *Set) Crowded(ctx context.Context, id workload.DeviceID) (why string, told bool) {
+	c, share := s.cardOf(id)
+	if c == nil || share.Sim {
+		return "", true
+	}
+	whole, err := bounded(ctx, s, c.Name()+"/"+share.UUID+"/room", func(ctx context.Context) (workload.Sample, error) { return c.Driver.Sample(ctx, c.uuid) })
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if free := c.memory - whole.MemoryUsed; err == nil && free < share.Memory-share.Memory/reservedShare {
+		return fmt.Sprintf("only %d of its %d MiB are free on its card", free>>20, share.Memory>>20), true
+	}
+	return "", err == nil
+}

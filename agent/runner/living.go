@@ -1,0 +1,24 @@
+package runner
+
+import (
+	"os"
+
+	"github.com/sluice-project/sluice/agent/runner/shim"
+)
+
+// Living returns what is stored with each run that Adopt may find alive. It changes nothing.
+func (r *Runner) Living() (metas [][]byte) {
+	entries, _ := os.ReadDir(r.config.Root) // Adopt tells of that
+	for _, e := range entries {
+		var spec shim.Spec
+		var state shim.State
+		dir := r.Dir(e.Name())
+		if shim.ReadJSON(dir, shim.ExitFile, new(shim.Exit)) == nil || shim.ReadJSON(dir, shim.SpecFile, &spec) != nil {
+			continue
+		}
+		if shim.ReadJSON(dir, shim.StateFile, &state) != nil || state.BootID == r.boot {
+			metas = append(metas, spec.Meta)
+		}
+	}
+	return metas
+}

@@ -1,0 +1,32 @@
+package config
+
+import "github.com/sluice-project/sluice/workload"
+
+// Describes reports whether a model has a profile under its own name.
+func (s *Set) Describes(model workload.ModelName) bool {
+	_, ok := s.Get(Key{KindDeviceProfile, string(model)})
+	return ok
+}
+
+// partProfile gives a part of a GPU its fraction of the card's profile; nil where there is none
+// to take. Modes and power steps stay behind: their limits and clocks hold for a whole card.
+func (s *Set) partProfile(model workload.ModelName) *DeviceProfile {
+	part, is := workload.PartOf(model)
+	if !is {
+		return nil
+	}
+	d, _ := s.Get(Key{KindDeviceProfile, string(part.Card)})
+	card := d.DeviceProfile
+	if card == nil || !card.Parts {
+		return nil
+	}
+	watts := func(whole int64) int64 { return workload.MulDiv(whole, part.N, part.Of, workload.Up) }
+	p, apart := &DeviceProfile{Idle: watts(card.Idle)}, int64(0)
+	if !part.Shared { // the card stays a device beside its instances, and keeps its idle draw
+		p.Idle, apart = 0, card.Idle
+	}
+	if t := card.Training; t != nil {
+		p.Training = &TrainingProfile{Speed: workload.PPM(workload.MulDiv(int64(t.Speed), part.N, part.Of, workload.Down)), Power: watts(max(t.Power-apart, 0))}
+	}
+	return p
+}
