@@ -1,11 +1,13 @@
 package alarms
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/notify"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -62,5 +64,23 @@ func TestOwnersHearOfTheirIdleJobs(t *testing.T) {
 	job(2, "bob@lab.example.org", 0)
 	if pass(); len(box.desks)+len(st.Outbox.Matters)+len(st.Outbox.Routes) > 0 {
 		t.Errorf("%d desks stay, and the log keeps %+v", len(box.desks), st.Outbox)
+	}
+}
+
+func TestAnotherServerWritesToAnOwner(t *testing.T) {
+	var wrote []string
+	s := &Service{owners: &notify.Route{Owners: true, Domain: "example.org"}, send: func(_ context.Context, r notify.Route, _ notify.Message) error {
+		wrote = append(wrote, r.Name())
+		return nil
+	}}
+	ann, _ := s.owners.For("ann")
+	for owner, known := range map[string]bool{"ann": true, "bob": false} {
+		_, err := s.Relay().Notify(t.Context(), &sluicev1.NotifyRequest{Route: ann.Digest(), Message: fmt.Appendf(nil, `{"notices":[{"owner":%q}]}`, owner)})
+		if (err == nil) != known {
+			t.Errorf("a notice of %s by the route to ann: %v", owner, err)
+		}
+	}
+	if !slices.Equal(wrote, []string{"mail to ann@example.org"}) {
+		t.Error(wrote)
 	}
 }

@@ -109,6 +109,12 @@ func TestWhatIsBroken(t *testing.T) {
 			edit(*f, parked, 0)
 			edit(*f, func(d *state.Device) { d.Use, d.Since = workload.Use{Kind: workload.Draining}, now-5000 }, 1)
 		}, ""},
+		"a card whose MIG instances work": {func(f *Facts) {
+			edit(*f, func(d *state.Device) {
+				parked(d)
+				d.Health, d.Code, d.Note = workload.Failing, "mig", "cut into 3 MIG instances, which are devices of their own"
+			}, 0)
+		}, ""},
 		"one failure": {func(f *Facts) { edit(*f, fails(state.Failure{Quit: toy, Kind: state.EventExited}, 1), 0) }, ""},
 		"a crash loop": {func(f *Facts) {
 			edit(*f, fails(state.Failure{Quit: toy, Kind: state.EventExited, Code: 2}, 4), 0, 1, 3)

@@ -1,4 +1,4 @@
-"""accelerate launch under srun, as its examples/slurm/submit_multinode.sh has it."""
+"""accelerate launch under srun, as deploy/docs/checkpointing.md has it."""
 
 import os
 import subprocess
@@ -23,15 +23,8 @@ accelerator.end_training()
 BATCH = """#!/bin/bash
 #SBATCH --job-name=multinode -D . --output=O-%x --error=E-%x
 #SBATCH --nodes=2 --ntasks-per-node=1 --gres=gpu:1 --time=00:20:00
-export GPUS_PER_NODE=1
-head_node_ip=127.0.0.1  # the nodes of a demo are no hosts
-export LAUNCHER="accelerate launch --multi_gpu \\
-    --num_processes $((SLURM_NNODES * GPUS_PER_NODE)) \\
-    --num_machines $SLURM_NNODES \\
-    --rdzv_backend c10d \\
-    --main_process_ip $head_node_ip \\
-    --main_process_port $MASTER_PORT"
-srun $LAUNCHER train.py
+srun --ntasks-per-node=1 bash -c 'accelerate launch --multi_gpu --num_machines=$SLURM_NNODES --machine_rank=$SLURM_NODEID \\
+    --num_processes=$SLUICE_WORLD_DEVICES --main_process_ip=$MASTER_ADDR --main_process_port=$MASTER_PORT train.py'
 """
 
 Path("train.py").write_text(TRAIN)
