@@ -308,7 +308,7 @@ func (h *hall) second(busy bool) {
 			if r.drew = watts; !fell || time.Since(r.touched) < 2*time.Minute {
 				continue
 			}
-			if d := h.set.Find(netminer.Steered, r.UUID())[0].ID; !h.parked(d.Slot()) {
+			if d := h.idOf(r.UUID()); !h.parked(d.Slot()) {
 				h.sleeps++
 				h.Errorf("after %v %s (%s) fell asleep though it shall mine: %v", time.Since(h.began), d, r.Kind, r.Ordered())
 			}
@@ -349,7 +349,7 @@ func (h *hall) handle() {
 // judge looks at every machine that obeys and that nobody has handled of late.
 func (h *hall) judge() {
 	for _, r := range h.rigs {
-		d := h.set.Find(netminer.Steered, r.UUID())[0].ID
+		d := h.idOf(r.UUID())
 		if r.disobeys || time.Since(r.touched) < 5*time.Minute+15*h.poll {
 			continue
 		}
@@ -419,4 +419,12 @@ func (h *hall) play() {
 	}
 	h.Logf("%d miners, %d h, %d replaced, %d moved, %d put to sleep by hand; of %d looks %d asleep that should mine, %d modes lost; %d needless sleeps, %d false alarms; steepest minute %d of %d kW",
 		h.miners, h.hours, h.replaced, h.moved, h.lulled, h.verdicts, h.asleep, h.modes, h.sleeps, h.alarms, h.steepest/1000, h.ramp/1000)
+}
+
+// idOf is the id of a miner; empty while no device goes by that name.
+func (h *hall) idOf(uuid string) workload.DeviceID {
+	if found := h.set.Find(netminer.Steered, uuid); len(found) > 0 {
+		return found[0].ID
+	}
+	return ""
 }
