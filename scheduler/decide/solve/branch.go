@@ -11,9 +11,8 @@ const (
 	branchWork   = 4_000_000 // rows x pivots for one tree
 	branchPivots = 2000      // and no more pivots than this, or Budget.Pivots
 	branchNodes  = 20
-	branchRounds = 4   // of new packs per node below the root
-	branchDives  = 300 // largest fleet with dives over packs: beyond, reseat finds better plans
-	closeEnough  = 20  // ppm: a gap that is not worth more work
+	branchRounds = 4  // of new packs per node below the root
+	closeEnough  = 20 // ppm: a gap that is not worth more work
 )
 
 // branching grows the tree of a proof: best bound first, after every split down
@@ -50,31 +49,15 @@ func (l *ladder) branch(limit int64) []decide.TreeNode {
 		b.m.learnPlan(t.runs)
 	}
 	b.m.seed(&sp, l.root)
-	// First near the relaxation's prices, then free; where dives follow, the larger
-	// half of the work is left for them.
-	near, free := limit/4, limit*2/5
-	if l.in.total > branchDives {
-		near, free = limit*2/5, limit
-	}
-	b.m.pause = near
+	// First near the relaxation's prices, then free.
+	b.m.pause = limit * 2 / 5
 	root := b.m.settle(sc, &sp, b.m.from(&d), 60, l.value())
 	b.m.unbox()
-	b.m.pause = free
+	b.m.pause = limit
 	root = b.m.settle(sc, &sp, root.at, 60, l.value())
-	b.m.pause, b.m.each = limit, solvePivots
+	b.m.each = solvePivots
 	b.add(sc, root)
 	b.round(&root)
-	// Two ways down: by whole packs of a class, and by single offers. Neither is
-	// always the better one.
-	for _, way := range []func(*scenario, vector) bool{b.m.dive, b.m.diveOffers} {
-		if l.in.total > branchDives {
-			break
-		}
-		b.m.impose(sc, &sp)
-		if _, _, ok := b.m.solve(); ok && way(sc, root.at) {
-			b.plan(b.m.parts())
-		}
-	}
 	for next := decide.None; len(b.nodes) < branchNodes && b.m.work < limit; {
 		if next == decide.None {
 			next = b.widest()

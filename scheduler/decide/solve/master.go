@@ -35,7 +35,6 @@ type master struct {
 	boxed  int       // column of the first box
 	first  int       // column of the first pack
 	share  []float64 // per offer, of the last solve
-	part   []float64 // per pack, of the last solve
 }
 
 // pack is a set of offers of one class; those of jobs without a choice included.
@@ -43,7 +42,6 @@ type pack struct {
 	class  int
 	offers []int // ascending
 	open   bool  // may run in the scenario imposed last
-	out    bool  // passed over by a dive
 }
 
 // newMaster lays out rows and mining; from is where the relaxation rested.
@@ -247,7 +245,7 @@ func (m *master) impose(sc *scenario, sp *space) {
 		m.m.SetRow(m.jobs+j, lo, 1)
 	}
 	for i := range m.pool {
-		m.admit(i, !m.pool[i].out && m.seats(sc, sp, &m.pool[i]))
+		m.admit(i, m.seats(sc, sp, &m.pool[i]))
 	}
 }
 
@@ -291,8 +289,7 @@ func (m *master) solve() (lp.Solution, float64, bool) {
 	}
 	m.start = s.Basis
 	clear(m.share)
-	m.part = append(m.part[:0], s.X[m.first:]...)
-	for i, y := range m.part {
+	for i, y := range s.X[m.first:] {
 		if y > 0 {
 			for _, f := range m.pool[i].offers {
 				m.share[f] += y

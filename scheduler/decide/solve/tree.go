@@ -23,10 +23,6 @@ func (in *instance) everything() *scenario {
 	return sc
 }
 
-func (sc *scenario) clone() *scenario {
-	return &scenario{in: sc.in, ban: slices.Clone(sc.ban), on: slices.Clone(sc.on)}
-}
-
 // assume narrows a copy of the scenario: one of the offers runs, or none does.
 func (sc *scenario) assume(offers []int, one bool) *scenario {
 	t := &scenario{in: sc.in, ban: slices.Clone(sc.ban), on: sc.on}
