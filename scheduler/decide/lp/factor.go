@@ -300,5 +300,5 @@ func (f *factor) update(r int, alpha *sparse) {
 
 // stale tells when a new factorisation is cheaper than more updates.
 func (f *factor) stale() bool {
-	return len(f.etaSlot) >= 100 || len(f.etaIndex) > 3*(len(f.lIndex)+len(f.uIndex)+f.m)+2000
+	return len(f.etaSlot) >= max(100, f.m/32) || len(f.etaIndex) > 3*(len(f.lIndex)+len(f.uIndex)+f.m)+2000
 }

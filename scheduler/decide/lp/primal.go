@@ -261,7 +261,7 @@ func (s *simplex) entering(one, bland bool) (int, float64) {
 	if best >= 0 && n >= 8 {
 		return best, bestD
 	}
-	section := 400 + total/6
+	section := 400 + min(total/6, 1000)
 	for seen := 0; seen < total; {
 		for i := 0; i < section && seen < total; i++ {
 			if s.cursor >= total {

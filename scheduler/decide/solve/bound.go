@@ -17,8 +17,14 @@ const (
 func (in *instance) bound(d *decide.Duals, short []int64) int64 {
 	total, power, moves := in.withoutJobs(d, short)
 	k := in.priceKinds(d, power, moves)
-	for j := range in.p.Jobs {
-		total.add(k.jobBound(j))
+	most := make([]int128, len(in.p.Jobs))
+	in.eachJob(len(most), func(from, to int) {
+		for j := from; j < to; j++ {
+			most[j] = k.jobBound(j)
+		}
+	})
+	for _, x := range most {
+		total.add(x)
 	}
 	return total.divCeil(dualUnit)
 }

@@ -71,39 +71,47 @@ func (g *pricer) candidates(lead float64) []candidate {
 	in, p := g.in, g.in.p
 	g.restore()
 	g.sweep(0)
-	out := make([]candidate, 0, len(p.Jobs))
-	var arena []int
-	var top [leadOffers]scored
-	for j := range p.Jobs {
-		if in.must[j] {
-			continue
-		}
-		n := g.leading(j, &top)
-		if n == 0 {
-			continue
-		}
-		if cap(arena)-len(arena) < n {
-			arena = make([]int, 0, 4096)
-		}
-		from := len(arena)
-		c := candidate{job: j, rank: top[0].v / float64(p.Offers[top[0].f].Width)}
-		for i, x := range top[:n] {
-			arena = append(arena, x.f)
-			o := &p.Offers[x.f]
-			if i == c.near && c.rank-x.v/float64(o.Width) <= float64(0.05*g.scale.class[o.Class]) {
-				c.near++
+	out := make([]candidate, len(p.Jobs))
+	in.eachJob(len(out), func(from, to int) {
+		var arena []int
+		for j := from; j < to; j++ {
+			if !in.must[j] {
+				out[j], arena = g.candidate(j, lead, arena)
 			}
 		}
-		c.offers = arena[from:len(arena):len(arena)]
-		if p.Offers[top[0].f].Width >= 16 {
-			c.rank = float64(c.rank * lead)
-		}
-		out = append(out, c)
-	}
+	})
+	out = slices.DeleteFunc(out, func(c candidate) bool { return c.offers == nil })
 	slices.SortStableFunc(out, func(a, b candidate) int {
 		return cmp.Or(cmp.Compare(b.rank, a.rank), cmp.Compare(p.Jobs[b.job].Priority, p.Jobs[a.job].Priority))
 	})
 	return out
+}
+
+// candidate is job j with its leading offers, which it appends to arena; without any where none pays.
+func (g *pricer) candidate(j int, lead float64, arena []int) (candidate, []int) {
+	in := g.in
+	var top [leadOffers]scored
+	n := g.leading(j, &top)
+	if n == 0 {
+		return candidate{}, arena
+	}
+	if cap(arena)-len(arena) < n {
+		arena = make([]int, 0, 4096)
+	}
+	from, width := len(arena), in.kinds[in.kind[top[0].f]].width
+	c := candidate{job: j, rank: top[0].v / float64(width)}
+	for i, x := range top[:n] {
+		arena = append(arena, x.f)
+		k := &in.kinds[in.kind[x.f]]
+		if i == c.near && c.rank-x.v/float64(k.width) <= float64(0.05*g.scale.class[k.class]) {
+			c.near++
+		}
+	}
+	c.offers = arena[from:len(arena):len(arena)]
+	if width >= 16 {
+		c.rank = float64(c.rank * lead)
+	}
+	return c, arena
 }
 
 // leadOffers is how many offers of a job the heuristics look at.

@@ -2,9 +2,11 @@ package solve
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decide"
+	"github.com/sluice-project/sluice/scheduler/decide/lp"
 )
 
 // order lists the jobs as the relaxation sees them: those it runs in full,
@@ -44,6 +46,13 @@ func (x *relaxation) mark() {
 	}
 }
 
+// A crowd of jobs on a huge fleet gets a short dive: it fixes wide gangs alone, a third of them
+// at a time, and brings in no offers. The classes are so large that narrow jobs fill what is left.
+const (
+	hugeFleet  = 400_000
+	shortSteps = 12
+)
+
 // dive makes the relaxation whole: it fixes the offers that run almost in full
 // and the widest ones split, a few at a time, solves and prices again, and goes
 // on until nothing wide is split. Prices follow what was fixed, which plain
@@ -60,11 +69,17 @@ func (x *relaxation) dive(limit int64) *state {
 	// that the program keeps a solution.
 	s := newState(in)
 	s.promises()
+	again, narrow, steps := x.sift, int64(0), math.MaxInt
+	short := in.total >= hugeFleet && in.crowded()
+	if short {
+		again = func(limit int64) bool { return x.solve(limit-x.pivots) == lp.Optimal }
+		narrow, steps = in.total/10_000, shortSteps
+	}
 	var split []int
-	for size := 1 << 30; x.pivots < limit; {
+	for size := 1 << 30; x.pivots < limit && steps > 0; steps-- {
 		split = split[:0]
 		for _, f := range x.work {
-			if x.fixed[f] == 0 && x.share[f] > 0.001 && x.share[f] < 0.999 {
+			if x.fixed[f] == 0 && x.share[f] > 0.001 && x.share[f] < 0.999 && offers[f].Width > narrow {
 				split = append(split, f)
 			}
 		}
@@ -73,8 +88,12 @@ func (x *relaxation) dive(limit int64) *state {
 		}
 		weight := func(f int) float64 { return float64(x.share[f] * float64(offers[f].Width)) }
 		slices.SortFunc(split, func(a, b int) int { return cmp.Or(cmp.Compare(weight(b), weight(a)), cmp.Compare(a, b)) })
-		some := s.fix(x.fixed, split, min(size, 1+len(split)/24+max(0, len(split)-48)/8))
-		if x.sift(limit) {
+		atOnce := 1 + len(split)/24 + max(0, len(split)-48)/8
+		if short {
+			atOnce = 1 + len(split)/3
+		}
+		some := s.fix(x.fixed, split, min(size, atOnce))
+		if again(limit) {
 			size = 1 << 30
 			continue
 		}
@@ -89,7 +108,7 @@ func (x *relaxation) dive(limit int64) *state {
 		if len(some) == 1 {
 			x.fixed[some[0]] = -1
 		}
-		if !x.sift(limit) {
+		if !again(limit) {
 			break
 		}
 	}

@@ -141,6 +141,7 @@ func (l *ladder) relax() bool {
 	l.x = newRelaxation(l.in, l.g)
 	in, x := l.in, l.x
 	x.short = l.goal
+	crowded := in.crowded()
 	if l.w != nil && l.w.basis() != nil {
 		x.resume(l.w.basis())
 	}
@@ -150,7 +151,11 @@ func (l *ladder) relax() bool {
 		}
 	}
 	if l.w == nil || l.w.basis() == nil { // else pricing finds what is missing
-		for _, c := range l.g.candidates(1) {
+		list := l.g.candidates(1)
+		if crowded {
+			list = in.widest(list)
+		}
+		for _, c := range list {
 			for i, f := range c.offers {
 				if i < 3 {
 					x.bring(f)
@@ -158,6 +163,9 @@ func (l *ladder) relax() bool {
 			}
 		}
 		x.crash(l.s)
+		if crowded {
+			x.takeTurns(l.b.Pivots)
+		}
 	}
 
 	solved := x.sift(l.b.Pivots)
@@ -183,12 +191,12 @@ func (l *ladder) relax() bool {
 	if l.w == nil && in.total <= seatDevices { // reseat makes up for what these lack
 		l.search(l.g.candidates(leads[0]), 16)
 		l.search(x.order(1), 16)
-	} else if l.w == nil {
+	} else if l.w == nil && !crowded { // in a crowd the dive does better than any order
 		for _, lead := range leads {
 			l.search(l.g.candidates(lead), 4)
 		}
 		l.search(x.order(1), 4)
-	} else { // mostly the old plan, to be mended where prices moved
+	} else if l.w != nil { // mostly the old plan, to be mended where prices moved
 		order := l.g.candidates(leads[0])
 		l.settled = l.w.settled
 		t := l.s.clone()
@@ -250,7 +258,9 @@ func (l *ladder) dive(limit int64) {
 	l.work.Moves += improve(t, order, l.b.Moves/4)
 	l.offer(t)
 	l.seen = append(l.seen, t)
-	l.search(order, 4)
+	if !l.in.crowded() {
+		l.search(order, 4)
+	}
 }
 
 // prove returns the integer prices that bound plans missing short the best, with

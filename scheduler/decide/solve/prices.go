@@ -46,10 +46,17 @@ type pricer struct {
 
 	kinds  []kindPrice
 	chosen []float32 // per offer: share of the late sweeps that chose it
-	pick   []int32   // per job: its best offer at the prices of the last sweep, or None
+	pick   []choice  // per job, at the prices of the last sweep
 	sample []sampled // the jobs that a sweep visits; nil: all
 	slackK []float64 // per kind: how far from paying an offer is still looked at
 	movers []mover   // room for spread
+}
+
+// choice is a job's best offer, or None, with its reduced value and what booking it needs to know.
+type choice struct {
+	offer, kind int32
+	value       float64
+	watts       float64
 }
 
 // kindPrice is what an offer of a kind pays at the prices of this sweep: fixed
@@ -81,7 +88,7 @@ func newPricer(in *instance) *pricer {
 	for k, m := range p.Mining {
 		g.meterF[k], g.grossF[k] = float64(m.WattsMeter), float64(m.GrossMicroPerHour)
 	}
-	g.kinds, g.pick = make([]kindPrice, len(in.kinds)), make([]int32, len(p.Jobs))
+	g.kinds, g.pick = make([]kindPrice, len(in.kinds)), make([]choice, len(p.Jobs))
 	g.scales()
 	g.slackK = make([]float64, len(in.kinds))
 	for i := 1; i < len(in.kinds); i++ {
@@ -258,17 +265,19 @@ func (g *pricer) sweep(late float64) float64 {
 		total += float64(g.price.class[c] * float64(in.awake[c]))
 	}
 	g.priceKinds()
-	if g.sample == nil {
-		for j := range p.Jobs {
-			l, mv := g.sweepJob(j, late, 1)
-			total += l
-			moved += mv
-		}
+	n := len(p.Jobs)
+	if g.sample != nil {
+		n = len(g.sample)
 	}
-	for _, x := range g.sample {
-		l, mv := g.sweepJob(int(x.job), late, x.weight)
-		total += float64(l * x.weight)
-		moved += mv
+	in.eachJob(n, func(from, to int) {
+		for i := from; i < to; i++ {
+			g.sweepJob(int(g.visited(i).job))
+		}
+	})
+	for i := range n { // in order, so that the sums are the same on any number of processors
+		x := g.visited(i)
+		total += float64(g.pick[x.job].value * x.weight)
+		moved += g.choose(int(x.job), late, x.weight)
 	}
 	for k := range p.Mining {
 		q := p.Mining[k].Current
@@ -340,8 +349,16 @@ func (g *pricer) priceKinds() {
 	}
 }
 
-// sweepJob returns the job's best reduced value and the devices it moves.
-func (g *pricer) sweepJob(j int, late, weight float64) (float64, float64) {
+// visited is the i-th job of a sweep.
+func (g *pricer) visited(i int) sampled {
+	if g.sample == nil {
+		return sampled{int32(i), 1}
+	}
+	return g.sample[i]
+}
+
+// sweepJob picks the job's best offer.
+func (g *pricer) sweepJob(j int) {
 	in, p := g.in, g.in.p
 	job := &p.Jobs[j]
 	lo, hi := in.offLo[j], in.offLo[j+1]
@@ -366,11 +383,10 @@ func (g *pricer) sweepJob(j int, late, weight float64) (float64, float64) {
 			best, at = rc, lo+i
 		}
 	}
-	g.pick[j] = int32(at)
-	if at == decide.None {
-		return best, 0
+	g.pick[j] = choice{offer: int32(at), value: best}
+	if at != decide.None {
+		g.pick[j].kind, g.pick[j].watts = in.kind[at], float64(in.offW[at])
 	}
-	return best, g.choose(j, at, late, weight)
 }
 
 // tenantPrice is what a device of job j costs beside its class.
@@ -382,16 +398,22 @@ func (g *pricer) tenantPrice(j int) float64 {
 	return t
 }
 
-// choose books offer f for its job, or for as many like it as weight says, and
+// choose books the pick of job j, or of as many like it as weight says, and
 // returns the devices that move.
-func (g *pricer) choose(j, f int, late, weight float64) float64 {
+func (g *pricer) choose(j int, late, weight float64) float64 {
 	in, p := g.in, g.in.p
-	k := &in.kinds[in.kind[f]] // and not the offer, which is out of reach of the caches
+	f := int(g.pick[j].offer)
+	if f == decide.None {
+		return 0
+	}
+	k := &in.kinds[g.pick[j].kind] // and not the offer, which is out of reach of the caches
 	w := float64(k.width) * weight
-	g.chosen[f] += float32(late)
+	if late != 0 {
+		g.chosen[f] += float32(late)
+	}
 	c := k.class
 	g.useC[c] += w
-	watts := float64(weight * float64(in.offW[f]))
+	watts := float64(weight * g.pick[j].watts)
 	g.wattC[c] += watts
 	g.jobDevC[c] += w
 	g.jobWC[c] += watts + float64(w*float64(p.Classes[c].IdleWatts))

@@ -40,6 +40,7 @@ type relaxation struct {
 	jobDual []float64 // per job: what its row is worth
 	held    []float64 // per job: the best reduced value that it has in the program
 	many    []int32   // per job: offers in the program
+	best    []mover   // per job: room for bringPaying
 	from    lp.Basis  // what begin returned last
 
 	coinOf []int // per coin: its aggregator, or None

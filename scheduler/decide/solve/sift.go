@@ -27,61 +27,64 @@ func (x *relaxation) sift(limit int64) bool {
 	return false
 }
 
+// weigh notes in held what the best offer of each job in the program is worth at the prices of the
+// last sweep.
+func (x *relaxation) weigh() {
+	in, p, g := x.in, x.in.p, x.g
+	clear(x.held)
+	for _, f := range x.work {
+		if j := p.Offers[f].Job; x.fixed[f] >= 0 {
+			x.held[j] = math.Max(x.held[j], g.offerRC(f, g.tenantPrice(j), p.Jobs[j].Current)-float64(in.out[j]))
+		}
+	}
+}
+
 // bringPaying brings in the offers that pay most at the prices of the last sweep,
 // up to three for each job that has nothing as good in the program.
 func (x *relaxation) bringPaying() bool {
-	in, p, g := x.in, x.in.p, x.g
-	type paying struct {
-		f int
-		v float64
+	x.weigh()
+	if x.best == nil {
+		x.best = make([]mover, len(x.held))
+	}
+	x.in.eachJob(len(x.best), func(from, to int) {
+		for j := from; j < to; j++ {
+			x.best[j] = x.paying(j)
+		}
+	})
+	added := false
+	for j := range x.best {
+		for _, o := range x.best[j].offers[:min(x.best[j].n, 3)] {
+			added = x.bring(o.f) || added
+		}
+	}
+	return added
+}
+
+// paying lists the best offers of job j that beat those in the program.
+func (x *relaxation) paying(j int) (m mover) {
+	in, g := x.in, x.g
+	top := int(g.pick[j].offer)
+	if in.must[j] || top == decide.None || x.has[top] && x.fixed[top] >= 0 {
+		return m
 	}
 	slack := 0.0
 	if x.aim > 0 {
 		slack = 1e-3 // of a device is 1e6: the figures of a tier carry no scale of their own
 	}
-	held := x.held
-	clear(held)
-	for _, f := range x.work {
-		if j := p.Offers[f].Job; x.fixed[f] >= 0 {
-			held[j] = math.Max(held[j], g.offerRC(f, g.tenantPrice(j), p.Jobs[j].Current)-float64(in.out[j]))
+	tenant, current := g.tenantPrice(j), in.p.Jobs[j].Current
+	pays := func(f int) (float64, bool) {
+		v := g.offerRC(f, tenant, current) - float64(in.out[j])
+		return v, v > x.held[j]+slack+float64(1e-9*math.Abs(float64(in.value[f])))
+	}
+	if _, ok := pays(top); !ok {
+		return m
+	}
+	for f := in.offLo[j]; f < in.offLo[j+1]; f++ {
+		if v, ok := pays(f); ok && !x.has[f] && in.usable[f] {
+			m.note(f, v)
 		}
 	}
-	added := false
-	for j, job := range p.Jobs {
-		top := g.pick[j]
-		if in.must[j] || top == decide.None || x.has[top] && x.fixed[top] >= 0 {
-			continue
-		}
-		tenant := g.tenantPrice(j)
-		pays := func(f int) (float64, bool) {
-			v := g.offerRC(f, tenant, job.Current) - float64(in.out[j])
-			return v, v > held[j]+slack+float64(1e-9*math.Abs(float64(in.value[f])))
-		}
-		if _, ok := pays(int(top)); !ok {
-			continue
-		}
-		var best [3]paying
-		n := 0
-		for f := in.offLo[j]; f < in.offLo[j+1]; f++ {
-			if x.has[f] || !in.usable[f] {
-				continue
-			}
-			v, ok := pays(f)
-			if !ok || n == len(best) && v <= best[n-1].v {
-				continue
-			}
-			n = min(n+1, len(best))
-			at := n - 1
-			for ; at > 0 && best[at-1].v < v; at-- {
-				best[at] = best[at-1]
-			}
-			best[at] = paying{f, v}
-		}
-		for _, o := range best[:n] {
-			added = x.bring(o.f) || added
-		}
-	}
-	return added
+	return m
 }
 
 // farPPM is how far below paying, in parts of its value, an offer may be and

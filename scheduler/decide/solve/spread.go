@@ -39,7 +39,9 @@ func (s *state) spread(g *pricer) {
 	}
 	g.priceKinds()
 	open := make([]kindPrice, len(g.kinds))
-	list := g.movers
+	if g.movers == nil {
+		g.movers = make([]mover, len(p.Jobs))
+	}
 	for range spreadRounds {
 		for k := range open {
 			open[k] = g.kinds[k]
@@ -47,12 +49,12 @@ func (s *state) spread(g *pricer) {
 				open[k].fixed = math.Inf(1)
 			}
 		}
-		list = list[:0]
-		for j := range p.Jobs {
-			if m := s.better(g, j, open); m.n > 0 {
-				list = append(list, m)
+		in.eachJob(len(p.Jobs), func(from, to int) {
+			for j := from; j < to; j++ {
+				g.movers[j] = s.better(g, j, open)
 			}
-		}
+		})
+		list := slices.DeleteFunc(g.movers, func(m mover) bool { return m.n == 0 })
 		slices.SortFunc(list, func(a, b mover) int { return cmp.Or(cmp.Compare(b.gain, a.gain), cmp.Compare(a.job, b.job)) })
 		moved := false
 		for i := range list {
@@ -62,7 +64,7 @@ func (s *state) spread(g *pricer) {
 			break
 		}
 	}
-	g.price, g.movers = posted, list
+	g.price = posted
 	g.priceKinds()
 }
 
