@@ -149,8 +149,7 @@ const fine = 1_000_000_000
 // lagrangian is the bound in nano per hour, rounded up.
 func (a *audit) lagrangian(d *decide.Duals, rows []slotRow) *big.Int {
 	total, watt := a.withoutJobs(d, rows)
-	net := func(f int) *big.Int { return a.offerNet(d, rows, watt, f) }
-	for _, x := range a.jobsBest(a.stopped, net) {
+	for _, x := range a.jobsBest(a.stopped, a.tariff(d, rows, watt).net) {
 		total.Add(total, x)
 	}
 	return roundUp(total, fine)
@@ -259,7 +258,7 @@ func (a *audit) wattPrices(d *decide.Duals) []*big.Int {
 }
 
 // jobsBest is, per job, the most that an allowed offer is worth, or not running
-// where that is allowed.
+// where that is allowed. offer may return the same number each time.
 func (a *audit) jobsBest(stopped, offer func(int) *big.Int) []*big.Int {
 	p := a.p
 	best := make([]*big.Int, len(p.Jobs))
@@ -273,7 +272,7 @@ func (a *audit) jobsBest(stopped, offer func(int) *big.Int) []*big.Int {
 			continue
 		}
 		if x := offer(f); best[o.Job] == nil || x.Cmp(best[o.Job]) > 0 {
-			best[o.Job] = x
+			best[o.Job] = new(big.Int).Set(x)
 		}
 	}
 	return best
@@ -304,58 +303,4 @@ func (a *audit) grossPrices(d *decide.Duals) []*big.Int {
 		own[m].Add(own[m], all)
 	}
 	return own
-}
-
-func (a *audit) offerNet(d *decide.Duals, rows []slotRow, watt []*big.Int, f int) *big.Int {
-	p := a.p
-	o := p.Offers[f]
-	job, cl := p.Jobs[o.Job], p.Classes[o.Class]
-	above := o.WattsMeter - o.Width*cl.IdleWatts
-	earn := o.NetMicroPerHour*1000 - above*p.Zones[cl.Zone].EnergyMicroPerKWh
-	x := mul(-d.Class[o.Class], o.Width)
-	switch {
-	case job.Current == f || job.Current == decide.None:
-	case p.Offers[job.Current].Class == o.Class:
-		earn -= a.hourly(job.ResizeMicro)
-	default:
-		earn -= a.hourly(job.MigrateMicro)
-	}
-	x.Add(x, bi(earn))
-	if job.Current != f {
-		x.Sub(x, mul(d.Moves, o.Width))
-	}
-	for r, row := range p.Rows {
-		if row.Kind == decide.RowTenant && row.Tenant == job.Tenant {
-			x.Sub(x, mul(d.Row[r], o.Width))
-		}
-	}
-	first, _ := slices.BinarySearchFunc(rows, o.Class, func(s slotRow, class int) int { return s.class - class })
-	for i := first; i < len(rows) && rows[i].class == o.Class; i++ {
-		if d.Place[i] > 0 {
-			x.Sub(x, mul(d.Place[i], a.taken(f, rows[i])))
-		}
-	}
-	x.Mul(x, bi(fine))
-	x.Sub(x, new(big.Int).Mul(watt[o.Class], bi(above)))
-	for r, row := range p.Rows {
-		if a.counted(row.Kind) && d.Row[r] > 0 {
-			x.Add(x, new(big.Int).Mul(a.offerAdds(r, f), bi(d.Row[r])))
-		}
-		if !a.inRow[r][o.Class] || d.Row[r] == 0 {
-			continue
-		}
-		unit, rate := o.Width, decide.PPM-row.SharePPM
-		if row.Measure == decide.MeasurePower {
-			unit = o.WattsMeter
-		}
-		if row.Measure == decide.MeasureOwned {
-			rate = decide.PPM
-		}
-		y := mul(d.Row[r], rate, unit)
-		if row.Sense == decide.AtMost {
-			y.Neg(y)
-		}
-		x.Add(x, y)
-	}
-	return x
 }

@@ -16,18 +16,24 @@ func (a *audit) runs() {
 	}
 	fits := map[shape]bool{} // by itself: all that counts, unless the offer holds nodes already
 	free := make([]map[int]int64, len(p.Classes))
+	contracts := make([][]int64, p.Tenants)
+	for _, row := range p.Rows {
+		if row.Kind == decide.RowTenant {
+			contracts[row.Tenant] = append(contracts[row.Tenant], row.Limit)
+		}
+	}
 	for f, o := range p.Offers {
-		cl := p.Classes[o.Class]
+		cl, job := &p.Classes[o.Class], &p.Jobs[o.Job]
 		ok := cl.Trainable && o.Width <= cl.Devices
 		for z := cl.Zone; z != decide.None; z = p.Zones[z].Parent {
 			ok = ok && (p.Zones[z].CapW < 0 || a.floor[z]+o.WattsMeter-o.Width*cl.IdleWatts <= a.ceiling(z))
 		}
-		for _, row := range p.Rows {
-			ok = ok && (row.Kind != decide.RowTenant || row.Tenant != p.Jobs[o.Job].Tenant || o.Width <= row.Limit)
+		for _, limit := range contracts[job.Tenant] {
+			ok = ok && o.Width <= limit
 		}
-		if job := p.Jobs[o.Job]; job.Current == f && len(job.On) > 0 {
+		if job.Current == f && len(job.On) > 0 {
 			if free[o.Class] == nil {
-				free[o.Class] = roomOf(cl)
+				free[o.Class] = roomOf(*cl)
 			}
 			a.runnable[f] = ok && (holds(free[o.Class], job.On) || len(cl.Nodes) == 0)
 			for _, u := range job.On { // the next one by itself, too
@@ -36,10 +42,12 @@ func (a *audit) runs() {
 			continue
 		}
 		alike := shape{o.Class, o.Width, o.PerNode}
-		if _, known := fits[alike]; !known {
-			fits[alike] = a.packable(o.Class, []int{f})
+		alone, known := fits[alike]
+		if !known {
+			alone = a.packable(o.Class, []int{f})
+			fits[alike] = alone
 		}
-		a.runnable[f] = ok && fits[alike]
+		a.runnable[f] = ok && alone
 	}
 }
 

@@ -32,13 +32,18 @@ func (a *audit) serve(r int) int64 {
 		wanted[t] = new(big.Int)
 	}
 	top := make([]int64, len(p.Jobs))
-	for f, o := range p.Offers {
+	var x big.Int
+	for f := range p.Offers {
+		o := &p.Offers[f]
 		if !a.runnable[f] || !a.inRow[r][o.Class] {
 			continue
 		}
 		w, t := worth(f), p.Jobs[o.Job].Tenant
-		each := roundUp(bi(w), o.Width).Int64()
-		asked[o.Class].Add(asked[o.Class], bi(w))
+		each := w / o.Width
+		if w%o.Width > 0 {
+			each++
+		}
+		asked[o.Class].Add(asked[o.Class], x.SetInt64(w))
 		rich[o.Class], keen[t], top[o.Job] = max(rich[o.Class], each), max(keen[t], each), max(top[o.Job], w)
 	}
 	for j, w := range top {

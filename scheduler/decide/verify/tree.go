@@ -161,6 +161,7 @@ func (t *treeAudit) leaf(c caseOf, n *decide.TreeNode) error {
 		return fmt.Errorf("tree: a price of a quota is negative")
 	}
 	total, watt := a.withoutJobs(n.Duals, t.slots)
+	prices := a.tariff(n.Duals, t.slots, watt)
 	for i, q := range t.quotas {
 		total.Add(total, mul(n.Quota[i], fine, q.places))
 	}
@@ -184,7 +185,7 @@ func (t *treeAudit) leaf(c caseOf, n *decide.TreeNode) error {
 		}
 		for _, f := range list {
 			o := p.Offers[f]
-			net := a.offerNet(n.Duals, t.slots, watt, f)
+			net := new(big.Int).Set(prices.net(f))
 			for i, q := range t.quotas {
 				if q.tenant == p.Jobs[j].Tenant {
 					net.Sub(net, mul(n.Quota[i], fine, o.Width/q.t))
