@@ -23,6 +23,8 @@ func decideVerb(a *app) *cobra.Command {
 // Most defects of a problem that one message lists.
 const maxIssues = 10
 
+const fieldsPage = "scheduler/decide/FILES.md"
+
 // problemFlag adds --in, which every verb but generate needs.
 func problemFlag(cmd *cobra.Command, in *string) {
 	cmd.Flags().StringVar(in, "in", "", "the problem, JSON; - for standard input")
@@ -38,17 +40,13 @@ func needed(cmd *cobra.Command, flag, value string) error {
 // readProblem reads and validates a problem; the error names every defect up to
 // maxIssues.
 func (a *app) readProblem(file string) (*decide.Problem, error) {
-	data, err := a.readUpTo(file, decide.MaxFile)
+	p, err := readDecision(a, file, decide.ReadProblem, fieldsPage+" lists every field with its unit")
 	if err != nil {
 		return nil, err
 	}
-	p, err := decide.ParseProblem(data)
-	if err != nil {
-		return nil, workload.Errorf(workload.Invalid, "%s: %w", named(file), err).Hint("deploy/docs/decide.md lists every field with its unit")
-	}
-	issues := decide.Validate(&p)
+	issues := decide.Validate(p)
 	if len(issues) == 0 {
-		return &p, nil
+		return p, nil
 	}
 	var lines []string
 	for _, i := range issues[:min(len(issues), maxIssues)] {
@@ -58,19 +56,26 @@ func (a *app) readProblem(file string) (*decide.Problem, error) {
 	if more := len(issues) - maxIssues; more > 0 {
 		return nil, e.Hint("correct these and try again; %d more follow", more)
 	}
-	return nil, e.Hint("deploy/docs/decide.md lists every field with its range")
+	return nil, e.Hint("%s lists every field with its range", fieldsPage)
 }
 
 func (a *app) readResult(file string) (*decide.Result, error) {
-	data, err := a.readUpTo(file, decide.MaxFile)
+	return readDecision(a, file, decide.ReadResult, "sluice decide solve --in PROBLEM --out FILE writes a result")
+}
+
+// readDecision reads a problem or a result; next is the hint for a malformed file.
+func readDecision[T any](a *app, file string, read func(io.Reader) (T, error), next string) (*T, error) {
+	var v T
+	err := cli.Stream(cli.Stdin{In: a.in, TTY: a.inTTY, Prompt: a.err}, file, decide.MaxFile, func(r io.Reader) (err error) {
+		if v, err = read(r); err != nil {
+			return workload.Errorf(workload.Invalid, "%s: %w", named(file), err).Hint("%s", next)
+		}
+		return nil
+	})
 	if err != nil {
 		return nil, err
 	}
-	r, err := decide.ParseResult(data)
-	if err != nil {
-		return nil, workload.Errorf(workload.Invalid, "%s: %w", named(file), err).Hint("sluice decide solve --in PROBLEM --out FILE writes a result")
-	}
-	return &r, nil
+	return &v, nil
 }
 
 func named(file string) string {

@@ -38,7 +38,7 @@ func decideGenerate(a *app) *cobra.Command {
 				return e
 			}
 			p := solve.Generate(devices, jobs, shape, seed)
-			return a.writeTo("-", writeJSON(p))
+			return a.writeTo("-", func(w io.Writer) error { return decide.WriteProblem(w, &p) })
 		},
 	}
 	f := cmd.Flags()

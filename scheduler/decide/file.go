@@ -1,21 +1,20 @@
 package decide
 
 import (
-	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"reflect"
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 )
 
 // Limits of the files. They are far above any fleet; what Validate allows
 // beyond them would only fill the memory of whoever reads a stranger's file.
 const (
-	MaxFile        = 256 << 20 // bytes
+	MaxFile        = 512 << 20 // bytes
 	maxDepthOfFile = 4096      // lists and objects in one another
 	maxClasses     = 20_000    // classes, tenants, coins: the solver's tables are as long as these
 )
@@ -35,55 +34,95 @@ func (e *FileError) Error() string {
 	return fmt.Sprintf("line %d: %s: %s", e.Line, e.Path, e.Problem)
 }
 
-// ParseProblem reads the JSON form of a Problem, which Fields describes. It is
-// strict: a field that is unknown, given twice, missing without a default, or
-// of another kind than its unit asks for is a *FileError. The figures
-// themselves are judged by Validate.
-func ParseProblem(data []byte) (Problem, error) {
+// ReadProblem reads the JSON form of a Problem, which Fields describes, as it arrives. It is
+// strict: a field that is unknown, given twice, missing without a default, or of another kind
+// than its unit asks for is a *FileError. Any other error is the reader's. Validate judges the
+// figures themselves.
+func ReadProblem(from io.Reader) (Problem, error) {
 	var p Problem
-	if err := parse(data, &p, Fields); err != nil {
+	if err := read(from, &p, Fields); err != nil {
 		return Problem{}, err
 	}
 	return p, nil
 }
 
-// ParseResult reads the JSON form of a Result as strictly. Whether it is true
+// ReadResult reads the JSON form of a Result as strictly. Whether it is true
 // is for Verify to say.
-func ParseResult(data []byte) (Result, error) {
+func ReadResult(from io.Reader) (Result, error) {
 	var r Result
-	if err := parse(data, &r, nil); err != nil {
+	if err := read(from, &r, nil); err != nil {
 		return Result{}, err
 	}
 	return r, nil
 }
 
-func parse(data []byte, into any, docs []Field) error {
-	if len(data) > MaxFile {
-		return &FileError{Line: 1, Problem: fmt.Sprintf("is larger than %d MiB", MaxFile>>20)}
-	}
-	if !utf8.Valid(data) {
-		return &FileError{Line: 1, Problem: "is not UTF-8 text"}
-	}
-	r := &fileReader{data: data, dec: json.NewDecoder(bytes.NewReader(data))}
-	r.dec.UseNumber()
+func read(from io.Reader, into any, docs []Field) error {
+	r := &fileReader{tokens: tokens{from: from, line: 1}}
 	v := reflect.ValueOf(into).Elem()
-	if err := r.value(planOf(v.Type(), "", docs, map[reflect.Type]*shape{}), v); err != nil {
-		return err
+	err := r.next()
+	if err == nil {
+		err = r.value(planOf(v.Type(), "", docs, map[reflect.Type]*shape{}), v)
 	}
-	if _, err := r.dec.Token(); err != io.EOF {
-		return r.fail("goes on after its end")
+	switch {
+	case err != nil:
+	case r.skip():
+		err = defect("goes on after its end")
+	case !errors.Is(r.err, io.EOF):
+		err = r.err
 	}
-	return nil
+	if d, ok := errors.AsType[defect](err); ok {
+		return &FileError{Line: r.line, Path: r.path(), Problem: string(d)}
+	}
+	return err
+}
+
+// WriteProblem writes the bytes of encoding/json and a line's end, a few thousand entries of a
+// list at a time.
+func WriteProblem(to io.Writer, p *Problem) error {
+	var err error
+	put := func(text string) {
+		if err == nil {
+			_, err = io.WriteString(to, text)
+		}
+	}
+	text := func(v reflect.Value) string {
+		b, _ := json.Marshal(v.Interface()) // a problem holds whole numbers, texts and lists alone
+		return string(b)
+	}
+	v, before := reflect.ValueOf(p).Elem(), "{"
+	for i := range v.NumField() {
+		put(before + strconv.Quote(v.Type().Field(i).Tag.Get("json")) + ":")
+		before = ","
+		list := v.Field(i)
+		if list.Kind() != reflect.Slice || list.Len() == 0 {
+			put(text(list))
+			continue
+		}
+		const atOnce = 4096
+		for at, open := 0, "["; at < list.Len() && err == nil; at, open = at+atOnce, "," {
+			some := text(list.Slice(at, min(at+atOnce, list.Len())))
+			put(open + some[1:len(some)-1])
+		}
+		put("]")
+	}
+	put("}\n")
+	return err
 }
 
 // shape is what a place of a file must hold.
 type shape struct {
 	doc    Field
-	fields map[string]*shape // of an object
-	index  map[string]int
-	names  []string // in order
-	must   []bool   // per name: no default
+	fields []member // of an object, in order
 	elem   *shape   // of a list
+}
+
+// member is a field of an object.
+type member struct {
+	*shape
+	name   string
+	index  int   // in the struct
+	must   bool  // it has no default
+	absent int64 // its default, where that is a number
 }
 
 // planOf is the shape of a type. Fields of the problem are told apart by their
@@ -105,28 +144,26 @@ func planOf(t reflect.Type, path string, docs []Field, known map[reflect.Type]*s
 	case reflect.Slice:
 		s.elem = planOf(t.Elem(), path+"[]", docs, known)
 	case reflect.Struct:
-		s.fields, s.index = map[string]*shape{}, map[string]int{}
 		for i := range t.NumField() {
 			name, options, _ := strings.Cut(t.Field(i).Tag.Get("json"), ",")
 			if name == "" || name == "-" {
 				continue
 			}
 			f := planOf(t.Field(i).Type, strings.TrimPrefix(path+"."+name, "."), docs, known)
-			s.fields[name], s.index[name], s.names = f, i, append(s.names, name)
 			optional := strings.Contains(options, "omit")
 			if docs != nil {
 				optional = f.doc.Default != Required
 			}
-			s.must = append(s.must, !optional)
+			absent, _ := strconv.ParseInt(f.doc.Default, 10, 64) // any other default is the zero value
+			s.fields = append(s.fields, member{f, name, i, !optional, absent})
 		}
 	}
 	return s
 }
 
 type fileReader struct {
-	data []byte
-	dec  *json.Decoder
-	at   []place
+	tokens
+	at []place // on an error, where it was found
 }
 
 // place is one step into the document: a name, or a position in a list.
@@ -150,155 +187,186 @@ func (r *fileReader) path() string {
 	return b.String()
 }
 
-func (r *fileReader) fail(format string, args ...any) error {
-	end := min(int(r.dec.InputOffset()), len(r.data))
-	return &FileError{Line: 1 + bytes.Count(r.data[:end], []byte("\n")), Path: r.path(), Problem: fmt.Sprintf(format, args...)}
+func fail(format string, args ...any) error { return defect(fmt.Sprintf(format, args...)) }
+
+// misplaced is the error for a token where another belongs.
+func (r *fileReader) misplaced(belongs string) error {
+	return fail("is not JSON: %s stands where %s belongs", &r.tokens, belongs)
 }
 
-func (r *fileReader) token() (json.Token, error) {
-	t, err := r.dec.Token()
-	if err == nil {
-		return t, nil
-	}
-	if s := err.Error(); strings.HasSuffix(s, "EOF") {
-		return nil, r.fail("the file ends here, in the middle")
-	}
-	return nil, r.fail("is not JSON: %s", strings.TrimPrefix(err.Error(), "json: "))
-}
-
+// value reads what begins with the last token.
 func (r *fileReader) value(s *shape, v reflect.Value) error {
-	t, err := r.token()
-	if err != nil {
-		return err
+	switch r.kind {
+	case '}', ']', ',', ':':
+		return r.misplaced("a value")
 	}
 	if v.Kind() == reflect.Pointer {
-		if t == nil {
+		if r.kind == 'n' {
 			return nil
 		}
 		v.Set(reflect.New(v.Type().Elem()))
 		v = v.Elem()
 	}
 	if len(r.at) > maxDepthOfFile {
-		return r.fail("is nested deeper than %d", maxDepthOfFile)
+		return fail("is nested deeper than %d", maxDepthOfFile)
 	}
 	switch v.Kind() {
 	case reflect.Struct:
-		return r.object(t, s, v)
+		return r.object(s, v)
 	case reflect.Slice:
-		return r.list(t, s, v)
+		return r.list(s, v)
 	case reflect.Int, reflect.Int64, reflect.Int32, reflect.Int8, reflect.Uint64:
-		return r.number(t, s, v)
+		return r.number(s, v)
 	case reflect.String:
-		x, ok := t.(string)
-		if !ok {
-			return r.fail("is %s, where a text in quotes belongs", kindOf(t))
+		if r.kind != '"' {
+			return fail("is %s, where a text in quotes belongs", &r.tokens)
 		}
-		v.SetString(x)
+		v.SetString(string(r.text))
 	case reflect.Bool:
-		x, ok := t.(bool)
-		if !ok {
-			return r.fail("is %s, where true or false belongs", kindOf(t))
+		if r.kind != 't' && r.kind != 'f' {
+			return fail("is %s, where true or false belongs", &r.tokens)
 		}
-		v.SetBool(x)
+		v.SetBool(r.kind == 't')
 	default:
-		return r.fail("cannot be read") // the test of Fields keeps such kinds out
+		return fail("cannot be read") // the test of Fields keeps such kinds out
 	}
 	return nil
 }
 
-func (r *fileReader) object(t json.Token, s *shape, v reflect.Value) error {
-	if t != json.Delim('{') {
-		return r.fail("is %s, where an object belongs", kindOf(t))
+// entry reads up to the first token of the i-th entry of a list or an object, and reports whether
+// there is one before the end.
+func (r *fileReader) entry(i int, end byte) (bool, error) {
+	if err := r.next(); err != nil || r.kind == end {
+		return false, err
 	}
-	seen := make([]bool, v.NumField())
-	for r.dec.More() {
-		t, err := r.token()
+	if i == 0 {
+		return true, nil
+	}
+	if r.kind != ',' {
+		return false, r.misplaced(fmt.Sprintf("a comma or %q", end))
+	}
+	return true, r.next()
+}
+
+func (r *fileReader) object(s *shape, v reflect.Value) error {
+	if r.kind != '{' {
+		return fail("is %s, where an object belongs", &r.tokens)
+	}
+	var seen uint64 // by position: no object has more than twenty fields
+	for i := 0; ; i++ {
+		if some, err := r.entry(i, '}'); err != nil {
+			return err
+		} else if !some {
+			break
+		}
+		at, err := r.name(s, i)
 		if err != nil {
 			return err
 		}
-		name, _ := t.(string)
-		f := s.fields[name]
-		if f == nil {
-			return r.fail("has no field %q; it takes %s", name, strings.Join(s.names, ", "))
+		f := &s.fields[at]
+		if seen&(1<<at) != 0 {
+			return fail("has %q twice", f.name)
 		}
-		if seen[s.index[name]] {
-			return r.fail("has %q twice", name)
-		}
-		seen[s.index[name]] = true
-		r.at = append(r.at, place{name: name})
-		if err := r.value(f, v.Field(s.index[name])); err != nil {
+		seen |= 1 << at
+		r.at = append(r.at, place{name: f.name})
+		if err := r.field(f, v); err != nil {
 			return err
 		}
 		r.at = r.at[:len(r.at)-1]
 	}
-	if _, err := r.token(); err != nil {
-		return err
-	}
-	for i, name := range s.names {
-		if seen[s.index[name]] {
-			continue
-		}
-		if s.must[i] {
-			return r.fail("has no %q%s", name, inUnit(", ", s.fields[name].doc.Unit))
-		}
-		if d, err := strconv.ParseInt(s.fields[name].doc.Default, 10, 64); err == nil && d != 0 {
-			v.Field(s.index[name]).SetInt(d)
+	for at := range s.fields {
+		switch f := &s.fields[at]; {
+		case seen&(1<<at) != 0:
+		case f.must:
+			return fail("has no %q%s", f.name, inUnit(", ", f.doc.Unit))
+		case f.absent != 0:
+			v.Field(f.index).SetInt(f.absent)
 		}
 	}
 	return nil
 }
 
-func (r *fileReader) list(t json.Token, s *shape, v reflect.Value) error {
-	if t == nil { // how encoding/json writes a list that was never made
+// name finds the field that the last token names. Most files have the fields in order.
+func (r *fileReader) name(s *shape, likely int) (int, error) {
+	if r.kind != '"' {
+		return 0, r.misplaced("the name of a field")
+	}
+	for i := range s.fields {
+		if at := (likely + i) % len(s.fields); s.fields[at].name == string(r.text) {
+			return at, nil
+		}
+	}
+	var names []string
+	for _, f := range s.fields {
+		names = append(names, f.name)
+	}
+	return 0, fail("has no field %q; it takes %s", r.text, strings.Join(names, ", "))
+}
+
+// field reads what follows a name.
+func (r *fileReader) field(f *member, of reflect.Value) error {
+	if err := r.next(); err != nil {
+		return err
+	}
+	if r.kind != ':' {
+		return r.misplaced("a colon")
+	}
+	if err := r.next(); err != nil {
+		return err
+	}
+	return r.value(f.shape, of.Field(f.index))
+}
+
+func (r *fileReader) list(s *shape, v reflect.Value) error {
+	if r.kind == 'n' { // how encoding/json writes a list that was never made
 		return nil
 	}
-	if t != json.Delim('[') {
-		return r.fail("is %s, where a list belongs", kindOf(t))
+	if r.kind != '[' {
+		return fail("is %s, where a list belongs", &r.tokens)
 	}
 	v.Set(reflect.MakeSlice(v.Type(), 0, 4))
-	r.at = append(r.at, place{})
-	for i := 0; r.dec.More(); i++ {
-		r.at[len(r.at)-1].i = i
+	for i := 0; ; i++ {
+		if some, err := r.entry(i, ']'); err != nil || !some {
+			return err
+		}
+		r.at = append(r.at, place{i: i})
 		if i == v.Cap() {
-			v.Grow(i)
+			v.Grow(max(i/2, 4))
 		}
 		v.SetLen(i + 1)
 		if err := r.value(s.elem, v.Index(i)); err != nil {
 			return err
 		}
-		if s.doc.Path == "classes" && i == maxClasses {
-			return r.fail("is one class too many; a file holds %d", maxClasses)
+		if i == maxClasses && s.doc.Path == "classes" {
+			return fail("is one class too many; a file holds %d", maxClasses)
 		}
+		r.at = r.at[:len(r.at)-1]
 	}
-	r.at = r.at[:len(r.at)-1]
-	_, err := r.token()
-	return err
 }
 
-func (r *fileReader) number(t json.Token, s *shape, v reflect.Value) error {
-	whole := "a whole number" + inUnit(" of ", s.doc.Unit)
-	n, ok := t.(json.Number)
-	if !ok {
-		return r.fail("is %s, where %s belongs", kindOf(t), whole)
+func (r *fileReader) number(s *shape, v reflect.Value) error {
+	whole := func() string { return "a whole number" + inUnit(" of ", s.doc.Unit) }
+	if r.kind != number {
+		return fail("is %s, where %s belongs", &r.tokens, whole())
 	}
 	if v.Kind() == reflect.Uint64 {
-		x, err := strconv.ParseUint(n.String(), 10, 64)
+		x, err := strconv.ParseUint(string(r.text), 10, 64)
 		if err != nil {
-			return r.fail("is %s, where %s from 0 to 18446744073709551615 belongs", brief(n.String()), whole)
+			return fail("is %s, where %s from 0 to 18446744073709551615 belongs", &r.tokens, whole())
 		}
 		v.SetUint(x)
 		return nil
 	}
-	x, err := strconv.ParseInt(n.String(), 10, v.Type().Bits())
+	x, err := strconv.ParseInt(string(r.text), 10, 64)
 	switch {
-	case err == nil:
-	case strings.ContainsAny(n.String(), ".eE"):
-		return r.fail("is %s, where %s belongs, without point or exponent", brief(n.String()), whole)
+	case err == nil && !v.OverflowInt(x):
+	case strings.ContainsAny(string(r.text), ".eE"):
+		return fail("is %s, where %s belongs, without point or exponent", &r.tokens, whole())
 	default:
-		return r.fail("is %s, which is beyond any figure here; %s belongs here", brief(n.String()), whole)
+		return fail("is %s, which is beyond any figure here; %s belongs here", &r.tokens, whole())
 	}
-	if (s.doc.Path == "tenants" || s.doc.Path == "coins") && x > maxClasses {
-		return r.fail("is %d; a file holds at most %d", x, maxClasses)
+	if x > maxClasses && (s.doc.Path == "tenants" || s.doc.Path == "coins") {
+		return fail("is %d; a file holds at most %d", x, maxClasses)
 	}
 	v.SetInt(x)
 	return nil
@@ -316,23 +384,4 @@ func brief(s string) string {
 		return s[:40] + "..."
 	}
 	return s
-}
-
-func kindOf(t json.Token) string {
-	switch x := t.(type) {
-	case nil:
-		return "null"
-	case bool:
-		return strconv.FormatBool(x)
-	case string:
-		return "the text " + strconv.Quote(brief(strings.ToValidUTF8(x, "?")))
-	case json.Number:
-		return brief(x.String())
-	case json.Delim:
-		if x == '[' {
-			return "a list"
-		}
-		return "an object"
-	}
-	return "something else"
 }

@@ -1,11 +1,11 @@
 package decide_test
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -66,7 +66,7 @@ func TestEveryFieldIsDescribed(t *testing.T) {
 
 // The page's table is made from Fields; UPDATE=1 writes it anew.
 func TestThePageListsEveryField(t *testing.T) {
-	name := filepath.Join("..", "..", "deploy", "docs", "decide.md")
+	name := "FILES.md"
 	page, err := os.ReadFile(name)
 	if err != nil {
 		t.Fatal(err)
@@ -132,7 +132,7 @@ func document(t testing.TB, v any) any {
 
 // judge reads and validates, and returns the first complaint.
 func judge(b []byte) string {
-	p, err := decide.ParseProblem(b)
+	p, err := decide.ReadProblem(bytes.NewReader(b))
 	if err != nil {
 		return err.Error()
 	}
@@ -216,13 +216,13 @@ func TestFilesAreReadStrictly(t *testing.T) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
-	p, err := decide.ParseProblem([]byte(`{"zones": [{"energy_micro_per_kwh": 5}], "classes": [{"zone": 0, "devices": 1, "idle_watts": 1}],
+	p, err := decide.ReadProblem(strings.NewReader(`{"zones": [{"energy_micro_per_kwh": 5}], "classes": [{"zone": 0, "devices": 1, "idle_watts": 1}],
 		"jobs": [{"tenant": 0}], "tenants": 1, "policy": {"horizon_minutes": 60}, "mining": null}`))
 	if err != nil || p.Zones[0].Parent != decide.None || p.Zones[0].CapW != -1 || p.Jobs[0].Current != decide.None || decide.Validate(&p) != nil {
 		t.Errorf("defaults: %+v %v %v", p, err, decide.Validate(&p))
 	}
 	for _, c := range []string{`{"gap_ppm": 1, "gap_ppm": 1}`, `{"gap": 1}`, `{}`, `{"stage": 3}`} {
-		if _, err := decide.ParseResult([]byte(c)); err == nil {
+		if _, err := decide.ReadResult(bytes.NewReader([]byte(c))); err == nil {
 			t.Errorf("result %s was read", c)
 		}
 	}
@@ -232,12 +232,12 @@ func TestFilesHoldWhatTheStructsHold(t *testing.T) {
 	p := solve.Generate(60, 8, solve.ShapeTightCoin, 3)
 	r, _ := solve.Solve(&p, nil, decide.Budget{})
 	b, _ := json.Marshal(p)
-	q, err := decide.ParseProblem(b)
+	q, err := decide.ReadProblem(bytes.NewReader(b))
 	if err != nil || !reflect.DeepEqual(p, q) {
 		t.Errorf("the problem changed on its way: %v", err)
 	}
 	b, _ = json.Marshal(r)
-	s, err := decide.ParseResult(b)
+	s, err := decide.ReadResult(bytes.NewReader(b))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -265,18 +265,21 @@ func FuzzProblemFile(f *testing.F) {
 	f.Add([]byte(`{"zones":[{"energy_micro_per_kwh":1}],"classes":[{"zone":0,"devices":9,"idle_watts":1e9}],"policy":{"horizon_minutes":1}}`))
 	f.Add([]byte(`{"zones":[{"energy_micro_per_kwh":-9223372036854775808}],"classes":[],"policy":{"horizon_minutes":1}}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		p, err := decide.ParseProblem(b)
+		p, err := decide.ReadProblem(bytes.NewReader(b))
 		if err != nil {
 			if _, ok := err.(*decide.FileError); !ok {
 				t.Fatalf("%T: %v", err, err)
 			}
 			return
 		}
+		if !json.Valid(b) {
+			t.Fatal("text that is not JSON was read")
+		}
 		if len(decide.Validate(&p)) > 0 || p.Tenants > 1000 || p.Coins > 1000 {
 			return
 		}
 		again, _ := json.Marshal(p)
-		if q, err := decide.ParseProblem(again); err != nil || !reflect.DeepEqual(empties(q), empties(p)) {
+		if q, err := decide.ReadProblem(bytes.NewReader(again)); err != nil || !reflect.DeepEqual(empties(q), empties(p)) {
 			t.Fatalf("the file of a problem that was read is not read alike: %v", err)
 		}
 		low, _ := solve.Solve(&p, nil, solve.BudgetOf(1))

@@ -16,7 +16,7 @@ func TestReadingFollowsPointersAndTrees(t *testing.T) {
 	}
 	const in = `{"kind":1,"sons":[{"fix":-3,"kind":-2},{"kind":0,"key":18446744073709551615,"sons":[{"kind":5}]}]}`
 	var n node
-	if err := parse([]byte(in), &n, nil); err != nil {
+	if err := read(strings.NewReader(in), &n, nil); err != nil {
 		t.Fatal(err)
 	}
 	if b, _ := json.Marshal(n); string(b) != in {
@@ -24,7 +24,7 @@ func TestReadingFollowsPointersAndTrees(t *testing.T) {
 	}
 	deep := strings.Repeat(`{"kind":0,"sons":[`, 100_000)
 	for in, want := range map[string]string{`{"kind":300}`: "beyond any figure", `{"kind":0,"key":-1}`: "from 0 to", `{"sons":[{"kind":1}]}`: `has no "kind"`, deep: "nested deeper"} {
-		if err := parse([]byte(in), &n, nil); err == nil || !strings.Contains(err.Error(), want) {
+		if err := read(strings.NewReader(in), &n, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40s: %v", in, err)
 		}
 	}

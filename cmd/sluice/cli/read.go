@@ -1,11 +1,12 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
-	"unicode/utf8"
 
+	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
@@ -23,7 +24,20 @@ type Stdin struct {
 }
 
 // Read reads a text of limited size from a file, or from standard input for "-".
-func Read(stdin Stdin, file string, limit int64) ([]byte, error) {
+func Read(stdin Stdin, file string, limit int64) (data []byte, err error) {
+	err = Stream(stdin, file, limit, func(r io.Reader) error {
+		data, err = io.ReadAll(r)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return data, nil
+}
+
+// Stream hands the same text to read as it arrives. Where the text itself is at fault, its error
+// takes the place of the one from read.
+func Stream(stdin Stdin, file string, limit int64, read func(io.Reader) error) error {
 	in := stdin.In
 	if file != "-" {
 		f, err := os.Open(file)
@@ -32,26 +46,38 @@ func Read(stdin Stdin, file string, limit int64) ([]byte, error) {
 			if os.IsNotExist(err) {
 				kind = workload.NotFound
 			}
-			return nil, workload.Errorf(kind, "%w", err)
+			return workload.Errorf(kind, "%w", err)
 		}
 		defer f.Close()
 		if info, err := f.Stat(); err == nil && info.IsDir() {
-			return nil, workload.Errorf(workload.Invalid, "%s: is a folder, where one file is meant", file)
+			return workload.Errorf(workload.Invalid, "%s: is a folder, where one file is meant", file)
 		}
 		in = f
 	} else if stdin.TTY {
 		fmt.Fprintln(stdin.Prompt, "reading the document from the terminal; end it with Ctrl-D")
 	}
 	// What Windows calls Unicode says so by the mark at its beginning.
-	in = transform.NewReader(in, unicode.BOMOverride(transform.Nop))
-	data, err := io.ReadAll(io.LimitReader(in, limit+1))
+	limited := &io.LimitedReader{R: transform.NewReader(in, unicode.BOMOverride(transform.Nop)), N: limit + 1}
+	text := &watched{from: transform.NewReader(limited, encoding.UTF8Validator)}
+	err := read(text)
 	switch {
-	case err != nil:
-		return nil, workload.Errorf(workload.Invalid, "%s: %w", file, err)
-	case int64(len(data)) > limit:
-		return nil, workload.Errorf(workload.Invalid, "%s: is larger than %d MiB", file, limit>>20)
-	case !utf8.Valid(data):
-		return nil, workload.Errorf(workload.Invalid, "%s: is not UTF-8 text", file).Hint("iconv -f WINDOWS-1252 -t UTF-8 %s > new converts what Western European Windows wrote", file)
+	case limited.N == 0:
+		return workload.Errorf(workload.Invalid, "%s: is larger than %d MiB", file, limit>>20)
+	case errors.Is(text.err, encoding.ErrInvalidUTF8):
+		return workload.Errorf(workload.Invalid, "%s: is not UTF-8 text", file).Hint("iconv -f WINDOWS-1252 -t UTF-8 %s > new converts what Western European Windows wrote", file)
+	case text.err != nil && !errors.Is(text.err, io.EOF):
+		return workload.Errorf(workload.Invalid, "%s: %w", file, text.err)
 	}
-	return data, nil
+	return err
+}
+
+// watched remembers how a reader ended.
+type watched struct {
+	from io.Reader
+	err  error
+}
+
+func (w *watched) Read(p []byte) (n int, err error) {
+	n, w.err = w.from.Read(p)
+	return n, w.err
 }
