@@ -176,6 +176,7 @@ type Agent struct {
 	savedIn    time.Duration // how long it took
 	workers    map[reconcile.RunID]*worker
 	session    *session
+	beat       *time.Timer // until the next heartbeat
 	samples    samples
 	usage      usage
 	defying    defiance
@@ -215,7 +216,7 @@ func New(config Config) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &Agent{config: config, store: st, calls: make(chan func(), 256), workers: map[reconcile.RunID]*worker{},
+	a := &Agent{config: config, store: st, beat: time.NewTimer(config.Heartbeat), calls: make(chan func(), 256), workers: map[reconcile.RunID]*worker{},
 		starts: make(chan struct{}, 4), boards: make(chan struct{}, 64), clearing: make(chan struct{}, 4), drivers: map[string]string{}, fresh: make(chan struct{}, 1), visits: newVisits()}
 	if err := a.open(); err != nil {
 		st.close()
@@ -297,8 +298,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	a.wg.Go(func() { a.tellIsolation(ctx) })
 	tick := time.NewTimer(tickAfter(0))
 	defer tick.Stop()
-	heartbeat := time.NewTicker(a.config.Heartbeat)
-	defer heartbeat.Stop()
+	defer a.beat.Stop()
 	save := time.NewTicker(saveEvery)
 	defer save.Stop()
 	for {
@@ -315,7 +315,7 @@ func (a *Agent) Run(ctx context.Context) error {
 			began := a.config.Boottime()
 			a.apply(reconcile.Tick{})
 			tick.Reset(min(tickAfter(a.config.Boottime()-began), a.config.Heartbeat))
-		case <-heartbeat.C:
+		case <-a.beat.C:
 			a.heartbeat()
 		case <-save.C:
 			if (a.dirty || a.controller.Dirty) && a.config.Boottime()-a.saved > patience*a.savedIn {

@@ -102,11 +102,13 @@ type leader struct {
 	address  string
 	redirect string
 	mute     bool // acknowledges no heartbeat
+	pace     time.Duration
 
 	mu       sync.Mutex
 	hellos   []*pb.Hello
 	reports  []reconcile.Report // taken, once each
 	repeats  int
+	beats    []*pb.Heartbeat
 	last     uint64
 	ignore   bool // takes no reports of the first session
 	first    pb.AgentService_SessionServer
@@ -164,10 +166,11 @@ func (l *leader) take(stream pb.AgentService_SessionServer, m *pb.AgentMessage) 
 		l.drivers = m.GetHello().Drivers
 		stream.Send(&pb.ServerMessage{Body: &pb.ServerMessage_Welcome{Welcome: &pb.Welcome{Server: "a", MarketMs: 1_000_000, MarketSpeed: 1, LastSeq: l.last}}})
 	case m.GetHeartbeat() != nil && !l.mute:
+		l.beats = append(l.beats, m.GetHeartbeat())
 		for _, s := range m.GetHeartbeat().Samples {
 			l.samples[s.Device] = s
 		}
-		stream.Send(&pb.ServerMessage{Body: &pb.ServerMessage_Heartbeat{Heartbeat: &pb.HeartbeatAck{Seq: m.GetHeartbeat().Seq, WallMs: time.Now().UnixMilli()}}})
+		stream.Send(&pb.ServerMessage{Body: &pb.ServerMessage_Heartbeat{Heartbeat: &pb.HeartbeatAck{Seq: m.GetHeartbeat().Seq, WallMs: time.Now().UnixMilli(), PaceMs: l.pace.Milliseconds()}}})
 	case m.GetEvent() != nil && !(l.ignore && stream == l.first):
 		r := wire.ReportFromProto(m.GetEvent())
 		if r.Seq <= l.last {

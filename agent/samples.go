@@ -173,6 +173,7 @@ func (a *Agent) takeSamples(fresh []workload.Sample, tenants []tenants) {
 	a.enforceCuts()
 
 	a.queueSamples(a.repeatLost(fresh))
+	a.beatWithSamples()
 	a.tellBenchmarks()
 	a.keepBenchmarks(false)
 }

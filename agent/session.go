@@ -31,7 +31,9 @@ type session struct {
 	logs   chan *pb.AgentMessage // log chunks wait for everything else
 	tails  map[uint64]context.CancelFunc
 	skewed bool
-	trusts []byte // digest of the authorities that this node goes by, once it was asked
+	pace   time.Duration // of heartbeats, as the leader wishes
+	beaten time.Duration // CLOCK_BOOTTIME, of the newest heartbeat
+	trusts []byte        // digest of the authorities that this node goes by, once it was asked
 	// progress is what this server has been told of each training run.
 	progress map[reconcile.RunID]*checkpoint.Progress
 	service  service // as this server has been told
@@ -247,6 +249,7 @@ func (a *Agent) send(m *pb.AgentMessage) {
 const silence = 5
 
 func (a *Agent) heartbeat() {
+	a.beat.Reset(a.beatAfter())
 	if a.session == nil {
 		return
 	}
@@ -256,6 +259,7 @@ func (a *Agent) heartbeat() {
 		a.dropSession()
 		return
 	}
+	a.session.beaten = a.config.Boottime()
 	a.send(&pb.AgentMessage{Body: &pb.AgentMessage_Heartbeat{Heartbeat: &pb.Heartbeat{Seq: seq, WallMs: a.config.Now().UnixMilli(), Samples: a.samples.due(), Usage: a.usage.due(), Trusts: a.session.trusts}}})
 }
 
@@ -316,6 +320,7 @@ func (a *Agent) planned(signed *pb.SignedPlan) {
 }
 
 func (a *Agent) acknowledged(s *session, ack *pb.HeartbeatAck) {
+	s.pace = time.Duration(ack.GetPaceMs()) * time.Millisecond
 	if skew := time.Duration(a.config.Now().UnixMilli()-ack.GetWallMs()) * time.Millisecond; ack.GetWallMs() != 0 && skew.Abs() > skewLimit && !s.skewed {
 		s.skewed = true
 		a.config.Log.Warn("clocks differ", "leader", skew.String())

@@ -2289,7 +2289,9 @@ type HeartbeatAck struct {
 	MarketMs int64                  `protobuf:"varint,3,opt,name=market_ms,json=marketMs,proto3" json:"market_ms,omitempty"` // market clock; 0 from a server that does not tell it
 	// trusts is the digest that the node's should be; where it is not, its certificate is to
 	// be renewed. Empty while no authority is being replaced.
-	Trusts        []byte `protobuf:"bytes,4,opt,name=trusts,proto3" json:"trusts,omitempty"`
+	Trusts []byte `protobuf:"bytes,4,opt,name=trusts,proto3" json:"trusts,omitempty"`
+	// pace_ms is how far apart the leader of a large fleet wants heartbeats; 0: at the node's own pace.
+	PaceMs        int64 `protobuf:"varint,5,opt,name=pace_ms,json=paceMs,proto3" json:"pace_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2350,6 +2352,13 @@ func (x *HeartbeatAck) GetTrusts() []byte {
 		return x.Trusts
 	}
 	return nil
+}
+
+func (x *HeartbeatAck) GetPaceMs() int64 {
+	if x != nil {
+		return x.PaceMs
+	}
+	return 0
 }
 
 type EventAck struct {
@@ -2958,12 +2967,13 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\bRunUsage\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\x05R\aattempt\x12&\n" +
-	"\x05usage\x18\x03 \x01(\v2\x10.sluice.v1.UsageR\x05usage\"n\n" +
+	"\x05usage\x18\x03 \x01(\v2\x10.sluice.v1.UsageR\x05usage\"\x87\x01\n" +
 	"\fHeartbeatAck\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x17\n" +
 	"\awall_ms\x18\x02 \x01(\x03R\x06wallMs\x12\x1b\n" +
 	"\tmarket_ms\x18\x03 \x01(\x03R\bmarketMs\x12\x16\n" +
-	"\x06trusts\x18\x04 \x01(\fR\x06trusts\"\x1c\n" +
+	"\x06trusts\x18\x04 \x01(\fR\x06trusts\x12\x17\n" +
+	"\apace_ms\x18\x05 \x01(\x03R\x06paceMs\"\x1c\n" +
 	"\bEventAck\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\xb2\x01\n" +
 	"\aWelcome\x12\x16\n" +

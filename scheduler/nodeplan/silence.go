@@ -9,13 +9,25 @@ import (
 )
 
 // SuspectAfter is the silence after which a node is suspect. Heartbeats come
-// every 2 s.
+// every 2 s, or at the Pace of a large fleet.
 const SuspectAfter = 10 * time.Second
 
 // Answers reports whether the leader acknowledges a heartbeat: the first of a session
 // and every other one after it. One answer tells an agent as much as two, and answers
 // are a third of what a large fleet costs.
 func Answers(beat uint64) bool { return beat%2 == 1 }
+
+// largeFleet is the number of nodes from which heartbeats are most of a leader's work.
+const largeFleet = 1000
+
+// Pace is how far apart a leader wants the heartbeats of a fleet; 0 leaves it to the nodes. At 4 s
+// a heartbeat carries every other measurement, and a leader that is just Awake suspects nobody.
+func Pace(nodes int) time.Duration {
+	if nodes < largeFleet {
+		return 0
+	}
+	return 4 * time.Second
+}
 
 // Spread is the span over which a fleet that has lost its leader should come back:
 // about what its handshakes take on one core.

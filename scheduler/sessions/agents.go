@@ -141,7 +141,8 @@ func (s *Service) receive(ctx context.Context, stream sluicev1.AgentService_Sess
 			// A word of a leader: only while this server is one.
 			if nodeplan.Answers(body.Heartbeat.Seq) && s.group.Leads() {
 				ses.send(&sluicev1.ServerMessage{Body: &sluicev1.ServerMessage_Heartbeat{Heartbeat: &sluicev1.HeartbeatAck{
-					Seq: body.Heartbeat.Seq, WallMs: int64(part.Wall()), MarketMs: int64(s.Clock.Now()), Trusts: s.trustsWanted()}}})
+					Seq: body.Heartbeat.Seq, WallMs: int64(part.Wall()), MarketMs: int64(s.Clock.Now()), Trusts: s.trustsWanted(),
+					PaceMs: s.hub.pace.Load()}}})
 			}
 		case *sluicev1.AgentMessage_Event:
 			s.queue(ctx, ses, excusable(s.group.View(), s.event(ses.node, body.Event)))

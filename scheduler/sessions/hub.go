@@ -3,11 +3,13 @@ package sessions
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/leader"
+	"github.com/sluice-project/sluice/scheduler/nodeplan"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -18,6 +20,7 @@ import (
 // logged.
 type hub struct {
 	steady func() time.Duration // the clock by which silence is counted
+	pace   atomic.Int64         // nodeplan.Pace of the nodes that are connected, in milliseconds
 
 	mu      sync.Mutex
 	nodes   leader.Nodes[*session]
@@ -137,6 +140,7 @@ func (h *hub) join(s *session) error {
 	if h.nodes.Len() >= manyAgents {
 		collectSeldom()
 	}
+	h.pace.Store(nodeplan.Pace(h.nodes.Len()).Milliseconds())
 	return err
 }
 
@@ -144,6 +148,7 @@ func (h *hub) leave(s *session) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.nodes.Leave(s.node, s)
+	h.pace.Store(nodeplan.Pace(h.nodes.Len()).Milliseconds())
 }
 
 // touch notes that a node was heard; it reports false when the session is no

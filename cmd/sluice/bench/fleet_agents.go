@@ -199,13 +199,14 @@ func (a *fleetAgent) converse(ctx context.Context, welcomed func()) error {
 	defer ping.Stop()
 	defer sample.Stop()
 	var changed []*sluicev1.Sample // ride on the next ping
+	pace := 2 * time.Second
 	for beats := uint64(1); ; {
 		var out []*sluicev1.AgentMessage
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-ping.C:
-			ping.Reset(2 * time.Second)
+			ping.Reset(pace)
 			out = []*sluicev1.AgentMessage{{Body: &sluicev1.AgentMessage_Heartbeat{Heartbeat: &sluicev1.Heartbeat{Seq: beats, WallMs: time.Now().UnixMilli(), Samples: changed}}}}
 			changed = nil
 			beats++
@@ -221,6 +222,8 @@ func (a *fleetAgent) converse(ctx context.Context, welcomed func()) error {
 			case *sluicev1.ServerMessage_Welcome:
 				a.seq, a.spread = max(a.seq, body.Welcome.LastSeq), time.Duration(body.Welcome.SpreadMs)*time.Millisecond
 				welcomed()
+			case *sluicev1.ServerMessage_Heartbeat:
+				pace = max(2*time.Second, time.Duration(body.Heartbeat.PaceMs)*time.Millisecond)
 			case *sluicev1.ServerMessage_Plan:
 				out = a.obey(body.Plan.Body)
 			}

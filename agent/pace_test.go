@@ -1,0 +1,65 @@
+package agent
+
+import (
+	"testing"
+	"time"
+
+	pb "github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func TestWhichPaceANodeTakes(t *testing.T) {
+	usual := &Config{Heartbeat: 2 * time.Second, Silence: 11 * time.Second}
+	leased := func(d time.Duration) *workload.NodePlan {
+		return &workload.NodePlan{Assignments: []workload.Assignment{{}, {Lease: d}}}
+	}
+	for name, c := range map[string]struct {
+		wished time.Duration
+		plan   *workload.NodePlan
+		want   time.Duration
+	}{
+		"an older leader, or a small fleet": {0, nil, 0},
+		"a large fleet":                     {4 * time.Second, leased(15 * time.Minute), 4 * time.Second},
+		"a short lease":                     {4 * time.Second, leased(20 * time.Second), 0},
+		"faster than its own":               {time.Second, nil, 0},
+		"too slow to keep a session":        {time.Minute, nil, 4400 * time.Millisecond},
+	} {
+		if got := paceOf(c.wished, usual, c.plan); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+// A node slows down as soon as the leader asks, goes on telling samples, and obeys meanwhile.
+func TestHeartbeatsKeepTheLeadersPace(t *testing.T) {
+	t.Parallel()
+	const pace = 800 * time.Millisecond
+	l := newLeader(t)
+	l.pace = pace
+	a := run(t, config(t.TempDir(), l.address))
+	until(t, "the node knows the pace", func() bool {
+		known := make(chan bool, 1)
+		a.call(t.Context(), func() { known <- a.pace() == pace })
+		return <-known
+	})
+	from := time.Now().UnixMilli() + 1
+	l.send(private, nil, minerOf(0, 5))
+	l.await("started", "n1/0", 5)
+	var beats []*pb.Heartbeat
+	until(t, "three heartbeats have come", func() bool {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		beats = beats[:0]
+		for _, b := range l.beats {
+			if b.WallMs > from {
+				beats = append(beats, b)
+			}
+		}
+		return len(beats) >= 3 && l.samples["n1/0"] != nil
+	})
+	for i, b := range beats[1:] {
+		if apart := time.Duration(b.WallMs-beats[i].WallMs) * time.Millisecond; apart < pace/2 {
+			t.Errorf("heartbeats %d and %d are %s apart", beats[i].Seq, b.Seq, apart)
+		}
+	}
+}
