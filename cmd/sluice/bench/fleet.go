@@ -123,7 +123,7 @@ func (r *rig) connect(ctx context.Context, what string) (row, error) {
 }
 
 // fleet measures what ten thousand agents cost. They speak the real protocol over
-// loopback: a ping each 2 s, a changed sample each 5 s, orders acknowledged as done.
+// loopback: heartbeats at the leader's pace, a changed sample each 5 s, orders acknowledged as done.
 func fleet() (out []row, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Minute)
 	defer cancel()
@@ -146,26 +146,11 @@ func fleet() (out []row, err error) {
 	if err := queueJobs(ctx, server, *fleetJobs); err != nil {
 		return out, err
 	}
-	settle(ctx, server)
-	before, err := agents.sent()
+	steady, err := r.steady(ctx, *fleetSteady)
 	if err != nil {
 		return out, err
 	}
-	profiled, err := profileServer(*fleetProfile)
-	if err != nil {
-		return out, err
-	}
-	cpu, begun := cpuTime(), time.Now()
-	time.Sleep(*fleetSteady)
-	after, err := agents.sent()
-	if err != nil {
-		return out, err
-	}
-	share := 100 * float64(cpuTime()-cpu) / float64(time.Since(begun))
-	out = append(out, row{"fleet steady: share of a core", *fleetNodes, fmt.Sprintf("%.1f %% over %s, in which the agents sent %.0f messages a second", share, *fleetSteady, float64(after-before)/time.Since(begun).Seconds())})
-	if err := profiled(); err != nil {
-		return out, err
-	}
+	out = append(out, steady)
 	with := liveHeap()
 	if err := agents.say("leave"); err != nil {
 		return out, err
@@ -179,6 +164,28 @@ func fleet() (out []row, err error) {
 		mib(without.heap), *fleetJobs, mib(base.heap), float64(with.heap+with.stack-without.heap-without.stack)/float64(*fleetNodes)/1024)})
 	in, err = r.connect(ctx, "fleet comes back as one")
 	return append(out, in), err
+}
+
+// steady watches a fleet that has nothing left to be told.
+func (r *rig) steady(ctx context.Context, span time.Duration) (row, error) {
+	settle(ctx, r.server)
+	before, err := r.agents.sent()
+	if err != nil {
+		return row{}, err
+	}
+	profiled, err := profileServer(*fleetProfile)
+	if err != nil {
+		return row{}, err
+	}
+	cpu, begun := cpuTime(), time.Now()
+	time.Sleep(span)
+	after, err := r.agents.sent()
+	if err != nil {
+		return row{}, err
+	}
+	took := time.Since(begun)
+	figures := fmt.Sprintf("%.1f %% over %s, in which the agents sent %.0f messages a second", 100*float64(cpuTime()-cpu)/float64(took), span, float64(after-before)/took.Seconds())
+	return row{"fleet steady: share of a core", r.nodes, figures}, profiled()
 }
 
 // settle waits until the server has nothing left to order, or a minute.
