@@ -17,7 +17,7 @@ $(BIN)/staticcheck: deploy/tools/checks/go.sum
 	@$(GO) build -C deploy/tools/checks -o $@ honnef.co/go/tools/cmd/staticcheck
 
 .DEFAULT_GOAL = run
-.PHONY: generators run build packages try-packages try-clients test test-all race test-gpu test-vm faults soak fuzz mutants deps bench bench-hall bench-page bench-slurm bench-decide replay web screenshots generate lint
+.PHONY: generators run build packages try-packages try-clients test test-all race test-gpu test-vm faults soak fuzz mutants deps bench bench-hall bench-page bench-scale bench-slurm bench-decide replay web screenshots generate lint
 
 ## run: build and start a small cluster in this terminal (needs Go alone)
 run: build
@@ -150,6 +150,10 @@ try-clients: build
 ## bench-page: what a tab over 100,000 devices is sent, how it scrolls and what memory it takes (needs chromium; ARGS="-page-devices 10000" for fewer)
 bench-page: build
 	@$(PRIVATE) TMPDIR=/tmp $(GO) run ./cmd/sluice/bench -sluice ./sluice -only page $(ARGS)
+
+## bench-scale: a million devices, 10,000 agents and the first page, on all processors (needs chromium and 6 GB; ROWS=solver,file,memory,whole,agents,page for some)
+bench-scale: build
+	@$(PRIVATE) TMPDIR=/tmp $(GO) run ./cmd/sluice/bench -sluice ./sluice -only scale $(if $(ROWS),-rows $(ROWS)) $(ARGS)
 
 ## bench-slurm: the commands of Slurm beside Debian's own, in turn, as ratios (root; ARGS="-slurm-waiting 1000" for fewer jobs)
 bench-slurm: build

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -42,6 +43,8 @@ type operator struct {
 	rows   lately[*sluicev1.Fleet]
 	pasts  lately[*fleetPast]
 	boards lately[*planner.Board]
+
+	summary atomic.Pointer[fleetSummary]
 }
 
 // cachedRound is a decision made for an explanation alone.
@@ -58,6 +61,8 @@ type Operator interface {
 	sluicev1.OperatorServer
 	// Record notes what every site, hall and rack draws, until ctx ends.
 	Record(ctx context.Context) error
+	// KeepSummary keeps the sums of a large fleet ready, until ctx ends.
+	KeepSummary(ctx context.Context) error
 	// Incidents lists what is broken, as far as this server can see.
 	Incidents(ctx context.Context) []incident.Incident
 }

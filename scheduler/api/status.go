@@ -37,7 +37,7 @@ func (o *operator) GetStatus(ctx context.Context, _ *sluicev1.GetStatusRequest) 
 	m.Budgets = budgets(v, now, wall)
 	store, age, _ := o.core.PolicyState()
 	m.ConfigState, m.ConfigAgeMs = store, age.Milliseconds()
-	o.addFleet(m, v)
+	o.addSums(m, v)
 	return m, nil
 }
 

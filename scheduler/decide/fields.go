@@ -5,8 +5,8 @@ import "fmt"
 // Required marks a field of the file that has no default.
 const Required = "required"
 
-// Field describes one field of problem.json: the page deploy/docs/decide.md and
-// the messages of ParseProblem are made of these, and a test holds them against
+// Field describes one field of problem.json: the page FILES.md and
+// the messages of ReadProblem are made of these, and a test holds them against
 // the structs. Min and Max are what Validate accepts of the figure alone; where
 // Range has a text, that says it instead.
 type Field struct {

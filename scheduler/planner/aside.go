@@ -40,8 +40,8 @@ func newAsides(in *base, s *sites, zs *zones) *asides {
 // whatever it nets.
 func (as *asides) setAside() {
 	as.forced, as.fixed = map[workload.DeviceID]workload.Reason{}, map[workload.DeviceID]workload.Reason{}
-	for _, id := range as.ids {
-		d := as.View.Devices.At(id)
+	for i, id := range as.ids {
+		d := *as.refs[i]
 		if d.Use.Kind == workload.Unknown || d.Use.Kind == workload.Offline {
 			as.fixed[id] = as.unheard(d)
 			continue

@@ -17,6 +17,7 @@ type base struct {
 	// Now is the market clock, Wall the real one.
 	Now, Wall workload.Instant
 
+	refs   []*state.Device     // as ids
 	ids    []workload.DeviceID // of the view, in natural order
 	active []workload.JobID    // jobs that have an attempt, ascending
 	terms  terms
@@ -28,6 +29,7 @@ type base struct {
 // may be long, so it returns those that wait as well.
 func newBase(v *state.View, policy *config.Set, now, wall workload.Instant, t terms) (*base, lineup) {
 	b := &base{View: v, Policy: policy, Cluster: policy.Cluster(), Now: now, Wall: wall, ids: v.DeviceIDs(), terms: t, closed: closuresOf(v, wall)}
+	b.refs = refsOf(v, b.ids)
 	if t.sights == nil {
 		b.terms.sights = b.sights()
 	}

@@ -13,6 +13,7 @@ type stock struct {
 
 	classes   []class
 	devices   []workload.DeviceID // of the inventory
+	states    []*state.Device     // as devices
 	units     []unit              // as devices
 	place     map[workload.DeviceID]int
 	nodes     []workload.NodeID
@@ -124,8 +125,9 @@ func newStock(in *base, sites *sites, zs *zones, as *asides) *stock {
 	racks, islands := map[zoneKey]int{}, map[islandKey]int{}
 	byKey := map[classKey]int{}
 	kinds := map[kindKey]bool{}
-	for _, id := range in.ids {
-		d := in.View.Devices.At(id)
+	s.states = make([]*state.Device, 0, len(in.ids))
+	for at, id := range in.ids {
+		d := *in.refs[at]
 		zone := zs.of(d)
 		if as.has(id) { // what stands aside draws power all the same
 			s.undecided[zone] += as.draw(id)
@@ -145,7 +147,7 @@ func newStock(in *base, sites *sites, zs *zones, as *asides) *stock {
 		}
 		s.classes[i].devices = append(s.classes[i].devices, len(s.devices))
 		s.place[id] = len(s.devices)
-		s.devices = append(s.devices, id)
+		s.devices, s.states = append(s.devices, id), append(s.states, in.refs[at])
 		n, ok := s.nodeAt[d.Node]
 		if !ok {
 			n = len(s.nodes)

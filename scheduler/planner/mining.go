@@ -123,7 +123,7 @@ func (mb *miningBuilder) addCell(ci int, o market.Option, money market.Money, cu
 func (mb *miningBuilder) onOptions(c *class) (current, locked map[workload.OptionID]int64) {
 	current, locked = map[workload.OptionID]int64{}, map[workload.OptionID]int64{}
 	for _, i := range c.devices {
-		d := mb.View.Devices.Ref(mb.stock.devices[i])
+		d := mb.stock.states[i]
 		if d.Assigned.Kind == workload.Mining {
 			current[d.Assigned.Option]++
 			if mb.dwell.locked[i] {

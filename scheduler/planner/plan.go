@@ -75,8 +75,7 @@ func (b *Board) placement() decide.Placement {
 	for i, c := range b.mining.cells {
 		cellOf[classOption{c.class, c.option.ID}] = i
 	}
-	for i, id := range b.stock.devices {
-		d := b.View.Devices.Ref(id)
+	for i, d := range b.stock.states {
 		uses[i] = decide.Use{Kind: decide.UseParked, Index: decide.None}
 		switch d.Assigned.Kind {
 		case workload.Mining:
@@ -200,7 +199,7 @@ func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
 		if use.Kind == decide.UseJob {
 			continue
 		}
-		d := b.View.Devices.At(id)
+		d := *b.stock.states[i]
 		want, work := b.useOf(i, use)
 		key := r.keyOf(i, d, use)
 		why, ok := known[key]

@@ -63,8 +63,7 @@ func inScope(s *config.Scope, d state.Device) bool {
 func newZones(in *base, s *sites) *zones {
 	zs := &zones{base: in, sites: s, at: map[zoneKey]int{}}
 	var last zoneKey
-	for i, id := range in.ids { // also of those that will stand aside: they draw power
-		d := in.View.Devices.Ref(id)
+	for i, d := range in.refs { // also of those that will stand aside: they draw power
 		here := zoneKey{site: d.Site, hall: d.Hall, rack: d.Rack}
 		if i > 0 && here == last && len(s.overrides) == 0 {
 			continue
