@@ -34,7 +34,7 @@ func (dw *dwell) problemClasses() []decide.Class {
 func (dw *dwell) resting(c class) int64 {
 	n := int64(0)
 	for _, i := range c.devices {
-		if dw.locked[i] && dw.View.Devices.At(dw.stock.devices[i]).Assigned.Kind == workload.Parked {
+		if dw.locked[i] && dw.stock.states[i].Assigned.Kind == workload.Parked {
 			n++
 		}
 	}

@@ -74,14 +74,13 @@ func (ps *paces) step(ci int, flex workload.PPM) config.PowerStep {
 func (s *stock) paceable(c class) bool {
 	p := s.Policy.Profile(c.key.model)
 	return p != nil && len(p.Training.Slower()) > 0 &&
-		!slices.ContainsFunc(c.devices, func(i int) bool { return !s.View.Nodes.At(s.View.Devices.At(s.devices[i]).Node).Paces })
+		!slices.ContainsFunc(c.devices, func(i int) bool { return !s.View.Nodes.At(s.states[i].Node).Paces })
 }
 
 // standingPaces are those of the jobs that run.
 func (ps *paces) standingPaces() map[workload.SiteName]pace {
 	out := map[workload.SiteName]pace{}
-	for _, id := range ps.stock.devices {
-		d := ps.View.Devices.Ref(id)
+	for _, d := range ps.stock.states {
 		if d.Work.PowerCap == 0 || d.Assigned.Kind != workload.Training {
 			continue
 		}
@@ -199,7 +198,7 @@ func (r *Round) addPaced(p *state.Plan) {
 		}
 		o := b.offering.offers[current]
 		for _, i := range r.Jobs[pos] {
-			d := b.View.Devices.Ref(b.stock.devices[i])
+			d := b.stock.states[i]
 			if d.Work.PowerCap == b.paces.step(o.class, o.flex).Cap {
 				continue
 			}

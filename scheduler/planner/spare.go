@@ -36,9 +36,8 @@ func (h *headroom) keepSpare() {
 	}
 	type sum struct{ drawn, gives, miners int64 }
 	sums := make([]sum, len(h.zones.list))
-	for i, id := range h.stock.devices {
-		d := in.View.Devices.Ref(id)
-		c := h.stock.classes[h.stock.units[i].class]
+	for i, d := range h.stock.states {
+		c := &h.stock.classes[h.stock.units[i].class]
 		s := sum{drawn: c.idle.Watts}
 		if d.Assigned.Kind == workload.Mining || d.Assigned.Kind == workload.Training {
 			s.drawn = d.Work.Watts
