@@ -38,6 +38,10 @@ func BenchmarkFleetPage(b *testing.B) {
 			m, _ := NewOperator(f.core(), quiet()).GetFleet(b.Context(), &sluicev1.GetFleetRequest{}) // it cannot fail
 			return wire.JSON(m)
 		},
+		"status": func() []byte {
+			m, _ := NewOperator(f.core(), quiet()).GetStatus(b.Context(), &sluicev1.GetStatusRequest{}) // it cannot fail
+			return wire.JSON(m)
+		},
 		"past": func() []byte {
 			m, err := NewOperator(f.core(), quiet()).GetFleetPast(b.Context(), &sluicev1.GetFleetPastRequest{})
 			if err != nil {
