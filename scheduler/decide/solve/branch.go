@@ -162,17 +162,6 @@ func (b *branching) prune(i int, top int64, out []decide.TreeNode) []decide.Tree
 	return b.prune(n.kids[1], top, b.prune(n.kids[0], top, out))
 }
 
-// parts lists what the last solution of the program runs.
-func (m *master) parts() []part {
-	var out []part
-	for f, y := range m.share {
-		if y > 1e-6 {
-			out = append(out, part{f, y})
-		}
-	}
-	return out
-}
-
 // round makes a plan of a node's solution.
 func (b *branching) round(p *proof) {
 	if p.split != nil {
