@@ -196,7 +196,7 @@ func (s *Server) make() error {
 	s.cluster.Attach(cluster.Parts{
 		GRPC: s.listeners.GRPCAdvertised(), HTTP: s.listeners.HTTPAddr(), Nodes: s.sessions,
 		Tellers: []cluster.Teller{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms},
-		Duties:  []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.alarms.Lead, s.record.Lead},
+		Duties:  []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.alarms.Lead, s.record.Lead, s.operator.Shadow},
 	})
 	return nil
 }

@@ -23,6 +23,8 @@ type Spec struct {
 	Unmet      string     `json:"unmet,omitempty"` // see UnmetCancel
 	Group      *Group     `json:"group,omitempty"`
 	NotBefore  Instant    `json:"not_before,omitempty"` // by the real clock; 0 = at once
+	// Reserve promises the job its GPUs from NotBefore on, for Limits.Time.
+	Reserve bool `json:"reserve,omitempty" since:"11"`
 }
 
 // Gang is the set of devices that a job needs all at once or not at all.
@@ -371,6 +373,7 @@ func (s Spec) Validate() []Problem {
 		}
 	}
 	s.orderProblems(bad)
+	s.reserveProblems(bad)
 	s.Limits.idleProblems(bad)
 	return ps
 }

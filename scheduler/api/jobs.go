@@ -164,7 +164,11 @@ func (o *operator) submitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 	if array != nil && v.AtVersion4() {
 		return nil, workload.Errorf(workload.Invalid, "array: older servers of this cluster know none").Hint("submit one job for each index, or upgrade them: sluice cluster status")
 	}
+	reserved, refusal := o.reserve(ctx, file, req.GetDocument(), spec)
 	if req.GetDryRun() {
+		if refusal != nil {
+			return nil, refusal
+		}
 		full := spec.Default()
 		m := &sluicev1.SubmitJobResponse{LogIndex: v.Index, Warnings: warnings(v, spec), Job: job(v, state.Job{Spec: full, YAML: state.TextOf(req.GetDocument()), Phase: workload.Queued,
 			Reason: workload.Why(workload.CodeNew), Actor: identity.CallerFrom(ctx).Actor()})}
@@ -176,7 +180,7 @@ func (o *operator) submitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 	if err := o.checkGroup(ctx, v, spec.Group); err != nil {
 		return nil, err
 	}
-	submit := &state.JobSubmitted{Spec: older(v, spec), YAML: req.GetDocument(), From: submitter(ctx, v, req)}
+	submit := &state.JobSubmitted{Spec: older(v, spec), YAML: req.GetDocument(), From: submitter(ctx, v, req), Reserved: reserved}
 	if array != nil { // each of its jobs is shown as one that was submitted by itself
 		submit.YAML = ""
 		for _, i := range array.Indices {
@@ -187,8 +191,8 @@ func (o *operator) submitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 		submit.Key = rand.Text()
 	}
 	index, r, err := o.commit(ctx, state.Command{Request: id, Submit: submit})
-	if err != nil {
-		return nil, err
+	if err != nil { // a reservation without room goes to the log too, which answers a repeated request as before
+		return nil, cmp.Or(refusal, err)
 	}
 	m := &sluicev1.SubmitJobResponse{Id: r.Job.String(), LogIndex: index, Jobs: int32(len(submit.Indices))} //nolint:gosec // at most slurm.MaxArray
 	m.Warnings = warnings(v, spec)

@@ -58,6 +58,8 @@ type Operator interface {
 	sluicev1.OperatorServer
 	// Record notes what every site, hall and rack draws, until ctx ends.
 	Record(ctx context.Context) error
+	// Shadow decides the hours that are over under the second policy, until ctx ends. The leader runs it.
+	Shadow(ctx context.Context) error
 	// Incidents lists what is broken, as far as this server can see.
 	Incidents(ctx context.Context) []incident.Incident
 }

@@ -103,6 +103,9 @@ func readChange(v *state.View, file, document string, remove []string) (change, 
 	if err := c.check(v.Policy, file, document); err != nil {
 		return c, err
 	}
+	if err := c.checkShadow(v, file, document); err != nil {
+		return c, err
+	}
 	return c, c.checkTargets(v, file, document)
 }
 

@@ -31,6 +31,7 @@ const (
 	KindCalendar      Kind = "Calendar"
 	KindTarget        Kind = "Target"
 	KindOverride      Kind = "Override"
+	KindShadow        Kind = "Shadow"
 	KindCoin          Kind = "Coin"
 	KindPool          Kind = "Pool"
 	KindWallet        Kind = "Wallet"
@@ -44,7 +45,7 @@ const (
 )
 
 // Kinds lists the kinds of policy in the order in which pages list them.
-var Kinds = []Kind{KindCluster, KindSite, KindTariff, KindCalendar, KindTarget, KindOverride, KindCoin, KindPool,
+var Kinds = []Kind{KindCluster, KindSite, KindTariff, KindCalendar, KindTarget, KindOverride, KindShadow, KindCoin, KindPool,
 	KindWallet, KindMiner, KindDeviceProfile, KindTenant, KindFeed, KindRoleBinding}
 
 func kindIndex(k Kind) int {
@@ -68,6 +69,7 @@ type Document struct {
 	Calendar      *Calendar      `json:"calendar,omitempty"`
 	Target        *Target        `json:"target,omitempty"`
 	Override      *Override      `json:"override,omitempty"`
+	Shadow        *Shadow        `json:"shadow,omitempty" since:"11"`
 	Coin          *Coin          `json:"coin,omitempty"`
 	Pool          *Pool          `json:"pool,omitempty"`
 	Wallet        *Wallet        `json:"wallet,omitempty"`
@@ -133,6 +135,8 @@ func (d *Document) Body() any {
 		return d.Target
 	case d.Override != nil:
 		return d.Override
+	case d.Shadow != nil:
+		return d.Shadow
 	case d.Coin != nil:
 		return d.Coin
 	case d.Pool != nil:
@@ -169,6 +173,8 @@ func (d *Document) newBody() any {
 		d.Target = new(Target)
 	case KindOverride:
 		d.Override = new(Override)
+	case KindShadow:
+		d.Shadow = new(Shadow)
 	case KindCoin:
 		d.Coin = new(Coin)
 	case KindPool:

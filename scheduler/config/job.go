@@ -29,6 +29,7 @@ type jobDoc struct {
 	Group      *jobGroup        `doc:"group,,none,jobs of which only so many run at once, as the indices of an array"`
 	Array      *jobArray        `doc:"array,,none,many jobs that differ in an index alone"`
 	NotBefore  workload.Instant `doc:"notBefore,instant,at once,when it may start"`
+	Reserve    bool             `doc:"reserve,bool,=false,its GPUs are reserved from notBefore on, for limits.time; the submission is refused where that cannot be promised"`
 }
 
 type jobArray struct {
@@ -231,7 +232,7 @@ func (r *reader) array(doc jobDoc, spec *workload.Spec) *slurm.Array {
 }
 
 func (d jobDoc) spec() workload.Spec {
-	s := workload.Spec{Name: d.Name, Tenant: workload.TenantName(d.Tenant), NotBefore: d.NotBefore}
+	s := workload.Spec{Name: d.Name, Tenant: workload.TenantName(d.Tenant), NotBefore: d.NotBefore, Reserve: d.Reserve}
 	s.Gang = workload.Gang{GPUs: d.Gang.GPUs, PerNode: d.Gang.PerNode, Memory: d.Gang.Memory, Site: workload.SiteName(d.Gang.Site)}
 	for _, m := range d.Gang.Models {
 		s.Gang.Models = append(s.Gang.Models, workload.ModelName(m))

@@ -100,6 +100,18 @@ power: {to: 60kW}
 until: 2026-12-01T18:30:00Z
 reason: call from the grid operator
 `},
+	KindShadow: {
+		For:  "A second policy that changes nothing. The leader decides every hour under it too, and sluice plan shadow shows the money that it would have earned. There is one at most.",
+		See:  "ahead.md",
+		Name: "its name",
+		Example: `kind: Shadow
+name: no-noon
+policy: |
+  kind: Calendar
+  name: noon
+  forbids: [mine]
+  window: {hours: "10:00-15:00"}
+`},
 	KindCoin: {
 		For:  "Something to mine, and what it earns. It is mined where a Pool, a Miner and a mode of a DeviceProfile go with it.",
 		Name: "its name, as in BTC",

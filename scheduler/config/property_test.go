@@ -137,7 +137,7 @@ func drawScalar(t *rapid.T, v reflect.Value, unit, label string) {
 		}
 	case "word":
 		text("a", "null", "1e3", "a:b", "#a", "*", "a#", "é", "'a'", "{algorithm}", ":")
-	case "text", "arg":
+	case "text", "arg", "command":
 		text(odd...)
 	default:
 		t.Fatalf("unit %q is not drawn", unit)

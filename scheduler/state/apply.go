@@ -139,6 +139,8 @@ func (s *State) dispatch(c Command) Result {
 		return s.applyOrders(*c.Orders, c.Actor, c.Wall)
 	case c.Stored != nil:
 		return s.applyStored(*c.Stored)
+	case c.Shadow != nil:
+		return s.applyShadow(*c.Shadow)
 	case c.Targets != nil:
 		return s.applyTargets(*c.Targets)
 	case c.Priced != nil:

@@ -23,6 +23,9 @@ func (s *State) applyChanged(c JobChanged) Result {
 	if ps := spec.Validate(); len(ps) > 0 {
 		return refuse(workload.Errorf(workload.Invalid, "%s %s", ps[0].Path, ps[0].Text))
 	}
+	if err := j.keepsWindow(spec); err != nil {
+		return refuse(err)
+	}
 	a, tried := j.Current()
 	live := tried && !a.Phase.Final()
 	// A job that is leaving takes changes for its next start. Its lease still counts for this one.

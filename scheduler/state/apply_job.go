@@ -18,6 +18,10 @@ func (s *State) applySubmit(c JobSubmitted, actor string) Result {
 	if err := s.Fits(spec); err != nil {
 		return refuse(err)
 	}
+	reserved, err := s.reserve(c)
+	if err != nil {
+		return refuse(err)
+	}
 	after, err := s.others(spec.After)
 	if err != nil {
 		return refuse(err)
@@ -34,7 +38,7 @@ func (s *State) applySubmit(c JobSubmitted, actor string) Result {
 	}
 	spec.After = after
 	job := Job{ID: s.NextJob, Spec: sharing(spec), YAML: TextOf(c.YAML), Key: c.Key, Actor: actor, Phase: workload.Queued,
-		Reason: workload.Why(workload.CodeNew), Submitted: s.At, NotBefore: spec.NotBefore}
+		Reason: workload.Why(workload.CodeNew), Submitted: s.At, NotBefore: spec.NotBefore, Reserved: reserved}
 	if len(c.Indices) == 0 {
 		s.queue(job)
 	} else {
@@ -165,8 +169,8 @@ func (s *State) dropWaiting(id workload.JobID) {
 // ended notes that a job has reached a final phase: those that wait on it are
 // settled and jobs that ended long ago are forgotten.
 func (s *State) ended(id workload.JobID) {
-	if j := s.Jobs.At(id); j.Key != "" { // no attempt will need it
-		j.Key = ""
+	if j := s.Jobs.At(id); j.Key != "" || j.Reserved != nil { // no attempt will need them
+		j.Key, j.Reserved = "", nil
 		s.putJob(j)
 	}
 	s.Finished = append(s.Finished, id)

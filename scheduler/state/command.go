@@ -68,6 +68,7 @@ type Command struct {
 	Backdated *TermsBackdated `json:"backdated,omitempty" since:"11"`
 
 	Targets *TargetsStood `json:"targets,omitempty"`
+	Shadow  *Shadow       `json:"shadow,omitempty" since:"11"`
 
 	Drain    *NodesDrained     `json:"drain,omitempty" since:"11"`
 	Resume   *NodesResumed     `json:"resume,omitempty" since:"11"`
@@ -282,6 +283,8 @@ type JobSubmitted struct {
 	// Key is the secret of a batch script's keepers. It stands in the log and
 	// in no answer.
 	Key string `json:"key,omitempty"`
+	// Reserved is the room that the server found for Spec.Reserve.
+	Reserved *Reservation `json:"reserved,omitempty" since:"11"`
 	// Indices are those of an array, whose jobs slurm.Task makes from Spec.
 	Indices []int32 `json:"indices,omitempty"`
 	// From is the attempt whose process submits it.

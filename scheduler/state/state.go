@@ -37,6 +37,8 @@ type State struct {
 	NextJob workload.JobID                    `json:"next_job"`
 	// Curves are the hourly prices of energy feeds, past and published; replaced, never edited.
 	Curves map[string]market.Curve `json:"curves,omitempty"`
+	// Shadow is the record of the second policy; replaced, never edited.
+	Shadow *Shadow `json:"shadow,omitempty"`
 	// JobLoads is set in views only, for the sites that look ahead.
 	JobLoads map[workload.SiteName]JobLoad `json:"-"`
 	// Waiting lists the jobs in phase Waiting, ascending, but those that wait for
@@ -201,6 +203,8 @@ type Job struct {
 	Lost Lost `json:"lost,omitzero"`
 	// Key is the secret of a batch script's keepers; it is in no answer.
 	Key string `json:"key,omitempty"`
+	// Reserved are the GPUs that had room for its window when it was submitted; nil once it has ended.
+	Reserved []workload.DeviceID `json:"reserved,omitempty"`
 	// Group is the first job of its group; 0: it has none.
 	Group workload.JobID `json:"group,omitempty"`
 	// Changes counts how often a person changed its spec, Since is when it was first
