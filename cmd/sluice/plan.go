@@ -106,22 +106,26 @@ func (a *app) plannedHours(p *sluicev1.PlanAhead) list[*sluicev1.PlannedHour] {
 }
 
 func planShadowVerb(a *app) *cobra.Command {
-	var files fileFlags
-	period := variantFlags{past: true}
+	var days int64
 	cmd := &cobra.Command{
-		Use:   "shadow -f FILE",
-		Short: "Show what the last days would have earned under a second policy",
-		Long: "Decide the last days again, under the policy in force and under each FILE laid over it, with the\n" +
-			"prices and jobs that they had. Nothing changes. Each -f is a variant of its own.",
-		Args: onlyFiles,
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.comparePolicies(cmd, files, period) },
+		Use:   "shadow",
+		Short: "Show the money that the second policy would have earned",
+		Long: "While a Shadow document is in force, the leader decides every hour under its policy too, and\n" +
+			"changes nothing. This shows both policies day by day. sluice policy apply starts a Shadow, and\n" +
+			"sluice policy delete ends it.",
+		Args: arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if days <= 0 {
+				return usagef("--days must be at least 1")
+			}
+			return a.compare(cmd, &sluicev1.ComparePoliciesRequest{Shadow: true, Days: days}, nil)
+		},
 	}
-	files.add(cmd)
-	cmd.Flags().Int64Var(&period.days, "days", 7, "how many, up to now; at most 28")
+	cmd.Flags().Int64Var(&days, "days", 30, "how many of the newest; at most 366")
 	return cmd
 }
 
-var termWords = map[string]string{"first": "at the first chance", "cheapest": "in the cheapest hours", "pausing": "if it may pause"}
+var termWords = map[string]string{"first": "at the first chance", "cheapest": "in the cheapest hours", "pausing": "if it may pause", "reserved": "for its reserved window"}
 
 func planJobVerb(a *app) *cobra.Command {
 	var file string
@@ -130,7 +134,7 @@ func planJobVerb(a *app) *cobra.Command {
 		Short: "Show when a job would start and what it would cost, before it is submitted",
 		Long: "Show when a job would start at its bid, and the least price at which the site loses nothing by it:\n" +
 			"its energy and the mining that it displaces. The job needs limits.time. Later hours count up to\n" +
-			"its deadline, or for a day.",
+			"its deadline, or for a day. A job with reserve gets the price of its window.",
 		Args: onlyFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := needed(cmd, "file", file); err != nil {
@@ -159,6 +163,8 @@ func (a *app) showJobPrice(p *sluicev1.JobPrice) {
 	l := &lines{a: a}
 	l.add("runs", "%s on %d %s", span(p.GetRunMs()), p.GetDevices(), p.GetModel())
 	switch {
+	case len(p.GetOffers()) > 0 && p.GetOffers()[0].GetTerms() == "reserved":
+		l.add("starts", "at %s; the GPUs can be reserved", a.at(p.GetStartsByMs()))
 	case p.GetWaits() == "":
 		l.add("starts", "at once")
 	case p.GetStartsByMs() != 0:

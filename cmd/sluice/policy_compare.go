@@ -22,7 +22,6 @@ type variantFlags struct {
 	from     string
 	coins    string
 	variants []string
-	past     bool
 }
 
 func (p *variantFlags) add(cmd *cobra.Command) {
@@ -45,7 +44,7 @@ func (a *app) comparePolicies(cmd *cobra.Command, files fileFlags, p variantFlag
 	if cmd.Flags().Changed("exit-code") {
 		return usagef("--exit-code is for a plan without days")
 	}
-	req := &sluicev1.ComparePoliciesRequest{Days: p.days, From: p.from, Past: p.past}
+	req := &sluicev1.ComparePoliciesRequest{Days: p.days, From: p.from}
 	if p.coins != "" {
 		number, percent := strings.CutSuffix(strings.TrimPrefix(p.coins, "+"), "%")
 		micro, err := workload.ParseMicro(number)
@@ -55,10 +54,7 @@ func (a *app) comparePolicies(cmd *cobra.Command, files fileFlags, p variantFlag
 		req.CoinFactor = 1 + float64(micro)/1e8
 	}
 	var changes []fileFlags
-	if p.past {
-		p.variants = files.names
-	}
-	if !p.past && len(files.names) > 0 || len(p.variants) == 0 && p.coins == "" {
+	if len(files.names) > 0 || len(p.variants) == 0 && p.coins == "" {
 		changes = append(changes, files)
 	}
 	for _, name := range p.variants {
@@ -75,6 +71,11 @@ func (a *app) comparePolicies(cmd *cobra.Command, files fileFlags, p variantFlag
 	if len(changes) == 0 {
 		req.Variants = []*sluicev1.PolicyVariant{{Name: "coins " + p.coins}}
 	}
+	return a.compare(cmd, req, edits)
+}
+
+// compare asks for a comparison and prints it. edits are the files behind its variants.
+func (a *app) compare(cmd *cobra.Command, req *sluicev1.ComparePoliciesRequest, edits []edit) error {
 	a.allow(cmd, playTimeout)
 	c, err := a.connect()
 	if err != nil {

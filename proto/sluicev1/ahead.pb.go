@@ -177,11 +177,11 @@ func (x *PolicyVariant) GetDelete() []string {
 
 type ComparePoliciesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Variants      []*PolicyVariant       `protobuf:"bytes,1,rep,name=variants,proto3" json:"variants,omitempty"`                         // 1 to 8
+	Variants      []*PolicyVariant       `protobuf:"bytes,1,rep,name=variants,proto3" json:"variants,omitempty"`                         // 1 to 8; none with shadow
 	Days          int64                  `protobuf:"varint,2,opt,name=days,proto3" json:"days,omitempty"`                                // default 30, at most 366
 	From          string                 `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`                                 // the first day, such as 2027-01-01; default: tomorrow, or the first day of a Tariff that a variant brings
 	CoinFactor    float64                `protobuf:"fixed64,4,opt,name=coin_factor,json=coinFactor,proto3" json:"coin_factor,omitempty"` // the variants' coins earn so many times as much, such as 0.8; 0 = 1
-	Past          bool                   `protobuf:"varint,5,opt,name=past,proto3" json:"past,omitempty"`                                // the days up to now, at most 28, with the prices and jobs that they had
+	Shadow        bool                   `protobuf:"varint,5,opt,name=shadow,proto3" json:"shadow,omitempty"`                            // in the place of variants: the newest days that the leader has decided under the Shadow document
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -244,9 +244,9 @@ func (x *ComparePoliciesRequest) GetCoinFactor() float64 {
 	return 0
 }
 
-func (x *ComparePoliciesRequest) GetPast() bool {
+func (x *ComparePoliciesRequest) GetShadow() bool {
 	if x != nil {
-		return x.Past
+		return x.Shadow
 	}
 	return false
 }
@@ -1124,7 +1124,7 @@ func (x *JobPrice) GetOffers() []*JobOffer {
 
 type JobOffer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Terms         string                 `protobuf:"bytes,1,opt,name=terms,proto3" json:"terms,omitempty"` // first | cheapest | pausing
+	Terms         string                 `protobuf:"bytes,1,opt,name=terms,proto3" json:"terms,omitempty"` // first | cheapest | pausing | reserved
 	StartMs       int64                  `protobuf:"varint,2,opt,name=start_ms,json=startMs,proto3" json:"start_ms,omitempty"`
 	EndMs         int64                  `protobuf:"varint,3,opt,name=end_ms,json=endMs,proto3" json:"end_ms,omitempty"`
 	Price         int64                  `protobuf:"varint,4,opt,name=price,proto3" json:"price,omitempty"`
@@ -1419,14 +1419,14 @@ const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bdocument\x18\x02 \x01(\tR\bdocument\x12\x12\n" +
 	"\x04file\x18\x03 \x01(\tR\x04file\x12\x16\n" +
-	"\x06delete\x18\x04 \x03(\tR\x06delete\"\xab\x01\n" +
+	"\x06delete\x18\x04 \x03(\tR\x06delete\"\xaf\x01\n" +
 	"\x16ComparePoliciesRequest\x124\n" +
 	"\bvariants\x18\x01 \x03(\v2\x18.sluice.v1.PolicyVariantR\bvariants\x12\x12\n" +
 	"\x04days\x18\x02 \x01(\x03R\x04days\x12\x12\n" +
 	"\x04from\x18\x03 \x01(\tR\x04from\x12\x1f\n" +
 	"\vcoin_factor\x18\x04 \x01(\x01R\n" +
-	"coinFactor\x12\x12\n" +
-	"\x04past\x18\x05 \x01(\bR\x04past\"\xeb\x01\n" +
+	"coinFactor\x12\x16\n" +
+	"\x06shadow\x18\x05 \x01(\bR\x06shadow\"\xeb\x01\n" +
 	"\x10PolicyComparison\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x12\n" +
 	"\x04zone\x18\x02 \x01(\tR\x04zone\x12\x17\n" +

@@ -142,7 +142,7 @@ func TestVariantsStandSideBySide(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantUSD(t, "coins at nine tenths", m.GetVariants()[1].GetCost(), (22*8*gross-warmup)/10)
-	for want, req := range map[string]*sluicev1.ComparePoliciesRequest{"variants:": {}, "days:": {Days: 367}, "from:": {From: "2026-09-21"}, "coin_factor:": {CoinFactor: -1}, "whole hour": {Past: true}} {
+	for want, req := range map[string]*sluicev1.ComparePoliciesRequest{"variants:": {}, "days:": {Days: 367}, "from:": {From: "2026-09-21"}, "coin_factor:": {CoinFactor: -1}, "shadow:": {Shadow: true}} {
 		if want != "variants:" {
 			req.Variants = []*sluicev1.PolicyVariant{{Document: noonBan}}
 		}
@@ -150,18 +150,6 @@ func TestVariantsStandSideBySide(t *testing.T) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
-}
-
-func TestAShadowDecidesThePastAgainAndChangesNothing(t *testing.T) {
-	f, op := hourly(t)
-	f.advance(30 * time.Hour)
-	f.work()
-	before := string(f.bytes())
-	m, err := op.ComparePolicies(t.Context(), &sluicev1.ComparePoliciesRequest{Past: true, Days: 1, Variants: []*sluicev1.PolicyVariant{{Document: noonBan}}})
-	if err != nil || m.GetToMs()-m.GetFromMs() != dayMillis || string(f.bytes()) != before {
-		t.Fatalf("%v, %v", m, err)
-	}
-	wantUSD(t, "yesterday's ban", m.GetVariants()[1].GetCost(), noonCost)
 }
 
 func TestThePlanAheadNamesItsTurns(t *testing.T) {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -20,7 +19,6 @@ import (
 const (
 	maxVariants = 8
 	maxDays     = 366
-	maxPastDays = market.CurvePast / dayMillis
 	// furthest is how far ahead a period may begin.
 	furthest = 5 * 366 * dayMillis
 )
@@ -31,6 +29,9 @@ func (o *operator) ComparePolicies(ctx context.Context, req *sluicev1.ComparePol
 }
 
 func (o *operator) comparePolicies(ctx context.Context, req *sluicev1.ComparePoliciesRequest) (*sluicev1.PolicyComparison, error) {
+	if req.GetShadow() {
+		return o.shadowReport(req)
+	}
 	if n := len(req.GetVariants()); n == 0 || n > maxVariants {
 		return nil, workload.Errorf(workload.Invalid, "variants: %d are not between 1 and %d", n, maxVariants)
 	}
@@ -75,7 +76,7 @@ func (o *operator) comparePolicies(ctx context.Context, req *sluicev1.ComparePol
 			return nil, err
 		}
 		plays, m.PublishedUntilMs = append(plays, p), min(m.PublishedUntilMs, int64(p.published))
-		m.Variants, m.Notes = append(m.Variants, outcomeOf(name, p, plays[0], zone)), append(m.Notes, notes...)
+		m.Variants, m.Notes = append(m.Variants, outcomeOf(name, p.days(zone), plays[0].days(zone), p.coins, zone)), append(m.Notes, notes...)
 		if n := m.Variants[i].GetUnpricedHours(); n > 0 {
 			m.Notes = append(m.Notes, fmt.Sprintf("%s: energy has no price in %d hours, so that net and cost are not known", name, n))
 		}
@@ -84,50 +85,26 @@ func (o *operator) comparePolicies(ctx context.Context, req *sluicev1.ComparePol
 	if m.PublishedUntilMs < m.ToMs {
 		m.Notes = append(m.Notes, "energy prices are published until "+time.UnixMilli(m.PublishedUntilMs).In(zone).Format("2006-01-02 15:04")+"; later hours (~) repeat the week before")
 	}
-	if req.GetPast() {
-		m.Notes = append(m.Notes, "today's fleet meets the jobs of those days; the accounts hold a net of "+workload.Decimal(int64(o.booked(from, until)), 2)+" "+m.Currency)
-	} else {
-		m.Notes = append(m.Notes, "today's fleet meets today's jobs, and a job that ends comes again")
-	}
+	m.Notes = append(m.Notes, "today's fleet meets today's jobs, and a job that ends comes again")
 	return m, nil
 }
 
-func (o *operator) booked(from, until workload.Instant) (net workload.Money) {
-	o.core.Book(func(b *ledger.Book) {
-		for _, h := range b.HoursSince(from) {
-			if h.At < until {
-				net += h.Total().Net()
-			}
-		}
-	})
-	return net
+// daysOf is the number of days that a request asks about.
+func daysOf(req *sluicev1.ComparePoliciesRequest) (int64, error) {
+	days := cmp.Or(req.GetDays(), 30)
+	if days < 1 || days > maxDays {
+		return 0, workload.Errorf(workload.Invalid, "days: %d is not between 1 and %d", days, maxDays).Hint("sluice sim run plays longer periods")
+	}
+	return days, nil
 }
 
 // periodOf is the hours that a comparison asks about.
 func (o *operator) periodOf(v *state.View, req *sluicev1.ComparePoliciesRequest, changes []change) (from, until workload.Instant, err error) {
 	now, _ := o.clock(v)
-	zone, days, most := v.Policy.Zone(), cmp.Or(req.GetDays(), 30), int64(maxDays)
-	if req.GetPast() {
-		days, most = cmp.Or(req.GetDays(), 7), maxPastDays
-	}
-	if days < 1 || days > most {
-		return 0, 0, workload.Errorf(workload.Invalid, "days: %d is not between 1 and %d", days, most).Hint("sluice sim run plays longer periods")
-	}
-	if req.GetPast() {
-		if req.GetFrom() != "" {
-			return 0, 0, workload.Errorf(workload.Invalid, "from: the past days end now; give days alone")
-		}
-		until = market.HourOf(now)
-		from = until
-		o.core.Book(func(b *ledger.Book) {
-			if b != nil && len(b.Hours) > 0 { // its first hour is not whole
-				from = max(until-workload.Instant(days)*dayMillis, b.Hours[0].At+workload.HourMillis)
-			}
-		})
-		if from >= until {
-			return 0, 0, workload.Errorf(workload.Conflict, "the cluster has not run for a whole hour yet").Hint("sluice policy plan --days 7 looks ahead")
-		}
-		return from, until, nil
+	zone := v.Policy.Zone()
+	days, err := daysOf(req)
+	if err != nil {
+		return 0, 0, err
 	}
 	_, tomorrow := config.PeriodOf("day", now, zone)
 	from = tomorrow
@@ -155,26 +132,44 @@ func nextHour(at workload.Instant) workload.Instant {
 	return market.HourOf(at + workload.HourMillis - 1)
 }
 
-// outcomeOf adds a play up by the day, beside that of the policy in force.
-func outcomeOf(name string, p, inForce played, zone *time.Location) *sluicev1.VariantOutcome {
-	all := replay.Total(p.hours)
-	m := &sluicev1.VariantOutcome{Name: name, Net: int64(all.Net()), Cost: int64(replay.Total(inForce.hours).Net() - all.Net()),
-		WattHours: all.WattHours, UnpricedHours: all.Unpriced, Limits: limitsOf(p.hours)}
-	var costs []int64
-	others := replay.Days(inForce.hours, zone)
-	for i, hours := range replay.Days(p.hours, zone) {
+// days adds a play up by the day.
+func (p played) days(zone *time.Location) (out []state.PlayedDay) {
+	for _, hours := range replay.Days(p.hours, zone) {
 		t := replay.Total(hours)
-		day := &sluicev1.VariantDay{Date: string(config.DateOf(hours[0].At, zone)), AtMs: int64(hours[0].At), Revenue: int64(t.Revenue - t.Warmup), Energy: int64(t.Energy + t.Charges),
-			Net: int64(t.Net()), Cost: int64(replay.Total(others[i]).Net() - t.Net()), WattHours: t.WattHours, Published: hours[len(hours)-1].At < min(p.published, inForce.published)}
-		if limits := limitsOf(hours); len(limits) > 0 {
+		day := state.PlayedDay{At: hours[0].At, Revenue: t.Revenue - t.Warmup, Energy: t.Energy + t.Charges, WattHours: t.WattHours, Unpriced: t.Unpriced,
+			Estimated: hours[len(hours)-1].At >= p.published, Binds: map[string]int64{}}
+		for _, h := range hours {
+			for _, name := range h.Binds {
+				day.Binds[name]++
+			}
+		}
+		out = append(out, day)
+	}
+	return out
+}
+
+// outcomeOf sets the days of a policy beside those of the policy in force. coins says that coins had
+// the prices of their hours.
+func outcomeOf(name string, days, inForce []state.PlayedDay, coins bool, zone *time.Location) *sluicev1.VariantOutcome {
+	m, binds := &sluicev1.VariantOutcome{Name: name}, map[string]int64{}
+	var costs []int64
+	for i, d := range days {
+		day := &sluicev1.VariantDay{Date: string(config.DateOf(d.At, zone)), AtMs: int64(d.At), Revenue: int64(d.Revenue), Energy: int64(d.Energy),
+			Net: int64(d.Net()), Cost: int64(inForce[i].Net() - d.Net()), WattHours: d.WattHours, Published: !d.Estimated && !inForce[i].Estimated}
+		if limits := limitsOf(d.Binds); len(limits) > 0 {
 			day.Limit = limits[0].GetName()
 		}
+		for limit, hours := range d.Binds { // sums: order does not matter
+			binds[limit] += hours
+		}
+		m.Net, m.Cost, m.WattHours, m.UnpricedHours = m.Net+day.Net, m.Cost+day.Cost, m.WattHours+d.WattHours, m.UnpricedHours+d.Unpriced
 		m.Days, costs = append(m.Days, day), append(costs, day.Cost)
 	}
+	m.Limits = limitsOf(binds)
 	slices.Sort(costs)
 	for _, day := range m.Days {
 		low, high := day.Cost, day.Cost
-		if tenth := len(costs) / 10; !day.Published || !p.coins {
+		if tenth := len(costs) / 10; !day.Published || !coins {
 			low, high = min(low, costs[tenth]), max(high, costs[len(costs)-1-tenth])
 		}
 		m.CostLow, m.CostHigh = m.CostLow+low, m.CostHigh+high
@@ -182,13 +177,8 @@ func outcomeOf(name string, p, inForce played, zone *time.Location) *sluicev1.Va
 	return m
 }
 
-func limitsOf(hours []replay.Hour) []*sluicev1.BindingLimit {
-	counts := map[string]int64{}
-	for _, h := range hours {
-		for _, name := range h.Binds {
-			counts[name]++
-		}
-	}
+// limitsOf lists limits by the hours in which they bind, the most first.
+func limitsOf(counts map[string]int64) []*sluicev1.BindingLimit {
 	var out []*sluicev1.BindingLimit
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		out = append(out, &sluicev1.BindingLimit{Name: name, Hours: counts[name]})

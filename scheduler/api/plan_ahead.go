@@ -7,7 +7,6 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/lookahead"
-	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -86,24 +85,23 @@ func (o *operator) priceJob(ctx context.Context, file, document string) (*sluice
 	if err := v.Fits(spec); err != nil {
 		return nil, placed(file, document, err)
 	}
-	done, err := o.solve(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer done()
 	now, wall := o.clock(v)
-	p, err := planner.PriceJob(v, spec, now, wall)
+	p, err := o.quote(ctx, v, spec, now, wall)
 	if err != nil {
-		return nil, err
+		return nil, placed(file, document, err)
 	}
 	m := &sluicev1.JobPrice{Currency: currency, Devices: int64(p.Devices), Model: string(p.Model), RunMs: spec.Limits.Time.Milliseconds(), Pays: int64(p.Pays), StartsByMs: int64(p.StartsBy)}
 	if p.Waits.Code != "" {
 		m.Waits = p.Waits.Open().Sentence(currency)
 	}
+	terms := []string{"first", "cheapest", "pausing"}
+	if spec.Reserve {
+		terms[0] = "reserved"
+	}
 	for i, r := range []lookahead.Run{p.First, p.Cheapest, p.Pausing} {
 		// Terms that are harder on the job stand only where they are cheaper by more than rounding.
 		if n := len(m.Offers); r.End > 0 && (n == 0 || r.Cost < m.Offers[n-1].Price-max(m.Offers[n-1].Price, -m.Offers[n-1].Price)/1000) {
-			m.Offers = append(m.Offers, &sluicev1.JobOffer{Terms: []string{"first", "cheapest", "pausing"}[i],
+			m.Offers = append(m.Offers, &sluicev1.JobOffer{Terms: terms[i],
 				StartMs: int64(now-now%1000) + r.Start*1000, EndMs: int64(now-now%1000) + r.End*1000, Price: r.Cost, Published: !r.Guessed})
 		}
 	}

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"slices"
 	"time"
 
@@ -29,6 +30,7 @@ type stage struct {
 	now         workload.Instant
 	from, until workload.Instant // of the hours that are asked about
 	scene       replay.Scene     // without policy and prices
+	books       []ledger.Hour    // where the hours are over: the accounts of those and of the weeks before
 }
 
 // stage prepares so many plays of the hours between two full ones, to come or past.
@@ -47,6 +49,9 @@ func (o *operator) stage(v *state.View, from, until workload.Instant, plays int)
 	o.core.Book(func(b *ledger.Book) {
 		if b != nil {
 			s.scene.Past = slices.DeleteFunc(b.HoursSince(s.scene.From-367*dayMillis), func(h ledger.Hour) bool { return h.At >= s.scene.From })
+			if from < now {
+				s.books = b.HoursSince(from - market.CurvePast)
+			}
 		}
 	})
 	if from >= now {
@@ -67,6 +72,7 @@ func (o *operator) stage(v *state.View, from, until workload.Instant, plays int)
 // played is the hours that were asked about, under one policy.
 type played struct {
 	hours     []replay.Hour
+	unkept    *replay.Unkept
 	published workload.Instant // until which energy has published prices
 	coins     bool             // all coins have the prices of their hours; else today's
 }
@@ -86,6 +92,13 @@ func (s *stage) play(ctx context.Context, policy, readable *config.Set, factor w
 		}
 	}
 	for d := range policy.OfKind(config.KindCoin) {
+		if list := s.booked(d); len(list) > 0 {
+			coin := *d.Coin
+			coin.Hashprice, coin.Price, coin.Difficulty, d.Coin = &config.FeedRef{Feed: "booked/" + d.Name}, nil, nil, &coin
+			scene.Prices.Others[d.Coin.Hashprice.Feed] = list
+			scene.Policy = scene.Policy.With(config.Edit{Put: &d}, config.Edit{Put: &config.Document{Kind: config.KindFeed, Name: d.Coin.Hashprice.Feed, Feed: &config.Feed{}}})
+			continue
+		}
 		for _, ref := range d.Coin.Earns() {
 			if ref != nil && scene.Prices.Others[ref.Feed] == nil {
 				list, told := s.coin(readable, ref.Feed, factor)
@@ -109,6 +122,7 @@ func (s *stage) play(ctx context.Context, policy, readable *config.Set, factor w
 	if err != nil {
 		return p, err
 	}
+	p.unkept = out.Unkept
 	p.hours = slices.DeleteFunc(out.Hours, func(h replay.Hour) bool { return h.At < s.from })
 	return p, nil
 }
@@ -157,6 +171,9 @@ func (s *stage) energy(policy, readable *config.Set, name string) (c market.Curv
 	c.From, published = market.HourOf(min(s.now, s.from))-market.CurvePast, market.HourOf(s.now)+workload.HourMillis
 	for at := c.From; at < s.until+leadIn; at += workload.HourMillis {
 		micro, known := logged.At(at)
+		if !known {
+			micro, known = s.bookedEnergy(name, at)
+		}
 		before := at < s.scene.From-weekHours*workload.HourMillis && at < last-weekHours*workload.HourMillis // nothing rests on it but forecasts
 		if !known && at <= last && !before {
 			micro, known = 0, true
@@ -204,6 +221,39 @@ func (s *stage) coin(readable *config.Set, name string, factor workload.PPM) (li
 		}
 	}
 	return list, last > s.until-dayMillis
+}
+
+// booked is the hashprice at which the accounts hold each hour of a coin, where the hours are over
+// and the coin's prices come from the feeds in force.
+func (s *stage) booked(coin config.Document) (list []market.Observation) {
+	name := workload.CoinName(coin.Name)
+	if was := s.v.Policy.Coin(name); was == nil || !reflect.DeepEqual(was.Earns(), coin.Coin.Earns()) || !reflect.DeepEqual(was.Block, coin.Coin.Block) {
+		return nil
+	}
+	for _, h := range s.books {
+		if i := slices.IndexFunc(h.Means, func(m ledger.Mean) bool { return m.Coin == name }); i >= 0 && h.At >= s.from {
+			list = append(list, market.Observation{At: h.At, Unit: market.UnitHashprice, Value: h.Means[i].Micro, Scale: h.Means[i].Scale})
+		}
+	}
+	return list
+}
+
+// bookedEnergy is a feed's value in an hour that its curve has forgotten: the price at which the
+// accounts hold that hour, less the adders of the tariff.
+func (s *stage) bookedEnergy(feed string, at workload.Instant) (micro int64, known bool) {
+	i, found := slices.BinarySearchFunc(s.books, at, func(h ledger.Hour, at workload.Instant) int { return cmp.Compare(h.At, at) })
+	if !found || at >= market.HourOf(s.now)-market.CurvePast {
+		return 0, false
+	}
+	for _, m := range s.books[i].Means {
+		if site := s.v.Policy.Site(m.Site); site != nil {
+			if t := s.v.Policy.TariffAt(site, at); t != nil && t.Feed == feed {
+				adders, _ := t.PriceAt(at, site.Location(), new(int64))
+				return m.Micro - adders, true
+			}
+		}
+	}
+	return 0, false
 }
 
 // pricesOf says what the figures of some plays up to an instant rest on.

@@ -19,8 +19,10 @@ type base struct {
 
 	ids    []workload.DeviceID // of the view, in natural order
 	active []workload.JobID    // jobs that have an attempt, ascending
-	terms  terms
-	closed closures
+	// reserved are the jobs with a window that is not over, ascending.
+	reserved []workload.JobID
+	terms    terms
+	closed   closures
 }
 
 // newBase lists the jobs that a decision can concern: of the ten thousand that
@@ -33,6 +35,9 @@ func newBase(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 	}
 	waiting := lineup{at: map[kinKey]int{}}
 	for id, j := range v.Jobs.All() { // sorted below, kinds and their members in newQueue
+		if j.Reserved != nil && wall < j.Spec.NotBefore.Add(j.Spec.Limits.Time) {
+			b.reserved = append(b.reserved, id)
+		}
 		switch {
 		case j.Phase == workload.Active:
 			b.active = append(b.active, id)
@@ -42,6 +47,7 @@ func newBase(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 		}
 	}
 	slices.Sort(b.active)
+	slices.Sort(b.reserved)
 	return b, waiting
 }
 
@@ -50,6 +56,7 @@ type terms struct {
 	withheld map[workload.JobID]bool            // queued jobs that are left out
 	lent     map[workload.DeviceID]bool         // the only devices that jobs may take from their dwell; nil: any
 	because  map[workload.JobID]workload.Reason // of those withheld, where it is no lack of room
+	evicted  map[workload.JobID]workload.Reason // running jobs in the way of a window; see window.go
 	declined map[workload.SiteName]bool         // sites that leave an offer
 	pace     map[workload.SiteName]pace         // see pace.go; nil: as it stands
 	sides    map[workload.SiteName]side         // see peak.go; absent: that of the standing draw

@@ -27,6 +27,7 @@ type Board struct {
 	budgets      *budgets
 	asides       *asides
 	stock        *stock
+	windows      *windows
 	headroom     *headroom
 	paces        *paces
 	queue        *queue
@@ -64,7 +65,12 @@ func compose(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 
 	// 2. The devices that are decided on, and the power that is left for them.
 	b.asides = newAsides(in, b.sites, b.zones)
+	b.asides.addEvicted()
 	b.stock = newStock(in, b.sites, b.zones, b.asides)
+	if b.windows = newWindows(in, b.asides, b.stock); b.windows.evicted != nil && t.evicted == nil {
+		t.evicted, t.sights = b.windows.evicted, in.terms.sights
+		return compose(v, policy, now, wall, t)
+	}
 	b.headroom = newHeadroom(b.zones, b.stock)
 	b.paces = newPaces(in, b.sites, b.stock)
 	p.Zones = b.headroom.problemZones(b.sites)
@@ -88,7 +94,7 @@ func compose(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 		queue: b.queue, dwell: b.dwell, values: b.values}
 	b.exchanges = match.build()
 	offers := offerBuilder{base: in, budgets: b.budgets, asides: b.asides, stock: b.stock, paces: b.paces, queue: b.queue,
-		dwell: b.dwell, values: b.values, later: b.later, calls: b.calls, reservations: b.reservations, exchanges: b.exchanges}
+		dwell: b.dwell, values: b.values, later: b.later, calls: b.calls, windows: b.windows, reservations: b.reservations, exchanges: b.exchanges}
 	var jobs jobNumbers
 	b.offering, jobs = offers.build()
 	p.Jobs, p.Offers, b.Inventory.Local = jobs.jobs, jobs.offers, jobs.local

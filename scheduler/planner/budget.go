@@ -81,7 +81,28 @@ func Budgets(v *state.View, policy *config.Set, now, wall workload.Instant) map[
 		u.committed = u.committed.plus(duesOf(&j, d.Work.Rate, now, until, wall))
 		out[d.Work.Tenant] = u
 	}
+	for _, j := range v.Jobs.Refs() { // sums: order does not matter
+		if u, has := out[j.Spec.Tenant]; has && j.Phase != workload.Active && prepaid(j, wall) {
+			rate := market.Bid(policy, j.Spec)
+			if p := policy.Profile(v.Devices.At(j.Reserved[0]).Model); p != nil && p.Training != nil {
+				rate = workload.Rate(p.Training.Speed.Of(int64(rate), workload.Up))
+			}
+			u.committed = u.committed.plus(windowDues(j, rate, now, until, wall))
+			out[j.Spec.Tenant] = u
+		}
+	}
 	return out
+}
+
+// prepaid reports whether a budget holds a job's cost back before it starts: that of a reservation.
+func prepaid(j *state.Job, wall workload.Instant) bool {
+	_, until := j.Spec.Window()
+	return len(j.Reserved) > 0 && wall < until
+}
+
+// windowDues is what the devices of a reservation can cost, each at a rate.
+func windowDues(j *state.Job, rate workload.Rate, now, until, wall workload.Instant) dues {
+	return duesOf(j, rate, min(now+max(j.Spec.NotBefore-wall, 0), until), until, wall).times(j.Spec.Gang.GPUs)
 }
 
 // longestMonth has a clock change in it.
@@ -109,7 +130,7 @@ type budgets struct {
 // where that has no budget.
 func (bs *budgets) costOf(j *state.Job, money market.Money, width int) dues {
 	u, has := bs.byTenant[j.Spec.Tenant]
-	if !has {
+	if !has || prepaid(j, bs.Wall) {
 		return dues{}
 	}
 	return duesOf(j, money.Gross, bs.Now, u.Until, bs.Wall).times(width)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/lookahead"
+	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -83,6 +84,20 @@ func (eb *energyBuilder) jobLoad(site workload.SiteName, until workload.Instant)
 			watts := max(o.money.Watts-c.idle.Watts, 0)
 			held, load.Watts, bursts = held+mean(1000), load.Watts+mean(watts), bursts+watts*width-mean(watts)
 			load.Pays += workload.Rate(mean(min(int64(o.money.Gross), maxBidMicro)))
+		}
+	}
+	for _, id := range eb.reserved { // windows that are still to begin
+		j := eb.View.Jobs.Ref(id)
+		lasts := min(j.Spec.Limits.Time.Milliseconds(), rest-int64(j.Spec.NotBefore-eb.Wall))
+		for _, dev := range j.Reserved {
+			if i, inside := eb.stock.place[dev]; inside && j.Spec.NotBefore > eb.Wall && lasts > 0 {
+				c := &eb.stock.classes[eb.stock.units[i].class]
+				if p := eb.Policy.Profile(c.key.model); c.site == site && p.Training != nil {
+					watts := workload.MulDiv(max(market.MeterWatts(p.Training.Power, c.pue)-c.idle.Watts, 0), lasts, rest, workload.Up)
+					held, load.Watts = held+workload.MulDiv(1000, lasts, rest, workload.Down), load.Watts+watts
+					load.Pays += workload.Rate(workload.MulDiv(min(int64(market.Bid(eb.Policy, j.Spec)), maxBidMicro), lasts, rest, workload.Up))
+				}
+			}
 		}
 	}
 	load.Devices = held / 1000

@@ -45,6 +45,9 @@ func (b *Board) decide(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm
 		if len(because) == 0 {
 			because = r.unkept()
 		}
+		if len(because) == 0 {
+			because = r.intruding()
+		}
 		if len(vain)+len(because) == 0 {
 			if !b.terms.spared && r.waiters() > 0 {
 				if s, after, ok := r.spared(budget); ok {
@@ -70,7 +73,7 @@ func (b *Board) decide(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm
 		}
 		if try >= gateTries {
 			for id, j := range b.View.Jobs.All() { // a set: order does not matter
-				if j.Phase == workload.Queued {
+				if j.Phase == workload.Queued && (try > gateTries || !b.inWindow(&j)) {
 					withheld[id] = true
 				}
 			}

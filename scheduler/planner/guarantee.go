@@ -20,7 +20,8 @@ type owing struct {
 // goes to the tenant's jobs of the highest priority first, among those to the
 // ones that run already, then to the oldest; a gang that no longer fits as a
 // whole is borrowed as a whole, and a narrower one after it may still fit. What
-// is covered is never preempted, and started before all else.
+// is covered is never preempted, and started before all else. A job inside its
+// reserved window is covered in any case, and uses the guarantee up first.
 func (q *queue) addGuarantees() {
 	owings := map[workload.TenantName][]owing{}
 	for d := range q.Policy.OfKind(config.KindTenant) {
@@ -28,10 +29,15 @@ func (q *queue) addGuarantees() {
 			owings[workload.TenantName(d.Name)] = nil
 		}
 	}
-	if len(owings) == 0 {
+	if len(owings)+len(q.reserved) == 0 {
 		return
 	}
 	q.owed = map[workload.JobID]bool{}
+	for _, id := range q.reserved {
+		if q.inWindow(q.View.Jobs.Ref(id)) {
+			q.owed[id] = true
+		}
+	}
 	for _, id := range q.active {
 		j, a, runs := q.attempt(id)
 		if list, has := owings[j.Spec.Tenant]; has && runs {
@@ -58,7 +64,12 @@ func (q *queue) addGuarantees() {
 		})
 		left := q.Policy.Tenant(tenant).Guarantee
 		for _, o := range list {
-			if o.width <= left {
+			if q.owed[o.id] {
+				left -= o.width
+			}
+		}
+		for _, o := range list {
+			if !q.owed[o.id] && o.width <= left {
 				left -= o.width
 				q.owed[o.id] = true
 			}

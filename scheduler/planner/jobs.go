@@ -40,6 +40,7 @@ type offerBuilder struct {
 	values       *values
 	later        *later
 	calls        *calls
+	windows      *windows
 	reservations *reservations
 	exchanges    exchanges
 
@@ -89,7 +90,8 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 			workload.Count("needs", int64(narrowest(j.Spec.Gang))), workload.Count("may have", int64(t.Guarantee+t.Borrow)))
 		return
 	}
-	if why, waits := ob.later.waits(&j); waits {
+	own := ob.windows.own(&j)
+	if why, waits := ob.later.waits(&j); waits && own == nil {
 		ob.waits[j.ID] = why
 		return
 	}
@@ -97,7 +99,10 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 	pos := -1
 	why := obstacle{j: j}
 	local, bound := ob.localTo(j)
-	away := ob.shuns(j, local, bound)
+	var away shunned
+	if own == nil {
+		away = ob.shuns(j, local, bound)
+	}
 	for ci := range ob.stock.classes {
 		c := ob.stock.classes[ci]
 		if !ob.stock.trains(j.Spec, c) || away.class(ci) {
@@ -109,12 +114,17 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 			continue
 		}
 		admitted := ob.reservations.admittedWidth(j.ID, ci)
+		room, kept := ob.windows.room(&j, ci)
 		for _, w := range widths(j.Spec.Gang, len(c.devices)) {
 			why.place(w, len(c.devices))
 			if w > len(c.devices) {
 				continue
 			}
-			if w > admitted {
+			if kept != nil && w > room {
+				why.window = kept
+				continue
+			}
+			if w > admitted && own == nil {
 				why.reserved = true
 				continue
 			}
@@ -140,12 +150,16 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 		ob.waits[j.ID] = ob.whyWaits(&why)
 		return
 	}
-	if bound {
+	switch {
+	case bound:
 		ob.setLocal(pos, ob.stock.positions(local))
 		ob.bound[pos] = true
-	} else {
+	case own == nil:
 		ob.keepOff(pos, j.ID)
+	case own.nodes != nil:
+		ob.setLocal(pos, own.nodes)
 	}
+	ob.keepAway(pos, shunned{nodes: ob.windows.closedTo(&j)})
 	ob.keepAway(pos, away)
 }
 
@@ -156,6 +170,7 @@ type obstacle struct {
 	need, have int
 	local      bool
 	reserved   bool
+	window     *window         // that needs the devices
 	unready    workload.Reason // a promise to the grid that could not be kept
 	cost       dues            // the least that its tenant's budget does not carry
 }
@@ -178,6 +193,8 @@ func (ob *offerBuilder) whyWaits(o *obstacle) workload.Reason {
 		return ob.budgets.whyBudget(&o.j, o.cost, ob.budgets.byTenant[o.j.Spec.Tenant].left())
 	case o.unready.Code != "":
 		return o.unready
+	case o.window != nil:
+		return ob.windows.why(o.j.ID, o.window)
 	case o.reserved:
 		if why, ok := ob.reservations.whyReserved(o.j.ID); ok {
 			return why
@@ -380,7 +397,11 @@ func (ob *offerBuilder) putFirst() {
 	}
 	for i := range p.offers {
 		if o := &p.offers[i]; owed(o.Job) {
-			o.NetMicroPerHour += lift * int64(narrowest(ob.View.Jobs.At(ob.jobs[o.Job]).Spec.Gang))
+			j, more := ob.View.Jobs.Ref(ob.jobs[o.Job]), lift
+			if ob.inWindow(j) {
+				more = min(lift+windowLift, maxBidMicro)
+			}
+			o.NetMicroPerHour += more * int64(narrowest(j.Spec.Gang))
 		}
 	}
 }

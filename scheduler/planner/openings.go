@@ -68,7 +68,7 @@ func (r *Round) Openings(v *state.View) (o *Openings, fits bool) {
 			off[n] = true
 		}
 	}
-	fits = true
+	fits = !v.ReservedSince(b.View.NextJob) // the round may have started jobs in the way of its window
 	node, here := decide.None, [][]int(nil) // of the node in hand: devices follow one another by node
 	flush := func() {
 		for _, together := range here {
@@ -208,6 +208,7 @@ func (o *Openings) Insert(v *state.View, arrived []workload.JobID, wall workload
 	b := o.round.Board
 	p := state.Plan{Basis: v.Index, PlanSummary: v.Plan.PlanSummary}
 	p.Stage = StageInserted
+	o.closed = o.closed || len(arrived) > 0 && v.ReservedSince(slices.Min(arrived)) // only a round knows what a new window leaves
 	if v.Edition() != b.View.Edition() || o.closed {
 		return p, false
 	}
@@ -255,7 +256,7 @@ const StageInserted = "inserted"
 // it on devices of one node there.
 func (o *Openings) place(v *state.View, j state.Job) (state.Start, bool) {
 	b, g := o.round.Board, j.Spec.Gang
-	if g.Elastic != nil || g.PerNode > 0 && g.PerNode < g.GPUs || len(j.CheckpointNodes) > 0 || len(b.failedOn(j)) > 0 || o.passes(&j) || b.calls.lingers(&j) {
+	if j.Reserved != nil || g.Elastic != nil || g.PerNode > 0 && g.PerNode < g.GPUs || len(j.CheckpointNodes) > 0 || len(b.failedOn(j)) > 0 || o.passes(&j) || b.calls.lingers(&j) {
 		return state.Start{}, false
 	}
 	if _, waits := b.later.waits(&j); waits || o.held[j.Spec.Tenant]+g.GPUs > b.limit(j.Spec.Tenant) {
@@ -267,6 +268,9 @@ func (o *Openings) place(v *state.View, j state.Job) (state.Start, bool) {
 	gain := func(f offer) workload.Rate { return f.money.Net() - b.values.others[f.class] }
 	for ci, c := range b.stock.classes {
 		if o.classes[ci].free-o.classes[ci].kept < g.GPUs || !b.stock.trains(j.Spec, c) || c.key.slow {
+			continue
+		}
+		if _, kept := b.windows.room(&j, ci); kept != nil {
 			continue
 		}
 		money, ok := b.paces.training(ci, bid, flex)

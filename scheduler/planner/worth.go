@@ -21,15 +21,18 @@ type JobPrice struct {
 	// First, Cheapest and Pausing are its runs, in seconds from now, with the cost of all its
 	// devices. A run with End 0 does not fit before the deadline.
 	First, Cheapest, Pausing lookahead.Run
+	Reserved                 []workload.DeviceID // of a job that asks for a window; First is that window
 }
 
 const dayMillis = 24 * workload.HourMillis
 
 // PriceJob decides a view with one more job, which has a time limit.
 func PriceJob(v *state.View, spec workload.Spec, now, wall workload.Instant) (JobPrice, error) {
+	if spec = spec.Default(); spec.Reserve {
+		return priceWindow(v, spec, now, wall)
+	}
 	with, id := *v, v.NextJob
 	with.Jobs, with.NextJob = v.Jobs.Clone(), id+1
-	spec = spec.Default()
 	with.Jobs.Put(id, state.Job{ID: id, Spec: spec, Phase: workload.Queued, Reason: workload.Why(workload.CodeNew), Submitted: now})
 	r, _ := Compose(&with, v.Policy, now, wall).Decide(nil, decide.Budget{})
 	b, p := r.Board, JobPrice{Devices: narrowest(spec.Gang), StartsBy: now}

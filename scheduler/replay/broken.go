@@ -127,3 +127,27 @@ func (p *play) checkDeadlines() {
 		}
 	}
 }
+
+// Unkept is a job that did not run at some instant of its reserved window.
+type Unkept struct {
+	Name string
+	At   workload.Instant
+	Why  workload.Reason
+}
+
+// checkWindows looks at the jobs with a reservation after a round.
+func (p *play) checkWindows() {
+	for _, id := range p.reserved {
+		j := p.s.Jobs.Ref(id)
+		if j == nil || j.Phase != workload.Queued {
+			continue
+		}
+		switch from, until := j.Spec.Window(); {
+		case p.wall() < from || p.wall() >= until:
+		case p.out.Unkept == nil:
+			p.out.Unkept = &Unkept{j.Spec.Name, p.now, j.Reason}
+		case p.out.Unkept.Name == j.Spec.Name && p.out.Unkept.Why.Code == workload.CodePreempted: // the next round names the cause
+			p.out.Unkept.Why = j.Reason
+		}
+	}
+}

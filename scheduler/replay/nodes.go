@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// event is the end of an attempt or, of attempt 0, a job's last chance to keep its deadline.
+// event is the end of an attempt or, of attempt 0, a job's begin or its last chance to keep its deadline.
 type event struct {
 	at      workload.Instant
 	job     workload.JobID
@@ -32,8 +32,20 @@ func (p *play) adopt() {
 	}))
 	for _, id := range p.s.JobIDs() {
 		p.runs(id)
+		p.awaits(id)
 	}
 	p.forget()
+}
+
+// awaits asks for a round when a job may begin.
+func (p *play) awaits(id workload.JobID) {
+	j := p.s.Jobs.Ref(id)
+	if j.Reserved != nil {
+		p.reserved = append(p.reserved, id)
+	}
+	if wait := j.NotBefore - p.wall(); wait > 0 && j.Phase == workload.Queued {
+		p.expect(event{at: p.now + wait, job: id})
+	}
 }
 
 // forget drops the jobs that are over, as every round would look at them.
@@ -72,12 +84,17 @@ func (p *play) happen() {
 }
 
 func (p *play) submit(j Job) {
-	r := p.apply(state.Command{Submit: &state.JobSubmitted{Spec: j.Spec}})
+	c := state.JobSubmitted{Spec: j.Spec}
+	if j.Spec.Reserve {
+		c.Reserved = &state.Reservation{Devices: j.Reserved, Before: p.s.NextJob}
+	}
+	r := p.apply(state.Command{Submit: &c})
 	if r.Error != "" {
 		p.out.Jobs.Refused++
 		return
 	}
 	p.out.Jobs.Submitted++
+	p.awaits(r.Job)
 	if j.Work > 0 {
 		p.work[r.Job] = j.Work.Milliseconds()
 	}
@@ -98,7 +115,7 @@ func (p *play) end(j state.Job, a state.Attempt) {
 	if deadline := j.Spec.Value.Deadline; deadline != 0 && p.now > deadline {
 		p.out.Broken.Deadlines++
 	}
-	if p.forget(); p.Again {
+	if p.forget(); p.Again && !j.Spec.Reserve {
 		spec := j.Spec
 		if spec.After, spec.Group, spec.NotBefore = nil, nil, 0; spec.Value.Deadline != 0 {
 			spec.Value.Deadline += p.now - j.Submitted

@@ -18,6 +18,7 @@ type Outcome struct {
 	Moves, Preemptions int64 // devices that took up another use; running jobs that were stopped
 	Jobs               JobCounts
 	Broken             Broken
+	Unkept             *Unkept // the first reservation that was not kept
 }
 
 // JobCounts counts jobs. A refused job asks for more than the fleet has.
@@ -156,6 +157,7 @@ type period struct {
 // watch looks at the fleet after a round; r is nil under a freeze.
 func (p *play) watch(r *planner.Round) {
 	p.checkDraw()
+	p.checkWindows()
 	for site, peak := range p.s.Book.Peaks { // a map again: order does not matter
 		if peak.Charges() {
 			p.bills[period{site, peak.From, peak.Until}] = peak.Bill()

@@ -27,6 +27,7 @@ type play struct {
 	published workload.Instant
 	due       workload.Instant // of the next round
 	edges     []workload.Instant
+	reserved  []workload.JobID
 	events    []event                  // ascending
 	work      map[workload.JobID]int64 // ms on the reference GPU that a job of the scene has left
 

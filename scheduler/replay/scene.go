@@ -78,9 +78,10 @@ func (p Prices) at(policy *config.Set, now workload.Instant) []market.Observatio
 // Job is a job that comes at an instant. Work is its run time on the reference GPU; 0: it
 // runs to its time limit, or for good.
 type Job struct {
-	At   workload.Instant
-	Spec workload.Spec
-	Work time.Duration
+	At       workload.Instant
+	Spec     workload.Spec
+	Work     time.Duration
+	Reserved []workload.DeviceID // of a job with Spec.Reserve
 }
 
 // Fleet is the view of a cluster that has these nodes and nothing else.
@@ -116,6 +117,9 @@ func NodesOf(v *state.View) []state.NodeRegistered {
 func JobOf(v *state.View, j *state.Job, from workload.Instant) (job Job, ok bool) {
 	job = Job{At: max(j.Submitted, j.Queued, from), Spec: j.Spec}
 	job.Spec.After, job.Spec.Group, job.Spec.NotBefore, job.Spec.Unmet = nil, nil, 0, ""
+	if job.Spec.Reserve { // its window has become the time at which it came
+		job.Spec.Reserve, job.At = false, max(job.At, cmp.Or(j.Started, v.At+j.Spec.NotBefore-v.Wall))
+	}
 	if !j.Phase.Final() {
 		return job, j.Phase == workload.Active || j.Phase == workload.Queued
 	}

@@ -1,0 +1,128 @@
+package planner
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// priceWindow finds GPUs for the window of a job and prices it. It refuses a window that other
+// reservations, jobs that cannot be stopped, guarantees or a budget leave no room for.
+func priceWindow(v *state.View, spec workload.Spec, now, wall workload.Instant) (JobPrice, error) {
+	from, until := spec.Window()
+	switch {
+	case from <= wall:
+		return JobPrice{}, workload.Errorf(workload.Invalid, "notBefore: %s has passed", from.Time().UTC().Format(windowTime)).Hint("name a later begin")
+	case until-wall > market.CurveAhead:
+		return JobPrice{}, workload.Errorf(workload.Invalid, "reserve: the window ends in more than %d days, for which no price is known", market.CurveAhead/dayMillis).
+			Hint("reserve it later, or for a shorter time")
+	}
+	b := Compose(v, v.Policy, now, wall)
+	j := state.Job{ID: v.NextJob, Spec: spec, Phase: workload.Queued}
+	w, money, err := b.seatWindow(j)
+	if err == nil {
+		err = b.leavesGuarantees(spec)
+	}
+	if err != nil {
+		return JobPrice{}, err
+	}
+	if u, has := b.budgets.byTenant[spec.Tenant]; has {
+		if cost := windowDues(&j, money.Gross, now, u.Until, wall); !cost.fits(u.left()) {
+			return JobPrice{}, workload.Errorf(workload.Conflict, "reserve: %s", b.budgets.whyBudget(&j, cost, u.left()).Sentence(b.Cluster.Currency)).
+				Hint("reserve less, or have an admin raise the budget: sluice policy get tenant/%s", spec.Tenant)
+		}
+	}
+	costs, err := b.costs(w.class, b.stock.modesOf(w.class), money.Watts, now+until-wall+workload.HourMillis)
+	if err != nil {
+		return JobPrice{}, err
+	}
+	p := JobPrice{Devices: spec.Gang.GPUs, Model: b.stock.classes[w.class].key.model, StartsBy: now + from - wall,
+		Pays: money.Gross.Over(int64(until-from), workload.Up) * workload.Money(spec.Gang.GPUs)}
+	p.First, _ = costs.From(int64(from-wall)/1000, max(int64(until-from)/1000, 1))
+	p.First.Cost *= int64(p.Devices)
+	for _, i := range w.devices {
+		p.Reserved = append(p.Reserved, b.stock.devices[i])
+	}
+	return p, nil
+}
+
+const windowTime = "2006-01-02 15:04 UTC"
+
+// seatWindow tries the classes on which a job gains most first. Every earlier window has to stay where it is.
+func (b *Board) seatWindow(j state.Job) (window, market.Money, error) {
+	var offers []offer
+	for ci, c := range b.stock.classes {
+		if money, ok := b.paces.training(ci, market.Bid(b.Policy, j.Spec), 0); ok && b.stock.trains(j.Spec, c) {
+			offers = append(offers, offer{class: ci, money: money})
+		}
+	}
+	gain := func(o offer) workload.Rate { return o.money.Net() - b.values.others[o.class] }
+	slices.SortStableFunc(offers, func(x, y offer) int { return cmp.Compare(gain(y), gain(x)) })
+	from, until := j.Spec.Window()
+	most := 0
+	for _, o := range offers {
+		j.Reserved = []workload.DeviceID{b.stock.devices[b.stock.classes[o.class].devices[0]]}
+		with := newWindows(b.base, b.asides, b.stock, &j)
+		own := with.own(&j)
+		displaces := slices.ContainsFunc(b.windows.list, func(was window) bool {
+			is := with.own(was.job)
+			return was.whole() && (!is.whole() || is.class != was.class || !slices.Equal(is.nodes, was.nodes))
+		})
+		switch {
+		case own.class != o.class:
+		case own.whole() && !displaces:
+			return *own, o.money, nil
+		case !displaces:
+			most = max(most, len(own.devices))
+		}
+	}
+	err := workload.Errorf(workload.Conflict, "reserve: %d like GPUs are not free from %s to %s: other reservations, or jobs that may not be stopped, need them",
+		j.Spec.Gang.GPUs, from.Time().UTC().Format(windowTime), until.Time().UTC().Format(windowTime))
+	if most > 0 {
+		return window{}, market.Money{}, err.Hint("ask for at most %d GPUs, or for another time", most)
+	}
+	return window{}, market.Money{}, err.Hint("ask for fewer GPUs or for another time; sluice job list shows the other jobs")
+}
+
+// leavesGuarantees refuses a window that needs GPUs which are guaranteed to other tenants.
+func (b *Board) leavesGuarantees(spec workload.Spec) error {
+	gpus := 0
+	for _, c := range b.stock.classes {
+		if c.trainable() {
+			gpus += len(c.devices)
+		}
+	}
+	specs := []workload.Spec{spec}
+	for _, id := range b.reserved {
+		specs = append(specs, b.View.Jobs.Ref(id).Spec)
+	}
+	from, until := spec.Window()
+	for _, first := range specs { // the need is greatest where some window begins
+		at, needs := max(first.NotBefore, from), map[workload.TenantName]int{}
+		for _, s := range specs {
+			if begins, ends := s.Window(); begins <= at && at < ends {
+				needs[s.Tenant] += s.Gang.GPUs
+			}
+		}
+		for d := range b.Policy.OfKind(config.KindTenant) {
+			name := workload.TenantName(d.Name)
+			if name == spec.Tenant && needs[name] <= d.Tenant.Guarantee {
+				at = until // it takes nothing beyond its own guarantee
+			}
+			needs[name] = max(needs[name], d.Tenant.Guarantee)
+		}
+		sum := 0
+		for _, n := range needs { // a sum: order does not matter
+			sum += n
+		}
+		if at < until && sum > gpus {
+			return workload.Errorf(workload.Conflict, "reserve: reservations and the guarantees of tenants would add up to %d GPUs, and the fleet has %d", sum, gpus).
+				Hint("ask for fewer GPUs; sluice policy get tenant shows the guarantees")
+		}
+	}
+	return nil
+}

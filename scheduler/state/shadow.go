@@ -1,0 +1,56 @@
+package state
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Shadow is the money of the second policy and of the policy in force, day by day. As a command it
+// brings the days that the leader has just decided.
+type Shadow struct {
+	// Of is a digest of the Shadow document. Another document begins another record.
+	Of    string           `json:"of"`
+	From  workload.Instant `json:"from"`
+	Until workload.Instant `json:"until"`
+	Days  []ShadowDay      `json:"days,omitempty"`
+	// Problem says why the hours from Until on could not be decided.
+	Problem string `json:"problem,omitempty"`
+}
+
+// ShadowDay is one day under both policies.
+type ShadowDay struct {
+	InForce PlayedDay `json:"in_force"`
+	Second  PlayedDay `json:"second"`
+}
+
+// PlayedDay is one day of a replay.
+type PlayedDay struct {
+	At        workload.Instant `json:"at"`
+	Revenue   workload.Money   `json:"revenue"`
+	Energy    workload.Money   `json:"energy"` // with the day's share of demand charges and fixed parts
+	WattHours int64            `json:"wh"`
+	Unpriced  int64            `json:"unpriced,omitempty"`  // hours
+	Estimated bool             `json:"estimated,omitempty"` // some prices of energy are
+	Binds     map[string]int64 `json:"binds,omitempty"`     // hours by limit
+}
+
+// Net is revenue less energy.
+func (d PlayedDay) Net() workload.Money { return d.Revenue - d.Energy }
+
+// shadowDaysKept bounds the record.
+const shadowDaysKept = 366
+
+// applyShadow replaces the days of the record from the first new one on.
+func (s *State) applyShadow(c Shadow) Result {
+	if old := s.Shadow; old != nil && old.Of == c.Of {
+		if c.Until < old.Until { // of a leader that was deposed
+			return refuse(workload.Errorf(workload.Conflict, "the record of the second policy has newer hours already"))
+		}
+		kept := slices.DeleteFunc(slices.Clone(old.Days), func(d ShadowDay) bool { return len(c.Days) > 0 && d.InForce.At >= c.Days[0].InForce.At })
+		c.Days = append(kept, c.Days...)
+	}
+	c.Days = c.Days[max(len(c.Days)-shadowDaysKept, 0):]
+	s.Shadow = &c
+	return Result{}
+}
