@@ -139,3 +139,16 @@ func TestRunsTakeTheCheapestHours(t *testing.T) {
 		t.Errorf("beside mining: %+v", got)
 	}
 }
+
+// A miner's kW earns 200 in four hours. Jobs need 2 kW more in a quarter of the time, so a kW that
+// lets the miner run beside them earns 50.
+func TestMinersGiveWayInTheBusyHoursOfJobs(t *testing.T) {
+	miners := []Use{{5000, 100}}
+	quiet, busy := NewDemand(100, Use{}, miners), NewDemand(100, Use{2000, 1000}, miners)
+	o, demands := futureOf(80, 20, 60, 40).Outcomes(), []Demand{quiet, quiet, busy, quiet}
+	for charge, want := range map[int64][2]int64{40: {7100, 40}, 90: {5100, 40}, 300: {2100, 100}, 2000: {100, 900}} {
+		if watts, loses := o.Line(demands, charge, 0, 0); [2]int64{watts, loses} != want {
+			t.Errorf("at %d a kW: %d W, and the next kW loses %d; want %v", charge, watts, loses, want)
+		}
+	}
+}

@@ -15,6 +15,42 @@ import (
 // jobs exceed their mean now, as some end before then.
 func (eb *energyBuilder) demand(site workload.SiteName, until workload.Instant) (d lookahead.Demand, bursts int64) {
 	load, bursts := eb.jobLoad(site, until)
+	// A job pays many times what mining does, so too much kept for jobs costs less than too little.
+	if past := eb.aboveIdle(site, eb.View.JobLoads[site]); past.Watts > load.Watts {
+		load, bursts = past, max(bursts+load.Watts-past.Watts, 0)
+	}
+	return eb.demandWith(site, load), bursts
+}
+
+// demands is what a site could do with power in the quiet and in the busy hours of its jobs, as the
+// last week had them; nil where that week had no job.
+func (eb *energyBuilder) demands(site workload.SiteName, until workload.Instant) (out []lookahead.Demand) {
+	levels := eb.View.JobLoads[site].Levels
+	if len(levels) == 0 {
+		return nil
+	}
+	known, _ := eb.jobLoad(site, until)
+	for _, load := range levels {
+		if load = eb.aboveIdle(site, load); load.Watts < known.Watts {
+			load = known
+		}
+		out = append(out, eb.demandWith(site, load))
+	}
+	return out
+}
+
+// aboveIdle takes the idle draw of its devices off a load of the past.
+func (eb *energyBuilder) aboveIdle(site workload.SiteName, load state.JobLoad) state.JobLoad {
+	i := slices.IndexFunc(eb.stock.classes, func(c class) bool { return c.site == site && c.trainable() })
+	if i < 0 {
+		return state.JobLoad{}
+	}
+	load.Watts -= load.Devices * eb.stock.classes[i].idle.Watts
+	return load
+}
+
+// demandWith is what a site could do with power beside a load of jobs.
+func (eb *energyBuilder) demandWith(site workload.SiteName, load state.JobLoad) lookahead.Demand {
 	type use struct {
 		lookahead.Use
 		zone int
@@ -49,7 +85,7 @@ func (eb *energyBuilder) demand(site workload.SiteName, until workload.Instant) 
 		mining[i] = u.Use
 	}
 	jobs := lookahead.Use{Watts: load.Watts, Worth: workload.MulDiv(int64(load.Pays), 1000, max(load.Watts, 1), workload.Down)}
-	return lookahead.NewDemand(eb.floor(site), jobs, mining), bursts
+	return lookahead.NewDemand(eb.floor(site), jobs, mining)
 }
 
 // floor is what a site draws whatever is decided.
@@ -57,9 +93,7 @@ func (eb *energyBuilder) floor(site workload.SiteName) int64 {
 	return eb.aside(site) + eb.stock.idleWatts(site)
 }
 
-// jobLoad is the mean load to expect of jobs, above the idle draw: that of the jobs that run or
-// could start, or that of the last week where it was greater. A job pays many times what mining
-// does, so too much kept for jobs costs less than too little.
+// jobLoad is the mean load of the jobs that run, could start or have a window, above the idle draw.
 func (eb *energyBuilder) jobLoad(site workload.SiteName, until workload.Instant) (load state.JobLoad, bursts int64) {
 	rest := max(int64(until-eb.Now), 1)
 	free := make([]int64, len(eb.stock.classes))
@@ -101,11 +135,5 @@ func (eb *energyBuilder) jobLoad(site workload.SiteName, until workload.Instant)
 		}
 	}
 	load.Devices = held / 1000
-	past := eb.View.JobLoads[site]
-	if i := slices.IndexFunc(eb.stock.classes, func(c class) bool { return c.site == site && c.trainable() }); i >= 0 {
-		if past.Watts -= past.Devices * eb.stock.classes[i].idle.Watts; past.Watts > load.Watts {
-			return past, max(bursts+load.Watts-past.Watts, 0)
-		}
-	}
 	return load, bursts
 }

@@ -44,6 +44,8 @@ type Peak struct {
 	Micro int64
 
 	worth int64 // what a kWh of such a use earns
+	line  int64 // up to this draw a kWh costs no more: Watts, or a higher draw that will earn its charge
+	steep int64 // what each kWh costs by which a device or gang crosses the line
 	open  bool  // it could be exceeded
 	side  side
 	root  int // zone of the site
@@ -108,10 +110,13 @@ func (eb *energyBuilder) addPeaks() {
 		if !p.Charges() {
 			continue
 		}
+		if p.line, p.steep = p.Watts, p.Micro; charged && p.Counts(eb.Now) {
+			eb.shave(name, &p)
+		}
 		if s, set := eb.terms.sides[name]; set {
 			p.side = s
 		}
-		if p.open = charged && p.Counts(eb.Now) && eb.stock.most(eb.problem, name, p.root)+p.aside > p.Watts; p.open {
+		if p.open = charged && p.Counts(eb.Now) && eb.stock.most(eb.problem, name, p.root)+p.aside > p.line; p.open {
 			eb.pose(name, p)
 		}
 		eb.peaks[name] = p
@@ -145,10 +150,33 @@ func (eb *energyBuilder) peak(name workload.SiteName, quota int64) (p Peak, char
 	return p, true
 }
 
+// shave lets miners give way in the busy hours of jobs. A miner that earns its charge in a whole month
+// does not earn it in those few hours, so the line is the draw that pays, and only jobs go beyond it.
+func (eb *energyBuilder) shave(name workload.SiteName, p *Peak) {
+	ahead, sees := eb.terms.sights[name]
+	demands := eb.demands(name, p.Until)
+	if !sees || demands == nil {
+		return
+	}
+	quota := eb.quotas[name].MicroPerKWh
+	line, loses := ahead.peak.Line(demands, p.MicroPerKW, quota, p.Watts)
+	// A miner pauses as a whole, so a line that busy hours pass by a part of one would cost more than it saves.
+	step := int64(0)
+	for _, m := range eb.problem.Mining {
+		if c := eb.stock.classes[m.Class]; c.site == name {
+			step = max(step, m.WattsMeter-c.idle.Watts)
+		}
+	}
+	line = max(line, min(line+step/2, demands[len(demands)-1].Above(p.worth)), p.Watts)
+	p.line, p.side.beyond = line, eb.asides.standingWatts(name) > line
+	p.Micro = min(max(p.Micro, demands[0].BestMining()-ahead.future.Spans[0].Price-quota+1), maxEnergyMicro)
+	p.steep = min(max(p.Micro, loses), maxEnergyMicro)
+}
+
 // pose puts a site's question to the problem.
 func (eb *energyBuilder) pose(name workload.SiteName, p Peak) {
 	if !p.side.beyond {
-		eb.lower(p.root, p.Watts+p.side.across-p.aside)
+		eb.lower(p.root, p.line+p.side.across-p.aside)
 		return
 	}
 	eb.raise(name, p.Micro)
@@ -191,9 +219,9 @@ func (e *energy) crossed() int64 {
 	sum := int64(0)
 	for name, p := range e.peaks { // a sum: order does not matter
 		if p.open && p.side.beyond {
-			sum += workload.MulDiv(p.Micro, p.Watts-p.aside, 1000, workload.Down)
+			sum += workload.MulDiv(p.Micro, p.line-p.aside, 1000, workload.Down)
 		} else if p.open && p.side.across == 0 {
-			sum -= workload.MulDiv(p.Micro, max(0, e.stock.idleWatts(name)+p.aside-p.Watts), 1000, workload.Up)
+			sum -= workload.MulDiv(p.Micro, max(0, e.stock.idleWatts(name)+p.aside-p.line), 1000, workload.Up)
 		}
 	}
 	return sum
@@ -204,9 +232,11 @@ func (e *energy) crossed() int64 {
 func (r *Round) missed() int64 {
 	sum := int64(0)
 	for _, p := range r.Board.energy.peaks { // a sum: order does not matter
-		over := r.draw[p.root] + p.aside - p.Watts
-		if p.open && (p.side.beyond && over < 0 || p.side.across > 0 && over > 0) {
-			sum += workload.MulDiv(p.Micro, max(over, -over), 1000, workload.Up)
+		switch over := r.draw[p.root] + p.aside - p.line; {
+		case p.open && p.side.beyond && over < 0:
+			sum += workload.MulDiv(p.Micro, -over, 1000, workload.Up)
+		case p.open && p.side.across > 0 && over > 0:
+			sum += workload.MulDiv(p.steep, over, 1000, workload.Up)
 		}
 	}
 	return sum
@@ -228,7 +258,7 @@ func (r *Round) cross(budget decide.Budget) *Round {
 			r = r.better(r.asked(map[workload.SiteName]side{name: {beyond: !p.side.beyond}}, budget))
 			for most, n := r.Board.greatestStep(name), 0; most > 0 && n < crossings; n++ {
 				o := r.asked(map[workload.SiteName]side{name: {across: most}}, budget)
-				most = o.draw[p.root] + p.aside - p.Watts - 1
+				most = o.draw[p.root] + p.aside - p.line - 1
 				r = r.better(o)
 			}
 		case r.points(p):
@@ -252,7 +282,7 @@ func (r *Round) better(o *Round) *Round {
 // better one.
 func (r *Round) points(p Peak) bool {
 	if p.side.beyond {
-		return r.draw[p.root]+p.aside < p.Watts
+		return r.draw[p.root]+p.aside < p.line
 	}
 	for _, bind := range r.Result.Binding {
 		if bind.Scope == "zone" && bind.Index == p.root {
@@ -281,7 +311,7 @@ func (r *Round) asked(sides map[workload.SiteName]side, budget decide.Budget) *R
 func (r *Round) tooHigh(ci int, more int64, gain workload.Rate) ([]workload.Figure, bool) {
 	b := r.Board
 	p, ok := b.energy.peaks[b.stock.classes[ci].site]
-	if !ok || !p.open || more <= 0 || r.draw[p.root]+p.aside+more <= p.Watts {
+	if !ok || !p.open || more <= 0 || r.draw[p.root]+p.aside+more <= p.line {
 		return nil, false
 	}
 	cost := workload.Rate(workload.MulDiv(p.Micro, more, 1000, workload.Up))
@@ -332,7 +362,7 @@ func (r *Round) ridge() map[int]int64 {
 		if out == nil {
 			out = map[int]int64{}
 		}
-		out[p.root] = max(p.Watts-p.aside, r.draw[p.root])
+		out[p.root] = max(p.line-p.aside, r.draw[p.root])
 		if limit := r.Board.Problem.Zones[p.root].CapW; limit >= 0 {
 			out[p.root] = min(out[p.root], limit)
 		}

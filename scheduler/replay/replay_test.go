@@ -101,9 +101,10 @@ func TestAQuotaIsKeptForTheCheapHours(t *testing.T) {
 	wantNet(t, "greedy", played(t, s, Greedy).Net(), 4*19.2-4*0.192, 0.3)
 }
 
-// A kW earns 0.047 in each of the month's 336 cheap hours and 0.007 in each dear one: 18 USD.
+// A kW earns 0.047 in each of the month's 336 cheap hours and 0.007 in each dear one: 18 USD. A tenth
+// more from the coins in the unpublished hours makes that 22.
 func TestAPeakIsTakenWhereTheMonthPaysForIt(t *testing.T) {
-	for price, mines := range map[string]bool{"17": true, "19": false} {
+	for price, mines := range map[string]bool{"17": true, "21": true, "24": false} {
 		s := hall(t, "a1", 2, "kind: Tariff\nname: flat\ncurrency: USD\nfeed: power\ndemandCharge: {price: "+price+" USD/kW, per: month}")
 		if o := played(t, s, Sluice); (o.Hours[0].Mining > 0) != mines || (o.Hours[20].Mining > 0) != mines {
 			t.Errorf("at %s USD/kW: %+v and %+v", price, o.Hours[0], o.Hours[20])
@@ -169,5 +170,26 @@ func TestAPlayCanBeCalledOff(t *testing.T) {
 func TestPricesArePublishedADayAhead(t *testing.T) {
 	if early, late := (Prices{}).publishedAt(begin+13*workload.HourMillis-1, time.UTC), (Prices{}).publishedAt(begin+13*workload.HourMillis, time.UTC); early != begin+day || late != begin+2*day {
 		t.Errorf("%s and %s", early.Time(), late.Time())
+	}
+}
+
+// Ten miners earn their demand charge. Three of them pause for the one hour in which a job draws 8.4 kW more.
+func TestMinersPauseForABurstOfJobs(t *testing.T) {
+	s := hall(t, "a1", 2, "kind: Tariff\nname: flat\ncurrency: USD\nfeed: power\ndemandCharge: {price: 10 USD/kW, per: month}")
+	gpus := state.NodeRegistered{Node: "n2", Site: "north"}
+	for i := range 30 {
+		gpus.Devices = append(gpus.Devices, workload.Device{ID: workload.NewDeviceID("n2", i), Model: "g1", Sim: true, Health: workload.Healthy, Kind: workload.GPU})
+	}
+	var err error
+	if s.Start, err = Fleet(append(NodesOf(s.Start), gpus), begin); err != nil {
+		t.Fatal(err)
+	}
+	for i, n := range []int{1, 30} {
+		s.Jobs = append(s.Jobs, Job{At: begin + workload.Instant(i)*day, Work: time.Hour,
+			Spec: workload.Spec{Name: "j", Gang: workload.Gang{GPUs: n}, Run: workload.Run{Command: []string{"true"}}, Value: workload.Value{Bid: 500_000}, Limits: workload.Limits{Time: time.Hour}}})
+	}
+	o := played(t, s, Sluice)
+	if burst := o.Hours[24]; burst.Training != 30*workload.HourMillis || burst.Mining != 7*workload.HourMillis || o.Hours[25].Mining != 10*workload.HourMillis {
+		t.Errorf("%+v, then %+v", burst, o.Hours[25])
 	}
 }

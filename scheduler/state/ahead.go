@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -28,9 +29,19 @@ func (s *State) takeCurves(news map[string]market.Curve) {
 type JobLoad struct {
 	Devices, Watts int64
 	Pays           workload.Rate
+	// Levels are the loads of single hours, each for an equal share of the week, the least first.
+	Levels []JobLoad
 }
 
-const loadHours = 7 * 24
+const (
+	loadHours  = 7 * 24
+	loadLevels = 12
+)
+
+// loadOf is the mean of some sums over so many milliseconds.
+func loadOf(held, drawn, paid, millis int64) JobLoad {
+	return JobLoad{Devices: held / millis, Watts: drawn / millis, Pays: workload.Rate(workload.MulDiv(paid, workload.HourMillis, millis, workload.Down))}
+}
 
 // jobLoads looks at the sites whose energy has a quota or a demand charge.
 func (s *State) jobLoads() map[workload.SiteName]JobLoad {
@@ -45,13 +56,17 @@ func (s *State) jobLoads() map[workload.SiteName]JobLoad {
 		}
 		var millis, held, drawn, paid int64
 		over := s.Book.Hours[:max(len(s.Book.Hours)-1, 0)] // the newest is not booked in full
-		for _, h := range over[max(len(over)-loadHours, 0):] {
-			millis += h.Millis
+		over = over[max(len(over)-loadHours, 0):]
+		hours := make([]JobLoad, 0, len(over))
+		for _, h := range over {
+			var hourHeld, hourDrawn, hourPaid int64
 			for i := range h.Lines {
 				if l := &h.Lines[i]; l.Site == site && l.Use == workload.Training {
-					held, drawn, paid = held+l.Millis, workload.AddClamped(drawn, l.WattMillis), workload.AddClamped(paid, int64(l.Revenue))
+					hourHeld, hourDrawn, hourPaid = hourHeld+l.Millis, workload.AddClamped(hourDrawn, l.WattMillis), workload.AddClamped(hourPaid, int64(l.Revenue))
 				}
 			}
+			millis, held, drawn, paid = millis+h.Millis, held+hourHeld, workload.AddClamped(drawn, hourDrawn), workload.AddClamped(paid, hourPaid)
+			hours = append(hours, loadOf(hourHeld, hourDrawn, hourPaid, max(h.Millis, 1)))
 		}
 		if held == 0 || millis == 0 {
 			continue
@@ -59,7 +74,12 @@ func (s *State) jobLoads() map[workload.SiteName]JobLoad {
 		if out == nil {
 			out = map[workload.SiteName]JobLoad{}
 		}
-		out[site] = JobLoad{Devices: held / millis, Watts: drawn / millis, Pays: workload.Rate(workload.MulDiv(paid, workload.HourMillis, millis, workload.Down))}
+		load := loadOf(held, drawn, paid, millis)
+		slices.SortStableFunc(hours, func(a, b JobLoad) int { return cmp.Compare(a.Watts, b.Watts) })
+		for i := range loadLevels {
+			load.Levels = append(load.Levels, hours[(2*i+1)*len(hours)/(2*loadLevels)])
+		}
+		out[site] = load
 	}
 	return out
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// The page that leads from a replay to a priced policy, and the two looks back at a live cluster.
+// The page that leads from a replay to a priced policy, its shadow, and a replay of the live cluster.
 func TestGuideAhead(t *testing.T) {
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "demo")
@@ -21,14 +21,15 @@ func TestGuideAhead(t *testing.T) {
 	dir := t.TempDir()
 	out := runPage(t, "ahead.md", dir, append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
 	for _, want := range []string{`greedy +[0-9.]+ +\+[0-9.]+ %`, `\d{4}-01-01 +[0-9.]+ +-?[0-9.]+`, `costs +[0-9.]+ USD/day over the next 24 hours, at known prices`,
-		`noon.yaml .* Calendar/noon \(35 h\)`, `24 hours: [0-9.]+ kWh`, `least price +[0-9.]+ USD at the first chance`, `RTX 3080 +4 +[0-9.]+`} {
+		`noon.yaml .* Calendar/noon \(35 h\)`, `24 hours: [0-9.]+ kWh`, `least price +[0-9.]+ USD at the first chance`, `RTX 3080 +4 +[0-9.]+`,
+		`least price +~?[0-9.]+ USD for its reserved window`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("the commands print no %q:\n%s", want, out)
 		}
 	}
 	for want, args := range map[string][]string{
-		"the accounts hold a net of": {"plan", "shadow", "-f", filepath.Join(dir, "noon.yaml")},
-		"as recorded":                {"sim", "run", "--history", data, "--plots", ""},
+		"Shadow/no-noon would have earned": {"plan", "shadow"},
+		"as recorded":                      {"sim", "run", "--history", data, "--plots", ""},
 	} {
 		poll(t, time.Minute, "a whole hour has passed", func() (bool, string) {
 			out := d.run("", args...)

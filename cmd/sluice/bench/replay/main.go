@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -24,7 +25,7 @@ import (
 
 var (
 	rows   = flag.String("rows", "quota,peak,deadlines,none,bans,speed", "the rows to play; year plays all of the year that speed samples")
-	seeds  = flag.Int("seeds", 24, "halls for each row")
+	seeds  = flag.Int("seeds", 0, "halls for each row; 0: 24, and 72 with peak charges")
 	first  = flag.Int("first", 1, "the first seed")
 	months = flag.Int("months", 1, "months for each hall")
 	each   = flag.Bool("v", false, "print every hall")
@@ -42,7 +43,7 @@ func main() {
 }
 
 func run() (met bool, err error) {
-	if os.Getenv("SLUICE_DATA") == "" || *seeds < 2 || *months < 1 || *months > 10 {
+	if os.Getenv("SLUICE_DATA") == "" || *seeds < 0 || *seeds == 1 || *months < 1 || *months > 10 {
 		return false, fmt.Errorf("SLUICE_DATA has to name the folder with replay/*.csv, -seeds at least 2 and -months 1 to 10")
 	}
 	data, err := readRecorded(filepath.Join(os.Getenv("SLUICE_DATA"), "replay"))
@@ -91,7 +92,11 @@ var goals = map[string]func(mean, low float64) bool{
 var strategies = []replay.Strategy{replay.Sluice, replay.Greedy, replay.Threshold, replay.Foresight}
 
 func (r *recorded) row(name string) (line string, met bool, err error) {
-	outcomes, halls := make([][4]*replay.Outcome, *seeds), make([]string, *seeds)
+	n := cmp.Or(*seeds, 24)
+	if name == "peak" { // most halls have nothing to gain and a few much, so the mean needs more of them
+		n = cmp.Or(*seeds, 72)
+	}
+	outcomes, halls := make([][4]*replay.Outcome, n), make([]string, n)
 	plays, ctx := errgroup.WithContext(context.Background())
 	plays.SetLimit(runtime.GOMAXPROCS(0))
 	for i := range outcomes {
@@ -122,7 +127,7 @@ func (r *recorded) row(name string) (line string, met bool, err error) {
 				float64(o[0].Net())/1e6, gains[1][i], gains[2][i], gains[3][i], o[0].Jobs, o[0].Broken)
 		}
 	}
-	line, met = fmt.Sprint(*seeds), broken == 0
+	line, met = fmt.Sprint(n), broken == 0
 	for _, k := range []int{1, 2} {
 		mean, half := interval(gains[k])
 		line, met = line+fmt.Sprintf("\t%+.2f (%+.2f to %+.2f)", mean, mean-half, mean+half), met && goals[name](mean, mean-half)
