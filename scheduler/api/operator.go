@@ -63,6 +63,8 @@ type Operator interface {
 	Record(ctx context.Context) error
 	// KeepSummary keeps the sums of a large fleet ready, until ctx ends.
 	KeepSummary(ctx context.Context) error
+	// Shadow decides the hours that are over under the second policy, until ctx ends. The leader runs it.
+	Shadow(ctx context.Context) error
 	// Incidents lists what is broken, as far as this server can see.
 	Incidents(ctx context.Context) []incident.Incident
 }

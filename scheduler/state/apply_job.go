@@ -18,6 +18,10 @@ func (s *State) applySubmit(c JobSubmitted, actor string) Result {
 	if err := s.Fits(spec); err != nil {
 		return refuse(err)
 	}
+	reserved, err := s.reserve(c)
+	if err != nil {
+		return refuse(err)
+	}
 	after, err := s.others(spec.After)
 	if err != nil {
 		return refuse(err)
@@ -34,7 +38,7 @@ func (s *State) applySubmit(c JobSubmitted, actor string) Result {
 	}
 	spec.After = after
 	job := Job{ID: s.NextJob, Spec: sharing(spec), YAML: TextOf(c.YAML), Key: c.Key, Actor: actor, Phase: workload.Queued,
-		Reason: workload.Why(workload.CodeNew), Submitted: s.At, NotBefore: spec.NotBefore}
+		Reason: workload.Why(workload.CodeNew), Submitted: s.At, NotBefore: spec.NotBefore, Reserved: reserved}
 	if len(c.Indices) == 0 {
 		s.queue(job)
 	} else {
@@ -172,8 +176,8 @@ func (s *State) ended(id workload.JobID) {
 
 // finished is the share of ended that concerns the job and its group alone.
 func (s *State) finished(id workload.JobID) {
-	if j := s.Jobs.At(id); j.Key != "" { // no attempt will need it
-		j.Key = ""
+	if j := s.Jobs.At(id); j.Key != "" || j.Reserved != nil { // no attempt will need them
+		j.Key, j.Reserved = "", nil
 		s.putJob(j)
 	}
 	s.Finished = append(s.Finished, id)
