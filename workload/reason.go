@@ -18,6 +18,7 @@ const (
 	CodeDwell       Code = "DWELL"         // inside its minimum dwell
 	CodeTarget      Code = "TARGET"        // a target or quota row decided
 	CodeCap         Code = "POWER_CAP"     // a power cap decided
+	CodeFloor       Code = "LEAST_DRAW"    // a calendar asks for a least draw
 	CodeBan         Code = "BAN"           // a calendar forbids the use here and now
 	CodeOverride    Code = "OVERRIDE"      // a person decided
 	CodeNoFit       Code = "NO_FIT"        // no complete placement exists
@@ -170,6 +171,7 @@ var sentences = map[Code]string{
 	CodeCap:         "a power cap decides",
 	CodeOffer:       "an offer pays more for the power left undrawn",
 	CodePeak:        "a new highest draw of the period would cost more than it earns",
+	CodeFloor:       "a least draw is promised",
 	CodeBan:         "a calendar forbids mining here now",
 	CodeOverride:    "a person decided",
 	CodeNoFit:       "no complete placement exists",

@@ -82,6 +82,7 @@ var Methods = map[string]Rule{
 	"/sluice.v1.Operator/ListTargets":      readers,
 	"/sluice.v1.Operator/GetTargetHistory": readers,
 
+	"/sluice.v1.Operator/GetObligations":  readers,
 	"/sluice.v1.Operator/ComparePolicies": readers,
 	"/sluice.v1.Operator/GetPlanAhead":    readers,
 	"/sluice.v1.Operator/PriceJob":        readers,

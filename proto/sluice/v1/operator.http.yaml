@@ -23,6 +23,7 @@ http:
     - {selector: sluice.v1.Operator.GetTargetHistory, get: "/api/v1/targets/{name}/history"}
     - {selector: sluice.v1.Operator.ListPolicies, get: /api/v1/policies}
     - {selector: sluice.v1.Operator.PlanPolicy, post: /api/v1/policies/plan, body: document}
+    - {selector: sluice.v1.Operator.GetObligations, get: /api/v1/obligations}
     - {selector: sluice.v1.Operator.ComparePolicies, post: /api/v1/policies/compare, body: "*"}
     - {selector: sluice.v1.Operator.GetPlanAhead, get: /api/v1/plan}
     - {selector: sluice.v1.Operator.PriceJob, post: /api/v1/plan/job, body: document}
