@@ -111,8 +111,9 @@ require (
 	modernc.org/sqlite v1.63.0
 )
 
+require github.com/arran4/golang-ical v0.3.8
+
 require (
-	github.com/emersion/go-ical v0.0.0-20250329121855-f41e73efc392
 	github.com/go-jose/go-jose/v4 v4.1.4 // indirect
 	github.com/jackc/pgpassfile v1.0.0 // indirect
 	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761 // indirect

@@ -111,7 +111,7 @@ func breakdown(x planner.DeviceExplanation, money market.Money) *sluicev1.Breakd
 	// The meter shows board x PUE rounded up, so this finds the board's again.
 	board := workload.MulDiv(money.Watts, int64(workload.One), int64(max(x.PUE, 1)), workload.Down)
 	return &sluicev1.Breakdown{Gross: int64(money.Gross), Risk: int64(money.Risk), Energy: int64(money.Energy), Net: int64(money.Net()),
-		Watts: money.Watts, BoardWatts: board, EnergyMicroPerKwh: x.Micro, PuePpm: int64(x.PUE)}
+		Watts: money.Watts, BoardWatts: board, EnergyMicroPerKwh: x.Micro + money.Levy, PuePpm: int64(x.PUE)}
 }
 
 func alternative(x planner.DeviceExplanation, alt planner.Alternative, currency string) *sluicev1.Alternative {

@@ -110,7 +110,7 @@ func (l *looker) until(end workload.Instant, guess bool) *lookahead.Future {
 		}
 		pay := int64(0) // for power left undrawn
 		for _, c := range l.calendars {
-			if c.Reduce == nil && c.ActiveAt(at, zone) {
+			if (c.Reduce == nil || c.Offer != nil) && c.ActiveAt(at, zone) {
 				s.Banned = s.Banned || c.Forbidding(config.ActivityMine) || c.Forbidding(config.ActivityPool) && !l.minesSolo()
 				if c.Offer != nil {
 					pay = max(pay, min(c.Offer.Pay.Micro, maxEnergyMicro))
@@ -174,7 +174,7 @@ func (s *stock) modesOf(ci int) lookahead.Device {
 	d := lookahead.Device{Idle: c.idle.Watts}
 	for _, o := range c.options {
 		price, _, ok := market.Yield(s.Policy, o.Coin, s.View.Quotes, s.Now)
-		m := market.MiningMoney(o, price, market.Haircut(s.Policy, o.Coin, s.View.Quotes), c.pue, 0)
+		m := market.MiningMoney(o, price, market.Haircut(s.Policy, o.Coin, s.View.Quotes), c.pue, s.levy(c.site))
 		if ok && o.ID != c.key.fails && m.Watts > d.Idle {
 			d.Modes = append(d.Modes, lookahead.Mode{Watts: m.Watts, Gross: min(int64(m.Net()), maxMiningMicro)})
 		}
