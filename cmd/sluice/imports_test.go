@@ -68,6 +68,8 @@ var forbidden = []struct {
 	{"scheduler", []string{"scheduler/books/postgres"}, []string{"github.com/jackc/"}, "PostgreSQL is spoken to in scheduler/books/postgres"},
 	{"scheduler", []string{"scheduler/tracing"}, []string{"go.opentelemetry.io/"}, "OpenTelemetry lives in scheduler/tracing"},
 	{"scheduler", []string{"scheduler/login"}, []string{"github.com/coreos/go-oidc", "golang.org/x/oauth2"}, "login providers are spoken to in scheduler/login"},
+	{"scheduler", []string{"scheduler/config/ical"}, []string{"github.com/arran4/", "github.com/teambition/"}, "calendar files are read in scheduler/config/ical"},
+	{"scheduler", []string{"scheduler/config"}, []string{"github.com/rickar/"}, "holidays are known in scheduler/config"},
 	{"agent", []string{"agent/device/nvml"}, []string{"github.com/NVIDIA/"}, "NVML lives in agent/device/nvml"},
 	{"scheduler", nil, []string{"github.com/NVIDIA/"}, "the scheduler builds without cgo"},
 	{"agent", []string{"agent/runner/oci"}, []string{"oras.land/"}, "registries are spoken to in agent/runner/oci"},

@@ -38,6 +38,7 @@ var routes = map[string]string{
 	"ListAudit": apart, "GetAuditHead": apart, "VerifyAudit": apart,
 	"GetCaller": apart, "CheckFeed": apart, "ListIncidents": apart, "TakeIncident": apart, "DropIncident": apart,
 	"ListTargets": apart, "ExplainTarget": apart, "GetTargetHistory": apart,
+	"GetObligations":  apart,
 	"ComparePolicies": apart, "GetPlanAhead": apart, "PriceJob": apart, "PriceRent": apart,
 	"GetMembers": apart, "RemoveServer": apart, "TransferLeadership": apart, "RaiseCommands": apart, "GetAuthority": apart, "ReplaceAuthority": apart, "KeepAuthority": apart,
 	"FenceNode": apart, "MoveNode": apart, "RemoveNode": apart, "ReleaseDevice": apart, "ForgetDevices": apart, "DrainNodes": apart, "ResumeNodes": apart, // of the service Cluster

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/incident"
@@ -62,6 +63,10 @@ func (o *operator) facts(ctx context.Context, v *state.View) incident.Facts {
 			if missed(t.Code) {
 				facts.Missed = append(facts.Missed, incident.Target{Name: t.Name, Code: t.Code, Text: targetText(t, f.currency), Cost: costOf(t.Cost)})
 			}
+		}
+		for _, m := range r.MissedFloors() {
+			facts.Missed = append(facts.Missed, incident.Target{Kind: config.KindCalendar, Name: m.Calendar, Code: string(workload.CodeFloor), Cost: incident.Unpriced,
+				Text: "is missed: " + scopeText(&config.Scope{Site: m.Site, Hall: m.Hall}) + " draws " + workload.FormatWatts(m.Watts) + " of at least " + workload.FormatWatts(m.Power) + ", as " + m.Why})
 		}
 	}
 	g := o.core.Group(ctx)
