@@ -17,7 +17,7 @@ import (
 )
 
 func policyVerb(a *app) *cobra.Command {
-	return a.operator(noun("policy", "Read, plan and change policy documents", policyApplyVerb(a), policyPlanVerb(a), policyDiffVerb(a), policyGetVerb(a), policyDeleteVerb(a), policyProposalsVerb(a), policyApproveVerb(a), policyRejectVerb(a), policyRevertVerb(a), policyRestoreVerb(a), policyFieldsVerb(a)))
+	return a.operator(noun("policy", "Read, plan and change policy documents", policyApplyVerb(a), policyPlanVerb(a), policyDiffVerb(a), policyGetVerb(a), policyDeleteVerb(a), policyProposalsVerb(a), policyApproveVerb(a), policyRejectVerb(a), policyRevertVerb(a), policyRestoreVerb(a), policyFieldsVerb(a), policyDaysVerb(a)))
 }
 
 func policyGetVerb(a *app) *cobra.Command {
@@ -66,9 +66,9 @@ func (a *app) policyGet(ctx context.Context, what string, formatGiven bool) erro
 		return nil
 	}
 	if one && a.view.format != "csv" {
-		return showOne(a, resp.GetPolicies()[0], policyKey, func(p *sluicev1.Policy) { _ = policyList().show(a, []*sluicev1.Policy{p}) })
+		return showOne(a, resp.GetPolicies()[0], policyKey, func(p *sluicev1.Policy) { _ = a.policyList().show(a, []*sluicev1.Policy{p}) })
 	}
-	return policyList().show(a, resp.GetPolicies())
+	return a.policyList().show(a, resp.GetPolicies())
 }
 
 // canonical gives a kind its capitals. A kind that this program does not know
@@ -88,7 +88,7 @@ func canonical(what string) string {
 
 func policyKey(p *sluicev1.Policy) string { return p.GetKind() + "/" + p.GetName() }
 
-func policyList() list[*sluicev1.Policy] {
+func (a *app) policyList() list[*sluicev1.Policy] {
 	type policy = *sluicev1.Policy
 	return list[policy]{
 		noun: "policy documents",
@@ -97,6 +97,15 @@ func policyList() list[*sluicev1.Policy] {
 			{name: "kind", head: "KIND", cell: policy.GetKind},
 			{name: "name", head: "NAME", cell: policy.GetName},
 			{name: "revision", head: "REVISION", num: policy.GetRevision, cell: func(p policy) string { return strconv.FormatInt(p.GetRevision(), 10) }},
+			{name: "when", head: "WHEN", cell: func(p policy) string {
+				switch {
+				case p.GetEndedMs() != 0:
+					return "ended " + a.at(p.GetEndedMs())
+				case p.GetBeginsMs() != 0:
+					return "next " + a.at(p.GetBeginsMs())
+				}
+				return ""
+			}},
 		},
 	}
 }

@@ -16,7 +16,7 @@ import (
 )
 
 func siteVerb(a *app) *cobra.Command {
-	return a.operator(noun("site", "See the sites' power, and bound it now", siteList(a), siteCurtail(a), siteResume(a)))
+	return a.operator(noun("site", "See the sites' power and obligations, and bound their draw", siteList(a), siteWeek(a), siteCall(a), siteCurtail(a), siteResume(a)))
 }
 
 func siteList(a *app) *cobra.Command {

@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// addStanding shows what a site owes for its highest draw and earns by promises.
+// addStanding shows what a site owes for its highest draw, has left of its quota, has to draw and earns from the grid.
 func (a *app) addStanding(l *lines, site *sluicev1.SiteStatus, cur string) {
 	if p := site.GetHighest(); p != nil {
 		l.add("highest", "%s  %s so far, which costs %s %s; above it a kWh costs %s more until %s", site.GetName(), watts(p.GetWatts()),
@@ -20,6 +20,19 @@ func (a *app) addStanding(l *lines, site *sluicev1.SiteStatus, cur string) {
 			next = fmt.Sprintf("; from %s to %s", a.at(p.GetFromMs()), a.at(p.GetUntilMs()))
 		}
 		l.add("promised", "%s  %s less when called (%s), for %s%s", site.GetName(), watts(p.GetWatts()), p.GetCalendar(), perHour(p.GetEarnsMicroPerHour(), cur), next)
+	}
+	if pay := site.GetGridMicroPerHour(); pay > 0 {
+		l.add("grid", "%s  pays %s, which is part of the revenue", site.GetName(), perHour(pay, cur))
+	}
+	for _, f := range site.GetFloors() {
+		kept := "kept"
+		if f.GetNowW() < f.GetLeastW() {
+			kept = "NOT kept"
+		}
+		l.add("floor", "%s  %s of at least %s (%s): %s", place{site.GetName(), f.GetHall()}, watts(f.GetNowW()), watts(f.GetLeastW()), f.GetCalendar(), kept)
+	}
+	if q := site.GetQuota(); q != nil {
+		l.add("quota", "%s", a.quotaWords(q, cur))
 	}
 }
 

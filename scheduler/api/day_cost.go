@@ -106,7 +106,7 @@ func firstDay(policy *config.Set, d config.Document, from workload.Instant) (at 
 		if at = from; !c.ActiveAt(from, zone) {
 			at, _ = c.NextEdge(from, zone)
 		}
-		return at, c.From != "" || c.Annual != nil || c.Window != nil
+		return at, c.From != "" || c.Annual != nil || c.Window != nil || len(c.Windows)+len(c.Dates)+len(c.Except) > 0
 	case d.Tariff != nil:
 		if begins, dated := d.Tariff.From.Begins(zone); dated && begins >= from {
 			return begins, true

@@ -63,7 +63,7 @@ func (o *operator) presentOf(ids []workload.DeviceID) map[workload.DeviceID]doin
 }
 
 func doingNow(b *ledger.Book, iv *ledger.Interval) doing {
-	d := doing{Watts: iv.Watts, Revenue: iv.Rate, Energy: market.EnergyRate(iv.Watts, b.Energy[iv.Site].Now.MicroPerKWh)}
+	d := doing{Watts: iv.Watts, Revenue: iv.Rate, Energy: market.EnergyRate(iv.Watts, b.Energy[iv.Site].Now.For(iv.Use.Kind))}
 	if !b.Energy[iv.Site].Now.Known {
 		d.Unpriced = iv.Watts
 	}

@@ -27,9 +27,12 @@ func (o *operator) listPolicies(req *sluicev1.ListPoliciesRequest) (*sluicev1.Li
 		return nil, workload.Errorf(workload.Invalid, "kind: there is no kind of policy named %.40q", kind).Hint("%s", workload.NextOf(err))
 	}
 	m := &sluicev1.ListPoliciesResponse{Revision: v.Edition().Number(), BindingsRequired: v.Rules().RequiresBindings()}
+	now, _ := o.clock(v)
 	for d := range v.Policy.All() {
 		if (kind == "" || strings.EqualFold(string(d.Kind), kind)) && (name == "" || d.Name == name) {
-			m.Policies = append(m.Policies, &sluicev1.Policy{Kind: string(d.Kind), Name: d.Name, Yaml: string(config.Render(d)), Revision: m.Revision})
+			ended, begins := term(v.Policy, d, now)
+			m.Policies = append(m.Policies, &sluicev1.Policy{Kind: string(d.Kind), Name: d.Name, Yaml: string(config.Render(d)), Revision: m.Revision,
+				EndedMs: int64(ended), BeginsMs: int64(begins)})
 		}
 	}
 	_, _, invalid := o.core.PolicyState()
@@ -103,6 +106,7 @@ func readChange(v *state.View, file, document string, remove []string) (change, 
 	if err := c.check(v.Policy, file, document); err != nil {
 		return c, err
 	}
+	c.noteCalls(v.At)
 	return c, c.checkTargets(v, file, document)
 }
 

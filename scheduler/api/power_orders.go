@@ -76,16 +76,12 @@ func calendarOrder(v *state.View, d, s config.Document, now workload.Instant) *s
 	if until, more := c.NextEdge(at, zone); more {
 		m.UntilMs = int64(until)
 	}
-	if r := c.Reduce; r != nil {
-		m.What = "cap"
-		switch {
-		case r.To != nil:
-			m.CapW = *r.To
-		case r.By != nil && s.Site.Power.Cap > 0:
-			m.CapW = max(s.Site.Power.Cap-*r.By, 0)
-		default:
+	if c.Reduce != nil {
+		bound, ok := c.Bound(s.Site)
+		if !ok {
 			return nil // it takes from a cap that there is not
 		}
+		m.What, m.CapW = "cap", bound
 		// At other prices the grid does not call.
 		if price, known := v.EnergyPrice(name); c.Strike != nil && known && m.FromMs == 0 && (price < c.Strike.Low.Micro || price > c.Strike.High.Micro) {
 			return nil

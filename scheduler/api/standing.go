@@ -69,3 +69,45 @@ func entities(v *state.View, hours []ledger.Hour) []*sluicev1.EntityMoney {
 	}
 	return out
 }
+
+// quota is how much of its energy a site has used; nil where it has no quota.
+func (o *operator) quota(v *state.View, name workload.SiteName, watts int64, now workload.Instant) *sluicev1.EnergyQuota {
+	site := v.Policy.Site(name)
+	if site == nil || site.EnergyQuota == nil || v.Book == nil {
+		return nil
+	}
+	from, until := site.QuotaPeriod(now)
+	m := &sluicev1.EnergyQuota{Site: string(name), Zone: site.Zone, AmountWh: site.EnergyQuota.Amount, UntilMs: int64(until)}
+	if v.Book.At >= from { // else the accounts are still in the period before
+		m.UsedWh = workload.MulDiv(v.Book.Drawn[name], 1, workload.HourMillis, workload.Up)
+	}
+	m.LeftWh = max(m.AmountWh-m.UsedWh, 0)
+	if lasts := workload.MulDiv(m.LeftWh, workload.HourMillis, max(watts, 1), workload.Down); m.LeftWh == 0 || watts > 0 && lasts < int64(until-now) {
+		m.RunsOutAtMs = int64(now) + lasts
+	}
+	if r := o.core.Round().Round; r != nil {
+		m.MicroPerKwh = r.Board.Quotas()[name].MicroPerKWh
+	}
+	return m
+}
+
+// floors are the least draws that hold at a site, each with the draw of its place.
+func floors(v *state.View, s *sluicev1.SiteStatus, halls map[workload.HallName]int64, now workload.Instant) []*sluicev1.Floor {
+	var out []*sluicev1.Floor
+	for _, f := range planner.Floors(v.Policy, workload.SiteName(s.Name), now) {
+		m := &sluicev1.Floor{Calendar: f.Calendar, Hall: string(f.Hall), LeastW: f.Power, NowW: s.NowW}
+		if f.Hall != "" {
+			m.NowW = halls[f.Hall]
+		}
+		out = append(out, m)
+	}
+	return out
+}
+
+// gridPay is what the accounts enter per hour for promises, calls and undrawn power.
+func gridPay(v *state.View, site workload.SiteName, watts int64) workload.Rate {
+	if v.Book == nil {
+		return 0
+	}
+	return v.Book.Promises[site].Rate + v.Book.Offers[site].Now.Pays(watts)
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -53,8 +54,12 @@ func (o *operator) describeGroup(ctx context.Context, m *sluicev1.Status) {
 func (o *operator) addFleet(m *sluicev1.Status, v *state.View) {
 	f := o.fleet(v)
 	drawn, estimated := map[workload.SiteName]int64{}, map[workload.SiteName]bool{}
+	booked, halls := map[workload.SiteName]int64{}, map[workload.SiteName]map[workload.HallName]int64{}
 	for d := range v.Policy.OfKind(config.KindSite) {
-		drawn[workload.SiteName(d.Name)] = 0
+		name := workload.SiteName(d.Name)
+		if drawn[name] = 0; len(planner.Floors(v.Policy, name, workload.Instant(m.MarketMs))) > 0 {
+			halls[name] = map[workload.HallName]int64{}
+		}
 	}
 	m.MoneyPerHour = &sluicev1.MoneyPerHour{}
 	var training int64
@@ -65,6 +70,10 @@ func (o *operator) addFleet(m *sluicev1.Status, v *state.View) {
 		}
 		w, unmeasured := f.watts(d, f.sample(d))
 		drawn[d.Site] += w
+		booked[d.Site] += f.now[d.ID].Watts
+		if in := halls[d.Site]; in != nil {
+			in[d.Hall] += w
+		}
 		estimated[d.Site] = estimated[d.Site] || unmeasured
 		m.PowerW.Now += w
 		addPerHour(m.MoneyPerHour, f.now[d.ID].perHour())
@@ -88,6 +97,9 @@ func (o *operator) addFleet(m *sluicev1.Status, v *state.View) {
 		capW, _ := v.Policy.SiteCap(name, at, price)
 		s.CapW = max(capW, -1)
 		s.Highest, s.Promises = highest(v, name, at), promises(v, name, at)
+		s.Quota, s.Floors = o.quota(v, name, s.NowW, at), floors(v, s, halls[name], at)
+		s.GridMicroPerHour = int64(gridPay(v, name, booked[name]))
+		addPerHour(m.MoneyPerHour, perHour(workload.Rate(s.GridMicroPerHour), 0))
 		m.Sites = append(m.Sites, s)
 		capped = capped && s.CapW >= 0
 		caps += s.CapW

@@ -87,7 +87,14 @@ func targetText(t planner.Target, currency string) string {
 	case planner.TargetOver:
 		return "has ended"
 	case planner.TargetEmpty:
-		return "nothing that it speaks of is there"
+		if t.Why == "" {
+			return "nothing that it speaks of is there"
+		}
+		text := "is not met or missed, as " + t.Why + ": 0 of 0"
+		if t.Cost.Known && t.Cost.Rate != 0 {
+			text += "; " + costText(t.Cost, currency, false)
+		}
+		return text
 	}
 	words, ok := targetWords[t.Code]
 	if !ok {
@@ -250,7 +257,7 @@ func (o *operator) ExplainTarget(ctx context.Context, req *sluicev1.ExplainTarge
 func (o *operator) explainTarget(ctx context.Context, name string) (*sluicev1.TargetExplanation, error) {
 	v := o.core.View()
 	if _, ok := v.Policy.Get(config.Key{Kind: config.KindTarget, Name: name}); !ok {
-		return nil, workload.Errorf(workload.NotFound, "there is no target %.100q", name).Hint("sluice target list")
+		return nil, workload.Errorf(workload.NotFound, "there is no target %.100q", name).Hint("sluice target list; sluice site week shows quotas and calendars")
 	}
 	done, err := o.solve(ctx)
 	if err != nil {

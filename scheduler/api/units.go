@@ -34,7 +34,7 @@ var (
 	hourlyMessages = []protoreflect.Name{"MoneyPerHour", "Breakdown", "Alternative", "FleetRow", "FleetStretch", "JobExplanation"}
 	// instantWords end the names of instants, before _ms. Other milliseconds are durations.
 	instantWords = []string{"at", "from", "to", "until", "since", "submitted", "started", "ended", "start", "end", "created", "expires", "set", "seen",
-		"before", "deadline", "market", "wall", "taken", "next", "again", "newest"}
+		"before", "deadline", "market", "wall", "taken", "next", "again", "newest", "begins"}
 	unnamedUnits = map[string]string{"hashrate": "_millihashes_per_s", "memory": "_bytes", "free": "_bytes", "size": "_bytes"}
 )
 

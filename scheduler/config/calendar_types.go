@@ -7,8 +7,9 @@ type Date string
 // MonthDay is a day of every year, "11-15". They compare as strings.
 type MonthDay string
 
-// Weekdays is a set of days: bit 0 is Monday, bit 6 Sunday; 0 means every day.
-type Weekdays uint8
+// Weekdays is a set of days: bit 0 is Monday, bit 6 Sunday; 0 means every day. Each
+// further seven bits are the first, second, third, fourth and last such days of a month.
+type Weekdays uint64
 
 // Months is a set of months: bit 0 is January; 0 means all year.
 type Months uint16
@@ -19,4 +20,6 @@ type Months uint16
 type Hours struct {
 	From int `json:"from"`
 	To   int `json:"to"`
+	// More are further parts of the same day.
+	More []Hours `json:"more,omitempty" since:"11"`
 }

@@ -26,21 +26,8 @@ func (s *Set) SiteCap(name workload.SiteName, at workload.Instant, price *int64)
 	}
 	for d := range s.OfKind(KindCalendar) {
 		c := d.Calendar
-		if c.Reduce == nil || !c.Applies(name, doc) || !c.Strike.mayCall(price) {
-			continue
-		}
-		active := c.ActiveAt(at, doc.Location())
-		if w := c.Window; !active && w != nil && w.Ramp > 0 { // the draw has to be down when the window opens
-			active = c.ActiveAt(at.Add(w.Ramp), doc.Location())
-		}
-		if !active {
-			continue
-		}
-		if c.Reduce.To != nil {
-			lower(*c.Reduce.To, d.Name)
-		}
-		if c.Reduce.By != nil && doc.Power.Cap > 0 {
-			lower(max(doc.Power.Cap-*c.Reduce.By, 0), d.Name)
+		if bound, ok := c.Bound(doc); ok && c.Applies(name, doc) && c.Strike.mayCall(price) && c.BindsAt(at, doc.Location()) {
+			lower(bound, d.Name)
 		}
 	}
 	for d := range s.OfKind(KindOverride) {
@@ -101,14 +88,13 @@ func (s *Set) CapEdges(name workload.SiteName, from, until workload.Instant) []w
 		if c.Reduce == nil || !c.Applies(name, doc) {
 			continue
 		}
-		for at := from; len(out) < maxEdges; {
+		for at, n := from, 0; n < maxEdges; n++ {
 			edge, more := c.NextEdge(at, doc.Location())
-			if !more || edge >= until {
+			if !more || edge.Add(-c.Lead()) >= until {
 				break
 			}
-			if add(edge); c.Window != nil && c.Window.Ramp > 0 {
-				add(edge.Add(-c.Window.Ramp))
-			}
+			add(edge)
+			add(edge.Add(-c.Lead()))
 			at = edge
 		}
 	}

@@ -120,6 +120,7 @@ func (s *Site) check(bad report) {
 			}
 		}
 	}
+	s.checkTransformers(bad)
 	if q := s.EnergyQuota; q != nil && q.Amount == 0 {
 		bad("energyQuota.amount", "is zero: leave the quota out, or park the site with an Override")
 	}
@@ -154,7 +155,8 @@ func (t *Tariff) check(bad report) {
 	}
 	for i, b := range t.Bands {
 		same(fmt.Sprintf("bands[%d].price", i), b.Price)
-		if i < len(t.Bands)-1 && b.Days == 0 && b.Hours == nil && b.Months == 0 {
+		checkExcept(fmt.Sprintf("bands[%d].except", i), b.Except, bad)
+		if i < len(t.Bands)-1 && b.Days == 0 && b.Hours == nil && b.Months == 0 && b.Except == nil {
 			bad(fmt.Sprintf("bands[%d]", i+1), "is never reached: the band before covers every hour")
 		}
 	}
@@ -163,9 +165,13 @@ func (t *Tariff) check(bad report) {
 	}
 	for i, a := range t.Adders {
 		same(fmt.Sprintf("adders[%d].price", i), a.Price)
+		if a.Use != "" && a.Price.Micro < 0 {
+			bad(fmt.Sprintf("adders[%d].price", i), "is a levy, and must not be negative")
+		}
 	}
 	if t.DemandCharge != nil {
 		same("demandCharge.price", t.DemandCharge.Price)
+		checkExcept("demandCharge.except", t.DemandCharge.Except, bad)
 		if t.DemandCharge.Price.Micro < 0 {
 			bad("demandCharge.price", "must not be negative")
 		}
@@ -179,69 +185,24 @@ func (t *Tariff) check(bad report) {
 	t.checkContract(bad)
 }
 
-// covered reports whether every minute of the week is in some band, in every season.
+// covered reports whether every minute of the week is in some band, in every season. Bands that
+// skip some weeks do not count.
 func (t *Tariff) covered() bool {
 	last := time.January
 	if slices.ContainsFunc(t.Bands, func(b Band) bool { return b.Months != 0 }) {
 		last = time.December
 	}
 	for month := time.January; month <= last; month++ {
-		for minute := range 7 * 1440 {
-			if t.bandAt(month, minute/1440, minute%1440) == nil {
+		for at := range 7 * 1440 {
+			day, minute := at/1440, at%1440
+			if !slices.ContainsFunc(t.Bands, func(b Band) bool {
+				return b.Except == nil && b.Months.Has(month) && (b.Days.Has(day) && b.Hours.has(minute) || b.Days.Has((day+6)%7) && b.Hours.has(minute+1440))
+			}) {
 				return false
 			}
 		}
 	}
 	return true
-}
-
-func (c *Calendar) check(bad report) {
-	if c.Territory != "" && c.Site != "" {
-		bad("site", "cannot be given together with territory")
-	}
-	kinds := 0
-	for _, set := range []bool{len(c.Forbids) > 0, c.Reduce != nil, c.Offer != nil} {
-		if set {
-			kinds++
-		}
-	}
-	if kinds != 1 {
-		bad("", "needs one of forbids, reduce and offer")
-	}
-	if o := c.Offer; o != nil {
-		if o.Baseline <= 0 {
-			bad("offer.baseline", "must be above 0")
-		}
-		if o.Pay.Micro <= 0 {
-			bad("offer.pay", "must be above 0")
-		}
-	}
-	if r := c.Reduce; r != nil && (r.To == nil) == (r.By == nil) {
-		bad("reduce", "needs either to or by")
-	}
-	if c.From != "" && c.Until != "" && c.From > c.Until {
-		bad("until", "%s is before from %s", c.Until, c.From)
-	}
-	if c.Strike != nil {
-		if c.Strike.Low.Currency != c.Strike.High.Currency {
-			bad("strike.high", "is in another currency than low")
-		} else if c.Strike.Low.Micro > c.Strike.High.Micro {
-			bad("strike.high", "is below low")
-		}
-	}
-	if c.Reduce == nil {
-		for _, p := range []struct {
-			path string
-			set  bool
-		}{{"strike", c.Strike != nil}, {"credit", c.Credit != nil}} {
-			if p.set {
-				bad(p.path, "belongs to a promise to the grid: needs reduce")
-			}
-		}
-	}
-	if c.Exempt != nil && !c.Exempt.OwnIsolatedGeneration {
-		bad("exempt", "exempts nobody: leave it out")
-	}
 }
 
 func (t *Target) check(bad report) {

@@ -96,7 +96,9 @@ func (s *Set) Zone() *time.Location {
 }
 
 // Windowed reports whether the draw counts in some hours only.
-func (d *DemandCharge) Windowed() bool { return d.Days != 0 || d.Hours != nil || d.Months != 0 }
+func (d *DemandCharge) Windowed() bool {
+	return d.Days != 0 || d.Hours != nil || d.Months != 0 || d.Except != nil
+}
 
 // Counts reports whether the draw of an instant counts.
 func (d *DemandCharge) Counts(at workload.Instant, zone *time.Location) bool {
@@ -104,8 +106,7 @@ func (d *DemandCharge) Counts(at workload.Instant, zone *time.Location) bool {
 }
 
 func (d *DemandCharge) counts(u time.Time) bool {
-	day, minute := local(u)
-	return d.Months.Has(u.Month()) && inHours(d.Days, d.Hours, day, minute)
+	return d.Months.Has(u.Month()) && during(d.Days, d.Hours, d.Except, u)
 }
 
 // Window is the time before until in which the draw counts now, or next. A window that is open

@@ -62,7 +62,16 @@ type SitePower struct {
 	Cooling               *Cooling `json:"cooling,omitempty" doc:"cooling,,adds nothing,what cooling adds to the draw of devices, in halls that say nothing of their own"`
 	Halls                 []Hall   `json:"halls,omitempty" doc:"halls,,none,its halls; a node says which one it stands in (sluice agent --hall)"`
 	OwnIsolatedGeneration bool     `json:"own_isolated_generation,omitempty" doc:"ownIsolatedGeneration,bool,=false,it lives on power of its own that no grid shares; a Calendar may exempt such sites"`
-	Ramp                  int64    `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,see devices.md,how fast mining may start or change at the site, at the meter; by default half of its miners' draw a minute, and at least 60kW/min"`
+	Ramp                  int64    `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,see halls.md,how fast mining may start or change at the site, at the meter; by default half of its miners' draw a minute, and at least 60kW/min"`
+
+	Transformers []Transformer `json:"transformers,omitempty" since:"11" doc:"transformers,,none,ramps that several halls or racks share"`
+}
+
+// Transformer feeds some halls or racks, which rise together no faster than its ramp.
+type Transformer struct {
+	Name  string   `json:"name" doc:"name,name,required,its name"`
+	Feeds []string `json:"feeds" doc:"feeds,word,required,the halls that it feeds, or single racks as HALL/RACK"`
+	Ramp  int64    `json:"ramp" doc:"ramp,ramp,required,how fast mining may start or change behind it, at the meter"`
 }
 
 // Hall is one cooling loop. Nodes say themselves which hall they stand in.
@@ -71,6 +80,7 @@ type Hall struct {
 	Cap     int64             `json:"cap,omitempty" doc:"cap,watts,no limit,the most that the hall may draw, at the meter; 0W: no limit"`
 	Cooling *Cooling          `json:"cooling,omitempty" doc:"cooling,,the site's,what cooling adds to the draw of devices here"`
 	Racks   []Rack            `json:"racks,omitempty" doc:"racks,,none,its racks that have a limit; a node says which one it stands in (sluice agent --rack)"`
+	Ramp    int64             `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,the site's alone,how fast mining may start or change in the hall, at the meter"`
 }
 
 // Rack may have a cap of its own.
@@ -101,7 +111,8 @@ type EnergyQuota struct {
 // Tariff is what energy costs: a feed, or a table of bands of which the first
 // that covers the local time counts; adders come on top of either.
 type Tariff struct {
-	Currency     string        `json:"currency" doc:"currency,currency,required,the currency of its prices, which is that of the cluster"`
+	Currency     string        `json:"currency" doc:"currency,currency,required,the currency of its prices; other than that of the cluster it needs fx"`
+	FX           string        `json:"fx,omitempty" since:"11" doc:"fx,name,none,the Feed with the exchange rate for its bands, adders and charges; without a fresh rate the price of energy is not known"`
 	Feed         string        `json:"feed,omitempty" doc:"feed,name,none,the Feed that gives the price of a kWh; give this or bands; while it gives none, what would not pay at the highest price of the last day is not begun"`
 	Bands        []Band        `json:"bands,omitempty" doc:"bands,,none,a table of prices: the first band that covers the local time counts"`
 	Adders       []Adder       `json:"adders,omitempty" doc:"adders,,none,what comes on top of every kWh, such as network, levies and taxes"`
@@ -118,12 +129,14 @@ type Band struct {
 	Days   Weekdays `json:"days,omitempty" doc:"days,weekdays,every day,the days of the week on which the hours begin"`
 	Hours  *Hours   `json:"hours,omitempty" doc:"hours,hours,the whole day,the hours of the day, by local time; they may go past midnight"`
 	Months Months   `json:"months,omitempty" since:"11" doc:"months,months,all year,the season of this price"`
+	Except Days     `json:"except,omitempty" since:"11" doc:"except,days,none,days on which the hours do not begin, such as holidays"`
 }
 
 // Adder is a fixed part of the price per kWh: network, levy, tax.
 type Adder struct {
 	Name  string `json:"name" doc:"name,text,required,what it is for"`
 	Price Amount `json:"price" doc:"price,energyPrice,required,what it adds to a kWh; negative for a refund"`
+	Use   string `json:"use,omitempty" since:"11" doc:"use,enum:mining,all energy,a levy on the energy of mining alone"`
 }
 
 // DemandCharge is paid on the highest mean draw of a period, per kW.
@@ -135,6 +148,7 @@ type DemandCharge struct {
 	Days    Weekdays `json:"days,omitempty" since:"11" doc:"days,weekdays,every day,the days of the week on which the draw counts"`
 	Hours   *Hours   `json:"hours,omitempty" since:"11" doc:"hours,hours,the whole day,the hours in which the draw counts, by local time"`
 	Months  Months   `json:"months,omitempty" since:"11" doc:"months,months,all year,the season in which the draw counts"`
+	Except  Days     `json:"except,omitempty" since:"11" doc:"except,days,none,days on which the draw does not count, such as holidays"`
 	Minimum int64    `json:"minimum,omitempty" since:"11" doc:"minimum,watts,none,the least draw that is billed"`
 	Ratchet *Ratchet `json:"ratchet,omitempty" since:"11" doc:"ratchet,,none,bills at least a share of the highest draw of earlier months; needs per: month"`
 }
@@ -154,29 +168,58 @@ const (
 )
 
 // Calendar is a ban (Forbids), a promise to the grid or a maintenance (Reduce),
-// or a reduction that is paid but not promised (Offer), for a territory or one
-// site. From, Until, Annual and Window must
-// all hold for it to be active; those left out always hold.
+// a least draw (Floor), or a reduction that is paid but not promised (Offer), for a
+// territory or one site. calendar.go says when it holds.
 type Calendar struct {
 	Territory string            `json:"territory,omitempty" doc:"territory,territory,every site,it holds at the sites of this territory and of those within it"`
 	Site      workload.SiteName `json:"site,omitempty" doc:"site,name,every site,it holds at this site alone; give this or territory"`
 	Forbids   []Activity        `json:"forbids,omitempty" doc:"forbids,enum:mine|pool,none,a ban; mine: nothing is mined, jobs go on; pool: nothing is mined through a pool, which leaves coins whose Pool has scheme SOLO"`
 	Reduce    *Reduce           `json:"reduce,omitempty" doc:"reduce,,none,a lower limit on the site's draw: a promise to the grid, or maintenance"`
+	Floor     *Floor            `json:"floor,omitempty" since:"11" doc:"floor,,none,a least draw, for heat that is sold or a generator test; devices mine at a loss for it, but caps, bans and quotas go first"`
 	Offer     *Offer            `json:"offer,omitempty" doc:"offer,,none,money for power that is not drawn; taken up whenever it brings more than the work"`
 	From      Date              `json:"from,omitempty" doc:"from,date,at once,the first day, in the site's time zone"`
 	Until     Date              `json:"until,omitempty" doc:"until,date,for good,the last day"`
 	Annual    *Annual           `json:"annual,omitempty" doc:"annual,,all year,the part of every year in which it holds"`
 	Window    *Window           `json:"window,omitempty" doc:"window,,at all hours,the part of the week in which it holds"`
+	Windows   []Part            `json:"windows,omitempty" since:"11" doc:"windows,,none,several parts of the week, in place of the days and hours of window"`
+	Dates     Days              `json:"dates,omitempty" since:"11" doc:"dates,days,every day,the only days on which it holds; a day with hours behind it holds in those, the others in the window"`
+	Except    Days              `json:"except,omitempty" since:"11" doc:"except,days,none,days on which no window begins, such as holidays"`
+	Calls     *Calls            `json:"calls,omitempty" since:"11" doc:"calls,,none,it holds only when the grid calls: each entry of dates is one call (sluice site call)"`
 	Strike    *Strike           `json:"strike,omitempty" doc:"strike,,at any price,energy prices at which the grid may call; at others reduce does not hold"`
 	Credit    *Amount           `json:"credit,omitempty" doc:"credit,per:MW-year,none,what the promise of reduce earns for each MW between power.cap and its bound, called or not; needs a power.cap"`
+	FX        string            `json:"fx,omitempty" since:"11" doc:"fx,name,none,the Feed with the exchange rate, where credit, offer and calls pay in another currency than that of the cluster"`
 	Exempt    *Exempt           `json:"exempt,omitempty" doc:"exempt,,nobody,who need not keep it"`
 	Reference string            `json:"reference,omitempty" doc:"reference,text,none,where the rule comes from, for people"`
 }
 
 // Reduce bounds the site's draw: to a level, or by an amount.
 type Reduce struct {
-	To *int64 `json:"to,omitempty" doc:"to,watts,none,the most that the site may draw; give this or by"`
+	To *int64 `json:"to,omitempty" doc:"to,watts,none,the most that the site may draw; give this, by or share"`
 	By *int64 `json:"by,omitempty" doc:"by,watts,none,by how much to stay below power.cap; does nothing at a site without a cap"`
+
+	Share *workload.PPM `json:"share,omitempty" since:"11" doc:"share,share,none,the most that the site may draw, as a share of the power in of"`
+	Of    int64         `json:"of,omitempty" since:"11" doc:"of,watts,none,the power that the contract takes the share of, such as the highest draw of 12 months on the bill"`
+}
+
+// Floor is the least that a site or one of its halls has to draw.
+type Floor struct {
+	Power int64             `json:"power" doc:"power,watts,required,the least draw, at the meter"`
+	Hall  workload.HallName `json:"hall,omitempty" doc:"hall,name,the whole site,the hall that has to draw it"`
+}
+
+// Part is one of several windows.
+type Part struct {
+	Days   Weekdays `json:"days,omitempty" doc:"days,weekdays,every day,the days of the week on which the hours begin"`
+	Hours  *Hours   `json:"hours,omitempty" doc:"hours,hours,the whole day,the hours of the day, by local time; they may go past midnight"`
+	Months Months   `json:"months,omitempty" doc:"months,months,all year,the months in which the hours begin"`
+}
+
+// Calls are the terms on which the grid calls. A call beyond them is obeyed, and noted.
+type Calls struct {
+	Hours    time.Duration `json:"hours,omitempty" doc:"hours,span,no limit,how long the calls of a year may last together"`
+	Count    int           `json:"count,omitempty" doc:"count,int,no limit,how many calls a year may have"`
+	YearFrom MonthDay      `json:"year_from,omitempty" doc:"yearFrom,monthDay,1 January,the first day of the contract's year"`
+	Pay      *Amount       `json:"pay,omitempty" doc:"pay,per:call,nothing,what each call earns; the books spread it over the call's hours"`
 }
 
 // Offer pays for what a site does not draw: Pay for each kWh that it stays below
@@ -199,7 +242,7 @@ type Window struct {
 	Days   Weekdays      `json:"days,omitempty" doc:"days,weekdays,every day,the days of the week on which the hours begin"`
 	Hours  *Hours        `json:"hours,omitempty" doc:"hours,hours,the whole day,the hours of the day, by local time; they may go past midnight"`
 	Notice time.Duration `json:"notice,omitempty" doc:"notice,span,none,with reduce: how long before the window the grid calls; jobs that take longer to save themselves start only where the bound carries them"`
-	Ramp   time.Duration `json:"ramp,omitempty" doc:"ramp,span,=0s,with reduce: how long before the window the draw is down already"`
+	Ramp   time.Duration `json:"ramp,omitempty" doc:"ramp,span,=0s,with reduce or floor: how long before the window the bound holds already"`
 }
 
 // Strike is the band of energy prices within which the grid may call.
@@ -243,7 +286,7 @@ const (
 // Target is a share of the scope that a use must have at least or at most.
 type Target struct {
 	Scope   *Scope        `json:"scope,omitempty" doc:"scope,,everywhere,the part of the fleet in which it holds"`
-	Measure Measure       `json:"measure" doc:"measure,enum:devices|power|revenue,required,what is counted: devices that can train, watts at the meter, or revenue"`
+	Measure Measure       `json:"measure" doc:"measure,enum:devices|power|revenue,required,what is counted: devices, watts at the meter, or revenue; devices are those that can train, and for mining in a scope without any, all"`
 	Of      Of            `json:"of" doc:"of,enum:owned|active,required,the whole that the share is of: all GPUs that a job can be given now, without those that are broken, silent, or that a person parked; or those at work; power and revenue are always those at work"`
 	Use     string        `json:"use" doc:"use,use,required,whose share it is: jobs, mining, one coin, or the jobs of one tenant"`
 	Min     *workload.PPM `json:"min,omitempty" doc:"min,share,none,the least share; give this or glide"`

@@ -86,39 +86,27 @@ func (c *Cooling) At(outdoor *int64) workload.PPM {
 	return c.Curve[len(c.Curve)-1].PUE
 }
 
-// local splits an instant into day of the week (0 is Monday) and minute of the
-// day in a zone.
-func local(t time.Time) (day, minute int) {
-	return (int(t.Weekday()) + 6) % 7, t.Hour()*60 + t.Minute()
-}
-
-// inHours reports whether a part of some days covers a minute of a day. The
-// part after midnight belongs to the day on which it began.
-func inHours(days Weekdays, h *Hours, day, minute int) bool {
-	switch {
-	case h == nil:
-		return days.Has(day)
-	case h.From < h.To:
-		return days.Has(day) && minute >= h.From && minute < h.To
-	}
-	return days.Has(day) && minute >= h.From || days.Has((day+6)%7) && minute < h.To
-}
-
-func (t *Tariff) bandAt(month time.Month, day, minute int) *Band {
+// bandOf is the band of a local time. Seasons change at midnight, as bills do.
+func (t *Tariff) bandOf(u time.Time) *Band {
 	for i := range t.Bands {
-		if b := &t.Bands[i]; b.Months.Has(month) && inHours(b.Days, b.Hours, day, minute) {
+		if b := &t.Bands[i]; b.Months.Has(u.Month()) && during(b.Days, b.Hours, b.Except, u) {
 			return b
 		}
 	}
 	return nil
 }
 
-func (t *Tariff) bandOf(u time.Time) *Band {
-	day, minute := local(u)
-	return t.bandAt(u.Month(), day, minute)
+// Levy is what a kWh of mining costs beyond the price of all energy.
+func (t *Tariff) Levy() (microPerKWh int64) {
+	for _, a := range t.Adders {
+		if a.Use != "" {
+			microPerKWh = workload.AddClamped(microPerKWh, a.Price.Micro)
+		}
+	}
+	return microPerKWh
 }
 
-// PriceAt returns what a kWh costs with every adder, in micro-units. A tariff
+// PriceAt returns what a kWh costs with every adder but the Levy, in micro-units. A tariff
 // with a feed needs the feed's value, in micro-units per kWh; without it, or
 // where no band covers the time, the price is not known.
 func (t *Tariff) PriceAt(at workload.Instant, zone *time.Location, feed *int64) (microPerKWh int64, ok bool) {
@@ -135,7 +123,9 @@ func (t *Tariff) PriceAt(at workload.Instant, zone *time.Location, feed *int64) 
 		microPerKWh = b.Price.Micro
 	}
 	for _, a := range t.Adders {
-		microPerKWh = workload.AddClamped(microPerKWh, a.Price.Micro)
+		if a.Use == "" {
+			microPerKWh = workload.AddClamped(microPerKWh, a.Price.Micro)
+		}
 	}
 	return microPerKWh, true
 }
@@ -160,62 +150,10 @@ func (t *Tariff) NextChange(at workload.Instant, zone *time.Location) (workload.
 }
 
 func addHours(minutes []int, h *Hours) []int {
-	if h == nil {
-		return minutes
+	for from, to := range h.parts {
+		minutes = append(minutes, from, to%1440)
 	}
-	return append(minutes, h.From, h.To%1440)
-}
-
-// ActiveAt reports whether the calendar holds at an instant in its site's
-// zone. From, Until and Annual are judged by the local day, the window by the
-// local hour.
-func (c *Calendar) ActiveAt(at workload.Instant, zone *time.Location) bool {
-	return c.activeLocal(at.Time().In(zone))
-}
-
-func (c *Calendar) activeLocal(t time.Time) bool {
-	date := t.Format(time.DateOnly)
-	if c.From != "" && date < string(c.From) || c.Until != "" && date > string(c.Until) {
-		return false
-	}
-	if a := c.Annual; a != nil {
-		day, start, end := date[5:], string(a.Start), string(a.End)
-		if start <= end && (day < start || day > end) || start > end && day < start && day > end {
-			return false
-		}
-	}
-	if w := c.Window; w != nil {
-		day, minute := local(t)
-		return inHours(w.Days, w.Hours, day, minute)
-	}
-	return true
-}
-
-// NextEdge returns the first instant after at when the calendar begins or
-// ends, if it ever does.
-func (c *Calendar) NextEdge(at workload.Instant, zone *time.Location) (workload.Instant, bool) {
-	minutes := []int{0}
-	if c.Window != nil {
-		minutes = addHours(minutes, c.Window.Hours)
-	}
-	if c.From != "" {
-		// Nothing begins before the first day: look from there on.
-		if day, err := time.ParseInLocation(time.DateOnly, string(c.From), zone); err == nil {
-			at = max(at, workload.InstantOf(day)-86_400_000)
-		}
-	}
-	days := 400
-	if c.Annual == nil && c.Window == nil {
-		if c.Until != "" {
-			if day, err := time.ParseInLocation(time.DateOnly, string(c.Until), zone); err == nil {
-				if last := workload.InstantOf(day) - 86_400_000; last > at && c.ActiveAt(at, zone) {
-					at = last
-				}
-			}
-		}
-		days = 3
-	}
-	return nextEdge(at, zone, minutes, days, func(u time.Time) any { return c.activeLocal(u) })
+	return minutes
 }
 
 // nextEdge walks the local minutes of each day after at, in order, until state
@@ -227,6 +165,7 @@ func nextEdge(at workload.Instant, zone *time.Location, minutes []int, days int,
 	limit := now.AddDate(0, 0, days)
 	was := state(now)
 	slices.Sort(minutes)
+	minutes = slices.Compact(minutes)
 	for from := now; from.Before(limit); {
 		_, end := from.ZoneBounds()
 		switch {

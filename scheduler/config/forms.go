@@ -43,9 +43,10 @@ var Forms = []Form{
 	{Unit: "date", Name: "day", Example: "2026-12-01", Accepts: "year, month, day"},
 	{Unit: "monthDay", Name: "day of the year", Example: "11-15", Accepts: "month, day"},
 	{Unit: "instant", Name: "moment", Example: "2026-12-01T18:30:00Z", Accepts: "with its zone: Z, or as in +01:00"},
-	{Unit: "weekdays", Name: "weekdays", Example: "mon-fri", Accepts: "also single days, as in \"sat,sun\""},
+	{Unit: "weekdays", Name: "weekdays", Example: "mon-fri", Accepts: "also single days, as in \"sat,sun\", and days of the month: first-tue to fourth-tue, last-fri"},
+	{Unit: "days", Name: "days", Example: "2026-12-24", Accepts: "also 2026-12-24/2027-01-01, 12-24/01-01 for every year, and holidays/DE-BB"},
 	{Unit: "months", Name: "months", Example: "jun-sep", Accepts: "also single months, as in \"jan,jul\""},
-	{Unit: "hours", Name: "hours", Example: "17:00-21:00", Accepts: "from and to, by local time"},
+	{Unit: "hours", Name: "hours", Example: "17:00-21:00", Accepts: "from and to, by local time; also a list of several"},
 	{Unit: "zone", Name: "time zone", Example: "Europe/Berlin", Accepts: "a name of the IANA database"},
 
 	{Unit: "name", Name: "name", Example: "hall-1", Accepts: "1 to 63 of a-z, 0-9 and -", Plain: true},

@@ -11,13 +11,26 @@ var dayNames = [7]string{"mon", "tue", "wed", "thu", "fri", "sat", "sun"}
 
 var monthNames = [12]string{"jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"}
 
-// ParseWeekdays reads "mon-fri", "sat,sun", "fri-mon".
+var ordinals = [5]string{"first", "second", "third", "fourth", "last"}
+
+const everyWeek Weekdays = 1<<7 - 1
+
+// ParseWeekdays reads "mon-fri", "sat,sun", "fri-mon", "first-tue".
 func ParseWeekdays(s string) (Weekdays, error) {
-	days, ok := parseRanges(s, dayNames[:])
-	if !ok {
-		return 0, bad("days %q are not weekdays such as mon-fri or sat,sun", s)
+	var set Weekdays
+	for part := range strings.SplitSeq(s, ",") {
+		nth, day, _ := strings.Cut(strings.TrimSpace(part), "-")
+		if n, d := slices.Index(ordinals[:], nth), slices.Index(dayNames[:], day); n >= 0 && d >= 0 {
+			set |= 1 << (7*(n+1) + d)
+			continue
+		}
+		days, ok := parseRanges(part, dayNames[:])
+		if !ok {
+			return 0, bad("days %q are not weekdays such as mon-fri or sat,sun, or days of the month such as first-tue or last-fri", s)
+		}
+		set |= Weekdays(days)
 	}
-	return Weekdays(days), nil
+	return set, nil
 }
 
 // ParseMonths reads "jun-sep", "jan,jul", "nov-mar".
@@ -68,18 +81,91 @@ func showRanges(set uint, names []string) string {
 	return strings.Join(parts, ",")
 }
 
-// Has reports whether the set holds a day; 0 is Monday.
+// Has reports whether the set holds a day of every week; 0 is Monday.
 func (d Weekdays) Has(day int) bool { return d == 0 || d&(1<<day) != 0 }
 
-func (d Weekdays) String() string { return showRanges(uint(d), dayNames[:]) }
+func (d Weekdays) on(day civil) bool {
+	if d <= everyWeek {
+		return d.Has(day.weekday())
+	}
+	weeks := d >> day.weekday()
+	nth := (day.Day()-1)/7 + 1
+	return weeks&1 != 0 || nth < len(ordinals) && weeks>>(7*nth)&1 != 0 || day.AddDate(0, 0, 7).Month() != day.Month() && weeks>>(7*len(ordinals))&1 != 0
+}
+
+// Since is the version of the log that can hold the set.
+func (d Weekdays) Since() int {
+	if d > everyWeek {
+		return 11
+	}
+	return 0
+}
+
+func (d Weekdays) String() string {
+	parts := []string{showRanges(uint(d&everyWeek), dayNames[:])}
+	for bit := 7; bit < 7*(len(ordinals)+1); bit++ {
+		if d>>bit&1 != 0 {
+			parts = append(parts, ordinals[bit/7-1]+"-"+dayNames[bit%7])
+		}
+	}
+	return strings.TrimPrefix(strings.Join(parts, ","), ",")
+}
 
 // Has reports whether the set holds a month.
 func (m Months) Has(month time.Month) bool { return m == 0 || m&(1<<(month-1)) != 0 }
 
 func (m Months) String() string { return showRanges(uint(m), monthNames[:]) }
 
-// ParseHours reads "17:00-21:00", "23:00-07:00", "00:00-24:00".
+// maxParts bounds the parts of one day: a quarter of an hour on, a quarter off.
+const maxParts = 48
+
+// ParseHours reads "17:00-21:00", "23:00-07:00", "00:00-24:00", and several with commas between.
 func ParseHours(s string) (Hours, error) {
+	var all []Hours
+	for part := range strings.SplitSeq(s, ",") {
+		h, err := parsePart(strings.TrimSpace(part))
+		if err != nil {
+			return Hours{}, err
+		}
+		if all = append(all, h); len(all) > maxParts {
+			return Hours{}, bad("hours have more than %d parts", maxParts)
+		}
+	}
+	if len(all) > 1 {
+		all[0].More = all[1:]
+	}
+	return all[0], nil
+}
+
+// parts yields the first minute of each part and the one after its last, which may lie past 1440.
+func (h *Hours) parts(yield func(from, to int) bool) {
+	for i := 0; h != nil && i <= len(h.More); i++ {
+		part := h
+		if i > 0 {
+			part = &h.More[i-1]
+		}
+		to := part.To
+		if to <= part.From {
+			to += 1440
+		}
+		if !yield(part.From, to) {
+			return
+		}
+	}
+}
+
+// has reports whether the hours cover a minute, counted from the midnight before they begin. No
+// hours are the whole day.
+func (h *Hours) has(minute int) bool {
+	for from, to := range h.parts {
+		if minute >= from && minute < to {
+			return true
+		}
+	}
+	return h == nil && minute < 1440
+}
+
+func parsePart(s string) (Hours, error) {
 	from, to, ok := strings.Cut(s, "-")
 	a, okA := clockMinutes(strings.TrimSpace(from))
 	b, okB := clockMinutes(strings.TrimSpace(to))
@@ -89,7 +175,7 @@ func ParseHours(s string) (Hours, error) {
 	if b == 0 {
 		b = 1440
 	}
-	return Hours{a, b}, nil
+	return Hours{From: a, To: b}, nil
 }
 
 func clockMinutes(s string) (int, bool) {
@@ -106,5 +192,9 @@ func clockMinutes(s string) (int, bool) {
 }
 
 func (h Hours) String() string {
-	return fmt.Sprintf("%02d:%02d-%02d:%02d", h.From/60, h.From%60, h.To/60, h.To%60)
+	text := fmt.Sprintf("%02d:%02d-%02d:%02d", h.From/60, h.From%60, h.To/60, h.To%60)
+	for _, more := range h.More {
+		text += "," + more.String()
+	}
+	return text
 }

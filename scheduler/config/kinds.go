@@ -58,9 +58,10 @@ bands:
 adders: [{name: network, price: 0.011 USD/kWh}]
 `},
 	KindCalendar: {
-		For: "What holds at known times: a ban on mining (forbids), a promise to the grid or a maintenance (reduce), or pay for power that is left undrawn (offer). " +
-			"One of the three; it holds when from, until, annual and window all allow.",
+		For: "What holds at known times: a ban on mining (forbids), a promise to the grid or a maintenance (reduce), a least draw (floor), or pay for power that is left undrawn (offer). " +
+			"One of the four; it holds when from, until, annual, dates, except and window all allow. A window belongs to the day on which it begins.",
 		Name: "its name, which stands beside every device that it stops",
+		See:  "energy.md",
 		Example: `kind: Calendar
 name: winter-ban
 territory: DE

@@ -38,10 +38,3 @@ func (d *DemandCharge) Span() time.Duration {
 	}
 	return d.Peak
 }
-
-// InForce reports whether a calendar's dates hold, whatever its window says.
-func (c *Calendar) InForce(at workload.Instant, zone *time.Location) bool {
-	always := *c
-	always.Window = nil
-	return always.ActiveAt(at, zone)
-}

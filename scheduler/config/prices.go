@@ -24,7 +24,7 @@ func (s *Set) Prices(of Key, tariff string) []Document {
 			return nil
 		}
 		docs = []Document{{Kind: KindSite, Name: d.Name, Site: &Site{Zone: d.Site.Zone, Tariff: tariff}}, {Kind: KindTariff, Name: tariff, Tariff: t}}
-		feeds = []string{t.Feed}
+		feeds = []string{t.Feed, t.FX}
 	case d.Coin != nil:
 		c := d.Coin
 		docs = []Document{{Kind: KindCoin, Name: d.Name, Coin: &Coin{Hashprice: c.Hashprice, Price: c.Price, Difficulty: c.Difficulty, Block: c.Block}}}

@@ -81,13 +81,13 @@ func drawScalar(t *rapid.T, v reflect.Value, unit, label string) {
 	case "int", "gpus":
 		n(0, 1<<31-1)
 	case "weekdays":
-		v.SetUint(rapid.Uint64Range(0, 127).Draw(t, label))
+		v.SetUint(rapid.Uint64Range(0, 1<<42-1).Draw(t, label))
 	case "months":
 		v.SetUint(rapid.Uint64Range(0, 4095).Draw(t, label))
 	case "hours":
 		from := rapid.IntRange(0, 1439).Draw(t, label)
 		to := rapid.IntRange(1, 1440).Filter(func(to int) bool { return to != from }).Draw(t, label+"-")
-		v.Set(reflect.ValueOf(Hours{from, to}))
+		v.Set(reflect.ValueOf(Hours{From: from, To: to, More: rapid.SampledFrom([][]Hours{nil, {{From: 1380, To: 60}}}).Draw(t, label+"+")}))
 	case "bool":
 		v.SetBool(rapid.Bool().Draw(t, label))
 	case "energyPrice", "per":
@@ -112,6 +112,8 @@ func drawScalar(t *rapid.T, v reflect.Value, unit, label string) {
 		text("UTC", "Europe/Berlin")
 	case "date":
 		text("2026-12-01", "2027-03-01")
+	case "days":
+		text("2026-12-24", "2026-12-24/2027-01-01", "12-24/01-01", "holidays/DE-BB", "2027-01-05 17:00-19:00,23:00-01:00")
 	case "monthDay":
 		text("11-15", "03-15", "02-29")
 	case "use":

@@ -246,6 +246,9 @@ func readText(unit, arg, text string) (string, error) {
 		}
 	case "mac":
 		return parseMAC(text)
+	case "days":
+		day, err := ParseDay(text)
+		return string(day), err
 	case "enum":
 		for option := range strings.SplitSeq(arg, "|") {
 			if text == option {

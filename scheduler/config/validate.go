@@ -89,15 +89,7 @@ func (v *validator) document(d Document) {
 	case d.Tariff != nil:
 		v.tariff(d.Tariff)
 	case d.Calendar != nil:
-		v.refers("site", KindSite, string(d.Calendar.Site))
-		v.money("credit", d.Calendar.Credit)
-		if o := d.Calendar.Offer; o != nil {
-			v.money("offer.pay", &o.Pay)
-		}
-		if s := d.Calendar.Strike; s != nil {
-			v.money("strike.low", &s.Low)
-			v.money("strike.high", &s.High)
-		}
+		v.calendar(d.Calendar)
 	case d.Target != nil:
 		v.scope(d.Target.Scope)
 		switch kind, name, _ := strings.Cut(d.Target.Use, "/"); kind {
@@ -171,15 +163,17 @@ func (v *validator) users(users []User) {
 
 func (v *validator) tariff(t *Tariff) {
 	v.otherwise(t)
-	if t.Currency != v.currency {
-		v.bad("currency", "is %s but the cluster accounts in %s", t.Currency, v.currency)
+	if t.FX == "" {
+		v.foreign("currency", "is", t.Currency)
+	} else if v.refers("fx", KindFeed, t.FX) {
+		v.exchange(t.Currency, t.FX)
 	}
 	if v.refers("feed", KindFeed, t.Feed) && t.Feed != "" {
 		f := v.set.Feed(t.Feed)
 		_, per, _ := strings.Cut(f.Unit, "/")
 		if per != "kWh" && per != "MWh" {
 			v.bad("feed", "%q gives %s, not a price per kWh or MWh", t.Feed, unitOf(f))
-		} else if money := f.Money(); f.FX == "" && money != t.Currency {
+		} else if money := f.Money(); f.FX == "" && money != t.Currency && money != v.currency {
 			v.bad("feed", "%q is in %s but the tariff is in %s", t.Feed, money, t.Currency)
 		}
 	}
@@ -227,10 +221,10 @@ func (v *validator) feed(f *Feed) {
 	}
 }
 
-// converts reports whether some feed takes its exchange rate from this one.
+// converts reports whether some document takes its exchange rate from a feed.
 func (v *validator) converts(name string) bool {
-	for d := range v.set.OfKind(KindFeed) {
-		if d.Feed.FX == name || d.Feed.Via == name {
+	for d := range v.set.All() {
+		if fx, _ := d.FX(); fx == name || d.Feed != nil && (d.Feed.FX == name || d.Feed.Via == name) {
 			return true
 		}
 	}

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/goccy/go-yaml/ast"
+
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -60,8 +62,22 @@ func (r *reader) value(path, unit string, v reflect.Value, n ast.Node, at place)
 		if all, ok := r.entries(path, n); ok {
 			r.fields(path, v, all, startOf(n))
 		}
+	case unit == "hours" && n.Type() == ast.SequenceType:
+		r.hours(path, v, n)
 	default:
 		r.scalar(path, unit, v, n)
+	}
+}
+
+// hours reads a list of parts of the day as one value.
+func (r *reader) hours(path string, v reflect.Value, n ast.Node) {
+	var list []Hours
+	before := len(r.list)
+	if r.items(path, "hours", reflect.ValueOf(&list).Elem(), n); len(r.list) > before {
+		return
+	}
+	if err := readScalar("hours", v, Hours{From: list[0].From, To: list[0].To, More: append(list[0].More, list[1:]...)}.String()); err != nil {
+		r.fault(placeOf(n.GetToken()), path, "%s", err)
 	}
 }
 
@@ -128,6 +144,9 @@ func (r *reader) scalar(path, unit string, v reflect.Value, n ast.Node) bool {
 		return false
 	}
 	if err := readScalar(unit, v, text); err != nil {
+		if path == "reduce.to" && strings.HasSuffix(text, "%") {
+			err = bad("%q is a share: say of what, such as reduce: {share: %s, of: 4MW}", text, text)
+		}
 		r.fault(placeOf(n.GetToken()), path, "%s", err)
 		return false
 	}

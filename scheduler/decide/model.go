@@ -116,7 +116,7 @@ const (
 	RowTenant  RowKind = "tenant_devices" // at most Limit devices for one tenant; never yields
 	RowCoin    RowKind = "coin_share"     // one coin's share of gross mining revenue, at most
 	RowShare   RowKind = "share"          // the share of Use in a scope, by any measure, either sense
-	RowPower   RowKind = "power"          // at most Limit watts drawn in a scope, idle draw included
+	RowPower   RowKind = "power"          // at most, or at least, Limit watts drawn in a scope, idle draw included
 	RowCash    RowKind = "cash"           // at least Limit micro per hour in cash, after all energy
 	RowPreempt RowKind = "preemptions"    // at most Limit running jobs stopped
 )
@@ -174,6 +174,20 @@ type Row struct {
 	Coins    []int   `json:"coins,omitempty"`   // RowCash: coins that are turned into cash; the others count as nothing
 	Zones    []int   `json:"zones,omitempty"`   // scope of RowAIShare, RowShare, RowPower, with subtrees; empty: all
 	Classes  []int   `json:"classes,omitempty"` // scope of the same; empty: all
+}
+
+// Counts reports whether a row's share of devices counts a class: a trainable one does, and so
+// does any where a RowShare lists classes of which none is trainable.
+func Counts(p *Problem, r Row, class int) bool {
+	if p.Classes[class].Trainable {
+		return true
+	}
+	for _, c := range r.Classes {
+		if p.Classes[c].Trainable {
+			return false
+		}
+	}
+	return r.Kind == RowShare && len(r.Classes) > 0
 }
 
 // Policy is the operator's part of the question.

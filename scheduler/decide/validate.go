@@ -256,7 +256,9 @@ func (v *validator) rows() {
 		case RowAIShare, RowShare:
 			senses = []Sense{AtMost, AtLeast}
 			kind = v.share(i, r)
-		case RowPower, RowPreempt:
+		case RowPower:
+			senses = []Sense{AtMost, AtLeast}
+		case RowPreempt:
 		case RowCash:
 			kind, senses = "money", []Sense{AtLeast}
 			for _, m := range r.Coins {

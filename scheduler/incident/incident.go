@@ -160,6 +160,7 @@ type Draw struct {
 type Target struct {
 	Name, Code, Text string
 	Cost             workload.Rate
+	Kind             config.Kind // of the document, where it is a Calendar with a floor
 }
 
 // List tells everything that is broken, the worst first: what is critical, then by what it

@@ -69,8 +69,11 @@ func (l *list) excess(d Draw) workload.Rate {
 
 func (l *list) targets() {
 	for _, t := range l.Missed {
-		doc := config.Key{Kind: config.KindTarget, Name: t.Name}
-		l.add(Incident{Key: key(TargetMissed, t.Name), Kind: TargetMissed, Code: t.Code, Document: doc, What: t.Name, Text: "Target " + t.Name + " " + t.Text, Cost: t.Cost,
+		doc, id := config.Key{Kind: config.KindTarget, Name: t.Name}, t.Name
+		if t.Kind != "" {
+			doc.Kind, id = t.Kind, "floor."+t.Name
+		}
+		l.add(Incident{Key: key(TargetMissed, id), Kind: TargetMissed, Code: t.Code, Document: doc, What: t.Name, Text: string(doc.Kind) + " " + t.Name + " " + t.Text, Cost: t.Cost,
 			Next: "give it what it lacks, or ask less of it", Command: getDocument(doc)})
 	}
 }

@@ -87,6 +87,9 @@ func (w *worth) best(d state.Device) (workload.Rate, bool) {
 	}
 	best, some := Unpriced, false
 	price, known := w.View.EnergyPrice(d.Site)
+	if known {
+		price = w.View.Book.Energy[d.Site].Now.For(workload.Mining)
+	}
 	for _, o := range k.pools.Options(w.View.Policy, k.model, k.devices) {
 		yield, _, ok := market.Yield(w.View.Policy, o.Coin, w.View.Quotes, w.Now)
 		if !ok || !known {

@@ -129,9 +129,10 @@ func offerSteps(v *state.View, now workload.Instant) map[workload.SiteName][]led
 	soon := func(list []ledger.OfferStep) []ledger.OfferStep {
 		return slices.DeleteFunc(slices.Clone(list), func(s ledger.OfferStep) bool { return s.At <= now || s.At > now+nodeplan.BanHorizon/2 })
 	}
-	for d := range v.Policy.OfKind(config.KindSite) {
+	policy := v.Acted()
+	for d := range policy.OfKind(config.KindSite) {
 		site := workload.SiteName(d.Name)
-		want, have := planner.OfferSteps(v.Policy, site, now, now+nodeplan.BanHorizon), v.Book.Offers[site]
+		want, have := planner.OfferSteps(policy, site, now, now+nodeplan.BanHorizon), v.Book.Offers[site]
 		have.Now.At = want[0].At
 		if have.Now != want[0] || !slices.Equal(soon(have.Ahead), soon(want[1:])) {
 			out[site] = want
@@ -144,9 +145,10 @@ func offerSteps(v *state.View, now workload.Instant) map[workload.SiteName][]led
 // holds.
 func peakTerms(v *state.View, now workload.Instant) map[workload.SiteName][2]ledger.PeakTerms {
 	var out map[workload.SiteName][2]ledger.PeakTerms
-	for d := range v.Acted().OfKind(config.KindSite) {
+	policy := v.Acted()
+	for d := range policy.OfKind(config.KindSite) {
 		site := workload.SiteName(d.Name)
-		want, have := planner.PeakTerms(v.Acted(), site, now), v.Book.Peaks[site]
+		want, have := planner.PeakTerms(policy, site, now), v.Book.Peaks[site]
 		if !have.Charges() && !want[0].Charges() || have.PeakTerms == want[0] && have.Next == want[1] {
 			continue
 		}
@@ -162,11 +164,10 @@ func peakTerms(v *state.View, now workload.Instant) map[workload.SiteName][2]led
 // holds.
 func promises(v *state.View, now workload.Instant) map[workload.SiteName]workload.Rate {
 	var out map[workload.SiteName]workload.Rate
-	for d := range v.Acted().OfKind(config.KindSite) {
-		site, rate := workload.SiteName(d.Name), workload.Rate(0)
-		for _, p := range planner.Promises(v.Acted(), site, now) {
-			rate += p.Rate
-		}
+	policy := v.Acted()
+	for d := range policy.OfKind(config.KindSite) {
+		site := workload.SiteName(d.Name)
+		rate := planner.Promised(policy, site, now)
 		if rate == v.Book.Promises[site].Rate {
 			continue
 		}

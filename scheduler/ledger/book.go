@@ -170,6 +170,7 @@ func (b *Book) integrate(to workload.Instant) {
 	hour.AllParked = workload.Rate(b.BaseSum.AllParked).Over(1, workload.Down)
 	for site, e := range b.Energy {
 		e.Integral += e.Now.MicroPerKWh * span
+		e.Levied += clampPrice(workload.Rate(e.Now.Levy)) * span
 		if !e.Now.Known {
 			e.Unknown += span
 		}
@@ -216,10 +217,10 @@ func (b *Book) closeHour() {
 	}
 	for id, iv := range b.Open.All() {
 		b.book(id, iv)
-		iv.MarkEnergy, iv.MarkYield, iv.MarkNoEnergy, iv.MarkNoYield = 0, 0, 0, 0
+		iv.MarkEnergy, iv.MarkYield, iv.MarkNoEnergy, iv.MarkNoYield, iv.MarkLevy = 0, 0, 0, 0, 0
 	}
 	for site, e := range b.Energy {
-		e.Integral, e.Unknown = 0, 0
+		e.Integral, e.Unknown, e.Levied = 0, 0, 0
 		b.Energy[site] = e
 	}
 	for coin, y := range b.Yields {
@@ -278,7 +279,7 @@ func (b *Book) mark(iv *Interval) {
 	if !seen {
 		b.Energy[iv.Site] = e
 	}
-	iv.MarkAt, iv.MarkEnergy, iv.MarkNoEnergy = b.At, e.Integral, e.Unknown
+	iv.MarkAt, iv.MarkEnergy, iv.MarkNoEnergy, iv.MarkLevy = b.At, e.Integral, e.Unknown, e.Levied
 	iv.MarkYield, iv.MarkNoYield = 0, 0
 	if iv.Coin != "" {
 		y, seen := b.Yields[iv.Coin]
@@ -300,6 +301,10 @@ func (b *Book) value(iv *Interval) Booked {
 	}
 	// watts x micro x ms / kWh: 1000 W in a kW and 3.6e6 ms in an hour.
 	got.Energy = workload.Money(workload.MulDiv(iv.Watts, e.Integral-iv.MarkEnergy, 1000*workload.HourMillis, workload.Up))
+	if levied := e.Levied - iv.MarkLevy; levied != 0 && iv.Use.Kind == workload.Mining {
+		got.Levy = workload.Money(workload.MulDiv(iv.Watts, levied, 1000*workload.HourMillis, workload.Up))
+		got.Energy = workload.Money(workload.AddClamped(int64(got.Energy), int64(got.Levy)))
+	}
 	if iv.Hash > 0 {
 		earned := workload.Hashprice{MicroPerHour: y.Integral - iv.MarkYield, Scale: y.Now.Scale}.Gross(iv.Hash)
 		got.Revenue += workload.Money(workload.MulDiv(int64(earned), 1, workload.HourMillis, workload.Down))

@@ -19,6 +19,7 @@ type Interval struct {
 	// Likewise for the time in which a price was not known.
 	MarkNoEnergy int64 `json:"mark_no_energy,omitempty"`
 	MarkNoYield  int64 `json:"mark_no_yield,omitempty"`
+	MarkLevy     int64 `json:"mark_levy,omitempty"`
 
 	seat any // the clerk's; see Entered
 }
@@ -65,6 +66,8 @@ type Booked struct {
 	UnpricedWork Work `json:"unpriced_work,omitzero"`
 	// EstimatedWattMillis is the part of WattMillis that nobody measured.
 	EstimatedWattMillis int64 `json:"estimated_watt_millis,omitempty"`
+	// Levy is the part of Energy that falls on mining alone. A mended price leaves it.
+	Levy workload.Money `json:"levy,omitempty"`
 }
 
 // Net is revenue less energy.
@@ -80,6 +83,7 @@ func (b *Booked) add(o Booked) {
 	b.UnpricedMining = workload.AddClamped(b.UnpricedMining, o.UnpricedMining)
 	b.UnpricedWork = b.UnpricedWork.plus(o.UnpricedWork)
 	b.EstimatedWattMillis = workload.AddClamped(b.EstimatedWattMillis, o.EstimatedWattMillis)
+	b.Levy = workload.Money(workload.AddClamped(int64(b.Levy), int64(o.Levy)))
 }
 
 // Line is one hour's total for one use at one site.
@@ -127,6 +131,16 @@ type Step struct {
 	MicroPerKWh int64            `json:"micro_per_kwh"`
 	Known       bool             `json:"known"`
 	Assumed     int64            `json:"assumed,omitempty"`
+	// Levy comes on top of each kWh of mining, whether the price is known or not.
+	Levy int64 `json:"levy,omitempty" since:"11"`
+}
+
+// For is what a kWh of a use costs.
+func (s Step) For(use workload.UseKind) int64 {
+	if use == workload.Mining {
+		return s.MicroPerKWh + s.Levy
+	}
+	return s.MicroPerKWh
 }
 
 // Alike reports whether two steps differ in nothing but their beginning.
@@ -141,6 +155,7 @@ type Energy struct {
 	Now      Step   `json:"now"`
 	Integral int64  `json:"integral"`          // micro x ms / kWh
 	Unknown  int64  `json:"unknown,omitempty"` // ms without a price since the hour began
+	Levied   int64  `json:"levied,omitempty"`  // the integral of the levy
 	Ahead    []Step `json:"ahead,omitempty"`
 	Past     []Step `json:"past,omitempty"`
 }

@@ -18,11 +18,18 @@ type OfferStep struct {
 	At          workload.Instant `json:"at"`
 	MicroPerKWh int64            `json:"micro_per_kwh,omitempty"`
 	Baseline    int64            `json:"baseline,omitempty"`
+	// PerHour is paid whatever the site draws: the pay for a call, spread over its hours.
+	PerHour workload.Rate `json:"per_hour,omitempty" since:"11"`
 }
 
 // pays reports whether two steps pay alike.
 func (s OfferStep) pays(o OfferStep) bool {
-	return s.MicroPerKWh == o.MicroPerKWh && s.Baseline == o.Baseline
+	return s.MicroPerKWh == o.MicroPerKWh && s.Baseline == o.Baseline && s.PerHour == o.PerHour
+}
+
+// Pays is what a site earns per hour while it draws so much.
+func (s OfferStep) Pays(watts int64) workload.Rate {
+	return s.PerHour + workload.Rate(workload.MulDiv(s.MicroPerKWh, max(0, s.Baseline-watts), 1000, workload.Down))
 }
 
 // Offer is one site's: what is paid now and in steps to come, and what was left
@@ -31,6 +38,7 @@ type Offer struct {
 	Now        OfferStep   `json:"now"`
 	Ahead      []OfferStep `json:"ahead,omitempty"`
 	WattMillis int64       `json:"watt_millis,omitempty"`
+	Millis     int64       `json:"millis,omitempty"` // that PerHour pays for
 }
 
 // SetOffer replaces what a site is paid from the first step on. Of the steps
@@ -43,6 +51,7 @@ func (b *Book) SetOffer(site workload.SiteName, steps []OfferStep) {
 	o.Ahead = nil
 	for _, s := range steps {
 		s.MicroPerKWh, s.Baseline = max(0, min(s.MicroPerKWh, maxPrice)), max(0, min(s.Baseline, maxPrice))
+		s.PerHour = workload.Rate(clampPrice(s.PerHour))
 		if s.At <= b.At {
 			now = s
 		} else {
@@ -82,6 +91,9 @@ func (b *Book) leave(to workload.Instant) {
 		if o.Now.MicroPerKWh > 0 {
 			o.WattMillis = workload.AddClamped(o.WattMillis, workload.MulDiv(max(0, o.Now.Baseline-draw[site]), span, 1, workload.Down))
 		}
+		if o.Now.PerHour > 0 {
+			o.Millis += span
+		}
 		b.Offers[site] = o
 	}
 }
@@ -104,7 +116,7 @@ func (b *Book) turn() {
 // payOut books what an offer pays for what was left undrawn, to the hour in
 // which that was. closeHour sees to it that none lies an hour back.
 func (b *Book) payOut(site workload.SiteName, o Offer) Offer {
-	if o.WattMillis > 0 {
+	if o.WattMillis > 0 || o.Millis > 0 {
 		at := hourOf(b.At - 1)
 		i, ok := slices.BinarySearchFunc(b.Hours, at, func(h Hour, at workload.Instant) int { return cmp.Compare(h.At, at) })
 		if !ok {
@@ -113,13 +125,13 @@ func (b *Book) payOut(site workload.SiteName, o Offer) Offer {
 		b.Hours[i].Lines = b.paid(b.Hours[i].Lines, site, o)
 		b.tell(at, site, Undrawn, o.paid())
 	}
-	o.WattMillis = 0
+	o.WattMillis, o.Millis = 0, 0
 	return o
 }
 
 // paid adds to an hour's lines what an offer pays.
 func (b *Book) paid(lines []Line, site workload.SiteName, o Offer) []Line {
-	if o.WattMillis == 0 {
+	if o.WattMillis == 0 && o.Millis == 0 {
 		return lines
 	}
 	return b.enter(lines, site, Undrawn, o.paid())
@@ -127,7 +139,7 @@ func (b *Book) paid(lines []Line, site workload.SiteName, o Offer) []Line {
 
 // paid is what was left undrawn and is not booked yet brings, rounded down.
 func (o Offer) paid() Booked {
-	return Booked{Revenue: workload.Money(workload.MulDiv(o.WattMillis, o.Now.MicroPerKWh, 1000*workload.HourMillis, workload.Down))}
+	return Booked{Revenue: workload.Money(workload.MulDiv(o.WattMillis, o.Now.MicroPerKWh, 1000*workload.HourMillis, workload.Down)) + o.Now.PerHour.Over(o.Millis, workload.Down)}
 }
 
 // simulated reports whether what a site leaves undrawn would be drawn by

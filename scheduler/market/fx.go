@@ -35,8 +35,12 @@ func (c Conversion) ratio() *big.Rat {
 // RateOf finds the exchange rate that a feed is converted by. Its Value is not set.
 // Errors: Unavailable while no fresh rate is known, Invalid where it cannot be right.
 func RateOf(set *config.Set, quotes Quotes, f *config.Feed, now workload.Instant) (Conversion, error) {
-	c := Conversion{Currency: set.Foreign(f), Feed: f.FX}
-	legs, err := set.Legs(f.FX, c.Currency)
+	return rateOf(set, quotes, f.FX, set.Foreign(f), now)
+}
+
+func rateOf(set *config.Set, quotes Quotes, feed, currency string, now workload.Instant) (Conversion, error) {
+	c := Conversion{Currency: currency, Feed: feed}
+	legs, err := set.Legs(feed, c.Currency)
 	if err != nil {
 		return c, err
 	}

@@ -18,6 +18,7 @@ type Money struct {
 	Risk   workload.Rate
 	Energy workload.Rate
 	Watts  int64
+	Levy   int64 // the part of the price of a kWh that falls on this use alone
 }
 
 // Net is what is left.

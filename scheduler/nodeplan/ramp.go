@@ -1,6 +1,9 @@
 package nodeplan
 
 import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -28,15 +31,27 @@ func RampsOf(v *state.View, site workload.SiteName) Ramps {
 	most := map[workload.ModelName]int64{}
 	var nodes []workload.NodeID
 	var loads []workload.Load
+	var under [][]int
 	var total int64
+	doc := v.Policy.Site(site)
+	limits, inner := []int64{0}, innerRamps(doc) // the site's own comes first
+	for _, t := range inner {
+		limits = append(limits, t.Ramp)
+	}
 	for _, id := range v.NodeIDs() {
 		node := v.Nodes.At(id)
 		if node.Site != site {
 			continue
 		}
 		load := workload.Load{PUE: market.PUE(v.Policy, site, node.Hall)}
+		var behind []int
 		for _, dev := range node.Devices {
 			d := v.Devices.At(dev)
+			for i, t := range inner {
+				if !slices.Contains(behind, i+1) && t.Supplies(d.Hall, d.Rack) {
+					behind = append(behind, i+1)
+				}
+			}
 			watts, known := most[d.Model]
 			if p := v.Policy.Profile(d.Model); !known && p != nil {
 				for _, mode := range p.Modes {
@@ -49,21 +64,35 @@ func RampsOf(v *state.View, site workload.SiteName) Ramps {
 				load.PUE = max(load.PUE, market.PUE(v.Policy, site, d.Hall))
 			}
 		}
+		slices.Sort(behind)
+		under = append(under, behind)
 		nodes, loads, total = append(nodes, id), append(loads, load), total+load.PUE.Of(load.Watts, workload.Up)
 	}
-	var limit int64
-	if doc := v.Policy.Site(site); doc != nil && doc.Power.Ramp > 0 {
-		limit = doc.Power.Ramp
+	if doc != nil && doc.Power.Ramp > 0 {
+		limits[0] = doc.Power.Ramp
 	} else if total > smallSite {
-		limit = max(total/2, leastRamp)
+		limits[0] = max(total/2, leastRamp)
 	}
-	out, ramps := make(Ramps, len(nodes)), workload.Ramps(limit, loads)
-	for i, id := range nodes {
-		t := turns{load: loads[i], devices: len(v.Nodes.At(id).Devices)}
-		if ramps != nil {
-			t.ramp = ramps[i]
+	for i := 0; limits[0] > 0 && i < len(under); i++ {
+		under[i] = slices.Insert(under[i], 0, 0)
+	}
+	out := make(Ramps, len(nodes))
+	for i, ramp := range layOut(limits, under, loads) {
+		out[nodes[i]] = turns{ramp: ramp, load: loads[i], devices: len(v.Nodes.At(nodes[i]).Devices)}
+	}
+	return out
+}
+
+// innerRamps lists the ramps below a site. That of a hall is like a transformer that feeds it alone.
+func innerRamps(site *config.Site) []config.Transformer {
+	if site == nil {
+		return nil
+	}
+	out := slices.Clone(site.Power.Transformers)
+	for _, h := range site.Power.Halls {
+		if h.Ramp > 0 {
+			out = append(out, config.Transformer{Feeds: []string{string(h.Name)}, Ramp: h.Ramp})
 		}
-		out[id] = t
 	}
 	return out
 }

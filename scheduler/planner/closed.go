@@ -76,7 +76,7 @@ func (b *base) unheard(d state.Device) workload.Reason {
 func (s *sites) atLoss(d state.Device) (workload.Reason, bool) {
 	site := s.byName[d.Site]
 	price, _, known := market.Yield(s.Policy, d.Work.Coin, s.View.Quotes, s.Now)
-	loss := market.EnergyRate(s.metered(d), site.micro) - price.Gross(d.Work.Hash) - s.atRest(d).Energy
+	loss := market.EnergyRate(s.metered(d), site.priceOf(workload.Mining)) - price.Gross(d.Work.Hash) - s.atRest(d).Energy
 	return workload.Why(workload.CodeUnprofit, workload.RateOf("loses", loss)), known && site.known && loss > 0
 }
 
@@ -92,8 +92,8 @@ func (b *base) metered(d state.Device) int64 {
 func (s *sites) booked(d state.Device) market.Money {
 	money := market.Money{Watts: max(s.metered(d), s.defied(d)), Gross: d.Work.Rate}
 	if d.Assigned.Kind == workload.Mining {
-		money.Gross = s.earns(d)
+		money.Gross, money.Levy = s.earns(d), s.byName[d.Site].levy
 	}
-	money.Energy = market.EnergyRate(money.Watts, s.byName[d.Site].micro)
+	money.Energy = market.EnergyRate(money.Watts, s.byName[d.Site].micro+money.Levy)
 	return money
 }

@@ -33,6 +33,9 @@ func (s *sites) dwells(d state.Device) bool {
 	if s.terms.later || site.ban != "" || mines && s.banOn(d.Site, d.Work.Coin) != "" {
 		return false
 	}
+	if !mines && slices.ContainsFunc(site.floors, func(f Floor) bool { return f.Hall == "" || f.Hall == d.Hall }) {
+		return false
+	}
 	if mines && site.lost {
 		return true
 	}

@@ -55,8 +55,11 @@ func (e *energy) aside(site workload.SiteName) (watts int64) {
 	return watts
 }
 
-// lower bounds the draw of a zone.
+// lower bounds the draw of a site's zone, for money's sake: so not below what its floors need.
 func (eb *energyBuilder) lower(zone int, watts int64) {
+	if site := eb.zones.list[zone].key.site; len(eb.sites.byName[site].floors) > 0 && !eb.terms.rule.Myopic {
+		watts = max(watts, eb.stock.idleWatts(site)+eb.promisedWatts(site))
+	}
 	if limit := &eb.priced[zone].CapW; *limit < 0 || *limit > watts {
 		*limit = max(watts, 0)
 	}

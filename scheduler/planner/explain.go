@@ -169,6 +169,11 @@ func (r *Round) settleNow(x *DeviceExplanation, i int, assigned workload.Use, re
 	var power []PowerPrice // asked for once, when a cap is the reason
 	for k := range x.Alternatives {
 		alt := &x.Alternatives[k]
+		if gain := alt.Money.Net() - own.Net(); !alt.Now && alt.Reason.Code == workload.CodePrice && gain > 0 { // a job that would pay at the tariff
+			if why, ok := r.dearer(ci, alt.Money.Watts-own.Watts, gain, workload.RateOf("gain", gain)); ok {
+				alt.Reason = why
+			}
+		}
 		if alt.Now || alt.Reason.Code != "" {
 			continue
 		}
@@ -209,20 +214,21 @@ func (r *Round) whyNot(ci int, own market.Money, assigned workload.Use, alt Alte
 	if gain <= 0 {
 		return workload.Why(workload.CodePrice, workload.RateOf("nets less by", -gain))
 	}
+	if why, ok := r.needed(ci, own.Watts-alt.Money.Watts, workload.RateOf("gain", gain)); ok {
+		return why
+	}
+	if why, ok := r.dearer(ci, alt.Money.Watts-own.Watts, gain, workload.RateOf("gain", gain)); ok {
+		return why
+	}
+	pays, _ := b.energy.paid(b.stock.classes[ci].site, alt.Money.Watts-own.Watts)
 	cell := decide.None
 	for k, cl := range b.mining.cells {
 		if cl.class == ci && alt.Use.Kind == workload.Mining && cl.option.ID == alt.Use.Option {
 			cell = k
-			if late, ok := r.late(k, gain); ok {
-				return workload.Why(workload.CodeStable, append([]workload.Figure{workload.RateOf("gain", gain)}, late...)...)
+			if late, ok := r.late(k, gain-pays); ok {
+				return workload.Why(workload.CodeStable, append([]workload.Figure{workload.RateOf("gain", gain-pays)}, late...)...)
 			}
 		}
-	}
-	if figures, ok := b.energy.saves(b.stock.classes[ci].site, alt.Money.Watts-own.Watts, gain); ok {
-		return workload.Why(workload.CodeEnergyQuota, append([]workload.Figure{workload.RateOf("gain", gain)}, figures...)...)
-	}
-	if figures, ok := r.tooHigh(ci, alt.Money.Watts-own.Watts, gain); ok {
-		return workload.Why(workload.CodePeak, append([]workload.Figure{workload.RateOf("gain", gain)}, figures...)...)
 	}
 	if assigned.Kind == workload.Training {
 		return r.whyKept(assigned.Job, gain)
@@ -242,7 +248,12 @@ func (b *Board) thresholds(k int) (below workload.Rate, above int64) {
 	}
 	kept := decide.PPM - m.HaircutPPM
 	energy := workload.MulDiv(watts, max(b.Problem.Zones[c.Zone].EnergyMicroPerKWh, 0), 1, workload.Up)
-	return workload.Rate(workload.MulDiv(energy, 1000, kept, workload.Up)), m.GrossMicroPerHour * kept / 1000 / watts
+	above = m.GrossMicroPerHour * kept / 1000 / watts
+	if cl := b.mining.cells[k]; cl.money.Levy > 0 { // the levy does not shrink with the gross
+		energy += m.WattsMeter * cl.money.Levy
+		kept = decide.PPM - int64(market.Haircut(b.Policy, cl.option.Coin, b.View.Quotes))
+	}
+	return workload.Rate(workload.MulDiv(energy, 1000, kept, workload.Up)), above
 }
 
 // DecidedBy names the target that decides what the device does beside each use

@@ -57,7 +57,7 @@ func (mb *miningBuilder) addClass(ci int) {
 			continue
 		}
 		if !ok {
-			money = market.MiningMoney(o, workload.Hashprice{}, 0, c.pue, mb.sites.byName[c.site].micro)
+			money = market.MiningMoney(o, workload.Hashprice{}, 0, c.pue, mb.sites.byName[c.site].priceOf(workload.Mining))
 		}
 		runs = append(runs, o)
 		mb.addCell(ci, o, money, current[o.ID], locked[o.ID], !open)
@@ -106,6 +106,10 @@ func (mb *miningBuilder) addCell(ci int, o market.Option, money market.Money, cu
 	if o.ID == c.key.fails { // to try again is worth as much as to rest, and yields to everything else
 		money = c.fruitless(money)
 		gross, haircut, enter = max(market.EnergyRate(money.Watts, mb.sites.byName[c.site].micro)-c.idle.Energy, 0), 0, 0
+	} else if money.Levy = mb.sites.byName[c.site].levy; money.Levy > 0 && gross > 0 {
+		// A decision has one price for a zone's energy, so the levy comes off the gross as the haircut does.
+		levy := market.EnergyRate(money.Watts, money.Levy)
+		haircut = min(haircut+workload.PPM(workload.MulDiv(int64(min(levy, gross)), int64(workload.One), int64(gross), workload.Up)), workload.One)
 	}
 	mb.cells = append(mb.cells, cell{class: ci, option: o, money: money, banned: banned})
 	mb.numbers = append(mb.numbers, decide.MiningCell{Class: ci, Option: id, Coin: enlist(&mb.coins, o.Coin),
@@ -138,7 +142,7 @@ func (mb *miningBuilder) onOptions(c *class) (current, locked map[workload.Optio
 // a price is missing or stale.
 func (mb *miningBuilder) miningMoney(c *class, o market.Option) (market.Money, bool) {
 	price, _, ok := market.Yield(mb.Policy, o.Coin, mb.View.Quotes, mb.Now)
-	return market.MiningMoney(o, price, market.Haircut(mb.Policy, o.Coin, mb.View.Quotes), c.pue, mb.sites.byName[c.site].micro), ok
+	return market.MiningMoney(o, price, market.Haircut(mb.Policy, o.Coin, mb.View.Quotes), c.pue, mb.sites.byName[c.site].priceOf(workload.Mining)), ok
 }
 
 // Flow is revenue and energy cost per hour.
@@ -177,6 +181,8 @@ func (b *Board) Counterfactuals() (allMining, allParked Flow) {
 	rest := func(i int) int64 { return int64(len(b.stock.classes[i].devices)) * b.stock.classes[i].idle.Watts }
 	allMining.Revenue += b.energy.undrawn(func(i int) int64 { return rest(i) + mine[i]*(watts[i]-b.stock.classes[i].idle.Watts) })
 	allParked.Revenue += b.energy.undrawn(rest)
+	paid := b.sites.gridPay()
+	allMining.Revenue, allParked.Revenue = allMining.Revenue+paid, allParked.Revenue+paid
 	for name, p := range b.energy.peaks { // sums: order does not matter
 		resting, working := p.aside, p.aside
 		for i, c := range b.stock.classes {
@@ -202,13 +208,16 @@ func EnergySteps(set *config.Set, quotes market.Quotes, name workload.SiteName, 
 	for at := from; ; {
 		s := Step{At: at}
 		if tariff := set.TariffAt(site, at); tariff != nil {
+			tariff, rated := market.TariffIn(set, quotes, tariff, from)
+			s.Levy = tariff.Levy()
 			var feed, last *int64
 			if q, fresh := quotes.Fresh(set, tariff.Feed, from); q.Unit == market.UnitEnergy {
 				if last = &q.Value; fresh {
 					feed = last
 				}
 			}
-			if s.MicroPerKWh, s.Known = tariff.PriceAt(at, site.Location(), feed); !s.Known {
+			if s.MicroPerKWh, s.Known = tariff.PriceAt(at, site.Location(), feed); !s.Known || !rated {
+				s.MicroPerKWh, s.Known = 0, false
 				if micro, was := tariff.PriceAt(at, site.Location(), last); was {
 					s.Assumed = max(micro, 1)
 				}

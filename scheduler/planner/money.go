@@ -35,7 +35,7 @@ func (r *Round) moneyOf(id workload.DeviceID) (revenue, energy workload.Rate) {
 		money = b.offering.offers[use.Index].money
 	}
 	// Caps count what a device may draw; money is counted on what it draws.
-	return money.Gross, market.EnergyRate(money.Watts, b.sites.byName[b.View.Devices.At(id).Site].micro)
+	return money.Gross, market.EnergyRate(money.Watts, b.sites.byName[b.View.Devices.At(id).Site].micro+money.Levy)
 }
 
 func (as *asides) money(id workload.DeviceID) (revenue, energy workload.Rate) {
@@ -48,6 +48,7 @@ func (as *asides) money(id workload.DeviceID) (revenue, energy workload.Rate) {
 	case workload.Training:
 		revenue = d.Work.Rate
 	case workload.Mining:
+		energy = market.EnergyRate(as.draw(id), as.sites.byName[d.Site].priceOf(workload.Mining))
 		if price, _, ok := market.Yield(as.Policy, d.Work.Coin, as.View.Quotes, as.Now); ok {
 			revenue = price.Gross(d.Work.Hash)
 		}

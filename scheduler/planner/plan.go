@@ -214,7 +214,7 @@ func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
 		case work != d.Work && want.Kind == workload.Mining:
 			// Same use, other figures (a new profile or fee): the ledger must know.
 			p.Moves = append(p.Moves, state.Move{Device: id, Epoch: d.Epoch, Use: want, Work: work, Reason: why})
-		case d.Reason.Code != why.Code:
+		case tellsOtherwise(d.Reason, why):
 			p.Reasons = append(p.Reasons, state.DeviceReason{Device: id, Epoch: d.Epoch, Reason: why})
 		}
 	}
@@ -255,7 +255,7 @@ func (r *Round) note(p *state.Plan, d state.Device, why workload.Reason) {
 	if d.Reason.Code == workload.CodeNew && r.Board.asides.frozen[d.ID] {
 		return // nothing is decided: what it does by itself goes on
 	}
-	if d.Reason.Code != why.Code {
+	if tellsOtherwise(d.Reason, why) {
 		p.Reasons = append(p.Reasons, state.DeviceReason{Device: d.ID, Epoch: d.Epoch, Reason: why})
 	}
 }

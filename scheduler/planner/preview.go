@@ -161,6 +161,7 @@ type Target struct {
 	Limits []string
 	Cost   Cost
 	From   config.Date // of one that is still to come
+	Why    string      // of TargetEmpty: why the share is 0 of 0
 }
 
 // What a target is called that counts for nothing now.
@@ -232,6 +233,7 @@ func (r *Round) Targets() []Target {
 	}
 	slices.SortFunc(out, func(a, b Target) int { return cmp.Compare(a.Name, b.Name) })
 	r.nameRivals(out)
+	r.markEmpty(out)
 	return out
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/decide/solve"
 	"github.com/sluice-project/sluice/workload"
@@ -106,7 +107,9 @@ func (b *Board) rowText(row int) string {
 	n := b.rows[row]
 	switch b.Problem.Rows[row].Kind {
 	case decide.RowPower:
-		return "energyQuota of " + n.name
+		if n.kind == config.KindSite {
+			return "energyQuota of " + n.name
+		}
 	case decide.RowCash:
 		return "Cluster.cashFloor"
 	case decide.RowPreempt:

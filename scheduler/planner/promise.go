@@ -26,39 +26,80 @@ type Promise struct {
 
 const yearMillis = 365 * 24 * workload.HourMillis
 
-// Promises are those that a site is paid for at an instant.
+// Promises are those that a site is paid for at an instant, by a policy that is converted
+// (state.Acting).
 func Promises(set *config.Set, name workload.SiteName, at workload.Instant) []Promise {
-	site := set.Site(name)
-	if site == nil {
-		return nil
-	}
 	var out []Promise
+	promises(set, name, at, func(p Promise, c *config.Calendar) {
+		p.From, p.Until = nextWindow(c, set.Site(name), at)
+		out = append(out, p)
+	})
+	return out
+}
+
+// Promised is what they earn together.
+func Promised(set *config.Set, name workload.SiteName, at workload.Instant) (sum workload.Rate) {
+	promises(set, name, at, func(p Promise, _ *config.Calendar) { sum += p.Rate })
+	return sum
+}
+
+func promises(set *config.Set, name workload.SiteName, at workload.Instant, visit func(Promise, *config.Calendar)) {
+	site := set.Site(name)
 	for d := range set.OfKind(config.KindCalendar) {
 		c := d.Calendar
-		if c.Credit == nil || c.Reduce == nil || !c.Applies(name, site) || !c.InForce(at, site.Location()) {
+		if site == nil || c.Credit == nil || c.FX != "" || !c.Applies(name, site) || !c.InForce(at, site.Location()) {
 			continue
 		}
-		bound, bounded := boundOf(c, site)
+		bound, bounded := c.Bound(site)
 		if !bounded || site.Power.Cap <= bound {
 			continue // what it would free is not known
 		}
 		p := Promise{Calendar: d.Name, Watts: site.Power.Cap - bound}
 		p.Rate = workload.Rate(workload.MulDiv(workload.MulDiv(c.Credit.Micro, p.Watts, 1_000_000, workload.Down), workload.HourMillis, yearMillis, workload.Down))
-		p.From, p.Until = nextWindow(c, site, at)
-		out = append(out, p)
+		visit(p, c)
+	}
+}
+
+// callPay is a window in which a site earns its pay for a call.
+type callPay struct {
+	workload.Window
+	rate workload.Rate
+}
+
+// callPays lists those near the time between two instants.
+func callPays(set *config.Set, name workload.SiteName, from, until workload.Instant) []callPay {
+	site := set.Site(name)
+	var out []callPay
+	for d := range set.OfKind(config.KindCalendar) {
+		c := d.Calendar
+		if site == nil || c.Calls == nil || c.Calls.Pay == nil || c.FX != "" || !c.Applies(name, site) {
+			continue
+		}
+		for _, windows := range c.CallsBetween(from, until, site.Location()) {
+			rate := workload.Rate(workload.MulDiv(min(c.Calls.Pay.Micro, maxBidMicro), workload.HourMillis, max(config.Lasting(windows).Milliseconds(), 1), workload.Up))
+			for _, w := range windows {
+				out = append(out, callPay{w, rate})
+			}
+		}
 	}
 	return out
 }
 
-// boundOf is what a site may draw while a calendar's promise is called.
-func boundOf(c *config.Calendar, site *config.Site) (int64, bool) {
-	switch {
-	case c.Reduce.To != nil:
-		return *c.Reduce.To, true
-	case c.Reduce.By != nil && site.Power.Cap > 0:
-		return max(site.Power.Cap-*c.Reduce.By, 0), true
+func paidAt(pays []callPay, at workload.Instant) (sum workload.Rate) {
+	for _, p := range pays {
+		if p.From <= at && at < p.Until {
+			sum += p.rate
+		}
 	}
-	return 0, false
+	return sum
+}
+
+// gridPay is what promises and calls earn per hour, whatever the devices do.
+func (s *sites) gridPay() (sum workload.Rate) {
+	for name := range s.byName { // a sum: order does not matter
+		sum += Promised(s.Policy, name, s.Now) + paidAt(callPays(s.Policy, name, s.Now, s.Now), s.Now)
+	}
+	return sum
 }
 
 // nextWindow is when a calendar holds next, or does already; zero where it never will.
@@ -91,7 +132,7 @@ func (b *base) callsAhead(name workload.SiteName, site *config.Site) []call {
 		if c.Reduce == nil || c.Window == nil || c.Window.Notice == 0 || !c.Applies(name, site) {
 			continue
 		}
-		bound, bounded := boundOf(c, site)
+		bound, bounded := c.Bound(site)
 		if from, until := nextWindow(c, site, b.Now); bounded && from+until > 0 {
 			out = append(out, call{calendar: d.Name, boundW: bound, from: from.Add(-c.Window.Ramp),
 				inTime: workload.Instant((c.Window.Notice - c.Window.Ramp).Milliseconds())})

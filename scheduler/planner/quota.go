@@ -69,11 +69,14 @@ func (eb *energyBuilder) quota(name workload.SiteName, site *config.Site) Quota 
 		return min(workload.MulDiv(wattHours, workload.HourMillis, millis, workload.Down), decide.MaxCount*1000)
 	}
 	spare := q.LeftWh - workload.MulDiv(floor, rest, workload.HourMillis, workload.Up)
-	q.LimitW = floor + over(spare, min(rest, workload.HourMillis)) // never more than is left, in the hour to come
+	most := floor + over(spare, min(rest, workload.HourMillis)) // never more than is left, in the hour to come
+	promised := eb.promisedEnergy(name, site, until)
+	spare -= promised
+	q.LimitW = floor + over(spare, min(rest, workload.HourMillis))
 	ahead, sees := eb.terms.sights[name]
 	switch {
 	case spare <= 0 || !sees && !eb.terms.rule.Myopic: // without a price an even pace is all that can be said
-		q.LimitW = over(q.LeftWh, rest)
+		q.LimitW = over(max(q.LeftWh-promised, 0), rest)
 	case sees:
 		demand, bursts := eb.demand(name, until)
 		worth := ahead.quota.Quota(demand, spare, -1)
@@ -83,6 +86,9 @@ func (eb *energyBuilder) quota(name workload.SiteName, site *config.Site) Quota 
 		if q.MicroPerKWh = worth.Price; worth.Shared {
 			q.LimitW = min(q.LimitW, floor+worth.Watts+bursts)
 		}
+	}
+	if watts := eb.promisedWatts(name); watts > 0 {
+		q.LimitW = max(q.LimitW, min(max(q.LimitW, floor)+watts, most))
 	}
 	return q
 }

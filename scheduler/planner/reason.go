@@ -62,6 +62,13 @@ func (r *Round) whyMining(k reasonKey, other decide.Use, otherNet workload.Rate)
 		return workload.Why(workload.CodePrice, workload.RateOf("net", own), workload.Name("next", b.mining.nameOf(other)), workload.RateOf("next nets", otherNet))
 	}
 	figures := []workload.Figure{workload.RateOf("net", own), workload.Name("better", b.mining.nameOf(other)), workload.RateOf("gain", gain)}
+	more := b.stock.classes[k.class].idle.Watts - b.mining.cells[k.use.Index].money.Watts
+	if other.Kind == decide.UseMining {
+		more = b.mining.cells[other.Index].money.Watts - b.mining.cells[k.use.Index].money.Watts
+	}
+	if why, ok := r.needed(k.class, -more, figures...); ok {
+		return why
+	}
 	if site := b.stock.classes[k.class].site; k.dwell && b.sites.byName[site].lost {
 		return workload.Why(workload.CodeDwell, append(figures, noEnergyPrice(site).Figures...)...)
 	}
@@ -72,6 +79,9 @@ func (r *Round) whyMining(k reasonKey, other decide.Use, otherNet workload.Rate)
 		if late, ok := r.late(other.Index, gain); ok {
 			return workload.Why(workload.CodeStable, append(figures, late...)...)
 		}
+	}
+	if why, ok := r.dearer(k.class, more, gain, figures...); ok {
+		return why
 	}
 	cell := decide.None
 	if other.Kind == decide.UseMining {
@@ -113,30 +123,87 @@ func (r *Round) whyParked(k reasonKey, other decide.Use, otherNet workload.Rate)
 		return workload.Why(workload.CodeUnprofit, workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net", otherNet), workload.RateOf("parked nets", idle))
 	}
 	gain := otherNet - idle
-	if pays, offer := b.paid(ci, other.Index); pays >= gain {
-		return workload.Why(workload.CodeOffer, workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net more", gain), workload.Name(offerBy, offer), workload.RateOf("pays to leave it", pays))
+	more := b.mining.cells[other.Index].money.Watts - c.idle.Watts
+	if why, ok := r.dearer(ci, more, gain, workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net more", gain)); ok {
+		return why
 	}
-	if figures, ok := b.energy.saves(c.site, b.mining.cells[other.Index].money.Watts-c.idle.Watts, gain); ok {
-		return workload.Why(workload.CodeEnergyQuota, append([]workload.Figure{workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net more", gain)}, figures...)...)
-	}
-	if figures, ok := r.tooHigh(ci, b.mining.cells[other.Index].money.Watts-c.idle.Watts, gain); ok {
-		return workload.Why(workload.CodePeak, append([]workload.Figure{workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net more", gain)}, figures...)...)
-	}
-	if late, ok := r.late(other.Index, gain); ok {
-		return workload.Why(workload.CodeStable, append([]workload.Figure{workload.Name("better", b.mining.nameOf(other)), workload.RateOf("gain", gain)}, late...)...)
+	pays, _ := b.energy.paid(c.site, more)
+	if late, ok := r.late(other.Index, gain-pays); ok {
+		return workload.Why(workload.CodeStable, append([]workload.Figure{workload.Name("better", b.mining.nameOf(other)), workload.RateOf("gain", gain-pays)}, late...)...)
 	}
 	figures := []workload.Figure{workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net", otherNet)}
 	why := r.whyLimited(ci, other.Index, true, figures...)
 	if k.capped && why.Code != workload.CodeCap { // there is room by now, but it shall be known by what stopped it, see parkedByPrice
-		why = workload.Why(workload.CodeCap, figures...)
+		if why = workload.Why(workload.CodeCap, figures...); k.cap != "" {
+			why.Figures = append(why.Figures, workload.Name(capBy, k.cap))
+		}
 	}
 	if k.dwell && why.Code != workload.CodeCap {
 		return workload.Why(workload.CodeDwell, workload.Name("better", b.mining.nameOf(other)), workload.RateOf("gain", gain), workload.Span("dwell", b.Cluster.MinDwell))
 	}
-	if why.Code == workload.CodeCap && k.cap != "" {
-		why.Figures = append(why.Figures, workload.Name(capBy, k.cap))
-	}
 	return why
+}
+
+// dearer says that an offer, a quota or the highest draw takes the gain of a use that draws so
+// much more, if so.
+func (r *Round) dearer(ci int, more int64, gain workload.Rate, figures ...workload.Figure) (workload.Reason, bool) {
+	site, figures := r.Board.stock.classes[ci].site, slices.Clip(figures)
+	pays, offer := r.Board.energy.paid(site, more)
+	if pays >= gain {
+		return workload.Why(workload.CodeOffer, append(figures, workload.Name(offerBy, offer), workload.RateOf("pays to leave it", pays))...), true
+	}
+	if quota, ok := r.Board.energy.saves(site, more, gain-pays); ok {
+		return workload.Why(workload.CodeEnergyQuota, append(figures, quota...)...), true
+	}
+	peak, ok := r.tooHigh(ci, more, gain-pays)
+	return workload.Why(workload.CodePeak, append(figures, peak...)...), ok
+}
+
+// fullZone is the zone above a class that has no room for one more device at work, or None. A zone
+// that a calendar or an order lowers goes first, and by names that document.
+func (r *Round) fullZone(ci int) (full int, by string) {
+	b := r.Board
+	full = decide.None
+	for z := b.stock.classes[ci].key.zone; z != decide.None; z = b.Problem.Zones[z].Parent {
+		if limit := b.Problem.Zones[z].CapW; limit < 0 || r.draw[z]+b.headroomStep(ci) <= limit {
+			continue
+		}
+		if by = b.lowers(z, ci); by != "" {
+			return z, by
+		}
+		if full == decide.None {
+			full = z
+		}
+	}
+	return full, ""
+}
+
+// lowers names the calendar or order that sets the cap of a zone above a class, or "".
+func (b *Board) lowers(z, ci int) string {
+	k, d := b.zones.list[z].key, b.View.Devices.At(b.stock.devices[b.stock.classes[ci].devices[0]])
+	at := ofHall
+	switch {
+	case b.zones.parent[z] == decide.None:
+		return b.sites.byName[k.site].by
+	case k.device != "":
+		at = ofDevice
+	case k.node != "":
+		at = ofNode
+	case k.rack != "":
+		return ""
+	}
+	for _, doc := range b.sites.overrides {
+		if o := doc.Override; o.Power != nil && levelOf(o.Scope) == at && inScope(o.Scope, d) && o.Power.To == b.zones.list[z].capW {
+			return doc.Name
+		}
+	}
+	return ""
+}
+
+// tellsOtherwise reports whether a reason has another code, or names another rule, than the recorded one.
+func tellsOtherwise(recorded, why workload.Reason) bool {
+	return recorded.Code != why.Code || slices.ContainsFunc([]string{"calendar", "override", "target", "rule", capBy, offerBy},
+		func(name string) bool { return figure(recorded, name) != figure(why, name) })
 }
 
 // whyLimited is the reason where a rule keeps a class from its better use; of a
@@ -145,15 +212,19 @@ func (r *Round) whyParked(k reasonKey, other decide.Use, otherNet workload.Rate)
 // cell is that use where it mines, else None.
 func (r *Round) whyLimited(ci, cell int, works bool, figures ...workload.Figure) workload.Reason {
 	b := r.Board
-	for z := b.stock.classes[ci].key.zone; works && z != decide.None; z = b.Problem.Zones[z].Parent {
-		if limit := b.Problem.Zones[z].CapW; limit >= 0 && r.draw[z]+b.headroomStep(ci) > limit {
-			if b.headroom.spare[z] > 0 {
-				figures = append(figures, workload.Power(spareName, b.headroom.spare[z]))
-			}
-			return workload.Why(workload.CodeCap, figures...)
+	if z, by := r.fullZone(ci); works && z != decide.None {
+		if limit := b.zones.list[z].capW; limit >= 0 && b.Problem.Zones[z].CapW == b.headroom.capW[z] {
+			figures = append(figures, workload.Power("cap of "+b.zones.name(z), limit))
 		}
+		if b.headroom.spare[z] > 0 {
+			figures = append(figures, workload.Power(spareName, b.headroom.spare[z]))
+		}
+		if by != "" {
+			figures = append(figures, workload.Name(capBy, by))
+		}
+		return workload.Why(workload.CodeCap, figures...)
 	}
-	if row := r.decidingRow(ci, cell); row != decide.None {
+	if row := r.decidingRow(ci, cell, works); row != decide.None {
 		name := workload.Name("rule", b.rowText(row))
 		if n := b.rows[row]; n.kind == config.KindTarget {
 			name = workload.Name("target", n.name)
@@ -389,7 +460,7 @@ func (r *Round) whyKept(job workload.JobID, gain workload.Rate) workload.Reason 
 
 // decidingRow is the target, quota or coin's share that keeps a class from a cell, or None. The share
 // of the cell's own coin goes first. A floor that nothing counts for is missed, and holds nothing back.
-func (r *Round) decidingRow(ci, cell int) int {
+func (r *Round) decidingRow(ci, cell int, works bool) int {
 	b := r.Board
 	var rows []int
 	for _, bind := range r.Result.Binding {
@@ -408,7 +479,7 @@ func (r *Round) decidingRow(ci, cell int) int {
 	first := decide.None
 	for _, i := range rows {
 		switch row := b.Problem.Rows[i]; {
-		case empty[i] || len(row.Classes) > 0 && !slices.Contains(row.Classes, ci):
+		case empty[i] || !b.sees(row, ci) || row.Kind == decide.RowPower && (row.Sense == decide.AtLeast || !works):
 		case cell != decide.None && row.Kind == decide.RowCoin && row.Coin == b.Problem.Mining[cell].Coin:
 			return i
 		case first == decide.None:

@@ -38,8 +38,8 @@ func (s *siteNow) better(name string, o *config.Offer) {
 	}
 }
 
-// OfferSteps lists what a site is paid for power left undrawn from an instant
-// on: now, and every change within the span.
+// OfferSteps lists what a site is paid for power left undrawn and for calls from an instant
+// on: now, and every change within the span. The policy is converted (state.Acting).
 func OfferSteps(set *config.Set, name workload.SiteName, from, until workload.Instant) []ledger.OfferStep {
 	steps := []ledger.OfferStep{{At: from}}
 	site := set.Site(name)
@@ -48,11 +48,12 @@ func OfferSteps(set *config.Set, name workload.SiteName, from, until workload.In
 	}
 	var offers []config.Document
 	for d := range set.OfKind(config.KindCalendar) {
-		if d.Calendar.Offer != nil && d.Calendar.Applies(name, site) {
+		if d.Calendar.Offer != nil && d.Calendar.FX == "" && d.Calendar.Applies(name, site) {
 			offers = append(offers, d)
 		}
 	}
-	for at := from; len(offers) > 0 && len(steps) <= 200; {
+	pays := callPays(set, name, from, until)
+	for at := from; len(offers)+len(pays) > 0 && len(steps) <= 200; {
 		s, next := siteNow{}, until+1
 		for _, d := range offers {
 			if d.Calendar.ActiveAt(at, site.Location()) {
@@ -62,7 +63,14 @@ func OfferSteps(set *config.Set, name workload.SiteName, from, until workload.In
 				next = min(next, edge)
 			}
 		}
-		step := ledger.OfferStep{At: at, MicroPerKWh: s.offer.micro, Baseline: s.offer.baseline}
+		for _, p := range pays {
+			for _, edge := range []workload.Instant{p.From, p.Until} {
+				if edge > at {
+					next = min(next, edge)
+				}
+			}
+		}
+		step := ledger.OfferStep{At: at, MicroPerKWh: s.offer.micro, Baseline: s.offer.baseline, PerHour: paidAt(pays, at)}
 		switch {
 		case at == from:
 			steps[0] = step
@@ -182,9 +190,8 @@ func (s *stock) most(p *decide.Problem, name workload.SiteName, root int) int64 
 	return sum
 }
 
-// paid is what an offer pays for what one device of a class leaves undrawn
-// instead of mining on a cell, and the offer's name.
-func (b *Board) paid(ci, cell int) (workload.Rate, string) {
-	r := b.energy.reliefs[b.stock.classes[ci].site]
-	return workload.Rate(workload.MulDiv(r.micro, max(0, b.Problem.Mining[cell].WattsMeter-b.stock.classes[ci].idle.Watts), 1000, workload.Down)), r.name
+// paid is what an offer pays for so many watts that a site leaves undrawn, and the offer's name.
+func (e *energy) paid(site workload.SiteName, watts int64) (workload.Rate, string) {
+	r := e.reliefs[site]
+	return workload.Rate(workload.MulDiv(r.micro, max(0, watts), 1000, workload.Down)), r.name
 }

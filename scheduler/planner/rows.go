@@ -113,6 +113,7 @@ func (rb *rowBuilder) build(coins []workload.CoinName, tenants []workload.Tenant
 		}
 	}
 	rb.addQuotas()
+	rb.addFloors()
 	rb.addBudgets()
 	return rb.rules
 }
@@ -163,6 +164,7 @@ func (rb *rowBuilder) addTarget(name string, t *config.Target) {
 	if !ok {
 		return
 	}
+	row = rb.machines(t, row)
 	if hasMin {
 		row.Sense, row.SharePPM = decide.AtLeast, int64(lo)
 		rb.row(n, row)

@@ -24,6 +24,22 @@ type siteNow struct {
 	cap   int64  // -1 = none
 	by    string // what set the cap: "", calendar or override
 	offer relief // the best that pays for what is not drawn; micro 0: none
+
+	levy   int64 // per kWh of mining, beyond micro
+	floors []Floor
+}
+
+// levy is what a kWh of mining costs at a site beyond the price of all energy.
+func (b *base) levy(site workload.SiteName) int64 {
+	if b.View.Book == nil {
+		return 0
+	}
+	return min(max(b.View.Book.Energy[site].Now.Levy, 0), maxEnergyMicro)
+}
+
+// priceOf is what a kWh of a use costs.
+func (s siteNow) priceOf(use workload.UseKind) int64 {
+	return Step{MicroPerKWh: s.micro, Levy: s.levy}.For(use)
 }
 
 func newSites(in *base) *sites {
@@ -55,7 +71,7 @@ const lostFor = 24 * workload.HourMillis
 const maxEnergyMicro = 10_000_000_000
 
 func (b *base) siteNow(name workload.SiteName) siteNow {
-	s := siteNow{cap: -1}
+	s := siteNow{cap: -1, levy: b.levy(name)}
 	if s.micro, s.known = b.View.EnergyPrice(name); !s.known && b.View.Book != nil {
 		now := b.View.Book.Energy[name].Now
 		s.micro, s.lost = now.Assumed, now.Assumed > 0 && b.Now-now.At < lostFor
@@ -82,6 +98,7 @@ func (b *base) siteNow(name workload.SiteName) siteNow {
 			s.better(d.Name, c.Offer)
 		}
 	}
+	s.floors = Floors(b.Policy, name, b.Now)
 	price := &s.micro
 	if !s.known {
 		price = nil

@@ -32,7 +32,7 @@ type Cost struct {
 // earns is what the books would enter per hour under the plan.
 func (r *Round) earns() workload.Rate {
 	revenue, energy := r.Money()
-	return revenue - energy + r.undrawn()
+	return revenue - energy + r.undrawn() + r.Board.sites.gridPay()
 }
 
 // undrawn is what the offers now open pay for the power that the plan leaves.

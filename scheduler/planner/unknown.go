@@ -61,9 +61,9 @@ func highestOf(b *ledger.Book, name workload.SiteName) int64 {
 const samples = 12
 
 // HourPrice is the mean price of a kWh at a site in an hour of the past, rounded up.
-// read tells the value of the tariff's feed at an instant; ok is false unless all of
+// read tells what the tariff's feed or exchange rate said at an instant; ok is false unless all of
 // the hour has a price.
-func HourPrice(set *config.Set, name workload.SiteName, hour workload.Instant, read func(feed string, at workload.Instant) (int64, bool)) (microPerKWh int64, ok bool) {
+func HourPrice(set *config.Set, name workload.SiteName, hour workload.Instant, read func(feed string, at workload.Instant) (market.Observation, bool)) (microPerKWh int64, ok bool) {
 	if !tariffOf(set, name) {
 		return 0, false
 	}
@@ -77,11 +77,23 @@ func HourPrice(set *config.Set, name workload.SiteName, hour workload.Instant, r
 		}
 		var value *int64
 		if tariff.Feed != "" {
-			v, ok := read(tariff.Feed, at)
-			if !ok {
+			o, ok := read(tariff.Feed, at)
+			if !ok || o.Unit != market.UnitEnergy {
 				return 0, false
 			}
-			value = &v
+			value = &o.Value
+		}
+		if tariff.FX != "" {
+			rates := market.Quotes{}
+			legs, _ := set.Legs(tariff.FX, tariff.Currency)
+			for _, l := range legs {
+				if o, ok := read(l.Feed, at); ok {
+					rates[l.Feed] = market.Quote{Observation: o}
+				}
+			}
+			if tariff, ok = market.TariffIn(set, rates, tariff, at); !ok {
+				return 0, false
+			}
 		}
 		micro, ok := tariff.PriceAt(at, site.Location(), value)
 		if !ok || micro > maxEnergyMicro || micro < -maxEnergyMicro {

@@ -82,12 +82,12 @@ func (s *Service) earnLate(ctx context.Context, v *state.View, now workload.Inst
 func (s *Service) hourPrice(ctx context.Context, v *state.View, gap ledger.SiteHour) (state.PricedHour, bool) {
 	h := state.PricedHour{At: gap.At}
 	var ok bool
-	h.MicroPerKWh, ok = planner.HourPrice(v.Policy, gap.Site, gap.At, func(feed string, at workload.Instant) (int64, bool) {
+	h.MicroPerKWh, ok = planner.HourPrice(v.Policy, gap.Site, gap.At, func(feed string, at workload.Instant) (market.Observation, bool) {
 		o, ok := s.poller.At(ctx, v.Policy, feed, at)
-		if ok = ok && o.Unit == market.UnitEnergy; ok && h.From == nil {
+		if ok && h.From == nil {
 			h.From = []market.Observation{o}
 		}
-		return o.Value, ok
+		return o, ok
 	})
 	return h, ok
 }

@@ -254,16 +254,21 @@ func (r reader) price(site workload.SiteName, coin workload.CoinName, at workloa
 		}
 		return h, share * plain(h.Price.MicroPerHour, h.Price.Scale), ok && h.Price.MicroPerHour > 0
 	}
-	h.Price.MicroPerHour, ok = planner.HourPrice(r.set, site, at, func(name string, at workload.Instant) (int64, bool) {
+	h.Price.MicroPerHour, ok = planner.HourPrice(r.set, site, at, func(name string, at workload.Instant) (market.Observation, bool) {
 		o, ok := read(name, at)
-		if ok = ok && o.Unit == market.UnitEnergy; ok && h.From == nil {
+		if ok && h.From == nil {
 			h.From = []market.Observation{o}
 		}
-		return o.Value, ok
+		return o, ok
 	})
-	slack = 1                // both are rounded
-	for _, m := range seen { // the tariff has one feed
-		slack += (m.high - m.low) / m.part
+	slack = 1 // both are rounded
+	for _, name := range slices.Sorted(maps.Keys(seen)) {
+		m := seen[name]
+		moved := (m.high - m.low) / m.part
+		if _, _, rate := config.Pair(r.set.Feed(name).Unit); (rate || r.set.Feed(name).Unit == "") && m.low > 0 { // it moves the price in proportion
+			moved *= math.Abs(float64(h.Price.MicroPerHour)) / m.low
+		}
+		slack += moved
 	}
 	return h, slack, ok
 }

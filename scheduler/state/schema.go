@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -132,12 +133,13 @@ func (s *State) HoldsOrders() bool { return s.Agreed() >= Version11 }
 // Acted is the policy in force as every server of the cluster acts on it.
 func (s *State) Acted() *config.Set { return s.Acting(s.Policy) }
 
-// Acting is the same of any policy: fields that only newer servers obey wait for the raise.
+// Acting is the same of any policy: fields that only newer servers obey wait for the raise, and
+// contracts in other currencies are converted.
 func (s *State) Acting(policy *config.Set) *config.Set {
 	if s.AtVersion4() {
 		return policy.ForVersion4()
 	}
-	return policy
+	return market.Converted(policy, s.Quotes)
 }
 
 // Rules is the policy in force as people's rights are read from it.

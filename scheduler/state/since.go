@@ -16,6 +16,9 @@ type search func(reflect.Value) int
 
 var newestOfCommand = sync.OnceValue(func() search { return newestIn(reflect.TypeFor[Command](), map[reflect.Type]bool{}) })
 
+// grown is an old type with new values, which tells their version itself.
+type grown interface{ Since() int }
+
 // newestIn builds the search for a type. It returns nil where the type holds no tagged field,
 // so a large plan costs nothing. Within names the types on the way here.
 func newestIn(t reflect.Type, within map[reflect.Type]bool) search {
@@ -32,6 +35,9 @@ func newestIn(t reflect.Type, within map[reflect.Type]bool) search {
 			}
 			return version
 		})
+	}
+	if t.Kind() != reflect.Pointer && t.Implements(reflect.TypeFor[grown]()) {
+		return func(v reflect.Value) int { return v.Interface().(grown).Since() }
 	}
 	switch t.Kind() {
 	case reflect.Pointer:

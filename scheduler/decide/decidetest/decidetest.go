@@ -136,6 +136,9 @@ func Tiny(pick func(n int) int) decide.Problem {
 			}
 		case 5:
 			r = decide.Row{Kind: decide.RowPower, Tier: 4, Sense: decide.AtMost, Limit: int64(pick(2000)), Zones: []int{pick(len(p.Zones))}}
+			if r.Limit%2 == 1 {
+				r.Sense = decide.AtLeast
+			}
 		case 6:
 			r = decide.Row{Kind: decide.RowCash, Tier: 5, Sense: decide.AtLeast, Limit: int64(pick(400_000)), Coins: []int{0, 1}[:pick(3)]}
 		case 7:

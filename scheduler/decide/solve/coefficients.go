@@ -237,7 +237,7 @@ func insertSorted(s []int, v int) []int {
 // inScope: an empty list does not restrict; device measures see trainable
 // classes only, because an ASIC can never count towards an AI share.
 func inScope(p *decide.Problem, r decide.Row, c int) bool {
-	if (r.Measure == decide.MeasureOwned || r.Measure == decide.MeasureActive) && !p.Classes[c].Trainable {
+	if (r.Measure == decide.MeasureOwned || r.Measure == decide.MeasureActive) && !decide.Counts(p, r, c) {
 		return false
 	}
 	ok := len(r.Classes) == 0

@@ -24,7 +24,7 @@ func (in *instance) compileSpecial(r int) int64 {
 	var c int64
 	switch pr.Kind {
 	case decide.RowPower:
-		c = decide.PPM * pr.Limit
+		c = -sign(&pr) * decide.PPM * pr.Limit
 	case decide.RowCash:
 		c = -decide.PPM * pr.Limit
 	case decide.RowPreempt:
@@ -48,7 +48,7 @@ func (in *instance) compileSpecial(r int) int64 {
 		case pr.Kind == decide.RowShare && pr.Measure == decide.MeasureOwned:
 			c -= sign(&pr) * pr.SharePPM * cl.Devices
 		case pr.Kind == decide.RowPower:
-			c -= decide.PPM * cl.Devices * cl.IdleWatts
+			c += sign(&pr) * decide.PPM * cl.Devices * cl.IdleWatts
 		case pr.Kind == decide.RowCash:
 			c -= energyUnit * cl.Devices * cl.IdleWatts * p.Zones[cl.Zone].EnergyMicroPerKWh
 		}
@@ -81,7 +81,7 @@ func (in *instance) specialCell(r, k int) int64 {
 	pr, m := &in.p.Rows[r], &in.p.Mining[k]
 	switch pr.Kind {
 	case decide.RowPower:
-		return -decide.PPM * in.cellW[k]
+		return sign(pr) * decide.PPM * in.cellW[k]
 	case decide.RowCash:
 		var got int64
 		if seen(pr.Coins, m.Coin) {
@@ -107,7 +107,7 @@ func (in *instance) specialOffer(r, f int) int64 {
 	pr, o := &p.Rows[r], &p.Offers[f]
 	switch pr.Kind {
 	case decide.RowPower:
-		return -decide.PPM * in.offW[f]
+		return sign(pr) * decide.PPM * in.offW[f]
 	case decide.RowCash:
 		return decide.PPM*o.NetMicroPerHour - energyUnit*in.offW[f]*in.tariff(o.Class)
 	case decide.RowPreempt:

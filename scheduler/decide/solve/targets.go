@@ -152,7 +152,7 @@ func (in *instance) rowPart(s *state, r int) int64 {
 	p, pr := in.p, in.p.Rows[r]
 	var sum int64
 	switch {
-	case pr.Kind == decide.RowCash:
+	case absolute(&pr) && pr.Sense == decide.AtLeast:
 		return pr.Limit + floorDiv(s.act[r], decide.PPM)
 	case absolute(&pr):
 		return pr.Limit - s.act[r]/decide.PPM

@@ -135,6 +135,8 @@ func Changed(p *decide.Problem, d decide.Delta) (q decide.Problem, ok bool) {
 		switch {
 		case r.Kind == decide.RowTenant || r.Kind == decide.RowPreempt:
 			r.Limit = decide.MaxCount
+		case r.Kind == decide.RowPower && r.Sense == decide.AtLeast:
+			r.Limit = 0
 		case r.Kind == decide.RowPower:
 			r.Limit = decide.MaxTotalGross
 		case r.Kind == decide.RowCash: // a row of the same unit that nothing misses

@@ -25,7 +25,16 @@ func (a *audit) covers(r, class int) bool {
 		return false
 	}
 	byCount := row.Measure == decide.MeasureOwned || row.Measure == decide.MeasureActive
-	return p.Classes[class].Trainable || !byCount
+	machines := row.Kind == decide.RowShare && len(row.Classes) > 0 && !slices.ContainsFunc(row.Classes, func(c int) bool { return p.Classes[c].Trainable })
+	return p.Classes[class].Trainable || !byCount || machines
+}
+
+// watt is what one watt adds to a row of power.
+func watt(row decide.Row) int64 {
+	if row.Sense == decide.AtLeast {
+		return decide.PPM
+	}
+	return -decide.PPM
 }
 
 func (a *audit) price(class int) int64 { return a.p.Zones[a.p.Classes[class].Zone].EnergyMicroPerKWh }
@@ -35,7 +44,9 @@ func (a *audit) constant(r int) *big.Int {
 	p, row := a.p, a.p.Rows[r]
 	c := new(big.Int)
 	switch row.Kind {
-	case decide.RowPower, decide.RowPreempt:
+	case decide.RowPower:
+		c = mul(row.Limit, -watt(row))
+	case decide.RowPreempt:
 		c = mul(row.Limit, decide.PPM)
 	case decide.RowCash:
 		c = mul(row.Limit, -decide.PPM)
@@ -55,7 +66,7 @@ func (a *audit) constant(r int) *big.Int {
 		case row.Measure == decide.MeasureOwned:
 			c.Sub(c, mul(cl.Devices, row.SharePPM))
 		case row.Kind == decide.RowPower:
-			c.Sub(c, mul(cl.Devices, cl.IdleWatts, decide.PPM))
+			c.Add(c, mul(cl.Devices, cl.IdleWatts, watt(row)))
 		case row.Kind == decide.RowCash:
 			c.Sub(c, mul(cl.Devices, cl.IdleWatts, a.price(i), 1000))
 		}
@@ -74,7 +85,7 @@ func (a *audit) cellAdds(r, k int) *big.Int {
 	unit := int64(1)
 	switch row.Kind {
 	case decide.RowPower:
-		return mul(-decide.PPM, above)
+		return mul(watt(row), above)
 	case decide.RowPreempt:
 		return new(big.Int)
 	case decide.RowCash:
@@ -101,7 +112,7 @@ func (a *audit) offerAdds(r, f int) *big.Int {
 	above := o.WattsMeter - o.Width*a.p.Classes[o.Class].IdleWatts
 	switch row.Kind {
 	case decide.RowPower:
-		return mul(-decide.PPM, above)
+		return mul(watt(row), above)
 	case decide.RowPreempt:
 		if job.Current == decide.None {
 			return new(big.Int)

@@ -46,6 +46,14 @@ func (l *loader) needed() []string {
 			}
 		}
 	}
+	for d := range l.policy.All() {
+		if fx, currency := d.FX(); fx != "" {
+			legs, _ := l.policy.Legs(fx, currency)
+			for _, leg := range legs {
+				add(leg.Feed)
+			}
+		}
+	}
 	for _, name := range slices.Clone(names) {
 		if f := l.policy.Feed(name); l.recordedFeed(name) == nil && l.policy.Foreign(f) != "" {
 			add(f.FX)

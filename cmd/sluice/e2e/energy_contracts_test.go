@@ -1,0 +1,38 @@
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+)
+
+// The energy manager's page, and what its documents then do to a live cluster.
+func TestGuideToEnergyContracts(t *testing.T) {
+	t.Parallel()
+	d := startDemo(t, "--speed", "60", "--no-jobs", "--nodes", "1", "--asics", "2")
+	prints := func(want string, args ...string) {
+		t.Helper()
+		poll(t, time.Minute, "sluice "+strings.Join(args, " ")+" prints "+want, func() (bool, string) {
+			out := d.run("", args...)
+			return regexp.MustCompile(want).MatchString(out.out + out.err), out.out + out.err
+		})
+	}
+	prints(`S19j Pro`, "gpu", "list")
+	out := runPage(t, "energy.md", t.TempDir(), append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
+	for _, want := range []string{`- "2027-03-26"  # Friday`, `- "2027-05-07"  # Bridging day`, `07:00 CES?T +\w+ [0-9-]+ 01:00 CES?T +Calendar/peak-days +at most 3.*; 20.00 EUR a call`,
+		`later +Calendar/heat +at least 3.* \(tank\)`, `Calendar/peak-days +gains [0-9.]+ USD`, `of 9000.0 kWh used`, `Calendar/peak-days +[01] calls? of \d+ h, 2[12] calls left`, `peak-days +\d+ +next `} {
+		if !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("the commands print no %q:\n%s", want, out)
+		}
+	}
+	prints(`floor +demo/tank .* \(heat\): kept`, "status")
+	prints(`grid +demo +pays 0.1036 USD/h`, "status") // 21 kW at 43,200 USD per MW-year
+	prints(`takes no calls`, "site", "call", "heat", "today", "-y")
+	prints(`applied`, "site", "curtail", "--to", "1kW", "--for", "5m", "-y")
+	prints(`curtail-demo +\d+ +ended `, "policy", "get", "override")
+	prints(`applied`, "site", "curtail", "--to", "1kW", "-y")
+	prints(`Calendar heat is missed: demo / tank draws .* as curtail-demo lowers the cap`, "incident", "list", "-o", "json")
+}

@@ -1,0 +1,264 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/planner"
+	"github.com/sluice-project/sluice/scheduler/replay"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const (
+	mostDaysAhead = 31
+	// mostDaysPlayed bounds the days that one answer decides, for all documents together.
+	mostDaysPlayed = 250
+)
+
+func (o *operator) GetObligations(ctx context.Context, req *sluicev1.GetObligationsRequest) (*sluicev1.Obligations, error) {
+	m, err := o.obligations(ctx, req)
+	return answer(o, "GetObligations", m, err)
+}
+
+func (o *operator) obligations(ctx context.Context, req *sluicev1.GetObligationsRequest) (*sluicev1.Obligations, error) {
+	v, days, only := o.core.View(), cmp.Or(req.GetDays(), 7), workload.SiteName(req.GetSite())
+	if days < 1 || days > mostDaysAhead {
+		return nil, workload.Errorf(workload.Invalid, "days: %d is not between 1 and %d", days, mostDaysAhead).Hint("sluice policy plan --days looks further")
+	}
+	if only != "" && v.Policy.Site(only) == nil {
+		return nil, workload.Errorf(workload.NotFound, "there is no site %.80q", only).Hint("sluice site list")
+	}
+	now, _ := o.clock(v)
+	m := &sluicev1.Obligations{Currency: v.Policy.Cluster().Currency, FromMs: int64(now), UntilMs: int64(now) + days*dayMillis}
+	var binding []config.Key
+	for d := range v.Policy.All() {
+		list := obligationsOf(v.Policy, d, now, workload.Instant(m.UntilMs))
+		list = slices.DeleteFunc(list, func(x *sluicev1.Obligation) bool { return only != "" && x.Site != "" && x.Site != string(only) })
+		if m.Obligations = append(m.Obligations, list...); len(list) > 0 || earnsCredit(v.Policy, d, only, now) {
+			binding = append(binding, d.Key())
+		}
+		m.Allowances = append(m.Allowances, allowances(v.Policy, d, only, now)...)
+	}
+	slices.SortStableFunc(m.Obligations, func(a, b *sluicev1.Obligation) int { return cmp.Compare(a.FromMs, b.FromMs) })
+	st := &sluicev1.Status{MarketMs: int64(now), Devices: &sluicev1.DeviceCounts{}, PowerW: &sluicev1.PowerNow{}}
+	o.addFleet(st, v)
+	for _, s := range st.Sites {
+		if s.Quota != nil && (only == "" || s.Name == string(only)) {
+			m.Quotas = append(m.Quotas, s.Quota)
+		}
+	}
+	if req.GetWithoutCost() || len(binding) == 0 || v.Devices.Len() == 0 {
+		return m, nil
+	}
+	return m, o.priceObligations(ctx, v, m, binding, days)
+}
+
+// priceObligations decides the days under the policy in force, and without each document.
+func (o *operator) priceObligations(ctx context.Context, v *state.View, m *sluicev1.Obligations, keys []config.Key, days int64) error {
+	from := nextHour(workload.Instant(m.FromMs))
+	s, err := o.stage(v, from, from+workload.Instant(days*dayMillis), len(keys)+1)
+	if err != nil || days*int64(len(keys)+1) > mostDaysPlayed {
+		m.Notes = append(m.Notes, fmt.Sprintf("the costs of %d documents over %d days take too long to decide: ask for fewer days, or for one site", len(keys), days))
+		return nil
+	}
+	with, err := s.play(ctx, v.Policy, v.Policy, workload.One)
+	if err != nil {
+		return err
+	}
+	for _, key := range keys {
+		others := v.Policy.With(config.Edit{Delete: &key})
+		without, err := s.play(ctx, others, others, workload.One)
+		if err != nil {
+			return err
+		}
+		a, b := replay.Total(without.hours), replay.Total(with.hours)
+		m.Costs = append(m.Costs, &sluicev1.ContractCost{Document: key.String(), Cost: int64(a.Net() - b.Net()), Known: a.Unpriced+b.Unpriced == 0})
+	}
+	m.Notes = append(m.Notes, "costs count from the next full hour, at "+pricesOf(s.until, with)+"; each document is left out alone")
+	return nil
+}
+
+// obligationsOf lists the windows of a document between two instants.
+func obligationsOf(policy *config.Set, d config.Document, from, until workload.Instant) []*sluicev1.Obligation {
+	var out []*sluicev1.Obligation
+	add := func(site workload.SiteName, w workload.Window, what string, watts int64, text, reference string) {
+		zone := policy.Zone()
+		if s := policy.Site(site); s != nil {
+			zone = s.Location()
+		}
+		if w.Until >= until {
+			w.Until = 0
+		}
+		out = append(out, &sluicev1.Obligation{Site: string(site), Zone: zone.String(), Document: d.Key().String(), What: what, BoundW: watts,
+			FromMs: int64(max(w.From, from)), UntilMs: int64(w.Until), Text: text, Reference: reference})
+	}
+	switch {
+	case d.Calendar != nil:
+		for s := range policy.OfKind(config.KindSite) {
+			name := workload.SiteName(s.Name)
+			if what, watts, text := duty(d.Calendar, s.Site); what != "" && d.Calendar.Applies(name, s.Site) {
+				for _, w := range d.Calendar.Spans(from, until, s.Site.Location()) {
+					add(name, w, what, watts, text, d.Calendar.Reference)
+				}
+			}
+		}
+	case d.Override != nil && d.Override.From < until && (d.Override.Until == 0 || d.Override.Until > from):
+		x, order := d.Override, overrideOrder(d)
+		text := order.What
+		if x.Power != nil {
+			text = "at most " + workload.FormatWatts(x.Power.To)
+		}
+		add(scopedSite(x.Scope), workload.Window{From: x.From, Until: x.Until}, order.What, order.CapW, text+narrowed(x.Scope), x.Reason)
+	case d.Target != nil:
+		zone := planner.TargetZone(policy, d.Target)
+		var open *sluicev1.Obligation
+		for at, next := from, from; at < until; at = max(next, at+1) { // its bounds change at midnight
+			_, next = config.PeriodOf("day", at, zone)
+			lo, hi, hasMin, hasMax := d.Target.BoundsAt(at, zone)
+			bounds := planner.Target{Min: -1, Max: -1}
+			if hasMin {
+				bounds.Min = lo
+			}
+			if hasMax {
+				bounds.Max = hi
+			}
+			text := d.Target.Use + " " + boundsText(bounds) + narrowed(d.Target.Scope)
+			if open != nil && open.Text != text {
+				open.UntilMs, open = int64(at), nil
+			}
+			if open == nil && (hasMin || hasMax) {
+				add(scopedSite(d.Target.Scope), workload.Window{From: at}, "target", -1, text, "")
+				open = out[len(out)-1]
+			}
+		}
+	}
+	return out
+}
+
+func scopedSite(s *config.Scope) workload.SiteName {
+	if s == nil {
+		return ""
+	}
+	return s.Site
+}
+
+// narrowed names the part of a site that a scope is.
+func narrowed(s *config.Scope) string {
+	if s == nil || *s == (config.Scope{Site: s.Site}) {
+		return ""
+	}
+	part := *s
+	part.Site = ""
+	return " (" + scopeText(&part) + ")"
+}
+
+// duty words what a calendar asks of a site; what is empty where that is nothing.
+func duty(c *config.Calendar, site *config.Site) (what string, watts int64, text string) {
+	money := func(a config.Amount, digits int) string { return workload.Decimal(a.Micro, digits) + " " + a.Currency }
+	var parts []string
+	bound, bounded := c.Bound(site)
+	switch {
+	case bounded:
+		what, watts, parts = "cap", bound, []string{"at most " + workload.FormatWatts(bound)}
+		if s := c.Strike; s != nil {
+			parts[0] += " while a kWh costs " + workload.Decimal(s.Low.Micro, 4) + " to " + money(s.High, 4)
+		}
+	case c.Floor != nil:
+		what, watts, parts = "floor", c.Floor.Power, []string{"at least " + workload.FormatWatts(c.Floor.Power) + narrowed(&config.Scope{Hall: c.Floor.Hall})}
+	case c.Forbidding(config.ActivityMine):
+		what, watts, parts = "ban", -1, []string{"no mining"}
+	case c.Forbidding(config.ActivityPool):
+		what, watts, parts = "ban", -1, []string{"no mining through pools"}
+	case c.Offer != nil:
+		what, watts = "offer", c.Offer.Baseline
+	}
+	if c.Offer != nil {
+		parts = append(parts, money(c.Offer.Pay, 4)+" for each kWh below "+workload.FormatWatts(c.Offer.Baseline))
+	}
+	if c.Calls != nil && c.Calls.Pay != nil {
+		parts = append(parts, money(*c.Calls.Pay, 2)+" a call")
+	}
+	return what, watts, strings.Join(parts, "; ")
+}
+
+// concerned yields the sites of a calendar; with only, that site alone.
+func concerned(policy *config.Set, c *config.Calendar, only workload.SiteName) []config.Document {
+	var out []config.Document
+	for s := range policy.OfKind(config.KindSite) {
+		if name := workload.SiteName(s.Name); c != nil && (only == "" || name == only) && c.Applies(name, s.Site) {
+			out = append(out, s)
+		}
+	}
+	return out
+}
+
+// earnsCredit reports whether a document pays for standing by, called or not.
+func earnsCredit(policy *config.Set, d config.Document, only workload.SiteName, now workload.Instant) bool {
+	return slices.ContainsFunc(concerned(policy, d.Calendar, only), func(s config.Document) bool {
+		return d.Calendar.Credit != nil && d.Calendar.InForce(now, s.Site.Location())
+	})
+}
+
+func allowances(policy *config.Set, d config.Document, only workload.SiteName, now workload.Instant) []*sluicev1.CallAllowance {
+	var out []*sluicev1.CallAllowance
+	for _, s := range concerned(policy, d.Calendar, only) {
+		if c := d.Calendar; c.Calls != nil && c.Ended(now, s.Site.Location()) == 0 {
+			n := c.CalledIn(now, s.Site.Location())
+			out = append(out, &sluicev1.CallAllowance{Site: s.Name, Zone: s.Site.Zone, Document: d.Key().String(), FromMs: int64(n.From), UntilMs: int64(n.Until),
+				Calls: int64(n.Count), MostCalls: int64(c.Calls.Count), CalledMs: n.Time.Milliseconds(), MostMs: c.Calls.Hours.Milliseconds()})
+		}
+	}
+	return out
+}
+
+// noteCalls tells how much of its year a change of a contract leaves.
+func (c *change) noteCalls(now workload.Instant) {
+	for _, e := range c.edits {
+		if e.Put == nil || e.Put.Calendar == nil || e.Put.Calendar.Calls == nil {
+			continue
+		}
+		cal, sites := e.Put.Calendar, concerned(c.after, e.Put.Calendar, "")
+		if len(sites) == 0 || cal.Calls.Count == 0 && cal.Calls.Hours == 0 {
+			continue
+		}
+		zone := sites[0].Site.Location()
+		this := cal.CalledIn(now, zone)
+		for _, n := range []config.Called{this, cal.CalledIn(this.Until+dayMillis, zone)} {
+			if n.Exceeds(cal.Calls) {
+				c.notes = append(c.notes, fmt.Sprintf("%s: the year from %s has %d calls of %.4g h, more than the contract allows; all are obeyed",
+					e.Key(), config.DateOf(n.From+dayMillis/2, zone), n.Count, n.Time.Hours()))
+			}
+		}
+	}
+}
+
+// term tells when an order or a calendar ended for good, or when it holds next where it does not now.
+func term(policy *config.Set, d config.Document, now workload.Instant) (ended, begins workload.Instant) {
+	if x := d.Override; x != nil && x.Until != 0 && x.Until <= now {
+		return x.Until, 0
+	} else if x != nil && x.From > now {
+		return 0, x.From
+	}
+	over := true
+	for _, s := range concerned(policy, d.Calendar, "") {
+		zone := s.Site.Location()
+		if d.Calendar.ActiveAt(now, zone) {
+			return 0, 0
+		}
+		if next, more := d.Calendar.NextEdge(now, zone); more {
+			begins = min(cmp.Or(begins, next), next)
+		}
+		end := d.Calendar.Ended(now, zone)
+		ended, over = max(ended, end), over && end != 0
+	}
+	if !over {
+		ended = 0
+	}
+	return ended, begins
+}
