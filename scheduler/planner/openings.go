@@ -177,7 +177,7 @@ func (b *Board) coupled() bool {
 			return true
 		}
 	}
-	return false
+	return b.floored()
 }
 
 // add notes that more is drawn in a zone and all above it.
