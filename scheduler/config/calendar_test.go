@@ -52,7 +52,7 @@ func TestWindowsAsContractsHaveThem(t *testing.T) {
 		var got []string
 		for _, w := range cal.Spans(inParis(t, c.from+" 00:00"), until, paris) {
 			got = append(got, w.From.Time().In(paris).Format("01-02 15:04 ")+w.Until.Time().In(paris).Format("01-02 15:04"))
-			if edge, _ := cal.NextEdge(w.From, paris); w.Until < until && edge != w.Until {
+			if edge, _ := cal.NextEdge(w.From, paris); w.Until < until && edge != w.Until || !cal.ActiveAt(w.Until-1, paris) {
 				t.Errorf("%s: the window from %s ends at %s", c.keys, w.From.Time(), edge.Time())
 			}
 		}

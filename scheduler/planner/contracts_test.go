@@ -202,3 +202,15 @@ func TestNewWindowsWaitForTheNewestServers(t *testing.T) {
 		}
 	}
 }
+
+func TestAMinerThatWaitsForAnOfferSaysSo(t *testing.T) {
+	w := newWorld(t)
+	w.node("n2", "north", "a1", 1)
+	w.run()
+	w.set("kind: Calendar\nname: flexibility\noffer: {baseline: 40kW, pay: 3 USD/kWh}")
+	w.run()
+	w.wantReason("BTC", workload.CodeDwell)
+	if x, _ := w.round.ExplainDevice("n2/0"); x.Alternatives[1].Reason.Code != workload.CodeDwell || x.Alternatives[1].Money.Gross != 8_940_000 {
+		t.Errorf("%+v", x.Alternatives[1])
+	}
+}

@@ -166,6 +166,9 @@ func (r *Round) settleNow(x *DeviceExplanation, i int, assigned workload.Use, re
 	}
 	x.Alternatives[now].Now, x.Alternatives[now].Reason = true, recorded
 	own := x.Alternatives[now].Money
+	if parked := &x.Alternatives[0]; !parked.Now { // rest would earn an offer's pay
+		parked.Money.Gross, _ = b.energy.paid(b.stock.classes[ci].site, own.Watts-parked.Money.Watts)
+	}
 	var power []PowerPrice // asked for once, when a cap is the reason
 	for k := range x.Alternatives {
 		alt := &x.Alternatives[k]
@@ -178,6 +181,9 @@ func (r *Round) settleNow(x *DeviceExplanation, i int, assigned workload.Use, re
 			continue
 		}
 		alt.Reason = r.whyNot(ci, own, assigned, *alt)
+		if alt.Reason.Code == workload.CodeHeld && b.Inventory.Devices[i].Dwell && assigned.Kind != workload.Training {
+			alt.Reason = workload.Why(workload.CodeDwell, append(alt.Reason.Figures, workload.Span("dwell", b.Cluster.MinDwell))...)
+		}
 		if alt.Reason.Code == workload.CodeCap {
 			if power == nil {
 				power = append([]PowerPrice{}, r.PowerPrices(ci)...)

@@ -165,3 +165,8 @@ func (s *stock) undecidedIn(zs *zones, zone int) (sum int64) {
 	}
 	return sum
 }
+
+// floored reports whether a floor has a row. A job may draw less than the miner that it displaces.
+func (b *Board) floored() bool {
+	return slices.ContainsFunc(b.rows, func(n rowName) bool { return n.kind == config.KindCalendar })
+}

@@ -57,12 +57,16 @@ func (r *Round) reason(k reasonKey) workload.Reason {
 func (r *Round) whyMining(k reasonKey, other decide.Use, otherNet workload.Rate) workload.Reason {
 	b := r.Board
 	own := b.mining.cells[k.use.Index].money.Net()
+	c := b.stock.classes[k.class]
+	if pays, _ := b.energy.paid(c.site, b.mining.cells[k.use.Index].money.Watts-c.idle.Watts); pays > 0 && pays-c.idle.Energy > otherNet {
+		other, otherNet = decide.Use{Kind: decide.UseParked, Index: decide.None}, pays-c.idle.Energy
+	}
 	gain := otherNet - own
 	if gain <= 0 {
 		return workload.Why(workload.CodePrice, workload.RateOf("net", own), workload.Name("next", b.mining.nameOf(other)), workload.RateOf("next nets", otherNet))
 	}
 	figures := []workload.Figure{workload.RateOf("net", own), workload.Name("better", b.mining.nameOf(other)), workload.RateOf("gain", gain)}
-	more := b.stock.classes[k.class].idle.Watts - b.mining.cells[k.use.Index].money.Watts
+	more := c.idle.Watts - b.mining.cells[k.use.Index].money.Watts
 	if other.Kind == decide.UseMining {
 		more = b.mining.cells[other.Index].money.Watts - b.mining.cells[k.use.Index].money.Watts
 	}

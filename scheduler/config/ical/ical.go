@@ -33,9 +33,11 @@ type Entry struct {
 	Summary string
 }
 
+var lineEnd = pattern.New(`[ \t]*(\r\n?|\n)`)
+
 // Days lists the events that touch the days from first to last, both of the zone, in order.
 func Days(data []byte, zone *time.Location, first, last config.Date) ([]Entry, error) {
-	data = bytes.TrimSpace(bytes.TrimPrefix(data, []byte("\ufeff")))
+	data = lineEnd.Get().ReplaceAll(bytes.TrimSpace(bytes.TrimPrefix(data, []byte("\ufeff"))), []byte("\n"))
 	if upper := bytes.ToUpper(data); !bytes.HasPrefix(upper, []byte("BEGIN:VCALENDAR")) || !bytes.HasSuffix(upper, []byte("END:VCALENDAR")) {
 		return nil, workload.Errorf(workload.Invalid, "is no whole iCalendar file: it must reach from BEGIN:VCALENDAR to END:VCALENDAR")
 	}

@@ -49,7 +49,7 @@ var samples = map[string]string{
 
 func TestEventsBecomeDays(t *testing.T) {
 	for text, want := range samples {
-		for _, saved := range []string{text, "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"), strings.TrimSpace(text), text + "\n\n"} {
+		for _, saved := range []string{text, "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"), strings.ReplaceAll(text, "\n", "  \r"), strings.TrimSpace(text), text + "\n\n"} {
 			if got := read(saved); !strings.Contains(got, want) {
 				t.Errorf("%q\ngives %s\nwant  %s", saved, got, want)
 			}

@@ -350,6 +350,9 @@ func lacks(p *decide.Problem, pl *decide.Plan, r decide.Row, watts []int64, unde
 	}
 	switch r.Kind {
 	case decide.RowPower:
+		if r.Sense == decide.AtLeast {
+			return (r.Limit - draw) * decide.PPM
+		}
 		return (draw - r.Limit) * decide.PPM
 	case decide.RowCash:
 		return r.Limit*decide.PPM - cash
