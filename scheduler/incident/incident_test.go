@@ -196,7 +196,7 @@ func TestWhatIsBroken(t *testing.T) {
 		"feeds": {func(f *Facts) { f.Feeds = map[string]string{"btc": "no such file", "removed": "?"} },
 			"feed/btc -1 btc|cannot be read: no such file; it has told nothing yet|policy get Feed/btc"},
 		"targets, the store and documents": {func(f *Facts) {
-			f.Missed = []Target{{"ai", "TARGET_MISSED", "is missed: 1 %", 70}}
+			f.Missed = []Target{{Name: "ai", Code: "TARGET_MISSED", Text: "is missed: 1 %", Cost: 70}}
 			f.Store = "etcd does not answer; next: start it"
 			f.Invalid = []config.Issue{{Document: config.Key{Kind: "Override", Name: "x"}, Text: "unknown field"}, {Document: config.Key{Kind: "Override", Name: "x"}, Text: "more"}}
 			f.View.Orders = []state.Order{{Name: "new", At: now - 1000, Actor: "ann"}, {Name: "old", At: now - hour, Actor: "ann"}}
