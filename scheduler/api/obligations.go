@@ -118,7 +118,8 @@ func obligationsOf(policy *config.Set, d config.Document, from, until workload.I
 	case d.Target != nil:
 		zone := planner.TargetZone(policy, d.Target)
 		var open *sluicev1.Obligation
-		for at, next := from, from; at < until; at = max(next, at+1) { // its bounds change at midnight
+		var next workload.Instant
+		for at := from; at < until; at = max(next, at+1) { // its bounds change at midnight
 			_, next = config.PeriodOf("day", at, zone)
 			lo, hi, hasMin, hasMax := d.Target.BoundsAt(at, zone)
 			bounds := planner.Target{Min: -1, Max: -1}
