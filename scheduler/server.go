@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/books/postgres"
 	"github.com/sluice-project/sluice/scheduler/cluster"
 	"github.com/sluice-project/sluice/scheduler/config/etcd"
+	"github.com/sluice-project/sluice/scheduler/grid"
 	"github.com/sluice-project/sluice/scheduler/listeners"
 	"github.com/sluice-project/sluice/scheduler/login"
 	"github.com/sluice-project/sluice/scheduler/notify"
@@ -117,6 +118,7 @@ type Server struct {
 	rounds    *rounds.Service
 	sessions  *sessions.Service
 	authority *authority.Service
+	grid      *grid.Service
 	metrics   *api.Metrics
 	operator  api.Operator
 	alarms    *alarms.Service
@@ -185,6 +187,8 @@ func (s *Server) make() error {
 	s.rounds = rounds.New(s.env, s.cluster, observe)
 	s.sessions = sessions.New(s.env, sessions.Config{Keys: s.keys, Touched: s.machine.Touched, Count: count}, s.cluster)
 	s.authority = authority.New(s.env, s.cluster, s.sessions, s.keys, provider)
+	s.grid = grid.New(s.env, s.cluster, s.keys, api.Looks(s.core()))
+	s.prices.AlsoTell(s.grid.Faults)
 	s.metrics = api.NewMetrics(s.core(), s.sessions.Connected)
 	s.metrics.Tell(s.host)
 	s.operator = api.NewOperator(s.core(), conf.Log)
@@ -196,7 +200,7 @@ func (s *Server) make() error {
 	s.cluster.Attach(cluster.Parts{
 		GRPC: s.listeners.GRPCAdvertised(), HTTP: s.listeners.HTTPAddr(), Nodes: s.sessions,
 		Tellers: []cluster.Teller{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms},
-		Duties:  []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.alarms.Lead, s.record.Lead},
+		Duties:  []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.alarms.Lead, s.record.Lead, s.grid.Lead},
 	})
 	return nil
 }

@@ -62,6 +62,8 @@ func (d *Document) check(bad report) {
 		d.DeviceProfile.check(bad)
 	case d.Feed != nil:
 		d.Feed.check(bad)
+	case d.Signal != nil:
+		d.Signal.check(d.Name, bad)
 	case d.RoleBinding != nil:
 		checkScope("scope", d.RoleBinding.Scope, bad, notNarrowing[KindRoleBinding]...)
 	}

@@ -179,6 +179,7 @@ sources:
 unit: USD/MH/day
 gate: {stale: 2h, jump: 50%}
 `},
+	KindSignal: aboutSignal,
 	KindRoleBinding: {
 		For:  "Who may do what, and for which tenant. Whom a binding names has what the bindings give, as far as the role of the token goes too; who is named by none has the role of the token, and submits for every tenant that no binding gives people to. Only admins change bindings.",
 		See:  "isolation.md",

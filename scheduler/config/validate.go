@@ -106,6 +106,8 @@ func (v *validator) document(d Document) {
 		case "tenant":
 			v.refers("use", KindTenant, name)
 		}
+	case d.Signal != nil:
+		v.signal(d)
 	case d.Override != nil:
 		v.scope(d.Override.Scope)
 	case d.Coin != nil:

@@ -135,6 +135,10 @@ var Methods = map[string]Rule{
 	"/sluice.v1.Operator/ListAudit":    auditors,
 	"/sluice.v1.Operator/GetAuditHead": auditors,
 	"/sluice.v1.Operator/VerifyAudit":  auditors,
+
+	"/sluice.v1.Operator/ListCalls":   auditors,
+	"/sluice.v1.Operator/GetProof":    auditors,
+	"/sluice.v1.Operator/GetQuarters": readers,
 }
 
 // bySite are the methods of operators that those of a site may call as well. Whose the

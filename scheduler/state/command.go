@@ -92,6 +92,8 @@ type Command struct {
 	Proposed  *ChangeProposed   `json:"proposed,omitempty"`
 	Judged    *ProposalJudged   `json:"judged,omitempty"`
 	Authority *AuthorityChanged `json:"authority,omitempty"`
+
+	Metered *PowerMetered `json:"metered,omitempty" since:"11"`
 }
 
 // Via is from where and with what a person gave their word.

@@ -63,6 +63,9 @@ http:
     - {selector: sluice.v1.Operator.ListAudit, get: /api/v1/audit}
     - {selector: sluice.v1.Operator.GetAuditHead, get: /api/v1/audit/head}
     - {selector: sluice.v1.Operator.VerifyAudit, post: /api/v1/audit/verify, body: head}
+    - {selector: sluice.v1.Operator.ListCalls, get: /api/v1/calls}
+    - {selector: sluice.v1.Operator.GetProof, get: "/api/v1/calls/{id}/proof"}
+    - {selector: sluice.v1.Operator.GetQuarters, get: /api/v1/quarters}
     - {selector: sluice.v1.Cluster.GetMembers, get: /api/v1/cluster/members}
     - {selector: sluice.v1.Cluster.RemoveServer, post: "/api/v1/cluster/members/{server}/remove", body: "*"}
     - {selector: sluice.v1.Cluster.TransferLeadership, post: /api/v1/cluster/transfer, body: "*"}
