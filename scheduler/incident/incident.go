@@ -174,6 +174,7 @@ func List(f Facts) []Incident {
 	l.draws()
 	l.targets()
 	l.feeds()
+	l.signals()
 	l.nodes()
 	l.upkeep()
 	l.orders()
