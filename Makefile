@@ -118,7 +118,7 @@ test-vm:
 # can be frozen, strace to end a program at one of its writes, systemd to read units,
 # prometheus to read metrics, alerts and boards, etcd and PostgreSQL as companies have
 # them, nginx to stand before the page, iproute2 for networks of the tests' own.
-DEBIAN = gcc libc6-dev chromium procps coinor-clp crun docker-registry e2fsprogs strace systemd prometheus etcd-server postgresql pgbouncer nginx-light iproute2
+DEBIAN = gcc libc6-dev chromium procps coinor-clp crun docker-registry e2fsprogs strace systemd prometheus etcd-server postgresql pgbouncer nginx-light iproute2 openssl
 ## deps: install what the tests need (Debian, as root; NO_DEPS=1 declines)
 deps:
 	@missing=""; for p in $(DEBIAN); do dpkg -s $$p >/dev/null 2>&1 || missing="$$missing $$p"; done; \
