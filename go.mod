@@ -112,6 +112,7 @@ require (
 )
 
 require (
+	github.com/eclipse/paho.mqtt.golang v1.5.2 // indirect
 	github.com/go-jose/go-jose/v4 v4.1.4 // indirect
 	github.com/jackc/pgpassfile v1.0.0 // indirect
 	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761 // indirect

@@ -67,7 +67,13 @@ var forbidden = []struct {
 	{"scheduler", []string{"scheduler/books"}, []string{"database/sql", "modernc.org/"}, "the books' database lives in scheduler/books"},
 	{"scheduler", []string{"scheduler/books/postgres"}, []string{"github.com/jackc/"}, "PostgreSQL is spoken to in scheduler/books/postgres"},
 	{"scheduler", []string{"scheduler/tracing"}, []string{"go.opentelemetry.io/"}, "OpenTelemetry lives in scheduler/tracing"},
-	{"scheduler", []string{"scheduler/login"}, []string{"github.com/coreos/go-oidc", "golang.org/x/oauth2"}, "login providers are spoken to in scheduler/login"},
+	{"scheduler", []string{"scheduler/login"}, []string{"github.com/coreos/go-oidc"}, "login providers are spoken to in scheduler/login"},
+	{"scheduler", []string{"scheduler/login", "scheduler/grid/openadr"}, []string{"golang.org/x/oauth2"}, "tokens of others are fetched for logins and for OpenADR"},
+	{"scheduler", []string{"scheduler/grid/mqtt", "scheduler/grid/gridtest"}, []string{"github.com/eclipse/"}, "MQTT lives in scheduler/grid/mqtt"},
+	{"agent", nil, []string{"github.com/eclipse/"}, "MQTT lives in scheduler/grid/mqtt"},
+	{"cmd", nil, []string{"github.com/eclipse/"}, "MQTT lives in scheduler/grid/mqtt"},
+	{"scheduler/proof", nil, []string{module + "proto", "context", "math/rand", "os", "net", "sync"},
+		"a proof is a function of the log, so that every server and every replay gives the same"},
 	{"agent", []string{"agent/device/nvml"}, []string{"github.com/NVIDIA/"}, "NVML lives in agent/device/nvml"},
 	{"scheduler", nil, []string{"github.com/NVIDIA/"}, "the scheduler builds without cgo"},
 	{"agent", []string{"agent/runner/oci"}, []string{"oras.land/"}, "registries are spoken to in agent/runner/oci"},
@@ -94,7 +100,7 @@ var forbidden = []struct {
 
 // heavy are the libraries of servers and agents. Each takes milliseconds to initialise, and
 // comes along with whatever imports it, through any number of others.
-var heavy = []string{"github.com/grpc-ecosystem/", "github.com/spf13/", "github.com/prometheus/", "github.com/hashicorp/", "go.etcd.io/", "go.opentelemetry.io/", "modernc.org/", "oras.land/", "database/sql",
+var heavy = []string{"github.com/grpc-ecosystem/", "github.com/spf13/", "github.com/prometheus/", "github.com/hashicorp/", "go.etcd.io/", "go.opentelemetry.io/", "modernc.org/", "oras.land/", "github.com/eclipse/", "database/sql",
 	module + "agent/device", module + "proto/gateway", module + "scheduler/state", module + "scheduler/api"}
 
 // The small program stays small: Slurm's tools and shims start by the thousand.
@@ -160,7 +166,7 @@ func TestImportRule(t *testing.T) {
 func TestPartsKnowNoOtherPart(t *testing.T) {
 	t.Parallel()
 	var parts []string
-	for _, name := range strings.Fields("admin alarms authority cluster listeners policy prices record rounds sessions") {
+	for _, name := range strings.Fields("admin alarms authority cluster grid listeners policy prices record rounds sessions") {
 		parts = append(parts, module+"scheduler/"+name)
 	}
 	out, err := exec.Command("go", append([]string{"list", "-f", `{{.ImportPath}} {{join .Deps " "}}`}, parts[1:]...)...).Output()

@@ -21,6 +21,7 @@ type report struct {
 	where       []string // what alone it is about
 	figures     []figure
 	more        func(currency string) []column[booksRow] // ratios
+	quarters    bool                                     // --by takes quarter
 }
 
 // figure is one column of a report.
@@ -60,7 +61,7 @@ var (
 var reports = []report{
 	{name: "pnl", short: "What was earned and paid: revenue to net", by: "month",
 		figures: []figure{mined, trained, fromGrid, allRevenue, energyCost, peakCharges, allNet, withoutPrice, withoutCoin}},
-	{name: "energy", short: "What was drawn, and what it cost", by: "site", figures: []figure{deviceHours, energyDrawn, energyCost, peakCharges, withoutPrice, notMeasured}},
+	{name: "energy", short: "What was drawn, and what it cost", by: "site", quarters: true, figures: []figure{deviceHours, energyDrawn, energyCost, peakCharges, withoutPrice, notMeasured}},
 	{name: "coins", short: "What each coin earned", by: "coin", where: []string{"use=mining"}, figures: []figure{deviceHours, energyDrawn, mined, energyCost, allNet, withoutCoin}},
 	{name: "tenants", short: "What each tenant's jobs used and pay", by: "tenant", where: []string{"use=training"},
 		figures: []figure{deviceHours, energyDrawn, trained, energyCost, allNet, lostWork, lostMoney}},
@@ -73,7 +74,7 @@ func reportVerb(a *app) *cobra.Command {
 	for _, r := range reports {
 		verbs = append(verbs, a.reportOf(r))
 	}
-	cmd := a.operator(noun("report", "Tell what the books say of days, months and years", append(verbs, reportBridge(a), reportCosts(a), reportTargets(a), reportInvoice(a), reportJournal(a),
+	cmd := a.operator(noun("report", "Tell what the books say of days, months and years", append(verbs, reportBridge(a), reportCosts(a), reportTargets(a), reportCalls(a), reportCall(a), reportInvoice(a), reportJournal(a),
 		reportWorkbook(a), reportMonths(a), reportClose(a), reportReprice(a))...))
 	cmd.PersistentFlags().Lookup("output").Usage = strings.Join(append(formats, "xlsx", "focus"), "|") + " (SLUICE_FORMAT)"
 	cmd.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
@@ -102,6 +103,9 @@ func (a *app) reportOf(r report) *cobra.Command {
 			"that a row is of). Days are those of each site.",
 		Args: arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if r.quarters && slices.Contains(req.By, "quarter") {
+				return a.showQuarters(cmd.Context(), req)
+			}
 			c, err := a.connect()
 			if err != nil {
 				return err
@@ -119,6 +123,10 @@ func (a *app) reportOf(r report) *cobra.Command {
 			}
 			return a.showBooks(r, m)
 		},
+	}
+	if r.quarters {
+		cmd.Long += "\n\n--by quarter gives settlement periods: the measured draw and the bound of each site for every\n" +
+			"15 minutes that are over, or with --by hall,quarter of each hall."
 	}
 	f := cmd.Flags()
 	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default this month")

@@ -35,6 +35,7 @@ var routes = map[string]string{
 	"GetTimeline": apart, "GetFleet": apart, "GetFleetPast": apart, "GetMoney": apart, "GetBooks": apart, "ListMonths": apart, "CloseMonth": apart, "ImportPayments": apart, "ListPayments": apart, "ListImports": apart, "UndoImport": apart, "Reprice": apart, "GetBridge": apart, "GetTenantCosts": apart, "ExportBooks": apart, "GetPower": apart, "VerifyLedger": apart, "IssueToken": apart, "ListTokens": apart, "RevokeToken": apart,
 	"SetSecret": apart, "ListSecrets": apart, "DeleteSecret": apart, "RotateSecrets": apart,
 	"ListProposals": apart, "JudgeProposal": apart,
+	"ListCalls": apart, "GetProof": apart, "GetQuarters": apart,
 	"ListAudit": apart, "GetAuditHead": apart, "VerifyAudit": apart,
 	"GetCaller": apart, "CheckFeed": apart, "ListIncidents": apart, "TakeIncident": apart, "DropIncident": apart,
 	"ListTargets": apart, "ExplainTarget": apart, "GetTargetHistory": apart,

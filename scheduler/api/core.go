@@ -10,12 +10,14 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/books"
+	"github.com/sluice-project/sluice/scheduler/books/power"
 	"github.com/sluice-project/sluice/scheduler/books/trail"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/feed"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/login"
 	"github.com/sluice-project/sluice/scheduler/planner"
+	"github.com/sluice-project/sluice/scheduler/proof"
 	"github.com/sluice-project/sluice/scheduler/seal"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -70,6 +72,10 @@ type Records interface {
 	Books() *books.Books
 	// Changes are what people changed, as the history tells it.
 	Changes() *trail.Trail
+	// Power is what sites drew and what bound them, and SignProof writes a report of it as a
+	// signed file.
+	Power() *power.Record
+	SignProof(*proof.Report, proof.Origin) ([]byte, error)
 	// SignHead signs the newest entry of the history, and CheckHead says whether one that
 	// was signed is still in it: what is wrong, or "".
 	SignHead() *sluicev1.AuditHead

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/books"
+	"github.com/sluice-project/sluice/scheduler/books/power"
 	"github.com/sluice-project/sluice/scheduler/books/trail"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/decide"
@@ -124,6 +125,7 @@ type fake struct {
 	source  *memorySource
 	books   *books.Books
 	trail   *trail.Trail
+	power   *power.Record
 
 	// Faults to be set by tests.
 	proposeErr error

@@ -31,6 +31,7 @@ type draw struct {
 	watts, silent, devices int64
 	capW                   int64 // negative: none
 	by                     string
+	parts
 }
 
 // draws adds up every site and hall, and the racks that have a cap, in the order
@@ -64,6 +65,7 @@ func (f *fleet) draws(now workload.Instant) []draw {
 			}
 		}
 	}
+	solo := map[workload.CoinName]bool{}
 	for _, d := range f.v.Devices.All() { // sums: order does not matter
 		if at[place{site: d.Site}] == nil {
 			site(d.Site)
@@ -71,11 +73,14 @@ func (f *fleet) draws(now workload.Instant) []draw {
 		if d.Hall != "" && at[place{site: d.Site, hall: d.Hall}] == nil {
 			hall(d.Site, d.Hall)
 		}
-		w, _ := f.watts(d, f.sample(d))
+		s := f.sample(d)
+		w, estimated := f.watts(d, s)
+		is := f.partsOf(&d, &s, w, estimated, solo)
 		for i, p := range [...]place{{site: d.Site}, {d.Site, d.Hall, ""}, {d.Site, d.Hall, d.Rack}} {
 			if z := at[p]; z != nil && (i == 0 || d.Hall != "") && (i < 2 || d.Rack != "") {
 				z.devices++
 				z.watts += w
+				z.add(is)
 				if d.Use.Kind == workload.Unknown {
 					z.silent += w
 				}

@@ -19,7 +19,7 @@ const (
 
 // powerLog remembers for a day what every place drew and might draw, as this server
 // saw it. The books cannot tell: they count what devices are ordered to draw, and
-// policy keeps no cap of the past. It begins anew with the server.
+// the record of power has no racks. A server that starts recalls sites and halls from that record.
 type powerLog struct {
 	mu    sync.Mutex
 	at    map[place]int              // positions in span.worst
@@ -137,10 +137,16 @@ func (l *powerLog) since(from workload.Instant) ([]workload.Instant, func(place)
 
 // Record notes what every place draws, until ctx ends.
 func (o *operator) Record(ctx context.Context) error {
-	for {
+	for recalled := false; ; {
 		v := o.core.View()
 		now, speed := o.core.Market()
 		if v.Revision != 0 && v.Devices.Len() > 0 { // before there is a policy there are no caps to tell of
+			if !recalled {
+				recalled = true
+				if err := o.recall(ctx, now); err != nil && ctx.Err() == nil {
+					o.log.Warn("the draw of the last day was not recalled", "err", err)
+				}
+			}
 			o.power.note(now, o.fleet(v).draws(now))
 		}
 		wait := min(recordWait, max(recordRush, time.Duration(spanMillis/max(speed, 1))*time.Millisecond))

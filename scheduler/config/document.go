@@ -39,13 +39,14 @@ const (
 	KindTenant        Kind = "Tenant"
 	KindFeed          Kind = "Feed"
 	KindRoleBinding   Kind = "RoleBinding"
+	KindSignal        Kind = "Signal"
 
 	KindJob Kind = "Job"
 )
 
 // Kinds lists the kinds of policy in the order in which pages list them.
 var Kinds = []Kind{KindCluster, KindSite, KindTariff, KindCalendar, KindTarget, KindOverride, KindCoin, KindPool,
-	KindWallet, KindMiner, KindDeviceProfile, KindTenant, KindFeed, KindRoleBinding}
+	KindWallet, KindMiner, KindDeviceProfile, KindTenant, KindFeed, KindRoleBinding, KindSignal}
 
 func kindIndex(k Kind) int {
 	for i, known := range Kinds {
@@ -76,6 +77,7 @@ type Document struct {
 	Tenant        *Tenant        `json:"tenant,omitempty"`
 	Feed          *Feed          `json:"feed,omitempty"`
 	RoleBinding   *RoleBinding   `json:"role_binding,omitempty"`
+	Signal        *Signal        `json:"signal,omitempty" since:"11"`
 }
 
 // Key identifies a document.
@@ -149,6 +151,8 @@ func (d *Document) Body() any {
 		return d.Feed
 	case d.RoleBinding != nil:
 		return d.RoleBinding
+	case d.Signal != nil:
+		return d.Signal
 	}
 	return nil
 }
@@ -185,6 +189,8 @@ func (d *Document) newBody() any {
 		d.Feed = new(Feed)
 	case KindRoleBinding:
 		d.RoleBinding = new(RoleBinding)
+	case KindSignal:
+		d.Signal = new(Signal)
 	}
 	return d.Body()
 }

@@ -71,6 +71,7 @@ func TestWhoMayCallWhat(t *testing.T) {
 		"Operator/SetSecret": submit, "Operator/ListSecrets": submit, "Operator/DeleteSecret": submit, "Operator/TakeIncident": "admin operator", "Operator/CloseMonth": "admin finance", "Operator/ImportPayments": "admin finance", "Operator/DropIncident": "admin operator",
 		"Operator/BeginLogin": people + " metrics agent server nobody", "Operator/FinishLogin": people + " metrics agent server nobody", "Operator/EndLogin": people + " metrics agent server nobody",
 		"Operator/ListImports": apply, "Operator/UndoImport": "admin finance", "Operator/Reprice": "admin finance",
+		"Operator/ListCalls": apply, "Operator/GetProof": apply, "Operator/GetQuarters": people,
 		"Operator/ListAudit": apply, "Operator/GetAuditHead": apply, "Operator/VerifyAudit": apply,
 		"Cluster/GetMembers": "admin operator", "Cluster/TransferLeadership": "admin", "Cluster/RemoveServer": "admin", "Cluster/SaveSnapshot": "admin", "Cluster/RaiseCommands": "admin", "Cluster/FenceNode": "admin", "Cluster/MoveNode": "admin",
 		"Cluster/ForgetDevices": "admin operator", "Cluster/DrainNodes": "admin operator", "Cluster/ResumeNodes": "admin operator",

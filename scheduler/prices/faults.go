@@ -3,6 +3,7 @@ package prices
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -18,6 +19,17 @@ type feedFaults struct {
 	own   map[string]*sluicev1.FeedFault
 	told  []*sluicev1.FeedFault
 	until time.Time // told is new enough
+	also  func() []*sluicev1.FeedFault
+}
+
+// AlsoTell has the faults of other sources told with those of feeds. It is called before any Lead.
+func (s *Service) AlsoTell(faults func() []*sluicev1.FeedFault) { s.feeds.also = faults }
+
+func (f *feedFaults) others() []*sluicev1.FeedFault {
+	if f.also == nil {
+		return nil
+	}
+	return f.also()
 }
 
 // noteFeeds keeps why feeds cannot be read, and returns what the others said.
@@ -58,7 +70,7 @@ func (s *Service) ownFaults() []*sluicev1.FeedFault {
 	defer s.mu.Unlock()
 	var out []*sluicev1.FeedFault
 	now := time.Now().UnixMilli()
-	for _, f := range s.feeds.own { // sorted below
+	for _, f := range slices.AppendSeq(s.feeds.others(), maps.Values(s.feeds.own)) { // sorted below
 		out = append(out, &sluicev1.FeedFault{Feed: f.GetFeed(), Text: f.GetText(), Next: f.GetNext(), SinceMs: f.GetSinceMs(), AgeMs: max(now-f.GetSinceMs(), 0)})
 	}
 	slices.SortFunc(out, func(a, b *sluicev1.FeedFault) int { return cmp.Compare(a.GetFeed(), b.GetFeed()) })

@@ -40,6 +40,9 @@ func (s *Service) keepBooks(ctx context.Context) error {
 			err = s.keepTrail(ctx)
 		}
 		if err == nil {
+			err = s.keepPower(ctx)
+		}
+		if err == nil {
 			half := turns{time.Now()}
 			err = s.machine.books.Pack(ctx, func() { half.rest(ctx) })
 		}
@@ -62,7 +65,7 @@ func (s *Service) fillBooks(ctx context.Context, upTo uint64) error {
 	s.Logger.Info("reading the history into the books", "up to entry", upTo)
 	again, sheet, turns := state.New(), &ledger.Sheet{}, turns{time.Now()}
 	again.KeepSheet()
-	err := s.replay(ctx, again, upTo, func(uint64, []audit.Entry) error {
+	err := s.replay(ctx, again, upTo, func(uint64, state.Command, []audit.Entry) error {
 		if more := again.TakeSheet(); more != nil {
 			sheet.Join(more)
 		}

@@ -13,9 +13,11 @@ import (
 	"github.com/sluice-project/sluice/scheduler/audit"
 	"github.com/sluice-project/sluice/scheduler/backup"
 	"github.com/sluice-project/sluice/scheduler/books"
+	"github.com/sluice-project/sluice/scheduler/books/power"
 	"github.com/sluice-project/sluice/scheduler/books/trail"
 	"github.com/sluice-project/sluice/scheduler/history"
 	"github.com/sluice-project/sluice/scheduler/ledger"
+	proofs "github.com/sluice-project/sluice/scheduler/proof"
 	"github.com/sluice-project/sluice/scheduler/replica"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -25,8 +27,9 @@ import (
 // to both. It gives readers views and wakes those who wait for a change.
 type Machine struct {
 	history *history.Log
-	books   *books.Books // nil in tests of other things
-	trail   *trail.Trail // likewise
+	books   *books.Books  // nil in tests of other things
+	trail   *trail.Trail  // likewise
+	power   *power.Record // likewise
 	fatal   func(error)
 
 	restored chan struct{} // has room for one: a snapshot came from another server
@@ -37,6 +40,7 @@ type Machine struct {
 	changed chan struct{}
 	stopped error // why nothing is applied any more
 	sums    *sums
+	bounds  *proofs.Follower // of state, where there is a record of power
 
 	book      *ledger.Book // copy for readers
 	bookIndex uint64
@@ -63,6 +67,9 @@ func Open(self, dir string, fatal func(error)) (*Machine, error) {
 	if m.books, err = books.Open(filepath.Join(dir, "books")); err == nil {
 		m.trail, err = trail.Open(filepath.Join(dir, "books"))
 	}
+	if err == nil {
+		m.power, err = power.Open(filepath.Join(dir, "books"))
+	}
 	if err != nil {
 		return nil, errors.Join(err, m.Close())
 	}
@@ -73,6 +80,9 @@ func Open(self, dir string, fatal func(error)) (*Machine, error) {
 // Close closes what Open opened.
 func (m *Machine) Close() error {
 	var errs []error
+	if m.power != nil {
+		errs = append(errs, m.power.Close())
+	}
 	if m.trail != nil {
 		errs = append(errs, m.trail.Close())
 	}
@@ -114,6 +124,9 @@ func (m *Machine) Apply(index, term uint64, command []byte) []byte {
 	r := m.state.Apply(index, c)
 	if m.trail != nil {
 		m.trail.Applied(index, tell(r))
+	}
+	if m.power != nil {
+		m.power.Applied(index, m.bounds.Applied(m.state, c))
 	}
 	if m.books != nil {
 		m.books.Applied(index, m.state.TakeSheet())
@@ -208,6 +221,7 @@ type snapshotWriter struct {
 	books   *books.Books
 	whole   bool // a person keeps it, and nothing may be missing
 	trail   *trail.Trail
+	power   *power.Record
 	head    history.Head
 	state   *state.State
 }
@@ -216,7 +230,7 @@ type snapshotWriter struct {
 func (m *Machine) Snapshot() (io.WriterTo, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return &snapshotWriter{history: m.history, books: m.books, trail: m.trail, head: m.history.Head(), state: m.state.Clone()}, nil
+	return &snapshotWriter{history: m.history, books: m.books, trail: m.trail, power: m.power, head: m.history.Head(), state: m.state.Clone()}, nil
 }
 
 // capture is Snapshot for a backup, with the index of what it holds.
@@ -245,6 +259,9 @@ func (s *snapshotWriter) WriteTo(w io.Writer) (int64, error) {
 	}
 	if s.trail != nil {
 		_ = s.trail.Sync() // likewise
+	}
+	if s.power != nil {
+		_ = s.power.Sync() // likewise
 	}
 	return backup.Body{History: s.head, State: s.state, Told: told}.WriteTo(w)
 }
@@ -281,6 +298,10 @@ func (m *Machine) enterBooks(told ledger.Told) {
 	}
 	if m.trail != nil {
 		m.trail.From(m.state.Index)
+	}
+	if m.power != nil {
+		m.power.From(m.state.Index)
+		m.bounds = proofs.Follow(m.state)
 	}
 }
 

@@ -9,16 +9,16 @@ import (
 )
 
 // replay plays the history into a state from its first entry up to one, and calls each
-// after every entry, with what people changed by it. Where the cluster was restored from a
+// after every entry, with its command and what people changed by it. Where the cluster was restored from a
 // backup that had the history, the state is revived again as it was then.
-func (s *Service) replay(ctx context.Context, again *state.State, upTo uint64, each func(index uint64, changes []audit.Entry) error) error {
+func (s *Service) replay(ctx context.Context, again *state.State, upTo uint64, each func(index uint64, c state.Command, changes []audit.Entry) error) error {
 	revived := s.machine.View().Revived
 	revive := func(before uint64) error {
 		for len(revived) > 0 && revived[0].Index < before && revived[0].Index <= upTo {
 			r := revived[0]
 			revived = revived[1:]
 			again.Revive(r.At, r.Beyond)
-			if err := each(r.Index, nil); err != nil {
+			if err := each(r.Index, state.Command{}, nil); err != nil {
 				return err
 			}
 		}
@@ -42,7 +42,7 @@ func (s *Service) replay(ctx context.Context, again *state.State, upTo uint64, e
 			return err
 		}
 		tell := audit.Watch(again, cmd)
-		if err := each(e.Index, tell(again.Apply(e.Index, cmd))); err != nil {
+		if err := each(e.Index, cmd, tell(again.Apply(e.Index, cmd))); err != nil {
 			return err
 		}
 	}

@@ -16,43 +16,11 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// keepTrail writes what people changed, and fills in from the history what the trail did
-// not follow: all of it on the first start of a server that has one.
+// keepTrail writes what people changed.
 func (s *Service) keepTrail(ctx context.Context) error {
-	kept := s.machine.trail
-	if upTo := kept.Missing(); upTo > 0 && s.historyComplete() {
-		if err := s.fillTrail(ctx, upTo); err != nil {
-			return err
-		}
-	}
-	if !kept.Pending() {
-		return nil
-	}
-	return kept.Sync()
-}
-
-// fillTrail plays the history up to an entry, and enters what people changed by it.
-func (s *Service) fillTrail(ctx context.Context, upTo uint64) error {
-	kept, turns := s.machine.trail, turns{time.Now()}
-	s.Logger.Info("reading the history into the trail of changes", "up to entry", upTo)
-	var found []audit.Entry
-	err := s.replay(ctx, state.New(), upTo, func(_ uint64, changes []audit.Entry) error {
-		if found = append(found, changes...); len(found) >= fillRows {
-			if err := kept.Fill(found); err != nil {
-				return err
-			}
-			found = nil
-		}
-		turns.rest(ctx)
-		return nil
+	return keepJournal(ctx, s, s.machine.trail.Journal, "the trail of changes", func(*state.State) entering[audit.Entry] {
+		return func(_ state.Command, changes []audit.Entry) []audit.Entry { return changes }
 	})
-	if err != nil {
-		return err
-	}
-	if err := kept.Fill(found); err != nil {
-		return err
-	}
-	return kept.Filled(upTo)
 }
 
 // compareTrail says whether the trail tells what the history does; "" where it does, or is

@@ -37,7 +37,7 @@ func (s *Service) VerifyHistory(ctx context.Context) (api.Verification, error) {
 	proof.follow(again)
 	v := api.Verification{ToIndex: live.Index, Head: s.machine.history.Head().Hash.String()}
 	changes := trail.NewDigest()
-	if err := s.replay(ctx, again, live.Index, func(index uint64, told []audit.Entry) error {
+	if err := s.replay(ctx, again, live.Index, func(index uint64, _ state.Command, told []audit.Entry) error {
 		v.Entries++
 		for _, e := range told {
 			if err := changes.Add(e); err != nil {

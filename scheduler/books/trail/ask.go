@@ -72,7 +72,7 @@ func (t *Trail) Ask(ctx context.Context, q Question) ([]audit.Entry, error) {
 const columns = "entry, part, at, actor, origin, client, what, kind, name, fields, why, document"
 
 func (t *Trail) each(ctx context.Context, text string, values []any, do func(audit.Entry) error) error {
-	rows, err := t.db.QueryContext(ctx, text, values...)
+	rows, err := t.DB.QueryContext(ctx, text, values...)
 	if err != nil {
 		return fmt.Errorf("reading the trail of changes: %w", err)
 	}

@@ -1,0 +1,266 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/audit"
+	"github.com/sluice-project/sluice/scheduler/books/power"
+	"github.com/sluice-project/sluice/scheduler/books/trail"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/proof"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const (
+	maxCalls      = 20_000 // in one answer
+	quarterMillis = workload.HourMillis / 4
+	wattHour      = workload.HourMillis // in watt-milliseconds
+	// recordLags is how far, in real ms, the record may be behind a leader that measures.
+	recordLags = 90_000
+	// recordComes is how long a proof waits for the last span of its call.
+	recordComes = 5 * time.Second
+)
+
+// powerRecord is that of this server, with all that was committed.
+func (o *operator) powerRecord(ctx context.Context) (*state.View, *power.Record, error) {
+	v, err := o.newest(ctx)
+	switch kept := o.core.Power(); {
+	case err != nil:
+		return nil, nil, err
+	case kept == nil:
+		return nil, nil, workload.Errorf(workload.Unavailable, "this server keeps no record of power")
+	case v.Agreed() < state.Version11:
+		return nil, nil, workload.Errorf(workload.Conflict, "the cluster records no draw while it stays with the commands of an older release").Hint("sluice cluster raise")
+	default:
+		return v, kept, nil
+	}
+}
+
+// daysAt is the time from the beginning of one day to the end of another, in a zone.
+func daysAt(first, last date, zone *time.Location) (from, until workload.Instant) {
+	noon := func(d date) workload.Instant {
+		y, m, day := time.Time(d).Date()
+		return workload.InstantOf(time.Date(y, m, day, 12, 0, 0, 0, zone))
+	}
+	from, _ = config.PeriodOf("day", noon(first), zone)
+	_, until = config.PeriodOf("day", noon(last), zone)
+	return from, until
+}
+
+// knownSite refuses a site of which neither the policy nor the record knows.
+func knownSite(v *state.View, places []power.Covered, name string) error {
+	site := workload.SiteName(name)
+	if site == "" || v.Policy.Site(site) != nil || slices.ContainsFunc(places, func(c power.Covered) bool { return c.Site == site }) {
+		return nil
+	}
+	return workload.Errorf(workload.NotFound, "there is no site %.80q", name).Hint("sluice site list")
+}
+
+func (o *operator) ListCalls(ctx context.Context, req *sluicev1.ListCallsRequest) (*sluicev1.ListCallsResponse, error) {
+	m, err := o.listCalls(ctx, req)
+	return answer(o, "ListCalls", m, err)
+}
+
+func (o *operator) listCalls(ctx context.Context, req *sluicev1.ListCallsRequest) (*sluicev1.ListCallsResponse, error) {
+	v, kept, err := o.powerRecord(ctx)
+	if err != nil {
+		return nil, err
+	}
+	first, last, err := o.daysOf(v, req.GetFrom(), req.GetTo())
+	if err != nil {
+		return nil, err
+	}
+	q := kept.Read(ctx)
+	if err := knownSite(v, q.Places(), req.GetSite()); err != nil {
+		return nil, err
+	}
+	const zones = 14 * workload.HourMillis // no day is further from that of UTC
+	from, until := daysAt(first, last, time.UTC)
+	calls := q.Calls(workload.SiteName(req.GetSite()), from-zones, until+zones, maxCalls+1)
+	if len(calls) > maxCalls {
+		return nil, workload.Errorf(workload.Invalid, "these days have more than %d calls", maxCalls).Hint("ask for fewer days, or for one site")
+	}
+	m := &sluicev1.ListCallsResponse{Partial: kept.Missing() > 0}
+	for _, c := range calls {
+		if from, until := daysAt(first, last, config.Zone(c.Steps[0].Zone)); c.Steps[0].At < until && (c.Until == 0 || c.Until > from) {
+			m.Calls = append(m.Calls, gridCall(c))
+		}
+	}
+	return m, q.Err()
+}
+
+func gridCall(c proof.Call) *sluicev1.GridCall {
+	e := c.Steps[0]
+	m := &sluicev1.GridCall{Id: e.ID(), Kind: string(e.Kind), Document: e.Document.String(), Site: string(e.Site), Hall: string(e.Hall),
+		FromMs: int64(e.At), UntilMs: int64(c.Until), BoundW: e.Watts, BoundWh: -1, Actor: e.Actor, Reason: e.Reason}
+	switch e.Kind {
+	case proof.Quota:
+		m.BoundW, m.BoundWh = -1, e.WattHours
+	case proof.Offer:
+		m.BoundW = e.Baseline
+	case proof.Ban:
+		m.BoundW = -1
+	}
+	return m
+}
+
+func (o *operator) GetProof(ctx context.Context, req *sluicev1.GetProofRequest) (*sluicev1.Proof, error) {
+	m, err := o.getProof(ctx, req)
+	return answer(o, "GetProof", m, err)
+}
+
+func (o *operator) getProof(ctx context.Context, req *sluicev1.GetProofRequest) (*sluicev1.Proof, error) {
+	v, kept, err := o.powerRecord(ctx)
+	if err != nil {
+		return nil, err
+	}
+	q := kept.Read(ctx)
+	call, err := oneCall(q, req.GetId())
+	if err != nil {
+		return nil, err
+	}
+	first, minutes := call.Steps[0], req.GetMinutes()
+	if minutes == 0 {
+		minutes = 15
+	}
+	recorded := o.recordedUntil(v, q.Places(), first.Place)
+	for end := time.Now().Add(recordComes); recorded < call.Until && time.Now().Before(end); recorded = o.recordedUntil(v, q.Places(), first.Place) {
+		select { // a call that has just ended is proven whole
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(recordComes / 25):
+		}
+		q = kept.Read(ctx)
+	}
+	r, err := proof.Plan(call, recorded, minutes)
+	if err != nil {
+		return nil, err
+	}
+	if r.Measure(q.Spans(first.Place)); q.Err() != nil {
+		return nil, q.Err()
+	}
+	origin := proof.Origin{Partial: first.Index <= kept.Missing()}
+	for _, step := range call.Steps {
+		by, err := o.writtenBy(ctx, step)
+		if err != nil {
+			return nil, err
+		}
+		origin.Orders = append(origin.Orders, by)
+	}
+	data, err := o.core.SignProof(r, origin)
+	return &sluicev1.Proof{Name: fmt.Sprintf("%s-%s.csv", first.Document.Name, first.ID()), Data: data, Verdict: r.Verdict()}, err
+}
+
+func oneCall(q *power.Reading, id string) (proof.Call, error) {
+	found := q.Find(id)
+	switch {
+	case q.Err() != nil:
+		return proof.Call{}, q.Err()
+	case len(found) == 0:
+		return proof.Call{}, workload.Errorf(workload.NotFound, "no call has the ID or the name %.80q, or it has not begun", id).Hint("sluice report calls")
+	case len(found) == 1:
+		return found[0], nil
+	}
+	var choices []string
+	for _, c := range found[:min(len(found), 8)] {
+		e := c.Steps[0]
+		choices = append(choices, fmt.Sprintf("%s (%s at %s)", e.ID(), e.Kind, strings.TrimSuffix(string(e.Site)+"/"+string(e.Hall), "/")))
+	}
+	return proof.Call{}, workload.Errorf(workload.Invalid, "%s has %d obligations", id, len(found)).Hint("name one by its ID: %s", strings.Join(choices, ", "))
+}
+
+// recordedUntil is where the present ends for a place: at its last span while the next is on
+// its way, else now, so that a record that has stopped shows as a gap.
+func (o *operator) recordedUntil(v *state.View, places []power.Covered, p state.Place) workload.Instant {
+	now, _ := o.clock(v)
+	_, speed := o.core.Market()
+	if i := slices.IndexFunc(places, func(c power.Covered) bool { return c.Place == p }); i >= 0 && int64(now-places[i].Until) < recordLags*speed {
+		return places[i].Until
+	}
+	return now
+}
+
+// writtenBy is the change that gave a step's document its text; zero where the trail has none.
+func (o *operator) writtenBy(ctx context.Context, step proof.Edge) (audit.Entry, error) {
+	kept := o.core.Changes()
+	if kept == nil {
+		return audit.Entry{}, nil
+	}
+	found, err := kept.Ask(ctx, trail.Question{Kind: string(step.Document.Kind), Name: step.Document.Name, Before: step.Index + 1, Most: 1})
+	if len(found) == 0 {
+		return audit.Entry{}, err
+	}
+	return found[0], err
+}
+
+func (o *operator) GetQuarters(ctx context.Context, req *sluicev1.GetQuartersRequest) (*sluicev1.Quarters, error) {
+	m, err := o.getQuarters(ctx, req)
+	return answer(o, "GetQuarters", m, err)
+}
+
+func (o *operator) getQuarters(ctx context.Context, req *sluicev1.GetQuartersRequest) (*sluicev1.Quarters, error) {
+	v, kept, err := o.powerRecord(ctx)
+	if err != nil {
+		return nil, err
+	}
+	first, last, err := o.daysOf(v, req.GetFrom(), req.GetTo())
+	if err != nil {
+		return nil, err
+	}
+	q := kept.Read(ctx)
+	places := q.Places()
+	if err := knownSite(v, places, req.GetSite()); err != nil {
+		return nil, err
+	}
+	type asked struct {
+		power.Covered
+		zone *time.Location
+	}
+	var all []asked
+	rows, site, hall := int64(0), workload.SiteName(req.GetSite()), workload.HallName(req.GetHall())
+	for _, c := range places {
+		if site != "" && c.Site != site || hall != "" && c.Hall != hall || (c.Hall != "") != (req.GetHalls() || hall != "") {
+			continue
+		}
+		a := asked{c, time.UTC}
+		if doc := v.Policy.Site(c.Site); doc != nil {
+			a.zone = doc.Location()
+		}
+		from, until := daysAt(first, last, a.zone)
+		a.From, a.Until = max(from, c.From-c.From%quarterMillis), min(until, c.Until-c.Until%quarterMillis)
+		all, rows = append(all, a), rows+max(int64(a.Until-a.From), 0)/quarterMillis
+	}
+	if hall != "" && all == nil && q.Err() == nil {
+		return nil, workload.Errorf(workload.NotFound, "no draw of a hall %.80q is on record", hall).Hint("sluice node list shows the halls")
+	}
+	if rows > maxBooksRows {
+		return nil, workload.Errorf(workload.Invalid, "these days have %d quarters, more than %d", rows, maxBooksRows).Hint("ask for fewer days, or for one site")
+	}
+	m := &sluicev1.Quarters{Partial: kept.Missing() > 0}
+	for _, a := range all {
+		m.Quarters = append(m.Quarters, quartersOf(q, a.Covered, a.zone)...)
+	}
+	return m, q.Err()
+}
+
+func quartersOf(q *power.Reading, c power.Covered, zone *time.Location) (out []*sluicev1.Quarter) {
+	periods := proof.Periods(c.From, c.Until, quarterMillis)
+	proof.Fill(periods, q.Spans(c.Place)(c.From, c.Until), nil)
+	bounds := proof.Lowest(periods, byPlace(q.Calls(c.Site, c.From, c.Until, -1))[c.Place])
+	drawn, estimated := proof.Counter{Unit: wattHour}, proof.Counter{Unit: wattHour}
+	for i, p := range periods {
+		m := &sluicev1.Quarter{Site: string(c.Site), Hall: string(c.Hall), FromMs: int64(p.From), Local: proof.Local(p.From, zone),
+			Wh: -1, HighestW: -1, BoundW: bounds[i], UnknownMs: p.Unknown()}
+		if p.Known > 0 {
+			m.Wh, m.EstimatedWh, m.HighestW = drawn.Count(p.WattMillis), estimated.Count(p.Estimated), p.High
+		}
+		out = append(out, m)
+	}
+	return out
+}

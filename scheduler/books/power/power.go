@@ -1,0 +1,213 @@
+// Package power keeps the draw of sites and halls and the edges of their obligations, as package
+// proof tells them, in a SQLite database of each server.
+//
+// Like the books it is a projection of the log: what is missing, damaged or of another
+// version is made anew from the history.
+package power
+
+import (
+	"context"
+	"database/sql"
+	"encoding/json"
+	"fmt"
+	"iter"
+
+	"github.com/sluice-project/sluice/scheduler/books"
+	"github.com/sluice-project/sluice/scheduler/proof"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// version is that of the tables and of what proof.Follower tells: raise it with either.
+const version = 1
+
+const tables = books.JournalTables + `
+CREATE TABLE spans(site TEXT NOT NULL, hall TEXT NOT NULL, until INTEGER NOT NULL, ms INTEGER NOT NULL, low INTEGER NOT NULL, high INTEGER NOT NULL,
+	wm INTEGER NOT NULL, estimated INTEGER NOT NULL, mining INTEGER NOT NULL, pooled INTEGER NOT NULL, source INTEGER NOT NULL, PRIMARY KEY(site, hall, until)) WITHOUT ROWID;
+CREATE TABLE edges(subject TEXT NOT NULL, entry INTEGER NOT NULL, part INTEGER NOT NULL, at INTEGER NOT NULL, ends INTEGER NOT NULL,
+	id TEXT NOT NULL, site TEXT NOT NULL, name TEXT NOT NULL, edge TEXT NOT NULL, UNIQUE(subject, entry, part));
+CREATE INDEX by_id ON edges(id);
+CREATE INDEX by_name ON edges(name, at);
+CREATE INDEX by_time ON edges(at);
+PRAGMA user_version = 1;
+`
+
+// Record is the database of one server. Its methods may be called from any goroutine.
+type Record struct{ *books.Journal[proof.Entry] }
+
+// Open opens the record in a directory, or begins it. One that cannot be read is begun anew.
+func Open(dir string) (*Record, error) {
+	j, err := books.OpenJournal(books.Projection{Name: "the record of power", File: "power.db", Tables: tables, Version: version}, dir, enter)
+	if err != nil {
+		return nil, err
+	}
+	return &Record{j}, nil
+}
+
+func enter(tx *sql.Tx, entries []proof.Entry) error {
+	span, err := tx.Prepare("INSERT OR REPLACE INTO spans VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")
+	if err != nil {
+		return err
+	}
+	defer span.Close()
+	for _, e := range entries {
+		for _, s := range e.Spans {
+			if _, err := span.Exec(string(s.Site), string(s.Hall), int64(s.Until()), s.Millis, s.Low, s.High, s.WattMillis, s.Estimated, s.Mining, s.Pooled, int64(s.Source)); err != nil {
+				return err
+			}
+		}
+		for part, edge := range e.Edges {
+			text, err := json.Marshal(edge)
+			if err != nil {
+				return err
+			}
+			subject := fmt.Sprintf("%s/%s %s %s", edge.Site, edge.Hall, edge.Kind, edge.Document)
+			if _, err := tx.Exec("INSERT OR REPLACE INTO edges VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
+				subject, e.Index, part, edge.At, edge.Ends, edge.ID(), edge.Site, edge.Document.Name, string(text)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// Reading is one question to the record. It keeps the first error, so that its caller asks once.
+type Reading struct {
+	ctx context.Context
+	db  *sql.DB
+	err error
+}
+
+// Read begins a question about all that the server has applied.
+func (r *Record) Read(ctx context.Context) *Reading {
+	q := &Reading{ctx: ctx, db: r.DB}
+	if r.Pending() {
+		q.err = r.Sync()
+	}
+	return q
+}
+
+// Err is the first error of the question.
+func (q *Reading) Err() error {
+	if q.err != nil {
+		return fmt.Errorf("reading the record of power: %w", q.err)
+	}
+	return nil
+}
+
+// rows scans each row of a query into the same places.
+func (q *Reading) rows(query string, values []any, into ...any) func(yield func() bool) {
+	return func(yield func() bool) {
+		if q.err != nil {
+			return
+		}
+		rows, err := q.db.QueryContext(q.ctx, query, values...)
+		if q.err = err; err != nil {
+			return
+		}
+		defer rows.Close()
+		for rows.Next() {
+			if q.err = rows.Scan(into...); q.err != nil || !yield() {
+				return
+			}
+		}
+		q.err = rows.Err()
+	}
+}
+
+// Spans gives those of a place.
+func (q *Reading) Spans(p state.Place) proof.Spans {
+	return func(from, until workload.Instant) iter.Seq[state.Span] {
+		return func(yield func(state.Span) bool) {
+			s := state.Span{Place: p}
+			for range q.rows("SELECT until - ms, ms, low, high, wm, estimated, mining, pooled, source FROM spans WHERE site = ? AND hall = ? AND until > ? ORDER BY until", []any{p.Site, p.Hall, from},
+				(*int64)(&s.From), &s.Millis, &s.Low, &s.High, &s.WattMillis, &s.Estimated, &s.Mining, &s.Pooled, (*int)(&s.Source)) {
+				if s.From >= until || !yield(s) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Covered is a place with the time from its first span to the end of its last.
+type Covered struct {
+	state.Place
+	From, Until workload.Instant
+}
+
+// Places lists all that have spans, in order. It leaps from place to place and reads no span between.
+func (q *Reading) Places() (all []Covered) {
+	for after := (state.Place{}); ; {
+		var c Covered
+		for range q.rows(`SELECT site, hall, until - ms, (SELECT max(until) FROM spans WHERE site = s.site AND hall = s.hall) FROM spans s
+			WHERE (site, hall, until) > (?, ?, 9223372036854775807) ORDER BY site, hall, until LIMIT 1`, []any{after.Site, after.Hall}, &c.Site, &c.Hall, &c.From, &c.Until) {
+			all = append(all, c)
+		}
+		if after = c.Place; c.Site == "" {
+			return all
+		}
+	}
+}
+
+// begins selects the edges b that begin a call: the edge before them ended one, or there is none.
+const begins = `SELECT subject, entry, part FROM edges b WHERE NOT ends AND
+	coalesce((SELECT ends FROM edges WHERE subject = b.subject AND (entry, part) < (b.entry, b.part) ORDER BY entry DESC, part DESC LIMIT 1), 1) AND `
+
+// Calls lists those that held between two instants at a site, or at any, the oldest first.
+func (q *Reading) Calls(site workload.SiteName, from, until workload.Instant, most int) []proof.Call {
+	return q.calls(`at < ?1 AND ?3 IN ('', site) AND
+		coalesce((SELECT at > max(?2, b.at) FROM edges WHERE subject = b.subject AND ends AND (entry, part) > (b.entry, b.part) ORDER BY entry, part LIMIT 1), 1)
+		ORDER BY at, subject LIMIT ?4`, until, from, site, most)
+}
+
+// Find gives the call with an ID; else the newest call of each subject whose document has that name.
+func (q *Reading) Find(id string) []proof.Call {
+	if found := q.calls("id = ? ORDER BY entry DESC, part DESC LIMIT 1", id); len(found) > 0 {
+		return found
+	}
+	var subject string
+	var subjects []string
+	for range q.rows("SELECT DISTINCT subject FROM edges WHERE name = ? ORDER BY subject", []any{id}, &subject) {
+		subjects = append(subjects, subject)
+	}
+	var found []proof.Call
+	for _, subject := range subjects {
+		found = append(found, q.calls("subject = ? ORDER BY entry DESC, part DESC LIMIT 1", subject)...)
+	}
+	return found
+}
+
+func (q *Reading) calls(where string, values ...any) (all []proof.Call) {
+	type key struct {
+		subject     string
+		entry, part int64
+	}
+	var k key
+	var firsts []key
+	for range q.rows(begins+where, values, &k.subject, &k.entry, &k.part) {
+		firsts = append(firsts, k)
+	}
+	for _, k := range firsts {
+		var c proof.Call
+		var text []byte
+		for range q.rows("SELECT edge FROM edges WHERE subject = ? AND (entry, part) >= (?, ?) ORDER BY entry, part", []any{k.subject, k.entry, k.part}, &text) {
+			var e proof.Edge
+			if q.err = json.Unmarshal(text, &e); q.err != nil {
+				break
+			}
+			if e.Ends {
+				c.Until = e.At
+				break
+			}
+			// A server that starts tells again what holds.
+			if n := len(c.Steps); n == 0 || c.Steps[n-1].Terms != e.Terms || c.Steps[n-1].Text != e.Text {
+				c.Steps = append(c.Steps, e)
+			}
+		}
+		if len(c.Steps) > 0 {
+			all = append(all, c)
+		}
+	}
+	return all
+}

@@ -1,0 +1,140 @@
+package config
+
+import (
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Signal is a source outside the cluster that bounds the draw of a site: exactly one of
+// OpenADR and Meter. The leader turns what it says into orders.
+type Signal struct {
+	Site    workload.SiteName `json:"site" doc:"site,name,required,the site that follows it"`
+	OpenADR *OpenADR          `json:"openadr,omitempty" doc:"openadr,,none,the OpenADR 3 server (VTN) whose events bound the site; give this or meter"`
+	Meter   *Meter            `json:"meter,omitempty" doc:"meter,,none,a live meter that publishes by MQTT"`
+	User    string            `json:"user,omitempty" doc:"user,text,none,the client ID at the VTN, or the user at the broker"`
+	Secret  string            `json:"secret,omitempty" doc:"secret,name,none,the secret with the client secret or password (sluice secret set NAME --policy)"`
+	CA      string            `json:"ca,omitempty" doc:"ca,path,those of the system,a PEM file on the servers with the authority of the VTN or broker"`
+}
+
+// OpenADR names the events that a site follows.
+type OpenADR struct {
+	URL      string        `json:"url" doc:"url,url,required,the VTN's address, without /events"`
+	TokenURL string        `json:"token_url,omitempty" doc:"tokenURL,url,/auth/token below url,the address that gives tokens for user and secret"`
+	Program  string        `json:"program" doc:"program,word,required,the ID of the program"`
+	Targets  []string      `json:"targets,omitempty" doc:"targets,text,all that the VTN shows,the site's names at the VTN; an event with targets counts only if it has one of these"`
+	Levels   []int64       `json:"levels,omitempty" doc:"levels,watts,none,the bounds for the levels 1, 2 and 3 of a SIMPLE event; the last also holds for higher levels"`
+	Every    time.Duration `json:"every,omitempty" doc:"every,span,=5s,how often the VTN is asked; at least 1s"`
+}
+
+// What a Meter measures.
+const (
+	MeasuresImport = "import"
+	MeasuresExport = "export"
+	MeasuresSolar  = "solar"
+)
+
+// Meter is one topic with a power.
+type Meter struct {
+	Broker   string        `json:"broker" doc:"broker,word,required,the broker, such as mqtts://broker.example:8883; mqtt:// is without TLS"`
+	Topic    string        `json:"topic" doc:"topic,text,required,the topic of the readings, without wildcards"`
+	Path     string        `json:"path,omitempty" doc:"path,text,the whole message,where the number stands in a message in JSON, such as $.ENERGY.Power"`
+	Unit     string        `json:"unit" doc:"unit,enum:W|kW|MW,required,the unit of the number"`
+	Measures string        `json:"measures" doc:"measures,enum:import|export|solar,required,import: the power from the grid, negative while the site feeds in; export: the same with the other sign; solar: the power that the site generates"`
+	Import   *int64        `json:"import,omitempty" doc:"import,watts,0W with solar and else the site's caps alone,the most that may come from the grid; 0W: devices run on surplus alone"`
+	Step     int64         `json:"step,omitempty" doc:"step,watts,=100W,the bound is a multiple of it; a greater step gives fewer orders"`
+	Stale    time.Duration `json:"stale,omitempty" doc:"stale,span,=30s,the age from which a reading no longer counts; the bound then falls to import, or stays where there is none"`
+}
+
+// SignalActor begins the name under which a Signal's orders stand in the audit.
+const SignalActor = "signal/"
+
+// SignalOrder is the name of a meter's order. The names of an OpenADR signal's orders begin with it.
+func SignalOrder(signal string) string { return "signal-" + signal }
+
+// maxSignalName leaves room for an event and an instant in the name of an order.
+const maxSignalName = 32
+
+// AtGrid reports a meter that sees all that the site takes from the grid.
+func (m *Meter) AtGrid() bool { return m != nil && m.Measures != MeasuresSolar }
+
+func (s *Signal) check(name string, bad report) {
+	if len(name) > maxSignalName {
+		bad("name", "has more than %d characters", maxSignalName)
+	}
+	if (s.OpenADR == nil) == (s.Meter == nil) {
+		bad("", "needs exactly one of openadr and meter")
+	}
+	if s.Secret != "" && s.User == "" {
+		bad("user", "is missing: it goes with secret")
+	}
+	if o := s.OpenADR; o != nil {
+		checkVTN("openadr.url", o.URL, bad)
+		checkVTN("openadr.tokenURL", o.TokenURL, bad)
+		if s.User != "" && s.Secret == "" {
+			bad("secret", "is missing: the VTN gives tokens for user and secret")
+		}
+		if len(o.Levels) > 3 {
+			bad("openadr.levels", "has %d bounds; SIMPLE has the levels 1, 2 and 3", len(o.Levels))
+		}
+		if o.Every != 0 && o.Every < time.Second {
+			bad("openadr.every", "is less than 1s")
+		}
+	}
+	if m := s.Meter; m != nil {
+		u, err := url.Parse(m.Broker)
+		if err != nil || !slices.Contains([]string{"mqtt", "mqtts"}, u.Scheme) || u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" {
+			bad("meter.broker", "is not of the form mqtts://HOST:PORT or mqtt://HOST:PORT; a password belongs into secret")
+		}
+		if strings.ContainsAny(m.Topic, "+#") {
+			bad("meter.topic", "has a wildcard; name the topic of one meter")
+		}
+		if m.Stale != 0 && m.Stale < 5*time.Second {
+			bad("meter.stale", "is less than 5s")
+		}
+	}
+}
+
+// checkVTN keeps orders and secrets off plain connections, as OpenADR demands.
+func checkVTN(at, address string, bad report) {
+	u, err := url.Parse(address)
+	if address == "" || err != nil {
+		return
+	}
+	if u.User != nil || u.RawQuery != "" {
+		bad(at, "has a user or a query; give user and secret")
+	}
+	if ip, _ := netip.ParseAddr(u.Hostname()); u.Scheme != "https" && !ip.IsLoopback() && u.Hostname() != "localhost" {
+		bad(at, "needs https://: whoever answers there can stop the site")
+	}
+}
+
+func (v *validator) signal(d Document) {
+	v.refers("site", KindSite, string(d.Signal.Site))
+	for other := range v.set.OfKind(KindSignal) {
+		if other.Name < d.Name && other.Signal.Site == d.Signal.Site && other.Signal.Meter != nil && d.Signal.Meter != nil {
+			v.bad("meter", "site %q has the meter of Signal %s already; a site follows one", d.Signal.Site, other.Name)
+		}
+	}
+}
+
+var aboutSignal = About{
+	For:  "A source outside that bounds a site's draw: the events of an OpenADR 3 server, or a live meter by MQTT. Every signal becomes an order in the audit.",
+	Name: "its name; its orders are those of signal/NAME",
+	See:  "grid.md",
+	Example: `kind: Signal
+name: utility
+site: hall-1
+openadr: {url: "https://vtn.example/openadr3", program: "44", levels: [80kW, 40kW, 0W]}
+user: hall-1-ven
+secret: vtn
+---
+kind: Signal
+name: roof
+site: hall-1
+meter: {broker: "mqtts://broker.example:8883", topic: meter/grid, path: $.power, unit: W, measures: import, import: 20kW}
+`}

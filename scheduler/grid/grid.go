@@ -1,0 +1,51 @@
+// Package grid is the part of a server that faces the power grid. The leader records what every
+// site and hall draws, and turns OpenADR events and the readings of live meters into orders.
+package grid
+
+import (
+	"context"
+	"sync"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/proof"
+	"github.com/sluice-project/sluice/scheduler/seal"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Keys open secrets.
+type Keys interface{ Seal() seal.Key }
+
+// Looks tell what the devices of every site and hall draw.
+type Looks func(*state.View, workload.Instant) []proof.Look
+
+// Service records and follows.
+type Service struct {
+	part.Env
+	log   part.Log
+	keys  Keys
+	looks Looks
+
+	mu     sync.Mutex
+	meters map[workload.SiteName]*surplus // of the signals that run
+	faults map[string]*sluicev1.FeedFault // by signal
+}
+
+// New makes the part.
+func New(env part.Env, log part.Log, keys Keys, looks Looks) *Service {
+	return &Service{Env: env, log: log, keys: keys, looks: looks, meters: map[workload.SiteName]*surplus{}, faults: map[string]*sluicev1.FeedFault{}}
+}
+
+// Lead records the draw and follows the signals.
+func (s *Service) Lead(ctx context.Context) error { return part.Run(ctx, s.record, s.follow) }
+
+// prices are those of a view.
+func prices(v *state.View) proof.Prices {
+	return func(site workload.SiteName) *int64 {
+		if micro, known := v.EnergyPrice(site); known {
+			return &micro
+		}
+		return nil
+	}
+}

@@ -1,0 +1,172 @@
+package grid
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"maps"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const (
+	// signalsEvery is how soon a change of a Signal counts, and retryEvery how soon a source that
+	// failed is tried again.
+	signalsEvery = 500 * time.Millisecond
+	retryEvery   = 2 * time.Second
+)
+
+// running is the loop of one Signal.
+type running struct {
+	doc  config.Document
+	stop func() // and wait for it
+}
+
+// follow runs a loop for each Signal of the policy, and takes back the orders of those that are gone.
+func (s *Service) follow(ctx context.Context) error {
+	loops := map[string]running{}
+	defer func() {
+		for _, l := range loops {
+			l.stop()
+		}
+	}()
+	for {
+		v := s.log.View()
+		for name, l := range loops {
+			if d, there := v.Policy.Get(l.doc.Key()); !there || !d.Equal(l.doc) {
+				l.stop()
+				delete(loops, name)
+			}
+		}
+		for d := range v.Policy.OfKind(config.KindSignal) {
+			if _, runs := loops[d.Name]; !runs {
+				loops[d.Name] = s.start(ctx, d)
+			}
+		}
+		gone := map[string]bool{}
+		for _, o := range v.Orders {
+			if name, is := strings.CutPrefix(o.Actor, config.SignalActor); is && o.Override != nil && loops[name].stop == nil && !gone[name] {
+				gone[name] = true
+				s.order(ctx, name, nil, nil, "its Signal was removed")
+			}
+		}
+		if !part.Wait(ctx, nil, signalsEvery) {
+			return ctx.Err()
+		}
+	}
+}
+
+func (s *Service) start(ctx context.Context, d config.Document) running {
+	ctx, cancel := context.WithCancel(ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		defer s.fault(d.Name, nil)
+		switch {
+		case d.Signal.Meter != nil:
+			s.followMeter(ctx, d.Name, d.Signal)
+		case d.Signal.OpenADR != nil:
+			s.followEvents(ctx, d.Name, d.Signal)
+		}
+	}()
+	return running{d, func() { cancel(); <-done }}
+}
+
+// order makes these the orders of a signal, by name. Its other orders are taken back, unless
+// they stay. The log hears only of what differs; who fails tries again at the next turn.
+func (s *Service) order(ctx context.Context, signal string, want map[string]*config.Override, stays func(state.Order) bool, whyNot string) {
+	v, actor := s.log.View(), config.SignalActor+signal
+	var put, back []state.GivenOrder
+	for _, name := range slices.Sorted(maps.Keys(want)) {
+		d := config.Document{Kind: config.KindOverride, Name: name, Override: want[name]}
+		if old, there := v.Policy.Get(d.Key()); !there || !old.Equal(d) {
+			put = append(put, state.GivenOrder{Name: name, Override: d.Override})
+		}
+	}
+	for _, o := range v.Orders {
+		if o.Actor == actor && o.Override != nil && want[o.Name] == nil && (stays == nil || !stays(o)) {
+			back = append(back, state.GivenOrder{Name: o.Name})
+		}
+	}
+	// New orders come first, so that no moment is without a bound.
+	for _, given := range []state.OrdersGiven{{Orders: put}, {Orders: back, Comment: whyNot}} {
+		if len(given.Orders) == 0 {
+			continue
+		}
+		if _, _, err := s.log.Propose(ctx, state.Command{Actor: actor, Orders: &given}); err != nil {
+			if ctx.Err() == nil {
+				s.Logger.Warn("the orders of a signal were not committed", "signal", signal, "err", err)
+			}
+			return
+		}
+	}
+}
+
+// password opens a signal's secret. It is one of the policy: those of tenants and people stay closed.
+func (s *Service) password(signal *config.Signal) (string, error) {
+	if signal.Secret == "" {
+		return "", nil
+	}
+	secret, ok := s.log.View().Secrets[state.Secret{Name: signal.Secret}.Key()]
+	if !ok {
+		return "", workload.Errorf(workload.NotFound, "the policy has no secret %s", signal.Secret).Hint("sluice secret set %s --policy", signal.Secret)
+	}
+	value, err := s.keys.Seal().Open(secret.Key(), secret.Sealed)
+	return strings.TrimRight(string(value), "\r\n"), err
+}
+
+// transport reaches a signal's source within the limits that feeds have.
+func transport(signal *config.Signal) (*http.Transport, error) {
+	t := feed.Transport()
+	t.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12}
+	if signal.CA == "" {
+		return t, nil
+	}
+	t.TLSClientConfig.RootCAs = x509.NewCertPool()
+	if info, err := os.Stat(signal.CA); err == nil && info.Mode().IsRegular() && info.Size() <= 1<<20 {
+		if text, err := os.ReadFile(signal.CA); err == nil && t.TLSClientConfig.RootCAs.AppendCertsFromPEM(text) {
+			return t, nil
+		}
+	}
+	return nil, workload.Errorf(workload.Invalid, "ca: %s is no readable file with certificates", signal.CA).Hint("put it on every server")
+}
+
+// fault notes why a signal cannot be followed; nil: it can.
+func (s *Service) fault(signal string, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	old := s.faults[signal]
+	if err == nil {
+		delete(s.faults, signal)
+		return
+	}
+	text := part.Clip(err.Error())
+	if old.GetText() != text {
+		s.Logger.Warn("a signal cannot be followed", "signal", signal, "err", text)
+	}
+	s.faults[signal] = &sluicev1.FeedFault{Feed: config.SignalActor + signal, Text: text, Next: cmp.Or(workload.NextOf(err), "sluice policy get Signal/"+signal),
+		SinceMs: cmp.Or(old.GetSinceMs(), time.Now().UnixMilli())}
+}
+
+// Faults are the signals that this server cannot follow, in no order. They are told as feeds are.
+func (s *Service) Faults() []*sluicev1.FeedFault {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Values(s.faults))
+}
+
+// bounding is an order on a signal's site.
+func bounding(signal *config.Signal, watts int64, why string) *config.Override {
+	return &config.Override{Scope: &config.Scope{Site: signal.Site}, Power: &config.PowerTo{To: watts}, Reason: why}
+}

@@ -1,0 +1,15 @@
+package planner
+
+import (
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// PayOf is what one calendar earns a site per hour at an instant, for its promise and for a call,
+// in the money of its contract. The plan and the books count the same, converted.
+func PayOf(site, calendar config.Document, at workload.Instant) (promised, called workload.Rate) {
+	own := *calendar.Calendar
+	own.FX, calendar.Calendar = "", &own
+	alone, name := config.NewSet(site, calendar), workload.SiteName(site.Name)
+	return Promised(alone, name, at), paidAt(callPays(alone, name, at, at), at)
+}

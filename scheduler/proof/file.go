@@ -1,0 +1,201 @@
+package proof
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/sluice-project/sluice/scheduler/audit"
+	"github.com/sluice-project/sluice/scheduler/books/sheet"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Origin says where a proof comes from.
+type Origin struct {
+	Cluster, Server string
+	At              workload.Instant // real clock
+	Index           uint64           // of the newest entry of the history
+	Hash            string           // of that entry
+	// Orders are the changes that wrote each step's document; zero where the history lacks one.
+	Orders []audit.Entry
+	// Partial says that the server lacks the history of the call's beginning.
+	Partial bool
+}
+
+// file is rows of CSV: facts as name and value, then a table.
+type file [][]sheet.Cell
+
+// fact keeps people's text on one line, so that no text can pass for a row.
+func (f *file) fact(name, value string) {
+	if value != "" {
+		*f = append(*f, sheet.Row(name, strings.Map(func(r rune) rune {
+			if unicode.IsControl(r) {
+				return ' '
+			}
+			return r
+		}, value)))
+	}
+}
+
+func (f *file) figure(name, value string) { *f = append(*f, []sheet.Cell{{Text: name}, number(value)}) }
+
+func number(text string) sheet.Cell { return sheet.Cell{Text: text, Number: true} }
+
+func whole(n int64) string { return strconv.FormatInt(n, 10) }
+
+// thousandths writes ms as seconds, and mWh as Wh.
+func thousandths(n int64) string {
+	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%d.%03d", n/1000, n%1000), "0"), ".")
+}
+
+const timeLayout = "2006-01-02T15:04:05.999Z07:00"
+
+func utc(at workload.Instant) string { return at.Time().UTC().Format(timeLayout) }
+
+// Local writes an instant in a zone. Its offset tells the two hours apart when the clocks go back.
+func Local(at workload.Instant, zone *time.Location) string {
+	return at.Time().In(zone).Format(timeLayout)
+}
+
+// Cells are the rows of the proof, without the signature.
+func (r *Report) Cells(o Origin) [][]sheet.Cell {
+	var f file
+	first := r.Steps[0]
+	f.fact("id", first.ID())
+	f.fact("kind", string(first.Kind))
+	f.fact("site", string(first.Site))
+	f.fact("hall", string(first.Hall))
+	f.fact("zone", first.Zone)
+	f.fact("from", utc(r.From))
+	f.fact("until", utc(r.End))
+	f.fact("verdict", r.Verdict())
+	r.totals(&f)
+	for i := range r.Steps {
+		f = append(f, nil)
+		r.order(&f, i, o.Orders[i])
+	}
+	f = append(f, nil)
+	r.table(&f)
+	f = append(f, nil)
+	if o.Partial {
+		f.fact("note", "the server lacks the history of the beginning: the obligation may be older")
+	}
+	f.fact("cluster", o.Cluster)
+	f.fact("server", o.Server)
+	f.fact("signed", utc(o.At))
+	f.fact("history", fmt.Sprintf("entry %d has the hash %s", o.Index, o.Hash))
+	return f
+}
+
+func (r *Report) totals(f *file) {
+	t, kind := r.Totals(), r.Steps[0].Kind
+	if t.Known > 0 {
+		f.figure("drawn_wh", thousandths(t.Drawn))
+		f.figure("estimated_wh", thousandths(t.Estimated))
+		f.figure("mining_wh", thousandths(t.Mining))
+	}
+	if t.Known > 0 && kind != Quota && kind != Offer {
+		f.figure("outside_s", thousandths(t.Outside))
+	}
+	f.figure("unknown_s", thousandths(t.Unknown))
+	switch {
+	case r.Baseline >= 0 && r.Before == nil:
+		f.figure("baseline_w", whole(r.Baseline))
+		f.fact("baseline", "that of the contract")
+	case r.Baseline >= 0:
+		f.figure("baseline_w", whole(r.Baseline))
+		f.fact("baseline", "the mean draw of the hour before, of which "+thousandths(sum(r.Before).Known)+" s are on record")
+	case r.Before != nil:
+		f.fact("baseline", "not known: the hour before is not on record")
+	}
+	if r.Baseline >= 0 && t.Known > 0 {
+		f.figure("undrawn_wh", thousandths(t.Undrawn))
+	}
+	paid := false
+	pay := func(name string, a config.Amount) {
+		if a.Currency != "" {
+			*f, paid = append(*f, []sheet.Cell{{Text: name}, number(workload.Decimal(a.Micro, 6)), {Text: a.Currency}}), true
+		}
+	}
+	pay("pay_for_energy", t.ForEnergy)
+	pay("pay_for_promise", t.ForPromise)
+	pay("pay_for_call", t.ForCall)
+	if !paid && kind == Called {
+		f.fact("pay", "its document names none")
+	}
+}
+
+// order tells one step: its terms, who gave them, and how soon the draw followed.
+func (r *Report) order(f *file, i int, by audit.Entry) {
+	s := r.Steps[i]
+	f.fact("order", s.Document.String())
+	f.fact("holds_from", utc(s.At))
+	switch s.Kind {
+	case Called, Cap, Least:
+		f.figure("bound_w", whole(s.Watts))
+	case Quota:
+		f.figure("bound_wh", whole(s.WattHours))
+	}
+	if s.Kind != Quota && s.Kind != Offer && r.Reached[i] >= 0 {
+		f.figure("reached_after_s", thousandths(r.Reached[i]))
+	}
+	f.fact("reason", s.Reason)
+	if by.Index != 0 {
+		f.fact("given_by", by.Actor)
+		f.fact("given_at", utc(by.At))
+		f.fact("given_from", strings.TrimSpace(by.From+" "+by.Client))
+		f.fact("audit_id", fmt.Sprintf("%d.%d", by.Index, by.Part))
+	} else {
+		f.fact("given_by", s.Actor)
+	}
+	for line := range strings.Lines(s.Text) {
+		f.fact("document", strings.TrimRight(line, "\n"))
+	}
+}
+
+var sourceWords = []string{state.FromDevices: "devices", state.FromMeter: "meter", state.FromSimulated: "simulated"}
+
+func (r *Report) table(f *file) {
+	*f = append(*f, sheet.Row("part", "from_utc", "from_local", "seconds", "unknown_s", "bound_w", "mean_w", "lowest_w", "highest_w",
+		"wh", "estimated_wh", "mining_wh", "outside_s", "undrawn_wh", "source"))
+	zone := config.Zone(r.Steps[0].Zone)
+	write := func(part string, row Row, c *counters, bound, outside string, undrawn bool) {
+		cells := append(sheet.Row(part, utc(row.From), Local(row.From, zone)), number(thousandths(int64(row.Until-row.From))), number(thousandths(row.Unknown())), number(bound))
+		figures := make([]string, 8) // stay empty where nothing is on record
+		if drawn, estimated, mining, left := c.count(row); row.Known > 0 {
+			figures = []string{whole(row.WattMillis / row.Known), whole(row.Low), whole(row.High), thousandths(drawn), thousandths(estimated), thousandths(mining), outside, ""}
+			if undrawn {
+				figures[7] = thousandths(left)
+			}
+		}
+		for _, text := range figures {
+			cells = append(cells, number(text))
+		}
+		var sources []string
+		for source, word := range sourceWords {
+			if row.Sources&(1<<source) != 0 {
+				sources = append(sources, word)
+			}
+		}
+		*f = append(*f, append(cells, sheet.Cell{Text: strings.Join(sources, " ")}))
+	}
+	c := newCounters()
+	for _, p := range r.Before {
+		write("before", Row{Period: p}, c, "", "", false)
+	}
+	c = newCounters()
+	for _, row := range r.Rows {
+		bound, outside := "", ""
+		switch s := r.Steps[row.Step]; s.Kind {
+		case Called, Cap, Least:
+			bound, outside = whole(s.Watts), thousandths(row.Outside)
+		case Ban:
+			outside = thousandths(row.Outside)
+		}
+		write("during", row, c, bound, outside, r.Baseline >= 0)
+	}
+}

@@ -1,0 +1,189 @@
+package proof
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Edge says that an obligation has these terms from an instant on, or that it ends.
+type Edge struct {
+	Subject
+	Terms
+	At   workload.Instant `json:"at"`
+	Ends bool             `json:"ends,omitempty"`
+	// Index is an entry of the log after which the document read as Text.
+	Index  uint64 `json:"index,omitempty"`
+	Text   string `json:"text,omitempty"`
+	Actor  string `json:"actor,omitempty"` // of an order
+	Reason string `json:"reason,omitempty"`
+	Zone   string `json:"zone,omitempty"` // of the site
+}
+
+// Entry is what one entry of the log adds to the record.
+type Entry struct {
+	Index uint64
+	Edges []Edge
+	Spans []state.Span
+}
+
+// Follower finds the edges of obligations as a state moves through the log. Edges lie where
+// calendars and orders put them, also between two entries and while no server ran.
+type Follower struct {
+	policy *config.Set // as it was written, in the money of each contract
+	orders []state.Order
+	energy map[workload.SiteName]ledger.Energy // only where a calendar goes by prices
+	index  uint64
+
+	holds []Obligation
+	next  workload.Instant // no obligation changes before, unless an entry says so
+	ahead map[calendarAt]workload.Instant
+	edges []Edge
+}
+
+type calendarAt struct {
+	calendar *config.Calendar
+	zone     string
+}
+
+const day = 24 * workload.HourMillis
+
+// Follow begins at a state. The first entry then tells again what holds, for a record that
+// lacks the time before.
+func Follow(s *state.State) *Follower {
+	f := &Follower{}
+	if s.At > 0 {
+		f.take(s)
+	}
+	return f
+}
+
+// Applied is called after each command, with the state that it led to. It returns one entry, or none.
+func (f *Follower) Applied(s *state.State, c state.Command) []Entry {
+	for f.next != 0 && f.next <= s.At {
+		f.look(f.next)
+	}
+	if s.At > 0 && (s.Policy != f.policy || f.energy != nil && c.Quotes != nil) {
+		f.take(s)
+	}
+	f.index = s.Index
+	e := Entry{Index: s.Index, Edges: f.edges}
+	if f.edges = nil; c.Metered != nil {
+		e.Spans = c.Metered.Spans
+	}
+	if len(e.Edges)+len(e.Spans) == 0 {
+		return nil
+	}
+	return []Entry{e}
+}
+
+// take goes by a state's policy and prices from its instant on.
+func (f *Follower) take(s *state.State) {
+	f.policy, f.orders, f.index, f.energy = s.Policy, s.Orders, s.Index, nil
+	for d := range f.policy.OfKind(config.KindCalendar) {
+		if d.Calendar.Strike != nil && f.energy == nil && s.Book != nil {
+			f.energy = map[workload.SiteName]ledger.Energy{}
+			for site, e := range s.Book.Energy { // a map again: order does not matter
+				f.energy[site] = ledger.Energy{Now: e.Now, Ahead: slices.Clone(e.Ahead)}
+			}
+		}
+	}
+	f.look(s.At)
+}
+
+func (f *Follower) look(at workload.Instant) {
+	now := InForce(f.policy, at, func(site workload.SiteName) *int64 {
+		step := f.energy[site].Now
+		for _, s := range f.energy[site].Ahead {
+			if s.At <= at {
+				step = s
+			}
+		}
+		if !step.Known {
+			return nil
+		}
+		return &step.MicroPerKWh
+	})
+	is, was := bySubject(now), bySubject(f.holds)
+	for _, o := range f.holds {
+		if goesOn := is[o.Subject]; goesOn == nil || goesOn.Period != o.Period {
+			f.edges = append(f.edges, Edge{Subject: o.Subject, At: at, Ends: true})
+		}
+	}
+	for _, o := range now {
+		if old := was[o.Subject]; old == nil || old.Terms != o.Terms || old.doc.Body() != o.doc.Body() && !old.doc.Equal(o.doc) {
+			f.edges = append(f.edges, f.edge(o, at))
+		}
+	}
+	f.holds, f.next = now, f.nextEdge(at)
+}
+
+func bySubject(all []Obligation) map[Subject]*Obligation {
+	out := make(map[Subject]*Obligation, len(all))
+	for i := range all {
+		out[all[i].Subject] = &all[i]
+	}
+	return out
+}
+
+func (f *Follower) edge(o Obligation, at workload.Instant) Edge {
+	e := Edge{Subject: o.Subject, Terms: o.Terms, At: at, Index: f.index, Text: string(config.Render(o.doc)), Zone: f.policy.Site(o.Site).Zone}
+	switch {
+	case o.doc.Calendar != nil:
+		e.Reason = o.doc.Calendar.Reference
+	case o.doc.Override != nil:
+		e.Reason = o.doc.Override.Reason
+		if i := slices.IndexFunc(f.orders, func(given state.Order) bool { return given.Name == o.doc.Name }); i >= 0 {
+			e.Actor = f.orders[i].Actor
+		}
+	}
+	return e
+}
+
+// nextEdge is the first instant after one at which the clock alone may change an obligation.
+func (f *Follower) nextEdge(at workload.Instant) workload.Instant {
+	next, ahead := at+day, map[calendarAt]workload.Instant{}
+	soon := func(edge workload.Instant) {
+		if edge > at {
+			next = min(next, edge)
+		}
+	}
+	for site := range f.policy.OfKind(config.KindSite) {
+		name, zone := workload.SiteName(site.Name), site.Site.Location()
+		_, midnight := config.PeriodOf("day", at, zone)
+		soon(midnight)
+		for _, s := range f.energy[name].Ahead {
+			soon(s.At)
+		}
+		for d := range f.policy.OfKind(config.KindCalendar) {
+			if !d.Calendar.Applies(name, site.Site) {
+				continue
+			}
+			key := calendarAt{d.Calendar, site.Site.Zone}
+			edge := f.ahead[key] // finding it may walk through a year
+			if edge <= at {
+				var more bool
+				if edge, more = d.Calendar.NextEdge(at, zone); !more {
+					edge = at + day
+				}
+			}
+			ahead[key] = edge
+			soon(edge)
+			for _, windows := range d.Calendar.CallsBetween(at, at, zone) { // two calls may touch, and pay differently
+				for _, w := range windows {
+					soon(w.From)
+					soon(w.Until)
+				}
+			}
+		}
+	}
+	for d := range f.policy.OfKind(config.KindOverride) {
+		soon(d.Override.From)
+		soon(d.Override.Until)
+	}
+	f.ahead = ahead
+	return next
+}

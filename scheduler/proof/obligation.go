@@ -1,0 +1,184 @@
+// Package proof shows that a site kept its obligations. It is pure.
+//
+// Two series come from the log. The leader measures the draw and commits it in spans (Recorder).
+// Every server derives from the policy in the log when each obligation began, changed and
+// ended (Follower). A proof lays the one over the other (Report).
+package proof
+
+import (
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/planner"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Kind says what an obligation demands.
+type Kind string
+
+const (
+	Called Kind = "call"  // a highest draw for a while, by an Override or a Calendar
+	Offer  Kind = "offer" // nothing; power left undrawn is paid
+	Ban    Kind = "ban"   // no mining
+	Least  Kind = "least" // a least draw
+	Cap    Kind = "cap"   // the standing highest draw, month by month
+	Quota  Kind = "quota" // a highest energy in a period
+)
+
+// Subject tells obligations apart that hold at the same time.
+type Subject struct {
+	state.Place
+	Kind     Kind       `json:"kind"`
+	Document config.Key `json:"document"`
+}
+
+// Terms are the figures of an obligation.
+type Terms struct {
+	Watts     int64 `json:"watts,omitempty"`
+	WattHours int64 `json:"wh,omitempty"`
+	// Period is the beginning of the month of a cap, or of the period of a quota.
+	Period workload.Instant `json:"period,omitempty"`
+	Pools  bool             `json:"pools,omitempty"` // the ban leaves solo mining alone
+	Ramp   int64            `json:"ramp,omitempty"`  // ms before its beginning in which the draw falls
+	// Baseline is the contract's, in watts; 0: the draw before the call counts.
+	Baseline int64 `json:"baseline,omitempty"`
+	Pay      Pay   `json:"pay,omitzero"`
+}
+
+// Pay is what an obligation earns, in the currencies of its contract.
+type Pay struct {
+	PerKWh   config.Amount `json:"per_kwh,omitzero"`  // left undrawn
+	Promised config.Amount `json:"promised,omitzero"` // per hour, called or not
+	Called   config.Amount `json:"called,omitzero"`   // the pay for a call, per hour of it
+}
+
+// Obligation binds one place at some instant.
+type Obligation struct {
+	Subject
+	Terms
+	doc config.Document
+}
+
+// Prices tell what energy costs at a site; nil where that is not known.
+type Prices func(workload.SiteName) *int64
+
+// InForce lists the obligations of all sites and halls at an instant, in the order of the policy.
+func InForce(set *config.Set, at workload.Instant, price Prices) []Obligation {
+	var out []Obligation
+	for site := range set.OfKind(config.KindSite) {
+		l := listing{set: set, site: site, name: workload.SiteName(site.Name), at: at, all: out}
+		l.standing()
+		for d := range set.OfKind(config.KindCalendar) {
+			l.calendar(d, price)
+		}
+		for d := range set.OfKind(config.KindOverride) {
+			l.override(d)
+		}
+		out = l.all
+	}
+	return out
+}
+
+// listing collects the obligations of one site.
+type listing struct {
+	set  *config.Set
+	site config.Document
+	name workload.SiteName
+	at   workload.Instant
+	all  []Obligation
+}
+
+func (l *listing) add(kind Kind, d config.Document, hall workload.HallName, t Terms) {
+	l.all = append(l.all, Obligation{Subject{state.Place{Site: l.name, Hall: hall}, kind, d.Key()}, t, d})
+}
+
+func (l *listing) standing() {
+	site := l.site.Site
+	month, _ := config.PeriodOf("month", l.at, site.Location())
+	if site.Power.Cap > 0 {
+		l.add(Cap, l.site, "", Terms{Watts: site.Power.Cap, Period: month})
+	}
+	for _, h := range site.Power.Halls {
+		if h.Cap > 0 {
+			l.add(Cap, l.site, h.Name, Terms{Watts: h.Cap, Period: month})
+		}
+	}
+	for d := range l.set.OfKind(config.KindSignal) {
+		if m := d.Signal.Meter; d.Signal.Site == l.name && m.AtGrid() && m.Import != nil {
+			l.add(Cap, d, "", Terms{Watts: *m.Import, Period: month})
+		}
+	}
+	if q := site.EnergyQuota; q != nil {
+		from, _ := site.QuotaPeriod(l.at)
+		l.add(Quota, l.site, "", Terms{WattHours: q.Amount, Period: from})
+	}
+}
+
+func (l *listing) calendar(d config.Document, price Prices) {
+	c, site := d.Calendar, l.site.Site
+	if !c.Applies(l.name, site) || !c.ActiveAt(l.at, site.Location()) {
+		return
+	}
+	t := Terms{Ramp: c.Lead().Milliseconds()}
+	if o := c.Offer; o != nil {
+		t.Baseline, t.Pay.PerKWh = o.Baseline, o.Pay
+	}
+	if c.Credit != nil || c.Calls != nil {
+		promised, called := planner.PayOf(l.site, d, l.at)
+		if c.Credit != nil {
+			t.Pay.Promised = config.Amount{Micro: int64(promised), Currency: c.Credit.Currency}
+		}
+		if c.Calls != nil && c.Calls.Pay != nil {
+			t.Pay.Called = config.Amount{Micro: int64(called), Currency: c.Calls.Pay.Currency}
+		}
+	}
+	switch bound, bounded := c.Bound(site); {
+	case len(c.Forbids) > 0:
+		t.Pools = !c.Forbidding(config.ActivityMine)
+		l.add(Ban, d, "", t)
+	case c.Floor != nil:
+		t.Watts = c.Floor.Power
+		l.add(Least, d, c.Floor.Hall, t)
+	case bounded && mayCall(c.Strike, price(l.name)):
+		t.Watts = bound
+		l.add(Called, d, "", t)
+	case c.Offer != nil:
+		l.add(Offer, d, "", t)
+	}
+}
+
+// mayCall reports whether the grid calls at a price of energy. Where that is not known, it may.
+func mayCall(s *config.Strike, price *int64) bool {
+	return s == nil || price == nil || *price >= s.Low.Micro && *price <= s.High.Micro
+}
+
+func (l *listing) override(d config.Document) {
+	o, scope := d.Override, config.Scope{}
+	if o.Scope != nil {
+		scope = *o.Scope
+	}
+	if o.Power == nil || !o.ActiveAt(l.at) || scope.Node != "" || scope.Device != "" || scope.Site != "" && scope.Site != l.name {
+		return
+	}
+	// A meter's order is no obligation: it is how the site keeps the others.
+	for s := range l.set.OfKind(config.KindSignal) {
+		if s.Signal.Meter != nil && d.Name == config.SignalOrder(s.Name) {
+			return
+		}
+	}
+	l.add(Called, d, scope.Hall, Terms{Watts: o.Power.To})
+}
+
+// broken reports whether a draw between low and high, with so much of it for mining, breaks the terms.
+func (t Terms) broken(kind Kind, low, high, mining, pooled int64) bool {
+	switch kind {
+	case Called, Cap:
+		return high > t.Watts
+	case Least:
+		return low < t.Watts
+	case Offer:
+		return high > t.Baseline
+	case Ban:
+		return pooled > 0 || mining > 0 && !t.Pools
+	}
+	return false
+}

@@ -1,0 +1,132 @@
+package proof
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Call is one obligation from its beginning to its end. Its steps ascend; each holds until the next.
+type Call struct {
+	Steps []Edge
+	Until workload.Instant // 0: it still holds
+}
+
+// ID names the call that an edge begins, alike on every server.
+func (e Edge) ID() string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s/%s %s %s %d", e.Site, e.Hall, e.Kind, e.Document, e.At))
+	return fmt.Sprintf("%x", sum[:6])
+}
+
+// Period is what a place drew between two instants.
+type Period struct {
+	From, Until                   workload.Instant
+	Known                         int64 // ms on record
+	WattMillis, Estimated, Mining int64
+	Low, High                     int64
+	Sources                       uint8 // a bit for each state.Source
+}
+
+// Unknown is the time of which nothing is on record.
+func (p Period) Unknown() int64 { return int64(p.Until-p.From) - p.Known }
+
+func (p *Period) add(s state.Span) {
+	if p.Known == 0 {
+		p.Low, p.High = s.Low, s.High
+	}
+	p.Known, p.Low, p.High = p.Known+s.Millis, min(p.Low, s.Low), max(p.High, s.High)
+	p.WattMillis, p.Estimated, p.Mining = p.WattMillis+s.WattMillis, p.Estimated+s.Estimated, p.Mining+s.Mining
+	p.Sources |= 1 << s.Source
+}
+
+// Periods cuts the time between two instants at every multiple of step, and at more instants.
+func Periods(from, until workload.Instant, step int64, more ...workload.Instant) []Period {
+	cuts := append([]workload.Instant{from, until}, more...)
+	for at := from - from%workload.Instant(step); at < until; at += workload.Instant(step) {
+		cuts = append(cuts, at)
+	}
+	slices.Sort(cuts)
+	cuts = slices.DeleteFunc(slices.Compact(cuts), func(at workload.Instant) bool { return at < from || at > until })
+	var out []Period
+	for i := 1; i < len(cuts); i++ {
+		out = append(out, Period{From: cuts[i-1], Until: cuts[i]})
+	}
+	return out
+}
+
+// Fill enters ascending spans into ascending periods. each, unless nil, sees every piece of a
+// span with the position of its period.
+func Fill(periods []Period, spans iter.Seq[state.Span], each func(int, state.Span)) {
+	i, done := 0, workload.Instant(0)
+	for s := range spans {
+		for ; i < len(periods); i++ {
+			p := &periods[i]
+			if from, until := max(s.From, p.From, done), min(s.Until(), p.Until); from < until {
+				piece := pieceOf(s, from, until)
+				if p.add(piece); each != nil {
+					each(i, piece)
+				}
+				done = until // no time counts twice, whatever the clocks of two leaders said
+			}
+			if s.Until() < p.Until {
+				break
+			}
+		}
+	}
+}
+
+// pieceOf is a part of a span. The pieces of a span add up to it.
+func pieceOf(s state.Span, from, until workload.Instant) state.Span {
+	if int64(until-from) == s.Millis {
+		return s
+	}
+	share := func(whole int64) int64 {
+		return workload.MulDiv(whole, int64(until-s.From), s.Millis, workload.Down) - workload.MulDiv(whole, int64(from-s.From), s.Millis, workload.Down)
+	}
+	p := s
+	p.From, p.Millis = from, int64(until-from)
+	p.WattMillis, p.Estimated, p.Mining, p.Pooled = share(s.WattMillis), share(s.Estimated), share(s.Mining), share(s.Pooled)
+	return p
+}
+
+// Lowest is the lowest bound on the draw that calls set within each of ascending periods; -1: none.
+func Lowest(periods []Period, calls []Call) []int64 {
+	out := slices.Repeat([]int64{-1}, len(periods))
+	for _, c := range calls {
+		for n, step := range c.Steps {
+			until := c.Until
+			if n+1 < len(c.Steps) {
+				until = c.Steps[n+1].At
+			}
+			if step.Kind != Called && step.Kind != Cap || until == step.At {
+				continue
+			}
+			i, _ := slices.BinarySearchFunc(periods, step.At, func(p Period, at workload.Instant) int { return int(min(max(p.Until-at-1, -1), 1)) })
+			for ; i < len(periods) && (until == 0 || periods[i].From < until); i++ {
+				if out[i] < 0 || step.Watts < out[i] {
+					out[i] = step.Watts
+				}
+			}
+		}
+	}
+	return out
+}
+
+// Counter turns watt-milliseconds into a coarser unit as a meter's register does: it carries the
+// rest, so that its readings add up to the whole.
+type Counter struct {
+	Unit        int64 // in watt-milliseconds
+	Total, rest int64
+}
+
+// Count adds energy and returns by how much the register moved.
+func (c *Counter) Count(wattMillis int64) int64 {
+	c.rest += wattMillis
+	moved := c.rest / c.Unit
+	c.Total, c.rest = c.Total+moved, c.rest%c.Unit
+	return moved
+}

@@ -1,0 +1,232 @@
+package proof
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Minutes are the lengths that a report's rows may have.
+var Minutes = []int64{1, 5, 15, 30, 60}
+
+const (
+	// MaxRows is a month by the minute, or a year by the quarter.
+	MaxRows = 50_000
+	// baselineMillis is the time before a call whose mean draw is its baseline.
+	baselineMillis = workload.HourMillis
+	milliWh        = 3600 // in watt-milliseconds
+)
+
+// Report is a call with the draw that went with it.
+type Report struct {
+	Call
+	From, End workload.Instant // what the rows cover; End is that of the call, once it is over
+	Minutes   int64
+	Before    []Period // of the baseline, unless the contract has one
+	Rows      []Row
+	Baseline  int64 // watts; -1: not known, or of no use
+	// Reached is how long the draw took to come within each step's bound, in ms; -1: it never did.
+	Reached []int64
+	// Relapsed is the time outside a bound after the draw had come within it.
+	Relapsed int64
+}
+
+// Row is a period under one step of the call.
+type Row struct {
+	Period
+	Step    int
+	Outside int64 // ms
+	Undrawn int64 // watt-ms below the baseline
+}
+
+// Plan lays out the rows of a call up to an instant.
+func Plan(c Call, now workload.Instant, minutes int64) (*Report, error) {
+	first := c.Steps[0]
+	r := &Report{Call: c, From: first.At, End: max(cmp.Or(c.Until, now), first.At), Minutes: minutes, Baseline: -1}
+	if first.Kind == Quota { // the whole period counts, also before somebody set the quota
+		r.From = first.Period
+	}
+	if !slices.Contains(Minutes, minutes) {
+		return nil, workload.Errorf(workload.Invalid, "minutes: %d is not 1, 5, 15, 30 or 60", minutes)
+	}
+	if rows := int64(r.End-r.From) / (minutes * minute); rows > MaxRows {
+		return nil, workload.Errorf(workload.Invalid, "by %d min the proof has %d rows, more than %d", minutes, rows, MaxRows).Hint("ask for longer rows: 5, 15, 30 or 60 minutes")
+	}
+	var steps []workload.Instant
+	for _, s := range c.Steps[1:] {
+		steps = append(steps, s.At)
+	}
+	step := 0
+	for _, p := range Periods(r.From, r.End, minutes*minute, steps...) {
+		for step < len(steps) && steps[step] <= p.From {
+			step++
+		}
+		r.Rows = append(r.Rows, Row{Period: p, Step: step})
+	}
+	if first.Baseline > 0 {
+		r.Baseline = first.Baseline
+	} else if first.Kind == Called || first.Kind == Ban {
+		until := first.At - workload.Instant(first.Ramp)
+		r.Before = Periods(until-baselineMillis, until, minutes*minute)
+	}
+	return r, nil
+}
+
+// Spans gives the spans of a place that overlap a time, ascending.
+type Spans func(from, until workload.Instant) iter.Seq[state.Span]
+
+// Measure enters the draw.
+func (r *Report) Measure(spans Spans) {
+	if n := len(r.Before); n > 0 {
+		Fill(r.Before, spans(r.Before[0].From, r.Before[n-1].Until), nil)
+		if all := sum(r.Before); all.Known > 0 {
+			r.Baseline = all.WattMillis / all.Known
+		}
+	}
+	periods := make([]Period, len(r.Rows))
+	for i, row := range r.Rows {
+		periods[i] = row.Period
+	}
+	r.Reached = slices.Repeat([]int64{-1}, len(r.Steps))
+	Fill(periods, spans(r.From, r.End), func(i int, s state.Span) {
+		row := &r.Rows[i]
+		step := r.Steps[row.Step]
+		if baseline := cmp.Or(step.Baseline, r.Baseline); baseline >= 0 {
+			row.Undrawn += max(baseline*s.Millis-s.WattMillis, 0)
+		}
+		if !step.broken(step.Kind, s.Low, s.High, s.Mining, s.Pooled) {
+			if r.Reached[row.Step] < 0 {
+				r.Reached[row.Step] = max(int64(s.From-step.At), 0)
+			}
+			return
+		}
+		if row.Outside += s.Millis; r.wasWithin(row.Step) {
+			r.Relapsed += s.Millis
+		}
+	})
+	for i := range r.Rows {
+		r.Rows[i].Period = periods[i]
+	}
+}
+
+// wasWithin reports whether the draw has been within a step's bound. Only a step that tightens
+// the bound gives new time to reach it.
+func (r *Report) wasWithin(step int) bool {
+	return r.Reached[step] >= 0 || step > 0 && !r.tightens(step) && r.wasWithin(step-1)
+}
+
+func (r *Report) tightens(step int) bool {
+	now, before := r.Steps[step], r.Steps[step-1]
+	if now.Kind == Least {
+		return now.Watts > before.Watts
+	}
+	return now.Watts < before.Watts
+}
+
+func sum(periods []Period) (all Period) {
+	for _, p := range periods {
+		all.Known, all.WattMillis = all.Known+p.Known, all.WattMillis+p.WattMillis
+	}
+	return all
+}
+
+// Totals are the sums of a report's rows. Energy is in milliwatt-hours, time in ms.
+type Totals struct {
+	Drawn, Estimated, Mining, Undrawn int64
+	Known, Unknown, Outside           int64
+	// ForEnergy pays for what was left undrawn, ForPromise is the share of a standing pay that falls
+	// into the rows, and ForCall pays for the call itself.
+	ForEnergy, ForPromise, ForCall config.Amount
+}
+
+// counters count the columns of energy.
+type counters struct{ drawn, estimated, mining, undrawn Counter }
+
+func newCounters() *counters {
+	c := Counter{Unit: milliWh}
+	return &counters{c, c, c, c}
+}
+
+func (c *counters) count(row Row) (drawn, estimated, mining, undrawn int64) {
+	return c.drawn.Count(row.WattMillis), c.estimated.Count(row.Estimated), c.mining.Count(row.Mining), c.undrawn.Count(row.Undrawn)
+}
+
+// Totals adds the rows up. Pay is rounded down, once for each step.
+func (r *Report) Totals() (t Totals) {
+	c := newCounters()
+	undrawn, millis := make([]int64, len(r.Steps)), make([]int64, len(r.Steps))
+	for _, row := range r.Rows {
+		_, _, _, left := c.count(row)
+		undrawn[row.Step] += left
+		millis[row.Step] += int64(row.Until - row.From)
+		t.Known, t.Unknown, t.Outside = t.Known+row.Known, t.Unknown+row.Unknown(), t.Outside+row.Outside
+	}
+	t.Drawn, t.Estimated, t.Mining, t.Undrawn = c.drawn.Total, c.estimated.Total, c.mining.Total, c.undrawn.Total
+	earn := func(sum *config.Amount, price config.Amount, amount, per int64) {
+		if price.Currency != "" {
+			sum.Currency, sum.Micro = price.Currency, sum.Micro+workload.MulDiv(price.Micro, amount, per, workload.Down)
+		}
+	}
+	for i, s := range r.Steps {
+		earn(&t.ForEnergy, s.Pay.PerKWh, undrawn[i], 1_000_000)
+		earn(&t.ForPromise, s.Pay.Promised, millis[i], workload.HourMillis)
+		earn(&t.ForCall, s.Pay.Called, millis[i], workload.HourMillis)
+	}
+	return t
+}
+
+// Verdict says in a sentence what the rows show. It never calls time kept that is not on record.
+func (r *Report) Verdict() string {
+	t, last := r.Totals(), r.Steps[len(r.Steps)-1]
+	var text string
+	switch {
+	case t.Known == 0:
+		return "not known: no draw is on record"
+	case last.Kind == Offer:
+		text = thousandths(t.Undrawn) + " Wh left undrawn"
+	case last.Kind == Quota && t.Drawn > last.WattHours*1000:
+		text = "not kept: " + thousandths(t.Drawn-last.WattHours*1000) + " Wh above the quota"
+	case last.Kind == Quota:
+		text = "kept: " + thousandths(last.WattHours*1000-t.Drawn) + " Wh below the quota"
+	case t.Outside == 0:
+		text = "kept"
+	case last.Kind == Ban: // a ban gives no time to obey
+		text = "not kept: mining went on for " + thousandths(t.Outside) + " s"
+	case t.Outside == t.Known:
+		text = "not kept: never within the bound"
+	case r.Relapsed > 0:
+		text = "not kept: outside the bound for " + thousandths(r.Relapsed) + " s after it had been reached"
+	case r.missed():
+		text = "not kept: one of its bounds was never reached"
+	default:
+		text = "kept after " + thousandths(t.Outside) + " s"
+	}
+	if t.Unknown > 0 {
+		text += "; " + thousandths(t.Unknown) + " s are not on record"
+	}
+	if t.Estimated > 0 {
+		text += "; " + thousandths(t.Estimated) + " Wh are estimated"
+	}
+	if slices.ContainsFunc(r.Rows, func(row Row) bool { return row.Sources&(1<<state.FromSimulated) != 0 }) {
+		text += "; devices are simulated"
+	}
+	if r.Until == 0 {
+		text += "; it still holds"
+	}
+	return text
+}
+
+// missed reports a bound that was broken and then replaced or ended before the draw came within it.
+func (r *Report) missed() bool {
+	return slices.ContainsFunc(r.Rows, func(row Row) bool {
+		step := row.Step
+		for step+1 < len(r.Steps) && r.Steps[step+1].Watts == r.Steps[step].Watts {
+			step++
+		}
+		return row.Outside > 0 && !r.wasWithin(step)
+	})
+}

@@ -1,0 +1,35 @@
+package record
+
+import (
+	"bytes"
+	"context"
+
+	"github.com/sluice-project/sluice/scheduler/audit"
+	"github.com/sluice-project/sluice/scheduler/books/power"
+	"github.com/sluice-project/sluice/scheduler/books/sheet"
+	"github.com/sluice-project/sluice/scheduler/part"
+	proofs "github.com/sluice-project/sluice/scheduler/proof"
+	"github.com/sluice-project/sluice/scheduler/state"
+)
+
+// keepPower writes what sites drew and what bound them.
+func (s *Service) keepPower(ctx context.Context) error {
+	return keepJournal(ctx, s, s.machine.power.Journal, "the record of power", func(again *state.State) entering[proofs.Entry] {
+		bounds := proofs.Follow(again)
+		return func(c state.Command, _ []audit.Entry) []proofs.Entry { return bounds.Applied(again, c) }
+	})
+}
+
+// Power is what sites drew and what bound them, as the history tells it.
+func (s *Service) Power() *power.Record { return s.machine.power }
+
+// SignProof writes a report as a signed file, which names the newest entry of the history.
+func (s *Service) SignProof(r *proofs.Report, o proofs.Origin) ([]byte, error) {
+	head := s.machine.history.Head()
+	o.Cluster, o.Server, o.At, o.Index, o.Hash = s.Cluster, s.Self, part.Wall(), head.Index, head.Hash.String()
+	var rows bytes.Buffer
+	if err := sheet.WriteCSV(&rows, r.Cells(o)); err != nil {
+		return nil, err
+	}
+	return s.signer.PlanKey().SignProof(rows.Bytes()), nil
+}

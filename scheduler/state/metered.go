@@ -1,0 +1,44 @@
+package state
+
+import "github.com/sluice-project/sluice/workload"
+
+// PowerMetered tells what sites and halls drew. The state keeps none of it: it stands in the
+// history, and proofs are made of it.
+type PowerMetered struct {
+	Spans []Span `json:"spans"`
+}
+
+// Place is a site, or one of its halls.
+type Place struct {
+	Site workload.SiteName `json:"site"`
+	Hall workload.HallName `json:"hall,omitempty"`
+}
+
+// Span is the draw of a place at the meter, over a stretch of market time. A span lies within
+// one minute, or its draw is constant.
+type Span struct {
+	Place
+	From   workload.Instant `json:"from"`
+	Millis int64            `json:"ms"`
+	Low    int64            `json:"low"` // watts
+	High   int64            `json:"high"`
+	// WattMillis is the energy. Nobody measured the part Estimated; miners drew the part
+	// Mining, and those with a pool the part Pooled.
+	WattMillis int64  `json:"wm"`
+	Estimated  int64  `json:"estimated,omitempty"`
+	Mining     int64  `json:"mining,omitempty"`
+	Pooled     int64  `json:"pooled,omitempty"`
+	Source     Source `json:"source,omitempty"`
+}
+
+// Until is the end of the span.
+func (s Span) Until() workload.Instant { return s.From + workload.Instant(s.Millis) }
+
+// Source says who measured a draw.
+type Source int
+
+const (
+	FromDevices   Source = iota // their own figures, times the PUE
+	FromMeter                   // the site's meter, by a Signal
+	FromSimulated               // devices, of which some are simulated
+)
