@@ -26,21 +26,23 @@ func (s *Service) followMeter(ctx context.Context, name string, signal *config.S
 	}()
 
 	var trouble error // of the connection or of the last message; under s.mu, as m is
+	note := func(err error) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		trouble = err
+	}
 	var listening sync.WaitGroup
 	defer listening.Wait()
 	listening.Go(func() {
 		for rest := time.Duration(0); part.Wait(ctx, nil, rest); rest = retryEvery {
-			err := s.listen(ctx, signal, func(message []byte) {
+			note(s.listen(ctx, signal, func() { note(nil) }, func(message []byte) {
 				watts, err := m.watts(message)
 				s.mu.Lock()
 				defer s.mu.Unlock()
 				if trouble = err; err == nil {
 					m.read(time.Now(), watts)
 				}
-			})
-			s.mu.Lock()
-			trouble = err
-			s.mu.Unlock()
+			}))
 		}
 	})
 
@@ -72,7 +74,7 @@ func (s *Service) followMeter(ctx context.Context, name string, signal *config.S
 	}
 }
 
-func (s *Service) listen(ctx context.Context, signal *config.Signal, each func([]byte)) error {
+func (s *Service) listen(ctx context.Context, signal *config.Signal, subscribed func(), each func([]byte)) error {
 	password, err := s.password(signal)
 	if err != nil {
 		return err
@@ -81,5 +83,5 @@ func (s *Service) listen(ctx context.Context, signal *config.Signal, each func([
 	if err != nil {
 		return err
 	}
-	return mqtt.Listen(ctx, mqtt.Broker{URL: signal.Meter.Broker, User: signal.User, Password: password, Dial: t.DialContext, TLS: t.TLSClientConfig}, signal.Meter.Topic, each)
+	return mqtt.Listen(ctx, mqtt.Broker{URL: signal.Meter.Broker, User: signal.User, Password: password, Dial: t.DialContext, TLS: t.TLSClientConfig}, signal.Meter.Topic, subscribed, each)
 }

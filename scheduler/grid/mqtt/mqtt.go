@@ -30,9 +30,9 @@ type Broker struct {
 	TLS            *tls.Config
 }
 
-// Listen gives each message of a topic to each, until the connection is lost or ctx ends. It passes
-// over retained messages, whose age nobody knows, and over those above 64 KiB.
-func Listen(ctx context.Context, b Broker, topic string, each func(message []byte)) error {
+// Listen subscribes to a topic, says so, and gives each message to each until the connection is lost
+// or ctx ends. It passes over retained messages, whose age nobody knows, and over those above 64 KiB.
+func Listen(ctx context.Context, b Broker, topic string, subscribed func(), each func(message []byte)) error {
 	lost := make(chan error, 1)
 	client := paho.NewClient(paho.NewClientOptions().AddBroker(b.URL).SetProtocolVersion(4).
 		SetClientID("sluice" + rand.Text()[:16]).SetUsername(b.User).SetPassword(b.Password).
@@ -52,6 +52,7 @@ func Listen(ctx context.Context, b Broker, topic string, each func(message []byt
 	if !asked.WaitTimeout(deadline) || asked.Error() != nil || asked.(*paho.SubscribeToken).Result()[topic] == refused {
 		return workload.Errorf(workload.Unavailable, "%s does not take the subscription to %s", b.URL, topic).Hint("look at the user's rights at the broker")
 	}
+	subscribed()
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
