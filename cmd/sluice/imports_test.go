@@ -74,6 +74,8 @@ var forbidden = []struct {
 	{"cmd", nil, []string{"github.com/eclipse/"}, "MQTT lives in scheduler/grid/mqtt"},
 	{"scheduler/proof", nil, []string{module + "proto", "context", "math/rand", "os", "net", "sync"},
 		"a proof is a function of the log, so that every server and every replay gives the same"},
+	{"scheduler", []string{"scheduler/config/ical"}, []string{"github.com/arran4/", "github.com/teambition/"}, "calendar files are read in scheduler/config/ical"},
+	{"scheduler", []string{"scheduler/config"}, []string{"github.com/rickar/"}, "holidays are known in scheduler/config"},
 	{"agent", []string{"agent/device/nvml"}, []string{"github.com/NVIDIA/"}, "NVML lives in agent/device/nvml"},
 	{"scheduler", nil, []string{"github.com/NVIDIA/"}, "the scheduler builds without cgo"},
 	{"agent", []string{"agent/runner/oci"}, []string{"oras.land/"}, "registries are spoken to in agent/runner/oci"},
