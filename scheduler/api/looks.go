@@ -27,16 +27,16 @@ func Looks(core Core) func(*state.View, workload.Instant) []proof.Look {
 	}
 }
 
-// parts are those of a draw that a proof tells apart.
-type parts struct {
+// drawParts are those of a draw that a proof tells apart.
+type drawParts struct {
 	estimated, mining, pooled int64
 	sim                       bool
 }
 
 // partsOf says as what a device's draw counts. A device mines if it hashes, whatever it was told.
 // Of a silent device nobody knows it: its draw is estimated, and no more is said.
-func (f *fleet) partsOf(d *state.Device, s *workload.Sample, watts int64, estimated bool, solo map[workload.CoinName]bool) parts {
-	p := parts{sim: d.Sim}
+func (f *fleet) partsOf(d *state.Device, s *workload.Sample, watts int64, estimated bool, solo map[workload.CoinName]bool) drawParts {
+	p := drawParts{sim: d.Sim}
 	if estimated || d.Use.Kind == workload.Unknown {
 		p.estimated = watts
 	}
@@ -54,7 +54,7 @@ func (f *fleet) partsOf(d *state.Device, s *workload.Sample, watts int64, estima
 	return p
 }
 
-func (p *parts) add(q parts) {
+func (p *drawParts) add(q drawParts) {
 	p.estimated, p.mining, p.pooled, p.sim = p.estimated+q.estimated, p.mining+q.mining, p.pooled+q.pooled, p.sim || q.sim
 }
 

@@ -31,7 +31,7 @@ type draw struct {
 	watts, silent, devices int64
 	capW                   int64 // negative: none
 	by                     string
-	parts
+	drawParts
 }
 
 // draws adds up every site and hall, and the racks that have a cap, in the order
