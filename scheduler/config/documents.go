@@ -28,7 +28,7 @@ type Cluster struct {
 	CashFloor      *Amount `json:"cash_floor,omitempty" doc:"cashFloor,per:h,none,what should be left each hour after all energy, from jobs and from coins whose risk.convert is not never"`
 	SecondCloser   bool    `json:"second_closer,omitempty" doc:"secondCloser,bool,=false,a month of the books is closed only once another person has closed it as well (sluice report close)"`
 	// SecondApprover lists kinds of document. What guards them, here, is guarded with them.
-	SecondApprover []string `json:"second_approver,omitempty" doc:"secondApprover,enum:Calendar|Coin|DeviceProfile|Feed|Miner|Pool|RoleBinding|Site|Target|Tariff|Tenant|Wallet,none,kinds of document whose changes wait until another person has approved them (sluice policy approve); secondApprover and payout then wait as well"`
+	SecondApprover []string `json:"second_approver,omitempty" doc:"secondApprover,enum:Calendar|Coin|DeviceProfile|Feed|Miner|Pool|RoleBinding|Signal|Site|Target|Tariff|Tenant|Wallet,none,kinds of document whose changes wait until another person has approved them (sluice policy approve); secondApprover and payout then wait as well"`
 	Payout         *Payout  `json:"payout,omitempty" doc:"payout,,nobody signs,the key that signs whom miners pay; nodes then mine for nobody else, whatever a server says"`
 	Bindings       string   `json:"bindings,omitempty" since:"11" doc:"bindings,enum:required|optional,required in a new cluster and optional in an upgraded one,required: a token has no right without a RoleBinding, unless its role is admin or metrics, and a tenant's people see their tenant alone"`
 }

@@ -54,7 +54,9 @@ func (s *sites) parkedByPrice(d state.Device) bool {
 	case workload.CodeUnprofit, workload.CodeStable, workload.CodeHeld, workload.CodeTarget, workload.CodeDwell, workload.CodePeak, workload.CodeEnergyQuota:
 		return true
 	case workload.CodeCap:
-		return figure(d.Reason, capBy) == s.curtailedBy(d)
+		by := figure(d.Reason, capBy)
+		order, _ := s.View.Order(by) // one that was given anew since, as for a solar surplus, is another curtailment
+		return by == s.curtailedBy(d) && order.Index <= uint64(d.Epoch)
 	case workload.CodeOffer:
 		return figure(d.Reason, offerBy) == s.byName[d.Site].offer.name
 	}
