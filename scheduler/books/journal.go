@@ -69,13 +69,13 @@ func (j *Journal[T]) Applied(index uint64, entries []T) {
 		return // it comes again, after a restart
 	}
 	j.last = index
-	if j.entries = append(j.entries, entries...); len(j.entries) > maxWaiting {
+	if j.entries = append(j.entries, entries...); len(j.entries) > MaxWaiting {
 		j.entries, j.marks.Base, j.marks.Filled = nil, index, false
 	}
 }
 
-// maxWaiting bounds what waits for a disk that takes nothing: the history has it too.
-const maxWaiting = 100_000
+// MaxWaiting bounds what waits for a disk that takes nothing: the history has it too.
+const MaxWaiting = 100_000
 
 // Pending reports whether there is anything to write for who asks.
 func (j *Journal[T]) Pending() bool {

@@ -28,7 +28,7 @@ type OpenADR struct {
 	Program  string        `json:"program" doc:"program,word,required,the ID of the program"`
 	Targets  []string      `json:"targets,omitempty" doc:"targets,text,all that the VTN shows,the site's names at the VTN; an event with targets counts only if it has one of these"`
 	Levels   []int64       `json:"levels,omitempty" doc:"levels,watts,none,the bounds for the levels 1, 2 and 3 of a SIMPLE event; the last also holds for higher levels"`
-	Every    time.Duration `json:"every,omitempty" doc:"every,span,=5s,how often the VTN is asked; at least 1s"`
+	Every    time.Duration `json:"every,omitempty" doc:"every,span,5 s,how often the VTN is asked; at least 1s"`
 }
 
 // What a Meter measures.
@@ -46,8 +46,9 @@ type Meter struct {
 	Unit     string        `json:"unit" doc:"unit,enum:W|kW|MW,required,the unit of the number"`
 	Measures string        `json:"measures" doc:"measures,enum:import|export|solar,required,import: the power from the grid, negative while the site feeds in; export: the same with the other sign; solar: the power that the site generates"`
 	Import   *int64        `json:"import,omitempty" doc:"import,watts,0W with solar and else the site's caps alone,the most that may come from the grid; 0W: devices run on surplus alone"`
-	Step     int64         `json:"step,omitempty" doc:"step,watts,=100W,the bound is a multiple of it; a greater step gives fewer orders"`
-	Stale    time.Duration `json:"stale,omitempty" doc:"stale,span,=30s,the age from which a reading no longer counts; the bound then falls to import, or stays where there is none"`
+	Step     int64         `json:"step,omitempty" doc:"step,watts,100 W,the bound is a multiple of it; a greater step gives fewer orders"`
+	Hold     time.Duration `json:"hold,omitempty" doc:"hold,span,5 s,how long the bound stays after a change before it may rise; a fall never waits"`
+	Stale    time.Duration `json:"stale,omitempty" doc:"stale,span,30 s,the age from which a reading no longer counts; the bound then falls to import, or stays where there is none"`
 }
 
 // SignalActor begins the name under which a Signal's orders stand in the audit.

@@ -15,9 +15,8 @@ import (
 
 const (
 	// lag is how far a meter and the devices' own figures may be apart in time.
-	lag = 3 * time.Second
-	// raiseEvery spares devices and the audit a rise for each cloud. A fall never waits.
-	raiseEvery   = 5 * time.Second
+	lag          = 3 * time.Second
+	defaultHold  = 5 * time.Second
 	defaultStep  = 100
 	defaultStale = 30 * time.Second
 	mostWatts    = 1e10
@@ -40,7 +39,7 @@ type surplus struct {
 	began    time.Time
 	readings []point // from the grid, or generated
 	draws    []point
-	raised   time.Time
+	moved    time.Time // when the bound did
 }
 
 // watts reads a message.
@@ -150,9 +149,10 @@ func (m *surplus) bound(now time.Time, held, limit int64) (watts int64, why stri
 	why += ", and " + strconv.FormatInt(allowed, 10) + " W may come from the grid"
 	switch {
 	case held < 0 || down(high) < held && allowed+high < held:
+		m.moved = now
 		return down(high), why
-	case down(low) > held+held/50 && now.Sub(m.raised) >= raiseEvery:
-		m.raised = now
+	case down(low) > held+held/50 && now.Sub(m.moved) >= cmp.Or(m.Hold, defaultHold):
+		m.moved = now
 		return down(low), why
 	}
 	return held, ""

@@ -97,3 +97,15 @@ func TestBoundAtTheMeter(t *testing.T) {
 		}
 	}
 }
+
+func TestARiseWaitsForItsHold(t *testing.T) {
+	began, held := time.Unix(0, 0), int64(-1)
+	m := &surplus{Meter: &config.Meter{Measures: config.MeasuresSolar, Hold: time.Minute}, began: began}
+	for _, c := range []struct{ second, sun, want int64 }{{0, 9000, 9000}, {1, 2000, 2000}, {2, 9000, 2000}, {60, 9000, 2000}, {61, 9000, 9000}, {200, 9100, 9000}} {
+		now := began.Add(time.Duration(c.second) * time.Second)
+		m.read(now, c.sun)
+		if held, _ = m.bound(now, held, -1); held != c.want {
+			t.Errorf("at %d s: %d W, want %d", c.second, held, c.want)
+		}
+	}
+}

@@ -76,6 +76,8 @@ func TestGuideToTheGrid(t *testing.T) {
 	site("cap and draw follow an event", func(draw, bound int64) bool { return bound == 6000 && draw <= bound })
 	d.apply(d.write("roof.yaml", signals[1][1]))
 	site("the cap follows the meter", func(_, bound int64) bool { return broker.Publish("meter/grid", `{"power": 30000}`) && bound == 0 })
+	site("the draw falls", func(draw, _ int64) bool { return broker.Publish("meter/grid", `{"power": 30000}`) && draw < 1000 })
+	site("the draw follows a surplus", func(draw, _ int64) bool { return broker.Publish("meter/grid", `{"power": -5000}`) && draw > 3000 })
 	audit := d.must("", "audit", "list", "Override", "-o", "csv")
 	if !regexp.MustCompile(`(?s)signal/roof,added.*the meter reads 30000 W.*signal/utility,added.*OpenADR event e1 of program 44: SIMPLE 2`).MatchString(audit) {
 		t.Errorf("the audit has\n%s", audit)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/audit"
+	"github.com/sluice-project/sluice/scheduler/books"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -121,7 +122,7 @@ func TestWhatIsMissing(t *testing.T) {
 	if kept.From(8); kept.Missing() != 8 {
 		t.Errorf("after a damage missing up to %d", kept.Missing())
 	}
-	kept.Applied(9, make([]audit.Entry, maxWaiting+1))
+	kept.Applied(9, make([]audit.Entry, books.MaxWaiting+1))
 	if kept.Missing() != 9 || kept.Pending() {
 		t.Errorf("of a disk that takes nothing missing up to %d", kept.Missing())
 	}
