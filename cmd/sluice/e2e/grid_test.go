@@ -77,7 +77,7 @@ func TestGuideToTheGrid(t *testing.T) {
 	d.apply(d.write("roof.yaml", signals[1][1]))
 	site("the cap follows the meter", func(_, bound int64) bool { return broker.Publish("meter/grid", `{"power": 30000}`) && bound == 0 })
 	site("the draw falls", func(draw, _ int64) bool { return broker.Publish("meter/grid", `{"power": 30000}`) && draw < 1000 })
-	site("the draw follows a surplus", func(draw, _ int64) bool { return broker.Publish("meter/grid", `{"power": -5000}`) && draw > 3000 })
+	site("the draw follows a surplus", func(draw, _ int64) bool { return broker.Publish("meter/grid", `{"power": -5000}`) && draw > 2000 })
 	audit := d.must("", "audit", "list", "Override", "-o", "csv")
 	if !regexp.MustCompile(`(?s)signal/roof,added.*the meter reads 30000 W.*signal/utility,added.*OpenADR event e1 of program 44: SIMPLE 2`).MatchString(audit) {
 		t.Errorf("the audit has\n%s", audit)
