@@ -377,7 +377,7 @@ type GetQuartersRequest struct {
 	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"` // first day, month or year, in each site's zone; default this month
 	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`     // last one; default the period that from names
 	Site          string                 `protobuf:"bytes,3,opt,name=site,proto3" json:"site,omitempty"`
-	Hall          string                 `protobuf:"bytes,4,opt,name=hall,proto3" json:"hall,omitempty"`
+	Hall          string                 `protobuf:"bytes,4,opt,name=hall,proto3" json:"hall,omitempty"`    // only of this hall
 	Halls         bool                   `protobuf:"varint,5,opt,name=halls,proto3" json:"halls,omitempty"` // a row for each hall, in place of each site
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -28,6 +28,7 @@ func (f *fake) SignProof(r *proof.Report, o proof.Origin) ([]byte, error) {
 // recorded is a cluster whose site in Berlin drew 2 kW from one instant to another, with a call to 1 kW.
 func recorded(t *testing.T, from, until, called workload.Instant) (*fake, *operator) {
 	f, _ := working(t)
+	f.must(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
 	f.apply(`{kind: Site, name: berlin, zone: Europe/Berlin, power: {cap: 1MW}}`)
 	var err error
 	if f.power, err = power.Open(t.TempDir()); err != nil {
