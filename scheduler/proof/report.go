@@ -18,7 +18,10 @@ const (
 	MaxRows = 50_000
 	// baselineMillis is the time before a call whose mean draw is its baseline.
 	baselineMillis = workload.HourMillis
-	milliWh        = 3600 // in watt-milliseconds
+	// steadyMillis is how long a draw has to stay within its bound to have reached it: devices
+	// that are just starting or changing their mode pass through it.
+	steadyMillis = 10_000
+	milliWh      = 3600 // in watt-milliseconds
 )
 
 // Report is a call with the draw that went with it.
@@ -103,6 +106,9 @@ func (r *Report) Measure(spans Spans) {
 				r.Reached[row.Step] = max(int64(s.From-step.At), 0)
 			}
 			return
+		}
+		if int64(s.From-step.At)-r.Reached[row.Step] < steadyMillis {
+			r.Reached[row.Step] = -1
 		}
 		if row.Outside += s.Millis; r.wasWithin(row.Step) {
 			r.Relapsed += s.Millis
@@ -203,7 +209,7 @@ func (r *Report) Verdict() string {
 	case r.missed():
 		text = "not kept: one of its bounds was never reached"
 	default:
-		text = "kept after " + thousandths(t.Outside) + " s"
+		text = "kept after " + thousandths(r.slowest()) + " s"
 	}
 	if t.Unknown > 0 {
 		text += "; " + thousandths(t.Unknown) + " s are not on record"
@@ -229,4 +235,20 @@ func (r *Report) missed() bool {
 		}
 		return row.Outside > 0 && !r.wasWithin(step)
 	})
+}
+
+// slowest is the longest time from a bound's beginning until the draw had reached it.
+func (r *Report) slowest() (millis int64) {
+	since := r.Steps[0].At
+	for i, s := range r.Steps {
+		if i > 0 && r.tightens(i) {
+			since = s.At
+		} else if i > 0 && r.wasWithin(i-1) {
+			continue
+		}
+		if r.Reached[i] >= 0 {
+			millis = max(millis, int64(s.At-since)+r.Reached[i])
+		}
+	}
+	return millis
 }
