@@ -31,7 +31,7 @@ func (a *Agent) tail(s *session, r *pb.LogRequest) {
 	}
 	dir, ok := a.runDir(r.GetJob(), r.GetAttempt())
 	if !ok {
-		a.send(chunk(&pb.LogChunk{Id: r.GetId(), Offset: r.GetOffset(), End: true, Error: fmt.Sprintf("no log of job %d is on this node", r.GetJob())}))
+		a.send(chunk(&pb.LogChunk{Id: r.GetId(), Offset: r.GetOffset(), End: true, Error: fmt.Sprintf("node %s no longer keeps this log of job %d: a node keeps the logs of its newest runs only", a.config.Node, r.GetJob())}))
 		return
 	}
 	ctx, cancel := context.WithCancel(s.ctx)

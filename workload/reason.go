@@ -232,6 +232,9 @@ var rejections = map[string]string{
 	"bids per GPU": "its bid is less than the devices net otherwise",
 }
 
+// bids are the figures that count by the GPU-hour, with their names in a sentence.
+var bids = map[string]string{"bids per GPU": "bids", "prices ask": "prices ask", "would start at": "would start at"}
+
 // Sentence renders a reason: verdict first, then the figures.
 func (r Reason) Sentence(currency string) string {
 	text, ok := sentences[r.Code]
@@ -249,6 +252,9 @@ func (r Reason) Sentence(currency string) string {
 	parts := make([]string, len(r.Figures))
 	for i, f := range r.Figures {
 		parts[i] = f.Name + " " + f.Show(currency)
+		if name, ok := bids[f.Name]; ok {
+			parts[i] = name + " " + Decimal(f.Value, 4) + " " + currency + "/GPU-h"
+		}
 	}
 	return text + ": " + strings.Join(parts, ", ")
 }

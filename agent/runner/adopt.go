@@ -133,7 +133,8 @@ func (r *Runner) prune() {
 
 // StopAll ends every watched workload and waits until their shims are gone; it
 // kills at the end of grace, and gives up with ctx. No end is reported by Ends
-// afterwards. It is for an agent whose workloads must not outlive it.
+// afterwards, and only the logs that Release kept stay. It is for an agent whose
+// workloads must not outlive it.
 func (r *Runner) StopAll(ctx context.Context, grace time.Duration) error {
 	r.pilot.close()
 	r.mu.Lock()
@@ -160,11 +161,31 @@ func (r *Runner) StopAll(ctx context.Context, grace time.Duration) error {
 				case end := <-r.ends:
 					r.Release(end.ID, false)
 				default:
-					return os.RemoveAll(r.config.Root)
+					return r.removeUnkept()
 				}
 			}
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
+}
+
+// removeUnkept removes every run but those kept for their logs, and an empty root.
+func (r *Runner) removeUnkept() error {
+	entries, err := os.ReadDir(r.config.Root)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	kept := false
+	for _, e := range entries {
+		if _, missing := os.Stat(filepath.Join(r.Dir(e.Name()), doneFile)); missing == nil {
+			kept = true
+		} else {
+			err = errors.Join(err, os.RemoveAll(r.Dir(e.Name())))
+		}
+	}
+	if kept || err != nil {
+		return err
+	}
+	return os.RemoveAll(r.config.Root)
 }

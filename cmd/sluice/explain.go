@@ -72,7 +72,7 @@ func (a *app) showGpuExplanation(e *sluicev1.GpuExplanation) {
 	if g.GetSim() {
 		head += "  sim"
 	}
-	prices := "prices not known"
+	prices := "no price needed"
 	if e.GetQuoteAgeMs() >= 0 {
 		prices = "prices " + span(e.GetQuoteAgeMs()) + " old"
 	}

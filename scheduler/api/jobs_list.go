@@ -46,6 +46,7 @@ func (o *operator) listJobs(ctx context.Context, req *sluicev1.ListJobsRequest) 
 			arrays.begin(p.job, m.Jobs[len(m.Jobs)-1])
 		}
 	}
+	o.renewReasons(v, m.Jobs)
 	if req.GetLimit() > 0 {
 		m.Total = chosen.total
 	}

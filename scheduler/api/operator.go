@@ -31,6 +31,8 @@ type operator struct {
 	fresh cachedRound // under turn
 	tried cachedTrial // likewise
 
+	waiting planner.Waiting // likewise
+
 	power   powerLog
 	authors authors
 	broken  broken

@@ -1,5 +1,5 @@
-# Four devices of one node, for a bid that mining outbids at most hours. It waits
-# with reason PRICE, and runs when power is dear or a target asks for more AI.
+# Four devices of one node, for a bid that pays less than mining, and less than
+# dear power costs. It waits with reason PRICE until a target asks for more AI.
 kind: Job
 name: background-eval
 tenant: research
