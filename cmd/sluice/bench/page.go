@@ -29,7 +29,7 @@ import (
 )
 
 var (
-	pageDevices = flag.Int("page-devices", 100_000, "devices of the fleet that the part page shows")
+	pageDevices = flag.Int("page-devices", 100_000, "devices of the large fleet that the part page shows; 0 measures only the small fleet")
 	pageWatched = flag.Duration("page-for", time.Minute, "how long the page is watched, and scrolled")
 )
 
@@ -40,10 +40,18 @@ const (
 	pagePatient = 5 * time.Minute
 )
 
-// page measures a tab that shows a large fleet, in a real Chromium: what it is sent, how
-// long it stands still while somebody scrolls, how soon another scope is there, and what
-// memory it takes.
-func page() (out []row, err error) {
+// page measures a tab in a real Chromium, over 20 devices and over a large fleet.
+func page() ([]row, error) {
+	small, err := overFleet(5, 4, (*tab).measureSmall)
+	if err != nil || *pageDevices == 0 {
+		return small, err
+	}
+	large, err := overFleet((*pageDevices+perNode-1)/perNode, perNode, (*tab).measure)
+	return append(small, large...), err
+}
+
+// overFleet measures a tab over a fleet of its own, whose policy keeps changing.
+func overFleet(nodes, devices int, measure func(t *tab, url, token string) ([]row, error)) (out []row, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 25*time.Minute)
 	defer cancel()
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM) // what it made is removed then, too
@@ -53,7 +61,7 @@ func page() (out []row, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, r.close()) }()
-	r.nodes, r.devices = (*pageDevices+perNode-1)/perNode, perNode
+	r.nodes, r.devices = nodes, devices
 	if err := r.attach(); err != nil {
 		return nil, err
 	}
@@ -83,7 +91,7 @@ func page() (out []row, err error) {
 	if err != nil {
 		return out, err
 	}
-	rows, err := t.measure("http://"+r.server.HTTPAddr(), token)
+	rows, err := measure(t, "http://"+r.server.HTTPAddr(), token)
 	return append(out, rows...), errors.Join(err, profiled())
 }
 
@@ -211,12 +219,6 @@ func openTab(ctx context.Context, dir string) (*tab, error) {
 		t.close()
 		return nil, err
 	}
-	// A person's browser shares no processor with the server and its agents. Here it does,
-	// and goes first: they are this process group, and it has one of its own.
-	if err := syscall.Setpriority(syscall.PRIO_PGRP, 0, 19); err != nil {
-		t.close()
-		return nil, err
-	}
 	return t, nil
 }
 
@@ -229,6 +231,14 @@ func (t *tab) eval(expression string, v any) error {
 		return err
 	}
 	return json.Unmarshal(value, v)
+}
+
+// call runs a command of the browser that takes and gives nothing.
+func (t *tab) call(c cdp.Command[cdp.Empty, cdp.Empty]) error {
+	_, err := chromedp.Run(t.ctx, func(ctx context.Context, target *chromedp.Target) (cdp.Empty, error) {
+		return cdp.Call(ctx, target, c, cdp.Empty{})
+	})
+	return err
 }
 
 func (t *tab) until(what, expression string) error {
@@ -329,21 +339,28 @@ const goTo = `new Promise((done) => {
 	look();
 })`
 
+// measure is for a large fleet: what the tab is sent, how long it stands still while somebody scrolls,
+// how soon another scope is there, and its memory.
 func (t *tab) measure(url, token string) (out []row, err error) {
+	// A person's browser shares no processor with the server and its agents. Here it does,
+	// and goes first: they are this process group, and it has one of its own.
+	if err := syscall.Setpriority(syscall.PRIO_PGRP, 0, 19); err != nil {
+		return nil, err
+	}
 	begun := time.Now()
 	if _, err := chromedp.Run(t.ctx, chromedp.Navigate(url+"/#token="+token)); err != nil {
 		return nil, err
 	}
+	var first float64
+	if err := t.eval(firstContent, &first); err != nil {
+		return nil, err
+	}
+	out = told(out, row{"first content", 1, millis(fromMillis(first))})
 	if err := t.until("the fleet", "document.querySelector('.hm') && document.querySelector('.kpis')"); err != nil {
 		return nil, err
 	}
 	out = told(out, row{"page is drawn", 1, fmt.Sprintf("%s, %s sent", millis(time.Since(begun)), kib(t.bytes.Load()))})
-	time.Sleep(10 * time.Second) // first answers are whole ones
-
-	first, begun := t.bytes.Load(), time.Now()
-	time.Sleep(*pageWatched)
-	sent := float64(t.bytes.Load()-first) / time.Since(begun).Minutes()
-	out = told(out, row{"sent to an open page", 1, fmt.Sprintf("%.0f kB a minute", sent/1000)})
+	out = told(out, row{"sent to an open page", 1, t.sent()})
 
 	var idle, moved struct {
 		Frames, Pauses int
@@ -382,9 +399,7 @@ func (t *tab) measure(url, token string) (out []row, err error) {
 	}
 	out = told(out, row{"another scope is shown", len(took), percentiles(took)}, row{"its past is told by the server", len(whole), percentiles(whole)}, row{"work of the page for that, processor time", len(worked), percentiles(worked)})
 
-	if _, err := chromedp.Run(t.ctx, func(ctx context.Context, target *chromedp.Target) (cdp.Empty, error) {
-		return cdp.Call(ctx, target, heapprofiler.CollectGarbage, cdp.Empty{})
-	}); err != nil {
+	if err := t.call(heapprofiler.CollectGarbage); err != nil {
 		return out, err
 	}
 	var heap int64

@@ -28,7 +28,7 @@ func (p *page) checkIncidents(t *testing.T, d *demo) {
 	p.until("it asks for a note", "document.activeElement.tagName === 'INPUT'")
 	p.insert("<b>on it</b>")
 	p.press("Take")
-	p.until("the page says who has it, with the note as text", "document.querySelector('.owner').innerText.includes('<b>on it</b>')")
+	p.until("the page says who has it, with the note as text", "document.querySelector('.owner').innerText.includes('<b>on it</b>') && !document.querySelector('[role=dialog]')")
 	if list := d.must("", "incident", "list", "-o", "json"); !strings.Contains(list, `"owner": "dev"`) || !strings.Contains(list, `"key": "feed/gone"`) {
 		t.Errorf("the command line lists\n%s", list)
 	}

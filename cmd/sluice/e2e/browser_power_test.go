@@ -8,9 +8,10 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// fill types into the field with a label.
+// fill types into the field of a dialog with a label.
 func (p *page) fill(label, text string) {
 	p.t.Helper()
+	p.until("the dialog has the focus", "document.activeElement.closest('[role=dialog]')")
 	p.eval(`(() => { const l = [...document.querySelectorAll('label')].find((l) => l.textContent === `+strconv.Quote(label)+`);
 		const f = document.getElementById(l.htmlFor); f.focus(); f.select(); })()`, nil)
 	p.insert(text)

@@ -183,7 +183,7 @@ func (p *page) checkSubmit(t *testing.T, d *demo) {
 	p.eval("(() => { const t = document.querySelector('textarea'); t.focus(); t.select(); })()", nil)
 	p.insert(oneGPU("from-the-page", "0.44", 100_000))
 	p.eval("[...document.querySelectorAll('button')].find((b) => b.textContent === 'Submit job').click()", nil)
-	p.until("the page says it is submitted", "document.body.innerText.includes('Submitted as')")
+	p.until("the page says it is submitted", "document.body.innerText.includes('You submitted job')")
 	var list []job
 	d.json(&list, "job", "list")
 	found := false
@@ -201,7 +201,8 @@ func (p *page) checkSubmit(t *testing.T, d *demo) {
 	p.eval("[...document.querySelectorAll('button')].find((b) => b.textContent === 'Submit job').click()", nil)
 	p.until("the page shows the fault", "document.querySelector('[role=alert]') && document.querySelector('[role=alert]').innerText.includes('did you mean')")
 	p.shot("jobs-fault")
-	p.forgive("status of 400") // the browser notes the answer itself
+	p.forgive("status of 400") // the browser notes the answer itself,
+	p.forgive("status of 400") // and that of the check before it
 }
 
 // checkHears shows that the test hears the complaints of a page, and so could fail by them.

@@ -1,4 +1,6 @@
+import type { Edit } from '../fmt/undo';
 import { apply, type Change } from './changes';
+import { contact } from './contact';
 import { complete } from './normal';
 import { spent } from './pace';
 import { token } from './token';
@@ -37,13 +39,18 @@ export async function open(url: string, init: RequestInit = {}): Promise<Respons
   const t = token();
   if (t) headers.set('Authorization', 'Bearer ' + t);
   let res: Response;
+  contact.asked();
   try {
     res = await fetch(url, { ...init, headers });
   } catch (err) {
     if (err instanceof DOMException && err.name === 'AbortError') throw err;
+    contact.missed();
     throw new ApiError(0, 'unreachable', 'unavailable', 'the server does not answer', 'check that it runs; this page retries by itself');
   }
-  if (!res.ok) throw await refusal(res);
+  const refused = res.ok ? undefined : await refusal(res);
+  if (refused && refused.status >= 502 && !refused.kind) contact.missed(); // a proxy has answered in the server's place
+  else contact.answered();
+  if (refused) throw refused;
   return res;
 }
 
@@ -93,7 +100,7 @@ async function post<T>(template: T, path: string, document: string | object | un
 export const api = {
   status: (s?: AbortSignal) => get(v1.Status, 'status', {}, s),
   nodes: (s?: AbortSignal) => get(v1.ListNodesResponse, 'nodes', {}, s).then((r) => r.nodes),
-  gpus: (s?: AbortSignal) => get(v1.ListGpusResponse, 'gpus', {}, s).then((r) => r.gpus),
+  gpus: (s?: AbortSignal, node?: string) => get(v1.ListGpusResponse, 'gpus', { node }, s).then((r) => r.gpus),
   tend: (devices: string[], action: 'locate' | 'dark' | 'reboot', because: string) => post(v1.TendDevicesResponse, 'gpus/tend', { devices, action, because }),
   /** A list has no documents: they are most of what a job is. */
   jobs: (q: JobQuery, s?: AbortSignal) => get(v1.ListJobsResponse, 'jobs', { ...q, specs: true }, s),
@@ -103,8 +110,8 @@ export const api = {
   books: (q: BooksQuery, s?: AbortSignal) => get(v1.Books, 'books', q, s),
   months: (s?: AbortSignal) => get(v1.ListMonthsResponse, 'books/months', {}, s),
   closeMonth: (q: Partial<v1.CloseMonthRequest>) => post(v1.Month, 'books/months', q),
-  bridge: (from: string, to: string, s?: AbortSignal) => get(v1.Bridge, 'books/bridge', { from, to }, s),
-  tenantCosts: (from: string, to: string, s?: AbortSignal) => get(v1.TenantCosts, 'books/costs', { from, to }, s),
+  bridge: (from: string, to: string, where: string[], s?: AbortSignal) => get(v1.Bridge, 'books/bridge', { from, to, where }, s),
+  tenantCosts: (from: string, to: string, site: string, s?: AbortSignal) => get(v1.TenantCosts, 'books/costs', { from, to, site }, s),
   exportBooks: (q: { form: 'workbook' | 'datev'; from: string; to: string; datev?: Partial<v1.Datev> }) => post(v1.BooksFile, 'books/export', q),
   imports: (s?: AbortSignal) => get(v1.ListImportsResponse, 'payments/imports', {}, s).then((r) => r.imports),
   undoImport: (id: string, because: string) => post(v1.PaymentImport, `payments/imports/${encodeURIComponent(id)}/undo`, { because }),
@@ -124,12 +131,13 @@ export const api = {
   targetHistory: (name: string, days: number, s?: AbortSignal) => get(v1.TargetHistory, `targets/${encodeURIComponent(name)}/history`, { days }, s),
   explainTarget: (name: string, s?: AbortSignal) => get(v1.TargetExplanation, 'explain/targets/' + encodeURIComponent(name), {}, s),
   policies: (s?: AbortSignal) => get(v1.ListPoliciesResponse, 'policies', {}, s),
-  submit: (document: string, file: string, dry_run: boolean, request_id: string) => post(v1.SubmitJobResponse, 'jobs', document, { file, dry_run, request_id }),
+  submit: (document: string, request_id: string) => post(v1.SubmitJobResponse, 'jobs', document, { file: 'job.yaml', request_id }),
+  checkJob: (document: string) => post(v1.SubmitJobResponse, 'jobs', document, { file: 'job.yaml', dry_run: true, expected: true }),
+  priceJob: (document: string) => post(v1.JobPrice, 'plan/job', document, { file: 'job.yaml' }),
   cancel: (id: string) => post(v1.Job, `jobs/${encodeURIComponent(id)}/cancel`, undefined),
-  planPolicy: (document: string, file: string, del: string[]) => post(v1.PolicyPlan, 'policies/plan', document, { file, delete: del }),
+  planPolicy: ({ document, ...rest }: Edit) => post(v1.PolicyPlan, 'policies/plan', document, rest),
   proposals: (id: string, s?: AbortSignal) => get(v1.ListProposalsResponse, 'policies/proposals', { id }, s),
   judgeProposal: (id: string, digest: string, reject: boolean, why: string) => post(v1.ApplyPolicyResponse, 'policies/proposals/judge', { id, digest, reject, why }),
   /** The answer's proposal has an id only where the change waits for a second person. */
-  applyPolicy: (document: string, file: string, del: string[], check_index: number, comment: string) =>
-    post(v1.ApplyPolicyResponse, 'policies', document, { file, delete: del, check_index, comment }),
+  applyPolicy: ({ document, ...rest }: Edit, check_index: number, comment: string) => post(v1.ApplyPolicyResponse, 'policies', document, { ...rest, check_index, comment }),
 };

@@ -6,15 +6,15 @@ import { pause as paced } from './pace';
 import { eventReader, pump } from './stream';
 import type { WatchResponse } from './types';
 
-export type Link = 'connecting' | 'live' | 'polling' | 'lost';
+export type Link = 'connecting' | 'live' | 'polling';
 
 // How often a change may make a page ask again, by first word of the query key.
 // The fleet's past is the largest answer and the one that changes least per second. What costs
 // much is asked for less often: see pace.ts.
-const rest: Record<string, number> = { status: 1000, gpus: 1500, fleet: 1500, past: 5000, jobs: 1500, nodes: 4000, power: 4000, incidents: 2000, money: 10000, explain: 3000, policies: 5000, targets: 3000 };
+const rest: Record<string, number> = { status: 1000, fleet: 1500, past: 5000, jobs: 1500, nodes: 4000, power: 4000, incidents: 2000, money: 10000, explain: 3000, policies: 5000, targets: 3000, changes: 5000 };
 
 // What a key asks for, where its path has another name.
-const paths: Record<string, string> = { past: 'fleet/past' };
+const paths: Record<string, string> = { past: 'fleet/past', changes: 'audit' };
 
 /**
  * useLive follows the server's events and refreshes what is shown. EventSource
@@ -62,7 +62,7 @@ export function useLive(client: QueryClient, enabled: boolean): Link {
         } catch (err) {
           if (stop.signal.aborted) return;
           if (err instanceof ApiError && err.status === 401) return;
-          if (!own.signal.aborted) setLink(err instanceof ApiError && err.status === 0 ? 'lost' : 'polling');
+          if (!own.signal.aborted) setLink('polling');
         }
         if (own.signal.aborted) await looked(stop.signal);
         else await pause(2000);

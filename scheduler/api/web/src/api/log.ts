@@ -22,16 +22,19 @@ const wait = 2000;
 /**
  * followLog is readLog to the end of the attempt: where the server goes away, it goes on
  * behind the last byte that came. `away` is told why it waits, and null once it goes on.
+ * With `caughtUp` it first reads the log as far as it is written, and then calls that.
  */
-export async function followLog(id: string, attempt: number, signal: AbortSignal, take: (piece: Uint8Array, offset: number) => void, away: (error: unknown) => void): Promise<void> {
+export async function followLog(id: string, attempt: number, signal: AbortSignal, take: (piece: Uint8Array, offset: number) => void, away: (error: unknown) => void, caughtUp?: () => void): Promise<void> {
   let end = 0;
   for (;;) {
     try {
-      await readLog(id, { attempt, follow: true, offset: end }, signal, (piece, offset) => {
+      await readLog(id, { attempt, follow: !caughtUp, offset: end }, signal, (piece, offset) => {
         end = offset + piece.length;
         take(piece, offset);
       }, () => away(null));
-      return;
+      if (!caughtUp) return;
+      caughtUp();
+      caughtUp = undefined;
     } catch (err) {
       // A stream that breaks off is an error of the network, which has no kind.
       if (signal.aborted || (err instanceof ApiError && !passing(err))) throw err;

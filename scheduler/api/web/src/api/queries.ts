@@ -1,8 +1,10 @@
 import { useCallback } from 'react';
 import { keepPreviousData, QueryClient, useQuery } from '@tanstack/react-query';
-import { sinceMs, type ChangeSearch } from '../fmt/change';
+import type { ChangeSearch } from '../fmt/change';
 import { soon } from '../fmt/past';
+import { HOUR, type Span } from '../fmt/view';
 import { api, ApiError, type BooksQuery, type JobQuery } from './client';
+import { probe } from './contact';
 import { progressOf } from './log';
 import type { FleetPast, FleetRow } from './types';
 
@@ -19,8 +21,14 @@ export const client = new QueryClient({
 });
 
 export const useStatus = () => useQuery({ queryKey: ['status'], queryFn: ({ signal }) => api.status(signal) });
+/** useProbe is the status, asked for by the clock: only a question shows that a server is silent. */
+export const useProbe = () => useQuery({
+  queryKey: ['status'], queryFn: ({ signal }) => api.status(signal), refetchInterval: (q) => (q.state.status === 'success' ? probe : false), refetchOnWindowFocus: (q) => q.state.status === 'success',
+});
+/** useTenants are the tenants that have jobs. */
+export const useTenants = (enabled: boolean) =>
+  useQuery({ queryKey: ['tenants'], queryFn: ({ signal }) => api.jobs({ all: true, counts: true, limit: 1 }, signal).then((r) => Object.keys(r.tenants).sort()), enabled, refetchInterval: 60e3 });
 export const useNodes = () => useQuery({ queryKey: ['nodes'], queryFn: ({ signal }) => api.nodes(signal) });
-export const useGpus = () => useQuery({ queryKey: ['gpus'], queryFn: ({ signal }) => api.gpus(signal) });
 /** Ten thousand devices are megabytes: their page asks by the clock, not at each event. */
 export const useDevices = () => useQuery({ queryKey: ['devices'], queryFn: ({ signal }) => api.gpus(signal), refetchInterval: (q) => ((q.state.data?.length ?? 0) > 2000 ? 30e3 : 10e3) });
 export const useFleet = (nodes: string[]) => useQuery({ queryKey: ['fleet', nodes], queryFn: ({ signal }) => api.fleet(nodes, signal), gcTime: 30e3 });
@@ -32,7 +40,7 @@ export function usePast(hours: number, scope: string, open: string, rows: FleetR
   }, [hours, scope, rows]);
   return useQuery<FleetPast>({ queryKey: ['past', hours, scope, open], queryFn: ({ signal }) => api.past({ hours, scope, open }, signal), gcTime: 120e3, placeholderData });
 }
-export const useJobs = (query: JobQuery) => useQuery({ queryKey: ['jobs', query], queryFn: ({ signal }) => api.jobs(query, signal) });
+export const useJobs = (query: JobQuery, enabled = true) => useQuery({ queryKey: ['jobs', query], queryFn: ({ signal }) => api.jobs(query, signal), enabled });
 /** What a job costs, and when it starts and ends if all goes on as planned. Both go on without an event. */
 export const useJobAhead = (id: string, live: boolean) => useQuery({
   queryKey: ['job', id, 'ahead'], queryFn: ({ signal }) => api.jobs({ ids: [id], all: true, expected: live, spent: true }, signal).then((r) => r.jobs[0] ?? null), refetchInterval: live ? 20e3 : false, placeholderData: undefined,
@@ -44,16 +52,17 @@ export const useMoney = (hours: number, enabled = true) => useQuery({ queryKey: 
 /** Books are of hours that are over: they are asked for by the clock, not at each event. */
 export const useBooks = (query: BooksQuery, enabled: boolean) => useQuery({ queryKey: ['books', query], queryFn: ({ signal }) => api.books(query, signal), enabled, refetchInterval: 60e3 });
 export const useMonths = () => useQuery({ queryKey: ['months'], queryFn: ({ signal }) => api.months(signal) });
-export const useBridge = (from: string, to: string) => useQuery({ queryKey: ['books', 'bridge', from, to], queryFn: ({ signal }) => api.bridge(from, to, signal), refetchInterval: 60e3 });
-export const useTenantCosts = (from: string, to: string) => useQuery({ queryKey: ['books', 'costs', from, to], queryFn: ({ signal }) => api.tenantCosts(from, to, signal), refetchInterval: 60e3 });
+export const useBridge = (from: string, to: string, where: string[]) => useQuery({ queryKey: ['books', 'bridge', from, to, where], queryFn: ({ signal }) => api.bridge(from, to, where, signal), refetchInterval: 60e3 });
+export const useTenantCosts = (from: string, to: string, site: string) => useQuery({ queryKey: ['books', 'costs', from, to, site], queryFn: ({ signal }) => api.tenantCosts(from, to, site, signal), refetchInterval: 60e3 });
 export const useImports = (enabled: boolean) => useQuery({ queryKey: ['books', 'imports'], queryFn: ({ signal }) => api.imports(signal), enabled, refetchInterval: 60e3 });
-/** What each target cost on the days of a period. */
+/** useTargetCosts is the cost of each target on the days of a period, also of targets that were removed. */
 export const useTargetCosts = (from: string, to: string, now: number) => useQuery({
-  queryKey: ['books', 'targets', from, to], enabled: now > 0,
+  queryKey: ['books', 'targets', from, to], enabled: now > 0, refetchInterval: 60e3,
   queryFn: async ({ signal }) => {
-    const { targets } = await api.targets(signal);
+    const { targets, past } = await api.targets(signal);
     const days = Math.min(3660, Math.max(1, Math.ceil((now - Date.parse(from)) / 86400e3) + 1));
-    const all = await Promise.all(targets.map((t) => api.targetHistory(t.name, days, signal).catch(() => undefined))); // one that never stood has none
+    const none = (e: unknown) => { if (!(e instanceof ApiError && e.status === 404)) throw e; return undefined; }; // a target that never counted has no history
+    const all = await Promise.all([...new Set([...targets.map((t) => t.name), ...past])].sort().map((name) => api.targetHistory(name, days, signal).catch(none)));
     return all.flatMap((h) => {
       const within = h?.days.filter((d) => d.date >= from && d.date <= to) ?? [];
       return h && within.length ? [{ name: h.name, days: within.length, missed: within.filter((d) => d.code === 'TARGET_MISSED' || d.code === 'TARGET_UNATTAINABLE').length, cost: within.reduce((a, d) => a + d.cost, 0), known: within.some((d) => d.cost_millis > 0) }] : [];
@@ -63,8 +72,11 @@ export const useTargetCosts = (from: string, to: string, now: number) => useQuer
 /** What a device is seen to do reaches no log, and so no event: the list is asked for by the clock, too. */
 export const useIncidents = () => useQuery({ queryKey: ['incidents'], queryFn: ({ signal }) => api.incidents(signal), refetchInterval: 10e3 });
 export const useCaller = () => useQuery({ queryKey: ['caller'], queryFn: ({ signal }) => api.caller(signal), staleTime: Infinity });
-export const useChanges = (q: ChangeSearch) =>
-  useQuery({ queryKey: ['changes', q], queryFn: ({ signal }) => api.changes({ object: q.object, actor: q.person, from_ms: sinceMs(q.since, Date.now()) || undefined, limit: 500 }, signal) });
+/** useChanges are those of a span, or else of the last hours of the real clock. The question stays the same for a minute, so that the server sends only news. */
+export const useChanges = ({ object, person }: ChangeSearch, span: Span | undefined, hours: number) => useQuery({
+  queryKey: ['changes', object, person, span, hours],
+  queryFn: ({ signal }) => api.changes({ object, actor: person, from_ms: span?.from ?? Math.floor(Date.now() / 60e3) * 60e3 - hours * HOUR, to_ms: span?.to, limit: 500 }, signal),
+});
 /** useChange is one of them, with what the document said before. */
 export const useChange = (id: string | undefined) =>
   useQuery({ queryKey: ['change', id], queryFn: ({ signal }) => api.changes({ id }, signal).then((r) => r.changes[0]), enabled: Boolean(id), placeholderData: undefined, staleTime: Infinity });

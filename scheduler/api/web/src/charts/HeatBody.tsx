@@ -12,13 +12,13 @@ interface Props {
   layout: Layout; past: FleetPast; colour: Colour; from: number; to: number; x: (ms: number) => number; width: number; ordered: boolean;
 }
 
-const ordered = (g: FleetDevice) => colourKey(assignedOf(g), slot);
+export const orderedKey = (g: FleetDevice) => colourKey(assignedOf(g), slot);
 
 // Patterns need 5 px; in a strip the abnormal states merge into one dark end.
-const strip = (key: string) => (isPattern(key) ? 'rest' : key);
+export const strip = (key: string) => (isPattern(key) ? 'rest' : key);
 
 function paths(map: Map<string, string>, dim = false) {
-  return [...map].map(([k, d]) => <path key={k} d={d} style={{ fill: k === 'rest' ? 'var(--ink-2)' : fill(k), opacity: dim ? 0.9 : 1 }} />);
+  return [...map].map(([k, d]) => <path key={k} d={d} style={{ fill: fill(k), opacity: dim ? 0.9 : 1 }} />);
 }
 
 /** HeatBody draws every lane below the price; it changes only with its data. */
@@ -39,7 +39,7 @@ function Closed({ g, past, colour, from, x, width, to, ordered: showOrder }: Par
   const plan = (ms: number) => (ms <= 0 ? end : width);
   return (
     <g>
-      {paths(stack(columnsOf(g.lane, past, colour, strip), order, g.y, STRIP, (ms) => Math.max(0, x(Math.max(ms, from)))))}
+      {paths(stack(columnsOf(g.lane, past, colour, strip), order, g.y, STRIP, (ms) => x(Math.min(to, Math.max(ms, from)))))}
       {showOrder ? <>{paths(stack([orderedOf(g.lane, colour, strip)], order, g.y, STRIP, plan), true)}<rect x={end} y={g.y} width={width - end} height={STRIP} fill="url(#p-plan)" /></> : null}
     </g>
   );
@@ -56,7 +56,7 @@ function Rack({ g, colour, from, to, x, width, ordered: showOrder }: Part) {
         {paths(rects(n.devices.map((d) => pack(d.past, from, to, colour.key)), (r) => n.y + r * rh, rh, x))}
         {showOrder ? (
           <>
-            {paths(rects(n.devices.map((d) => [{ from, to, key: ordered(d), interval: undefined as never }]), (r) => n.y + r * rh, rh, (ms) => (ms <= from ? end : width)), true)}
+            {paths(rects(n.devices.map((d) => [{ from, to, key: orderedKey(d), interval: undefined as never }]), (r) => n.y + r * rh, rh, (ms) => (ms <= from ? end : width)), true)}
             <rect x={end} y={n.y} width={width - end} height={n.h} fill="url(#p-plan)" />
           </>
         ) : null}

@@ -3,6 +3,7 @@ import type { FleetDevice, FleetLane, FleetPast, Interval } from '../api/types';
 import { count, money } from '../fmt/number';
 import { clock, when } from '../fmt/time';
 import { abnormal } from '../fmt/use';
+import type { Span } from '../fmt/view';
 import type { Colour } from '../theme/colouring';
 import { useWidth } from '../parts/bits';
 import { timeTicks } from './axis';
@@ -22,6 +23,8 @@ interface Props {
   past: FleetPast; late: boolean; thresholds: Threshold[]; from: number; to: number; zone: string; currency: string;
   colour: Colour; ordered: boolean; chosen: Map<string, boolean>; onToggle: (key: string, open: boolean) => void; onOpen: (id: string) => void;
   link: (id: string) => ReactNode; hallNote: (lanes: FleetLane[]) => string; label: string;
+  /** endLabel stands at the end of the record, where the map shows it. */
+  endLabel: string; onZoom: (span: Span) => void;
 }
 
 /** HeatMap shows what every device did: one row each, above them the price that decided. */
@@ -34,6 +37,7 @@ export function HeatMap(p: Props) {
   const [hit, setHit] = useState<Hit | null>(null);
   const [pinned, setPinned] = useState(false);
   const [cursor, setCursor] = useState({ row: 0, index: -1 });
+  const [drag, setDrag] = useState<[from: number, to: number]>(); // in pixels
   const [spoken, speak] = useState('');
   const lay = useMemo(() => makeLayout(past.lanes, p.chosen), [past.lanes, p.chosen]);
   const end = p.ordered ? width * (1 - ORDERED) : width - 2;
@@ -67,11 +71,26 @@ export function HeatMap(p: Props) {
     }
     return null;
   };
+  const across = (e: PointerEvent) => Math.max(0, Math.min(end, e.clientX - cv.current!.getBoundingClientRect().left));
+  const dragged = drag && Math.abs(drag[1] - drag[0]) >= 6 ? [Math.min(...drag), Math.max(...drag)] : undefined;
+  const press = (e: PointerEvent) => {
+    if (e.pointerType === 'touch' || e.button !== 0 || pinned) return; // a finger scrolls
+    e.currentTarget.setPointerCapture(e.pointerId);
+    setDrag([across(e), across(e)]);
+  };
   const move = (e: PointerEvent) => {
-    if (!pinned && e.pointerType !== 'touch') setHit(find(e));
+    if (drag) setDrag([drag[0], across(e)]);
+    if (dragged) setHit(null);
+    else if (!pinned && e.pointerType !== 'touch') setHit(find(e));
   };
   const click = (e: PointerEvent) => {
     if (e.target instanceof Element && e.target.closest('.tip')) return;
+    setDrag(undefined);
+    if (drag && Math.abs(across(e) - drag[0]) >= 6) {
+      const [a, b] = [drag[0], across(e)].map((px) => from + (px / end) * (to - from));
+      p.onZoom({ from: Math.min(a, b), to: Math.max(a, b) });
+      return;
+    }
     const h = find(e);
     if (!h) {
       setHit(null);
@@ -89,7 +108,7 @@ export function HeatMap(p: Props) {
     const index = Math.max(0, Math.min(list.length - 1, pick(list)));
     setCursor({ row, index });
     setHit(list[index] ? { gpu, index } : null);
-    speak(list[index] ? said(gpu, list[index], to, zone, currency) : `${gpu.id}, nothing recorded`);
+    speak(list[index] ? said(gpu, list[index], past.to_ms, zone, currency) : `${gpu.id}, nothing recorded`);
   };
   const key = (e: KeyboardEvent) => {
     const now = lay.rows[cursor.row];
@@ -106,7 +125,7 @@ export function HeatMap(p: Props) {
     else if (e.key === 'Escape') {
       setHit(null);
       setPinned(false);
-      cv.current?.blur();
+      setDrag(undefined);
     } else return;
     e.preventDefault();
   };
@@ -119,11 +138,11 @@ export function HeatMap(p: Props) {
       <div className="hs" ref={scroller}>
         <div
           className="cv" ref={cv} style={{ height: TOP + lay.height }} tabIndex={0} role="application" aria-roledescription="heat map" aria-label={p.label}
-          onPointerMove={move} onPointerLeave={() => !pinned && setHit(null)} onPointerUp={click} onKeyDown={key} onBlur={() => setHit(null)}
+          onPointerDown={press} onPointerCancel={() => setDrag(undefined)} onPointerMove={move} onPointerLeave={() => !pinned && setHit(null)} onPointerUp={click} onKeyDown={key} onBlur={() => setHit(null)}
         >
           <div className="ax" aria-hidden="true">
             {ticks.filter((t) => x(t.at) > 14 && x(t.at) < end - 72).map((t) => <span key={t.at} style={{ left: x(t.at) }}>{t.label}</span>)}
-            <span className="nowlab" style={p.ordered ? { left: end } : { left: 'auto', right: 0, transform: 'none' }}>now {clock(to, zone)}</span>
+            <span className="nowlab" style={p.ordered ? { left: end } : { left: 'auto', right: 0, transform: 'none' }}>{to < past.to_ms ? when(to, past.to_ms, zone) : `${p.endLabel} ${clock(to, zone)}`}</span>
           </div>
           {ticks.map((t) => <i key={t.at} className="vl" style={{ left: x(t.at) }} />)}
           <PriceLane prices={prices} thresholds={p.thresholds} from={from} to={to} x={x} width={width} />
@@ -132,12 +151,13 @@ export function HeatMap(p: Props) {
             <HeatBody layout={lay} past={past} colour={colour} from={from} to={to} x={x} width={width} ordered={p.ordered} />
           </div>
           <i className="nowl" style={{ left: end }} />
+          {dragged ? <i className="drag" style={{ left: dragged[0], width: dragged[1] - dragged[0] }} /> : null}
           {hit && 'gpu' in hit ? <Cell {...p} hit={hit} box={place.get(hit.gpu.id)} x={x} width={width} pinned={pinned} /> : null}
           {hit && 'group' in hit ? <Strip {...p} hit={hit} x={x} width={width} /> : null}
         </div>
       </div>
       <div className="vh" aria-live="polite">{spoken}</div>
-      {past.refused.length ? <p className="note sm" style={{ gridColumn: '1 / -1' }}>At most 500 lanes and 2 000 devices are drawn at a time: close some to open {past.refused.length === 1 ? 'another' : 'others'}.</p> : null}
+      {past.refused.length ? <p className="note sm" style={{ gridColumn: '1 / -1' }}>The map draws at most 500 lanes and 2 000 devices: close some to open {past.refused.length === 1 ? 'another' : 'others'}.</p> : null}
     </div>
   );
 }
@@ -170,7 +190,7 @@ function Labels({ lay, scale, onToggle, currency, past }: Props & { lay: ReturnT
 
 const tipLeft = (a: number, b: number, width: number) => (a > 272 ? a - 266 : b + 272 < width ? b + 10 : Math.max(0, Math.min(width - 258, a)));
 
-function Cell({ hit, box, x, width, from, to, zone, currency, pinned, link }: Props & {
+function Cell({ hit, past, box, x, width, from, to, zone, currency, pinned, link }: Props & {
   hit: { gpu: FleetDevice; index: number }; box: { y: number; h: number } | undefined; x: (ms: number) => number; width: number; pinned: boolean;
 }) {
   const list = hit.gpu.past;
@@ -182,20 +202,20 @@ function Cell({ hit, box, x, width, from, to, zone, currency, pinned, link }: Pr
     <>
       <i className="hit" style={{ left: a - 1, width: Math.max(4, b - a + 2), top: TOP + box.y - 1, height: box.h + 2 }} />
       <div className="tip" style={{ left: tipLeft(a, b, width), top: Math.max(20, TOP + box.y - 60), pointerEvents: pinned ? 'auto' : 'none' }}>
-        <HeatTip gpu={hit.gpu} interval={i} next={list[hit.index + 1]} end={to} zone={zone} currency={currency} link={link(hit.gpu.id)} />
+        <HeatTip gpu={hit.gpu} interval={i} next={list[hit.index + 1]} end={past.to_ms} zone={zone} currency={currency} link={link(hit.gpu.id)} />
       </div>
     </>
   );
 }
 
-function Strip({ hit, past, colour, to, x, width, zone, currency }: Props & { hit: { group: Group; ms: number }; x: (ms: number) => number; width: number }) {
+function Strip({ hit, past, colour, x, width, zone, currency }: Props & { hit: { group: Group; ms: number }; x: (ms: number) => number; width: number }) {
   const g = hit.group;
   const col = columnsOf(g.lane, past, colour).find((c) => hit.ms >= c.from && hit.ms < c.to);
   const a = x(hit.ms);
   return (
     <div className="tip" style={{ left: tipLeft(a, a, width), top: TOP + g.y - 10, pointerEvents: 'none' }}>
       <div className="b">{g.label} · {count(g.lane.devices)} {g.lane.model || (g.lane.devices === 1 ? 'device' : 'devices')}</div>
-      <div className="sec">{when(hit.ms, to, zone)}</div>
+      <div className="sec">{when(hit.ms, past.to_ms, zone)}</div>
       <dl>{colour.order.filter((k) => col?.counts.has(k)).map((k) => <Row key={k} label={colour.label(k, currency)} n={col!.counts.get(k)!} />)}</dl>
       <div className="mut">{g.lane.racks ? `Click opens its ${g.lane.racks} racks.` : 'Click opens one row per device.'}</div>
     </div>

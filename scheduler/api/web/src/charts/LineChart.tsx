@@ -1,9 +1,11 @@
-import { useEffect, useRef, useState } from 'react';
+import { useEffect, useMemo, useRef, useState } from 'react';
 import uPlot from 'uplot';
 import { useComputedColorScheme } from '@mantine/core';
 import { fixed } from '../fmt/number';
 import { clock, day } from '../fmt/time';
-import { decimalsFor, spread, timeTicks, valueTicks } from './axis';
+import type { Span } from '../fmt/view';
+import type { Zoom } from '../parts/address';
+import { clip, decimalsFor, spread, timeTicks, valueTicks } from './axis';
 import { usePhone, useWidth } from '../parts/bits';
 
 export interface Series { label: string; values: (number | null)[]; colour: string; width?: number; dash?: number[]; bold?: boolean }
@@ -11,10 +13,19 @@ export interface Series { label: string; values: (number | null)[]; colour: stri
 /**
  * LineChart draws values that hold until changed. xs are instants in ms, one
  * more than there are values is not needed: the last value holds until `to`.
+ * Dragging zooms: with `zoom` the time of all pages, else this chart alone.
  */
-export function LineChart({ xs, series, to, zone, unit, height, label, digits, read }: {
-  xs: number[]; series: Series[]; to: number; zone: string; unit: string; height: number; label: string; digits: number; read: (index: number) => string;
+export function LineChart({ xs: allXs, series: all, to: end, zone, unit, height, label, digits, read, zoom }: {
+  xs: number[]; series: Series[]; to: number; zone: string; unit: string; height: number; label: string; digits: number; read: (index: number) => string; zoom?: Zoom;
 }) {
+  const [own, setOwn] = useState<Span>();
+  const { span, set } = zoom ?? { span: own, set: setOwn };
+  const setSpan = useRef(set);
+  useEffect(() => { setSpan.current = set; });
+  const { xs, first, to, series } = useMemo(() => {
+    const c = clip(allXs, end, span);
+    return { ...c, series: all.map((s) => ({ ...s, values: s.values.slice(c.first, c.first + c.xs.length) })) };
+  }, [allXs, all, end, span]);
   const host = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
   const width = useWidth(host, 600);
@@ -34,7 +45,7 @@ export function LineChart({ xs, series, to, zone, unit, height, label, digits, r
     const font = '11px ' + (ink('sans') || 'sans-serif');
     const axis = { stroke: ink('ink-3'), font, grid: { stroke: ink('line'), width: 1 }, ticks: { show: false } };
     const u = new uPlot({
-      width, height, padding: [8, margin, 0, 0], legend: { show: false }, cursor: { y: false, points: { size: 5 }, drag: { x: false, y: false } },
+      width, height, padding: [8, margin, 0, 0], legend: { show: false }, cursor: { y: false, points: { size: 5 }, drag: { x: true, y: false, setScale: false, dist: 6 }, bind: { dblclick: () => null } },
       scales: { x: { time: false }, y: { range: (_u, lo, hi) => [Math.min(0, lo) * 1.06, Math.max(0, hi) * 1.08 || 1] } },
       axes: [
         { ...axis, size: 22, gap: 4, splits: (_u, _i, a, b) => timeTicks(a, b, zone, Math.max(2, Math.floor((width - margin) / 90))).map((t) => t.at),
@@ -55,6 +66,13 @@ export function LineChart({ xs, series, to, zone, unit, height, label, digits, r
           const at = spread(tops, 14, 0, height - 34);
           setEnds((old) => (old.length === at.length && old.every((o, i) => Math.abs(o.top - at[i]) < 0.5 && o.left === left) ? old : at.map((top) => ({ top, left }))));
         }],
+        setSelect: [(p) => {
+          const { left, width: wide } = p.select;
+          if (wide < 6) return;
+          const chosen = { from: p.posToVal(left, 'x'), to: p.posToVal(left + wide, 'x') };
+          p.setSelect({ left: 0, top: 0, width: 0, height: 0 }, false);
+          if (chosen.to > chosen.from) setSpan.current(chosen);
+        }],
         setCursor: [(p) => setIndex(p.cursor.idx ?? null)],
       },
     }, [[], ...series.map(() => [])] as unknown as uPlot.AlignedData, host.current);
@@ -69,13 +87,13 @@ export function LineChart({ xs, series, to, zone, unit, height, label, digits, r
 
   useEffect(() => {
     const last = (v: (number | null)[]) => v[v.length - 1] ?? null;
-    const x = [...xs, to];
-    plot.current?.setData([x, ...series.map((s) => [...s.values, last(s.values)])] as unknown as uPlot.AlignedData);
+    const x = xs.length ? [...xs, to] : [];
+    plot.current?.setData([x, ...series.map((s) => [...s.values, last(s.values)].slice(0, x.length))] as unknown as uPlot.AlignedData);
   }, [xs, series, to, width, height, scheme, zone, margin, shape]);
 
   return (
     <div className="line-chart">
-      <div className="read">{index != null && index < xs.length ? read(index) : <span className="mut">{unit}</span>}</div>
+      <div className="read">{index != null && index < xs.length ? read(first + index) : <span className="mut">{xs.length ? unit : 'The record has nothing for this time.'}</span>}{own ? <button type="button" onClick={() => setOwn(undefined)}>Zoom out</button> : null}</div>
       <div className="plot" ref={host} role="img" aria-label={label} style={{ height }}>
         {ends.map((e, i) => {
           const s = series[i];

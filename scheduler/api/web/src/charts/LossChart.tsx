@@ -6,7 +6,7 @@ import { valueTicks } from './axis';
 
 const top = 12;
 const foot = 34;
-const left = 50;
+const left = 62;
 
 /** figure is a loss with four digits, as their sizes differ by far. */
 export const figure = (v: number) => String(Number(v.toPrecision(4))).replace('-', '\u2212');
@@ -17,13 +17,13 @@ export function LossChart({ curve, label, height = 210 }: { curve: Curve; label:
   const width = useWidth(host, 700);
   const mean = useMemo(() => smooth(curve.points), [curve]);
   const [lo, hi] = useMemo(() => bounds(curve.points), [curve]);
-  const right = 64; // for the label at the line's end
+  const right = 16 + 8 * figure(curve.points[curve.points.length - 1].loss).length; // for the label at the line's end
   const from = curve.points[0].step;
   const to = Math.max(from + 1, curve.last);
   const x = (step: number) => left + ((step - from) / (to - from)) * (width - left - right);
   const y = (loss: number) => top + (1 - (Math.min(hi, Math.max(lo, loss)) - lo) / (hi - lo)) * (height - top - foot);
   const line = (points: { step: number; loss: number }[]) => points.map((p, i) => `${i ? 'L' : 'M'}${x(p.step).toFixed(1)} ${y(p.loss).toFixed(1)}`).join('');
-  const last = mean[mean.length - 1];
+  const last = curve.points[curve.points.length - 1];
   return (
     <div ref={host} className="loss">
       <svg width={width} height={height} role="img" aria-label={label} style={{ display: 'block', fontSize: 11 }}>

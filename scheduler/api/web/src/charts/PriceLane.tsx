@@ -19,7 +19,7 @@ export function priceScale(prices: PriceStep[], thresholds: Threshold[]) {
   return { y, ticks, drawn, digits: Math.max(2, decimalsFor(ticks)) };
 }
 
-/** PriceLane shares the axis of the rows below it: which price decided. */
+/** PriceLane shares the axis of the rows below it: which price decided. The legend names its dotted lines, as a label here would hide the price. */
 export function PriceLane({ prices, thresholds, from, to, x, width }: {
   prices: PriceStep[]; thresholds: Threshold[]; from: number; to: number; x: (ms: number) => number; width: number;
 }) {
@@ -31,21 +31,6 @@ export function PriceLane({ prices, thresholds, from, to, x, width }: {
   });
   const zero = scale.y(0);
   const { drawn } = scale;
-  // A label sits on its own line, which shows on both sides of it. Three fit beside one another.
-  const tops = drawn.map((t) => scale.y(t.value) - 7);
-  const labels = drawn.length > 3 ? spread(tops, 13, 0, PRICE_HEIGHT - 13) : tops;
-  // Where the price runs through a label, another place along the line is better.
-  const places = [30, 52, 74, 8];
-  const hides = (left: number, top: number) => prices.some((p, i) => {
-    const [a, b] = [(left / 100) * width, (left / 100) * width + 190];
-    const next = prices.slice(i + 1).find((o) => o.site === p.site)?.at_ms ?? to;
-    return p.known && x(Math.max(from, p.at_ms)) < b && x(next) > a && Math.abs(scale.y(p.micro_per_kwh) - top - 6) < 9;
-  });
-  const lefts: number[] = [];
-  drawn.forEach((_, i) => {
-    const free = places.filter((p) => !lefts.slice(-3).includes(p));
-    lefts.push(free.find((p) => !hides(p, labels[i])) ?? free[0]);
-  });
   const names = spread(lines.map((l) => scale.y(l.last) - 6), 13, 0, PRICE_HEIGHT - 13);
   return (
     <div style={{ position: 'absolute', top: 18, left: 0, right: 0, height: PRICE_HEIGHT }}>
@@ -55,9 +40,8 @@ export function PriceLane({ prices, thresholds, from, to, x, width }: {
         {drawn.map((t) => <path key={t.label} d={`M0 ${scale.y(t.value).toFixed(1)}H${width}`} style={{ stroke: 'var(--ink-3)', strokeDasharray: '2 3' }} />)}
         {lines.map((l, i) => <path key={l.site} d={l.d} style={{ fill: 'none', stroke: 'var(--ink)', strokeWidth: 1.4, strokeDasharray: i ? '5 2' : undefined }} />)}
       </svg>
-      {drawn.map((t, i) => <span key={t.label} className="pl hide-s" style={{ left: `${lefts[i]}%`, top: labels[i] }}>{t.label}</span>)}
       {prices.every((p) => !p.known) ? <span className="pl" style={{ left: 4, top: 30 }}>not known</span> : null}
-      {lines.length > 1 ? lines.map((l, i) => <span key={l.site} className="pl" style={{ right: width - x(to) + 6, top: names[i] }}>{l.site}</span>) : null}
+      {lines.length > 1 ? lines.map((l, i) => <span key={l.site} className="pl" style={{ right: 0, top: names[i] - 7 }}>{l.site}</span>) : null}
     </div>
   );
 }

@@ -30,7 +30,7 @@ export function Strip({ rows }: { rows: FleetRow[] }) {
       {parts.map(([k, n]) => {
         const w = (100 * n) / all;
         x += w;
-        return <rect key={k} x={x - w} width={w} height="6" style={{ fill: k === 'rest' ? 'var(--ink-2)' : fill(k) }} />;
+        return <rect key={k} x={x - w} width={w} height="6" style={{ fill: fill(k) }} />;
       })}
     </svg>
   );

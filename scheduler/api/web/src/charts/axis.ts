@@ -1,4 +1,5 @@
 import { clock, day, offset } from '../fmt/time';
+import type { Span } from '../fmt/view';
 
 export interface Tick { at: number; label: string; day: boolean }
 
@@ -50,4 +51,12 @@ export function spread(wishes: number[], gap: number, lo: number, hi: number): n
   const out: number[] = [];
   idx.forEach((i, k) => { out[i] = at[k]; });
   return out;
+}
+
+/** clip keeps the steps that hold within a span. Each step holds until the next, the last until `end`. */
+export function clip(xs: number[], end: number, span: Span | undefined): { xs: number[]; first: number; to: number } {
+  if (!span) return { xs, first: 0, to: end };
+  const first = Math.max(0, xs.findLastIndex((x) => x <= span.from));
+  const to = Math.min(end, span.to);
+  return { xs: to > span.from ? xs.slice(first).filter((x) => x < to).map((x) => Math.max(x, span.from)) : [], first, to };
 }

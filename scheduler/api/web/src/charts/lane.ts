@@ -1,6 +1,6 @@
-import type { FleetLane, FleetPast, Interval } from '../api/types';
+import type { FleetDevice, FleetLane, FleetPast, Interval } from '../api/types';
 import type { Colour } from '../theme/colouring';
-import type { Column } from './pack';
+import { type Column, pack } from './pack';
 
 const HOUR = 3600e3;
 
@@ -40,4 +40,18 @@ export function orderedOf(l: FleetLane, colour: Colour, strip: (key: string) => 
     if (u.ordered) counts.set(key, (counts.get(key) ?? 0) + u.ordered);
   }
   return { from: 0, to: 1, counts, total: l.devices };
+}
+
+/** drawnKeys are the fills that the lanes have between two instants; with `ordered` also those right of now. */
+export function drawnKeys(past: FleetPast, colour: Colour, from: number, to: number, strip: (key: string) => string, ordered?: (d: FleetDevice) => string): Set<string> {
+  const keys = new Set<string>();
+  for (const l of past.lanes) {
+    const columns = l.open ? [] : [...columnsOf(l, past, colour, strip).filter((c) => c.to > from && c.from < to), ...(ordered ? [orderedOf(l, colour, strip)] : [])];
+    for (const c of columns) for (const k of c.counts.keys()) keys.add(k);
+    for (const d of l.rows) {
+      for (const piece of pack(d.past, from, to, colour.key)) keys.add(piece.key);
+      if (ordered) keys.add(ordered(d));
+    }
+  }
+  return keys;
 }

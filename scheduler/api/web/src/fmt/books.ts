@@ -1,7 +1,8 @@
-import type { BooksRow, Bridge } from '../api/types';
+import type { BooksRow, Bridge, Money } from '../api/types';
+import type { Grid } from './csv';
 
-/** MoneySearch is what the address says of the page of money. Days are those of each site. */
-export interface MoneySearch { from?: string; to?: string; by?: string }
+/** MoneySearch is what the address says of the page of money. */
+export interface MoneySearch { by?: string }
 
 export const keys = ['site', 'use', 'coin', 'tenant', 'model', 'hall', 'entity', 'person', 'job', 'day', 'month', 'entry'] as const;
 
@@ -41,7 +42,7 @@ export function steps(t: BooksRow): Step[] {
   out.push({ label: 'Revenue', from: 0, to: t.revenue, kind: 'sum' });
   at = t.revenue;
   move('Energy', -t.energy, 'out');
-  move('Highest draws', -t.peak_charges, 'out');
+  move('Demand charges', -t.peak_charges, 'out');
   out.push({ label: 'Net', from: 0, to: t.net, kind: 'net' });
   return out;
 }
@@ -71,4 +72,22 @@ export function bridgeSteps(b: Bridge): Step[] {
 export function breakEven(r: BooksRow): { earned: number | null; paid: number | null } {
   const per = (micro: number, missing: number) => (r.wh > 0 && !missing ? (micro * 1000) / r.wh : null);
   return { earned: per(r.mining_revenue, r.unpriced_mining_ms), paid: per(r.energy, r.unpriced_wh) };
+}
+
+/** pnlGrid has the heads, signs and digits of `sluice report pnl -o csv`, so that both files of the books add up. */
+export function pnlGrid(rows: BooksRow[], by: string[], currency: string): Grid {
+  const amounts = { mining: 'mining_revenue', training: 'training_revenue', grid: 'grid_revenue', revenue: 'revenue', energy: 'energy', peak_charges: 'peak_charges', net: 'net' } as const;
+  return {
+    head: [...by, ...Object.keys(amounts).map((name) => `${name}_${currency.toLowerCase()}`), 'unpriced_kwh', 'unpriced_hours'],
+    rows: rows.map((r) => [...by.map((k) => r.keys[k] ?? ''), ...[...Object.values(amounts).map((k) => r[k] / 1e6), r.unpriced_wh / 1e3, r.unpriced_mining_ms / 3600e3].map((v) => v.toFixed(6))]),
+  };
+}
+
+/** moneyWithin keeps the hours of the accounts that touch a span, and adds them up anew. */
+export function moneyWithin(m: Money, from: number, to: number): Money {
+  const points = m.points.filter((p) => p.at_ms + 3600e3 > from && p.at_ms < to);
+  if (points.length === m.points.length) return m;
+  const totals = { ...m.totals, unpriced_coins: [] };
+  for (const k of Object.keys(totals) as (keyof typeof totals)[]) if (k !== 'unpriced_coins') totals[k] = points.reduce((a, p) => a + p[k], 0);
+  return { ...m, points, totals };
 }

@@ -9,11 +9,16 @@ describe('a curve of losses', () => {
     expect(c).toEqual({ points: [{ step: 1, loss: 2.5 }, { step: 3, loss: 1.5 }], saves: [1], first: 1, last: 3, steps: 9 });
   });
   it('tells a loss that falls from one that no longer does', () => {
-    expect(learning(points((i) => 4 - i / 100 + (i % 7) / 20))).toMatchObject({ falls: true });
+    expect(learning(points((i) => 4 - i / 100 + (i % 7) / 20))).toMatchObject({ trend: 'falls' });
     const flat = learning(points((i) => Math.max(1, 4 - i / 20) + (i > 60 ? (i - 60) / 1000 : 0)));
-    expect(flat?.falls).toBe(false);
-    expect(flat?.since).toBeLessThan(80);
+    expect(flat?.trend).toBe('flat');
+    expect(flat?.lowest).toBeLessThan(80);
     expect(learning([])).toBeUndefined();
+  });
+  it('does not fall because of a dip near its end', () => {
+    const dip = (i: number) => i >= 176 && i <= 186;
+    expect(learning(points((i) => (dip(i) ? 0.9 : 1 + i / 100)))).toMatchObject({ trend: 'rises', first: { step: 0, loss: 1 }, now: 2.99 });
+    expect(learning(points((i) => (dip(i) ? 0.1 : 4 - i / 200)))?.trend).toBe('flat');
   });
   it('is not flattened by one wild step', () => {
     const [lo, hi] = bounds(points((i) => (i === 3 ? 1e9 : 1 + i / 200)));

@@ -36,12 +36,20 @@ export function smooth(points: Point[]): Point[] {
   });
 }
 
-/** learning says whether the loss still falls: since which step it has not been lower. */
-export function learning(points: Point[]): { first: number; now: number; falls: boolean; since: number } | undefined {
+export interface Learning { first: Point; now: number; trend: 'falls' | 'rises' | 'flat'; lowest: number }
+
+/**
+ * learning gives the trend of a loss, and the step of its lowest running mean. A loss falls only if it ends
+ * below its beginning, and close to a lowest point among its last steps.
+ */
+export function learning(points: Point[]): Learning | undefined {
   if (points.length < 2) return undefined;
   const s = smooth(points);
   const lowest = s.reduce((best, p, i) => (p.loss < s[best].loss ? i : best), 0);
-  return { first: s[0].loss, now: s[s.length - 1].loss, falls: lowest > 0 && lowest >= s.length * 0.85 - 1, since: s[lowest].step };
+  const [first, now] = [points[0], points[points.length - 1].loss];
+  const [began, low, ends] = [s[0].loss, s[lowest].loss, s[s.length - 1].loss];
+  const falls = now < first.loss && ends < began && lowest >= s.length * 0.85 - 1 && ends - low <= (began - low) / 10;
+  return { first, now, trend: falls ? 'falls' : now > first.loss && ends > began ? 'rises' : 'flat', lowest: s[lowest].step };
 }
 
 /** bounds leave out the few points that would flatten all others. */

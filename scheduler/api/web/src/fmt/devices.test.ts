@@ -40,7 +40,7 @@ test('a search looks through all that is shown, word by word', () => {
   expect(found(rows, { q: '10.0.0.7 s19' }).map((r) => r.g.id)).toEqual(['h1/1']);
   expect(found(rows, { q: '02:00:00' }).length).toBe(1);
   expect(found(rows, { show: 'costly' }).map((r) => r.g.id)).toEqual(['h1/1']);
-  expect(found(rows, { model: 'Antminer S21', hall: 's / h' }).map((r) => r.g.id)).toEqual(['h1/0']);
+  expect(found(rows, { model: 'Antminer S21', scope: 's/h' }).map((r) => r.g.id)).toEqual(['h1/0']);
   expect(found(rows, { use: 'parked' })).toEqual([]);
 });
 

@@ -1,15 +1,16 @@
 import type { Gpu } from '../api/types';
 import { fixed, hashrate, MINUS, NBSP } from './number';
 import { optionText, useOf, useText } from './use';
+import { isAt } from './view';
 
 /** DeviceSearch is what the address says of the list of devices, so that a view can be mailed. */
-export interface DeviceSearch { q?: string; hall?: string; model?: string; use?: string; show?: Show; sort?: Column; down?: boolean; open?: string }
+export interface DeviceSearch { q?: string; model?: string; use?: string; show?: Show; sort?: Column; down?: boolean; open?: string }
 
 /** shows are the questions with which a person comes. */
 export const shows = ['costly', 'weak', 'trouble'] as const;
 export type Show = (typeof shows)[number];
 
-export const columns = ['place', 'device', 'model', 'use', 'efficiency', 'earns', 'net', 'temperature', 'shares', 'trouble'] as const;
+export const columns = ['place', 'device', 'model', 'use', 'efficiency', 'earns', 'net', 'temperature', 'shares', 'watts', 'loss', 'trouble'] as const;
 export type Column = (typeof columns)[number];
 
 /** Row is a device with what is said of it, worked out once for sorting, searching and drawing. */
@@ -59,9 +60,9 @@ export const weak = (r: Row): boolean => r.ratio > tolerated;
 export const fits: Record<Show, (r: Row) => boolean> = { costly, weak, trouble: (r) => r.trouble !== '' };
 
 /** found keeps the rows that a person asks for; each word of a search may stand anywhere. */
-export function found(rows: Row[], s: DeviceSearch): Row[] {
+export function found(rows: Row[], s: DeviceSearch & { scope?: string }): Row[] {
   const words = (s.q ?? '').toLowerCase().split(/\s+/).filter(Boolean);
-  return rows.filter((r) => (!s.hall || r.hall === s.hall) && (!s.model || r.g.model === s.model) && (!s.use || r.g.use.split(' ')[0] === s.use)
+  return rows.filter((r) => isAt([r.g.site, r.g.hall, r.g.rack, r.g.node], s.scope) && (!s.model || r.g.model === s.model) && (!s.use || r.g.use.split(' ')[0] === s.use)
     && (!s.show || fits[s.show](r)) && words.every((w) => r.text.includes(w)));
 }
 
@@ -71,6 +72,7 @@ const figure: Partial<Record<Column, (r: Row) => number>> = {
   efficiency: (r) => (Number.isNaN(r.ratio) ? r.joules * 1e-30 : r.ratio), // of a device without a profile only another such one says something
   earns: (r) => r.earns - (r.pays || 0), net: (r) => (r.g.use === 'unknown' ? NaN : r.g.money_per_hour.net),
   temperature: (r) => (r.g.temperature_milli_c > 0 ? r.g.temperature_milli_c : NaN), shares: (r) => refused(r.g),
+  watts: (r) => (r.g.use === 'unknown' || r.g.watts < 0 ? NaN : r.g.watts), loss: (r) => r.g.loss_per_hour || NaN,
 };
 const word: Partial<Record<Column, (r: Row) => string>> = {
   place: (r) => r.hall + '/' + r.place, device: (r) => r.g.id, model: (r) => r.g.model, use: (r) => r.use, trouble: (r) => r.trouble,

@@ -32,5 +32,6 @@ test('only orders that hold for nobody else are taken back', () => {
   const list = [order('node-n2', 'scope: {node: n2}'), order('device-n1-0', 'scope:\n  device: "n1/0"'), order('group-s-a', 'scope: {site: s, hall: a}'), order('curtail-s', 'scope: {site: s}')];
   expect(standing(list, all, chosen('n2/0', 'n2/1'))).toEqual({ names: ['node-n2'], wider: ['group-s-a'] });
   expect(standing(list, all, chosen('n2/0'))).toEqual({ names: [], wider: ['node-n2', 'group-s-a'] });
+  expect(standing(list, [all[3]], chosen('n2/0'), true)).toEqual({ names: [], wider: ['node-n2', 'group-s-a'] });
   expect(standing(list, all, chosen('n1/0')).names).toEqual(['device-n1-0']);
 });

@@ -68,9 +68,10 @@ export const bounded = (s: Scope): boolean => !s.model;
 
 /**
  * standing finds the orders by hand that hold for chosen devices and for no other, and how
- * many more hold for others as well: those are taken back where they were given.
+ * many more hold for others as well: those are taken back where they were given. Where
+ * `all` is only a part of the fleet, every order about more than a device counts as wider.
  */
-export function standing(policies: Policy[], all: Gpu[], chosen: Set<string>): { names: string[]; wider: string[] } {
+export function standing(policies: Policy[], all: Gpu[], chosen: Set<string>, part = false): { names: string[]; wider: string[] } {
   const names: string[] = [];
   const wider: string[] = [];
   for (const p of policies) {
@@ -79,7 +80,7 @@ export function standing(policies: Policy[], all: Gpu[], chosen: Set<string>): {
     if (!scope) continue;
     const about = all.filter((g) => holds(scope, g));
     const ours = about.filter((g) => chosen.has(g.id)).length;
-    if (ours && ours === about.length) names.push(p.name);
+    if (ours && ours === about.length && (!part || scope.device)) names.push(p.name);
     else if (ours) wider.push(p.name);
   }
   return { names, wider };

@@ -16,7 +16,7 @@ describe('incidents', () => {
   });
   it('are chosen by who has them, and summed as far as they can be priced', () => {
     const keys = (q: Parameters<typeof chosen>[1]) => chosen([node, site, feed], q, 'ann').map((i) => i.key).join('');
-    expect([keys({}), keys({ show: 'free' }), keys({ show: 'mine' }), keys({ show: 'critical' }), keys({ site: 'a', show: 'free' })]).toEqual(['nsf', 'nf', 's', 's', 'n']);
+    expect([keys({}), keys({ show: 'free' }), keys({ show: 'mine' }), keys({ show: 'critical' }), keys({ scope: 'a', show: 'free' })]).toEqual(['nsf', 'nf', 's', 's', 'n']);
     expect(sorts([make({ kind: 'a', key: '1' }), make({ kind: 'b' }), make({ kind: 'a', key: '2' })]).map((s) => [s.kind, s.first.key, s.count])).toEqual([['a', '1', 2], ['b', '', 1]]);
     expect(total([node, site, feed])).toEqual({ cost: 5, unpriced: 1 });
   });

@@ -3,7 +3,7 @@ import type { Incident } from '../api/types';
 export const shows = ['critical', 'free', 'mine'] as const;
 
 /** What the address of the page holds. */
-export interface IncidentSearch { show?: (typeof shows)[number]; site?: string; kind?: string }
+export interface IncidentSearch { show?: (typeof shows)[number]; kind?: string }
 
 /** word is a kind as people read it: crash loop. */
 export const word = (kind: string): string => kind.replaceAll('-', ' ');
@@ -25,8 +25,8 @@ export function at(i: Incident, scope: string): boolean {
 }
 
 /** chosen are the incidents that a page is asked for. */
-export const chosen = (list: Incident[], q: IncidentSearch, me: string): Incident[] =>
-  list.filter((i) => (!q.site || i.site === q.site) && (!q.kind || i.kind === q.kind)
+export const chosen = (list: Incident[], q: IncidentSearch & { scope?: string }, me: string): Incident[] =>
+  list.filter((i) => at(i, q.scope ?? '') && (!q.kind || i.kind === q.kind)
     && (q.show === 'critical' ? i.severity === 'critical' : q.show === 'free' ? !i.owner : q.show === 'mine' ? i.owner === me : true));
 
 export interface Sort { kind: string; first: Incident; count: number }

@@ -1,7 +1,8 @@
 import type { JobQuery } from '../api/client';
+import { quoted } from './view';
 
 /** JobSearch is what the address says of a list of jobs. */
-export interface JobSearch { q?: string; mine?: boolean; tenant?: string; phase?: string; after?: string }
+export interface JobSearch { q?: string; mine?: boolean; person?: string; tenant?: string; phase?: string; after?: string }
 
 /** phases are the choices of the page, each for some phases of a job. */
 export const phases: { name: string; label: string; of: string[] }[] = [
@@ -17,7 +18,7 @@ export const pageSize = 50;
 /** queryOf is the question to the server: it filters, counts and cuts the pages. */
 export function queryOf(s: JobSearch, me: string): JobQuery {
   return {
-    all: true, newest: true, counts: true, limit: pageSize, after: s.after, search: s.q, users: s.mine && me ? [me] : undefined, tenants: s.tenant ? [s.tenant] : undefined,
+    all: true, newest: true, counts: true, limit: pageSize, after: s.after, search: s.q, users: s.mine && me ? [me] : s.person ? [s.person] : undefined, tenants: s.tenant ? [s.tenant] : undefined,
     phases: phases.find((p) => p.name === s.phase)?.of,
   };
 }
@@ -25,8 +26,6 @@ export function queryOf(s: JobSearch, me: string): JobQuery {
 /** counted is how many jobs a choice would show. */
 export const counted = (by: Record<string, number>, of?: string[]) => Object.entries(by).reduce((sum, [phase, n]) => (of && !of.includes(phase) ? sum : sum + Number(n)), 0);
 
-/** commandOf is the list at the prompt. */
-export const commandOf = (s: JobSearch) =>
+/** commandOf is the list at the prompt, which cannot pick the jobs of another person. */
+export const commandOf = (s: JobSearch) => s.person ? undefined :
   ['sluice job list --all', s.mine ? '--mine' : '', s.tenant ? `--tenant ${quoted(s.tenant)}` : '', s.phase ? `--phase ${phases.find((p) => p.name === s.phase)?.of.join(',')}` : '', s.q ? `--search ${quoted(s.q)}` : ''].filter(Boolean).join(' ');
-
-const quoted = (text: string) => (/^[\w./@:+-]+$/.test(text) ? text : "'" + text.replaceAll("'", "'\\''") + "'");

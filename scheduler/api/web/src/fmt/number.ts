@@ -41,6 +41,8 @@ export const rate = (micro: number, currency: string, digits = digitsFor(micro))
 export const amount = (micro: number, currency: string, digits = digitsFor(micro)) =>
   money(micro, digits) + NBSP + currency;
 
+export const perGpuHour = (micro: number, currency: string) => money(micro, 4) + NBSP + currency + '/GPU-h';
+
 export const perKWh = (micro: number, currency: string) => money(micro, 3) + NBSP + currency + '/kWh';
 
 /** watts splits power into figure and unit: W to 1 kW, kW below 10 000, then MW. */

@@ -1,14 +1,10 @@
 import type { FleetRow } from '../api/types';
+import { isAt } from './view';
 
 /** placeOf is the path of devices in the tree: site, hall, rack, node. */
 export const placeOf = (r: FleetRow): string[] => [r.site || '-', r.hall || '-', r.rack || '-', r.node || '-'];
 
-export const inScope = (r: FleetRow, scope: string): boolean => {
-  if (!scope) return true;
-  const want = scope.split('/');
-  const have = placeOf(r);
-  return want.every((w, i) => have[i] === w);
-};
+export const inScope = (r: FleetRow, scope: string): boolean => isAt(placeOf(r), scope);
 
 /** rackOf is the rack that a scope of four parts lies in; its nodes have to be told apart. */
 export const rackOf = (scope: string): string | undefined => {

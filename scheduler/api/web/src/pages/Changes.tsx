@@ -1,55 +1,71 @@
-import { NativeSelect, SegmentedControl, TextInput } from '@mantine/core';
-import { Link, useNavigate, useSearch } from '@tanstack/react-router';
+import { NativeSelect, TextInput } from '@mantine/core';
+import { Link, useSearch } from '@tanstack/react-router';
 import { useCaller, useChanges, useStatus } from '../api/queries';
-import type { Change } from '../api/types';
-import { about, clientWord, earned, linkOf, mayChange, sinceMs, spans, type ChangeSearch } from '../fmt/change';
+import type { Caller, Change } from '../api/types';
+import { about, clientWord, earned, isMachine, linkOf, type ChangeSearch } from '../fmt/change';
+import { barredFrom } from '../fmt/rights';
 import { day, clock } from '../fmt/time';
+import { quoted, zoomed } from '../fmt/view';
+import { useGo, useTime, useTyped, useView } from '../parts/address';
 import { Card, Fail } from '../parts/bits';
+import { Loading, Source } from '../parts/known';
 import { Proposals } from '../parts/Proposals';
 
 const kinds = ['Target', 'Override', 'Site', 'Tariff', 'Wallet', 'Pool', 'RoleBinding', 'change', 'job', 'device', 'node', 'token', 'secret', 'person'];
 
-/** Changes answers what changed since yesterday, and who did it; a document of policy can be put back. */
+/** Changes lists the changes of a time with their authors, people apart from Sluice. A document of policy can be put back. */
 export function Changes() {
   const search = useSearch({ from: '/changes' });
-  const navigate = useNavigate();
-  const set = (patch: Partial<ChangeSearch>) => void navigate({ to: '/changes', search: { ...search, ...patch }, replace: true });
-  const zone = useStatus().data?.sites[0]?.zone ?? 'UTC';
+  const set = useGo<ChangeSearch>();
+  const [person, setPerson] = useTyped(search.person, (typed) => set({ person: typed }, true));
+  const hours = useView().hours ?? 24;
+  const { zone, zoom: { span } } = useTime();
+  const market = (useStatus().data?.market_speed ?? 1) !== 1;
   const me = useCaller().data;
-  const q = useChanges(search);
+  const q = useChanges(search, span, hours);
   const list = q.data?.changes ?? [];
+  const [own, machines] = [list.filter((c) => !isMachine(c.actor)), list.filter((c) => isMachine(c.actor))];
+  const { from, to } = zoomed(span);
+  const command = ['sluice audit list', search.object && quoted(search.object), from ? `--from ${from} --to ${to}` : `--from ${hours}h`, search.person && `--person ${quoted(search.person)}`].filter(Boolean).join(' ');
+  const table = { zone, me, market, onPerson: (name: string) => set({ person: name }) };
   return (
     <div className="main">
       <div className="hd">
         <h1>Changes</h1>
+        {market ? <span className="sm sec">This page goes by the real clock. The other pages go by the faster market clock.</span> : null}
         <span className="grow" />
         <div className="filters">
-          <SegmentedControl aria-label="Since" value={search.since ?? 'day'} onChange={(v) => set({ since: spans.find((s) => s === v) })} data={[{ value: 'day', label: '24 hours' }, { value: 'week', label: '7 days' }, { value: 'all', label: 'All' }]} />
           <NativeSelect size="xs" aria-label="Of" value={search.object ?? ''} onChange={(e) => set({ object: e.currentTarget.value || undefined })} data={[{ value: '', label: 'everything' }, ...kinds, ...(search.object && !kinds.includes(search.object) ? [search.object] : [])]} />
-          <TextInput size="xs" aria-label="Person" placeholder="anybody" defaultValue={search.person ?? ''} key={search.person} onBlur={(e) => set({ person: e.currentTarget.value.trim() || undefined })} onKeyDown={(e) => { if (e.key === 'Enter') e.currentTarget.blur(); }} />
+          <TextInput size="xs" aria-label="Person" placeholder="anybody" value={person} onChange={(e) => setPerson(e.currentTarget.value)} autoComplete="off" />
         </div>
       </div>
       <Proposals me={me?.name ?? ''} zone={zone} />
-      {q.error ? <div style={{ marginBottom: 14 }}><Fail error={q.error} /></div> : null}
-      {!q.data ? (q.error ? null : <p className="mut" role="status">Asking the server…</p>) : list.length === 0 ? (
-        <section className="card"><p className="verdict alone" role="status">Nobody has changed anything of this sort {search.since === 'all' ? 'yet' : search.since === 'week' ? 'in 7 days' : 'in 24 hours'}.</p></section>
-      ) : (
-        <Card title="Newest first" sub={people(list)} file="sluice-changes" grid={() => ({
-          head: ['time', 'person', 'address', 'with', 'what', 'object', 'change', 'earned before and after', 'why'],
-          rows: list.map((c) => [new Date(c.at_ms).toISOString(), c.actor, c.from, c.client, c.what, c.object, about(c), earned(c), c.why]),
-        })}>
-          <div className="scroll">
-            <table className="rows changes">
-              <thead><tr><th>When</th><th>Who</th><th>What</th><th>Before and after</th><th>Why</th><th><span className="vh">What can be done</span></th></tr></thead>
-              <tbody>{list.map((c) => <Row key={c.id} c={c} zone={zone} may={mayChange(me, c.object.split('/')[0])} onPerson={(person) => set({ person })} />)}</tbody>
-            </table>
-          </div>
-          {q.data.next ? <p className="note sm">There are more: choose a shorter time, a kind or a person, or see <code>sluice audit list --limit 10000</code>.</p> : null}
-          {q.data.partial ? <p className="note sm">Older changes are still being read from the history, or were lost with it in a restore.</p> : null}
-        </Card>
-      )}
-      <p className="xs mut">The same by hand: sluice audit list{search.since === 'all' ? '' : ` --from ${sinceMs(search.since, 0) === -604800e3 ? '7d' : '24h'}`}{search.person ? ` --person ${search.person}` : ''}</p>
+      <div className="stackv">
+        {q.error ? <Fail error={q.error} /> : null}
+        {q.data?.next ? <p className="sec">The page shows only the newest {list.length} changes. Choose a shorter time, a kind or a person.</p> : null}
+        {q.data?.partial ? <p className="sec">Older changes may be missing. The server is still reading its history, or a restore has lost them.</p> : null}
+        {!q.data ? (q.error ? null : <Loading />) : <Table title="By people" list={own} {...table} />}
+        {machines.length ? <Table title="By Sluice and its nodes" list={machines} {...table} /> : null}
+      </div>
+      {q.data ? <Source bare asks="changes" command={command} /> : null}
     </div>
+  );
+}
+
+function Table({ title, list, zone, me, market, onPerson }: { title: string; list: Change[]; zone: string; me: Caller | undefined; market: boolean; onPerson: (person: string) => void }) {
+  if (!list.length) return <Card title={title}><p className="note" role="status">The trail has no such change in this time.</p></Card>;
+  return (
+    <Card title={title} sub={`newest first; ${people(list)}`} file="sluice-changes" grid={() => ({
+      head: ['time', 'person', 'address', 'with', 'what', 'object', 'change', 'earned before and after', 'why'],
+      rows: list.map((c) => [new Date(c.at_ms).toISOString(), c.actor, c.from, c.client, c.what, c.object, about(c), earned(c), c.why]),
+    })}>
+      <div className="scroll">
+        <table className="rows changes">
+          <thead><tr><th>When{market ? ', real clock' : ''}</th><th>Author</th><th>Change</th><th>Before and after</th><th>Why</th><th><span className="vh">Actions</span></th></tr></thead>
+          <tbody>{list.map((c) => <Row key={c.id} c={c} zone={zone} barred={barredFrom(me, c.object.split('/')[0])} onPerson={onPerson} />)}</tbody>
+        </table>
+      </div>
+    </Card>
   );
 }
 
@@ -60,13 +76,13 @@ function people(list: Change[]): string {
   return [...of].sort((a, b) => b[1] - a[1]).slice(0, 4).map(([who, n]) => `${who} ${n}`).join(', ');
 }
 
-function Row({ c, zone, may, onPerson }: { c: Change; zone: string; may: boolean; onPerson: (person: string) => void }) {
+function Row({ c, zone, barred, onPerson }: { c: Change; zone: string; barred: string; onPerson: (person: string) => void }) {
   const to = linkOf(c);
   return (
     <tr>
       <td className="when"><b>{clock(c.at_ms, zone)}</b> <span className="sm mut">{day(c.at_ms, zone)}</span></td>
       <td>
-        {c.actor ? <button type="button" className="person" onClick={() => onPerson(c.actor)}>{c.actor}</button> : <span className="mut" title="Nobody is named: the document was written into etcd by hand">by hand</span>}
+        {c.actor ? <button type="button" className="person" onClick={() => onPerson(c.actor)}>{c.actor}</button> : <span className="mut" title="Somebody wrote the document into etcd by hand">by hand</span>}
         {c.from || c.client ? <div className="xs mut">{[clientWord(c.client), c.from].filter(Boolean).join(', ')}</div> : null}
       </td>
       <td>{c.what} {to ? <Link to={to.to} params={to.params} search={to.search}>{c.object}</Link> : <b>{c.object}</b>}</td>
@@ -74,11 +90,11 @@ function Row({ c, zone, may, onPerson }: { c: Change; zone: string; may: boolean
         {c.fields.slice(0, 6).map((f) => (
           <div key={f.name} className="sm"><span className="mut">{f.name}</span> {f.before ? <del>{f.before}</del> : null}{f.before && f.after ? ' → ' : ''}{f.after ? <ins>{f.after}</ins> : null}</div>
         ))}
-        {c.outcome.hours ? <div className="sm" title={`What the whole fleet earned less its energy, by the books, in the ${c.outcome.hours} hours before and after. Prices have their part in it.`}><span className="mut">earned</span> {earned(c)}</div> : null}
+        {c.outcome.hours ? <div className="sm" title={`The net of the whole fleet in the ${c.outcome.hours} hours before and after, by the books. Prices affect it too.`}><span className="mut">earned</span> {earned(c)}</div> : null}
         {c.fields.length > 6 ? <div className="xs mut">and {c.fields.length - 6} more, under Table</div> : null}
       </td>
       <td className="sec">{c.why || null}</td>
-      <td className="back">{may && /^[A-Z]/.test(c.object) ? <Link to="/policies" search={{ doc: c.object, back: c.id }}>Put back…</Link> : null}</td>
+      <td className="back">{!/^[A-Z]/.test(c.object) ? null : barred ? <span className="xs mut" title={barred}>needs another role</span> : <Link to="/policies" search={{ doc: c.object, back: c.id }}>Put back…</Link>}</td>
     </tr>
   );
 }

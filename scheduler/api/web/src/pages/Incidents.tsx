@@ -1,14 +1,15 @@
-import { NativeSelect, SegmentedControl } from '@mantine/core';
-import { useNavigate, useSearch } from '@tanstack/react-router';
+import { SegmentedControl } from '@mantine/core';
+import { useSearch } from '@tanstack/react-router';
 import { useCaller, useIncidents } from '../api/queries';
 import type { Incident } from '../api/types';
-import { mayTake } from '../fmt/change';
 import { chosen, shows, sorts, total, word, type IncidentSearch } from '../fmt/incident';
 import { digitsFor, money, rate } from '../fmt/number';
 import { span } from '../fmt/time';
-import { Card, Code, Command, Fail, State } from '../parts/bits';
+import { useGo } from '../parts/address';
+import { Card, Code, Command, Fail, Pending, State } from '../parts/bits';
 import { IncidentOwner } from '../parts/IncidentOwner';
 import { IncidentWhat } from '../parts/IncidentWhat';
+import { Source, Well } from '../parts/known';
 
 const most = 200;
 const labels = { critical: 'Critical', free: 'Nobody’s', mine: 'Mine' };
@@ -16,14 +17,12 @@ const labels = { critical: 'Critical', free: 'Nobody’s', mine: 'Mine' };
 /** Incidents answers what is broken, what that costs, since when, what to do next and who has it. */
 export function Incidents() {
   const search = useSearch({ from: '/incidents' });
-  const navigate = useNavigate();
-  const set = (patch: Partial<IncidentSearch>) => void navigate({ to: '/incidents', search: { ...search, ...patch }, replace: true });
+  const set = useGo<IncidentSearch>();
   const q = useIncidents();
   const caller = useCaller().data;
-  if (!q.data) return <div className="main">{q.error ? <Fail error={q.error} /> : <p className="mut" role="status">Asking the server…</p>}</div>;
+  if (!q.data) return <Pending error={q.error} />;
   const { incidents: all, currency, market_ms: now } = q.data;
   const list = chosen(all, search, caller?.name ?? '');
-  const sites = [...new Set(all.map((i) => i.site).filter(Boolean))].sort();
   return (
     <div className="main">
       <div className="hd">
@@ -32,7 +31,6 @@ export function Incidents() {
         {all.length ? (
           <div className="filters">
             <SegmentedControl aria-label="Show" value={search.show ?? 'all'} onChange={(v) => set({ show: shows.find((s) => s === v) })} data={[{ value: 'all', label: 'All' }, ...shows.map((s) => ({ value: s, label: labels[s] }))]} />
-            {sites.length > 1 || search.site ? <NativeSelect size="xs" aria-label="Site" value={search.site ?? ''} onChange={(e) => set({ site: e.currentTarget.value || undefined })} data={[{ value: '', label: 'every site' }, ...sites]} /> : null}
           </div>
         ) : null}
       </div>
@@ -40,19 +38,20 @@ export function Incidents() {
       <section className="card" aria-label="Now" style={{ marginBottom: 14 }}>
         <Verdict list={list} all={all.length} currency={currency} />
         {all.length > 1 ? <Kinds list={chosen(all, { ...search, kind: undefined }, caller?.name ?? '')} on={search.kind} onKind={(kind) => set({ kind })} /> : null}
+        <Source asks="incidents" command="sluice incident list" />
       </section>
       {list.length === 0 ? null : (
-        <Card title="Worst first" sub="a limit or a person’s word that is not kept, then by what it costs" file="sluice-incidents" grid={() => ({
+        <Card title="Worst first" sub="broken limits and orders first, then by cost" file="sluice-incidents" grid={() => ({
           head: ['key', 'severity', 'what', 'why', 'code', `costs ${currency}/h`, 'since', 'next', 'command', 'who', 'note'],
           rows: list.map((i) => [i.key, i.severity, i.what, i.text, i.code, i.cost_micro_per_hour < 0 ? '' : i.cost_micro_per_hour / 1e6, i.since_ms ? new Date(i.since_ms).toISOString() : '', i.next, i.command, i.owner, i.note]),
         })}>
           <div className="scroll">
             <table className="rows incidents">
-              <thead><tr><th>State</th><th>What</th><th>Why, and what to do</th><th className="num">Costs {currency}/h</th><th className="num">For</th><th>Who has it</th></tr></thead>
-              <tbody>{list.slice(0, most).map((i) => <Row key={i.key} i={i} now={now} currency={currency} may={mayTake(caller, i.site)} />)}</tbody>
+              <thead><tr><th>State</th><th>Subject</th><th>Cause and next step</th><th className="num">Costs {currency}/h</th><th className="num">For</th><th>Owner</th></tr></thead>
+              <tbody>{list.slice(0, most).map((i) => <Row key={i.key} i={i} now={now} currency={currency} />)}</tbody>
             </table>
           </div>
-          {list.length > most ? <p className="note sm">{list.length - most} more stand under Table and in the CSV.</p> : null}
+          {list.length > most ? <p className="note sm">{list.length - most} more are under Table and in the CSV.</p> : null}
         </Card>
       )}
     </div>
@@ -70,19 +69,19 @@ const Kinds = ({ list, on, onKind }: { list: Incident[]; on: string | undefined;
 
 function Verdict({ list, all, currency }: { list: Incident[]; all: number; currency: string }) {
   if (all === 0) {
-    return <p className="verdict alone" role="status"><span className="dot" aria-hidden="true" /> Nothing is broken. Every node is heard, every limit and target holds, and every price is fresh.</p>;
+    return <p className="verdict alone" role="status"><Well asks="incidents" last="no incident"><span className="dot" aria-hidden="true" /> Nothing is broken. Every node is heard, every limit and target holds, and every price is fresh.</Well></p>;
   }
-  if (list.length === 0) return <p className="verdict alone" role="status">None of {all} is of this sort.</p>;
+  if (list.length === 0) return <p className="verdict alone" role="status">No incident fits this choice. The cluster has {all} in all.</p>;
   const { cost, unpriced } = total(list);
   const n = list.length === 1 ? '1 incident' : `${list.length} incidents`;
   return (
     <p className="verdict alone" role="status">
-      {unpriced === list.length ? `${n}; what ${n === '1 incident' ? 'it costs' : 'they cost'} is not known.` : <>{n} {list.length === 1 ? 'costs' : 'cost'} <b>{rate(cost, currency)}</b>{unpriced ? `; of ${unpriced} it is not known` : ''}.</>}
+      {unpriced === list.length ? `${n}. The cost is not known.` : <>{n} {list.length === 1 ? 'costs' : 'cost'} <b>{rate(cost, currency)}</b>{unpriced ? `. The cost of ${unpriced} of them is not known` : ''}.</>}
     </p>
   );
 }
 
-function Row({ i, now, currency, may }: { i: Incident; now: number; currency: string; may: boolean }) {
+function Row({ i, now, currency }: { i: Incident; now: number; currency: string }) {
   const cost = i.cost_micro_per_hour;
   return (
     <tr>
@@ -95,7 +94,7 @@ function Row({ i, now, currency, may }: { i: Incident; now: number; currency: st
       </td>
       <td className="num">{cost < 0 ? 'not known' : money(cost, digitsFor(cost))}<span className="only-s"> {cost < 0 ? '' : currency + '/h'}</span></td>
       <td className="num sec since"><span className="only-s">for </span>{i.since_ms ? span(now - i.since_ms) : 'a moment'}</td>
-      <td className="who"><IncidentOwner of={i} now={now} may={may} /></td>
+      <td className="who"><IncidentOwner of={i} now={now} /></td>
     </tr>
   );
 }

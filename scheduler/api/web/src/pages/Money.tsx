@@ -1,131 +1,73 @@
-import { Button, NativeSelect, SegmentedControl, TextInput } from '@mantine/core';
-import { useNavigate, useSearch } from '@tanstack/react-router';
-import { useBooks, useMoney, useMonths, useStatus, useTargetCosts } from '../api/queries';
+import { Button, NativeSelect } from '@mantine/core';
+import { useSearch } from '@tanstack/react-router';
+import { useBooks, useBridge, useMoney, useMonths, useTargetCosts } from '../api/queries';
 import type { Books, BooksRow, Month } from '../api/types';
 import { Waterfall } from '../charts/Waterfall';
-import { keys, monthsOf, type MoneySearch, periods, steps } from '../fmt/books';
+import { keys, monthsOf, type MoneySearch, periods, pnlGrid, steps } from '../fmt/books';
 import { csv, download } from '../fmt/csv';
 import { digitsFor, fixed, money, perKWh, signed } from '../fmt/number';
 import { capital } from '../fmt/reason';
-import { instant } from '../fmt/time';
+import { instant, offset } from '../fmt/time';
+import { daysOf, HOUR, quoted, whereOf } from '../fmt/view';
+import { useGo, useTime, useView } from '../parts/address';
 import { Card, Fail } from '../parts/bits';
+import { Loading, Source } from '../parts/known';
 import { without } from '../parts/MoneyCard';
 import { Imports, Months } from '../parts/MoneyMonths';
-import { BreakEvenCard, BridgeCard, CorrectionsCard, CostAlarms, TenantCostsCard } from '../parts/MoneyQuestions';
+import { Asked, BreakEvenCard, BridgeCard, CorrectionsCard, CostAlarms, TenantCostsCard } from '../parts/MoneyQuestions';
 
 const most = 500; // rows that are drawn
-const HOUR = 3600e3;
 
 /** Money answers where a period went: from revenue to net, by any key, as the books have it. */
 export function Money() {
   const search = useSearch({ from: '/money' });
-  const navigate = useNavigate();
-  const status = useStatus();
-  const now = status.data?.market_ms ?? 0;
-  const named = periods(now || Date.now());
-  const { from, to } = search.from ? { from: search.from, to: search.to && search.to >= search.from ? search.to : search.from } : named[2];
+  const set = useGo<MoneySearch>();
+  const view = useView();
+  const { now, zone } = useTime();
+  const named = periods(now + offset(now, zone));
+  const { from, to } = daysOf(view, now, zone) ?? named[2];
+  const where = whereOf(view);
   const by = search.by ?? 'site';
-  const set = (patch: MoneySearch) => void navigate({ to: '/money', search: { ...search, ...patch }, replace: true });
-  const all = useBooks({ from, to }, now > 0);
-  const rows = useBooks({ from, to, by: [by] }, now > 0);
+  const all = useBooks({ from, to, where }, true);
+  const rows = useBooks({ from, to, where, by: [by] }, true);
+  const bridge = useBridge(from, to, where).data;
+  const against = view.before ? bridge : undefined;
+  const earlier = useBooks({ from: against?.against_from, to: against?.against_to, where, by: [by] }, against !== undefined);
   const months = useMonths();
-  if (!status.data)
-    return (
-      <div className="main">
-        <p className="mut" role="status">
-          Asking the server…
-        </p>
-      </div>
-    );
-  const chosen = named.find((p) => p.from === from && p.to === to)?.name ?? '';
-  const command = `--from ${from}${to === from ? '' : ` --to ${to}`}`;
-  const days = { from, to, command };
+  const period = `--from ${from}${to === from ? '' : ` --to ${to}`}`;
+  const command = [period, ...where.map((w) => `--where ${quoted(w)}`)].join(' ');
+  const days = { from, to, where, period, command };
   return (
     <div className="main">
       <div className="hd">
         <h1>Money</h1>
-        <div className="filters wrap">
-          <SegmentedControl
-            aria-label="Period"
-            value={chosen}
-            onChange={(v) => {
-              const p = named.find((x) => x.name === v);
-              if (p) set({ from: p.from, to: p.to });
-            }}
-            data={named.map((p) => p.name)}
-          />
-          <TextInput
-            size="xs"
-            type="date"
-            aria-label="First day"
-            value={from}
-            max={to}
-            onChange={(e) => e.currentTarget.value && set({ from: e.currentTarget.value, to })}
-          />
-          <TextInput
-            size="xs"
-            type="date"
-            aria-label="Last day"
-            value={to}
-            min={from}
-            onChange={(e) => e.currentTarget.value && set({ from, to: e.currentTarget.value })}
-          />
-        </div>
-        <Closed months={months.data?.months ?? []} from={from} to={to} />
+        <span className="sec">{from === to ? from : `${from} to ${to}`}{against ? `, against ${against.against_from} to ${against.against_to}` : ''}</span>
+        {months.data ? <Closed months={months.data.months} from={from} to={to} /> : null}
       </div>
-      {all.error && !all.data ? (
-        <Fail error={all.error} />
-      ) : !all.data ? (
-        <p className="mut" role="status">
-          Asking the server…
-        </p>
-      ) : (
+      {all.error ? <Fail error={all.error} /> : null}
+      {!all.data ? (all.error ? null : <Loading />) : (
         <div className="stackv">
-          <Figures books={all.data} />
+          <div className={all.isPlaceholderData ? 'stale' : undefined}><Figures books={all.data} before={against?.before} /><Source bare asks="books" /></div>
           <CostAlarms />
-          <Fall books={all.data} now={now} command={command} />
+          <Fall books={all.data} now={now} command={command} whole={where.length === 0} />
           <BridgeCard {...days} />
-          <Card
-            title="Where it came from"
-            sub={all.data.currency}
-            tools={
-              <>
-                <NativeSelect
-                  size="xs"
-                  aria-label="By"
-                  value={by}
-                  onChange={(e) => set({ by: e.currentTarget.value })}
-                  data={keys.map((k) => ({ value: k, label: 'by ' + k }))}
-                />
-                <Button disabled={!rows.data?.rows.length} onClick={() => download(`sluice-money-${from}-${to}-by-${by}.csv`, csv(grid(rows.data, by)))}>
-                  CSV
-                </Button>
-              </>
-            }
-          >
-            {rows.error ? (
-              <div className="pad">
-                <Fail error={rows.error} />
-              </div>
-            ) : rows.data ? (
-              <Rows books={rows.data} by={by} />
-            ) : (
-              <p className="note">Asking the server…</p>
-            )}
-            <div className="rec">
-              <span className="grow" />
-              <code>
-                sluice report pnl {command} --by {by}
-              </code>
-            </div>
+          <Card title="Revenue and costs" sub={all.data.currency} tools={
+            <>
+              <NativeSelect size="xs" aria-label="By" value={by} onChange={(e) => set({ by: e.currentTarget.value })} data={keys.map((k) => ({ value: k, label: 'by ' + k }))} />
+              <Button disabled={!rows.data?.rows.length || rows.isPlaceholderData} onClick={() => rows.data && download(`sluice-money-${from}-${to}-by-${by}.csv`, csv(pnlGrid(rows.data.rows, [by], rows.data.currency)))}>CSV</Button>
+            </>
+          }>
+            <Asked query={rows} command={`sluice report pnl ${command} --by ${by}`}>
+              {(b) => <Rows books={b} by={b.by[0] ?? by} before={against && !earlier.isPlaceholderData ? earlier.data : undefined} />}
+            </Asked>
           </Card>
           <TenantCostsCard {...days} />
           <div className="two even flush">
             <BreakEvenCard {...days} />
-            <Targets from={from} to={to} now={now} currency={all.data.currency} command={command} />
+            <Targets from={from} to={to} now={now} currency={all.data.currency} command={period} />
           </div>
           <CorrectionsCard {...days} />
-          <Months months={months.data?.months ?? []} error={months.error} currency={all.data.currency} present={named[0].from.slice(0, 7)} />
+          <Months months={months.data?.months} error={months.error} currency={all.data.currency} present={named[0].from.slice(0, 7)} />
           <Imports />
         </div>
       )}
@@ -143,11 +85,16 @@ function Closed({ months, from, to }: { months: Month[]; from: string; to: strin
   );
 }
 
-function Figures({ books: b }: { books: Books }) {
+function Figures({ books: b, before }: { books: Books; before: BooksRow | undefined }) {
   const t = b.total;
   const d = digitsFor(Math.max(Math.abs(t.revenue), Math.abs(t.net)));
   const cost = t.energy + t.peak_charges;
   const per = (ms: number) => (ms ? `${money((t.net * HOUR) / ms, 4)} ${b.currency} a device-hour` : 'nothing is booked');
+  const was = (of: (r: BooksRow) => number, show = (v: number) => money(v, d)) => {
+    if (!before) return null;
+    const change = of(before) > 0 === of(t) > 0 && of(before) ? `, ${signed((1e8 * (of(t) - of(before))) / of(before), 1)} % since` : '';
+    return <div className="s was">before: {before.device_ms ? show(of(before)) + change : 'not booked'}</div>;
+  };
   return (
     <section className="kpis" aria-label="The period in figures">
       <div className="kpi">
@@ -160,6 +107,7 @@ function Figures({ books: b }: { books: Books }) {
           {per(t.device_ms)}
           {without({ ...t, unpriced_coins: [] })}
         </div>
+        {was((r) => r.net)}
       </div>
       <div className="kpi">
         <div className="l">Revenue</div>
@@ -170,6 +118,7 @@ function Figures({ books: b }: { books: Books }) {
         <div className="s">
           mining {money(t.mining_revenue, d)} · AI {money(t.training_revenue, d)}
         </div>
+        {was((r) => r.revenue)}
       </div>
       <div className="kpi">
         <div className="l">Energy</div>
@@ -184,6 +133,7 @@ function Figures({ books: b }: { books: Books }) {
               ? 'none has a price'
               : 'none was drawn'}
         </div>
+        {was((r) => -r.energy)}
       </div>
       <div className="kpi">
         <div className="l">Drawn</div>
@@ -192,14 +142,16 @@ function Figures({ books: b }: { books: Books }) {
           <span className="u">MWh</span>
         </div>
         <div className="s">{fixed(t.device_ms, HOUR, 0)} device-hours</div>
+        {was((r) => r.wh, (wh) => fixed(wh, 1e6, wh < 1e8 ? 3 : 1))}
       </div>
       <div className="kpi">
-        <div className="l">Highest draws</div>
+        <div className="l">Demand charges</div>
         <div className="v">
           {money(-t.peak_charges, d)}
           <span className="u">{b.currency}</span>
         </div>
-        <div className="s">{cost ? `${fixed(100 * t.peak_charges, cost, 1)} % of what power cost` : ''}</div>
+        <div className="s">{cost ? `${fixed(100 * t.peak_charges, cost, 1)} % of the cost of power` : ''}</div>
+        {was((r) => -r.peak_charges)}
       </div>
       <div className="kpi">
         <div className="l">Lost work</div>
@@ -208,17 +160,18 @@ function Figures({ books: b }: { books: Books }) {
           <span className="u">{b.currency}</span>
         </div>
         <div className="s">{fixed(t.lost_ms, HOUR, 1)} GPU-h in no checkpoint; not in net</div>
+        {was((r) => -r.lost)}
       </div>
     </section>
   );
 }
 
 /** Fall leads from revenue to net, beside what simpler rules would have left at the same prices. */
-function Fall({ books: b, now, command }: { books: Books; now: number; command: string }) {
+function Fall({ books: b, now, command, whole }: { books: Books; now: number; command: string; whole: boolean }) {
   const [from, until] = [Date.parse(b.from), Math.min(Date.parse(b.to) + 24 * HOUR, b.until_ms)];
   const hours = Math.ceil((now - from) / HOUR) + 1;
-  const history = useMoney(Math.min(hours, 24 * 366), hours > 0 && hours <= 24 * 366);
-  const within = (history.data?.points ?? []).filter((p) => p.at_ms >= from && p.at_ms < until);
+  const history = useMoney(Math.min(hours, 24 * 366), whole && hours > 0 && hours <= 24 * 366); // simpler rules are booked for the whole cluster only
+  const within = (whole ? history.data?.points ?? [] : []).filter((p) => p.at_ms >= from && p.at_ms < until);
   const sum = (key: 'all_mining' | 'all_parked') => within.reduce((a, p) => a + p[key], 0);
   const others = within.length
     ? [
@@ -232,22 +185,23 @@ function Fall({ books: b, now, command }: { books: Books; now: number; command: 
   return (
     <Card
       title="From revenue to net"
-      sub={`${b.currency}; right of the line by simpler rules, at the same prices`}
+      sub={b.currency + (others.length ? '; right of the line: simpler rules at the same prices' : '')}
       file={`sluice-money-${b.from}-${b.to}`}
-      grid={() => ({ head: ['what', b.currency], rows: [...all.map((s) => [s.label, (s.to - s.from) / 1e6]), ...others.map((o) => [o.label, o.net / 1e6])] })}
+      grid={() => {
+        const { head, rows } = pnlGrid([b.total], [], b.currency);
+        return { head: [...head, ...others.map((o) => `${o.label.replace(' ', '_')}_${b.currency}`.toLowerCase())], rows: [[...rows[0], ...others.map((o) => (o.net / 1e6).toFixed(6))]] };
+      }}
     >
       {b.total.device_ms ? (
         <Waterfall steps={all} others={others} label={says} show={(v) => money(v, d)} />
       ) : (
-        <p className="note">Nothing is booked for these days{b.coarse ? ' yet: the history is still being read in' : ''}.</p>
+        <p className="note">The books have nothing for these days{b.coarse ? ' yet: the server is still reading its history' : ''}.</p>
       )}
-      <div className="rec">
+      <Source asks="books" command={`sluice report pnl ${command}`}>
         <span>{b.until_ms ? `booked until ${instant(b.until_ms, 'UTC')} UTC` : 'no hour is over yet'}</span>
         {b.later.net ? <span className="badge warn">as closed; later corrections of the whole month: {signed(b.later.net, 2)} {b.currency}</span> : null}
-        {b.coarse ? <span className="badge warn">the history is still being read in</span> : null}
-        <span className="grow" />
-        <code>sluice report pnl {command}</code>
-      </div>
+        {b.coarse ? <span className="badge warn">the server is still reading its history</span> : null}
+      </Source>
     </Card>
   );
 }
@@ -258,18 +212,15 @@ const columns: { head: string; of: (r: BooksRow) => number; scale: number; digit
   { head: 'Mining', of: (r) => r.mining_revenue, scale: 1e6, digits: 2 },
   { head: 'Training', of: (r) => r.training_revenue, scale: 1e6, digits: 2 },
   { head: 'Grid', of: (r) => r.grid_revenue, scale: 1e6, digits: 2 },
-  { head: 'Energy', of: (r) => -r.energy, scale: 1e6, digits: 2 },
-  { head: 'Highest draws', of: (r) => -r.peak_charges, scale: 1e6, digits: 2 },
+  { head: 'Energy cost', of: (r) => r.energy, scale: 1e6, digits: 2 },
+  { head: 'Demand charges', of: (r) => r.peak_charges, scale: 1e6, digits: 2 },
   { head: 'Net', of: (r) => r.net, scale: 1e6, digits: 2 },
 ];
 
-const grid = (b: Books | undefined, by: string) => ({
-  head: [by, ...columns.map((c) => c.head)],
-  rows: (b?.rows ?? []).map((r) => [r.keys[by] ?? '', ...columns.map((c) => c.of(r) / c.scale)]),
-});
-
-function Rows({ books: b, by }: { books: Books; by: string }) {
-  if (!b.rows.length) return <p className="note">Nothing is booked for these days.</p>;
+function Rows({ books: b, by, before }: { books: Books; by: string; before: Books | undefined }) {
+  if (!b.rows.length) return <p className="note">The books have nothing for these days.</p>;
+  const was = before && !['day', 'month'].includes(by) ? new Map(before.rows.map((r) => [r.keys[by] ?? '', r])) : undefined;
+  const netOf = (r: BooksRow | undefined) => (r?.device_ms || r?.net ? money(r.net, 2) : <span className="mut">–</span>);
   const list = ['day', 'month'].includes(by) ? b.rows : [...b.rows].sort((x, y) => Math.abs(y.net) - Math.abs(x.net));
   const row = (r: BooksRow, name: string, sum?: boolean) => (
     <tr key={name} className={sum ? 'b' : undefined}>
@@ -279,6 +230,7 @@ function Rows({ books: b, by }: { books: Books; by: string }) {
           {c.of(r) ? fixed(c.of(r), c.scale, c.digits) : <span className="mut">–</span>}
         </td>
       ))}
+      {was ? <td className="num sec">{netOf(sum ? before?.total : was.get(name))}</td> : null}
     </tr>
   );
   return (
@@ -292,6 +244,7 @@ function Rows({ books: b, by }: { books: Books; by: string }) {
                 {c.head}
               </th>
             ))}
+            {was ? <th className="num">Net before</th> : null}
           </tr>
         </thead>
         <tbody>
@@ -312,41 +265,24 @@ function Rows({ books: b, by }: { books: Books; by: string }) {
 function Targets({ from, to, now, currency, command }: { from: string; to: string; now: number; currency: string; command: string }) {
   const q = useTargetCosts(from, to, now);
   return (
-    <Card title="What targets cost" sub="net without them, less net with them">
-      {q.error ? (
-        <div className="pad">
-          <Fail error={q.error} />
-        </div>
-      ) : !q.data ? (
-        <p className="note">Asking the server…</p>
-      ) : !q.data.length ? (
-        <p className="note">No target stood on these days.</p>
-      ) : (
-        <table className="data">
-          <thead>
-            <tr>
-              <th>Target</th>
-              <th className="num">Days</th>
-              <th className="num">Missed</th>
-              <th className="num">{currency}</th>
-            </tr>
-          </thead>
-          <tbody>
-            {q.data.map((t) => (
-              <tr key={t.name}>
-                <td>{t.name}</td>
-                <td className="num">{t.days}</td>
-                <td className="num">{t.missed || <span className="mut">–</span>}</td>
-                <td className="num">{t.known ? money(t.cost, digitsFor(t.cost)) : <span className="mut">not known</span>}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      )}
-      <div className="rec">
-        <span className="grow" />
-        <code>sluice report targets {command}</code>
-      </div>
+    <Card title="Cost of targets" sub="whole cluster; the net without them less the net with them">
+      <Asked query={q} command={`sluice report targets ${command}`}>
+        {(list) => (!list.length ? <p className="note">No target was in force on these days.</p> : (
+          <table className="data">
+            <thead><tr><th>Target</th><th className="num">Days</th><th className="num">Missed</th><th className="num">{currency}</th></tr></thead>
+            <tbody>
+              {list.map((t) => (
+                <tr key={t.name}>
+                  <td>{t.name}</td>
+                  <td className="num">{t.days}</td>
+                  <td className="num">{t.missed || <span className="mut">–</span>}</td>
+                  <td className="num">{t.known ? money(t.cost, 2) : <span className="mut">not known</span>}</td>
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        ))}
+      </Asked>
     </Card>
   );
 }

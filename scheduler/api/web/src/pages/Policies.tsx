@@ -1,13 +1,12 @@
 import { useEffect, useMemo, useState } from 'react';
 import { Button, Textarea, TextInput } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
-import { Link, useNavigate, useSearch } from '@tanstack/react-router';
-import { persist } from '../api/again';
-import { api, ApiError } from '../api/client';
-import { client, useCaller, useChange, usePolicies, useStatus } from '../api/queries';
-import { mayChange } from '../fmt/change';
-import type { PolicyPlan } from '../api/types';
-import { Fail } from '../parts/bits';
+import { useNavigate, useSearch } from '@tanstack/react-router';
+import { useEdit } from '../api/edit';
+import { useCaller, useChange, usePolicies, useStatus } from '../api/queries';
+import { barredFrom } from '../fmt/rights';
+import { commandOf, type Edit } from '../fmt/undo';
+import { Fail, Pending } from '../parts/bits';
+import { Act } from '../parts/Layer';
 import { Preview } from '../parts/Preview';
 
 // What people change most stands first.
@@ -23,15 +22,14 @@ export function Policies() {
   const status = useStatus();
   const list = usePolicies();
   const docs = useMemo(() => [...(list.data?.policies ?? [])].sort((a, b) => rank(a.kind) - rank(b.kind) || (a.kind + '/' + a.name < b.kind + '/' + b.name ? -1 : 1)), [list.data]);
-  const chosen = search.doc ?? (docs[0] ? `${docs[0].kind}/${docs[0].name}` : 'new');
+  const chosen = search.doc ?? (docs[0] ? `${docs[0].kind}/${docs[0].name}` : '');
   const doc = docs.find((d) => `${d.kind}/${d.name}` === chosen);
   const back = useChange(search.back);
   const pick = (key: string) => void navigate({ to: '/policies', search: { doc: key } });
-  if (list.error && !list.data) return <div className="main"><Fail error={list.error} /></div>;
-  if (search.back && back.error) return <div className="main"><Fail error={back.error} /></div>;
-  if (!list.data || !status.data || (search.back && !back.data)) return <div className="main"><p className="mut" role="status">Asking the server…</p></div>;
+  if (!list.data || !status.data || (search.back && !back.data)) return <Pending error={list.error ?? back.error} />;
   const c = search.back ? back.data : undefined;
   const draft = c ? { text: c.document, remove: c.what === 'added', comment: `puts back what ${c.actor || 'somebody'} ${c.what} in change ${c.id}` } : undefined;
+  const done = (key: string) => void navigate(search.back ? { to: '/changes', replace: true } : { to: '/policies', search: { doc: key }, replace: true });
   const kinds = [...new Set(docs.map((d) => d.kind))];
   return (
     <div className="main">
@@ -39,7 +37,7 @@ export function Policies() {
         <h1>Policies</h1><span className="badge">revision {list.data.revision}</span>
         {!status.data.config_state.startsWith('ok') ? <span className="badge warn">cannot be written: {status.data.config_state}</span> : null}
       </div>
-      {list.data.invalid?.length ? <div style={{ marginBottom: 14 }} className="failure"><b>In the store, but not usable:</b>{list.data.invalid.map((t) => <div key={t}>{t}</div>)}</div> : null}
+      {list.data.invalid?.length ? <div style={{ marginBottom: 14 }} className="failure"><b>The store has documents that Sluice cannot use:</b>{list.data.invalid.map((t) => <div key={t}>{t}</div>)}</div> : null}
       <div className="editor">
         <nav className="card doclist" aria-label="Documents" style={{ paddingBottom: 8 }}>
           {kinds.map((k) => (
@@ -51,15 +49,15 @@ export function Policies() {
               })}
             </div>
           ))}
-          <button type="button" aria-current={!doc} onClick={() => pick('new')}>New document…</button>
+          <button type="button" aria-current={chosen === 'new'} onClick={() => pick('new')}>New document…</button>
         </nav>
-        <Editor key={chosen + (search.back ?? '')} name={chosen} draft={draft} yaml={doc?.yaml ?? (draft?.text || fresh)} stored={doc?.yaml ?? ''} currency={status.data.currency} onDone={pick} />
+        {doc || chosen === 'new' || (draft && !draft.remove)
+          ? <Editor key={chosen + (search.back ?? '')} name={chosen} draft={draft} yaml={doc?.yaml ?? (chosen === 'new' ? fresh : draft?.text ?? '')} stored={doc?.yaml ?? ''} currency={status.data.currency} onDone={done} />
+          : <section className="card"><p className="note">{chosen ? `The policy has no ${chosen}. Choose a document.` : 'The policy has no document yet.'}</p></section>}
       </div>
     </div>
   );
 }
-
-interface Shown { plan?: PolicyPlan; error?: unknown; text: string; at: number; remove: boolean }
 
 /** Draft is a change that puts back an earlier one. */
 interface Draft { text: string; remove: boolean; comment: string }
@@ -70,9 +68,7 @@ function Editor({ name, draft, yaml, stored, currency, onDone }: { name: string;
   const [follow, setFollow] = useState(false); // just applied: the store spells it in its own way
   const [remove, setRemove] = useState(draft?.remove === true && stored !== '');
   const [comment, setComment] = useState(draft?.comment ?? '');
-  const [shown, show] = useState<Shown | null>(null);
-  const [again, setAgain] = useState(0);
-  const may = mayChange(useCaller().data, name === 'new' ? 'Target' : name.split('/')[0]); // of a new one the server decides by what it becomes
+  const barred = barredFrom(useCaller().data, (remove ? undefined : /^kind: *"?(\w+)/m.exec(text)?.[1]) ?? (name === 'new' ? 'Target' : name.split('/')[0]));
   const file = name === 'new' ? 'new.yaml' : name.replace('/', '-').toLowerCase() + '.yaml';
   const changed = text !== stored || remove;
   const moved = name !== 'new' && stored !== '' && stored !== from;
@@ -84,32 +80,13 @@ function Editor({ name, draft, yaml, stored, currency, onDone }: { name: string;
     if (text === from || text === stored || follow) setFrom(stored);
     setFollow(false);
   }, [moved, stored, from, text, follow]);
-  useEffect(() => {
-    if (!changed) {
-      show(null);
-      return;
-    }
-    let stop = () => {};
-    const t = setTimeout(() => {
-      stop = persist(() => api.planPolicy(remove ? '' : text, file, remove ? [name] : []), (plan, error) => show({ plan, error, text, at: Date.now(), remove }));
-    }, 300);
-    return () => {
-      clearTimeout(t);
-      stop();
-    };
-  }, [text, remove, changed, again, name, file]);
-  const apply = useMutation({
-    mutationFn: () => api.applyPolicy(remove ? '' : text, file, remove ? [name] : [], shown?.plan?.check_index ?? 0, comment),
-    onSuccess: (r) => {
-      setComment('');
-      setFollow(true);
-      void client.invalidateQueries();
-      const c = r.changes[0];
-      if (c && !r.proposal.id) onDone(c.what === 'removed' ? 'new' : `${c.kind}/${c.name}`);
-    },
+  const change: Edit = remove ? { document: '', file, delete: [name] } : { document: text, file, delete: [] };
+  const apply = useEdit(changed ? JSON.stringify(change) : undefined, () => change, ({ key }) => {
+    setComment('');
+    setRemove(false);
+    setFollow(key !== undefined);
+    if (key || draft) onDone(key ?? name);
   });
-  const fits = shown?.plan && shown.text === text && shown.remove === remove;
-  const conflict = apply.error instanceof ApiError && apply.error.status === 409;
   const edit = (v: string) => {
     setText(v);
     setFollow(false);
@@ -123,12 +100,12 @@ function Editor({ name, draft, yaml, stored, currency, onDone }: { name: string;
           {changed ? <span className="badge warn">draft</span> : null}
           <span className="grow" />
           {changed ? <Button onClick={() => { edit(stored || yaml); setRemove(false); }}>Discard</Button> : null}
-          {stored && !remove && may ? <Button onClick={() => { setRemove(true); apply.reset(); }}>Remove…</Button> : null}
+          {stored && !remove ? <Button disabled={barred !== ''} onClick={() => { setRemove(true); apply.reset(); }}>Remove…</Button> : null}
         </header>
         <div className="pad stackv">
           <Textarea aria-label="Document as YAML" value={text} disabled={remove} onChange={(e) => edit(e.currentTarget.value)} autosize minRows={16} maxRows={36} spellCheck={false} />
           <TextInput label="Comment" description="kept with the change" value={comment} onChange={(e) => setComment(e.currentTarget.value)} />
-          {draft && !draft.text && !draft.remove ? <p className="failure">What this document said before holds keys, which are kept nowhere: write it anew.</p> : null}
+          {draft && !draft.text && !draft.remove ? <p className="failure">The former text held keys, and Sluice keeps no copy of keys. Write the document anew.</p> : null}
           {theirs ? (
             <div className="failure" role="alert">
               The stored document changed while you were writing. It now reads:
@@ -137,16 +114,13 @@ function Editor({ name, draft, yaml, stored, currency, onDone }: { name: string;
             </div>
           ) : null}
           {apply.error ? <Fail error={apply.error} /> : null}
-          {apply.data ? <p role="status">{apply.data.proposal.id ? <>Not in force: another person has to approve change {apply.data.proposal.id}, on the page <Link to="/changes">Changes</Link>.</> : `Applied as revision ${apply.data.revision}.`}</p> : null}
-          <div style={{ display: 'flex', gap: 8, justifyContent: 'end' }}>
-            {conflict ? <Button onClick={() => { apply.reset(); void client.invalidateQueries({ queryKey: ['policies'] }); setAgain(again + 1); }}>Preview again</Button> : null}
-            {may ? <Button variant="filled" disabled={!fits || !changed || theirs} loading={apply.isPending} onClick={() => apply.mutate()}>{remove ? 'Remove the document' : 'Apply'}</Button> : <span className="sm mut">You may look, not change it.</span>}
+          <div className="actions">
+            <Act variant="filled" barred={barred} disabled={!apply.plan || theirs} loading={apply.pending} onClick={() => apply.apply(comment)}>{remove ? 'Remove the document' : 'Apply'}</Act>
           </div>
-          <p className="xs mut">The same by hand: sluice policy apply -f {file}{shown?.plan ? ` --check-index ${shown.plan.check_index}` : ''}</p>
+          <p className="xs mut">The same by hand: {commandOf(change, apply.plan)}</p>
         </div>
       </section>
-      <Preview plan={shown?.plan} error={shown?.error} at={shown?.at ?? 0} stale={Boolean(shown) && !(shown?.text === text && shown.remove === remove)} currency={currency} changed={changed}
-        edit={remove ? { delete: [name] } : { document: text, file }} />
+      <Preview {...apply.preview} currency={currency} changed={changed} edit={change} />
     </>
   );
 }

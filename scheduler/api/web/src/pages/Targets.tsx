@@ -1,13 +1,14 @@
 import { useMemo, useState } from 'react';
-import { Button } from '@mantine/core';
 import { useNavigate, useSearch } from '@tanstack/react-router';
-import { usePolicies, useStatus, useTargets } from '../api/queries';
+import { useCaller, usePolicies, useStatus, useTargets } from '../api/queries';
 import type { PolicyPlan, TargetStatus } from '../api/types';
 import { blank, draftOf } from '../fmt/draft';
 import { money, share } from '../fmt/number';
+import { barredFrom } from '../fmt/rights';
 import { boundsText, isMissed, wholeOf, worstFirst } from '../fmt/target';
-import { instant } from '../fmt/time';
-import { Code, Command, Fail } from '../parts/bits';
+import { Code, Pending } from '../parts/bits';
+import { Source, Well } from '../parts/known';
+import { Act } from '../parts/Layer';
 import { Limits } from '../parts/Limits';
 import { TargetForm } from '../parts/TargetForm';
 import { TargetPath } from '../parts/TargetPath';
@@ -23,33 +24,34 @@ export function Targets() {
   const [plan, setPlan] = useState<PolicyPlan | undefined>();
   const list = useMemo(() => [...(q.data?.targets ?? [])].sort(worstFirst), [q.data]);
   const docs = policies.data?.policies ?? [];
-  if (q.error && !q.data) return <div className="main"><Fail error={q.error} /></div>;
-  if (!q.data || !status.data || !policies.data) return <div className="main"><p className="mut" role="status">Asking the server…</p></div>;
-  const chosen = name === 'new' ? undefined : list.find((t) => t.name === name) ?? list[0];
+  const barred = barredFrom(useCaller().data, 'Target');
+  if (!q.data || !status.data || !policies.data) return <Pending error={q.error ?? policies.error} />;
+  const chosen = name === 'new' ? undefined : name ? list.find((t) => t.name === name) : list.at(0);
   const yaml = chosen ? docs.find((d) => d.kind === 'Target' && d.name === chosen.name)?.yaml ?? '' : '';
   const named = (kind: string) => docs.filter((d) => d.kind === kind).map((d) => d.name);
   const zone = status.data.sites[0]?.zone ?? 'UTC';
-  const pick = (to: string) => { setPlan(undefined); void navigate({ to: '/targets', search: { name: to || undefined } }); };
+  const pick = (to: string, replace = false) => { setPlan(undefined); void navigate({ to: '/targets', search: { name: to || undefined }, replace }); };
   const missed = list.filter(isMissed);
   return (
     <div className="main">
       <div className="hd">
         <h1>Targets</h1><span className="grow" />
-        <span className="sm sec">{instant(q.data.market_ms, zone)} {zone}</span>
-        <Button onClick={() => pick('new')}>New target…</Button>
+        <Act barred={barred} onClick={() => pick('new')}>New target…</Act>
       </div>
       <div className="two even" style={{ marginTop: 0 }}>
         <div className="stackv">
           <section className="card" aria-label="All targets">
-            <p className="verdict" role="status">{list.length === 0 ? 'No target is set.' : missed.length ? <><span className="badge bad">missed</span> {missed.map((t) => t.name).join(', ')}.</> : 'Every target that counts now is met.'}</p>
+            <p className="verdict" role="status">{list.length === 0 ? 'No target is set.' : missed.length ? <><span className="badge bad">missed</span> {missed.map((t) => t.name).join(', ')}.</> : <Well asks="targets" last="no missed target">The fleet meets every target that counts now.</Well>}</p>
             <ul className="gauges">{list.map((t) => <Row key={t.name} t={t} on={t === chosen} currency={q.data.currency} pick={pick} />)}</ul>
-            <div className="pad"><Command>sluice target list</Command></div>
+            <Source asks="targets" command="sluice target list" />
           </section>
           {chosen ? <TargetPath key={chosen.name} target={chosen} draft={plan} now={q.data.market_ms} zone={zone} currency={q.data.currency} /> : null}
           <Limits status={status.data} zone={zone} />
         </div>
-        <TargetForm key={(chosen?.name ?? 'new') + yaml} start={yaml ? draftOf(yaml) : blank} stored={yaml} sites={named('Site')} currency={q.data.currency} onPlan={setPlan} onDone={pick}
-          uses={['training', 'mining', ...named('Coin').map((c) => 'coin/' + c), ...named('Tenant').map((c) => 'tenant/' + c)]} />
+        {yaml || name === 'new' ? (
+          <TargetForm key={(chosen?.name ?? 'new') + yaml} start={yaml ? draftOf(yaml) : blank} stored={yaml} sites={named('Site')} currency={q.data.currency} barred={barred} onPlan={setPlan} onDone={(to) => pick(to, true)}
+            uses={['training', 'mining', ...named('Coin').map((c) => 'coin/' + c), ...named('Tenant').map((c) => 'tenant/' + c)]} />
+        ) : <section className="card"><p className="note">A target sets the least or the largest share of a use, such as 20 % of the GPUs for AI. “New target…” shows the cost before you set it.</p></section>}
       </div>
     </div>
   );

@@ -3,13 +3,15 @@ import { useExplainGpu, useStatus } from '../api/queries';
 import type { Alternative, Breakdown, GpuExplanation, Status } from '../api/types';
 import { Swatch } from '../theme/fills';
 import { seen, slot } from '../theme/slots';
-import { bytes, energyText, fixed, hashrate, money, power, share, signed, trueMinus } from '../fmt/number';
+import { bytes, energyText, fixed, hashrate, money, power, rate, share, signed, trueMinus } from '../fmt/number';
 import { capital } from '../fmt/reason';
 import { span, when } from '../fmt/time';
 import { assignedOf, colourKey, optionText, parseUse, shortId, useOf, useText } from '../fmt/use';
 import { zoneOf } from '../fmt/zone';
-import { Card, Code, Command, Fail, State, Why } from '../parts/bits';
+import { ActOn } from '../parts/ActOn';
+import { Card, Code, Command, Pending, State, Why } from '../parts/bits';
 import { History } from '../parts/History';
+import { Source } from '../parts/known';
 import { Measured } from '../parts/Measured';
 import { JobCard } from '../parts/JobCard';
 
@@ -17,8 +19,7 @@ export function WhyGpu() {
   const id = useParams({ from: '/why/gpu/$' })._splat ?? '';
   const status = useStatus();
   const q = useExplainGpu(id);
-  if (q.error && !q.data) return <div className="main"><Fail error={q.error} /></div>;
-  if (!q.data || !status.data) return <div className="main"><p className="mut" role="status">Asking the server…</p></div>;
+  if (!q.data || !status.data) return <Pending error={q.error} />;
   return <Page e={q.data} s={status.data} />;
 }
 
@@ -44,13 +45,16 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
         {g.sim ? <span className="badge line">sim</span> : null}
         {g.assigned && parseUse(g.assigned).kind !== use.kind ? <span className="badge warn">ordered: {useText(assignedOf(g))}</span> : null}
         {g.health && g.health !== 'healthy' ? <State>{g.health_code ? `${g.health}: ${g.health_code}` : g.health}</State> : null}
+        <span className="grow" />
+        <ActOn chosen={[g]} />
       </div>
       <div className="facts">
         <span>power <b>{g.watts < 0 || use.kind === 'unknown' ? 'not known' : power(g.watts)}</b></span>
+        {g.loss_per_hour > 0 ? <span>loses <b>{rate(g.loss_per_hour, e.currency)}</b></span> : null}
         {use.kind === 'mining' ? <span>hash rate <b>{hashrate(g.hashrate)}{g.sim ? ', modelled' : ''}</b></span> : null}
         {g.temperature_milli_c > 0 ? <span>temperature <b>{fixed(g.temperature_milli_c, 1000, 0)} °C</b></span> : null}
         {g.shares_accepted >= 0 ? <span>shares <b>{fixed(g.shares_accepted, 1, 0)} accepted, {fixed(Math.max(0, g.shares_rejected), 1, 0)} rejected</b></span> : null}
-        {g.sample_age_ms > 0 ? <span className="badge warn">some figures are {span(g.sample_age_ms)} old: none believable has come since</span> : null}
+        {g.sample_age_ms > 0 ? <span className="badge warn">some figures are {span(g.sample_age_ms)} old: the device has sent no believable value since</span> : null}
         {g.memory > 0 ? <span>memory <b>{bytes(g.memory)}</b></span> : null}
         {g.pid > 0 ? <span>process <b>{g.pid}{g.process_hashrate > 0 ? ', really ' + hashrate(g.process_hashrate) : ''}</b></span> : null}
         {g.uuid ? <span>uuid <b>{g.uuid}</b></span> : null}
@@ -62,13 +66,11 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
         <div className="stackv">
           <section className="card" aria-label="Verdict">
             <p className="verdict">{trueMinus(e.verdict)}</p>
-            <Margin b={e.now} coin={colourKey(use, slot)} pays={use.kind === 'training' ? 'what the job pays' : use.kind === 'mining' ? `what ${use.coin} pays for its hash rate, after fees` : 'nothing is paid'} currency={e.currency} parked={e.alternatives.find((a) => a.use === 'parked')?.money} />
+            <Margin b={e.now} coin={colourKey(use, slot)} pays={use.kind === 'training' ? 'the job’s bid' : use.kind === 'mining' ? `${use.coin} for its hash rate, after fees` : 'no revenue'} currency={e.currency} parked={e.alternatives.find((a) => a.use === 'parked')?.money} />
             <Thresholds e={e} />
-            <div className="rec">
+            <Source asks="explain" command={`sluice explain gpu ${g.id}`}>
               <span>plan {e.plan.id} · gap {share(e.plan.gap_ppm, 2)} proven · {e.quote_age_ms < 0 ? 'no price needed' : `prices ${span(e.quote_age_ms)} old`}</span>
-              <span className="grow" />
-              <code>sluice explain gpu {g.id}</code>
-            </div>
+            </Source>
           </section>
           <Alternatives e={e} zone={zone} />
           <Measured list={g.benchmarks} />
@@ -102,7 +104,7 @@ function Margin({ b, coin, pays, currency, parked }: { b: Breakdown; coin: strin
   );
   return (
     <table className="mg">
-      <caption className="vh">What it earns, {currency} per hour</caption>
+      <caption className="vh">Earnings, {currency} per hour</caption>
       <tbody>
         {parts.map(([name, v, fill, text], i) => (
           <tr key={name}><th scope="row">{name}</th><td className="num">{money(Math.abs(v), 4)}</td><td className="bar" aria-hidden="true">{v ? bar(spans[i][0], spans[i][1], fill, i === 2) : null}</td><td className="sec f">{text}</td></tr>
@@ -153,11 +155,11 @@ function Alternatives({ e, zone }: { e: GpuExplanation; zone: string }) {
   const rest = e.alternatives.filter((a) => a.vs_now !== 0 || name(a) !== useText(use).replace('training job', 'training, job'));
   const key = (a: Alternative) => colourKey(parseUse(a.use, a.option, a.job), slot);
   return (
-    <Card title="What it could do instead" sub={`per device, at prices now, ${e.currency}/h`} file={'sluice-alternatives'}
-      grid={() => ({ head: ['option', `net ${e.currency}/h`, 'vs now', 'code', 'what stops it', 'would win at'], rows: rest.map((a) => [name(a), money(a.money.net, 4), signed(a.vs_now, 4), a.reason.code, a.reason.text, a.would_win_at]) })}>
+    <Card title="Other uses" sub={`per device, at prices now, ${e.currency}/h`} file={'sluice-alternatives'}
+      grid={() => ({ head: ['option', `net ${e.currency}/h`, 'vs now', 'code', 'obstacle', 'would win at'], rows: rest.map((a) => [name(a), money(a.money.net, 4), signed(a.vs_now, 4), a.reason.code, a.reason.text, a.would_win_at]) })}>
       <div className="scroll">
         <table className="rows alts">
-          <thead><tr><th>Option</th><th className="num">Net {e.currency}/h</th><th className="num">vs now</th><th>What stops it</th><th>Would win at</th></tr></thead>
+          <thead><tr><th>Option</th><th className="num">Net {e.currency}/h</th><th className="num">vs now</th><th>Obstacle</th><th>Would win at</th></tr></thead>
           <tbody>
             <tr className="nowr"><td className="nw"><Swatch k={colourKey(use, slot)} /> <b>{useText(use)}</b></td><td className="num b">{money(e.now.net, 4)}</td><td className="num mut hide-s">–</td><td className="wide"><span className="badge ok">now</span> <Code>{e.gpu.reason}</Code> <span className="sec">{capital(trueMinus(e.gpu.reason_text))}</span></td><td className="mut hide-s">–</td></tr>
             {rest.map((a, i) => (

@@ -1,23 +1,24 @@
-import { useMemo, useState } from 'react';
-import { Button, Modal } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
+import { useMemo } from 'react';
 import { Link, useParams } from '@tanstack/react-router';
-import { api } from '../api/client';
-import { client, useExplainJob, useJobAhead, useNodes, useProgress, useStatus } from '../api/queries';
+import { useCaller, useExplainJob, useJobAhead, useNodes, useProgress, useStatus } from '../api/queries';
 import type { Job } from '../api/types';
 import { curveOf } from '../fmt/curve';
-import { rate, share, trueMinus } from '../fmt/number';
+import { perGpuHour, share, trueMinus } from '../fmt/number';
+import { barred } from '../fmt/rights';
 import { when } from '../fmt/time';
 import { zoneOf } from '../fmt/zone';
+import { useLayer } from '../parts/address';
 import { Attempts } from '../parts/Attempts';
-import { Code, Fail, State } from '../parts/bits';
+import { Code, Pending, State } from '../parts/bits';
 import { Reasons, Ways } from '../parts/JobCard';
 import { JobKpis } from '../parts/JobKpis';
 import { since } from '../parts/JobTable';
+import { Source } from '../parts/known';
+import { Act, Ask, Layer } from '../parts/Layer';
 import { LogView } from '../parts/LogView';
 import { LossCard } from '../parts/LossCard';
 import { Pulls } from '../parts/Pulls';
-import { SubmitJob } from '../parts/SubmitJob';
+import { cancel, SubmitJob } from '../parts/SubmitJob';
 
 const over = ['succeeded', 'failed', 'cancelled'];
 
@@ -34,9 +35,9 @@ export function WhyJob() {
   const told = q.data && own ? [...q.data.job.attempts].reverse().find((a) => a.started_ms > 0)?.number ?? 0 : 0;
   const progress = useProgress(id, told, live);
   const curve = useMemo(() => (progress.data ? curveOf(progress.data) : undefined), [progress.data]);
-  const [again, runAgain] = useState(false);
-  if (q.error && !q.data) return <div className="main"><Fail error={q.error} /></div>;
-  if (!q.data || !status.data) return <div className="main"><p className="mut" role="status">Asking the server…</p></div>;
+  const [asking, ask, close] = useLayer('ask');
+  const submitting = barred(useCaller().data, 'SubmitJob');
+  if (!q.data || !status.data) return <Pending error={q.error} />;
   const e = q.data;
   const j = e.job;
   const now = status.data.market_ms;
@@ -52,14 +53,14 @@ export function WhyJob() {
         <Code>{j.reason?.code ?? ''}</Code>
         <span className="sm mut">{since(j, now)}</span>
         <span className="grow" />
-        {own && j.spec_yaml ? <Button onClick={() => runAgain(true)}>Run again…</Button> : null}
-        {live ? <Cancel job={j} /> : null}
+        {own && j.spec_yaml ? <Act barred={submitting} onClick={() => ask('again')}>Run again…</Act> : null}
+        <Cancel job={j} live={live} />
       </div>
       <div className="facts">
         <span>tenant <b>{j.tenant}</b></span>
         <span>GPUs <b>{j.gpus}{j.models.length ? ' × ' + j.models.join(' or ') : ''}</b></span>
         {j.phase === 'active' ? <span>holds <b>{j.width}</b></span> : null}
-        <span>bids <b>{rate(j.bid_micro_per_hour, e.currency, 4).replace('/h', '/GPU-h')}</b></span>
+        <span>bids <b>{perGpuHour(j.bid_micro_per_hour, e.currency)}</b></span>
         <span>submitted <b>{when(j.submitted_ms, now, zone)}{j.actor ? ' by ' + j.actor : ''}</b></span>
       </div>
       {own ? <JobKpis job={j} ahead={ahead.data} curve={curve} now={now} zone={zone} currency={e.currency} /> : null}
@@ -77,7 +78,7 @@ export function WhyJob() {
               <Reasons e={e} zone={zone} />
               <Ways ways={e.ways} phase={j.phase} />
             </div>
-            <div className="rec"><span>plan {e.plan.id} · gap {share(e.plan.gap_ppm, 2)} proven</span><span className="grow" /><code>sluice explain job {j.id}</code></div>
+            <Source asks="explain" command={`sluice explain job ${j.id}`}><span>plan {e.plan.id} · gap {share(e.plan.gap_ppm, 2)} proven</span></Source>
           </section>
           <section className="card" aria-label="Submitted document">
             <header><h2>As submitted</h2></header>
@@ -85,29 +86,22 @@ export function WhyJob() {
           </section>
         </div>
       </div>
-      <Modal opened={again} onClose={() => runAgain(false)} title={`Run job ${j.id} ${j.name} again`} size="xl" centered>
-        <SubmitJob first={j.spec_yaml} title="Another job" sub="change what shall differ" />
-      </Modal>
+      {asking === 'again' ? <Layer title={`Run job ${j.id} ${j.name} again`} size="xl"><SubmitJob first={j.spec_yaml} status={status.data} title="Another job" sub="edit the copy" onDone={close} /></Layer> : null}
     </div>
   );
 }
 
-function Cancel({ job: j }: { job: Job }) {
-  const [asking, ask] = useState(false);
-  const cancel = useMutation({ mutationFn: () => api.cancel(j.id), onSuccess: () => { ask(false); void client.invalidateQueries(); } });
+function Cancel({ job: j, live }: { job: Job; live: boolean }) {
+  const [asking, ask] = useLayer('ask');
+  const refused = barred(useCaller().data, 'CancelJob') || (j.withheld ? 'Only its owner, a lead of its tenant or an operator may cancel this job.' : '');
   return (
     <>
-      <Button onClick={() => ask(true)}>Cancel job…</Button>
-      <Modal opened={asking} onClose={() => ask(false)} title={`Cancel job ${j.id} ${j.name}`} centered>
-        <div className="stackv">
-          <p>{j.phase === 'active' ? `It is told to save, then stopped; its ${j.width} devices go to their next use.` : 'It leaves the queue.'} This cannot be undone.</p>
-          {cancel.error ? <Fail error={cancel.error} /> : null}
-          <div className="actions">
-            <Button onClick={() => ask(false)}>Keep it</Button>
-            <Button variant="filled" loading={cancel.isPending} onClick={() => cancel.mutate()}>Cancel the job</Button>
-          </div>
-        </div>
-      </Modal>
+      {live ? <Act danger barred={refused} onClick={() => ask('cancel')}>Cancel job…</Act> : null}
+      {asking === 'cancel' ? (
+        <Ask title={`Cancel job ${j.id} ${j.name}`} verb="Cancel the job" final barred={live ? refused : 'The job has ended.'} act={() => cancel(j.id)}>
+          <p>{j.phase === 'active' ? `Sluice tells the job to save, then stops it. ${j.width === 1 ? 'Its device goes to its' : `Its ${j.width} devices go to their`} next use.` : 'The job leaves the queue.'}</p>
+        </Ask>
+      ) : null}
     </>
   );
 }

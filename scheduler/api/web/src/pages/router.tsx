@@ -1,10 +1,11 @@
-import { createRootRoute, createRoute, createRouter, redirect } from '@tanstack/react-router';
+import { createRootRoute, createRoute, createRouter, redirect, retainSearchParams } from '@tanstack/react-router';
 import { base } from '../api/client';
-import { spans, type ChangeSearch } from '../fmt/change';
-import { isDay, keys, type MoneySearch } from '../fmt/books';
+import type { ChangeSearch } from '../fmt/change';
+import { keys, type MoneySearch } from '../fmt/books';
 import { columns, type DeviceSearch, shows as questions } from '../fmt/devices';
 import { shows, type IncidentSearch } from '../fmt/incident';
 import { type JobSearch, phases } from '../fmt/jobs';
+import { flag, text, type View, viewKeys, viewOf } from '../fmt/view';
 import type { FleetSearch } from '../parts/search';
 import { Shell } from '../parts/Shell';
 import { colourings, type Colouring } from '../theme/colouring';
@@ -20,18 +21,14 @@ import { Targets } from './Targets';
 import { WhyGpu } from './WhyGpu';
 import { WhyJob } from './WhyJob';
 
-const text = (v: unknown) => (typeof v === 'string' && v !== '' ? v : typeof v === 'number' ? String(v) : undefined);
-
-const root = createRootRoute({ component: Shell, notFoundComponent: () => <div className="main"><h1>There is no such page</h1><p className="sec">The address may have been cut off, or be one of an older version.</p></div> });
+const root = createRootRoute({
+  component: Shell, notFoundComponent: () => <div className="main"><h1>There is no such page</h1><p className="sec">The address may be cut off, or belong to an older version.</p></div>,
+  validateSearch: (q: Record<string, unknown>): View & { ask?: string; find?: string } => ({ ...viewOf(q), ask: text(q.ask), find: text(q.find) }),
+  search: { middlewares: [retainSearchParams([...viewKeys])] }, // time and place go along to every page
+});
 const fleet = createRoute({
   getParentRoute: () => root, path: '/', component: Fleet,
-  validateSearch: (q: Record<string, unknown>): FleetSearch => {
-    const hours = Number(q.hours);
-    return {
-      scope: text(q.scope), hours: hours >= 1 && hours < 24 ? Math.floor(hours) : undefined,
-      colour: colourings.includes(q.colour as Colouring) ? (q.colour as Colouring) : undefined, open: text(q.open),
-    };
-  },
+  validateSearch: (q: Record<string, unknown>): FleetSearch => ({ colour: colourings.includes(q.colour as Colouring) ? (q.colour as Colouring) : undefined, open: text(q.open) }),
 });
 const whyGpu = createRoute({ getParentRoute: () => root, path: '/why/gpu/$', component: WhyGpu });
 const whyJob = createRoute({ getParentRoute: () => root, path: '/why/job/$id', component: WhyJob });
@@ -41,46 +38,44 @@ const device = createRoute({ getParentRoute: () => root, path: '/devices/$node/$
 const jobs = createRoute({
   getParentRoute: () => root, path: '/jobs', component: Jobs,
   validateSearch: (q: Record<string, unknown>): JobSearch => ({
-    q: text(q.q), mine: q.mine === 'true' || q.mine === true || undefined, tenant: text(q.tenant), phase: phases.find((p) => p.name === q.phase)?.name, after: text(q.after),
+    q: text(q.q), mine: flag(q.mine), person: text(q.person), phase: phases.find((p) => p.name === q.phase)?.name, after: text(q.after),
   }),
 });
 const moneyPage = createRoute({
   getParentRoute: () => root, path: '/money', component: Money,
-  validateSearch: (q: Record<string, unknown>): MoneySearch => ({ from: isDay(q.from) ? q.from : undefined, to: isDay(q.to) ? q.to : undefined, by: keys.find((k) => k === q.by) }),
+  validateSearch: (q: Record<string, unknown>): MoneySearch => ({ by: keys.find((k) => k === q.by) }),
 });
 const policies = createRoute({
   getParentRoute: () => root, path: '/policies', component: Policies, validateSearch: (q: Record<string, unknown>): { doc?: string; back?: string } => ({ doc: text(q.doc), back: text(q.back) }),
 });
 
-const power = createRoute({
-  getParentRoute: () => root, path: '/power', component: Power, validateSearch: (q: Record<string, unknown>): { at?: string } => ({ at: text(q.at) }),
-});
+const power = createRoute({ getParentRoute: () => root, path: '/power', component: Power });
 
 const targets = createRoute({
   getParentRoute: () => root, path: '/targets', component: Targets, validateSearch: (q: Record<string, unknown>): { name?: string } => ({ name: text(q.name) }),
 });
 const incidents = createRoute({
   getParentRoute: () => root, path: '/incidents', component: Incidents,
-  validateSearch: (q: Record<string, unknown>): IncidentSearch => ({ show: shows.find((s) => s === q.show), site: text(q.site), kind: text(q.kind) }),
+  validateSearch: (q: Record<string, unknown>): IncidentSearch => ({ show: shows.find((s) => s === q.show), kind: text(q.kind) }),
 });
 
 const devices = createRoute({
   getParentRoute: () => root, path: '/devices', component: Devices,
   validateSearch: (q: Record<string, unknown>): DeviceSearch => ({
-    q: text(q.q), hall: text(q.hall), model: text(q.model), use: text(q.use), show: questions.find((s) => s === q.show), sort: columns.find((c) => c === q.sort),
-    down: q.down === 'true' || q.down === true || undefined, open: text(q.open),
+    q: text(q.q), model: text(q.model), use: text(q.use), show: questions.find((s) => s === q.show), sort: columns.find((c) => c === q.sort),
+    down: flag(q.down), open: text(q.open),
   }),
 });
 
 const changes = createRoute({
   getParentRoute: () => root, path: '/changes', component: Changes,
-  validateSearch: (q: Record<string, unknown>): ChangeSearch => ({ since: spans.find((s) => s === q.since), object: text(q.object), person: text(q.person) }),
+  validateSearch: (q: Record<string, unknown>): ChangeSearch => ({ object: text(q.object), person: text(q.person) }),
 });
 
 // The address bar keeps plain text: scope=bratsk-1/tank, not a quoted JSON string.
 const parse = (s: string) => Object.fromEntries(new URLSearchParams(s));
 const write = (o: Record<string, unknown>) => {
-  const q = Object.entries(o).filter(([, v]) => v !== undefined).map(([k, v]) => k + '=' + encodeURIComponent(String(v)).replaceAll('%2F', '/').replaceAll('%2C', ','));
+  const q = Object.entries(o).filter(([, v]) => v !== undefined).map(([k, v]) => k + '=' + encodeURIComponent(String(v)).replaceAll('%2F', '/').replaceAll('%2C', ',').replaceAll('%3A', ':'));
   return q.length ? '?' + q.join('&') : '';
 };
 

@@ -1,144 +1,138 @@
-import { useEffect, useMemo, useState } from 'react';
-import { Button, Modal, NativeSelect, TextInput } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
+import { useMemo, useState } from 'react';
+import { Button, NativeSelect, TextInput } from '@mantine/core';
 import { api } from '../api/client';
-import { client, usePolicies, useStatus } from '../api/queries';
-import type { Gpu, PolicyPlan, TendedDevice } from '../api/types';
+import type { Done } from '../api/done';
+import { useEdit } from '../api/edit';
+import { useCaller, usePolicies, useStatus } from '../api/queries';
+import type { Gpu } from '../api/types';
 import { bounded, most, nameOf, ordersOf, scopesOf, standing } from '../fmt/group';
-import type { Row } from '../fmt/devices';
 import { count, power } from '../fmt/number';
+import { barredAt } from '../fmt/rights';
+import { devices } from '../fmt/undo';
+import { useLayer } from './address';
 import { Fail } from './bits';
+import { Act, Ask, Layer } from './Layer';
 import { Preview } from './Preview';
 
-/** An action on a group; needs names the method that the caller must be allowed. */
-export interface Action { name: 'park' | 'resume' | 'power' | 'reboot' | 'locate' | 'dark'; label: string; does: string; needs: string }
+type Tending = 'reboot' | 'locate' | 'dark';
+/** An order is a document of policy. A tending goes to miners on the network at once. */
+type Action = { label: string; does: string; did: string } & ({ name: 'park' | 'resume' | 'power'; tends?: undefined } | { name: Tending; tends: true });
 
-export const actions: Action[] = [
-  { name: 'park', label: 'Park…', does: 'Park', needs: 'ApplyPolicy' }, { name: 'resume', label: 'Hand back…', does: 'Hand back', needs: 'ApplyPolicy' }, { name: 'power', label: 'Limit power…', does: 'Limit the power of', needs: 'ApplyPolicy' },
-  { name: 'reboot', label: 'Restart…', does: 'Restart', needs: 'TendDevices' }, { name: 'locate', label: 'Light on…', does: 'Switch on the light of', needs: 'TendDevices' }, { name: 'dark', label: 'Light off…', does: 'Switch off the light of', needs: 'TendDevices' },
+const actions: Action[] = [
+  { name: 'park', label: 'Park…', does: 'Park', did: 'parked' }, { name: 'resume', label: 'Hand back…', does: 'Hand back', did: 'handed back' },
+  { name: 'power', label: 'Limit power…', does: 'Limit the power of', did: 'limited the power of' }, { name: 'reboot', label: 'Restart…', does: 'Restart', did: 'restarted', tends: true },
+  { name: 'locate', label: 'Light on…', does: 'Switch on the light of', did: 'switched on the light of', tends: true }, { name: 'dark', label: 'Light off…', does: 'Switch off the light of', did: 'switched off the light of', tends: true },
 ];
 
 const lengths = [{ value: '0', label: 'until it is taken back' }, { value: '1', label: '1 hour' }, { value: '4', label: '4 hours' }, { value: '24', label: '1 day' }, { value: '168', label: '7 days' }];
 
-interface Props { action: Action; all: Gpu[]; rows: Row[]; currency: string; onClose: (done: boolean) => void }
+/** `all` is the whole fleet. The page of one device has none. */
+interface Props { chosen: Gpu[]; all?: Gpu[]; onDone?: () => void }
 
-const devices = (n: number) => `${count(n)} ${n === 1 ? 'device' : 'devices'}`;
+const named = (list: Gpu[]) => (list.length === 1 ? list[0].id : devices(list.length));
 
-/** ActOn says how many devices an action reaches and what follows from it, and wants a reason. */
+/** ActOn has a button for each action on the chosen devices, and the action's dialog. */
 export function ActOn(p: Props) {
-  const { action, rows } = p;
-  const title = `${action.does} ${devices(rows.length)}`;
+  const [asking, ask] = useLayer('ask');
+  const barred = barredAt(useCaller().data, 'TendDevices', [...new Set(p.chosen.map((g) => g.site))]);
+  const offered = actions.filter((a) => p.all || !a.tends || p.chosen[0].address);
+  const key = (a: Action) => (p.all ? a.name : a.name + '-this'); // the list lies below the sheet of a device
+  const action = !barred && p.chosen.length ? offered.find((a) => key(a) === asking) : undefined;
   return (
-    <Modal opened onClose={() => p.onClose(false)} title={title} size="lg" closeButtonProps={{ 'aria-label': 'Close' }}>
-      <div className="stackv">
-        <Of rows={rows} />
-        {action.needs === 'TendDevices' ? <Tend {...p} title={title} /> : <Order {...p} title={title} />}
-      </div>
-    </Modal>
+    <>
+      {offered.map((a, i) => <Act key={a.name} size="compact-xs" barred={i ? '' : barred} disabled={barred !== '' || !p.chosen.length} danger={a.name === 'reboot'} onClick={() => ask(key(a))}>{a.label}</Act>)}
+      {!action ? null : action.tends ? <Tend {...p} action={action} name={action.name} /> : <Order {...p} action={action} />}
+    </>
   );
 }
 
 /** Of tells what the chosen ones are: a choice made by a filter may hold more than one thinks. */
-function Of({ rows }: { rows: Row[] }) {
+function Of({ chosen }: { chosen: Gpu[] }) {
   const kinds = new Map<string, number>();
-  for (const r of rows) kinds.set(`${r.g.model}, ${r.hall || r.g.node}`, (kinds.get(`${r.g.model}, ${r.hall || r.g.node}`) ?? 0) + 1);
+  for (const g of chosen) {
+    const kind = `${g.model}, ${[g.site, g.hall].filter(Boolean).join(' / ') || g.node}`;
+    kinds.set(kind, (kinds.get(kind) ?? 0) + 1);
+  }
   const list = [...kinds].sort((a, b) => b[1] - a[1]);
   return <ul className="kindsof">{list.slice(0, 6).map(([k, n]) => <li key={k}><b>{count(n)}</b> {k}</li>)}{list.length > 6 ? <li className="mut">and {count(list.length - 6)} other kinds</li> : null}</ul>;
 }
 
-interface Shown { key: string; plan?: PolicyPlan; error?: unknown; at: number }
-
-/** Order writes Overrides, as the command line does; what they would move is shown before. */
-function Order({ action, all, rows, currency, onClose, title }: Props & { title: string }) {
+/** Order writes Overrides, as the command line does, after a preview. */
+function Order({ action, all, chosen, onDone }: Props & { action: Action }) {
+  const [, , close] = useLayer('ask');
   const [reason, setReason] = useState('');
   const [hours, setHours] = useState('0');
   const [kilo, setKilo] = useState('');
-  const [shown, show] = useState<Shown | null>(null);
-  const market = useStatus().data?.market_ms ?? 0;
+  const status = useStatus().data;
   const policies = usePolicies().data?.policies;
-  const chosen = useMemo(() => new Set(rows.map((r) => r.g.id)), [rows]);
-  const scopes = useMemo(() => scopesOf(all, chosen), [all, chosen]);
-  const back = useMemo(() => (policies ? standing(policies, all, chosen) : { names: [], wider: [] }), [policies, all, chosen]);
+  const ids = useMemo(() => new Set(chosen.map((g) => g.id)), [chosen]);
+  const scopes = useMemo(() => scopesOf(all ?? chosen, ids), [all, chosen, ids]);
+  const back = useMemo(() => (policies ? standing(policies, all ?? chosen, ids, !all) : { names: [], wider: [] }), [policies, all, chosen, ids]);
   const watts = kilo.trim() === '' ? NaN : Number(kilo.replace(',', '.')) * 1000;
   const why = reason.trim();
   const resume = action.name === 'resume';
-  const barred = resume ? (policies && back.names.length === 0 ? (back.wider.length ? `What holds for them holds for others as well: ${back.wider.join(', ')}. Choose all of those, or take it back under Policies.` : 'No order by hand holds for them: they are Sluice’s already.') : '')
-    : scopes.length > most ? `That is ${count(scopes.length)} separate orders, and ${most} go at once. Choose a whole hall, model or node, or fewer devices.`
-    : action.name === 'power' && !(scopes.length === 1 && bounded(scopes[0])) ? 'Power is limited for a whole hall, a whole node or one device. Choose one of these.' : '';
-  const ready = !barred && (action.name !== 'power' || (Number.isFinite(watts) && watts >= 0)) && (!resume || policies !== undefined);
+  const hindered = resume ? (policies && back.names.length === 0 ? (back.wider.length ? `The order ${back.wider.join(', ')} covers other devices too. Choose all of them under Devices, or remove it under Policies.` : 'No order from this page or from “sluice gpu” covers this choice. Other overrides are under Policies.') : '')
+    : scopes.length > most ? `This choice needs ${count(scopes.length)} separate orders, and the limit is ${most}. Choose a whole hall, model or node, or fewer devices.`
+    : action.name === 'power' && !(scopes.length === 1 && bounded(scopes[0])) ? 'A power limit covers a whole hall, a whole node or a single device. Choose one of these.' : '';
+  const lacksWatts = action.name === 'power' && !(watts >= 0 && Number.isFinite(watts));
+  const ready = !hindered && !lacksWatts && (!resume || policies !== undefined);
   const until = Number(hours);
-  const write = (because: string) => (resume ? '' : ordersOf(scopes, action.name === 'power' ? { watts } : { use: 'park' }, because, until ? market + until * 3600e3 : 0));
   const del = resume ? back.names.map((n) => 'Override/' + n) : [];
-  const key = JSON.stringify([action.name, scopes.map(nameOf), watts, until, del]);
-  useEffect(() => {
-    if (!ready) return;
-    let off = false;
-    const wait = setTimeout(() => {
-      api.planPolicy(write('not given yet'), action.name + '.yaml', del)
-        .then((plan) => { if (!off) show({ key, plan, at: Date.now() }); })
-        .catch((error: unknown) => { if (!off) show({ key, error, at: Date.now() }); });
-    }, 300);
-    return () => { off = true; clearTimeout(wait); };
-    // eslint-disable-next-line react-hooks/exhaustive-deps -- key stands for all that is written
-  }, [ready, key]);
-  const apply = useMutation({
-    mutationFn: () => api.applyPolicy(write(why), action.name + '.yaml', del, shown?.plan?.check_index ?? 0, why),
-    onSuccess: () => { void client.invalidateQueries(); onClose(true); },
-  });
-  const fresh = ready && shown?.plan !== undefined && shown.key === key;
+  const edit = useEdit(ready ? JSON.stringify([action.name, scopes.map(nameOf), watts, until, del]) : undefined, () => ({
+    document: resume ? '' : ordersOf(scopes, action.name === 'power' ? { watts } : { use: 'park' }, why || 'not given yet', until ? (status?.market_ms ?? 0) + until * 3600e3 : 0), file: action.name + '.yaml', delete: del,
+  }), () => { close(); onDone?.(); }, `You ${action.did} ${named(chosen)}${action.name === 'power' ? ` to ${power(watts)}` : ''}.`);
+  const title = `${action.does} ${named(chosen)}`;
   return (
-    <form className="stackv" onSubmit={(e) => { e.preventDefault(); if (fresh && why) apply.mutate(); }}>
-      {barred ? <p className="failure" role="alert">{barred}</p> : (
-        <>
-          <div className="fields">
-            {action.name === 'power' ? <TextInput label="At most, kW at the meter" inputMode="decimal" value={kilo} onChange={(e) => setKilo(e.currentTarget.value)} data-autofocus autoComplete="off" error={kilo.trim() && !Number.isFinite(watts) ? 'a number of kW' : undefined} description={`now ${power(rows.reduce((a, r) => a + Math.max(0, r.g.watts), 0))}`} /> : null}
-            {resume ? null : <NativeSelect size="xs" label="For" value={hours} onChange={(e) => setHours(e.currentTarget.value)} data={lengths} />}
-          </div>
-          <TextInput label="Why" description="shown to whoever asks what a device does" value={reason} onChange={(e) => setReason(e.currentTarget.value)} data-autofocus={action.name === 'power' ? undefined : true} autoComplete="off" />
-          {ready ? <Preview plan={shown?.plan} error={shown?.error} at={shown?.at ?? 0} stale={shown !== null && shown.key !== key} currency={currency} changed /> : null}
-        </>
-      )}
-      {apply.error ? <Fail error={apply.error} /> : null}
-      <div className="actions">
-        <Button onClick={() => onClose(false)}>Leave it</Button>
-        <Button type="submit" variant="filled" disabled={!fresh || !why} loading={apply.isPending}>{title}</Button>
-      </div>
-    </form>
+    <Layer title={title}>
+      <form className="stackv" onSubmit={(e) => { e.preventDefault(); if (why) edit.apply(why); }}>
+        <Of chosen={chosen} />
+        {hindered ? <p className="failure" role="alert">{hindered}</p> : (
+          <>
+            <div className="fields">
+              {action.name === 'power' ? <TextInput label="At most, kW at the meter" inputMode="decimal" value={kilo} onChange={(e) => setKilo(e.currentTarget.value)} data-autofocus autoComplete="off" error={kilo.trim() && lacksWatts ? 'a number of kW' : undefined} description={`now ${power(chosen.reduce((a, g) => a + Math.max(0, g.watts), 0))}`} /> : null}
+              {resume ? null : <NativeSelect size="xs" label="For" value={hours} onChange={(e) => setHours(e.currentTarget.value)} data={lengths} />}
+            </div>
+            <TextInput label="Why" description={resume ? 'required; Changes shows it' : 'required; the devices show it as their reason'} value={reason} onChange={(e) => setReason(e.currentTarget.value)} data-autofocus={action.name === 'power' ? undefined : true} autoComplete="off" />
+            {ready ? <Preview {...edit.preview} currency={status?.currency ?? ''} changed /> : null}
+          </>
+        )}
+        {edit.error ? <Fail error={edit.error} /> : null}
+        <div className="actions">
+          <Button onClick={close}>Leave it</Button>
+          <Act type="submit" variant="filled" barred={hindered ? '' : lacksWatts ? 'Fill in the kW first.' : !why ? 'Fill in “Why” first.' : ''} disabled={!edit.plan} loading={edit.pending}>{title}</Act>
+        </div>
+      </form>
+    </Layer>
   );
 }
 
-/** Tend is done at once, past all plans; each device says whether it did it. */
-function Tend({ action, rows, onClose, title }: Props & { title: string }) {
+const mostFailures = 8;
+
+/** tend acts past all plans. Each device answers for itself, and an undo reaches only those that obeyed. */
+async function tend(ids: string[], name: Tending, why: string): Promise<Done> {
+  const answers = (await api.tend(ids, name, why)).devices;
+  const failed = answers.filter((d) => d.error);
+  const did = answers.filter((d) => !d.error).map((d) => d.id);
+  const faults = failed.slice(0, mostFailures).map((d) => ` ${d.id} failed: ${d.error}.`).join('') + (failed.length > mostFailures ? ` ${count(failed.length - mostFailures)} more failed.` : '');
+  return {
+    text: `You ${actions.find((a) => a.name === name)?.did} ${failed.length ? `${count(did.length)} of ` : ''}${devices(answers.length)}.${faults}`,
+    undo: name === 'reboot' || !did.length ? undefined : () => tend(did, name === 'locate' ? 'dark' : 'locate', why),
+  };
+}
+
+function Tend({ action, name, chosen, onDone }: Props & { action: Action; name: Tending }) {
   const [reason, setReason] = useState('');
-  const able = rows.filter((r) => r.g.address !== '');
-  const restart = action.name === 'reboot';
-  const work = able.filter((r) => r.g.use.startsWith('mining')).length;
+  const able = chosen.filter((g) => g.address !== '');
+  const restart = name === 'reboot' && able.length > 0;
   const why = reason.trim();
-  const go = useMutation({ mutationFn: () => api.tend(able.map((r) => r.g.id), action.name as 'reboot' | 'locate' | 'dark', why).then((m) => m.devices) });
-  if (go.data) return <Came list={go.data} onClose={() => onClose(true)} />;
   return (
-    <form className="stackv" onSubmit={(e) => { e.preventDefault(); if (able.length && (why || !restart)) go.mutate(); }}>
-      <p>
-        {able.length === 0 ? 'None of them can do that: only miners on the network can.'
-          : <>{able.length < rows.length ? <><b>{devices(able.length)}</b> of them can; the others are no miners on the network. </> : null}{restart ? <>They are away for some minutes, and come back with the settings that they hold. <b>{count(work)}</b> mine now.</> : action.name === 'locate' ? 'A light blinks on each until it is switched off.' : null}</>}
-      </p>
-      {restart && able.length ? <TextInput label="Why" description="for the record" value={reason} onChange={(e) => setReason(e.currentTarget.value)} data-autofocus autoComplete="off" /> : null}
-      {go.error ? <Fail error={go.error} /> : null}
-      <div className="actions">
-        <Button onClick={() => onClose(false)}>Leave it</Button>
-        <Button type="submit" variant="filled" disabled={able.length === 0 || (restart && !why)} loading={go.isPending}>{able.length === rows.length ? title : `${action.does} ${devices(able.length)}`}</Button>
-      </div>
-    </form>
-  );
-}
-
-function Came({ list, onClose }: { list: TendedDevice[]; onClose: () => void }) {
-  const failed = list.filter((d) => d.error);
-  return (
-    <>
-      <p role="status"><b>{count(list.length - failed.length)}</b> of {devices(list.length)} did it.</p>
-      {failed.length ? <ul className="failed">{failed.slice(0, 50).map((d) => <li key={d.id}><b>{d.id}</b> <span className="sec">{d.error}</span></li>)}{failed.length > 50 ? <li className="mut">and {count(failed.length - 50)} more</li> : null}</ul> : null}
-      <div className="actions"><Button variant="filled" onClick={onClose}>Close</Button></div>
-    </>
+    <Ask title={`${action.does} ${named(chosen)}`} verb={`${action.does} ${named(able)}`} final={restart} after={onDone} act={() => tend(able.map((g) => g.id), name, why)}
+      barred={!able.length ? 'Only miners on the network can do this.' : restart && !why ? 'Fill in “Why” first.' : ''}>
+      <Of chosen={chosen} />
+      {able.length && able.length < chosen.length ? <p>The action reaches <b>{devices(able.length)}</b>. The others are not miners on the network.</p> : null}
+      {restart ? <p>A miner is away for some minutes, and keeps its settings. Mining now: <b>{devices(able.filter((g) => g.use.startsWith('mining')).length)}</b>.</p> : null}
+      {name === 'locate' && able.length ? <p>The light blinks until you switch it off.</p> : null}
+      {restart ? <TextInput label="Why" description="required; Changes shows it" value={reason} onChange={(e) => setReason(e.currentTarget.value)} data-autofocus autoComplete="off" /> : null}
+    </Ask>
   );
 }

@@ -1,17 +1,20 @@
 import { useState } from 'react';
-import { Button, Modal, NativeSelect, TextInput } from '@mantine/core';
+import { Button, NativeSelect, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { api } from '../api/client';
 import { useNodes } from '../api/queries';
 import type { PowerZone } from '../api/types';
 import { span } from '../fmt/time';
+import { useLayer } from './address';
 import { Command, Fail } from './bits';
+import { Act, Layer } from './Layer';
 
 const lives = [{ value: '1', label: '1 hour' }, { value: '24', label: '1 day' }, { value: '168', label: '7 days' }];
 const named = /^[a-z0-9-]{1,63}$/;
 
 /** AddNode makes a join token, and shows the one command that a new node is given with it. */
-export function AddNode({ zones, onClose }: { zones: PowerZone[]; onClose: () => void }) {
+export function AddNode({ zones }: { zones: PowerZone[] }) {
+  const [, , onClose] = useLayer('ask');
   const sites = [...new Set(zones.map((z) => z.site))];
   const [name, setName] = useState('');
   const [site, setSite] = useState(sites.length === 1 ? sites[0] : '');
@@ -23,12 +26,12 @@ export function AddNode({ zones, onClose }: { zones: PowerZone[]; onClose: () =>
   const command = make.data?.join_command;
   const good = named.test(name);
   return (
-    <Modal opened onClose={onClose} title="Add a node" size="lg" closeButtonProps={{ 'aria-label': 'Close' }}>
+    <Layer title="Add a node">
       {command ? (
         <div className="stackv">
           <p>Type this on <b>{name}</b>, as root. It lets that one machine in, once, within {span(Number(hours) * 3600e3)}, and is shown only here:</p>
           <Command>{command}</Command>
-          {/--servers \S*(127\.|localhost|\[::1)/.test(command) ? <p className="sm sec">The servers listen on their own machine alone: another one reaches them once they are started with --grpc and --advertise.</p> : null}
+          {/--servers \S*(127\.|localhost|\[::1)/.test(command) ? <p className="sm sec">The servers listen only on their own machine. Start them with --grpc and --advertise to let other machines in.</p> : null}
           <p className="sm sec">It runs in that terminal. To have it start with the machine, install the package and put the same into /etc/sluice/agent.env.</p>
           <p className="verdict bare" role="status">{joined ? <><span className="badge ok">joined</span> {name} is heard, with {joined.devices.total} {joined.devices.total === 1 ? 'device' : 'devices'}.</> : `${name} has not joined yet.`}</p>
           <div className="actions"><Button onClick={onClose}>Close</Button></div>
@@ -44,10 +47,10 @@ export function AddNode({ zones, onClose }: { zones: PowerZone[]; onClose: () =>
           {make.error ? <Fail error={make.error} /> : null}
           <div className="actions">
             <Button onClick={onClose}>Leave it</Button>
-            <Button type="submit" variant="filled" disabled={!good} loading={make.isPending}>Make the command</Button>
+            <Act type="submit" variant="filled" barred={good ? '' : 'Name the node first.'} loading={make.isPending}>Make the command</Act>
           </div>
         </form>
       )}
-    </Modal>
+    </Layer>
   );
 }

@@ -7,6 +7,7 @@ import type { Grid } from '../fmt/csv';
 import { count, money, power, trueMinus } from '../fmt/number';
 import { clock, stamp } from '../fmt/time';
 import { Card, Fail } from './bits';
+import { Loading } from './known';
 
 const hour = 3600e3;
 /** Above so many devices a day takes a server seconds, so that a person has to ask for it. */
@@ -45,10 +46,10 @@ export function AheadCard({ devices, now, zone }: { devices: number; now: number
   });
   const chart = { xs, to: end, zone, read };
   return (
-    <Card title="The next 24 hours" sub={data ? `whole cluster, ${money(data.net, 2)} ${cur} net expected; ${data.notes.join('; ')}` : 'whole cluster'} grid={data ? grid : undefined} file="plan-ahead">
+    <Card title="The next 24 hours" sub={data ? `whole cluster, ${money(data.net, 2)} ${cur} net expected; ${data.notes.join('; ')}` : 'whole cluster'} grid={data ? grid : undefined} file="plan-ahead" asks="ahead" command="sluice plan show">
       {!wanted ? <div className="pad"><Button variant="default" onClick={() => ask(true)}>Work the next day out</Button></div>
         : error && !data ? <div className="pad"><Fail error={error} /></div>
-        : !data ? <p className="note">Being worked out…</p> : (
+        : !data ? <Loading /> : (
           <>
             <LineChart {...chart} series={draw} unit="power, kW" height={100} digits={1} label="Expected power in each of the next 24 hours." />
             <LineChart {...chart} series={use} unit="devices by use" height={100} digits={0} label="Expected use of the devices in each of the next 24 hours." />

@@ -9,8 +9,8 @@ const dash = <span className="mut">–</span>;
 /** Attempts are the runs of a job, the newest first: what ended each, what it had saved and what it lost. */
 export function Attempts({ job: j, now, zone, currency }: { job: Job; now: number; zone: string; currency: string }) {
   return (
-    <Card title="Attempts" sub={j.attempts.length > 1 ? `${j.attempts.length}, the newest first` : undefined}>
-      {j.attempts.length === 0 ? <p className="note">None yet.</p> : (
+    <Card title="Attempts" asks="explain" command={`sluice job show ${j.id}`} sub={j.attempts.length > 1 ? `${j.attempts.length}, the newest first` : undefined}>
+      {j.attempts.length === 0 ? <p className="note">The job has not run yet.</p> : (
         <div className="scroll">
           <table className="rows">
             <thead><tr><th>#</th><th>Phase</th><th>Devices, and why it ended</th><th className="num">Started</th><th className="num">Ran</th><th className="num">Saved</th><th className="num">Lost</th><th className="num">Exit</th></tr></thead>
@@ -31,7 +31,6 @@ export function Attempts({ job: j, now, zone, currency }: { job: Job; now: numbe
           </table>
         </div>
       )}
-      <div className="rec"><span className="grow" /><code>sluice job show {j.id}</code></div>
     </Card>
   );
 }

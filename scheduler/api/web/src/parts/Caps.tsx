@@ -4,6 +4,7 @@ import type { Power, PowerZone } from '../api/types';
 import { fixed, power } from '../fmt/number';
 import { byLoad, over, sitesOf, within, zoneName, zonePath } from '../fmt/power';
 import { Card } from './bits';
+import { Loading } from './known';
 
 const first = 12;
 
@@ -14,16 +15,16 @@ export function Caps({ data, scope, chosen, all }: { data: Power | undefined; sc
   const beyond = list.filter((z) => over(z.now_w, z.cap_w) > 0).length;
   const most = all ? 60 : first;
   return (
-    <Card title="Caps" sub="draw at the meter, fullest first" badge={beyond ? <span className="badge bad">{beyond} over</span> : null} file="sluice-caps" grid={list.length ? () => ({
+    <Card title="Caps" sub="draw at the meter, fullest first" badge={beyond ? <span className="badge bad">{beyond} over</span> : null} file="sluice-caps" asks="power" grid={list.length ? () => ({
       head: ['place', 'draws W', 'cap W', 'set by', 'can be shed W', 'not heard W', 'devices'],
       rows: list.map((z) => [zonePath(z), z.now_w, z.cap_w < 0 ? '' : z.cap_w, z.cap_by, z.shed_w, z.silent_w, z.devices]),
     }) : undefined}>
-      {!data ? <p className="note" role="status">Asking the server…</p> : list.length === 0 ? <p className="note">{scope ? 'No cap holds here.' : 'No cap is set.'} A Site may have one, and so may its halls and racks.</p> : (
+      {!data ? <Loading /> : list.length === 0 ? <p className="note">{scope ? 'No cap holds here.' : 'No cap is set.'} A Site may have one, and so may its halls and racks.</p> : (
         <ul className="gauges">
           {list.slice(0, most).map((z) => (
             <li key={zonePath(z)} className={zonePath(z) === chosen ? 'on' : undefined}>
               <div className="line">
-                <Link className="b" to="/power" search={{ at: zonePath(z) }} aria-current={zonePath(z) === chosen ? 'true' : undefined} resetScroll={false}>{zoneName(z, sites)}</Link>
+                <Link className="b" to="/power" search={{ scope: [z.site, z.hall || (z.rack && '-'), z.rack].filter(Boolean).join('/') }} aria-current={zonePath(z) === chosen ? 'true' : undefined} resetScroll={false}>{zoneName(z, sites)}</Link>
                 <span className="sm mut">{z.rack ? 'rack' : z.hall ? 'hall' : 'site'}</span>
                 {over(z.now_w, z.cap_w) > 0 ? <span className="badge bad">over by {power(over(z.now_w, z.cap_w))}</span> : null}
                 <span className="grow" />
@@ -35,7 +36,7 @@ export function Caps({ data, scope, chosen, all }: { data: Power | undefined; sc
               ) : null}
             </li>
           ))}
-          {list.length > most ? <li className="mut sm">{list.length - most} more stand under Table.</li> : null}
+          {list.length > most ? <li className="mut sm">{list.length - most} more are under Table.</li> : null}
         </ul>
       )}
     </Card>

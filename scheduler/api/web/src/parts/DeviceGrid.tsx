@@ -1,6 +1,6 @@
 import { type KeyboardEvent, useEffect, useRef, useState } from 'react';
 import { against, type Column, costly, doing, perHash, refused, type Row, weak } from '../fmt/devices';
-import { fixed, money } from '../fmt/number';
+import { fixed, money, power } from '../fmt/number';
 import { colourKey, shortId, useOf } from '../fmt/use';
 import { Swatch } from '../theme/fills';
 import { slot } from '../theme/slots';
@@ -8,8 +8,9 @@ import { usePhone } from './bits';
 
 const heads: { name: Column; label: string; num?: boolean; title?: string }[] = [
   { name: 'place', label: 'Place' }, { name: 'device', label: 'Device' }, { name: 'model', label: 'Model' }, { name: 'use', label: 'Does' },
-  { name: 'efficiency', label: 'Takes', num: true, title: 'Joules for its work, beside what its profile promises' }, { name: 'earns', label: 'Earns', num: true, title: 'What a kilowatt-hour earns there, and what it costs' },
-  { name: 'net', label: 'Net', num: true }, { name: 'temperature', label: '°C', num: true }, { name: 'shares', label: 'Shares', num: true, title: 'Accepted, and how many of a hundred were refused' }, { name: 'trouble', label: 'Trouble' },
+  { name: 'efficiency', label: 'Takes', num: true, title: 'Joules for its work, against its profile' }, { name: 'earns', label: 'Earns', num: true, title: 'Revenue and cost of a kilowatt-hour' },
+  { name: 'net', label: 'Net', num: true }, { name: 'temperature', label: '°C', num: true }, { name: 'shares', label: 'Shares', num: true, title: 'Accepted, and how many of a hundred were refused' },
+  { name: 'watts', label: 'Power', num: true, title: 'At the meter' }, { name: 'loss', label: 'Loss', num: true, title: 'Money that its trouble costs in an hour' }, { name: 'trouble', label: 'Trouble' },
 ];
 
 interface Props {
@@ -73,13 +74,13 @@ export function DeviceGrid({ rows, chosen, onChoose, onOpen, sort, down, onSort,
   const arrow = (name: Column) => <i aria-hidden="true">{sort === name ? (down ? '↓' : '↑') : ''}</i>;
   if (empty) return <p className="note">{any ? 'No device fits.' : 'No device has joined yet.'}</p>;
   return (
-    <div ref={box} className="grid" role="grid" aria-label="Devices. Arrows move, Space chooses, Enter opens what a device did" aria-rowcount={rows.length + 1} aria-multiselectable="true" tabIndex={0}
+    <div ref={box} className="grid" role="grid" aria-label="Devices. Arrows move, Space chooses, Enter opens a device" aria-rowcount={rows.length + 1} aria-multiselectable="true" tabIndex={0}
       aria-activedescendant={`device-${now}`} onKeyDown={onKey} onScroll={(e) => setTop(e.currentTarget.scrollTop)}>
       <div className="heads" role="row" aria-rowindex={1}>
         <span role="columnheader"><span className="vh">Chosen</span></span>
         {heads.map((h) => (
           <span key={h.name} role="columnheader" aria-sort={sort !== h.name ? 'none' : down ? 'descending' : 'ascending'} className={h.num ? 'num' : undefined}>
-            <button type="button" title={h.title} onClick={() => onSort(h.name)}>{h.num ? arrow(h.name) : null}{h.label}{h.name === 'net' ? ` ${currency}/h` : h.name === 'earns' ? ` ${currency}/kWh` : ''}{h.num ? null : arrow(h.name)}</button>
+            <button type="button" title={h.title} onClick={() => onSort(h.name)}>{h.num ? arrow(h.name) : null}{h.label}{h.name === 'net' || h.name === 'loss' ? ` ${currency}/h` : h.name === 'earns' ? ` ${currency}/kWh` : ''}{h.num ? null : arrow(h.name)}</button>
           </span>
         ))}
       </div>
@@ -97,6 +98,7 @@ interface LineProps { r: Row; i: number; y: number; high: number; on: boolean; a
 function Line({ r, i, y, high, on, at, choose, open, currency }: LineProps) {
   const { g } = r;
   const lost = refused(g);
+  const draw = g.use === 'unknown' || g.watts < 0 ? 'not known' : power(g.watts);
   return (
     <div id={`device-${i}`} role="row" aria-rowindex={i + 2} aria-selected={on} className={'line' + (on ? ' on' : '') + (at ? ' at' : '')} style={{ transform: `translateY(${y}px)`, height: high }} onClick={(e) => choose(i, e.shiftKey)}>
       <span role="gridcell" className="tick" aria-hidden="true">{on ? '✓' : ''}</span>
@@ -107,9 +109,11 @@ function Line({ r, i, y, high, on, at, choose, open, currency }: LineProps) {
       <span role="gridcell" className="num">{perHash(r.joules)}<small className={weak(r) ? 'bad' : undefined}>{Number.isNaN(r.joules) ? '' : against(r.ratio)}</small></span>
       <span role="gridcell" className="num">{Number.isNaN(r.earns) ? '–' : money(r.earns, 3)}<small className={costly(r) ? 'bad' : undefined}>{Number.isNaN(r.earns) ? '' : Number.isNaN(r.pays) ? 'price not known' : `costs ${money(r.pays, 3)}`}</small></span>
       <span role="gridcell" className={'num' + (g.money_per_hour.net < 0 ? ' neg' : '')}>{money(g.money_per_hour.net, 3)}</span>
-      <span role="gridcell" className="num">{g.temperature_milli_c > 0 ? fixed(g.temperature_milli_c, 1000, 0) : '–'}<small className="only-s">°C</small></span>
+      <span role="gridcell" className="num">{g.temperature_milli_c > 0 ? fixed(g.temperature_milli_c, 1000, 0) : '–'}<small className="only-s"> °C, {draw}</small></span>
       <span role="gridcell" className="num hide-s">{g.shares_accepted < 0 ? '–' : fixed(g.shares_accepted, 1, 0)}<small>{Number.isNaN(lost) ? '' : `${fixed(lost * 100, 1, 1)} % refused`}</small></span>
-      <span role="gridcell" className="ill" title={r.trouble}>{r.trouble || <span className="mut hide-s">–</span>}{g.loss_per_hour > 0 ? <small className="bad">loses {money(g.loss_per_hour, 3)} {currency}/h</small> : null}</span>
+      <span role="gridcell" className="num hide-s">{draw}<small>{g.watts_estimated && g.use !== 'unknown' ? 'estimated' : ''}</small></span>
+      <span role="gridcell" className={'num hide-s' + (g.loss_per_hour > 0 ? ' neg' : '')}>{g.loss_per_hour > 0 ? money(g.loss_per_hour, 3) : '–'}</span>
+      <span role="gridcell" className="ill" title={r.trouble}>{r.trouble || <span className="mut hide-s">–</span>}{g.loss_per_hour > 0 ? <small className="bad only-s">loses {money(g.loss_per_hour, 3)} {currency}/h</small> : null}</span>
     </div>
   );
 }

@@ -1,10 +1,11 @@
-import { useCallback, useMemo, type ReactNode } from 'react';
+import { useCallback, useMemo } from 'react';
 import { SegmentedControl } from '@mantine/core';
 import { Link, useNavigate } from '@tanstack/react-router';
 import { api } from '../api/client';
 import type { FleetLane, FleetPast, FleetRow, PriceLine, Status } from '../api/types';
+import { orderedKey, strip } from '../charts/HeatBody';
 import { HeatMap } from '../charts/HeatMap';
-import { means } from '../charts/lane';
+import { drawnKeys, means } from '../charts/lane';
 import { chosenOf, chosenText } from '../charts/layout';
 import { priceScale } from '../charts/PriceLane';
 import { countKeys } from '../charts/Strip';
@@ -14,15 +15,18 @@ import { sentence } from '../fmt/reason';
 import { countOf } from '../fmt/scope';
 import { range, stamp } from '../fmt/time';
 import { parseUse, useText } from '../fmt/use';
+import { overlap } from '../fmt/view';
 import { colour, colourings, type Colouring } from '../theme/colouring';
 import { Swatch } from '../theme/fills';
 import { slot } from '../theme/slots';
+import { recorded, type Zoom } from './address';
 import { Card, Fail } from './bits';
+import { Loading, useOld } from './known';
 import type { FleetSearch } from './search';
 
 interface Props {
   rows: FleetRow[]; lines: PriceLine[] | undefined; past: FleetPast | undefined; late: boolean; error: unknown; zone: string; scope: string; colouring: Colouring; open: string; hours: number; status: Status;
-  onChange: (patch: Partial<FleetSearch>) => void; ranges: ReactNode;
+  onChange: (patch: Partial<FleetSearch>) => void; zoom: Zoom;
 }
 
 /** parksAt are the power prices at which the models of a scope park, those of most devices first. */
@@ -41,18 +45,23 @@ const note = (lanes: FleetLane[]) => {
   return `${power(lanes.reduce((a, l) => a + l.watts, 0))} · ${count(n)} ${n === 1 ? 'device' : 'devices'}`;
 };
 
-export function HeatCard({ rows, lines, past, late, error, zone, scope, colouring, open, hours, status, onChange, ranges }: Props) {
+export function HeatCard({ rows, lines, past, late, error, zone, scope, colouring, open, hours, status, onChange, zoom }: Props) {
   const navigate = useNavigate();
   const thresholds = useMemo(() => parksAt(lines ?? [], rows, scope, status.currency), [lines, rows, scope, status.currency]);
   const chosen = useMemo(() => chosenOf(open), [open]);
-  const from = past?.from_ms ?? 0;
-  const to = past?.to_ms ?? 0;
-  const coins = useMemo(() => [...new Set(rows.map((r) => r.coin).filter(Boolean))], [rows]);
+  const { from, to } = (past && overlap({ from: past.from_ms, to: past.to_ms }, zoom.span)) ?? { from: 0, to: 0 };
+  const ordered = colouring === 'use' && to === past?.to_ms;
+  const old = useOld('past');
+  const coins = useMemo(() => {
+    const before = (past?.lanes ?? []).flatMap((l) => [...l.uses.map((u) => u.coin), ...l.rows.flatMap((d) => d.past.map((i) => parseUse(i.use, i.option).coin))]);
+    return [...new Set([...rows.map((r) => r.coin), ...before])].filter(Boolean);
+  }, [rows, past]);
   const coinOf = useCallback((k: string) => coins.find((c) => slot(c) === k) ?? k.toUpperCase(), [coins]);
   const paint = useMemo(() => {
     const shown = colouring === 'use' || colouring === 'health' ? [] : (past?.lanes ?? []).flatMap((l) => (l.open ? l.rows.flatMap((d) => d.past) : means(l)));
-    return colour(colouring, shown, to, coinOf);
-  }, [colouring, past, to, coinOf]);
+    return colour(colouring, shown, past?.to_ms ?? 0, coinOf);
+  }, [colouring, past, coinOf]);
+  const keys = useMemo(() => (past ? drawnKeys(past, paint, from, to, strip, ordered ? orderedKey : undefined) : new Set<string>()), [past, paint, from, to, ordered]);
   const { drawn } = priceScale(past?.energy ?? [], thresholds);
   const toggle = (key: string, o: boolean) => onChange({ open: chosenText(new Map(chosen).set(key, o)) });
   const devices = countOf(rows);
@@ -62,49 +71,48 @@ export function HeatCard({ rows, lines, past, late, error, zone, scope, colourin
     const all = await api.past({ hours, scope, open: '', singly: true });
     return {
       head: ['device', 'model', `from (${zone})`, `to (${zone})`, 'use', 'W', `revenue ${status.currency}`, `energy ${status.currency}`, `net ${status.currency}`, 'code', 'why', 'plan'],
-      rows: all.lanes.flatMap((l) => l.rows).flatMap((d) => d.past.map((i) => [
+      rows: all.lanes.flatMap((l) => l.rows).flatMap((d) => d.past.filter((i) => (i.to_ms || Infinity) > from && i.from_ms < to).map((i) => [
         d.id, d.model, stamp(i.from_ms, zone), i.to_ms ? stamp(i.to_ms, zone) : '', useText(parseUse(i.use, i.option, i.job)), i.watts,
-        money(i.revenue, 4), money(-i.energy, 4), money(i.revenue - i.energy, 4), i.reason?.code ?? '', sentence(i.reason, status.currency, zone), i.plan,
+        money(i.revenue, 4), money(i.energy, 4), money(i.revenue - i.energy, 4), i.reason?.code ?? '', sentence(i.reason, status.currency, zone), i.plan,
       ])),
     };
   };
   return (
     <div style={{ marginTop: 14 }}>
       <Card
-        title="What each device did" sub={from ? `${range(to - from)} past, then what is ordered` : 'what was recorded'} grid={past ? grid : undefined} file={`sluice-timeline-${hours}h`}
+        title="Devices over time" sub={from ? `${range(to - from)}${ordered ? ', then their orders' : ''}; drag to zoom` : undefined} asks="past" grid={past ? grid : undefined} file={`sluice-timeline-${hours}h`}
         tools={
-          <>
-            <span className="hide-s"><SegmentedControl aria-label="Colour by" value={colouring} onChange={(v) => onChange({ colour: v === 'use' ? undefined : v })} data={colourings.map((c) => ({ value: c, label: { use: 'Use', net: `Net ${status.currency}/h`, watts: 'Watts', health: 'Health' }[c] }))} /></span>
-            {ranges}
-          </>
+          <span className="hide-s"><SegmentedControl aria-label="Colour by" value={colouring} onChange={(v) => onChange({ colour: v === 'use' ? undefined : v })} data={colourings.map((c) => ({ value: c, label: { use: 'Use', net: `Net ${status.currency}/h`, watts: 'Watts', health: 'Health' }[c] }))} /></span>
         }
       >
-        <Legend rows={rows} colouring={colouring} label={(k) => paint.label(k, status.currency)} keys={paint.order} />
-        {drawn.length ? <p className="only-s sm sec"><span style={{ display: 'block', padding: '6px 10px 0' }}>Dotted: {drawn.map((t) => t.label).join(', ')}.</span></p> : null}
+        <Legend rows={rows} colouring={colouring} label={(k) => paint.label(k, status.currency)} all={paint.order} drawn={keys} ordered={ordered} dotted={drawn.map((t) => t.label)} />
         {error && !past ? <div className="pad"><Fail error={error} /></div> : null}
         {past && to > from ? (
           <HeatMap
-            past={past} late={late} thresholds={thresholds} from={from} to={to} zone={zone} currency={status.currency} colour={paint} ordered={colouring === 'use'}
+            past={past} late={late} thresholds={thresholds} from={from} to={to} zone={zone} currency={status.currency} colour={paint} ordered={ordered} endLabel={old ? 'last' : 'now'} onZoom={zoom.set}
             chosen={chosen} onToggle={toggle} onOpen={(id) => void navigate({ to: '/why/gpu/$', params: { _splat: id } })} hallNote={note}
             link={(id) => <Link className="lnk" to="/why/gpu/$" params={{ _splat: id }}>Why this device</Link>}
-            label={`What ${devices} devices did over ${range(to - from)}. Arrows move by device and by interval, Enter opens why, Escape leaves. The same is under Table.`}
+            label={`The uses of ${devices} devices over ${range(to - from)}. Arrows move by device and by interval, Enter opens the device. Table has the same.`}
           />
-        ) : past ? <p className="note">Nothing is recorded yet.</p> : <p className="note" role="status">Asking the server…</p>}
+        ) : past ? <p className="note">{zoom.span ? `The record has nothing for this time. It reaches back ${recorded} hours at most; Money has the days before.` : 'The record is still empty.'}</p> : error ? null : <Loading />}
       </Card>
     </div>
   );
 }
 
-function Legend({ rows, colouring, label, keys }: { rows: FleetRow[]; colouring: Colouring; label: (k: string) => string; keys: string[] }) {
-  const now = countKeys(rows);
-  if (colouring !== 'use') {
-    return <ul className="leg" aria-label="Meaning of the fills">{keys.map((k) => <li key={k}><Swatch k={k} /><span>{label(k)}</span></li>)}</ul>;
-  }
+/** Legend names every fill that the map draws. Its counts are of now, and may be 0. */
+function Legend({ rows, colouring, label, all, drawn, ordered, dotted }: {
+  rows: FleetRow[]; colouring: Colouring; label: (k: string) => string; all: string[]; drawn: Set<string>; ordered: boolean; dotted: string[];
+}) {
+  const now = new Map(countKeys(rows));
+  const counts = colouring === 'use';
   return (
-    <ul className="leg" aria-label="Devices by use, now">
-      {now.map(([k, n]) => <li key={k}><Swatch k={k} /><span>{label(k)}</span><b>{count(n)}</b></li>)}
-      <li className="tot"><span>all</span><b>{count(countOf(rows))}</b></li>
-      <li><Swatch k="kas" planned /><span>ordered</span></li>
+    <ul className="leg" aria-label={counts ? 'Fills, with their devices now' : 'Fills'}>
+      {all.filter((k) => !counts || now.has(k) || drawn.has(k)).map((k) => <li key={k}><Swatch k={k} /><span>{label(k)}</span>{counts ? <b>{count(now.get(k) ?? 0)}</b> : null}</li>)}
+      {counts ? <li className="tot"><span>all now</span><b>{count(countOf(rows))}</b></li> : null}
+      {drawn.has('rest') ? <li><Swatch k="rest" /><span>changing or not well</span></li> : null}
+      {ordered ? <li><Swatch k={all.find((k) => drawn.has(k)) ?? 'park'} planned /><span>ordered</span></li> : null}
+      {dotted.map((t) => <li key={t}><i className="dotted" /><span>{t}</span></li>)}
     </ul>
   );
 }

@@ -9,6 +9,7 @@ import { colourKey, parseUse, useText } from '../fmt/use';
 import { fill, isPattern } from '../theme/fills';
 import { slot } from '../theme/slots';
 import { Card, useWidth, Why } from './bits';
+import { useOld } from './known';
 
 const use = (i: Interval) => parseUse(i.use, i.option, i.job);
 const short = (i: Interval) => useText(use(i)).replace(/^(mining|training) /, '');
@@ -17,6 +18,7 @@ const short = (i: Interval) => useText(use(i)).replace(/^(mining|training) /, ''
 export function History({ e, zone }: { e: GpuExplanation; zone: string }) {
   const ref = useRef<HTMLDivElement>(null);
   const width = useWidth(ref, 800);
+  const old = useOld('explain');
   const to = e.market_ms;
   const list = e.history;
   const from = list.length ? Math.max(to - 24 * 3600e3, Math.min(list[0].from_ms, to - 60e3)) : to - 3600e3;
@@ -25,17 +27,17 @@ export function History({ e, zone }: { e: GpuExplanation; zone: string }) {
   const ticks = timeTicks(from, to, zone, Math.max(2, Math.floor(width / 110))).filter((t) => x(t.at) > 14 && x(t.at) < width - 120);
   const newest = [...list].reverse();
   return (
-    <Card title="What it did" sub={`${range(to - from)} until now`} file="sluice-history" grid={() => ({
+    <Card title="History" asks="explain" sub={`${range(to - from)} until now`} file="sluice-history" grid={() => ({
       head: [`from (${zone})`, `to (${zone})`, 'use', 'W', `revenue ${e.currency}`, `energy ${e.currency}`, `net ${e.currency}`, 'code', 'why', 'plan'],
-      rows: newest.map((i) => [stamp(i.from_ms, zone), i.to_ms ? stamp(i.to_ms, zone) : '', useText(use(i)), i.watts, money(i.revenue, 4), money(-i.energy, 4), money(i.revenue - i.energy, 4), i.reason?.code ?? '', sentence(i.reason, e.currency, zone), i.plan]),
+      rows: newest.map((i) => [stamp(i.from_ms, zone), i.to_ms ? stamp(i.to_ms, zone) : '', useText(use(i)), i.watts, money(i.revenue, 4), money(i.energy, 4), money(i.revenue - i.energy, 4), i.reason?.code ?? '', sentence(i.reason, e.currency, zone), i.plan]),
     })}>
-      {list.length === 0 ? <p className="note">Nothing is recorded yet.</p> : (
+      {list.length === 0 ? <p className="note">The record is still empty.</p> : (
         <>
           <div style={{ padding: '6px 14px 12px' }}>
             <div ref={ref}>
               <div className="ax" aria-hidden="true">
                 {ticks.map((t) => <span key={t.at} style={{ left: x(t.at) }}>{t.label}</span>)}
-                <span className="nowlab" style={{ right: 0, transform: 'none' }}>now {clock(to, zone)}</span>
+                <span className="nowlab" style={{ right: 0, transform: 'none' }}>{old ? 'last' : 'now'} {clock(to, zone)}</span>
               </div>
               <div className="didstrip" role="img" aria-label={pieces.map((p) => `${useText(use(p.interval))} from ${when(p.from, to, zone)}`).join(', ')}>
                 <svg width={width} height="26" style={{ display: 'block' }} aria-hidden="true">
@@ -50,7 +52,7 @@ export function History({ e, zone }: { e: GpuExplanation; zone: string }) {
           </div>
           <div className="scroll" style={{ borderTop: '1px solid var(--line)' }}>
             <table className="rows">
-              <thead><tr><th>When</th><th>Decision</th><th>Why</th><th className="num">Net {e.currency}</th><th className="num">Plan</th></tr></thead>
+              <thead><tr><th>When</th><th>Decision</th><th>Why, with the figures of that time</th><th className="num">Net {e.currency}</th><th className="num">Plan</th></tr></thead>
               <tbody>
                 {newest.slice(0, 40).map((i, n) => {
                   const before = newest[n + 1];
@@ -59,7 +61,7 @@ export function History({ e, zone }: { e: GpuExplanation; zone: string }) {
                     <tr key={i.from_ms}>
                       <td className="nw sec">{when(i.from_ms, to, zone, true)}</td>
                       <td className="nw b">{!before ? short(i) : same ? `keeps ${short(i)}` : `${short(before)} → ${short(i)}`}</td>
-                      <td className="wide"><Why reason={i.reason} currency={e.currency} zone={zone} /></td>
+                      <td className="wide">{i.reason.code === 'OVERRIDE' ? <><span className="badge line">by a person</span> </> : null}<Why reason={i.reason} currency={e.currency} zone={zone} /></td>
                       <td className="num">{money(i.revenue - i.energy, 3)}<span className="only-s"> {e.currency}</span></td>
                       <td className="num sec hide-s">{i.plan || '–'}</td>
                     </tr>

@@ -1,33 +1,40 @@
 import { useState } from 'react';
-import { Button, TextInput } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
+import { TextInput } from '@mantine/core';
 import { api } from '../api/client';
-import { client } from '../api/queries';
+import { type Done, useAct } from '../api/done';
+import { useCaller } from '../api/queries';
 import type { Incident } from '../api/types';
+import { barredAt } from '../fmt/rights';
 import { span } from '../fmt/time';
+import { useLayer } from './address';
 import { Fail } from './bits';
+import { Act, Ask } from './Layer';
 
-/** IncidentOwner says who sees to an incident, and lets those who may take or drop it. */
-export function IncidentOwner({ of: i, now, may }: { of: Incident; now: number; may: boolean }) {
-  const [asking, ask] = useState(false);
+const take = (i: Incident, note: string): Promise<Done> => api.takeIncident(i.key, note).then((t) => ({ text: `You took the incident ${i.key}.`, undo: () => drop(t, true) }));
+
+/** Only the owner can undo a drop: nobody takes an incident in another's name. */
+const drop = (i: Incident, own: boolean): Promise<Done> => api.dropIncident(i.key).then(() => ({ text: `The incident ${i.key} has no owner now.`, undo: own ? () => take(i, i.note) : undefined }));
+
+/** IncidentOwner names the person who sees to an incident, and lets operators take or drop it. */
+export function IncidentOwner({ of: i, now }: { of: Incident; now: number }) {
+  const caller = useCaller().data;
+  const barred = barredAt(caller, 'TakeIncident', [i.site]);
+  const [asking, ask] = useLayer('ask');
   const [note, setNote] = useState('');
-  const change = useMutation({
-    mutationFn: (take: boolean) => (take ? api.takeIncident(i.key, note.trim()) : api.dropIncident(i.key)),
-    onSuccess: () => { ask(false); setNote(''); },
-    onSettled: () => client.invalidateQueries({ queryKey: ['incidents'] }),
-  });
+  const own = i.owner === caller?.name;
+  const dropping = useAct(() => drop(i, true));
   return (
     <div className="owner">
-      {i.owner ? <div><b>{i.owner}</b> <span className="sm mut">for {span(now - i.taken_ms)}</span>{i.note ? <div className="sm sec">{i.note}</div> : null}</div> : may ? null : <span className="mut">nobody</span>}
-      {!may ? null : i.owner ? (
-        <Button size="compact-xs" loading={change.isPending} onClick={() => change.mutate(false)} aria-label={`Drop ${i.key}`}>Drop</Button>
-      ) : asking ? (
-        <form onSubmit={(e) => { e.preventDefault(); change.mutate(true); }}>
-          <TextInput size="xs" label="Note" description="for the others, if any" value={note} onChange={(e) => setNote(e.currentTarget.value)} maxLength={300} autoFocus autoComplete="off" />
-          <div className="actions"><Button onClick={() => ask(false)}>Leave it</Button><Button type="submit" variant="filled" loading={change.isPending}>Take</Button></div>
-        </form>
-      ) : <Button size="compact-xs" onClick={() => ask(true)} aria-label={`Take ${i.key}`}>Take…</Button>}
-      {change.error ? <Fail error={change.error} /> : null}
+      {i.owner ? <div><b>{i.owner}</b> <span className="sm mut">for {span(now - i.taken_ms)}</span>{i.note ? <div className="sm sec">{i.note}</div> : null}</div> : null}
+      <Act size="compact-xs" barred={barred} loading={dropping.pending} onClick={() => (own ? dropping.run() : ask(`${i.owner ? 'drop' : 'take'}:${i.key}`))} aria-label={`${i.owner ? 'Drop' : 'Take'} ${i.key}`}>{own ? 'Drop' : i.owner ? 'Drop…' : 'Take…'}</Act>
+      {dropping.error ? <Fail error={dropping.error} /> : null}
+      {asking === 'take:' + i.key ? (
+        <Ask title={`Take ${i.what}`} verb="Take" barred={barred} act={() => take(i, note.trim())} after={() => setNote('')}>
+          <TextInput size="xs" label="Note" description="optional; the others see it" value={note} onChange={(e) => setNote(e.currentTarget.value)} maxLength={300} data-autofocus autoComplete="off" />
+        </Ask>
+      ) : asking === 'drop:' + i.key ? (
+        <Ask title={`Drop ${i.what}`} verb="Drop" final barred={barred} act={() => drop(i, false)}><p>{i.owner || 'Nobody'} has this incident. A drop removes the owner and the note.</p></Ask>
+      ) : null}
     </div>
   );
 }

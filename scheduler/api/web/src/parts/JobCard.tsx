@@ -1,7 +1,7 @@
 import { Link } from '@tanstack/react-router';
 import { useExplainJob } from '../api/queries';
 import type { JobExplanation } from '../api/types';
-import { rate } from '../fmt/number';
+import { perGpuHour } from '../fmt/number';
 import { capital, splitCommand } from '../fmt/reason';
 import { Code, Command, Fail, State, Why } from './bits';
 import { since } from './JobTable';
@@ -21,8 +21,8 @@ export function Reasons({ e, zone }: { e: JobExplanation; zone: string }) {
       ) : null}
       {waits ? (
         <p className="sec" style={{ marginTop: 6 }}>
-          {e.break_even_bid < 0 ? `No bid helps; it bids ${rate(e.job.bid_micro_per_hour, e.currency, 4).replace('/h', '/GPU-h')}.`
-            : <>Would start at a bid of <b>{rate(e.break_even_bid, e.currency, 4).replace('/h', '/GPU-h')}</b>; it bids {rate(e.job.bid_micro_per_hour, e.currency, 4).replace('/h', '/GPU-h')}.</>}
+          {e.break_even_bid < 0 ? `No bid helps; it bids ${perGpuHour(e.job.bid_micro_per_hour, e.currency)}.`
+            : <>It would start at a bid of <b>{perGpuHour(e.break_even_bid, e.currency)}</b>; it bids {perGpuHour(e.job.bid_micro_per_hour, e.currency)}.</>}
         </p>
       ) : null}
     </>
@@ -33,7 +33,7 @@ export function Ways({ ways, phase }: { ways: string[]; phase: string }) {
   if (!ways.length) return null;
   return (
     <>
-      <h2 className="sub" style={{ marginTop: 10 }}>{waiting.includes(phase) ? 'Ways to start' : 'What you can do'}</h2>
+      <h2 className="sub" style={{ marginTop: 10 }}>{waiting.includes(phase) ? 'Ways to start' : 'Next steps'}</h2>
       <ul className="ways">
         {ways.map((w) => {
           const { text, command } = splitCommand(w);

@@ -35,9 +35,9 @@ function Learns({ j, curve }: { j: Job; curve: Curve | undefined }) {
   const step = p?.step || curve?.last || 0;
   const steps = p?.steps || curve?.steps || 0;
   const done = steps > 0 ? <>step {count(step)} of {count(steps)}</> : step > 0 ? <>step {count(step)}</> : null;
-  if (l) return <Kpi label="Loss" value={figure(l.now)}>{l.falls ? 'falls, ' : 'no longer falls, '}{done}</Kpi>;
+  if (l) return <Kpi label="Loss" value={figure(l.now)}>{{ falls: 'falls', rises: 'rises', flat: 'does not fall' }[l.trend]}, {done}</Kpi>;
   if (steps > 0) return <Kpi label="Done" value={fixed((100 * step) / steps, 1, 1)} unit="%">{done}</Kpi>;
-  return <Kpi label="Progress" value={j.attempts.length ? unknown : none}>{j.attempts.length ? 'it tells no steps' : 'has not run yet'}</Kpi>;
+  return <Kpi label="Progress" value={j.attempts.length ? unknown : none}>{j.attempts.length ? 'the job reports no steps' : 'has not run yet'}</Kpi>;
 }
 
 function Ends({ j, run, ahead, curve, now, zone }: { j: Job; run: Attempt | undefined; ahead: Job | null | undefined; curve: Curve | undefined; now: number; zone: string }) {
@@ -58,7 +58,7 @@ function Ends({ j, run, ahead, curve, now, zone }: { j: Job; run: Attempt | unde
 
 function Costs({ j, ahead, currency }: { j: Job; ahead: Job | null | undefined; currency: string }) {
   const s = ahead?.spent;
-  if (!s) return <Kpi label="Cost" value={j.attempts.length ? '…' : none} />;
+  if (!s) return <Kpi label="Cost" value={j.attempts.length ? unknown : none} />;
   if (!s.device_ms) return <Kpi label="Cost" value={none}>nothing is booked</Kpi>;
   return (
     <Kpi label="Cost by its bid" value={money(s.bid_micro, digitsFor(s.bid_micro))} unit={currency}>

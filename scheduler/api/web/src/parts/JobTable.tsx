@@ -17,13 +17,13 @@ export function since(j: Job, now: number): string {
   return span(now - (j.phase === 'active' ? j.started_ms : j.submitted_ms));
 }
 
-export const JobTable = memo(function JobTable({ jobs, now, currency, zone, full }: { jobs: Job[]; now: number; currency: string; zone: string; full?: boolean }) {
+export const JobTable = memo(function JobTable({ jobs, now, currency, zone, full, market }: { jobs: Job[]; now: number; currency: string; zone: string; full?: boolean; market?: boolean }) {
   if (!jobs.length) return <p className="note">No job waits or runs.</p>;
   return (
     <div className="scroll">
       <table className="rows">
         <thead>
-          <tr><th>Phase</th><th>Job</th><th>Why</th><th className="num">GPUs</th>{full ? <><th className="num">Bid {currency}/GPU-h</th><th>Submitted</th></> : null}<th className="num">For</th></tr>
+          <tr><th>Phase</th><th>Job</th><th>Why</th><th className="num">GPUs</th>{full ? <><th className="num">Bid {currency}/GPU-h</th><th>Submitted{market ? ', market clock' : ''}</th></> : null}<th className="num">For</th></tr>
         </thead>
         <tbody>
           {jobs.map((j) => <Row key={j.id} job={j} now={now} currency={currency} zone={zone} full={full} />)}

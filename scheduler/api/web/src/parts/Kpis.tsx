@@ -1,12 +1,15 @@
-import type { FleetRow, Money, Power, Status } from '../api/types';
+import type { FleetRow, Money, MoneyPoint, Power, Status } from '../api/types';
 import { count, fixed, money, perKWh, share, watts } from '../fmt/number';
 import { zonePath } from '../fmt/power';
 import { sum } from '../fmt/scope';
 import { ofDevices } from '../fmt/target';
 import { range, span } from '../fmt/time';
+import { type Earlier, hourBefore } from './MoneyCard';
 
 /** Kpis speak of the scope; the gap is of the whole plan and says so. */
-export function Kpis({ status: s, rows, scope, history, power }: { status: Status; rows: FleetRow[]; scope: string; history: Money | undefined; power: Power | undefined }) {
+export function Kpis({ status: s, rows, scope, history, earlier, power }: {
+  status: Status; rows: FleetRow[]; scope: string; history: Money | undefined; earlier: Earlier | undefined; power: Power | undefined;
+}) {
   const now = sum(rows);
   const per = `${s.currency}/h`;
   const d = Math.max(Math.abs(now.revenue), Math.abs(now.net)) < 10e6 ? 3 : 1;
@@ -17,6 +20,9 @@ export function Kpis({ status: s, rows, scope, history, power }: { status: Statu
   const [w, wu] = watts(used);
   const cap = !scope ? s.power_w.cap : place ? place.cap_w : -1;
   const tick = target && target.min_ppm >= 0 ? target.min_ppm : -1;
+  const then = earlier && hourBefore(earlier, s.market_ms);
+  const was = (of: (p: MoneyPoint) => number, show = (micro: number) => money(micro, d)) =>
+    (earlier && !scope ? <div className="s was">{range(earlier.shift)} before: {then ? show((of(then) * 3600e3) / then.millis) : 'not booked'}</div> : null);
   return (
     <section className="kpis" aria-label={`${scope || 'All sites'} now`}>
       <div className="kpi">
@@ -24,16 +30,19 @@ export function Kpis({ status: s, rows, scope, history, power }: { status: Statu
         <div className="v">{money(now.net, d)}<span className="u">{per}</span></div>
         {!scope && history ? <Spark history={history} /> : null}
         <div className="s">{!scope && history && history.points.length ? mean(history) : `${count(now.devices)} ${now.devices === 1 ? 'device' : 'devices'}`}</div>
+        {was((p) => p.revenue - p.energy)}
       </div>
       <div className="kpi">
         <div className="l">Revenue</div>
         <div className="v">{money(now.revenue, d)}<span className="u">{per}</span></div>
         <div className="s">mining {money(now.mining, d)} · AI {money(now.training, d)}</div>
+        {was((p) => p.revenue)}
       </div>
       <div className="kpi">
         <div className="l">Energy</div>
         <div className="v">{money(-now.energy, d)}<span className="u">{per}</span></div>
         <div className="s">{prices(s, rows)}</div>
+        {was((p) => -p.energy)}
       </div>
       <div className="kpi">
         <div className="l">AI share <span className="mut">of GPUs</span></div>
@@ -53,10 +62,11 @@ export function Kpis({ status: s, rows, scope, history, power }: { status: Statu
             <div className="s">{used > cap ? <span className="badge bad">over</span> : null} {fixed(used, cap / 100 || 1, 0)} % of {watts(cap).join('\u00a0')} cap</div>
           </>
         ) : <div className="s">no cap of its own</div>}
+        {was((p) => p.wh, (wh) => watts(wh).join('\u00a0'))}
       </div>
       <div className="kpi">
         <div className="l">Gap, proven {scope ? <span className="mut">whole plan</span> : null}</div>
-        <div className="v">{fixed(s.plan.gap_ppm, 1e4, 2)}<span className="u">%</span></div>
+        <div className="v">{s.plan.id ? <>{fixed(s.plan.gap_ppm, 1e4, 2)}<span className="u">%</span></> : '–'}</div>
         <div className="s">{s.plan.gap_micro_per_hour > 0 ? `at most ${money(s.plan.gap_micro_per_hour, s.plan.gap_micro_per_hour < 1e5 ? 4 : 2)} ${per} more` : s.plan.id ? 'no better plan exists' : 'no plan yet'}</div>
       </div>
     </section>

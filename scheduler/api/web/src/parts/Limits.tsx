@@ -2,7 +2,7 @@ import type { Budget, SiteStatus, Status } from '../api/types';
 import { count, fixed, money, NBSP, perKWh, power } from '../fmt/number';
 import { left, parts, room } from '../fmt/limits';
 import { day, stamp } from '../fmt/time';
-import { Card, Command } from './bits';
+import { Card } from './bits';
 
 /** Limits holds what a month may cost against what it has cost: budgets of tenants, and the highest draw that a site pays for. */
 export function Limits({ status, zone }: { status: Status; zone: string }) {
@@ -10,7 +10,7 @@ export function Limits({ status, zone }: { status: Status; zone: string }) {
   if (status.budgets.length === 0 && peaks.length === 0) return null;
   const { currency } = status;
   return (
-    <Card title="Budgets and peaks" sub="of the running month" file="sluice-budgets" grid={() => ({
+    <Card title="Budgets and demand charges" sub="of the running month" file="sluice-budgets" asks="status" command="sluice status" grid={() => ({
       head: ['what', 'limit or highest', 'so far', 'promised', 'unit', `until (${zone})`],
       rows: [
         ...status.budgets.map((b) => [b.tenant, money(b.amount, 2), money(b.spent, 2), money(b.committed, 2), currency, stamp(b.until_ms, zone)]),
@@ -21,7 +21,6 @@ export function Limits({ status, zone }: { status: Status; zone: string }) {
         {status.budgets.map((b) => <BudgetRow key={b.tenant} b={b} currency={currency} zone={zone} />)}
         {peaks.map((s) => <PeakRow key={s.name} s={s} currency={currency} />)}
       </ul>
-      <div className="pad"><Command>sluice status</Command></div>
     </Card>
   );
 }

@@ -6,6 +6,7 @@ import { type Line, marked, Terminal } from '../fmt/ansi';
 import { save } from '../fmt/csv';
 import { bytes, count } from '../fmt/number';
 import { Fail } from './bits';
+import { Loading } from './known';
 
 /** useLog follows what an attempt writes, drawn once a frame at most. */
 function useLog(id: string, attempt: number) {
@@ -13,6 +14,7 @@ function useLog(id: string, attempt: number) {
   const [size, setSize] = useState(0);
   const [error, setError] = useState<unknown>(null);
   const [ended, setEnded] = useState(false);
+  const [read, setRead] = useState(false); // it was read to its end, and is empty
   useEffect(() => {
     const stop = new AbortController();
     const decoder = new TextDecoder();
@@ -31,17 +33,18 @@ function useLog(id: string, attempt: number) {
     setSize(0);
     setError(null);
     setEnded(false);
+    setRead(false);
     followLog(id, attempt, stop.signal, (piece, offset) => {
       terminal.write(decoder.decode(piece, { stream: true }));
       end = offset + piece.length;
       frame ||= requestAnimationFrame(draw);
-    }, setError).then(() => { setError(null); setEnded(true); }, (err) => { if (!stop.signal.aborted) setError(err); });
+    }, setError, () => setRead(end === 0)).then(() => { setError(null); setEnded(true); }, (err) => { if (!stop.signal.aborted) setError(err); });
     return () => {
       stop.abort();
       cancelAnimationFrame(frame);
     };
   }, [id, attempt]);
-  return { lines, size, error, ended };
+  return { lines, size, error, ended, read };
 }
 
 const Row = memo(function Row({ line, find, on }: { line: Line; find: string; on: boolean }) {
@@ -101,7 +104,7 @@ export function LogView({ id, attempts }: { id: string; attempts: number[] }) {
         <Button loading={load.isPending} disabled={empty} onClick={() => load.mutate()}>Download</Button>
       </header>
       {log.error || load.error ? <div className="pad"><Fail error={log.error ?? load.error} /></div> : null}
-      {empty ? (log.error ? null : <p className="note">{log.ended ? 'It wrote nothing.' : 'Nothing yet.'}</p>) : (
+      {empty ? (log.error ? null : !log.read && !log.size ? <Loading /> : <p className="note">{log.ended ? 'The job wrote nothing.' : 'The job has written nothing so far.'}</p>) : (
         <pre className="log" ref={box} tabIndex={0} onScroll={(e) => { const b = e.currentTarget; stuck.current = b.scrollTop + b.clientHeight > b.scrollHeight - 24; }}>
           {shown.map((l) => <Row key={l.n} line={l} find={l.text.length > 0 ? find : ''} on={l.n === hit} />)}
         </pre>

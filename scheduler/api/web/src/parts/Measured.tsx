@@ -10,7 +10,7 @@ const title = (b: Benchmark) => `${b.algorithm}, ${b.miner}${b.version ? NBSP + 
 export function Measured({ list }: { list: Benchmark[] }) {
   if (list.length === 0) return null;
   return (
-    <Card title="What it really does" sub="by accepted shares; 95 % interval" file="sluice-measured"
+    <Card title="Measured rates" sub="by accepted shares; 95 % interval" file="sluice-measured"
       grid={() => ({
         head: ['miner', 'hash rate', 'within', 'low', 'high', 'power W', 'per joule', 'drift', 'shares', 'seconds'],
         rows: list.map((b) => [title(b), hashrate(b.hashrate), share(within(b)), hashrate(b.low), hashrate(b.high), b.watts, perJoule(b.per_joule), share(b.drift_ppm), b.shares, b.seconds]),

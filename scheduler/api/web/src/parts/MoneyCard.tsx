@@ -4,7 +4,15 @@ import { LineChart, type Series } from '../charts/LineChart';
 import type { Grid } from '../fmt/csv';
 import { fixed, money } from '../fmt/number';
 import { clock, range, stamp } from '../fmt/time';
+import type { Zoom } from './address';
 import { Card, Fail } from './bits';
+import { Loading } from './known';
+
+/** Earlier is the period before: the hours of the accounts, and the length of a period. */
+export interface Earlier { points: MoneyPoint[]; shift: number }
+
+/** hourBefore is the booked hour one period before an instant. */
+export const hourBefore = ({ points, shift }: Earlier, at: number) => points.find((p) => p.millis > 0 && p.at_ms <= at - shift && at - shift < p.at_ms + 3600e3);
 
 /** perHour turns a booked amount into a rate: the running hour is not over. */
 export const perHour = (p: MoneyPoint, micro: number): number | null => (p.millis > 0 ? (micro * 3600e3) / p.millis / 1e6 : null);
@@ -25,7 +33,7 @@ export function reckoned(t: { wh: number; estimated_wh: number }): string {
 /** powerCost is energy and the charges for highest draws together: revenue less this is net. */
 const powerCost = (p: MoneyPoint): number => p.energy + p.peak_charges;
 
-export function MoneyCard({ history, error, status, zone }: { history: Money | undefined; error: unknown; status: Status; zone: string }) {
+export function MoneyCard({ history, earlier, error, status, zone, zoom }: { history: Money | undefined; earlier: Earlier | undefined; error: unknown; status: Status; zone: string; zoom: Zoom }) {
   const per = `${status.currency}/h`;
   const points = useMemo(() => (history?.points ?? []).filter((p) => p.millis > 0), [history]);
   const xs = useMemo(() => points.map((p) => p.at_ms), [points]);
@@ -34,7 +42,8 @@ export function MoneyCard({ history, error, status, zone }: { history: Money | u
     { label: 'Sluice net', values: of('net'), colour: '--net', width: 2.2, bold: true },
     { label: 'all mining', values: of('all_mining'), colour: '--ink-3' },
     { label: 'all parked', values: of('all_parked'), colour: '--ink-3', dash: [2, 3] },
-  ], [of]);
+    ...(earlier ? [{ label: 'net before', values: points.map((p) => { const b = hourBefore(earlier, p.at_ms); return b ? perHour(b, b.net) : null; }), colour: '--net', dash: [4, 3] }] : []),
+  ], [of, earlier, points]);
   const flows = useMemo<Series[]>(() => [
     { label: 'revenue', values: of('revenue'), colour: '--ink' },
     { label: 'power cost', values: points.map((p) => perHour(p, -powerCost(p))), colour: '--ink-3', dash: [4, 3] },
@@ -48,20 +57,20 @@ export function MoneyCard({ history, error, status, zone }: { history: Money | u
   const booked = points.reduce((a, p) => a + p.millis, 0);
   const whole = t && Math.abs(t.net) >= 100e6 ? 0 : 2;
   const grid = (): Grid => ({
-    head: [`from (${zone})`, 'booked min', `revenue ${status.currency}`, 'mining', 'training', `energy ${status.currency}`, `highest draws ${status.currency}`, `net ${status.currency}`, 'all mining', 'all parked', 'unpriced kWh', 'unpriced device-hours', 'kWh', 'estimated kWh'],
+    head: [`from (${zone})`, 'booked min', `revenue ${status.currency}`, 'mining', 'training', `energy ${status.currency}`, `demand charges ${status.currency}`, `net ${status.currency}`, 'all mining', 'all parked', 'unpriced kWh', 'unpriced device-hours', 'kWh', 'estimated kWh'],
     rows: points.map((p) => [
-      stamp(p.at_ms, zone), Math.round(p.millis / 60e3), money(p.revenue, 4), money(p.mining_revenue, 4), money(p.training_revenue, 4), money(-p.energy, 4), money(-p.peak_charges, 4), money(p.net, 4),
+      stamp(p.at_ms, zone), Math.round(p.millis / 60e3), money(p.revenue, 4), money(p.mining_revenue, 4), money(p.training_revenue, 4), money(p.energy, 4), money(p.peak_charges, 4), money(p.net, 4),
       money(p.all_mining, 4), money(p.all_parked, 4), fixed(p.unpriced_wh, 1e3, 3), fixed(p.unpriced_ms, 3600e3, 2), fixed(p.wh, 1e3, 3), fixed(p.estimated_wh, 1e3, 3),
     ]),
   });
   return (
-    <Card title="Money per hour" sub={t && points.length ? `whole cluster, ${money(t.net, whole)} ${status.currency} net in ${range(booked)}${without(t)}${reckoned(t)}; all mining ${money(t.all_mining, whole)}` : 'whole cluster'} grid={history ? grid : undefined} file="sluice-money">
-      {error && !history ? <div className="pad"><Fail error={error} /></div> : points.length === 0 ? <p className="note">Nothing is booked yet; the first market hour is running.</p> : (
+    <Card title="Money per hour" sub={t && points.length ? `whole cluster, ${money(t.net, whole)} ${status.currency} net in ${range(booked)}${without(t)}${reckoned(t)}; all mining ${money(t.all_mining, whole)}` : 'whole cluster'} grid={history ? grid : undefined} file="sluice-money" asks="money">
+      {error && !history ? <div className="pad"><Fail error={error} /></div> : !history ? <Loading /> : points.length === 0 ? <p className="note">The accounts have nothing for this time.</p> : (
         <>
-          <LineChart xs={xs} series={net} to={end} zone={zone} unit={`net, ${per}, against simpler rules at the same prices`} height={170} digits={digits}
+          <LineChart xs={xs} series={net} to={end} zone={zone} zoom={zoom} unit={`net, ${per}, against simpler rules at the same prices`} height={170} digits={digits}
             label={`Net per market hour, ${rate(last, last.net)} ${per} in the latest; all mining ${rate(last, last.all_mining)}, all parked ${rate(last, last.all_parked)}.`}
             read={(i) => `${span(points[i])}: net ${rate(points[i], points[i].net)}, all mining ${rate(points[i], points[i].all_mining)}, all parked ${rate(points[i], points[i].all_parked)} ${per}`} />
-          <LineChart xs={xs} series={flows} to={end} zone={zone} unit={`revenue and power cost, ${per}`} height={120} digits={digits}
+          <LineChart xs={xs} series={flows} to={end} zone={zone} zoom={zoom} unit={`revenue and power cost, ${per}`} height={120} digits={digits}
             label={`Revenue and power cost per market hour, ${rate(last, last.revenue)} and ${rate(last, -powerCost(last))} ${per} in the latest.`}
             read={(i) => `${span(points[i])}: revenue ${rate(points[i], points[i].revenue)} (AI ${rate(points[i], points[i].training_revenue)}), power cost ${rate(points[i], -powerCost(points[i]))} ${per}`} />
         </>

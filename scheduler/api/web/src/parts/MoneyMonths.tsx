@@ -1,44 +1,34 @@
-import { type ReactNode, useState } from 'react';
-import { Button, Checkbox, Modal, NativeSelect, SimpleGrid, Stack, TextInput } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
+import { useState } from 'react';
+import { Button, Checkbox, NativeSelect, SimpleGrid, TextInput } from '@mantine/core';
 import { api } from '../api/client';
-import { client, useCaller, useImports } from '../api/queries';
+import { useAct } from '../api/done';
+import { useCaller, useImports } from '../api/queries';
 import type { BooksFile, Month, PaymentImport } from '../api/types';
 import { save } from '../fmt/csv';
 import { digitsFor, fixed, money } from '../fmt/number';
+import { barred } from '../fmt/rights';
 import { instant } from '../fmt/time';
+import { useLayer } from './address';
 import { Card, Fail, State } from './bits';
+import { Act, Ask } from './Layer';
 import { Asked } from './MoneyQuestions';
 
-const keep = (f: BooksFile) => save(f.name, new Blob([Uint8Array.from(atob(f.data), (c) => c.charCodeAt(0))]));
-const refresh = () => Promise.all(['months', 'books'].map((key) => client.invalidateQueries({ queryKey: [key] })));
-const useMay = (call: string) => useCaller().data?.may.includes(call) ?? false;
-
-/** Dialog asks for what an act needs, and stays open with the server's refusal. */
-function Dialog({ title, verb, act, onClose, children }: { title: string; verb: string; act: () => Promise<unknown>; onClose: () => void; children: ReactNode }) {
-  const run = useMutation({ mutationFn: act, onSuccess: () => { onClose(); void refresh(); } });
-  return (
-    <Modal opened onClose={onClose} title={title} closeButtonProps={{ 'aria-label': 'Close this dialog' }}>
-      <form onSubmit={(e) => { e.preventDefault(); run.mutate(); }}>
-        <Stack gap="sm">
-          {children}
-          {run.error ? <Fail error={run.error} /> : null}
-          <div className="actions"><Button onClick={onClose}>Leave it</Button><Button type="submit" variant="filled" loading={run.isPending}>{verb}</Button></div>
-        </Stack>
-      </form>
-    </Modal>
-  );
+function keep(f: BooksFile) {
+  save(f.name, new Blob([Uint8Array.from(atob(f.data), (c) => c.charCodeAt(0))]));
+  return { text: `Your browser saves ${f.name}.` };
 }
 
-function CloseMonth({ month: m, currency, onClose }: { month: Month; currency: string; onClose: () => void }) {
+const closed = (m: Month) => ({ text: m.closed ? `You closed ${m.month}.` : `${m.month} stays open until another person closes it too.` });
+
+function CloseMonth({ month: m, currency }: { month: Month; currency: string }) {
   const [note, setNote] = useState('');
   const [unpriced, setUnpriced] = useState(false);
   return (
-    <Dialog title={`Close ${m.month}`} verb="Close the month" onClose={onClose} act={() => api.closeMonth({ month: m.month, note: note.trim(), unpriced })}>
-      <p>Its net of {money(m.total.net, 2)} {currency} stays as it is, for good. Later prices become corrections of the day on which they are known.</p>
+    <Ask title={`Close ${m.month}`} verb="Close the month" final act={() => api.closeMonth({ month: m.month, note: note.trim(), unpriced }).then(closed)}>
+      <p>Its net of {money(m.total.net, 2)} {currency} becomes final. A later price becomes a correction, dated on the day of its arrival.</p>
       <TextInput label="Note" value={note} onChange={(e) => setNote(e.currentTarget.value)} maxLength={300} autoComplete="off" data-autofocus />
       {m.total.unpriced_wh + m.total.unpriced_mining_ms ? <Checkbox label="Close it although a price is missing" checked={unpriced} onChange={(e) => setUnpriced(e.currentTarget.checked)} /> : null}
-    </Dialog>
+    </Ask>
   );
 }
 
@@ -54,7 +44,7 @@ function datevFields(): Record<string, string> {
 }
 
 /** Datev asks for the company's numbers, which the browser remembers for the next month. */
-function Datev({ month, currency, onClose }: { month: string; currency: string; onClose: () => void }) {
+function Datev({ month, currency }: { month: string; currency: string }) {
   const [fields, setFields] = useState(datevFields);
   const field = (key: string, label: string, required = false, pattern = '[0-9]{1,9}') => (
     <TextInput key={key} label={label} required={required} pattern={pattern} inputMode="decimal" value={fields[key] ?? ''} onChange={(e) => setFields({ ...fields, [key]: e.currentTarget.value.trim() })} />
@@ -63,10 +53,10 @@ function Datev({ month, currency, onClose }: { month: string; currency: string; 
     localStorage.setItem(remembered, JSON.stringify({ ...fields, rate: '' })); // each month has its own
     const named = Object.fromEntries(Object.keys(accounts).filter((key) => fields[key]).map((key) => [key, fields[key]]));
     const datev = { consultant: Number(fields.consultant), client: Number(fields.client), first_month: Number(fields.first_month ?? 1), rate: fields.rate ?? '', accounts: named };
-    keep(await api.exportBooks({ form: 'datev', from: month, to: month, datev }));
+    return keep(await api.exportBooks({ form: 'datev', from: month, to: month, datev }));
   };
   return (
-    <Dialog title={`${month} for DATEV`} verb="Write the batch" onClose={onClose} act={write}>
+    <Ask title={`${month} for DATEV`} verb="Write the batch" act={write}>
       <SimpleGrid cols={2} spacing="sm">
         {field('consultant', 'Beraternummer', true)}
         {field('client', 'Mandantennummer', true)}
@@ -74,7 +64,7 @@ function Datev({ month, currency, onClose }: { month: string; currency: string; 
         <NativeSelect label="First month of the fiscal year" value={fields.first_month ?? '1'} data={Array.from({ length: 12 }, (_, i) => String(i + 1))} onChange={(e) => setFields({ ...fields, first_month: e.currentTarget.value })} />
         {currency === 'EUR' ? null : field('rate', `${currency} for 1 EUR`, true, '[0-9]+([.][0-9]+)?')}
       </SimpleGrid>
-    </Dialog>
+    </Ask>
   );
 }
 
@@ -84,23 +74,22 @@ function MonthState({ of: m }: { of: Month }) {
 }
 
 /** Months are listed as they were closed and as they are known now. Those before the present one can be closed. */
-export function Months({ months, error, currency, present }: { months: Month[]; error: unknown; currency: string; present: string }) {
-  const mayClose = useMay('CloseMonth');
-  const [open, setOpen] = useState<{ month: Month; what: 'close' | 'datev' }>();
-  const workbook = useMutation({ mutationFn: (month: string) => api.exportBooks({ form: 'workbook', from: month, to: month }), onSuccess: keep });
-  const shut = () => setOpen(undefined);
+export function Months({ months, error, currency, present }: { months: Month[] | undefined; error: unknown; currency: string; present: string }) {
+  const closing = barred(useCaller().data, 'CloseMonth');
+  const [asking, ask] = useLayer('ask');
+  const workbook = useAct((month: string) => api.exportBooks({ form: 'workbook', from: month, to: month }).then(keep));
   return (
-    <Card title="Months" sub="closed ones change no more; later prices are entries of their own">
-      <Asked query={{ data: months, error }} command="sluice report months -o wide">
-        {() =>
-          !months.length ? (
-            <p className="note">None is over yet.</p>
+    <Card title="Months" sub="whole cluster; a closed month is final, and later prices are entries of their own">
+      <Asked query={{ data: months, error }} asks="months" command="sluice report months -o wide">
+        {(list) =>
+          !list.length ? (
+            <p className="note">The books have no month yet.</p>
           ) : (
             <div className="scroll" tabIndex={0}>
               <table className="data">
                 <thead><tr><th>Month</th><th>State</th><th className="num">Net {currency}</th><th className="num">Known now</th><th>Signed by</th><th>Files and closing</th></tr></thead>
                 <tbody>
-                  {[...months].reverse().map((m) => (
+                  {[...list].reverse().map((m) => (
                     <tr key={m.month}>
                       <td className="nw">{m.month}</td>
                       <td><MonthState of={m} /></td>
@@ -108,9 +97,9 @@ export function Months({ months, error, currency, present }: { months: Month[]; 
                       <td className="num">{m.known.net === m.total.net ? <span className="mut">the same</span> : money(m.known.net, digitsFor(m.total.net))}</td>
                       <td className="sec">{m.by || m.proposed_by}{m.note ? `, ${m.note}` : ''}</td>
                       <td className="nw">
-                        <Button size="compact-xs" loading={workbook.isPending && workbook.variables === m.month} onClick={() => workbook.mutate(m.month)} aria-label={`Workbook of ${m.month}`}>Workbook</Button>{' '}
-                        <Button size="compact-xs" onClick={() => setOpen({ month: m, what: 'datev' })} aria-label={`DATEV for ${m.month}`}>DATEV…</Button>{' '}
-                        {mayClose && !m.closed && m.month < present ? <Button size="compact-xs" onClick={() => setOpen({ month: m, what: 'close' })} aria-label={`Close ${m.month}`}>Close…</Button> : null}
+                        <Button size="compact-xs" disabled={workbook.pending} onClick={() => workbook.run(m.month)} aria-label={`Workbook of ${m.month}`}>Workbook</Button>{' '}
+                        <Button size="compact-xs" onClick={() => ask('datev:' + m.month)} aria-label={`DATEV for ${m.month}`}>DATEV…</Button>{' '}
+                        {!m.closed && m.month < present ? <Act size="compact-xs" danger barred={closing} onClick={() => ask('close:' + m.month)} aria-label={`Close ${m.month}`}>Close…</Act> : null}
                       </td>
                     </tr>
                   ))}
@@ -121,27 +110,27 @@ export function Months({ months, error, currency, present }: { months: Month[]; 
           )
         }
       </Asked>
-      {open?.what === 'close' ? <CloseMonth month={open.month} currency={currency} onClose={shut} /> : null}
-      {open?.what === 'datev' ? <Datev month={open.month.month} currency={currency} onClose={shut} /> : null}
+      {months?.map((m) => (asking === 'close:' + m.month && !closing ? <CloseMonth key={m.month} month={m} currency={currency} /> : asking === 'datev:' + m.month ? <Datev key={m.month} month={m.month} currency={currency} /> : null))}
     </Card>
   );
 }
 
-function Undo({ of: i, onClose }: { of: PaymentImport; onClose: () => void }) {
+function Undo({ of: i }: { of: PaymentImport }) {
   const [because, setBecause] = useState('');
   return (
-    <Dialog title={`Take back ${i.file}`} verb="Take it back" onClose={onClose} act={() => api.undoImport(i.id, because.trim())}>
-      <p>Its payments leave the lists and exports, but for those that another import tells of. The file can be imported again.</p>
+    <Ask title={`Take back ${i.file}`} verb="Take it back" final act={() => api.undoImport(i.id, because.trim()).then(() => ({ text: `You took the import of ${i.file} back.` }))}>
+      <p>Its payments leave the lists and exports, unless another import has them too. Only a new import of the file brings them back.</p>
       <TextInput label="Because" value={because} onChange={(e) => setBecause(e.currentTarget.value)} maxLength={300} autoComplete="off" data-autofocus />
-    </Dialog>
+    </Ask>
   );
 }
 
 /** Imports are the files of payments, for those who may see who booked them. */
 export function Imports() {
-  const q = useImports(useMay('ListImports'));
-  const mayUndo = useMay('UndoImport');
-  const [undoing, undo] = useState<PaymentImport>();
+  const caller = useCaller().data;
+  const q = useImports(caller?.may.includes('ListImports') ?? false);
+  const [asking, ask] = useLayer('ask');
+  const undoing = q.data?.find((i) => asking === 'import:' + i.id);
   if (!q.data?.length) return null;
   return (
     <Card title="Imported payments">
@@ -159,7 +148,7 @@ export function Imports() {
                     <td className="sec">{i.at_ms ? `${instant(i.at_ms, 'UTC')}, ${i.by}` : 'by an older release'}</td>
                     <td>
                       {i.undone ? <span className="sec">taken back by {i.undone_by}{i.because ? `: ${i.because}` : ''}</span>
-                        : mayUndo ? <Button size="compact-xs" onClick={() => undo(i)} aria-label={`Take back ${i.file}`}>Take back…</Button> : 'booked'}
+                        : <Act size="compact-xs" danger barred={barred(caller, 'UndoImport')} onClick={() => ask('import:' + i.id)} aria-label={`Take back ${i.file}`}>Take back…</Act>}
                     </td>
                   </tr>
                 ))}
@@ -168,7 +157,7 @@ export function Imports() {
           </div>
         )}
       </Asked>
-      {undoing ? <Undo of={undoing} onClose={() => undo(undefined)} /> : null}
+      {undoing ? <Undo of={undoing} /> : null}
     </Card>
   );
 }

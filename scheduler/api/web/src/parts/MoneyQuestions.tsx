@@ -5,19 +5,22 @@ import type { BooksRow, TenantCost } from '../api/types';
 import { Waterfall } from '../charts/Waterfall';
 import { breakEven, bridgeSteps } from '../fmt/books';
 import { digitsFor, fixed, money } from '../fmt/number';
+import { quoted } from '../fmt/view';
 import { Card, Fail } from './bits';
+import { type Asks, Loading, Source } from './known';
 
-/** Days are the period of the page; command has them as flags. */
-export interface Days { from: string; to: string; command: string }
+/** Days are the period and the place of the page. `period` has the days as flags, `command` also the place. */
+export interface Days { from: string; to: string; where: string[]; period: string; command: string }
 
 const most = 200; // rows that are drawn
 
 /** Asked shows an answer once it is there, and below it the command that gives the same. */
-export function Asked<T>({ query, command, children }: { query: { data?: T; error: unknown }; command: string; children: (data: T) => ReactNode }) {
+export function Asked<T>({ query, command, asks = 'books', children }: { query: { data?: T; error: unknown }; command: string; asks?: Asks; children: (data: T) => ReactNode }) {
   return (
     <>
-      {query.error ? <div className="pad"><Fail error={query.error} /></div> : query.data === undefined ? <p className="note">Asking the server…</p> : children(query.data)}
-      <div className="rec"><span className="grow" /><code>{command}</code></div>
+      {query.error ? <div className="pad"><Fail error={query.error} /></div> : null}
+      {query.data !== undefined ? children(query.data) : query.error ? null : <Loading />}
+      <Source asks={asks} command={command} />
     </>
   );
 }
@@ -49,15 +52,15 @@ export function CostAlarms() {
   );
 }
 
-export function BridgeCard({ from, to, command }: Days) {
-  const q = useBridge(from, to);
+export function BridgeCard({ from, to, where, command }: Days) {
+  const q = useBridge(from, to, where);
   const b = q.data;
   const all = b ? bridgeSteps(b) : [];
   const d = digitsFor(Math.max(0, ...all.map((s) => Math.abs(s.to))));
   return (
     <Card
       title="Against the period before"
-      sub={b ? `${b.currency}; net of ${b.against_from} to ${b.against_to}, and what changed it` : undefined}
+      sub={b ? `${b.currency}; net of ${b.against_from} to ${b.against_to}, and the causes of the difference` : undefined}
       file={`sluice-bridge-${from}-${to}`}
       grid={() => ({ head: ['step', b?.currency ?? ''], rows: all.map((s) => [s.label, (s.to - s.from) / 1e6]) })}
     >
@@ -69,7 +72,7 @@ export function BridgeCard({ from, to, command }: Days) {
               {before.unpriced_wh + after.unpriced_wh + before.unpriced_mining_ms + after.unpriced_mining_ms ? <p className="note sm">A price of these days is still missing: until it comes, it looks like a low one.</p> : null}
             </>
           ) : (
-            <p className="note">Nothing is booked for the period before.</p>
+            <p className="note">The books have nothing for the period before.</p>
           )
         }
       </Asked>
@@ -77,35 +80,36 @@ export function BridgeCard({ from, to, command }: Days) {
   );
 }
 
-export function BreakEvenCard({ from, to, command }: Days) {
-  const q = useBooks({ from, to, by: ['site', 'hall', 'model'], where: ['use=mining', 'corrects='] }, true);
+export function BreakEvenCard({ from, to, where, command }: Days) {
+  const q = useBooks({ from, to, by: ['site', 'hall', 'model'], where: [...where, 'use=mining', 'corrects='] }, true);
   const cells = (r: BooksRow) => {
     const { earned, paid } = breakEven(r);
     return [r.keys.site, r.keys.hall, r.keys.model, ...[earned, paid, earned === null || paid === null ? null : earned - paid].map((v) => (v === null ? 'not known' : money(v, 4)))];
   };
   return (
-    <Card title="Up to which power price mining pays" sub={q.data ? `${q.data.currency}/kWh` : undefined}>
+    <Card title="Break-even price of power for mining" sub={q.data ? `${q.data.currency}/kWh` : undefined}>
       <Asked query={q} command={`sluice report breakeven ${command}`}>
-        {(b) => (b.rows.length ? <Table head={['Site', 'Hall', 'Model', 'Break-even', 'Paid', 'Margin']} names={3} rows={b.rows.map(cells)} /> : <p className="note">Nothing mined on these days.</p>)}
+        {(b) => (b.rows.length ? <Table head={['Site', 'Hall', 'Model', 'Break-even', 'Paid', 'Margin']} names={3} rows={b.rows.map(cells)} /> : <p className="note">No device mined on these days.</p>)}
       </Asked>
     </Card>
   );
 }
 
-export function TenantCostsCard({ from, to, command }: Days) {
-  const q = useTenantCosts(from, to);
+export function TenantCostsCard({ from, to, where, period }: Days) {
+  const site = where.find((w) => w.startsWith('site='))?.slice('site='.length) ?? '';
+  const q = useTenantCosts(from, to, site);
   const figures = (c: TenantCost) => [c.energy, c.idle, c.peak_charges, c.cost, c.revenue, c.margin].map((v) => money(v, 2));
   return (
-    <Card title="Full cost of each tenant" sub={q.data ? `${q.data.currency}; with shares of idle power and highest draws` : undefined}>
-      <Asked query={q} command={`sluice report costs ${command}`}>
+    <Card title="Full cost of each tenant" sub={q.data ? `${q.data.currency}; ${site ? 'all of ' + site : 'whole cluster'}, with shares of idle power and demand charges` : undefined}>
+      <Asked query={q} command={`sluice report costs ${period}${site && ' --site ' + quoted(site)}`}>
         {(m) =>
           m.rows.length ? (
             <>
-              <Table head={['Use', 'Tenant', 'Energy', 'Idle', 'Highest draws', 'Full cost', 'Revenue', 'Margin']} names={2} rows={m.rows.map((c) => [c.use, c.tenant, ...figures(c)])} sum={['All', '', ...figures(m.total)]} />
+              <Table head={['Use', 'Tenant', 'Energy', 'Idle', 'Demand charges', 'Full cost', 'Revenue', 'Margin']} names={2} rows={m.rows.map((c) => [c.use, c.tenant, ...figures(c)])} sum={['All', '', ...figures(m.total)]} />
               {m.unpriced_wh ? <p className="note sm">Without {fixed(m.unpriced_wh, 1000, 2)} kWh whose price is not known yet.</p> : null}
             </>
           ) : (
-            <p className="note">Nothing is booked for these days.</p>
+            <p className="note">The books have nothing for these days.</p>
           )
         }
       </Asked>
@@ -114,14 +118,14 @@ export function TenantCostsCard({ from, to, command }: Days) {
 }
 
 /** CorrectionsCard is there only where a price was mended. */
-export function CorrectionsCard({ from, to, command }: Days) {
-  const q = useBooks({ from, to, by: ['day', 'site', 'corrects'], where: ['entry=correction'] }, true);
-  if (!q.data?.rows.length) return null;
-  const figures = (r: BooksRow) => [r.mining_revenue, -r.energy, r.net].map((v) => money(v, 2));
+export function CorrectionsCard({ from, to, where, command }: Days) {
+  const q = useBooks({ from, to, by: ['day', 'site', 'corrects'], where: [...where, 'entry=correction'] }, true);
+  if (!q.error && !q.data?.rows.length) return null;
+  const figures = (r: BooksRow) => [r.mining_revenue, r.energy, r.net].map((v) => money(v, 2));
   return (
-    <Card title="Corrections" sub={`${q.data.currency}; what mended prices have changed`}>
+    <Card title="Corrections" sub={q.data && `${q.data.currency}; changes by mended prices`}>
       <Asked query={q} command={`sluice report corrections ${command}`}>
-        {(b) => <Table head={['Day', 'Site', 'Of the closed month', 'Mining', 'Energy', 'Net']} names={3} rows={b.rows.map((r) => [r.keys.day, r.keys.site, r.keys.corrects, ...figures(r)])} sum={['All', '', '', ...figures(b.total)]} />}
+        {(b) => <Table head={['Day', 'Site', 'Of the closed month', 'Mining', 'Energy cost', 'Net']} names={3} rows={b.rows.map((r) => [r.keys.day, r.keys.site, r.keys.corrects, ...figures(r)])} sum={['All', '', '', ...figures(b.total)]} />}
       </Asked>
     </Card>
   );

@@ -5,16 +5,17 @@ import { money } from '../fmt/number';
 import { span } from '../fmt/time';
 import { Card, Code, State } from './bits';
 import { IncidentWhat } from './IncidentWhat';
+import { Loading, Well } from './known';
 
 /** Needs lists the devices and nodes that are not well, the worst first. */
-export function Needs({ list, now, currency }: { list: Incident[]; now: number; currency: string }) {
-  const ill = list.filter((i) => i.node && !i.document);
+export function Needs({ list, now, currency }: { list: Incident[] | undefined; now: number; currency: string }) {
+  const ill = (list ?? []).filter((i) => i.node && !i.document);
   return (
-    <Card title="Needs a look" sub="worst first" badge={ill.length ? <span className="badge bad">{ill.length}</span> : null} id="health" tools={<Link className="lnk sm" to="/incidents">All incidents</Link>}>
-      {ill.length === 0 ? <p className="note">No device and no node is ill.</p> : (
+    <Card title="Needs a look" sub="worst first" badge={ill.length ? <span className="badge bad">{ill.length}</span> : null} id="health" asks="incidents" command="sluice incident list" tools={<Link className="lnk sm" to="/incidents">All incidents</Link>}>
+      {!list ? <Loading /> : ill.length === 0 ? <p className="note"><Well asks="incidents" last="no ill device or node">No device and no node is ill.</Well></p> : (
         <div className="scroll">
           <table className="rows">
-            <thead><tr><th>State</th><th>What</th><th>Why</th><th className="num">Costs {currency}/h</th><th className="num">For</th></tr></thead>
+            <thead><tr><th>State</th><th>Subject</th><th>Why</th><th className="num">Costs {currency}/h</th><th className="num">For</th></tr></thead>
             <tbody>
               {ill.slice(0, 50).map((i) => (
                 <tr key={i.key}>

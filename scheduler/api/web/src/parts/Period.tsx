@@ -18,7 +18,7 @@ export function Period({ edit }: { edit: Partial<PolicyVariant> }) {
   const series = useMemo<Series[]>(() => [{ label: 'cost', values: change?.days.map((d) => d.cost / 1e6) ?? [], colour: '--net', width: 2.2, bold: true }], [change]);
   if (asked !== key) return <div><Button variant="default" onClick={() => ask(key)}>Price {days} days</Button></div>;
   if (error) return <Fail error={error} />;
-  if (!data || !change) return <p className="sec">Being worked out…</p>;
+  if (!data || !change) return <p className="sec">Asking the server…</p>;
   const cur = data.currency;
   const notes = <p className="sm mut">{data.notes.join('; ')}</p>;
   if (data.variants.some((v) => v.unpriced_hours > 0)) return notes;

@@ -4,10 +4,11 @@ import { LineChart, type Series } from '../charts/LineChart';
 import { fixed, power } from '../fmt/number';
 import { over, sitesOf, zoneName, zonePath } from '../fmt/power';
 import { clock, range, stamp } from '../fmt/time';
+import type { Zoom } from './address';
 import { Card } from './bits';
 
 /** PowerChart draws one place against its cap, each as it stood at the time. */
-export function PowerChart({ data, at, zone }: { data: Power; at: string; zone: string }) {
+export function PowerChart({ data, at, zone, zoom }: { data: Power; at: string; zone: string; zoom: Zoom }) {
   const z = data.zones.find((x) => zonePath(x) === at);
   const d = useMemo(() => {
     if (!z) return undefined;
@@ -31,9 +32,9 @@ export function PowerChart({ data, at, zone }: { data: Power; at: string; zone: 
   };
   return (
     <Card title={`${zoneName(z, sitesOf(data.zones))} against its cap`} sub={d.xs.length > 1 ? `${range(data.to_ms - d.xs[0])}, the worst moment of every 5 m` : 'recorded from now on'}
-      badge={beyond ? <span className="badge bad">over in {beyond} of {d.xs.length}</span> : null} file="sluice-power"
+      badge={beyond ? <span className="badge bad">over in {beyond} of {d.xs.length}</span> : null} file="sluice-power" asks="power"
       grid={() => ({ head: [`from (${zone})`, 'draw W', 'cap W', 'over by W'], rows: d.xs.map((x, i) => [stamp(x, zone), d.watts[i], d.caps[i] ?? '', over(d.watts[i], d.caps[i] ?? -1)]) })}>
-      <LineChart xs={d.xs} series={series} to={data.to_ms} zone={zone} unit="kW at the meter" height={220} digits={digits} read={said}
+      <LineChart xs={d.xs} series={series} to={data.to_ms} zone={zone} zoom={zoom} unit="kW at the meter" height={220} digits={digits} read={said}
         label={`Draw of ${at} against its cap over ${range(data.to_ms - d.xs[0])}; now ${fixed(z.now_w / 1000, 1, digits)} kW${z.cap_w >= 0 ? ` of ${fixed(z.cap_w / 1000, 1, digits)} kW` : ''}; over in ${beyond} of ${d.xs.length} spans.`} />
     </Card>
   );

@@ -1,28 +1,24 @@
-import { useEffect, useState } from 'react';
 import type { PolicyPlan, PolicyVariant } from '../api/types';
 import { dayCost } from '../fmt/ahead';
 import { count, money, share, signed, trueMinus } from '../fmt/number';
 import { span } from '../fmt/time';
 import { Code, Fail } from './bits';
+import { useNow } from './known';
 import { Period } from './Period';
 
 /** Preview shows what a change would move and cost; it dims while it is stale and never jumps. */
 export function Preview({ plan, error, at, stale, currency, changed, edit }: {
   plan: PolicyPlan | undefined; error: unknown; at: number; stale: boolean; currency: string; changed: boolean; edit?: Partial<PolicyVariant>;
 }) {
-  const [now, tick] = useState(Date.now());
-  useEffect(() => {
-    const t = setInterval(() => tick(Date.now()), 5000);
-    return () => clearInterval(t);
-  }, []);
+  const now = useNow(5000);
   const per = `${currency}/h`;
   return (
     <section className="card" aria-label="Preview" aria-busy={stale}>
-      <header><h2>What it would do</h2>{at && changed ? <span className="mut sm">{stale ? 'being renewed' : `${span(Math.max(0, now - at))} old`}</span> : null}</header>
+      <header><h2>Effect of the change</h2>{at && changed ? <span className="mut sm">{stale ? 'being renewed' : `${span(Math.max(0, now - at))} old`}</span> : null}</header>
       <div className={'pad' + (stale ? ' stale' : '')} aria-live="polite">
-        {!changed ? <p className="sec">Nothing is changed. Edit the document to see what moves and what it costs, before it is applied.</p>
+        {!changed ? <p className="sec">Edit the document to see the moves and the cost before you apply it.</p>
           : error ? <Fail error={error} />
-          : !plan ? <p className="sec">Being worked out…</p>
+          : !plan ? <p className="sec">Asking the server…</p>
           : <Body p={plan} per={per} edit={edit} />}
       </div>
     </section>
@@ -42,7 +38,7 @@ function Body({ p, per, edit }: { p: PolicyPlan; per: string; edit?: Partial<Pol
       </p>
       {p.first_days.map((d) => <p key={d.document}><b>{d.date}</b> {d.document} holds; <span className="sec">the change {dayCost(d, p.currency, 'that day')}</span></p>)}
       {edit && p.changes.length ? <Period edit={edit} /> : null}
-      {p.changes.length ? <ul>{p.changes.map((c) => <li key={c.kind + c.name}><span className="badge">{c.what}</span> <b>{c.kind}/{c.name}</b>{c.fields.map((f) => <div key={f} className="mono sec">{f}</div>)}</li>)}</ul> : <p className="sec">The document says what already holds.</p>}
+      {p.changes.length ? <ul>{p.changes.map((c) => <li key={c.kind + c.name}><span className="badge">{c.what}</span> <b>{c.kind}/{c.name}</b>{c.fields.map((f) => <div key={f} className="mono sec">{f}</div>)}</li>)}</ul> : <p className="sec">The policy says that already.</p>}
       {p.moves.length ? (
         <table><thead><tr><th className="num">Devices</th><th>From</th><th>To</th></tr></thead><tbody>
           {p.moves.map((m, i) => <tr key={i}><td className="num b">{count(m.devices)}</td><td>{m.from}</td><td>{m.to} <span className="mut">{m.model}</span></td></tr>)}
@@ -55,7 +51,7 @@ function Body({ p, per, edit }: { p: PolicyPlan; per: string; edit?: Partial<Pol
         })}
       </tbody></table>
       {p.dates.map((d) => <p key={d.target + d.date}><b>{d.date}</b> {d.target} <span className="sec">{trueMinus(d.text)}{d.moved_devices ? `; decides for ${count(d.moved_devices)} ${d.moved_devices === 1 ? 'device' : 'devices'}` : ''}</span></p>)}
-      <p><b>Displaced</b> <span className="sec">{p.displaced.length ? p.displaced.join(', ') : 'no job'}</span></p>
+      <p><b>Displaced</b> <span className="sec">{p.displaced.length ? p.displaced.map((id) => `job ${id}`).join(', ') : 'no job'}</span></p>
       {p.notes.map((n) => <p key={n}><span className="badge">note</span> <span className="sec">{n}</span></p>)}
       {p.targets.map((t) => <p key={t.name}><b>{t.name}</b> {share(t.actual_ppm)} <Code>{t.code}</Code> <span className="sec">{t.text}</span></p>)}
     </div>

@@ -3,10 +3,11 @@ import type { Power, PriceLine } from '../api/types';
 import { LineChart, type Series } from '../charts/LineChart';
 import { count, money, perKWh } from '../fmt/number';
 import { clock, stamp } from '../fmt/time';
+import type { Zoom } from './address';
 import { Card } from './bits';
 
 /** PriceCard shows what energy cost at a site, and where its devices park and start again. */
-export function PriceCard({ data, site, zone }: { data: Power; site: string; zone: string }) {
+export function PriceCard({ data, site, zone, zoom }: { data: Power; site: string; zone: string; zoom: Zoom }) {
   const steps = useMemo(() => data.energy.filter((p) => p.site === site).sort((a, b) => a.at_ms - b.at_ms), [data.energy, site]);
   const lines = useMemo(() => data.lines.filter((l) => l.site === site), [data.lines, site]);
   const xs = useMemo(() => steps.map((p) => Math.max(p.at_ms, data.from_ms)), [steps, data.from_ms]);
@@ -23,10 +24,10 @@ export function PriceCard({ data, site, zone }: { data: Power; site: string; zon
   }, [steps, first]);
   const per = `${data.currency}/kWh`;
   return (
-    <Card title="Energy price" sub={first ? `${site}; dotted: ${first.model}${first.hall ? ' in ' + first.hall : ''}` : site} file="sluice-energy-price"
+    <Card title="Energy price" sub={first ? `${site}; dotted: ${first.model}${first.hall ? ' in ' + first.hall : ''}` : site} file="sluice-energy-price" asks="power"
       grid={steps.length ? () => ({ head: [`from (${zone})`, per], rows: steps.map((p) => [stamp(p.at_ms, zone), p.known ? money(p.micro_per_kwh, 4) : 'not known']) }) : undefined}>
-      {steps.length === 0 ? <p className="note">No price is known here: without a Tariff nothing is mined.</p> : (
-        <LineChart xs={xs} series={series} to={data.to_ms} zone={zone} unit={per} height={170} digits={3}
+      {steps.length === 0 ? <p className="note">The site has no known price. Its devices do not mine without a Tariff.</p> : (
+        <LineChart xs={xs} series={series} to={data.to_ms} zone={zone} zoom={zoom} unit={per} height={170} digits={3}
           label={`Energy price at ${site}, ${now === null ? 'not known now' : perKWh(now, data.currency) + ' now'}.`}
           read={(i) => `${clock(xs[i], zone)}: ${steps[i].known ? perKWh(steps[i].micro_per_kwh, data.currency) : 'not known'}`} />
       )}

@@ -1,24 +1,33 @@
 import { useState } from 'react';
 import { Button, TextInput } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { api } from '../api/client';
-import { client, useProposalPlan, useProposals } from '../api/queries';
+import { useAct } from '../api/done';
+import { undoable } from '../api/edit';
+import { useProposalPlan, useProposals } from '../api/queries';
 import type { Proposal } from '../api/types';
 import { day, clock } from '../fmt/time';
+import { changed } from '../fmt/undo';
+import { useLayer } from './address';
 import { Card, Fail } from './bits';
+import { Act, Layer } from './Layer';
 import { Preview } from './Preview';
 
 /** Proposals are changes of policy that wait for a second person; nothing where none do. */
 export function Proposals({ me, zone }: { me: string; zone: string }) {
   const list = useProposals().data?.proposals ?? [];
-  const [open, setOpen] = useState('');
-  if (!list.length) return null;
+  const [open, ask] = useLayer('ask');
+  const [seen, see] = useState<Proposal>(); // its dialog outlives its row
+  const judged = list.find((p) => open === 'change:' + p.id) ?? (open === 'change:' + seen?.id ? seen : undefined);
+  return <>{list.length ? <Waiting list={list} me={me} zone={zone} onOpen={(p) => { see(p); ask('change:' + p.id); }} /> : null}{judged ? <Judge p={judged} me={me} /> : null}</>;
+}
+
+function Waiting({ list, me, zone, onOpen }: { list: Proposal[]; me: string; zone: string; onOpen: (p: Proposal) => void }) {
   const mine = list.filter((p) => p.may_approve).length;
   return (
     <div style={{ marginBottom: 14 }}><Card title="Waiting for a second person" sub={mine ? `${mine} for you` : 'for somebody else'}>
       <div className="scroll">
         <table className="rows changes">
-          <thead><tr><th>Since</th><th>Who</th><th>What</th><th>Before and after</th><th>Why</th><th /></tr></thead>
+          <thead><tr><th>Since</th><th>Author</th><th>Change</th><th>Before and after</th><th>Why</th><th><span className="vh">Actions</span></th></tr></thead>
           <tbody>{list.map((p) => (
             <tr key={p.id}>
               <td className="when"><b>{clock(p.at_ms, zone)}</b> <span className="sm mut">{day(p.at_ms, zone)}</span></td>
@@ -26,38 +35,36 @@ export function Proposals({ me, zone }: { me: string; zone: string }) {
               <td>change {p.id}<div className="xs mut">until {day(p.expires_ms, zone)}, {clock(p.expires_ms, zone)}</div></td>
               <td className="wide">{p.changes.map((c) => <div key={c.kind + c.name} className="sm">{c.what} <b>{c.kind}/{c.name}</b>{c.fields.slice(0, 6).map((f) => <div key={f} className="mono sec">{f}</div>)}</div>)}</td>
               <td className="sec">{p.comment || null}</td>
-              <td className="back">{p.may_approve || p.by === me || p.outdated ? <Button variant="subtle" aria-expanded={open === p.id} onClick={() => setOpen(open === p.id ? '' : p.id)}>{open === p.id ? 'Close' : 'Look…'}</Button> : null}</td>
+              <td className="back">{p.may_approve || p.by === me || p.outdated ? <Button variant="subtle" onClick={() => onOpen(p)}>Look…</Button> : null}</td>
             </tr>
           ))}</tbody>
         </table>
       </div>
-      {list.filter((p) => p.id === open).map((p) => <Judge key={p.id} p={p} me={me} onDone={() => setOpen('')} />)}
     </Card></div>
   );
 }
 
 /** Judge shows what a proposal would do now, and approves exactly that. */
-function Judge({ p, me, onDone }: { p: Proposal; me: string; onDone: () => void }) {
+function Judge({ p, me }: { p: Proposal; me: string }) {
+  const [, , close] = useLayer('ask');
   const [why, setWhy] = useState('');
-  const judge = useMutation({
-    mutationFn: (reject: boolean) => api.judgeProposal(p.id, p.digest, reject, why),
-    onSuccess: () => {
-      void client.invalidateQueries();
-      onDone();
-    },
-  });
-  const plan = useProposalPlan(p.id, judge.isIdle || judge.isError); // one that is judged is no longer there to ask for
   const own = p.by === me;
+  const judge = useAct((reject: boolean) => (reject
+    ? api.judgeProposal(p.id, p.digest, true, why).then(() => ({ text: own ? `You took change ${p.id} back.` : `You rejected change ${p.id}.` }))
+    : undoable(() => api.judgeProposal(p.id, p.digest, false, why), (r) => `Change ${p.id} is in force. ${changed(r.changes)}`)), close);
+  const plan = useProposalPlan(p.id, !judge.pending && !judge.over); // the server no longer has a judged proposal
   return (
-    <div className="pad stackv">
-      {p.outdated ? <p className="failure">It can no longer be approved: {p.outdated}</p> : <Preview plan={plan.data ?? undefined} error={plan.error} at={plan.dataUpdatedAt} stale={plan.isFetching} currency={plan.data?.currency ?? ''} changed />}
-      {judge.error ? <Fail error={judge.error} /> : null}
-      <TextInput label="Comment" description="kept with your word" value={why} onChange={(e) => setWhy(e.currentTarget.value)} />
-      <div style={{ display: 'flex', gap: 8, justifyContent: 'end' }}>
-        {own || p.may_approve ? <Button loading={judge.isPending} onClick={() => judge.mutate(true)}>{own ? 'Take it back' : 'Reject'}</Button> : null}
-        {p.may_approve ? <Button variant="filled" loading={judge.isPending} disabled={!plan.data} onClick={() => judge.mutate(false)}>Approve</Button> : null}
+    <Layer title={`Change ${p.id} by ${p.by}`}>
+      <div className="stackv">
+        {p.outdated ? <p className="failure">Nobody can approve this change any more: {p.outdated}</p> : <Preview plan={plan.data ?? undefined} error={plan.error} at={plan.dataUpdatedAt} stale={plan.isFetching} currency={plan.data?.currency ?? ''} changed />}
+        {judge.error ? <Fail error={judge.error} /> : null}
+        <TextInput label="Comment" description="optional; Changes shows it" value={why} onChange={(e) => setWhy(e.currentTarget.value)} />
+        <div className="actions">
+          {own || p.may_approve ? <><span className="sm mut">{own ? 'Taking it back' : 'A rejection'} cannot be undone.</span><Act danger barred="" loading={judge.pending} onClick={() => judge.run(true)}>{own ? 'Take it back' : 'Reject'}</Act></> : null}
+          {p.may_approve ? <Button variant="filled" loading={judge.pending} disabled={!plan.data} onClick={() => judge.run(false)}>Approve</Button> : null}
+        </div>
+        {p.may_approve ? <p className="xs mut">The same by hand: sluice policy approve {p.id}</p> : null}
       </div>
-      <p className="xs mut">The same by hand: sluice policy approve {p.id}</p>
-    </div>
+    </Layer>
   );
 }

@@ -6,13 +6,15 @@ import { fixed } from '../fmt/number';
 import { capAt } from '../fmt/power';
 import { ofDevices } from '../fmt/target';
 import { clock, stamp } from '../fmt/time';
+import type { Zoom } from './address';
 import { Card } from './bits';
+import { Loading } from './known';
 
 /**
  * ShareCard shows how many GPUs trained, and power against the caps of the time. A
  * target is drawn where it is one of this scale; all are under Targets.
  */
-export function ShareCard({ past, power, status: s, scope, zone }: { past: FleetPast | undefined; power: Power | undefined; status: Status; scope: string; zone: string }) {
+export function ShareCard({ past, power, status: s, scope, zone, zoom }: { past: FleetPast | undefined; power: Power | undefined; status: Status; scope: string; zone: string; zoom: Zoom }) {
   const target = scope ? undefined : s.targets.find(ofDevices);
   const data = useMemo(() => {
     if (!past?.watts.length) return undefined;
@@ -49,13 +51,13 @@ export function ShareCard({ past, power, status: s, scope, zone }: { past: Fleet
   });
   const digits = data && Math.max(...data.kw, 0) < 100 ? 2 : 0;
   return (
-    <Card title="Training and power" sub="as booked; caps as they stood" grid={data ? grid : undefined} file="sluice-share-power">
-      {!data ? <p className="note" role="status">Asking the server…</p> : (
+    <Card title="Training and power" sub="as booked; caps as they stood" grid={data ? grid : undefined} file="sluice-share-power" asks="past">
+      {!data ? <Loading /> : (
         <>
-          <LineChart xs={data.xs} series={shares} to={data.to} zone={zone} unit="% of GPUs that can train" height={150} digits={1}
+          <LineChart xs={data.xs} series={shares} to={data.to} zone={zone} zoom={zoom} unit="% of GPUs that can train" height={150} digits={1}
             label={`Share of GPUs training, now ${fixed(data.actual[data.last] ?? 0, 1, 1)} %${target ? ', target ' + target.text : ''}.`}
             read={(i) => `${clock(data.xs[i], zone)}: ${fixed(data.actual[i] ?? 0, 1, 1)} % of the GPUs that can train do`} />
-          <LineChart xs={data.xs} series={powers} to={data.to} zone={zone} unit="kW at the meter" height={120} digits={digits}
+          <LineChart xs={data.xs} series={powers} to={data.to} zone={zone} zoom={zoom} unit="kW at the meter" height={120} digits={digits}
             label={`Power at the meter, now ${fixed(data.kw[data.last], 1, digits)} kW${cap !== null ? ` of ${fixed(cap / 1000, 1, 1)} kW` : ''}.`}
             read={(i) => `${clock(data.xs[i], zone)}: ${fixed(data.kw[i], 1, digits)} kW${caps[i] == null ? '' : ` of ${fixed(caps[i] / 1000, 1, digits)} kW`}`} />
         </>

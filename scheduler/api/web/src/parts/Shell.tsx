@@ -2,18 +2,26 @@ import { useEffect, useState, type FormEvent } from 'react';
 import { ActionIcon, Button, PasswordInput, useMantineColorScheme } from '@mantine/core';
 import { Link, Navigate, Outlet, useLocation, useMatches } from '@tanstack/react-router';
 import { api, ApiError, base } from '../api/client';
+import { useSilence } from '../api/contact';
+import { tell } from '../api/done';
 import { useLive, type Link as LiveLink } from '../api/live';
-import { client, useCaller, useIncidents, useProvider, useStatus } from '../api/queries';
+import { client, useCaller, useIncidents, useProbe, useProvider } from '../api/queries';
 import { setToken, token } from '../api/token';
 import type { Status } from '../api/types';
 import { share } from '../fmt/number';
-import { instant, span } from '../fmt/time';
+import { span } from '../fmt/time';
 import { Patterns } from '../theme/fills';
 import { Fail, usePhone } from './bits';
+import { Find } from './Find';
+import { Loading, Silence } from './known';
+import { Result } from './Layer';
+import { ViewBar } from './ViewBar';
 
 /** Shell is what every page has: bar, sign-in, patterns, live link. */
 export function Shell() {
-  const status = useStatus();
+  const status = useProbe();
+  const silentSince = useSilence();
+  const route = useMatches({ select: (all) => all.at(-1)?.routeId ?? '' });
   const refused = status.error instanceof ApiError && status.error.status === 401;
   const link = useLive(client, status.isSuccess);
   const { pathname } = useLocation();
@@ -42,25 +50,29 @@ export function Shell() {
       <Patterns />
       <header className="top">
         <Link className="brand" to="/"><Mark />Sluice</Link>
-        {tenants.length ? <nav className="nav" aria-label="Pages"><Link to="/jobs" className={on('/why/job/')}>Jobs</Link></nav> : <nav className="nav" aria-label="Pages">
+        {tenants.length ? <nav className="nav" aria-label="Pages"><Link to="/jobs" className={on('/why/job/')} activeOptions={{ includeSearch: false }}>Jobs</Link></nav> : <nav className="nav" aria-label="Pages">
           <Link to="/" className={on('/why/gpu/')} activeOptions={{ exact: true, includeSearch: false }}>Fleet</Link>
           <Link to="/devices" activeOptions={{ includeSearch: false }}>Devices</Link>
           <Link to="/incidents" activeOptions={{ includeSearch: false }}>Incidents{status.data ? <Broken /> : null}</Link>
           <Link to="/power" activeOptions={{ includeSearch: false }}>Power</Link>
           <Link to="/targets" activeOptions={{ includeSearch: false }}>Targets</Link>
-          <Link to="/jobs" className={on('/why/job/')}>Jobs</Link>
+          <Link to="/jobs" className={on('/why/job/')} activeOptions={{ includeSearch: false }}>Jobs</Link>
           <Link to="/money" activeOptions={{ includeSearch: false }}>Money</Link>
-          <Link to="/policies">Policies</Link>
+          <Link to="/policies" activeOptions={{ includeSearch: false }}>Policies</Link>
           {caller?.may.includes('ListAudit') ? <Link to="/changes" activeOptions={{ includeSearch: false }}>Changes</Link> : null}
         </nav>}
         <span className="grow" />
-        {tenants.length ? <span className="fresh">tenant {tenants.join(', ')}</span> : status.data ? <Fresh s={status.data} link={status.isError ? 'lost' : link} /> : null}
-        {caller?.name ? <Button variant="subtle" color="gray" title={`logged in as ${caller.name}`} onClick={() => void api.logout().then(() => { setToken(''); return client.resetQueries(); })}>Log out</Button> : null}
+        {tenants.length ? <span className="fresh">tenant {tenants.join(', ')}</span> : status.data ? <Fresh s={status.data} link={status.isError || silentSince ? 'lost' : link} /> : null}
+        {status.data && !refused ? <Find /> : null}
+        {caller?.name ? <Button variant="subtle" color="gray" title={`logged in as ${caller.name}`} onClick={() => void api.logout().then(() => { setToken(''); tell(undefined); return client.resetQueries(); })}>Log out</Button> : null}
         <Theme />
       </header>
-      <main id="main" className="page" tabIndex={-1}>
-        {refused ? <SignIn error={status.error!} /> : status.isError && !status.data ? <div className="main"><Fail error={status.error} /></div> : !open(pathname) ? <Navigate to="/jobs" replace /> : status.data && open(drawn) ? <Outlet /> : null}
+      {silentSince && status.data ? <Silence since={silentSince} /> : null}
+      {status.data && !refused && !tenants.length ? <ViewBar page={route} /> : null}
+      <main key={status.data ? 'known' : 'asking'} id="main" className="page" tabIndex={-1}>
+        {refused ? <SignIn error={status.error!} /> : status.isError && !status.data ? <div className="main"><Fail error={status.error} /></div> : !open(pathname) ? <Navigate to="/jobs" replace /> : status.data && open(drawn) ? <Outlet /> : <Loading />}
       </main>
+      <Result />
     </>
   );
 }
@@ -80,7 +92,7 @@ const Mark = () => (
 );
 
 /** late names what is late, or nothing: the dot turns hollow and says the word. */
-export function late(s: Status, link: LiveLink): string {
+export function late(s: Status, link: LiveLink | 'lost'): string {
   if (link === 'lost') return 'server not reached';
   if (!s.leader) return 'no leader';
   const stale = s.quotes.filter((q) => q.stale);
@@ -89,19 +101,17 @@ export function late(s: Status, link: LiveLink): string {
   return '';
 }
 
-function Fresh({ s, link }: { s: Status; link: LiveLink }) {
+function Fresh({ s, link }: { s: Status; link: LiveLink | 'lost' }) {
   const word = late(s, link);
   const oldest = s.quotes.length ? Math.max(...s.quotes.map((q) => q.age_ms)) : -1;
-  const zone = s.sites[0]?.zone ?? 'UTC';
   return (
     <span className="fresh" title={`standing plan ${s.plan.id}, stage ${s.plan.stage}, bound proven; ${link === 'live' ? 'live' : 'asks every 2 s'}`}>
       <span className={'dot' + (word ? ' late' : '')} aria-hidden="true" />
       {word ? <span className="late-word" role="status">{word}</span> : null}
       {s.sim ? <span className="badge line" title="Some devices are simulated: their rate and money are modelled">sim</span> : null}
       <span>plan {s.plan.id}</span>
-      <span>{oldest < 0 ? 'no prices' : `prices ${span(oldest)} old`}</span>
+      {link === 'lost' ? null : <span>{oldest < 0 ? 'no prices' : `prices ${span(oldest)} old`}</span>}
       <span className="hide">gap {share(s.plan.gap_ppm, 2)} proven</span>
-      {s.market_speed !== 1 ? <span className="badge line hide" title="The market clock runs faster than real time">{instant(s.market_ms, zone)} · ×{s.market_speed}</span> : null}
     </span>
   );
 }
@@ -133,7 +143,7 @@ function SignIn({ error }: { error: Error }) {
     <form className="signin card" onSubmit={submit}>
       <header><h2 aria-level={1}>Sign in</h2></header>
       <div className="pad stackv">
-        {provider ? <Button component="a" href={`${base}login?to=${encodeURIComponent(here)}`} variant="filled">Log in with your company’s account</Button> : tried ? <Fail error={error} /> : <p className="sec">Open the link with its token that you were given, or paste the token. An administrator makes one: <code>sluice token person NAME</code></p>}
+        {provider ? <Button component="a" href={`${base}login?to=${encodeURIComponent(here)}`} variant="filled">Log in with your company’s account</Button> : tried ? <Fail error={error} /> : <p className="sec">Open the link that you were given, or paste its token. An administrator makes a token with <code>sluice token person NAME</code></p>}
         <PasswordInput label="Token" description="kept for this browser until you log out, at most 12 hours" value={value} onChange={(e) => set(e.currentTarget.value)} autoFocus={!provider} autoComplete="off" />
         <Button type="submit" variant={provider ? 'default' : 'filled'} disabled={!value.trim()}>Sign in</Button>
       </div>

@@ -1,55 +1,31 @@
 import { useEffect, useState } from 'react';
 import { Button, NativeSelect, TextInput } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
-import { persist } from '../api/again';
-import { api } from '../api/client';
-import { client } from '../api/queries';
+import { useEdit } from '../api/edit';
 import type { PolicyPlan } from '../api/types';
 import { documentOf, type Draft } from '../fmt/draft';
+import { commandOf, type Edit } from '../fmt/undo';
 import { Command, Fail } from './bits';
+import { Act } from './Layer';
 import { Preview } from './Preview';
-
-interface Shown { key: string; plan?: PolicyPlan; error?: unknown; at: number }
-
-const wait = 300; // after the last key
 
 /**
  * TargetForm edits one target in place of its YAML, and shows what the change would
  * do, the document that it stands for and the command that does the same.
  */
-export function TargetForm({ start, stored, sites, uses, currency, onPlan, onDone }: {
-  start: Draft; stored: string; sites: string[]; uses: string[]; currency: string; onPlan: (p: PolicyPlan | undefined) => void; onDone: (name: string) => void;
+export function TargetForm({ start, stored, sites, uses, currency, barred, onPlan, onDone }: {
+  start: Draft; stored: string; sites: string[]; uses: string[]; currency: string; barred: string; onPlan: (p: PolicyPlan | undefined) => void; onDone: (name: string) => void;
 }) {
   const [d, setDraft] = useState(start);
   const [comment, setComment] = useState('');
   const [remove, setRemove] = useState(false);
-  const [shown, show] = useState<Shown | null>(null);
   const text = documentOf(d);
   const changed = remove || !stored || text !== documentOf(start);
   const file = (d.name.trim().replace(/[^A-Za-z0-9-]+/g, '-') || 'target') + '.yaml';
-  const key = remove ? 'remove' : text;
-  const gone = remove ? [`Target/${start.name}`] : [];
+  const change: Edit = remove ? { document: '', file, delete: [`Target/${start.name}`] } : { document: text, file, delete: [] };
+  const apply = useEdit(changed ? JSON.stringify(change) : undefined, () => change, ({ key }) => onDone(remove || !key ? '' : d.name.trim()));
   const set = (part: Partial<Draft>) => { setDraft({ ...d, ...part }); apply.reset(); };
-  useEffect(() => {
-    if (!changed) {
-      show(null);
-      onPlan(undefined);
-      return;
-    }
-    let stop = () => {};
-    const timer = setTimeout(() => {
-      stop = persist(() => api.planPolicy(remove ? '' : text, file, remove ? [`Target/${start.name}`] : []), (plan, error) => {
-        show({ plan, error, key, at: Date.now() });
-        onPlan(plan);
-      });
-    }, wait);
-    return () => { clearTimeout(timer); stop(); };
-  }, [changed, key, text, file, remove, start.name, onPlan]);
-  const apply = useMutation({
-    mutationFn: () => api.applyPolicy(remove ? '' : text, file, gone, shown?.plan?.check_index ?? 0, comment),
-    onSuccess: () => { void client.invalidateQueries(); onDone(remove ? '' : d.name.trim()); },
-  });
-  const fits = changed && shown?.plan !== undefined && shown.key === key;
+  const { plan } = apply.preview;
+  useEffect(() => onPlan(plan), [plan, onPlan]);
   const select = (label: string, value: string, data: string[], pick: (v: string) => void, none = '') => (
     <NativeSelect size="xs" label={label} value={value} disabled={remove} onChange={(e) => pick(e.currentTarget.value)} data={[...(none ? [{ value: '', label: none }] : []), ...[...new Set([...data, value])].filter((v) => v).map((v) => ({ value: v, label: v }))]} />
   );
@@ -68,9 +44,9 @@ export function TargetForm({ start, stored, sites, uses, currency, onPlan, onDon
         <header>
           <h2>{stored ? 'Change ' + start.name : 'New target'}</h2>{changed ? <span className="badge warn">draft</span> : null}<span className="grow" />
           {changed && stored ? <Button onClick={() => { setDraft(start); setRemove(false); apply.reset(); }}>Discard</Button> : null}
-          {stored && !remove ? <Button onClick={() => { setRemove(true); apply.reset(); }}>Remove…</Button> : null}
+          {stored && !remove ? <Button disabled={barred !== ''} onClick={() => { setRemove(true); apply.reset(); }}>Remove…</Button> : null}
         </header>
-        <form className="pad stackv" onSubmit={(e) => { e.preventDefault(); if (fits) apply.mutate(); }}>
+        <form className="pad stackv" onSubmit={(e) => { e.preventDefault(); if (!barred) apply.apply(comment); }}>
           <div className="pair">
             {stored ? null : field('Name', d.name, (name) => set({ name }))}
             {select('Where', d.site, sites, (site) => set({ site, hall: '' }), 'everywhere')}
@@ -101,16 +77,16 @@ export function TargetForm({ start, stored, sites, uses, currency, onPlan, onDon
           <div><Button disabled={remove} onClick={next}>{d.path.length ? 'Add a date' : 'Rise over time…'}</Button></div>
           <TextInput size="xs" label="Comment" description="kept with the change" value={comment} onChange={(e) => setComment(e.currentTarget.value)} autoComplete="off" />
           {apply.error ? <Fail error={apply.error} /> : null}
-          <div><Button type="submit" variant="filled" disabled={!fits || shown?.plan?.changes.length === 0} loading={apply.isPending}>{remove ? 'Remove it' : 'Set it'}</Button></div>
+          <div className="actions"><Act type="submit" variant="filled" barred={barred} disabled={!apply.plan?.changes.length} loading={apply.pending}>{remove ? 'Remove it' : 'Set it'}</Act></div>
         </form>
       </section>
-      <Preview plan={shown?.plan} error={shown?.error} at={shown?.at ?? 0} stale={shown !== null && shown.key !== key} currency={currency} changed={changed}
-        edit={remove ? { delete: [`Target/${start.name}`] } : { document: text, file }} />
+      <Preview {...apply.preview} currency={currency} changed={changed} edit={change} />
       {changed ? (
         <section className="card" aria-label="As a document">
           <header><h2>The same by the command line</h2></header>
           <div className="pad">
-            {remove ? <Command>{`sluice policy delete Target/${start.name}`}</Command> : <><pre className="yaml">{text}</pre><Command>{`sluice policy apply -f ${file}${shown?.plan ? ` --check-index ${shown.plan.check_index}` : ''}`}</Command></>}
+            {remove ? null : <pre className="yaml">{text}</pre>}
+            <Command>{commandOf(change, apply.plan)}</Command>
           </div>
         </section>
       ) : null}

@@ -41,11 +41,11 @@ export function TargetPath({ target: t, draft, now, zone, currency }: { target: 
     rows: [...past].reverse().map((d) => [d.date, d.min_ppm >= 0 ? d.min_ppm / 1e4 : '', d.max_ppm >= 0 ? d.max_ppm / 1e4 : '', d.reached_ppm / 1e4, d.cost_millis ? money(d.cost, 2) : 'not known', d.text]),
   });
   return (
-    <Card title={t.name} sub={`what it wants, and what was reached, by day`} grid={past.length ? grid : undefined} file={'sluice-target-' + t.name}>
+    <Card title={t.name} sub="bounds and reached share, by day" asks="targets" grid={past.length ? grid : undefined} file={'sluice-target-' + t.name}>
       <div className="pad stackv">
         <PathChart paths={pathsOf(t, past, dates, draft, now)} now={now} zone={zone} label={`${t.name}: ${t.text}`} />
-        {why.error ? <Fail error={why.error} /> : null}
-        {why.data ? <p className="sec">{trueMinus(why.data.verdict)}</p> : <p className="mut" role="status">Asking what it decides…</p>}
+        {why.error || history.error ? <Fail error={why.error ?? history.error} /> : null}
+        {why.data ? <p className="sec">{trueMinus(why.data.verdict)}</p> : why.error ? null : <p className="mut" role="status">Asking the server…</p>}
         {why.data?.stakes.length ? (
           <div className="scroll"><table><thead><tr><th className="num">Devices</th><th>do</th><th>instead of</th><th className="num">costs {currency}/h</th></tr></thead><tbody>
             {why.data.stakes.map((s, i) => <tr key={i}><td className="num b">{count(s.devices)}</td><td>{s.use} <span className="mut">{s.model}</span></td><td>{s.instead}</td><td className="num">{money(s.cost_micro_per_hour, 4)}</td></tr>)}

@@ -11,16 +11,16 @@ export function Targets({ targets }: { targets: TargetStatus[] }) {
   const list = useMemo(() => [...targets].sort(worstFirst), [targets]);
   const missed = list.filter(isMissed).length;
   return (
-    <Card title="Targets" sub="whole cluster, worst first" badge={missed ? <span className="badge bad">{missed} missed</span> : null} file="sluice-targets" grid={list.length ? () => ({
+    <Card title="Targets" sub="whole cluster, worst first" badge={missed ? <span className="badge bad">{missed} missed</span> : null} file="sluice-targets" asks="status" command="sluice target list" grid={list.length ? () => ({
       head: ['target', 'use', 'share of', 'where', 'now %', 'at least %', 'at most %', 'code', 'standing'],
       rows: list.map((t) => [t.name, t.use, wholeOf(t).replace(/^of /, ''), t.scope || 'everywhere', t.actual_ppm / 1e4, t.min_ppm >= 0 ? t.min_ppm / 1e4 : '', t.max_ppm >= 0 ? t.max_ppm / 1e4 : '', t.code, t.text]),
     }) : undefined}>
-      {list.length === 0 ? <p className="note">No target is set. <Link className="lnk" to="/policies" search={{ doc: 'new' }}>Set one…</Link></p> : (
+      {list.length === 0 ? <p className="note">No target is set. <Link className="lnk" to="/targets" search={{ name: 'new' }}>New target…</Link></p> : (
         <ul className="gauges">
           {list.map((t) => (
             <li key={t.name}>
               <div className="line">
-                <Link className="b" to="/policies" search={{ doc: 'Target/' + t.name }}>{t.name}</Link>
+                <Link className="b" to="/targets" search={{ name: t.name }}>{t.name}</Link>
                 {isMissed(t) ? <span className="badge bad">missed</span> : null}
                 <span className="sm mut">{[t.use, t.scope].filter(Boolean).join(', ')}</span>
                 <span className="grow" />

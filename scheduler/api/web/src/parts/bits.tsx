@@ -4,6 +4,7 @@ import { ApiError } from '../api/client';
 import type { Reason } from '../api/types';
 import { csv, download, type Grid } from '../fmt/csv';
 import { sentence } from '../fmt/reason';
+import { type Asks, Loading, Source } from './known';
 
 export const Code = ({ children }: { children: string }) => (children ? <span className="badge code">{children}</span> : null);
 
@@ -28,14 +29,16 @@ export function Fail({ error }: { error: unknown }) {
   const e = error instanceof ApiError ? error : undefined;
   return (
     <div className="failure" role="alert">
-      <div style={{ whiteSpace: 'pre-wrap' }} className={error instanceof Error && error.message.includes('\n') ? 'mono' : undefined}>{error instanceof Error ? error.message : String(error)}{e?.kind ? <span className="mut"> · {e.kind}</span> : null}</div>
+      <div style={{ whiteSpace: 'pre-wrap' }} className={error instanceof Error && error.message.includes('\n') ? 'mono' : undefined}>{error instanceof Error ? error.message : String(error)}</div>
       {e?.next ? <div className="next sm">next: {e.next}</div> : null}
     </div>
   );
 }
 
-export function Card({ title, sub, tools, grid, file, children, id, badge }: {
+export function Card({ title, sub, tools, grid, file, children, id, badge, asks, command }: {
   title: string; sub?: ReactNode; tools?: ReactNode; grid?: () => Grid | Promise<Grid>; file?: string; children: ReactNode; id?: string; badge?: ReactNode;
+  /** asks and command give the card a foot with its source. */
+  asks?: Asks; command?: string;
 }) {
   const [table, setTable] = useState(false);
   return (
@@ -54,6 +57,7 @@ export function Card({ title, sub, tools, grid, file, children, id, badge }: {
         ) : null}
       </header>
       {table && grid ? <Shown grid={grid} /> : children}
+      {asks ? <Source asks={asks} command={command} /> : null}
     </section>
   );
 }
@@ -72,7 +76,7 @@ function Later({ grid }: { grid: Promise<Grid> }) {
     return () => { off = true; };
   }, [grid]);
   if (got.error) return <div className="pad"><Fail error={got.error} /></div>;
-  return got.grid ? <GridTable grid={got.grid} /> : <p className="note" role="status">Asking the server…</p>;
+  return got.grid ? <GridTable grid={got.grid} /> : <Loading />;
 }
 
 const pageRows = 500;
@@ -126,3 +130,6 @@ export function usePhone(): boolean {
   }, []);
   return phone;
 }
+
+/** Pending fills a page whose first answer is still to come, or was refused. */
+export const Pending = ({ error }: { error: unknown }) => <div className="main">{error ? <Fail error={error} /> : <Loading />}</div>;

@@ -6,6 +6,7 @@ const patterned: Record<string, string> = {
 
 export function fill(key: string): string {
   if (patterned[key]) return patterned[key];
+  if (key === 'rest') return 'var(--ink-2)'; // all abnormal states, where there is no room for patterns
   if (key.startsWith('scale:')) {
     const [, hue, step] = key.split(':');
     return `color-mix(in srgb, var(--${hue}) ${step}%, var(--surface))`;

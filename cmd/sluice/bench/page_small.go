@@ -1,0 +1,124 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/chromedp"
+)
+
+const (
+	pageLoads  = 10
+	pageRounds = 3 // through all pages
+)
+
+// firstContent waits for the frame that shows the fleet's figures, and gives its time since the address was opened.
+// The bench may look later than that frame, so that this errs on the slow side.
+const firstContent = `new Promise((done) => {
+	const look = () => (document.querySelector('.kpis .v') ? requestAnimationFrame(() => done(performance.now())) : requestAnimationFrame(look));
+	look();
+})`
+
+// pageShifts gives the worst window of layout shifts since the page was opened, as the web's CLS counts them.
+const pageShifts = `new Promise((done) => {
+	const watch = new PerformanceObserver(() => {});
+	watch.observe({ type: 'layout-shift', buffered: true });
+	let worst = 0, sum = 0, first = 0, last = -Infinity;
+	for (const e of watch.takeRecords().filter((e) => !e.hadRecentInput)) {
+		if (e.startTime - last > 1000 || e.startTime - first > 5000) [sum, first] = [0, e.startTime];
+		last = e.startTime;
+		worst = Math.max(worst, sum += e.value);
+	}
+	done(worst);
+})`
+
+// pagePress clicks a link or a button by its text, and waits for the frame after the page has changed.
+const pagePress = `new Promise((done) => {
+	const target = [...document.querySelectorAll('.nav a, main button')].find((e) => e.textContent.startsWith(%q));
+	const begun = performance.now();
+	const watch = new MutationObserver(() => {
+		if (%s) { watch.disconnect(); requestAnimationFrame(() => setTimeout(() => done(performance.now() - begun))); }
+	});
+	watch.observe(document.body, { subtree: true, childList: true, attributes: true });
+	target.click();
+})`
+
+const pageSettled = "document.querySelector('main h1') && !document.querySelector('main').innerText.includes('Asking the server')"
+
+func fromMillis(ms float64) time.Duration { return time.Duration(ms * float64(time.Millisecond)) }
+
+// load opens an address with an empty cache.
+func (t *tab) load(address string) error {
+	if _, err := chromedp.Run(t.ctx, chromedp.Navigate("about:blank")); err != nil {
+		return err
+	}
+	if err := t.call(network.ClearBrowserCache); err != nil {
+		return err
+	}
+	_, err := chromedp.Run(t.ctx, chromedp.Navigate(address))
+	return err
+}
+
+// measureSmall measures a tab over a small fleet: its first content, clicks, shifts of the layout, and what it is sent.
+func (t *tab) measureSmall(url, token string) (out []row, err error) {
+	var first, clicks []time.Duration
+	for range pageLoads {
+		var ms float64
+		if err := t.load(url + "/#token=" + token); err != nil {
+			return nil, err
+		}
+		if err := t.eval(firstContent, &ms); err != nil {
+			return nil, err
+		}
+		first = append(first, fromMillis(ms))
+	}
+	out = told(out, row{"20 devices: first content, empty cache (at most 1 s)", len(first), percentiles(first)})
+
+	sent := t.sent()
+	out = told(out, row{"20 devices: sent while policy changes every 2 s (at most 250)", 1, sent})
+
+	const changed = "target.classList.contains('active')"
+	steps := [][2]string{{"Devices", changed}, {"Choose all", "document.querySelector('.acts.on')"}, {"Incidents", changed}, {"Power", changed}, {"Targets", changed}, {"New target", "document.querySelector('main form')"},
+		{"Jobs", changed}, {"Money", changed}, {"Policies", changed}, {"Changes", changed}, {"Fleet", changed}}
+	for _, step := range slices.Repeat(steps, pageRounds) {
+		var ms float64
+		if err := t.eval(fmt.Sprintf(pagePress, step[0], step[1]), &ms); err != nil {
+			return out, fmt.Errorf("a click on %s: %w", step[0], err)
+		}
+		clicks = append(clicks, fromMillis(ms))
+		if err := t.until("the answer to "+step[0], pageSettled); err != nil {
+			return out, err
+		}
+	}
+	out = told(out, row{"20 devices: reaction to a click (at most 200 ms)", len(clicks), percentiles(clicks)})
+
+	paths := []string{"/", "/devices", "/incidents", "/power", "/targets", "/jobs", "/money", "/policies", "/changes", "/devices/n00000/0"}
+	worst, where := 0.0, paths[0]
+	for _, path := range paths {
+		var shift float64
+		if err := t.load(url + path); err != nil {
+			return out, err
+		}
+		if err := t.until(path, pageSettled); err != nil {
+			return out, err
+		}
+		time.Sleep(busyEvery + time.Second) // a change of policy arrives
+		if err := t.eval(pageShifts, &shift); err != nil {
+			return out, err
+		}
+		if shift > worst {
+			worst, where = shift, path
+		}
+	}
+	return told(out, row{"20 devices: shift of the layout (at most 0.1)", len(paths), fmt.Sprintf("%.3f, on %s", worst, where)}), nil
+}
+
+// sent watches what an open page is sent, once its first, whole answers have come.
+func (t *tab) sent() string {
+	time.Sleep(10 * time.Second)
+	first, begun := t.bytes.Load(), time.Now()
+	time.Sleep(*pageWatched)
+	return fmt.Sprintf("%.0f kB a minute", float64(t.bytes.Load()-first)/time.Since(begun).Minutes()/1000)
+}

@@ -1,0 +1,317 @@
+package e2e
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp/kb"
+)
+
+// People find, do and undo things by mouse and by keyboard, in three clicks at most.
+func TestBrowserErrands(t *testing.T) {
+	t.Parallel() // it mostly waits
+	d := startDemo(t)
+	d.steady("0.03")
+	d.settled(t, 3, 17)
+	u := &pageUser{page: openChromium(t, d.home), d: d}
+	u.look(1440, 1000, "light")
+	u.step(t, "BackClosesTheLastThing", u.backCloses)
+	u.step(t, "FocusIsVisibleAndReturns", u.focusReturns)
+	u.step(t, "RemovalShowsItsCommand", u.removalShowsItsCommand)
+	u.step(t, "UndoEndsWhereItBegan", u.undoEnds)
+	u.step(t, "UndoIsExact", u.undoIsExact)
+	u.step(t, "Search", u.search)
+	u.step(t, "JobBeforeItIsSubmitted", u.quote)
+	u.step(t, "OneTimeAndPlace", u.oneTimeAndPlace)
+	u.step(t, "ThreeClicks", u.threeClicks)
+	u.step(t, "RightsBeforeTheClick", u.rights)
+	for _, bad := range u.wrong() {
+		t.Errorf("the page reports: %.400s", bad)
+	}
+	d.stop(t)
+}
+
+// checked has axe look at the page as it is, where axe is installed.
+func (u *pageUser) checked(t *testing.T, name string) {
+	t.Helper()
+	if checker, err := os.ReadFile(axe); err == nil {
+		u.until("all is at rest", "document.getAnimations().length === 0 && !document.querySelector('.stale, .asking')")
+		u.checkLooks(t, name, string(checker))
+	}
+}
+
+func (u *pageUser) backCloses(*testing.T) {
+	const dialogs = "document.querySelectorAll('[role=dialog]').length"
+	u.visit("/jobs")
+	u.goTo("Devices")
+	u.point(withText(".devices .name", "n02/1"))
+	u.at("/devices?open=n02/1")
+	u.back("/devices")
+	u.until("the sheet is closed", dialogs+" === 0")
+
+	u.choose("Place", "demo / air")
+	u.point(withText(".devices .name", "n02/1"))
+	u.hit("Park…")
+	u.until("a dialog lies over the sheet", dialogs+" === 2")
+	u.key(kb.Escape)
+	u.until("Escape closes the dialog alone", dialogs+" === 1")
+	u.hit("Park…")
+	u.until("the dialog again", dialogs+" === 2")
+	u.back("/devices?scope=demo/air&open=n02/1")
+	u.back("/devices?scope=demo/air")
+	u.back("/devices")
+	u.back("/jobs")
+
+	u.goTo("Fleet")
+	u.point(withText(".tree .nm", "tank"))
+	u.at("/?scope=demo/tank")
+	u.back("/")
+	u.goTo("Money")
+	u.choose("Time", "Yesterday")
+	u.until("the days stand in the address", "location.search.includes('from=')")
+	u.back("/money")
+}
+
+func (u *pageUser) focusReturns(t *testing.T) {
+	const ring = `(() => { for (let e = document.activeElement; e; e = e.parentElement) { const s = getComputedStyle(e);
+		if (s.outlineStyle !== 'none' && parseFloat(s.outlineWidth) >= 2 && s.opacity !== '0') return true; } return false; })()`
+	u.visit("/devices")
+	for n := 0; u.text("document.activeElement.role") != "grid"; n++ {
+		u.key(kb.Tab)
+		if u.text(ring) != "true" || n > 60 {
+			t.Fatalf("step %d has no ring: %.200s", n, u.text("document.activeElement.outerHTML"))
+		}
+	}
+	u.key(kb.ArrowDown)
+	u.key(kb.Enter)
+	u.until("the sheet has the focus", "document.activeElement.closest('[role=dialog]')")
+	u.hit("Park…")
+	u.until("the dialog has the focus", "document.activeElement.tagName === 'INPUT'")
+	u.key(kb.Escape)
+	u.until("the focus is on its button again", "document.activeElement.textContent === 'Park…'")
+	u.key(kb.Escape)
+	u.until("the focus is in the list again", "document.activeElement.role === 'grid' && document.activeElement.getAttribute('aria-activedescendant') === 'device-1'")
+}
+
+const nightTarget = "kind: Target\nname: night\nmeasure: devices\nof: owned\nuse: training\nmin: 10%\n"
+
+func (u *pageUser) policyHas(key string) bool {
+	return strings.Contains(u.d.must("", "policy", "get", "-o", "name"), key)
+}
+
+func (u *pageUser) removalShowsItsCommand(t *testing.T) {
+	u.d.must(nightTarget, "policy", "apply", "-f", "-", "--yes")
+	u.visit("/policies?doc=Target/night")
+	u.hit("Remove…")
+	_, command, _ := strings.Cut(u.reads("[aria-label=Document]", "--check-index"), "The same by hand: sluice ")
+	u.lacks(command, "apply")
+	u.d.must("", append(strings.Fields(command), "--yes")...)
+	if u.policyHas("Target/night") {
+		t.Errorf("the target outlives: sluice %s", command)
+	}
+}
+
+func (u *pageUser) undoEnds(t *testing.T) {
+	noDraft := func() {
+		t.Helper()
+		u.reads(".result", "You removed Target/night.")
+		u.until("no draft is one click from being in force", "!document.querySelector('main textarea, main form')")
+		u.hit("Undo")
+		u.reads(".result", "Undone. You added Target/night.")
+	}
+	u.d.must(nightTarget, "policy", "apply", "-f", "-", "--yes")
+	u.visit("/changes")
+	u.point("document.querySelector('td.back a')")
+	u.hit("Remove the document")
+	u.at("/changes")
+	noDraft()
+
+	u.visit("/policies?doc=Target/night")
+	u.hit("Remove…")
+	u.hit("Remove the document")
+	noDraft()
+
+	u.visit("/targets")
+	u.hit("Remove…")
+	u.hit("Remove it")
+	noDraft()
+	u.d.must("", "policy", "delete", "Target/night", "--yes")
+}
+
+// undoIsExact parks a device that had another order: the undo brings that one back, and spares later changes.
+func (u *pageUser) undoIsExact(t *testing.T) {
+	const key = "Override/device-n04-1"
+	order := func(reason string) string {
+		u.d.must("kind: Override\nname: device-n04-1\nscope: {device: n04/1}\nuse: mine\nreason: "+reason+"\n", "policy", "apply", "-f", "-", "--yes")
+		return u.d.must("", "policy", "get", key)
+	}
+	park := func() {
+		u.visit("/devices/n04/1")
+		u.hit("Park…")
+		u.until("the dialog has the focus", "document.activeElement.tagName === 'INPUT'")
+		u.insert("a fan is loud")
+		u.hit("Park n04/1")
+		u.reads(".result", "You parked n04/1. By the preview, ")
+	}
+	before := order("no jobs here")
+	park()
+	u.checked(t, "done")
+	u.d.must("kind: Tenant\nname: meanwhile\n", "policy", "apply", "-f", "-", "--yes")
+	u.hit("Undo")
+	u.reads(".result", "Undone.")
+	if now := u.d.must("", "policy", "get", key); now != before || !u.policyHas("Tenant/meanwhile") {
+		t.Errorf("after the undo:\n%s\nbefore:\n%s", now, before)
+	}
+
+	park()
+	later := order("a colleague knows better")
+	u.hit("Undo")
+	u.reads(".result", key+" changed again since then, so nothing was undone")
+	if now := u.d.must("", "policy", "get", key); now != later {
+		t.Errorf("the undo overwrote a later change:\n%s", now)
+	}
+	u.d.must("", "policy", "delete", key, "--yes")
+}
+
+func (u *pageUser) search(t *testing.T) {
+	u.visit("/money")
+	for _, c := range []struct{ text, first, address string }{
+		{"n03/2", "device n03/2", "/why/gpu/n03/2"}, {"background", "job 3 background-eval", "/why/job/3"},
+		{"demo-hourly", "document Tariff/demo-hourly", "/policies?doc=Tariff/demo-hourly"}, {"dev", "page Devices", "/devices"},
+	} {
+		u.key("/")
+		u.until("the search has the focus", "document.activeElement.role === 'combobox'")
+		u.insert(c.text)
+		u.reads("[role=option][aria-selected=true]", c.first)
+		if c.text == "dev" {
+			u.reads("[role=listbox]", "person dev jobs", "person dev changes")
+			u.checked(t, "search")
+		}
+		u.key(kb.Enter)
+		u.at(c.address)
+		u.until("the search is closed", "!document.querySelector('[role=dialog]')")
+	}
+	u.back("/policies?doc=Tariff/demo-hourly")
+}
+
+func (u *pageUser) quote(t *testing.T) {
+	const quote = "[aria-label='Before you submit']"
+	u.visit("/jobs")
+	u.retype(oneGPU("cheap", "0.001", 1000))
+	u.reads(quote, "The job would wait. PRICE", "bids 0.0010 USD/GPU-h", "Its start is not known.")
+	u.retype(gangJob("dear", "0.50", 2, 100_000) + "limits: {time: 3h}\n")
+	u.reads(quote, "The job would start now on 2 devices: n0", "comes to 1.0000 USD/h", "costs at most 3.00 USD", "The site breaks even at")
+	u.checked(t, "quote")
+	u.lacks(u.d.must("", "job", "list", "--all"), "cheap", "dear")
+	u.hit("Submit job")
+	u.reads(".result", "You submitted job 4 dear.")
+	u.hit("Undo")
+	poll(t, 30*time.Second, "the undo cancels it", func() (bool, string) { j := u.d.job("4"); return j.Phase == "cancelled", j.Phase })
+}
+
+func (u *pageUser) oneTimeAndPlace(t *testing.T) {
+	u.visit("/")
+	u.choose("Place", "demo / tank")
+	u.choose("Time", "Last 6 hours")
+	u.goTo("Devices")
+	u.reads(".hd", "4 of 20")
+	u.reads(".view", "This page shows the present.")
+	u.goTo("Power")
+	u.reads("main", "Power at demo / tank")
+	u.goTo("Money")
+	u.reads("main", "--where site=demo --where hall=tank")
+	u.goTo("Fleet")
+	u.at("/?scope=demo/tank&hours=6")
+
+	for _, chart := range []string{".hm .cv", "[aria-label='Training and power'] .u-over"} {
+		u.drag(chart)
+		u.until("dragging "+chart+" zooms all charts", `/from=\S+Z&to=\S+Z/.test(location.search) && !location.search.includes('hours') && !/now/.test(`+textIn(".hm .nowlab")+")")
+		u.shot("zoomed")
+		u.back("/?scope=demo/tank&hours=6")
+		u.reads(".hm .nowlab", "now")
+	}
+
+	u.hit("Reset")
+	u.choose("Tenant", "research")
+	u.goTo("Devices")
+	u.reads(".hd", " of 20, running jobs of research")
+	u.lacks(u.text(textIn(".grid")), "mining")
+	u.hit("Reset")
+	u.choose("Time", "Last hour")
+	u.hit("against the period before")
+	u.goTo("Fleet")
+	u.reads(".kpis", "1 h before: ")
+	u.goTo("Money")
+	u.reads("main", ", against 20", "before: ")
+	u.checked(t, "money-before")
+}
+
+// threeClicks are the errands of a newcomer, an operator and a finance person, each from the first page.
+func (u *pageUser) threeClicks(t *testing.T) {
+	for name, errand := range map[string]func(){
+		"why a device does what it does": func() {
+			u.goTo("Devices")
+			u.point(withText(".devices .name", "n03/0"))
+			u.reads("[role=dialog] .verdict", "USD/h")
+		},
+		"why a job waits": func() { u.point(withText("table.rows a", "3 ")); u.reads("main", "Why it waits") },
+		"submit a job":    func() { u.goTo("Jobs"); u.hit("Submit job"); u.reads(".result", "You submitted job") },
+		"park a device": func() {
+			u.goTo("Devices")
+			u.point("document.querySelectorAll('.devices .tick')[19]")
+			u.hit("Park…")
+			u.fill("Why", "a fan is loud")
+			u.until("the order can be given", "document.querySelector('[role=dialog] [type=submit]:not(:disabled)')")
+			u.key(kb.Enter)
+			u.reads(".result", "You parked a01/3.")
+		},
+		"curtail a site": func() {
+			u.goTo("Power")
+			u.hit("Curtail…")
+			u.fill("At most, kW", "1")
+			u.reads("[role=dialog]", "Parks ")
+		},
+		"who changed what": func() { u.goTo("Changes"); u.reads("[aria-label='By people']", "changed Tariff/demo-hourly") },
+		"set a target": func() {
+			u.goTo("Targets")
+			u.hit("New target…")
+			u.hit("Set it")
+			u.reads(".result", "You added Target/ai-share.")
+			u.d.must("", "policy", "delete", "Target/ai-share", "--yes")
+		},
+		"the month against the last": func() {
+			u.goTo("Money")
+			u.choose("Time", "This month")
+			u.hit("against the period before")
+			u.reads(".kpis", "before: ")
+		},
+	} {
+		u.visit("/")
+		if errand(); u.clicks > 3 {
+			t.Errorf("%s takes %d clicks", name, u.clicks)
+		}
+	}
+}
+
+func (u *pageUser) rights(t *testing.T) {
+	for _, role := range []string{"viewer", "finance"} {
+		token := u.d.must("", "token", "person", "a-"+role, "--role", role)
+		for _, c := range []struct{ path, button, reason string }{
+			{"/jobs", "Submit job", "Submitting jobs needs the role submitter"}, {"/jobs/1", "Cancel job…", "Cancelling jobs needs the role submitter"},
+			{"/targets?name=new", "Set it", "Changing targets needs the role finance"}, {"/devices", "Park…", "Acting on devices needs the role operator"},
+			{"/power", "Curtail…", "Giving orders needs the role operator"},
+		} {
+			u.visitAs(token, c.path)
+			if role == "finance" && c.button == "Set it" {
+				u.until("finance may set a target", withText("button:enabled", c.button))
+				continue
+			}
+			u.reads("main", c.reason)
+			if u.text(withText("button", c.button)+".disabled") != "true" {
+				t.Errorf("%s is lit for %s", c.button, role)
+			}
+		}
+	}
+}

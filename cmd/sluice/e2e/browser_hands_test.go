@@ -1,0 +1,149 @@
+package e2e
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/input"
+	"github.com/chromedp/chromedp"
+)
+
+// pageUser is somebody at the page of a demo, with a mouse and a keyboard.
+type pageUser struct {
+	*page
+	d      *demo
+	clicks int // since the last visit
+}
+
+// step runs one errand as a test of its own.
+func (u *pageUser) step(t *testing.T, name string, f func(*testing.T)) {
+	u.d.step(t, name, func(step *testing.T) {
+		u.t = step
+		defer func() { u.t = t }()
+		f(step)
+	})
+}
+
+// visit opens an address as the demo's administrator.
+func (u *pageUser) visit(path string) { u.t.Helper(); u.visitAs(u.d.ready.Env["SLUICE_TOKEN"], path) }
+
+func (u *pageUser) visitAs(token, path string) {
+	u.t.Helper()
+	u.open("about:blank")
+	u.open(u.d.ready.HTTP + path + "#token=" + token)
+	u.until(path+" is drawn", "document.querySelector('main h1')")
+	u.clicks = 0
+}
+
+// withText is the expression for the last element of a kind with a text: dialogs come last.
+func withText(css, text string) string {
+	return fmt.Sprintf("[...document.querySelectorAll(%q)].findLast((e) => e.textContent.trim().startsWith(%q))", css, text)
+}
+
+// point waits until the mouse can reach an element, and clicks it.
+func (u *pageUser) point(element string) {
+	u.t.Helper()
+	var at *struct{ X, Y float64 }
+	poll(u.t, 20*time.Second, "the mouse reaches "+element, func() (bool, string) {
+		u.eval(`(async () => { const e = `+element+`; if (!e || e.disabled) return null;
+			e.scrollIntoView({ block: 'center' });
+			const was = e.getBoundingClientRect();
+			await new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)));
+			const r = e.getBoundingClientRect(), X = r.x + r.width / 2, Y = r.y + r.height / 2;
+			return r.y === was.y && e.contains(document.elementFromPoint(X, Y)) ? { X, Y } : null; })()`, &at)
+		return at != nil, tail(u.text("document.body.innerText"), 600)
+	})
+	u.click(at.X, at.Y)
+	u.clicks++
+}
+
+// hit clicks a button, a link or a label by the beginning of its text.
+func (u *pageUser) hit(text string) { u.t.Helper(); u.point(withText("button, a, label", text)) }
+
+func (u *pageUser) goTo(page string) { u.t.Helper(); u.point(withText(".nav a", page)) }
+
+// choose picks an option of a list by its text.
+func (u *pageUser) choose(list, option string) {
+	u.t.Helper()
+	find := fmt.Sprintf("[...document.querySelectorAll('select[aria-label=%q] option')].find((o) => o.text === %q)", list, option)
+	u.until(list+" offers "+option, find)
+	u.eval(`(() => { const o = `+find+`; o.selected = true; o.parentNode.dispatchEvent(new Event('change', { bubbles: true })); })()`, nil)
+	u.clicks++
+}
+
+// textIn is the expression for the text of an element, with plain spaces.
+func textIn(css string) string {
+	return fmt.Sprintf(`([...document.querySelectorAll(%q)].at(-1)?.innerText ?? '').replace(/\s+/g, ' ')`, css)
+}
+
+// reads waits until the last element of a kind has all these texts, and returns its own.
+func (u *pageUser) reads(css string, parts ...string) (text string) {
+	u.t.Helper()
+	poll(u.t, 30*time.Second, fmt.Sprintf("%s says %q", css, parts), func() (bool, string) {
+		text = u.text(textIn(css))
+		for _, part := range parts {
+			if !strings.Contains(text, part) {
+				return false, text
+			}
+		}
+		return true, ""
+	})
+	return text
+}
+
+// lacks fails where a text has one of the parts.
+func (u *pageUser) lacks(text string, parts ...string) {
+	u.t.Helper()
+	for _, part := range parts {
+		if strings.Contains(text, part) {
+			u.t.Errorf("%q stands in: %s", part, text)
+		}
+	}
+}
+
+// back is the browser's Back; the address is then the given one.
+func (u *pageUser) back(to string) {
+	u.t.Helper()
+	u.eval("history.back()", nil)
+	u.at(to)
+}
+
+func (u *pageUser) at(address string) {
+	u.t.Helper()
+	poll(u.t, 20*time.Second, "the address is "+address, func() (bool, string) {
+		now := u.text("location.pathname + location.search")
+		return now == address, now
+	})
+}
+
+// retype replaces the text of the page's editor.
+func (u *pageUser) retype(text string) {
+	u.t.Helper()
+	u.until("the editor", "document.querySelector('textarea')")
+	u.eval("(() => { const t = document.querySelector('textarea'); t.focus(); t.select(); })()", nil)
+	u.insert(text)
+}
+
+// drag pulls the mouse across the middle of an element.
+func (u *pageUser) drag(css string) {
+	u.t.Helper()
+	u.until(css+" is drawn", "document.querySelector("+strconv.Quote(css)+")")
+	var r struct{ X, Y, Width float64 }
+	u.eval("(() => { const e = document.querySelector("+strconv.Quote(css)+"); e.scrollIntoView({ block: 'center' }); const r = e.getBoundingClientRect(); return { X: r.x, Y: r.y + 40, Width: r.width }; })()", &r)
+	left := func(p *input.DispatchMouseEventParams) { p.Button, p.Buttons, p.ClickCount = "left", 1, 1 }
+	act(u.page, chromedp.MouseEvent(chromedp.MouseMoved, r.X+r.Width*0.2, r.Y))
+	act(u.page, chromedp.MouseEvent(chromedp.MousePressed, r.X+r.Width*0.3, r.Y, left))
+	for _, part := range []float64{0.5, 0.7} {
+		act(u.page, chromedp.MouseEvent(chromedp.MouseMoved, r.X+r.Width*part, r.Y, left))
+	}
+	act(u.page, chromedp.MouseEvent(chromedp.MouseReleased, r.X+r.Width*0.7, r.Y, left))
+}
+
+// stall leaves the page's questions open whose address has a part, until the next visit.
+func (u *pageUser) stall(part string) {
+	u.t.Helper()
+	u.eval("(() => { const real = fetch; window.fetch = (url, init) => (String(url).includes("+strconv.Quote(part)+") ? new Promise(() => {}) : real(url, init)); })()", nil)
+}

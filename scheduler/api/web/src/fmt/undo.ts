@@ -1,0 +1,43 @@
+import type { Policy, PolicyChange, PolicyPlan } from '../api/types';
+import { count, money } from './number';
+
+/** Edit is a change of policy: documents to write, and keys to delete. */
+export interface Edit { document: string; file: string; delete: string[] }
+
+export const keyOf = (d: { kind: string; name: string }): string => `${d.kind}/${d.name}`;
+
+const textOf = (list: Policy[], key: string) => list.find((d) => keyOf(d) === key)?.yaml;
+
+/** masked finds an address whose key the server has hidden. Such a text is not the document. */
+const masked = /:\/\/\S*\*\*\*/;
+
+/** inverse is the edit that gives the changed documents their former text. Documents with hidden keys have none. */
+export function inverse(changes: PolicyChange[], before: Policy[]): Edit | undefined {
+  const keys = changes.map(keyOf);
+  const texts = keys.flatMap((k) => textOf(before, k) ?? []);
+  if (!keys.length || texts.some((t) => masked.test(t))) return undefined;
+  return { document: texts.map((t) => t.trimEnd() + '\n').join('---\n'), file: 'undo.yaml', delete: keys.filter((k) => textOf(before, k) === undefined) };
+}
+
+/** overtaken lists the changed documents that somebody has changed again. */
+export const overtaken = (changes: PolicyChange[], after: Policy[], now: Policy[]): string[] => changes.map(keyOf).filter((k) => textOf(after, k) !== textOf(now, k));
+
+export const devices = (n: number): string => `${count(n)} ${n === 1 ? 'device' : 'devices'}`;
+
+/** changed names a change of policy for the person who made it. */
+export function changed(changes: PolicyChange[]): string {
+  if (!changes.length) return 'The policy said that already.';
+  return changes.length > 3 ? `You changed ${count(changes.length)} documents.` : `You ${changes.map((c) => `${c.what} ${keyOf(c)}`).join(', ')}.`;
+}
+
+/** effect is the preview of a change in one sentence. */
+export function effect(p: PolicyPlan): string {
+  if (!p.moved_devices) return 'By the preview, no device changes its use.';
+  const cost = p.unpriced.length || p.below_resolution || !p.cost_micro_per_hour ? ''
+    : `, which ${p.cost_micro_per_hour > 0 ? 'costs' : 'brings'} ${money(Math.abs(p.cost_micro_per_hour), 4)} ${p.currency}/h`;
+  return `By the preview, ${devices(p.moved_devices)} ${p.moved_devices === 1 ? 'changes its' : 'change their'} use${cost}.`;
+}
+
+/** commandOf is an edit at the prompt. */
+export const commandOf = (e: Edit, plan: PolicyPlan | undefined): string =>
+  `sluice policy ${e.document ? `apply -f ${e.file}` : `delete ${e.delete.join(' ')}`}${plan ? ` --check-index ${plan.check_index}` : ''}`;

@@ -1,0 +1,73 @@
+import { useState } from 'react';
+import { Button } from '@mantine/core';
+import { useDebouncedValue } from '@mantine/hooks';
+import { useQuery } from '@tanstack/react-query';
+import { api } from '../api/client';
+import type { Job, JobPrice, Status } from '../api/types';
+import { amount, perGpuHour, rate } from '../fmt/number';
+import { sentence } from '../fmt/reason';
+import { span, when } from '../fmt/time';
+import { devices } from '../fmt/undo';
+import { packIds } from '../fmt/use';
+import { zoneOf } from '../fmt/zone';
+import { Code, Fail } from './bits';
+
+/** Above so many devices a quote takes a server seconds, so that a person has to ask for it. */
+const unasked = 2000;
+
+const terms: Record<string, string> = { first: 'at the earliest start', cheapest: 'in the cheapest hours', pausing: 'with pauses in dear hours' };
+
+/** Quote says of a document whether its job would start now, where and at what cost; else when, and why. */
+export function Quote({ text, status }: { text: string; status: Status }) {
+  const [settled] = useDebouncedValue(text, 500);
+  const [asked, ask] = useState<string>();
+  const wanted = settled.trim() !== '' && (status.devices.total <= unasked || asked === settled);
+  const once = { retry: false, placeholderData: undefined, gcTime: 0 } as const;
+  const check = useQuery({ ...once, queryKey: ['quote', 'start', settled], enabled: wanted, queryFn: () => api.checkJob(settled) });
+  // The server prices only a job with a time limit.
+  const limited = /\blimits"?\s*:[^]*\btime"?\s*:/.test(settled.replace(/#.*/g, ''));
+  const price = useQuery({ ...once, queryKey: ['quote', 'price', settled], enabled: wanted && limited && check.isSuccess, queryFn: () => api.priceJob(settled) });
+  const stale = settled !== text || check.isFetching;
+  const again = () => { ask(text); if (wanted && settled === text) void check.refetch().then(() => (limited ? price.refetch() : undefined)); };
+  const zone = zoneOf(status.sites, '');
+  return (
+    <section className="quote" aria-label="Before you submit" aria-live="polite" aria-busy={stale}>
+      {stale ? <p className="sec">Asking the server…</p> : check.error ? <Fail error={check.error} /> : !check.data ? <p className="sec">“Check” tells whether the job would start now, and its cost.</p> : (
+        <>
+          <Start job={check.data.job} currency={status.currency} zone={zone} />
+          <Cost job={check.data.job} price={price.data} limited={limited} currency={status.currency} zone={zone} />
+          {price.error ? <p className="sec">The total is not known: {price.error.message}.</p> : null}
+          {check.data.warnings.map((w) => <p key={w}><span className="badge warn">note</span> {w}</p>)}
+          <p className="sm mut">The document is valid as of {when(check.data.job.submitted_ms, status.market_ms, zone)}. Nothing was submitted.</p>
+        </>
+      )}
+      <div><Button disabled={!text.trim()} onClick={again}>Check</Button></div>
+    </section>
+  );
+}
+
+function Start({ job: j, currency, zone }: { job: Job; currency: string; zone: string }) {
+  const seats = j.attempts[0]?.devices ?? [];
+  if (seats.length) return <p><b>The job would start now</b> on {devices(seats.length)}: {packIds(seats.slice(0, 64))}{seats.length > 64 ? ' and more' : ''}.</p>;
+  return (
+    <p>
+      <b>The job would wait.</b> <Code>{j.reason.code}</Code> {sentence(j.reason, currency, zone)}.{' '}
+      {j.expected_start_ms ? `It would start by ${when(j.expected_start_ms, j.submitted_ms, zone)}, given ${j.expected_by}.` : 'Its start is not known.'}
+    </p>
+  );
+}
+
+function Cost({ job: j, price: p, limited, currency, zone }: { job: Job; price: JobPrice | undefined; limited: boolean; currency: string; zone: string }) {
+  const gpus = j.attempts[0]?.devices.length || j.gpus;
+  return (
+    <>
+      <p>
+        Its bid of {perGpuHour(j.bid_micro_per_hour, currency)} comes to <b>{rate(j.bid_micro_per_hour * gpus, currency, 4)}</b>.{' '}
+        {p ? <>Its time limit of {span(p.run_ms)} costs at most <b>{amount(p.pays, currency, 2)}</b>.</> : limited ? null : <>The total needs <code>limits.time</code>.</>}
+      </p>
+      {p?.offers.map((o) => (
+        <p key={o.terms} className="sm sec">The site breaks even at {o.published ? '' : 'about '}{amount(o.price, currency, 2)} {terms[o.terms] ?? o.terms}, from {when(o.start_ms, j.submitted_ms, zone)} to {when(o.end_ms, j.submitted_ms, zone)}.</p>
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,72 @@
+import { type ReactNode, useEffect, useState, useSyncExternalStore } from 'react';
+import { notifyManager } from '@tanstack/react-query';
+import { useSilence } from '../api/contact';
+import { client } from '../api/queries';
+import { span } from '../fmt/time';
+
+// An answer is known, old or unknown. It is old while the server is silent or refuses to renew it.
+
+/** useNow is the browser's clock, renewed so often. */
+export function useNow(every: number): number {
+  const [, tick] = useState(0);
+  useEffect(() => {
+    const t = setInterval(() => tick((n) => n + 1), every);
+    return () => clearInterval(t);
+  }, [every]);
+  return Date.now();
+}
+
+/** sources name the origin of each answer, by the first word of its key. */
+const sources = {
+  status: 'the server’s state', fleet: 'reports of the nodes, at present prices', devices: 'reports of the nodes, at present prices', past: 'the accounts', money: 'the accounts',
+  books: 'the books', months: 'the books', power: 'meters and accounts', jobs: 'the queue', job: 'the job’s own reports', incidents: 'the leader’s checks', explain: 'the newest decision',
+  targets: 'the newest decision', changes: 'the audit trail', ahead: 'a forecast',
+};
+export type Asks = keyof typeof sources;
+
+const watch = (tell: () => void) => client.getQueryCache().subscribe(notifyManager.batchCalls(tell));
+
+/** useAnswer tells of the answers under a key that the page shows: the time of the oldest, and whether one is still to come or old. */
+function useAnswer(asks: Asks) {
+  const shown = () => client.getQueryCache().findAll({ queryKey: [asks], type: 'active' }).map((q) => q.state);
+  const at = useSyncExternalStore(watch, () => Math.min(...shown().map((s) => s.dataUpdatedAt)));
+  const failed = useSyncExternalStore(watch, () => shown().some((s) => s.status === 'error'));
+  return { at, old: useSilence() > 0 || failed };
+}
+
+export const useOld = (asks: Asks): boolean => useAnswer(asks).old;
+
+/** Source is the foot of a card: the origin of its figures, their age, and the command that prints the same. */
+export function Source({ asks, command, bare, children }: { asks: Asks; command?: string; bare?: boolean; children?: ReactNode }) {
+  const { at, old } = useAnswer(asks);
+  const now = useNow(5000);
+  const known = at > 0 && at < Infinity;
+  return (
+    <div className={'rec source' + (bare ? ' bare' : '') + (at === 0 && !old ? ' asking' : '')}>
+      {children}
+      <span className="mut age">
+        {known ? <>From {sources[asks]}, {old ? <span className="badge warn">{span(now - at)} old, not renewed</span> : `${span(now - at)} old`}</> : at > 0 ? `From ${sources[asks]}` : old ? 'The server has not answered this.' : 'Asking the server…'}
+      </span>
+      <span className="grow" />
+      {command ? <code>{command}</code> : null}
+    </div>
+  );
+}
+
+/** Well is a sentence that says all is well. An old answer cannot say that: it reports its last finding instead. */
+export function Well({ asks, last, children }: { asks: Asks; last: string; children: ReactNode }) {
+  return useOld(asks) ? <><span className="dot late" aria-hidden="true" /> The present state is not known. The last answer showed {last}.</> : children;
+}
+
+export const Loading = () => <p className="note loading" role="status">Asking the server…</p>;
+
+/** Silence stands over every page while the server does not answer. */
+export function Silence({ since }: { since: number }) {
+  const now = useNow(1000);
+  const time = new Date(since).toLocaleString('en-GB', now - since > 12 * 3600e3 ? { dateStyle: 'medium', timeStyle: 'medium' } : { timeStyle: 'medium' });
+  return (
+    <section className="silence" aria-label="Contact">
+      <b role="alert">The server has not answered since {time} by your clock.</b> All figures below are at least {span(now - since)} old. The page keeps asking.
+    </section>
+  );
+}
