@@ -57,6 +57,7 @@ func (o *operator) explainGpu(ctx context.Context, text string) (*sluicev1.GpuEx
 	if err != nil {
 		return nil, err
 	}
+	d.Reason = r.WhyDevice(d) // the log has the figures of the hour in which the reason began
 	stakes := o.trial(r).OfDevice(d.ID)
 	x.DecidedBy(stakes)
 	f := o.fleet(v)
@@ -64,9 +65,6 @@ func (o *operator) explainGpu(ctx context.Context, text string) (*sluicev1.GpuEx
 	m := &sluicev1.GpuExplanation{Targets: stakesOf(stakes), Gpu: f.gpu(d), Plan: summary(v, o.core.Round()), Currency: f.currency,
 		Now: breakdown(x, x.Now.Money), ParksBelowGrossMicroPerHour: int64(max(x.ParksBelow, -1)), ParksAboveEnergyMicroPerKwh: max(x.ParksAbove, -1),
 		QuoteAgeMs: -1, HorizonMs: x.Horizon.Milliseconds(), MarketMs: int64(now), EnergyAssumed: !x.Priced && x.Micro != 0, Quotes: convertedFor(v, x, d, now)}
-	if why := x.Now.Reason; m.Gpu.Reason == string(why.Code) && len(why.Figures) > 0 { // the log has the figures of the hour in which it began
-		m.Gpu.ReasonText, m.Gpu.ReasonFigures = why.Sentence(f.currency), figures(why)
-	}
 	m.Verdict = deviceVerdict(d, x, now, f.currency)
 	if len(stakes) > 0 {
 		m.Verdict = doesSentence(d, x, now, f.currency) + stakeSentence(stakes[0], f.currency)

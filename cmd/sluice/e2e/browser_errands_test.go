@@ -297,7 +297,7 @@ func (u *pageUser) threeClicks(t *testing.T) {
 
 func (u *pageUser) rights(t *testing.T) {
 	for _, role := range []string{"viewer", "finance"} {
-		token := u.d.must("", "token", "person", "a-"+role, "--role", role)
+		token := u.d.must("", "token", "person", "a-"+role, "--role", role, "--bind")
 		for _, c := range []struct{ path, button, reason string }{
 			{"/jobs", "Submit job", "Submitting jobs needs the role submitter"}, {"/jobs/1", "Cancel job…", "Cancelling jobs needs the role submitter"},
 			{"/targets?name=new", "Set it", "Changing targets needs the role finance"}, {"/devices", "Park…", "Acting on devices needs the role operator"},

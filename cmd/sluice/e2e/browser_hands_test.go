@@ -43,20 +43,27 @@ func withText(css, text string) string {
 	return fmt.Sprintf("[...document.querySelectorAll(%q)].findLast((e) => e.textContent.trim().startsWith(%q))", css, text)
 }
 
-// point waits until the mouse can reach an element, and clicks it.
+// point waits until the mouse can reach an element, and clicks it. A click that misses, as the
+// page has moved meanwhile, reaches nothing and is tried again.
 func (u *pageUser) point(element string) {
 	u.t.Helper()
-	var at *struct{ X, Y float64 }
 	poll(u.t, 20*time.Second, "the mouse reaches "+element, func() (bool, string) {
-		u.eval(`(async () => { const e = `+element+`; if (!e || e.disabled) return null;
+		var at *struct{ X, Y float64 }
+		u.eval(`(() => { const e = `+element+`; if (!e || e.disabled) return null;
 			e.scrollIntoView({ block: 'center' });
-			const was = e.getBoundingClientRect();
-			await new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)));
 			const r = e.getBoundingClientRect(), X = r.x + r.width / 2, Y = r.y + r.height / 2;
-			return r.y === was.y && e.contains(document.elementFromPoint(X, Y)) ? { X, Y } : null; })()`, &at)
-		return at != nil, tail(u.text("document.body.innerText"), 600)
+			if (!e.contains(document.elementFromPoint(X, Y))) return null;
+			window.landed = false;
+			window.aim = new AbortController();
+			addEventListener('click', (c) => { if (!(window.landed = e.contains(c.target))) { c.stopPropagation(); c.preventDefault(); } }, { capture: true, once: true, signal: aim.signal });
+			return { X, Y }; })()`, &at)
+		if at != nil {
+			if u.click(at.X, at.Y); u.text("(aim.abort(), landed)") == "true" {
+				return true, ""
+			}
+		}
+		return false, tail(u.text("document.body.innerText"), 600)
 	})
-	u.click(at.X, at.Y)
 	u.clicks++
 }
 

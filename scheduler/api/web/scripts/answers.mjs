@@ -308,7 +308,7 @@ export function own(key, note, take, now) {
   else taken.delete(key);
   return incidents(now).incidents.find((i) => i.key === key);
 }
-export const caller = () => ({ name: 'admin', roles: ['admin'], may: ['ApplyPolicy', 'CancelJob', 'SubmitJob', 'TendDevices', 'IssueToken', 'JudgeProposal', 'ListAudit', 'ListProposals', 'TakeIncident', 'TendDevices'], login: true });
+export const caller = () => ({ name: 'admin', roles: ['admin'], may: ['ApplyPolicy', 'CancelJob', 'SubmitJob', 'IssueToken', 'JudgeProposal', 'ListAudit', 'ListProposals', 'TakeIncident', 'TendDevices'], login: true });
 export const token = (t) => ({ token: 'sluice-join-1.example', join_command: `sluice agent --servers s1.example:7070 --node ${t.name}${t.site ? ' --site ' + t.site : ''} --join-token sluice-join-1.example` });
 
 let revision = 118;

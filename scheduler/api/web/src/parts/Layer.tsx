@@ -20,7 +20,8 @@ export function Layer({ name = 'ask', title, size = 'lg', children }: { name?: L
     }));
   }, [opener]);
   return (
-    <Modal opened onClose={close} title={title} size={size} closeOnEscape={top} trapFocus={top} returnFocus={false} zIndex={200 + layers.indexOf(name)} closeButtonProps={{ 'aria-label': 'Close this dialog' }}>
+    <Modal opened onClose={close} title={title} size={size} closeOnEscape={top} trapFocus={top} returnFocus={false} zIndex={200 + layers.indexOf(name)}
+      closeButtonProps={{ 'aria-label': 'Close this dialog' }} attributes={{ header: { role: 'none' } }}>
       {children}
     </Modal>
   );

@@ -45,7 +45,7 @@ export function ShareCard({ past, power, status: s, scope, zone, zoom }: { past:
   const grid = (): Grid => ({
     head: [`at (${zone})`, 'AI share %', 'at least %', 'at most %', 'power kW', 'cap kW'],
     rows: data!.xs.map((x, i) => [
-      stamp(x, zone), fixed(data!.actual[i] ?? 0, 1, 2), least >= 0 ? least / 1e4 : '', most >= 0 ? most / 1e4 : '',
+      stamp(x, zone), data!.actual[i] === null ? '' : fixed(data!.actual[i], 1, 2), least >= 0 ? least / 1e4 : '', most >= 0 ? most / 1e4 : '',
       fixed(data!.kw[i], 1, 3), caps[i] == null ? '' : caps[i] / 1000,
     ]),
   });
@@ -56,7 +56,7 @@ export function ShareCard({ past, power, status: s, scope, zone, zoom }: { past:
         <>
           <LineChart xs={data.xs} series={shares} to={data.to} zone={zone} zoom={zoom} unit="% of GPUs that can train" height={150} digits={1}
             label={`Share of GPUs training, now ${fixed(data.actual[data.last] ?? 0, 1, 1)} %${target ? ', target ' + target.text : ''}.`}
-            read={(i) => `${clock(data.xs[i], zone)}: ${fixed(data.actual[i] ?? 0, 1, 1)} % of the GPUs that can train do`} />
+            read={(i) => `${clock(data.xs[i], zone)}: ${data.actual[i] === null ? 'no GPU can train' : `${fixed(data.actual[i], 1, 1)} % of the usable GPUs train`}`} />
           <LineChart xs={data.xs} series={powers} to={data.to} zone={zone} zoom={zoom} unit="kW at the meter" height={120} digits={digits}
             label={`Power at the meter, now ${fixed(data.kw[data.last], 1, digits)} kW${cap !== null ? ` of ${fixed(cap / 1000, 1, 1)} kW` : ''}.`}
             read={(i) => `${clock(data.xs[i], zone)}: ${fixed(data.kw[i], 1, digits)} kW${caps[i] == null ? '' : ` of ${fixed(caps[i] / 1000, 1, digits)} kW`}`} />

@@ -39,7 +39,7 @@ export const useOld = (asks: Asks): boolean => useAnswer(asks).old;
 /** Source is the foot of a card: the origin of its figures, their age, and the command that prints the same. */
 export function Source({ asks, command, bare, children }: { asks: Asks; command?: string; bare?: boolean; children?: ReactNode }) {
   const { at, old } = useAnswer(asks);
-  const now = useNow(5000);
+  const now = useNow(old ? 1000 : 5000);
   const known = at > 0 && at < Infinity;
   return (
     <div className={'rec source' + (bare ? ' bare' : '') + (at === 0 && !old ? ' asking' : '')}>

@@ -3,6 +3,7 @@ package planner
 import (
 	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/decide/solve"
+	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -36,6 +37,27 @@ func (w *Waiting) Why(id workload.JobID) (workload.Reason, bool) {
 	}
 	w.known[id] = why
 	return why, true
+}
+
+// WhyDevice is the reason of a device at the round's prices. It is the log's reason where the round
+// has another cause for the device, or did not weigh it.
+func (r *Round) WhyDevice(d state.Device) workload.Reason {
+	i, inside := r.Board.stock.place[d.ID]
+	if !inside {
+		return d.Reason
+	}
+	var why workload.Reason
+	if use := r.Placed.Uses[i]; use.Kind != decide.UseJob {
+		if want, _ := r.Board.useOf(i, use); want == d.Assigned {
+			why = r.reason(r.keyOf(i, d, use))
+		}
+	} else if r.Board.offering.jobs[r.Board.offering.offers[use.Index].job] == d.Assigned.Job {
+		why = r.whyTrains(use.Index)
+	}
+	if why.Code != d.Reason.Code {
+		return d.Reason
+	}
+	return why
 }
 
 // Weighed reports whether a round gave a queued job this reason, so that a later round may give another.
