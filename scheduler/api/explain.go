@@ -57,6 +57,7 @@ func (o *operator) explainGpu(ctx context.Context, text string) (*sluicev1.GpuEx
 	if err != nil {
 		return nil, err
 	}
+	d.Reason = r.WhyDevice(d) // the log has the figures of the hour in which the reason began
 	stakes := o.trial(r).OfDevice(d.ID)
 	x.DecidedBy(stakes)
 	f := o.fleet(v)

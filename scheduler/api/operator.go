@@ -32,6 +32,8 @@ type operator struct {
 	fresh cachedRound // under turn
 	tried cachedTrial // likewise
 
+	waiting planner.Waiting // likewise
+
 	power   powerLog
 	authors authors
 	broken  broken
