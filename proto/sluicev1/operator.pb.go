@@ -711,6 +711,9 @@ type SiteStatus struct {
 	LegalEntity              string                 `protobuf:"bytes,7,opt,name=legal_entity,json=legalEntity,proto3" json:"legal_entity,omitempty"`
 	Highest                  *HighestDraw           `protobuf:"bytes,8,opt,name=highest,proto3" json:"highest,omitempty"` // absent: its highest draw costs nothing
 	Promises                 []*Promise             `protobuf:"bytes,9,rep,name=promises,proto3" json:"promises,omitempty"`
+	Quota                    *EnergyQuota           `protobuf:"bytes,50,opt,name=quota,proto3" json:"quota,omitempty"` // absent: it has none
+	Floors                   []*Floor               `protobuf:"bytes,51,rep,name=floors,proto3" json:"floors,omitempty"`
+	GridMicroPerHour         int64                  `protobuf:"varint,52,opt,name=grid_micro_per_hour,json=gridMicroPerHour,proto3" json:"grid_micro_per_hour,omitempty"`                           // pay for promises, calls and undrawn power; part of the revenue
 	EnergyAssumedMicroPerKwh int64                  `protobuf:"varint,41,opt,name=energy_assumed_micro_per_kwh,json=energyAssumedMicroPerKwh,proto3" json:"energy_assumed_micro_per_kwh,omitempty"` // what is decided by while the price is not known; 0 = nothing
 	unknownFields            protoimpl.UnknownFields
 	sizeCache                protoimpl.SizeCache
@@ -814,6 +817,27 @@ func (x *SiteStatus) GetPromises() []*Promise {
 		return x.Promises
 	}
 	return nil
+}
+
+func (x *SiteStatus) GetQuota() *EnergyQuota {
+	if x != nil {
+		return x.Quota
+	}
+	return nil
+}
+
+func (x *SiteStatus) GetFloors() []*Floor {
+	if x != nil {
+		return x.Floors
+	}
+	return nil
+}
+
+func (x *SiteStatus) GetGridMicroPerHour() int64 {
+	if x != nil {
+		return x.GridMicroPerHour
+	}
+	return 0
 }
 
 func (x *SiteStatus) GetEnergyAssumedMicroPerKwh() int64 {
@@ -4248,9 +4272,11 @@ func (x *GetJobRequest) GetSpent() bool {
 }
 
 type CancelJobRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	RequestId     string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Id        string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	RequestId string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// Further jobs, by number, up to 1,000. All are cancelled or none; one that has ended stays as it is.
+	Ids           []string `protobuf:"bytes,3,rep,name=ids,proto3" json:"ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4297,6 +4323,13 @@ func (x *CancelJobRequest) GetRequestId() string {
 		return x.RequestId
 	}
 	return ""
+}
+
+func (x *CancelJobRequest) GetIds() []string {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
 }
 
 type HoldJobRequest struct {
@@ -6371,7 +6404,9 @@ type Policy struct {
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Yaml          string                 `protobuf:"bytes,3,opt,name=yaml,proto3" json:"yaml,omitempty"`
 	Revision      int64                  `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
-	Unstored      bool                   `protobuf:"varint,5,opt,name=unstored,proto3" json:"unstored,omitempty"` // false: no order waits for etcd
+	Unstored      bool                   `protobuf:"varint,5,opt,name=unstored,proto3" json:"unstored,omitempty"`                  // false: no order waits for etcd
+	EndedMs       int64                  `protobuf:"varint,50,opt,name=ended_ms,json=endedMs,proto3" json:"ended_ms,omitempty"`    // of an Override or Calendar that will not hold again; else 0
+	BeginsMs      int64                  `protobuf:"varint,51,opt,name=begins_ms,json=beginsMs,proto3" json:"begins_ms,omitempty"` // of an Override or Calendar that does not hold now: when it holds next; else 0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6439,6 +6474,20 @@ func (x *Policy) GetUnstored() bool {
 		return x.Unstored
 	}
 	return false
+}
+
+func (x *Policy) GetEndedMs() int64 {
+	if x != nil {
+		return x.EndedMs
+	}
+	return 0
+}
+
+func (x *Policy) GetBeginsMs() int64 {
+	if x != nil {
+		return x.BeginsMs
+	}
+	return 0
 }
 
 type PlanPolicyRequest struct {
@@ -10252,7 +10301,7 @@ var File_sluice_v1_operator_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\n" +
-	"\x18sluice/v1/operator.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x15sluice/v1/ahead.proto\x1a\x15sluice/v1/audit.proto\x1a\x15sluice/v1/books.proto\x1a\x14sluice/v1/exec.proto\x1a\x18sluice/v1/incident.proto\x1a\x15sluice/v1/login.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x16sluice/v1/secret.proto\x1a\x15sluice/v1/token.proto\x1a\x15sluice/v1/usage.proto\"]\n" +
+	"\x18sluice/v1/operator.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x15sluice/v1/ahead.proto\x1a\x15sluice/v1/audit.proto\x1a\x15sluice/v1/books.proto\x1a\x14sluice/v1/exec.proto\x1a\x18sluice/v1/incident.proto\x1a\x15sluice/v1/login.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x1asluice/v1/obligation.proto\x1a\x15sluice/v1/proof.proto\x1a\x16sluice/v1/secret.proto\x1a\x15sluice/v1/token.proto\x1a\x15sluice/v1/usage.proto\"]\n" +
 	"\x06Reason\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12+\n" +
@@ -10316,7 +10365,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05watts\x18\x02 \x01(\x03R\x05watts\x12/\n" +
 	"\x14earns_micro_per_hour\x18\x03 \x01(\x03R\x11earnsMicroPerHour\x12\x17\n" +
 	"\afrom_ms\x18\x04 \x01(\x03R\x06fromMs\x12\x19\n" +
-	"\buntil_ms\x18\x05 \x01(\x03R\auntilMs\"\xa0\x03\n" +
+	"\buntil_ms\x18\x05 \x01(\x03R\auntilMs\"\xa7\x04\n" +
 	"\n" +
 	"SiteStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
@@ -10328,7 +10377,10 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x0fwatts_estimated\x18\x1e \x01(\bR\x0ewattsEstimated\x12!\n" +
 	"\flegal_entity\x18\a \x01(\tR\vlegalEntity\x120\n" +
 	"\ahighest\x18\b \x01(\v2\x16.sluice.v1.HighestDrawR\ahighest\x12.\n" +
-	"\bpromises\x18\t \x03(\v2\x12.sluice.v1.PromiseR\bpromises\x12>\n" +
+	"\bpromises\x18\t \x03(\v2\x12.sluice.v1.PromiseR\bpromises\x12,\n" +
+	"\x05quota\x182 \x01(\v2\x16.sluice.v1.EnergyQuotaR\x05quota\x12(\n" +
+	"\x06floors\x183 \x03(\v2\x10.sluice.v1.FloorR\x06floors\x12-\n" +
+	"\x13grid_micro_per_hour\x184 \x01(\x03R\x10gridMicroPerHour\x12>\n" +
 	"\x1cenergy_assumed_micro_per_kwh\x18) \x01(\x03R\x18energyAssumedMicroPerKwh\"^\n" +
 	"\x06Server\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
@@ -10656,11 +10708,12 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"5\n" +
 	"\rGetJobRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
-	"\x05spent\x18d \x01(\bR\x05spent\"A\n" +
+	"\x05spent\x18d \x01(\bR\x05spent\"S\n" +
 	"\x10CancelJobRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\"Y\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
+	"\x03ids\x18\x03 \x03(\tR\x03ids\"Y\n" +
 	"\x0eHoldJobRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
@@ -10875,13 +10928,15 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\bpolicies\x18\x01 \x03(\v2\x11.sluice.v1.PolicyR\bpolicies\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x03R\brevision\x12\x18\n" +
 	"\ainvalid\x18\x03 \x03(\tR\ainvalid\x12+\n" +
-	"\x11bindings_required\x18\x14 \x01(\bR\x10bindingsRequired\"|\n" +
+	"\x11bindings_required\x18\x14 \x01(\bR\x10bindingsRequired\"\xb4\x01\n" +
 	"\x06Policy\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
 	"\x04yaml\x18\x03 \x01(\tR\x04yaml\x12\x1a\n" +
 	"\brevision\x18\x04 \x01(\x03R\brevision\x12\x1a\n" +
-	"\bunstored\x18\x05 \x01(\bR\bunstored\"q\n" +
+	"\bunstored\x18\x05 \x01(\bR\bunstored\x12\x19\n" +
+	"\bended_ms\x182 \x01(\x03R\aendedMs\x12\x1b\n" +
+	"\tbegins_ms\x183 \x01(\x03R\bbeginsMs\"q\n" +
 	"\x11PlanPolicyRequest\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\tR\x04file\x12\x16\n" +
@@ -11229,7 +11284,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\rDocumentEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04what\x18\x03 \x01(\tR\x04what2\xd2#\n" +
+	"\x04what\x18\x03 \x01(\tR\x04what2\xe3%\n" +
 	"\bOperator\x12;\n" +
 	"\tGetStatus\x12\x1b.sluice.v1.GetStatusRequest\x1a\x11.sluice.v1.Status\x12F\n" +
 	"\tListNodes\x12\x1b.sluice.v1.ListNodesRequest\x1a\x1c.sluice.v1.ListNodesResponse\x12C\n" +
@@ -11257,7 +11312,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x10GetTargetHistory\x12\".sluice.v1.GetTargetHistoryRequest\x1a\x18.sluice.v1.TargetHistory\x12O\n" +
 	"\fListPolicies\x12\x1e.sluice.v1.ListPoliciesRequest\x1a\x1f.sluice.v1.ListPoliciesResponse\x12A\n" +
 	"\n" +
-	"PlanPolicy\x12\x1c.sluice.v1.PlanPolicyRequest\x1a\x15.sluice.v1.PolicyPlan\x12Q\n" +
+	"PlanPolicy\x12\x1c.sluice.v1.PlanPolicyRequest\x1a\x15.sluice.v1.PolicyPlan\x12J\n" +
+	"\x0eGetObligations\x12 .sluice.v1.GetObligationsRequest\x1a\x16.sluice.v1.Obligations\x12Q\n" +
 	"\x0fComparePolicies\x12!.sluice.v1.ComparePoliciesRequest\x1a\x1b.sluice.v1.PolicyComparison\x12D\n" +
 	"\fGetPlanAhead\x12\x1e.sluice.v1.GetPlanAheadRequest\x1a\x14.sluice.v1.PlanAhead\x12;\n" +
 	"\bPriceJob\x12\x1a.sluice.v1.PriceJobRequest\x1a\x13.sluice.v1.JobPrice\x12?\n" +
@@ -11300,7 +11356,10 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\fDropIncident\x12\x1e.sluice.v1.DropIncidentRequest\x1a\x13.sluice.v1.Incident\x12F\n" +
 	"\tListAudit\x12\x1b.sluice.v1.ListAuditRequest\x1a\x1c.sluice.v1.ListAuditResponse\x12D\n" +
 	"\fGetAuditHead\x12\x1e.sluice.v1.GetAuditHeadRequest\x1a\x14.sluice.v1.AuditHead\x12J\n" +
-	"\vVerifyAudit\x12\x1d.sluice.v1.VerifyAuditRequest\x1a\x1c.sluice.v1.AuditVerification\x12I\n" +
+	"\vVerifyAudit\x12\x1d.sluice.v1.VerifyAuditRequest\x1a\x1c.sluice.v1.AuditVerification\x12F\n" +
+	"\tListCalls\x12\x1b.sluice.v1.ListCallsRequest\x1a\x1c.sluice.v1.ListCallsResponse\x128\n" +
+	"\bGetProof\x12\x1a.sluice.v1.GetProofRequest\x1a\x10.sluice.v1.Proof\x12A\n" +
+	"\vGetQuarters\x12\x1d.sluice.v1.GetQuartersRequest\x1a\x13.sluice.v1.Quarters\x12I\n" +
 	"\n" +
 	"BeginLogin\x12\x1c.sluice.v1.BeginLoginRequest\x1a\x1d.sluice.v1.BeginLoginResponse\x12L\n" +
 	"\vFinishLogin\x12\x1d.sluice.v1.FinishLoginRequest\x1a\x1e.sluice.v1.FinishLoginResponse\x12C\n" +
@@ -11438,77 +11497,87 @@ var file_sluice_v1_operator_proto_goTypes = []any{
 	nil,                             // 113: sluice.v1.ListJobsResponse.PhasesEntry
 	nil,                             // 114: sluice.v1.ListJobsResponse.TenantsEntry
 	nil,                             // 115: sluice.v1.UpdateJobRequest.EnvEntry
-	(*NodeMaintenance)(nil),         // 116: sluice.v1.NodeMaintenance
-	(*Benchmark)(nil),               // 117: sluice.v1.Benchmark
-	(*Usage)(nil),                   // 118: sluice.v1.Usage
-	(*DayCost)(nil),                 // 119: sluice.v1.DayCost
-	(*CoinAmount)(nil),              // 120: sluice.v1.CoinAmount
-	(*TendDevicesRequest)(nil),      // 121: sluice.v1.TendDevicesRequest
-	(*SignalJobRequest)(nil),        // 122: sluice.v1.SignalJobRequest
-	(*Visit)(nil),                   // 123: sluice.v1.Visit
-	(*ComparePoliciesRequest)(nil),  // 124: sluice.v1.ComparePoliciesRequest
-	(*GetPlanAheadRequest)(nil),     // 125: sluice.v1.GetPlanAheadRequest
-	(*PriceJobRequest)(nil),         // 126: sluice.v1.PriceJobRequest
-	(*PriceRentRequest)(nil),        // 127: sluice.v1.PriceRentRequest
-	(*GetBooksRequest)(nil),         // 128: sluice.v1.GetBooksRequest
-	(*ListMonthsRequest)(nil),       // 129: sluice.v1.ListMonthsRequest
-	(*CloseMonthRequest)(nil),       // 130: sluice.v1.CloseMonthRequest
-	(*ImportPaymentsRequest)(nil),   // 131: sluice.v1.ImportPaymentsRequest
-	(*ListPaymentsRequest)(nil),     // 132: sluice.v1.ListPaymentsRequest
-	(*ListImportsRequest)(nil),      // 133: sluice.v1.ListImportsRequest
-	(*UndoImportRequest)(nil),       // 134: sluice.v1.UndoImportRequest
-	(*RepriceRequest)(nil),          // 135: sluice.v1.RepriceRequest
-	(*GetBridgeRequest)(nil),        // 136: sluice.v1.GetBridgeRequest
-	(*GetTenantCostsRequest)(nil),   // 137: sluice.v1.GetTenantCostsRequest
-	(*ExportBooksRequest)(nil),      // 138: sluice.v1.ExportBooksRequest
-	(*ListTokensRequest)(nil),       // 139: sluice.v1.ListTokensRequest
-	(*RevokeTokenRequest)(nil),      // 140: sluice.v1.RevokeTokenRequest
-	(*SetSecretRequest)(nil),        // 141: sluice.v1.SetSecretRequest
-	(*ListSecretsRequest)(nil),      // 142: sluice.v1.ListSecretsRequest
-	(*DeleteSecretRequest)(nil),     // 143: sluice.v1.DeleteSecretRequest
-	(*RotateSecretsRequest)(nil),    // 144: sluice.v1.RotateSecretsRequest
-	(*ListIncidentsRequest)(nil),    // 145: sluice.v1.ListIncidentsRequest
-	(*TakeIncidentRequest)(nil),     // 146: sluice.v1.TakeIncidentRequest
-	(*DropIncidentRequest)(nil),     // 147: sluice.v1.DropIncidentRequest
-	(*ListAuditRequest)(nil),        // 148: sluice.v1.ListAuditRequest
-	(*GetAuditHeadRequest)(nil),     // 149: sluice.v1.GetAuditHeadRequest
-	(*VerifyAuditRequest)(nil),      // 150: sluice.v1.VerifyAuditRequest
-	(*BeginLoginRequest)(nil),       // 151: sluice.v1.BeginLoginRequest
-	(*FinishLoginRequest)(nil),      // 152: sluice.v1.FinishLoginRequest
-	(*EndLoginRequest)(nil),         // 153: sluice.v1.EndLoginRequest
-	(*GetCallerRequest)(nil),        // 154: sluice.v1.GetCallerRequest
-	(*TendDevicesResponse)(nil),     // 155: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),       // 156: sluice.v1.SignalJobResponse
-	(*VisitReply)(nil),              // 157: sluice.v1.VisitReply
-	(*PolicyComparison)(nil),        // 158: sluice.v1.PolicyComparison
-	(*PlanAhead)(nil),               // 159: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                // 160: sluice.v1.JobPrice
-	(*RentPrices)(nil),              // 161: sluice.v1.RentPrices
-	(*Books)(nil),                   // 162: sluice.v1.Books
-	(*ListMonthsResponse)(nil),      // 163: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                   // 164: sluice.v1.Month
-	(*ImportPaymentsResponse)(nil),  // 165: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),    // 166: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),     // 167: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),           // 168: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),         // 169: sluice.v1.RepriceResponse
-	(*Bridge)(nil),                  // 170: sluice.v1.Bridge
-	(*TenantCosts)(nil),             // 171: sluice.v1.TenantCosts
-	(*BooksFile)(nil),               // 172: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),      // 173: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),     // 174: sluice.v1.RevokeTokenResponse
-	(*Secret)(nil),                  // 175: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),     // 176: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),   // 177: sluice.v1.RotateSecretsResponse
-	(*ListIncidentsResponse)(nil),   // 178: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                // 179: sluice.v1.Incident
-	(*ListAuditResponse)(nil),       // 180: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),               // 181: sluice.v1.AuditHead
-	(*AuditVerification)(nil),       // 182: sluice.v1.AuditVerification
-	(*BeginLoginResponse)(nil),      // 183: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),     // 184: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),        // 185: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                  // 186: sluice.v1.Caller
+	(*EnergyQuota)(nil),             // 116: sluice.v1.EnergyQuota
+	(*Floor)(nil),                   // 117: sluice.v1.Floor
+	(*NodeMaintenance)(nil),         // 118: sluice.v1.NodeMaintenance
+	(*Benchmark)(nil),               // 119: sluice.v1.Benchmark
+	(*Usage)(nil),                   // 120: sluice.v1.Usage
+	(*DayCost)(nil),                 // 121: sluice.v1.DayCost
+	(*CoinAmount)(nil),              // 122: sluice.v1.CoinAmount
+	(*TendDevicesRequest)(nil),      // 123: sluice.v1.TendDevicesRequest
+	(*SignalJobRequest)(nil),        // 124: sluice.v1.SignalJobRequest
+	(*Visit)(nil),                   // 125: sluice.v1.Visit
+	(*GetObligationsRequest)(nil),   // 126: sluice.v1.GetObligationsRequest
+	(*ComparePoliciesRequest)(nil),  // 127: sluice.v1.ComparePoliciesRequest
+	(*GetPlanAheadRequest)(nil),     // 128: sluice.v1.GetPlanAheadRequest
+	(*PriceJobRequest)(nil),         // 129: sluice.v1.PriceJobRequest
+	(*PriceRentRequest)(nil),        // 130: sluice.v1.PriceRentRequest
+	(*GetBooksRequest)(nil),         // 131: sluice.v1.GetBooksRequest
+	(*ListMonthsRequest)(nil),       // 132: sluice.v1.ListMonthsRequest
+	(*CloseMonthRequest)(nil),       // 133: sluice.v1.CloseMonthRequest
+	(*ImportPaymentsRequest)(nil),   // 134: sluice.v1.ImportPaymentsRequest
+	(*ListPaymentsRequest)(nil),     // 135: sluice.v1.ListPaymentsRequest
+	(*ListImportsRequest)(nil),      // 136: sluice.v1.ListImportsRequest
+	(*UndoImportRequest)(nil),       // 137: sluice.v1.UndoImportRequest
+	(*RepriceRequest)(nil),          // 138: sluice.v1.RepriceRequest
+	(*GetBridgeRequest)(nil),        // 139: sluice.v1.GetBridgeRequest
+	(*GetTenantCostsRequest)(nil),   // 140: sluice.v1.GetTenantCostsRequest
+	(*ExportBooksRequest)(nil),      // 141: sluice.v1.ExportBooksRequest
+	(*ListTokensRequest)(nil),       // 142: sluice.v1.ListTokensRequest
+	(*RevokeTokenRequest)(nil),      // 143: sluice.v1.RevokeTokenRequest
+	(*SetSecretRequest)(nil),        // 144: sluice.v1.SetSecretRequest
+	(*ListSecretsRequest)(nil),      // 145: sluice.v1.ListSecretsRequest
+	(*DeleteSecretRequest)(nil),     // 146: sluice.v1.DeleteSecretRequest
+	(*RotateSecretsRequest)(nil),    // 147: sluice.v1.RotateSecretsRequest
+	(*ListIncidentsRequest)(nil),    // 148: sluice.v1.ListIncidentsRequest
+	(*TakeIncidentRequest)(nil),     // 149: sluice.v1.TakeIncidentRequest
+	(*DropIncidentRequest)(nil),     // 150: sluice.v1.DropIncidentRequest
+	(*ListAuditRequest)(nil),        // 151: sluice.v1.ListAuditRequest
+	(*GetAuditHeadRequest)(nil),     // 152: sluice.v1.GetAuditHeadRequest
+	(*VerifyAuditRequest)(nil),      // 153: sluice.v1.VerifyAuditRequest
+	(*ListCallsRequest)(nil),        // 154: sluice.v1.ListCallsRequest
+	(*GetProofRequest)(nil),         // 155: sluice.v1.GetProofRequest
+	(*GetQuartersRequest)(nil),      // 156: sluice.v1.GetQuartersRequest
+	(*BeginLoginRequest)(nil),       // 157: sluice.v1.BeginLoginRequest
+	(*FinishLoginRequest)(nil),      // 158: sluice.v1.FinishLoginRequest
+	(*EndLoginRequest)(nil),         // 159: sluice.v1.EndLoginRequest
+	(*GetCallerRequest)(nil),        // 160: sluice.v1.GetCallerRequest
+	(*TendDevicesResponse)(nil),     // 161: sluice.v1.TendDevicesResponse
+	(*SignalJobResponse)(nil),       // 162: sluice.v1.SignalJobResponse
+	(*VisitReply)(nil),              // 163: sluice.v1.VisitReply
+	(*Obligations)(nil),             // 164: sluice.v1.Obligations
+	(*PolicyComparison)(nil),        // 165: sluice.v1.PolicyComparison
+	(*PlanAhead)(nil),               // 166: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                // 167: sluice.v1.JobPrice
+	(*RentPrices)(nil),              // 168: sluice.v1.RentPrices
+	(*Books)(nil),                   // 169: sluice.v1.Books
+	(*ListMonthsResponse)(nil),      // 170: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                   // 171: sluice.v1.Month
+	(*ImportPaymentsResponse)(nil),  // 172: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),    // 173: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),     // 174: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),           // 175: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),         // 176: sluice.v1.RepriceResponse
+	(*Bridge)(nil),                  // 177: sluice.v1.Bridge
+	(*TenantCosts)(nil),             // 178: sluice.v1.TenantCosts
+	(*BooksFile)(nil),               // 179: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),      // 180: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),     // 181: sluice.v1.RevokeTokenResponse
+	(*Secret)(nil),                  // 182: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),     // 183: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),   // 184: sluice.v1.RotateSecretsResponse
+	(*ListIncidentsResponse)(nil),   // 185: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                // 186: sluice.v1.Incident
+	(*ListAuditResponse)(nil),       // 187: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),               // 188: sluice.v1.AuditHead
+	(*AuditVerification)(nil),       // 189: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),       // 190: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                   // 191: sluice.v1.Proof
+	(*Quarters)(nil),                // 192: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),      // 193: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),     // 194: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),        // 195: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                  // 196: sluice.v1.Caller
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
@@ -11527,229 +11596,239 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	16,  // 13: sluice.v1.Status.feeds_failing:type_name -> sluice.v1.FeedFault
 	5,   // 14: sluice.v1.SiteStatus.highest:type_name -> sluice.v1.HighestDraw
 	6,   // 15: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
-	15,  // 16: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
-	19,  // 17: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
-	20,  // 18: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
-	25,  // 19: sluice.v1.TargetHistory.days:type_name -> sluice.v1.TargetDay
-	20,  // 20: sluice.v1.TargetExplanation.target:type_name -> sluice.v1.TargetStatus
-	28,  // 21: sluice.v1.TargetExplanation.stakes:type_name -> sluice.v1.TargetStake
-	29,  // 22: sluice.v1.TargetExplanation.dates:type_name -> sluice.v1.TargetDate
-	32,  // 23: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
-	9,   // 24: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
-	34,  // 25: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
-	116, // 26: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
-	33,  // 27: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
-	37,  // 28: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
-	1,   // 29: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
-	11,  // 30: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
-	117, // 31: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
-	38,  // 32: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
-	39,  // 33: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
-	52,  // 34: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
-	52,  // 35: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
-	113, // 36: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
-	114, // 37: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
-	50,  // 38: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
-	115, // 39: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
-	51,  // 40: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
-	0,   // 41: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
-	56,  // 42: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
-	58,  // 43: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
-	54,  // 44: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
-	55,  // 45: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
-	53,  // 46: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
-	57,  // 47: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
-	0,   // 48: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
-	54,  // 49: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
-	55,  // 50: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
-	118, // 51: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
-	37,  // 52: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
-	12,  // 53: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
-	63,  // 54: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
-	64,  // 55: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
-	83,  // 56: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
-	28,  // 57: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
-	14,  // 58: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
-	63,  // 59: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
-	0,   // 60: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
-	52,  // 61: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
-	12,  // 62: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
-	0,   // 63: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
-	28,  // 64: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
-	69,  // 65: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
-	77,  // 66: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
-	20,  // 67: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
-	29,  // 68: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
-	73,  // 69: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
-	77,  // 70: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
-	78,  // 71: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
-	73,  // 72: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
-	77,  // 73: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
-	79,  // 74: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
-	11,  // 75: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
-	11,  // 76: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
-	20,  // 77: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
-	29,  // 78: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
-	119, // 79: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
-	119, // 80: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
-	82,  // 81: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
-	84,  // 82: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
-	83,  // 83: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
-	0,   // 84: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
-	87,  // 85: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
-	84,  // 86: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
-	90,  // 87: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
-	91,  // 88: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
-	92,  // 89: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
-	93,  // 90: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
-	83,  // 91: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
-	97,  // 92: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
-	98,  // 93: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
-	96,  // 94: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
-	120, // 95: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	101, // 96: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
-	102, // 97: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
-	84,  // 98: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
-	103, // 99: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
-	120, // 100: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	110, // 101: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
-	111, // 102: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
-	112, // 103: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
-	2,   // 104: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
-	30,  // 105: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
-	35,  // 106: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
-	121, // 107: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
-	40,  // 108: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
-	42,  // 109: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
-	44,  // 110: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
-	45,  // 111: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
-	46,  // 112: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
-	47,  // 113: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
-	48,  // 114: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
-	49,  // 115: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
-	59,  // 116: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
-	122, // 117: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
-	123, // 118: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	61,  // 119: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	65,  // 120: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	26,  // 121: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	21,  // 122: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	23,  // 123: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	67,  // 124: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	70,  // 125: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	124, // 126: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	125, // 127: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	126, // 128: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	127, // 129: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	71,  // 130: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	74,  // 131: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	76,  // 132: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	80,  // 133: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	85,  // 134: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	88,  // 135: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	94,  // 136: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	128, // 137: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	129, // 138: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	130, // 139: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	131, // 140: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	132, // 141: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	133, // 142: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	134, // 143: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	135, // 144: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	136, // 145: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	137, // 146: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	138, // 147: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	99,  // 148: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	104, // 149: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	17,  // 150: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	106, // 151: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	139, // 152: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	140, // 153: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	141, // 154: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	142, // 155: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	143, // 156: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	144, // 157: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	145, // 158: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	146, // 159: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	147, // 160: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	148, // 161: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	149, // 162: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	150, // 163: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	151, // 164: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	152, // 165: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	153, // 166: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	154, // 167: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	108, // 168: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 169: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	31,  // 170: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	36,  // 171: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	155, // 172: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	41,  // 173: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	43,  // 174: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	52,  // 175: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	52,  // 176: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	52,  // 177: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	52,  // 178: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	52,  // 179: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	52,  // 180: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	60,  // 181: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	156, // 182: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	157, // 183: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	62,  // 184: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	66,  // 185: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	27,  // 186: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	22,  // 187: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	24,  // 188: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	68,  // 189: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	78,  // 190: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	158, // 191: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	159, // 192: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	160, // 193: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	161, // 194: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	72,  // 195: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	75,  // 196: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	72,  // 197: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	81,  // 198: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	86,  // 199: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	89,  // 200: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	95,  // 201: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	162, // 202: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	163, // 203: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	164, // 204: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	165, // 205: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	166, // 206: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	167, // 207: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	168, // 208: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	169, // 209: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	170, // 210: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	171, // 211: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	172, // 212: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	100, // 213: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	105, // 214: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	18,  // 215: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	107, // 216: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	173, // 217: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	174, // 218: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	175, // 219: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	176, // 220: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	175, // 221: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	177, // 222: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	178, // 223: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	179, // 224: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	179, // 225: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	180, // 226: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	181, // 227: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	182, // 228: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	183, // 229: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	184, // 230: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	185, // 231: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	186, // 232: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	109, // 233: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	169, // [169:234] is the sub-list for method output_type
-	104, // [104:169] is the sub-list for method input_type
-	104, // [104:104] is the sub-list for extension type_name
-	104, // [104:104] is the sub-list for extension extendee
-	0,   // [0:104] is the sub-list for field type_name
+	116, // 16: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
+	117, // 17: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
+	15,  // 18: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
+	19,  // 19: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
+	20,  // 20: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
+	25,  // 21: sluice.v1.TargetHistory.days:type_name -> sluice.v1.TargetDay
+	20,  // 22: sluice.v1.TargetExplanation.target:type_name -> sluice.v1.TargetStatus
+	28,  // 23: sluice.v1.TargetExplanation.stakes:type_name -> sluice.v1.TargetStake
+	29,  // 24: sluice.v1.TargetExplanation.dates:type_name -> sluice.v1.TargetDate
+	32,  // 25: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
+	9,   // 26: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
+	34,  // 27: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
+	118, // 28: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
+	33,  // 29: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
+	37,  // 30: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
+	1,   // 31: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
+	11,  // 32: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
+	119, // 33: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
+	38,  // 34: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
+	39,  // 35: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
+	52,  // 36: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
+	52,  // 37: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
+	113, // 38: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
+	114, // 39: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
+	50,  // 40: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
+	115, // 41: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
+	51,  // 42: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
+	0,   // 43: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
+	56,  // 44: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
+	58,  // 45: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
+	54,  // 46: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
+	55,  // 47: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
+	53,  // 48: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
+	57,  // 49: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
+	0,   // 50: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
+	54,  // 51: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
+	55,  // 52: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
+	120, // 53: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
+	37,  // 54: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
+	12,  // 55: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
+	63,  // 56: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
+	64,  // 57: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
+	83,  // 58: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
+	28,  // 59: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
+	14,  // 60: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
+	63,  // 61: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
+	0,   // 62: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
+	52,  // 63: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
+	12,  // 64: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
+	0,   // 65: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
+	28,  // 66: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
+	69,  // 67: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
+	77,  // 68: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
+	20,  // 69: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
+	29,  // 70: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
+	73,  // 71: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
+	77,  // 72: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
+	78,  // 73: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
+	73,  // 74: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
+	77,  // 75: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
+	79,  // 76: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
+	11,  // 77: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
+	11,  // 78: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
+	20,  // 79: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
+	29,  // 80: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
+	121, // 81: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
+	121, // 82: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
+	82,  // 83: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
+	84,  // 84: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
+	83,  // 85: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
+	0,   // 86: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
+	87,  // 87: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
+	84,  // 88: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
+	90,  // 89: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
+	91,  // 90: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
+	92,  // 91: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
+	93,  // 92: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
+	83,  // 93: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
+	97,  // 94: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
+	98,  // 95: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
+	96,  // 96: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
+	122, // 97: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	101, // 98: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
+	102, // 99: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
+	84,  // 100: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
+	103, // 101: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
+	122, // 102: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	110, // 103: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
+	111, // 104: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
+	112, // 105: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
+	2,   // 106: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
+	30,  // 107: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
+	35,  // 108: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
+	123, // 109: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
+	40,  // 110: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
+	42,  // 111: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
+	44,  // 112: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
+	45,  // 113: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
+	46,  // 114: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
+	47,  // 115: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
+	48,  // 116: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
+	49,  // 117: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
+	59,  // 118: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
+	124, // 119: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
+	125, // 120: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	61,  // 121: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	65,  // 122: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	26,  // 123: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	21,  // 124: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	23,  // 125: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	67,  // 126: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	70,  // 127: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	126, // 128: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	127, // 129: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	128, // 130: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	129, // 131: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	130, // 132: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	71,  // 133: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	74,  // 134: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	76,  // 135: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	80,  // 136: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	85,  // 137: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	88,  // 138: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	94,  // 139: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	131, // 140: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	132, // 141: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	133, // 142: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	134, // 143: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	135, // 144: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	136, // 145: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	137, // 146: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	138, // 147: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	139, // 148: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	140, // 149: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	141, // 150: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	99,  // 151: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	104, // 152: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	17,  // 153: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	106, // 154: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	142, // 155: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	143, // 156: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	144, // 157: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	145, // 158: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	146, // 159: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	147, // 160: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	148, // 161: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	149, // 162: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	150, // 163: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	151, // 164: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	152, // 165: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	153, // 166: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	154, // 167: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	155, // 168: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	156, // 169: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	157, // 170: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	158, // 171: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	159, // 172: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	160, // 173: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	108, // 174: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 175: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	31,  // 176: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	36,  // 177: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	161, // 178: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	41,  // 179: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	43,  // 180: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	52,  // 181: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	52,  // 182: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	52,  // 183: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	52,  // 184: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	52,  // 185: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	52,  // 186: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	60,  // 187: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	162, // 188: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	163, // 189: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	62,  // 190: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	66,  // 191: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	27,  // 192: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	22,  // 193: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	24,  // 194: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	68,  // 195: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	78,  // 196: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	164, // 197: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	165, // 198: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	166, // 199: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	167, // 200: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	168, // 201: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	72,  // 202: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	75,  // 203: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	72,  // 204: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	81,  // 205: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	86,  // 206: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	89,  // 207: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	95,  // 208: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	169, // 209: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	170, // 210: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	171, // 211: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	172, // 212: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	173, // 213: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	174, // 214: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	175, // 215: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	176, // 216: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	177, // 217: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	178, // 218: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	179, // 219: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	100, // 220: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	105, // 221: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	18,  // 222: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	107, // 223: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	180, // 224: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	181, // 225: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	182, // 226: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	183, // 227: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	182, // 228: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	184, // 229: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	185, // 230: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	186, // 231: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	186, // 232: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	187, // 233: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	188, // 234: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	189, // 235: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	190, // 236: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	191, // 237: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	192, // 238: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	193, // 239: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	194, // 240: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	195, // 241: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	196, // 242: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	109, // 243: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	175, // [175:244] is the sub-list for method output_type
+	106, // [106:175] is the sub-list for method input_type
+	106, // [106:106] is the sub-list for extension type_name
+	106, // [106:106] is the sub-list for extension extendee
+	0,   // [0:106] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_operator_proto_init() }
@@ -11765,6 +11844,8 @@ func file_sluice_v1_operator_proto_init() {
 	file_sluice_v1_incident_proto_init()
 	file_sluice_v1_login_proto_init()
 	file_sluice_v1_maintenance_proto_init()
+	file_sluice_v1_obligation_proto_init()
+	file_sluice_v1_proof_proto_init()
 	file_sluice_v1_secret_proto_init()
 	file_sluice_v1_token_proto_init()
 	file_sluice_v1_usage_proto_init()

@@ -41,6 +41,7 @@ const (
 	Operator_GetTargetHistory_FullMethodName = "/sluice.v1.Operator/GetTargetHistory"
 	Operator_ListPolicies_FullMethodName     = "/sluice.v1.Operator/ListPolicies"
 	Operator_PlanPolicy_FullMethodName       = "/sluice.v1.Operator/PlanPolicy"
+	Operator_GetObligations_FullMethodName   = "/sluice.v1.Operator/GetObligations"
 	Operator_ComparePolicies_FullMethodName  = "/sluice.v1.Operator/ComparePolicies"
 	Operator_GetPlanAhead_FullMethodName     = "/sluice.v1.Operator/GetPlanAhead"
 	Operator_PriceJob_FullMethodName         = "/sluice.v1.Operator/PriceJob"
@@ -79,6 +80,9 @@ const (
 	Operator_ListAudit_FullMethodName        = "/sluice.v1.Operator/ListAudit"
 	Operator_GetAuditHead_FullMethodName     = "/sluice.v1.Operator/GetAuditHead"
 	Operator_VerifyAudit_FullMethodName      = "/sluice.v1.Operator/VerifyAudit"
+	Operator_ListCalls_FullMethodName        = "/sluice.v1.Operator/ListCalls"
+	Operator_GetProof_FullMethodName         = "/sluice.v1.Operator/GetProof"
+	Operator_GetQuarters_FullMethodName      = "/sluice.v1.Operator/GetQuarters"
 	Operator_BeginLogin_FullMethodName       = "/sluice.v1.Operator/BeginLogin"
 	Operator_FinishLogin_FullMethodName      = "/sluice.v1.Operator/FinishLogin"
 	Operator_EndLogin_FullMethodName         = "/sluice.v1.Operator/EndLogin"
@@ -127,6 +131,8 @@ type OperatorClient interface {
 	GetTargetHistory(ctx context.Context, in *GetTargetHistoryRequest, opts ...grpc.CallOption) (*TargetHistory, error)
 	ListPolicies(ctx context.Context, in *ListPoliciesRequest, opts ...grpc.CallOption) (*ListPoliciesResponse, error)
 	PlanPolicy(ctx context.Context, in *PlanPolicyRequest, opts ...grpc.CallOption) (*PolicyPlan, error)
+	// GetObligations lists the caps, floors, bans and offers of the coming days, with their cost and the quotas left.
+	GetObligations(ctx context.Context, in *GetObligationsRequest, opts ...grpc.CallOption) (*Obligations, error)
 	// ComparePolicies plays days under the policy in force and under variants of it. It changes nothing.
 	ComparePolicies(ctx context.Context, in *ComparePoliciesRequest, opts ...grpc.CallOption) (*PolicyComparison, error)
 	// GetPlanAhead tells the power, use and money of the next hours, with the reason of each turn.
@@ -194,6 +200,12 @@ type OperatorClient interface {
 	GetAuditHead(ctx context.Context, in *GetAuditHeadRequest, opts ...grpc.CallOption) (*AuditHead, error)
 	// VerifyAudit recomputes the history, and all that people changed, from its first entry.
 	VerifyAudit(ctx context.Context, in *VerifyAuditRequest, opts ...grpc.CallOption) (*AuditVerification, error)
+	// ListCalls lists the calls, bans, caps and quotas that bound sites and halls on some days.
+	ListCalls(ctx context.Context, in *ListCallsRequest, opts ...grpc.CallOption) (*ListCallsResponse, error)
+	// GetProof writes one of them as a signed file: the order, and the draw against the bound.
+	GetProof(ctx context.Context, in *GetProofRequest, opts ...grpc.CallOption) (*Proof, error)
+	// GetQuarters tells draw and bound by the quarter of an hour.
+	GetQuarters(ctx context.Context, in *GetQuartersRequest, opts ...grpc.CallOption) (*Quarters, error)
 	// BeginLogin starts a login at the company's provider from a terminal; FinishLogin waits
 	// for it, and EndLogin ends the caller's. The page has paths of its own for that.
 	BeginLogin(ctx context.Context, in *BeginLoginRequest, opts ...grpc.CallOption) (*BeginLoginResponse, error)
@@ -439,6 +451,16 @@ func (c *operatorClient) PlanPolicy(ctx context.Context, in *PlanPolicyRequest, 
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(PolicyPlan)
 	err := c.cc.Invoke(ctx, Operator_PlanPolicy_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *operatorClient) GetObligations(ctx context.Context, in *GetObligationsRequest, opts ...grpc.CallOption) (*Obligations, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Obligations)
+	err := c.cc.Invoke(ctx, Operator_GetObligations_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -825,6 +847,36 @@ func (c *operatorClient) VerifyAudit(ctx context.Context, in *VerifyAuditRequest
 	return out, nil
 }
 
+func (c *operatorClient) ListCalls(ctx context.Context, in *ListCallsRequest, opts ...grpc.CallOption) (*ListCallsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListCallsResponse)
+	err := c.cc.Invoke(ctx, Operator_ListCalls_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *operatorClient) GetProof(ctx context.Context, in *GetProofRequest, opts ...grpc.CallOption) (*Proof, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Proof)
+	err := c.cc.Invoke(ctx, Operator_GetProof_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *operatorClient) GetQuarters(ctx context.Context, in *GetQuartersRequest, opts ...grpc.CallOption) (*Quarters, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Quarters)
+	err := c.cc.Invoke(ctx, Operator_GetQuarters_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *operatorClient) BeginLogin(ctx context.Context, in *BeginLoginRequest, opts ...grpc.CallOption) (*BeginLoginResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(BeginLoginResponse)
@@ -925,6 +977,8 @@ type OperatorServer interface {
 	GetTargetHistory(context.Context, *GetTargetHistoryRequest) (*TargetHistory, error)
 	ListPolicies(context.Context, *ListPoliciesRequest) (*ListPoliciesResponse, error)
 	PlanPolicy(context.Context, *PlanPolicyRequest) (*PolicyPlan, error)
+	// GetObligations lists the caps, floors, bans and offers of the coming days, with their cost and the quotas left.
+	GetObligations(context.Context, *GetObligationsRequest) (*Obligations, error)
 	// ComparePolicies plays days under the policy in force and under variants of it. It changes nothing.
 	ComparePolicies(context.Context, *ComparePoliciesRequest) (*PolicyComparison, error)
 	// GetPlanAhead tells the power, use and money of the next hours, with the reason of each turn.
@@ -992,6 +1046,12 @@ type OperatorServer interface {
 	GetAuditHead(context.Context, *GetAuditHeadRequest) (*AuditHead, error)
 	// VerifyAudit recomputes the history, and all that people changed, from its first entry.
 	VerifyAudit(context.Context, *VerifyAuditRequest) (*AuditVerification, error)
+	// ListCalls lists the calls, bans, caps and quotas that bound sites and halls on some days.
+	ListCalls(context.Context, *ListCallsRequest) (*ListCallsResponse, error)
+	// GetProof writes one of them as a signed file: the order, and the draw against the bound.
+	GetProof(context.Context, *GetProofRequest) (*Proof, error)
+	// GetQuarters tells draw and bound by the quarter of an hour.
+	GetQuarters(context.Context, *GetQuartersRequest) (*Quarters, error)
 	// BeginLogin starts a login at the company's provider from a terminal; FinishLogin waits
 	// for it, and EndLogin ends the caller's. The page has paths of its own for that.
 	BeginLogin(context.Context, *BeginLoginRequest) (*BeginLoginResponse, error)
@@ -1076,6 +1136,9 @@ func (UnimplementedOperatorServer) ListPolicies(context.Context, *ListPoliciesRe
 }
 func (UnimplementedOperatorServer) PlanPolicy(context.Context, *PlanPolicyRequest) (*PolicyPlan, error) {
 	return nil, status.Error(codes.Unimplemented, "method PlanPolicy not implemented")
+}
+func (UnimplementedOperatorServer) GetObligations(context.Context, *GetObligationsRequest) (*Obligations, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetObligations not implemented")
 }
 func (UnimplementedOperatorServer) ComparePolicies(context.Context, *ComparePoliciesRequest) (*PolicyComparison, error) {
 	return nil, status.Error(codes.Unimplemented, "method ComparePolicies not implemented")
@@ -1190,6 +1253,15 @@ func (UnimplementedOperatorServer) GetAuditHead(context.Context, *GetAuditHeadRe
 }
 func (UnimplementedOperatorServer) VerifyAudit(context.Context, *VerifyAuditRequest) (*AuditVerification, error) {
 	return nil, status.Error(codes.Unimplemented, "method VerifyAudit not implemented")
+}
+func (UnimplementedOperatorServer) ListCalls(context.Context, *ListCallsRequest) (*ListCallsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListCalls not implemented")
+}
+func (UnimplementedOperatorServer) GetProof(context.Context, *GetProofRequest) (*Proof, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetProof not implemented")
+}
+func (UnimplementedOperatorServer) GetQuarters(context.Context, *GetQuartersRequest) (*Quarters, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetQuarters not implemented")
 }
 func (UnimplementedOperatorServer) BeginLogin(context.Context, *BeginLoginRequest) (*BeginLoginResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method BeginLogin not implemented")
@@ -1601,6 +1673,24 @@ func _Operator_PlanPolicy_Handler(srv interface{}, ctx context.Context, dec func
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(OperatorServer).PlanPolicy(ctx, req.(*PlanPolicyRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Operator_GetObligations_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetObligationsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).GetObligations(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_GetObligations_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).GetObligations(ctx, req.(*GetObligationsRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -2289,6 +2379,60 @@ func _Operator_VerifyAudit_Handler(srv interface{}, ctx context.Context, dec fun
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Operator_ListCalls_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListCallsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).ListCalls(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_ListCalls_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).ListCalls(ctx, req.(*ListCallsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Operator_GetProof_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetProofRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).GetProof(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_GetProof_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).GetProof(ctx, req.(*GetProofRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Operator_GetQuarters_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetQuartersRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).GetQuarters(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_GetQuarters_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).GetQuarters(ctx, req.(*GetQuartersRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Operator_BeginLogin_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(BeginLoginRequest)
 	if err := dec(in); err != nil {
@@ -2460,6 +2604,10 @@ var Operator_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Operator_PlanPolicy_Handler,
 		},
 		{
+			MethodName: "GetObligations",
+			Handler:    _Operator_GetObligations_Handler,
+		},
+		{
 			MethodName: "ComparePolicies",
 			Handler:    _Operator_ComparePolicies_Handler,
 		},
@@ -2610,6 +2758,18 @@ var Operator_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "VerifyAudit",
 			Handler:    _Operator_VerifyAudit_Handler,
+		},
+		{
+			MethodName: "ListCalls",
+			Handler:    _Operator_ListCalls_Handler,
+		},
+		{
+			MethodName: "GetProof",
+			Handler:    _Operator_GetProof_Handler,
+		},
+		{
+			MethodName: "GetQuarters",
+			Handler:    _Operator_GetQuarters_Handler,
 		},
 		{
 			MethodName: "BeginLogin",

@@ -25,7 +25,7 @@ func pastTargets(v *state.View) []string {
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(v.Targets)) {
 		r := v.Targets[name]
-		if _, set := v.Policy.Get(config.Key{Kind: config.KindTarget, Name: name}); !set && (r.Today.Millis > 0 || len(r.Days) > 0) {
+		if _, set := v.Policy.Get(config.Key{Kind: config.KindTarget, Name: name}); !set && (r.Now != nil || r.Today.Millis > 0 || len(r.Days) > 0) {
 			names = append(names, name)
 		}
 	}
