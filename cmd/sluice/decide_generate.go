@@ -44,7 +44,7 @@ func decideGenerate(a *app) *cobra.Command {
 	f := cmd.Flags()
 	f.IntVar(&devices, "devices", 10_000, "devices, about")
 	f.IntVar(&jobs, "jobs", 1000, "jobs that ask for some of them")
-	f.Uint64Var(&seed, "seed", 1, "of everything that varies")
+	f.Uint64Var(&seed, "seed", 1, "seed of all random values")
 	f.StringVar(&shape, "shape", solve.ShapeDefault, strings.Join(solve.Shapes, ", "))
 	return cmd
 }

@@ -75,7 +75,7 @@ func decideVerify(a *app) *cobra.Command {
 		},
 	}
 	problemFlag(cmd, &in)
-	cmd.Flags().StringVar(&result, "result", "", "what solve wrote; - for standard input")
+	cmd.Flags().StringVar(&result, "result", "", "the output of solve; - for standard input")
 	return cmd
 }
 

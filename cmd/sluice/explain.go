@@ -15,7 +15,7 @@ func explainVerb(a *app) *cobra.Command {
 	gpu := &cobra.Command{
 		Use:     "gpu DEVICE",
 		Aliases: []string{"device"},
-		Short:   "Say why a device does what it does, and what else it could do",
+		Short:   "Explain a device's use, and show its alternatives",
 		Args:    arguments("DEVICE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			site, id := splitDevice(args[0])

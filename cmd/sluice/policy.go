@@ -153,8 +153,8 @@ func policyPlanVerb(a *app) *cobra.Command {
 	var period variantFlags
 	cmd := &cobra.Command{
 		Use:   "plan -f FILE",
-		Short: "Show what documents would change: moves, cost, displaced work",
-		Long:  "Show what documents would change, before they do: moves, cost, displaced work.\n\n" + filesHelp,
+		Short: "Preview a change of policy: moves, cost, displaced work",
+		Long:  "Preview a change of policy: moves, cost, displaced work.\n\n" + filesHelp,
 		Args:  onlyFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if period.given(cmd) {

@@ -59,13 +59,13 @@ var (
 )
 
 var reports = []report{
-	{name: "pnl", short: "What was earned and paid: revenue to net", by: "month",
+	{name: "pnl", short: "Income and costs, from revenue to net", by: "month",
 		figures: []figure{mined, trained, fromGrid, allRevenue, energyCost, peakCharges, allNet, withoutPrice, withoutCoin}},
-	{name: "energy", short: "What was drawn, and what it cost", by: "site", quarters: true, figures: []figure{deviceHours, energyDrawn, energyCost, peakCharges, withoutPrice, notMeasured}},
-	{name: "coins", short: "What each coin earned", by: "coin", where: []string{"use=mining"}, figures: []figure{deviceHours, energyDrawn, mined, energyCost, allNet, withoutCoin}},
-	{name: "tenants", short: "What each tenant's jobs used and pay", by: "tenant", where: []string{"use=training"},
+	{name: "energy", short: "Energy and its cost", by: "site", quarters: true, figures: []figure{deviceHours, energyDrawn, energyCost, peakCharges, withoutPrice, notMeasured}},
+	{name: "coins", short: "Income of each coin", by: "coin", where: []string{"use=mining"}, figures: []figure{deviceHours, energyDrawn, mined, energyCost, allNet, withoutCoin}},
+	{name: "tenants", short: "Usage and charges of each tenant's jobs", by: "tenant", where: []string{"use=training"},
 		figures: []figure{deviceHours, energyDrawn, trained, energyCost, allNet, lostWork, lostMoney}},
-	{name: "corrections", short: "Changes that mended prices made to the books", by: "day,site,corrects", where: []string{"entry=correction"}, figures: []figure{mined, energyCost, allNet}},
+	{name: "corrections", short: "Corrections to the books from corrected prices", by: "day,site,corrects", where: []string{"entry=correction"}, figures: []figure{mined, energyCost, allNet}},
 	{name: "breakeven", short: "Up to which power price mining pays", by: "site,hall,model", where: []string{"use=mining"}, figures: []figure{energyDrawn, mined, energyCost}, more: breakEvenColumns},
 }
 
@@ -74,7 +74,7 @@ func reportVerb(a *app) *cobra.Command {
 	for _, r := range reports {
 		verbs = append(verbs, a.reportOf(r))
 	}
-	cmd := a.operator(noun("report", "Tell what the books say of days, months and years", append(verbs, reportBridge(a), reportCosts(a), reportTargets(a), reportCalls(a), reportCall(a), reportInvoice(a), reportJournal(a),
+	cmd := a.operator(noun("report", "Report from the books by day, month and year", append(verbs, reportBridge(a), reportCosts(a), reportTargets(a), reportCalls(a), reportCall(a), reportInvoice(a), reportJournal(a),
 		reportWorkbook(a), reportMonths(a), reportClose(a), reportReprice(a))...))
 	cmd.PersistentFlags().Lookup("output").Usage = strings.Join(append(formats, "xlsx", "focus"), "|") + " (SLUICE_FORMAT)"
 	cmd.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
@@ -131,7 +131,7 @@ func (a *app) reportOf(r report) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default this month")
 	f.StringVar(&req.To, "to", "", "last day, month or year; default the period that --from names")
-	f.StringSliceVar(&req.By, "by", strings.Split(r.by, ","), "what rows are told apart by")
+	f.StringSliceVar(&req.By, "by", strings.Split(r.by, ","), "keys that group the rows")
 	f.StringArrayVar(&req.Where, "where", nil, "only rows with this value, such as site=bratsk-1; repeat for more")
 	f.BoolVar(&req.Known, "known", false, "show closed months as they are known now, with their later corrections")
 	a.addListFlags(cmd)
@@ -238,8 +238,8 @@ func reportTargets(a *app) *cobra.Command {
 	var from, to string
 	cmd := &cobra.Command{
 		Use:   "targets",
-		Short: "What targets wanted and reached, day by day, and what that cost",
-		Long: "What targets wanted and reached, day by day, and what that cost: the last 30 days\n" +
+		Short: "Goal, result and cost of the targets, day by day",
+		Long: "Goal, result and cost of the targets, day by day: the last 30 days\n" +
 			"unless --from or --to says otherwise. Targets that were taken back count as well.",
 		Args: arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -24,7 +24,7 @@ func siteList(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
-		Short:   "List sites: what each draws, may draw and pays for energy",
+		Short:   "List sites with their draw, cap and energy price",
 		Args:    arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()
@@ -104,12 +104,13 @@ func siteCurtail(a *app) *cobra.Command {
 	var within time.Duration
 	cmd := &cobra.Command{
 		Use:   "curtail [SITE] --to POWER",
-		Short: "Bound what a site or hall draws, now: miners yield first, then jobs",
-		Long: "Bound what a site or hall draws at the meter, now. What pays least a kilowatt yields\n" +
-			"first; jobs that have to stop save themselves. Nodes that cannot be reached keep\n" +
-			"their part of the bound by themselves. It holds beside the site's own cap and the\n" +
-			"calendars, as Override/curtail-SITE, until --for has passed or \"sluice site resume\".\n\n" +
-			"With --within the command ends once the measured draw is below the bound, and\n" +
+		Short: "Limit the draw of a site or hall now: miners yield first, then jobs",
+		Long: "Limit the draw of a site or hall at the meter, now. The work that pays least for a\n" +
+			"kilowatt yields first. Jobs that must stop save a checkpoint. Unreachable nodes\n" +
+			"keep to their share by themselves. The limit applies in addition to the site's cap\n" +
+			"and calendars. It is stored as Override/curtail-SITE, and lasts until --for has\n" +
+			"passed or you run `sluice site resume`.\n\n" +
+			"With --within, the command ends once the measured draw is below the limit, and\n" +
 			"fails if that takes longer.",
 		Example: "  sluice site curtail --to 1MW --for 1h --within 10m --reason \"call from the grid operator\"",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -208,7 +209,7 @@ func siteResume(a *app) *cobra.Command {
 	var f placeFlags
 	cmd := &cobra.Command{
 		Use:   "resume [SITE]",
-		Short: "End a curtailment: the site's own cap and calendars hold again",
+		Short: "End a curtailment: the site's own cap and calendars apply again",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			p, err := a.place(cmd.Context(), args, f)
 			if err != nil {

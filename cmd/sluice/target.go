@@ -13,7 +13,7 @@ func targetVerb(a *app) *cobra.Command {
 	ls := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
-		Short:   "List targets: what each wants, what is reached, what it costs",
+		Short:   "List targets with their goal, progress and cost",
 		Args:    arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()
@@ -30,14 +30,14 @@ func targetVerb(a *app) *cobra.Command {
 	}
 	a.addListFlags(ls)
 	a.addWatchFlag(ls)
-	return a.operator(noun("target", "See targets: are they met, and what do they cost", ls, targetHistoryVerb(a)))
+	return a.operator(noun("target", "Show whether targets are met, and their cost", ls, targetHistoryVerb(a)))
 }
 
 func targetHistoryVerb(a *app) *cobra.Command {
 	var days int64
 	cmd := &cobra.Command{
 		Use:   "history TARGET",
-		Short: "Show by day what a target wanted, what was reached and what that cost",
+		Short: "Show a target's goal, result and cost by day",
 		Args:  arguments("TARGET"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.connect()
@@ -123,7 +123,7 @@ func targetDays(currency string) list[*sluicev1.TargetDay] {
 func explainTargetVerb(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "target TARGET",
-		Short: "Say what a target decides, where, and what that costs",
+		Short: "Explain a target's effect on each place, and its cost",
 		Args:  arguments("TARGET"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.connect()

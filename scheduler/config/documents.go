@@ -25,11 +25,11 @@ type Cluster struct {
 	// MaxMoves holds back nothing that has to stop.
 	MaxMoves       int     `json:"max_moves,omitempty" doc:"maxMoves,int,no limit,how many devices may take up something else in one round; 0: no limit"`
 	MaxPreemptions *int    `json:"max_preemptions,omitempty" doc:"maxPreemptions,int,no limit,how many running jobs a round should stop at most; targets and other limits go before it"`
-	CashFloor      *Amount `json:"cash_floor,omitempty" doc:"cashFloor,per:h,none,what should be left each hour after all energy, from jobs and from coins whose risk.convert is not never"`
+	CashFloor      *Amount `json:"cash_floor,omitempty" doc:"cashFloor,per:h,none,the cash that should remain each hour after all energy costs, from jobs and from coins whose risk.convert is not never"`
 	SecondCloser   bool    `json:"second_closer,omitempty" doc:"secondCloser,bool,=false,a month of the books is closed only once another person has closed it as well (sluice report close)"`
 	// SecondApprover lists kinds of document. What guards them, here, is guarded with them.
 	SecondApprover []string `json:"second_approver,omitempty" doc:"secondApprover,enum:Calendar|Coin|DeviceProfile|Feed|Miner|Pool|RoleBinding|Signal|Site|Target|Tariff|Tenant|Wallet,none,kinds of document whose changes wait until another person has approved them (sluice policy approve); secondApprover and payout then wait as well"`
-	Payout         *Payout  `json:"payout,omitempty" doc:"payout,,nobody signs,the key that signs whom miners pay; nodes then mine for nobody else, whatever a server says"`
+	Payout         *Payout  `json:"payout,omitempty" doc:"payout,,nobody signs,the key that signs the miners' wallets; nodes then mine for no other wallet, whatever a server says"`
 	Bindings       string   `json:"bindings,omitempty" since:"11" doc:"bindings,enum:required|optional,required in a new cluster and optional in an upgraded one,required: a token has no right without a RoleBinding, unless its role is admin or metrics, and a tenant's people see their tenant alone"`
 }
 
@@ -48,19 +48,19 @@ type PayoutKey struct {
 // Site is one place with one meter and one time zone.
 type Site struct {
 	Zone        string       `json:"zone" doc:"zone,zone,required,the time zone in which its tariff, calendars and quota are read"`
-	Territory   string       `json:"territory,omitempty" doc:"territory,territory,none,where it lies, for calendars: one for RU also holds in RU-IRK"`
-	Power       SitePower    `json:"power" doc:"power,,required,what it may draw, as a whole and by hall and rack; needs a cap, cooling or halls"`
-	Tariff      string       `json:"tariff,omitempty" doc:"tariff,name,none,the Tariff that says what its energy costs; without one nothing is mined here"`
+	Territory   string       `json:"territory,omitempty" doc:"territory,territory,none,its location, for calendars: a calendar for RU also applies in RU-IRK"`
+	Power       SitePower    `json:"power" doc:"power,,required,its power limits, as a whole and by hall and rack; needs a cap, cooling or halls"`
+	Tariff      string       `json:"tariff,omitempty" doc:"tariff,name,none,the Tariff that prices its energy; without a tariff nothing is mined here"`
 	EnergyQuota *EnergyQuota `json:"energy_quota,omitempty" doc:"energyQuota,,none,how much energy it may use in a period"`
-	LegalEntity string       `json:"legal_entity,omitempty" doc:"legalEntity,text,none,whose money the site earns and pays; money is also told by entity"`
+	LegalEntity string       `json:"legal_entity,omitempty" doc:"legalEntity,text,none,the company that earns and pays the site's money; reports can be grouped by entity"`
 	SharedPaths []string     `json:"shared_paths,omitempty" doc:"sharedPaths,path,none,directories that every node here sees: a job that saves there can go on at any of them"`
 }
 
 // SitePower is the site's tree of power zones: site, halls, racks.
 type SitePower struct {
 	Cap                   int64    `json:"cap,omitempty" doc:"cap,watts,no limit,the most that the site may draw, at its meter; 0W: no limit"`
-	Cooling               *Cooling `json:"cooling,omitempty" doc:"cooling,,adds nothing,what cooling adds to the draw of devices, in halls that say nothing of their own"`
-	Halls                 []Hall   `json:"halls,omitempty" doc:"halls,,none,its halls; a node says which one it stands in (sluice agent --hall)"`
+	Cooling               *Cooling `json:"cooling,omitempty" doc:"cooling,,adds nothing,the extra draw for cooling, in halls without their own value"`
+	Halls                 []Hall   `json:"halls,omitempty" doc:"halls,,none,its halls; each node names its own (sluice agent --hall)"`
 	OwnIsolatedGeneration bool     `json:"own_isolated_generation,omitempty" doc:"ownIsolatedGeneration,bool,=false,it lives on power of its own that no grid shares; a Calendar may exempt such sites"`
 	Ramp                  int64    `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,see halls.md,how fast mining may start or change at the site, at the meter; by default half of its miners' draw a minute, and at least 60kW/min"`
 
@@ -78,8 +78,8 @@ type Transformer struct {
 type Hall struct {
 	Name    workload.HallName `json:"name" doc:"name,name,required,its name, as nodes say it"`
 	Cap     int64             `json:"cap,omitempty" doc:"cap,watts,no limit,the most that the hall may draw, at the meter; 0W: no limit"`
-	Cooling *Cooling          `json:"cooling,omitempty" doc:"cooling,,the site's,what cooling adds to the draw of devices here"`
-	Racks   []Rack            `json:"racks,omitempty" doc:"racks,,none,its racks that have a limit; a node says which one it stands in (sluice agent --rack)"`
+	Cooling *Cooling          `json:"cooling,omitempty" doc:"cooling,,the site's,the extra draw for cooling in this hall"`
+	Racks   []Rack            `json:"racks,omitempty" doc:"racks,,none,its racks that have a limit; each node names its own (sluice agent --rack)"`
 	Ramp    int64             `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,the site's alone,how fast mining may start or change in the hall, at the meter"`
 }
 
@@ -113,14 +113,14 @@ type EnergyQuota struct {
 type Tariff struct {
 	Currency     string        `json:"currency" doc:"currency,currency,required,the currency of its prices; other than that of the cluster it needs fx"`
 	FX           string        `json:"fx,omitempty" since:"11" doc:"fx,name,none,the Feed with the exchange rate for its bands, adders and charges; without a fresh rate the price of energy is not known"`
-	Feed         string        `json:"feed,omitempty" doc:"feed,name,none,the Feed that gives the price of a kWh; give this or bands; while it gives none, what would not pay at the highest price of the last day is not begun"`
+	Feed         string        `json:"feed,omitempty" doc:"feed,name,none,the Feed that gives the price of a kWh; give this or bands; while the price is missing, work starts only if it pays at the highest price of the last day"`
 	Bands        []Band        `json:"bands,omitempty" doc:"bands,,none,a table of prices: the first band that covers the local time counts"`
-	Adders       []Adder       `json:"adders,omitempty" doc:"adders,,none,what comes on top of every kWh, such as network, levies and taxes"`
-	DemandCharge *DemandCharge `json:"demand_charge,omitempty" doc:"demandCharge,,none,what the highest draw of a period costs; a new highest draw has to earn that until the period ends"`
+	Adders       []Adder       `json:"adders,omitempty" doc:"adders,,none,surcharges on every kWh, such as network, levies and taxes"`
+	DemandCharge *DemandCharge `json:"demand_charge,omitempty" doc:"demandCharge,,none,the charge for a period's peak draw; a new peak must earn its charge before the period ends"`
 	Fixed        *Amount       `json:"fixed,omitempty" since:"11" doc:"fixed,per:month,nothing,the fixed part of the bill; it is booked with the demand charge and decides nothing"`
 	From         Date          `json:"from,omitempty" since:"11" doc:"from,date,at once,the first day, in the site's time zone; a tariff of the same name stays in force until then"`
 	Until        Date          `json:"until,omitempty" since:"11" doc:"until,date,for good,the last day"`
-	Otherwise    string        `json:"otherwise,omitempty" since:"11" doc:"otherwise,name,no price,the Tariff that holds before from and after until"`
+	Otherwise    string        `json:"otherwise,omitempty" since:"11" doc:"otherwise,name,no price,the Tariff that applies before from and after until"`
 }
 
 // Band is a price for some hours of some days, per kWh.
@@ -134,8 +134,8 @@ type Band struct {
 
 // Adder is a fixed part of the price per kWh: network, levy, tax.
 type Adder struct {
-	Name  string `json:"name" doc:"name,text,required,what it is for"`
-	Price Amount `json:"price" doc:"price,energyPrice,required,what it adds to a kWh; negative for a refund"`
+	Name  string `json:"name" doc:"name,text,required,its purpose"`
+	Price Amount `json:"price" doc:"price,energyPrice,required,the surcharge on a kWh; negative for a refund"`
 	Use   string `json:"use,omitempty" since:"11" doc:"use,enum:mining,all energy,a levy on the energy of mining alone"`
 }
 
@@ -171,24 +171,24 @@ const (
 // a least draw (Floor), or a reduction that is paid but not promised (Offer), for a
 // territory or one site. calendar.go says when it holds.
 type Calendar struct {
-	Territory string            `json:"territory,omitempty" doc:"territory,territory,every site,it holds at the sites of this territory and of those within it"`
-	Site      workload.SiteName `json:"site,omitempty" doc:"site,name,every site,it holds at this site alone; give this or territory"`
+	Territory string            `json:"territory,omitempty" doc:"territory,territory,every site,it applies at the sites of this territory and of those within it"`
+	Site      workload.SiteName `json:"site,omitempty" doc:"site,name,every site,it applies at this site alone; give this or territory"`
 	Forbids   []Activity        `json:"forbids,omitempty" doc:"forbids,enum:mine|pool,none,a ban; mine: nothing is mined, jobs go on; pool: nothing is mined through a pool, which leaves coins whose Pool has scheme SOLO"`
 	Reduce    *Reduce           `json:"reduce,omitempty" doc:"reduce,,none,a lower limit on the site's draw: a promise to the grid, or maintenance"`
 	Floor     *Floor            `json:"floor,omitempty" since:"11" doc:"floor,,none,a least draw, for heat that is sold or a generator test; devices mine at a loss for it, but caps, bans and quotas go first"`
 	Offer     *Offer            `json:"offer,omitempty" doc:"offer,,none,money for power that is not drawn; taken up whenever it brings more than the work"`
 	From      Date              `json:"from,omitempty" doc:"from,date,at once,the first day, in the site's time zone"`
 	Until     Date              `json:"until,omitempty" doc:"until,date,for good,the last day"`
-	Annual    *Annual           `json:"annual,omitempty" doc:"annual,,all year,the part of every year in which it holds"`
-	Window    *Window           `json:"window,omitempty" doc:"window,,at all hours,the part of the week in which it holds"`
+	Annual    *Annual           `json:"annual,omitempty" doc:"annual,,all year,the part of every year in which it applies"`
+	Window    *Window           `json:"window,omitempty" doc:"window,,at all hours,the part of the week in which it applies"`
 	Windows   []Part            `json:"windows,omitempty" since:"11" doc:"windows,,none,several parts of the week, in place of the days and hours of window"`
 	Dates     Days              `json:"dates,omitempty" since:"11" doc:"dates,days,every day,the only days on which it holds; a day with hours behind it holds in those, the others in the window"`
 	Except    Days              `json:"except,omitempty" since:"11" doc:"except,days,none,days on which no window begins, such as holidays"`
 	Calls     *Calls            `json:"calls,omitempty" since:"11" doc:"calls,,none,it holds only when the grid calls: each entry of dates is one call (sluice site call)"`
-	Strike    *Strike           `json:"strike,omitempty" doc:"strike,,at any price,energy prices at which the grid may call; at others reduce does not hold"`
-	Credit    *Amount           `json:"credit,omitempty" doc:"credit,per:MW-year,none,what the promise of reduce earns for each MW between power.cap and its bound, called or not; needs a power.cap"`
+	Strike    *Strike           `json:"strike,omitempty" doc:"strike,,at any price,energy prices at which the grid may call; at other prices reduce does not apply"`
+	Credit    *Amount           `json:"credit,omitempty" doc:"credit,per:MW-year,none,the payment for promising reduce, for each MW between power.cap and its bound, called or not; needs a power.cap"`
 	FX        string            `json:"fx,omitempty" since:"11" doc:"fx,name,none,the Feed with the exchange rate, where credit, offer and calls pay in another currency than that of the cluster"`
-	Exempt    *Exempt           `json:"exempt,omitempty" doc:"exempt,,nobody,who need not keep it"`
+	Exempt    *Exempt           `json:"exempt,omitempty" doc:"exempt,,nobody,the exceptions from it"`
 	Reference string            `json:"reference,omitempty" doc:"reference,text,none,where the rule comes from, for people"`
 }
 
@@ -227,7 +227,7 @@ type Calls struct {
 // round takes the offer up or leaves it.
 type Offer struct {
 	Baseline int64  `json:"baseline" doc:"baseline,watts,required,the draw below which each kWh that is not used is paid for"`
-	Pay      Amount `json:"pay" doc:"pay,energyPrice,required,what is paid for it"`
+	Pay      Amount `json:"pay" doc:"pay,energyPrice,required,the payment for it"`
 }
 
 // Annual is a part of every year, both days included; it may span new year.
@@ -285,14 +285,14 @@ const (
 
 // Target is a share of the scope that a use must have at least or at most.
 type Target struct {
-	Scope   *Scope        `json:"scope,omitempty" doc:"scope,,everywhere,the part of the fleet in which it holds"`
-	Measure Measure       `json:"measure" doc:"measure,enum:devices|power|revenue,required,what is counted: devices, watts at the meter, or revenue; devices are those that can train, and for mining in a scope without any, all"`
-	Of      Of            `json:"of" doc:"of,enum:owned|active,required,the whole that the share is of: all GPUs that a job can be given now, without those that are broken, silent, or that a person parked; or those at work; power and revenue are always those at work"`
+	Scope   *Scope        `json:"scope,omitempty" doc:"scope,,everywhere,the part of the fleet in which it applies"`
+	Measure Measure       `json:"measure" doc:"measure,enum:devices|power|revenue,required,the counted quantity: devices, watts at the meter, or revenue; devices are those that can train, and for mining in a scope without any, all"`
+	Of      Of            `json:"of" doc:"of,enum:owned|active,required,the base of the share: owned counts all GPUs that can take a job now, which excludes broken, silent and manually parked GPUs; active counts the working GPUs; power and revenue always count the working GPUs"`
 	Use     string        `json:"use" doc:"use,use,required,whose share it is: jobs, mining, one coin, or the jobs of one tenant"`
 	Min     *workload.PPM `json:"min,omitempty" doc:"min,share,none,the least share; give this or glide"`
 	Max     *workload.PPM `json:"max,omitempty" doc:"max,share,none,the greatest share"`
 	Glide   []GlidePoint  `json:"glide,omitempty" doc:"glide,,none,a min that moves evenly from day to day between points and then stays"`
-	Tier    int           `json:"tier,omitempty" doc:"tier,int,=3,which target yields first when not all can hold: that of the highest tier, at most 100"`
+	Tier    int           `json:"tier,omitempty" doc:"tier,int,=3,its rank when targets conflict: the highest tier yields first; at most 100"`
 	From    Date          `json:"from,omitempty" doc:"from,date,at once,the first day, in the site's time zone"`
 	Until   Date          `json:"until,omitempty" doc:"until,date,for good,the last day"`
 }
@@ -307,11 +307,11 @@ type GlidePoint struct {
 type Override struct {
 	Scope  *Scope           `json:"scope,omitempty" doc:"scope,,everywhere,the devices that it is about"`
 	Use    OverrideUse      `json:"use,omitempty" doc:"use,enum:park|mine|train,none,park: they rest; mine: they run no jobs; train: they mine nothing; give this, power or freeze"`
-	Power  *PowerTo         `json:"power,omitempty" doc:"power,,none,a lower limit on what they draw"`
-	Freeze bool             `json:"freeze,omitempty" doc:"freeze,bool,=false,they go on with what they do, whatever pays better"`
+	Power  *PowerTo         `json:"power,omitempty" doc:"power,,none,a reduced limit for their draw"`
+	Freeze bool             `json:"freeze,omitempty" doc:"freeze,bool,=false,they keep their present use, whatever pays better"`
 	From   workload.Instant `json:"from,omitempty" doc:"from,instant,at once,when it begins"`
 	Until  workload.Instant `json:"until,omitempty" doc:"until,instant,until deleted,when it ends"`
-	Reason string           `json:"reason" doc:"reason,text,required,why, for whoever asks what a device does"`
+	Reason string           `json:"reason" doc:"reason,text,required,the reason, shown in the explanations of its devices"`
 }
 
 // OverrideUse is the use that an override demands.

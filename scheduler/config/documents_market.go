@@ -10,12 +10,12 @@ import (
 // Coin is something to mine. What its work earns comes either from a feed of
 // the hashprice, or from feeds of price and difficulty with the block's terms.
 type Coin struct {
-	Algorithm  string   `json:"algorithm" doc:"algorithm,word,required,what its miners compute, spelt as in Miner and DeviceProfile"`
-	Hashprice  *FeedRef `json:"hashprice,omitempty" doc:"hashprice,,none,what a hashrate earns; give this, or price, difficulty and block; with both this decides, and the others count and value the coins"`
-	Price      *FeedRef `json:"price,omitempty" doc:"price,,none,what one coin is worth"`
+	Algorithm  string   `json:"algorithm" doc:"algorithm,word,required,its mining algorithm, spelt as in Miner and DeviceProfile"`
+	Hashprice  *FeedRef `json:"hashprice,omitempty" doc:"hashprice,,none,the income of a unit of hashrate; give this, or price, difficulty and block; with both this decides, and the others count and value the coins"`
+	Price      *FeedRef `json:"price,omitempty" doc:"price,,none,the price of one coin"`
 	Difficulty *FeedRef `json:"difficulty,omitempty" doc:"difficulty,,none,how hard a block is to find"`
-	Block      *Block   `json:"block,omitempty" doc:"block,,none,what a block brings; a coin with price and difficulty but no block is not mined"`
-	Risk       Risk     `json:"risk,omitzero" doc:"risk,,none,what the price does not tell"`
+	Block      *Block   `json:"block,omitempty" doc:"block,,none,the reward for a block; a coin with price and difficulty but no block is not mined"`
+	Risk       Risk     `json:"risk,omitzero" doc:"risk,,none,risks that the price does not show"`
 	Address    *Address `json:"address,omitempty" doc:"address,,any text passes,how the addresses of its wallets are checked"`
 }
 
@@ -40,7 +40,7 @@ func (b *Block) Hashes() int64 {
 
 // Risk is what the price of a coin does not say.
 type Risk struct {
-	Haircut  workload.PPM  `json:"haircut,omitempty" doc:"haircut,share,=0%,what is taken off every estimate of its revenue"`
+	Haircut  workload.PPM  `json:"haircut,omitempty" doc:"haircut,share,=0%,the discount on every estimate of its revenue"`
 	MaxShare *workload.PPM `json:"max_share,omitempty" doc:"maxShare,share,no limit,the most of all mining revenue that it should bring"`
 	Convert  string        `json:"convert,omitempty" doc:"convert,enum:never|hourly|daily|weekly|monthly,none,how often you sell it: as much as its price of late moves in half that time is taken off its estimates too; never: you keep it, and it stays out of Cluster.cashFloor"`
 }
@@ -75,9 +75,9 @@ const (
 type Pool struct {
 	Coin      workload.CoinName `json:"coin" doc:"coin,coin,required,the Coin that it pays in"`
 	Endpoints []string          `json:"endpoints" doc:"endpoints,endpoint,required,its addresses; the first that works is used, and an ASIC gets as many as it has slots"`
-	Scheme    Scheme            `json:"scheme" doc:"scheme,enum:FPPS|PPS|PPLNS|SOLO,required,how it pays; a share brings the same under each on average, which is what decisions count; only SOLO can be mined while pools are forbidden"`
+	Scheme    Scheme            `json:"scheme" doc:"scheme,enum:FPPS|PPS|PPLNS|SOLO,required,how it pays; decisions count a share's average income, which is the same under each scheme; only SOLO can be mined while pools are forbidden"`
 	Window    time.Duration     `json:"window,omitempty" doc:"window,span,none,the time whose shares a block pays under PPLNS; kept for people: shares made before one leaves are still paid"`
-	Fee       workload.PPM      `json:"fee,omitempty" doc:"fee,share,=0%,what it keeps; of several pools for a coin the cheapest is used"`
+	Fee       workload.PPM      `json:"fee,omitempty" doc:"fee,share,=0%,the pool's fee; Sluice uses the cheapest pool for a coin"`
 	Wallet    string            `json:"wallet" doc:"wallet,name,required,the Wallet that it pays to"`
 	Scope     *Scope            `json:"scope,omitempty" since:"11" doc:"scope,,everywhere,the devices that mine for it; of several pools for a coin the narrowest scope counts before the fee"`
 	Share     workload.PPM      `json:"share,omitempty" since:"11" doc:"share,share,all,about this share of those devices mines for it, always the same ones; the others use the next pool"`
@@ -93,14 +93,14 @@ type Wallet struct {
 
 // Miner is one entry of the miner catalogue.
 type Miner struct {
-	Version    string           `json:"version,omitempty" doc:"version,word,none,its release; what devices were measured to do holds for one release"`
+	Version    string           `json:"version,omitempty" doc:"version,word,none,its release; measured rates are valid for one release only"`
 	Program    string           `json:"program,omitempty" doc:"program,word,the document's name,path or name of the program on the nodes"`
 	SHA256     string           `json:"sha256,omitempty" doc:"sha256,sha256,any file,digest of the program; nodes start no other file"`
-	Algorithms []string         `json:"algorithms" doc:"algorithms,word,required,what it can compute, spelt as in Coin"`
+	Algorithms []string         `json:"algorithms" doc:"algorithms,word,required,its algorithms, spelt as in Coin"`
 	Devices    []string         `json:"devices" doc:"devices,enum:cpu|cuda|netminer|opencl|serial|sim,required,the kinds of device that it drives"`
 	Args       []string         `json:"args" doc:"args,arg,required,its arguments, with placeholders such as {pool.endpoint} and {wallet.address}"` // with the placeholders of package workload/mining
-	API        *MinerAPI        `json:"api,omitempty" doc:"api,,as xmrig,how it is asked what it does"`
-	DevFee     workload.PPM     `json:"dev_fee,omitempty" doc:"devFee,share,=0%,what it mines for its developer; of several miners that fit, the cheapest is used"`
+	API        *MinerAPI        `json:"api,omitempty" doc:"api,,as xmrig,how the agent reads its statistics"`
+	DevFee     workload.PPM     `json:"dev_fee,omitempty" doc:"devFee,share,=0%,the share that it mines for its developer; Sluice uses the cheapest miner that fits"`
 	Isolation  workload.Profile `json:"isolation,omitempty" doc:"isolation,enum:open|sealed|strict|training,strict,how far its process is set apart"`
 }
 
@@ -109,7 +109,7 @@ type Miner struct {
 type MinerAPI struct {
 	Kind      string `json:"kind,omitempty" doc:"kind,word,none,the name of a known answer, practice or xmrig; give this or the keys below"`
 	Transport string `json:"transport,omitempty" doc:"transport,enum:http|tcp,=http,how it is asked"`
-	Path      string `json:"path,omitempty" doc:"path,text,none,what is asked for over http, such as /summary"`
+	Path      string `json:"path,omitempty" doc:"path,text,none,the path to request over http, such as /summary"`
 	Send      string `json:"send,omitempty" doc:"send,text,none,the line that is sent over tcp"`
 	Format    string `json:"format,omitempty" doc:"format,enum:json|pairs,=json,the form of its answer"`
 	Hashrate  string `json:"hashrate,omitempty" doc:"hashrate,text,not known,where the answer has the hashrate, with its unit"`
@@ -134,21 +134,21 @@ func (a *MinerAPI) Order() *workload.MinerAPI {
 // DeviceProfile is what one model does: its document's name is the model.
 type DeviceProfile struct {
 	Modes    []Mode           `json:"modes,omitempty" doc:"modes,,none,the ways in which it can mine"`
-	Training *TrainingProfile `json:"training,omitempty" doc:"training,,none,what it does for jobs; without it no job runs on it"`
-	Idle     int64            `json:"idle" doc:"idle,watts,required,what a resting device draws"` // watts at the board when parked
+	Training *TrainingProfile `json:"training,omitempty" doc:"training,,none,its figures for training; without it no job runs on it"`
+	Idle     int64            `json:"idle" doc:"idle,watts,required,the draw of a resting device"` // watts at the board when parked
 	// Hottest is the temperature, in milli-degrees Celsius, at which a node stops
 	// mining, and mining alone, on a device by itself; 0 leaves it to the last
 	// resort, the agent's own limit (--hot-gpu, --hot-asic), which cuts off all work.
 	Hottest int64   `json:"hottest,omitempty" doc:"hottest,temperature,the agent's limit,the temperature at which a device stops mining; jobs go on"`
-	Switch  *Switch `json:"switch,omitempty" doc:"switch,,none,what it costs to begin something else"`
+	Switch  *Switch `json:"switch,omitempty" doc:"switch,,none,the cost of changing its use"`
 	Parts   bool    `json:"parts,omitempty" since:"11" doc:"parts,bool,=false,the MIG instances and shares of this GPU take jobs, each with its fraction of this profile's speed and power"`
 }
 
 // Mode is one way to mine: hashrate in milli-hashes/s, watts at the board.
 type Mode struct {
-	Algorithm string `json:"algorithm" doc:"algorithm,word,required,what it computes, spelt as in Coin"`
+	Algorithm string `json:"algorithm" doc:"algorithm,word,required,its algorithm, spelt as in Coin"`
 	Hashrate  int64  `json:"hashrate" doc:"hashrate,hashrate,required,how fast, before fees"`
-	Power     int64  `json:"power" doc:"power,watts,required,what one device draws"`
+	Power     int64  `json:"power" doc:"power,watts,required,the draw of one device"`
 	PowerCap  int64  `json:"power_cap,omitempty" doc:"powerCap,watts,not set,the power limit that is set on the device"` // 0 = none
 	Clocks    Clocks `json:"clocks,omitzero" since:"11" doc:"clocks,,not set,the clocks that are set on a GPU while it mines, and restored afterwards"`
 }
@@ -157,14 +157,14 @@ type Mode struct {
 type Clocks struct {
 	Core         int64 `json:"core,omitempty" doc:"core,clock,not set,the core clock is locked to this"`
 	Memory       int64 `json:"memory,omitempty" doc:"memory,clock,not set,the memory clock is locked to this"`
-	CoreOffset   int64 `json:"core_offset,omitempty" doc:"coreOffset,clockOffset,not set,what is added to the core clock at each voltage"`
-	MemoryOffset int64 `json:"memory_offset,omitempty" doc:"memoryOffset,clockOffset,not set,what is added to the memory's transfer rate, as the driver for Linux counts it"`
+	CoreOffset   int64 `json:"core_offset,omitempty" doc:"coreOffset,clockOffset,not set,the offset of the core clock at each voltage"`
+	MemoryOffset int64 `json:"memory_offset,omitempty" doc:"memoryOffset,clockOffset,not set,the offset of the memory's transfer rate, as the driver for Linux counts it"`
 }
 
 // TrainingProfile gives speed relative to the reference device, in ppm.
 type TrainingProfile struct {
 	Speed workload.PPM `json:"speed" doc:"speed,factor,required,speed for jobs, with 1 for your reference model; a bid of 1 USD/GPU-h is worth this much here"`
-	Power int64        `json:"power" doc:"power,watts,required,what one device draws for a job"`
+	Power int64        `json:"power" doc:"power,watts,required,the draw of one device that runs a job"`
 	Steps []PowerStep  `json:"power_steps,omitempty" doc:"powerSteps,,none,speeds under lower power limits; under a cap that binds all jobs of a site go slower where that beats running fewer"`
 }
 
@@ -183,9 +183,9 @@ type Switch struct {
 type Tenant struct {
 	Guarantee      int                   `json:"guarantee,omitempty" doc:"guarantee,gpus,=0 GPU,devices that its jobs get before any bid, and keep"`
 	Borrow         int                   `json:"borrow,omitempty" doc:"borrow,gpus,=0 GPU,devices that it may have beyond that; with guarantee and borrow both 0 there is no limit"`
-	Budget         *Amount               `json:"budget,omitempty" doc:"budget,per:month,no limit,what its jobs may pay in a calendar month; a job that could pass it waits and nothing that runs is stopped"`
-	TransferPrice  *Amount               `json:"transfer_price,omitempty" doc:"transferPrice,per:GPU-h,nothing,what its jobs are worth where they bid nothing"`
-	Users          []User                `json:"users,omitempty" doc:"users,,none,who its jobs may run as on the nodes"`
+	Budget         *Amount               `json:"budget,omitempty" doc:"budget,per:month,no limit,the spending limit of its jobs in a calendar month; a job that could exceed it waits, and running jobs go on"`
+	TransferPrice  *Amount               `json:"transfer_price,omitempty" doc:"transferPrice,per:GPU-h,nothing,the value of its jobs that have no bid"`
+	Users          []User                `json:"users,omitempty" doc:"users,,none,the accounts that its jobs may use on the nodes"`
 	Isolation      workload.Profile      `json:"isolation,omitempty" doc:"isolation,enum:open|sealed|strict|training,=training,how far its jobs are set apart; a job may ask for more"`
 	Mounts         []string              `json:"mounts,omitempty" since:"11" doc:"mounts,text,all that its account can reach,the folders of the nodes that its containers may mount, with :ro behind those that they may only read; [none] allows no mount"`
 	Reaches        []workload.TenantName `json:"reaches,omitempty" since:"11" doc:"reaches,name,none,the tenants whose jobs its jobs may reach over the network; both tenants must name each other"`
@@ -206,7 +206,7 @@ type Machines struct {
 // as nobody else. Root has to be said of an account that is root's, by whatever
 // name.
 type User struct {
-	Name    string `json:"name" doc:"name,word,required,what a job says in run.user"`
+	Name    string `json:"name" doc:"name,word,required,the name that a job gives in run.user"`
 	Account string `json:"account" doc:"account,word,required,the account on the nodes that it then runs as"`
 	Root    bool   `json:"root,omitempty" doc:"root,bool,=false,must be true where that account is root's"`
 }
@@ -227,8 +227,8 @@ func (t *Tenant) User(name string) (User, bool) {
 type Feed struct {
 	Sources  []FeedSource `json:"sources" doc:"sources,,required,where the number comes from; the first source that answers counts, or as many as gate.agree says"`
 	Currency string       `json:"currency,omitempty" doc:"currency,currency,none,the currency of its number; other than that of the cluster it needs fx"`
-	Unit     string       `json:"unit,omitempty" doc:"unit,feedUnit,a price for one coin,what the number counts; of an exchange rate the pair, in either order: the number is in currency, for 1 of the other"`
-	FX       string       `json:"fx,omitempty" doc:"fx,name,none,the Feed that converts its prices into the currency of the cluster: by its currency it says what 1 of the one costs in the other; without a fresh rate the price is not known"`
+	Unit     string       `json:"unit,omitempty" doc:"unit,feedUnit,a price for one coin,the unit of the number; for an exchange rate, the pair in either order: the number is the price of the other currency, expressed in currency"`
+	FX       string       `json:"fx,omitempty" doc:"fx,name,none,the Feed that converts its prices into the currency of the cluster: that Feed's currency gives the direction of the rate; without a fresh rate the price is not known"`
 	Via      string       `json:"via,omitempty" since:"11" doc:"via,name,none,of an exchange rate whose pair lacks the currency of the cluster: the Feed with the second step, such as EUR/USD for a rate of EUR/GBP"`
 	Gate     Gate         `json:"gate,omitzero" doc:"gate,,none,when a value is not believed"`
 }
@@ -237,16 +237,16 @@ type Feed struct {
 // what its publisher does not write into it; see package feed.
 type FeedSource struct {
 	URL     string            `json:"url,omitempty" doc:"url,url,none,an address that answers with a number or a series; {yyyy} {mm} and {dd} in it stand for today; give this, file or value"`
-	Path    string            `json:"path,omitempty" doc:"path,text,the whole answer,where the number or the series stands in an answer in JSON, such as $.data[0].usd"`
+	Path    string            `json:"path,omitempty" doc:"path,text,the whole answer,the place of the number or series in a JSON answer, such as $.data[0].usd"`
 	File    string            `json:"file,omitempty" doc:"file,path,none,a series on the servers, as its publisher or a spreadsheet wrote it: CSV, Excel, JSON, YAML, or XML"`
 	Column  string            `json:"column,omitempty" doc:"column,text,the only one,the column with the values, by its name or a part of it"`
-	Where   map[string]string `json:"where,omitempty" doc:"where,text,all,the rows that count, by what other columns say in them, such as {SettlementPoint: HB_NORTH}"`
+	Where   map[string]string `json:"where,omitempty" doc:"where,text,all,a filter on other columns that selects the rows, such as {SettlementPoint: HB_NORTH}"`
 	Zone    string            `json:"zone,omitempty" doc:"zone,zone,the site's,the zone of times that name none"`
 	Times   string            `json:"times,omitempty" doc:"times,enum:start|end,start unless the series says otherwise,whether times are the beginning or the end of their interval"`
 	Hours   string            `json:"hours,omitempty" doc:"hours,enum:clock|counted,as the series shows,how hours are numbered on days when the clocks change: as the clocks show them, or counted through to 23 or 25"`
 	Dates   string            `json:"dates,omitempty" doc:"dates,enum:day-first|month-first,as the series shows,the order of the numbers in 01/02/2026"`
 	Decimal string            `json:"decimal,omitempty" doc:"decimal,enum:comma|point,as the series shows,the decimal mark of its numbers"`
-	Counts  string            `json:"counts,omitempty" since:"11" doc:"unit,text,that of the Feed,what its numbers count where the series does not say it, such as cent/kWh"`
+	Counts  string            `json:"counts,omitempty" since:"11" doc:"unit,text,that of the Feed,the unit of its numbers if the series names none, such as cent/kWh"`
 	Value   string            `json:"value,omitempty" doc:"value,number,none,a number that never changes"`
 	Every   time.Duration     `json:"every,omitempty" doc:"every,span,=1m,how often the address is asked"`
 	Secret  string            `json:"secret,omitempty" since:"11" doc:"secret,name,none,the secret with the publisher's key (sluice secret set NAME --policy); it goes where url says {secret}, or into header"`
@@ -264,9 +264,9 @@ type Gate struct {
 
 // RoleBinding says what people may do. Package identity reads the bindings.
 type RoleBinding struct {
-	Role     string   `json:"role" doc:"role,enum:viewer|submitter|operator|finance|admin|user,required,what they may do: a submitter (or user) submits jobs and acts on their own, and an operator whose scope is a tenant leads it: acts on all its jobs"`
+	Role     string   `json:"role" doc:"role,enum:viewer|submitter|operator|finance|admin|user,required,their rights: a submitter (or user) submits and controls their own jobs; an operator whose scope is a tenant leads that tenant and controls all its jobs"`
 	Subjects []string `json:"subjects" doc:"subjects,text,required,the people, by the names of their tokens or as their login provider names them, and its groups: group:NAME"`
-	Users    []string `json:"users,omitempty" doc:"users,word,their own name,who of the tenant's users their jobs may run as, beside their own name; a lead's as all"`
+	Users    []string `json:"users,omitempty" doc:"users,word,their own name,the tenant's users that their jobs may run as, besides their own name; a lead may use all of them"`
 	Scope    *Scope   `json:"scope,omitempty" doc:"scope,,everywhere,where they may do it; with a site an operator changes that site, gives orders to its devices and releases them"`
 }
 

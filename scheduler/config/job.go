@@ -22,10 +22,10 @@ type jobDoc struct {
 	Gang       jobGang          `doc:"gang,,required,the devices that it needs, all at once or not at all"`
 	Run        jobRun           `doc:"run,,required,the process that is started on each node"`
 	Checkpoint *jobCheckpoint   `doc:"checkpoint,,none,how it saves itself when it has to stop"`
-	Value      *jobValue        `doc:"value,,none,what it is worth, and by when"`
+	Value      *jobValue        `doc:"value,,none,its bid and deadline"`
 	Limits     *jobLimits       `doc:"limits,,none,how long it may run, and how often it may be stopped"`
 	After      []jobAfter       `doc:"after,,none,jobs that have to end first"`
-	Unmet      string           `doc:"unmet,enum:cancel|wait,it is cancelled,what becomes of it where after can no longer come true"`
+	Unmet      string           `doc:"unmet,enum:cancel|wait,it is cancelled,its fate if the conditions in after can no longer come true"`
 	Group      *jobGroup        `doc:"group,,none,jobs of which only so many run at once, as the indices of an array"`
 	Array      *jobArray        `doc:"array,,none,many jobs that differ in an index alone"`
 	NotBefore  workload.Instant `doc:"notBefore,instant,at once,when it may start"`
@@ -65,7 +65,7 @@ type jobRun struct {
 	Isolation workload.Profile   `doc:"isolation,enum:open|sealed|strict|training,the tenant's,how far it is set apart, if more than its tenant says"`
 	Workdir   string             `doc:"workdir,path,one of its own,the directory that it starts in"`
 	Env       map[string]string  `doc:"env,command,none,environment variables of the process"`
-	User      string             `doc:"user,word,the tenant's own account,who it runs as, by a name that its Tenant lists"`
+	User      string             `doc:"user,word,the tenant's own account,its account, by a name that its Tenant lists"`
 	CPUs      workload.HostShare `doc:"cpus,processors,no limit,processors that it may use on each node"`
 	Memory    workload.HostShare `doc:"memory,hostMemory,no limit,memory that it may use on each node; beyond it the job is ended"`
 	Script    string             `doc:"script,command,none,text of a batch script, which the command finds in SLUICE_SCRIPT"`
@@ -75,15 +75,15 @@ type jobRun struct {
 }
 
 type jobCheckpoint struct {
-	Signal string        `doc:"signal,word,=SIGTERM,what tells it to save itself and leave"`
+	Signal string        `doc:"signal,word,=SIGTERM,the signal that asks it to save and exit"`
 	Grace  time.Duration `doc:"grace,span,=30s,the time that it gets for that, at most Cluster.maxGrace; longer where its saves were measured to be slow"`
-	Every  time.Duration `doc:"every,span,not known,how often it saves itself unasked: what a stop would lose is judged by it"`
+	Every  time.Duration `doc:"every,span,not known,how often it saves by itself; Sluice estimates the loss of a stop from this"`
 	Dir    string        `doc:"dir,nodePath,none,where it saves; {job} stands for its number, and a relative path lies in the node's own data"`
 }
 
 type jobValue struct {
-	Bid      Amount           `doc:"bid,per:GPU-h,the tenant's transferPrice,what an hour of one GPU of the reference model is worth"`
-	Deadline workload.Instant `doc:"deadline,instant,none,when it has to be done: the job counts more as that draws near; limits.time tells how long it needs; with time to spare the job may wait for cheaper hours, unless its priority is high"`
+	Bid      Amount           `doc:"bid,per:GPU-h,the tenant's transferPrice,its price for an hour of one GPU of the reference model"`
+	Deadline workload.Instant `doc:"deadline,instant,none,when it has to be done: the job counts more as that draws near; limits.time gives how long it needs; with time to spare the job may wait for cheaper hours, unless its priority is high"`
 	Priority string           `doc:"priority,enum:low|normal|high,=normal,its weight beside other jobs: high counts twice, low half"`
 	Flex     workload.PPM     `doc:"flex,share,=0%,by how much it may be slowed while power is short: it makes room before jobs that say nothing"`
 }
@@ -95,16 +95,16 @@ type jobLimits struct {
 	Protected   time.Duration `doc:"protected,span,=0s,how long it runs undisturbed after each start"`
 	Lease       time.Duration `doc:"lease,span,=15m,how long it goes on while its nodes hear no server"`
 	Idle        time.Duration `doc:"idle,span,no limit,how long all its GPUs may do nothing; it is warned after three quarters of that"`
-	OnIdle      string        `doc:"onIdle,enum:end|hold,it is cancelled,what becomes of it then: with hold it saves, leaves its devices and waits for sluice job release"`
+	OnIdle      string        `doc:"onIdle,enum:end|hold,it is cancelled,its fate when idle: with hold it saves, leaves its devices and waits for sluice job release"`
 }
 
 type jobAfter struct {
 	Job string `doc:"job,word,required,name or number of the other job"`
-	On  string `doc:"on,enum:success|end|failure|start,=success,what has to come of the other: end is any end"`
+	On  string `doc:"on,enum:success|end|failure|start,=success,the required outcome of the other job; end means any end"`
 
 	Delay time.Duration `doc:"delay,span,=0s,how long after the start of the other"`
 	Whole bool          `doc:"whole,bool,=false,the other stands for all jobs of the group that it is the first of"`
-	Way   int           `doc:"way,int,=0,where there are several ways to come to a start, the number of this one: conditions of one number hold together, and one way is enough"`
+	Way   int           `doc:"way,int,=0,the number of this alternative: the job starts once all conditions with the same number are met"`
 }
 
 // notBuilt names what a job may be asked for one day and is refused until

@@ -23,7 +23,7 @@ func AboutKind(kind Kind) About { return abouts[kind] }
 // together: it mines RVN on RTX 3080 and runs jobs on them.
 var abouts = map[Kind]About{
 	KindCluster: {
-		For:  "What is the same everywhere: the currency, and how restless the fleet may be. There is one at most.",
+		For:  "Settings of the whole cluster: the currency, and how often devices may change their use. A cluster has at most one.",
 		Name: "the one Cluster is called so",
 		Example: `kind: Cluster
 name: default
@@ -32,8 +32,8 @@ minDwell: 10m
 maxPreemptions: 4
 `},
 	KindSite: {
-		For:  "A place with one meter: what it may draw, in which halls, and by which tariff it pays.",
-		Name: "its name; a node says which site it stands in (sluice agent --site)",
+		For:  "A place with one meter: its power limits, halls and tariff.",
+		Name: "its name; each node names its site (sluice agent --site)",
 		Example: `kind: Site
 name: hall-1
 zone: Europe/Berlin
@@ -47,7 +47,7 @@ tariff: hall-1-table
 energyQuota: {amount: 70MWh, per: month}
 `},
 	KindTariff: {
-		For:  "What energy costs: a table of hours, or a feed, and what comes on top of either.",
+		For:  "What energy costs: a table of hours or a feed, plus surcharges.",
 		Name: "its name, for Site.tariff",
 		Example: `kind: Tariff
 name: hall-1-table
@@ -58,9 +58,9 @@ bands:
 adders: [{name: network, price: 0.011 USD/kWh}]
 `},
 	KindCalendar: {
-		For: "What holds at known times: a ban on mining (forbids), a promise to the grid or a maintenance (reduce), a least draw (floor), or pay for power that is left undrawn (offer). " +
+		For: "A rule for known times: a ban on mining (forbids), a promise to the grid or a maintenance (reduce), a least draw (floor), or pay for power that is left undrawn (offer). " +
 			"One of the four; it holds when from, until, annual, dates, except and window all allow. A window belongs to the day on which it begins.",
-		Name: "its name, which stands beside every device that it stops",
+		Name: "its name, which is shown beside every device that it stops",
 		See:  "energy.md",
 		Example: `kind: Calendar
 name: winter-ban
@@ -77,8 +77,8 @@ window: {days: mon-fri, hours: "17:00-21:00", ramp: 2m}
 `},
 	KindTarget: {
 		For: "A share of the fleet that something should have at least, or at most. Finance may write these. " +
-			"`sluice policy plan` tells what one would cost, now and on the days on which it begins or asks for more, `sluice target list` whether it is met, and `sluice target history` what it has cost. " +
-			"Two that cannot both hold are refused, unless their tiers say which of them yields.",
+			"`sluice policy plan` shows a target's cost, now and on the days when it begins or rises. `sluice target list` shows whether it is met, and `sluice target history` shows its past cost. " +
+			"Two conflicting targets are refused, unless their tiers say which of them yields.",
 		Name: "its name",
 		Example: `kind: Target
 name: ai-share
@@ -90,9 +90,9 @@ glide: [{date: 2026-12-01, min: 5%}, {date: 2027-03-01, min: 20%}]
 max: 60%
 `},
 	KindOverride: {
-		For: "A person who knows better, for a while: devices rest, mine, train, draw less, or go on as they are. " +
+		For: "A person's temporary order: devices rest, mine, train, draw less, or go on as they are. " +
 			"`sluice gpu park`, `sluice site curtail` and `sluice cluster freeze` write these.",
-		Name: "its name, which stands beside every device that it touches",
+		Name: "its name, which is shown beside every device that it touches",
 		See:  "operations.md",
 		Example: `kind: Override
 name: grid-call
@@ -145,7 +145,7 @@ coin: RVN
 address: RUvFyDuZGMixC3Wav6WbTpssby27B9GrYU
 `},
 	KindMiner: {
-		For:  "A mining program: how it is started, and how it is asked what it does.",
+		For:  "A mining program: how it is started, and how its statistics are read.",
 		Name: "its name",
 		See:  "adding-a-miner.md",
 		Example: `kind: Miner
@@ -158,7 +158,7 @@ api: {path: /summary, hashrate: "gpus[*].hashrate H/s", accepted: accepted_count
 devFee: 1%
 `},
 	KindDeviceProfile: {
-		For:  "What one model does and draws. A device whose model has no profile gets no work.",
+		For:  "The rates and draw of one device model. A device whose model has no profile gets no work.",
 		Name: "the model, as `sluice gpu list` shows it",
 		See:  "devices.md",
 		Example: `kind: DeviceProfile
@@ -171,9 +171,9 @@ idle: 22W
 switch: {warmup: 40s}
 `},
 	KindTenant: {
-		For:  "Who jobs belong to: what they may use, and what they are worth. Jobs that name no tenant belong to the one named default.",
+		For:  "An owner of jobs, with its limits and prices. Jobs that name no tenant belong to the one named default.",
 		Name: "its name, as jobs say it",
-		See:  "isolation.md",
+		See:  "tenants.md",
 		Example: `kind: Tenant
 name: research
 guarantee: 8 GPU
@@ -194,8 +194,8 @@ gate: {stale: 2h, jump: 50%}
 `},
 	KindSignal: aboutSignal,
 	KindRoleBinding: {
-		For:  "Who may do what, and for which tenant. Whom a binding names has what the bindings give, as far as the role of the token goes too; who is named by none has the role of the token, and submits for every tenant that no binding gives people to. Only admins change bindings.",
-		See:  "isolation.md",
+		For:  "People's rights, and the tenant that they apply to. A person with bindings has their rights, limited by the token's role. Unless the cluster requires bindings, a person without any has the token's role, and may submit for every tenant that has no bound people. Only admins change bindings.",
+		See:  "access.md",
 		Name: "its name",
 		Example: `kind: RoleBinding
 name: research-people

@@ -64,7 +64,7 @@ func Stream(stdin Stdin, file string, limit int64, read func(io.Reader) error) e
 	case limited.N == 0:
 		return workload.Errorf(workload.Invalid, "%s: is larger than %d MiB", file, limit>>20)
 	case errors.Is(text.err, encoding.ErrInvalidUTF8):
-		return workload.Errorf(workload.Invalid, "%s: is not UTF-8 text", file).Hint("iconv -f WINDOWS-1252 -t UTF-8 %s > new converts what Western European Windows wrote", file)
+		return workload.Errorf(workload.Invalid, "%s: is not UTF-8 text", file).Hint("iconv -f WINDOWS-1252 -t UTF-8 %s > new converts a file from Western European Windows", file)
 	case text.err != nil && !errors.Is(text.err, io.EOF):
 		return workload.Errorf(workload.Invalid, "%s: %w", file, text.err)
 	}

@@ -87,7 +87,7 @@ func (l *loader) read(name string) (series, error) {
 	}
 	i := slices.IndexFunc(d.Feed.Sources, func(src config.FeedSource) bool { return src.URL == "" })
 	if i < 0 {
-		return s, workload.Errorf(workload.Invalid, "Feed/%s is an address, which does not tell the past", name).
+		return s, workload.Errorf(workload.Invalid, "Feed/%s is an address, which gives no past values", name).
 			Hint("give it a file as its source, or give --power, --hashprice or --history")
 	}
 	src := d.Feed.Sources[i]
@@ -115,7 +115,7 @@ func (l *loader) read(name string) (series, error) {
 		l.note("%s: column %s, read as %s", src.File, read.Column, d.Feed.Unit)
 	}
 	if gaps := read.Gaps(); len(gaps) > 0 {
-		l.note("%s has gaps (%d), the first at %s: the value before holds on", src.File, len(gaps), clock(gaps[0].From))
+		l.note("%s has gaps (%d), the first at %s: the previous value fills them", src.File, len(gaps), clock(gaps[0].From))
 	}
 	return s, nil
 }
