@@ -25,8 +25,12 @@ export interface HighestDraw { watts: number; from_ms: number; until_ms: number;
 export const HighestDraw: HighestDraw = { watts: 0, from_ms: 0, until_ms: 0, micro_per_kw: 0, cost: 0, above_micro_per_kwh: 0 };
 export interface Promise { calendar: string; watts: number; earns_micro_per_hour: number; from_ms: number; until_ms: number }
 export const Promise: Promise = { calendar: '', watts: 0, earns_micro_per_hour: 0, from_ms: 0, until_ms: 0 };
-export interface SiteStatus { name: string; zone: string; cap_w: number; now_w: number; energy_micro_per_kwh: number; energy_known: boolean; watts_estimated: boolean; legal_entity: string; highest: HighestDraw; promises: Promise[]; energy_assumed_micro_per_kwh: number }
-export const SiteStatus: SiteStatus = { name: '', zone: '', cap_w: 0, now_w: 0, energy_micro_per_kwh: 0, energy_known: false, watts_estimated: false, legal_entity: '', highest: HighestDraw, promises: [Promise], energy_assumed_micro_per_kwh: 0 };
+export interface EnergyQuota { site: string; zone: string; amount_wh: number; used_wh: number; left_wh: number; until_ms: number; runs_out_at_ms: number; micro_per_kwh: number }
+export const EnergyQuota: EnergyQuota = { site: '', zone: '', amount_wh: 0, used_wh: 0, left_wh: 0, until_ms: 0, runs_out_at_ms: 0, micro_per_kwh: 0 };
+export interface Floor { calendar: string; hall: string; least_w: number; now_w: number }
+export const Floor: Floor = { calendar: '', hall: '', least_w: 0, now_w: 0 };
+export interface SiteStatus { name: string; zone: string; cap_w: number; now_w: number; energy_micro_per_kwh: number; energy_known: boolean; watts_estimated: boolean; legal_entity: string; highest: HighestDraw; promises: Promise[]; quota: EnergyQuota; floors: Floor[]; grid_micro_per_hour: number; energy_assumed_micro_per_kwh: number }
+export const SiteStatus: SiteStatus = { name: '', zone: '', cap_w: 0, now_w: 0, energy_micro_per_kwh: 0, energy_known: false, watts_estimated: false, legal_entity: '', highest: HighestDraw, promises: [Promise], quota: EnergyQuota, floors: [Floor], grid_micro_per_hour: 0, energy_assumed_micro_per_kwh: 0 };
 export interface Budget { tenant: string; amount: number; spent: number; committed: number; until_ms: number }
 export const Budget: Budget = { tenant: '', amount: 0, spent: 0, committed: 0, until_ms: 0 };
 export interface FeedFault { feed: string; text: string; next: string; since_ms: number; age_ms: number }
@@ -91,8 +95,8 @@ export interface ListJobsResponse { jobs: Job[]; currency: string; market_ms: nu
 export const ListJobsResponse: ListJobsResponse = { jobs: [Job], currency: '', market_ms: 0, market_speed: 0, wall_ms: 0, total: 0, next: '', phases: {}, tenants: {} };
 export interface GetJobRequest { id: string; spent: boolean }
 export const GetJobRequest: GetJobRequest = { id: '', spent: false };
-export interface CancelJobRequest { id: string; request_id: string }
-export const CancelJobRequest: CancelJobRequest = { id: '', request_id: '' };
+export interface CancelJobRequest { id: string; request_id: string; ids: string[] }
+export const CancelJobRequest: CancelJobRequest = { id: '', request_id: '', ids: [] };
 export interface HoldJobRequest { id: string; request_id: string; suspend: boolean }
 export const HoldJobRequest: HoldJobRequest = { id: '', request_id: '', suspend: false };
 export interface ReleaseJobRequest { id: string; request_id: string; resume: boolean }
@@ -145,8 +149,8 @@ export interface TargetHistory { name: string; currency: string; days: TargetDay
 export const TargetHistory: TargetHistory = { name: '', currency: '', days: [TargetDay] };
 export interface ListPoliciesRequest { kind: string; name: string }
 export const ListPoliciesRequest: ListPoliciesRequest = { kind: '', name: '' };
-export interface Policy { kind: string; name: string; yaml: string; revision: number; unstored: boolean }
-export const Policy: Policy = { kind: '', name: '', yaml: '', revision: 0, unstored: false };
+export interface Policy { kind: string; name: string; yaml: string; revision: number; unstored: boolean; ended_ms: number; begins_ms: number }
+export const Policy: Policy = { kind: '', name: '', yaml: '', revision: 0, unstored: false, ended_ms: 0, begins_ms: 0 };
 export interface ListPoliciesResponse { policies: Policy[]; revision: number; invalid: string[]; bindings_required: boolean }
 export const ListPoliciesResponse: ListPoliciesResponse = { policies: [Policy], revision: 0, invalid: [], bindings_required: false };
 export interface PlanPolicyRequest { document: string; file: string; delete: string[]; prune: boolean }
@@ -159,10 +163,20 @@ export interface DayCost { from_ms: number; cost: number; known: boolean; prices
 export const DayCost: DayCost = { from_ms: 0, cost: 0, known: false, prices: '', document: '', date: '' };
 export interface PolicyPlan { check_index: number; changes: PolicyChange[]; moves: PlannedMove[]; before: MoneyPerHour; after: MoneyPerHour; cost_micro_per_hour: number; plan_cost_micro_per_hour: number; below_resolution: boolean; displaced: string[]; targets: TargetStatus[]; currency: string; moved_devices: number; notes: string[]; dates: TargetDate[]; unpriced: string[]; anyway_devices: number; day: DayCost; first_days: DayCost[]; absent: string[]; pruned: boolean }
 export const PolicyPlan: PolicyPlan = { check_index: 0, changes: [PolicyChange], moves: [PlannedMove], before: MoneyPerHour, after: MoneyPerHour, cost_micro_per_hour: 0, plan_cost_micro_per_hour: 0, below_resolution: false, displaced: [], targets: [TargetStatus], currency: '', moved_devices: 0, notes: [], dates: [TargetDate], unpriced: [], anyway_devices: 0, day: DayCost, first_days: [DayCost], absent: [], pruned: false };
+export interface GetObligationsRequest { days: number; site: string; without_cost: boolean }
+export const GetObligationsRequest: GetObligationsRequest = { days: 0, site: '', without_cost: false };
+export interface Obligation { site: string; zone: string; document: string; what: string; bound_w: number; from_ms: number; until_ms: number; text: string; reference: string }
+export const Obligation: Obligation = { site: '', zone: '', document: '', what: '', bound_w: 0, from_ms: 0, until_ms: 0, text: '', reference: '' };
+export interface ContractCost { document: string; cost: number; known: boolean }
+export const ContractCost: ContractCost = { document: '', cost: 0, known: false };
+export interface CallAllowance { site: string; zone: string; document: string; from_ms: number; until_ms: number; calls: number; most_calls: number; called_ms: number; most_ms: number }
+export const CallAllowance: CallAllowance = { site: '', zone: '', document: '', from_ms: 0, until_ms: 0, calls: 0, most_calls: 0, called_ms: 0, most_ms: 0 };
+export interface Obligations { currency: string; from_ms: number; until_ms: number; obligations: Obligation[]; costs: ContractCost[]; quotas: EnergyQuota[]; allowances: CallAllowance[]; notes: string[] }
+export const Obligations: Obligations = { currency: '', from_ms: 0, until_ms: 0, obligations: [Obligation], costs: [ContractCost], quotas: [EnergyQuota], allowances: [CallAllowance], notes: [] };
 export interface PolicyVariant { name: string; document: string; file: string; delete: string[] }
 export const PolicyVariant: PolicyVariant = { name: '', document: '', file: '', delete: [] };
-export interface ComparePoliciesRequest { variants: PolicyVariant[]; days: number; from: string; coin_factor: number; past: boolean }
-export const ComparePoliciesRequest: ComparePoliciesRequest = { variants: [PolicyVariant], days: 0, from: '', coin_factor: 0, past: false };
+export interface ComparePoliciesRequest { variants: PolicyVariant[]; days: number; from: string; coin_factor: number; shadow: boolean }
+export const ComparePoliciesRequest: ComparePoliciesRequest = { variants: [PolicyVariant], days: 0, from: '', coin_factor: 0, shadow: false };
 export interface VariantDay { date: string; at_ms: number; revenue: number; energy: number; net: number; cost: number; watt_hours: number; published: boolean; limit: string }
 export const VariantDay: VariantDay = { date: '', at_ms: 0, revenue: 0, energy: 0, net: 0, cost: 0, watt_hours: 0, published: false, limit: '' };
 export interface BindingLimit { name: string; hours: number }
@@ -365,6 +379,22 @@ export interface VerifyAuditRequest { head: AuditHead }
 export const VerifyAuditRequest: VerifyAuditRequest = { head: AuditHead };
 export interface AuditVerification { ok: boolean; text: string; entries: number; changes: number; head: AuditHead }
 export const AuditVerification: AuditVerification = { ok: false, text: '', entries: 0, changes: 0, head: AuditHead };
+export interface ListCallsRequest { from: string; to: string; site: string }
+export const ListCallsRequest: ListCallsRequest = { from: '', to: '', site: '' };
+export interface GridCall { id: string; kind: string; document: string; site: string; hall: string; from_ms: number; until_ms: number; bound_w: number; bound_wh: number; actor: string; reason: string }
+export const GridCall: GridCall = { id: '', kind: '', document: '', site: '', hall: '', from_ms: 0, until_ms: 0, bound_w: 0, bound_wh: 0, actor: '', reason: '' };
+export interface ListCallsResponse { calls: GridCall[]; partial: boolean }
+export const ListCallsResponse: ListCallsResponse = { calls: [GridCall], partial: false };
+export interface GetProofRequest { id: string; minutes: number }
+export const GetProofRequest: GetProofRequest = { id: '', minutes: 0 };
+export interface Proof { name: string; data: string; verdict: string }
+export const Proof: Proof = { name: '', data: '', verdict: '' };
+export interface GetQuartersRequest { from: string; to: string; site: string; hall: string; halls: boolean }
+export const GetQuartersRequest: GetQuartersRequest = { from: '', to: '', site: '', hall: '', halls: false };
+export interface Quarter { site: string; hall: string; from_ms: number; local: string; wh: number; estimated_wh: number; highest_w: number; bound_w: number; unknown_ms: number }
+export const Quarter: Quarter = { site: '', hall: '', from_ms: 0, local: '', wh: 0, estimated_wh: 0, highest_w: 0, bound_w: 0, unknown_ms: 0 };
+export interface Quarters { quarters: Quarter[]; partial: boolean }
+export const Quarters: Quarters = { quarters: [Quarter], partial: false };
 export interface BeginLoginResponse { user_code: string; verification_uri: string; verification_uri_complete: string; device_code: string; interval_ms: number; expires_ms: number }
 export const BeginLoginResponse: BeginLoginResponse = { user_code: '', verification_uri: '', verification_uri_complete: '', device_code: '', interval_ms: 0, expires_ms: 0 };
 export interface FinishLoginRequest { device_code: string; interval_ms: number }
