@@ -108,6 +108,9 @@ func TestLinksResolve(t *testing.T) {
 				check(path, filepath.Dir(path), target)
 			}
 		case ".go", ".yaml", ".service", ".ts", ".tsx":
+			if strings.HasSuffix(name, "_test.go") { // tests make up pages
+				break
+			}
 			for _, target := range mention.FindAllString(read(t, path), -1) {
 				check(path, top, target)
 			}
