@@ -34,7 +34,8 @@ type page struct {
 
 // chromiumFlags keep the browser on this machine and to its own directory.
 var chromiumFlags = []string{"headless", "no-sandbox", "disable-gpu", "disable-quic", "no-first-run", "disable-background-networking",
-	"disable-component-update", "disable-sync", "disable-dev-shm-usage", "hide-scrollbars"}
+	"disable-component-update", "disable-sync", "disable-dev-shm-usage", "hide-scrollbars",
+	"disable-back-forward-cache", "disable-site-isolation-trials"} // else each visit starts a process, and the last one lives on
 
 // openChromium starts a browser with a profile of its own, or skips.
 func openChromium(t testing.TB, h *home) *page {

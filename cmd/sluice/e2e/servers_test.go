@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -105,9 +106,10 @@ func trioOver(h *home, way func(id, store string) string, args ...string) *clust
 	c.connect()
 	for _, id := range []string{"s2", "s3"} {
 		ca := h.path(id + "-ca")
-		if err := os.CopyFS(ca, os.DirFS(filepath.Join(s1.dir, "ca"))); err != nil {
-			h.t.Fatal(err)
-		}
+		poll(h.t, 10*time.Second, "the authority is copied", func() (bool, string) { // the server may rename a file meanwhile
+			err := errors.Join(os.RemoveAll(ca), os.CopyFS(ca, os.DirFS(filepath.Join(s1.dir, "ca"))))
+			return err == nil, fmt.Sprint(err)
+		})
 		if err := os.Chmod(filepath.Join(ca, "ca.key"), 0o600); err != nil {
 			h.t.Fatal(err)
 		}

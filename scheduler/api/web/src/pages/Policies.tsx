@@ -22,7 +22,7 @@ export function Policies() {
   const status = useStatus();
   const list = usePolicies();
   const docs = useMemo(() => [...(list.data?.policies ?? [])].sort((a, b) => rank(a.kind) - rank(b.kind) || (a.kind + '/' + a.name < b.kind + '/' + b.name ? -1 : 1)), [list.data]);
-  const chosen = search.doc ?? (docs[0] ? `${docs[0].kind}/${docs[0].name}` : '');
+  const chosen = search.doc ?? (docs[0] ? `${docs[0].kind}/${docs[0].name}` : 'new');
   const doc = docs.find((d) => `${d.kind}/${d.name}` === chosen);
   const back = useChange(search.back);
   const pick = (key: string) => void navigate({ to: '/policies', search: { doc: key } });
@@ -53,7 +53,7 @@ export function Policies() {
         </nav>
         {doc || chosen === 'new' || (draft && !draft.remove)
           ? <Editor key={chosen + (search.back ?? '')} name={chosen} draft={draft} yaml={doc?.yaml ?? (chosen === 'new' ? fresh : draft?.text ?? '')} stored={doc?.yaml ?? ''} currency={status.data.currency} onDone={done} />
-          : <section className="card"><p className="note">{chosen ? `The policy has no ${chosen}. Choose a document.` : 'The policy has no document yet.'}</p></section>}
+          : <section className="card"><p className="note">The policy has no {chosen}. Choose a document.</p></section>}
       </div>
     </div>
   );
