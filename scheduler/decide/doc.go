@@ -10,5 +10,5 @@
 // randomness, no map order, no goroutines, no input or output. The same Problem
 // gives the same bytes on every machine.
 //
-// DESIGN.md in this folder has the model, the proof and the measured figures.
+// DESIGN.md in this folder has the model and the proof.
 package decide

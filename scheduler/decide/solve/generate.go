@@ -44,7 +44,7 @@ var genModels = []genModel{
 }
 
 // Generate builds a deterministic synthetic problem of about the given size;
-// the figures in ../DESIGN.md name its shape and seed. It is not a market trace.
+// the measurements name its shape and seed. It is not a market trace.
 func Generate(devices, jobs int, shape string, seed uint64) decide.Problem {
 	rng := splitmix(seed*0x51ed27 + 1)
 	g := &generator{rng: &rng, shape: shape, widest: 8}

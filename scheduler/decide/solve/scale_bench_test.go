@@ -22,7 +22,7 @@ func spent() float64 {
 	return float64(u.Utime.Sec+u.Stime.Sec)*1e3 + float64(u.Utime.Usec+u.Stime.Usec)/1e3
 }
 
-// BenchmarkScale prints the figures of ../DESIGN.md, in processor time, for one
+// BenchmarkScale prints the solver's figures, in processor time, for one
 // fleet each: the first certified plan and the full one from cold, then price
 // ticks (p50 and p95 of 40), a job of one device that arrives, an hour's finished
 // jobs, and held rounds. Run it with GOMAXPROCS=1 and -benchtime 1x.
