@@ -11,7 +11,7 @@ import (
 
 // People find, do and undo things by mouse and by keyboard, in three clicks at most.
 func TestBrowserErrands(t *testing.T) {
-	t.Parallel() // it mostly waits
+	longOnly(t, "a browser keeps both processors busy, so it runs alone")
 	d := startDemo(t)
 	d.steady("0.03")
 	d.settled(t, 3, 17)

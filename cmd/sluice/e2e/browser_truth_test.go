@@ -15,7 +15,7 @@ import (
 
 // The page says no more than it knows, and the command line says the same.
 func TestBrowserSaysWhatItKnows(t *testing.T) {
-	t.Parallel() // it mostly waits
+	longOnly(t, "a browser keeps both processors busy, so it runs alone")
 	h := newHome(t)
 	d := startDemoIn(t, h, "--data-dir", h.path("kept"))
 	d.steady("0.03")

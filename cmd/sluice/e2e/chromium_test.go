@@ -76,9 +76,10 @@ func openChromium(t testing.TB, h *home) *page {
 	return p
 }
 
-// ownGroup lets the browser's helpers end with it, and it with the tests.
+// ownGroup lets the browser's helpers end with it, and it with the tests. Linux shares the
+// processors out by session: in that of the tests, browsers and tests would starve one another.
 func ownGroup(cmd *exec.Cmd) {
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 }
 
