@@ -164,8 +164,8 @@ func (s *gpuSite) attempts(t *testing.T, job string) []*sluicev1.Attempt {
 }
 
 // The page "New kernel, new driver", while jobs that save their steps run on most of the nodes.
+// It runs alone: its agents live in this process, and its jobs have a second to save.
 func TestGuideToMaintenance(t *testing.T) {
-	t.Parallel()
 	s, count := newGPUSite(t, slurmPolicy), shortOr(3, 10)
 	var nodes []*gpuNode
 	for i := range count {
