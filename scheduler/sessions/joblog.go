@@ -104,19 +104,11 @@ func (s *Service) JobLog(ctx context.Context, id workload.JobID, attempt int, of
 // awaitLog waits while the job is queued or its attempt is still to start: no node has a log
 // before that. Attempt 0 is the newest.
 func awaitLog(ctx context.Context, log part.Log, id workload.JobID, attempt int) error {
-	for {
-		changed := log.Changed()
-		j, known := log.View().Jobs.Get(id)
+	return part.Await(ctx, log, func(v *state.View) bool {
+		j, known := v.Jobs.Get(id)
 		newest, _ := j.Current()
-		if !known || j.Phase.Final() || attempt != 0 && attempt != newest.Number || newest.Started != 0 || newest.Ended != 0 {
-			return nil
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
+		return !known || j.Phase.Final() || attempt != 0 && attempt != newest.Number || newest.Started != 0 || newest.Ended != 0
+	})
 }
 
 // proxyLog asks the leader with the caller's own token.
