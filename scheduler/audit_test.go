@@ -58,9 +58,11 @@ func TestWhoDidWhat(t *testing.T) {
 		t.Fatal(err)
 	}
 	g.await("the tenant is in force", func() bool { return s1.machine.View().Policy.Tenant("t") != nil })
-	if _, err := cluster.TransferLeadership(ctx, &sluicev1.TransferLeadershipRequest{Server: "s2"}); err != nil {
-		t.Fatal(err)
-	}
+	g.await("ann hands leadership to s2", func() bool { // only a call that succeeds is noted
+		g.elect(s1, s2)
+		_, err := cluster.TransferLeadership(ctx, &sluicev1.TransferLeadershipRequest{Server: "s2"})
+		return err == nil
+	})
 	g.await("s2 leads", s2.leads)
 	op, _ = of(s1)
 	list := func(req *sluicev1.ListAuditRequest) (out []string) {

@@ -9,18 +9,19 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// handTime bounds a hand-over, during which the leader takes no commands.
-const handTime = time.Second
+// handTime bounds a hand-over, during which the leader takes no commands. Servers with a long
+// election timeout have slow links or disks, and need longer for their vote too.
+func (t Timers) handTime() time.Duration { return max(time.Second, 3*t.Election) }
 
 // Transfer hands leadership to another voter, to the first that has all entries
-// where id is empty. Errors: NotLeader, Unavailable where none took over within a
-// second, NotFound, Conflict while members change and for this server itself.
+// where id is empty. Errors: NotLeader, Unavailable where none took over in
+// time, NotFound, Conflict while members change and for this server itself.
 //
 // Raft has such a call, which waits for ever in the hands of a leader that is
 // deposed meanwhile; elected again, it then refuses all commands. (Found by
 // TestSchedules.) So this one is made of the calls that raft answers always.
 func (r *Replica) Transfer(ctx context.Context, id string) error {
-	ctx, cancel := context.WithTimeout(ctx, handTime)
+	ctx, cancel := context.WithTimeout(ctx, r.conf.Timers.handTime())
 	defer cancel()
 	if !r.IsLeader() {
 		return r.notLeader()
