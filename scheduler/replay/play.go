@@ -70,7 +70,8 @@ func Play(scene Scene, strategy Strategy, each func() error) (*Outcome, error) {
 	p.now = p.Until
 	p.do(state.Command{Noted: &state.DeedNoted{}}) // closes the last hour
 	p.tally()
-	return &p.out, p.err
+	out := p.out // a pointer into the play would keep its whole state alive
+	return &out, p.err
 }
 
 // next is the instant of the next round, arrival or end of a job.

@@ -21,6 +21,7 @@ import (
 var (
 	soakFor    = flag.Duration("soak", 0, "how long TestSoak runs a hall")
 	soakAgents = flag.Int("soak-agents", 50, "how many agents TestSoak runs")
+	soakEvery  = flag.Duration("soak-every", time.Minute, "the longest time between two faults of TestSoak")
 )
 
 // use is what a process holds at a moment.
@@ -234,7 +235,7 @@ func TestSoak(t *testing.T) {
 	tr.spared = c.servers[2]
 	kept := []*soaked{agents, {name: "server " + tr.spared.id, pids: []int{tr.spared.pid}, page: tr.spared}}
 	for began := time.Now(); time.Since(began) < *soakFor; {
-		next := time.Now().Add(min(time.Minute, *soakFor/30))
+		next := time.Now().Add(min(*soakEvery, *soakFor/30))
 		tr.fault()
 		time.Sleep(time.Until(next))
 		for _, s := range kept {

@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"syscall"
 	"text/tabwriter"
@@ -96,7 +95,7 @@ func (r *recorded) row(name string) (line string, met bool, err error) {
 	if name == "peak" { // most halls have nothing to gain and a few much, so the mean needs more of them
 		n = cmp.Or(*seeds, 72)
 	}
-	outcomes, halls := make([][4]*replay.Outcome, n), make([]string, n)
+	outcomes := make([][4]*replay.Outcome, n)
 	plays, ctx := errgroup.WithContext(context.Background())
 	plays.SetLimit(runtime.GOMAXPROCS(0))
 	for i := range outcomes {
@@ -105,10 +104,13 @@ func (r *recorded) row(name string) (line string, met bool, err error) {
 			if err != nil {
 				return err
 			}
-			halls[i] = in.PowerColumn + " " + in.From + " " + in.Quota + in.DemandCharge
 			s, err := scenario.Load(in)
 			for k := 0; k < len(strategies) && err == nil; k++ {
 				outcomes[i][k], err = replay.Play(s.Scene, strategies[k], ctx.Err)
+			}
+			if o := outcomes[i]; err == nil && *each {
+				fmt.Fprintf(os.Stderr, "%s %2d %-32s net %8.0f, over greedy %+6.2f threshold %+6.2f foresight %+6.2f, %+v %+v\n", name, *first+i,
+					in.PowerColumn+" "+in.From+" "+in.Quota+in.DemandCharge, float64(o[0].Net())/1e6, gain(o[0], o[1]), gain(o[0], o[2]), gain(o[0], o[3]), o[0].Jobs, o[0].Broken)
 			}
 			return err
 		})
@@ -116,24 +118,38 @@ func (r *recorded) row(name string) (line string, met bool, err error) {
 	if err := plays.Wait(); err != nil {
 		return "", false, err
 	}
-	var gains [4][]float64 // over each strategy
 	broken := int64(0)
-	for i, o := range outcomes {
-		for k := range o {
-			gains[k] = append(gains[k], 100*float64(o[0].Net()-o[k].Net())/math.Abs(float64(o[k].Net())))
-		}
-		if broken += o[0].Broken.Sum(); *each {
-			fmt.Fprintf(os.Stderr, "%s %2d %-32s net %8.0f, over greedy %+6.2f threshold %+6.2f foresight %+6.2f, %+v %+v\n", name, *first+i, halls[i],
-				float64(o[0].Net())/1e6, gains[1][i], gains[2][i], gains[3][i], o[0].Jobs, o[0].Broken)
-		}
+	for _, o := range outcomes {
+		broken += o[0].Broken.Sum()
 	}
 	line, met = fmt.Sprint(n), broken == 0
 	for _, k := range []int{1, 2} {
-		mean, half := interval(gains[k])
+		mean, half, _ := against(outcomes, k)
 		line, met = line+fmt.Sprintf("\t%+.2f (%+.2f to %+.2f)", mean, mean-half, mean+half), met && goals[name](mean, mean-half)
 	}
-	short, _ := interval(gains[3])
-	return line + fmt.Sprintf("\t%+.2f\t%.1f (%.1f)\t%d", slices.Min(gains[1]), 100+short, 100+slices.Min(gains[3]), broken), met && short >= -5, nil
+	_, _, worst := against(outcomes, 1)
+	short, _, shortest := against(outcomes, 3)
+	return line + fmt.Sprintf("\t%+.2f\t%.1f (%.1f)\t%d", worst, 100+short, 100+shortest, broken), met && short >= -5, nil
+}
+
+// against compares Sluice with strategy k. The mean difference in money and its interval are in
+// percent of that strategy's mean net. A mean of the halls' own percentages would hang on the
+// halls that net next to nothing.
+func against(outcomes [][4]*replay.Outcome, k int) (mean, half, worst float64) {
+	var differences []float64
+	base, worst := 0.0, math.Inf(1)
+	for _, o := range outcomes {
+		differences = append(differences, float64(o[0].Net()-o[k].Net()))
+		base += math.Abs(float64(o[k].Net())) / float64(len(outcomes))
+		worst = min(worst, gain(o[0], o[k]))
+	}
+	mean, half = interval(differences)
+	return 100 * mean / base, 100 * half / base, worst
+}
+
+// gain is in percent of the other rule's net.
+func gain(own, other *replay.Outcome) float64 {
+	return 100 * float64(own.Net()-other.Net()) / math.Abs(float64(other.Net()))
 }
 
 // interval is the mean and the half width of its 95 % interval, by Student's t.
