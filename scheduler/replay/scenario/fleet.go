@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -85,87 +84,4 @@ func fleetOf(t *table) (fleet, error) {
 		return f, workload.Errorf(workload.Invalid, "%s lists no device", t.name)
 	}
 	return f, nil
-}
-
-// rating is the least that a profile is made from. hash is in milli-hashes/s of SHA-256.
-type rating struct {
-	kind        workload.DeviceKind
-	watts, hash int64
-}
-
-const terahash = 1_000_000_000_000_000
-
-// ratings are makers' figures of common models, the longer name first.
-var ratings = []struct {
-	name string
-	rating
-}{
-	{"s19jpro", rating{workload.ASIC, 3050, 100 * terahash}}, {"s19pro", rating{workload.ASIC, 3250, 110 * terahash}},
-	{"s19xp", rating{workload.ASIC, 3010, 140 * terahash}}, {"s19", rating{workload.ASIC, 3250, 95 * terahash}},
-	{"s21", rating{workload.ASIC, 3500, 200 * terahash}}, {"m30s", rating{workload.ASIC, 3344, 88 * terahash}},
-	{"s9", rating{workload.ASIC, 1323, 13_500 * (terahash / 1000)}},
-	{"h100", rating{workload.GPU, 700, 0}}, {"a100", rating{workload.GPU, 400, 0}}, {"v100", rating{workload.GPU, 300, 0}},
-	{"p100", rating{workload.GPU, 250, 0}}, {"a10", rating{workload.GPU, 150, 0}}, {"t4", rating{workload.GPU, 70, 0}},
-	{"4090", rating{workload.GPU, 450, 0}}, {"3090", rating{workload.GPU, 350, 0}}, {"3080", rating{workload.GPU, 320, 0}}, {"3070", rating{workload.GPU, 220, 0}},
-}
-
-// rating takes a model's figures from the row, else from the list.
-func (t *table) rating(row int, model workload.ModelName) (r rating, err error) {
-	name := strings.NewReplacer(" ", "", "-", "", "_", "").Replace(strings.ToLower(string(model)))
-	for _, known := range ratings {
-		if strings.Contains(name, known.name) {
-			r = known.rating
-			break
-		}
-	}
-	if c := t.column("power"); t.text(row, c) != "" {
-		if r.watts, err = workload.ParseWatts(t.text(row, c)); err != nil || r.watts <= 0 || r.watts > 1_000_000 {
-			return r, t.bad(row, c, "the power of one device, such as 3050W")
-		}
-	}
-	if c := t.column("hashrate"); t.text(row, c) != "" {
-		if r.hash, err = workload.ParseHashrate(t.text(row, c)); err != nil || r.hash <= 0 {
-			return r, t.bad(row, c, "a hashrate such as 100TH/s")
-		}
-		r.kind = cmp.Or(r.kind, workload.ASIC)
-	}
-	switch c := t.column("kind"); strings.ToLower(t.text(row, c)) {
-	case "":
-		r.kind = cmp.Or(r.kind, workload.GPU)
-	case "gpu":
-		r.kind = workload.GPU
-	case "asic":
-		r.kind = workload.ASIC
-	default:
-		return r, t.bad(row, c, "gpu or asic")
-	}
-	return r, nil
-}
-
-// A GPU without a profile draws gpuWatts unless it is rated, and mines at two thirds of its power
-// for what an ASIC of gpuJoules J/TH would earn.
-const (
-	gpuWatts  = 300
-	gpuJoules = 45
-)
-
-// profile stands in for a DeviceProfile; ok is false for an ASIC that nothing rates.
-func (r rating) profile(model workload.ModelName) (d config.Document, words string, ok bool) {
-	text := fmt.Sprintf("modes: [{algorithm: sha256d, hashrate: %dH/s, power: %dW}]\nidle: 25W\nswitch: {warmup: 3m}", r.hash/1000, r.watts)
-	words = fmt.Sprintf("%s at %s", workload.FormatHashrate(r.hash), workload.FormatWatts(r.watts))
-	if r.kind == workload.GPU {
-		watts := cmp.Or(r.watts, gpuWatts)
-		mines := max(watts*2/3, 1)
-		text = fmt.Sprintf("modes: [{algorithm: sha256d, hashrate: %dH/s, power: %dW}]\ntraining: {speed: 1, power: %dW}\nidle: %dW\nswitch: {warmup: 40s}",
-			cmp.Or(r.hash/1000, mines*(terahash/1000/gpuJoules)), mines, watts, watts/14)
-		if words = workload.FormatWatts(watts) + " for jobs"; r.hash == 0 {
-			words += fmt.Sprintf(", mines like an ASIC of %d J/TH", gpuJoules)
-		}
-	}
-	docs, err := config.Parse("profile", []byte("kind: DeviceProfile\nmodel: m\n"+text))
-	if err != nil {
-		return d, "", false
-	}
-	docs[0].Name = string(model)
-	return docs[0], words, true
 }

@@ -59,6 +59,7 @@ func TestBadInputIsToldWithItsPlace(t *testing.T) {
 		"count the fleet twice":               func(in *Inputs) { in.Fleet = file(t, "model,count\nS9,1\nTotal,1\n") },
 		"has no column model":                 func(in *Inputs) { in.Fleet = file(t, "a,b\n1,2\n") },
 		`no profile describes the model "X9"`: func(in *Inputs) { in.Fleet = file(t, "model,kind\nX9,asic\n") },
+		`describes the model "M50"`:           func(in *Inputs) { in.Fleet = file(t, "model,count\nM50,4\n") },
 		"more than 100000 devices":            func(in *Inputs) { in.Fleet = file(t, "model,count\nS9,1\nS9,100000\n") },
 		`in.csv:2: duration_s "-5"`:           func(in *Inputs) { in.Jobs = file(t, "submit_s,duration_s,gpus\n0,-5,1\n") },
 		"and for how long":                    func(in *Inputs) { in.Jobs = file(t, "arrival_s,steps,gpus\n0,5,1\n") },
@@ -73,6 +74,20 @@ func TestBadInputIsToldWithItsPlace(t *testing.T) {
 		spoil(&in)
 		if _, err := Load(in); workload.KindOf(err) != workload.Invalid || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
+		}
+	}
+}
+
+func TestAModelGetsNoFiguresOfItsRelatives(t *testing.T) {
+	asic := rating{kind: workload.ASIC}
+	for name, want := range map[workload.ModelName]rating{
+		"Bitmain Antminer S19\u00a0XP": {workload.ASIC, 3010, 140 * terahash}, "s19j-pro": {workload.ASIC, 3050, 100 * terahash},
+		"S19 XP Hydro": asic, "S19k Pro": asic, "S21 XP": asic, "M30S++": asic, "Whatsminer M60": asic, "Avalon A1066": asic, "T21": asic,
+		"NVIDIA A100-SXM4-80GB": {workload.GPU, 400, 0}, "V100M32": {workload.GPU, 300, 0}, "RTX3080 10GB": {workload.GPU, 320, 0},
+		"Tesla T4": {workload.GPU, 70, 0}, "A10G": {workload.GPU, 150, 0}, "RTX A1000": {}, "Tesla M60": {}, "T400": {},
+	} {
+		if got := ratingOf(name); got != want {
+			t.Errorf("%s: %+v, want %+v", name, got, want)
 		}
 	}
 }
