@@ -29,7 +29,7 @@ type fleet struct {
 func fleetOf(t *table) (fleet, error) {
 	f := fleet{rated: map[workload.ModelName]rating{}}
 	model, count, node := t.column("model"), t.column("count", "devices", "gpus", "gpu"), t.column("node", "sn")
-	at, all := map[string]int{}, int64(0)
+	at, all, read := map[string]int{}, int64(0), map[workload.ModelName][]rating{}
 	for row := range t.rows {
 		n, err := int64(1), error(nil)
 		if count >= 0 {
@@ -57,6 +57,9 @@ func fleetOf(t *table) (fleet, error) {
 		if old := f.rated[d.Model]; old.watts == 0 {
 			f.rated[d.Model] = r
 		}
+		if seen, mines := t.reading(row); mines && r.kind == workload.ASIC {
+			read[d.Model] = append(read[d.Model], seen)
+		}
 		if d.Kind = r.kind; t.text(row, t.column("memory_bytes")) != "" {
 			if d.Memory, err = t.whole(row, t.column("memory_bytes"), 1<<50); err != nil {
 				return f, err
@@ -82,6 +85,12 @@ func fleetOf(t *table) (fleet, error) {
 	}
 	if all == 0 {
 		return f, workload.Errorf(workload.Invalid, "%s lists no device", t.name)
+	}
+	for model, seen := range read { // order does not matter
+		if f.rated[model] == (rating{kind: workload.ASIC}) {
+			slices.SortStableFunc(seen, func(a, b rating) int { return cmp.Compare(a.hash, b.hash) })
+			f.rated[model] = seen[len(seen)/2]
+		}
 	}
 	return f, nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/config"
@@ -81,6 +82,15 @@ func (t *table) rating(row int, model workload.ModelName) (r rating, err error) 
 		return r, t.bad(row, c, "gpu or asic")
 	}
 	return r, nil
+}
+
+// reading is the draw and hashrate of a mining ASIC in a row of sluice gpu list. The median
+// reading rates a model that nothing else does.
+func (t *table) reading(row int) (r rating, mines bool) {
+	r.kind = workload.ASIC
+	r.watts, _ = strconv.ParseInt(t.text(row, t.column("watts")), 10, 64) // an unknown figure is empty
+	r.hash, _ = strconv.ParseInt(t.text(row, t.column("hashrate_milli_per_s")), 10, 64)
+	return r, t.text(row, t.column("use")) == "mining" && r.watts > 0 && r.hash > 0
 }
 
 // A GPU without a profile draws gpuWatts unless it is rated, and mines at two thirds of its power

@@ -3,6 +3,7 @@ package scenario
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -89,6 +90,16 @@ func TestAModelGetsNoFiguresOfItsRelatives(t *testing.T) {
 		if got := ratingOf(name); got != want {
 			t.Errorf("%s: %+v, want %+v", name, got, want)
 		}
+	}
+}
+
+func TestAnUnlistedASICIsRatedByItsReadings(t *testing.T) {
+	in := quick(t)
+	in.Fleet = file(t, "model,kind,use,watts,hashrate_milli_per_s\nM50,asic,parked,30,\nM50,asic,mining,3300,118000000000000000\n"+
+		"M50,asic,mining,2100,70000000000000000\nM50,asic,mining,3310,119000000000000000\n")
+	s, err := Load(in)
+	if err != nil || !slices.Contains(s.Notes, "M50 has no DeviceProfile: 118.00 TH/s at 3300 W") {
+		t.Fatal(err, s)
 	}
 }
 
