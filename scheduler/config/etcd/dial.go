@@ -53,7 +53,7 @@ func Dial(o Options) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	options := []grpc.DialOption{grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: o.Timeout,
+	options := []grpc.DialOption{keepHandshake, grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: o.Timeout,
 		// gRPC's own back-off grows to two minutes, for which policy would stay
 		// frozen after etcd has come back.
 		Backoff: backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 300 * time.Millisecond}})}

@@ -1,17 +1,39 @@
 package etcd
 
 import (
+	"context"
 	"errors"
+	"fmt"
+	"strings"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/sluice-project/sluice/workload"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	"google.golang.org/grpc/codes"
 )
+
+// errHandshake marks the error of a call for which TLS was refused, by either side.
+var errHandshake = errors.New("TLS failed")
+
+// keepHandshake keeps the reason of a failed handshake. etcd's client tells only that time ran out.
+var keepHandshake = grpc.WithChainUnaryInterceptor(func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+	err := invoke(ctx, method, req, reply, conn, opts...)
+	if _, why, is := strings.Cut(status.Convert(err).Message(), "tls: "); is && status.Code(err) == codes.DeadlineExceeded {
+		return fmt.Errorf("%w: %s", errHandshake, strings.TrimSuffix(why, `"`))
+	}
+	return err
+})
 
 // failure names an error of etcd in the words and kinds of Sluice. What etcd refuses
 // this server is Unavailable to who asked the server: it is not their right that is
 // missing, and another server may have it.
 func (s *Source) failure(op string, err error) error {
+	if errors.Is(err, errHandshake) {
+		return workload.Errorf(workload.Unavailable, "%s: etcd at %s: %w", op, s.endpoints, err).
+			Hint("check that etcd's certificate names this address, and that each side trusts the other's authority")
+	}
 	told, is := errors.AsType[rpctypes.EtcdError](rpctypes.Error(err))
 	if !is {
 		return workload.Errorf(workload.Unavailable, "%s: etcd did not answer within %s at %s: %w", op, s.timeout, s.endpoints, err).

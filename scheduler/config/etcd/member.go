@@ -12,6 +12,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
 
 	"github.com/sluice-project/sluice/workload"
 )
@@ -39,7 +40,7 @@ var ErrNoMajority = errors.New("no majority of its members answers")
 // then on the others count its vote: it has to be started soon.
 func Join(ctx context.Context, endpoints []string, conf *tls.Config, seat Seat) (cluster string, fresh bool, err error) {
 	at, name, peer := strings.Join(endpoints, ", "), seat.Name, seat.Peer
-	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints, TLS: conf, DialTimeout: joinTimeout, Logger: zap.NewNop()})
+	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints, TLS: conf, DialTimeout: joinTimeout, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{keepHandshake}})
 	if err != nil {
 		return "", false, workload.Errorf(workload.Unavailable, "reach etcd at %s: %w", at, err)
 	}
@@ -65,7 +66,11 @@ func Join(ctx context.Context, endpoints []string, conf *tls.Config, seat Seat) 
 		}
 		return err
 	}); err != nil {
-		return "", false, workload.Errorf(workload.Unavailable, "etcd at %s: %w: %v", at, ErrNoMajority, err).Hint("start it on the servers before this one: systemctl restart etcd")
+		next := "start it on the servers before this one: systemctl restart etcd"
+		if errors.Is(err, errHandshake) {
+			next = "name that server by the address that it was set up with"
+		}
+		return "", false, workload.Errorf(workload.Unavailable, "etcd at %s: %w: %v", at, ErrNoMajority, err).Hint("%s", next)
 	}
 	seated := false
 	for _, m := range members {

@@ -8,6 +8,8 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
+	"errors"
+	"fmt"
 	"math/big"
 	"net"
 	"os"
@@ -16,11 +18,12 @@ import (
 	"testing"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/config/etcd"
 	"github.com/sluice-project/sluice/workload"
-	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
 )
 
 // Endpoints that would leave it open whether TLS is spoken are refused, and a password
@@ -120,6 +123,23 @@ func guarded(t *testing.T, program string) (*external, string) {
 		}
 	}
 	return x, pair
+}
+
+func TestAFailedHandshakeIsNamed(t *testing.T) {
+	t.Parallel()
+	x, _ := guarded(t, "")
+	s, err := etcd.Dial(etcd.Options{Endpoints: []string{x.members[0].client}, CACert: certificate(t) + ".pem", Timeout: time.Second})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	eventually(t, "the error names the certificate", func() error {
+		_, err := s.Load(t.Context())
+		if text := fmt.Sprint(err); !strings.Contains(text, "TLS failed: failed to verify certificate: x509:") {
+			return errors.New(text)
+		}
+		return nil
+	})
 }
 
 func (x *external) as(user, password string) *etcd.Source {
