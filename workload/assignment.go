@@ -137,6 +137,8 @@ type NodePlan struct {
 	Caps []Cap `json:"caps,omitempty"`
 	// Ramp is this node's part of the site's limit on how fast mining starts; zero: no limit.
 	Ramp Ramp `json:"ramp,omitzero"`
+	// RampRests is the instant of the market clock up to which the node skips its turns: jobs have them.
+	RampRests Instant `json:"ramp_rests,omitempty"`
 	// Secrets of the jobs that have a part here, each sealed to the agent process that the
 	// plan is for: nobody else can open them, nor that agent after a restart.
 	Secrets map[JobID][]byte `json:"secrets,omitempty"`

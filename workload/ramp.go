@@ -22,7 +22,10 @@ type Load struct {
 	PUE     PPM   // turns watts at the boards into watts at the meter
 }
 
-const minuteMillis = 60_000
+const (
+	minuteMillis = 60_000
+	quiet        = minuteMillis * 11 / 10 // keeps a step in a minute of its own
+)
 
 // Ramps lays out the turns of a site's nodes under a limit in watts a minute at the meter. The
 // steps of any minute add up to no more than the limit. A device that is larger than the limit
@@ -52,7 +55,6 @@ func Ramps(limit int64, loads []Load) []Ramp {
 	// A minute may hold one step more than its pace brings. A tenth is left for turns that are
 	// used late, and for devices that follow late.
 	pace := max(limit*9/10-most, 1)
-	const quiet = minuteMillis * 11 / 10
 	var at Instant
 	for i := range loads {
 		if meter[i] > 0 && !alone(i) {
@@ -76,6 +78,16 @@ func Ramps(limit int64, loads []Load) []Ramp {
 		}
 	}
 	return out
+}
+
+// Room is how long nothing else may start before and after a step that has no turn of a node, such
+// as a gang. Steps with that room add up to nine tenths of the limit in any minute. A larger step
+// has a minute to itself, and the site then waits until the limit has paid for it.
+func Room(limit, watts int64) (before, after Instant) {
+	pace := max(limit*8/10, 1)
+	before = Instant(min(MulDiv(max(watts-limit/10, 0), minuteMillis, pace, Up), quiet))
+	after = Instant(min(MulDiv(watts, minuteMillis, pace, Up), max(MulDiv(watts, minuteMillis, limit, Up), quiet)))
+	return before, after
 }
 
 // Turn numbers the newest turn that has begun by an instant.

@@ -50,3 +50,22 @@ func TestARampIsUsed(t *testing.T) {
 		t.Errorf("a limit that binds nobody: %+v", r)
 	}
 }
+
+func TestStepsWithTheirRoomKeepTheRamp(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		limit := rapid.Int64Range(1000, 300_000).Draw(t, "limit")
+		steps := rapid.SliceOfN(rapid.Int64Range(1, 2*limit), 1, 60).Draw(t, "steps")
+		var now Instant
+		var at []Instant
+		for last, watts := range steps {
+			before, after := Room(limit, watts)
+			at, now = append(at, now+before), now+before+after
+			sum := watts
+			for i := last - 1; i >= 0 && at[last]-at[i] <= minuteMillis; i-- {
+				if sum += steps[i]; sum > limit {
+					t.Fatalf("steps %d to %d bring %d W in %d ms", i, last, sum, at[last]-at[i])
+				}
+			}
+		}
+	})
+}

@@ -65,6 +65,8 @@ const (
 	CodeEnergyQuota Code = "ENERGY_QUOTA"  // the site's quota of energy earns more in other hours
 	CodeLater       Code = "CHEAPER_LATER" // cheaper hours come before its deadline
 
+	CodeRamp Code = "RAMP" // its devices are free, and it waits for its turn of a ramp
+
 	CodeNever Code = "DEPENDENCY_NEVER" // what it waits for can no longer come
 	CodeGroup Code = "GROUP_LIMIT"      // as many of its group run as may at once
 
@@ -215,6 +217,8 @@ var sentences = map[Code]string{
 
 	CodeEnergyQuota: "the site's quota of energy earns more in other hours",
 	CodeLater:       "cheaper hours come before its deadline",
+
+	CodeRamp: "waits for its turn, as the draw may rise only so fast",
 
 	CodeNever: "what it waits for can no longer come",
 	CodeGroup: "as many of its array are at work as may be at once",

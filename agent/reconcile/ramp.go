@@ -53,7 +53,7 @@ func (s *step) spend(d workload.DeviceID, watts int64) bool {
 		now = s.now.Real
 	}
 	lasts := workload.Instant(workload.TurnLasts.Milliseconds() * max(s.now.Speed, 1))
-	over, begun := r.Turn(now-lasts)*r.Step, r.Turn(now)*r.Step
+	over, begun := r.Turn(max(now-lasts, s.Plan.RampRests-1))*r.Step, r.Turn(now)*r.Step
 	if s.turns.ramp != r || s.turns.used > begun { // other turns, or a clock that was set back
 		s.turns = turns{ramp: r, used: begun}
 	}

@@ -156,3 +156,10 @@ func TestAGPUTakesUpWhatItJustDrew(t *testing.T) {
 	gpu(3, "RVN")
 	n.within(0, 4, 0, 4)
 }
+
+func TestMinersSkipTheTurnsThatJobsHave(t *testing.T) {
+	n := newHallNode(t)
+	n.order(func(p *workload.NodePlan, _ *workload.Assignment) { p.RampRests = n.now.Market + 26_000 })
+	n.within(34, 0, 0, 0)
+	n.within(2, 1, 0, 0)
+}

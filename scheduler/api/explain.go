@@ -72,7 +72,7 @@ func (o *operator) explainGpu(ctx context.Context, text string) (*sluicev1.GpuEx
 	if f := m.Gpu.GetFailure(); f != nil && f.GetAgainMs() == 0 {
 		m.Verdict = f.GetText() + "." // what it would earn is no answer
 	}
-	m.Verdict += seenSentence(m.Gpu)
+	m.Verdict += rampSentence(v, d) + seenSentence(m.Gpu)
 	if x.QuoteAt != 0 {
 		m.QuoteAgeMs = int64(max(now-x.QuoteAt, 0))
 	}

@@ -73,7 +73,7 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 		m.Verdict += lost.sentence(wall)
 		m.Reasons = slices.Insert(m.Reasons, 0, reason(lost.reason(), currency))
 		m.Ways = slices.Insert(m.Ways, 0, "if the node is off, have an operator end the wait: "+lost.fence())
-	} else if j.Phase == workload.Active && (j.Reason.Code == workload.CodeIdle || j.Reason.Code == workload.CodeSuspended) {
+	} else if j.Phase == workload.Active && (j.Reason.Code == workload.CodeIdle || j.Reason.Code == workload.CodeSuspended || j.Reason.Code == workload.CodeRamp) {
 		m.Verdict += " " + capital(j.Reason.Sentence(currency)) + "."
 		m.Reasons = slices.Insert(m.Reasons, 0, reason(j.Reason, currency))
 	}
@@ -122,6 +122,9 @@ func activeVerdict(a state.Attempt, now workload.Instant) string {
 	}
 	switch a.Phase {
 	case workload.Reserved:
+		if a.AwaitsTurn() {
+			return fmt.Sprintf("Has %s of %s.", n, nodesOf(a))
+		}
 		free := 0
 		for _, f := range a.Freed {
 			if f {

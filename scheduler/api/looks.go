@@ -3,17 +3,20 @@ package api
 import (
 	"context"
 
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/proof"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Looks returns what tells the draw of every site and hall, as the status and the page show it.
+// Looks returns what tells the draw of every site and hall, as the status and the page show it, and
+// the share of each Target that promises one.
 func Looks(core Core) func(*state.View, workload.Instant) []proof.Look {
 	o := &operator{core: core}
 	return func(v *state.View, now workload.Instant) (looks []proof.Look) {
-		for _, d := range o.fleet(v).draws(now) {
+		f := o.fleet(v)
+		for _, d := range f.draws(now) {
 			if d.rack != "" || d.site == "" || d.devices == 0 {
 				continue
 			}
@@ -23,8 +26,33 @@ func Looks(core Core) func(*state.View, workload.Instant) []proof.Look {
 			}
 			looks = append(looks, l)
 		}
+		for d := range v.Policy.OfKind(config.KindTarget) {
+			if proof.Promises(d.Target) {
+				looks = append(looks, f.lookAt(d))
+			}
+		}
 		return looks
 	}
+}
+
+// lookAt tells what the devices in the scope of a Target do and draw.
+func (f *fleet) lookAt(target config.Document) proof.Look {
+	l, census := proof.Look{Place: proof.PlaceOf(target)}, proof.Census{Target: target.Target}
+	var parts drawParts
+	solo := map[workload.CoinName]bool{}
+	for _, d := range f.v.Devices.All() { // sums: order does not matter
+		if d.In(target.Target.Scope) {
+			s := f.sample(d)
+			watts, estimated := f.watts(d, s)
+			l.Watts += watts
+			parts.add(f.partsOf(&d, &s, watts, estimated, solo))
+			census.Add(&d)
+		}
+	}
+	if l.Estimated, l.Mining, l.Pooled, l.Count = parts.estimated, parts.mining, parts.pooled, census.Count(); parts.sim {
+		l.Source = state.FromSimulated
+	}
+	return l
 }
 
 // drawParts are those of a draw that a proof tells apart.
@@ -69,6 +97,9 @@ func (o *operator) recall(ctx context.Context, now workload.Instant) error {
 	blank := proof.Periods(from, now, spanMillis)
 	draws := make([][]draw, len(blank))
 	for _, c := range q.Places() {
+		if c.Target != "" {
+			continue
+		}
 		periods := proof.Periods(from, now, spanMillis)
 		proof.Fill(periods, q.Spans(c.Place)(from, now), nil)
 		for i, bound := range proof.Lowest(periods, calls[c.Place]) {

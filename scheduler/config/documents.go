@@ -62,7 +62,7 @@ type SitePower struct {
 	Cooling               *Cooling `json:"cooling,omitempty" doc:"cooling,,adds nothing,the extra draw for cooling, in halls without their own value"`
 	Halls                 []Hall   `json:"halls,omitempty" doc:"halls,,none,its halls; each node names its own (sluice agent --hall)"`
 	OwnIsolatedGeneration bool     `json:"own_isolated_generation,omitempty" doc:"ownIsolatedGeneration,bool,=false,it lives on power of its own that no grid shares; a Calendar may exempt such sites"`
-	Ramp                  int64    `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,see halls.md,how fast mining may start or change at the site, at the meter; by default half of its miners' draw a minute, and at least 60kW/min"`
+	Ramp                  int64    `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,see halls.md,how fast jobs and mining may start at the site, at the meter; by default jobs start at once, and miners at half of their draw a minute and at least 60kW/min"`
 
 	Transformers []Transformer `json:"transformers,omitempty" since:"11" doc:"transformers,,none,ramps that several halls or racks share"`
 }
@@ -71,7 +71,7 @@ type SitePower struct {
 type Transformer struct {
 	Name  string   `json:"name" doc:"name,name,required,its name"`
 	Feeds []string `json:"feeds" doc:"feeds,word,required,the halls that it feeds, or single racks as HALL/RACK"`
-	Ramp  int64    `json:"ramp" doc:"ramp,ramp,required,how fast mining may start or change behind it, at the meter"`
+	Ramp  int64    `json:"ramp" doc:"ramp,ramp,required,how fast jobs and mining may start behind it, at the meter"`
 }
 
 // Hall is one cooling loop. Nodes say themselves which hall they stand in.
@@ -80,7 +80,7 @@ type Hall struct {
 	Cap     int64             `json:"cap,omitempty" doc:"cap,watts,no limit,the most that the hall may draw, at the meter; 0W: no limit"`
 	Cooling *Cooling          `json:"cooling,omitempty" doc:"cooling,,the site's,the extra draw for cooling in this hall"`
 	Racks   []Rack            `json:"racks,omitempty" doc:"racks,,none,its racks that have a limit; each node names its own (sluice agent --rack)"`
-	Ramp    int64             `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,the site's alone,how fast mining may start or change in the hall, at the meter"`
+	Ramp    int64             `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,the site's alone,how fast jobs and mining may start in the hall, at the meter"`
 }
 
 // Rack may have a cap of its own.

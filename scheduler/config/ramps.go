@@ -8,11 +8,6 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Supplies reports whether a transformer feeds a place.
-func (t Transformer) Supplies(hall workload.HallName, rack workload.RackName) bool {
-	return slices.Contains(t.Feeds, string(hall)) || slices.Contains(t.Feeds, string(hall)+"/"+string(rack))
-}
-
 func (s *Site) checkTransformers(bad report) {
 	for i, t := range s.Power.Transformers {
 		at := fmt.Sprintf("power.transformers[%d]", i)
@@ -29,4 +24,38 @@ func (s *Site) checkTransformers(bad report) {
 			}
 		}
 	}
+}
+
+// Ramp is a limit that a Site writes down for itself, a hall or a transformer.
+type Ramp struct {
+	Name  string // such as "hall tank"
+	Limit int64  // watts a minute, at the meter
+	feeds []string
+}
+
+// Whole reports the ramp of the site itself.
+func (r Ramp) Whole() bool { return r.feeds == nil }
+
+// Covers reports whether the ramp holds for a rack of its site.
+func (r Ramp) Covers(hall workload.HallName, rack workload.RackName) bool {
+	return r.Whole() || slices.Contains(r.feeds, string(hall)) || slices.Contains(r.feeds, string(hall)+"/"+string(rack))
+}
+
+// Ramps lists those of the site with a name, its own first. A site without a document has none.
+func (s *Site) Ramps(name workload.SiteName) (out []Ramp) {
+	if s == nil {
+		return nil
+	}
+	if s.Power.Ramp > 0 {
+		out = append(out, Ramp{"site " + string(name), s.Power.Ramp, nil})
+	}
+	for _, t := range s.Power.Transformers {
+		out = append(out, Ramp{"transformer " + t.Name, t.Ramp, append([]string{}, t.Feeds...)})
+	}
+	for _, h := range s.Power.Halls {
+		if h.Ramp > 0 {
+			out = append(out, Ramp{"hall " + string(h.Name), h.Ramp, []string{string(h.Name)}})
+		}
+	}
+	return out
 }

@@ -34,15 +34,23 @@ func (r request) url() string {
 	return strings.ReplaceAll(r.address, config.SecretInURL, strings.ReplaceAll(url.QueryEscape(r.key), "+", "%20"))
 }
 
-// without takes the key out of an answer: some publishers repeat it in their complaints. Each
-// character may be escaped there, as in an address, in JSON or in XML.
-func (r request) without(text string) string {
+// without takes the page's key out of an answer: some publishers repeat it in their complaints.
+func (p *page) without(key, text string) string {
 	const shortest = 8 // a shorter one may be a part of a price
-	if len(r.key) < shortest {
+	if len(key) < shortest {
 		return text
 	}
+	if p.spelled == nil {
+		p.spelled = spellings(key)
+	}
+	plain := strings.ReplaceAll(text, key, workload.Masked) // also a key that is not UTF-8
+	return p.spelled.ReplaceAllLiteralString(plain, workload.Masked)
+}
+
+// spellings matches a key of which each character may be escaped, as in an address, in JSON or in XML.
+func spellings(key string) *regexp.Regexp {
 	var pattern strings.Builder
-	for _, c := range r.key {
+	for _, c := range key {
 		var inAddress string
 		for _, b := range []byte(string(c)) {
 			inAddress += fmt.Sprintf("%%(?:25)*%02x", b)
@@ -53,8 +61,7 @@ func (r request) without(text string) string {
 		}
 		fmt.Fprintf(&pattern, `(?:(?i:%s|\\u%04x|&#0*%[2]d;|&#x0*%[2]x;%s)|\\?%s)`, inAddress, c, named, regexp.QuoteMeta(string(c)))
 	}
-	plain := strings.ReplaceAll(text, r.key, workload.Masked) // also a key that is not UTF-8
-	return regexp.MustCompile(pattern.String()).ReplaceAllLiteralString(plain, workload.Masked)
+	return regexp.MustCompile(pattern.String())
 }
 
 // forgetKeys keeps the key of a request from the host to which it is redirected.

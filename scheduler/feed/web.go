@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -46,6 +47,7 @@ type page struct {
 	err      error // of the last try
 	etag     string
 	modified string
+	spelled  *regexp.Regexp // its key, once an answer was searched for it
 
 	version int // changes with the text; 0: there was no answer yet
 	text    text
@@ -169,7 +171,7 @@ func (w *web) fetch(ctx context.Context, r request, p *page) (retry time.Duratio
 	if err != nil {
 		return 0, fmt.Errorf("broke off: %w", err)
 	}
-	text, err := textOf("sent what", []byte(r.without(string(data))))
+	text, err := textOf("sent what", []byte(p.without(r.key, string(data))))
 	if err != nil {
 		return 0, err
 	}

@@ -45,6 +45,9 @@ func (s *Service) followEvents(ctx context.Context, name string, signal *config.
 		if err == nil {
 			err = s.orderEvents(ctx, name, signal, events)
 		}
+		if err == nil {
+			err = client.Unknown(ctx)
+		}
 		s.fault(name, err)
 	}
 	if client != nil {

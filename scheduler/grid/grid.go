@@ -9,13 +9,9 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/proof"
-	"github.com/sluice-project/sluice/scheduler/seal"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
-
-// Keys open secrets.
-type Keys interface{ Seal() seal.Key }
 
 // Looks tell what the devices of every site and hall draw.
 type Looks func(*state.View, workload.Instant) []proof.Look
@@ -24,7 +20,7 @@ type Looks func(*state.View, workload.Instant) []proof.Look
 type Service struct {
 	part.Env
 	log   part.Log
-	keys  Keys
+	keys  part.Keys
 	looks Looks
 
 	mu     sync.Mutex
@@ -33,7 +29,7 @@ type Service struct {
 }
 
 // New makes the part.
-func New(env part.Env, log part.Log, keys Keys, looks Looks) *Service {
+func New(env part.Env, log part.Log, keys part.Keys, looks Looks) *Service {
 	return &Service{Env: env, log: log, keys: keys, looks: looks, meters: map[workload.SiteName]*surplus{}, faults: map[string]*sluicev1.FeedFault{}}
 }
 

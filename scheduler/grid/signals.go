@@ -113,16 +113,12 @@ func (s *Service) order(ctx context.Context, signal string, want map[string]*con
 	}
 }
 
-// password opens a signal's secret. It is one of the policy: those of tenants and people stay closed.
+// password opens a signal's secret.
 func (s *Service) password(signal *config.Signal) (string, error) {
 	if signal.Secret == "" {
 		return "", nil
 	}
-	secret, ok := s.log.View().Secrets[state.Secret{Name: signal.Secret}.Key()]
-	if !ok {
-		return "", workload.Errorf(workload.NotFound, "the policy has no secret %s", signal.Secret).Hint("sluice secret set %s --policy", signal.Secret)
-	}
-	value, err := s.keys.Seal().Open(secret.Key(), secret.Sealed)
+	value, err := part.PolicySecret(s.log.View(), s.keys, signal.Secret)
 	return strings.TrimRight(string(value), "\r\n"), err
 }
 

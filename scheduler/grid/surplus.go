@@ -1,7 +1,9 @@
 package grid
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/json"
 	"math"
 	"slices"
 	"strconv"
@@ -44,8 +46,12 @@ type surplus struct {
 
 // watts reads a message.
 func (m *surplus) watts(message []byte) (int64, error) {
+	message = bytes.Trim(message, "\ufeff\x00") // a byte-order mark, and the end of a string of C
 	text, err := feed.Part(string(message), m.Path)
-	if err != nil {
+	switch {
+	case err != nil && !json.Valid(message):
+		return 0, workload.Errorf(workload.Invalid, "a message on %s says %.60q, which is not JSON", m.Topic, message).Hint("for a bare number leave meter.path out")
+	case err != nil:
 		return 0, workload.Errorf(workload.Invalid, "a message on %s has nothing at %s", m.Topic, m.Path).Hint("look at a message, and correct meter.path")
 	}
 	n, err := strconv.ParseFloat(strings.Trim(text, "\" \t\r\n"), 64)

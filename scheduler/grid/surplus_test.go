@@ -22,6 +22,8 @@ func TestMessages(t *testing.T) {
 		{config.Meter{Unit: "W", Path: "$.power"}, `{"volts": 230}`, refused},
 		{config.Meter{Unit: "W"}, `{"power": 5}`, refused},
 		{config.Meter{Unit: "kW"}, "1,5", refused},
+		{config.Meter{Unit: "W", Path: "$.power"}, "\ufeff{\"power\": 7}\x00", 7},
+		{config.Meter{Unit: "W"}, "1.5 kW", refused},
 		{config.Meter{Unit: "W"}, "NaN", refused},
 		{config.Meter{Unit: "W"}, "1e30", refused},
 		{config.Meter{Unit: "W"}, "", refused},

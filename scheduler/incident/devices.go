@@ -97,10 +97,14 @@ func (l *list) devices() {
 	}
 }
 
-// turn is how long a device that is to mine may wait for its site's ramp.
+// turn is how long a device may wait for its site's ramp. Miners come after the jobs.
 func (l *list) turn(d state.Device) workload.Instant {
+	var jobs workload.Instant
+	if rest := nodeplan.RestsUntil(l.View, l.View.Nodes.At(d.Node)); rest > d.Since {
+		jobs = rest - d.Since
+	}
 	if d.Assigned.Kind != workload.Mining {
-		return 0
+		return jobs
 	}
 	if l.worth.ramps == nil {
 		l.worth.ramps = map[workload.SiteName]nodeplan.Ramps{}
@@ -108,7 +112,7 @@ func (l *list) turn(d state.Device) workload.Instant {
 	if l.worth.ramps[d.Site] == nil {
 		l.worth.ramps[d.Site] = nodeplan.RampsOf(l.View, d.Site)
 	}
-	return l.worth.ramps[d.Site].Takes(d.Node)
+	return jobs + l.worth.ramps[d.Site].Takes(d.Node)
 }
 
 func placeOf(d state.Device) Place { return Place{d.Site, d.Hall, d.Rack} }

@@ -43,7 +43,7 @@ func For(v *state.View, ahead *Outlook, cluster string, id workload.NodeID, wall
 	p.Bans = ahead.bansOn(node.Site, p.Assignments)
 	p.Caps = ahead.caps(node, p.Assignments)
 	if slices.ContainsFunc(p.Assignments, func(a workload.Assignment) bool { return a.Mine != nil }) {
-		p.Ramp = ahead.ramp(v, node)
+		p.Ramp, p.RampRests = ahead.ramp(v, node), RestsUntil(v, node)
 	}
 	p.Payouts = payouts(v.Policy, p.Assignments)
 	return p

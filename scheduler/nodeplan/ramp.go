@@ -34,9 +34,9 @@ func RampsOf(v *state.View, site workload.SiteName) Ramps {
 	var under [][]int
 	var total int64
 	doc := v.Policy.Site(site)
-	limits, inner := []int64{0}, innerRamps(doc) // the site's own comes first
+	limits, inner := []int64{0}, slices.DeleteFunc(doc.Ramps(site), config.Ramp.Whole) // the site's own comes first
 	for _, t := range inner {
-		limits = append(limits, t.Ramp)
+		limits = append(limits, t.Limit)
 	}
 	for _, id := range v.NodeIDs() {
 		node := v.Nodes.At(id)
@@ -48,7 +48,7 @@ func RampsOf(v *state.View, site workload.SiteName) Ramps {
 		for _, dev := range node.Devices {
 			d := v.Devices.At(dev)
 			for i, t := range inner {
-				if !slices.Contains(behind, i+1) && t.Supplies(d.Hall, d.Rack) {
+				if !slices.Contains(behind, i+1) && t.Covers(d.Hall, d.Rack) {
 					behind = append(behind, i+1)
 				}
 			}
@@ -79,20 +79,6 @@ func RampsOf(v *state.View, site workload.SiteName) Ramps {
 	out := make(Ramps, len(nodes))
 	for i, ramp := range layOut(limits, under, loads) {
 		out[nodes[i]] = turns{ramp: ramp, load: loads[i], devices: len(v.Nodes.At(nodes[i]).Devices)}
-	}
-	return out
-}
-
-// innerRamps lists the ramps below a site. That of a hall is like a transformer that feeds it alone.
-func innerRamps(site *config.Site) []config.Transformer {
-	if site == nil {
-		return nil
-	}
-	out := slices.Clone(site.Power.Transformers)
-	for _, h := range site.Power.Halls {
-		if h.Ramp > 0 {
-			out = append(out, config.Transformer{Feeds: []string{string(h.Name)}, Ramp: h.Ramp})
-		}
 	}
 	return out
 }

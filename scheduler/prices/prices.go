@@ -47,8 +47,9 @@ type Service struct {
 }
 
 // New makes the part. With replay, recorded feeds are shifted onto the market clock.
-func New(env part.Env, group Group, gaps Gaps, keys Keys, replay bool) *Service {
-	poller := func() *feed.Poller { return &feed.Poller{Replay: replay, Secret: secrets(group, keys)} }
+func New(env part.Env, group Group, gaps Gaps, keys part.Keys, replay bool) *Service {
+	secret := func(name string) ([]byte, error) { return part.PolicySecret(group.View(), keys, name) }
+	poller := func() *feed.Poller { return &feed.Poller{Replay: replay, Secret: secret} }
 	return &Service{Env: env, group: group, gaps: gaps, poller: poller(), ahead: poller()}
 }
 

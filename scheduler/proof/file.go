@@ -137,6 +137,8 @@ func (r *Report) order(f *file, i int, by audit.Entry) {
 	switch s.Kind {
 	case Called, Cap, Least:
 		f.figure("bound_w", whole(s.Watts))
+	case Share:
+		f.figure("bound_percent", percent(s.Share))
 	case Quota:
 		f.figure("bound_wh", whole(s.WattHours))
 	}
@@ -162,6 +164,7 @@ var sourceWords = []string{state.FromDevices: "devices", state.FromMeter: "meter
 func (r *Report) table(f *file) {
 	*f = append(*f, sheet.Row("part", "from_utc", "from_local", "seconds", "unknown_s", "bound_w", "mean_w", "lowest_w", "highest_w",
 		"wh", "estimated_wh", "mining_wh", "outside_s", "undrawn_wh", "source"))
+	header := len(*f) - 1
 	zone := config.Zone(r.Steps[0].Zone)
 	write := func(part string, row Row, c *counters, bound, outside string, undrawn bool) {
 		cells := append(sheet.Row(part, utc(row.From), Local(row.From, zone)), number(thousandths(int64(row.Until-row.From))), number(thousandths(row.Unknown())), number(bound))
@@ -193,9 +196,26 @@ func (r *Report) table(f *file) {
 		switch s := r.Steps[row.Step]; s.Kind {
 		case Called, Cap, Least:
 			bound, outside = whole(s.Watts), thousandths(row.Outside)
-		case Ban:
+		case Ban, Share:
 			outside = thousandths(row.Outside)
 		}
 		write("during", row, c, bound, outside, r.Baseline >= 0)
+	}
+	if r.Steps[0].Kind == Share {
+		r.shares((*f)[header:])
+	}
+}
+
+// shares adds the columns of a Target to its table.
+func (r *Report) shares(table file) {
+	table[0] = append(table[0], sheet.Row("bound_percent", "lowest_percent", "serving_devices", "counted_devices")...)
+	for i, row := range r.Rows {
+		figures := []string{percent(r.Steps[row.Step].Share), "", "", ""}
+		if row.Known > 0 {
+			figures = append(figures[:1], percent(shareOf(row.Fewest)), whole(row.Fewest.Serving), whole(row.Fewest.Counted))
+		}
+		for _, text := range figures {
+			table[i+1] = append(table[i+1], number(text))
+		}
 	}
 }

@@ -20,6 +20,7 @@ const (
 	Offer  Kind = "offer" // nothing; power left undrawn is paid
 	Ban    Kind = "ban"   // no mining
 	Least  Kind = "least" // a least draw
+	Share  Kind = "share" // a least share of devices at work, by a Target, month by month
 	Cap    Kind = "cap"   // the standing highest draw, month by month
 	Quota  Kind = "quota" // a highest energy in a period
 )
@@ -33,9 +34,10 @@ type Subject struct {
 
 // Terms are the figures of an obligation.
 type Terms struct {
-	Watts     int64 `json:"watts,omitempty"`
-	WattHours int64 `json:"wh,omitempty"`
-	// Period is the beginning of the month of a cap, or of the period of a quota.
+	Watts     int64        `json:"watts,omitempty"`
+	WattHours int64        `json:"wh,omitempty"`
+	Share     workload.PPM `json:"share,omitempty"`
+	// Period is the beginning of the month of a cap or a share, or of the period of a quota.
 	Period workload.Instant `json:"period,omitempty"`
 	Pools  bool             `json:"pools,omitempty"` // the ban leaves solo mining alone
 	Ramp   int64            `json:"ramp,omitempty"`  // ms before its beginning in which the draw falls
@@ -72,6 +74,9 @@ func InForce(set *config.Set, at workload.Instant, price Prices) []Obligation {
 		}
 		for d := range set.OfKind(config.KindOverride) {
 			l.override(d)
+		}
+		for d := range set.OfKind(config.KindTarget) {
+			l.target(d)
 		}
 		out = l.all
 	}
@@ -168,17 +173,19 @@ func (l *listing) override(d config.Document) {
 	l.add(Called, d, scope.Hall, Terms{Watts: o.Power.To})
 }
 
-// broken reports whether a draw between low and high, with so much of it for mining, breaks the terms.
-func (t Terms) broken(kind Kind, low, high, mining, pooled int64) bool {
+// broken reports whether any moment of a span breaks the terms.
+func (t Terms) broken(kind Kind, s state.Span) bool {
 	switch kind {
 	case Called, Cap:
-		return high > t.Watts
+		return s.High > t.Watts
 	case Least:
-		return low < t.Watts
+		return s.Low < t.Watts
+	case Share:
+		return shareOf(s.Count) < t.Share
 	case Offer:
-		return high > t.Baseline
+		return s.High > t.Baseline
 	case Ban:
-		return pooled > 0 || mining > 0 && !t.Pools
+		return s.Pooled > 0 || s.Mining > 0 && !t.Pools
 	}
 	return false
 }

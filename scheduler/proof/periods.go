@@ -28,13 +28,17 @@ type Period struct {
 	Known                         int64 // ms on record
 	WattMillis, Estimated, Mining int64
 	Low, High                     int64
-	Sources                       uint8 // a bit for each state.Source
+	Sources                       uint8       // a bit for each state.Source
+	Fewest                        state.Count // the devices of a Target when their share was lowest
 }
 
 // Unknown is the time of which nothing is on record.
 func (p Period) Unknown() int64 { return int64(p.Until-p.From) - p.Known }
 
 func (p *Period) add(s state.Span) {
+	if p.Known == 0 || shareOf(s.Count) < shareOf(p.Fewest) {
+		p.Fewest = s.Count
+	}
 	if p.Known == 0 {
 		p.Low, p.High = s.Low, s.High
 	}

@@ -14,6 +14,7 @@ type Look struct {
 	state.Place
 	Watts, Estimated, Mining, Pooled int64
 	Source                           state.Source
+	state.Count
 }
 
 // Recorder makes spans of looks. A look holds until the next. A span ends with its minute, and
@@ -68,7 +69,7 @@ func (r *Recorder) Look(at workload.Instant, hold int64, looks []Look, holds []O
 			changed = true
 		default:
 			r.add(t, at)
-			if l.Source != t.look.Source || slices.ContainsFunc(t.bounds, func(b bound) bool { return b.brokenBy(l) != b.brokenBy(t.look) }) {
+			if l.Source != t.look.Source || l.Count != t.look.Count || slices.ContainsFunc(t.bounds, func(b bound) bool { return b.brokenBy(l) != b.brokenBy(t.look) }) {
 				r.close(t)
 			}
 		}
@@ -84,7 +85,9 @@ func (r *Recorder) Look(at workload.Instant, hold int64, looks []Look, holds []O
 	return changed
 }
 
-func (b bound) brokenBy(l Look) bool { return b.broken(b.Kind, l.Watts, l.Watts, l.Mining, l.Pooled) }
+func (b bound) brokenBy(l Look) bool {
+	return b.broken(b.Kind, state.Span{Low: l.Watts, High: l.Watts, Mining: l.Mining, Pooled: l.Pooled, Count: l.Count})
+}
 
 // add enters a track's last look, from its instant up to another.
 func (r *Recorder) add(t *track, until workload.Instant) {
@@ -93,7 +96,7 @@ func (r *Recorder) add(t *track, until workload.Instant) {
 		to, end := until, s.From-s.From%minute+minute
 		switch {
 		case s.Millis == 0:
-			*s, t.constant = state.Span{Place: l.Place, From: from, Low: l.Watts, High: l.Watts, Source: l.Source}, l
+			*s, t.constant = state.Span{Place: l.Place, From: from, Low: l.Watts, High: l.Watts, Source: l.Source, Count: l.Count}, l
 		case t.constant == l:
 		case from < end:
 			to, t.constant = min(until, end), Look{}

@@ -101,7 +101,7 @@ func (r *Report) Measure(spans Spans) {
 		if baseline := cmp.Or(step.Baseline, r.Baseline); baseline >= 0 {
 			row.Undrawn += max(baseline*s.Millis-s.WattMillis, 0)
 		}
-		if !step.broken(step.Kind, s.Low, s.High, s.Mining, s.Pooled) {
+		if !step.broken(step.Kind, s) {
 			if r.Reached[row.Step] < 0 {
 				r.Reached[row.Step] = max(int64(s.From-step.At), 0)
 			}
@@ -127,8 +127,8 @@ func (r *Report) wasWithin(step int) bool {
 
 func (r *Report) tightens(step int) bool {
 	now, before := r.Steps[step], r.Steps[step-1]
-	if now.Kind == Least {
-		return now.Watts > before.Watts
+	if now.Kind == Least || now.Kind == Share {
+		return now.Watts > before.Watts || now.Share > before.Share
 	}
 	return now.Watts < before.Watts
 }
@@ -230,7 +230,7 @@ func (r *Report) Verdict() string {
 func (r *Report) missed() bool {
 	return slices.ContainsFunc(r.Rows, func(row Row) bool {
 		step := row.Step
-		for step+1 < len(r.Steps) && r.Steps[step+1].Watts == r.Steps[step].Watts {
+		for step+1 < len(r.Steps) && r.Steps[step+1].Watts == r.Steps[step].Watts && r.Steps[step+1].Share == r.Steps[step].Share {
 			step++
 		}
 		return row.Outside > 0 && !r.wasWithin(step)

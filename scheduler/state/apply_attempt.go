@@ -61,29 +61,30 @@ func (d Device) holds(id workload.JobID, a Attempt) bool {
 }
 
 // seatFreed notes that a device is ready for its gang, and releases the ranks
-// to start once all are.
+// to start once all are, unless a ramp has them wait.
 func (s *State) seatFreed(d Device) {
 	j, ok := s.Jobs.Get(d.Assigned.Job)
 	if !ok {
 		return
 	}
 	a, ok := j.Current()
-	if !ok || a.Phase != workload.Reserved || !d.holds(j.ID, a) {
+	if !ok || a.Phase != workload.Reserved || !d.holds(j.ID, a) || a.AwaitsTurn() {
 		return
 	}
 	a.Freed = slices.Clone(a.Freed)
 	a.Freed[d.Assigned.Rank] = true
-	if !slices.Contains(a.Freed, false) {
-		a.Phase = workload.Starting
-		for _, dev := range a.Devices {
-			s.touch(dev.Node())
-		}
+	if a.AwaitsTurn() && !s.joinLine(j.ID, a) {
+		s.begin(j.ID, a)
+		return
 	}
 	s.attempt(j.ID, a)
 }
 
 // startedOn notes that a job's process on a node runs.
 func (s *State) startedOn(id workload.JobID, number int, node workload.NodeID, pid int64) {
+	if a, waits := s.InLine(workload.AttemptID{Job: id, Attempt: number}); waits { // a replay's nodes know no ramp
+		s.begin(id, a)
+	}
 	a, ok := s.Jobs.At(id).Current()
 	if !ok || a.Number != number || a.Phase.Final() || a.Phase == workload.Reserved {
 		return // before the gang is free no rank may start, whatever a node says

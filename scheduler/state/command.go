@@ -95,6 +95,7 @@ type Command struct {
 	Authority *AuthorityChanged `json:"authority,omitempty"`
 
 	Metered *PowerMetered `json:"metered,omitempty" since:"11"`
+	Turns   *TurnsGiven   `json:"turns,omitempty" since:"11"`
 }
 
 // Via is from where and with what a person gave their word.

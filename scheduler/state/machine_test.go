@@ -123,6 +123,8 @@ func (m *machine) command() Command {
 				c.Taken, c.Payments = nil, &PaymentsTold{Payments: []ledger.Payment{{At: m.at, Coin: "KAS", Nano: int64(m.n(0, 9)), Kind: ledger.Paid}}}
 			} else if m.chance(30) {
 				c.Taken, c.Handed = nil, &MinersHanded{Miners: []MinerHanded{{Device: oneOf(m, []workload.DeviceID{"n1/0", "gone/1", ""}), Coin: "KAS", Millis: int64(m.n(0, 9)), Hash: 5, Accepted: 1, Rejected: int64(m.n(0, 1))}}}
+			} else if m.chance(10) {
+				c.Taken, c.Turns = nil, &TurnsGiven{Site: "north", Start: []workload.AttemptID{{Job: workload.JobID(m.n(0, 9)), Attempt: 1}}, Rest: m.at}
 			} else if m.chance(30) {
 				c.Taken, c.Proposed = nil, &ChangeProposed{Document: "x", Digest: fmt.Sprint(m.n(0, 3)), Life: workload.Instant(m.n(0, 9_000_000))}
 			} else if len(m.s.Proposals) > 0 && m.chance(60) {

@@ -8,10 +8,17 @@ type PowerMetered struct {
 	Spans []Span `json:"spans"`
 }
 
-// Place is a site, or one of its halls.
+// Place is a site, one of its halls, or the devices there that a Target counts.
 type Place struct {
-	Site workload.SiteName `json:"site"`
-	Hall workload.HallName `json:"hall,omitempty"`
+	Site   workload.SiteName `json:"site"`
+	Hall   workload.HallName `json:"hall,omitempty"`
+	Target string            `json:"target,omitempty"`
+}
+
+// Count says how many devices a Target counts, and how many of them serve its use.
+type Count struct {
+	Counted int64 `json:"counted,omitempty"`
+	Serving int64 `json:"serving,omitempty"`
 }
 
 // Span is the draw of a place at the meter, over a stretch of market time. A span lies within
@@ -29,6 +36,7 @@ type Span struct {
 	Mining     int64  `json:"mining,omitempty"`
 	Pooled     int64  `json:"pooled,omitempty"`
 	Source     Source `json:"source,omitempty"`
+	Count             // at the place of a Target; the same throughout the span
 }
 
 // Until is the end of the span.

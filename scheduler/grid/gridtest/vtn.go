@@ -27,12 +27,16 @@ type VTN struct {
 	down   bool
 }
 
-// NewVTN starts one. Its programs give IMPORT_CAPACITY_LIMIT the unit KW.
+// NewVTN starts one. Its only program, 44, gives IMPORT_CAPACITY_LIMIT the unit KW.
 func NewVTN(t testing.TB) *VTN {
 	v, mux := &VTN{}, http.NewServeMux()
 	mux.HandleFunc("POST /openadr3/auth/token", v.issue)
 	mux.HandleFunc("GET /openadr3/events", v.guarded(v.search))
 	mux.HandleFunc("GET /openadr3/programs/{id}", v.guarded(func(w http.ResponseWriter, r *http.Request) {
+		if r.PathValue("id") != "44" {
+			problem(w, http.StatusNotFound)
+			return
+		}
 		fmt.Fprintf(w, `{"id": %q, "objectType": "PROGRAM", "programName": "flex", "payloadDescriptors":
 			[{"objectType": "EVENT_PAYLOAD_DESCRIPTOR", "payloadType": "IMPORT_CAPACITY_LIMIT", "units": "KW"}]}`, r.PathValue("id"))
 	}))

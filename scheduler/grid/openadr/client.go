@@ -36,6 +36,7 @@ type Client struct {
 	id     string
 	secret func() (string, error)
 	token  *oauth2.Token
+	known  bool // the VTN has shown the program or an event of it
 }
 
 // NewClient makes one. Without an ID it asks without a token, as a public VTN allows.
@@ -67,6 +68,7 @@ func (c *Client) Events(ctx context.Context) ([]Event, error) {
 			}
 		}
 	}
+	c.known = c.known || len(all) > 0
 	var program *struct {
 		Descriptors []descriptor `json:"payloadDescriptors"`
 	}
@@ -82,6 +84,19 @@ func (c *Client) Events(ctx context.Context) ([]Event, error) {
 		all[i].Descriptors = append(all[i].Descriptors, program.Descriptors...)
 	}
 	return all, nil
+}
+
+// Unknown reports a program that the VTN does not have. A VTN lists no events for it, as on a quiet day.
+func (c *Client) Unknown(ctx context.Context) error {
+	if c.known {
+		return nil
+	}
+	err := c.get(ctx, "/programs/"+url.PathEscape(c.conf.Program), nil, new(any))
+	if workload.KindOf(err) == workload.NotFound {
+		return workload.Errorf(workload.NotFound, "%s has no program %q", c.conf.URL, c.conf.Program).Hint("give openadr.program the program's ID, not its name")
+	}
+	c.known = true // a VTN that does not tell is not asked again
+	return nil
 }
 
 func (c *Client) search(ctx context.Context, query url.Values) (all []Event, err error) {
@@ -113,7 +128,11 @@ func (c *Client) get(ctx context.Context, path string, query url.Values, into an
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return workload.Errorf(workload.Unavailable, "%s answered %d %s", c.address(path), resp.StatusCode, http.StatusText(resp.StatusCode))
+		kind := workload.Unavailable
+		if resp.StatusCode == http.StatusNotFound {
+			kind = workload.NotFound
+		}
+		return workload.Errorf(kind, "%s answered %d %s", c.address(path), resp.StatusCode, http.StatusText(resp.StatusCode))
 	}
 	if err := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(into); err != nil {
 		return workload.Errorf(workload.Invalid, "%s does not answer as an OpenADR 3 server: %w", c.address(path), err)

@@ -38,8 +38,16 @@ type Event struct {
 func (e *Event) UnmarshalJSON(data []byte) error {
 	type plain Event
 	e.malformed = json.Unmarshal(data, (*plain)(e))
+	for _, in := range e.Intervals {
+		for i := range in.Payloads {
+			in.Payloads[i].Type = word(in.Payloads[i].Type)
+		}
+	}
 	return nil
 }
+
+// word is how types, units and targets are compared: a call must not be missed for its spelling.
+func word(text string) string { return strings.ToUpper(strings.TrimSpace(text)) }
 
 type descriptor struct {
 	Type  string `json:"payloadType"`
@@ -61,6 +69,12 @@ const simple = "SIMPLE"
 
 var powers = []string{"IMPORT_CAPACITY_LIMIT", "DISPATCH_SETPOINT"}
 
+// unfollowed are the types that may ask for less draw without naming a bound. People have to hear of them.
+var unfollowed = []string{"DISPATCH_SETPOINT_RELATIVE", "DISPATCH_INSTRUCTION", "CONTROL_SETPOINT", "CONTROL_LEVEL_OFFSET",
+	"CONTROL_LEVEL_OFFSET_PERCENT", "ALERT_GRID_EMERGENCY", "ALERT_BLACK_START"}
+
+func asks(payloadType string) bool { return slices.Contains(unfollowed, payloadType) }
+
 func (e *Event) has(is func(payloadType string) bool) bool {
 	for _, in := range e.Intervals {
 		if slices.ContainsFunc(in.Payloads, func(p values) bool { return is(p.Type) }) {
@@ -76,7 +90,7 @@ func bounds(payloadType string) bool {
 
 func (e *Event) units(payloadType string) string {
 	for _, d := range e.Descriptors {
-		if d.Type == payloadType && d.Units != "" {
+		if word(d.Type) == payloadType && d.Units != "" {
 			return d.Units
 		}
 	}
@@ -92,13 +106,19 @@ func (e *Event) concerns(conf *config.OpenADR) bool {
 	if e.Program != "" && e.Program != conf.Program {
 		return false
 	}
-	return len(e.Targets) == 0 || len(conf.Targets) == 0 || slices.ContainsFunc(e.Targets, func(target json.RawMessage) bool {
-		var name string
-		var typed values
-		if json.Unmarshal(target, &name) == nil {
-			return slices.Contains(conf.Targets, name)
+	ours := func(name any) bool {
+		if n, is := name.(float64); is {
+			name = strconv.FormatFloat(n, 'f', -1, 64)
 		}
-		return json.Unmarshal(target, &typed) == nil && slices.ContainsFunc(typed.Values, func(v any) bool { return slices.Contains(conf.Targets, fmt.Sprint(v)) })
+		return slices.ContainsFunc(conf.Targets, func(t string) bool { return word(t) == word(fmt.Sprint(name)) })
+	}
+	return len(e.Targets) == 0 || len(conf.Targets) == 0 || slices.ContainsFunc(e.Targets, func(target json.RawMessage) bool {
+		var name any
+		var typed values
+		if json.Unmarshal(target, &typed) == nil {
+			return slices.ContainsFunc(typed.Values, ours)
+		}
+		return json.Unmarshal(target, &name) == nil && ours(name)
 	})
 }
 
@@ -123,6 +143,10 @@ type stretch struct {
 func (e *Event) stretches(levels []int64, from, until workload.Instant) ([]stretch, error) {
 	var all []stretch
 	var first, next workload.Instant
+	read := bounds
+	if !e.has(bounds) {
+		read = asks
+	}
 	for i, in := range e.Intervals {
 		start := next
 		text := in.Period.Start
@@ -132,7 +156,7 @@ func (e *Event) stretches(levels []int64, from, until workload.Instant) ([]stret
 			}
 		}
 		if text != "" && !beginningOfTime(text) {
-			t, err := time.Parse(time.RFC3339, text)
+			t, err := instant(text)
 			if err != nil {
 				return nil, fmt.Errorf("its start %.40q is no instant with a zone", text)
 			}
@@ -154,7 +178,7 @@ func (e *Event) stretches(levels []int64, from, until workload.Instant) ([]stret
 		}
 		next = end
 		for _, p := range in.Payloads {
-			if !bounds(p.Type) || end == start {
+			if !read(p.Type) || end == start {
 				continue
 			}
 			if len(p.Values) == 0 || len(p.Values) > 1 && end == never || len(all)+len(p.Values) > maxStretches {
@@ -210,9 +234,11 @@ func (e *Event) watts(payloadType string, value any, levels []int64) (watts int6
 	n, is := value.(float64)
 	says = payloadType + " " + strconv.FormatFloat(n, 'f', -1, 64)
 	switch units := e.units(payloadType); {
+	case asks(payloadType):
+		return 0, "", fmt.Errorf("it says %s %.80q, which names no highest draw", payloadType, fmt.Sprint(value))
 	case !is || n < 0 || n > 1e9:
 		return 0, "", fmt.Errorf("%s has the value %.40q", payloadType, fmt.Sprint(value))
-	case payloadType != simple && !strings.EqualFold(units, "KW"):
+	case payloadType != simple && word(units) != "KW":
 		return 0, "", fmt.Errorf("%s has the unit %.20q, not KW", payloadType, units)
 	case payloadType != simple:
 		return int64(math.Round(n * 1000)), says + " KW", nil
@@ -224,6 +250,15 @@ func (e *Event) watts(payloadType string, value any, levels []int64) (watts int6
 		return 0, "", fmt.Errorf("it says %s, and openadr.levels names no bound", says)
 	}
 	return levels[min(int(n), len(levels))-1], says, nil
+}
+
+// instant reads RFC 3339, also with a space before the time or an offset without a colon.
+func instant(text string) (time.Time, error) {
+	text = strings.Replace(text, " ", "T", 1)
+	if t, err := time.Parse("2006-01-02T15:04:05Z0700", text); err == nil {
+		return t, nil
+	}
+	return time.Parse(time.RFC3339, text)
 }
 
 func beginningOfTime(start string) bool { return strings.HasPrefix(start, "0001-01-01") }

@@ -15,7 +15,7 @@ import (
 
 var (
 	noon = workload.InstantOf(time.Date(2028, 2, 29, 12, 0, 0, 0, time.UTC))
-	conf = config.OpenADR{Program: "44", Targets: []string{"north"}, Levels: []int64{800, 300}}
+	conf = config.OpenADR{Program: "44", Targets: []string{"north", "12345678"}, Levels: []int64{800, 300}}
 )
 
 const inKW = `"payloadDescriptors": [{"payloadType": "IMPORT_CAPACITY_LIMIT", "units": "KW"}]`
@@ -78,6 +78,10 @@ var cases = []struct {
 	{"targets of both versions", []string{event("a", `"targets": ["south"],`+at("13:00", "PT1H"), "SIMPLE 1"), event("b", `"targets": ["north"],`+at("14:00", "PT1H"), "SIMPLE 1"),
 		event("c", `"targets": [{"type": "GROUP", "values": ["north"]}],`+at("15:00", "PT1H"), "SIMPLE 1"), event("d", `"targets": [{"type": "GROUP", "values": ["south"]}],`+at("16:00", "PT1H"), "SIMPLE 1")},
 		"b 14:00-15:00 800, c 15:00-16:00 800"},
+	{"other spellings", []string{event("a", `"targets": ["North "],`+at("2028-02-29 14:00:00+0100", "PT1H"), "simple 1"),
+		event("b", `"targets": [{"type": "RESOURCE_NAME", "values": [12345678]}],`+at("15:00", "PT1H"), "SIMPLE 1")}, "a 13:00-14:00 800, b 15:00-16:00 800"},
+	{"a call without a bound is told until it is over", []string{event("a", at("13:00", "PT1H"), "DISPATCH_SETPOINT_RELATIVE -50"), event("b", at("09:00", "PT1H"), `ALERT_GRID_EMERGENCY "x"`),
+		event("c", at("14:00", "PT1H"), "SIMPLE 1", `ALERT_GRID_EMERGENCY "x"`)}, `c 14:00-15:00 800, a: it says DISPATCH_SETPOINT_RELATIVE "-50", which names no highest draw`},
 	{"prices are passed over", []string{event("a", "", "PRICE 0.17")}, ""},
 	{"no unit", []string{event("a", at("13:00", "PT1H"), "LIMIT 5")}, `a: IMPORT_CAPACITY_LIMIT has the unit "", not KW`},
 	{"no start", []string{event("a", "", "SIMPLE 1")}, "a: it has no start"},
@@ -140,5 +144,16 @@ func TestClient(t *testing.T) {
 	secret = "mistyped"
 	if _, err := c.Events(t.Context()); workload.KindOf(err) != workload.Denied || strings.Contains(err.Error(), secret) {
 		t.Errorf("with another secret: %v", err)
+	}
+}
+
+func TestAMistypedProgramIsNoQuietDay(t *testing.T) {
+	vtn := gridtest.NewVTN(t)
+	for program, unknown := range map[string]bool{"44": false, "flex": true} {
+		c := NewClient(&config.OpenADR{URL: vtn.URL, Program: program}, &http.Transport{}, gridtest.User, func() (string, error) { return gridtest.Password, nil })
+		defer c.Close()
+		if events, err := c.Events(t.Context()); err != nil || len(events) > 0 || (c.Unknown(t.Context()) != nil) != unknown {
+			t.Errorf("%s: %v, %v, %v", program, events, err, c.Unknown(t.Context()))
+		}
 	}
 }

@@ -1,0 +1,21 @@
+package leader
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/nodeplan"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Turns returns the commands that start the gangs whose turn of a ramp has come.
+func Turns(v *state.View, now Now) (due []state.Command) {
+	late := workload.Instant(now.market(workload.TurnLasts.Milliseconds(), workload.Up))
+	for _, site := range slices.Sorted(maps.Keys(v.Lines)) {
+		if given, news := nodeplan.Turns(v, site, now.Market, late); news {
+			due = append(due, state.Command{Actor: "scheduler", Turns: &given})
+		}
+	}
+	return due
+}

@@ -1,0 +1,111 @@
+package nodeplan
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// A gang starts on all its nodes at once, so no node's turn can carry it. The leader gives it a
+// turn of its own, and the site's miners skip theirs meanwhile. A job never starts without a leader.
+
+// restAhead is how much longer miners are told to rest while gangs wait, so that they need no new
+// plan for each gang.
+const restAhead = time.Minute
+
+// gauge is one ramp of the policy with the miners under it.
+type gauge struct {
+	config.Ramp
+	step int64            // the largest that a node takes, at the meter
+	free workload.Instant // the ramp has paid for the miners' last step by then
+}
+
+// Turns says which gangs of a site's line start now, and until when its miners rest. It reports
+// false where the log knows that already. late is how long a word to a node may take, by the market clock.
+func Turns(v *state.View, site workload.SiteName, now, late workload.Instant) (state.TurnsGiven, bool) {
+	line := v.Lines[site]
+	if len(line.Waiting) == 0 {
+		return state.TurnsGiven{}, false
+	}
+	given := state.TurnsGiven{Site: site, Paid: line.Paid}
+	gauges := gaugesOf(v, site, line.Since+late)
+	for _, id := range line.Waiting {
+		a, waits := v.InLine(id)
+		if !waits {
+			continue
+		}
+		turn, lasts := workload.Instant(0), workload.Instant(0)
+		for _, g := range gauges {
+			if rise := g.rise(v, a); rise > 0 {
+				before, after := workload.Room(g.Limit, rise)
+				turn, lasts = max(turn, max(given.Paid, g.free)+before), max(lasts, after)
+			}
+		}
+		if turn > now {
+			if given.Rest = line.Rest; given.Rest < turn+late {
+				given.Rest = (turn + lasts + late).Add(restAhead)
+			}
+			return given, given.Start != nil || given.Rest != line.Rest
+		}
+		// A leader that looks a moment late loses nothing by it, and an idle ramp saves up no more.
+		given.Start, given.Paid = append(given.Start, id), max(given.Paid, max(turn, now-late)+lasts)
+	}
+	for _, g := range gauges {
+		before, _ := workload.Room(g.Limit, g.step)
+		given.Rest = max(given.Rest, given.Paid+before)
+	}
+	return given, true
+}
+
+func (g gauge) rise(v *state.View, a state.Attempt) (watts int64) {
+	for _, id := range a.Devices {
+		if d := v.Devices.Ref(id); g.Covers(d.Hall, d.Rack) {
+			watts += d.Work.Watts
+		}
+	}
+	return watts
+}
+
+// gaugesOf lists the ramps of a site. Miners were told to rest by an instant: a miner that began
+// later took up a draw that it had, and must not keep gangs waiting.
+func gaugesOf(v *state.View, site workload.SiteName, told workload.Instant) []gauge {
+	var gauges []gauge
+	for _, r := range v.Policy.Site(site).Ramps(site) {
+		gauges = append(gauges, gauge{Ramp: r})
+	}
+	for node, t := range RampsOf(v, site) { // maxima: order does not matter
+		step := t.load.PUE.Of(min(max(t.ramp.Step, t.load.Largest), t.load.Watts), workload.Up)
+		for _, id := range v.Nodes.At(node).Devices {
+			d := v.Devices.Ref(id)
+			for i := 0; i < len(gauges) && d.Assigned.Kind == workload.Mining; i++ {
+				if g := &gauges[i]; g.Covers(d.Hall, d.Rack) {
+					if g.step = max(g.step, step); d.Settled() {
+						_, after := workload.Room(g.Limit, step)
+						g.free = max(g.free, min(d.Since, told)+after)
+					}
+				}
+			}
+		}
+	}
+	return gauges
+}
+
+// RestsUntil is the instant before which a node's miners skip their turns; 0 where they share no ramp with jobs.
+func RestsUntil(v *state.View, node state.Node) workload.Instant {
+	rest := v.Lines[node.Site].Rest
+	if rest == 0 {
+		return 0
+	}
+	for _, r := range v.Policy.Site(node.Site).Ramps(node.Site) {
+		if slices.ContainsFunc(node.Devices, func(id workload.DeviceID) bool {
+			d := v.Devices.Ref(id)
+			return r.Covers(d.Hall, d.Rack)
+		}) {
+			return rest
+		}
+	}
+	return 0
+}

@@ -1,0 +1,19 @@
+package part
+
+import (
+	"github.com/sluice-project/sluice/scheduler/seal"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Keys open secrets.
+type Keys interface{ Seal() seal.Key }
+
+// PolicySecret opens a secret of the policy. Those of tenants and people stay closed.
+func PolicySecret(v *state.View, keys Keys, name string) ([]byte, error) {
+	secret, ok := v.Secrets[state.Secret{Name: name}.Key()]
+	if !ok {
+		return nil, workload.Errorf(workload.NotFound, "the policy has no secret %s", name).Hint("sluice secret set %s --policy", name)
+	}
+	return keys.Seal().Open(secret.Key(), secret.Sealed)
+}

@@ -1,0 +1,69 @@
+package proof
+
+import (
+	"cmp"
+
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Promises reports whether a Target promises a least share of one site's devices to mining or to jobs.
+func Promises(t *config.Target) bool {
+	return t.Measure == config.MeasureDevices && t.Scope != nil && t.Scope.Site != "" && (t.Min != nil || len(t.Glide) > 0) &&
+		(t.Use == string(workload.Mining) || t.Use == string(workload.Training))
+}
+
+// PlaceOf is where the devices of such a Target are on record.
+func PlaceOf(d config.Document) state.Place {
+	return state.Place{Site: d.Target.Scope.Site, Hall: d.Target.Scope.Hall, Target: d.Name}
+}
+
+func (l *listing) target(d config.Document) {
+	if !Promises(d.Target) || d.Target.Scope.Site != l.name {
+		return
+	}
+	zone := l.site.Site.Location()
+	if least, _, holds, _ := d.Target.BoundsAt(l.at, zone); holds {
+		month, _ := config.PeriodOf("month", l.at, zone)
+		l.all = append(l.all, Obligation{Subject{PlaceOf(d), Share, d.Key()}, Terms{Share: least, Period: month}, d})
+	}
+}
+
+// Census counts the devices in a Target's scope by what their nodes report that they do.
+type Census struct {
+	Target      *config.Target
+	gpus, other state.Count
+	anyGPU      bool
+}
+
+// Add counts a device of the scope.
+func (c *Census) Add(d *state.Device) {
+	count := &c.other
+	if d.Kind == workload.GPU {
+		count, c.anyGPU = &c.gpus, true
+	}
+	works := d.Use.Kind == workload.Mining || d.Use.Kind == workload.Training
+	if works || d.Usable() && c.Target.Of != config.OfActive {
+		count.Counted++
+	}
+	if string(d.Use.Kind) == c.Target.Use {
+		count.Serving++
+	}
+}
+
+// Count is that of the GPUs, and for mining in a scope without any that of the other devices.
+func (c *Census) Count() state.Count {
+	if c.anyGPU || c.Target.Use != string(workload.Mining) {
+		return c.gpus
+	}
+	return c.other
+}
+
+// shareOf is 0 for a share of nothing, which keeps no promise.
+func shareOf(c state.Count) workload.PPM {
+	return workload.PPM(workload.MulDiv(c.Serving, int64(workload.One), cmp.Or(c.Counted, 1), workload.Down))
+}
+
+// percent writes a share without its sign, so that a spreadsheet reads a number.
+func percent(share workload.PPM) string { return thousandths(int64(share) / 10) }
