@@ -19,9 +19,9 @@ func reportCalls(a *app) *cobra.Command {
 	req := &sluicev1.ListCallsRequest{}
 	cmd := &cobra.Command{
 		Use:   "calls",
-		Short: "List the calls, bans, least draws, shares, caps and quotas that held on some days",
-		Long: "List the calls, bans, least draws, shares, caps and quotas that held on some days, the oldest first.\n" +
-			"A cap or a share has a row for each month, a quota one for each period. \"sluice report call ID\"\n" +
+		Short: "List the calls, bans, least draws, shares, caps, ramps and quotas that held on some days",
+		Long: "List the calls, bans, least draws, shares, caps, ramps and quotas that held on some days, the oldest first.\n" +
+			"A cap, ramp or share has a row for each month, a quota one for each period. \"sluice report call ID\"\n" +
 			"proves one of them.",
 		Example: "  sluice report calls --from 2026-11 --site north",
 		Args:    arguments(),
@@ -86,8 +86,8 @@ func reportCall(a *app) *cobra.Command {
 	var every time.Duration
 	cmd := &cobra.Command{
 		Use:   "call ID",
-		Short: "Write the signed proof of a call, ban, least draw, share, cap or quota",
-		Long: "Write the signed proof of a call, ban, least draw, share, cap or quota: the order and its source, the\n" +
+		Short: "Write the signed proof of a call, ban, least draw, share, cap, ramp or quota",
+		Long: "Write the signed proof of a call, ban, least draw, share, cap, ramp or quota: the order and its source, the\n" +
 			"baseline, the draw against the bound, the time until the draw was down, the energy left undrawn\n" +
 			"and the pay. The file is CSV, and openssl checks its signature: see grid.md.\n\n" +
 			"ID is one of \"sluice report calls\", or the name of a document for its newest call.",

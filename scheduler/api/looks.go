@@ -11,7 +11,7 @@ import (
 )
 
 // Looks returns what tells the draw of every site and hall, as the status and the page show it, and
-// the share of each Target that promises one.
+// that of transformers and of the Targets that promise a share.
 func Looks(core Core) func(*state.View, workload.Instant) []proof.Look {
 	o := &operator{core: core}
 	return func(v *state.View, now workload.Instant) (looks []proof.Look) {
@@ -28,28 +28,38 @@ func Looks(core Core) func(*state.View, workload.Instant) []proof.Look {
 		}
 		for d := range v.Policy.OfKind(config.KindTarget) {
 			if proof.Promises(d.Target) {
-				looks = append(looks, f.lookAt(d))
+				census := proof.Census{Target: d.Target}
+				l := f.lookAt(proof.PlaceOf(d), census.Add)
+				l.Count = census.Count()
+				looks = append(looks, l)
+			}
+		}
+		for d := range v.Policy.OfKind(config.KindSite) {
+			site := workload.SiteName(d.Name)
+			for _, r := range d.Site.Ramps(site) {
+				if at := proof.Under(site, r); at.Group != "" {
+					looks = append(looks, f.lookAt(at, func(d *state.Device) bool { return d.Site == site && r.Covers(d.Hall, d.Rack) }))
+				}
 			}
 		}
 		return looks
 	}
 }
 
-// lookAt tells what the devices in the scope of a Target do and draw.
-func (f *fleet) lookAt(target config.Document) proof.Look {
-	l, census := proof.Look{Place: proof.PlaceOf(target)}, proof.Census{Target: target.Target}
+// lookAt tells what a group of devices draws.
+func (f *fleet) lookAt(group state.Place, belongs func(*state.Device) bool) proof.Look {
+	l := proof.Look{Place: group}
 	var parts drawParts
 	solo := map[workload.CoinName]bool{}
 	for _, d := range f.v.Devices.All() { // sums: order does not matter
-		if d.In(target.Target.Scope) {
+		if belongs(&d) {
 			s := f.sample(d)
 			watts, estimated := f.watts(d, s)
 			l.Watts += watts
 			parts.add(f.partsOf(&d, &s, watts, estimated, solo))
-			census.Add(&d)
 		}
 	}
-	if l.Estimated, l.Mining, l.Pooled, l.Count = parts.estimated, parts.mining, parts.pooled, census.Count(); parts.sim {
+	if l.Estimated, l.Mining, l.Pooled = parts.estimated, parts.mining, parts.pooled; parts.sim {
 		l.Source = state.FromSimulated
 	}
 	return l
@@ -97,7 +107,7 @@ func (o *operator) recall(ctx context.Context, now workload.Instant) error {
 	blank := proof.Periods(from, now, spanMillis)
 	draws := make([][]draw, len(blank))
 	for _, c := range q.Places() {
-		if c.Target != "" {
+		if c.Group != "" {
 			continue
 		}
 		periods := proof.Periods(from, now, spanMillis)

@@ -104,7 +104,11 @@ func gridCall(c proof.Call) *sluicev1.GridCall {
 		m.BoundW, m.BoundWh = -1, e.WattHours
 	case proof.Offer:
 		m.BoundW = e.Baseline
-	case proof.Ban, proof.Share:
+	case proof.Rise:
+		m.Reason = strings.TrimPrefix(e.Group+": the bound is the rise in a minute", ": ")
+	case proof.Share:
+		m.BoundW, m.Reason = -1, "at least "+workload.Share("", e.Share).Show("")+" of the devices"
+	case proof.Ban:
 		m.BoundW = -1
 	}
 	return m
@@ -225,7 +229,7 @@ func (o *operator) getQuarters(ctx context.Context, req *sluicev1.GetQuartersReq
 	var all []asked
 	rows, site, hall := int64(0), workload.SiteName(req.GetSite()), workload.HallName(req.GetHall())
 	for _, c := range places {
-		if c.Target != "" || site != "" && c.Site != site || hall != "" && c.Hall != hall || (c.Hall != "") != (req.GetHalls() || hall != "") {
+		if c.Group != "" || site != "" && c.Site != site || hall != "" && c.Hall != hall || (c.Hall != "") != (req.GetHalls() || hall != "") {
 			continue
 		}
 		a := asked{c, time.UTC}

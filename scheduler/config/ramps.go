@@ -28,8 +28,9 @@ func (s *Site) checkTransformers(bad report) {
 
 // Ramp is a limit that a Site writes down for itself, a hall or a transformer.
 type Ramp struct {
-	Name  string // such as "hall tank"
-	Limit int64  // watts a minute, at the meter
+	Name  string            // such as "hall tank"
+	Limit int64             // watts a minute, at the meter
+	Hall  workload.HallName // of the ramp of a hall
 	feeds []string
 }
 
@@ -47,14 +48,14 @@ func (s *Site) Ramps(name workload.SiteName) (out []Ramp) {
 		return nil
 	}
 	if s.Power.Ramp > 0 {
-		out = append(out, Ramp{"site " + string(name), s.Power.Ramp, nil})
+		out = append(out, Ramp{"site " + string(name), s.Power.Ramp, "", nil})
 	}
 	for _, t := range s.Power.Transformers {
-		out = append(out, Ramp{"transformer " + t.Name, t.Ramp, append([]string{}, t.Feeds...)})
+		out = append(out, Ramp{"transformer " + t.Name, t.Ramp, "", append([]string{}, t.Feeds...)})
 	}
 	for _, h := range s.Power.Halls {
 		if h.Ramp > 0 {
-			out = append(out, Ramp{"hall " + string(h.Name), h.Ramp, []string{string(h.Name)}})
+			out = append(out, Ramp{"hall " + string(h.Name), h.Ramp, h.Name, []string{string(h.Name)}})
 		}
 	}
 	return out

@@ -72,7 +72,7 @@ func (s *Service) metered(looks []proof.Look, at time.Time) []proof.Look {
 	for i := range looks {
 		l := &looks[i]
 		m := s.meters[l.Site]
-		if m == nil || l.Hall != "" || l.Target != "" || !m.AtGrid() {
+		if m == nil || l.Hall != "" || l.Group != "" || !m.AtGrid() {
 			continue
 		}
 		m.drew(at, l.Watts)

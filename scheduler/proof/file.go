@@ -69,6 +69,7 @@ func (r *Report) Cells(o Origin) [][]sheet.Cell {
 	f.fact("kind", string(first.Kind))
 	f.fact("site", string(first.Site))
 	f.fact("hall", string(first.Hall))
+	f.fact("devices", first.Group)
 	f.fact("zone", first.Zone)
 	f.fact("from", utc(r.From))
 	f.fact("until", utc(r.End))
@@ -137,12 +138,14 @@ func (r *Report) order(f *file, i int, by audit.Entry) {
 	switch s.Kind {
 	case Called, Cap, Least:
 		f.figure("bound_w", whole(s.Watts))
+	case Rise:
+		f.figure("bound_w_per_min", whole(s.Watts))
 	case Share:
 		f.figure("bound_percent", percent(s.Share))
 	case Quota:
 		f.figure("bound_wh", whole(s.WattHours))
 	}
-	if s.Kind != Quota && s.Kind != Offer && r.Reached[i] >= 0 {
+	if s.Kind != Quota && s.Kind != Offer && s.Kind != Rise && r.Reached[i] >= 0 {
 		f.figure("reached_after_s", thousandths(r.Reached[i]))
 	}
 	f.fact("reason", s.Reason)
@@ -196,23 +199,28 @@ func (r *Report) table(f *file) {
 		switch s := r.Steps[row.Step]; s.Kind {
 		case Called, Cap, Least:
 			bound, outside = whole(s.Watts), thousandths(row.Outside)
-		case Ban, Share:
+		case Ban, Share, Rise:
 			outside = thousandths(row.Outside)
 		}
 		write("during", row, c, bound, outside, r.Baseline >= 0)
 	}
-	if r.Steps[0].Kind == Share {
-		r.shares((*f)[header:])
+	switch r.Steps[0].Kind {
+	case Share:
+		r.widen((*f)[header:], []string{"bound_percent", "lowest_percent", "serving_devices", "counted_devices"}, func(t Terms, p Period) []string {
+			return []string{percent(t.Share), percent(shareOf(p.Fewest)), whole(p.Fewest.Serving), whole(p.Fewest.Counted)}
+		})
+	case Rise:
+		r.widen((*f)[header:], []string{"bound_w_per_min", "steepest_w_per_min"}, func(t Terms, p Period) []string { return []string{whole(t.Watts), whole(p.Rise)} })
 	}
 }
 
-// shares adds the columns of a Target to its table.
-func (r *Report) shares(table file) {
-	table[0] = append(table[0], sheet.Row("bound_percent", "lowest_percent", "serving_devices", "counted_devices")...)
+// widen adds columns to a table without a baseline: a bound, then figures that need a record.
+func (r *Report) widen(table file, names []string, of func(Terms, Period) []string) {
+	table[0] = append(table[0], sheet.Row(names...)...)
 	for i, row := range r.Rows {
-		figures := []string{percent(r.Steps[row.Step].Share), "", "", ""}
-		if row.Known > 0 {
-			figures = append(figures[:1], percent(shareOf(row.Fewest)), whole(row.Fewest.Serving), whole(row.Fewest.Counted))
+		figures := of(r.Steps[row.Step].Terms, row.Period)
+		if row.Known == 0 {
+			clear(figures[1:])
 		}
 		for _, text := range figures {
 			table[i+1] = append(table[i+1], number(text))

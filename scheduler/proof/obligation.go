@@ -22,6 +22,7 @@ const (
 	Least  Kind = "least" // a least draw
 	Share  Kind = "share" // a least share of devices at work, by a Target, month by month
 	Cap    Kind = "cap"   // the standing highest draw, month by month
+	Rise   Kind = "ramp"  // the most that the draw may rise in a minute, month by month
 	Quota  Kind = "quota" // a highest energy in a period
 )
 
@@ -37,7 +38,7 @@ type Terms struct {
 	Watts     int64        `json:"watts,omitempty"`
 	WattHours int64        `json:"wh,omitempty"`
 	Share     workload.PPM `json:"share,omitempty"`
-	// Period is the beginning of the month of a cap or a share, or of the period of a quota.
+	// Period is the beginning of the month of a cap, a ramp or a share, or of the period of a quota.
 	Period workload.Instant `json:"period,omitempty"`
 	Pools  bool             `json:"pools,omitempty"` // the ban leaves solo mining alone
 	Ramp   int64            `json:"ramp,omitempty"`  // ms before its beginning in which the draw falls
@@ -107,6 +108,7 @@ func (l *listing) standing() {
 			l.add(Cap, l.site, h.Name, Terms{Watts: h.Cap, Period: month})
 		}
 	}
+	l.ramps(month)
 	for d := range l.set.OfKind(config.KindSignal) {
 		if m := d.Signal.Meter; d.Signal.Site == l.name && m.AtGrid() && m.Import != nil {
 			l.add(Cap, d, "", Terms{Watts: *m.Import, Period: month})
@@ -180,6 +182,8 @@ func (t Terms) broken(kind Kind, s state.Span) bool {
 		return s.High > t.Watts
 	case Least:
 		return s.Low < t.Watts
+	case Rise:
+		return s.Rise > t.Watts
 	case Share:
 		return shareOf(s.Count) < t.Share
 	case Offer:

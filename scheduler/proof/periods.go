@@ -18,7 +18,7 @@ type Call struct {
 
 // ID names the call that an edge begins, alike on every server.
 func (e Edge) ID() string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s/%s %s %s %d", e.Site, e.Hall, e.Kind, e.Document, e.At))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s/%s %s %s %d%s", e.Site, e.Hall, e.Kind, e.Document, e.At, e.Group))
 	return fmt.Sprintf("%x", sum[:6])
 }
 
@@ -27,7 +27,7 @@ type Period struct {
 	From, Until                   workload.Instant
 	Known                         int64 // ms on record
 	WattMillis, Estimated, Mining int64
-	Low, High                     int64
+	Low, High, Rise               int64
 	Sources                       uint8       // a bit for each state.Source
 	Fewest                        state.Count // the devices of a Target when their share was lowest
 }
@@ -44,6 +44,7 @@ func (p *Period) add(s state.Span) {
 	}
 	p.Known, p.Low, p.High = p.Known+s.Millis, min(p.Low, s.Low), max(p.High, s.High)
 	p.WattMillis, p.Estimated, p.Mining = p.WattMillis+s.WattMillis, p.Estimated+s.Estimated, p.Mining+s.Mining
+	p.Rise = max(p.Rise, s.Rise)
 	p.Sources |= 1 << s.Source
 }
 

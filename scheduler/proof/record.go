@@ -15,6 +15,7 @@ type Look struct {
 	Watts, Estimated, Mining, Pooled int64
 	Source                           state.Source
 	state.Count
+	rise int64
 }
 
 // Recorder makes spans of looks. A look holds until the next. A span ends with its minute, and
@@ -29,6 +30,7 @@ type Recorder struct {
 type track struct {
 	look     Look
 	bounds   []bound
+	lows     lows // under a ramp
 	open     state.Span
 	constant Look // the only look of the open span, or zero
 }
@@ -56,9 +58,16 @@ func (r *Recorder) Look(at workload.Instant, hold int64, looks []Look, holds []O
 	for _, l := range looks {
 		t := before[l.Place]
 		delete(before, l.Place)
-		switch {
-		case t == nil:
+		fresh := t == nil
+		if fresh {
 			t = &track{}
+		}
+		if int64(at-r.at) > hold || l.Source != t.look.Source || !slices.ContainsFunc(bounds[l.Place], func(b bound) bool { return b.Kind == Rise }) {
+			t.lows = nil // no ramp holds, or the looks cannot be compared
+		}
+		l.rise = t.lows.rise(at, l.Watts)
+		switch {
+		case fresh:
 		case int64(at-r.at) > hold:
 			r.close(t)
 		case !slices.Equal(t.bounds, bounds[l.Place]):
@@ -86,7 +95,7 @@ func (r *Recorder) Look(at workload.Instant, hold int64, looks []Look, holds []O
 }
 
 func (b bound) brokenBy(l Look) bool {
-	return b.broken(b.Kind, state.Span{Low: l.Watts, High: l.Watts, Mining: l.Mining, Pooled: l.Pooled, Count: l.Count})
+	return b.broken(b.Kind, state.Span{Low: l.Watts, High: l.Watts, Rise: l.rise, Mining: l.Mining, Pooled: l.Pooled, Count: l.Count})
 }
 
 // add enters a track's last look, from its instant up to another.
@@ -105,7 +114,7 @@ func (r *Recorder) add(t *track, until workload.Instant) {
 			continue
 		}
 		ms := int64(to - from)
-		s.Millis, s.Low, s.High = s.Millis+ms, min(s.Low, l.Watts), max(s.High, l.Watts)
+		s.Millis, s.Low, s.High, s.Rise = s.Millis+ms, min(s.Low, l.Watts), max(s.High, l.Watts), max(s.Rise, l.rise)
 		s.WattMillis, s.Estimated, s.Mining, s.Pooled = s.WattMillis+l.Watts*ms, s.Estimated+l.Estimated*ms, s.Mining+l.Mining*ms, s.Pooled+l.Pooled*ms
 		from = to
 	}

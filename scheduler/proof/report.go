@@ -198,6 +198,8 @@ func (r *Report) Verdict() string {
 		text = "not kept: " + thousandths(t.Drawn-last.WattHours*1000) + " Wh above the quota"
 	case last.Kind == Quota:
 		text = "kept: " + thousandths(last.WattHours*1000-t.Drawn) + " Wh below the quota"
+	case last.Kind == Rise:
+		text = r.rampVerdict(t.Outside == 0)
 	case t.Outside == 0:
 		text = "kept"
 	case last.Kind == Ban: // a ban gives no time to obey

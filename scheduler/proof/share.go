@@ -16,7 +16,7 @@ func Promises(t *config.Target) bool {
 
 // PlaceOf is where the devices of such a Target are on record.
 func PlaceOf(d config.Document) state.Place {
-	return state.Place{Site: d.Target.Scope.Site, Hall: d.Target.Scope.Hall, Target: d.Name}
+	return state.Place{Site: d.Target.Scope.Site, Hall: d.Target.Scope.Hall, Group: "target " + d.Name}
 }
 
 func (l *listing) target(d config.Document) {
@@ -37,8 +37,11 @@ type Census struct {
 	anyGPU      bool
 }
 
-// Add counts a device of the scope.
-func (c *Census) Add(d *state.Device) {
+// Add counts a device, and reports whether it is in the scope.
+func (c *Census) Add(d *state.Device) bool {
+	if !d.In(c.Target.Scope) {
+		return false
+	}
 	count := &c.other
 	if d.Kind == workload.GPU {
 		count, c.anyGPU = &c.gpus, true
@@ -50,6 +53,7 @@ func (c *Census) Add(d *state.Device) {
 	if string(d.Use.Kind) == c.Target.Use {
 		count.Serving++
 	}
+	return true
 }
 
 // Count is that of the GPUs, and for mining in a scope without any that of the other devices.

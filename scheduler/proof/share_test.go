@@ -11,7 +11,7 @@ import (
 )
 
 func TestAShareIsProvenByTheDevicesThatWork(t *testing.T) {
-	docs, err := config.Parse("p", []byte("kind: Site\nname: north\nzone: UTC\npower: {ramp: 1kW/min}\n---\nkind: Target\nname: heat\nscope: {site: north}\nmeasure: devices\nof: owned\nuse: mining\nmin: 60%\n"))
+	docs, err := config.Parse("p", []byte("kind: Site\nname: north\nzone: UTC\npower: {halls: [{name: a}]}\n---\nkind: Target\nname: heat\nscope: {site: north}\nmeasure: devices\nof: owned\nuse: mining\nmin: 60%\n"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func TestAShareIsProvenByTheDevicesThatWork(t *testing.T) {
 		for look := range strings.FieldsSeq(c.looks + " m") {
 			census := Census{Target: docs[1].Target}
 			for _, use := range look {
-				census.Add(&state.Device{Device: workload.Device{Kind: workload.ASIC, Health: workload.Healthy}, Use: workload.Use{Kind: uses[use]}})
+				census.Add(&state.Device{Site: "north", Device: workload.Device{Kind: workload.ASIC, Health: workload.Healthy}, Use: workload.Use{Kind: uses[use]}})
 			}
 			r.Look(at, day, []Look{{Place: holds[0].Place, Watts: 9000, Count: census.Count()}}, holds)
 			at += 20_000

@@ -8,11 +8,11 @@ type PowerMetered struct {
 	Spans []Span `json:"spans"`
 }
 
-// Place is a site, one of its halls, or the devices there that a Target counts.
+// Place is a site, one of its halls, or a group of their devices.
 type Place struct {
-	Site   workload.SiteName `json:"site"`
-	Hall   workload.HallName `json:"hall,omitempty"`
-	Target string            `json:"target,omitempty"`
+	Site  workload.SiteName `json:"site"`
+	Hall  workload.HallName `json:"hall,omitempty"`
+	Group string            `json:"group,omitempty"` // "target NAME" or "transformer NAME"
 }
 
 // Count says how many devices a Target counts, and how many of them serve its use.
@@ -29,6 +29,8 @@ type Span struct {
 	Millis int64            `json:"ms"`
 	Low    int64            `json:"low"` // watts
 	High   int64            `json:"high"`
+	// Rise is the most that the draw stood above the lowest of the minute before; 0 where no ramp holds.
+	Rise int64 `json:"rise,omitempty"`
 	// WattMillis is the energy. Nobody measured the part Estimated; miners drew the part
 	// Mining, and those with a pool the part Pooled.
 	WattMillis int64  `json:"wm"`

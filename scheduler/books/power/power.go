@@ -22,9 +22,9 @@ import (
 const version = 2
 
 const tables = books.JournalTables + `
-CREATE TABLE spans(site TEXT NOT NULL, hall TEXT NOT NULL, target TEXT NOT NULL, until INTEGER NOT NULL, ms INTEGER NOT NULL, low INTEGER NOT NULL, high INTEGER NOT NULL,
+CREATE TABLE spans(site TEXT NOT NULL, hall TEXT NOT NULL, grp TEXT NOT NULL, until INTEGER NOT NULL, ms INTEGER NOT NULL, low INTEGER NOT NULL, high INTEGER NOT NULL,
 	wm INTEGER NOT NULL, estimated INTEGER NOT NULL, mining INTEGER NOT NULL, pooled INTEGER NOT NULL, source INTEGER NOT NULL,
-	counted INTEGER NOT NULL, serving INTEGER NOT NULL, PRIMARY KEY(site, hall, target, until)) WITHOUT ROWID;
+	rise INTEGER NOT NULL, counted INTEGER NOT NULL, serving INTEGER NOT NULL, PRIMARY KEY(site, hall, grp, until)) WITHOUT ROWID;
 CREATE TABLE edges(subject TEXT NOT NULL, entry INTEGER NOT NULL, part INTEGER NOT NULL, at INTEGER NOT NULL, ends INTEGER NOT NULL,
 	id TEXT NOT NULL, site TEXT NOT NULL, name TEXT NOT NULL, edge TEXT NOT NULL, UNIQUE(subject, entry, part));
 CREATE INDEX by_id ON edges(id);
@@ -46,14 +46,14 @@ func Open(dir string) (*Record, error) {
 }
 
 func enter(tx *sql.Tx, entries []proof.Entry) error {
-	span, err := tx.Prepare("INSERT OR REPLACE INTO spans VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")
+	span, err := tx.Prepare("INSERT OR REPLACE INTO spans VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")
 	if err != nil {
 		return err
 	}
 	defer span.Close()
 	for _, e := range entries {
 		for _, s := range e.Spans {
-			if _, err := span.Exec(string(s.Site), string(s.Hall), s.Target, int64(s.Until()), s.Millis, s.Low, s.High, s.WattMillis, s.Estimated, s.Mining, s.Pooled, int64(s.Source), s.Counted, s.Serving); err != nil {
+			if _, err := span.Exec(string(s.Site), string(s.Hall), s.Group, int64(s.Until()), s.Millis, s.Low, s.High, s.WattMillis, s.Estimated, s.Mining, s.Pooled, int64(s.Source), s.Rise, s.Counted, s.Serving); err != nil {
 				return err
 			}
 		}
@@ -62,7 +62,7 @@ func enter(tx *sql.Tx, entries []proof.Entry) error {
 			if err != nil {
 				return err
 			}
-			subject := fmt.Sprintf("%s/%s %s %s", edge.Site, edge.Hall, edge.Kind, edge.Document)
+			subject := fmt.Sprintf("%s/%s/%s %s %s", edge.Site, edge.Hall, edge.Group, edge.Kind, edge.Document)
 			if _, err := tx.Exec("INSERT OR REPLACE INTO edges VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
 				subject, e.Index, part, edge.At, edge.Ends, edge.ID(), edge.Site, edge.Document.Name, string(text)); err != nil {
 				return err
@@ -121,9 +121,9 @@ func (q *Reading) Spans(p state.Place) proof.Spans {
 	return func(from, until workload.Instant) iter.Seq[state.Span] {
 		return func(yield func(state.Span) bool) {
 			s := state.Span{Place: p}
-			for range q.rows("SELECT until - ms, ms, low, high, wm, estimated, mining, pooled, source, counted, serving FROM spans WHERE site = ? AND hall = ? AND target = ? AND until > ? ORDER BY until",
-				[]any{p.Site, p.Hall, p.Target, from},
-				(*int64)(&s.From), &s.Millis, &s.Low, &s.High, &s.WattMillis, &s.Estimated, &s.Mining, &s.Pooled, (*int)(&s.Source), &s.Counted, &s.Serving) {
+			for range q.rows("SELECT until - ms, ms, low, high, wm, estimated, mining, pooled, source, rise, counted, serving FROM spans WHERE site = ? AND hall = ? AND grp = ? AND until > ? ORDER BY until",
+				[]any{p.Site, p.Hall, p.Group, from},
+				(*int64)(&s.From), &s.Millis, &s.Low, &s.High, &s.WattMillis, &s.Estimated, &s.Mining, &s.Pooled, (*int)(&s.Source), &s.Rise, &s.Counted, &s.Serving) {
 				if s.From >= until || !yield(s) {
 					return
 				}
@@ -142,9 +142,9 @@ type Covered struct {
 func (q *Reading) Places() (all []Covered) {
 	for after := (state.Place{}); ; {
 		var c Covered
-		for range q.rows(`SELECT site, hall, target, until - ms, (SELECT max(until) FROM spans WHERE site = s.site AND hall = s.hall AND target = s.target) FROM spans s
-			WHERE (site, hall, target, until) > (?, ?, ?, 9223372036854775807) ORDER BY site, hall, target, until LIMIT 1`,
-			[]any{after.Site, after.Hall, after.Target}, &c.Site, &c.Hall, &c.Target, &c.From, &c.Until) {
+		for range q.rows(`SELECT site, hall, grp, until - ms, (SELECT max(until) FROM spans WHERE site = s.site AND hall = s.hall AND grp = s.grp) FROM spans s
+			WHERE (site, hall, grp, until) > (?, ?, ?, 9223372036854775807) ORDER BY site, hall, grp, until LIMIT 1`,
+			[]any{after.Site, after.Hall, after.Group}, &c.Site, &c.Hall, &c.Group, &c.From, &c.Until) {
 			all = append(all, c)
 		}
 		if after = c.Place; c.Site == "" {

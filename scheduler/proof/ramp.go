@@ -1,0 +1,56 @@
+package proof
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Under is where the draw under a ramp of a site is on record.
+func Under(site workload.SiteName, r config.Ramp) state.Place {
+	if r.Whole() || r.Hall != "" {
+		return state.Place{Site: site, Hall: r.Hall}
+	}
+	return state.Place{Site: site, Group: r.Name}
+}
+
+func (l *listing) ramps(month workload.Instant) {
+	for _, r := range l.site.Site.Ramps(l.name) {
+		l.all = append(l.all, Obligation{Subject{Under(l.name, r), Rise, l.site.Key()}, Terms{Watts: r.Limit, Period: month}, l.site})
+	}
+}
+
+// lows are the looks of the last minute that no later one undercuts, the oldest first.
+type lows []low
+
+type low struct {
+	at    workload.Instant
+	watts int64
+}
+
+// rise takes a look and says how far it is above the lowest of the minute before, or above the last.
+func (l *lows) rise(at workload.Instant, watts int64) int64 {
+	for len(*l) > 1 && (*l)[0].at < at-minute {
+		*l = (*l)[1:]
+	}
+	*l = append(slices.DeleteFunc(*l, func(o low) bool { return o.watts >= watts }), low{at, watts})
+	return watts - (*l)[0].watts
+}
+
+// steepest is the greatest rise of a report in a minute.
+func (r *Report) steepest() (watts int64) {
+	for _, row := range r.Rows {
+		watts = max(watts, row.Rise)
+	}
+	return watts
+}
+
+func (r *Report) rampVerdict(kept bool) string {
+	rose := "the steepest rise was " + whole(r.steepest()) + " W in a minute"
+	if kept {
+		return "kept: " + rose
+	}
+	return "not kept: " + rose
+}
