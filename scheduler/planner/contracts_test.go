@@ -29,6 +29,21 @@ func TestAShareOfMachinesIsKept(t *testing.T) {
 	}
 }
 
+func TestAShareIsKeptBesideADemandCharge(t *testing.T) {
+	for machines, share := range map[int]string{10: "40%", 400: "1%"} {
+		w := newWorld(t, dearTariff+"demandCharge: {price: 50 USD/kW, per: month}")
+		w.node("n2", "north", "a1", machines)
+		w.run()
+		w.set("kind: Target\nname: heat\nscope: {site: north}\nmeasure: devices\nof: owned\nuse: mining\nmin: " + share)
+		for range 3 {
+			w.run()
+			w.wantUses(map[string]int{"BTC": 4, "parked": machines - 4})
+			w.wantReason("BTC", workload.CodeTarget)
+			w.pass(time.Hour)
+		}
+	}
+}
+
 func TestNothingOfNothingDoesNotHold(t *testing.T) {
 	for target, why := range map[string]string{
 		"scope: {model: a1}\nmeasure: power\nof: active\nuse: mining\nmin: 60%":     "nothing in its scope is at work",

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -245,7 +246,7 @@ func (r *Round) missed() int64 {
 // cross asks the other question of the sites whose answer points across the line,
 // and keeps the better answer.
 func (r *Round) cross(budget decide.Budget) *Round {
-	if r.Result.Stage == decide.StageHeld {
+	if r = r.crossForTargets(budget); r.Result.Stage == decide.StageHeld {
 		return r // a price that moves ends the hold
 	}
 	few := len(r.Board.stock.devices) <= fewDevices
@@ -271,8 +272,43 @@ func (r *Round) cross(budget decide.Budget) *Round {
 	return r
 }
 
+// crossForTargets goes beyond the lines where that brings a missed target closer. A line is a
+// matter of money, and targets go before money.
+func (r *Round) crossForTargets(budget decide.Budget) *Round {
+	sides := map[workload.SiteName]side{}
+	for name, p := range r.Board.energy.peaks { // a set: order does not matter
+		if p.open && !p.side.beyond {
+			sides[name] = side{beyond: true}
+		}
+	}
+	if len(sides) == 0 || !slices.ContainsFunc(r.Result.Targets, func(t decide.TargetReport) bool { return t.Short > 0 }) {
+		return r
+	}
+	if o := r.asked(sides, budget); o.compareShort(r) < 0 {
+		return o
+	}
+	return r
+}
+
+// compareShort is negative where the round misses its rows by less than another, the first tier first.
+func (r *Round) compareShort(o *Round) int {
+	more := map[int]int64{}
+	for _, t := range r.Result.Targets {
+		more[r.Board.Problem.Rows[t.Row].Tier] += t.Short
+	}
+	for _, t := range o.Result.Targets {
+		more[o.Board.Problem.Rows[t.Row].Tier] -= t.Short
+	}
+	for _, tier := range slices.Sorted(maps.Keys(more)) {
+		if more[tier] != 0 {
+			return cmp.Compare(more[tier], 0)
+		}
+	}
+	return 0
+}
+
 func (r *Round) better(o *Round) *Round {
-	if o.worth() > r.worth() {
+	if cmp.Or(o.compareShort(r), cmp.Compare(r.worth(), o.worth())) < 0 {
 		return o
 	}
 	return r
