@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -41,6 +42,20 @@ func TestAShareIsKeptBesideADemandCharge(t *testing.T) {
 			w.wantReason("BTC", workload.CodeTarget)
 			w.pass(time.Hour)
 		}
+	}
+}
+
+func TestAShareThatWaitsForTheDwellSaysSo(t *testing.T) {
+	w := newWorld(t)
+	w.node("n2", "north", "a1", 5)
+	w.run()
+	w.pass(time.Hour)
+	w.set(dearTariff)
+	w.run()
+	w.set("kind: Target\nname: heat\nscope: {site: north}\nmeasure: devices\nof: owned\nuse: mining\nmin: 60%")
+	w.run()
+	if got := w.round.Targets()[0]; got.Actual != 0 || !slices.Contains(got.Limits, "Cluster.minDwell") {
+		t.Errorf("%+v", got)
 	}
 }
 

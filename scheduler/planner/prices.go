@@ -90,6 +90,9 @@ func (r *Round) limits(rep decide.TargetReport) []string {
 			out = append(out, "Cluster.maxMoves")
 		}
 	}
+	if slices.ContainsFunc(b.Inventory.Devices, func(d decide.Device) bool { return d.Dwell && b.sees(b.Problem.Rows[rep.Row], d.Class) }) {
+		out = append(out, "Cluster.minDwell")
+	}
 	if classes > 0 {
 		out = append(out, "devices")
 	}
