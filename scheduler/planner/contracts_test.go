@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,6 +27,35 @@ func TestAShareOfMachinesIsKept(t *testing.T) {
 	w.wantReason("BTC", workload.CodeTarget)
 	if got := w.round.Targets()[0]; got.Actual != 600_000 || w.round.Trial().Cost("heat").Rate != 6*98_000 {
 		t.Errorf("%+v costs %+v", got, w.round.Trial().Cost("heat"))
+	}
+}
+
+func TestAShareIsKeptBesideADemandCharge(t *testing.T) {
+	for machines, share := range map[int]string{10: "40%", 400: "1%"} {
+		w := newWorld(t, dearTariff+"demandCharge: {price: 50 USD/kW, per: month}")
+		w.node("n2", "north", "a1", machines)
+		w.run()
+		w.set("kind: Target\nname: heat\nscope: {site: north}\nmeasure: devices\nof: owned\nuse: mining\nmin: " + share)
+		for range 3 {
+			w.run()
+			w.wantUses(map[string]int{"BTC": 4, "parked": machines - 4})
+			w.wantReason("BTC", workload.CodeTarget)
+			w.pass(time.Hour)
+		}
+	}
+}
+
+func TestAShareThatWaitsForTheDwellSaysSo(t *testing.T) {
+	w := newWorld(t)
+	w.node("n2", "north", "a1", 5)
+	w.run()
+	w.pass(time.Hour)
+	w.set(dearTariff)
+	w.run()
+	w.set("kind: Target\nname: heat\nscope: {site: north}\nmeasure: devices\nof: owned\nuse: mining\nmin: 60%")
+	w.run()
+	if got := w.round.Targets()[0]; got.Actual != 0 || !slices.Contains(got.Limits, "Cluster.minDwell") {
+		t.Errorf("%+v", got)
 	}
 }
 

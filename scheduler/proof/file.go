@@ -69,6 +69,7 @@ func (r *Report) Cells(o Origin) [][]sheet.Cell {
 	f.fact("kind", string(first.Kind))
 	f.fact("site", string(first.Site))
 	f.fact("hall", string(first.Hall))
+	f.fact("devices", first.Group)
 	f.fact("zone", first.Zone)
 	f.fact("from", utc(r.From))
 	f.fact("until", utc(r.End))
@@ -137,10 +138,14 @@ func (r *Report) order(f *file, i int, by audit.Entry) {
 	switch s.Kind {
 	case Called, Cap, Least:
 		f.figure("bound_w", whole(s.Watts))
+	case Rise:
+		f.figure("bound_w_per_min", whole(s.Watts))
+	case Share:
+		f.figure("bound_percent", percent(s.Share))
 	case Quota:
 		f.figure("bound_wh", whole(s.WattHours))
 	}
-	if s.Kind != Quota && s.Kind != Offer && r.Reached[i] >= 0 {
+	if s.Kind != Quota && s.Kind != Offer && s.Kind != Rise && r.Reached[i] >= 0 {
 		f.figure("reached_after_s", thousandths(r.Reached[i]))
 	}
 	f.fact("reason", s.Reason)
@@ -162,6 +167,7 @@ var sourceWords = []string{state.FromDevices: "devices", state.FromMeter: "meter
 func (r *Report) table(f *file) {
 	*f = append(*f, sheet.Row("part", "from_utc", "from_local", "seconds", "unknown_s", "bound_w", "mean_w", "lowest_w", "highest_w",
 		"wh", "estimated_wh", "mining_wh", "outside_s", "undrawn_wh", "source"))
+	header := len(*f) - 1
 	zone := config.Zone(r.Steps[0].Zone)
 	write := func(part string, row Row, c *counters, bound, outside string, undrawn bool) {
 		cells := append(sheet.Row(part, utc(row.From), Local(row.From, zone)), number(thousandths(int64(row.Until-row.From))), number(thousandths(row.Unknown())), number(bound))
@@ -193,9 +199,31 @@ func (r *Report) table(f *file) {
 		switch s := r.Steps[row.Step]; s.Kind {
 		case Called, Cap, Least:
 			bound, outside = whole(s.Watts), thousandths(row.Outside)
-		case Ban:
+		case Ban, Share, Rise:
 			outside = thousandths(row.Outside)
 		}
 		write("during", row, c, bound, outside, r.Baseline >= 0)
+	}
+	switch r.Steps[0].Kind {
+	case Share:
+		r.widen((*f)[header:], []string{"bound_percent", "lowest_percent", "serving_devices", "counted_devices"}, func(t Terms, p Period) []string {
+			return []string{percent(t.Share), percent(shareOf(p.Fewest)), whole(p.Fewest.Serving), whole(p.Fewest.Counted)}
+		})
+	case Rise:
+		r.widen((*f)[header:], []string{"bound_w_per_min", "steepest_w_per_min"}, func(t Terms, p Period) []string { return []string{whole(t.Watts), whole(p.Rise)} })
+	}
+}
+
+// widen adds columns to a table without a baseline: a bound, then figures that need a record.
+func (r *Report) widen(table file, names []string, of func(Terms, Period) []string) {
+	table[0] = append(table[0], sheet.Row(names...)...)
+	for i, row := range r.Rows {
+		figures := of(r.Steps[row.Step].Terms, row.Period)
+		if row.Known == 0 {
+			clear(figures[1:])
+		}
+		for _, text := range figures {
+			table[i+1] = append(table[i+1], number(text))
+		}
 	}
 }

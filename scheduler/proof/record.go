@@ -14,6 +14,8 @@ type Look struct {
 	state.Place
 	Watts, Estimated, Mining, Pooled int64
 	Source                           state.Source
+	state.Count
+	rise int64
 }
 
 // Recorder makes spans of looks. A look holds until the next. A span ends with its minute, and
@@ -28,6 +30,7 @@ type Recorder struct {
 type track struct {
 	look     Look
 	bounds   []bound
+	lows     lows // under a ramp
 	open     state.Span
 	constant Look // the only look of the open span, or zero
 }
@@ -55,9 +58,16 @@ func (r *Recorder) Look(at workload.Instant, hold int64, looks []Look, holds []O
 	for _, l := range looks {
 		t := before[l.Place]
 		delete(before, l.Place)
-		switch {
-		case t == nil:
+		fresh := t == nil
+		if fresh {
 			t = &track{}
+		}
+		if int64(at-r.at) > hold || l.Source != t.look.Source || !slices.ContainsFunc(bounds[l.Place], func(b bound) bool { return b.Kind == Rise }) {
+			t.lows = nil // no ramp holds, or the looks cannot be compared
+		}
+		l.rise = t.lows.rise(at, l.Watts)
+		switch {
+		case fresh:
 		case int64(at-r.at) > hold:
 			r.close(t)
 		case !slices.Equal(t.bounds, bounds[l.Place]):
@@ -68,7 +78,7 @@ func (r *Recorder) Look(at workload.Instant, hold int64, looks []Look, holds []O
 			changed = true
 		default:
 			r.add(t, at)
-			if l.Source != t.look.Source || slices.ContainsFunc(t.bounds, func(b bound) bool { return b.brokenBy(l) != b.brokenBy(t.look) }) {
+			if l.Source != t.look.Source || l.Count != t.look.Count || slices.ContainsFunc(t.bounds, func(b bound) bool { return b.brokenBy(l) != b.brokenBy(t.look) }) {
 				r.close(t)
 			}
 		}
@@ -84,7 +94,9 @@ func (r *Recorder) Look(at workload.Instant, hold int64, looks []Look, holds []O
 	return changed
 }
 
-func (b bound) brokenBy(l Look) bool { return b.broken(b.Kind, l.Watts, l.Watts, l.Mining, l.Pooled) }
+func (b bound) brokenBy(l Look) bool {
+	return b.broken(b.Kind, state.Span{Low: l.Watts, High: l.Watts, Rise: l.rise, Mining: l.Mining, Pooled: l.Pooled, Count: l.Count})
+}
 
 // add enters a track's last look, from its instant up to another.
 func (r *Recorder) add(t *track, until workload.Instant) {
@@ -93,7 +105,7 @@ func (r *Recorder) add(t *track, until workload.Instant) {
 		to, end := until, s.From-s.From%minute+minute
 		switch {
 		case s.Millis == 0:
-			*s, t.constant = state.Span{Place: l.Place, From: from, Low: l.Watts, High: l.Watts, Source: l.Source}, l
+			*s, t.constant = state.Span{Place: l.Place, From: from, Low: l.Watts, High: l.Watts, Source: l.Source, Count: l.Count}, l
 		case t.constant == l:
 		case from < end:
 			to, t.constant = min(until, end), Look{}
@@ -102,7 +114,7 @@ func (r *Recorder) add(t *track, until workload.Instant) {
 			continue
 		}
 		ms := int64(to - from)
-		s.Millis, s.Low, s.High = s.Millis+ms, min(s.Low, l.Watts), max(s.High, l.Watts)
+		s.Millis, s.Low, s.High, s.Rise = s.Millis+ms, min(s.Low, l.Watts), max(s.High, l.Watts), max(s.Rise, l.rise)
 		s.WattMillis, s.Estimated, s.Mining, s.Pooled = s.WattMillis+l.Watts*ms, s.Estimated+l.Estimated*ms, s.Mining+l.Mining*ms, s.Pooled+l.Pooled*ms
 		from = to
 	}
