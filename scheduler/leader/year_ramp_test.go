@@ -128,7 +128,7 @@ func (r *ramped) renew(at workload.Instant) {
 	r.jobs, r.allowed = nil, at
 	for _, gpus := range rampedGangs {
 		spec := workload.Spec{Name: "j", Gang: workload.Gang{GPUs: gpus}, Run: workload.Run{Command: []string{"x"}}}.Default()
-		spec.Value.Bid, spec.Checkpoint.Dir = 50_000, "/shared/{job}"
+		spec.Value.Bid, spec.Checkpoint.Dir = 2_000_000, "/shared/{job}"
 		r.jobs = append(r.jobs, r.apply(at, state.Command{Actor: "ann", Submit: &state.JobSubmitted{Spec: spec}}).Job)
 	}
 }

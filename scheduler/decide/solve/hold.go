@@ -35,8 +35,9 @@ func hold(in *instance, w *start) (decide.Result, *Warm, bool) {
 	if len(arrived) > 0 && !insertAll(s, arrived) {
 		return decide.Result{}, nil, false
 	}
-	if w.eased || len(arrived) > 0 {
-		s.fill(nil)
+	// Parked devices that would gain start at once, however little they are beside the fleet.
+	before := s.value
+	if s.fill(nil); w.eased || len(arrived) > 0 || s.value != before {
 		stage = decide.StageImproved
 	}
 	short := s.shorts()
