@@ -5,41 +5,39 @@ import (
 	"slices"
 )
 
-// dualReady moves what is not basic to the bound its reduced cost asks for and
-// tells whether the basis is dual feasible then.
+// dualReady tells whether the basis is dual feasible once the columns that are not basic rest on the
+// bounds that their reduced costs ask for. Only then does it move them: a start that is almost
+// feasible is the best one for the primal method.
 func (s *simplex) dualReady() bool {
 	s.truePrices()
-	ok, moved := true, false
+	s.flips = s.flips[:0]
 	for k, p := range s.place {
-		if p == Basic || s.lo[k] == s.up[k] {
+		d := s.d[k]
+		if p == Basic || s.lo[k] == s.up[k] || math.Abs(d) <= costTol || p == AtLower && d > 0 || p == AtUpper && d < 0 {
 			continue
 		}
-		d := s.d[k]
-		switch {
-		case p == AtLower && d < -costTol:
-			if math.IsInf(s.up[k], 1) {
-				ok = false
-				continue
-			}
-			s.place[k], moved = AtUpper, true
-			s.rest(k)
-		case p == AtUpper && d > costTol:
-			if math.IsInf(s.lo[k], -1) {
-				ok = false
-				continue
-			}
-			s.place[k], moved = AtLower, true
-			s.rest(k)
-		case p == AtZero && math.Abs(d) > costTol:
-			ok = false
+		if math.IsInf(s.up[k]-s.lo[k], 1) {
+			return false
 		}
+		s.flips = append(s.flips, k)
 	}
-	if moved && ok {
+	for _, k := range s.flips {
+		s.flip(k)
+	}
+	if len(s.flips) > 0 {
 		s.values()
-	} else if moved {
-		s.refactor()
 	}
-	return ok
+	return true
+}
+
+// flip moves a column that is not basic to its other bound.
+func (s *simplex) flip(k int) {
+	if s.place[k] == AtLower {
+		s.place[k] = AtUpper
+	} else {
+		s.place[k] = AtLower
+	}
+	s.rest(k)
 }
 
 // dual walks from a dual feasible basis to a primal feasible one. Optimal
@@ -47,6 +45,8 @@ func (s *simplex) dualReady() bool {
 // primal. Anything else is for primal to judge.
 func (s *simplex) dual() Status {
 	s.rows()
+	s.tilt()
+	defer func() { copy(s.cost, s.trueCost) }()
 	for i := range s.weight {
 		s.weight[i] = 1
 	}
@@ -110,6 +110,23 @@ func (s *simplex) dual() Status {
 	}
 }
 
+// tilt makes every column that is not basic a little dearer to move. Thousands of offers tie at
+// an optimum, and the dual method would pass from one to the next without progress.
+func (s *simplex) tilt() {
+	s.trueCost = append(s.trueCost[:0], s.cost...)
+	for k, p := range s.place {
+		if p != AtLower && p != AtUpper {
+			continue
+		}
+		by := float64(costTilt * s.noise() * max(1, math.Abs(s.cost[k])))
+		if p == AtUpper {
+			by = -by
+		}
+		s.cost[k] += by
+		s.d[k] += by
+	}
+}
+
 // worst is the slot furthest outside its bounds by its weight, with the sum over
 // all slots.
 func (s *simplex) worst() (int, float64, float64) {
@@ -130,15 +147,15 @@ func (s *simplex) worst() (int, float64, float64) {
 // columns touched in hit.
 func (s *simplex) rowOf() {
 	for _, k := range s.hit {
-		s.acc[k] = 0
+		s.acc[k], s.isHit[k] = 0, false
 	}
 	s.hit = s.hit[:0]
 	note := func(k int32, v float64) {
 		if s.place[k] == Basic {
 			return
 		}
-		if s.acc[k] == 0 {
-			s.hit = append(s.hit, k)
+		if !s.isHit[k] {
+			s.hit, s.isHit[k] = append(s.hit, k), true
 		}
 		s.acc[k] += v
 	}
@@ -152,9 +169,6 @@ func (s *simplex) rowOf() {
 			note(s.rowCol[q], float64(r*s.rowVal[q]))
 		}
 	}
-	// An entry that cancelled to zero and grew again is listed twice.
-	slices.Sort(s.hit)
-	s.hit = slices.Compact(s.hit)
 }
 
 // enteringDual picks the column that keeps the reduced costs right, passing
@@ -165,6 +179,7 @@ func (s *simplex) enteringDual(miss float64) int {
 		sign = -1
 	}
 	b := s.breaks[:0]
+	far := math.Inf(1) // the step passes no column that mends the whole miss by itself
 	for _, k := range s.hit {
 		a := float64(sign * s.acc[k])
 		if math.Abs(a) <= alphaTol || s.lo[k] == s.up[k] {
@@ -174,8 +189,15 @@ func (s *simplex) enteringDual(miss float64) int {
 		if (p == AtLower && a < 0) || (p == AtUpper && a > 0) {
 			continue
 		}
-		b = append(b, breakpoint{math.Max(0, math.Abs(s.d[k])/math.Abs(a)), math.Abs(a), k, false})
+		x := breakpoint{math.Abs(s.d[k] / a), math.Abs(a), k, false}
+		if x.t > far {
+			continue
+		}
+		if b = append(b, x); float64(x.slope*(s.up[k]-s.lo[k])) >= math.Abs(miss) {
+			far = min(far, x.t+costTol/x.slope)
+		}
 	}
+	b = slices.DeleteFunc(b, func(x breakpoint) bool { return x.t > far })
 	s.breaks = b
 	if len(b) == 0 {
 		return -1
@@ -213,12 +235,7 @@ func (s *simplex) enteringDual(miss float64) int {
 			continue
 		}
 		was := s.x[k]
-		if s.place[k] == AtLower {
-			s.place[k] = AtUpper
-		} else {
-			s.place[k] = AtLower
-		}
-		s.rest(k)
+		s.flip(k)
 		idx, val := s.column(k)
 		for t, r := range idx {
 			s.col.note(r)

@@ -7,6 +7,7 @@ const (
 	feasTol   = 1e-9  // a bound may be missed by this much
 	costTol   = 1e-9  // a reduced cost this small is zero
 	alphaTol  = 1e-9  // an entry this small never pivots
+	costTilt  = 1e-5  // the dual method changes a cost by up to this share
 	degenerat = 1e-11 // a step this short makes no progress
 )
 
@@ -30,6 +31,7 @@ type simplex struct {
 	cost, lo, up []float64 // as solved, perhaps perturbed
 	trueLo       []float64
 	trueUp       []float64
+	trueCost     []float64 // while the dual method runs
 	x            []float64
 	place        []Place
 	head         []int32 // per slot: its column
@@ -53,8 +55,10 @@ type simplex struct {
 	weight []float64
 	acc    []float64
 	hit    []int32
+	isHit  []bool
 	fill   []int32
 	span   []float64 // of scale
+	flips  []int
 	cand   []int32
 	cursor int
 	breaks []breakpoint
@@ -146,7 +150,7 @@ func (s *simplex) prepare(mo *Model) {
 	s.rho.reset(m)
 	s.col.reset(m)
 	s.unit.reset(m)
-	s.hit, s.cand = s.hit[:0], s.cand[:0]
+	s.hit, s.isHit, s.cand = s.hit[:0], resize(s.isHit, k), s.cand[:0]
 }
 
 // follows tells whether the model is the one taken in last, grown perhaps.

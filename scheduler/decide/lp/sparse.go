@@ -148,8 +148,8 @@ func (f *factor) btranSparse(c, y *sparse) {
 		}
 		if t != 0 {
 			c.note(r)
-			c.v[r] = t / f.etaPivot[e]
 		}
+		c.v[r] = t / f.etaPivot[e] // also where the sum cancels
 	}
 	order := f.reach(c.at, f.pivOfSlot, f.tStart, f.tIndex)
 	for o := len(order) - 1; o >= 0; o-- {
@@ -177,7 +177,7 @@ func (f *factor) btranSparse(c, y *sparse) {
 		}
 		if t != 0 {
 			y.note(p)
-			y.v[p] = t
 		}
+		y.v[p] = t
 	}
 }
