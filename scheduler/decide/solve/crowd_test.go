@@ -11,7 +11,7 @@ import (
 // The same question gets the same answer on any number of processors, cold and after a tick.
 func TestProcessorsDoNotChangeThePlan(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
-	p := Generate(20_000, 2200, ShapeDefault, 5)
+	p := Generate(25_000, 2200, ShapeDefault, 5)
 	p.Policy.HoldGapPPM = 0
 	if in := compile(&p); !in.crowded() || len(p.Offers) < 3*partOffers {
 		t.Fatalf("%d offers do not keep three processors busy", len(p.Offers))
@@ -19,7 +19,7 @@ func TestProcessorsDoNotChangeThePlan(t *testing.T) {
 	rng := splitmix(1)
 	q := coinTick(p, &rng)
 	var want [2]decide.Result
-	for _, processors := range []int{1, 3} {
+	for _, processors := range []int{1, 2, 8} {
 		runtime.GOMAXPROCS(processors)
 		var got [2]decide.Result
 		var w *Warm

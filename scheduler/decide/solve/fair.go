@@ -86,8 +86,11 @@ func (q *queue) Pop() any           { panic("places change hands and none is giv
 
 // weaker orders the offers of new jobs on places of one kind.
 func (in *instance) weaker(f, g int) bool {
+	if in.value[f] != in.value[g] {
+		return in.value[f] < in.value[g]
+	}
 	a, b := in.p.Offers[f].Job, in.p.Offers[g].Job
-	return cmp.Or(cmp.Compare(in.value[f], in.value[g]), cmp.Compare(in.p.Jobs[a].Priority, in.p.Jobs[b].Priority), cmp.Compare(b, a)) < 0
+	return cmp.Or(cmp.Compare(in.p.Jobs[a].Priority, in.p.Jobs[b].Priority), cmp.Compare(b, a)) < 0
 }
 
 // awaits tells whether a job could start in this round.

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decide"
-	"github.com/sluice-project/sluice/scheduler/decide/lp"
 )
 
 // order lists the jobs as the relaxation sees them: those it runs in full,
@@ -46,11 +45,11 @@ func (x *relaxation) mark() {
 	}
 }
 
-// A crowd of jobs on a huge fleet gets a short dive: it fixes wide gangs alone, a third of them
-// at a time, and brings in no offers. The classes are so large that narrow jobs fill what is left.
+// Above largeFleet devices the dive is short: it fixes wide gangs alone, a sixth of them at a
+// time. The classes are so large that narrow jobs fill the rest.
 const (
-	hugeFleet  = 400_000
 	shortSteps = 12
+	shortPart  = 6
 )
 
 // dive makes the relaxation whole: it fixes the offers that run almost in full
@@ -69,10 +68,9 @@ func (x *relaxation) dive(limit int64) *state {
 	// that the program keeps a solution.
 	s := newState(in)
 	s.promises()
-	again, narrow, steps := x.sift, int64(0), math.MaxInt
-	short := in.total >= hugeFleet && in.crowded()
+	narrow, steps := int64(0), math.MaxInt
+	short := in.total > largeFleet
 	if short {
-		again = func(limit int64) bool { return x.solve(limit-x.pivots) == lp.Optimal }
 		narrow, steps = in.total/10_000, shortSteps
 	}
 	var split []int
@@ -90,10 +88,10 @@ func (x *relaxation) dive(limit int64) *state {
 		slices.SortFunc(split, func(a, b int) int { return cmp.Or(cmp.Compare(weight(b), weight(a)), cmp.Compare(a, b)) })
 		atOnce := 1 + len(split)/24 + max(0, len(split)-48)/8
 		if short {
-			atOnce = 1 + len(split)/3
+			atOnce = 1 + len(split)/shortPart
 		}
 		some := s.fix(x.fixed, split, min(size, atOnce))
-		if again(limit) {
+		if x.sift(limit) {
 			size = 1 << 30
 			continue
 		}
@@ -108,7 +106,7 @@ func (x *relaxation) dive(limit int64) *state {
 		if len(some) == 1 {
 			x.fixed[some[0]] = -1
 		}
-		if !again(limit) {
+		if !x.sift(limit) {
 			break
 		}
 	}

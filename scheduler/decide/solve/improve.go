@@ -10,12 +10,14 @@ type improver struct {
 	left   int64
 	used   int64
 	only   []bool
-	few    []int   // victims
-	zoneCl [][]int // per zone: classes in its subtree, for zones with a cap
+	few    []int      // victims
+	earns  [][]earner // per class: as state.runs, when victims last looked
+	zoneCl [][]int    // per zone: classes in its subtree, for zones with a cap
 }
 
 func newImprover(s *state, budget int64) *improver {
-	im := &improver{s: s, left: budget, only: make([]bool, len(s.in.p.Classes)), zoneCl: make([][]int, len(s.in.p.Zones))}
+	im := &improver{s: s, left: budget, only: make([]bool, len(s.in.p.Classes)), earns: make([][]earner, len(s.in.p.Classes)),
+		zoneCl: make([][]int, len(s.in.p.Zones))}
 	for c := range s.in.p.Classes {
 		for _, z := range s.in.above[c] {
 			im.zoneCl[z] = append(im.zoneCl[z], c)
@@ -167,6 +169,13 @@ func (im *improver) clearPower(c, f int) bool {
 // mostVictims is how many jobs one insertion may stop.
 const mostVictims = 8
 
+// earner is a running offer with its job and its earnings per device. Those stand far apart in
+// the lists of all offers, and most trials leave a class as it was.
+type earner struct {
+	offer, job int
+	perDevice  float64
+}
+
 // victims lists jobs of a class that may be stopped for offer f, least earning
 // per device first.
 func (im *improver) victims(c, f int) []int {
@@ -174,13 +183,17 @@ func (im *improver) victims(c, f int) []int {
 	var per [mostVictims]float64
 	list := im.few[:0]
 	limit := float64(1.5 * (float64(in.value[f]) / float64(in.p.Offers[f].Width)))
-	for _, x := range s.runs[c] {
-		j := in.p.Offers[x].Job
-		if in.must[j] {
-			continue
+	for at, x := range s.runs[c] {
+		if at == len(im.earns[c]) {
+			im.earns[c] = append(im.earns[c], earner{offer: decide.None})
 		}
-		v := float64(in.value[x]-in.out[j]) / float64(in.kinds[in.kind[x]].width)
-		if v > limit {
+		e := &im.earns[c][at]
+		if e.offer != x {
+			j := in.p.Offers[x].Job
+			*e = earner{x, j, float64(in.value[x]-in.out[j]) / float64(in.kinds[in.kind[x]].width)}
+		}
+		j, v := e.job, e.perDevice
+		if v > limit || in.must[j] {
 			continue
 		}
 		i := len(list)
