@@ -69,10 +69,10 @@ func (s *Set) All() iter.Seq[Document] {
 // OfKind yields the documents of a kind in order of name.
 func (s *Set) OfKind(kind Kind) iter.Seq[Document] {
 	return func(yield func(Document) bool) {
-		for d := range s.All() {
-			if d.Kind == kind && !yield(d) {
-				return
-			}
+		docs := s.documents()
+		i := sort.Search(len(docs), func(i int) bool { return Key{Kind: kind}.Compare(Key{docs[i].Kind, docs[i].Name}) <= 0 })
+		for i < len(docs) && docs[i].Kind == kind && yield(docs[i]) {
+			i++
 		}
 	}
 }

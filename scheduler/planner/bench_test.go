@@ -12,8 +12,8 @@ import (
 )
 
 // hall fills a world with nodes of eight, one tenth of them training.
-func hall(b *testing.B, devices, jobs int) *world {
-	w := newWorld(b)
+func hall(t testing.TB, devices, jobs int) *world {
+	w := newWorld(t)
 	w.caps = false
 	for i := range 16 {
 		w.set(fmt.Sprintf("\nkind: Site\nname: s%d\nzone: UTC\npower: {cap: %dkW, cooling: {pue: 1.1}}\ntariff: flat\n", i, devices/10/16+1))

@@ -2,6 +2,7 @@ package planner
 
 import (
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -67,7 +68,10 @@ type class struct {
 // classKey says what a device in a zone is interchangeable with.
 func (s *sites) classKey(d state.Device, zone int) classKey {
 	k := classKey{zone: zone, hall: d.Hall, model: d.Model, devices: market.DeviceClassOf(d.Device), memory: d.Memory,
-		nodeSize: len(s.View.Nodes.At(d.Node).Devices), pools: d.Pools(s.Policy), awake: sleepless(d), fails: s.failing(d)}
+		pools: d.Pools(s.Policy), awake: sleepless(d), fails: s.failing(d)}
+	if n := s.View.Nodes.Ref(d.Node); n != nil {
+		k.nodeSize = len(n.Devices)
+	}
 	k.noMine, k.noTrain, _ = s.restriction(d)
 	k.slow = d.Slow()
 	if len(d.Measured) > 0 && !k.noMine {
@@ -119,6 +123,35 @@ func (s *sites) restriction(d state.Device) (noMine, noTrain bool, by workload.R
 	return noMine, noTrain, by
 }
 
+// finding is the part of the stock that follows from one device alone.
+type finding struct {
+	key       *classKey // nil: it stands aside. Neighbours that are alike share one.
+	zone      int
+	undecided int64 // watts
+	dwells    bool
+}
+
+// findings looks at every device, on all processors. The list is as base.ids.
+func findings(sites *sites, zs *zones, as *asides) []finding {
+	out := make([]finding, len(sites.ids))
+	decide.InParts(len(out), partDevices, func(from, to int) {
+		var last *classKey
+		for at := from; at < to; at++ {
+			d := *sites.refs[at]
+			zone := zs.of(d)
+			if as.has(d.ID) { // what stands aside draws power all the same
+				out[at] = finding{zone: zone, undecided: as.draw(d.ID)}
+				continue
+			}
+			if k := sites.classKey(d, zone); last == nil || k != *last {
+				last = new(k)
+			}
+			out[at] = finding{key: last, zone: zone, undecided: sites.surplus(d), dwells: sites.dwells(d)}
+		}
+	})
+	return out
+}
+
 func newStock(in *base, sites *sites, zs *zones, as *asides) *stock {
 	s := &stock{base: in, devices: make([]workload.DeviceID, 0, len(in.ids)), units: make([]unit, 0, len(in.ids)),
 		place: make(map[workload.DeviceID]int, len(in.ids)), nodeAt: map[workload.NodeID]int{}, undecided: make([]int64, len(zs.list))}
@@ -126,35 +159,36 @@ func newStock(in *base, sites *sites, zs *zones, as *asides) *stock {
 	byKey := map[classKey]int{}
 	kinds := map[kindKey]bool{}
 	s.states = make([]*state.Device, 0, len(in.ids))
-	for at, id := range in.ids {
-		d := *in.refs[at]
-		zone := zs.of(d)
-		if as.has(id) { // what stands aside draws power all the same
-			s.undecided[zone] += as.draw(id)
+	var last *classKey
+	var class, node int // of the device before
+	for at, st := range findings(sites, zs, as) {
+		id, d := in.ids[at], in.refs[at]
+		s.undecided[st.zone] += st.undecided
+		if st.key == nil {
 			if k := (kindKey{d.Kind, d.Model, d.Memory, d.Site}); !kinds[k] {
 				kinds[k] = true
-				s.asideKind = append(s.asideKind, d)
+				s.asideKind = append(s.asideKind, *d)
 			}
 			continue
 		}
-		s.undecided[zone] += sites.surplus(d)
-		k := sites.classKey(d, zone)
-		i, ok := byKey[k]
-		if !ok {
-			i = len(s.classes)
-			byKey[k] = i
-			s.classes = append(s.classes, sites.newClass(k, d))
+		if st.key != last {
+			var known bool
+			if class, known = byKey[*st.key]; !known {
+				class = len(s.classes)
+				byKey[*st.key] = class
+				s.classes = append(s.classes, sites.newClass(*st.key, *d))
+			}
+			last = st.key
 		}
-		s.classes[i].devices = append(s.classes[i].devices, len(s.devices))
+		s.classes[class].devices = append(s.classes[class].devices, len(s.devices))
 		s.place[id] = len(s.devices)
-		s.devices, s.states = append(s.devices, id), append(s.states, in.refs[at])
-		n, ok := s.nodeAt[d.Node]
-		if !ok {
-			n = len(s.nodes)
-			s.nodeAt[d.Node] = n
+		s.devices, s.states = append(s.devices, id), append(s.states, d)
+		if len(s.nodes) == 0 || s.nodes[node] != d.Node { // the devices of a node follow one another
+			node = len(s.nodes)
+			s.nodeAt[d.Node] = node
 			s.nodes = append(s.nodes, d.Node)
 		}
-		u := unit{class: i, node: n, dwells: sites.dwells(d)}
+		u := unit{class: class, node: node, dwells: st.dwells}
 		if d.Rack != "" {
 			u.rack = numberOf(racks, zoneKey{site: d.Site, hall: d.Hall, rack: d.Rack})
 		}

@@ -6,11 +6,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
+// partDevices is the least number of devices that is worth a processor of its own.
+const partDevices = 10_000
+
 // refsOf looks devices up once for all steps of a round, on all processors: in a large fleet a
 // look-up costs more than anything that a step does with the device. They must not be changed.
 func refsOf(v *state.View, ids []workload.DeviceID) []*state.Device {
 	refs := make([]*state.Device, len(ids))
-	decide.InParts(len(ids), 10_000, func(from, to int) {
+	decide.InParts(len(ids), partDevices, func(from, to int) {
 		for i := from; i < to; i++ {
 			refs[i] = v.Devices.Ref(ids[i])
 		}

@@ -53,7 +53,7 @@ func newSites(in *base) *sites {
 	for d := range in.Policy.OfKind(config.KindSite) {
 		names[workload.SiteName(d.Name)] = true
 	}
-	for _, n := range in.View.Nodes.All() {
+	for _, n := range in.View.Nodes.Refs() {
 		names[n.Site] = true
 	}
 	for name := range names { // each site stands alone: order does not matter
