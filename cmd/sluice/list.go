@@ -1,8 +1,12 @@
 package main
 
 import (
+	"bufio"
+	"bytes"
 	"cmp"
+	"encoding/json"
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -55,9 +59,9 @@ func (l list[T]) show(a *app, items []T) error {
 		_, err := a.out.Write(b)
 		return err
 	case "csv":
-		return sheet.WriteCSV(a.out, l.fields(a, cols, items))
+		return writeRows(a.out, cols, items, heads(a))
 	case "xlsx":
-		return sheet.WriteWorkbook(a.out, l.fields(a, cols, items), heads(a))
+		return sheet.WriteWorkbook(a.out, cellsOf(cols, items, heads(a)), heads(a))
 	case "jsonl":
 		for _, it := range items {
 			if _, err := a.out.Write(append(wire.JSON(it), '\n')); err != nil {
@@ -65,7 +69,9 @@ func (l list[T]) show(a *app, items []T) error {
 			}
 		}
 		return nil
-	case "json", "yaml":
+	case "json":
+		return writeArray(a.out, items)
+	case "yaml":
 		b := []byte{'['}
 		for i, it := range items {
 			if i > 0 {
@@ -230,10 +236,46 @@ func leadingDigits(s string) (string, string) {
 	return digits, s[end:]
 }
 
-// fields are the cells of a file: bare numbers with their unit in the head.
-func (l list[T]) fields(a *app, cols []column[T], items []T) [][]sheet.Cell {
+// writeArray writes an indented JSON array, and holds the text of one item at a time.
+func writeArray[T proto.Message](out io.Writer, items []T) error {
+	w := bufio.NewWriterSize(out, 64<<10) // it keeps its first error for Flush
+	var raw []byte
+	var text bytes.Buffer
+	before, end := "[\n  ", "[]\n"
+	for _, it := range items {
+		raw = wire.AppendJSON(raw[:0], it)
+		text.WriteString(before)
+		if err := json.Indent(&text, raw, "  ", "  "); err != nil {
+			return err
+		}
+		if _, err := text.WriteTo(w); err != nil {
+			return err
+		}
+		before, end = ",\n  ", "\n]\n"
+	}
+	_, _ = w.WriteString(end)
+	return w.Flush()
+}
+
+// csvRows is how many rows of CSV are held at a time.
+const csvRows = 1000
+
+func writeRows[T any](out io.Writer, cols []column[T], items []T, heads int) error {
+	if err := sheet.WriteCSV(out, cellsOf(cols, nil, heads)); err != nil {
+		return err
+	}
+	for some := range slices.Chunk(items, csvRows) {
+		if err := sheet.WriteCSV(out, cellsOf(cols, some, 0)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// cellsOf lists the cells of a file: bare numbers with their unit in the head.
+func cellsOf[T any](cols []column[T], items []T, heads int) [][]sheet.Cell {
 	rows := make([][]sheet.Cell, 0, len(items)+1)
-	if !a.view.noHeaders {
+	if heads > 0 {
 		row := make([]sheet.Cell, len(cols))
 		for i, c := range cols {
 			row[i].Text = first(c.csv, c.name)
