@@ -270,7 +270,7 @@ func (s *Server) openLog() (err error) {
 
 // Run serves until ctx ends or a part fails.
 func (s *Server) Run(ctx context.Context) error {
-	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.record.Run, s.policy.Run, s.authority.Run, s.alarms.Run, s.operator.Record, s.operator.KeepSummary)
+	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.record.Run, s.policy.Run, s.authority.Run, s.alarms.Run, s.operator.Record)
 	if errors.Is(err, context.Canceled) {
 		return nil
 	}

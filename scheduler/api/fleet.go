@@ -56,9 +56,6 @@ func (p place) path() string {
 }
 
 func (o *operator) GetFleet(_ context.Context, req *sluicev1.GetFleetRequest) (*sluicev1.Fleet, error) {
-	if s := o.ready(); s != nil && len(req.GetNodes()) == 0 {
-		return s.rows, nil
-	}
 	apart := slices.Clone(req.GetNodes())
 	slices.Sort(apart)
 	return o.rows.get(strings.Join(apart, "\n"), func() *sluicev1.Fleet { return o.countFleet(apart) }), nil

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"sync"
 	"time"
 )
@@ -12,6 +13,7 @@ type lately[T any] struct {
 	// late is for how long after that an answer still serves where making another takes
 	// longer than a person wants to wait: it is made behind.
 	late time.Duration
+	most time.Duration // that an answer serves, if shorter than latelyMost
 
 	mu   sync.Mutex
 	made map[string]*madeAnswer[T]
@@ -61,7 +63,7 @@ func (l *lately[T]) get(key string, make func() T) T {
 
 // keep is called with the lock.
 func (l *lately[T]) keep(key string, value T, took time.Duration) {
-	life := min(latelyTimes*took, latelyMost)
+	life := min(latelyTimes*took, cmp.Or(l.most, latelyMost))
 	m := &madeAnswer[T]{value: value, until: time.Now().Add(life), slow: l.late > 0 && took > latelySlow}
 	if m.slow {
 		life += l.late

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"log/slog"
-	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -42,11 +41,10 @@ type operator struct {
 	previews previews
 	indices  indices
 
+	sums   lately[*sluicev1.Status]
 	rows   lately[*sluicev1.Fleet]
 	pasts  lately[*fleetPast]
 	boards lately[*planner.Board]
-
-	summary atomic.Pointer[fleetSummary]
 }
 
 // cachedRound is a decision made for an explanation alone.
@@ -63,8 +61,6 @@ type Operator interface {
 	sluicev1.OperatorServer
 	// Record notes what every site, hall and rack draws, until ctx ends.
 	Record(ctx context.Context) error
-	// KeepSummary keeps the sums of a large fleet ready, until ctx ends.
-	KeepSummary(ctx context.Context) error
 	// Shadow decides the hours that are over under the second policy, until ctx ends. The leader runs it.
 	Shadow(ctx context.Context) error
 	// Incidents lists what is broken, as far as this server can see.
@@ -74,7 +70,8 @@ type Operator interface {
 // NewOperator returns the service. Its errors are gRPC statuses that carry kind,
 // text and next step.
 func NewOperator(core Core, log *slog.Logger) Operator {
-	return &operator{core: core, log: log, turn: make(chan struct{}, 1), pasts: lately[*fleetPast]{late: pastLate}}
+	return &operator{core: core, log: log, turn: make(chan struct{}, 1), pasts: lately[*fleetPast]{late: pastLate},
+		sums: lately[*sluicev1.Status]{most: summaryLife}, rows: lately[*sluicev1.Fleet]{most: summaryLife}}
 }
 
 // solve waits for the turn to solve; done gives it back.

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -11,12 +10,13 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The summary answers as a count does, follows the fleet within its life, and is not used beyond it.
-func TestTheSummaryOfALargeFleetIsReadyAndFresh(t *testing.T) {
+// The summary answers as a count does, serves the next questions, and is not used beyond its life.
+func TestTheSummaryOfALargeFleetIsSharedAndFresh(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const each = 100
 		f := newFake(t)
@@ -34,7 +34,10 @@ func TestTheSummaryOfALargeFleetIsReadyAndFresh(t *testing.T) {
 		for range summaryFrom / each {
 			grow()
 		}
-		o := NewOperator(f.core(), quiet())
+		core := f.core()
+		counting := &slowBook{Records: core.Records}
+		core.Records = counting
+		o := NewOperator(core, quiet())
 		ask := func() (*sluicev1.Status, *sluicev1.Fleet) {
 			s, err := o.GetStatus(t.Context(), &sluicev1.GetStatusRequest{})
 			rows, err2 := o.GetFleet(t.Context(), &sluicev1.GetFleetRequest{})
@@ -43,32 +46,41 @@ func TestTheSummaryOfALargeFleetIsReadyAndFresh(t *testing.T) {
 			}
 			return s, rows
 		}
-		counted, countedRows := ask()
-		want := func(when string, more int64) {
+		first, _ := ask()
+		counted := &sluicev1.Status{MarketMs: first.MarketMs, Devices: &sluicev1.DeviceCounts{}, PowerW: &sluicev1.PowerNow{Cap: -1}}
+		o.(*operator).addFleet(counted, core.View())
+		whole := proto.CloneOf(first)
+		whole.Devices, whole.PowerW, whole.MoneyPerHour, whole.Sites = counted.Devices, counted.PowerW, counted.MoneyPerHour, counted.Sites
+		if !proto.Equal(first, whole) {
+			t.Errorf("the summary says\n%v\na count\n%v", first, whole)
+		}
+		want := func(when string, more int64, passes int) {
 			t.Helper()
+			counting.passes = 0
 			s, rows := ask()
 			var inRows int64
 			for _, r := range rows.Rows {
 				inRows += int64(r.Devices)
 			}
-			if all := counted.Devices.Total + more; s.Devices.Total != all || inRows != all {
-				t.Errorf("%s: %d devices, %d in rows, want %d", when, s.Devices.Total, inRows, all)
+			if all := first.Devices.Total + more; s.Devices.Total != all || inRows != all || counting.passes != passes {
+				t.Errorf("%s: %d devices, %d in rows, after %d passes; want %d after %d", when, s.Devices.Total, inRows, counting.passes, all, passes)
 			}
 		}
-		ctx, stop := context.WithCancel(t.Context())
-		go func() { _ = o.KeepSummary(ctx) }() // it ends with the error of ctx
-		synctest.Wait()
-		if s, rows := ask(); !proto.Equal(s, counted) || !proto.Equal(rows, countedRows) {
-			t.Errorf("the summary says\n%v\na count\n%v", s, counted)
-		}
 		grow()
-		want("from the summary", 0)
+		want("at once", 0, 0)
 		time.Sleep(summaryLife)
-		want("from the next summary", each)
-		stop()
-		synctest.Wait()
-		grow()
-		time.Sleep(summaryLife)
-		want("without a fresh summary", 2*each)
+		want("after the summary's life", each, 2)
 	})
+}
+
+// slowBook takes a second for each pass over the accounts, and counts the passes.
+type slowBook struct {
+	Records
+	passes int
+}
+
+func (s *slowBook) Book(read func(*ledger.Book)) {
+	s.passes++
+	time.Sleep(time.Second)
+	s.Records.Book(read)
 }
