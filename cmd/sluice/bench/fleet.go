@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -114,9 +115,10 @@ func (r *rig) connect(ctx context.Context, what string) (row, error) {
 	if err := r.agents.say("connect"); err != nil {
 		return row{}, err
 	}
+	defer context.AfterFunc(ctx, func() { r.agents.cmd.Process.Kill() })()
 	line, err := r.agents.hear("connected")
 	if err != nil {
-		return row{}, err
+		return row{}, fmt.Errorf("the %d agents did not all connect: %w", r.nodes, cmp.Or(context.Cause(ctx), err))
 	}
 	in := row{what, r.nodes, fmt.Sprintf("%s, %s of CPU; %s", millis(time.Since(begun)), millis(cpuTime()-cpu), line)}
 	return in, r.server.WaitFor(ctx, func(v *state.View) bool { return v.Nodes.Len() >= r.nodes })
@@ -169,6 +171,7 @@ func fleet() (out []row, err error) {
 // steady watches a fleet that has nothing left to be told.
 func (r *rig) steady(ctx context.Context, span time.Duration) (row, error) {
 	settle(ctx, r.server)
+	fmt.Fprintf(os.Stderr, "bench: watching the fleet for %s\n", span)
 	before, err := r.agents.sent()
 	if err != nil {
 		return row{}, err
@@ -190,6 +193,7 @@ func (r *rig) steady(ctx context.Context, span time.Duration) (row, error) {
 
 // settle waits until the server has nothing left to order, or a minute.
 func settle(ctx context.Context, s *scheduler.Server) {
+	fmt.Fprintln(os.Stderr, "bench: waiting until the server has nothing left to order")
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for quiet := 0; quiet < 10 && ctx.Err() == nil; quiet++ {
@@ -242,6 +246,7 @@ func (r *rig) attach() error {
 	}
 	cmd := exec.Command(self, "fleet-agents", r.server.GRPCAddr(), filepath.Join(r.dir, "server", "ca"), strconv.Itoa(r.nodes), strconv.Itoa(r.devices))
 	cmd.Stderr = os.Stderr
+	fmt.Fprintf(os.Stderr, "bench: enrolling %d agents\n", r.nodes)
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		return err

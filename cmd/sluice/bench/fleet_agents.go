@@ -91,6 +91,7 @@ func fleetAgents(server, caDir, count, each string) error {
 	fmt.Println("enrolled")
 	in := bufio.NewScanner(os.Stdin)
 	var wg sync.WaitGroup
+	atOnce := firstAtOnce
 	leave := func() {}
 	defer func() { leave() }()
 	for in.Scan() {
@@ -99,17 +100,17 @@ func fleetAgents(server, caDir, count, each string) error {
 			ctx, cancel := context.WithCancel(context.Background())
 			leave = func() { cancel(); wg.Wait() }
 			begun := time.Now()
-			var up sync.WaitGroup
 			tries.Store(0)
-			took := make([]time.Duration, n)
-			for i, a := range fleet {
-				up.Add(1)
-				wg.Go(func() {
-					a.run(ctx, sync.OnceFunc(func() { took[i] = time.Since(begun); up.Done() }))
-				})
+			welcomes := make(chan time.Duration, n)
+			turns := make(chan struct{}, atOnce)
+			atOnce = n // a fleet that comes back waits for nobody
+			for _, a := range fleet {
+				wg.Go(func() { a.run(ctx, turns, sync.OnceFunc(func() { welcomes <- time.Since(begun) })) })
 			}
-			up.Wait()
-			slices.Sort(took)
+			took, err := awaitWelcomes(welcomes, n)
+			if err != nil {
+				return err
+			}
 			fmt.Printf("connected p50 %s p99 %s max %s, %d attempts\n", millis(took[n/2]), millis(took[n*99/100]), millis(took[n-1]), tries.Load())
 		case "count":
 			fmt.Println("sent", sent.Load())
@@ -121,6 +122,30 @@ func fleetAgents(server, caDir, count, each string) error {
 	return in.Err()
 }
 
+// firstAtOnce is how many agents connect at a time while a fleet is set up. They share this
+// process's processors, which real agents do not. Ten thousand handshakes begun together on a
+// busy machine all time out, and so do their retries.
+const firstAtOnce = 256
+
+// awaitWelcomes returns how long each of n agents took to get in, sorted. It reports progress, and
+// gives up after a minute without any.
+func awaitWelcomes(welcomes <-chan time.Duration, n int) (took []time.Duration, err error) {
+	progress, last := time.Tick(10*time.Second), time.Now()
+	for len(took) < n {
+		select {
+		case d := <-welcomes:
+			took, last = append(took, d), time.Now()
+		case <-progress:
+			if time.Since(last) > time.Minute {
+				return nil, fmt.Errorf("bench: %d of %d agents are connected, and no more for a minute; the last failure: %v; check ulimit -n, or lower -nodes", len(took), n, lastFailure.Load())
+			}
+			fmt.Fprintf(os.Stderr, "bench: %d of %d agents are connected, after %d attempts\n", len(took), n, tries.Load())
+		}
+	}
+	slices.Sort(took)
+	return took, nil
+}
+
 // Of a fleet whose nodes have several devices.
 const (
 	nodesOfRack = 2
@@ -128,6 +153,8 @@ const (
 )
 
 var tries, sent atomic.Int64 // attempts to connect; messages of all agents
+
+var lastFailure atomic.Value // of any agent's session, as text
 
 // fleetAgent is a node that obeys at once and has nothing to run.
 type fleetAgent struct {
@@ -141,8 +168,9 @@ type fleetAgent struct {
 	freed        map[workload.DeviceID]uint64 // epochs last acknowledged
 }
 
-// run keeps a session. It begins as an agent does that has just lost its leader.
-func (a *fleetAgent) run(ctx context.Context, welcomed func()) {
+// run keeps a session. It begins as an agent does that has just lost its leader. An attempt holds
+// a place in turns until it is welcomed or fails.
+func (a *fleetAgent) run(ctx context.Context, turns chan struct{}, welcomed func()) {
 	var backOff reconcile.BackOff
 	wait := backOff.Lost(0, a.spread, rand.Int64N)
 	for {
@@ -151,10 +179,13 @@ func (a *fleetAgent) run(ctx context.Context, welcomed func()) {
 			return
 		case <-time.After(wait):
 		}
+		turns <- struct{}{}
+		next := sync.OnceFunc(func() { <-turns })
 		tries.Add(1)
-		if err := a.converse(ctx, welcomed); err != nil && ctx.Err() == nil && os.Getenv("FLEET_DEBUG") != "" {
-			fmt.Fprintln(os.Stderr, a.name, err)
+		if err := a.converse(ctx, func() { next(); welcomed() }); err != nil && ctx.Err() == nil {
+			lastFailure.Store(a.name + ": " + err.Error())
 		}
+		next()
 		wait = backOff.Wait(rand.Int64N)
 	}
 }

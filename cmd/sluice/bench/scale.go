@@ -203,7 +203,12 @@ func firstPage() (out []row, err error) {
 	if _, err := r.work(ctx); err != nil {
 		return nil, err
 	}
-	settle(ctx, r.server)
+	idle, err := r.steady(ctx, 12*time.Second)
+	if err != nil {
+		return nil, err
+	}
+	idle.what, idle.n = "no page open: share of a core", r.nodes*r.devices
+	out = append(out, idle)
 	token, err := r.server.IssueToken(ctx, "person", "bench", []string{"admin"}, 0, "bench")
 	if err != nil {
 		return nil, err
