@@ -78,11 +78,11 @@ func fieldsOf[T any](fields []slurmField[T]) (letters, names, none string) {
 	return "`" + strings.Join(l, " ") + "`", strings.Join(n, ", "), strings.Join(e, ", ")
 }
 
-// The page for people who come from Slurm says what the tools take. UPDATE=1 writes its
-// tables anew.
+// The reference for people who come from Slurm lists the options of all tools. UPDATE=1
+// rewrites its tables.
 func TestSlurmDocSaysWhatTheToolsTake(t *testing.T) {
 	t.Parallel()
-	const path, begin, end = "../../../deploy/docs/from-slurm.md", "<!-- what the tools take -->\n", "<!-- end -->"
+	const path, begin, end = "../../../deploy/docs/slurm-options.md", "<!-- what the tools take -->\n", "<!-- end -->"
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -100,7 +100,12 @@ func TestSlurmDocSaysWhatTheToolsTake(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// Each option of a script has its place in the table of sbatch.
+	// Each option of a script is in the reference, or among the differences of the guide.
+	guide, err := os.ReadFile("../../../deploy/docs/from-slurm.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	page += string(guide)
 	for _, option := range slurm.Options() {
 		if !strings.Contains(page, "`--"+option+"`") && !strings.Contains(page, "`--"+option+"=") && !strings.Contains(page, "`--"+option+"[") &&
 			!strings.HasPrefix(option, "container") && !strings.HasPrefix(option, "no-container") {
