@@ -50,7 +50,7 @@ func (w *watched) remember(devices []workload.Device) {
 func (a *Agent) watch(ctx context.Context, driver string, w device.Watcher) {
 	err := w.Watch(ctx, func(f device.Fault) { a.call(ctx, func() { a.faulted(driver, f) }) })
 	if err != nil && ctx.Err() == nil {
-		a.config.Log.Warn("a driver does not tell faults", "driver", driver, "error", err)
+		a.config.Log.Warn("a driver does not report faults", "driver", driver, "error", err)
 	}
 }
 

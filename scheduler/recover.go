@@ -80,7 +80,7 @@ func (d Disk) Recover(ctx context.Context, force bool) (self replica.Server, r R
 	}
 	if up := listening(ctx, others); !force && len(up) > 0 && len(up)+1 > len(found.Servers)/2 {
 		return self, r, workload.Errorf(workload.Conflict, "servers run at %s: with this one they are a majority, and need no recovery", strings.Join(up, ", ")).
-			Hint("start this server; or stop them for good, and repeat the command; --force goes on all the same")
+			Hint("start this server; or stop them for good, and repeat the command; --force skips this check")
 	}
 	if r, err = (Restore{ID: self.ID, Dir: d.Dir, CADir: d.CADir, Raft: self.Address, EtcdLater: true}).stage(ctx, f); err != nil {
 		return self, r, err

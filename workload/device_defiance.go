@@ -17,8 +17,8 @@ const (
 	ReadOnly     DefianceCause = "read-only"     // its firmware takes no orders from us
 	NoLogin      DefianceCause = "no-login"      // the agent was given none for it
 	WrongLogin   DefianceCause = "login-refused" // the one it was given is wrong
-	SleepRefused DefianceCause = "sleep-refused" // it was told to sleep and works on
-	StillAwake   DefianceCause = "awake"         // it joined at work and is being put to sleep
+	SleepRefused DefianceCause = "sleep-refused" // it was ordered to sleep and keeps working
+	StillAwake   DefianceCause = "awake"         // it was working when it joined, and is being put to sleep
 	NoAnswer     DefianceCause = "no-answer"     // it worked when it was last heard
 	OthersWork   DefianceCause = "others-work"   // processes that are not ours use it
 )
@@ -38,11 +38,11 @@ func (c DefianceCause) Text() string {
 	case WrongLogin:
 		return "it refuses the login"
 	case SleepRefused:
-		return "it was told to sleep and works on"
+		return "it was ordered to sleep and keeps working"
 	case StillAwake:
-		return "it joined at work and is being put to sleep"
+		return "it was working when it joined, and is being put to sleep"
 	case NoAnswer:
-		return "it does not answer and may work on"
+		return "it does not answer and may still be working"
 	case OthersWork:
 		return "processes that are not Sluice's use it"
 	}
@@ -53,13 +53,13 @@ func (c DefianceCause) Text() string {
 func (c DefianceCause) Next() string {
 	switch c {
 	case ReadOnly, SleepRefused:
-		return "stop it on its own page, or switch it off"
+		return "stop it in its web interface, or switch it off"
 	case NoLogin, WrongLogin:
 		return "give its login in the file of --miner-logins and restart the node's agent, or switch it off"
 	case StillAwake:
 		return "wait a minute"
 	case NoAnswer:
-		return "see to its network and power"
+		return "check its network and power"
 	case OthersWork:
 		return "end those processes on its node"
 	}

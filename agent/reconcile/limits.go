@@ -84,7 +84,7 @@ func (s *step) shed() {
 	over := s.overdraws(s.capNow(s.now, s.grace()))
 	for _, id := range s.RunIDs() {
 		if over[id] {
-			s.stop(s.Runs[id], "no leader is heard and the node's part of a power cap is used up")
+			s.stop(s.Runs[id], "no leader answers, and the node's share of a power cap is used up")
 		}
 	}
 }

@@ -32,7 +32,7 @@ func TestACapIsKeptAlone(t *testing.T) {
 	if heard.Runs["m2-e5-s3"].Phase != RunRunning {
 		t.Error("the cap is kept under a leader that is there")
 	}
-	st.then("stop m2-e5-s3 SIGTERM 5s: no leader is heard and the node's part of a power cap is used up", Tick{})
+	st.then("stop m2-e5-s3 SIGTERM 5s: no leader answers, and the node's share of a power cap is used up", Tick{})
 	st.then("4 stopped n1/2 epoch 5 by order code 0\npersist", Exited{Run: "m2-e5-s3", Cause: "order"})
 	st.then("", Tick{}) // and does not come back
 	st.now.Market = 5_240_000
@@ -63,7 +63,7 @@ func TestTrainingKeepsItsDrawUnderACap(t *testing.T) {
 	st.s, _ = Step(st.s, Started{Run: "j7-a1-s2"}, st.now)
 	st.then("2 started n1/0 epoch 5\npersist\nextend m0-e5-s1 until 1h0m10s epoch 5 exactly", Started{Run: "m0-e5-s1"})
 	st.now.Boot += AloneAfter + time.Second
-	st.then("stop m0-e5-s1 SIGTERM 5s: no leader is heard and the node's part of a power cap is used up", Tick{})
+	st.then("stop m0-e5-s1 SIGTERM 5s: no leader answers, and the node's share of a power cap is used up", Tick{})
 }
 
 // Under a cap that holds, the lease of a miner that would have to give way counts from

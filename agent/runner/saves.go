@@ -138,7 +138,7 @@ func (s *Saves) open() error {
 	})
 	for _, stranger := range strangers {
 		if err == nil && stranger.owner != s.owner {
-			err = fmt.Errorf("%s belongs to account %d, and lies where anybody could have put it; name another folder", stranger.path, stranger.owner)
+			err = fmt.Errorf("%s belongs to account %d, and is in a place where anybody could have created it; name another folder", stranger.path, stranger.owner)
 		}
 	}
 	return err

@@ -26,7 +26,7 @@ func (r *Runner) secrets(spec Spec, file *shim.Spec, work string) (*os.File, err
 				return nil, err
 			}
 		} else if info, err := os.Stat(sharedMemory); err != nil || !info.IsDir() {
-			return nil, workload.Errorf(workload.Unavailable, "this node has neither mount namespaces nor %s: secrets that are files would lie on its disk", sharedMemory)
+			return nil, workload.Errorf(workload.Unavailable, "this node has neither mount namespaces nor %s: secret files would be stored on its disk", sharedMemory)
 		} else {
 			file.SecretsDir = filepath.Join(sharedMemory, "sluice-"+file.ID)
 		}

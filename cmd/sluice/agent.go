@@ -34,8 +34,8 @@ func agentVerb(a *app) *cobra.Command {
 	host, _ := os.Hostname()
 	cmd := &cobra.Command{
 		Use: "agent", Short: "Run the agent of one node", Args: cobra.NoArgs,
-		Long: "Run the agent of one node: it reports the node's devices and runs what the\n" +
-			"scheduler orders. Workloads outlive it; a new agent takes them over." + environmentHelp,
+		Long: "Run the agent of one node. It reports the node's devices and carries out the\n" +
+			"leader's plan. Workloads outlive the agent, and a new agent takes them over." + environmentHelp,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := flagsFromEnvironment(a, cmd); err != nil {
 				return err
@@ -92,12 +92,12 @@ func agentVerb(a *app) *cobra.Command {
 	f.StringSliceVar(&conf.Servers, "servers", []string{"127.0.0.1:7070"}, "gRPC addresses of the scheduler's servers")
 	f.StringVar(&token, "join-token", "", "join token for the first start")
 	f.StringArrayVar(&simulate, "sim", nil, "simulated devices, as COUNTxMODEL, such as '4xRTX 3080'; repeat for more")
-	f.StringSliceVar(&shares, "gpu-shares", nil, "divide each GPU into so many shares for small jobs, or one GPU as UUID=NUMBER; 1 leaves it whole")
+	f.StringSliceVar(&shares, "gpu-shares", nil, "divide each GPU into this many shares for small jobs, or one GPU as UUID=NUMBER; 1 leaves it whole")
 	f.StringSliceVar(&miners, "miners", nil, "ASIC miners of this node, as addresses, ranges (10.0.1.0/24, 10.0.1.10-10.0.1.99) and CSV files; nothing else is looked at")
 	f.StringVar(&places, "miner-places", "", "CSV file of addresses or MACs with the hall, rack and place of each miner; without it they share this node's place")
 	reach.add(cmd)
 	f.StringArrayVar(&serialPorts, "serial", nil, "port with hashing chips, as PATH[,model=bm1370][,chips=4]; repeat for more. USB miners are found without")
-	f.Int64Var(&hotGPU, "hot-gpu", 95, "last resort: degrees Celsius at which all work of a GPU is cut off, training too, whoever leads; 0 = never. DeviceProfile.hottest stops mining alone")
+	f.Int64Var(&hotGPU, "hot-gpu", 95, "degrees Celsius at which the agent stops all work of a GPU, jobs included, even without a leader; 0 = never. DeviceProfile.hottest stops only mining")
 	f.Int64Var(&hotASIC, "hot-asic", 105, "the same of an ASIC")
 	f.StringVar(&conf.PayoutKey, "payout-key", "", "public key that signs the miners' wallets; empty = the first key that a plan names, none = no signatures")
 	f.BoolVar(&conf.OwnAccounts, "own-accounts", true, "as root, run miners and jobs that name no user under accounts of their own")

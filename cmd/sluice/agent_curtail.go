@@ -21,8 +21,9 @@ func agentCurtail(a *app) *cobra.Command {
 	var flags waitFlags
 	cmd := &cobra.Command{
 		Use: "curtail ADDRESS|RANGE|FILE... --to sleep|wake|WATTSW", Short: "Put miners to sleep, wake them or limit their power, at once",
-		Long: "Give one order to every miner at the addresses given, and wait until hashrate or\n" +
-			"watts show it. A miner that an agent steers will be set back by that agent.",
+		Long: "Give one order to every miner at the given addresses, and wait until its hashrate\n" +
+			"or draw shows the effect. If an agent controls a miner, that agent undoes the\n" +
+			"order.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			order, err := curtailment(to)
 			if err != nil {
@@ -35,7 +36,7 @@ func agentCurtail(a *app) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&to, "to", "", "sleep, wake, or a power target such as 2500W for each")
-	f.StringVar(&dir, "data-dir", "", "where the mode of a sleeping miner is kept; default that of this machine's agent, else ~/.local/state/sluice")
+	f.StringVar(&dir, "data-dir", "", "directory that stores the modes of sleeping miners; default the agent's, else ~/.local/state/sluice")
 	flags.add(cmd, time.Minute)
 	return cmd
 }
@@ -88,7 +89,7 @@ type waitFlags struct {
 
 func (o *waitFlags) add(cmd *cobra.Command, within time.Duration) {
 	f := cmd.Flags()
-	f.DurationVar(&o.within, "within", within, "deadline for all of them, beside the time that --apart takes")
+	f.DurationVar(&o.within, "within", within, "deadline for all miners, not counting the pauses of --apart")
 	f.DurationVar(&o.apart, "apart", 0, "pause between two miners, so that a hall wakes in steps")
 	f.IntVar(&o.parallel, "parallel", 64, "miners at once")
 	o.minerFlags.add(cmd)

@@ -19,10 +19,10 @@ func agentImage(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "image", Short: "Look after the container images of this node"}
 	add := &cobra.Command{
 		Use: "import LAYOUT", Short: "Check and unpack the images of an OCI layout directory", Args: arguments("LAYOUT"),
-		Long: "Check and unpack the images of an OCI layout directory, and print their digests,\n" +
-			"which jobs then name in run.image: for nodes that reach no registry. Elsewhere\n" +
-			"skopeo copy docker://NAME oci:DIR, or podman save --format oci-dir -o DIR NAME,\n" +
-			"writes such a directory.",
+		Long: "Check and unpack the images of an OCI layout directory, for nodes without a\n" +
+			"registry. The command prints the digests to use in run.image. To write such a\n" +
+			"directory, run skopeo copy docker://NAME oci:DIR, or podman save --format oci-dir\n" +
+			"-o DIR NAME.",
 		RunE: func(_ *cobra.Command, args []string) error {
 			digests, err := store().Import(args[0])
 			for _, d := range digests {
@@ -32,7 +32,7 @@ func agentImage(a *app) *cobra.Command {
 		},
 	}
 	pull := &cobra.Command{
-		Use: "pull IMAGE", Short: "Bring an image from its registry before a job asks for it", Args: arguments("IMAGE"),
+		Use: "pull IMAGE", Short: "Pull an image from its registry before a job needs it", Args: arguments("IMAGE"),
 		Long: "Pull an image from its registry to this node, and print its digest. Agents pull a\n" +
 			"job's image by themselves. Use this command to have an image ready in advance, or\n" +
 			"to see why a pull fails. Credentials come from docker login.",

@@ -14,7 +14,7 @@ import (
 func agentLocate(a *app) *cobra.Command {
 	var off bool
 	cmd := a.byHand(&cobra.Command{
-		Use: "locate ADDRESS|RANGE|FILE...", Short: "Have miners blink, so that a person finds them",
+		Use: "locate ADDRESS|RANGE|FILE...", Short: "Blink the lights of miners, to find them",
 		Long: "Switch on the light of every miner at the addresses given, or off with --off. A\n" +
 			"Bitaxe shows itself for 30 seconds.",
 	}, func(ctx context.Context, m *netminer.Miner) error { return m.Locate(ctx, !off) })

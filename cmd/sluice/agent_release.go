@@ -16,9 +16,10 @@ func agentRelease(a *app) *cobra.Command {
 	var flags waitFlags
 	cmd := &cobra.Command{
 		Use: "release ADDRESS|RANGE|FILE...", Short: "Give miners back the pools and settings that they had before Sluice",
-		Long: "Give every miner at the addresses given the pools, the power target and the mode\n" +
-			"that it had when this machine's agent took it over, and wake it. Those pools may\n" +
-			"pay somebody else. Stop the agent first, or take the miners out of its --miners.",
+		Long: "Wake every miner at the given addresses, and restore its original pools, power\n" +
+			"target and mode. This machine's agent saved them when it took the miner over.\n" +
+			"Those pools may pay somebody else. Stop the agent first, or take the miners out of\n" +
+			"its --miners.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			memory := minerMemory(dir)
 			return a.orderMiners(cmd.Context(), args, flags, memory, func(ctx context.Context, list []*netminer.Miner, watch netminer.Watch) ([]netminer.Result, error) {

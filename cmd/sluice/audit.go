@@ -73,7 +73,7 @@ func auditListVerb(a *app) *cobra.Command {
 	f.StringVar(&req.Actor, "person", "", "author of the change: a person, node/NAME or server/NAME")
 	f.StringVar(&from, "from", "", "changes since then")
 	f.StringVar(&to, "to", "", "changes until then; a day is included")
-	f.Int64Var(&req.Limit, "limit", 100, "at most so many")
+	f.Int64Var(&req.Limit, "limit", 100, "maximum number of entries")
 	a.addListFlags(cmd)
 	return cmd
 }
@@ -208,12 +208,12 @@ func auditVerifyVerb(a *app) *cobra.Command {
 				return err
 			}
 			if !v.GetOk() {
-				return &cli.Exit{Code: cli.ExitFailed, Err: errors.New("the history is not what it was: " + v.GetText())}
+				return &cli.Exit{Code: cli.ExitFailed, Err: errors.New("the history was altered: " + v.GetText())}
 			}
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&file, "head", "", "file with a head that was kept: `sluice audit head`")
+	cmd.Flags().StringVar(&file, "head", "", "file with a head saved by sluice audit head")
 	return cmd
 }
 

@@ -179,7 +179,7 @@ func bytesWords(n int64) string {
 func clusterTransferVerb(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "transfer [SERVER]",
-		Short: "Hand leadership over, to a server or to the one most up to date",
+		Short: "Hand leadership to a server, by default the most current",
 		Args: func(cmd *cobra.Command, args []string) error {
 			return arguments([]string{"SERVER"}[:min(len(args), 1)]...)(cmd, args)
 		},
@@ -229,7 +229,7 @@ func clusterRemoveVerb(a *app) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
-	cmd.Flags().BoolVar(&force, "force", false, "also where too few of the others can be reached")
+	cmd.Flags().BoolVar(&force, "force", false, "remove it even if too few other servers are reachable")
 	return cmd
 }
 
@@ -240,7 +240,7 @@ func clusterFreezeVerb(a *app) *cobra.Command {
 	var o orderFlags
 	cmd := &cobra.Command{
 		Use:   "freeze --reason TEXT",
-		Short: "Stop new decisions: running work goes on, nothing is moved or started",
+		Short: "Stop new decisions: running work continues, and nothing moves or starts",
 		Long: "Stop new decisions: running work goes on, nothing is moved, stopped or started.\n" +
 			"Agents keep bans, caps and thermal limits by themselves. It is a policy document,\n" +
 			"Override/" + freezeName + "; without --for it lasts until thaw.",
@@ -260,7 +260,7 @@ func clusterFreezeVerb(a *app) *cobra.Command {
 func clusterThawVerb(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "thaw",
-		Short: "Decide again after a freeze",
+		Short: "Resume decisions after a freeze",
 		Args:  arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			m, err := a.members(cmd.Context())

@@ -86,12 +86,12 @@ func authorityStepVerb(a *app, change bool) *cobra.Command {
 	var yes, force bool
 	cmd := &cobra.Command{
 		Use:   "replace",
-		Short: "Have all machines trust another authority beside this one",
+		Short: "Create the next authority, which all machines trust beside the current one",
 		Args:  arguments(),
 	}
 	question := "Make another authority for this cluster?"
 	if change {
-		cmd.Use, cmd.Short = "switch", "Have the next authority issue, and drop the old one when nobody needs it"
+		cmd.Use, cmd.Short = "switch", "Switch to the next authority, and drop the old one once no machine needs it"
 		question = "Renew all certificates by the next authority? Every client needs the new file: sluice cluster authority --pem"
 		cmd.Flags().BoolVar(&force, "force", false, "switch even if some machines do not know the next authority; they must enrol again")
 	}

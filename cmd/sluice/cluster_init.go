@@ -60,9 +60,9 @@ func (n *newCluster) questions(a *app) []question {
 			return err
 		}},
 		{"etcd", "etcd that keeps the policy: own sets one up here, or https://HOST:2379 of yours", ownEtcd, &n.etcd.at, n.etcd.check},
-		{"site", "Site where the devices stand", "main", &n.site, named(&n.site)},
+		{"site", "Site of the devices", "main", &n.site, named(&n.site)},
 		{"zone", "Its time zone", localZone(a), &n.zone, func() error { return holds(firstPolicy("main", n.zone, "0W", "USD")) }},
-		{"cap", "The most that it may draw, such as 120kW (0W: no limit)", "0W", &n.cap, func() error { return holds(firstPolicy("main", "UTC", n.cap, "USD")) }},
+		{"cap", "Its power cap, such as 120kW (0W: no limit)", "0W", &n.cap, func() error { return holds(firstPolicy("main", "UTC", n.cap, "USD")) }},
 		{"currency", "Currency of prices and accounts", "USD", &n.currency, func() error { return holds(firstPolicy("main", "UTC", "0W", n.currency)) }},
 		{"nodes", "First nodes, by name (more can join at any time)", "", &n.nodes, func() error {
 			for _, node := range n.nodeNames() {
@@ -109,8 +109,10 @@ func clusterInitWith(a *app, n *newCluster) *cobra.Command {
 	for _, q := range n.questions(a) {
 		f.StringVar(q.value, q.name, q.usual, strings.ToLower(q.ask[:1])+q.ask[1:])
 	}
+	// Manual pages and the reference must not name the machine that generated them.
+	f.Lookup("servers").DefValue, f.Lookup("zone").DefValue = "this machine", "this machine's"
 	n.etcd.add(f)
-	spanVar(f, &n.life, "life", 24*time.Hour, "how long the tokens are good with which the others join")
+	spanVar(f, &n.life, "life", 24*time.Hour, "lifetime of the join tokens")
 	f.StringVarP(&n.file, "file", "f", "", "`FILE` with answers, - for standard input")
 	return cmd
 }

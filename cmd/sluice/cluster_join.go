@@ -45,10 +45,11 @@ func clusterJoinVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "join NAME TOKEN --servers HOST,HOST...",
 		Short: "Set up this machine as one more server of a cluster",
-		Long: "Set up this machine as one more server of a cluster, with an etcd beside it where the\n" +
-			"others have theirs so. `sluice cluster init` prints the whole command; for a server that was\n" +
-			"not thought of then, make a token with `sluice token server NAME` and add its host to the\n" +
-			"list. A server that runs has to be among them. Nothing is started.",
+		Long: "Set up this machine as one more server of a cluster. It gets an etcd member too,\n" +
+			"if the other servers have one. The command starts nothing.\n\n" +
+			"`sluice cluster init` prints the whole command for the first servers. For a later\n" +
+			"server, make a token with `sluice token server NAME` and add its host to the list.\n" +
+			"The list must include a running server.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := j.args(cmd, args); err != nil {
 				return err
@@ -59,7 +60,7 @@ func clusterJoinVerb(a *app) *cobra.Command {
 			return j.server(cmd.Context(), a)
 		},
 	}
-	cmd.Flags().StringVar(&j.servers, "servers", "", "all servers in the order in which `sluice cluster init` got them, by name or address, or each as NAME=HOST")
+	cmd.Flags().StringVar(&j.servers, "servers", "", "all servers in the order given to sluice cluster init, by name or address, or each as NAME=HOST")
 	cmd.Flags().StringVar(&j.etcd.at, "etcd", ownEtcd, "etcd that keeps the policy: own, or https://HOST:2379")
 	j.etcd.add(cmd.Flags())
 	return cmd

@@ -47,7 +47,7 @@ func clusterRaiseVerb(a *app) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
-	cmd.Flags().BoolVar(&without, "without-backup", false, "also where no backup would bring all back")
+	cmd.Flags().BoolVar(&without, "without-backup", false, "raise even without an up-to-date backup")
 	return cmd
 }
 

@@ -45,9 +45,9 @@ func clusterRecoverVerb(a *app) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&disk.Dir, "data-dir", "", "data directory of the stopped server; default that of this machine's settings")
-	f.StringVar(&disk.CADir, "ca-dir", "", "directory of the cluster's authority; default as for that server")
-	f.BoolVar(&force, "force", false, "also where enough of the other servers seem to run")
+	f.StringVar(&disk.Dir, "data-dir", "", "data directory of the stopped server; default from this machine's settings")
+	f.StringVar(&disk.CADir, "ca-dir", "", "directory of the cluster's authority; default the stopped server's")
+	f.BoolVar(&force, "force", false, "recover even if enough other servers seem to run")
 	return cmd
 }
 

@@ -30,7 +30,7 @@ func snapshotSaveVerb(a *app) *cobra.Command {
 	disk := scheduler.Disk{Version: buildVersion()}
 	cmd := &cobra.Command{
 		Use:   "save FILE",
-		Short: "Save all that the leader has acknowledged until now",
+		Short: "Save a backup of everything that the leader has acknowledged",
 		Long: "Save everything that the leader has acknowledged. The file contains no readable\n" +
 			"secret, but it lists every job and its submitter. Also keep a copy of the\n" +
 			"authority, which is a server's ca directory. Without it, every node must enrol\n" +
@@ -53,8 +53,8 @@ func snapshotSaveVerb(a *app) *cobra.Command {
 			return a.snapshotShow(args[0])
 		},
 	}
-	cmd.Flags().BoolVar(&whole, "history", false, "with the whole history in it")
-	cmd.Flags().StringVar(&disk.Dir, "data-dir", "", "read the directory of a stopped server, and ask none; always with the history")
+	cmd.Flags().BoolVar(&whole, "history", false, "include the whole history")
+	cmd.Flags().StringVar(&disk.Dir, "data-dir", "", "read this directory of a stopped server instead; always includes the history")
 	cmd.Flags().StringVar(&disk.CADir, "ca-dir", "", "directory of that server's authority; default <data-dir>/ca")
 	return cmd
 }
@@ -220,7 +220,7 @@ func snapshotRestoreVerb(a *app) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.ID, "id", "s1", "name of the server")
-	f.StringVar(&o.Dir, "data-dir", "", "data directory to make; nothing but ca may be in it")
+	f.StringVar(&o.Dir, "data-dir", "", "data directory to create; it may contain only ca")
 	f.StringVar(&o.CADir, "ca-dir", "", "directory of the cluster's authority; default <data-dir>/ca")
 	f.StringVar(&o.Raft, "raft", "127.0.0.1:7071", "address by which other servers will reach its Raft")
 	f.StringSliceVar(&o.Etcd.Endpoints, "etcd-endpoints", nil, "etcd that the server will use; default the embedded one")

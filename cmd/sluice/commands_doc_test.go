@@ -16,9 +16,9 @@ var common = []struct {
 	title, text, link string
 	add               func(a *app, cmd *cobra.Command)
 }{
-	{"Servers", "Verbs that ask a server take these.", "servers", (*app).addRemoteFlags},
-	{"Output", "Verbs that show something take these.", "output", (*app).addViewFlags},
-	{"Lists", "Verbs that list something take these.", "lists", (*app).addListFlags},
+	{"Servers", "Verbs that contact a server take these flags.", "servers", (*app).addRemoteFlags},
+	{"Output", "Verbs with output take these flags.", "output", (*app).addViewFlags},
+	{"Lists", "Verbs that print a list take these flags.", "lists", (*app).addListFlags},
 }
 
 // TestCommandsPage holds deploy/docs/commands.md, which has every verb and flag.
@@ -28,8 +28,8 @@ func TestCommandsPage(t *testing.T) {
 	a := &app{in: strings.NewReader(""), out: io.Discard, err: io.Discard, env: func(string) string { return "" }}
 	root := newRoot(a)
 	var out strings.Builder
-	out.WriteString("# Commands\n\nEvery verb of `sluice` with its flags; `sluice VERB --help` says more of each, and `sluice completion --help` how a shell completes them.\n\n" +
-		"Servers are found by `--addr`, `SLUICE_ADDR`, the context file `$XDG_CONFIG_HOME/sluice/config.yaml`, or `127.0.0.1:7070`, in this order. A flag goes before the environment, and that before the file.\n\n")
+	out.WriteString("# Commands\n\nThis page lists every verb of `sluice` with its flags. `sluice VERB --help` has the details, and `sluice completion --help` sets up shell completion.\n\n" +
+		"Servers are found by `--addr`, `SLUICE_ADDR`, the context file `$XDG_CONFIG_HOME/sluice/config.yaml`, or `127.0.0.1:7070`, in this order. Flags override the environment, which overrides the file.\n\n")
 	out.WriteString("```\n" + strings.TrimSpace(exitHelp) + "\n```\n")
 	shared := map[string]string{} // usage of a flag, by which it is known again
 	for _, c := range common {

@@ -53,7 +53,9 @@ func decideExport(a *app) *cobra.Command {
 	var in, format, result string
 	cmd := &cobra.Command{
 		Use: "export --in PROBLEM --format mps|lp", Short: "Write the linear relaxation for clp, cbc, glpk and others", Args: arguments(),
-		Long: "Write the linear relaxation with its whole numbers marked. Targets that cannot be\nserved may be missed by as much as the plan misses them: the problem is solved\nfirst, unless --result has its result.",
+		Long: "Write the linear relaxation, with its integer variables marked. The relaxation may\n" +
+			"miss an unreachable target by as much as the plan does. The command therefore\n" +
+			"solves the problem first, unless you give --result.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := needed(cmd, "in", in); err != nil {
 				return err

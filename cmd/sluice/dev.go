@@ -48,8 +48,8 @@ func devVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "dev", Short: "Run a whole small cluster in this terminal, to try Sluice out", Args: cobra.NoArgs,
 		Long: "Run a whole small cluster in this terminal: etcd, a server, agents with simulated\n" +
-			"devices and whatever GPUs this machine really has, a practice pool, and example\n" +
-			"jobs that run as real processes. Ctrl-C ends it and leaves nothing behind.",
+			"devices and this machine's real GPUs, a practice pool, and example jobs that run\n" +
+			"as real processes. Ctrl-C ends it and leaves nothing behind.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := o.check(cmd.Flags().Changed); err != nil {
 				return err

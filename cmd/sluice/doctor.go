@@ -205,7 +205,7 @@ func (c checkup) unseen(list []*sluicev1.Incident) {
 		}
 	}
 	if len(clocks) > 0 {
-		c.warn("clocks", "make NTP work there", "%s", some(clocks))
+		c.warn("clocks", "repair NTP there", "%s", some(clocks))
 	}
 }
 
@@ -256,11 +256,11 @@ func (c checkup) isolation() {
 func (c checkup) containment(kind string) {
 	switch kind {
 	case shim.ContainCgroup2:
-		c.ok("this machine", "workloads are contained by a cgroup: one write ends them all")
+		c.ok("this machine", "workloads run in a cgroup, so the agent can end all their processes")
 	case shim.ContainFreezer:
 		c.warn("this machine", "boot with the unified cgroup hierarchy", "only the older cgroup freezer can be used for workloads")
 	default:
-		c.warn("this machine", "run the agent where it may make cgroups, as the packaged units do: deploy/docs/install.md", "no cgroup can be made by this user: a workload is contained by its process group alone")
+		c.warn("this machine", "run the agent where it may make cgroups, as the packaged units do: deploy/docs/install.md", "this user cannot create cgroups, so only its process group contains a workload")
 	}
 }
 
@@ -317,7 +317,7 @@ func (c checkup) group(m *sluicev1.GetMembersResponse) {
 	versions := map[string]bool{}
 	for _, s := range m.GetMembers() {
 		if !answers(s) {
-			next := "see that it runs, and that it is reached at " + first(s.GetGrpcAddress(), s.GetRaftAddress())
+			next := "check that it runs and is reachable at " + first(s.GetGrpcAddress(), s.GetRaftAddress())
 			if leading(m) != nil { // else nothing can be removed
 				next += "; sluice cluster remove " + s.GetId() + " only if it, or its disk, is gone for good"
 			}
@@ -346,9 +346,9 @@ func (c checkup) member(s *sluicev1.Member) {
 	unsure := time.Duration(s.GetClockErrorMs()) * time.Millisecond
 	switch off := clock.Abs() - unsure; {
 	case off > clockFail:
-		c.fail(s.GetId()+" clock", "make NTP work there", "is off by %s", clock)
+		c.fail(s.GetId()+" clock", "repair NTP there", "is off by %s", clock)
 	case off > clockWarn:
-		c.warn(s.GetId()+" clock", "make NTP work there", "is off by %s", clock)
+		c.warn(s.GetId()+" clock", "repair NTP there", "is off by %s", clock)
 	}
 	switch left := time.Until(time.UnixMilli(s.GetCertificateUntilMs())); {
 	case left <= 0:
@@ -365,13 +365,13 @@ func (c checkup) member(s *sluicev1.Member) {
 		}
 	}
 	if text, _, _ := strings.Cut(s.GetStoreTrouble(), "; next: "); text != "" {
-		c.warn(s.GetId()+" etcd", "see that etcd runs, and that "+s.GetId()+" reaches it", "%s", text)
+		c.warn(s.GetId()+" etcd", "check that etcd runs, and that "+s.GetId()+" reaches it", "%s", text)
 	}
 	if s.GetBehind() > lagWarn {
 		c.warn(s.GetId()+" log", "look at its disk and network", "is %d entries behind", s.GetBehind())
 	}
 	if !s.GetHistoryComplete() {
-		c.warn(s.GetId()+" history", "it is fetched from the other servers; after a restore from a backup nobody has it", "has a gap: the ledger cannot be verified there")
+		c.warn(s.GetId()+" history", "the server fetches it from the others; after a restore from a backup no server has it", "has a gap: the ledger cannot be verified there")
 	}
 	if copied := s.GetBooksCopy(); copied != "" && copied != "ok" {
 		text, next, _ := strings.Cut(copied, "; next: ")
@@ -445,13 +445,13 @@ func (c checkup) nodes(nodes []*sluicev1.Node) {
 		c.warn("nodes", "run sluice doctor on them; sluice node fence is only for a machine that you have seen powered off", "not heard: %s", some(silent))
 	}
 	if len(fenced) > 0 {
-		c.warn("nodes", "boot them; one that still runs must be rebooted", "fenced: %s", some(fenced))
+		c.warn("nodes", "boot them, or reboot those that still run", "fenced: %s", some(fenced))
 	}
 	if len(degraded) > 0 {
 		c.warn("drivers", "sluice node show NODE", "%s", some(degraded))
 	}
 	if len(silent)+len(fenced)+len(degraded) == 0 {
-		c.ok("nodes", "all %d are heard, their drivers work", len(nodes))
+		c.ok("nodes", "all %d answer, and their drivers work", len(nodes))
 	}
 }
 

@@ -46,7 +46,7 @@ func (c checkup) backups(m *sluicev1.GetMembersResponse, now time.Time) {
 	case age > old:
 		c.warn("backups", take, "the newest is %s old", span(age.Milliseconds()))
 	case to == "":
-		c.ok("backups", "the newest is %s old; no server takes them by itself", span(age.Milliseconds()))
+		c.ok("backups", "the newest is %s old; no automatic backups are set up", span(age.Milliseconds()))
 	default:
 		c.ok("backups", "the newest is %s old; they go to %s", span(age.Milliseconds()), to)
 	}

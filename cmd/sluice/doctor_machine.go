@@ -149,7 +149,7 @@ func shakeHands(ctx context.Context, conf *tls.Config, addr string, timeout time
 		_ = conn.Close() // nothing was said
 		return &sluicev1.Finding{Check: "server " + addr, Verdict: "ok", Text: "answers in " + span(time.Since(began).Milliseconds())}
 	}
-	next := "see that it runs, and that this machine reaches it"
+	next := "check that it runs, and that this machine reaches it"
 	if bad, ok := errors.AsType[x509.CertificateInvalidError](err); ok && bad.Reason == x509.Expired {
 		next = "compare this machine's clock with that server's, and make NTP work"
 	}

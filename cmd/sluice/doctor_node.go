@@ -22,9 +22,9 @@ func (c checkup) node(dir string, now time.Time) {
 	}
 	switch left := cred.Leaf().NotAfter.Sub(now); {
 	case left <= 0:
-		c.fail("certificate", "see that it reaches a server, which renews it: journalctl -u sluice-agent; if it was shut out: sluice token node "+name, "that of %s ran out %s ago", name, span(-left.Milliseconds()))
+		c.fail("certificate", "check that it reaches a server, which renews it: journalctl -u sluice-agent; if it was shut out: sluice token node "+name, "that of %s ran out %s ago", name, span(-left.Milliseconds()))
 	case left < certificateWarn:
-		c.warn("certificate", "see that it reaches a server, which renews it: journalctl -u sluice-agent", "that of %s ends in %s", name, span(left.Milliseconds()))
+		c.warn("certificate", "check that it reaches a server, which renews it: journalctl -u sluice-agent", "that of %s ends in %s", name, span(left.Milliseconds()))
 	default:
 		c.ok("certificate", "that of %s is good for %s", name, span(left.Milliseconds()))
 	}

@@ -17,8 +17,8 @@ func (c checkup) tokens(all []*sluicev1.Token) {
 	}
 	// One is the way back in when all else has ended.
 	if len(endless) > 1 {
-		c.warn("tokens", "sluice token person NAME --role admin --life 2160h, then sluice token revoke the old one", "%d of role admin never end: %s", len(endless), some(endless))
+		c.warn("tokens", "sluice token person NAME --role admin --life 2160h, then sluice token revoke the old one", "%d admin tokens never expire: %s", len(endless), some(endless))
 		return
 	}
-	c.ok("tokens", "%d; at most one of role admin never ends", len(all))
+	c.ok("tokens", "%d; at most one admin token has no expiry", len(all))
 }

@@ -22,7 +22,7 @@ func (c checkup) store(from string, members []*sluicev1.StoreMember) {
 		}
 	}
 	if len(down) > 0 {
-		c.warn("etcd", "see that they run, and that "+from+" reaches them: with fewer than a majority no policy can be changed", "%d of %d cannot be used: %s", len(down), len(members), some(down))
+		c.warn("etcd", "check that they run, and that "+from+" reaches them: with fewer than a majority no policy can be changed", "%d of %d cannot be used: %s", len(down), len(members), some(down))
 	}
 	for _, text := range ill {
 		next := "see its log"

@@ -17,9 +17,9 @@ func exampleVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "example [NAME]",
 		Short: "List the examples, or print one to use or to start from",
-		Long: "List the examples, or print one: a document to submit or apply as it is or to start\n" +
-			"from, or a program that shows how jobs and miners talk to Sluice. The last part of a\n" +
-			"name will do. The name of a folder prints all its documents as one.",
+		Long: "List the examples, or print one. An example is a document to submit or apply, or a\n" +
+			"program that shows how jobs and miners talk to Sluice. The last part of a name is\n" +
+			"enough. A folder's name prints all its documents.",
 		Example: "  sluice example train | sluice job submit -\n" +
 			"  sluice example policy | sluice policy plan -f -\n" +
 			"  sluice example sluice_job.py > sluice_job.py",

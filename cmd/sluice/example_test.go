@@ -52,7 +52,7 @@ func TestExamplesAreTheShippedFiles(t *testing.T) {
 func TestExampleNames(t *testing.T) {
 	for name, begins := range map[string]string{
 		"jobs/train.yaml": "# Four devices", "jobs/train": "# Four devices", "train": "# Four devices", "toyminer": "#!/usr/bin/env python3", "toyminer.yaml": "# The entry of toyminer",
-		"policy/": "# A promise to the grid", "policy/miners": "# The programs that mine"} {
+		"policy/": "# A promise to the grid", "policy/miners": "# The mining programs"} {
 		if text, err := exampleText(name); err != nil || !strings.HasPrefix(string(text), begins) {
 			t.Errorf("%s: %v %.60q", name, err, text)
 		}

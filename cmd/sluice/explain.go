@@ -35,7 +35,7 @@ func explainVerb(a *app) *cobra.Command {
 	}
 	job := &cobra.Command{
 		Use:   "job JOB",
-		Short: "Say why a job waits or runs, and what would change it",
+		Short: "Explain why a job waits or runs, and how to change that",
 		Args:  arguments("JOB"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.connect()
@@ -49,7 +49,7 @@ func explainVerb(a *app) *cobra.Command {
 			return showOne(a, e, func(e *sluicev1.JobExplanation) string { return e.GetJob().GetId() }, a.showJobExplanation)
 		},
 	}
-	return a.operator(noun("explain", "Say why", gpu, job, explainTargetVerb(a)))
+	return a.operator(noun("explain", "Explain the decision about a device, job or target", gpu, job, explainTargetVerb(a)))
 }
 
 // splitDevice takes "site/node/slot" apart; people copy that from pages. Names

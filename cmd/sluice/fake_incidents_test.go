@@ -13,7 +13,7 @@ func fakeIncidents() []*sluicev1.Incident {
 		{Key: "over-cap/bratsk-1/air", Kind: "over-cap", Severity: "critical", Code: "OVER_CAP", What: "bratsk-1 / air", Site: "bratsk-1", Hall: "air", CostMicroPerHour: -1,
 			Text: "Hall air draws 12.5 kW, 500 W above its cap of 12.0 kW", Next: "see what draws most there", Command: "sluice node list --sort -watts"},
 		{Key: "crash-loop/n07/toy", Kind: "crash-loop", Severity: "warning", Code: "CRASH_LOOP", What: "n07/0-3", Site: "bratsk-1", Hall: "tank", Node: "n07", Devices: 4, Device: "n07/0",
-			CostMicroPerHour: 123_400, SinceMs: base, Text: "Miner toy ended by itself: \x1b[31mbad flag", Next: "compare what it says with its arguments", Command: "sluice policy get Miner/toy",
+			CostMicroPerHour: 123_400, SinceMs: base, Text: "Miner toy ended by itself: \x1b[31mbad flag", Next: "compare its output with its arguments", Command: "sluice policy get Miner/toy",
 			Owner: "bob", Note: "=new arguments", TakenMs: base + 60_000},
 	}
 }

@@ -32,7 +32,7 @@ func (f *fakeServer) ListProposals(_ context.Context, req *sluicev1.ListProposal
 func (f *fakeServer) JudgeProposal(_ context.Context, req *sluicev1.JudgeProposalRequest) (*sluicev1.ApplyPolicyResponse, error) {
 	switch {
 	case req.GetId() != "812":
-		return nil, workload.Errorf(workload.Conflict, "Pool/p changed since it was proposed").Hint("propose it anew")
+		return nil, workload.Errorf(workload.Conflict, "Pool/p changed since it was proposed").Hint("propose it again")
 	case req.GetDigest() != "" && req.GetDigest() != "5f0c":
 		return nil, workload.Errorf(workload.Conflict, "digest: change 812 has 5f0c")
 	case req.GetReject():

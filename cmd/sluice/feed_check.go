@@ -67,8 +67,8 @@ func feedCheck(a *app) *cobra.Command {
 	f.StringVar(&ask.Hours, "hours", "", "clock|counted: how hours are numbered when the clocks change")
 	f.StringVar(&ask.Dates, "dates", "", "day-first|month-first: the order in 01/02/2026")
 	f.StringVar(&ask.Decimal, "decimal", "", "comma|point: the decimal mark")
-	f.StringVar(&least, "min", "", "the least value that is believed")
-	f.StringVar(&most, "max", "", "the greatest value that is believed")
+	f.StringVar(&least, "min", "", "the lowest plausible value")
+	f.StringVar(&most, "max", "", "the highest plausible value")
 	return a.operator(cmd)
 }
 

@@ -14,7 +14,7 @@ func gpuForget(a *app) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "forget DEVICE...",
-		Short: "Take devices out of the lists that their nodes no longer have",
+		Short: "Remove missing devices from the lists",
 		Long: "Remove sold, moved or scrapped devices from the lists. Their past stays in the\n" +
 			"books. The command is refused while a node still has the device. A device that is\n" +
 			"put back is listed again.",

@@ -14,8 +14,8 @@ import (
 // gpuOrders are the verbs by which a person decides what devices do.
 func gpuOrders(a *app) []*cobra.Command {
 	return []*cobra.Command{
-		gpuOrder(a, "park", "use: "+string(config.OverridePark), "Park devices, whatever they would earn"),
-		gpuOrder(a, "mine", "use: "+string(config.OverrideMine), "End the jobs on devices and keep others off: they mine, or rest where nothing pays"),
+		gpuOrder(a, "park", "use: "+string(config.OverridePark), "Park devices, even if they would earn money"),
+		gpuOrder(a, "mine", "use: "+string(config.OverrideMine), "End the jobs on devices and start no others; the devices mine, or rest if mining does not pay"),
 		gpuOrder(a, "train", "use: "+string(config.OverrideTrain), "Keep mining off devices: they train, or rest until a job fits"),
 		gpuOrder(a, "pin", "freeze: true", "Keep devices at their present use; a job runs to its end, and nothing follows it"),
 		gpuResume(a), gpuLocate(a), gpuReboot(a),
@@ -61,7 +61,7 @@ func gpuResume(a *app) *cobra.Command {
 	var g group
 	cmd := &cobra.Command{
 		Use:   "resume [DEVICE|NODE...]",
-		Short: "Leave devices to Sluice again after park, mine, train or pin",
+		Short: "Return devices to Sluice's control after park, mine, train or pin",
 		Args:  g.args,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {

@@ -19,7 +19,7 @@ func gpuRelease(a *app) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "release DEVICE|NODE...",
-		Short: "Say that devices which wait for service were looked after",
+		Short: "Return devices to work after a repair",
 		Long: "Report that devices have been serviced. Naming a node releases all its devices\n" +
 			"that wait for service. The node tests each device. A device that passes mines on\n" +
 			"probation for half an hour, and then returns to all work. A device that fails\n" +
@@ -80,7 +80,7 @@ func heldBack(ctx context.Context, c *client.Client, args []string) ([]string, e
 	held := slices.DeleteFunc(resp.GetGpus(), func(g *sluicev1.Gpu) bool { return g.GetHealth() != string(workload.InQuarantine) })
 	for _, arg := range args {
 		if !slices.ContainsFunc(held, func(g *sluicev1.Gpu) bool { return g.GetId() == arg || g.GetNode() == arg }) {
-			return nil, workload.Errorf(workload.Conflict, "%s is not held back, so it waits for nobody; nothing was released", arg).Hint("sluice incident list")
+			return nil, workload.Errorf(workload.Conflict, "%s does not wait for service; nothing was released", arg).Hint("sluice incident list")
 		}
 	}
 	return members(held, args, group{})

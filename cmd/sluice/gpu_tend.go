@@ -15,7 +15,7 @@ func gpuLocate(a *app) *cobra.Command {
 	var g group
 	var off bool
 	cmd := &cobra.Command{
-		Use: "locate [DEVICE|NODE...]", Short: "Have devices blink, so that a person finds them",
+		Use: "locate [DEVICE|NODE...]", Short: "Blink the lights of devices, to find them",
 		Long: "Switch the locator light of network miners on, or off with --off. Sluice cannot\n" +
 			"control a light on GPUs.",
 		Example: "  sluice gpu locate --site bratsk-1 --hall tank --model \"Antminer S21\"",

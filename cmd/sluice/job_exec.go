@@ -24,10 +24,10 @@ func execVerb(a *app) *cobra.Command {
 	var terminal bool
 	cmd := &cobra.Command{
 		Use:   "exec JOB [--node NODE] [-t] [-- COMMAND [ARGUMENT...]]",
-		Short: "Run a command, or a shell, in the place of a running job",
-		Long: "Run a command where a job runs: as its account, within its limits, with its GPUs and\n" +
-			"environment. It ends with the connection, and with the job. The exit code is the\n" +
-			"command's. Without a command it is a shell.",
+		Short: "Run a command or a shell inside a running job",
+		Long: "Run a command inside a running job, with the job's account, limits, GPUs and\n" +
+			"environment. Without a command, this opens a shell. The command ends when the\n" +
+			"connection or the job ends, and its exit code is passed on.",
 		Args: func(cmd *cobra.Command, args []string) error {
 			return arguments("JOB")(cmd, args[:min(len(args), 1)])
 		},

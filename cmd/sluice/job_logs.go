@@ -22,7 +22,7 @@ func logsVerb(a *app) *cobra.Command {
 			return a.logs(cmd.Context(), req)
 		},
 	}
-	cmd.Flags().BoolVarP(&req.Follow, "follow", "f", false, "go on until the job ends")
+	cmd.Flags().BoolVarP(&req.Follow, "follow", "f", false, "follow the log until the job ends")
 	cmd.Flags().Int64Var(&req.Offset, "offset", 0, "start at this byte")
 	cmd.Flags().Int32Var(&req.Attempt, "attempt", 0, "attempt number; 0 = the newest")
 	cmd.Flags().BoolVar(&req.Progress, "progress", false, "the job's reported steps, losses and checkpoints, thinned out")

@@ -14,7 +14,7 @@ import (
 )
 
 func holdVerb(a *app) *cobra.Command {
-	return a.steerVerb("hold", "Keep jobs from starting; running jobs go on", a.hold)
+	return a.steerVerb("hold", "Keep jobs from starting; running jobs continue", a.hold)
 }
 
 func releaseVerb(a *app) *cobra.Command {
@@ -23,10 +23,10 @@ func releaseVerb(a *app) *cobra.Command {
 
 func requeueVerb(a *app) *cobra.Command {
 	var hold bool
-	cmd := a.steerVerb("requeue", "Have running jobs save and end, and queue them again", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+	cmd := a.steerVerb("requeue", "Make running jobs save and stop, and queue them again", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
 		return a.requeue(ctx, c, id, hold)
 	})
-	cmd.Flags().BoolVar(&hold, "hold", false, "and hold them")
+	cmd.Flags().BoolVar(&hold, "hold", false, "also put them on hold")
 	return cmd
 }
 

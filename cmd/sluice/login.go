@@ -23,9 +23,10 @@ func loginVerb(a *app) *cobra.Command {
 	return a.operator(&cobra.Command{
 		Use:   "login",
 		Short: "Log in at the company's login provider, from any terminal",
-		Long: "Log in at the company's login provider, from any terminal: open the address that is shown on\n" +
-			"any machine and type the code. The login is kept for the servers of this address until it\n" +
-			"ends or `sluice logout`; SLUICE_TOKEN and token files go before it.",
+		Long: "Log in at the company's login provider, from any terminal. Open the printed\n" +
+			"address in a browser on any machine, and type the code. The login applies to these\n" +
+			"servers until it expires or you run `sluice logout`. SLUICE_TOKEN and token files\n" +
+			"take precedence.",
 		Args: arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			file, err := a.loginFile()
@@ -53,7 +54,7 @@ func loginVerb(a *app) *cobra.Command {
 				}
 				if done.GetPending() {
 					if ends := began.GetExpiresMs(); ends != 0 && time.Now().UnixMilli() >= ends {
-						return &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Denied, "nobody typed the code in time").Hint("sluice login")}
+						return &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Denied, "the code was not entered in time").Hint("sluice login")}
 					}
 					continue
 				}

@@ -38,7 +38,7 @@ func nodeVerb(a *app) *cobra.Command {
 		Args:  arguments("NODE"),
 		RunE:  func(cmd *cobra.Command, args []string) error { return a.nodeShow(cmd.Context(), args[0]) },
 	}
-	return a.operator(noun("node", "Set up, see and drain nodes, declare one powered off, remove one or shut it out", ls, show, nodeJoinVerb(a),
+	return a.operator(noun("node", "Set up, list, drain, fence and remove nodes", ls, show, nodeJoinVerb(a),
 		nodeDrainVerb(a), nodeWaitVerb(a), nodeResumeVerb(a), nodeMoveVerb(a), nodeFenceVerb(a), nodeRemoveVerb(a)))
 }
 

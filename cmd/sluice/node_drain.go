@@ -23,12 +23,13 @@ func nodeDrainVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "drain NODE...",
 		Short: "Empty nodes for maintenance, and have them update, reboot and test themselves",
-		Long: "Empty nodes for maintenance. They take no new job, and their jobs run to their end.\n" +
-			"With --within, jobs save and move in time for that, which costs them no attempt.\n" +
-			"Miners stop with the last job. A NODE may be a list such as n[01-10].\n\n" +
-			"With --update or --reboot the empty node runs those commands of its agent, tests its\n" +
-			"GPUs and returns to work. A node that fails stays drained, and the nodes that wait\n" +
-			"for their turn go on working. Without them it stays drained until \"sluice node resume\".",
+		Long: "Empty nodes for maintenance. They take no new job, and their jobs run to their\n" +
+			"end. With --within, jobs save and move in time, without losing an attempt. Miners\n" +
+			"stop with the last job. A NODE may be a list such as n[01-10].\n\n" +
+			"With --update or --reboot, the empty node runs its agent's commands, tests its\n" +
+			"GPUs and returns to work. If that fails, the node stays drained, and the nodes\n" +
+			"that wait for their turn keep working. Without these flags, a node stays drained\n" +
+			"until \"sluice node resume\".",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if req.Nodes, err = nodeNames(cmd, args); err != nil {
 				return err
@@ -179,7 +180,7 @@ func nodeResumeVerb(a *app) *cobra.Command {
 	req := &sluicev1.ResumeNodesRequest{}
 	cmd := &cobra.Command{
 		Use:   "resume NODE...",
-		Short: "Give nodes back to work after a drain, or after quick failures of jobs",
+		Short: "Return nodes to work after a drain, or after quick failures of jobs",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if req.Nodes, err = nodeNames(cmd, args); err != nil {
 				return err

@@ -15,11 +15,11 @@ func nodeFenceVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "fence NODE",
 		Short: "Declare a node powered off: its jobs may start elsewhere at once",
-		Long: "Declare a node powered off. Its jobs end there as lost at once, instead of when\n" +
-			"their leases have run out, and may start elsewhere. Say it only of a machine that\n" +
-			"you know is off: where it is not, two copies of a job may run until it is heard\n" +
-			"again and stopped. Its devices are used again when it registers after a reboot.\n\n" +
-			"Refused while the node is heard.",
+		Long: "Declare a node powered off. Its jobs count as lost at once, and may start\n" +
+			"elsewhere before their leases end. Fence only a machine that you know is off.\n" +
+			"Otherwise two copies of a job may run until the node reconnects. Sluice uses its\n" +
+			"devices again after a reboot.\n\n" +
+			"The command is refused while the node still answers.",
 		Args: arguments("NODE"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.fence(cmd.Context(), args[0], yes) },
 	}

@@ -13,8 +13,8 @@ func nodeMoveVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "move NODE --site SITE",
 		Short: "Let a node register at another site or hall",
-		Long: "Let a node register at another site or hall. The servers refuse a node that changes its place\n" +
-			"by itself: the place decides its tariff, its bans and its jobs. Afterwards restart the node's\n" +
+		Long: "Let a node register at another site or hall. A node cannot change its own place,\n" +
+			"because the place decides its tariff, bans and jobs. Afterwards restart the node's\n" +
 			"agent with the new --site and --hall.",
 		Example: "  sluice node move n07 --site bratsk-2 --hall water",
 		Args:    arguments("NODE"),

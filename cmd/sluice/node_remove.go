@@ -13,7 +13,7 @@ func nodeRemoveVerb(a *app) *cobra.Command {
 	var yes, revoke bool
 	cmd := &cobra.Command{
 		Use:   "remove NODE",
-		Short: "Take a node that is gone out of the lists, or shut one out",
+		Short: "Remove a retired node from the lists, or revoke a node",
 		Long: "Remove a node that is gone from the lists. The command is refused while the node\n" +
 			"answers, or while a job may still run there.\n\n" +
 			"--revoke shuts a node out at once, even if it answers: every server refuses its\n" +
@@ -49,7 +49,7 @@ func nodeRemoveVerb(a *app) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&revoke, "revoke", false, "shut it out: its certificates are good no more")
+	cmd.Flags().BoolVar(&revoke, "revoke", false, "also revoke its certificates")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
 	return cmd
 }

@@ -14,7 +14,7 @@ import (
 func notifyVerb(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "notify FILE",
-		Short: "Try a file of notifications: send everybody in it a test message",
+		Short: "Send a test message to every receiver in a file of notifications",
 		Long: "Read the file that \"sluice server --notify\" takes, and send each webhook and\n" +
 			"address in it one message from here. No server is asked.",
 		Args: arguments("FILE"),
@@ -26,7 +26,7 @@ func notifyVerb(a *app) *cobra.Command {
 			failed, routes, now := 0, c.Trials(), time.Now().UnixMilli()
 			for _, r := range routes {
 				test := notify.Notice{ID: fmt.Sprint("test@", now), Key: "test", About: r.About[0], Title: "a test of notifications", At: now,
-					Text: fmt.Sprintf("Nothing happened. You are told about: %v", r.About)}
+					Text: fmt.Sprintf("Nothing happened. You are notified of: %v", r.About)}
 				if err := (notify.Sender{Cluster: "test", Page: c.Page}).Send(cmd.Context(), r, notify.Message{Notices: []notify.Notice{test}}); err != nil {
 					failed++
 					a.report(err)
@@ -35,7 +35,7 @@ func notifyVerb(a *app) *cobra.Command {
 				fmt.Fprintf(a.out, "%s: sent\n", clean(r.Name()))
 			}
 			if failed > 0 {
-				return &cli.Exit{Code: cli.ExitUnreachable, Err: workload.Errorf(workload.Unavailable, "%d of %d could not be told", failed, len(routes))}
+				return &cli.Exit{Code: cli.ExitUnreachable, Err: workload.Errorf(workload.Unavailable, "%d of %d could not be notified", failed, len(routes))}
 			}
 			return nil
 		},

@@ -15,7 +15,7 @@ type imported = *sluicev1.PaymentImport
 func paymentImports(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "imports",
-		Short: "List the files of payments that were booked, and those that were taken back",
+		Short: "List the imported files of payments, including undone imports",
 		Args:  arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()
@@ -69,9 +69,9 @@ func paymentUndo(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "undo IMPORT",
 		Short: "Take an import back: its payments leave the lists, the values and the exports",
-		Long: "Take an import back: its payments leave the lists, the values and the exports. A payment\n" +
-			"that another import also contains stays. sluice payment imports goes on showing the\n" +
-			"import, and its file can be imported again.",
+		Long: "Undo an import: its payments leave the lists, the values and the exports. A\n" +
+			"payment stays if another import contains it too. sluice payment imports still\n" +
+			"lists the import, and you can import its file again.",
 		Example: "  sluice payment undo 3f9a1c07d2 --because 'amounts were satoshis'",
 		Args:    arguments("IMPORT"),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -297,7 +297,7 @@ func policyDeleteVerb(a *app) *cobra.Command {
 		Args:    arguments("KIND/NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if kind, name, ok := strings.Cut(args[0], "/"); !ok || kind == "" || name == "" {
-				return usagef("%q is not of the form KIND/NAME", args[0]).Hint("sluice policy get lists what there is")
+				return usagef("%q is not of the form KIND/NAME", args[0]).Hint("sluice policy get lists the documents")
 			}
 			return a.apply(cmd.Context(), edit{delete: []string{canonical(args[0])}}, o, "Delete?")
 		},

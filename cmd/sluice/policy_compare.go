@@ -26,10 +26,10 @@ type variantFlags struct {
 
 func (p *variantFlags) add(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.Int64Var(&p.days, "days", 0, "decide so many days hour by hour, with the change and without; 30 where another flag asks for days")
+	f.Int64Var(&p.days, "days", 0, "simulate this many days hour by hour, with and without the change; 30 if another flag needs days")
 	f.StringVar(&p.from, "from", "", "the first of those days; default: tomorrow, or the first day of a Tariff of the change")
-	f.StringVar(&p.coins, "coin-price", "", "let coins earn more or less in the change, such as -20%")
-	f.StringArrayVar(&p.variants, "variant", nil, "`FILE` or folder with another change to set beside it; may be repeated")
+	f.StringVar(&p.coins, "coin-price", "", "include a change in coin income, such as -20%")
+	f.StringArrayVar(&p.variants, "variant", nil, "`FILE` or folder with another change to compare; may be repeated")
 }
 
 func (p variantFlags) given(cmd *cobra.Command) bool {

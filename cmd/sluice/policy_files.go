@@ -17,7 +17,7 @@ and *.json files in the order of their names. Hidden files and files with only c
 are skipped, and so are subfolders without -R. A document may appear in two
 files if both copies are equal.
 
-Documents in force that a folder lacks are named, and stay. With --prune they are removed
+The command lists the documents in force that a folder lacks, and keeps them. With --prune they are removed
 in the same change, except orders (Override).`
 
 // fileFlags are the files of one change of policy.

@@ -29,7 +29,7 @@ func reportMonths(a *app) *cobra.Command {
 			}
 			for _, month := range m.GetMonths() {
 				if month.GetClosed() && !month.GetAgrees() {
-					return &cli.Exit{Code: cli.ExitFailed, Err: fmt.Errorf("the books of %s are not those that were signed", month.GetMonth())}
+					return &cli.Exit{Code: cli.ExitFailed, Err: fmt.Errorf("the books of %s differ from the signed books", month.GetMonth())}
 				}
 			}
 			return nil
@@ -74,7 +74,7 @@ func reportClose(a *app) *cobra.Command {
 	req := &sluicev1.CloseMonthRequest{}
 	cmd := &cobra.Command{
 		Use:   "close MONTH",
-		Short: "Close a month: its books stay as they are, and later news are corrections",
+		Short: "Close a month: its books become final, and later facts are booked as corrections",
 		Long: "Close a month. Its books never change again, and the log records their digest. A\n" +
 			"fact that arrives later, such as a price, is booked as a correction on the day of\n" +
 			"its arrival: sluice report pnl --by month,corrects.",

@@ -70,7 +70,7 @@ func reportInvoice(a *app) *cobra.Command {
 	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default this month")
 	f.StringVar(&req.To, "to", "", "last day, month or year; default the period that --from names")
 	f.StringVar(&in.kwh, "kwh", "", "energy on the invoice")
-	f.StringVar(&in.amount, "amount", "", "money on the invoice, without taxes that the tariff has not")
+	f.StringVar(&in.amount, "amount", "", "money on the invoice, without taxes that the tariff omits")
 	f.StringVar(&in.readings, "readings", "", "file with the supplier's readings: CSV, JSON, Excel, NEM12 or Green Button")
 	f.StringVar(&in.unit, "unit", "", "Wh|kWh|MWh|kW|MW: unit of the readings, if their column does not name it")
 	f.StringArrayVar(&in.columns, "column", nil, "the column with the readings, or a part of its name; repeat it to add meters up")

@@ -40,7 +40,7 @@ func reportReprice(a *app) *cobra.Command {
 	f.StringVar(&req.To, "to", "", "last day, month or year; default up to now")
 	f.StringArrayVar(&req.Sites, "site", nil, "a site whose energy is repriced; repeat for more")
 	f.StringArrayVar(&req.Coins, "coin", nil, "a coin whose mining and payments are repriced; repeat for more")
-	f.StringVar(&req.Tariff, "tariff", "", "the Tariff of these days, where the sites name another one by now")
+	f.StringVar(&req.Tariff, "tariff", "", "the Tariff of these days, if the sites now use another")
 	f.StringVar(&req.Because, "because", "", "why, for the record")
 	return cmd
 }

@@ -116,7 +116,7 @@ func (a *app) end(ctx context.Context, err error) int {
 func newRoot(a *app) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "sluice",
-		Short: "Direct every GPU and ASIC to whatever pays best: mining, training or rest",
+		Short: "Give every GPU and ASIC the use that pays best: mining, training or rest",
 		Long: "Sluice directs the power and silicon of a data centre to whatever pays best,\n" +
 			"minute by minute, between cryptocurrency mining and AI training.\n\n" +
 			"Servers are found by --addr, SLUICE_ADDR, the context file\n" +
@@ -181,7 +181,7 @@ func unknownVerb(cmd *cobra.Command, word string) error {
 	if near := nearest(word, known); near != "" {
 		return e.Hint("did you mean %q?", cmd.CommandPath()+" "+near)
 	}
-	return e.Hint("%s --help lists what there is", cmd.CommandPath())
+	return e.Hint("%s --help lists the verbs", cmd.CommandPath())
 }
 
 func flagError(cmd *cobra.Command, err error) error {

@@ -45,9 +45,10 @@ func (f *from) add(cmd *cobra.Command) {
 func secretSetVerb(a *app) *cobra.Command {
 	var f from
 	cmd := &cobra.Command{
-		Use:     "set NAME",
-		Short:   "Set a secret to a value from standard input or a file",
-		Long:    "Set a secret to a value from standard input or a file. The line end after a value of one\nline is left out. Jobs that run keep the value that they were started with.",
+		Use:   "set NAME",
+		Short: "Set a secret to a value from standard input or a file",
+		Long: "Set a secret to a value from standard input or a file. The command drops the line\n" +
+			"end of a one-line value. Running jobs keep their old value.",
 		Example: "  sluice secret set hf-token < ~/.cache/huggingface/token\n  sluice secret set deploy-key --file ~/.ssh/deploy --tenant research",
 		Args:    secretName,
 		RunE:    func(cmd *cobra.Command, args []string) error { return a.setSecret(cmd.Context(), args[0], f, "") },
@@ -244,9 +245,9 @@ func secretDeleteVerb(a *app) *cobra.Command {
 			return showOne(a, s, (*sluicev1.Secret).GetName, func(s *sluicev1.Secret) { fmt.Fprintf(a.out, "secret %s is deleted\n", s.GetName()) })
 		},
 	}
-	cmd.Flags().StringVar(&tenant, "tenant", "", "that of a tenant, instead of yours")
-	cmd.Flags().StringVar(&person, "person", "", "that of another person, for operators")
-	cmd.Flags().BoolVar(&policy, "policy", false, "that of documents")
+	cmd.Flags().StringVar(&tenant, "tenant", "", "a tenant's secret, instead of yours")
+	cmd.Flags().StringVar(&person, "person", "", "another person's secret, for operators")
+	cmd.Flags().BoolVar(&policy, "policy", false, "a secret of policy documents")
 	return cmd
 }
 
@@ -255,9 +256,10 @@ func secretRotateVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rotate [NAME]",
 		Short: "Replace the value of a secret, or seal all secrets under new keys",
-		Long: "Replace the value of a secret that there is by one from standard input or a file. Jobs\n" +
-			"that start from then on get it.\n\n" +
-			"Without a name, an admin has the servers seal every secret under a new key. Values stay.",
+		Long: "Replace the value of an existing secret, from standard input or a file. Jobs that\n" +
+			"start afterwards get the new value.\n\n" +
+			"Without a name, the servers encrypt every secret with a new key, and the values\n" +
+			"stay. That needs the role admin.",
 		Example: "  sluice secret rotate hf-token < new-token",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {

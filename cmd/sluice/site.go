@@ -122,7 +122,7 @@ func siteCurtail(a *app) *cobra.Command {
 				return err
 			}
 			if within > 0 && p.hall != "" {
-				return usagef("--within can be measured for whole sites only").Hint("sluice node list shows what each node draws")
+				return usagef("--within can be measured for whole sites only").Hint("sluice node list shows each node's draw")
 			}
 			rule := fmt.Sprintf("scope: {site: %s}\npower: {to: %q}\n", p.site, to)
 			if p.hall != "" {

@@ -20,8 +20,8 @@ func siteCall(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "call CALENDAR DAY",
 		Short: "Enter a day that the grid has called under a contract",
-		Long: "Enter a call in the dates of a Calendar that has calls. DAY is today, tomorrow or a date, by\n" +
-			"the site's clock. Without --hours the call holds in the calendar's window.",
+		Long: "Add a call to the dates of a Calendar that has calls. DAY is today, tomorrow or a\n" +
+			"date, by the site's clock. Without --hours, the call covers the calendar's window.",
 		Example: "  sluice site call ejp tomorrow\n  sluice site call rate-cb 2027-01-12 --hours 06:00-09:00",
 		Args:    arguments("CALENDAR", "DAY"),
 		RunE: func(cmd *cobra.Command, args []string) error {

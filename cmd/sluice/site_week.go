@@ -18,8 +18,9 @@ func siteWeek(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "week [SITE]",
 		Short: "List the obligations of the coming days, their cost, and the quotas and calls left",
-		Long: "List the caps, floors, bans, offers, orders and targets of the coming days, each by the clock\n" +
-			"of its site. A document costs the net of those days without it, less the net with it.",
+		Long: "List the caps, floors, bans, offers, orders and targets of the coming days, each\n" +
+			"in its site's time zone. A document's cost is the net income of those days without\n" +
+			"it minus the net income with it.",
 		Args: func(cmd *cobra.Command, args []string) error {
 			return arguments([]string{"SITE"}[:min(len(args), 1)]...)(cmd, args)
 		},

@@ -16,7 +16,7 @@ import (
 func statusVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Show the cluster: servers, devices, power, money, the standing plan",
+		Short: "Show the cluster: servers, devices, power, money, the current plan",
 		Args:  arguments(),
 		RunE:  func(cmd *cobra.Command, _ []string) error { return a.status(cmd.Context()) },
 	}

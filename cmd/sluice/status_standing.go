@@ -50,6 +50,6 @@ func (c checkup) budgets(st *sluicev1.Status) {
 		}
 	}
 	if len(near) > 0 {
-		c.warn("budgets", "its jobs wait for the next month; raise budget of the Tenant to let them start", "%s", some(near))
+		c.warn("budgets", "its jobs wait for the next month; raise the Tenant's budget to start them", "%s", some(near))
 	}
 }

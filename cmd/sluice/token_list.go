@@ -13,7 +13,7 @@ func tokenListVerb(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
-		Short:   "List the tokens of people, and join tokens that are still good",
+		Short:   "List the tokens of people, and valid join tokens",
 		Args:    arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()

@@ -87,8 +87,8 @@ func walletSignVerb(a *app) *cobra.Command {
 	}
 	f.policy.add(cmd)
 	cmd.Flags().StringVar(&f.key, "key", "", "file with the private key")
-	cmd.Flags().StringVar(&f.old, "old-key", "", "file with the private key that the policy names so far")
-	cmd.Flags().BoolVar(&f.lost, "lost", false, "the private key that the policy names so far is lost")
+	cmd.Flags().StringVar(&f.old, "old-key", "", "file with the current private key")
+	cmd.Flags().BoolVar(&f.lost, "lost", false, "the current private key is lost")
 	cmd.Flags().BoolVar(&f.bare, "without-miners", false, "sign as older releases do, for a cluster that still has their servers or agents")
 	return cmd
 }
@@ -241,7 +241,7 @@ func walletVerifyVerb(a *app) *cobra.Command {
 	var public string
 	cmd := &cobra.Command{
 		Use:   "verify",
-		Short: "Say which wallets the payout key has signed",
+		Short: "Show which wallets the payout key has signed",
 		Long: "Show which of the pools' wallets the payout key has signed. The command reads the\n" +
 			"policy in force, or the files of -f. --payout-key checks against that key instead\n" +
 			"of the policy's.",
@@ -264,7 +264,7 @@ func walletVerifyVerb(a *app) *cobra.Command {
 		},
 	}
 	files.add(cmd)
-	cmd.Flags().StringVar(&public, "payout-key", "", "the public key to go by")
+	cmd.Flags().StringVar(&public, "payout-key", "", "the public key to check against")
 	return cmd
 }
 

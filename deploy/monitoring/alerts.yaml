@@ -11,7 +11,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} does not answer'
-          description: 'Prometheus cannot read this server, and the others miss one. With a majority up the cluster goes on.'
+          description: 'Neither Prometheus nor the other servers reach it. The cluster works while a majority runs.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/operations.md#a-server-is-down
       - alert: SluiceNotScraped
         expr: 'up{job="sluice"} == 0 and on () max(sluice_raft_members{state="unreachable"}) == 0'
@@ -19,7 +19,7 @@ groups:
         labels: {severity: info}
         annotations:
           summary: 'Prometheus cannot read {{ $labels.instance }}, though the cluster is whole'
-          description: 'While that server leads, no alert of the fleet can ring. Mend the way to its port, or the list of targets.'
+          description: 'While that server leads, no alert about the fleet can fire. Check the route to its port, and the list of targets.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/monitoring.md#alerts
       - alert: SluiceNoServerAnswers
         expr: 'max(up{job="sluice"}) == 0'
@@ -27,7 +27,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Prometheus can read no server'
-          description: 'The cluster is down, or nobody watches it.'
+          description: 'The cluster is down, or Prometheus cannot reach it.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/operations.md#no-server-leads
       - alert: SluiceNoLeader
         expr: 'max(sluice_raft_has_leader or sluice_raft_members{state="leader"}) == 0' # the second for servers of earlier releases
@@ -35,15 +35,15 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'No server leads'
-          description: 'Nothing is decided and no job can be submitted. Nodes go on by their leases.'
+          description: 'Nothing is decided and no job can be submitted. Nodes keep working until their leases end.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/operations.md#no-server-leads
       - alert: SluiceServerUnreachable
         expr: 'max(sluice_raft_members{state="unreachable"}) > 0'
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $value }} servers of the group are not reached'
-          description: 'One more that is lost may cost the majority.'
+          summary: '{{ $value }} servers are unreachable'
+          description: 'The loss of another server may cost the majority.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/operations.md#a-server-is-down
       - alert: SluiceLeaderChanges
         expr: 'changes(max(sluice_raft_term)[30m:1m]) > 5'
@@ -91,7 +91,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The {{ $labels.certificate }} certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}'
-          description: 'A server renews its own two days before the end: its log says why it could not.'
+          description: 'Renewal starts two days before expiry. The log of the server says why it fails.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/operations.md#a-certificate-ends
       - alert: SluiceBackupOld
         expr: 'time() - max(max_over_time(sluice_backup_timestamp_seconds[2d])) > 2 * 86400'
@@ -106,7 +106,7 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: 'The backup that is due cannot be taken'
+          summary: 'The scheduled backup fails'
           description: '`sluice doctor` says why.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/operations.md#backups
       - alert: SluiceVersionsDiffer
@@ -115,7 +115,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Servers have run different versions for hours'
-          description: 'An upgrade was begun and not ended: new abilities wait for the oldest server.'
+          description: 'An upgrade is unfinished, so new features wait for the oldest server.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/compatibility.md#upgrading
   - name: sluice fleet
     rules:
@@ -139,7 +139,7 @@ groups:
         expr: 'max(last_over_time(sluice_incidents{kind="payout"}[1m])) > 0'
         labels: {severity: critical}
         annotations:
-          summary: 'A miner was to pay somebody else'
+          summary: 'A miner was set to pay somebody else'
           description: 'Mining for that address has stopped. The page Incidents names node, device and both addresses.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/security.md#who-is-paid
       - alert: SluiceOrderUnheard
@@ -147,8 +147,8 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: 'A person''s order covers nodes that are not heard'
-          description: 'They go by the last plan until they are back.'
+          summary: 'A person''s order covers silent nodes'
+          description: 'They follow the last plan until they are back.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/operations.md#a-node-is-silent
       - alert: SluicePolicyStore
         expr: 'max(last_over_time(sluice_incidents{kind="policy-store"}[1m])) > 0'
@@ -156,14 +156,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The policy cannot be read from etcd, or is an older copy'
-          description: 'Scheduling goes on by the last good policy; orders of people work.'
+          description: 'Scheduling continues with the last good policy. Overrides still work.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/operations.md#etcd-is-down
       - alert: SluicePolicyInvalid
         expr: 'max(last_over_time(sluice_incidents{kind="policy-invalid"}[1m])) > 0'
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'A stored document is not valid, and nobody goes by it'
+          summary: 'A stored document is invalid, and not in force'
           description: '`sluice doctor` names it.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/operations.md#what-is-broken-now
       - alert: SluiceNodeClock
@@ -187,16 +187,16 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $value }} nodes are not heard'
-          description: 'Their training is given up once its lease has passed.'
+          summary: '{{ $value }} nodes are silent'
+          description: 'Sluice gives up their jobs when the leases end.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/operations.md#a-node-is-silent
       - alert: SluiceManyNodesSilent
         expr: 'sum(last_over_time(sluice_nodes{state="silent"}[1m])) / sum(last_over_time(sluice_nodes[1m])) > 0.1'
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the nodes are not heard'
-          description: 'So many at once mean a network or a hall, not machines.'
+          summary: '{{ $value | humanizePercentage }} of the nodes are silent'
+          description: 'With so many at once, suspect the network or the power of a hall.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/operations.md#a-node-is-silent
       - alert: SluiceDevicesFailing
         expr: 'max by (kind) (last_over_time(sluice_incidents{kind=~"crash-loop|login-refused|refuses-orders|failing"}[1m])) > 0'
@@ -212,7 +212,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $value | humanizePercentage }} of the devices are in quarantine'
-          description: 'A driver, a firmware or a hall is more likely than that many broken devices.'
+          description: 'With so many at once, suspect a driver, a firmware or a hall.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/operations.md#what-is-broken-now
       - alert: SluiceRejectedShares
         expr: 'sum by (node) (rate(sluice_device_shares_rejected_total[15m])) / (sum by (node) (rate(sluice_device_shares_accepted_total[15m])) + sum by (node) (rate(sluice_device_shares_rejected_total[15m]))) > 0.05'
@@ -220,7 +220,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Pools refuse {{ $value | humanizePercentage }} of the shares of {{ $labels.node }}'
-          description: 'Work is paid for and not credited: clocks too high, a bad link, or a miner that does not fit.'
+          description: 'This work uses energy and earns nothing. Check for high clocks, a bad link or the wrong miner.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/operations.md#devices-do-not-mine
   - name: sluice work and money
     rules:
@@ -230,14 +230,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The feed {{ $labels.feed }} has not been read for {{ $value | humanizeDuration }}'
-          description: 'The last value holds until it is too old to decide by; then what depends on it is not begun.'
+          description: 'The last value counts until it is stale. After that, work that needs it does not start.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/operations.md#a-price-is-missing-or-stale
       - alert: SluicePriceTooOld
         expr: 'max(last_over_time(sluice_incidents{kind="feed-late"}[1m])) > 0'
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'A price is too old to decide by'
+          summary: 'A price is stale'
           description: 'Coins without a price are not mined.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/operations.md#a-price-is-missing-or-stale
       - alert: SluiceTargetMissed
@@ -245,8 +245,8 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $value }} targets do not hold'
-          description: '`sluice target list` says why, and what would help.'
+          summary: '{{ $value }} targets are missed'
+          description: '`sluice target list` gives the cause and a remedy.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/finance.md
       - alert: SluiceQueueStands
         expr: 'max by (tenant) (last_over_time(sluice_tenant_queue_oldest_seconds[1m])) > 86400'
@@ -254,7 +254,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'A job of {{ $labels.tenant }} has waited for {{ $value | humanizeDuration }}'
-          description: '`sluice explain job` says what it waits for.'
+          description: '`sluice explain job` gives the reason.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/first-job.md
       - alert: SluiceForgottenFreeze
         expr: 'max(last_over_time(sluice_orders_in_force{order="freeze"}[1m])) > 0'

@@ -50,7 +50,7 @@ func (s *Service) Run(ctx context.Context) error {
 		var now []notify.Notice
 		if s.log.Headless(ctx) {
 			now = append(now, notify.Notice{Key: "incident/no-leader/" + s.Self, About: notify.Critical, Title: s.Self + ": " + string(incident.NoLeader),
-				Text: "Server " + s.Self + " finds no leader. Unless it alone is cut off, nothing is decided, and nodes go on as they were ordered", Next: "sluice doctor"})
+				Text: "Server " + s.Self + " finds no leader. Unless it alone is cut off, nothing is decided, and nodes follow their last orders", Next: "sluice doctor"})
 		}
 		box.see(now, part.Wall())
 		return box.due(none, part.Wall())
@@ -85,7 +85,7 @@ func (s *Service) serve(ctx context.Context, box *outbox, look func() []letter) 
 		case o := <-outcomes:
 			box.sent(o.letter, o.err, part.Wall())
 			if o.err != nil && ctx.Err() == nil {
-				s.Logger.Warn("nobody could be told; trying again", "notices", len(o.Notices), "err", o.err, "next", workload.NextOf(o.err))
+				s.Logger.Warn("no receiver could be notified; trying again", "notices", len(o.Notices), "err", o.err, "next", workload.NextOf(o.err))
 			}
 		case <-time.After(noticesEvery):
 		}
@@ -104,7 +104,7 @@ func (s *Service) keep(ctx context.Context, box *outbox) {
 	for _, c := range box.changes(v.Outbox) {
 		if _, _, err := s.log.Propose(call, state.Command{Actor: "scheduler", Incidents: &state.IncidentsChanged{Outbox: &c}}); err != nil {
 			if ctx.Err() == nil {
-				s.Logger.Warn("the log does not know what people were told; trying again", "err", err)
+				s.Logger.Warn("the sent notifications could not be recorded in the log; trying again", "err", err)
 			}
 			return
 		}

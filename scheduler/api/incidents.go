@@ -221,7 +221,7 @@ func (o *operator) takeIncident(ctx context.Context, taken state.IncidentTaken, 
 	}
 	m := now.GetIncidents()[at]
 	if caller := identity.CallerFrom(ctx); !caller.Operates(workload.SiteName(m.GetSite())) {
-		return nil, workload.Errorf(workload.Denied, "%s may not see to %s: it is not of a site that they operate alone", caller.Actor(), taken.Key)
+		return nil, workload.Errorf(workload.Denied, "%s may not take care of %s: it is not limited to a site that they operate", caller.Actor(), taken.Key)
 	}
 	if _, _, err := o.commit(ctx, state.Command{Request: id, Taken: &taken}); err != nil {
 		return nil, err

@@ -118,7 +118,7 @@ func localWays(v *state.View, j state.Job) []string {
 	node := v.Nodes.At(j.CheckpointNodes[0])
 	ways := []string{"see whether the nodes of its checkpoint come back: sluice node list"}
 	if strings.HasPrefix(dir, "/") {
-		ways = slices.Insert(ways, 0, fmt.Sprintf("if all nodes see %s, have an admin add it to sharedPaths of Site/%s, and the job goes on elsewhere: sluice policy get Site/%[2]s",
+		ways = slices.Insert(ways, 0, fmt.Sprintf("if all nodes see %s, have an admin add it to sharedPaths of Site/%s, so that the job can continue elsewhere: sluice policy get Site/%[2]s",
 			sharedRoot(dir), node.Site))
 	}
 	return ways

@@ -39,14 +39,14 @@ func Maintenance(v *state.View, n state.Node, wall workload.Instant) *sluicev1.N
 	case step == workload.StepDraining:
 		m.Text = "its miners stop"
 	case step == workload.StepDrained && d.Serviced():
-		m.Text = "its agent has yet to begin; an agent of an older release never does"
+		m.Text = "its agent has not begun yet; an agent of an older release cannot"
 	case step == workload.StepDrained:
 		m.Text = "nothing runs there"
 	default:
 		m.Text = d.Text
 	}
 	if n.Silent {
-		m.Text += "; the node is not heard"
+		m.Text += "; the node is silent"
 	}
 	return m
 }

@@ -33,7 +33,7 @@ var (
 	jobsDesc     = describe("jobs", "Jobs that have not ended, by phase.", "phase")
 	moneyDesc    = describe("money_rate", "Money per hour at the prices now, in units of the currency.", "kind", "currency")
 	powerDesc    = describe("power_watts", "Draw at the meter.", "site")
-	reckonedDesc = describe("power_estimated_watts", "Part of the draw that nobody measures.", "site")
+	reckonedDesc = describe("power_estimated_watts", "Part of the draw that is estimated.", "site")
 	energyDesc   = describe("energy_price", "Energy price now, in units of the currency per kWh.", "site", "currency")
 	targetDesc   = describe("target_share", "Share of a target, from 0 to 1: reached, and wanted at least and at most.", "target", "kind")
 	costDesc     = describe("target_cost_rate", "Cost of a target per hour, in units of the currency.", "target", "currency")

@@ -181,7 +181,7 @@ func (m *Metrics) writeDevices(out *bufio.Writer) {
 		line = append(strconv.AppendFloat(append(line, ' '), value, 'g', -1, 64), '\n')
 		_, _ = out.Write(line) // its first error stays, and nobody reads on
 	}
-	out.WriteString("# HELP sluice_node_up 1 while a node is heard.\n# TYPE sluice_node_up gauge\n")
+	out.WriteString("# HELP sluice_node_up 1 while a node answers.\n# TYPE sluice_node_up gauge\n")
 	for _, n := range v.Nodes.Refs() {
 		line = tag(tag(tag(append(line[:0], "sluice_node_up{"...), "node", string(n.ID)), "site", string(n.Site)), "version", n.Version)
 		end(one(!n.Silent))

@@ -15,7 +15,7 @@ import (
 
 // What the leader alone tells, so that a sum over all servers is the fleet's.
 var (
-	nodesDesc     = describe("nodes", "Nodes by whether they are heard.", "state")
+	nodesDesc     = describe("nodes", "Nodes by whether they answer.", "state")
 	waitingDesc   = describe("tenant_queued_jobs", "Jobs of a tenant that wait for devices.", "tenant")
 	longestDesc   = describe("tenant_queue_oldest_seconds", "For how long the longest waiting job of a tenant has waited, by the market clock.", "tenant")
 	drawnDesc     = describe("power_drawn_watts", "Draw at the meter of a site, a hall or a rack.", "site", "hall", "rack")

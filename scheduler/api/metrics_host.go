@@ -29,7 +29,7 @@ var (
 	clockDesc    = describe("clock_lead_seconds", "By how much the clock of this server runs ahead; 0 while it can be relied on.")
 	certDesc     = describe("certificate_expiry_timestamp_seconds", "When a certificate of this server ends.", "certificate")
 	backupDesc   = describe("backup_timestamp_seconds", "When the newest backup was taken through this server; 0 = none since it has its data.")
-	lateDesc     = describe("backup_failing", "1 while the backup that is due cannot be taken by this server.")
+	lateDesc     = describe("backup_failing", "1 while this server's scheduled backup fails.")
 )
 
 // Tell has the metrics tell of the machine as well. Call it before they are served.

@@ -22,7 +22,7 @@ var summaries = map[string]string{
 	"CloseMonth":       "Closes a month of the books, or agrees to its closing.",
 	"GetCaller":        "Your identity, and the calls that you may make.",
 	"ExplainGpu":       "The reason for a device's use, and the prices that would change it.",
-	"ExplainJob":       "Why a job waits or runs, and what would start it.",
+	"ExplainJob":       "The reason why a job waits or runs, and the change that would start it.",
 	"ExplainTarget":    "Whether a target is met, with its cost and obstacles.",
 	"ListGpus":         "Every device, ASICs included, with its use, draw and income.",
 	"DropIncident":     "Removes the owner of an incident.",
@@ -32,7 +32,7 @@ var summaries = map[string]string{
 	"GetFleetPast":     "Past uses of a place's devices, in steps of equal length. For a few racks, each device is listed.",
 	"GetJob":           "One job, with its attempts.",
 	"CancelJob":        "Cancels a job. A running job gets SIGTERM and its grace period.",
-	"JobLogs":          "A job's output, as one JSON object a line. The last line has `end`; a stream without it broke off, and goes on from an offset.",
+	"JobLogs":          "A job's output, as one JSON object a line. The last line has `end`; if the stream ends without it, resume from an offset.",
 	"ReleaseJob":       "Lets a held job start.",
 	"VerifyLedger":     "Recomputes the accounts from the history and compares them.",
 	"GetMoney":         "The fleet's income and costs in each hour.",
@@ -49,7 +49,7 @@ var summaries = map[string]string{
 	"GetTargetHistory": "A target's goal and result, day by day.",
 	"GetTimeline":      "Every device's use, interval by interval.",
 	"ListTokens":       "The tokens that are good, without their texts.",
-	"ListMonths":       "The months of the books, and who closed them.",
+	"ListMonths":       "The months of the books, with the people who closed them.",
 }
 
 // parameters say what a parameter means where its comment in operator.proto does not. A
@@ -58,7 +58,7 @@ var parameters = map[string]string{
 	"actor": "only this person's changes", "from": "first day, such as 2026-10-01", "to": "last day", "id": "id, or a name that only one has",
 	"name": "of the document", "node": "only of this node", "site": "only of this site", "kind": "only of this kind", "phases": "only in these phases",
 	"tenants": "only of these tenants", "dry_run": "check it, and change nothing", "request_id": "a repeat within a day does nothing again; other content under the same id is refused with 409",
-	"follow": "go on until the job has ended", "offset": "of the first byte that is wanted", "hours": "of the past", "coin": "only of this coin",
+	"follow": "follow the log until the job has ended", "offset": "of the first byte that is wanted", "hours": "of the past", "coin": "only of this coin",
 	"document": "YAML or JSON as it is, or as one JSON string", "file": "the document's name in errors", "delete": "documents to delete, as Kind/name",
 	"comment": "kept with the change", "body": "what is asked for",
 }
@@ -139,7 +139,7 @@ var besides = map[string]beside{
 		kind: "text/event-stream", answer: object{"$ref": "#/definitions/v1WatchResponse"},
 		parameters: []object{{"name": "Last-Event-ID", "in": "header", "type": "string", "description": "accepted and ignored: every connection begins with resync"}}},
 	"/api/v1/cluster/snapshot": {id: "Snapshot", summary: "A backup of the cluster, as the file that sluice cluster snapshot save writes.", kind: "application/octet-stream", answer: object{"type": "file"},
-		parameters: []object{{"name": "history", "in": "query", "type": "boolean", "description": "with the whole history in it"}}},
+		parameters: []object{{"name": "history", "in": "query", "type": "boolean", "description": "include the whole history"}}},
 	"/api/openapi.json":   {id: "Describe", summary: "This description, as OpenAPI 3.", kind: "application/json", answer: object{"type": "object"}, open: true},
 	"/api/swagger.json":   {id: "DescribeSwagger", summary: "This description, as Swagger 2.", kind: "application/json", answer: object{"type": "object"}, open: true},
 	"/metrics":            {id: "Metrics", summary: "Metrics of the fleet and of this server, for Prometheus.", kind: "text/plain"},

@@ -77,7 +77,7 @@ func (o *operator) priceJob(ctx context.Context, file, document string) (*sluice
 	v := o.core.View()
 	currency := v.Policy.Cluster().Currency
 	if spec.Limits.Time == 0 {
-		return nil, workload.Errorf(workload.Invalid, "%s: limits.time is missing: the price is that of its hours", file).Hint("write limits: {time: 8h}")
+		return nil, workload.Errorf(workload.Invalid, "%s: limits.time is missing, and the price depends on the job's duration", file).Hint("write limits: {time: 8h}")
 	}
 	if c := spec.Value.Currency; c != "" && c != currency {
 		return nil, workload.Errorf(workload.Invalid, "%s: value.bid is in %s but the cluster accounts in %s", file, c, currency)

@@ -307,7 +307,7 @@ func (o *operator) applyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyReq
 	check := req.GetCheckIndex()
 	switch {
 	case check < 0:
-		return nil, workload.Errorf(workload.Invalid, "check_index: must not be negative; 0 is whatever is in force")
+		return nil, workload.Errorf(workload.Invalid, "check_index: must not be negative; 0 accepts any revision")
 	case check != 0 && check != v.Edition().Number():
 		return nil, state.Overtaken(check)
 	}

@@ -83,7 +83,7 @@ func (o *operator) propose(ctx context.Context, v *state.View, c change, req *sl
 func again(v *state.View, p state.Proposal) (change, error) {
 	c, err := readChange(v, p.File, p.Document, p.Delete)
 	if err != nil {
-		return c, workload.Errorf(workload.Conflict, "it does not fit the policy of now: %w", err).Hint("propose it anew")
+		return c, workload.Errorf(workload.Conflict, "it does not fit the policy of now: %w", err).Hint("propose it again")
 	}
 	if c.digest(v.Policy) == p.Digest {
 		return c, nil
@@ -97,7 +97,7 @@ func again(v *state.View, p state.Proposal) (change, error) {
 	if len(moved) == 0 {
 		moved = append(moved, "a document of it")
 	}
-	return c, workload.Errorf(workload.Conflict, "%s changed since it was proposed", strings.Join(moved, ", ")).Hint("propose it anew: sluice policy plan shows what it would do now")
+	return c, workload.Errorf(workload.Conflict, "%s changed since it was proposed", strings.Join(moved, ", ")).Hint("propose it again: sluice policy plan shows its effect now")
 }
 
 // mayApprove says whether a caller may put somebody's change in force.
@@ -162,7 +162,7 @@ func waiting(v *state.View, id string) (state.Proposal, error) {
 	}
 	p, ok := v.Proposal(number)
 	if !ok {
-		return p, workload.Errorf(workload.NotFound, "no change %d waits: it was judged, or nobody did in time", number).Hint("sluice policy proposals; sluice audit list change/%d", number)
+		return p, workload.Errorf(workload.NotFound, "no change %d waits: it was approved or rejected, or it expired", number).Hint("sluice policy proposals; sluice audit list change/%d", number)
 	}
 	return p, nil
 }

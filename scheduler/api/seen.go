@@ -104,7 +104,7 @@ func defies(d state.Device) *sluicev1.Defies {
 	case c == "":
 		return nil
 	case c == workload.SleepRefused && d.Use.Kind == workload.Mining: // as it is ordered to
-		return &sluicev1.Defies{Cause: string(c), Text: "it worked on when it was last told to sleep"}
+		return &sluicev1.Defies{Cause: string(c), Text: "it ignored the last order to sleep"}
 	}
 	return &sluicev1.Defies{Cause: string(c), Text: c.Text(), Next: c.Next()}
 }

@@ -88,7 +88,7 @@ func targetText(t planner.Target, currency string) string {
 		return "has ended"
 	case planner.TargetEmpty:
 		if t.Why == "" {
-			return "nothing that it speaks of is there"
+			return "its scope is empty"
 		}
 		text := "is not met or missed, as " + t.Why + ": 0 of 0"
 		if t.Cost.Known && t.Cost.Rate != 0 {
@@ -278,7 +278,7 @@ func (o *operator) explainTarget(ctx context.Context, name string) (*sluicev1.Ta
 	m.Dates = targetDates(ahead.Price(v, v.Policy, name, now, wall), v.Policy)
 	m.Ways = []string{
 		"see its days: sluice target history " + name,
-		"see what another share would cost: sluice policy get Target/" + name + " > target.yaml, change it, sluice policy plan -f target.yaml",
+		"price another share: sluice policy get Target/" + name + " > target.yaml, change it, sluice policy plan -f target.yaml",
 		"take it back: sluice policy delete Target/" + name,
 	}
 	return m, nil
@@ -381,7 +381,7 @@ func (c *change) checkTargets(v *state.View, file, document string) error {
 			continue
 		}
 		texts = append(texts, file+": "+text)
-		next = f.Next + "; or give the one that shall yield a higher tier"
+		next = f.Next + "; or give the less important target a higher tier"
 	}
 	if len(texts) == 0 {
 		return nil

@@ -42,7 +42,7 @@ func (o *operator) tendDevices(ctx context.Context, req *sluicev1.TendDevicesReq
 		case !ok:
 			return nil, workload.Errorf(workload.NotFound, "there is no device %.80q", id).Hint("sluice gpu list")
 		case !caller.Operates(d.Site):
-			return nil, workload.Errorf(workload.Denied, "%s may not see to devices of site %s", caller.Actor(), d.Site)
+			return nil, workload.Errorf(workload.Denied, "%s may not service devices of site %s", caller.Actor(), d.Site)
 		}
 		if byNode[d.Node] == nil {
 			nodes = append(nodes, d.Node)

@@ -46,7 +46,7 @@ func proposals(s *state.State, c state.Command) func(state.Result) []Entry {
 func foreseen(f config.Foreseen) []Field {
 	cost := workload.Decimal(f.Cost, 2) + " " + f.Currency + "/h"
 	if f.Unclear {
-		cost = "too little to tell"
+		cost = "too small to measure"
 	}
 	moves := fmt.Sprintf("%d devices", f.Devices)
 	if f.Devices == 1 {

@@ -120,7 +120,7 @@ func (s *Service) shareAuthority(ctx context.Context, to string, next bool) (*sl
 		return s.nextAuthority(ctx)
 	}
 	if keepers := s.group.View().Authority.Keepers; len(keepers) > 0 && !slices.Contains(keepers, to) {
-		return nil, workload.Errorf(workload.Denied, "server %s shall not hold the authority's key", to)
+		return nil, workload.Errorf(workload.Denied, "server %s is not chosen to keep the authority's key", to)
 	}
 	key, err := s.keys.ca.KeyPEM()
 	return &sluicev1.ShareAuthorityResponse{Key: key}, err
@@ -262,6 +262,6 @@ func (s *Service) MayGo(ctx context.Context, removed string) error {
 	if len(stay) > 0 && (len(keepers) == 0 || slices.ContainsFunc(stay, func(id string) bool { return slices.Contains(keepers, id) })) {
 		return nil
 	}
-	return workload.Errorf(workload.Conflict, "no other server that answers keeps the authority's key: without %s nobody could certify a machine", removed).
+	return workload.Errorf(workload.Conflict, "no other server that answers keeps the authority's key: without %s no server could certify a machine", removed).
 		Hint("sluice cluster authority keep SERVER gives it to another one first; --force removes %s all the same", removed)
 }

@@ -75,7 +75,7 @@ func (s *Service) HandOver(ctx context.Context, req *sluicev1.TransferLeadership
 	}
 	others := slices.DeleteFunc(st.Servers, func(m replica.Server) bool { return m.ID == s.Self || !m.Voter })
 	if len(others) == 0 {
-		return nil, workload.Errorf(workload.Conflict, "server %s is the only voter: there is nobody to hand over to", s.Self)
+		return nil, workload.Errorf(workload.Conflict, "server %s is the only voter: no other server can take over", s.Self)
 	}
 	if i := slices.IndexFunc(others, func(m replica.Server) bool { return m.ID == req.Server }); req.Server != "" {
 		if i < 0 {

@@ -129,7 +129,7 @@ func (w *wallWatch) trouble() error {
 		return nil
 	}
 	return workload.Errorf(workload.Unavailable, "the clock of this server leads by %s: it takes no commands", w.lead.Round(100*time.Millisecond)).
-		Hint("set it right, and make NTP work on that machine; it goes on by itself")
+		Hint("set the clock and repair NTP on that machine; the server then resumes")
 }
 
 // watchWall compares clocks while this server leads.

@@ -263,7 +263,7 @@ func (c *Calendar) checkDays(bad report) {
 		return
 	}
 	if c.Strike != nil {
-		bad("strike", "lets prices call, and calls lets dates: give one of them")
+		bad("strike", "triggers calls by price, and calls triggers them by date: give only one")
 	}
 	if c.Calls.YearFrom == "02-29" {
 		bad("calls.yearFrom", "is a day that most years lack")

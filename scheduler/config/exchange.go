@@ -50,7 +50,7 @@ func (f *Feed) Exchange(theirs, ours string) (inverse bool, err error) {
 		return true, nil
 	case f.Currency == "":
 		return false, workload.Errorf(workload.Invalid, "does not say in which currency its number is").
-			Hint("write currency: %s in it where the number is what 1 %s costs, currency: %s where it is what 1 %s costs", ours, theirs, theirs, ours)
+			Hint("write currency: %s in it if the number is the price of 1 %s, or currency: %s if it is the price of 1 %s", ours, theirs, theirs, ours)
 	}
 	return false, workload.Errorf(workload.Invalid, "is in %s, which is neither %s nor %s", f.Currency, theirs, ours)
 }
@@ -102,7 +102,7 @@ func (v *validator) exchange(money, name string) {
 		return // nothing to convert
 	}
 	if money == "" {
-		v.bad("currency", "is missing: fx %q converts prices, and they do not say what they are in", name)
+		v.bad("currency", "is missing: fx %q converts prices, but their currency is not given", name)
 		return
 	}
 	legs, err := v.set.Legs(name, money)
@@ -166,7 +166,7 @@ func PlausibleRate(micro int64, money, of string) error {
 			usual *= 10
 		}
 		if micro/off > usual || micro < usual/off {
-			return workload.Errorf(workload.Invalid, "%s, which is not plausible", text).Hint("if that is what 1 %s costs in %s, write currency: %s", money, of, of)
+			return workload.Errorf(workload.Invalid, "%s, which is not plausible", text).Hint("if that is the price of 1 %s in %s, write currency: %s", money, of, of)
 		}
 	}
 	if micro < leastRate {

@@ -25,7 +25,7 @@ func TestExchangeRates(t *testing.T) {
 		{"USD", "unit: KRW/kWh, fx: r", "currency: USD, sources: [{value: 0.000724}]", "too few digits"},
 		{"USD", "unit: EUR/MWh, fx: r", "currency: USD, fx: power, sources: [{value: 1.08}]", "is itself converted"},
 		{"USD", "unit: EUR/MWh, fx: power", "currency: USD, sources: [{value: 1.08}]", "is the feed itself"},
-		{"USD", "fx: r", "currency: USD, sources: [{value: 1.08}]", "do not say what they are in"},
+		{"USD", "fx: r", "currency: USD, sources: [{value: 1.08}]", "their currency is not given"},
 		{"USD", "unit: EUR/MWh", "currency: USD, sources: [{value: 1.08}]", "name the exchange rate's feed in fx"},
 		{"USD", "unit: EUR/MWh, currency: USD", "currency: USD, sources: [{value: 1.08}]", "unit: is in EUR but currency says USD"},
 	} {

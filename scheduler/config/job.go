@@ -17,94 +17,94 @@ import (
 // jobDoc is a job as written. It mirrors workload.Spec, which has no need to
 // know how it is written.
 type jobDoc struct {
-	Name       string           `doc:"name,name,required,its name; commands take it as well as the number"`
-	Tenant     string           `doc:"tenant,name,=default,the Tenant whose devices and money it uses"`
-	Gang       jobGang          `doc:"gang,,required,the devices that it needs, all at once or not at all"`
-	Run        jobRun           `doc:"run,,required,the process that is started on each node"`
-	Checkpoint *jobCheckpoint   `doc:"checkpoint,,none,how it saves itself when it has to stop"`
-	Value      *jobValue        `doc:"value,,none,its bid and deadline"`
-	Limits     *jobLimits       `doc:"limits,,none,how long it may run, and how often it may be stopped"`
-	After      []jobAfter       `doc:"after,,none,jobs that have to end first"`
-	Unmet      string           `doc:"unmet,enum:cancel|wait,it is cancelled,its fate if the conditions in after can no longer come true"`
-	Group      *jobGroup        `doc:"group,,none,jobs of which only so many run at once, as the indices of an array"`
-	Array      *jobArray        `doc:"array,,none,many jobs that differ in an index alone"`
-	NotBefore  workload.Instant `doc:"notBefore,instant,at once,when it may start"`
-	Reserve    bool             `doc:"reserve,bool,=false,its GPUs are reserved from notBefore on, for limits.time; the submission is refused where that cannot be promised"`
+	Name       string           `doc:"name,name,required,the job's name, which commands accept instead of its id"`
+	Tenant     string           `doc:"tenant,name,=default,the Tenant that owns the job"`
+	Gang       jobGang          `doc:"gang,,required,the devices that the job needs at once"`
+	Run        jobRun           `doc:"run,,required,the process on each node"`
+	Checkpoint *jobCheckpoint   `doc:"checkpoint,,none,settings for saving before a stop"`
+	Value      *jobValue        `doc:"value,,none,bid, deadline and priority"`
+	Limits     *jobLimits       `doc:"limits,,none,limits on time, failures and stops"`
+	After      []jobAfter       `doc:"after,,none,dependencies on other jobs"`
+	Unmet      string           `doc:"unmet,enum:cancel|wait,cancel,the action if after can no longer be met"`
+	Group      *jobGroup        `doc:"group,,none,a shared limit on running jobs, as in an array"`
+	Array      *jobArray        `doc:"array,,none,many jobs that differ only in an index"`
+	NotBefore  workload.Instant `doc:"notBefore,instant,at once,the earliest start"`
+	Reserve    bool             `doc:"reserve,bool,=false,reserves the GPUs from notBefore, for limits.time; Sluice refuses the job if it cannot"`
 }
 
 type jobArray struct {
-	Indices  []string `doc:"indices,text,required,one job for each, as 0-99, 0-99:2 or [1, 5, 9]; it finds its own in SLURM_ARRAY_TASK_ID"`
-	Parallel int      `doc:"parallel,int,all,how many of them run at once"`
+	Indices  []string `doc:"indices,text,required,0-99, 0-99:2 or [1, 5, 9]; each job gets one index, in SLURM_ARRAY_TASK_ID"`
+	Parallel int      `doc:"parallel,int,all,the most jobs running at once"`
 }
 
 type jobGroup struct {
-	First    string `doc:"first,word,this job,number of the group's first job"`
-	Parallel int    `doc:"parallel,int,all,how many of them run at once"`
+	First    string `doc:"first,word,this job,the id of the group's first job"`
+	Parallel int    `doc:"parallel,int,all,the most jobs running at once"`
 }
 
 type jobGang struct {
-	GPUs    int         `doc:"gpus,int,required,how many devices"`
-	PerNode int         `doc:"perNode,int,any spread,exactly so many on each node"`
-	Models  []string    `doc:"models,model,any GPU,the models that will do"`
-	Memory  int64       `doc:"memory,bytes,any,the least memory of a device"`
-	Part    string      `doc:"part,text,a whole GPU,the least part of one GPU that will do, as a percentage or an amount of memory"`
-	Site    string      `doc:"site,name,any,the site where it has to run"`
-	Elastic *jobElastic `doc:"elastic,,exactly gpus,the widths at which it may run instead; a change comes with the next start"`
+	GPUs    int         `doc:"gpus,int,required,the number of GPUs"`
+	PerNode int         `doc:"perNode,int,any spread,the exact number on each node"`
+	Models  []string    `doc:"models,model,any GPU,the acceptable models"`
+	Memory  int64       `doc:"memory,bytes,any,the minimum memory per GPU"`
+	Part    string      `doc:"part,text,a whole GPU,the minimum part of one GPU, as a percentage or memory size"`
+	Site    string      `doc:"site,name,any,the required site"`
+	Elastic *jobElastic `doc:"elastic,,exactly gpus,other acceptable numbers of GPUs; Sluice chooses at each start"`
 }
 
 type jobElastic struct {
-	Min  int `doc:"min,int,required,the narrowest"`
-	Max  int `doc:"max,int,required,the widest"`
-	Step int `doc:"step,int,=1,the difference between widths"`
+	Min  int `doc:"min,int,required,the fewest GPUs"`
+	Max  int `doc:"max,int,required,the most GPUs"`
+	Step int `doc:"step,int,=1,the step between them"`
 }
 
 type jobRun struct {
-	Command   []string           `doc:"command,command,required,the program and its arguments, one by one"`
-	Image     string             `doc:"image,word,the node itself,the container image; sluice job submit puts the digest of a tag here"`
-	Mounts    []string           `doc:"mounts,word,none,paths of the node that the container sees: /data, /data:/set or /data:/set:ro"`
-	Isolation workload.Profile   `doc:"isolation,enum:open|sealed|strict|training,the tenant's,how far it is set apart, if more than its tenant says"`
-	Workdir   string             `doc:"workdir,path,one of its own,the directory that it starts in"`
-	Env       map[string]string  `doc:"env,command,none,environment variables of the process"`
-	User      string             `doc:"user,word,the tenant's own account,its account, by a name that its Tenant lists"`
-	CPUs      workload.HostShare `doc:"cpus,processors,no limit,processors that it may use on each node"`
-	Memory    workload.HostShare `doc:"memory,hostMemory,no limit,memory that it may use on each node; beyond it the job is ended"`
-	Script    string             `doc:"script,command,none,text of a batch script, which the command finds in SLUICE_SCRIPT"`
+	Command   []string           `doc:"command,command,required,the program and its arguments"`
+	Image     string             `doc:"image,word,the node itself,the container image; submit resolves a tag to its digest"`
+	Mounts    []string           `doc:"mounts,word,none,the node's paths in the container: /data, /data:/set or /data:/set:ro"`
+	Isolation workload.Profile   `doc:"isolation,enum:open|sealed|strict|training,the tenant's,an isolation profile, stricter than the tenant's"`
+	Workdir   string             `doc:"workdir,path,a new directory,the working directory"`
+	Env       map[string]string  `doc:"env,command,none,environment variables"`
+	User      string             `doc:"user,word,the tenant's own account,a user that the Tenant lists"`
+	CPUs      workload.HostShare `doc:"cpus,processors,no limit,the processor limit on each node"`
+	Memory    workload.HostShare `doc:"memory,hostMemory,no limit,the memory limit on each node; exceeding it ends the job"`
+	Script    string             `doc:"script,command,none,a batch script, passed in SLUICE_SCRIPT"`
 
-	Secrets     []string `doc:"secrets,word,none,secrets (sluice secret set) that its processes find in variables: hf-token in HF_TOKEN, or in one that is named, as in WANDB_API_KEY=wandb"`
-	SecretFiles []string `doc:"secretFiles,name,none,secrets that its processes find as files of these names, in the directory that SLUICE_SECRETS names"`
+	Secrets     []string `doc:"secrets,word,none,secrets as variables: hf-token becomes HF_TOKEN; WANDB_API_KEY=wandb chooses the variable"`
+	SecretFiles []string `doc:"secretFiles,name,none,secrets as files in the directory SLUICE_SECRETS"`
 }
 
 type jobCheckpoint struct {
-	Signal string        `doc:"signal,word,=SIGTERM,the signal that asks it to save and exit"`
-	Grace  time.Duration `doc:"grace,span,=30s,the time that it gets for that, at most Cluster.maxGrace; longer where its saves were measured to be slow"`
-	Every  time.Duration `doc:"every,span,not known,how often it saves by itself; Sluice estimates the loss of a stop from this"`
-	Dir    string        `doc:"dir,nodePath,none,where it saves; {job} stands for its number, and a relative path lies in the node's own data"`
+	Signal string        `doc:"signal,word,=SIGTERM,the signal to save and exit"`
+	Grace  time.Duration `doc:"grace,span,=30s,the time to save; slow savers get more, up to Cluster.maxGrace"`
+	Every  time.Duration `doc:"every,span,not known,the interval of periodic saves, for estimating a stop's loss"`
+	Dir    string        `doc:"dir,nodePath,none,the directory for checkpoints; {job} is the id; a relative path starts in the node's data"`
 }
 
 type jobValue struct {
-	Bid      Amount           `doc:"bid,per:GPU-h,the tenant's transferPrice,its price for an hour of one GPU of the reference model"`
-	Deadline workload.Instant `doc:"deadline,instant,none,when it has to be done: the job counts more as that draws near; limits.time gives how long it needs; with time to spare the job may wait for cheaper hours, unless its priority is high"`
-	Priority string           `doc:"priority,enum:low|normal|high,=normal,its weight beside other jobs: high counts twice, low half"`
-	Flex     workload.PPM     `doc:"flex,share,=0%,by how much it may be slowed while power is short: it makes room before jobs that say nothing"`
+	Bid      Amount           `doc:"bid,per:GPU-h,the tenant's transferPrice,the price of one GPU-hour on the reference model"`
+	Deadline workload.Instant `doc:"deadline,instant,none,the latest end, given a run of limits.time; the job gains urgency as it nears; until then it may wait for cheaper hours, unless its priority is high"`
+	Priority string           `doc:"priority,enum:low|normal|high,=normal,the job's weight: high counts twice, low half"`
+	Flex     workload.PPM     `doc:"flex,share,=0%,the acceptable slowdown while power is short; jobs with flex yield first"`
 }
 
 type jobLimits struct {
-	Time        time.Duration `doc:"time,span,no limit,how long it may run, all its starts together; a batch script each time"`
-	Attempts    int           `doc:"attempts,int,=3,after how many failures it is given up"`
-	Preemptions int           `doc:"preemptions,int,no limit,how often it may have to give way; 0: no limit"`
-	Protected   time.Duration `doc:"protected,span,=0s,how long it runs undisturbed after each start"`
-	Lease       time.Duration `doc:"lease,span,=15m,how long it goes on while its nodes hear no server"`
-	Idle        time.Duration `doc:"idle,span,no limit,how long all its GPUs may do nothing; it is warned after three quarters of that"`
-	OnIdle      string        `doc:"onIdle,enum:end|hold,it is cancelled,its fate when idle: with hold it saves, leaves its devices and waits for sluice job release"`
+	Time        time.Duration `doc:"time,span,no limit,the total run time; for a batch script, per attempt"`
+	Attempts    int           `doc:"attempts,int,=3,the number of failures that ends the job"`
+	Preemptions int           `doc:"preemptions,int,no limit,the most preemptions; 0: no limit"`
+	Protected   time.Duration `doc:"protected,span,=0s,the time without preemption after each start"`
+	Lease       time.Duration `doc:"lease,span,=15m,the run time without contact to a server"`
+	Idle        time.Duration `doc:"idle,span,no limit,the longest idle time of all its GPUs; Sluice warns after three quarters"`
+	OnIdle      string        `doc:"onIdle,enum:end|hold,end,end cancels an idle job; hold makes it save and wait for sluice job release"`
 }
 
 type jobAfter struct {
-	Job string `doc:"job,word,required,name or number of the other job"`
-	On  string `doc:"on,enum:success|end|failure|start,=success,the required outcome of the other job; end means any end"`
+	Job string `doc:"job,word,required,the other job's name or id"`
+	On  string `doc:"on,enum:success|end|failure|start,=success,its required outcome; end means any outcome"`
 
-	Delay time.Duration `doc:"delay,span,=0s,how long after the start of the other"`
-	Whole bool          `doc:"whole,bool,=false,the other stands for all jobs of the group that it is the first of"`
-	Way   int           `doc:"way,int,=0,the number of this alternative: the job starts once all conditions with the same number are met"`
+	Delay time.Duration `doc:"delay,span,=0s,the wait after its start"`
+	Whole bool          `doc:"whole,bool,=false,waits for the whole group that the other job begins"`
+	Way   int           `doc:"way,int,=0,numbers alternatives: the job starts once all conditions with one number are met"`
 }
 
 // notBuilt names what a job may be asked for one day and is refused until

@@ -24,7 +24,7 @@ func AboutKind(kind Kind) About { return abouts[kind] }
 var abouts = map[Kind]About{
 	KindCluster: {
 		For:  "Settings of the whole cluster: the currency, and how often devices may change their use. A cluster has at most one.",
-		Name: "the one Cluster is called so",
+		Name: "the fixed name of the Cluster",
 		Example: `kind: Cluster
 name: default
 currency: USD
@@ -47,7 +47,7 @@ tariff: hall-1-table
 energyQuota: {amount: 70MWh, per: month}
 `},
 	KindTariff: {
-		For:  "What energy costs: a table of hours or a feed, plus surcharges.",
+		For:  "The price of energy: a table of hours or a feed, plus surcharges.",
 		Name: "its name, for Site.tariff",
 		Example: `kind: Tariff
 name: hall-1-table
@@ -59,7 +59,7 @@ adders: [{name: network, price: 0.011 USD/kWh}]
 `},
 	KindCalendar: {
 		For: "A rule for known times: a ban on mining (forbids), a promise to the grid or a maintenance (reduce), a least draw (floor), or pay for power that is left undrawn (offer). " +
-			"One of the four; it holds when from, until, annual, dates, except and window all allow. A window belongs to the day on which it begins.",
+			"A Calendar has one of the four. It applies when from, until, annual, dates, except and window all allow. A window belongs to the day on which it begins.",
 		Name: "its name, which is shown beside every device that it stops",
 		See:  "energy.md",
 		Example: `kind: Calendar
@@ -76,7 +76,7 @@ reduce: {to: 60kW}
 window: {days: mon-fri, hours: "17:00-21:00", ramp: 2m}
 `},
 	KindTarget: {
-		For: "A share of the fleet that something should have at least, or at most. Finance may write these. " +
+		For: "A minimum or maximum share of the fleet for one use. Finance may write these. " +
 			"`sluice policy plan` shows a target's cost, now and on the days when it begins or rises. `sluice target list` shows whether it is met, and `sluice target history` shows its past cost. " +
 			"Two conflicting targets are refused, unless their tiers say which of them yields.",
 		Name: "its name",
@@ -90,7 +90,7 @@ glide: [{date: 2026-12-01, min: 5%}, {date: 2027-03-01, min: 20%}]
 max: 60%
 `},
 	KindOverride: {
-		For: "A person's temporary order: devices rest, mine, train, draw less, or go on as they are. " +
+		For: "A person's temporary order: devices rest, mine, train, draw less, or keep their use. " +
 			"`sluice gpu park`, `sluice site curtail` and `sluice cluster freeze` write these.",
 		Name: "its name, which is shown beside every device that it touches",
 		See:  "operations.md",
@@ -114,7 +114,7 @@ policy: |
   window: {hours: "10:00-15:00"}
 `},
 	KindCoin: {
-		For:  "Something to mine, and what it earns. It is mined where a Pool, a Miner and a mode of a DeviceProfile go with it.",
+		For:  "A coin and its mining income. Mining it also needs a Pool, a Miner and a mode in a DeviceProfile.",
 		Name: "its name, as in BTC",
 		Example: `kind: Coin
 name: RVN
@@ -124,7 +124,7 @@ risk: {haircut: 8%, maxShare: 60%}
 address: {format: ravencoin}
 `},
 	KindPool: {
-		For:  "Where a coin is mined, and to which wallet it pays.",
+		For:  "A mining pool for one coin, and the wallet that it pays.",
 		Name: "its name",
 		Example: `kind: Pool
 name: example-rvn
@@ -136,7 +136,7 @@ fee: 1%
 wallet: treasury-rvn
 `},
 	KindWallet: {
-		For:  "An address that pools pay to. One wrong character pays a stranger: describe the Coin's addresses, and they are checked.",
+		For:  "An address that pools pay to. One wrong character pays a stranger: describe the Coin's addresses, so that Sluice checks them.",
 		Name: "its name, for Pool.wallet",
 		See:  "security.md",
 		Example: `kind: Wallet
@@ -171,8 +171,8 @@ idle: 22W
 switch: {warmup: 40s}
 `},
 	KindTenant: {
-		For:  "An owner of jobs, with its limits and prices. Jobs that name no tenant belong to the one named default.",
-		Name: "its name, as jobs say it",
+		For:  "An owner of jobs, with its limits and prices. Jobs that name no tenant belong to the tenant named default.",
+		Name: "its name, for a job's tenant",
 		See:  "tenants.md",
 		Example: `kind: Tenant
 name: research
@@ -182,7 +182,7 @@ transferPrice: 1.60 USD/GPU-h
 users: [{name: alice, account: alice}]
 `},
 	KindFeed: {
-		For:  "Where a number comes from: a price, a difficulty, a hashprice.",
+		For:  "The source of a number: a price, a difficulty, a hashprice.",
 		Name: "its name, for coins and tariffs",
 		Example: `kind: Feed
 name: rvn-hashprice

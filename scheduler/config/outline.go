@@ -18,7 +18,7 @@ const Withheld = "withheld"
 // programs which read those of their own jobs read this one too.
 func Outline(s workload.Spec) string {
 	var b strings.Builder
-	b.WriteString("# What it runs is for who submitted it, the leads of its tenant and operators.\nkind: Job\nname: ")
+	b.WriteString("# Only its submitter, the leads of its tenant and operators may see its command.\nkind: Job\nname: ")
 	b.WriteString(s.Name)
 	if s.Tenant != "" {
 		b.WriteString("\ntenant: " + string(s.Tenant))

@@ -186,7 +186,7 @@ func slip(line string) string {
 	case glued.MatchString(line):
 		return "; a blank must follow the colon"
 	case equals.MatchString(line):
-		return "; a value stands behind a colon"
+		return "; a value follows a colon"
 	case !strings.Contains(line, ":"):
 		return `; the line is no "key: value"`
 	}

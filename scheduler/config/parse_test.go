@@ -220,7 +220,7 @@ func TestSlipsOfYAML(t *testing.T) {
 		head + "bands:\u00a0[]\n":                                "hard or thin space",
 		"```yaml\n" + head:                                       "lines of backquotes",
 		head + "feed:a\n":                                        "a blank must follow the colon",
-		head + "feed = a\n":                                      "a value stands behind a colon",
+		head + "feed = a\n":                                      "a value follows a colon",
 		head + "feed a\n":                                        `no "key: value"`,
 		"\xff\xfek\x00":                                          "save it as UTF-8",
 		strings.ReplaceAll(head, "\n", "\r"):                     "line ends of Unix",

@@ -103,9 +103,9 @@ func (v *validator) signature(d Document) {
 	}
 	text := "is not the payout key's for this address and the pools that pay to it"
 	if t.Signature == "" {
-		text = "is missing: the payout key signs whom miners pay"
+		text = "is missing: the payout key must sign every wallet"
 	}
-	v.issues = append(v.issues, Issue{Document: v.key, Path: "signature", Text: text, Next: "who has the private key signs it: sluice wallet sign"})
+	v.issues = append(v.issues, Issue{Document: v.key, Path: "signature", Text: text, Next: "sign it with the private key: sluice wallet sign"})
 }
 
 // Guards reports whether the set has what older servers do not know of: a payout key, or

@@ -27,7 +27,7 @@ type OpenADR struct {
 	TokenURL string        `json:"token_url,omitempty" doc:"tokenURL,url,/auth/token below url,the address that gives tokens for user and secret"`
 	Program  string        `json:"program" doc:"program,word,required,the ID of the program"`
 	Targets  []string      `json:"targets,omitempty" doc:"targets,text,all that the VTN shows,the site's names at the VTN; an event with targets counts only if it has one of these"`
-	Levels   []int64       `json:"levels,omitempty" doc:"levels,watts,none,the bounds for the levels 1, 2 and 3 of a SIMPLE event; the last also holds for higher levels"`
+	Levels   []int64       `json:"levels,omitempty" doc:"levels,watts,none,the bounds for the levels 1, 2 and 3 of a SIMPLE event; the last also applies to higher levels"`
 	Every    time.Duration `json:"every,omitempty" doc:"every,span,5 s,how often the VTN is asked; at least 1s"`
 }
 
@@ -42,7 +42,7 @@ const (
 type Meter struct {
 	Broker   string        `json:"broker" doc:"broker,word,required,the broker, such as mqtts://broker.example:8883; mqtt:// is without TLS"`
 	Topic    string        `json:"topic" doc:"topic,text,required,the topic of the readings, without wildcards"`
-	Path     string        `json:"path,omitempty" doc:"path,text,the whole message,where the number stands in a message in JSON, such as $.ENERGY.Power"`
+	Path     string        `json:"path,omitempty" doc:"path,text,the whole message,the path of the number in a JSON message, such as $.ENERGY.Power"`
 	Unit     string        `json:"unit" doc:"unit,enum:W|kW|MW,required,the unit of the number"`
 	Measures string        `json:"measures" doc:"measures,enum:import|export|solar,required,import: the power from the grid, negative while the site feeds in; export: the same with the other sign; solar: the power that the site generates"`
 	Import   *int64        `json:"import,omitempty" doc:"import,watts,0W with solar and else the site's caps alone,the most that may come from the grid; 0W: devices run on surplus alone"`
@@ -124,7 +124,7 @@ func (v *validator) signal(d Document) {
 }
 
 var aboutSignal = About{
-	For:  "A source outside that bounds a site's draw: the events of an OpenADR 3 server, or a live meter by MQTT. Every signal becomes an order in the audit.",
+	For:  "An external source that limits a site's draw: the events of an OpenADR 3 server, or a live meter by MQTT. Every signal becomes an order in the audit.",
 	Name: "its name; its orders are those of signal/NAME",
 	See:  "grid.md",
 	Example: `kind: Signal

@@ -158,7 +158,7 @@ func (v *validator) users(users []User) {
 			v.bad(fmt.Sprintf("users[%d].name", i), "%q is listed before", u.Name)
 		}
 		if (u.Account == "root" || u.Account == "0") && !u.Root {
-			v.bad(fmt.Sprintf("users[%d].account", i), "is root: write root: true beside it if jobs of this tenant shall be")
+			v.bad(fmt.Sprintf("users[%d].account", i), "is root: write root: true beside it if this tenant's jobs may run as root")
 		}
 	}
 }

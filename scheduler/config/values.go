@@ -145,7 +145,7 @@ func (r *reader) scalar(path, unit string, v reflect.Value, n ast.Node) bool {
 	}
 	if err := readScalar(unit, v, text); err != nil {
 		if path == "reduce.to" && strings.HasSuffix(text, "%") {
-			err = bad("%q is a share: say of what, such as reduce: {share: %s, of: 4MW}", text, text)
+			err = bad("%q is a share: add its base, such as reduce: {share: %s, of: 4MW}", text, text)
 		}
 		r.fault(placeOf(n.GetToken()), path, "%s", err)
 		return false

@@ -183,7 +183,7 @@ func (c *clocks) setZone() error {
 		c.loc, err = namedZone(c.who.zone)
 		return err
 	case c.ask.SiteZone != "":
-		c.note("times name no zone: they are read in that of the site, %s", c.ask.SiteZone)
+		c.note("times name no zone: they are read in the site's zone, %s", c.ask.SiteZone)
 		c.loc, err = namedZone(c.ask.SiteZone)
 		return err
 	default:

@@ -266,7 +266,7 @@ func MayBind(c Caller, after *config.Set) error {
 		return workload.Errorf(workload.Denied, "%s may not change a RoleBinding, or whether bindings are required: it needs the role admin", c.Actor())
 	}
 	if !RightsOf(c, after).Has(Admin) {
-		return workload.Errorf(workload.Denied, "this would take the role admin from %s, who applies it", c.Actor()).
+		return workload.Errorf(workload.Denied, "this would take the role admin from %s, the author of the change", c.Actor()).
 			Hint("add a RoleBinding with role: admin and subjects: [%s], or have another admin apply it", c.Actor())
 	}
 	return nil

@@ -144,7 +144,7 @@ func NewBearer(name string, roles []Role, now int64) (token string, rec BearerRe
 	}
 	if !distinct(name) {
 		return "", BearerRecord{}, workload.Errorf(workload.Invalid, "a person cannot be called %q: others would take it for somebody else", name).
-			Hint("leave out blanks at the ends, line breaks and signs that are not seen, and what names a machine, a group or a part of the cluster")
+			Hint("leave out outer spaces, line breaks and invisible characters, and avoid the names of machines, groups and parts of the cluster")
 	}
 	for _, r := range roles {
 		if !slices.Contains(PeopleRoles(), r) {
@@ -196,7 +196,7 @@ func hashHex(b []byte) string {
 // The error is of kind Denied and does not repeat the token.
 func ParseBearer(s string) (Proof, error) {
 	if strings.HasPrefix(s, joinPrefix+".") {
-		return Proof{}, workload.Errorf(workload.Denied, "this token lets a machine in, and is good for nothing else").
+		return Proof{}, workload.Errorf(workload.Denied, "this is a join token, which only admits a machine").
 			Hint("people have others: sluice token person NAME --role ROLE")
 	}
 	parts := strings.Split(s, "_")

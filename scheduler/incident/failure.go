@@ -23,9 +23,9 @@ func FailureText(d state.Device, f *state.Failure) string {
 	case f.Kind == state.EventStartFailed:
 		return fmt.Sprintf("%s could not be started%s: %s", miner, often, workload.OneLine(f.Note, workload.MaxSaid))
 	case f.Refused == workload.LoginRefused:
-		text = "The device refuses the login that it is steered with" + often
+		text = "The device refuses Sluice's login" + often
 	case f.Refused != "":
-		text = "The device refuses to be steered" + often
+		text = "The device refuses Sluice's orders" + often
 	default:
 		text = miner + " ended by itself" + often
 		if signal := SignalName(f.Code); signal != "" {
@@ -41,7 +41,7 @@ func FailureText(d state.Device, f *state.Failure) string {
 		}
 	}
 	if f.Said == "" {
-		return text + "; it said nothing"
+		return text + "; it printed nothing"
 	}
 	return text + ": " + f.Said
 }
@@ -55,17 +55,17 @@ func FailureNext(d state.Device, f *state.Failure) (next, command string) {
 	entry := "sluice policy get Miner/" + f.Miner
 	switch {
 	case f.Refused == workload.LoginRefused:
-		return fmt.Sprintf("give its login in the file that --miner-logins of the agent on %s names, then restart that agent", d.Node), ""
+		return fmt.Sprintf("add its login to the --miner-logins file of the agent on %s, then restart that agent", d.Node), ""
 	case f.Refused != "":
-		return fmt.Sprintf("have the device take orders over its API, with its maker's tool, then restart the agent on %s", d.Node), ""
+		return fmt.Sprintf("enable the device's API with its maker's tool, then restart the agent on %s", d.Node), ""
 	case f.Kind == state.EventStartFailed:
-		return fmt.Sprintf("see that %s can run the program of its miner", d.Node), entry
+		return fmt.Sprintf("check that %s can run the miner's program", d.Node), entry
 	case f.Cause == "oom" || SignalName(f.Code) == "SIGKILL":
-		return fmt.Sprintf("see in the kernel's log of %s whether its memory is used up", d.Node), ""
+		return fmt.Sprintf("check the kernel log of %s for a lack of memory", d.Node), ""
 	case f.Ran >= steadyRun:
-		return fmt.Sprintf("see in the kernel's log of %s whether the device or its driver fails", d.Node), ""
+		return fmt.Sprintf("check the kernel log of %s for faults of the device or its driver", d.Node), ""
 	}
-	return "compare what it says with its arguments", entry
+	return "compare its output with its arguments", entry
 }
 
 // signals are those that end programs. Codes above 128 that stand for none are a

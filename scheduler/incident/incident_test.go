@@ -128,7 +128,7 @@ func TestWhatIsBroken(t *testing.T) {
 		}, "payout/n1/payout 820 n1/0-1|elsewhere: it shall pay BTC to bc1evil, which the payout key has not signed; it has signed bc1good|audit list"},
 		"a login refused": {func(f *Facts) {
 			edit(*f, fails(state.Failure{Quit: workload.Quit{Refused: workload.LoginRefused}, Kind: state.EventExited}, 1), 0)
-		}, "login-refused/n1 410 n1/0|refuses the login|"},
+		}, "login-refused/n1 410 n1/0|refuses Sluice's login|"},
 		"starts that an old agent does not explain": {func(f *Facts) {
 			edit(*f, func(d *state.Device) { parked(d); d.Failures, d.Reason.Code = 2, workload.CodeStartFailed }, 2)
 		}, "crash-loop/n1 410 n1/2|could not be started, 2 times in a row|explain gpu n1/2"},
@@ -178,7 +178,7 @@ func TestWhatIsBroken(t *testing.T) {
 		}, "driver/n1/nvml -1 n1 nvml|nvml on n1 is mismatch: of two versions|node show n1"},
 		"caps": {func(f *Facts) {
 			f.Draws = []Draw{{Place: Place{"a", "h 1", ""}, Watts: 12_500, Cap: 12_000, By: "evening", Silent: 300, Since: now - 5}}
-		}, "over-cap/a/h%201 -1 a / h 1|Hall h 1 draws 12.5 kW, 500 W above its cap of 12.0 kW, as lowered by evening; 300 W of it is presumed|node list"},
+		}, "over-cap/a/h%201 -1 a / h 1|Hall h 1 draws 12.5 kW, 500 W above its cap of 12.0 kW, as lowered by evening; 300 W of it is an estimate|node list"},
 		"a cap in a freeze, which holds no cap up": {func(f *Facts) {
 			docs, err := config.Parse("f.yaml", []byte("{kind: Override, name: halt, freeze: true, reason: prices look wrong}"))
 			if err != nil {
@@ -200,7 +200,7 @@ func TestWhatIsBroken(t *testing.T) {
 		}, "feed/btc 800 btc|Feed btc is late|policy get Feed/btc"},
 		"a late price that nothing waits for": {func(f *Facts) { f.View.Quotes["btc"] = market.Quote{Observation: market.Observation{At: now - 2*hour}} }, "feed/btc -1 btc|Feed btc is late|policy get Feed/btc"},
 		"feeds": {func(f *Facts) { f.Feeds = map[string]string{"btc": "no such file", "removed": "?"} },
-			"feed/btc -1 btc|cannot be read: no such file; it has told nothing yet|policy get Feed/btc"},
+			"feed/btc -1 btc|cannot be read: no such file; it has no value yet|policy get Feed/btc"},
 		"targets, the store and documents": {func(f *Facts) {
 			f.Missed = []Target{{Name: "ai", Code: "TARGET_MISSED", Text: "is missed: 1 %", Cost: 70}}
 			f.Store = "etcd does not answer; next: start it"
@@ -208,14 +208,14 @@ func TestWhatIsBroken(t *testing.T) {
 			f.View.Orders = []state.Order{{Name: "new", At: now - 1000, Actor: "ann"}, {Name: "old", At: now - hour, Actor: "ann"}}
 		}, "policy-invalid/Override/x -1 Override/x|not in force: Override/x: unknown field|policy get Override/x, policy-store -1 policy store|revision 0 stays in force: etcd does not answer|doctor, " +
 			"target-missed/ai 70 ai|Target ai is missed: 1 %|policy get Target/ai"},
-		"backups": {func(f *Facts) { f.Backup = "there is no folder /backup; next: mount it" }, "backup-failing 0 backups|cannot be taken: there is no folder /backup|doctor"},
+		"backups": {func(f *Facts) { f.Backup = "there is no folder /backup; next: mount it" }, "backup-failing 0 backups|backup fails: there is no folder /backup|doctor"},
 		"machines": {func(f *Facts) {
 			f.Store, f.Notices = "ok", "webhook at chat: refused"
 			f.Servers = []Server{{ID: "s1"}, {ID: "s2", Trouble: "20 MiB left", DiskLow: true}, {ID: "s3", Trouble: "its clock leads", Store: "no answer; next: start it"}}
 			f.Clocks = map[workload.NodeID]time.Duration{f.View.NodeIDs()[0]: -2 * time.Hour, "removed": time.Hour}
 		}, "disk-full/s2 -1 s2|20 MiB left|doctor, node-clock/" + string(world(t).View.NodeIDs()[0]) + " 0 " + string(world(t).View.NodeIDs()[0]) + "|is 2h0m0s behind|node show, notify-failing 0 notifications|refused|doctor, " +
 			"server-refuses/s3 0 s3|its clock leads|doctor, store-unreached/s3 0 s3|cannot read the policy store|doctor"},
-		"servers": {func(f *Facts) { f.Leader, f.Lost = "", []string{"s2"} }, "no-leader -1 servers|No server leads|doctor, server-lost/s2 0 s2|not reached|cluster members"},
+		"servers": {func(f *Facts) { f.Leader, f.Lost = "", []string{"s2"} }, "no-leader -1 servers|No server leads|doctor, server-lost/s2 0 s2|is unreachable|cluster members"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := world(t)

@@ -15,7 +15,7 @@ func (l *list) machines() {
 		switch {
 		case s.DiskLow:
 			l.add(Incident{Key: key(DiskFull, s.ID), Kind: DiskFull, Code: "DISK_FULL", What: s.ID, Cost: Unpriced,
-				Text: "The disk of server " + s.ID + " is nearly full: " + s.Trouble, Next: "make room below its data directory; it goes on by itself", Command: "sluice doctor"})
+				Text: "The disk of server " + s.ID + " is nearly full: " + s.Trouble, Next: "free space below its data directory; it then resumes", Command: "sluice doctor"})
 		case s.Trouble != "":
 			l.add(Incident{Key: key(ServerRefuses, s.ID), Kind: ServerRefuses, Code: "SERVER_REFUSES", What: s.ID,
 				Text: "Server " + s.ID + " cannot lead: " + s.Trouble, Next: "its log names the next step", Command: "sluice doctor"})
@@ -36,7 +36,7 @@ func (l *list) machines() {
 			way = "behind"
 		}
 		l.add(Incident{Key: key(NodeClock, string(id)), Kind: NodeClock, Code: "NODE_CLOCK", Place: Place{n.Site, n.Hall, n.Rack}, Node: id, What: string(id),
-			Text: fmt.Sprintf("The clock of node %s is %s %s the leader's", id, off.Abs().Round(time.Second), way), Next: "make NTP work there", Command: "sluice node show " + string(id)})
+			Text: fmt.Sprintf("The clock of node %s is %s %s the leader's", id, off.Abs().Round(time.Second), way), Next: "repair NTP there", Command: "sluice node show " + string(id)})
 	}
 	if l.Notices != "" {
 		text, next, _ := strings.Cut(l.Notices, "; next: ")

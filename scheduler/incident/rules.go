@@ -17,17 +17,17 @@ import (
 func (l *list) servers() {
 	if l.Leader == "" {
 		l.add(Incident{Key: key(NoLeader), Kind: NoLeader, Code: "NO_LEADER", What: "servers", Cost: Unpriced,
-			Text: "No server leads: nothing is decided, and nodes go on as they were ordered",
+			Text: "No server leads: nothing is decided, and nodes follow their last orders",
 			Next: "start servers until a majority of them reach one another; if most are gone for good: deploy/docs/rescue.md", Command: "sluice doctor"})
 	}
 	for _, id := range l.Lost {
-		l.add(Incident{Key: key(ServerLost, id), Kind: ServerLost, Code: "SERVER_LOST", What: id, Text: "Server " + id + " is not reached",
+		l.add(Incident{Key: key(ServerLost, id), Kind: ServerLost, Code: "SERVER_LOST", What: id, Text: "Server " + id + " is unreachable",
 			Next: "start it, or remove it if it is gone for good", Command: "sluice cluster members"})
 	}
 	if l.Backup != "" {
 		text, next, _ := strings.Cut(l.Backup, "; next: ")
-		l.add(Incident{Key: key(BackupFailing), Kind: BackupFailing, Code: "BACKUP_FAILING", What: "backups", Text: "The backup that is due cannot be taken: " + text,
-			Next: cmp.Or(next, "see to the place where backups go"), Command: "sluice doctor"})
+		l.add(Incident{Key: key(BackupFailing), Kind: BackupFailing, Code: "BACKUP_FAILING", What: "backups", Text: "The scheduled backup fails: " + text,
+			Next: cmp.Or(next, "check the destination of the backups"), Command: "sluice doctor"})
 	}
 }
 
@@ -43,7 +43,7 @@ func (l *list) draws() {
 		}
 		next, command := "see what draws most there, and switch off what does not obey", "sluice node list --sort -watts"
 		if d.Silent > 0 {
-			text += fmt.Sprintf("; %s of it is presumed of nodes that are not heard", workload.FormatWatts(d.Silent))
+			text += fmt.Sprintf("; %s of it is an estimate for silent nodes", workload.FormatWatts(d.Silent))
 		}
 		l.add(Incident{Key: key(OverCap, parts...), Kind: OverCap, Code: "OVER_CAP", Place: d.Place, What: strings.Join(parts, " / "), Text: text, Since: d.Since,
 			Cost: l.excess(d), Next: next, Command: command})
@@ -74,7 +74,7 @@ func (l *list) targets() {
 			doc.Kind, id = t.Kind, "floor."+t.Name
 		}
 		l.add(Incident{Key: key(TargetMissed, id), Kind: TargetMissed, Code: t.Code, Document: doc, What: t.Name, Text: string(doc.Kind) + " " + t.Name + " " + t.Text, Cost: t.Cost,
-			Next: "give it what it lacks, or ask less of it", Command: getDocument(doc)})
+			Next: "remove the limit that blocks it, or lower its goal", Command: getDocument(doc)})
 	}
 }
 
@@ -94,13 +94,13 @@ func (l *list) feeds() {
 		doc := config.Key{Kind: config.KindFeed, Name: d.Name}
 		// One key for both: what cannot be read is late after a while.
 		i := Incident{Key: key("feed", d.Name), Kind: FeedUnreadable, Code: "FEED_UNREADABLE", Document: doc, What: d.Name, Cost: Unpriced,
-			Next: "see to its source", Command: getDocument(doc)}
-		last := "it has told nothing yet"
+			Next: "check its source", Command: getDocument(doc)}
+		last := "it has no value yet"
 		if seen {
 			last = "its last value is " + workload.FormatSpan(l.Now.Sub(q.At)) + " old"
 		}
 		if late {
-			i.Kind, i.Code, last = FeedLate, "FEED_LATE", last+", and what depends on it is not started"
+			i.Kind, i.Code, last = FeedLate, "FEED_LATE", last+", so work that needs it does not start"
 		}
 		i.Text = fmt.Sprintf("Feed %s cannot be read: %s; %s", d.Name, why, last)
 		if !failed {
@@ -144,10 +144,10 @@ func (l *list) policy() {
 	if text := l.Store; text != "" && !strings.HasPrefix(text, "ok") {
 		text, next, told := strings.Cut(text, "; next: ")
 		if !told {
-			next = "see to etcd"
+			next = "check etcd"
 		}
 		l.add(Incident{Key: key(PolicyStore), Kind: PolicyStore, Code: "POLICY_STORE", What: "policy store", Cost: Unpriced, Next: next, Command: "sluice doctor",
-			Text: fmt.Sprintf("The policy store is not followed, revision %d stays in force: %s", l.View.Edition().Number(), text)})
+			Text: fmt.Sprintf("The leader cannot follow the policy store, so revision %d stays in force: %s", l.View.Edition().Number(), text)})
 	}
 	issues := map[config.Key]config.Issue{}
 	for _, issue := range slices.Backward(l.Invalid) { // the first of each counts
@@ -156,7 +156,7 @@ func (l *list) policy() {
 	for _, doc := range slices.SortedFunc(maps.Keys(issues), func(a, b config.Key) int { return strings.Compare(a.String(), b.String()) }) {
 		next := issues[doc].Next
 		if next == "" {
-			next = "mend it and apply it anew"
+			next = "correct it and apply it again"
 		}
 		l.add(Incident{Key: key(PolicyInvalid, string(doc.Kind), doc.Name), Kind: PolicyInvalid, Code: "POLICY_INVALID", Document: doc, What: doc.String(), Cost: Unpriced,
 			Text: "Stored, but not in force: " + issues[doc].String(), Next: next, Command: getDocument(doc)})
@@ -188,8 +188,8 @@ func (l *list) orders() {
 		}
 		doc := config.Key{Kind: d.Kind, Name: d.Name}
 		l.add(Incident{Key: key(OrderUnheard, d.Name), Kind: OrderUnheard, Code: "ORDER_UNHEARD", Place: placeOf(deaf[0]), Node: deaf[0].Node, Document: doc, What: doc.String(), Cost: Unpriced,
-			Text: fmt.Sprintf("The order to %s has not reached %s on %s: not heard", o.Use, count(len(deaf), "device"), on),
-			Next: "see to the node; it obeys when it is heard again", Command: "sluice node show " + nodes[0]})
+			Text: fmt.Sprintf("The order to %s has not reached %s on %s, because of lost contact", o.Use, count(len(deaf), "device"), on),
+			Next: "check the node; it obeys once it reconnects", Command: "sluice node show " + nodes[0]})
 	}
 }
 

@@ -12,7 +12,7 @@ func (l *list) signals() {
 		name := config.SignalActor + d.Name
 		if why, failed := l.Feeds[name]; failed {
 			l.add(Incident{Key: key("signal", d.Name), Kind: FeedUnreadable, Code: "SIGNAL_UNREADABLE", Document: d.Key(), What: name, Cost: Unpriced,
-				Text: fmt.Sprintf("Site %s cannot follow Signal %s: %s", d.Signal.Site, d.Name, why), Next: "see to its source", Command: getDocument(d.Key())})
+				Text: fmt.Sprintf("Site %s cannot follow Signal %s: %s", d.Signal.Site, d.Name, why), Next: "check its source", Command: getDocument(d.Key())})
 		}
 	}
 }

@@ -120,7 +120,7 @@ var slowNext = map[string]string{
 // slow prices a GPU that gives less than its equals. A job runs at the pace of its slowest GPU,
 // so that GPU wastes its share of what the whole gang pays.
 func (l *list) slow(d state.Device, f *fault) {
-	f.kind, f.next = Degraded, slowNext[d.Code]+"; jobs of several GPUs keep off it meanwhile"
+	f.kind, f.next = Degraded, slowNext[d.Code]+"; jobs with several GPUs avoid it meanwhile"
 	if d.Code == workload.FaultRowsPending || d.Use.Kind != workload.Training && (d.Use.Kind != workload.Mining || d.Pace == 0) {
 		return // it costs what others of its model earn more
 	}

@@ -38,7 +38,7 @@ to:
 		t.Errorf("%+v", c.To)
 	}
 	for text, want := range map[string]string{
-		"to: []":                                "names nobody",
+		"to: []":                                "names no receiver",
 		"to: [{webhok: x}]":                     "webhok",
 		"to: [{webhook: hooks.example/secret}]": "https://host/path",
 		"to: [{webhook: 'https://h.example/x', as: irc}]":                                          "irc",

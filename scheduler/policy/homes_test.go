@@ -187,7 +187,7 @@ func TestAnEditByHandThatIsLeftOutIsTold(t *testing.T) {
 	h.order("ordered")
 	h.elect()
 	h.expect("ordered", 0)
-	h.says("ok, but Override/x: was written into etcd by hand, and is left out: the order of ann")
+	h.says("ok, but Override/x: was written into etcd by hand, and is ignored: the order of ann")
 	h.order("next")
 	h.expect("next", 0)
 	h.says("ok")

@@ -33,7 +33,7 @@ func (s *Service) compareTrail(ctx context.Context, changes *trail.Digest, upTo 
 	if err != nil || digest == changes.String() {
 		return "", err
 	}
-	return "the list of changes on this server is not what the history tells: stop the server, remove books/trail.db and start it, which makes the list anew", nil
+	return "this server's list of changes differs from the history: stop the server, remove books/trail.db and start the server, which rebuilds the list", nil
 }
 
 // Changes are what people changed, as the history tells it.
@@ -70,7 +70,7 @@ func (s *Service) CheckHead(m *sluicev1.AuditHead) (string, error) {
 		case e.Index == m.GetLogIndex() && e.Hash.String() == m.GetHash():
 			return "", nil
 		}
-		return "entry " + workload.JobID(m.GetLogIndex()).String() + " is not the one that was signed: the history was written anew since", nil
+		return "entry " + workload.JobID(m.GetLogIndex()).String() + " differs from the signed entry: the history has been rewritten since", nil
 	}
 	return "the history ends before entry " + workload.JobID(m.GetLogIndex()).String() + ", which was signed: its tail is missing", nil
 }

@@ -75,7 +75,7 @@ func (s *Service) VerifyHistory(ctx context.Context) (api.Verification, error) {
 	if v.OK {
 		v.Text = "state and accounts, recomputed from the history, are equal to the last unit"
 	} else {
-		v.Text = "state and accounts differ from what the history gives"
+		v.Text = "state and accounts differ from a replay of the history"
 	}
 	return v, nil
 }

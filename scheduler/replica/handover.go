@@ -67,7 +67,7 @@ func (r *Replica) Transfer(ctx context.Context, id string) error {
 			_ = r.trans.TimeoutNow(raftID(s.ID, s.Life), raft.ServerAddress(s.Address), &q, new(raft.TimeoutNowResponse))
 		}()
 	case <-ctx.Done():
-		return workload.Errorf(workload.Unavailable, "no other voter has all entries; server %s goes on leading", r.conf.ID).Hint("see sluice cluster status")
+		return workload.Errorf(workload.Unavailable, "no other voter has all entries; server %s remains the leader", r.conf.ID).Hint("see sluice cluster status")
 	case <-r.closed:
 		return r.mapError(raft.ErrRaftShutdown)
 	}
@@ -77,7 +77,7 @@ func (r *Replica) Transfer(ctx context.Context, id string) error {
 		select {
 		case <-look.C:
 		case <-ctx.Done():
-			return workload.Errorf(workload.Unavailable, "no other voter took over in time; server %s goes on leading", r.conf.ID).Hint("try again")
+			return workload.Errorf(workload.Unavailable, "no other voter took over in time; server %s remains the leader", r.conf.ID).Hint("try again")
 		case <-r.closed:
 			return r.mapError(raft.ErrRaftShutdown)
 		}

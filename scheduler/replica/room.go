@@ -79,7 +79,7 @@ func (r *Replica) noRoom() error {
 func (r *Replica) errLow() error {
 	room := r.keeper.room.Load()
 	return workload.Errorf(workload.Unavailable, "server %s takes no commands: its disk has %d MiB left, less than the %d MiB it keeps free", r.conf.ID, room.Free>>20, room.floor()>>20).
-		Hint("make room below %s; it goes on by itself when %d MiB are free", r.conf.Dir, 2*room.floor()>>20)
+		Hint("free space below %s; the server resumes when %d MiB are free", r.conf.Dir, 2*room.floor()>>20)
 }
 
 // passive is how much slower a server with little room is to seek election.

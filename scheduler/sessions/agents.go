@@ -215,7 +215,7 @@ func (s *Service) takeReport(ctx context.Context, ses *session, r *sluicev1.Repo
 	}
 	devices = slices.DeleteFunc(devices, v.Forgotten)
 	if slices.ContainsFunc(devices, func(d workload.Device) bool { return d.ID.Node() == ses.node && !v.Devices.Has(d.ID) }) {
-		ses.cancel(workload.Errorf(workload.Unavailable, "a forgotten device is back: node %s has to register anew", ses.node))
+		ses.cancel(workload.Errorf(workload.Unavailable, "a forgotten device is back: node %s must register again", ses.node))
 		return
 	}
 	changed := leader.Changed(v, v.Tellable(devices))

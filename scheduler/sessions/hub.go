@@ -135,7 +135,7 @@ func (h *hub) join(s *session) error {
 	defer h.mu.Unlock()
 	old, replaced, err := h.nodes.Join(s.node, s.instance, s, h.steady())
 	if replaced {
-		old.cancel(workload.Errorf(workload.Conflict, "node %s has connected anew", s.node))
+		old.cancel(workload.Errorf(workload.Conflict, "node %s has connected again", s.node))
 	}
 	if h.nodes.Len() >= manyAgents {
 		collectSeldom()
@@ -227,6 +227,6 @@ func (s *session) send(m *sluicev1.ServerMessage) {
 	select {
 	case s.out <- m:
 	default:
-		s.cancel(workload.Errorf(workload.Exhausted, "node %s does not read what it is sent", s.node))
+		s.cancel(workload.Errorf(workload.Exhausted, "node %s does not read its messages", s.node))
 	}
 }

@@ -38,7 +38,7 @@ func (s *Service) Visit(ctx context.Context, node workload.NodeID) (api.Visit, f
 		return nil, nil, workload.Errorf(workload.Unavailable, "node %s is not connected", node).Hint("sluice node show %s says since when", node)
 	}
 	if !ses.answersVisits {
-		return nil, nil, workload.Errorf(workload.Unavailable, "the agent of node %s is older than this: it takes neither commands nor signals for its jobs", node).Hint("install this version there; its jobs go on meanwhile")
+		return nil, nil, workload.Errorf(workload.Unavailable, "the agent of node %s is older than this: it takes neither commands nor signals for its jobs", node).Hint("install this version there; its jobs continue meanwhile")
 	}
 	ticket := rand.Text()
 	w := &awaited{node: node, came: make(chan sluicev1.AgentService_AttendServer, 1), over: make(chan struct{})}

@@ -33,7 +33,7 @@ func (s *State) applyBearer(c BearerIssued) Result {
 		for _, b := range s.Bearers { // a yes or no: order does not matter
 			if !b.Login && b.Name == c.Name {
 				return refuse(workload.Errorf(workload.Denied, "%.128q is somebody who has a token of this cluster", c.Name).
-					Hint("an admin revokes that token, or has the provider tell another name: --oidc-name"))
+					Hint("an admin revokes that token, or takes the name from another claim: --oidc-name"))
 			}
 		}
 		maps.DeleteFunc(s.Bearers, func(_ string, b BearerIssued) bool { return b.Login && !b.Good(s.Wall) })
@@ -64,7 +64,7 @@ func (s *State) applyRevoke(c TokensRevoked) Result {
 	case ended+logins == 0 && !join:
 		return refuse(workload.Errorf(workload.NotFound, "there is no such token").Hint("sluice token list"))
 	case ended > 0 && admins == 0:
-		return refuse(workload.Errorf(workload.Conflict, "no admin's token would be left that is good, and nobody could make another").
+		return refuse(workload.Errorf(workload.Conflict, "no valid admin token would remain, so nobody could make another").
 			Hint("make one first: sluice token person NAME --role admin"))
 	}
 	maps.DeleteFunc(s.Bearers, func(_ string, b BearerIssued) bool { return c.ends(b) })
@@ -86,7 +86,7 @@ func (s *State) applyRemove(c NodeRemoved) Result {
 	case !workload.ValidName(string(c.Node)) || !known && !c.Revoke:
 		return refuse(workload.Errorf(workload.NotFound, "there is no node %.80q", c.Node).Hint("sluice node list"))
 	case !c.Revoke && !node.Silent:
-		return refuse(workload.Errorf(workload.Conflict, "node %s is heard, and would come back at once", c.Node).
+		return refuse(workload.Errorf(workload.Conflict, "node %s still answers, and would come back at once", c.Node).
 			Hint("stop its agent first, or shut it out: sluice node remove %s --revoke", c.Node))
 	case !c.Revoke && len(s.jobsOn(node)) > 0:
 		return refuse(workload.Errorf(workload.Conflict, "job %s may still run on node %s, until its lease is over", s.jobsOn(node)[0], c.Node).

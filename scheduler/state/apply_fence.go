@@ -35,11 +35,11 @@ func (s *State) applyFence(c NodeFenced, by string) Result {
 		return refuse(workload.Errorf(workload.NotFound, "node %s is not registered", c.Node))
 	case c.Boot == "" || c.Boot != node.Boot:
 		return refuse(workload.Errorf(workload.Conflict, "node %s has registered with another boot than %q since", c.Node, c.Boot).
-			Hint("nothing is to be fenced: what ran under the old boot is over"))
+			Hint("no fence is needed: the work of the old boot has ended"))
 	case node.fencedNow():
 		return Result{}
 	case !node.Silent:
-		return refuse(workload.Errorf(workload.Conflict, "node %s is heard, so it is not off", c.Node).
+		return refuse(workload.Errorf(workload.Conflict, "node %s still answers, so it is not off", c.Node).
 			Hint("cut its power; it is unknown after 10 s of silence and can be fenced then"))
 	}
 	node.Fenced, node.FencedBy = c.Boot, by

@@ -89,7 +89,7 @@ func (s *State) applyJudged(c ProposalJudged, by string) Result {
 		s.Proposals = slices.Insert(others, i, p)
 		return Result{}
 	case p.Approved != "" && s.Wall < p.ApprovedAt+storing:
-		return refuse(workload.Errorf(workload.Conflict, "%s has approved change %d, and it is being stored", p.Approved, c.ID).Hint("sluice policy get shows what is in force; put it back from there"))
+		return refuse(workload.Errorf(workload.Conflict, "%s has approved change %d, and it is being stored", p.Approved, c.ID).Hint("sluice policy get shows the policy in force; revert from there"))
 	}
 	if s.Proposals = others; len(others) == 0 {
 		s.Proposals = nil

@@ -2,7 +2,7 @@
 // says of itself, line by line, in SLUICE_PROGRESS, and what it is told in
 // SLUICE_ORDERS. It is pure and has two ends, the shim that reads the one and
 // writes the other, and the jobs of ours that do the opposite;
-// deploy/docs/checkpointing.md shows it to everybody else.
+// PROTOCOL.md shows it to everybody else.
 //
 // A job says, one JSON object a line, each appended in a single write:
 //

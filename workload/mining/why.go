@@ -28,7 +28,7 @@ func (e *expr) why(doc any) string {
 		}
 	}
 	if missing == "" {
-		return "what it makes is less than nothing, or too much"
+		return "its result is negative or too large"
 	}
 	return missing
 }

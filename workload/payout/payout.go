@@ -145,7 +145,7 @@ func Judge(good []workload.PayoutTerms, order workload.MineOrder) string {
 	})
 	switch {
 	case len(good) == 0:
-		return fmt.Sprintf("it shall pay %s to %s at %s, which the payout key has not signed", order.Coin, order.Wallet, strings.Join(order.Endpoints, " and "))
+		return fmt.Sprintf("it would pay %s to %s at %s, which the payout key has not signed", order.Coin, order.Wallet, strings.Join(order.Endpoints, " and "))
 	case !plainName(order.Algorithm) || !plainName(string(order.Pool)):
 		return fmt.Sprintf("the command line of miner %s would get %q as its algorithm and %q as its pool's name", order.Miner, order.Algorithm, order.Pool)
 	case slices.ContainsFunc(good, func(t workload.PayoutTerms) bool { return slices.Contains(t.Miners, Miner(order)) }):

@@ -79,7 +79,7 @@ var Xids = []Xid{
 	{148, Reset, "NVLink error: link power control", current},
 	{149, Reset, "NVLink error: network", current},
 	{150, Reset, "NVLink error: management engine", current},
-	{151, Service, "key rotation failed: the machine has to start anew", current},
+	{151, Service, "key rotation failed: the machine must reboot", current},
 	{154, Warn, "the driver announces what it needs to recover", current},
 	{155, Reset, "NVLink error that software defines", current},
 	{156, Reset, "a part of the GPU was retired, as of the next reset", current},

@@ -238,7 +238,7 @@ func (h *process) opening(ctx context.Context, limit time.Duration) (reply, erro
 	switch {
 	case errors.Is(err, errHung):
 		return r, &device.OpenError{State: workload.DriverUnresponsive, Err: &workload.Error{Kind: workload.Unavailable,
-			Text: "NVML does not answer: its kernel driver hangs", Next: "dmesg tells more; reboot when the node is empty"}}
+			Text: "NVML does not answer: its kernel driver hangs", Next: "see dmesg; reboot when the node is empty"}}
 	case err != nil:
 		return r, err
 	case r.Opening || r.Ret != success:
@@ -335,7 +335,7 @@ func (d *Driver) listed(ctx context.Context, uuid string) (none reading, _ error
 		return none, err
 	}
 	if ns, err := os.Readlink(d.config.PIDNamespace); err == nil && ns != firstNamespace {
-		return none, workload.Errorf(workload.Unavailable, "nvml: process ids are told by the host's count, which this container does not share").Hint("run the agent in the host's pid namespace")
+		return none, workload.Errorf(workload.Unavailable, "nvml: the driver reports the host's process ids, which this container cannot see").Hint("run the agent in the host's pid namespace")
 	}
 	if d.config.Now().Sub(g.read) > processLife {
 		r, err := d.asked(ctx, uuid, request{Op: opSample}, "processes of")
@@ -345,7 +345,7 @@ func (d *Driver) listed(ctx context.Context, uuid string) (none reading, _ error
 		g.last = *r.Reading
 	}
 	if !g.last.Listed {
-		return none, workload.Errorf(workload.Unavailable, "nvml: %s does not tell its processes", uuid)
+		return none, workload.Errorf(workload.Unavailable, "nvml: %s does not report its processes", uuid)
 	}
 	return g.last, nil
 }

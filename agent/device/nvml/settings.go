@@ -137,7 +137,7 @@ func (d *Driver) SetClocks(ctx context.Context, uuid string, want device.Clocks)
 				return device.Clocks{}, err
 			}
 			if r.Reading.CoreMHz == nil || r.Reading.MemoryMHz == nil {
-				return device.Clocks{}, workload.Errorf(workload.Invalid, "nvml: %s does not tell its clocks", uuid)
+				return device.Clocks{}, workload.Errorf(workload.Invalid, "nvml: %s does not report its clocks", uuid)
 			}
 			return device.Clocks{Core: int64(*r.Reading.CoreMHz), Memory: int64(*r.Reading.MemoryMHz)}, nil
 		},
@@ -237,7 +237,7 @@ func (d *Driver) idle(ctx context.Context, uuid string, g gpu) error {
 			}
 		}
 		if busy {
-			return workload.Errorf(workload.Conflict, "nvml: %s is at work; %s is reset when it is not", id, uuid)
+			return workload.Errorf(workload.Conflict, "nvml: %s is busy; %s is reset once it is idle", id, uuid)
 		}
 	}
 	return nil

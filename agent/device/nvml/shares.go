@@ -20,7 +20,7 @@ func (d *Driver) Held(ctx context.Context, uuid string) (map[int]int64, error) {
 		return nil, err
 	}
 	if len(r.Held) < len(r.Processes) {
-		return nil, workload.Errorf(workload.Unavailable, "nvml: %s does not tell the memory of its processes", uuid)
+		return nil, workload.Errorf(workload.Unavailable, "nvml: %s does not report the memory of its processes", uuid)
 	}
 	held := map[int]int64{}
 	maps.Copy(held, r.Held)

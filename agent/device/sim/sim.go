@@ -139,7 +139,7 @@ func (d *Driver) SelfTest(ctx context.Context, uuid string) error {
 // Supports implements device.Catalogue.
 func (d *Driver) Supports() []device.Support {
 	return []device.Support{{Hardware: "simulated devices of any model", Reads: []string{"power", "temperature", "utilisation", "memory", "hashrate"},
-		Abilities: []string{"cap-power", "reset", "self-test"}, Note: "figures follow from what the device was told to do"}}
+		Abilities: []string{"cap-power", "reset", "self-test"}, Note: "figures follow from the device's orders"}}
 }
 
 // Sample implements device.Driver. The figures follow from what the device was

@@ -299,7 +299,7 @@ func document(open func(descriptor) (io.ReadCloser, error), d descriptor) ([]byt
 		return nil, err
 	}
 	if sum := sha256.Sum256(data); hex.EncodeToString(sum[:]) != digest {
-		return nil, fmt.Errorf("blob %s is not what its digest says", d.Digest)
+		return nil, fmt.Errorf("blob %s does not match its digest", d.Digest)
 	}
 	return data, nil
 }

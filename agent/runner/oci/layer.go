@@ -82,7 +82,7 @@ func (u *unpacker) layer(from source, d descriptor) error {
 		return err
 	}
 	if hex.EncodeToString(sum.sum.Sum(nil)) != digest {
-		return errors.New("it is not what its digest says")
+		return errors.New("it does not match its digest")
 	}
 	return nil
 }

@@ -218,7 +218,7 @@ func TestPullSaysWhoseDoingItIs(t *testing.T) {
 				}
 				return bytes.NewReader(data)
 			})
-		}, workload.Invalid, "not what its digest says"},
+		}, workload.Invalid, "does not match its digest"},
 		{"no access", b.address + "/a@sha256:" + good, func(*Puller) {
 			b.spoils(nil)
 			t.Setenv("DOCKER_CONFIG", ocitest.Login(t, b.address, "wrong"))

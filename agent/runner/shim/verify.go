@@ -71,9 +71,9 @@ func (l *listener) verifyIn(ctx context.Context, dir string, s *checkpoint.Saved
 		case err != nil:
 			return time.Time{}, err
 		case s.Bytes != 0 && w.bytes != s.Bytes:
-			return time.Time{}, fmt.Errorf("it has %d bytes, not the %d told", w.bytes, s.Bytes)
+			return time.Time{}, fmt.Errorf("it has %d bytes, not the %d reported", w.bytes, s.Bytes)
 		case s.SHA256 != "" && w.digest != s.SHA256:
-			return time.Time{}, errors.New("its digest is not the one told: it is torn or was changed")
+			return time.Time{}, errors.New("its digest differs from the report: it is incomplete or was changed")
 		}
 		s.Bytes, s.Proof = w.bytes, checkpoint.BySize
 		if s.SHA256 != "" {

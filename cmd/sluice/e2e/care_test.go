@@ -35,9 +35,9 @@ func TestCareOfServers(t *testing.T) {
 	c.running(job, 20*time.Second)
 	poll(t, 15*time.Second, "doctor finds nothing that fails", func() (bool, string) {
 		a := admin.run("", "doctor")
-		return a.code == 0 && strings.Contains(a.out, "all 3 voters") && strings.Contains(a.out, "all 1 are heard"), a.out + a.err
+		return a.code == 0 && strings.Contains(a.out, "all 3 voters") && strings.Contains(a.out, "all 1 answer"), a.out + a.err
 	})
-	if a := admin.run("", "node", "fence", "n1", "--yes"); a.code != 4 || !strings.Contains(a.err, "is heard") {
+	if a := admin.run("", "node", "fence", "n1", "--yes"); a.code != 4 || !strings.Contains(a.err, "still answers") {
 		t.Errorf("fencing a node that is heard: exit code %d, %s", a.code, a.err)
 	}
 	// Power off: the agent and all that it started are gone at one instant.

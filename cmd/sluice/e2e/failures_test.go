@@ -272,7 +272,7 @@ func TestTheFailuresOfThePage(t *testing.T) {
 		f := &failure{installed: c, title: p.title, text: page[p.title]}
 		p.play(f)
 		c.s1.changesPolicy(fmt.Sprintf("after-%d", n))
-		c.s1.shows("sluice doctor && echo nothing fails", `(?s)all 3 voters.*etcd +all 3 answer.*all 1 are heard.*nothing fails`)
+		c.s1.shows("sluice doctor && echo nothing fails", `(?s)all 3 voters.*etcd +all 3 answer.*all 1 answer.*nothing fails`)
 		figure(t, "%s: %.0f s from the fix to a working cluster", p.title, time.Since(f.began).Seconds())
 	}
 	c.s1.run("sluice ledger verify && sluice audit verify")

@@ -168,7 +168,7 @@ func TestTheWorstDays(t *testing.T) {
 		if left := m.run("grep -rl old.example /etc/sluice /etc/default /root/.config 2>/dev/null; true"); strings.TrimSpace(left) != "" {
 			t.Errorf("%s: old addresses stand in %s", m.name, left)
 		}
-		m.shows("sluice doctor && echo nothing fails", `(?s)all 3 voters.*etcd +all 3 answer.*all 1 are heard.*nothing fails`)
+		m.shows("sluice doctor && echo nothing fails", `(?s)all 3 voters.*etcd +all 3 answer.*all 1 answer.*nothing fails`)
 	}
 	if told := n1.run("sluice doctor"); strings.Contains(told, "tokens") {
 		t.Errorf("a node is told of tokens:\n%s", told)

@@ -1,5 +1,5 @@
 #!/bin/sh
-# What a job tells Sluice, and is told, in plain shell. It counts to COUNT_TO, saves when
+# The checkpoint protocol in plain shell. It counts to COUNT_TO, saves when
 # it is told to, and goes on where it was.
 : "${COUNT_TO:=1000}"
 step=0

@@ -1,4 +1,4 @@
-"""What a job tells Sluice, and is told. One file without dependencies: copy it.
+"""The checkpoint protocol in Python. One file without dependencies: copy it.
 
     import sluice_job
 

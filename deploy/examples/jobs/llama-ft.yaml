@@ -1,4 +1,4 @@
-# Most of what a job can say, to start from. Program, paths, user, date and the job
+# Most keys of a job, to start from. Program, paths, user, date and the job
 # that has to succeed before are yours to fill in.
 kind: Job
 name: llama-ft

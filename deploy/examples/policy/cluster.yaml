@@ -1,4 +1,4 @@
-# What holds for the whole cluster. Amounts of policy are in this currency.
+# Settings of the whole cluster. Amounts of policy are in this currency.
 kind: Cluster
 name: default
 currency: USD

@@ -1,4 +1,4 @@
-# Which coins can be mined. What a hash earns comes from feeds.yaml.
+# The coins that can be mined. Their income comes from feeds.yaml.
 kind: Coin
 name: BTC
 algorithm: sha256d

@@ -1,4 +1,4 @@
-# What coins and power cost, as fixed values. Put a source in their place before money
+# The prices of coins and power, as fixed values. Put a source in their place before money
 # depends on them.
 kind: Feed
 name: btc-hashprice

@@ -1,4 +1,4 @@
-# The programs that mine, and how each is asked what it does. The practice miner is part
+# The mining programs, and how to read their statistics. The practice miner is part
 # of sluice and does real, small work for the practice pool. Placeholders are filled in
 # when a device is given to it.
 kind: Miner

@@ -1,4 +1,4 @@
-# Where coins are mined, for wallets.yaml. The endpoints are those of a practice pool on
+# The pools that pay the wallets of wallets.yaml. The endpoints are those of a practice pool on
 # the node itself, as `sluice dev` and `sluice practice pool` open one.
 kind: Pool
 name: practice-btc

@@ -1,4 +1,4 @@
-# What each model does and draws, at each of its uses.
+# The speed and draw of each model, for each of its uses.
 kind: DeviceProfile
 model: RTX 3080
 modes:

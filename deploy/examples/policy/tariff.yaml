@@ -1,4 +1,4 @@
-# What power costs by the hour, from a table. The first band that covers the local time
+# The price of power by the hour, from a table. The first band that covers the local time
 # counts.
 kind: Tariff
 name: hall-1-table

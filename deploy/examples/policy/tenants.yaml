@@ -1,4 +1,4 @@
-# Who submits jobs, what they are promised, and what their time is worth.
+# The tenants that submit jobs, with their guarantees and prices.
 kind: Tenant
 name: research
 guarantee: 8 GPU

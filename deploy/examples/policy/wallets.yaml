@@ -1,4 +1,4 @@
-# Who is paid: addresses of which nobody holds the key, as they are made of a hash.
+# Wallets for practice: their addresses are made of a hash, so nobody has their keys.
 # Replace them before anything is mined for more than practice.
 kind: Wallet
 name: treasury-btc

@@ -264,7 +264,7 @@ func explained(err error) error {
 	case errors.As(err, &told):
 		return workload.Errorf(workload.Internal, "PostgreSQL: %s (%s)", told.Message, told.Code).Hint("see the log of the database")
 	}
-	return workload.Errorf(workload.Unavailable, "PostgreSQL: %w", err).Hint("look whether it runs and can be reached; the copy goes on by itself")
+	return workload.Errorf(workload.Unavailable, "PostgreSQL: %w", err).Hint("check that it runs and is reachable; copying then resumes")
 }
 
 // copies are the tables with the rows of a day.

@@ -294,7 +294,7 @@ func TestB9InvalidByHandKeepsLastGood(t *testing.T) {
 	if !guarantee("a", 1)(snap) || !guarantee("b", 1)(snap) {
 		t.Errorf("%+v", snap.Documents)
 	}
-	if text := fmt.Sprint(snap.Invalid); !strings.Contains(text, "guarantee") || !strings.Contains(text, "last good version stands") {
+	if text := fmt.Sprint(snap.Invalid); !strings.Contains(text, "guarantee") || !strings.Contains(text, "last good version stays") {
 		t.Error(text)
 	}
 	// A server that starts now finds the good version in etcd's history.

@@ -15,7 +15,7 @@ func (s *Source) failure(op string, err error) error {
 	told, is := errors.AsType[rpctypes.EtcdError](rpctypes.Error(err))
 	if !is {
 		return workload.Errorf(workload.Unavailable, "%s: etcd did not answer within %s at %s: %w", op, s.timeout, s.endpoints, err).
-			Hint("check that etcd runs and has a quorum; until then policy is frozen and scheduling goes on with the last good one")
+			Hint("check that etcd runs and has a quorum; until then the policy cannot change, and scheduling goes on with the last good policy")
 	}
 	switch {
 	case errors.Is(told, rpctypes.ErrNoSpace):

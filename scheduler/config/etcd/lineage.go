@@ -173,5 +173,5 @@ func differences(from, to *config.Set) (edits []config.Edit) {
 // errOlder is what who writes is told when etcd cannot be put right.
 func errOlder(prefix string) error {
 	return workload.Errorf(workload.Conflict, "etcd holds an older copy of the policy, and others write to it: nothing was changed").
-		Hint("see who writes below %s, then apply again", prefix)
+		Hint("find the program that writes below %s, then apply again", prefix)
 }

@@ -157,7 +157,7 @@ func (s *Source) parse(ctx context.Context, key config.Key, file string, value [
 		p.good, _ = decode(key, file, resp.Kvs[0].Value)
 		rev = resp.Kvs[0].ModRevision - 1
 	}
-	text := "its last good version stands"
+	text := "its last good version stays in force"
 	if p.good == nil {
 		text = "no good version of it is known, so that it does not count"
 	}

@@ -84,7 +84,7 @@ func (in *Intake) Faulty(v *state.View, snap config.Snapshot) (issues []config.I
 	}
 	for _, name := range names {
 		o, _ := v.Order(name)
-		issues = append(issues, config.Issue{Document: o.Key(), Text: fmt.Sprintf("was written into etcd by hand, and is left out: the order of %s may be newer, and stands", o.Actor),
+		issues = append(issues, config.Issue{Document: o.Key(), Text: fmt.Sprintf("was written into etcd by hand, and is ignored: the order of %s may be newer, and stays in force", o.Actor),
 			Next: "if the edit was the newer one, make it again: sluice policy apply"})
 	}
 	for _, issue := range config.Validate(v.Policy) {

@@ -1,4 +1,4 @@
-// What a job tells Sluice, and is told, in Go. With nothing but the standard library it
+// The checkpoint protocol in Go. With nothing but the standard library it
 // counts to COUNT_TO, saves when it is told to, and goes on where it was. Copy what you
 // need.
 package main
