@@ -88,6 +88,8 @@ func agentVerb(a *app) *cobra.Command {
 	f.StringVar(&hall, "hall", "", "hall of the site")
 	f.StringVar(&rack, "rack", "", "rack of the hall")
 	f.StringVar(&conf.Address, "address", host, "host by which other nodes reach this one")
+	// Manual pages must not name the machine that generated them.
+	f.Lookup("node").DefValue, f.Lookup("address").DefValue = "this machine", "this machine"
 	agentDataDir(cmd, &conf.DataDir)
 	f.StringSliceVar(&conf.Servers, "servers", []string{"127.0.0.1:7070"}, "gRPC addresses of the scheduler's servers")
 	f.StringVar(&token, "join-token", "", "join token for the first start")

@@ -119,7 +119,7 @@ func (c *Capacity) Holds(spec workload.Spec) *workload.Error {
 	width := narrowest(spec.Gang)
 	if t := c.policy.Tenant(spec.Tenant); t != nil && t.Guarantee+t.Borrow > 0 && width > t.Guarantee+t.Borrow {
 		most := t.Guarantee + t.Borrow
-		return workload.Errorf(workload.Invalid, "gang.gpus: the job needs %d GPUs at once, and tenant %s may hold %d", width, spec.Tenant, most).
+		return workload.Errorf(workload.Invalid, "gang.gpus: the job needs %d GPUs at once, and tenant %s may use %d", width, spec.Tenant, most).
 			Hint("ask for at most %d GPUs, or have an admin raise guarantee or borrow: sluice policy get tenant/%s", most, spec.Tenant)
 	}
 	var best *shortage
@@ -183,12 +183,12 @@ func (s *shortage) refusal(c *Capacity, spec workload.Spec, width int) *workload
 	if s.widest == 0 {
 		fits = "nothing fits"
 		if p := spec.Gang.PerNode; p > 1 {
-			fits = "ask for fewer GPUs a node"
+			fits = "ask for fewer GPUs per node"
 		}
 	}
 	if s.zone.site == "" {
 		return workload.Errorf(workload.Invalid, "gang.gpus: the job needs %d GPUs of one model in one hall, and the most that fit together are %d (%s)", width, s.widest, where).
-			Hint("%s; sluice gpu list shows what there is", fits)
+			Hint("%s; sluice gpu list shows the devices", fits)
 	}
 	return workload.Errorf(workload.Invalid, "gang.gpus: %d GPUs (%s) draw %s together, and of the power cap of %s, %s, at most %s are left for them: the job could never start",
 		width, where, workload.FormatWatts(s.needs), s.zone.name(), workload.FormatWatts(s.cap), workload.FormatWatts(s.left)).
@@ -198,7 +198,7 @@ func (s *shortage) refusal(c *Capacity, spec workload.Spec, width int) *workload
 // name is a zone as people are told of it.
 func (k zoneKey) name() string {
 	if own := cmp.Or(string(k.device), string(k.node)); own != "" {
-		return own // it says where it stands
+		return own // it gives its state
 	}
 	name := string(k.site)
 	if k.hall != "" {

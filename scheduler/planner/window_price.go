@@ -16,7 +16,7 @@ func priceWindow(v *state.View, spec workload.Spec, now, wall workload.Instant) 
 	from, until := spec.Window()
 	switch {
 	case from <= wall:
-		return JobPrice{}, workload.Errorf(workload.Invalid, "notBefore: %s has passed", from.Time().UTC().Format(windowTime)).Hint("name a later begin")
+		return JobPrice{}, workload.Errorf(workload.Invalid, "notBefore: %s has passed", from.Time().UTC().Format(windowTime)).Hint("name a later start")
 	case until-wall > market.CurveAhead:
 		return JobPrice{}, workload.Errorf(workload.Invalid, "reserve: the window ends in more than %d days, for which no price is known", market.CurveAhead/dayMillis).
 			Hint("reserve it later, or for a shorter time")
@@ -80,7 +80,7 @@ func (b *Board) seatWindow(j state.Job) (window, market.Money, error) {
 			most = max(most, len(own.devices))
 		}
 	}
-	err := workload.Errorf(workload.Conflict, "reserve: %d like GPUs are not free from %s to %s: other reservations, or jobs that may not be stopped, need them",
+	err := workload.Errorf(workload.Conflict, "reserve: %d GPUs of one model are not free from %s to %s: other reservations, or jobs that may not be stopped, need them",
 		j.Spec.Gang.GPUs, from.Time().UTC().Format(windowTime), until.Time().UTC().Format(windowTime))
 	if most > 0 {
 		return window{}, market.Money{}, err.Hint("ask for at most %d GPUs, or for another time", most)

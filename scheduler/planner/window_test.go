@@ -94,8 +94,8 @@ func TestAWindowIsRefusedWhereItCouldNotBeKept(t *testing.T) {
 		edit      []func(*workload.Spec)
 		want      string
 	}{
-		{6, time.Hour, time.Hour, nil, "6 like GPUs are not free"},
-		{5, 3 * time.Hour, 61 * time.Minute, nil, "5 like GPUs are not free"},
+		{6, time.Hour, time.Hour, nil, "6 GPUs of one model are not free"},
+		{5, 3 * time.Hour, 61 * time.Minute, nil, "5 GPUs of one model are not free"},
 		{3, 4 * time.Hour, time.Hour, nil, "add up to 9 GPUs"},
 		{1, 30 * time.Hour, 3 * time.Hour, []func(*workload.Spec){poor}, "budget"},
 		{1, -time.Hour, 3 * time.Hour, nil, "has passed"},

@@ -54,7 +54,7 @@ func (s *State) applySuspend(j Job, suspend bool, actor string) Result {
 	a, _ := j.Current()
 	switch {
 	case j.Phase != workload.Active || a.Phase != workload.Running:
-		return refuse(workload.Errorf(workload.Conflict, "job %d does not run", j.ID).Hint("sluice explain job %d says where it stands", j.ID))
+		return refuse(workload.Errorf(workload.Conflict, "job %d does not run", j.ID).Hint("sluice explain job %d gives its state", j.ID))
 	case suspend == (a.Suspended != 0):
 		return Result{Job: j.ID}
 	case suspend:
