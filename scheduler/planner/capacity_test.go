@@ -30,7 +30,7 @@ func TestCapacityRefusesWhatCanNeverStart(t *testing.T) {
 		{"the narrowest width counts", []string{site("halls: [{name: air, cap: 3kW}]")}, "north/air", 12, elastic, ""},
 		{"the lowest of several caps", []string{site("cap: 2.5kW, halls: [{name: air}]")}, "north/air", 12, nil, "power cap of north, 2500 W|at most 8 GPUs"},
 		{"rack", []string{site("halls: [{name: air, racks: [{name: r1, cap: 1kW}]}]")}, "north/air/r1", 4, nil, "north/air/r1"},
-		{"tenant", []string{"kind: Tenant\nname: default\nguarantee: 2 GPU\nborrow: 3 GPU\ntransferPrice: 0.20 USD/GPU-h\n"}, "north/air", 6, nil, "tenant default may hold 5"},
+		{"tenant", []string{"kind: Tenant\nname: default\nguarantee: 2 GPU\nborrow: 3 GPU\ntransferPrice: 0.20 USD/GPU-h\n"}, "north/air", 6, nil, "tenant default may use 5"},
 		{"slower jobs draw less", []string{site("halls: [{name: air, cap: 3kW}]"),
 			"kind: DeviceProfile\nmodel: g1\nmodes: [{algorithm: kheavyhash, hashrate: 1GH/s, power: 200W}]\ntraining: {speed: 1.0, power: 300W, powerSteps: [{cap: 200W, speed: 0.8}]}\nidle: 20W\n"}, "north/air", 12, nil, ""},
 	} {
