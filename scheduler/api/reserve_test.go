@@ -39,10 +39,10 @@ func TestAReservationHasAQuoteAndIsKeptOrRefused(t *testing.T) {
 		t.Errorf("the same request again: %v, %v", again, err)
 	}
 	for want, document := range map[string]string{
-		"3 GPUs of one model are not free":  windowText(3, "2", 4*time.Hour),
-		"its window costs the site": windowText(2, "0.01", 6*time.Hour),
-		"the job could not run at":  windowText(6, "2", 11*time.Hour), // the cap begins in its middle
-		"needs notBefore":           jobText("r", 1, "2") + "reserve: true\n",
+		"3 GPUs of one model are not free": windowText(3, "2", 4*time.Hour),
+		"its window costs the site":        windowText(2, "0.01", 6*time.Hour),
+		"the job could not run at":         windowText(6, "2", 11*time.Hour), // the cap begins in its middle
+		"needs notBefore":                  jobText("r", 1, "2") + "reserve: true\n",
 	} {
 		for _, dry := range []bool{true, false} {
 			if _, err := op.SubmitJob(admin, &sluicev1.SubmitJobRequest{Document: document, DryRun: dry}); err == nil || !strings.Contains(err.Error(), want) {
