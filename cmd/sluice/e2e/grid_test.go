@@ -40,7 +40,7 @@ func TestGuideToTheGrid(t *testing.T) {
 		t.Fatal(err)
 	}
 	out := runPage(t, "grid.md", dir, append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
-	for _, want := range []string{`call +demo +Override/curtail-demo .* 4\.000 .*ERS-10`, `(?m)^kept after [0-9.]+ s`, `signer.pem: OK`, `Signature Verified Successfully`, `site,hall,quarter,utc,kwh`} {
+	for _, want := range []string{`call +demo +Override/curtail-demo .* 4\.000 .*ERS-10`, `(?m)^kept( after [0-9.]+ s)?;`, `signer.pem: OK`, `Signature Verified Successfully`, `site,hall,quarter,utc,kwh`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("the commands print no %q:\n%s", want, out)
 		}
