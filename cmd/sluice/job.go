@@ -33,9 +33,14 @@ func jobVerb(a *app) *cobra.Command {
 			}
 			req.Rows = !slices.Contains([]string{"json", "jsonl", "yaml"}, a.view.format) // the others show no document
 			var currency string
-			return watchList(cmd.Context(), a, c, jobList(a, &currency), func() ([]*sluicev1.Job, error) {
+			l := jobList(a, &currency)
+			submitted := &l.columns[slices.IndexFunc(l.columns, func(c column[*sluicev1.Job]) bool { return c.name == "submitted" })]
+			return watchList(cmd.Context(), a, c, l, func() ([]*sluicev1.Job, error) {
 				resp, err := c.ListJobs(cmd.Context(), req)
 				currency = resp.GetCurrency()
+				if resp.GetMarketSpeed() > 1 {
+					submitted.head = "SUBMITTED (MARKET CLOCK)"
+				}
 				return resp.GetJobs(), err
 			})
 		},
@@ -118,7 +123,11 @@ func reasonWords(r *sluicev1.Reason) string {
 
 func (a *app) showJob(j *sluicev1.Job) {
 	l := &lines{a: a}
-	l.add("job", "%s %s  %s  %s", j.GetId(), j.GetName(), strings.ToUpper(j.GetPhase()), reasonWords(j.GetReason()))
+	why := reasonWords(j.GetReason())
+	if r := j.GetReason(); r.GetCode() == string(workload.CodeJob) && len(r.GetFigures()) > 0 {
+		why += " (at its start)" // explain has the present figures
+	}
+	l.add("job", "%s %s  %s  %s", j.GetId(), j.GetName(), strings.ToUpper(j.GetPhase()), why)
 	l.add("tenant", "%s, submitted by %s at %s", j.GetTenant(), dash(j.GetActor()), a.at(j.GetSubmittedMs()))
 	models := "any model"
 	if len(j.GetModels()) > 0 {

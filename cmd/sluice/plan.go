@@ -21,7 +21,7 @@ func (a *app) local(ms int64, zone string) string {
 	if a.view.utc {
 		zone = "UTC"
 	}
-	return time.UnixMilli(ms).In(config.Zone(zone)).Format("Mon 15:04")
+	return time.UnixMilli(ms).In(config.Zone(zone)).Format("Mon 15:04 MST")
 }
 
 // estimated marks a figure that rests on prices that are not published.

@@ -45,7 +45,7 @@ var (
 	deviceHours  = figure{name: "device_hours", head: "DEVICE-HOURS", of: booksRow.GetDeviceMs, micro: milliHours}
 	energyDrawn  = figure{name: "kwh", head: "kWh", of: booksRow.GetWh, micro: kiloWatt}
 	energyCost   = figure{name: "energy", head: "ENERGY CUR", unit: "CUR", of: booksRow.GetEnergy, micro: microUnits}
-	peakCharges  = figure{name: "peak_charges", head: "PEAKS CUR", unit: "CUR", of: booksRow.GetPeakCharges, micro: microUnits}
+	peakCharges  = figure{name: "peak_charges", head: "DEMAND CHARGES CUR", unit: "CUR", of: booksRow.GetPeakCharges, micro: microUnits}
 	mined        = figure{name: "mining", head: "MINING CUR", unit: "CUR", of: booksRow.GetMiningRevenue, micro: microUnits}
 	trained      = figure{name: "training", head: "TRAINING CUR", unit: "CUR", of: booksRow.GetTrainingRevenue, micro: microUnits}
 	fromGrid     = figure{name: "grid", head: "GRID CUR", unit: "CUR", of: booksRow.GetGridRevenue, micro: microUnits}

@@ -148,7 +148,7 @@ func (a *app) showCosts(m *sluicev1.TenantCosts) error {
 			cell: func(r row) string {
 				return workload.Decimal(workload.MulDiv(r.GetDeviceMs(), microUnits, milliHours, workload.Down), 2)
 			}},
-		moneyColumn("energy", "ENERGY", in, row.GetEnergy), moneyColumn("idle", "IDLE", in, row.GetIdle), moneyColumn("peak_charges", "PEAKS", in, row.GetPeakCharges),
+		moneyColumn("energy", "ENERGY", in, row.GetEnergy), moneyColumn("idle", "IDLE", in, row.GetIdle), moneyColumn("peak_charges", "DEMAND CHARGES", in, row.GetPeakCharges),
 		moneyColumn("cost", "FULL COST", in, row.GetCost), moneyColumn("revenue", "REVENUE", in, row.GetRevenue), moneyColumn("margin", "MARGIN", in, row.GetMargin),
 	}}
 	if err := l.show(a, m.GetRows()); err != nil || !a.forPeople() || m.GetUnpricedWh() == 0 {

@@ -51,7 +51,7 @@ func simMark(is bool) string {
 	return ""
 }
 
-// at shows an instant in local time, or in UTC with --utc; 0 is "not yet".
+// at shows an instant in local time with its zone, or in UTC with --utc; 0 is "not yet".
 func (a *app) at(ms int64) string {
 	if ms == 0 {
 		return unknown
@@ -59,7 +59,7 @@ func (a *app) at(ms int64) string {
 	if a.view.utc {
 		return workload.Instant(ms).Time().Format("2006-01-02 15:04:05Z")
 	}
-	return workload.Instant(ms).Time().Local().Format("2006-01-02 15:04:05")
+	return workload.Instant(ms).Time().Local().Format("2006-01-02 15:04:05 MST")
 }
 
 // clock shows the time of day where ref is the same day, else the date too.
