@@ -1,11 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
+	"net/url"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -13,7 +16,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -30,14 +32,15 @@ import (
 
 var (
 	pageDevices = flag.Int("page-devices", 100_000, "devices of the large fleet that the part page shows; 0 measures only the small fleet")
+	pagePatient = flag.Duration("page-limit", 2*time.Minute, "how long the part page waits for any one thing before it fails")
 	pageWatched = flag.Duration("page-for", time.Minute, "how long the page is watched, and scrolled")
 )
 
 const (
-	perNode     = 64
-	busyEvery   = 2 * time.Second
-	pageScopes  = 20 // changes of the scope that are timed
-	pagePatient = 5 * time.Minute
+	perNode    = 64
+	busyEvery  = 2 * time.Second
+	pageScopes = 20               // changes of the scope that are timed
+	pageWhole  = 25 * time.Minute // for one fleet
 )
 
 // page measures a tab in a real Chromium, over 20 devices and over a large fleet.
@@ -52,7 +55,7 @@ func page() ([]row, error) {
 
 // overFleet measures a tab over a fleet of its own, whose policy keeps changing.
 func overFleet(nodes, devices int, measure func(t *tab, url, token string) ([]row, error)) (out []row, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), 25*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), pageWhole)
 	defer cancel()
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM) // what it made is removed then, too
 	defer stop()
@@ -62,9 +65,16 @@ func overFleet(nodes, devices int, measure func(t *tab, url, token string) ([]ro
 	}
 	defer func() { err = errors.Join(err, r.close()) }()
 	r.nodes, r.devices = nodes, devices
+	defer func() {
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			err = fmt.Errorf("a fleet of %d devices is not measured within %s: %w", nodes*devices, pageWhole, err)
+		}
+	}()
 	if err := r.attach(); err != nil {
 		return nil, err
 	}
+	agents := r.agents.cmd.Process
+	defer context.AfterFunc(ctx, func() { _ = agents.Kill() })() // ends a wait for their answer
 	in, err := r.connect(ctx, "nodes connect")
 	if err != nil {
 		return nil, err
@@ -99,6 +109,7 @@ func overFleet(nodes, devices int, measure func(t *tab, url, token string) ([]ro
 // many do.
 func (r *rig) work(ctx context.Context) (row, error) {
 	cpu, begun, said := cpuTime(), time.Now(), time.Now()
+	most, rose := 0, begun
 	for all := r.nodes * r.devices; ; {
 		busy := 0
 		_ = r.server.WaitFor(ctx, func(v *state.View) bool { // any view will do
@@ -111,6 +122,11 @@ func (r *rig) work(ctx context.Context) (row, error) {
 		})
 		if busy >= all*9/10 {
 			return row{"they are put to work", all, fmt.Sprintf("%s, %s of CPU", millis(time.Since(begun)), millis(cpuTime()-cpu))}, nil
+		}
+		if busy > most {
+			most, rose = busy, time.Now()
+		} else if time.Since(rose) > *pagePatient {
+			return row{}, fmt.Errorf("%d of %d devices work, and no more for %s; -page-limit allows longer", busy, all, *pagePatient)
 		}
 		if time.Since(said) > 10*time.Second {
 			said = time.Now()
@@ -151,11 +167,72 @@ func (r *rig) keepBusy(ctx context.Context) {
 type tab struct {
 	ctx   context.Context
 	close func()
-	bytes atomic.Int64 // that came over the network
 
-	mu     sync.Mutex
-	trace  []traceEvent
-	traced chan struct{} // closed once a trace is whole
+	mu      sync.Mutex
+	answers map[network.RequestID]*answer
+	bytes   map[string]int64 // that came over the network, by path
+	trace   []traceEvent
+	traced  chan struct{} // closed once a trace is whole
+}
+
+// answer is a response that is under way.
+type answer struct {
+	path  string
+	bytes int64
+}
+
+// count notes the bytes of the network. Chromium leaves some pieces of a body untold, and gives the sum at the end.
+func (t *tab) count(event any) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	add := func(a *answer, n int64) {
+		a.bytes += n
+		t.bytes[a.path] += n
+	}
+	switch e := event.(type) {
+	case *network.EventResponseReceived:
+		if u, err := url.Parse(e.Response.URL); err == nil {
+			t.answers[e.RequestID] = &answer{path: strings.TrimPrefix(u.Path, "/api/v1/")}
+			add(t.answers[e.RequestID], int64(e.Response.EncodedDataLength))
+		}
+	case *network.EventDataReceived:
+		if a := t.answers[e.RequestID]; a != nil {
+			add(a, e.EncodedDataLength)
+		}
+	case *network.EventLoadingFinished:
+		if a := t.answers[e.RequestID]; a != nil {
+			add(a, int64(e.EncodedDataLength)-a.bytes)
+			delete(t.answers, e.RequestID)
+		}
+	}
+}
+
+// received gives the bytes since its last call, in all and by path.
+func (t *tab) received() (all int64, by map[string]int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	by, t.bytes = t.bytes, map[string]int64{}
+	for _, n := range by {
+		all += n
+	}
+	return all, by
+}
+
+// sent watches an open page once its first, whole answers have come, and names the largest answers.
+func (t *tab) sent() string {
+	fmt.Fprintf(os.Stderr, "bench: the network is watched for %s\n", *pageWatched)
+	time.Sleep(10 * time.Second)
+	t.received()
+	begun := time.Now()
+	time.Sleep(*pageWatched)
+	all, by := t.received()
+	perMinute := func(n int64) float64 { return float64(n) / time.Since(begun).Minutes() / 1000 }
+	paths := slices.SortedFunc(maps.Keys(by), func(a, b string) int { return cmp.Compare(by[b], by[a]) })
+	var parts []string
+	for _, path := range paths[:min(len(paths), 5)] {
+		parts = append(parts, fmt.Sprintf("%s %.0f", path, perMinute(by[path])))
+	}
+	return fmt.Sprintf("%.0f kB a minute (%s)", perMinute(all), strings.Join(parts, ", "))
 }
 
 // traceEvent is one of Chromium's: a task of a thread, or the name of one.
@@ -183,19 +260,20 @@ func openTab(ctx context.Context, dir string) (*tab, error) {
 			cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 		})}
 	for _, name := range []string{"headless", "no-sandbox", "disable-gpu", "disable-quic", "no-first-run", "disable-background-networking", "disable-component-update",
-		"disable-sync", "disable-dev-shm-usage", "enable-precise-memory-info"} {
+		"disable-sync", "disable-dev-shm-usage", "enable-precise-memory-info",
+		"disable-back-forward-cache"} { // else each page that was left lives on beside the measured one
 		options = append(options, chromedp.Flag(name, true))
 	}
 	running, kill := context.WithCancel(ctx)
 	browsers, _ := chromedp.NewExecAllocator(running, options...)
 	at, stop := chromedp.NewContext(browsers)
-	t := &tab{ctx: at, close: func() { kill(); stop() }}
+	t := &tab{ctx: at, close: func() { kill(); stop() }, answers: map[network.RequestID]*answer{}, bytes: map[string]int64{}}
+	// The first use starts the browser for the life of its context, so a deadline there would end the browser later.
+	defer time.AfterFunc(*pagePatient, kill).Stop()
 	err := chromedp.Listen(at, func(event any) {
 		switch e := event.(type) {
-		case *network.EventDataReceived:
-			t.bytes.Add(e.EncodedDataLength)
-		case *network.EventResponseReceived: // its head
-			t.bytes.Add(int64(e.Response.EncodedDataLength))
+		default:
+			t.count(event)
 		case *tracing.EventDataCollected:
 			t.mu.Lock()
 			defer t.mu.Unlock()
@@ -211,44 +289,67 @@ func openTab(ctx context.Context, dir string) (*tab, error) {
 			close(t.traced)
 		}
 	})
+	if err == nil {
+		err = t.open("about:blank")
+	}
 	if err != nil {
 		t.close()
-		return nil, err
-	}
-	if _, err := chromedp.Run(at, chromedp.Navigate("about:blank")); err != nil {
-		t.close()
-		return nil, err
+		return nil, fmt.Errorf("%s has %s to start: %w", exe, *pagePatient, err)
 	}
 	return t, nil
 }
 
-// eval runs an expression in the page and reads its value.
-func (t *tab) eval(expression string, v any) error {
-	ctx, cancel := context.WithTimeout(t.ctx, pagePatient)
+// inTime runs an action of the browser. Past its limit, the error has the address and the text of the page.
+func inTime[T any](t *tab, limit time.Duration, a chromedp.Action[T]) (T, error) {
+	ctx, cancel := context.WithTimeout(t.ctx, limit)
 	defer cancel()
-	value, err := chromedp.Run(ctx, chromedp.Evaluate[[]byte](expression, chromedp.EvalAwaitPromise))
+	v, err := chromedp.Run(ctx, a)
+	if err == nil || ctx.Err() == nil || t.ctx.Err() != nil {
+		return v, err
+	}
+	ctx, cancel = context.WithTimeout(t.ctx, 10*time.Second)
+	defer cancel()
+	shows, err := chromedp.Run(ctx, chromedp.Evaluate[string](`location.pathname + ' shows: ' + document.body.innerText.replace(/\s+/g, ' ').slice(0, 1500)`))
+	if err != nil {
+		shows = "the browser does not answer"
+	}
+	return v, fmt.Errorf("still waiting after %s (-page-limit allows longer); %s", limit, shows)
+}
+
+func (t *tab) open(address string) error {
+	if _, err := inTime(t, *pagePatient, chromedp.Navigate(address)); err != nil {
+		place, _, _ := strings.Cut(address, "#") // without the token
+		return fmt.Errorf("opening %s: %w", place, err)
+	}
+	return nil
+}
+
+// eval runs an expression in the page and reads its value.
+func (t *tab) eval(expression string, v any) error { return t.evalFor(0, expression, v) }
+
+// evalFor is eval for an expression that takes so long by design.
+func (t *tab) evalFor(takes time.Duration, expression string, v any) error {
+	value, err := inTime(t, takes+*pagePatient, chromedp.Evaluate[[]byte](expression, chromedp.EvalAwaitPromise))
 	if err != nil || v == nil {
 		return err
 	}
 	return json.Unmarshal(value, v)
 }
 
-// call runs a command of the browser that takes and gives nothing.
-func (t *tab) call(c cdp.Command[cdp.Empty, cdp.Empty]) error {
-	_, err := chromedp.Run(t.ctx, func(ctx context.Context, target *chromedp.Target) (cdp.Empty, error) {
-		return cdp.Call(ctx, target, c, cdp.Empty{})
+// command runs a command of the browser that gives nothing.
+func command[P any](t *tab, c cdp.Command[P, cdp.Empty], params P) error {
+	_, err := inTime(t, *pagePatient, func(ctx context.Context, target *chromedp.Target) (cdp.Empty, error) {
+		return cdp.Call(ctx, target, c, params)
 	})
 	return err
 }
 
+// until waits for an expression to hold.
 func (t *tab) until(what, expression string) error {
-	for end := time.Now().Add(pagePatient); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
-		var ok bool
-		if err := t.eval("Boolean("+expression+")", &ok); err != nil || ok {
-			return err
-		}
+	if err := t.eval("new Promise((done) => { const look = () => (("+expression+") ? done(0) : setTimeout(look, 50)); look(); })", nil); err != nil {
+		return fmt.Errorf("the page does not show %s: %w", what, err)
 	}
-	return errors.New("the page never shows " + what)
+	return nil
 }
 
 // tasks are what kept the page's main thread while something ran, by processor time: other
@@ -258,25 +359,21 @@ func (t *tab) tasks(run func() error) ([]time.Duration, error) {
 	t.trace, t.traced = nil, make(chan struct{})
 	t.mu.Unlock()
 	toplevel := &tracing.TraceConfig{IncludedCategories: []string{"toplevel"}}
-	if _, err := chromedp.Run(t.ctx, func(ctx context.Context, target *chromedp.Target) (cdp.Empty, error) {
-		return cdp.Call(ctx, target, tracing.Start, tracing.StartParams{TraceConfig: toplevel})
-	}); err != nil {
-		return nil, err
+	if err := command(t, tracing.Start, tracing.StartParams{TraceConfig: toplevel}); err != nil {
+		return nil, fmt.Errorf("starting a trace: %w", err)
 	}
 	if err := run(); err != nil {
 		return nil, err
 	}
-	if _, err := chromedp.Run(t.ctx, func(ctx context.Context, target *chromedp.Target) (cdp.Empty, error) {
-		return cdp.Call(ctx, target, tracing.End, cdp.Empty{})
-	}); err != nil {
-		return nil, err
+	if err := command(t, tracing.End, cdp.Empty{}); err != nil {
+		return nil, fmt.Errorf("ending a trace: %w", err)
 	}
 	select {
 	case <-t.traced:
 	case <-t.ctx.Done():
 		return nil, fmt.Errorf("the browser is gone: %w", context.Cause(t.ctx))
-	case <-time.After(pagePatient):
-		return nil, errors.New("the trace never ends")
+	case <-time.After(*pagePatient):
+		return nil, fmt.Errorf("the trace does not end within %s", *pagePatient)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -326,7 +423,6 @@ const goTo = `new Promise((done) => {
 	item.click();
 	let seen = false, at = 0;
 	const look = () => {
-		if (performance.now() - begun > 20000) return done([at || -1, -1]);
 		const shown = new URLSearchParams(location.search).get('scope') ?? '';
 		const hm = document.querySelector('.hm');
 		if (shown === name && hm && hm.dataset.scope === name) {
@@ -341,34 +437,35 @@ const goTo = `new Promise((done) => {
 
 // measure is for a large fleet: what the tab is sent, how long it stands still while somebody scrolls,
 // how soon another scope is there, and its memory.
-func (t *tab) measure(url, token string) (out []row, err error) {
+func (t *tab) measure(server, token string) (out []row, err error) {
 	// A person's browser shares no processor with the server and its agents. Here it does,
 	// and goes first: they are this process group, and it has one of its own.
 	if err := syscall.Setpriority(syscall.PRIO_PGRP, 0, 19); err != nil {
 		return nil, err
 	}
 	begun := time.Now()
-	if _, err := chromedp.Run(t.ctx, chromedp.Navigate(url+"/#token="+token)); err != nil {
+	if err := t.open(server + "/#token=" + token); err != nil {
 		return nil, err
 	}
 	var first float64
 	if err := t.eval(firstContent, &first); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("the first content: %w", err)
 	}
 	out = told(out, row{"first content", 1, millis(fromMillis(first))})
 	if err := t.until("the fleet", "document.querySelector('.hm') && document.querySelector('.kpis')"); err != nil {
 		return nil, err
 	}
-	out = told(out, row{"page is drawn", 1, fmt.Sprintf("%s, %s sent", millis(time.Since(begun)), kib(t.bytes.Load()))})
+	bytes, _ := t.received()
+	out = told(out, row{"page is drawn", 1, fmt.Sprintf("%s, %s sent", millis(time.Since(begun)), kib(bytes))})
 	out = told(out, row{"sent to an open page", 1, t.sent()})
 
 	var idle, moved struct {
 		Frames, Pauses int
 		Longest        float64
 	}
-	tasks, err := t.tasks(func() error { return t.eval(fmt.Sprintf(scroll, pageWatched.Milliseconds()), &moved) })
+	tasks, err := t.tasks(func() error { return t.evalFor(*pageWatched, fmt.Sprintf(scroll, pageWatched.Milliseconds()), &moved) })
 	if err != nil {
-		return out, err
+		return out, fmt.Errorf("scrolling: %w", err)
 	}
 	long := 0
 	for _, d := range tasks {
@@ -384,10 +481,7 @@ func (t *tab) measure(url, token string) (out []row, err error) {
 		var ms [2]float64 // shown, and told by the server
 		tasks, err := t.tasks(func() error { return t.eval(fmt.Sprintf(goTo, 1+i*3), &ms) })
 		if err != nil {
-			return out, err
-		}
-		if ms[0] < 0 || ms[1] < 0 {
-			return out, fmt.Errorf("scope %d is not shown within 20 s", i+1)
+			return out, fmt.Errorf("scope %d: %w", i+1, err)
 		}
 		var sum time.Duration
 		for _, d := range tasks {
@@ -399,7 +493,7 @@ func (t *tab) measure(url, token string) (out []row, err error) {
 	}
 	out = told(out, row{"another scope is shown", len(took), percentiles(took)}, row{"its past is told by the server", len(whole), percentiles(whole)}, row{"work of the page for that, processor time", len(worked), percentiles(worked)})
 
-	if err := t.call(heapprofiler.CollectGarbage); err != nil {
+	if err := command(t, heapprofiler.CollectGarbage, cdp.Empty{}); err != nil {
 		return out, err
 	}
 	var heap int64
@@ -413,11 +507,11 @@ func (t *tab) measure(url, token string) (out []row, err error) {
 	out = told(out, row{"memory of the tab", 1, fmt.Sprintf("%s private, %s of it in JavaScript", mib(private), mib(heap))})
 
 	// An empty page tells what of the pauses is the machine's.
-	if _, err := chromedp.Run(t.ctx, chromedp.Navigate("data:text/html,<body style='height:9000px'>")); err != nil {
+	if err := t.open("data:text/html,<body style='height:9000px'>"); err != nil {
 		return out, err
 	}
-	if err := t.eval(fmt.Sprintf(scroll, pageWatched.Milliseconds()), &idle); err != nil {
-		return out, err
+	if err := t.evalFor(*pageWatched, fmt.Sprintf(scroll, pageWatched.Milliseconds()), &idle); err != nil {
+		return out, fmt.Errorf("scrolling an empty page: %w", err)
 	}
 	return told(out, row{"scrolling an empty page beside it", idle.Frames, fmt.Sprintf("%d pauses over 100 ms, the longest %.0f ms", idle.Pauses, idle.Longest)}), nil
 }

@@ -2,11 +2,12 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"time"
 
+	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/network"
-	"github.com/chromedp/chromedp"
 )
 
 const (
@@ -21,22 +22,28 @@ const firstContent = `new Promise((done) => {
 	look();
 })`
 
-// pageShifts gives the worst window of layout shifts since the page was opened, as the web's CLS counts them.
-const pageShifts = `new Promise((done) => {
+// pageShifts gives the worst window of layout shifts since the page was opened, as the web's CLS counts them,
+// and the elements that moved in its largest shift.
+const pageShifts = `(() => {
 	const watch = new PerformanceObserver(() => {});
 	watch.observe({ type: 'layout-shift', buffered: true });
-	let worst = 0, sum = 0, first = 0, last = -Infinity;
+	const name = ({ node, previousRect: a, currentRect: b }) => (node?.ariaLabel || node?.className || node?.nodeName) + ' by ' + Math.round(b.y - a.y) + ' px';
+	let worst = { sum: 0, moved: '' }, sum = 0, first = 0, last = -Infinity, largest;
 	for (const e of watch.takeRecords().filter((e) => !e.hadRecentInput)) {
-		if (e.startTime - last > 1000 || e.startTime - first > 5000) [sum, first] = [0, e.startTime];
+		if (e.startTime - last > 1000 || e.startTime - first > 5000) [sum, first, largest] = [0, e.startTime, e];
 		last = e.startTime;
-		worst = Math.max(worst, sum += e.value);
+		if (e.value > largest.value) largest = e;
+		if ((sum += e.value) > worst.sum) worst = { sum, moved: largest.sources.map(name).join(', ') };
 	}
-	done(worst);
-})`
+	return worst;
+})()`
 
-// pagePress clicks a link or a button by its text, and waits for the frame after the page has changed.
+// pageTarget is a link or a button that can be pressed, by the beginning of its text.
+const pageTarget = `[...document.querySelectorAll('.nav a, main button:enabled')].find((e) => e.textContent.startsWith(%q))`
+
+// pagePress clicks a target, and waits for the frame after the page has changed. The page before the click is "before".
 const pagePress = `new Promise((done) => {
-	const target = [...document.querySelectorAll('.nav a, main button')].find((e) => e.textContent.startsWith(%q));
+	const target = %s, before = document.querySelector('main > *');
 	const begun = performance.now();
 	const watch = new MutationObserver(() => {
 		if (%s) { watch.disconnect(); requestAnimationFrame(() => setTimeout(() => done(performance.now() - begun))); }
@@ -51,14 +58,13 @@ func fromMillis(ms float64) time.Duration { return time.Duration(ms * float64(ti
 
 // load opens an address with an empty cache.
 func (t *tab) load(address string) error {
-	if _, err := chromedp.Run(t.ctx, chromedp.Navigate("about:blank")); err != nil {
+	if err := t.open("about:blank"); err != nil {
 		return err
 	}
-	if err := t.call(network.ClearBrowserCache); err != nil {
-		return err
+	if err := command(t, network.ClearBrowserCache, cdp.Empty{}); err != nil {
+		return fmt.Errorf("emptying the cache: %w", err)
 	}
-	_, err := chromedp.Run(t.ctx, chromedp.Navigate(address))
-	return err
+	return t.open(address)
 }
 
 // measureSmall measures a tab over a small fleet: its first content, clicks, shifts of the layout, and what it is sent.
@@ -70,7 +76,7 @@ func (t *tab) measureSmall(url, token string) (out []row, err error) {
 			return nil, err
 		}
 		if err := t.eval(firstContent, &ms); err != nil {
-			return nil, err
+			return nil, fmt.Errorf("the first content: %w", err)
 		}
 		first = append(first, fromMillis(ms))
 	}
@@ -79,12 +85,16 @@ func (t *tab) measureSmall(url, token string) (out []row, err error) {
 	sent := t.sent()
 	out = told(out, row{"20 devices: sent while policy changes every 2 s (at most 250)", 1, sent})
 
-	const changed = "target.classList.contains('active')"
-	steps := [][2]string{{"Devices", changed}, {"Choose all", "document.querySelector('.acts.on')"}, {"Incidents", changed}, {"Power", changed}, {"Targets", changed}, {"New target", "document.querySelector('main form')"},
+	const changed = "!before.isConnected"
+	steps := [][2]string{{"Devices", changed}, {"Choose all", "document.querySelector('.acts.on')"}, {"Incidents", changed}, {"Power", changed}, {"Week", changed}, {"Targets", changed}, {"New target", "document.querySelector('main form')"},
 		{"Jobs", changed}, {"Money", changed}, {"Policies", changed}, {"Changes", changed}, {"Fleet", changed}}
 	for _, step := range slices.Repeat(steps, pageRounds) {
 		var ms float64
-		if err := t.eval(fmt.Sprintf(pagePress, step[0], step[1]), &ms); err != nil {
+		target := fmt.Sprintf(pageTarget, step[0])
+		if err := t.until(step[0], target); err != nil {
+			return out, err
+		}
+		if err := t.eval(fmt.Sprintf(pagePress, target, step[1]), &ms); err != nil {
 			return out, fmt.Errorf("a click on %s: %w", step[0], err)
 		}
 		clicks = append(clicks, fromMillis(ms))
@@ -94,10 +104,13 @@ func (t *tab) measureSmall(url, token string) (out []row, err error) {
 	}
 	out = told(out, row{"20 devices: reaction to a click (at most 200 ms)", len(clicks), percentiles(clicks)})
 
-	paths := []string{"/", "/devices", "/incidents", "/power", "/targets", "/jobs", "/money", "/policies", "/changes", "/devices/n00000/0"}
+	paths := []string{"/", "/devices", "/incidents", "/power", "/week", "/targets", "/jobs", "/money", "/policies", "/changes", "/devices/n00000/0"}
 	worst, where := 0.0, paths[0]
 	for _, path := range paths {
-		var shift float64
+		var shift struct {
+			Sum   float64
+			Moved string
+		}
 		if err := t.load(url + path); err != nil {
 			return out, err
 		}
@@ -106,19 +119,14 @@ func (t *tab) measureSmall(url, token string) (out []row, err error) {
 		}
 		time.Sleep(busyEvery + time.Second) // a change of policy arrives
 		if err := t.eval(pageShifts, &shift); err != nil {
-			return out, err
+			return out, fmt.Errorf("the shifts of %s: %w", path, err)
 		}
-		if shift > worst {
-			worst, where = shift, path
+		if shift.Sum > 0.01 {
+			fmt.Fprintf(os.Stderr, "bench: %s shifts by %.3f: %s\n", path, shift.Sum, shift.Moved)
+		}
+		if shift.Sum > worst {
+			worst, where = shift.Sum, path
 		}
 	}
 	return told(out, row{"20 devices: shift of the layout (at most 0.1)", len(paths), fmt.Sprintf("%.3f, on %s", worst, where)}), nil
-}
-
-// sent watches what an open page is sent, once its first, whole answers have come.
-func (t *tab) sent() string {
-	time.Sleep(10 * time.Second)
-	first, begun := t.bytes.Load(), time.Now()
-	time.Sleep(*pageWatched)
-	return fmt.Sprintf("%.0f kB a minute", float64(t.bytes.Load()-first)/time.Since(begun).Minutes()/1000)
 }
