@@ -25,6 +25,8 @@ func TestBrowserErrands(t *testing.T) {
 	u.step(t, "Search", u.search)
 	u.step(t, "JobBeforeItIsSubmitted", u.quote)
 	u.step(t, "OneTimeAndPlace", u.oneTimeAndPlace)
+	u.step(t, "APlaceAgainstThePeriodBefore", u.placeBefore)
+	u.step(t, "TheWeekAhead", u.weekAhead)
 	u.step(t, "ThreeClicks", u.threeClicks)
 	u.step(t, "RightsBeforeTheClick", u.rights)
 	for _, bad := range u.wrong() {
@@ -108,7 +110,7 @@ func (u *pageUser) removalShowsItsCommand(t *testing.T) {
 	u.d.must(nightTarget, "policy", "apply", "-f", "-", "--yes")
 	u.visit("/policies?doc=Target/night")
 	u.hit("Remove…")
-	_, command, _ := strings.Cut(u.reads("[aria-label=Document]", "--check-index"), "The same by hand: sluice ")
+	_, command, _ := strings.Cut(u.reads("[aria-label=Document]", "--check-index"), "On the command line: sluice ")
 	u.lacks(command, "apply")
 	u.d.must("", append(strings.Fields(command), "--yes")...)
 	if u.policyHas("Target/night") {
@@ -275,8 +277,15 @@ func (u *pageUser) threeClicks(t *testing.T) {
 			u.hit("Curtail…")
 			u.fill("At most, kW", "1")
 			u.reads("[role=dialog]", "Parks ")
+			u.fill("Why", "the grid asks")
+			u.until("a third click would curtail", withText("button:enabled", "Curtail to"))
+			u.clicks++
 		},
-		"who changed what": func() { u.goTo("Changes"); u.reads("[aria-label='By people']", "changed Tariff/demo-hourly") },
+		"the week's obligations":      func() { u.goTo("Week"); u.reads("[aria-label=Outlook]", "in these days") },
+		"whether something is broken": func() { u.until("the first page says it", "document.querySelector('.alarms, .calm .dot:not(.late)')") },
+		"whether a job learns":        func() { u.point(withText("table.rows a", "1 ")); u.reads("main", "The loss ") },
+		"a tenant's full cost":        func() { u.goTo("Money"); u.reads("[aria-label='Full cost of each tenant']", "research") },
+		"who changed what":            func() { u.goTo("Changes"); u.reads("[aria-label='By people']", "changed Tariff/demo-hourly") },
 		"set a target": func() {
 			u.goTo("Targets")
 			u.hit("New target…")
@@ -295,6 +304,7 @@ func (u *pageUser) threeClicks(t *testing.T) {
 		if errand(); u.clicks > 3 {
 			t.Errorf("%s takes %d clicks", name, u.clicks)
 		}
+		t.Logf("%s: %d clicks", name, u.clicks)
 	}
 }
 

@@ -139,7 +139,7 @@ func (u *pageUser) drag(css string) {
 	u.t.Helper()
 	u.until(css+" is drawn", "document.querySelector("+strconv.Quote(css)+")")
 	var r struct{ X, Y, Width float64 }
-	u.eval("(() => { const e = document.querySelector("+strconv.Quote(css)+"); e.scrollIntoView({ block: 'center' }); const r = e.getBoundingClientRect(); return { X: r.x, Y: r.y + 40, Width: r.width }; })()", &r)
+	u.eval("(() => { const e = document.querySelector("+strconv.Quote(css)+"); e.scrollIntoView({ block: 'center' }); const r = e.getBoundingClientRect(); return { X: r.x, Y: r.y + Math.min(40, r.height / 2), Width: r.width }; })()", &r)
 	left := func(p *input.DispatchMouseEventParams) { p.Button, p.Buttons, p.ClickCount = "left", 1, 1 }
 	act(u.page, chromedp.MouseEvent(chromedp.MouseMoved, r.X+r.Width*0.2, r.Y))
 	act(u.page, chromedp.MouseEvent(chromedp.MousePressed, r.X+r.Width*0.3, r.Y, left))
@@ -147,6 +147,24 @@ func (u *pageUser) drag(css string) {
 		act(u.page, chromedp.MouseEvent(chromedp.MouseMoved, r.X+r.Width*part, r.Y, left))
 	}
 	act(u.page, chromedp.MouseEvent(chromedp.MouseReleased, r.X+r.Width*0.7, r.Y, left))
+}
+
+// zooms drags across a chart that has a zoom of its own, and zooms out again.
+func (u *pageUser) zooms(css string) {
+	u.t.Helper()
+	labels := fmt.Sprintf("[...document.querySelector(%q).querySelectorAll('text, .ax span')].map((e) => e.textContent).join()", css)
+	u.until(css+" is drawn", fmt.Sprintf("document.querySelector(%q) && !document.querySelector('main').innerText.includes('Asking the server')", css))
+	whole := u.text(labels)
+	u.drag(css)
+	u.until("dragging zooms "+css, fmt.Sprintf("document.querySelector('.unzoom') && %s !== %q", labels, whole))
+	u.shot("zoomed" + strings.Map(func(r rune) rune {
+		if r < 'a' || r > 'z' {
+			return -1
+		}
+		return r
+	}, css))
+	u.hit("Zoom out")
+	u.until(css+" is whole again", "!document.querySelector('.unzoom')")
 }
 
 // stall leaves the page's questions open whose address has a part, until the next visit.

@@ -51,7 +51,7 @@ func (p *page) checkAddNode(t *testing.T, d *demo) {
 	p.until("the command", "document.querySelector('[role=dialog] code')")
 	edge := d.home.launch(workstation, "edge-1", exec.Command("sh", "-c", "exec "+p.text("document.querySelector('[role=dialog] code').innerText")),
 		[]string{"PATH=" + d.home.path() + ":" + os.Getenv("PATH"), "SLUICE_DATA_DIR=" + d.home.path("edge-1")})
-	p.until("the page says that it has joined", "document.querySelector('[role=dialog]').innerText.includes('edge-1 is heard')")
+	p.until("the page says that it has joined", "document.querySelector('[role=dialog]').innerText.includes('edge-1 answers')")
 	p.shot("add-node")
 	edge.signal(t, syscall.SIGTERM)
 	edge.exit(t, 20*time.Second)

@@ -58,8 +58,10 @@ func (u *pageUser) risingLoss(t *testing.T) {
 	}
 	id := u.d.must(fmt.Sprintf("kind: Job\nname: diverges\ngang: {gpus: 1}\nrun: {command: [sh, -c, 'cat %s >> $SLUICE_PROGRESS; sleep 600']}\nvalue: {bid: 0.40 USD/GPU-h}\n", u.d.write("losses", lines.String())), "job", "submit", "-")
 	u.visit("/jobs/" + id)
-	u.lacks(u.reads("main", "The loss rises: 0.00101 at step 1, 0.003062 now.", "The job has written nothing so far."), "falls")
+	u.lacks(u.reads("main", "The loss rises: 0.00101 at step 1, 0.003062 at step 200.", "The job has written nothing so far."), "falls")
 	u.until("the last loss is whole", "[...document.querySelectorAll('.loss text')].every((e) => e.getBoundingClientRect().right <= document.querySelector('.loss').getBoundingClientRect().right)")
+
+	u.zooms(".loss .zoomable")
 
 	u.hit("Cancel job…")
 	u.reads("[role=dialog]", "Its device goes to its next use.", "This cannot be undone.")
@@ -87,6 +89,7 @@ func (u *pageUser) rightWords(t *testing.T) {
 
 	u.visit("/money")
 	u.lacks(u.reads("main", "Demand charges", "Full cost"), "ighest draws")
+	u.lacks(u.d.must("", "report", "pnl")+u.d.must("", "report", "costs"), "PEAKS")
 
 	u.d.must("", "gpu", "park", "a01/0", "--reason", "a fan is loud", "--yes")
 	poll(t, 30*time.Second, "explain needs no price", func() (bool, string) {
@@ -98,7 +101,10 @@ func (u *pageUser) rightWords(t *testing.T) {
 	u.d.must("", "policy", "delete", "Override/device-a01-0", "--yes")
 }
 
-func (u *pageUser) bothClocks(*testing.T) {
+func (u *pageUser) bothClocks(t *testing.T) {
+	if out := u.d.must("", "job", "list"); !regexp.MustCompile(`(?s)SUBMITTED \(MARKET CLOCK\).*\d\d:\d\d:\d\d [A-Z+-]`).MatchString(out) {
+		t.Errorf("the list names neither clock nor zone:\n%s", out)
+	}
 	u.visit("/jobs")
 	u.reads("body", "market clock ×240", "Submitted, market clock")
 	u.goTo("Changes")
@@ -247,7 +253,7 @@ func (u *pageUser) silentServer(t *testing.T) {
 		!(e.closest('main') && getComputedStyle(e.closest('main')).filter === 'grayscale(1)'))`
 	unknown := func() {
 		t.Helper()
-		u.lacks(u.reads("body", "The server has not answered since", "The present state is not known"), "Nothing is broken", "is ill.")
+		u.lacks(u.reads("body", "The server has not answered since", "The present state is not known"), "Nothing is broken", "has a fault.")
 		if u.text(green) != "false" {
 			t.Error("something is still green")
 		}

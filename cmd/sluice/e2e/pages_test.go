@@ -118,13 +118,13 @@ func pagesOf(d *demo, busy bool) []shownPage {
 		return "document.querySelector('" + css + "')"
 	}
 	all := []shownPage{
-		{"fleet", "/", some("[role=application]")}, {"incidents", "/incidents", "document.querySelector('.verdict')"}, {"power", "/power", some(".gauges")}, {"targets", "/targets", some(".gauges li")},
+		{"fleet", "/", some("[role=application]")}, {"incidents", "/incidents", "document.querySelector('.verdict')"}, {"power", "/power", some(".gauges")}, {"week", "/week", some(".windows")}, {"targets", "/targets", some(".gauges li")},
 		{"jobs", "/jobs", some("table.rows tbody tr")}, {"money", "/money", some("table")}, {"policies", "/policies", "document.querySelector('.doclist button')"}, {"changes", "/changes", "true"},
 		{"devices", "/devices", some(".devices .line")},
 	}
 	if busy {
 		all = append(all, shownPage{"device", "/devices/" + d.gpus()[0].ID, "document.querySelector('.verdict')"}, shownPage{"job", "/jobs/1", "document.querySelector('.verdict')"},
-			shownPage{"scope", "/?scope=demo/air&colour=watts", "document.querySelector('[role=application]')"})
+			shownPage{"scope", "/?scope=demo/air&colour=watts&hours=1&before=true", "document.querySelector('[role=application]') && !document.querySelector('main').innerText.includes('Nothing is broken')"})
 	}
 	return append(all, shownPage{"nothing", "/no/such/page", "true"})
 }
@@ -142,6 +142,7 @@ func (d *demo) makeBusy(t *testing.T) {
 		d.must(gangJob(fmt.Sprintf("job-%d", i), bid, 4, 100_000), "job", "submit", "-")
 	}
 	d.settled(t, 8, 4) // the demo's own jobs may have all other GPUs
+	d.must(contracts+"---\n"+d.withQuota("900MWh"), "policy", "apply", "-f", "-", "--yes")
 }
 
 // draw keeps a picture of the whole page, however long it is.

@@ -6,6 +6,14 @@ import * as v1 from './types';
 /** A server decides hour after hour for these answers, so the page asks seldom and at no event. */
 const seldom = { staleTime: 60e3, retry: false } as const;
 
+/** Above so many devices such an answer takes a server seconds, so that a person has to ask for it. */
+export const unasked = 2000;
+
+export const useWeekCosts = (site: string, revision: number, enabled: boolean) => useQuery({
+  ...seldom, queryKey: ['ahead', 'week', site, revision], enabled, refetchInterval: 300e3, placeholderData: undefined,
+  queryFn: async ({ signal }) => complete(v1.Obligations, await (await open(address('obligations', { site }), { signal })).json()),
+});
+
 export const usePlanAhead = (enabled: boolean, hour: number) => useQuery({
   ...seldom, queryKey: ['ahead', hour], enabled, refetchInterval: 300e3,
   queryFn: async ({ signal }) => complete(v1.PlanAhead, await (await open(address('plan', { hours: 24 }), { signal })).json()),

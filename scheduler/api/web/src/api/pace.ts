@@ -2,6 +2,7 @@
 // about less often, and a tab stays within a megabyte a minute.
 
 const perSecond = 2500; // bytes, of each thing that is asked for
+const perSecondOf: Record<string, number> = { 'fleet/past': 1000 }; // a picture of 24 hours can wait
 const times = 10; // as long as an answer took
 
 interface Cost { ms: number; bytes: number }
@@ -15,5 +16,5 @@ export function spent(path: string, ms: number, bytes: number): void {
 /** pause is how long to wait between two answers, where `least` would do in a small fleet. */
 export function pause(path: string, least: number): number {
   const c = costs.get(path);
-  return c ? Math.max(least, times * c.ms, (1000 * c.bytes) / perSecond) : least;
+  return c ? Math.max(least, times * c.ms, (1000 * c.bytes) / (perSecondOf[path] ?? perSecond)) : least;
 }

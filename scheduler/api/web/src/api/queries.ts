@@ -1,8 +1,9 @@
 import { useCallback } from 'react';
 import { keepPreviousData, QueryClient, useQuery } from '@tanstack/react-query';
+import { moneyOf } from '../fmt/books';
 import type { ChangeSearch } from '../fmt/change';
 import { soon } from '../fmt/past';
-import { HOUR, type Span } from '../fmt/view';
+import { DAY, dayOf, HOUR, type Span } from '../fmt/view';
 import { api, ApiError, type BooksQuery, type JobQuery } from './client';
 import { probe } from './contact';
 import { progressOf } from './log';
@@ -51,6 +52,11 @@ export const useProgress = (id: string, attempt: number, live: boolean) => useQu
 export const useMoney = (hours: number, enabled = true) => useQuery({ queryKey: ['money', hours], queryFn: ({ signal }) => api.money(hours, signal), enabled });
 /** Books are of hours that are over: they are asked for by the clock, not at each event. */
 export const useBooks = (query: BooksQuery, enabled: boolean) => useQuery({ queryKey: ['books', query], queryFn: ({ signal }) => api.books(query, signal), enabled, refetchInterval: 60e3 });
+/** usePlaceMoney is the money of a site or a hall in each finished hour of a span. A day more on each side covers every time zone. */
+export function usePlaceMoney(where: string[], span: Span) {
+  const query = { from: dayOf(span.from - DAY, 'UTC'), to: dayOf(span.to + DAY, 'UTC'), by: ['hour'], where };
+  return useQuery({ queryKey: ['books', query], queryFn: ({ signal }) => api.books(query, signal), select: moneyOf, enabled: where.length > 0, refetchInterval: 60e3, placeholderData: undefined });
+}
 export const useMonths = () => useQuery({ queryKey: ['months'], queryFn: ({ signal }) => api.months(signal) });
 export const useBridge = (from: string, to: string, where: string[]) => useQuery({ queryKey: ['books', 'bridge', from, to, where], queryFn: ({ signal }) => api.bridge(from, to, where, signal), refetchInterval: 60e3 });
 export const useTenantCosts = (from: string, to: string, site: string) => useQuery({ queryKey: ['books', 'costs', from, to, site], queryFn: ({ signal }) => api.tenantCosts(from, to, site, signal), refetchInterval: 60e3 });
@@ -92,6 +98,7 @@ export const useProposalPlan = (id: string, enabled: boolean) => useQuery({
 });
 export const useProvider = () => useQuery({ queryKey: ['provider'], queryFn: api.provider, staleTime: Infinity });
 export const usePower = (hours: number) => useQuery({ queryKey: ['power', hours], queryFn: ({ signal }) => api.power(hours, signal) });
+export const useWeek = (site: string) => useQuery({ queryKey: ['week', site], queryFn: ({ signal }) => api.week(site, signal), refetchInterval: 60e3, placeholderData: undefined });
 export const useExplainGpu = (id: string) =>
   useQuery({ queryKey: ['explain', 'gpu', id], queryFn: ({ signal }) => api.explainGpu(id, signal), enabled: id !== '', placeholderData: undefined });
 export const useExplainJob = (id: string) =>

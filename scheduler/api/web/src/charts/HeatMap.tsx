@@ -13,6 +13,7 @@ import { columnsOf } from './lane';
 import { layout as makeLayout, RACK, type Group } from './layout';
 import { at } from './pack';
 import { PRICE_HEIGHT, PriceLane, priceScale, type Threshold } from './PriceLane';
+import { leastDrag } from './zoom';
 
 const TOP = 18 + PRICE_HEIGHT + 12;
 const ORDERED = 0.055; // share of the width right of now, for what is ordered next
@@ -72,7 +73,7 @@ export function HeatMap(p: Props) {
     return null;
   };
   const across = (e: PointerEvent) => Math.max(0, Math.min(end, e.clientX - cv.current!.getBoundingClientRect().left));
-  const dragged = drag && Math.abs(drag[1] - drag[0]) >= 6 ? [Math.min(...drag), Math.max(...drag)] : undefined;
+  const dragged = drag && Math.abs(drag[1] - drag[0]) >= leastDrag ? [Math.min(...drag), Math.max(...drag)] : undefined;
   const press = (e: PointerEvent) => {
     if (e.pointerType === 'touch' || e.button !== 0 || pinned) return; // a finger scrolls
     e.currentTarget.setPointerCapture(e.pointerId);
@@ -86,7 +87,7 @@ export function HeatMap(p: Props) {
   const click = (e: PointerEvent) => {
     if (e.target instanceof Element && e.target.closest('.tip')) return;
     setDrag(undefined);
-    if (drag && Math.abs(across(e) - drag[0]) >= 6) {
+    if (drag && Math.abs(across(e) - drag[0]) >= leastDrag) {
       const [a, b] = [drag[0], across(e)].map((px) => from + (px / end) * (to - from));
       p.onZoom({ from: Math.min(a, b), to: Math.max(a, b) });
       return;
@@ -165,7 +166,7 @@ export function HeatMap(p: Props) {
 function Labels({ lay, scale, onToggle, currency, past }: Props & { lay: ReturnType<typeof makeLayout>; scale: ReturnType<typeof priceScale> }) {
   return (
     <div className="labels">
-      <b style={{ top: 20, height: 16 }} className="hide-s">Power price</b>
+      <b style={{ top: 20, height: 16 }}><span className="hide-s">Power price</span><span className="only-s">Price</span></b>
       <span className="mut hide-s" style={{ top: 36, height: 16 }}>{currency}/kWh</span>
       {(past.energy.length ? scale.ticks : []).map((t) => <span key={t} className="yax" style={{ top: 18 + scale.y(t * 1e6) - 7, height: 14 }}>{money(t * 1e6, scale.digits)}</span>)}
       {lay.halls.map((h) => <span key={h.key} className="hall" style={{ top: TOP + h.y, height: 18 }}>{h.site ? <span className="hide-s">{h.site} ·</span> : null}{h.close ? <button type="button" aria-expanded onClick={() => onToggle(h.close, false)}>▾ {h.label}</button> : h.label}</span>)}

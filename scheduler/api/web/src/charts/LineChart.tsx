@@ -7,6 +7,7 @@ import type { Span } from '../fmt/view';
 import type { Zoom } from '../parts/address';
 import { clip, decimalsFor, spread, timeTicks, valueTicks } from './axis';
 import { usePhone, useWidth } from '../parts/bits';
+import { leastDrag } from './zoom';
 
 export interface Series { label: string; values: (number | null)[]; colour: string; width?: number; dash?: number[]; bold?: boolean }
 
@@ -45,7 +46,7 @@ export function LineChart({ xs: allXs, series: all, to: end, zone, unit, height,
     const font = '11px ' + (ink('sans') || 'sans-serif');
     const axis = { stroke: ink('ink-3'), font, grid: { stroke: ink('line'), width: 1 }, ticks: { show: false } };
     const u = new uPlot({
-      width, height, padding: [8, margin, 0, 0], legend: { show: false }, cursor: { y: false, points: { size: 5 }, drag: { x: true, y: false, setScale: false, dist: 6 }, bind: { dblclick: () => null } },
+      width, height, padding: [8, margin, 0, 0], legend: { show: false }, cursor: { y: false, points: { size: 5 }, drag: { x: true, y: false, setScale: false, dist: leastDrag }, bind: { dblclick: () => null } },
       scales: { x: { time: false }, y: { range: (_u, lo, hi) => [Math.min(0, lo) * 1.06, Math.max(0, hi) * 1.08 || 1] } },
       axes: [
         { ...axis, size: 22, gap: 4, splits: (_u, _i, a, b) => timeTicks(a, b, zone, Math.max(2, Math.floor((width - margin) / 90))).map((t) => t.at),
@@ -68,7 +69,7 @@ export function LineChart({ xs: allXs, series: all, to: end, zone, unit, height,
         }],
         setSelect: [(p) => {
           const { left, width: wide } = p.select;
-          if (wide < 6) return;
+          if (wide < leastDrag) return;
           const chosen = { from: p.posToVal(left, 'x'), to: p.posToVal(left + wide, 'x') };
           p.setSelect({ left: 0, top: 0, width: 0, height: 0 }, false);
           if (chosen.to > chosen.from) setSpan.current(chosen);

@@ -12,7 +12,7 @@ const left = 56;
 /** Waterfall leads from what came in to what is left. Right of the line stands what simpler rules would have left. */
 export function Waterfall({ steps, others, label, show, height = 260 }: { steps: Step[]; others: { label: string; net: number }[]; label: string; show: (micro: number) => string; height?: number }) {
   const host = useRef<HTMLDivElement>(null);
-  const width = Math.max(useWidth(host, 760), 90 * (steps.length + others.length));
+  const width = useWidth(host, 760);
   const values = [0, ...steps.flatMap((s) => [s.from, s.to]), ...others.map((o) => o.net)].map((v) => v / 1e6);
   const [lo, hi] = [Math.min(...values), Math.max(...values) || 1];
   const y = (v: number) => top + ((hi - v) / (hi - lo)) * (height - top - foot);
@@ -30,8 +30,23 @@ export function Waterfall({ steps, others, label, show, height = 260 }: { steps:
     );
   };
   const net = steps[steps.length - 1]?.to ?? 0;
+  const lying = (name: string, from: number, to: number, colour: string) => (
+    <li key={name}>
+      <span className="sec">{name}</span>
+      <span className="bar"><i style={{ left: `${(100 * (Math.min(from, to) / 1e6 - lo)) / (hi - lo)}%`, width: `${Math.abs(to - from) / 1e4 / (hi - lo)}%`, background: colour }} /></span>
+      <b className="num">{show(to - from)}</b>
+    </li>
+  );
+  // Where the bars have no room side by side, they lie below each other.
+  if (width < 90 * (steps.length + others.length)) {
+    return (
+      <div ref={host} className="waterfall">
+        <ul className="lying" aria-label={label}>{steps.map((s) => lying(s.label, s.from, s.to, fill[s.kind]))}{others.map((o) => lying(o.label, 0, o.net, 'var(--u-park)'))}</ul>
+      </div>
+    );
+  }
   return (
-    <div ref={host} className="waterfall" tabIndex={0}>
+    <div ref={host} className="waterfall">
       <svg width={width} height={height} role="img" aria-label={label} style={{ display: 'block', fontSize: 11 }}>
         {ticks.map((v) => (
           <g key={v}>

@@ -1,5 +1,5 @@
 import { clock, day, offset } from '../fmt/time';
-import type { Span } from '../fmt/view';
+import { DAY, dayOf, midnight as dayBegins, type Span } from '../fmt/view';
 
 export interface Tick { at: number; label: string; day: boolean }
 
@@ -16,6 +16,14 @@ export function timeTicks(from: number, to: number, zone: string, most: number):
     const midnight = (at + offset(at, zone)) % 86400e3 === 0;
     out.push({ at, day: midnight, label: clock(at, zone, step < 60e3) + (midnight ? ' ' + day(at, zone) : '') });
   }
+  return out;
+}
+
+/** dayTicks are at most about `most` local midnights between from and to, also where the clocks change. */
+export function dayTicks(from: number, to: number, zone: string, most: number): number[] {
+  const step = Math.max(1, Math.ceil((to - from) / DAY / most)) * DAY;
+  const out: number[] = [];
+  for (let date = Date.parse(dayOf(from, zone)) + DAY; dayBegins(date, zone) <= to; date += step) out.push(dayBegins(date, zone));
   return out;
 }
 

@@ -1,4 +1,4 @@
-import type { BooksRow, Bridge, Money } from '../api/types';
+import type { Books, BooksRow, Bridge, Money } from '../api/types';
 import type { Grid } from './csv';
 
 /** MoneySearch is what the address says of the page of money. */
@@ -81,6 +81,15 @@ export function pnlGrid(rows: BooksRow[], by: string[], currency: string): Grid 
     head: [...by, ...Object.keys(amounts).map((name) => `${name}_${currency.toLowerCase()}`), 'unpriced_kwh', 'unpriced_hours'],
     rows: rows.map((r) => [...by.map((k) => r.keys[k] ?? ''), ...[...Object.values(amounts).map((k) => r[k] / 1e6), r.unpriced_wh / 1e3, r.unpriced_mining_ms / 3600e3].map((v) => v.toFixed(6))]),
   };
+}
+
+/** moneyOf reads books by hour as the accounts of a place. Simpler rules are not booked for places, and stay 0. */
+export function moneyOf(b: Books): Money {
+  const none = { all_mining: 0, all_parked: 0, unpriced_ms: 0 };
+  const figures = ({ revenue, energy, net, mining_revenue, training_revenue, grid_revenue, peak_charges, unpriced_wh, unpriced_mining_ms, wh, estimated_wh }: BooksRow) =>
+    ({ ...none, revenue, energy, net, mining_revenue, training_revenue, grid_revenue, peak_charges, unpriced_wh, unpriced_mining_ms, wh, estimated_wh });
+  const points = b.rows.map((r) => ({ ...figures(r), at_ms: Date.parse(r.keys.hour), millis: 3600e3 }));
+  return { points, totals: { ...figures(b.total), unpriced_coins: b.unpriced_coins }, currency: b.currency, entities: [] };
 }
 
 /** moneyWithin keeps the hours of the accounts that touch a span, and adds them up anew. */

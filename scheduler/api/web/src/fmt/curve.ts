@@ -36,7 +36,7 @@ export function smooth(points: Point[]): Point[] {
   });
 }
 
-export interface Learning { first: Point; now: number; trend: 'falls' | 'rises' | 'flat'; lowest: number }
+export interface Learning { first: Point; now: number; step: number; trend: 'falls' | 'rises' | 'flat'; lowest: number }
 
 /**
  * learning gives the trend of a loss, and the step of its lowest running mean. A loss falls only if it ends
@@ -49,8 +49,12 @@ export function learning(points: Point[]): Learning | undefined {
   const [first, now] = [points[0], points[points.length - 1].loss];
   const [began, low, ends] = [s[0].loss, s[lowest].loss, s[s.length - 1].loss];
   const falls = now < first.loss && ends < began && lowest >= s.length * 0.85 - 1 && ends - low <= (began - low) / 10;
-  return { first, now, trend: falls ? 'falls' : now > first.loss && ends > began ? 'rises' : 'flat', lowest: s[lowest].step };
+  return { first, now, step: points[points.length - 1].step, trend: falls ? 'falls' : now > first.loss && ends > began ? 'rises' : 'flat', lowest: s[lowest].step };
 }
+
+/** around keeps the points between two steps, and a neighbour on each side, so that the line reaches both edges. */
+export const around = (points: Point[], from: number, to: number): Point[] =>
+  points.filter((_, i) => (points[i + 1]?.step ?? Infinity) > from && (points[i - 1]?.step ?? -Infinity) < to);
 
 /** bounds leave out the few points that would flatten all others. */
 export function bounds(points: Point[]): [number, number] {

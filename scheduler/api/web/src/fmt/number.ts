@@ -35,6 +35,9 @@ export function digitsFor(micro: number): number {
   return 4;
 }
 
+/** digitsOfBooks keeps the cents of a period, as the command line does, while the figure has room for them. */
+export const digitsOfBooks = (micro: number): number => (Math.abs(micro) < 1e11 ? 2 : 0);
+
 export const rate = (micro: number, currency: string, digits = digitsFor(micro)) =>
   money(micro, digits) + NBSP + currency + '/h';
 

@@ -11,7 +11,7 @@ export const viewKeys = ['scope', 'tenant', 'hours', 'from', 'to', 'before'] as 
 export interface Span { from: number; to: number }
 
 export const HOUR = 3600e3;
-const DAY = 24 * HOUR;
+export const DAY = 24 * HOUR;
 export const mostHours = 366 * 24;
 
 export const text = (v: unknown) => (typeof v === 'string' && v !== '' ? v : typeof v === 'number' ? String(v) : undefined);
@@ -33,7 +33,7 @@ export const zoomed = (s: Span | undefined): View => {
 };
 
 /** midnight is the beginning of a day of a zone, given as that day's midnight in UTC. */
-const midnight = (utc: number, zone: string) => utc - offset(utc - offset(utc, zone), zone);
+export const midnight = (utc: number, zone: string) => utc - offset(utc - offset(utc, zone), zone);
 
 /** fixedSpan is the time of a view that does not move with the clock. */
 export function fixedSpan({ from, to }: View, zone: string): Span | undefined {

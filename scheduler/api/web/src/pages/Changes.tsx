@@ -72,8 +72,8 @@ function Table({ title, list, zone, me, market, onPerson }: { title: string; lis
 /** people counts who changed something, the busiest first. */
 function people(list: Change[]): string {
   const of = new Map<string, number>();
-  for (const c of list) of.set(c.actor || 'by hand in etcd', (of.get(c.actor || 'by hand in etcd') ?? 0) + 1);
-  return [...of].sort((a, b) => b[1] - a[1]).slice(0, 4).map(([who, n]) => `${who} ${n}`).join(', ');
+  for (const c of list) of.set(c.actor || 'hand in etcd', (of.get(c.actor || 'hand in etcd') ?? 0) + 1);
+  return [...of].sort((a, b) => b[1] - a[1]).slice(0, 4).map(([who, n]) => `${n} by ${who}`).join(', ');
 }
 
 function Row({ c, zone, barred, onPerson }: { c: Change; zone: string; barred: string; onPerson: (person: string) => void }) {
@@ -86,7 +86,7 @@ function Row({ c, zone, barred, onPerson }: { c: Change; zone: string; barred: s
         {c.from || c.client ? <div className="xs mut">{[clientWord(c.client), c.from].filter(Boolean).join(', ')}</div> : null}
       </td>
       <td>{c.what} {to ? <Link to={to.to} params={to.params} search={to.search}>{c.object}</Link> : <b>{c.object}</b>}</td>
-      <td className="wide">
+      <td className="wide told">
         {c.fields.slice(0, 6).map((f) => (
           <div key={f.name} className="sm"><span className="mut">{f.name}</span> {f.before ? <del>{f.before}</del> : null}{f.before && f.after ? ' → ' : ''}{f.after ? <ins>{f.after}</ins> : null}</div>
         ))}

@@ -92,7 +92,7 @@ function Choose({ rows, search, set, currency }: { rows: Row[]; search: DeviceSe
         {choice('Use', search.use, uses, (use) => set({ use }), 'every use')}
       </div>
       <p className="worth" role="status">
-        {counts.costly ? <><b>{count(counts.costly)}</b> {counts.costly === 1 ? 'device costs' : 'devices cost'} more for power than {counts.costly === 1 ? 'it earns' : 'they earn'}: <b>{money(Math.abs(loss), 2)} {currency}/h</b> lost.</> : rows.length && !unpriced ? <Well asks="devices" last="no device at a loss">Every working device earns at least its power.</Well> : null}
+        {counts.costly ? <><b>{count(counts.costly)}</b> {counts.costly === 1 ? 'device costs' : 'devices cost'} more for power than {counts.costly === 1 ? 'it earns' : 'they earn'}: <b>{money(Math.abs(loss), 2)} {currency}/h</b> lost.</> : rows.length && !unpriced ? <Well asks="devices" last="no device at a loss">Every working device pays for its power.</Well> : null}
         {unpriced ? <> The price of power is not known for <b>{count(unpriced)}</b> of the working devices.</> : null}
         {low ? <> <b>{count(low)}</b> {low === 1 ? 'mines below its' : 'mine below their'} usual rate{missed ? <>: <b>{money(missed, 2)} {currency}/h</b> missed</> : null}.</> : null}
       </p>

@@ -1,12 +1,12 @@
 import { useCallback, useMemo, useState } from 'react';
 import { useSearch } from '@tanstack/react-router';
-import { useCaller, useFleet, useIncidents, useJobs, useMoney, usePast, usePower, useStatus } from '../api/queries';
+import { useCaller, useFleet, useIncidents, useJobs, useMoney, usePast, usePlaceMoney, usePower, useStatus } from '../api/queries';
 import type { FleetRow, Status } from '../api/types';
 import { moneyWithin } from '../fmt/books';
 import { at } from '../fmt/incident';
 import { barred } from '../fmt/rights';
 import { countOf, inScope, rackOf } from '../fmt/scope';
-import { HOUR, hoursBack, mostHours, type View } from '../fmt/view';
+import { HOUR, hoursBack, mostHours, type View, whereOf } from '../fmt/view';
 import { AddNode } from '../parts/AddNode';
 import { useGo, useLayer, useTime, useView } from '../parts/address';
 import { AheadCard } from '../parts/AheadCard';
@@ -56,7 +56,11 @@ function Place({ all, scope, s }: { all: FleetRow[]; scope: string; s: Status })
   const adding = barred(useCaller().data, 'IssueToken');
   const list = useMemo(() => all.filter((r) => inScope(r, scope)), [all, scope]);
   const shift = before ? Math.ceil((span.to - span.from) / HOUR) * HOUR : 0;
-  const money = useMoney(hoursBack(span.from - shift, now, mostHours));
+  const where = whereOf({ scope: scope || undefined });
+  const whole = useMoney(hoursBack(span.from - shift, now, mostHours), !scope);
+  const own = usePlaceMoney(where, { from: span.from - shift, to: span.to });
+  const money = scope ? own : whole;
+  const booked = scope.split('/').length <= 2; // the books know no racks
   const [from, to] = [Math.floor(span.from / HOUR) * HOUR, Math.ceil(span.to / HOUR) * HOUR];
   const history = useMemo(() => money.data && moneyWithin(money.data, from, to), [money.data, from, to]);
   const earlier = useMemo(() => (money.data && shift ? { points: money.data.points, shift } : undefined), [money.data, shift]);
@@ -76,12 +80,12 @@ function Place({ all, scope, s }: { all: FleetRow[]; scope: string; s: Status })
         <Act barred={adding} onClick={() => ask('node')}>Add a node…</Act>
       </div>
       {asking === 'node' && !adding && power.data ? <AddNode zones={power.data.zones} /> : null}
-      {all.length || broken?.length ? <Alarms list={broken} /> : null}
+      {all.length || broken?.length ? <Alarms list={broken} elsewhere={(incidents.data?.incidents.length ?? 0) - (broken?.length ?? 0)} /> : null}
       {list.length === 0 ? (
         <section className="card"><p className="note">{all.length ? `No device is at ${scope}.` : `No node has joined yet. ${adding ? 'An administrator adds a node here, or with: sluice token node NAME' : '“Add a node…” makes the command to run on it.'}`}</p></section>
       ) : (
         <>
-          <Kpis status={s} rows={list} scope={scope} history={history} earlier={earlier} power={power.data} />
+          <Kpis status={s} rows={list} scope={scope} history={booked ? history : undefined} earlier={booked ? earlier : undefined} power={power.data} />
           <Source bare asks="fleet" command="sluice status" />
           <HeatCard
             rows={list} lines={power.data?.lines} past={past.data} late={past.isPlaceholderData} error={past.error} zone={zone} scope={scope} colouring={search.colour ?? 'use'} open={search.open ?? ''} hours={hours} status={s}
@@ -94,15 +98,15 @@ function Place({ all, scope, s }: { all: FleetRow[]; scope: string; s: Status })
                 <Targets targets={s.targets} />
               </div>
               <div className="two">
-                <MoneyCard history={history} earlier={earlier} error={money.error} status={s} zone={zone} zoom={zoom} />
-                <ShareCard past={past.data} power={power.data} status={s} scope={scope} zone={zone} zoom={zoom} />
+                <MoneyCard place={scope.split('/').slice(0, 2).join(' / ')} history={history} earlier={earlier} error={money.error} status={s} zone={zone} zoom={zoom} />
+                <ShareCard past={past.data} late={past.isPlaceholderData} error={past.error} power={power.data} status={s} scope={scope} zone={zone} zoom={zoom} />
               </div>
-              <AheadCard devices={countOf(all)} now={now} zone={zone} />
-              <div className="two even">
+              <div className="stackv" style={{ marginTop: 14 }}>
                 <Needs list={broken} now={now} currency={s.currency} />
                 <Card title="Jobs" sub={`waiting first, ${tenant ? 'tenant ' + tenant : 'whole cluster'}`} asks="jobs" command="sluice job list">
                   {jobs.data ? <JobTable jobs={[...jobs.data.jobs].sort(byNeed)} now={now} currency={s.currency} zone={zone} /> : jobs.error ? <div className="pad"><Fail error={jobs.error} /></div> : <Loading />}
                 </Card>
+                <AheadCard devices={countOf(all)} now={now} zone={zone} />
               </div>
             </>
           ) : null}

@@ -12,7 +12,7 @@ import { IncidentWhat } from '../parts/IncidentWhat';
 import { Source, Well } from '../parts/known';
 
 const most = 200;
-const labels = { critical: 'Critical', free: 'Nobody’s', mine: 'Mine' };
+const labels = { critical: 'Critical', free: 'No owner', mine: 'Mine' };
 
 /** Incidents answers what is broken, what that costs, since when, what to do next and who has it. */
 export function Incidents() {
@@ -69,7 +69,7 @@ const Kinds = ({ list, on, onKind }: { list: Incident[]; on: string | undefined;
 
 function Verdict({ list, all, currency }: { list: Incident[]; all: number; currency: string }) {
   if (all === 0) {
-    return <p className="verdict alone" role="status"><Well asks="incidents" last="no incident"><span className="dot" aria-hidden="true" /> Nothing is broken. Every node is heard, every limit and target holds, and every price is fresh.</Well></p>;
+    return <p className="verdict alone" role="status"><Well asks="incidents" last="no incident"><span className="dot" aria-hidden="true" /> Nothing is broken. Every node answers, every limit and target holds, and every price is fresh.</Well></p>;
   }
   if (list.length === 0) return <p className="verdict alone" role="status">No incident fits this choice. The cluster has {all} in all.</p>;
   const { cost, unpriced } = total(list);
@@ -92,7 +92,7 @@ function Row({ i, now, currency }: { i: Incident; now: number; currency: string 
         {i.next ? <div className="sm sec">To do: {i.next}.</div> : null}
         {i.command ? <Command>{i.command}</Command> : null}
       </td>
-      <td className="num">{cost < 0 ? 'not known' : money(cost, digitsFor(cost))}<span className="only-s"> {cost < 0 ? '' : currency + '/h'}</span></td>
+      <td className="num">{cost < 0 ? <><span className="only-s">cost </span>not known</> : money(cost, digitsFor(cost))}<span className="only-s"> {cost < 0 ? '' : currency + '/h'}</span></td>
       <td className="num sec since"><span className="only-s">for </span>{i.since_ms ? span(now - i.since_ms) : 'a moment'}</td>
       <td className="who"><IncidentOwner of={i} now={now} /></td>
     </tr>

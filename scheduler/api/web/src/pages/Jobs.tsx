@@ -42,7 +42,7 @@ export function Jobs() {
             </div>
           </Card>
         </div>
-        <SubmitJob first={example(s.currency)} status={s} title="Submit a job" sub="YAML or JSON; this example runs as it is" />
+        <SubmitJob first={example(s.currency)} status={s} title="Submit a job" sub="YAML or JSON; edit this example" />
       </div>
     </div>
   );

@@ -5,7 +5,7 @@ import type { Books, BooksRow, Month } from '../api/types';
 import { Waterfall } from '../charts/Waterfall';
 import { keys, monthsOf, type MoneySearch, periods, pnlGrid, steps } from '../fmt/books';
 import { csv, download } from '../fmt/csv';
-import { digitsFor, fixed, money, perKWh, signed } from '../fmt/number';
+import { digitsOfBooks, fixed, money, perKWh, signed } from '../fmt/number';
 import { capital } from '../fmt/reason';
 import { instant, offset } from '../fmt/time';
 import { daysOf, HOUR, quoted, whereOf } from '../fmt/view';
@@ -87,7 +87,7 @@ function Closed({ months, from, to }: { months: Month[]; from: string; to: strin
 
 function Figures({ books: b, before }: { books: Books; before: BooksRow | undefined }) {
   const t = b.total;
-  const d = digitsFor(Math.max(Math.abs(t.revenue), Math.abs(t.net)));
+  const d = digitsOfBooks(Math.max(Math.abs(t.revenue), Math.abs(t.net)));
   const cost = t.energy + t.peak_charges;
   const per = (ms: number) => (ms ? `${money((t.net * HOUR) / ms, 4)} ${b.currency} a device-hour` : 'nothing is booked');
   const was = (of: (r: BooksRow) => number, show = (v: number) => money(v, d)) => {
@@ -116,7 +116,7 @@ function Figures({ books: b, before }: { books: Books; before: BooksRow | undefi
           <span className="u">{b.currency}</span>
         </div>
         <div className="s">
-          mining {money(t.mining_revenue, d)} · AI {money(t.training_revenue, d)}
+          mining {money(t.mining_revenue, d)} · AI {money(t.training_revenue, d)}{t.grid_revenue ? ` · grid ${money(t.grid_revenue, d)}` : ''}
         </div>
         {was((r) => r.revenue)}
       </div>
@@ -130,8 +130,8 @@ function Figures({ books: b, before }: { books: Books; before: BooksRow | undefi
           {t.wh - t.unpriced_wh > 0
             ? `at ${perKWh((t.energy * 1000) / (t.wh - t.unpriced_wh), b.currency)} on average`
             : t.wh > 0
-              ? 'none has a price'
-              : 'none was drawn'}
+              ? 'no kWh has a price'
+              : 'no energy was drawn'}
         </div>
         {was((r) => -r.energy)}
       </div>
@@ -159,7 +159,7 @@ function Figures({ books: b, before }: { books: Books; before: BooksRow | undefi
           {money(-t.lost, d)}
           <span className="u">{b.currency}</span>
         </div>
-        <div className="s">{fixed(t.lost_ms, HOUR, 1)} GPU-h in no checkpoint; not in net</div>
+        <div className="s">{fixed(t.lost_ms, HOUR, 1)} GPU-h unsaved; not part of net</div>
         {was((r) => -r.lost)}
       </div>
     </section>
@@ -180,12 +180,12 @@ function Fall({ books: b, now, command, whole }: { books: Books; now: number; co
       ]
     : [];
   const all = steps(b.total);
-  const d = digitsFor(Math.max(...all.map((s) => Math.abs(s.to))));
+  const d = digitsOfBooks(Math.max(...all.map((s) => Math.abs(s.to))));
   const says = `From ${money(b.total.revenue, d)} ${b.currency} of revenue to ${money(b.total.net, d)} ${b.currency} net.`;
   return (
     <Card
       title="From revenue to net"
-      sub={b.currency + (others.length ? '; right of the line: simpler rules at the same prices' : '')}
+      sub={b.currency + (others.length ? '; after Net: simpler rules at the same prices' : '')}
       file={`sluice-money-${b.from}-${b.to}`}
       grid={() => {
         const { head, rows } = pnlGrid([b.total], [], b.currency);

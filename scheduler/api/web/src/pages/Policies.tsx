@@ -28,7 +28,7 @@ export function Policies() {
   const pick = (key: string) => void navigate({ to: '/policies', search: { doc: key } });
   if (!list.data || !status.data || (search.back && !back.data)) return <Pending error={list.error ?? back.error} />;
   const c = search.back ? back.data : undefined;
-  const draft = c ? { text: c.document, remove: c.what === 'added', comment: `puts back what ${c.actor || 'somebody'} ${c.what} in change ${c.id}` } : undefined;
+  const draft = c ? { text: c.document, remove: c.what === 'added', comment: `reverts change ${c.id}${c.actor && ' by ' + c.actor}` } : undefined;
   const done = (key: string) => void navigate(search.back ? { to: '/changes', replace: true } : { to: '/policies', search: { doc: key }, replace: true });
   const kinds = [...new Set(docs.map((d) => d.kind))];
   return (
@@ -36,6 +36,8 @@ export function Policies() {
       <div className="hd">
         <h1>Policies</h1><span className="badge">revision {list.data.revision}</span>
         {!status.data.config_state.startsWith('ok') ? <span className="badge warn">cannot be written: {status.data.config_state}</span> : null}
+        <span className="grow" />
+        <Button onClick={() => pick('new')}>New document…</Button>
       </div>
       {list.data.invalid?.length ? <div style={{ marginBottom: 14 }} className="failure"><b>The store has documents that Sluice cannot use:</b>{list.data.invalid.map((t) => <div key={t}>{t}</div>)}</div> : null}
       <div className="editor">
@@ -49,7 +51,6 @@ export function Policies() {
               })}
             </div>
           ))}
-          <button type="button" aria-current={chosen === 'new'} onClick={() => pick('new')}>New document…</button>
         </nav>
         {doc || chosen === 'new' || (draft && !draft.remove)
           ? <Editor key={chosen + (search.back ?? '')} name={chosen} draft={draft} yaml={doc?.yaml ?? (chosen === 'new' ? fresh : draft?.text ?? '')} stored={doc?.yaml ?? ''} currency={status.data.currency} onDone={done} />
@@ -117,7 +118,7 @@ function Editor({ name, draft, yaml, stored, currency, onDone }: { name: string;
           <div className="actions">
             <Act variant="filled" barred={barred} disabled={!apply.plan || theirs} loading={apply.pending} onClick={() => apply.apply(comment)}>{remove ? 'Remove the document' : 'Apply'}</Act>
           </div>
-          <p className="xs mut">The same by hand: {commandOf(change, apply.plan)}</p>
+          <p className="xs mut">On the command line: {commandOf(change, apply.plan)}</p>
         </div>
       </section>
       <Preview {...apply.preview} currency={currency} changed={changed} edit={change} />

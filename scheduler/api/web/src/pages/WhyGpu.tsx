@@ -61,7 +61,7 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
         {g.note && g.health !== 'healthy' ? <span>fault <b>{g.note}</b></span> : null}
         {g.foreign ? <span>used by <b>{g.foreign}</b>, not ours</span> : null}
       </div>
-      {g.health === 'quarantined' ? <Command>{`sluice gpu release ${g.id} --because "what was done"`}</Command> : null}
+      {g.health === 'quarantined' ? <Command>{`sluice gpu release ${g.id} --because "the repair"`}</Command> : null}
       <div className="why">
         <div className="stackv">
           <section className="card" aria-label="Verdict">
@@ -87,7 +87,7 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
 function Margin({ b, coin, pays, currency, parked }: { b: Breakdown; coin: string; pays: string; currency: string; parked: Breakdown | undefined }) {
   const parts: [string, number, string, string][] = [
     ['gross', b.gross, `var(--u-${/^(btc|kas|rvn|coinx|train)$/.test(coin) ? coin : 'park'})`, pays],
-    ['− risk', -b.risk, 'var(--ink-3)', b.risk ? 'haircut for the price moving before it is sold; not booked' : 'none'],
+    ['− risk', -b.risk, 'var(--ink-3)', b.risk ? 'allows for a fall of the price before the sale; not booked' : 'none'],
     ['− energy', -b.energy, 'var(--ink-3)', energyText(b, currency)],
   ];
   // One axis from the lowest running sum to the highest; zero is always on it.
@@ -159,7 +159,7 @@ function Alternatives({ e, zone }: { e: GpuExplanation; zone: string }) {
       grid={() => ({ head: ['option', `net ${e.currency}/h`, 'vs now', 'code', 'obstacle', 'would win at'], rows: rest.map((a) => [name(a), money(a.money.net, 4), signed(a.vs_now, 4), a.reason.code, a.reason.text, a.would_win_at]) })}>
       <div className="scroll">
         <table className="rows alts">
-          <thead><tr><th>Option</th><th className="num">Net {e.currency}/h</th><th className="num">vs now</th><th>Obstacle</th><th>Would win at</th></tr></thead>
+          <thead><tr><th>Option</th><th className="num">Net {e.currency}/h</th><th className="num">vs now</th><th>Reason</th><th>Would win at</th></tr></thead>
           <tbody>
             <tr className="nowr"><td className="nw"><Swatch k={colourKey(use, slot)} /> <b>{useText(use)}</b></td><td className="num b">{money(e.now.net, 4)}</td><td className="num mut hide-s">–</td><td className="wide"><span className="badge ok">now</span> <Code>{e.gpu.reason}</Code> <span className="sec">{capital(trueMinus(e.gpu.reason_text))}</span></td><td className="mut hide-s">–</td></tr>
             {rest.map((a, i) => (

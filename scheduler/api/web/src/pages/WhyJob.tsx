@@ -51,7 +51,7 @@ export function WhyJob() {
         <h1>Job {j.id} {j.name}</h1>
         <State>{j.phase.toUpperCase()}</State>
         <Code>{j.reason?.code ?? ''}</Code>
-        <span className="sm mut">{since(j, now)}</span>
+        <span className="sm mut">{live ? 'for' : 'after'} {since(j, now)}</span>
         <span className="grow" />
         {own && j.spec_yaml ? <Act barred={submitting} onClick={() => ask('again')}>Run again…</Act> : null}
         <Cancel job={j} live={live} />
@@ -59,7 +59,7 @@ export function WhyJob() {
       <div className="facts">
         <span>tenant <b>{j.tenant}</b></span>
         <span>GPUs <b>{j.gpus}{j.models.length ? ' × ' + j.models.join(' or ') : ''}</b></span>
-        {j.phase === 'active' ? <span>holds <b>{j.width}</b></span> : null}
+        {j.phase === 'active' ? <span>uses <b>{j.width}</b></span> : null}
         <span>bids <b>{perGpuHour(j.bid_micro_per_hour, e.currency)}</b></span>
         <span>submitted <b>{when(j.submitted_ms, now, zone)}{j.actor ? ' by ' + j.actor : ''}</b></span>
       </div>

@@ -18,6 +18,7 @@ import { Money } from './Money';
 import { Policies } from './Policies';
 import { Power } from './Power';
 import { Targets } from './Targets';
+import { Week } from './Week';
 import { WhyGpu } from './WhyGpu';
 import { WhyJob } from './WhyJob';
 
@@ -50,6 +51,7 @@ const policies = createRoute({
 });
 
 const power = createRoute({ getParentRoute: () => root, path: '/power', component: Power });
+const week = createRoute({ getParentRoute: () => root, path: '/week', component: Week });
 
 const targets = createRoute({
   getParentRoute: () => root, path: '/targets', component: Targets, validateSearch: (q: Record<string, unknown>): { name?: string } => ({ name: text(q.name) }),
@@ -80,7 +82,7 @@ const write = (o: Record<string, unknown>) => {
 };
 
 export const router = createRouter({
-  routeTree: root.addChildren([fleet, whyGpu, whyJob, devices, incidents, power, targets, jobs, moneyPage, policies, changes, job, device]), basepath: base, parseSearch: parse, stringifySearch: write, scrollRestoration: true,
+  routeTree: root.addChildren([fleet, whyGpu, whyJob, devices, incidents, power, week, targets, jobs, moneyPage, policies, changes, job, device]), basepath: base, parseSearch: parse, stringifySearch: write, scrollRestoration: true,
 });
 
 declare module '@tanstack/react-router' {

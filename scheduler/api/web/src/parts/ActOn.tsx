@@ -73,7 +73,7 @@ function Order({ action, all, chosen, onDone }: Props & { action: Action }) {
   const resume = action.name === 'resume';
   const hindered = resume ? (policies && back.names.length === 0 ? (back.wider.length ? `The order ${back.wider.join(', ')} covers other devices too. Choose all of them under Devices, or remove it under Policies.` : 'No order from this page or from “sluice gpu” covers this choice. Other overrides are under Policies.') : '')
     : scopes.length > most ? `This choice needs ${count(scopes.length)} separate orders, and the limit is ${most}. Choose a whole hall, model or node, or fewer devices.`
-    : action.name === 'power' && !(scopes.length === 1 && bounded(scopes[0])) ? 'A power limit covers a whole hall, a whole node or a single device. Choose one of these.' : '';
+    : action.name === 'power' && !(scopes.length === 1 && bounded(scopes[0])) ? 'A power limit covers a whole hall, a whole node or a single device. Change your choice.' : '';
   const lacksWatts = action.name === 'power' && !(watts >= 0 && Number.isFinite(watts));
   const ready = !hindered && !lacksWatts && (!resume || policies !== undefined);
   const until = Number(hours);

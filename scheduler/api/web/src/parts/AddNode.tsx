@@ -29,11 +29,11 @@ export function AddNode({ zones }: { zones: PowerZone[] }) {
     <Layer title="Add a node">
       {command ? (
         <div className="stackv">
-          <p>Type this on <b>{name}</b>, as root. It lets that one machine in, once, within {span(Number(hours) * 3600e3)}, and is shown only here:</p>
+          <p>Type this on <b>{name}</b>, as root. The command admits that machine once, within {span(Number(hours) * 3600e3)}. Only this dialog shows it:</p>
           <Command>{command}</Command>
           {/--servers \S*(127\.|localhost|\[::1)/.test(command) ? <p className="sm sec">The servers listen only on their own machine. Start them with --grpc and --advertise to let other machines in.</p> : null}
-          <p className="sm sec">It runs in that terminal. To have it start with the machine, install the package and put the same into /etc/sluice/agent.env.</p>
-          <p className="verdict bare" role="status">{joined ? <><span className="badge ok">joined</span> {name} is heard, with {joined.devices.total} {joined.devices.total === 1 ? 'device' : 'devices'}.</> : `${name} has not joined yet.`}</p>
+          <p className="sm sec">The agent then runs in that terminal. To start it with the machine, install the package and put the same settings into /etc/sluice/agent.env.</p>
+          <p className="verdict bare" role="status">{joined ? <><span className="badge ok">joined</span> {name} answers, with {joined.devices.total} {joined.devices.total === 1 ? 'device' : 'devices'}.</> : `${name} has not joined yet.`}</p>
           <div className="actions"><Button onClick={onClose}>Close</Button></div>
         </div>
       ) : (

@@ -1,17 +1,16 @@
 import { useMemo, useState } from 'react';
 import { Button } from '@mantine/core';
-import { usePlanAhead } from '../api/ahead';
+import { unasked, usePlanAhead } from '../api/ahead';
 import type { PlannedHour } from '../api/types';
 import { LineChart, type Series } from '../charts/LineChart';
 import type { Grid } from '../fmt/csv';
 import { count, money, power, trueMinus } from '../fmt/number';
+import { capital } from '../fmt/reason';
 import { clock, stamp } from '../fmt/time';
 import { Card, Fail } from './bits';
 import { Loading } from './known';
 
 const hour = 3600e3;
-/** Above so many devices a day takes a server seconds, so that a person has to ask for it. */
-const unasked = 2000;
 const mostTurns = 8;
 
 /** AheadCard shows the next day as the leader would decide it. It is renewed with each hour of the market clock, but no more than once a minute. */
@@ -47,7 +46,7 @@ export function AheadCard({ devices, now, zone }: { devices: number; now: number
   const chart = { xs, to: end, zone, read };
   return (
     <Card title="The next 24 hours" sub={data ? `whole cluster, ${money(data.net, 2)} ${cur} net expected; ${data.notes.join('; ')}` : 'whole cluster'} grid={data ? grid : undefined} file="plan-ahead" asks="ahead" command="sluice plan show">
-      {!wanted ? <div className="pad"><Button variant="default" onClick={() => ask(true)}>Work the next day out</Button></div>
+      {!wanted ? <div className="pad"><Button variant="default" onClick={() => ask(true)}>Calculate the next day</Button></div>
         : error && !data ? <div className="pad"><Fail error={error} /></div>
         : !data ? <Loading /> : (
           <>
@@ -57,9 +56,9 @@ export function AheadCard({ devices, now, zone }: { devices: number; now: number
             <div className="pad">
               {turns.length === 0 ? <p className="sec">No device is expected to change its use.</p> : null}
               {turns.slice(0, mostTurns).map((t, i) => (
-                <p key={i} className="sm"><b>{clock(t.at_ms, zone)}</b> {count(t.devices)} {t.model} from {t.from} to {t.to} <span className="sec">{trueMinus(t.why)}</span></p>
+                <p key={i} className="sm"><b>{clock(t.at_ms, zone)}</b> · {count(t.devices)} × {t.model}: {t.from} → {t.to}. <span className="sec">{capital(trueMinus(t.why))}</span></p>
               ))}
-              {turns.length > mostTurns ? <p className="sm mut">The table has {count(turns.length - mostTurns)} more turns.</p> : null}
+              {turns.length > mostTurns ? <p className="sm mut">The table has {count(turns.length - mostTurns)} more changes.</p> : null}
             </div>
           </>
         )}

@@ -10,11 +10,19 @@ import { useOld, Well } from './known';
  * the worst of each kind that is wrong. While nothing is, it says in one line what was
  * looked at.
  */
-export function Alarms({ list }: { list: Incident[] | undefined }) {
+export function Alarms({ list, elsewhere }: { list: Incident[] | undefined; elsewhere: number }) {
   const old = useOld('incidents');
   if (!list) return <p className="calm" role="status"><span className="dot late" aria-hidden="true" /> {old ? 'The incidents are not known.' : 'Asking the server…'}</p>;
+  if (list.length === 0 && elsewhere) {
+    return (
+      <p className="calm" role="status">
+        <Well asks="incidents" last="no incident here">This place has no incident.</Well>
+        <Link className="lnk" to="/incidents" search={{ scope: undefined }}>The cluster has {elsewhere}</Link>
+      </p>
+    );
+  }
   if (list.length === 0) {
-    return <p className="calm" role="status"><Well asks="incidents" last="no incident"><span className="dot" aria-hidden="true" /> Nothing is broken · every node is heard · every cap and target holds</Well></p>;
+    return <p className="calm" role="status"><Well asks="incidents" last="no incident"><span className="dot" aria-hidden="true" /> Nothing is broken · every node answers · every cap and target holds</Well></p>;
   }
   return (
     <section className={'card alarms' + (list[0].severity === 'critical' ? ' grave' : '')} aria-label="Incidents">

@@ -19,7 +19,7 @@ export function Caps({ data, scope, chosen, all }: { data: Power | undefined; sc
       head: ['place', 'draws W', 'cap W', 'set by', 'can be shed W', 'not heard W', 'devices'],
       rows: list.map((z) => [zonePath(z), z.now_w, z.cap_w < 0 ? '' : z.cap_w, z.cap_by, z.shed_w, z.silent_w, z.devices]),
     }) : undefined}>
-      {!data ? <Loading /> : list.length === 0 ? <p className="note">{scope ? 'No cap holds here.' : 'No cap is set.'} A Site may have one, and so may its halls and racks.</p> : (
+      {!data ? <Loading /> : list.length === 0 ? <p className="note">{scope ? 'No cap holds here.' : 'No cap is set.'} A Site can set caps for itself, its halls and its racks.</p> : (
         <ul className="gauges">
           {list.slice(0, most).map((z) => (
             <li key={zonePath(z)} className={zonePath(z) === chosen ? 'on' : undefined}>

@@ -43,7 +43,7 @@ export function Curtail({ data, at }: { data: Power; at: string }) {
           <NativeSelect size="xs" label="For" value={hours} onChange={(e) => setHours(e.currentTarget.value)} data={lengths} />
         </div>
         <p className="sm sec">
-          {zoneName(z, 2)} draws <b>{power(z.now_w)}</b>{z.cap_w >= 0 ? ` of ${power(z.cap_w)}` : ''}; parking all that mines frees <b>{power(z.shed_w)}</b> within {range(data.stop_ms)}.
+          {zoneName(z, 2)} draws <b>{power(z.now_w)}</b>{z.cap_w >= 0 ? ` of ${power(z.cap_w)}` : ''}; stopping all mining frees <b>{power(z.shed_w)}</b> within {range(data.stop_ms)}.
         </p>
         <TextInput label="Why" description="required; the devices show it as their reason" value={reason} onChange={(e) => setReason(e.currentTarget.value)} autoComplete="off" />
         {edit.plan ? <p className="verdict bare" role="status">{parks ? <>Parks <b>{count(parks)}</b> of {count(z.devices)} {z.devices === 1 ? 'device' : 'devices'}.</> : 'Parks no device: the place already draws no more than that.'}</p> : null}

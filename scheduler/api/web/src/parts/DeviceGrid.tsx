@@ -7,8 +7,8 @@ import { slot } from '../theme/slots';
 import { usePhone } from './bits';
 
 const heads: { name: Column; label: string; num?: boolean; title?: string }[] = [
-  { name: 'place', label: 'Place' }, { name: 'device', label: 'Device' }, { name: 'model', label: 'Model' }, { name: 'use', label: 'Does' },
-  { name: 'efficiency', label: 'Takes', num: true, title: 'Joules for its work, against its profile' }, { name: 'earns', label: 'Earns', num: true, title: 'Revenue and cost of a kilowatt-hour' },
+  { name: 'place', label: 'Place' }, { name: 'device', label: 'Device' }, { name: 'model', label: 'Model' }, { name: 'use', label: 'Use' },
+  { name: 'efficiency', label: 'Efficiency', num: true, title: 'Joules for its work, against its profile' }, { name: 'earns', label: 'Earns', num: true, title: 'Revenue and cost of a kilowatt-hour' },
   { name: 'net', label: 'Net', num: true }, { name: 'temperature', label: '°C', num: true }, { name: 'shares', label: 'Shares', num: true, title: 'Accepted, and how many of a hundred were refused' },
   { name: 'watts', label: 'Power', num: true, title: 'At the meter' }, { name: 'loss', label: 'Loss', num: true, title: 'Money that its trouble costs in an hour' }, { name: 'trouble', label: 'Trouble' },
 ];
@@ -107,7 +107,7 @@ function Line({ r, i, y, high, on, at, choose, open, currency }: LineProps) {
       <span role="gridcell">{g.model}<small>{g.sim ? 'simulated' : g.kind === 'asic' ? 'ASIC' : 'GPU'}</small></span>
       <span role="gridcell"><span><Swatch k={colourKey(useOf(g), slot)} /> {r.use}</span><small>{doing(g)}</small></span>
       <span role="gridcell" className="num">{perHash(r.joules)}<small className={weak(r) ? 'bad' : undefined}>{Number.isNaN(r.joules) ? '' : against(r.ratio)}</small></span>
-      <span role="gridcell" className="num">{Number.isNaN(r.earns) ? '–' : money(r.earns, 3)}<small className={costly(r) ? 'bad' : undefined}>{Number.isNaN(r.earns) ? '' : Number.isNaN(r.pays) ? 'price not known' : `costs ${money(r.pays, 3)}`}</small></span>
+      <span role="gridcell" className="num">{Number.isNaN(r.earns) ? '–' : <>{money(r.earns, 3)}<span className="only-s mut"> {currency}/kWh</span></>}<small className={costly(r) ? 'bad' : undefined}>{Number.isNaN(r.earns) ? '' : Number.isNaN(r.pays) ? 'price not known' : `costs ${money(r.pays, 3)}`}</small></span>
       <span role="gridcell" className={'num' + (g.money_per_hour.net < 0 ? ' neg' : '')}>{money(g.money_per_hour.net, 3)}</span>
       <span role="gridcell" className="num">{g.temperature_milli_c > 0 ? fixed(g.temperature_milli_c, 1000, 0) : '–'}<small className="only-s"> °C, {draw}</small></span>
       <span role="gridcell" className="num hide-s">{g.shares_accepted < 0 ? '–' : fixed(g.shares_accepted, 1, 0)}<small>{Number.isNaN(lost) ? '' : `${fixed(lost * 100, 1, 1)} % refused`}</small></span>

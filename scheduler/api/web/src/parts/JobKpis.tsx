@@ -35,7 +35,7 @@ function Learns({ j, curve }: { j: Job; curve: Curve | undefined }) {
   const step = p?.step || curve?.last || 0;
   const steps = p?.steps || curve?.steps || 0;
   const done = steps > 0 ? <>step {count(step)} of {count(steps)}</> : step > 0 ? <>step {count(step)}</> : null;
-  if (l) return <Kpi label="Loss" value={figure(l.now)}>{{ falls: 'falls', rises: 'rises', flat: 'does not fall' }[l.trend]}, {done}</Kpi>;
+  if (l) return <Kpi label="Loss" value={figure(l.now)}>{{ falls: 'falls', rises: 'rises', flat: 'does not fall' }[l.trend]}, at step {count(l.step)}{steps > 0 ? ` of ${count(steps)}` : ''}</Kpi>;
   if (steps > 0) return <Kpi label="Done" value={fixed((100 * step) / steps, 1, 1)} unit="%">{done}</Kpi>;
   return <Kpi label="Progress" value={j.attempts.length ? unknown : none}>{j.attempts.length ? 'the job reports no steps' : 'has not run yet'}</Kpi>;
 }
@@ -70,7 +70,7 @@ function Costs({ j, ahead, currency }: { j: Job; ahead: Job | null | undefined; 
 function Uses({ j, run }: { j: Job; run: Attempt | undefined }) {
   const u = run?.usage;
   if (!u || !run || !u.gpu_watched_ms) return <Kpi label="GPUs busy" value={j.attempts.length ? unknown : none} />;
-  return <Kpi label="GPUs busy" value={fixed(100 * u.gpu_busy_ms, u.gpu_watched_ms, 1)} unit="% of the time">at most {bytes(u.gpu_peak_memory)} in one</Kpi>;
+  return <Kpi label="GPUs busy" value={fixed(100 * u.gpu_busy_ms, u.gpu_watched_ms, 1)} unit="% of the time">at most {bytes(u.gpu_peak_memory)} a GPU</Kpi>;
 }
 
 function Memory({ run }: { run: Attempt | undefined }) {
@@ -87,5 +87,5 @@ function Safe({ j, run, now, currency }: { j: Job; run: Attempt | undefined; now
   const lost = j.lost.device_ms ? `lost ${span(j.lost.device_ms)} of a GPU, ${amount(j.lost.micro, currency)}` : broken ? 'lost nothing' : '';
   const hurt = [broken ? `${count(broken)} interruption${broken > 1 ? 's' : ''}` : '', lost].filter(Boolean).join(', ');
   if (!c.at_ms) return <Kpi label="Checkpoint" value={run ? <span className="mut">none</span> : none}>{hurt}</Kpi>;
-  return <Kpi label="Checkpoint" value={over.includes(j.phase) ? `step ${count(c.step)}` : span(now - c.at_ms) + ' ago'}>{over.includes(j.phase) ? '' : `step ${count(c.step)}`}{c.bytes ? `, ${bytes(c.bytes)}` : ''}{hurt ? '; ' + hurt : ''}</Kpi>;
+  return <Kpi label="Checkpoint" value={over.includes(j.phase) ? `step ${count(c.step)}` : span(now - c.at_ms) + ' ago'}>{[over.includes(j.phase) ? '' : `step ${count(c.step)}`, c.bytes ? bytes(c.bytes) : '', hurt].filter(Boolean).join(', ')}</Kpi>;
 }

@@ -23,7 +23,7 @@ export const JobTable = memo(function JobTable({ jobs, now, currency, zone, full
     <div className="scroll">
       <table className="rows">
         <thead>
-          <tr><th>Phase</th><th>Job</th><th>Why</th><th className="num">GPUs</th>{full ? <><th className="num">Bid {currency}/GPU-h</th><th>Submitted{market ? ', market clock' : ''}</th></> : null}<th className="num">For</th></tr>
+          <tr><th>Phase</th><th>Job</th><th>Reason or progress</th><th className="num">GPUs</th>{full ? <><th className="num">Bid {currency}/GPU-h</th><th>Submitted{market ? ', market clock' : ''}</th></> : null}<th className="num">For</th></tr>
         </thead>
         <tbody>
           {jobs.map((j) => <Row key={j.id} job={j} now={now} currency={currency} zone={zone} full={full} />)}
@@ -38,7 +38,7 @@ const Row = memo(function Row({ job: j, now, currency, zone, full }: { job: Job;
   return (
     <tr>
       <td><State>{j.phase.toUpperCase()}</State></td>
-      <td className={full ? 'nw' : undefined}><Link className="b" to="/why/job/$id" params={{ id: j.id }}>{j.id} {j.name}</Link>{full ? <span className="mut"> {j.tenant}{j.actor ? ', ' + j.actor : ''}</span> : null}</td>
+      <td className="nw"><Link className="b" to="/why/job/$id" params={{ id: j.id }}>{j.id} {j.name}</Link>{full ? <span className="mut"> {j.tenant}{j.actor ? ', ' + j.actor : ''}</span> : null}</td>
       <td className="sec wide">
         {j.phase === 'active' && j.progress && j.progress.steps > 0
           ? <>step {count(j.progress.step)} of {count(j.progress.steps)}{j.progress.loss != null ? ', loss ' + Number(j.progress.loss.toPrecision(4)) : ''}</>

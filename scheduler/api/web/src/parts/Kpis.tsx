@@ -10,7 +10,9 @@ import { type Earlier, hourBefore } from './MoneyCard';
 export function Kpis({ status: s, rows, scope, history, earlier, power }: {
   status: Status; rows: FleetRow[]; scope: string; history: Money | undefined; earlier: Earlier | undefined; power: Power | undefined;
 }) {
-  const now = sum(rows);
+  const devices = sum(rows);
+  const grid = s.sites.reduce((a, x) => a + (!scope || x.name === scope ? x.grid_micro_per_hour : 0), 0); // the grid pays a site, not its devices
+  const now = { ...devices, revenue: devices.revenue + grid, net: devices.net + grid };
   const per = `${s.currency}/h`;
   const d = Math.max(Math.abs(now.revenue), Math.abs(now.net)) < 10e6 ? 3 : 1;
   const actual = now.trainable ? Math.round((now.trains / now.trainable) * 1e6) : 0;
@@ -22,20 +24,20 @@ export function Kpis({ status: s, rows, scope, history, earlier, power }: {
   const tick = target && target.min_ppm >= 0 ? target.min_ppm : -1;
   const then = earlier && hourBefore(earlier, s.market_ms);
   const was = (of: (p: MoneyPoint) => number, show = (micro: number) => money(micro, d)) =>
-    (earlier && !scope ? <div className="s was">{range(earlier.shift)} before: {then ? show((of(then) * 3600e3) / then.millis) : 'not booked'}</div> : null);
+    (earlier ? <div className="s was">{range(earlier.shift)} before: {then ? show((of(then) * 3600e3) / then.millis) : 'not booked'}</div> : null);
   return (
     <section className="kpis" aria-label={`${scope || 'All sites'} now`}>
       <div className="kpi">
         <div className="l">Net {s.sim ? <span className="mut">modelled</span> : null}</div>
         <div className="v">{money(now.net, d)}<span className="u">{per}</span></div>
-        {!scope && history ? <Spark history={history} /> : null}
-        <div className="s">{!scope && history && history.points.length ? mean(history) : `${count(now.devices)} ${now.devices === 1 ? 'device' : 'devices'}`}</div>
+        {history ? <Spark history={history} /> : null}
+        <div className="s">{history?.points.length ? mean(history) : `${count(now.devices)} ${now.devices === 1 ? 'device' : 'devices'}`}</div>
         {was((p) => p.revenue - p.energy)}
       </div>
       <div className="kpi">
         <div className="l">Revenue</div>
         <div className="v">{money(now.revenue, d)}<span className="u">{per}</span></div>
-        <div className="s">mining {money(now.mining, d)} · AI {money(now.training, d)}</div>
+        <div className="s">mining {money(now.mining, d)} · AI {money(now.training, d)}{grid ? ` · grid ${money(grid, d)}` : ''}</div>
         {was((p) => p.revenue)}
       </div>
       <div className="kpi">
@@ -89,7 +91,7 @@ function mean(h: Money): string {
   const ms = h.points.reduce((a, p) => a + p.millis, 0);
   if (!ms) return 'nothing booked yet';
   const m = (h.totals.net * 3600e3) / ms;
-  return `${ms < 2 * 3600e3 ? span(ms) : range(Math.round(ms / 3600e3) * 3600e3)} mean ${money(m, Math.abs(m) < 10e6 ? 3 : 1)}`;
+  return `${ms < 2 * 3600e3 ? span(ms) : range(Math.round(ms / 3600e3) * 3600e3)} mean: ${money(m, Math.abs(m) < 10e6 ? 3 : 1)}`;
 }
 
 function Spark({ history }: { history: Money }) {

@@ -33,17 +33,17 @@ export function reckoned(t: { wh: number; estimated_wh: number }): string {
 /** powerCost is energy and the charges for highest draws together: revenue less this is net. */
 const powerCost = (p: MoneyPoint): number => p.energy + p.peak_charges;
 
-export function MoneyCard({ history, earlier, error, status, zone, zoom }: { history: Money | undefined; earlier: Earlier | undefined; error: unknown; status: Status; zone: string; zoom: Zoom }) {
+/** MoneyCard is about a site or a hall, or without a `place` about the cluster and its simpler rules. */
+export function MoneyCard({ place, history, earlier, error, status, zone, zoom }: { place: string; history: Money | undefined; earlier: Earlier | undefined; error: unknown; status: Status; zone: string; zoom: Zoom }) {
   const per = `${status.currency}/h`;
   const points = useMemo(() => (history?.points ?? []).filter((p) => p.millis > 0), [history]);
   const xs = useMemo(() => points.map((p) => p.at_ms), [points]);
   const of = useCallback((key: 'net' | 'all_mining' | 'all_parked' | 'revenue') => points.map((p) => perHour(p, p[key])), [points]);
   const net = useMemo<Series[]>(() => [
     { label: 'Sluice net', values: of('net'), colour: '--net', width: 2.2, bold: true },
-    { label: 'all mining', values: of('all_mining'), colour: '--ink-3' },
-    { label: 'all parked', values: of('all_parked'), colour: '--ink-3', dash: [2, 3] },
+    ...(place ? [] : [{ label: 'all mining', values: of('all_mining'), colour: '--ink-3' }, { label: 'all parked', values: of('all_parked'), colour: '--ink-3', dash: [2, 3] }]),
     ...(earlier ? [{ label: 'net before', values: points.map((p) => { const b = hourBefore(earlier, p.at_ms); return b ? perHour(b, b.net) : null; }), colour: '--net', dash: [4, 3] }] : []),
-  ], [of, earlier, points]);
+  ], [of, earlier, points, place]);
   const flows = useMemo<Series[]>(() => [
     { label: 'revenue', values: of('revenue'), colour: '--ink' },
     { label: 'power cost', values: points.map((p) => perHour(p, -powerCost(p))), colour: '--ink-3', dash: [4, 3] },
@@ -53,6 +53,7 @@ export function MoneyCard({ history, earlier, error, status, zone, zoom }: { his
   const digits = points.some((p) => Math.abs(p.net) >= 10e6) ? 1 : 3;
   const span = (p: MoneyPoint) => `${clock(p.at_ms, zone)} to ${clock(p.at_ms + p.millis, zone)}`;
   const rate = (p: MoneyPoint, v: number) => money((perHour(p, v) ?? 0) * 1e6, digits);
+  const rules = (p: MoneyPoint) => (place ? '' : `; all mining ${rate(p, p.all_mining)}, all parked ${rate(p, p.all_parked)}`);
   const t = history?.totals;
   const booked = points.reduce((a, p) => a + p.millis, 0);
   const whole = t && Math.abs(t.net) >= 100e6 ? 0 : 2;
@@ -60,16 +61,16 @@ export function MoneyCard({ history, earlier, error, status, zone, zoom }: { his
     head: [`from (${zone})`, 'booked min', `revenue ${status.currency}`, 'mining', 'training', `energy ${status.currency}`, `demand charges ${status.currency}`, `net ${status.currency}`, 'all mining', 'all parked', 'unpriced kWh', 'unpriced device-hours', 'kWh', 'estimated kWh'],
     rows: points.map((p) => [
       stamp(p.at_ms, zone), Math.round(p.millis / 60e3), money(p.revenue, 4), money(p.mining_revenue, 4), money(p.training_revenue, 4), money(p.energy, 4), money(p.peak_charges, 4), money(p.net, 4),
-      money(p.all_mining, 4), money(p.all_parked, 4), fixed(p.unpriced_wh, 1e3, 3), fixed(p.unpriced_ms, 3600e3, 2), fixed(p.wh, 1e3, 3), fixed(p.estimated_wh, 1e3, 3),
+      place ? '' : money(p.all_mining, 4), place ? '' : money(p.all_parked, 4), fixed(p.unpriced_wh, 1e3, 3), place ? '' : fixed(p.unpriced_ms, 3600e3, 2), fixed(p.wh, 1e3, 3), fixed(p.estimated_wh, 1e3, 3),
     ]),
   });
   return (
-    <Card title="Money per hour" sub={t && points.length ? `whole cluster, ${money(t.net, whole)} ${status.currency} net in ${range(booked)}${without(t)}${reckoned(t)}; all mining ${money(t.all_mining, whole)}` : 'whole cluster'} grid={history ? grid : undefined} file="sluice-money" asks="money">
-      {error && !history ? <div className="pad"><Fail error={error} /></div> : !history ? <Loading /> : points.length === 0 ? <p className="note">The accounts have nothing for this time.</p> : (
+    <Card title="Money per hour" sub={t && points.length ? `${place || 'whole cluster'}, ${money(t.net, whole)} ${status.currency} net in ${range(booked)}${without(t)}${reckoned(t)}${place ? '' : `; all mining ${money(t.all_mining, whole)}`}` : place || 'whole cluster'} grid={history ? grid : undefined} file="sluice-money" asks={place ? 'books' : 'money'}>
+      {error && !history ? <div className="pad"><Fail error={error} /></div> : !history ? <Loading /> : points.length === 0 ? <p className="note">{place ? 'The books have no finished hour in this time.' : 'The accounts have nothing for this time.'}</p> : (
         <>
-          <LineChart xs={xs} series={net} to={end} zone={zone} zoom={zoom} unit={`net, ${per}, against simpler rules at the same prices`} height={170} digits={digits}
-            label={`Net per market hour, ${rate(last, last.net)} ${per} in the latest; all mining ${rate(last, last.all_mining)}, all parked ${rate(last, last.all_parked)}.`}
-            read={(i) => `${span(points[i])}: net ${rate(points[i], points[i].net)}, all mining ${rate(points[i], points[i].all_mining)}, all parked ${rate(points[i], points[i].all_parked)} ${per}`} />
+          <LineChart xs={xs} series={net} to={end} zone={zone} zoom={zoom} unit={`net, ${per}${place ? '' : ', against simpler rules at the same prices'}`} height={170} digits={digits}
+            label={`Net per market hour, ${rate(last, last.net)} ${per} in the latest${rules(last)}.`}
+            read={(i) => `${span(points[i])}: net ${rate(points[i], points[i].net)} ${per}${rules(points[i])}`} />
           <LineChart xs={xs} series={flows} to={end} zone={zone} zoom={zoom} unit={`revenue and power cost, ${per}`} height={120} digits={digits}
             label={`Revenue and power cost per market hour, ${rate(last, last.revenue)} and ${rate(last, -powerCost(last))} ${per} in the latest.`}
             read={(i) => `${span(points[i])}: revenue ${rate(points[i], points[i].revenue)} (AI ${rate(points[i], points[i].training_revenue)}), power cost ${rate(points[i], -powerCost(points[i]))} ${per}`} />

@@ -5,7 +5,7 @@ import { useAct } from '../api/done';
 import { useCaller, useImports } from '../api/queries';
 import type { BooksFile, Month, PaymentImport } from '../api/types';
 import { save } from '../fmt/csv';
-import { digitsFor, fixed, money } from '../fmt/number';
+import { fixed, money } from '../fmt/number';
 import { barred } from '../fmt/rights';
 import { instant } from '../fmt/time';
 import { useLayer } from './address';
@@ -93,8 +93,8 @@ export function Months({ months, error, currency, present }: { months: Month[] |
                     <tr key={m.month}>
                       <td className="nw">{m.month}</td>
                       <td><MonthState of={m} /></td>
-                      <td className="num">{money(m.total.net, digitsFor(m.total.net))}</td>
-                      <td className="num">{m.known.net === m.total.net ? <span className="mut">the same</span> : money(m.known.net, digitsFor(m.total.net))}</td>
+                      <td className="num">{money(m.total.net, 2)}</td>
+                      <td className="num">{m.known.net === m.total.net ? <span className="mut">the same</span> : money(m.known.net, 2)}</td>
                       <td className="sec">{m.by || m.proposed_by}{m.note ? `, ${m.note}` : ''}</td>
                       <td className="nw">
                         <Button size="compact-xs" disabled={workbook.pending} onClick={() => workbook.run(m.month)} aria-label={`Workbook of ${m.month}`}>Workbook</Button>{' '}

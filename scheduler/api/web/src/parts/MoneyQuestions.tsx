@@ -4,7 +4,7 @@ import { useBooks, useBridge, useIncidents, useTenantCosts } from '../api/querie
 import type { BooksRow, TenantCost } from '../api/types';
 import { Waterfall } from '../charts/Waterfall';
 import { breakEven, bridgeSteps } from '../fmt/books';
-import { digitsFor, fixed, money } from '../fmt/number';
+import { digitsOfBooks, fixed, money } from '../fmt/number';
 import { quoted } from '../fmt/view';
 import { Card, Fail } from './bits';
 import { type Asks, Loading, Source } from './known';
@@ -56,7 +56,7 @@ export function BridgeCard({ from, to, where, command }: Days) {
   const q = useBridge(from, to, where);
   const b = q.data;
   const all = b ? bridgeSteps(b) : [];
-  const d = digitsFor(Math.max(0, ...all.map((s) => Math.abs(s.to))));
+  const d = digitsOfBooks(Math.max(0, ...all.map((s) => Math.abs(s.to))));
   return (
     <Card
       title="Against the period before"
@@ -69,7 +69,7 @@ export function BridgeCard({ from, to, where, command }: Days) {
           before.device_ms ? (
             <>
               <Waterfall steps={all} others={[]} show={(v) => money(v, d)} label={`From ${money(before.net, d)} to ${money(after.net, d)} ${currency} net.`} />
-              {before.unpriced_wh + after.unpriced_wh + before.unpriced_mining_ms + after.unpriced_mining_ms ? <p className="note sm">A price of these days is still missing: until it comes, it looks like a low one.</p> : null}
+              {before.unpriced_wh + after.unpriced_wh + before.unpriced_mining_ms + after.unpriced_mining_ms ? <p className="note sm">A price of these days is still missing. The chart counts it as zero until it arrives.</p> : null}
             </>
           ) : (
             <p className="note">The books have nothing for the period before.</p>
@@ -100,7 +100,7 @@ export function TenantCostsCard({ from, to, where, period }: Days) {
   const q = useTenantCosts(from, to, site);
   const figures = (c: TenantCost) => [c.energy, c.idle, c.peak_charges, c.cost, c.revenue, c.margin].map((v) => money(v, 2));
   return (
-    <Card title="Full cost of each tenant" sub={q.data ? `${q.data.currency}; ${site ? 'all of ' + site : 'whole cluster'}, with shares of idle power and demand charges` : undefined}>
+    <Card title="Full cost of each tenant" sub={q.data ? `${q.data.currency}; ${site ? 'all of ' + site : 'whole cluster'}, with shares of idle power and demand charges, without the grid’s pay` : undefined}>
       <Asked query={q} command={`sluice report costs ${period}${site && ' --site ' + quoted(site)}`}>
         {(m) =>
           m.rows.length ? (

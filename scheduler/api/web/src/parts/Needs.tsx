@@ -12,7 +12,7 @@ export function Needs({ list, now, currency }: { list: Incident[] | undefined; n
   const ill = (list ?? []).filter((i) => i.node && !i.document);
   return (
     <Card title="Needs a look" sub="worst first" badge={ill.length ? <span className="badge bad">{ill.length}</span> : null} id="health" asks="incidents" command="sluice incident list" tools={<Link className="lnk sm" to="/incidents">All incidents</Link>}>
-      {!list ? <Loading /> : ill.length === 0 ? <p className="note"><Well asks="incidents" last="no ill device or node">No device and no node is ill.</Well></p> : (
+      {!list ? <Loading /> : ill.length === 0 ? <p className="note"><Well asks="incidents" last="no faulty device or node">No device or node has a fault.</Well></p> : (
         <div className="scroll">
           <table className="rows">
             <thead><tr><th>State</th><th>Subject</th><th>Why</th><th className="num">Costs {currency}/h</th><th className="num">For</th></tr></thead>

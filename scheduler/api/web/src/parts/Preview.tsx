@@ -16,7 +16,7 @@ export function Preview({ plan, error, at, stale, currency, changed, edit }: {
     <section className="card" aria-label="Preview" aria-busy={stale}>
       <header><h2>Effect of the change</h2>{at && changed ? <span className="mut sm">{stale ? 'being renewed' : `${span(Math.max(0, now - at))} old`}</span> : null}</header>
       <div className={'pad' + (stale ? ' stale' : '')} aria-live="polite">
-        {!changed ? <p className="sec">Edit the document to see the moves and the cost before you apply it.</p>
+        {!changed ? <p className="sec">Make a change to see its moves and its cost before you apply it.</p>
           : error ? <Fail error={error} />
           : !plan ? <p className="sec">Asking the server…</p>
           : <Body p={plan} per={per} edit={edit} />}

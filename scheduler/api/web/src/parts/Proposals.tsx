@@ -63,7 +63,7 @@ function Judge({ p, me }: { p: Proposal; me: string }) {
           {own || p.may_approve ? <><span className="sm mut">{own ? 'Taking it back' : 'A rejection'} cannot be undone.</span><Act danger barred="" loading={judge.pending} onClick={() => judge.run(true)}>{own ? 'Take it back' : 'Reject'}</Act></> : null}
           {p.may_approve ? <Button variant="filled" loading={judge.pending} disabled={!plan.data} onClick={() => judge.run(false)}>Approve</Button> : null}
         </div>
-        {p.may_approve ? <p className="xs mut">The same by hand: sluice policy approve {p.id}</p> : null}
+        {p.may_approve ? <p className="xs mut">On the command line: sluice policy approve {p.id}</p> : null}
       </div>
     </Layer>
   );

@@ -2,6 +2,7 @@ import { useState } from 'react';
 import { Button } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { useQuery } from '@tanstack/react-query';
+import { unasked } from '../api/ahead';
 import { api } from '../api/client';
 import type { Job, JobPrice, Status } from '../api/types';
 import { amount, perGpuHour, rate } from '../fmt/number';
@@ -12,16 +13,14 @@ import { packIds } from '../fmt/use';
 import { zoneOf } from '../fmt/zone';
 import { Code, Fail } from './bits';
 
-/** Above so many devices a quote takes a server seconds, so that a person has to ask for it. */
-const unasked = 2000;
-
 const terms: Record<string, string> = { first: 'at the earliest start', cheapest: 'in the cheapest hours', pausing: 'with pauses in dear hours' };
 
 /** Quote says of a document whether its job would start now, where and at what cost; else when, and why. */
 export function Quote({ text, status }: { text: string; status: Status }) {
   const [settled] = useDebouncedValue(text, 500);
   const [asked, ask] = useState<string>();
-  const wanted = settled.trim() !== '' && (status.devices.total <= unasked || asked === settled);
+  const empty = status.devices.total === 0 && status.tenants.length === 0; // a tenant's people see no devices
+  const wanted = settled.trim() !== '' && ((!empty && status.devices.total <= unasked) || asked === settled);
   const once = { retry: false, placeholderData: undefined, gcTime: 0 } as const;
   const check = useQuery({ ...once, queryKey: ['quote', 'start', settled], enabled: wanted, queryFn: () => api.checkJob(settled) });
   // The server prices only a job with a time limit.
@@ -32,7 +31,7 @@ export function Quote({ text, status }: { text: string; status: Status }) {
   const zone = zoneOf(status.sites, '');
   return (
     <section className="quote" aria-label="Before you submit" aria-live="polite" aria-busy={stale}>
-      {stale ? <p className="sec">Asking the server…</p> : check.error ? <Fail error={check.error} /> : !check.data ? <p className="sec">“Check” tells whether the job would start now, and its cost.</p> : (
+      {stale ? <p className="sec">Asking the server…</p> : check.error ? <Fail error={check.error} /> : !check.data ? <p className="sec">{empty ? 'No device has joined yet, so no job can run.' : '“Check” tells whether the job would start now, and its cost.'}</p> : (
         <>
           <Start job={check.data.job} currency={status.currency} zone={zone} />
           <Cost job={check.data.job} price={price.data} limited={limited} currency={status.currency} zone={zone} />
@@ -63,7 +62,7 @@ function Cost({ job: j, price: p, limited, currency, zone }: { job: Job; price: 
     <>
       <p>
         Its bid of {perGpuHour(j.bid_micro_per_hour, currency)} comes to <b>{rate(j.bid_micro_per_hour * gpus, currency, 4)}</b>.{' '}
-        {p ? <>Its time limit of {span(p.run_ms)} costs at most <b>{amount(p.pays, currency, 2)}</b>.</> : limited ? null : <>The total needs <code>limits.time</code>.</>}
+        {p ? <>Its time limit of {span(p.run_ms)} costs at most <b>{amount(p.pays, currency, 2)}</b>.</> : limited ? null : <>Set <code>limits.time</code> to see the total.</>}
       </p>
       {p?.offers.map((o) => (
         <p key={o.terms} className="sm sec">The site breaks even at {o.published ? '' : 'about '}{amount(o.price, currency, 2)} {terms[o.terms] ?? o.terms}, from {when(o.start_ms, j.submitted_ms, zone)} to {when(o.end_ms, j.submitted_ms, zone)}.</p>

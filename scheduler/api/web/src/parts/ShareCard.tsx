@@ -7,14 +7,14 @@ import { capAt } from '../fmt/power';
 import { ofDevices } from '../fmt/target';
 import { clock, stamp } from '../fmt/time';
 import type { Zoom } from './address';
-import { Card } from './bits';
+import { Card, Fail } from './bits';
 import { Loading } from './known';
 
 /**
  * ShareCard shows how many GPUs trained, and power against the caps of the time. A
  * target is drawn where it is one of this scale; all are under Targets.
  */
-export function ShareCard({ past, power, status: s, scope, zone, zoom }: { past: FleetPast | undefined; power: Power | undefined; status: Status; scope: string; zone: string; zoom: Zoom }) {
+export function ShareCard({ past, late, error, power, status: s, scope, zone, zoom }: { past: FleetPast | undefined; late: boolean; error: unknown; power: Power | undefined; status: Status; scope: string; zone: string; zoom: Zoom }) {
   const target = scope ? undefined : s.targets.find(ofDevices);
   const data = useMemo(() => {
     if (!past?.watts.length) return undefined;
@@ -52,7 +52,7 @@ export function ShareCard({ past, power, status: s, scope, zone, zoom }: { past:
   const digits = data && Math.max(...data.kw, 0) < 100 ? 2 : 0;
   return (
     <Card title="Training and power" sub="as booked; caps as they stood" grid={data ? grid : undefined} file="sluice-share-power" asks="past">
-      {!data ? <Loading /> : (
+      {!data ? (error ? <div className="pad"><Fail error={error} /></div> : past && !late ? <p className="note">The record is still empty.</p> : <Loading />) : (
         <>
           <LineChart xs={data.xs} series={shares} to={data.to} zone={zone} zoom={zoom} unit="% of GPUs that can train" height={150} digits={1}
             label={`Share of GPUs training, now ${fixed(data.actual[data.last] ?? 0, 1, 1)} %${target ? ', target ' + target.text : ''}.`}

@@ -55,6 +55,7 @@ export function Shell() {
           <Link to="/devices" activeOptions={{ includeSearch: false }}>Devices</Link>
           <Link to="/incidents" activeOptions={{ includeSearch: false }}>Incidents{status.data ? <Broken /> : null}</Link>
           <Link to="/power" activeOptions={{ includeSearch: false }}>Power</Link>
+          <Link to="/week" activeOptions={{ includeSearch: false }}>Week</Link>
           <Link to="/targets" activeOptions={{ includeSearch: false }}>Targets</Link>
           <Link to="/jobs" className={on('/why/job/')} activeOptions={{ includeSearch: false }}>Jobs</Link>
           <Link to="/money" activeOptions={{ includeSearch: false }}>Money</Link>
@@ -109,9 +110,9 @@ function Fresh({ s, link }: { s: Status; link: LiveLink | 'lost' }) {
       <span className={'dot' + (word ? ' late' : '')} aria-hidden="true" />
       {word ? <span className="late-word" role="status">{word}</span> : null}
       {s.sim ? <span className="badge line" title="Some devices are simulated: their rate and money are modelled">sim</span> : null}
-      <span>plan {s.plan.id}</span>
+      <span>{s.plan.id ? `plan ${s.plan.id}` : 'no plan yet'}</span>
       {link === 'lost' ? null : <span>{oldest < 0 ? 'no prices' : `prices ${span(oldest)} old`}</span>}
-      <span className="hide">gap {share(s.plan.gap_ppm, 2)} proven</span>
+      {s.plan.id ? <span>gap {share(s.plan.gap_ppm, 2)} proven</span> : null}
     </span>
   );
 }

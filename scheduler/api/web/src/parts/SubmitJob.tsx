@@ -14,9 +14,14 @@ export const example = (currency: string) => `kind: Job
 name: my-training
 gang: {gpus: 1}
 run:
-  # Trains a small network for some minutes. Your own command goes here.
-  command: [sluice, practice, train, --steps, "20000"]
-checkpoint: {signal: SIGTERM, grace: 10s, every: 10s, dir: "checkpoints/{job}"}
+  # Put your own command here.
+  command: [sluice, practice, train,
+    --steps, "20000"]
+checkpoint:
+  signal: SIGTERM
+  grace: 10s
+  every: 10s
+  dir: "checkpoints/{job}"
 value: {bid: 0.30 ${currency}/GPU-h}
 `;
 

@@ -8,6 +8,8 @@ import { Command, Fail } from './bits';
 import { Act } from './Layer';
 import { Preview } from './Preview';
 
+const labels: Record<string, string> = { owned: 'all that are able', active: 'those at work' };
+
 /**
  * TargetForm edits one target in place of its YAML, and shows what the change would
  * do, the document that it stands for and the command that does the same.
@@ -27,7 +29,7 @@ export function TargetForm({ start, stored, sites, uses, currency, barred, onPla
   const { plan } = apply.preview;
   useEffect(() => onPlan(plan), [plan, onPlan]);
   const select = (label: string, value: string, data: string[], pick: (v: string) => void, none = '') => (
-    <NativeSelect size="xs" label={label} value={value} disabled={remove} onChange={(e) => pick(e.currentTarget.value)} data={[...(none ? [{ value: '', label: none }] : []), ...[...new Set([...data, value])].filter((v) => v).map((v) => ({ value: v, label: v }))]} />
+    <NativeSelect size="xs" label={label} value={value} disabled={remove} onChange={(e) => pick(e.currentTarget.value)} data={[...(none ? [{ value: '', label: none }] : []), ...[...new Set([...data, value])].filter((v) => v).map((v) => ({ value: v, label: labels[v] ?? v }))]} />
   );
   const field = (label: string, value: string, pick: (v: string) => void, type = 'text') => (
     <TextInput size="xs" label={label} type={type} value={value} disabled={remove} onChange={(e) => pick(e.currentTarget.value)} autoComplete="off" />
@@ -50,7 +52,7 @@ export function TargetForm({ start, stored, sites, uses, currency, barred, onPla
           <div className="pair">
             {stored ? null : field('Name', d.name, (name) => set({ name }))}
             {select('Where', d.site, sites, (site) => set({ site, hall: '' }), 'everywhere')}
-            {select('Whose share', d.use, uses, (use) => set({ use }))}
+            {select('Use', d.use, uses, (use) => set({ use }))}
             {select('Share of', d.measure, ['devices', 'power', 'revenue'], (measure) => set({ measure }))}
             {d.measure === 'devices' ? select('Counted', d.of, ['owned', 'active'], (of) => set({ of })) : null}
           </div>
@@ -72,7 +74,7 @@ export function TargetForm({ start, stored, sites, uses, currency, barred, onPla
             {field('At most, %', d.max, (max) => set({ max }))}
             {d.path.length ? null : field('From', d.from, (from) => set({ from }), 'date')}
             {field('Until', d.until, (until) => set({ until }), 'date')}
-            {select('Yields', d.tier, ['1', '2', '3', '4', '5'], (tier) => set({ tier }), 'in tier 3, as usual')}
+            {select('Tier', d.tier, ['1', '2', '3', '4', '5'], (tier) => set({ tier }), '3, the default')}
           </div>
           <div><Button disabled={remove} onClick={next}>{d.path.length ? 'Add a date' : 'Rise over time…'}</Button></div>
           <TextInput size="xs" label="Comment" description="kept with the change" value={comment} onChange={(e) => setComment(e.currentTarget.value)} autoComplete="off" />
@@ -83,7 +85,7 @@ export function TargetForm({ start, stored, sites, uses, currency, barred, onPla
       <Preview {...apply.preview} currency={currency} changed={changed} edit={change} />
       {changed ? (
         <section className="card" aria-label="As a document">
-          <header><h2>The same by the command line</h2></header>
+          <header><h2>On the command line</h2></header>
           <div className="pad">
             {remove ? null : <pre className="yaml">{text}</pre>}
             <Command>{commandOf(change, apply.plan)}</Command>

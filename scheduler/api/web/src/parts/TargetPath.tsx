@@ -1,6 +1,7 @@
 import { useTargetHistory, useExplainTarget } from '../api/queries';
 import type { PolicyPlan, TargetDate, TargetDay, TargetStatus } from '../api/types';
-import { PathChart, type Mark, type Path } from '../charts/PathChart';
+import type { Mark, Path } from '../charts/path';
+import { PathChart } from '../charts/PathChart';
 import type { Grid } from '../fmt/csv';
 import { count, money, share, trueMinus } from '../fmt/number';
 import { Card, Command, Fail } from './bits';
@@ -41,7 +42,7 @@ export function TargetPath({ target: t, draft, now, zone, currency }: { target: 
     rows: [...past].reverse().map((d) => [d.date, d.min_ppm >= 0 ? d.min_ppm / 1e4 : '', d.max_ppm >= 0 ? d.max_ppm / 1e4 : '', d.reached_ppm / 1e4, d.cost_millis ? money(d.cost, 2) : 'not known', d.text]),
   });
   return (
-    <Card title={t.name} sub="bounds and reached share, by day" asks="targets" grid={past.length ? grid : undefined} file={'sluice-target-' + t.name}>
+    <Card title={t.name} sub="bounds and reached share, by day; drag to zoom" asks="targets" grid={past.length ? grid : undefined} file={'sluice-target-' + t.name}>
       <div className="pad stackv">
         <PathChart paths={pathsOf(t, past, dates, draft, now)} now={now} zone={zone} label={`${t.name}: ${t.text}`} />
         {why.error || history.error ? <Fail error={why.error ?? history.error} /> : null}

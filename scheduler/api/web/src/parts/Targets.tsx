@@ -27,7 +27,7 @@ export function Targets({ targets }: { targets: TargetStatus[] }) {
                 <span className="nw"><b>{share(t.actual_ppm)}</b> <span className="sec">{wholeOf(t)}</span></span>
               </div>
               <Scale t={t} />
-              <div className="sm sec">{boundsText(t)} <Code>{t.code}</Code> {trueMinus(capital(t.text))}</div>
+              <div className="sm sec"><Code>{t.code}</Code> {trueMinus(capital(t.text || boundsText(t)))}</div>
             </li>
           ))}
         </ul>

@@ -75,6 +75,7 @@ const Item = memo(function Item({ b, open, on, tab, onScope, onToggle, site, cur
     return <div {...common} className={'leaf' + (on ? ' on' : '')} aria-label={`${b.name}, ${n} devices`}><span>{b.name}</span>{n <= 16 ? <Cells rows={b.rows} /> : <Strip rows={b.rows} />}</div>;
   }
   const s = sum(b.rows);
+  const net = s.net + (site?.grid_micro_per_hour ?? 0);
   const odd = b.level > 0 ? countOf(b.rows.filter((r) => r.use === 'unknown')) : 0;
   return (
     <div {...common}>
@@ -82,7 +83,7 @@ const Item = memo(function Item({ b, open, on, tab, onScope, onToggle, site, cur
         {opens(b) ? <span className="ar" aria-hidden="true" onClick={(e) => { e.stopPropagation(); onToggle(b, !open); }}>{open ? '▾' : '▸'}</span> : null}
         <span className="nm">{b.name === '-' ? 'not placed' : b.name}</span>
         {odd && !open ? <span className="badge warn">{odd} unknown</span> : null}
-        <span className="vv">{b.level === 1 ? <>{money(s.net, Math.abs(s.net) < 10e6 ? 2 : 1)} <small>{currency}/h</small></> : null}</span>
+        <span className="vv">{b.level === 1 ? <>{money(net, Math.abs(net) < 10e6 ? 2 : 1)} <small>{currency}/h</small></> : null}</span>
         <span className="sb">
           {b.level === 3 ? models(b.rows) : `${count(n)}${b.level < 2 ? (n === 1 ? ' device' : ' devices') : ''}${b.level > 0 ? ' · ' + power(site ? site.now_w : s.watts) : ''}`}
         </span>

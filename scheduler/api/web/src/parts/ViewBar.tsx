@@ -14,17 +14,17 @@ const lasts = [[1, 'Last hour'], [6, 'Last 6 hours'], [24, 'Last 24 hours'], [16
 interface Reach { place: number; tenant?: true; time?: 'day' | 'days' | 'any'; before?: true }
 
 const reaches: Record<string, Reach> = {
-  '/': { place: 4, time: 'day', before: true }, '/devices': { place: 4, tenant: true }, '/incidents': { place: 4 }, '/power': { place: 3, time: 'day' },
+  '/': { place: 4, time: 'day', before: true }, '/devices': { place: 4, tenant: true }, '/incidents': { place: 4 }, '/power': { place: 3, time: 'day' }, '/week': { place: 1 },
   '/jobs': { place: 0, tenant: true }, '/money': { place: 2, tenant: true, time: 'days', before: true }, '/changes': { place: 0, time: 'any' },
 };
 
 /** beyond names the choices that a page cannot follow, so that nobody takes its figures for theirs. */
-function beyond(v: View, r: Reach, early: boolean): string {
+function beyond(v: View, page: string, r: Reach, early: boolean): string {
   const parts = v.scope?.split('/').length ?? 0;
   const shows = [
-    parts > r.place ? ['all places', '', 'the whole hall', 'the whole rack'][r.place] : '', v.tenant && !r.tenant ? 'all tenants' : '',
-    (v.hours || v.from) && !r.time ? 'the present' : r.time === 'day' && early ? `devices and power for the last ${recorded} hours only` : r.time === 'days' && (v.hours || (v.from && !isDay(v.from))) ? 'whole days' : '',
-    !v.before ? '' : !r.before ? 'no earlier period' : r.time === 'day' && parts ? 'the period before for the whole cluster only' : '',
+    parts > r.place ? ['all places', 'the whole site', 'the whole hall', 'the whole rack'][r.place] : '', v.tenant && !r.tenant ? 'all tenants' : '',
+    (v.hours || v.from) && !r.time ? (page === '/week' ? 'the next 7 days' : 'the present') : r.time === 'day' && early ? `devices and power for the last ${recorded} hours only` : r.time === 'days' && (v.hours || (v.from && !isDay(v.from))) ? 'whole days' : '',
+    !v.before ? '' : !r.before ? 'no earlier period' : r.time === 'day' && parts > 2 ? 'the period before for the whole hall only' : '',
   ].filter(Boolean);
   return shows.length ? `This page shows ${shows.join(', ')}.` : '';
 }
@@ -53,7 +53,7 @@ export function ViewBar({ page }: { page: string }) {
   const reach = reaches[page] ?? { place: 0 };
   const named = periods(now + offset(now, zone));
   const times: { label: string; to: View }[] = [
-    { label: reach.time === 'days' ? 'Default: this week' : reach.time ? 'Default: last 24 hours' : 'Default: now', to: {} },
+    { label: reach.time === 'days' ? 'This week (default)' : reach.time ? '24 hours (default)' : page === '/week' ? 'Next 7 days' : 'Now', to: {} },
     ...lasts.map(([hours, label]) => ({ label, to: { hours } })), ...named.map(({ name, from, to }) => ({ label: name, to: { from, to } })),
   ];
   const chosen = times.findIndex(({ to }) => to.hours === view.hours && to.from === view.from && to.to === view.to);
@@ -73,7 +73,7 @@ export function ViewBar({ page }: { page: string }) {
       {days ? <>{day('from', 'First day')}{day('to', 'Last day')}</> : null}
       <Checkbox size="xs" label="against the period before" checked={view.before ?? false} onChange={(e) => go({ before: e.currentTarget.checked || undefined })} />
       {Object.values(view).some(Boolean) ? <Button variant="subtle" onClick={() => go(viewOf({}))}>Reset</Button> : null}
-      <span className="sm sec" role="status">{beyond(view, reach, span.from < now - recorded * HOUR)}</span>
+      <span className="sm sec" role="status">{beyond(view, page, reach, span.from < now - recorded * HOUR)}</span>
       <span className="grow" />
       <span className="sm sec clock">{silent ? 'last heard at ' : ''}{instant(now, zone)} {zone}{speed !== 1 ? <> <span className="badge line" title="The market clock runs faster than the real clock">market clock ×{speed}</span></> : null}</span>
     </section>

@@ -45,10 +45,10 @@ export function colour(by: Colouring, intervals: Interval[], end: number, coinOf
     key: (i) => {
       if (i.use === 'unknown') return 'unknown';
       const v = value(i);
-      if (v < 0) return loss;
+      if (v < 0) return by === 'net' ? loss : 'unknown';
       return keys[Math.min(steps.length - 1, Math.floor((v / most) * steps.length))];
     },
-    order: [...keys].reverse().concat(loss, 'unknown'),
+    order: [...keys].reverse().concat(by === 'net' ? [loss] : [], 'unknown'),
     label: (k, currency) => {
       if (k === 'unknown') return 'unknown';
       if (k === loss) return 'costs money';
