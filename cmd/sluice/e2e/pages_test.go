@@ -100,8 +100,8 @@ func (p *page) checkLooks(t *testing.T, name, checker string) {
 		}
 		p.look(look.width, look.height, look.scheme)
 		p.until("it has that size", fmt.Sprintf("innerWidth === %d", look.width))
-		// Charts follow their width, and are drawn once there is time for it.
-		p.eval("new Promise((done) => requestAnimationFrame(() => requestIdleCallback(() => requestAnimationFrame(() => requestIdleCallback(() => done(0))))))", nil)
+		// Charts follow their width, and are drawn once there is time for it. A busy browser is never idle.
+		p.eval("new Promise((done) => requestAnimationFrame(() => requestIdleCallback(() => requestAnimationFrame(() => requestIdleCallback(() => done(0), { timeout: 3000 })), { timeout: 3000 })))", nil)
 		p.draw(name+"-"+look.name, look.width)
 		p.check(t, name+"-"+look.name, checker)
 	}
