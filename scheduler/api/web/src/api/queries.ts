@@ -53,9 +53,12 @@ export const useMoney = (hours: number, enabled = true) => useQuery({ queryKey: 
 /** Books are of hours that are over: they are asked for by the clock, not at each event. */
 export const useBooks = (query: BooksQuery, enabled: boolean) => useQuery({ queryKey: ['books', query], queryFn: ({ signal }) => api.books(query, signal), enabled, refetchInterval: 60e3 });
 /** usePlaceMoney is the money of a site or a hall in each finished hour of a span. A day more on each side covers every time zone. */
-export function usePlaceMoney(where: string[], span: Span) {
+export function usePlaceMoney(where: string[], span: Span, now: number) {
   const query = { from: dayOf(span.from - DAY, 'UTC'), to: dayOf(span.to + DAY, 'UTC'), by: ['hour'], where };
-  return useQuery({ queryKey: ['books', query], queryFn: ({ signal }) => api.books(query, signal), select: moneyOf, enabled: where.length > 0, refetchInterval: 60e3, placeholderData: undefined });
+  return useQuery({
+    queryKey: ['books', query], queryFn: ({ signal }) => api.books(query, signal), select: moneyOf, enabled: where.length > 0, placeholderData: undefined,
+    refetchInterval: (q) => ((q.state.data?.until_ms ?? now) + HOUR <= Math.min(now, span.to) ? 3000 : 60e3), // soon, once another hour is over
+  });
 }
 export const useMonths = () => useQuery({ queryKey: ['months'], queryFn: ({ signal }) => api.months(signal) });
 export const useBridge = (from: string, to: string, where: string[]) => useQuery({ queryKey: ['books', 'bridge', from, to, where], queryFn: ({ signal }) => api.bridge(from, to, where, signal), refetchInterval: 60e3 });

@@ -58,7 +58,7 @@ function Place({ all, scope, s }: { all: FleetRow[]; scope: string; s: Status })
   const shift = before ? Math.ceil((span.to - span.from) / HOUR) * HOUR : 0;
   const where = whereOf({ scope: scope || undefined });
   const whole = useMoney(hoursBack(span.from - shift, now, mostHours), !scope);
-  const own = usePlaceMoney(where, { from: span.from - shift, to: span.to });
+  const own = usePlaceMoney(where, { from: span.from - shift, to: span.to }, now);
   const money = scope ? own : whole;
   const booked = scope.split('/').length <= 2; // the books know no racks
   const [from, to] = [Math.floor(span.from / HOUR) * HOUR, Math.ceil(span.to / HOUR) * HOUR];

@@ -112,7 +112,8 @@ export function useWidth(ref: RefObject<HTMLElement | null>, first: number): num
   useLayoutEffect(() => {
     if (!ref.current) return;
     setWidth(Math.round(ref.current.getBoundingClientRect().width));
-    const watch = new ResizeObserver((e) => setWidth(Math.round(e[0].contentRect.width)));
+    // A browser may shrink the window for a moment, as for a picture of the whole page. The drawing outlives that.
+    const watch = new ResizeObserver(([{ contentRect: r }]) => { if (r.width >= 80) setWidth(Math.round(r.width)); });
     watch.observe(ref.current);
     return () => watch.disconnect();
   }, [ref]);
