@@ -133,8 +133,7 @@ func (o *operator) getProof(ctx context.Context, req *sluicev1.GetProofRequest) 
 	if minutes == 0 {
 		minutes = 15
 	}
-	recorded := o.recordedUntil(v, q.Places(), first.Place)
-	for end := time.Now().Add(recordComes); recorded < call.Until && time.Now().Before(end); recorded = o.recordedUntil(v, q.Places(), first.Place) {
+	for end := time.Now().Add(recordComes); o.onItsWay(v, call.Until) && lastSpan(q.Places(), first.Place) < call.Until && time.Now().Before(end); {
 		select { // a call that has just ended is proven whole
 		case <-ctx.Done():
 			return nil, ctx.Err()
@@ -142,7 +141,7 @@ func (o *operator) getProof(ctx context.Context, req *sluicev1.GetProofRequest) 
 		}
 		q = kept.Read(ctx)
 	}
-	r, err := proof.Plan(call, recorded, minutes)
+	r, err := proof.Plan(call, o.recordedUntil(v, q.Places(), first.Place), minutes)
 	if err != nil {
 		return nil, err
 	}
@@ -182,12 +181,26 @@ func oneCall(q *power.Reading, id string) (proof.Call, error) {
 // recordedUntil is where the present ends for a place: at its last span while the next is on
 // its way, else now, so that a record that has stopped shows as a gap.
 func (o *operator) recordedUntil(v *state.View, places []power.Covered, p state.Place) workload.Instant {
+	if last := lastSpan(places, p); o.onItsWay(v, last) {
+		return last
+	}
+	now, _ := o.clock(v)
+	return now
+}
+
+// onItsWay reports whether the record of an instant may still come.
+func (o *operator) onItsWay(v *state.View, at workload.Instant) bool {
 	now, _ := o.clock(v)
 	_, speed := o.core.Market()
-	if i := slices.IndexFunc(places, func(c power.Covered) bool { return c.Place == p }); i >= 0 && int64(now-places[i].Until) < recordLags*speed {
+	return int64(now-at) < recordLags*speed
+}
+
+// lastSpan is where the record of a place ends; 0 where it has none yet.
+func lastSpan(places []power.Covered, p state.Place) workload.Instant {
+	if i := slices.IndexFunc(places, func(c power.Covered) bool { return c.Place == p }); i >= 0 {
 		return places[i].Until
 	}
-	return now
+	return 0
 }
 
 // writtenBy is the change that gave a step's document its text; zero where the trail has none.
