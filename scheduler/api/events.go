@@ -40,7 +40,11 @@ func (h *Handler) events(w http.ResponseWriter, r *http.Request) {
 		_, err := fmt.Fprintf(w, format, args...)
 		return err == nil && out.Flush() == nil
 	}
+	brief := r.URL.Query().Get("brief") == "true"
 	event := func(m *sluicev1.WatchResponse) bool {
+		if brief { // the lists of a busy fleet are half a megabyte a minute
+			m = &sluicev1.WatchResponse{LogIndex: m.GetLogIndex(), Plan: m.GetPlan(), MarketMs: m.GetMarketMs(), Resync: true}
+		}
 		return send("id: %d\ndata: %s\n\n", m.GetLogIndex(), wire.JSON(m))
 	}
 	if !send("retry: 2000\n\n") || !event(first) {

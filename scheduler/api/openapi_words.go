@@ -137,7 +137,8 @@ var health = map[string]string{"503": "It is not; the text says why."}
 var besides = map[string]beside{
 	"/api/v1/events": {id: "Events", summary: "Server-sent events: one at once and one after each change, at most four a second. Each lists the jobs, devices and documents that changed; its id is the log index. An event named `end` carries the error that ends the stream.",
 		kind: "text/event-stream", answer: object{"$ref": "#/definitions/v1WatchResponse"},
-		parameters: []object{{"name": "Last-Event-ID", "in": "header", "type": "string", "description": "accepted and ignored: every connection begins with resync"}}},
+		parameters: []object{{"name": "Last-Event-ID", "in": "header", "type": "string", "description": "accepted and ignored: every connection begins with resync"},
+			{"name": "brief", "in": "query", "type": "boolean", "description": "true: each event has resync in place of the lists"}}},
 	"/api/v1/cluster/snapshot": {id: "Snapshot", summary: "A backup of the cluster, as the file that sluice cluster snapshot save writes.", kind: "application/octet-stream", answer: object{"type": "file"},
 		parameters: []object{{"name": "history", "in": "query", "type": "boolean", "description": "include the whole history"}}},
 	"/api/openapi.json":   {id: "Describe", summary: "This description, as OpenAPI 3.", kind: "application/json", answer: object{"type": "object"}, open: true},

@@ -56,7 +56,7 @@ export function useLive(client: QueryClient, enabled: boolean): Link {
       while (!stop.signal.aborted) {
         const own = whileLooked(stop.signal);
         try {
-          const res = await open(address('events'), { signal: own.signal, headers: { Accept: 'text/event-stream' } });
+          const res = await open(address('events', { brief: true }), { signal: own.signal, headers: { Accept: 'text/event-stream' } });
           setLink('live');
           if (res.body) await pump(res.body, read);
         } catch (err) {
