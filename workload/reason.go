@@ -14,7 +14,7 @@ type Code string
 const (
 	CodePrice       Code = "PRICE"         // the best net use at today's prices
 	CodeStable      Code = "STABLE"        // another use pays more, but not enough to pay the switch back in time
-	CodeHeld        Code = "HELD"          // the standing plan is within its proven gap
+	CodeHeld        Code = "HELD"          // the current plan is within its proven gap
 	CodeDwell       Code = "DWELL"         // inside its minimum dwell
 	CodeTarget      Code = "TARGET"        // a target or quota row decided
 	CodeCap         Code = "POWER_CAP"     // a power cap decided
@@ -25,7 +25,7 @@ const (
 	CodeNoModel     Code = "NO_MODEL"      // no device of the models asked for
 	CodeDataLocal   Code = "DATA_LOCALITY" // its checkpoint lies elsewhere
 	CodeJob         Code = "JOB"           // trains because a job pays best here
-	CodeFreed       Code = "FREED"         // the job that held it ended
+	CodeFreed       Code = "FREED"         // its job ended
 	CodePreempted   Code = "PREEMPTED"     // gave way to a better use
 	CodeNoProfile   Code = "NO_PROFILE"    // no device profile: nothing is known of what it earns
 	CodeNoPrice     Code = "NO_PRICE"      // a price it needs is missing or stale
@@ -34,7 +34,7 @@ const (
 	CodePeak        Code = "PEAK"          // a new highest draw would cost more than it earns
 	CodeUnhealthy   Code = "UNHEALTHY"     // the driver reports a fault
 	CodeForeign     Code = "FOREIGN"       // a process that is not ours uses the device
-	CodeSilent      Code = "SILENT"        // its node has not been heard
+	CodeSilent      Code = "SILENT"        // its node no longer responds
 	CodeLost        Code = "LEASE_LOST"    // the lease ran out unheard
 	CodeRebooted    Code = "REBOOTED"      // its node was restarted
 	CodeFenced      Code = "FENCED"        // a person said that its node is powered off
@@ -67,15 +67,15 @@ const (
 
 	CodeRamp Code = "RAMP" // its devices are free, and it waits for its turn of a ramp
 
-	CodeNever Code = "DEPENDENCY_NEVER" // what it waits for can no longer come
+	CodeNever Code = "DEPENDENCY_NEVER" // its dependency can no longer be met
 	CodeGroup Code = "GROUP_LIMIT"      // as many of its group run as may at once
 
 	CodeNodeFault Code = "NODE_FAULT" // the node is at fault, and no job
 	CodeAbsent    Code = "ABSENT"     // its node no longer lists it
 
-	CodeCrashLoop    Code = "CRASH_LOOP"    // its miner ends by itself again and again
-	CodeLoginRefused Code = "LOGIN_REFUSED" // the device refuses the login that it is steered with
-	CodeOrderRefused Code = "ORDER_REFUSED" // the device refuses to be steered
+	CodeCrashLoop    Code = "CRASH_LOOP"    // its miner keeps exiting
+	CodeLoginRefused Code = "LOGIN_REFUSED" // the device refuses Sluice's login
+	CodeOrderRefused Code = "ORDER_REFUSED" // the device refuses Sluice's orders
 )
 
 // Unit says how a figure is to be shown.
@@ -165,52 +165,52 @@ func (f Figure) Show(currency string) string {
 }
 
 var sentences = map[Code]string{
-	CodePrice:       "nets most of what is open here",
-	CodeStable:      "the better use does not pay the switch back within the horizon",
-	CodeHeld:        "the standing plan is within its proven gap",
+	CodePrice:       "earns the most of all allowed uses",
+	CodeStable:      "the better use would not earn back a switch within the horizon",
+	CodeHeld:        "the current plan is within its proven gap",
 	CodeDwell:       "changed too recently to change again",
 	CodeTarget:      "a target decides",
 	CodeCap:         "a power cap decides",
 	CodeOffer:       "an offer pays more for the power left undrawn",
-	CodePeak:        "a new highest draw of the period would cost more than it earns",
+	CodePeak:        "a new peak draw in this period would cost more than it earns",
 	CodeFloor:       "a least draw is promised",
 	CodeBan:         "a calendar forbids mining here now",
 	CodeOverride:    "a person decided",
 	CodeNoFit:       "no complete placement exists",
 	CodeNoModel:     "no device of the models asked for",
-	CodeDataLocal:   "its checkpoint lies on another node",
+	CodeDataLocal:   "its checkpoint is on another node",
 	CodeJob:         "a job pays best here",
-	CodeFreed:       "the job that held it ended",
+	CodeFreed:       "its job ended",
 	CodePreempted:   "gave way to a better use",
-	CodeNoProfile:   "no device profile says what it earns",
+	CodeNoProfile:   "its model has no device profile",
 	CodeNoPrice:     "a price it needs is missing or stale",
 	CodeUnprofit:    "every use would cost more than parking",
 	CodeUnhealthy:   "its driver reports a fault",
 	CodeForeign:     "a process that is not ours uses it",
-	CodeSilent:      "its node has not been heard",
-	CodeLost:        "its lease ran out unheard",
+	CodeSilent:      "its node no longer responds",
+	CodeLost:        "its lease ran out while its node was silent",
 	CodeRebooted:    "its node was restarted",
 	CodeFenced:      "a person said that its node is powered off",
 	CodeNew:         "has just joined",
 	CodeExit:        "the process ended by itself",
-	CodeOOM:         "a process of it was killed for want of memory",
-	CodeCut:         "its node stopped it by itself",
+	CodeOOM:         "one of its processes ran out of memory and was killed",
+	CodeCut:         "its node stopped it without an order",
 	CodeCancelled:   "a person cancelled it",
 	CodeRetries:     "no attempt is left",
 	CodeTimeLimit:   "ran as long as it may",
 	CodeWaitsOn:     "waits on another job",
 	CodeQuota:       "its tenant's quota is used up",
-	CodeNotice:      "it could not stop in time should the grid call",
+	CodeNotice:      "it could not stop in time for a grid call",
 	CodeBudget:      "it could cost more than its tenant has left this month",
-	CodeIntegrality: "would pay in part, but not as a whole gang",
+	CodeIntegrality: "some of its GPUs would pay, but the whole gang would not",
 	CodeDrain:       "its node is being emptied",
 	CodeStartFailed: "could not be started",
-	CodeReserved:    "what is free is kept for a gang with a stronger claim",
-	CodeQueue:       "where it stands in the queue",
+	CodeReserved:    "the free devices are reserved for a job with a stronger claim",
+	CodeQueue:       "its place in the queue",
 	CodeOnHold:      "a person holds it",
 	CodeRequeued:    "a person sent it back to the queue",
 	CodeImage:       "waits for its image",
-	CodeContinued:   "the successor that it submitted goes on in its place",
+	CodeContinued:   "it submitted a successor, which continues its work",
 	CodeSuspended:   "a person has suspended it",
 	CodeIdle:        "its GPUs do nothing",
 	CodeForgotten:   "its node came back without it",
@@ -220,22 +220,22 @@ var sentences = map[Code]string{
 
 	CodeRamp: "waits for its turn, as the draw may rise only so fast",
 
-	CodeNever: "what it waits for can no longer come",
-	CodeGroup: "as many of its array are at work as may be at once",
+	CodeNever: "its dependency can no longer be met",
+	CodeGroup: "its array already runs as many jobs as allowed",
 
 	CodeNodeFault: "the node has a fault",
 	CodeAbsent:    "its node no longer lists it",
 
-	CodeCrashLoop:    "its miner ends by itself again and again",
-	CodeLoginRefused: "the device refuses the login that it is steered with",
-	CodeOrderRefused: "the device refuses to be steered",
+	CodeCrashLoop:    "its miner keeps exiting",
+	CodeLoginRefused: "the device refuses Sluice's login",
+	CodeOrderRefused: "the device refuses Sluice's orders",
 }
 
 // rejections are what PRICE means where it speaks against a use or a job, by the
 // first figure that stands with it.
 var rejections = map[string]string{
-	"nets less by": "what it does nets more",
-	"bids per GPU": "its bid is less than the devices net otherwise",
+	"nets less by": "its current use earns more",
+	"bids per GPU": "the devices earn more than its bid",
 }
 
 // bids are the figures that count by the GPU-hour, with their names in a sentence.

@@ -400,7 +400,7 @@ func (f *fakeServer) ExplainGpu(_ context.Context, req *sluicev1.ExplainGpuReque
 			continue
 		}
 		return &sluicev1.GpuExplanation{Gpu: g, Plan: fakePlan(), Currency: "USD", QuoteAgeMs: 40_000, HorizonMs: 3_600_000, MarketMs: base + marketMs,
-			Verdict: "the better use does not pay the switch back within the horizon",
+			Verdict: "the better use would not earn back a switch within the horizon",
 			Now:     &sluicev1.Breakdown{Gross: 73_100, Risk: 2_900, Energy: 29_000, Net: 41_200, Watts: 290, BoardWatts: 279, EnergyMicroPerKwh: 100_000, PuePpm: 1_040_000},
 			Alternatives: []*sluicev1.Alternative{
 				{Use: g.GetUse(), Option: g.GetOption(), Job: g.GetJob(), Money: &sluicev1.Breakdown{Net: 41_200}},

@@ -17,7 +17,7 @@ func jobVerb(a *app) *cobra.Command {
 	ls := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls", "ps"},
-		Short:   "List jobs, and why each is where it is",
+		Short:   "List jobs with their phase and its reason",
 		Args:    arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()

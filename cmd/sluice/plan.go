@@ -42,7 +42,7 @@ func planShowVerb(a *app) *cobra.Command {
 	var hours int64
 	cmd := &cobra.Command{
 		Use:   "show",
-		Short: "Show the expected power, use and money of the next hours, with the reason of each turn",
+		Short: "Show the expected power, use and money of the next hours, with the reason for each change",
 		Args:  arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			a.allow(cmd, playTimeout)
@@ -131,10 +131,11 @@ func planJobVerb(a *app) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use:   "job -f FILE",
-		Short: "Show when a job would start and what it would cost, before it is submitted",
-		Long: "Show when a job would start at its bid, and the least price at which the site loses nothing by it:\n" +
-			"its energy and the mining that it displaces. The job needs limits.time. Later hours count up to\n" +
-			"its deadline, or for a day. A job with reserve gets the price of its window.",
+		Short: "Show a job's start and cost before you submit it",
+		Long: "Show when a job would start at its bid, and its minimum price: the cost of its\n" +
+			"energy and of the mining that it displaces. The job needs limits.time. The command\n" +
+			"considers starts up to the job's deadline, or for a day. A job with reserve gets\n" +
+			"the price of its window.",
 		Args: onlyFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := needed(cmd, "file", file); err != nil {
@@ -183,7 +184,7 @@ func planRentVerb(a *app) *cobra.Command {
 	var hours int64
 	cmd := &cobra.Command{
 		Use:   "rent",
-		Short: "List the least price an hour at which renting a GPU out beats its best use here",
+		Short: "List the hourly price above which renting out a GPU beats its best use here",
 		Args:  arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()

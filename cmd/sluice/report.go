@@ -66,7 +66,7 @@ var reports = []report{
 	{name: "tenants", short: "Usage and charges of each tenant's jobs", by: "tenant", where: []string{"use=training"},
 		figures: []figure{deviceHours, energyDrawn, trained, energyCost, allNet, lostWork, lostMoney}},
 	{name: "corrections", short: "Corrections to the books from corrected prices", by: "day,site,corrects", where: []string{"entry=correction"}, figures: []figure{mined, energyCost, allNet}},
-	{name: "breakeven", short: "Up to which power price mining pays", by: "site,hall,model", where: []string{"use=mining"}, figures: []figure{energyDrawn, mined, energyCost}, more: breakEvenColumns},
+	{name: "breakeven", short: "Show the highest power price at which mining pays", by: "site,hall,model", where: []string{"use=mining"}, figures: []figure{energyDrawn, mined, energyCost}, more: breakEvenColumns},
 }
 
 func reportVerb(a *app) *cobra.Command {
@@ -188,13 +188,13 @@ func (a *app) aboutBooks(m *sluicev1.Books) {
 		fmt.Fprintf(a.err, "%s\n", strings.TrimPrefix(withoutWords(t.GetUnpricedWh(), unearned(t.GetUnpricedMiningMs(), m.GetUnpricedCoins())), ", "))
 	}
 	if t := m.GetTotal(); t.GetEstimatedWh() > 0 {
-		fmt.Fprintf(a.err, "%s of %s kWh estimated: nobody measured them\n", workload.Decimal(t.GetEstimatedWh()*1000, 2), workload.Decimal(t.GetWh()*1000, 2))
+		fmt.Fprintf(a.err, "%s of %s kWh estimated: they were not measured\n", workload.Decimal(t.GetEstimatedWh()*1000, 2), workload.Decimal(t.GetWh()*1000, 2))
 	}
 	if later := m.GetLater(); later.GetNet() != 0 {
 		fmt.Fprintf(a.err, "as closed; later corrections change the net of these months by %s %s: --known shows them as they are known now\n", workload.Decimal(later.GetNet(), 2), clean(m.GetCurrency()))
 	}
 	if m.GetCoarse() {
-		fmt.Fprintln(a.err, "the history is still being read in: until then halls, models, persons and jobs of before are not told apart")
+		fmt.Fprintln(a.err, "the server is still reading the history: until it is done, older rows lack hall, model, person and job")
 	}
 }
 

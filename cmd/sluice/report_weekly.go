@@ -54,10 +54,11 @@ func reportBridge(a *app) *cobra.Command {
 	req := &sluicev1.GetBridgeRequest{}
 	cmd := &cobra.Command{
 		Use:   "bridge",
-		Short: "Why the net differs from that of the period before",
-		Long: "Why the net differs from that of the period before: jobs, coin and power prices, machines\n" +
-			"that were down. The steps add up to the difference.\n\n" +
-			"A month goes against the same days of the month before, other days against as many before them.",
+		Short: "Explain the change in net income since the previous period",
+		Long: "Explain the change in net income since the previous period: jobs, coin and power\n" +
+			"prices, and machines that were down. The steps add up to the difference.\n\n" +
+			"A month is compared with the same days of the previous month. Any other period is\n" +
+			"compared with as many days before it.",
 		Example: "  sluice report bridge --from 2026-11-09 --to 2026-11-15\n  sluice report bridge --from 2026-11 --against 2025-11",
 		Args:    arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {

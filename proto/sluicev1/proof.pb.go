@@ -26,13 +26,13 @@ const (
 type GridCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`         // call | offer | ban | least | cap | quota
+	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`         // call | offer | ban | least | share | cap | ramp | quota
 	Document      string                 `protobuf:"bytes,3,opt,name=document,proto3" json:"document,omitempty"` // such as Override/curtail-north
 	Site          string                 `protobuf:"bytes,4,opt,name=site,proto3" json:"site,omitempty"`
 	Hall          string                 `protobuf:"bytes,5,opt,name=hall,proto3" json:"hall,omitempty"`
 	FromMs        int64                  `protobuf:"varint,6,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
 	UntilMs       int64                  `protobuf:"varint,7,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"` // 0: it still holds
-	BoundW        int64                  `protobuf:"varint,8,opt,name=bound_w,json=boundW,proto3" json:"bound_w,omitempty"`    // at its beginning; -1: of a ban or a quota
+	BoundW        int64                  `protobuf:"varint,8,opt,name=bound_w,json=boundW,proto3" json:"bound_w,omitempty"`    // at its beginning; -1: of a ban, a share or a quota
 	BoundWh       int64                  `protobuf:"varint,9,opt,name=bound_wh,json=boundWh,proto3" json:"bound_wh,omitempty"` // of a quota; else -1
 	Actor         string                 `protobuf:"bytes,10,opt,name=actor,proto3" json:"actor,omitempty"`                    // who gave an Override: a person, or signal/NAME
 	Reason        string                 `protobuf:"bytes,11,opt,name=reason,proto3" json:"reason,omitempty"`

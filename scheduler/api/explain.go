@@ -158,9 +158,9 @@ func doesSentence(d state.Device, x planner.DeviceExplanation, now workload.Inst
 	}
 	switch d.Use.Kind {
 	case workload.Draining:
-		return "On its way from one use to another: ordered to " + orders(d.Assigned) + "."
+		return "Switching its use: ordered to " + orders(d.Assigned) + "."
 	case workload.Unknown:
-		return fmt.Sprintf("Its node has not been heard for %s; it was ordered to %s.", workload.FormatSpan(now.Sub(d.Since)), orders(d.Assigned))
+		return fmt.Sprintf("Its node has been silent for %s; it was ordered to %s.", workload.FormatSpan(now.Sub(d.Since)), orders(d.Assigned))
 	case workload.Mining, workload.Training, workload.Parked:
 		return does
 	}
@@ -198,7 +198,7 @@ func whySentence(d state.Device, x planner.DeviceExplanation, currency string) s
 		return capital(x.Now.Reason.Sentence(currency)) + "."
 	case next == nil:
 		if x.Now.Reason.Code == "" {
-			return "Nothing else is open to it."
+			return "No other use is allowed."
 		}
 		return capital(x.Now.Reason.Sentence(currency)) + "."
 	}

@@ -169,11 +169,11 @@ func ways(v *state.View, j state.Job, x planner.JobExplanation, currency string)
 		}
 		if len(x.Reasons) > 0 {
 			if n := fits(x.Reasons[0]); n > 0 {
-				way("ask for at most %d GPUs, which the cap would carry: cancel it and submit it again: sluice job cancel %s && sluice job submit FILE", n, id)
+				way("ask for at most %d GPUs, which fit under the cap: cancel it and submit it again: sluice job cancel %s && sluice job submit FILE", n, id)
 			}
 			switch x.Reasons[0].Code {
 			case workload.CodeNoModel, workload.CodeNoFit, workload.CodeNoProfile:
-				way("see which devices there are: sluice gpu list")
+				way("list the devices: sluice gpu list")
 			case workload.CodeDataLocal:
 				out = append(out, localWays(v, j)...)
 			case workload.CodeQuota, workload.CodeCap, workload.CodeTarget:
@@ -186,14 +186,14 @@ func ways(v *state.View, j state.Job, x planner.JobExplanation, currency string)
 			way("see the job it waits on: sluice explain job %s", after.Job)
 		}
 	case workload.Active:
-		way("read what it writes: sluice job logs %s", id)
+		way("read its output: sluice job logs %s", id)
 		way("stop it: sluice job cancel %s", id)
 	case workload.Cancelled:
 		if a, _ := j.Current(); j.Reason.Code == workload.CodeContinued {
 			way("see its successor: sluice job show %s", a.Successor)
 		}
 	case workload.Failed:
-		way("read what it wrote: sluice job logs %s", id)
+		way("read its output: sluice job logs %s", id)
 	}
 	return out
 }

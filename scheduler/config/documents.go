@@ -16,15 +16,15 @@ type Amount struct {
 // Cluster holds what is the same everywhere. There is at most one, and its
 // name is "default". Set.Cluster fills in what it leaves out.
 type Cluster struct {
-	Currency    string        `json:"currency,omitempty" doc:"currency,currency,=USD,the accounting currency: every amount of policy is in it; it stays once money was booked"`
-	MaxGrace    time.Duration `json:"max_grace,omitempty" doc:"maxGrace,span,=10m,the longest that a job may take to save itself when it has to stop"`
-	MiningLease time.Duration `json:"mining_lease,omitempty" doc:"miningLease,span,=24h,how long nodes go on mining while they hear no server"`
+	Currency    string        `json:"currency,omitempty" doc:"currency,currency,=USD,the accounting currency: all amounts in the policy use it; it is fixed once money is booked"`
+	MaxGrace    time.Duration `json:"max_grace,omitempty" doc:"maxGrace,span,=10m,the longest time that a stopping job gets to save"`
+	MiningLease time.Duration `json:"mining_lease,omitempty" doc:"miningLease,span,=24h,how long nodes keep mining without contact to a server"`
 	// MinDwell and Horizon go by the market clock.
 	MinDwell time.Duration `json:"min_dwell,omitempty" doc:"minDwell,span,=10m,how long a device keeps its use before a better price may change it; new jobs need not wait"`
 	Horizon  time.Duration `json:"horizon,omitempty" doc:"horizon,span,=1h,a change of use has to earn back its cost within this time"`
 	// MaxMoves holds back nothing that has to stop.
-	MaxMoves       int     `json:"max_moves,omitempty" doc:"maxMoves,int,no limit,how many devices may take up something else in one round; 0: no limit"`
-	MaxPreemptions *int    `json:"max_preemptions,omitempty" doc:"maxPreemptions,int,no limit,how many running jobs a round should stop at most; targets and other limits go before it"`
+	MaxMoves       int     `json:"max_moves,omitempty" doc:"maxMoves,int,no limit,how many devices may change their use in one round; 0: no limit"`
+	MaxPreemptions *int    `json:"max_preemptions,omitempty" doc:"maxPreemptions,int,no limit,how many running jobs a round should stop at most; targets and other limits take precedence"`
 	CashFloor      *Amount `json:"cash_floor,omitempty" doc:"cashFloor,per:h,none,the cash that should remain each hour after all energy costs, from jobs and from coins whose risk.convert is not never"`
 	SecondCloser   bool    `json:"second_closer,omitempty" doc:"secondCloser,bool,=false,a month of the books is closed only once another person has closed it as well (sluice report close)"`
 	// SecondApprover lists kinds of document. What guards them, here, is guarded with them.
@@ -36,13 +36,13 @@ type Cluster struct {
 // Payout is the key of those who own the wallets. No server has its private half.
 type Payout struct {
 	Key    string      `json:"key" doc:"key,word,required,its public half, as sluice wallet keygen prints it"`
-	Before []PayoutKey `json:"before,omitempty" doc:"before,,none,the keys that it followed, the newest first: by them nodes go over to it"`
+	Before []PayoutKey `json:"before,omitempty" doc:"before,,none,the earlier keys, newest first; their signatures let nodes switch to the current key"`
 }
 
 // PayoutKey is a key that has signed the one that followed it.
 type PayoutKey struct {
 	Key       string `json:"key" doc:"key,word,required,the public half of the older key"`
-	Signature string `json:"signature" doc:"signature,word,required,its signature over the key that followed (sluice wallet sign --old-key)"`
+	Signature string `json:"signature" doc:"signature,word,required,the older key's signature of its successor (sluice wallet sign --old-key)"`
 }
 
 // Site is one place with one meter and one time zone.
@@ -53,7 +53,7 @@ type Site struct {
 	Tariff      string       `json:"tariff,omitempty" doc:"tariff,name,none,the Tariff that prices its energy; without a tariff nothing is mined here"`
 	EnergyQuota *EnergyQuota `json:"energy_quota,omitempty" doc:"energyQuota,,none,how much energy it may use in a period"`
 	LegalEntity string       `json:"legal_entity,omitempty" doc:"legalEntity,text,none,the company that earns and pays the site's money; reports can be grouped by entity"`
-	SharedPaths []string     `json:"shared_paths,omitempty" doc:"sharedPaths,path,none,directories that every node here sees: a job that saves there can go on at any of them"`
+	SharedPaths []string     `json:"shared_paths,omitempty" doc:"sharedPaths,path,none,directories that every node here sees: a job that saves there can resume on any node"`
 }
 
 // SitePower is the site's tree of power zones: site, halls, racks.
@@ -61,7 +61,7 @@ type SitePower struct {
 	Cap                   int64    `json:"cap,omitempty" doc:"cap,watts,no limit,the most that the site may draw, at its meter; 0W: no limit"`
 	Cooling               *Cooling `json:"cooling,omitempty" doc:"cooling,,adds nothing,the extra draw for cooling, in halls without their own value"`
 	Halls                 []Hall   `json:"halls,omitempty" doc:"halls,,none,its halls; each node names its own (sluice agent --hall)"`
-	OwnIsolatedGeneration bool     `json:"own_isolated_generation,omitempty" doc:"ownIsolatedGeneration,bool,=false,it lives on power of its own that no grid shares; a Calendar may exempt such sites"`
+	OwnIsolatedGeneration bool     `json:"own_isolated_generation,omitempty" doc:"ownIsolatedGeneration,bool,=false,the site generates its own power, off the grid; a Calendar may exempt such sites"`
 	Ramp                  int64    `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,see halls.md,how fast jobs and mining may start at the site, at the meter; by default jobs start at once, and miners at half of their draw a minute and at least 60kW/min"`
 
 	Transformers []Transformer `json:"transformers,omitempty" since:"11" doc:"transformers,,none,ramps that several halls or racks share"`
@@ -76,7 +76,7 @@ type Transformer struct {
 
 // Hall is one cooling loop. Nodes say themselves which hall they stand in.
 type Hall struct {
-	Name    workload.HallName `json:"name" doc:"name,name,required,its name, as nodes say it"`
+	Name    workload.HallName `json:"name" doc:"name,name,required,its name, as the agents' flags give it"`
 	Cap     int64             `json:"cap,omitempty" doc:"cap,watts,no limit,the most that the hall may draw, at the meter; 0W: no limit"`
 	Cooling *Cooling          `json:"cooling,omitempty" doc:"cooling,,the site's,the extra draw for cooling in this hall"`
 	Racks   []Rack            `json:"racks,omitempty" doc:"racks,,none,its racks that have a limit; each node names its own (sluice agent --rack)"`
@@ -85,7 +85,7 @@ type Hall struct {
 
 // Rack may have a cap of its own.
 type Rack struct {
-	Name workload.RackName `json:"name" doc:"name,name,required,its name, as nodes say it"`
+	Name workload.RackName `json:"name" doc:"name,name,required,its name, as the agents' flags give it"`
 	Cap  int64             `json:"cap,omitempty" doc:"cap,watts,no limit,the most that the rack may draw, at the meter; 0W: no limit"`
 }
 
@@ -93,12 +93,12 @@ type Rack struct {
 // constant, or a curve over the outdoor temperature.
 type Cooling struct {
 	PUE   workload.PPM `json:"pue,omitempty" doc:"pue,pue,none,power at the meter for each watt of the devices; give this or curve"`
-	Curve []CurvePoint `json:"curve,omitempty" doc:"curve,,none,the same by outdoor temperature; no temperature is measured yet, so the highest value always counts"`
+	Curve []CurvePoint `json:"curve,omitempty" doc:"curve,,none,the PUE by outdoor temperature; Sluice measures no temperature yet, and uses the highest value"`
 }
 
 // CurvePoint is one point of a PUE curve; points ascend by temperature.
 type CurvePoint struct {
-	Outdoor int64        `json:"outdoor" doc:"outdoor,temperature,required,outdoor temperature, above that of the point before"` // milli-degrees Celsius
+	Outdoor int64        `json:"outdoor" doc:"outdoor,temperature,required,outdoor temperature, higher than the previous point's"` // milli-degrees Celsius
 	PUE     workload.PPM `json:"pue" doc:"pue,pue,required,power at the meter for each watt of the devices at that temperature"`
 }
 
@@ -111,7 +111,7 @@ type EnergyQuota struct {
 // Tariff is what energy costs: a feed, or a table of bands of which the first
 // that covers the local time counts; adders come on top of either.
 type Tariff struct {
-	Currency     string        `json:"currency" doc:"currency,currency,required,the currency of its prices; other than that of the cluster it needs fx"`
+	Currency     string        `json:"currency" doc:"currency,currency,required,the currency of its prices; a foreign currency needs fx"`
 	FX           string        `json:"fx,omitempty" since:"11" doc:"fx,name,none,the Feed with the exchange rate for its bands, adders and charges; without a fresh rate the price of energy is not known"`
 	Feed         string        `json:"feed,omitempty" doc:"feed,name,none,the Feed that gives the price of a kWh; give this or bands; while the price is missing, work starts only if it pays at the highest price of the last day"`
 	Bands        []Band        `json:"bands,omitempty" doc:"bands,,none,a table of prices: the first band that covers the local time counts"`
@@ -125,7 +125,7 @@ type Tariff struct {
 
 // Band is a price for some hours of some days, per kWh.
 type Band struct {
-	Price  Amount   `json:"price" doc:"price,energyPrice,required,what a kWh costs in these hours"`
+	Price  Amount   `json:"price" doc:"price,energyPrice,required,the price of a kWh in these hours"`
 	Days   Weekdays `json:"days,omitempty" doc:"days,weekdays,every day,the days of the week on which the hours begin"`
 	Hours  *Hours   `json:"hours,omitempty" doc:"hours,hours,the whole day,the hours of the day, by local time; they may go past midnight"`
 	Months Months   `json:"months,omitempty" since:"11" doc:"months,months,all year,the season of this price"`
@@ -142,7 +142,7 @@ type Adder struct {
 // DemandCharge is paid on the highest mean draw of a period, per kW.
 type DemandCharge struct {
 	Price Amount        `json:"price" doc:"price,per:kW,required,price of the highest draw"`
-	Per   string        `json:"per" doc:"per,enum:month|year,required,the period that has one highest draw"`
+	Per   string        `json:"per" doc:"per,enum:month|year,required,the period whose peak is billed"`
 	Peak  time.Duration `json:"peak,omitempty" doc:"peak,span,=15m,the time over which the draw is averaged; at least 1m"`
 
 	Days    Weekdays `json:"days,omitempty" since:"11" doc:"days,weekdays,every day,the days of the week on which the draw counts"`
@@ -173,18 +173,18 @@ const (
 type Calendar struct {
 	Territory string            `json:"territory,omitempty" doc:"territory,territory,every site,it applies at the sites of this territory and of those within it"`
 	Site      workload.SiteName `json:"site,omitempty" doc:"site,name,every site,it applies at this site alone; give this or territory"`
-	Forbids   []Activity        `json:"forbids,omitempty" doc:"forbids,enum:mine|pool,none,a ban; mine: nothing is mined, jobs go on; pool: nothing is mined through a pool, which leaves coins whose Pool has scheme SOLO"`
+	Forbids   []Activity        `json:"forbids,omitempty" doc:"forbids,enum:mine|pool,none,a ban; mine stops all mining but no jobs; pool stops all mining except for a Pool with scheme SOLO"`
 	Reduce    *Reduce           `json:"reduce,omitempty" doc:"reduce,,none,a lower limit on the site's draw: a promise to the grid, or maintenance"`
 	Floor     *Floor            `json:"floor,omitempty" since:"11" doc:"floor,,none,a least draw, for heat that is sold or a generator test; devices mine at a loss for it, but caps, bans and quotas go first"`
-	Offer     *Offer            `json:"offer,omitempty" doc:"offer,,none,money for power that is not drawn; taken up whenever it brings more than the work"`
+	Offer     *Offer            `json:"offer,omitempty" doc:"offer,,none,payment for unused power; Sluice accepts it whenever it exceeds the work's income"`
 	From      Date              `json:"from,omitempty" doc:"from,date,at once,the first day, in the site's time zone"`
 	Until     Date              `json:"until,omitempty" doc:"until,date,for good,the last day"`
 	Annual    *Annual           `json:"annual,omitempty" doc:"annual,,all year,the part of every year in which it applies"`
 	Window    *Window           `json:"window,omitempty" doc:"window,,at all hours,the part of the week in which it applies"`
 	Windows   []Part            `json:"windows,omitempty" since:"11" doc:"windows,,none,several parts of the week, in place of the days and hours of window"`
-	Dates     Days              `json:"dates,omitempty" since:"11" doc:"dates,days,every day,the only days on which it holds; a day with hours behind it holds in those, the others in the window"`
+	Dates     Days              `json:"dates,omitempty" since:"11" doc:"dates,days,every day,the only days on which it applies; a day may give its own hours, and otherwise uses window"`
 	Except    Days              `json:"except,omitempty" since:"11" doc:"except,days,none,days on which no window begins, such as holidays"`
-	Calls     *Calls            `json:"calls,omitempty" since:"11" doc:"calls,,none,it holds only when the grid calls: each entry of dates is one call (sluice site call)"`
+	Calls     *Calls            `json:"calls,omitempty" since:"11" doc:"calls,,none,it applies only when the grid calls: each entry of dates is one call (sluice site call)"`
 	Strike    *Strike           `json:"strike,omitempty" doc:"strike,,at any price,energy prices at which the grid may call; at other prices reduce does not apply"`
 	Credit    *Amount           `json:"credit,omitempty" doc:"credit,per:MW-year,none,the payment for promising reduce, for each MW between power.cap and its bound, called or not; needs a power.cap"`
 	FX        string            `json:"fx,omitempty" since:"11" doc:"fx,name,none,the Feed with the exchange rate, where credit, offer and calls pay in another currency than that of the cluster"`
@@ -219,21 +219,21 @@ type Calls struct {
 	Hours    time.Duration `json:"hours,omitempty" doc:"hours,span,no limit,how long the calls of a year may last together"`
 	Count    int           `json:"count,omitempty" doc:"count,int,no limit,how many calls a year may have"`
 	YearFrom MonthDay      `json:"year_from,omitempty" doc:"yearFrom,monthDay,1 January,the first day of the contract's year"`
-	Pay      *Amount       `json:"pay,omitempty" doc:"pay,per:call,nothing,what each call earns; the books spread it over the call's hours"`
+	Pay      *Amount       `json:"pay,omitempty" doc:"pay,per:call,nothing,the payment for each call; the books spread it over the call's hours"`
 }
 
 // Offer pays for what a site does not draw: Pay for each kWh that it stays below
 // Baseline while the calendar is active. Nothing is owed above it, so that each
 // round takes the offer up or leaves it.
 type Offer struct {
-	Baseline int64  `json:"baseline" doc:"baseline,watts,required,the draw below which each kWh that is not used is paid for"`
-	Pay      Amount `json:"pay" doc:"pay,energyPrice,required,the payment for it"`
+	Baseline int64  `json:"baseline" doc:"baseline,watts,required,the reference draw; each kWh saved below it earns pay"`
+	Pay      Amount `json:"pay" doc:"pay,energyPrice,required,the payment for each saved kWh"`
 }
 
 // Annual is a part of every year, both days included; it may span new year.
 type Annual struct {
 	Start MonthDay `json:"start" doc:"start,monthDay,required,the first day"`
-	End   MonthDay `json:"end" doc:"end,monthDay,required,the last day; it may lie in the next year"`
+	End   MonthDay `json:"end" doc:"end,monthDay,required,the last day; it may be in the next year"`
 }
 
 // Window is a part of the day with the time in which a call comes ahead of it
@@ -241,14 +241,14 @@ type Annual struct {
 type Window struct {
 	Days   Weekdays      `json:"days,omitempty" doc:"days,weekdays,every day,the days of the week on which the hours begin"`
 	Hours  *Hours        `json:"hours,omitempty" doc:"hours,hours,the whole day,the hours of the day, by local time; they may go past midnight"`
-	Notice time.Duration `json:"notice,omitempty" doc:"notice,span,none,with reduce: how long before the window the grid calls; jobs that take longer to save themselves start only where the bound carries them"`
-	Ramp   time.Duration `json:"ramp,omitempty" doc:"ramp,span,=0s,with reduce or floor: how long before the window the bound holds already"`
+	Notice time.Duration `json:"notice,omitempty" doc:"notice,span,none,with reduce: how long before the window the grid calls; jobs that need longer to save start only if they fit under the limit"`
+	Ramp   time.Duration `json:"ramp,omitempty" doc:"ramp,span,=0s,with reduce or floor: how long before the window the limit starts to apply"`
 }
 
 // Strike is the band of energy prices within which the grid may call.
 type Strike struct {
 	Low  Amount `json:"low" doc:"low,energyPrice,required,the lowest price at which the grid may call"`
-	High Amount `json:"high" doc:"high,energyPrice,required,the highest"`
+	High Amount `json:"high" doc:"high,energyPrice,required,the highest price at which the grid may call"`
 }
 
 // Exempt names who the ban does not bind.
@@ -260,7 +260,7 @@ type Exempt struct {
 type Scope struct {
 	Site   workload.SiteName   `json:"site,omitempty" doc:"site,name,any,this site"`
 	Hall   workload.HallName   `json:"hall,omitempty" doc:"hall,name,any,this hall; name its site, too"`
-	Tenant workload.TenantName `json:"tenant,omitempty" doc:"tenant,name,any,this tenant: of a RoleBinding its jobs, of a Pool its machines; a Target or an Override with it is refused"`
+	Tenant workload.TenantName `json:"tenant,omitempty" doc:"tenant,name,any,this tenant's jobs in a RoleBinding, or its machines in a Pool; not allowed in a Target or Override"`
 	Model  workload.ModelName  `json:"model,omitempty" doc:"model,model,any,devices of this model"`
 	Node   workload.NodeID     `json:"node,omitempty" doc:"node,name,any,this node"`
 	Device workload.DeviceID   `json:"device,omitempty" doc:"device,device,any,this device"`
@@ -286,9 +286,9 @@ const (
 // Target is a share of the scope that a use must have at least or at most.
 type Target struct {
 	Scope   *Scope        `json:"scope,omitempty" doc:"scope,,everywhere,the part of the fleet in which it applies"`
-	Measure Measure       `json:"measure" doc:"measure,enum:devices|power|revenue,required,the counted quantity: devices, watts at the meter, or revenue; devices are those that can train, and for mining in a scope without any, all"`
+	Measure Measure       `json:"measure" doc:"measure,enum:devices|power|revenue,required,the counted quantity: devices, watts at the meter, or revenue; devices counts those that can train; a mining target counts all devices if its scope has none that can train"`
 	Of      Of            `json:"of" doc:"of,enum:owned|active,required,the base of the share: owned counts all GPUs that can take a job now, which excludes broken, silent and manually parked GPUs; active counts the working GPUs; power and revenue always count the working GPUs"`
-	Use     string        `json:"use" doc:"use,use,required,whose share it is: jobs, mining, one coin, or the jobs of one tenant"`
+	Use     string        `json:"use" doc:"use,use,required,the use that gets the share: jobs, mining, one coin, or the jobs of one tenant"`
 	Min     *workload.PPM `json:"min,omitempty" doc:"min,share,none,the least share; give this or glide"`
 	Max     *workload.PPM `json:"max,omitempty" doc:"max,share,none,the greatest share"`
 	Glide   []GlidePoint  `json:"glide,omitempty" doc:"glide,,none,a min that moves evenly from day to day between points and then stays"`
@@ -299,16 +299,16 @@ type Target struct {
 
 // GlidePoint is a share from the beginning of a day in the scope's zone.
 type GlidePoint struct {
-	Date Date         `json:"date" doc:"date,date,required,the day, after that of the point before"`
+	Date Date         `json:"date" doc:"date,date,required,the day, later than the previous point's"`
 	Min  workload.PPM `json:"min" doc:"min,share,required,the least share on that day"`
 }
 
 // Override is a person acting now: exactly one of Use, Power and Freeze.
 type Override struct {
-	Scope  *Scope           `json:"scope,omitempty" doc:"scope,,everywhere,the devices that it is about"`
+	Scope  *Scope           `json:"scope,omitempty" doc:"scope,,everywhere,the affected devices"`
 	Use    OverrideUse      `json:"use,omitempty" doc:"use,enum:park|mine|train,none,park: they rest; mine: they run no jobs; train: they mine nothing; give this, power or freeze"`
 	Power  *PowerTo         `json:"power,omitempty" doc:"power,,none,a reduced limit for their draw"`
-	Freeze bool             `json:"freeze,omitempty" doc:"freeze,bool,=false,they keep their present use, whatever pays better"`
+	Freeze bool             `json:"freeze,omitempty" doc:"freeze,bool,=false,the devices keep their present use, even if another pays better"`
 	From   workload.Instant `json:"from,omitempty" doc:"from,instant,at once,when it begins"`
 	Until  workload.Instant `json:"until,omitempty" doc:"until,instant,until deleted,when it ends"`
 	Reason string           `json:"reason" doc:"reason,text,required,the reason, shown in the explanations of its devices"`

@@ -128,35 +128,35 @@ func (l *list) fault(d state.Device) fault {
 		if lasts < l.real(patience) {
 			return fault{}
 		}
-		f.kind, f.code, f.text = Offline, "OFFLINE", "Its node lists it no more"
-		f.next, f.command = "see to its power and its cables; if it was taken out: sluice gpu forget "+string(d.ID), "sluice node show "+string(d.Node)
+		f.kind, f.code, f.text = Offline, "OFFLINE", "Its node no longer lists it"
+		f.next, f.command = "check its power and cables; if it was removed: sluice gpu forget "+string(d.ID), "sluice node show "+string(d.Node)
 	case d.Code == payoutCode && d.Use.Kind != workload.Training:
 		f.kind, f.code, f.cause = Payout, "PAYOUT", d.Code
-		f.text = "Its money was to go elsewhere: " + strings.Join(strings.Fields(d.Note), " ")
-		f.next, f.command = "see who changed the wallet, its pool or the miner; where that was right, sign it", "sluice audit list --from 24h"
+		f.text = "Its miner was set to pay somebody else: " + strings.Join(strings.Fields(d.Note), " ")
+		f.next, f.command = "find the change to the wallet, pool or miner; if the change was right, sign it", "sluice audit list --from 24h"
 	case d.Looping(l.Wall):
 		return l.failure(d)
 	case l.defies(d, lasts, &f):
 	case d.Failed == nil && l.loops(d):
 		return l.loop(d, f)
 	case d.Health == workload.InQuarantine:
-		f.kind, f.next, f.command = Quarantined, "look after it, then say so", "sluice gpu release "+string(d.ID)
+		f.kind, f.next, f.command = Quarantined, "repair it, then release it", "sluice gpu release "+string(d.ID)
 	case d.Code == "mig" && strings.HasPrefix(d.Note, "cut into"): // its instances work in its place
 		return fault{}
 	case d.Health == workload.Failing:
-		f.kind, f.next = Failing, "see to the device and its node"
+		f.kind, f.next = Failing, "check the device and its node"
 	case d.Foreign != "":
 		f.kind, f.code, f.text = Foreign, string(workload.CodeForeign), "Processes that are not Sluice's use it: "+d.Foreign
-		f.next = "end them on " + string(d.Node) + ", or leave them the device"
+		f.next = "end them on " + string(d.Node) + ", or leave the device to them"
 	case d.Health == workload.OnProbation:
-		f.kind, f.next = Probation, "nothing: it returns to all work when half an hour of mining went well"
+		f.kind, f.next = Probation, "nothing: it takes jobs again after half an hour of good mining"
 	case d.Slow():
 		l.slow(d, &f)
 	case d.Health == workload.Degraded:
-		f.kind, f.next = Degraded, "see to the device when its node is empty"
+		f.kind, f.next = Degraded, "check the device when its node is empty"
 	case d.Use.Kind == workload.Draining && lasts >= l.real(patience) && d.Failing(l.Wall) == nil && lasts >= l.real(patience)+l.turn(d):
-		f.kind, f.code, f.text = Stuck, "STUCK", "It has been on its way to "+d.Assigned.String()+" for longer than a change takes"
-		f.next = "see what runs there, and what its agent logs"
+		f.kind, f.code, f.text = Stuck, "STUCK", "It has been switching to "+d.Assigned.String()+" for longer than usual"
+		f.next = "check the node's processes and its agent's log"
 	default:
 		return fault{}
 	}
@@ -167,7 +167,7 @@ func (l *list) fault(d state.Device) fault {
 }
 
 func healthText(d state.Device) string {
-	words := map[workload.Health]string{workload.InQuarantine: "Held back after a fault", workload.Failing: "It fails", workload.OnProbation: "Mines to prove itself after a fault",
+	words := map[workload.Health]string{workload.InQuarantine: "In quarantine after a fault", workload.Failing: "It fails", workload.OnProbation: "Mining on probation after a fault",
 		workload.Degraded: "It works, but not as it should"}
 	text := words[d.Health]
 	if note := strings.Join(strings.Fields(d.Note), " "); note != "" {
@@ -205,7 +205,7 @@ func (l *list) loop(d state.Device, f fault) fault {
 	if d.Failures >= failsToLoop {
 		f.code, f.text = string(workload.CodeStartFailed), fmt.Sprintf("Its miner could not be started, %d times in a row", d.Failures)
 	}
-	f.next = fmt.Sprintf("see what the agent on %s logs; a newer agent tells why", d.Node)
+	f.next = fmt.Sprintf("read the agent's log on %s; a newer agent reports the cause", d.Node)
 	return f
 }
 
@@ -222,7 +222,7 @@ func (l *list) defies(d state.Device, lasts workload.Instant, f *fault) bool {
 		f.text += ": " + cause.Text()
 	}
 	if f.next = cause.Next(); f.next == "" {
-		f.next = "see on its own page what it does and for whom"
+		f.next = "check its state and its pool in its web interface"
 	}
 	revenue, energy := l.Money(d.ID)
 	f.cost = energy
@@ -262,15 +262,15 @@ func (l *list) nodes() {
 				}
 			}
 			i.Key, i.Kind, i.Code = key(NotHeard, string(id)), NotHeard, string(workload.CodeSilent)
-			i.Text = fmt.Sprintf("Node %s is not heard; its %s may go on as ordered before", id, count(len(n.Devices), "device"))
-			i.Next, i.Command = "look at its agent and its network; if it is powered off, say so", "sluice node fence "+string(id)
+			i.Text = fmt.Sprintf("Node %s is silent; its %s may still follow the last orders", id, count(len(n.Devices), "device"))
+			i.Next, i.Command = "check its agent and its network; if it is powered off, fence it", "sluice node fence "+string(id)
 			i.Cost = l.worth.sum(n.Devices, l.standsStill)
 			l.add(i)
 			continue
 		case "fenced":
 			i.Key, i.Kind, i.Code = key(Fenced, string(id)), Fenced, string(workload.CodeFenced)
 			i.Text = fmt.Sprintf("Node %s is powered off, as %s said; its %s are used again after it has booted", id, n.FencedBy, count(len(n.Devices), "device"))
-			i.Next, i.Command = "boot it; one that still runs must be rebooted", "sluice node show "+string(id)
+			i.Next, i.Command = "boot it, or reboot it if it still runs", "sluice node show "+string(id)
 			i.Cost = l.worth.sum(n.Devices, func(state.Device) bool { return true })
 			l.add(i)
 			continue

@@ -125,7 +125,7 @@ func TestWhatIsBroken(t *testing.T) {
 				parked(d)
 				d.Health, d.Code, d.Note = workload.Degraded, payoutCode, "it shall pay BTC to bc1evil, which the payout key has not signed; it has signed bc1good"
 			}, 0, 1)
-		}, "payout/n1/payout 820 n1/0-1|elsewhere: it shall pay BTC to bc1evil, which the payout key has not signed; it has signed bc1good|audit list"},
+		}, "payout/n1/payout 820 n1/0-1|somebody else: it shall pay BTC to bc1evil, which the payout key has not signed; it has signed bc1good|audit list"},
 		"a login refused": {func(f *Facts) {
 			edit(*f, fails(state.Failure{Quit: workload.Quit{Refused: workload.LoginRefused}, Kind: state.EventExited}, 1), 0)
 		}, "login-refused/n1 410 n1/0|refuses Sluice's login|"},
@@ -140,18 +140,18 @@ func TestWhatIsBroken(t *testing.T) {
 				d.Health, d.Code, d.Note = workload.InQuarantine, "xid-79", "fell off\nthe bus"
 			}, 0, 1)
 			edit(*f, func(d *state.Device) { parked(d); d.Health, d.Code = workload.InQuarantine, "xid-48" }, 2)
-		}, "quarantined/n1/xid-79 820 n1/0-1|Held back after a fault: fell off the bus|gpu release n1/0, quarantined/n1/xid-48 410 n1/2|xid-48|gpu release n1/2"},
+		}, "quarantined/n1/xid-79 820 n1/0-1|In quarantine after a fault: fell off the bus|gpu release n1/0, quarantined/n1/xid-48 410 n1/2|xid-48|gpu release n1/2"},
 		"nothing tells what it would earn": {func(f *Facts) {
 			silence(*f, "")
 			edit(*f, func(d *state.Device) { parked(d); d.Health = workload.Failing })
-		}, "order-unheard/rest -1 Override/rest|order to park has not reached 5 devices on n2|node show n2, failing/n1 -1 n1/0-4|It fails|, not-heard/n2 -1 n2|its 5 devices may go on|node fence n2"},
+		}, "order-unheard/rest -1 Override/rest|order to park has not reached 5 devices on n2|node show n2, failing/n1 -1 n1/0-4|It fails|, not-heard/n2 -1 n2|its 5 devices may still follow|node fence n2"},
 		"a boot that is over": {func(f *Facts) { silence(*f, "b"); f.View.Policy = config.NewSet() }, "fenced/n2 2000 n2|powered off, as ann said|node show n2"},
 		"silent for longer than miners go on alone": {func(f *Facts) {
 			silence(*f, "")
 			f.View.Policy = config.NewSet()
 			f.Now += 30 * hour
 			edit(*f, func(d *state.Device) { d.Since = f.Now - hour })
-		}, "not-heard/n2 2000 n2|its 5 devices may go on|node fence n2"},
+		}, "not-heard/n2 2000 n2|its 5 devices may still follow|node fence n2"},
 		"works against orders": {func(f *Facts) {
 			edit(*f, func(d *state.Device) { parked(d); d.Defies.Cause = workload.ReadOnly }, 4)
 			f.Seen = func(d state.Device) string {
@@ -170,7 +170,7 @@ func TestWhatIsBroken(t *testing.T) {
 			edit(*f, func(d *state.Device) { parked(d); d.Foreign = "python3 (41)" }, 0)
 			edit(*f, func(d *state.Device) { d.Use = workload.Use{Kind: workload.Offline} }, 1)
 			edit(*f, func(d *state.Device) { d.Use = workload.Use{Kind: workload.Draining} }, 2)
-		}, "foreign/n1 410 n1/0|python3 (41)|, offline/n1 410 n1/1|lists it no more|node show n1, stuck/n1 410 n1/2|on its way to mining BTC|"},
+		}, "foreign/n1 410 n1/0|python3 (41)|, offline/n1 410 n1/1|no longer lists it|node show n1, stuck/n1 410 n1/2|switching to mining BTC|"},
 		"a driver": {func(f *Facts) {
 			n := f.View.Nodes.At("n1")
 			n.Drivers = []workload.DriverStatus{{Driver: "nvml", State: workload.DriverMismatch, Text: "of two versions", Next: "reboot"}, {Driver: "serial", State: workload.DriverAbsent}, {Driver: isolation, State: workload.DriverPartial}}

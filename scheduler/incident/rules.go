@@ -41,7 +41,7 @@ func (l *list) draws() {
 		if d.By != "" {
 			text += ", as lowered by " + d.By
 		}
-		next, command := "see what draws most there, and switch off what does not obey", "sluice node list --sort -watts"
+		next, command := "find the nodes that draw most, and switch off devices that disobey", "sluice node list --sort -watts"
 		if d.Silent > 0 {
 			text += fmt.Sprintf("; %s of it is an estimate for silent nodes", workload.FormatWatts(d.Silent))
 		}

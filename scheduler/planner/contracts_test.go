@@ -61,10 +61,10 @@ func TestAShareThatWaitsForTheDwellSaysSo(t *testing.T) {
 
 func TestNothingOfNothingDoesNotHold(t *testing.T) {
 	for target, why := range map[string]string{
-		"scope: {model: a1}\nmeasure: power\nof: active\nuse: mining\nmin: 60%":     "nothing in its scope is at work",
-		"scope: {model: a1}\nmeasure: revenue\nof: active\nuse: training\nmax: 60%": "nothing in its scope is at work",
-		"scope: {model: a1}\nmeasure: devices\nof: owned\nuse: training\nmin: 60%":  "no GPU that a job could be given",
-		"scope: {model: g1}\nmeasure: devices\nof: owned\nuse: mining\nmin: 60%":    "no GPU that a job could be given",
+		"scope: {model: a1}\nmeasure: power\nof: active\nuse: mining\nmin: 60%":     "no device in its scope works",
+		"scope: {model: a1}\nmeasure: revenue\nof: active\nuse: training\nmax: 60%": "no device in its scope works",
+		"scope: {model: a1}\nmeasure: devices\nof: owned\nuse: training\nmin: 60%":  "no GPU that can take a job",
+		"scope: {model: g1}\nmeasure: devices\nof: owned\nuse: mining\nmin: 60%":    "no GPU that can take a job",
 	} {
 		w := newWorld(t, dearTariff, "kind: Target\nname: heat\n"+target, "kind: Override\nname: o\nscope: {node: n1}\nuse: mine\nreason: test")
 		w.node("n1", "north", "g1", 4)

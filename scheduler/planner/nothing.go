@@ -46,7 +46,7 @@ func (r *Round) ofNothing(row decide.Row) string {
 		some = some || counts(ci)
 	}
 	if !some {
-		return "its scope has no GPU that a job could be given"
+		return "its scope has no GPU that can take a job"
 	}
 	if row.Measure == decide.MeasureOwned {
 		return ""
@@ -62,7 +62,7 @@ func (r *Round) ofNothing(row decide.Row) string {
 	if slices.ContainsFunc(r.Result.Plan.Jobs, func(f int) bool { return f != decide.None && counts(b.Problem.Offers[f].Class) }) {
 		return ""
 	}
-	return "nothing in its scope is at work"
+	return "no device in its scope works"
 }
 
 // markEmpty tells the targets that would hold only as 0 of 0. A ceiling that keeps all at rest holds.

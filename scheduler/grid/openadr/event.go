@@ -171,7 +171,7 @@ func (e *Event) stretches(levels []int64, from, until workload.Instant) ([]stret
 		case end == start && start != never && start >= from-horizon:
 			return nil, errors.New("an interval lasts no time, which may also mean for good")
 		case start == atOnce && end != never:
-			return nil, errors.New("it begins at once and has a duration, so nobody knows when it ends")
+			return nil, errors.New("it begins at once and has a duration, so its end is unknown")
 		}
 		if i == 0 {
 			first = start

@@ -88,7 +88,7 @@ var cases = []struct {
 	{"no zone", []string{event("a", at("2028-02-29T13:00:00", "PT1H"), "SIMPLE 1")}, `a: its start "2028-02-29T13:00:00" is no instant with a zone`},
 	{"no time", []string{event("a", at("13:00", "PT0S"), "SIMPLE 1")}, "a: an interval lasts no time, which may also mean for good"},
 	{"no time, since a while", []string{event("a", at("11:00", "PT0S"), "SIMPLE 1")}, "a: an interval lasts no time, which may also mean for good"},
-	{"at once for an hour", []string{event("a", at("0001-01-01", "PT1H"), "SIMPLE 1")}, "a: it begins at once and has a duration, so nobody knows when it ends"},
+	{"at once for an hour", []string{event("a", at("0001-01-01", "PT1H"), "SIMPLE 1")}, "a: it begins at once and has a duration, so its end is unknown"},
 	{"a bad event hides no good one", []string{event("a", at("13:00", "1h"), "SIMPLE 1"), event("b", at("13:00", "PT1H"), "SIMPLE 1"), event("c", at("13:00", "PT1H")+inKW+",", "LIMIT -4")},
 		`b 13:00-14:00 800, a: its duration "1h" is not of the form PT1H30M, c: IMPORT_CAPACITY_LIMIT has the value "-4"`},
 }

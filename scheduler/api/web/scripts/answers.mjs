@@ -293,13 +293,13 @@ export function incidents(now) {
     const silent = d.kind === 'not-heard';
     return {
       ...common, key, kind: d.kind, code: silent ? 'SILENT' : 'UNHEALTHY', what: silent ? d.short : `${d.short}/${of.map((x) => x.index).join(', ')}`, site: d.site, hall: d.hall, rack: d.rack, node: d.short, devices: of.length, device: d.id,
-      text: silent ? `Node ${d.short} is not heard; its ${of.length} devices may go on as ordered before` : `Held back after a fault: ${d.now.reason.text}`, since_ms: d.now.from_ms, cost_micro_per_hour: silent ? -1 : 41000 * of.length,
-      next: silent ? 'look at its agent and its network; if it is powered off, say so' : 'look after it, then say so', command: silent ? `sluice node fence ${d.short}` : `sluice gpu release ${d.id}`, ...taken.get(key),
+      text: silent ? `Node ${d.short} is not heard; its ${of.length} devices may go on as ordered before` : `In quarantine after a fault: ${d.now.reason.text}`, since_ms: d.now.from_ms, cost_micro_per_hour: silent ? -1 : 41000 * of.length,
+      next: silent ? 'check its agent and its network; if it is powered off, fence it' : 'repair it, then release it', command: silent ? `sluice node fence ${d.short}` : `sluice gpu release ${d.id}`, ...taken.get(key),
     };
   });
   list.unshift({
     ...common, key: 'over-cap/odda-2', kind: 'over-cap', severity: 'critical', code: 'OVER_CAP', what: 'odda-2', site: 'odda-2', text: 'Site odda-2 draws 41.2 kW, 1200 W above its cap of 40.0 kW', since_ms: now - 4 * 60e3, cost_micro_per_hour: -1,
-    next: 'see what draws most there, and switch off what does not obey', command: 'sluice node list --sort -watts', ...taken.get('over-cap/odda-2'),
+    next: 'find the nodes that draw most, and switch off devices that disobey', command: 'sluice node list --sort -watts', ...taken.get('over-cap/odda-2'),
   });
   return { incidents: list, currency: 'USD', market_ms: now };
 }

@@ -55,7 +55,7 @@ const faults = [
   ['n03', 5, 1, 2.33, 0, 'probation', 'UNHEALTHY', 'proves itself after Xid 79: hash rate 91 % of its baseline'],
   ['n08', 6, 1, 18.45, 0, 'quarantined', 'UNHEALTHY', 'hash rate 61 % of its baseline after reset; self-test failed'],
   ['n08', 1, 1, 24, 0, 'offline', 'UNHEALTHY', 'switched off by a person on 18 Oct'],
-  ['n10', 0, 8, 0.42, 0, 'unknown', 'SILENT', 'its node has not been heard: keeps KAS under its lease, caps still apply'],
+  ['n10', 0, 8, 0.42, 0, 'unknown', 'SILENT', 'its node no longer responds: keeps KAS under its lease, caps still apply'],
   ['n13', 7, 1, 4.1, 0, 'foreign', 'OVERRIDE', 'held by a process that is not ours: pid 41233'],
   ['a02', 5, 2, 20, 0, 'quarantined', 'UNHEALTHY', 'one hash board silent since the coolant alarm of 18 Oct'],
 ];
@@ -111,10 +111,10 @@ function choose(d, ms, was) {
   const stay = was?.use === 'mining' ? ways.find((w) => w.o === was.option) : undefined;
   const best = stay && ways[0].net - stay.net < 2600 ? stay : ways[0];
   if (best.net <= park) return { use: 'parked', option: '', job: '', reason: reason('UNPROFITABLE', `every use would cost more than parking: power ${(priceAt(d.site, ms) / 1e6).toFixed(3)} USD/kWh`) };
-  if (was?.use === 'training') return { use: 'mining', option: best.o, job: '', reason: reason('FREED', 'the job that held it ended') };
+  if (was?.use === 'training') return { use: 'mining', option: best.o, job: '', reason: reason('FREED', 'its job ended') };
   const other = ways.find((w) => w.o !== best.o);
   const lead = other ? `: leads ${other.o} by ${((best.net - other.net) / 1e6).toFixed(4)} USD/h` : '';
-  return { use: 'mining', option: best.o, job: '', reason: reason('PRICE', 'nets most of what is open here' + lead) };
+  return { use: 'mining', option: best.o, job: '', reason: reason('PRICE', 'earns the most of all allowed uses' + lead) };
 }
 
 export function build() {
