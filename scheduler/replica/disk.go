@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -18,8 +19,9 @@ import (
 // leaves open: each entry has a checksum, what was promised in an election is one
 // record, and a mark tells how far the log must reach when it is opened again.
 type diskStore struct {
-	store       // raft-wal
-	mark  *mark // nil where a test simulates the disk
+	store              // raft-wal
+	mark  *mark        // nil where a test simulates the disk
+	cuts  atomic.Int32 // of the log's end, since foldCuts
 
 	mu     sync.Mutex
 	term   uint64
@@ -201,6 +203,7 @@ func (s *diskStore) DeleteRange(low, high uint64) error {
 		keep := uint64(0)
 		if low > first {
 			keep = low - 1
+			s.cuts.Add(1)
 		}
 		if err := s.mark.retreat(keep); err != nil {
 			return err

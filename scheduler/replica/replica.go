@@ -26,6 +26,7 @@ type Replica struct {
 	life    string // of this server's directory, see life.go
 	store   *verifier
 	guard   *deadlineStore
+	disk    *diskStore // nil where a test brings another store
 	trans   transport
 	keeper  keeper
 	asked   atomic.Int64 // when entries were last to be compared, in Unix nanoseconds
@@ -89,11 +90,12 @@ func Open(conf Config) (_ *Replica, err error) {
 		return nil, workload.Errorf(workload.Internal, "opening the log in %s: %w", logDir, err).
 			Hint("nothing was changed; restore the directory, or remove this server from the group, move %s away and join again", conf.Dir)
 	}
+	files, _ := disk.(*diskStore)
 	if conf.wrapStore != nil {
 		disk = conf.wrapStore(disk)
 	}
 
-	r := &Replica{conf: conf, life: life, ready: make(chan struct{}), closed: make(chan struct{}), changed: make(chan struct{}), since: time.Now()}
+	r := &Replica{conf: conf, life: life, disk: files, ready: make(chan struct{}), closed: make(chan struct{}), changed: make(chan struct{}), since: time.Now()}
 	r.keeper.ask = func() Room { return conf.room(conf.Dir) }
 	r.keeper.look()
 	r.guard = newDeadlineStore(disk, conf.WriteDeadline, r.fail)

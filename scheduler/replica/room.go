@@ -97,6 +97,9 @@ func (r *Replica) keepRoom() {
 			return
 		case <-tick.C:
 		}
+		if err := r.foldCuts(); err != nil {
+			r.conf.Logger.Warn("old files of the log were not dropped", "err", err)
+		}
 		turned := r.keeper.look()
 		low := r.keeper.low.Load()
 		if turned {
