@@ -65,25 +65,40 @@ func (f *fleet) draws(now workload.Instant) []draw {
 			}
 		}
 	}
-	solo := map[workload.CoinName]bool{}
-	for _, d := range f.v.Devices.All() { // sums: order does not matter
-		if at[place{site: d.Site}] == nil {
-			site(d.Site)
+	// above lists the site, hall and rack that count a device.
+	above := func(p place) []*draw {
+		if at[place{site: p.site}] == nil {
+			site(p.site)
 		}
-		if d.Hall != "" && at[place{site: d.Site, hall: d.Hall}] == nil {
-			hall(d.Site, d.Hall)
+		zones := []*draw{at[place{site: p.site}]}
+		if p.hall == "" {
+			return zones
+		}
+		if at[place{site: p.site, hall: p.hall}] == nil {
+			hall(p.site, p.hall)
+		}
+		if zones = append(zones, at[place{site: p.site, hall: p.hall}]); p.rack != "" && at[p] != nil {
+			zones = append(zones, at[p])
+		}
+		return zones
+	}
+	solo, counted := map[workload.CoinName]bool{}, map[place][]*draw{}
+	for _, d := range f.v.Devices.All() { // sums: order does not matter
+		p := place{d.Site, d.Hall, d.Rack}
+		zones := counted[p]
+		if zones == nil {
+			zones = above(p)
+			counted[p] = zones
 		}
 		s := f.sample(d)
 		w, estimated := f.watts(d, s)
 		is := f.partsOf(&d, &s, w, estimated, solo)
-		for i, p := range [...]place{{site: d.Site}, {d.Site, d.Hall, ""}, {d.Site, d.Hall, d.Rack}} {
-			if z := at[p]; z != nil && (i == 0 || d.Hall != "") && (i < 2 || d.Rack != "") {
-				z.devices++
-				z.watts += w
-				z.add(is)
-				if d.Use.Kind == workload.Unknown {
-					z.silent += w
-				}
+		for _, z := range zones {
+			z.devices++
+			z.watts += w
+			z.add(is)
+			if d.Use.Kind == workload.Unknown {
+				z.silent += w
 			}
 		}
 	}

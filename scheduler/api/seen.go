@@ -73,10 +73,11 @@ func hostPort(url string) string {
 // device does, which estimated tells. A simulated device's is modelled throughout.
 func (f *fleet) watts(d state.Device, s workload.Sample) (watts int64, estimated bool) {
 	pue := market.PUE(f.v.Policy, d.Site, d.Hall)
+	if s.Watts >= 0 {
+		return market.MeterWatts(s.Watts, pue), false
+	}
 	profile := f.v.Policy.Profile(d.Model)
 	switch booked := f.now[d.ID].Watts; {
-	case s.Watts >= 0:
-		return market.MeterWatts(s.Watts, pue), false
 	case d.Unstopped():
 		return market.WorkingAtMeter(f.v.Policy, d.Device, d.Site, d.Hall), true
 	case d.Sim || d.Use.Kind == workload.Offline:
