@@ -35,9 +35,8 @@ func hold(in *instance, w *start) (decide.Result, *Warm, bool) {
 	if len(arrived) > 0 && !insertAll(s, arrived) {
 		return decide.Result{}, nil, false
 	}
-	// Parked devices that would gain start at once, however little they are beside the fleet.
-	before := s.value
-	if s.fill(nil); w.eased || len(arrived) > 0 || s.value != before {
+	if w.eased || len(arrived) > 0 {
+		s.fill(nil)
 		stage = decide.StageImproved
 	}
 	short := s.shorts()
@@ -52,6 +51,11 @@ func hold(in *instance, w *start) (decide.Result, *Warm, bool) {
 	bound := in.bound(&duals, short)
 	if len(tree) == 0 && bound > in.base+s.value && share(bound-in.base-s.value, in.turnover(s)) > in.p.Policy.HoldGapPPM {
 		return decide.Result{}, nil, false // before anything is reported
+	}
+	// Parked devices that would gain start at once, however little they are beside the fleet.
+	before := s.value
+	if s.fill(nil); s.value != before {
+		stage = decide.StageImproved
 	}
 	if (w.eased || len(came) > 0) && s.letIn(&duals) {
 		s.fill(nil)
