@@ -3,10 +3,12 @@ package scheduler
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -24,6 +26,7 @@ import (
 
 // testGroup runs servers of one cluster in this process.
 type testGroup struct {
+	host  string // of raft, for this group alone: no other test takes the port of a stopped server
 	login login.Config
 	token string // with which servers join, instead of a copy of the authority
 	t     *testing.T
@@ -49,6 +52,8 @@ func roomyMemory() string {
 	return "/dev/shm"
 }
 
+var groups atomic.Int32
+
 func newTestGroup(t *testing.T) *testGroup {
 	// In memory where that can be had: a disk that others keep busy may take longer
 	// for a write than a server may wait. Short, for the sockets of etcd.
@@ -65,7 +70,8 @@ func newTestGroup(t *testing.T) *testGroup {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { e.Close() })
-	g := &testGroup{t: t, dir: dir, store: e.Endpoint(), stop: map[string]func(){}, raft: map[string]string{}}
+	n := groups.Add(1)
+	g := &testGroup{t: t, host: fmt.Sprintf("127.77.%d.%d", n/250, 1+n%250), dir: dir, store: e.Endpoint(), stop: map[string]func(){}, raft: map[string]string{}}
 	t.Cleanup(func() {
 		for _, stop := range g.stop {
 			stop()
@@ -83,7 +89,7 @@ func (g *testGroup) start(id string, join ...string) *Server {
 		ca = "" // it has to get one of its own
 	}
 	mayEnd := g.mayEnd
-	s, err := New(Config{ID: id, Dir: filepath.Join(g.dir, id), JoinToken: g.token, Login: g.login, GRPC: "127.0.0.1:0", HTTP: "127.0.0.1:0", Raft: cmp.Or(g.raft[id], "127.0.0.1:0"),
+	s, err := New(Config{ID: id, Dir: filepath.Join(g.dir, id), JoinToken: g.token, Login: g.login, GRPC: "127.0.0.1:0", HTTP: "127.0.0.1:0", Raft: cmp.Or(g.raft[id], g.host+":0"),
 		CADir: ca, Bootstrap: len(join) == 0, Join: join, Clock: g.clock, Backup: g.backup, Log: g.log, reads: g.reads,
 		// Patient, as entries of 2 MiB take their time where the race detector
 		// looks on.
