@@ -136,7 +136,7 @@ fee: 1%
 wallet: treasury-rvn
 `},
 	KindWallet: {
-		For:  "An address that pools pay to. One wrong character pays a stranger: describe the Coin's addresses, so that Sluice checks them.",
+		For:  "An address that pools pay to. A typing error would pay a stranger: describe the Coin's addresses, so that Sluice checks them.",
 		Name: "its name, for Pool.wallet",
 		See:  "security.md",
 		Example: `kind: Wallet
