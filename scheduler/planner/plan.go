@@ -27,7 +27,7 @@ type Round struct {
 // settle maps the counts of an answer to devices.
 func (b *Board) settle(result decide.Result) *Round {
 	r := &Round{Board: b, Result: result, Jobs: make([][]int, len(b.offering.jobs))}
-	r.Placed, _ = solve.Place(b.Inventory, b.placement(), &b.Problem, result.Plan)
+	r.Placed, _ = solve.Place(b.Inventory, b.onSeats(b.placement(), result.Plan), &b.Problem, result.Plan)
 	for i, use := range r.Placed.Uses {
 		if use.Kind == decide.UseJob {
 			job := b.offering.offers[use.Index].job

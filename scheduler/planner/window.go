@@ -106,7 +106,7 @@ func newWindows(in *base, as *asides, s *stock, more ...*state.Job) *windows {
 	if len(ws.list) == 0 {
 		return ws
 	}
-	ws.tenures, ws.keptFor = make([]tenure, len(s.devices)), slices.Repeat([]int{decide.None}, len(s.devices))
+	ws.tenures = make([]tenure, len(s.devices))
 	for _, id := range in.active {
 		j, a, runs := in.attempt(id)
 		if _, ends := as.ends[id]; !runs || ends {
@@ -127,6 +127,7 @@ func newWindows(in *base, as *asides, s *stock, more ...*state.Job) *windows {
 // seatAll gives each window its devices. Gangs that are bound to nodes choose first. The others
 // follow by their begin, in which order like devices always suffice if their number does.
 func (ws *windows) seatAll() {
+	ws.keptFor = slices.Repeat([]int{decide.None}, len(ws.stock.devices))
 	taken := make([][]int, len(ws.stock.devices)) // by device: the windows that have it
 	for _, bound := range []bool{true, false} {
 		for n := range ws.list {
@@ -202,8 +203,18 @@ func (ws *windows) choose(w *window, c class, taken [][]int, granted map[int]boo
 		}
 		return 0
 	}
+	// A device that a later window needs soonest is of least use to longer windows.
+	needed := func(i int) workload.Instant {
+		at := never
+		for _, n := range taken[i] {
+			if ws.list[n].from >= w.until && gang.PerNode == 0 {
+				at = min(at, ws.list[n].from)
+			}
+		}
+		return at
+	}
 	slices.SortStableFunc(open, func(x, y int) int {
-		return cmp.Or(elsewhere(x)-elsewhere(y), rank(x)-rank(y), cmp.Compare(ws.tenures[y].job, ws.tenures[x].job))
+		return cmp.Or(elsewhere(x)-elsewhere(y), cmp.Compare(needed(x), needed(y)), rank(x)-rank(y), cmp.Compare(ws.tenures[y].job, ws.tenures[x].job))
 	})
 	if gang.PerNode == 0 {
 		return open[:min(len(open), gang.GPUs)], nil
@@ -340,6 +351,9 @@ func (r *Round) intruding() map[workload.JobID]workload.Reason {
 				out[j.ID] = ws.why(j.ID, w)
 			}
 		}
+	}
+	if len(out) == 0 {
+		return r.unseating()
 	}
 	return out
 }

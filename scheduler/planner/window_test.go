@@ -132,6 +132,33 @@ func TestNoArrivalTakesAWindowThatTheRoundDidNotSee(t *testing.T) {
 	}
 }
 
+// A later window has one of two nodes. The long window needs the other, so nothing else may fill that.
+func TestALongWindowKeepsTheOnlyNodeThatItCanUse(t *testing.T) {
+	for name, rival := range map[string]func(*world){
+		"a short window":  func(w *world) { w.mustReserve(2, time.Hour, time.Hour) },
+		"a protected job": func(w *world) { w.submit("short", 2, "50", protectedFor(2*time.Hour)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			w.node("n1", "north", "g1", 4)
+			w.node("n2", "north", "g1", 4)
+			w.run()
+			long := w.mustReserve(1, time.Hour, 3*time.Hour)
+			later := w.mustReserve(1, 3*time.Hour, time.Hour, func(s *workload.Spec) { s.Gang.PerNode = 1 })
+			w.submit("stubborn", 2, "50", protectedFor(9*time.Hour))
+			w.run()
+			rival(w)
+			w.run()
+			w.pass(time.Hour)
+			w.run()
+			w.wantPhase(workload.Active, long)
+			w.pass(2 * time.Hour)
+			w.run()
+			w.wantPhase(workload.Active, long, later)
+		})
+	}
+}
+
 // Whatever jobs come, a job that was granted a window holds its GPUs all through it.
 func TestEveryGrantedWindowIsKept(t *testing.T) {
 	kept := 0
