@@ -17,7 +17,7 @@ $(BIN)/staticcheck: deploy/tools/checks/go.sum
 	@$(GO) build -C deploy/tools/checks -o $@ honnef.co/go/tools/cmd/staticcheck
 
 .DEFAULT_GOAL = run
-.PHONY: generators run build packages try-packages try-clients test test-all race test-gpu test-vm faults soak fuzz mutants deps bench bench-hall bench-page bench-scale bench-slurm bench-decide replay measurements web screenshots generate lint
+.PHONY: generators run build packages try-packages try-clients test test-all race test-gpu test-vm faults soak properties fuzz mutants deps bench bench-hall bench-page bench-scale bench-slurm bench-decide replay measurements web screenshots generate lint
 
 ## run: build and start a small cluster in this terminal (needs Go alone)
 run: build
@@ -91,6 +91,10 @@ faults: deps
 ## soak: run a hall of 50 agents with a fault a minute (FOR=8h), and see that nothing grows or breaks
 soak: deps
 	@$(PRIVATE) TMPDIR=/tmp $(GO) test ./cmd/sluice/e2e -run 'TestSoak$$' -v -timeout 0 -args -soak $(or $(FOR),8h)
+
+## properties: the property tests with new random cases, CHECKS=1000 each; make test draws the same ones every time
+properties:
+	@$(PRIVATE) RAPID_CHECKS=$(or $(CHECKS),1000) $(GO) test -count=1 -timeout 0 $$(git grep -l pgregory.net/rapid -- '*_test.go' | xargs dirname | sort -u | sed 's|^|./|')
 
 ## fuzz: feed every parser what nobody expects, FOR=30s each; what breaks one is kept as its test's new case
 fuzz:
