@@ -49,7 +49,7 @@ type jobGang struct {
 	Memory  int64       `doc:"memory,bytes,any,the minimum memory per GPU"`
 	Part    string      `doc:"part,text,a whole GPU,the minimum part of one GPU, as a percentage or memory size"`
 	Site    string      `doc:"site,name,any,the required site"`
-	Elastic *jobElastic `doc:"elastic,,exactly gpus,other acceptable numbers of GPUs; Sluice chooses at each start"`
+	Elastic *jobElastic `doc:"elastic,,exactly gang.gpus,other acceptable numbers of GPUs; Sluice chooses at each start"`
 }
 
 type jobElastic struct {
@@ -78,14 +78,14 @@ type jobCheckpoint struct {
 	Signal string        `doc:"signal,word,=SIGTERM,the signal to save and exit"`
 	Grace  time.Duration `doc:"grace,span,=30s,the time to save; slow savers get more, up to Cluster.maxGrace"`
 	Every  time.Duration `doc:"every,span,not known,the interval of periodic saves, for estimating a stop's loss"`
-	Dir    string        `doc:"dir,nodePath,none,the directory for checkpoints; {job} is the id; a relative path starts in the node's data"`
+	Dir    string        `doc:"dir,nodePath,none,the directory for checkpoints; {job} is the id; a relative path lies in each node's own data directory"`
 }
 
 type jobValue struct {
 	Bid      Amount           `doc:"bid,per:GPU-h,the tenant's transferPrice,the price of one GPU-hour on the reference model"`
-	Deadline workload.Instant `doc:"deadline,instant,none,the latest end, given a run of limits.time; the job gains urgency as it nears; until then it may wait for cheaper hours, unless its priority is high"`
+	Deadline workload.Instant `doc:"deadline,instant,none,the time by which a run of limits.time must end; the job gains urgency as the deadline nears; unless its priority is high, the job may wait for cheaper hours"`
 	Priority string           `doc:"priority,enum:low|normal|high,=normal,the job's weight: high counts twice, low half"`
-	Flex     workload.PPM     `doc:"flex,share,=0%,the acceptable slowdown while power is short; jobs with flex yield first"`
+	Flex     workload.PPM     `doc:"flex,share,=0%,the acceptable slowdown while power is short; Sluice slows jobs with flex first"`
 }
 
 type jobLimits struct {
@@ -93,7 +93,7 @@ type jobLimits struct {
 	Attempts    int           `doc:"attempts,int,=3,the number of failures that ends the job"`
 	Preemptions int           `doc:"preemptions,int,no limit,the most preemptions; 0: no limit"`
 	Protected   time.Duration `doc:"protected,span,=0s,the time without preemption after each start"`
-	Lease       time.Duration `doc:"lease,span,=15m,the run time without contact to a server"`
+	Lease       time.Duration `doc:"lease,span,=15m,how long the job may run on a node that reaches no server"`
 	Idle        time.Duration `doc:"idle,span,no limit,the longest idle time of all its GPUs; Sluice warns after three quarters"`
 	OnIdle      string        `doc:"onIdle,enum:end|hold,end,end cancels an idle job; hold makes it save and wait for sluice job release"`
 }
@@ -103,8 +103,8 @@ type jobAfter struct {
 	On  string `doc:"on,enum:success|end|failure|start,=success,its required outcome; end means any outcome"`
 
 	Delay time.Duration `doc:"delay,span,=0s,the wait after its start"`
-	Whole bool          `doc:"whole,bool,=false,waits for the whole group that the other job begins"`
-	Way   int           `doc:"way,int,=0,numbers alternatives: the job starts once all conditions with one number are met"`
+	Whole bool          `doc:"whole,bool,=false,also waits for the rest of the other job's group, such as an array"`
+	Way   int           `doc:"way,int,=0,an alternative's number; the job starts once all conditions with the same number are met"`
 }
 
 // notBuilt names what a job may be asked for one day and is refused until
