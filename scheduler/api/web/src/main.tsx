@@ -3,7 +3,7 @@ import { createRoot } from 'react-dom/client';
 import { MantineProvider } from '@mantine/core';
 import { QueryClientProvider } from '@tanstack/react-query';
 import { RouterProvider } from '@tanstack/react-router';
-import { client } from './api/queries';
+import { askEarly, client } from './api/queries';
 import { takeToken } from './api/token';
 import { router } from './pages/router';
 import { loadSlots } from './theme/slots';
@@ -11,6 +11,7 @@ import { theme } from './theme/theme';
 import './theme/index.css';
 
 takeToken();
+askEarly();
 loadSlots();
 createRoot(document.getElementById('root')!).render(
   <StrictMode>

@@ -1,5 +1,5 @@
 import { useCallback } from 'react';
-import { keepPreviousData, QueryClient, useQuery } from '@tanstack/react-query';
+import { keepPreviousData, QueryClient, queryOptions, useQuery } from '@tanstack/react-query';
 import { moneyOf } from '../fmt/books';
 import type { ChangeSearch } from '../fmt/change';
 import { soon } from '../fmt/past';
@@ -21,10 +21,20 @@ export const client = new QueryClient({
   },
 });
 
-export const useStatus = () => useQuery({ queryKey: ['status'], queryFn: ({ signal }) => api.status(signal) });
+const status = queryOptions({ queryKey: ['status'], queryFn: ({ signal }) => api.status(signal) });
+const caller = queryOptions({ queryKey: ['caller'], queryFn: ({ signal }) => api.caller(signal), staleTime: Infinity });
+const fleet = (nodes: string[]) => queryOptions({ queryKey: ['fleet', nodes], queryFn: ({ signal }) => api.fleet(nodes, signal), gcTime: 30e3 });
+
+/** askEarly asks for the answers that every page needs, while the browser still builds the first one. The pages report any failure. */
+export function askEarly(): void {
+  void client.prefetchQuery(status);
+  client.fetchQuery(caller).then(({ may, tenants }) => (may.includes('GetFleet') && !tenants.length ? client.prefetchQuery(fleet([])) : undefined), () => undefined);
+}
+
+export const useStatus = () => useQuery(status);
 /** useProbe is the status, asked for by the clock: only a question shows that a server is silent. */
 export const useProbe = () => useQuery({
-  queryKey: ['status'], queryFn: ({ signal }) => api.status(signal), refetchInterval: (q) => (q.state.status === 'success' ? probe : false), refetchOnWindowFocus: (q) => q.state.status === 'success',
+  ...status, refetchInterval: (q) => (q.state.status === 'success' ? probe : false), refetchOnWindowFocus: (q) => q.state.status === 'success',
 });
 /** useTenants are the tenants that have jobs. */
 export const useTenants = (enabled: boolean) =>
@@ -32,7 +42,7 @@ export const useTenants = (enabled: boolean) =>
 export const useNodes = () => useQuery({ queryKey: ['nodes'], queryFn: ({ signal }) => api.nodes(signal) });
 /** Ten thousand devices are megabytes: their page asks by the clock, not at each event. */
 export const useDevices = () => useQuery({ queryKey: ['devices'], queryFn: ({ signal }) => api.gpus(signal), refetchInterval: (q) => ((q.state.data?.length ?? 0) > 2000 ? 30e3 : 10e3) });
-export const useFleet = (nodes: string[]) => useQuery({ queryKey: ['fleet', nodes], queryFn: ({ signal }) => api.fleet(nodes, signal), gcTime: 30e3 });
+export const useFleet = (nodes: string[]) => useQuery(fleet(nodes));
 /** usePast shows another place, in which the rows are, from what is known of it until the server has told its past. */
 export function usePast(hours: number, scope: string, open: string, rows: FleetRow[]) {
   const placeholderData = useCallback((before: FleetPast | undefined) => {
@@ -80,7 +90,7 @@ export const useTargetCosts = (from: string, to: string, now: number) => useQuer
 });
 /** What a device is seen to do reaches no log, and so no event: the list is asked for by the clock, too. */
 export const useIncidents = () => useQuery({ queryKey: ['incidents'], queryFn: ({ signal }) => api.incidents(signal), refetchInterval: 10e3 });
-export const useCaller = () => useQuery({ queryKey: ['caller'], queryFn: ({ signal }) => api.caller(signal), staleTime: Infinity });
+export const useCaller = () => useQuery(caller);
 /** useChanges are those of a span, or else of the last hours of the real clock. The question stays the same for a minute, so that the server sends only news. */
 export const useChanges = ({ object, person }: ChangeSearch, span: Span | undefined, hours: number) => useQuery({
   queryKey: ['changes', object, person, span, hours],

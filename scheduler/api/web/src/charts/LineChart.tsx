@@ -1,4 +1,4 @@
-import { useEffect, useMemo, useRef, useState } from 'react';
+import { useDeferredValue, useEffect, useMemo, useRef, useState } from 'react';
 import uPlot from 'uplot';
 import { useComputedColorScheme } from '@mantine/core';
 import { fixed } from '../fmt/number';
@@ -29,7 +29,7 @@ export function LineChart({ xs: allXs, series: all, to: end, zone, unit, height,
   }, [allXs, all, end, span]);
   const host = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
-  const width = useWidth(host, 600);
+  const width = useDeferredValue(useWidth(host, 0)); // the page appears first: its charts take as long as all the rest
   const phone = usePhone();
   const scheme = useComputedColorScheme('light');
   const [ends, setEnds] = useState<{ top: number; left: number }[]>([]);
