@@ -83,6 +83,7 @@ type fleet struct {
 	now      map[workload.DeviceID]doing
 	pools    map[string]bool // of our policy, once they are asked for
 	modes    map[way]market.Option
+	ratings  map[rated]rating
 	board    *planner.Board // of the newest decision, once it is asked for; nil: there is none
 	asked    bool
 }

@@ -72,11 +72,10 @@ func hostPort(url string) string {
 // watts is the draw at the meter: as measured where it is, else reckoned by what the
 // device does, which estimated tells. A simulated device's is modelled throughout.
 func (f *fleet) watts(d state.Device, s workload.Sample) (watts int64, estimated bool) {
-	pue := market.PUE(f.v.Policy, d.Site, d.Hall)
+	pue, profile := f.ratingOf(&d)
 	if s.Watts >= 0 {
 		return market.MeterWatts(s.Watts, pue), false
 	}
-	profile := f.v.Policy.Profile(d.Model)
 	switch booked := f.now[d.ID].Watts; {
 	case d.Unstopped():
 		return market.WorkingAtMeter(f.v.Policy, d.Device, d.Site, d.Hall), true
@@ -96,6 +95,33 @@ func (f *fleet) watts(d state.Device, s workload.Sample) (watts int64, estimated
 		return market.MeterWatts(market.WorkingWatts(profile, d.Kind, 0), pue), true
 	}
 	return market.MeterWatts(market.RestingWatts(profile, d.Kind), pue), true
+}
+
+// rated are the devices that share a rating.
+type rated struct {
+	site  workload.SiteName
+	hall  workload.HallName
+	model workload.ModelName
+}
+
+// rating is the policy's part in a device's draw.
+type rating struct {
+	pue     workload.PPM
+	profile *config.DeviceProfile
+}
+
+// ratingOf reads the policy once for all like devices: a search for each took half of the time of watts.
+func (f *fleet) ratingOf(d *state.Device) (workload.PPM, *config.DeviceProfile) {
+	k := rated{d.Site, d.Hall, d.Model}
+	r, known := f.ratings[k]
+	if !known {
+		if f.ratings == nil {
+			f.ratings = map[rated]rating{}
+		}
+		r = rating{market.PUE(f.v.Policy, d.Site, d.Hall), f.v.Policy.Profile(d.Model)}
+		f.ratings[k] = r
+	}
+	return r.pue, r.profile
 }
 
 // defies says why a device works, or may, against orders; nil where it obeys.

@@ -65,7 +65,7 @@ func (o *operator) addFleet(m *sluicev1.Status, v *state.View) {
 	var training int64
 	for _, d := range v.Devices.All() { // sums: order does not matter
 		f.count(m.Devices, d)
-		if f.trainable(d) && d.Use.Kind == workload.Training {
+		if d.Use.Kind == workload.Training && f.trainable(d) {
 			training++
 		}
 		w, unmeasured := f.watts(d, f.sample(d))
