@@ -40,6 +40,7 @@ const (
 	perNode    = 64
 	busyEvery  = 2 * time.Second
 	pageScopes = 20               // changes of the scope that are timed
+	pageCalm   = 5 * time.Second  // a browser that has just started keeps both processors busy
 	pageWhole  = 25 * time.Minute // for one fleet
 )
 
@@ -296,6 +297,7 @@ func openTab(ctx context.Context, dir string) (*tab, error) {
 		t.close()
 		return nil, fmt.Errorf("%s has %s to start: %w", exe, *pagePatient, err)
 	}
+	time.Sleep(pageCalm)
 	return t, nil
 }
 
