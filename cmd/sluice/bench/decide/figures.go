@@ -431,21 +431,11 @@ func arrival(b *bench) {
 	}
 	p := solve.Generate(devices, jobs, solve.ShapeDefault, 1)
 	p.Policy.HoldGapPPM = decide.PPM
-	r, warm, _ := b.timed("arrival", &p, nil, decide.Budget{})
-	free := make([]int64, len(p.Classes)) // GPUs without a job
-	for c, class := range p.Classes {
-		if class.Trainable {
-			free[c] = class.Devices
-		}
-	}
-	for _, f := range r.Plan.Jobs {
-		if f != decide.None {
-			free[p.Offers[f].Class] -= p.Offers[f].Width
-		}
-	}
-	class := slices.Index(free, slices.Max(free))
+	_, warm, _ := b.timed("arrival", &p, nil, decide.Budget{})
+	// Jobs may hold every GPU, so the arrival outbids them.
+	class := slices.IndexFunc(p.Classes, func(c decide.Class) bool { return c.Trainable })
 	p.Jobs = append(slices.Clone(p.Jobs), decide.Job{Current: decide.None, Arrived: true})
-	p.Offers = append(slices.Clone(p.Offers), decide.Offer{Job: len(p.Jobs) - 1, Class: class, Width: 1, PerNode: 1, NetMicroPerHour: 5_000_000, WattsMeter: p.Classes[class].IdleWatts + 100})
+	p.Offers = append(slices.Clone(p.Offers), decide.Offer{Job: len(p.Jobs) - 1, Class: class, Width: 1, PerNode: 1, NetMicroPerHour: 50_000_000, WattsMeter: p.Classes[class].IdleWatts + 100})
 	for round := 1; round <= 5; round++ {
 		r, next, ms := b.timed("arrival", &p, warm, decide.Budget{Pivots: 1})
 		if round == 1 {
