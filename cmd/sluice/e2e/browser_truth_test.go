@@ -276,4 +276,6 @@ func (u *pageUser) silentServer(t *testing.T) {
 	u.shot("silent")
 	u.goTo("Incidents")
 	unknown()
+	u.eval(`[...document.querySelectorAll('.top button')].find((b) => b.innerText.startsWith('Search')).click()`, nil)
+	u.until("the bar and a dialog are grey", `['.nav', '.mantine-Modal-body'].map((css) => document.querySelector(css)).every((e) => e && getComputedStyle(e).filter === 'grayscale(1)')`)
 }
