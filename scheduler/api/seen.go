@@ -110,7 +110,7 @@ type rating struct {
 	profile *config.DeviceProfile
 }
 
-// ratingOf reads the policy once for all like devices: a search for each took half of the time of watts.
+// ratingOf searches the policy once for all like devices, as a pass may cover 100,000.
 func (f *fleet) ratingOf(d *state.Device) (workload.PPM, *config.DeviceProfile) {
 	k := rated{d.Site, d.Hall, d.Model}
 	r, known := f.ratings[k]
