@@ -158,8 +158,8 @@ func TestEveryStopHasASuccessor(t *testing.T) {
 			w.obey()
 		}
 	}
-	for range rounds(10) { // few of the drawn clusters see one
-		if rapid.Check(t, property); stops >= 5 {
+	for round := range rounds(10) { // few of the drawn clusters see one
+		if rapid.Check(t, anew(round, property)); stops >= 5 {
 			return
 		}
 	}

@@ -164,8 +164,8 @@ func TestIncident_kueue_3779(t *testing.T) {
 		}
 		w.settled()
 	}
-	for range rounds(1) {
-		if rapid.Check(t, property); stops > 0 {
+	for round := range rounds(1) {
+		if rapid.Check(t, anew(round, property)); stops > 0 {
 			return
 		}
 	}

@@ -87,8 +87,8 @@ func TestInsertedIsWhatARoundWouldStart(t *testing.T) {
 			}
 		}
 	}
-	for range rounds(20) { // many of the drawn clusters have no room
-		if rapid.Check(t, property); inserted >= 50 {
+	for round := range rounds(20) { // many of the drawn clusters have no room
+		if rapid.Check(t, anew(round, property)); inserted >= 50 {
 			return
 		}
 	}

@@ -47,8 +47,8 @@ func TestNoJobPassesItsElder(t *testing.T) {
 			}
 		}
 	}
-	for range rounds(20) { // few jobs that start find others waiting
-		if rapid.Check(t, property); inserted >= 10 && decided >= 10 {
+	for round := range rounds(20) { // few jobs that start find others waiting
+		if rapid.Check(t, anew(round, property)); inserted >= 10 && decided >= 10 {
 			return
 		}
 	}

@@ -23,6 +23,16 @@ func rounds(n int) int {
 	return n
 }
 
+// anew gives each round other cases, although make test starts every call of rapid.Check from one seed.
+func anew(round int, property func(*rapid.T)) func(*rapid.T) {
+	return func(t *rapid.T) {
+		for range round {
+			rapid.Bool().Draw(t, "skipped")
+		}
+		property(t)
+	}
+}
+
 // fleet draws a random small cluster with caps, targets, tenants and jobs.
 func fleet(t *rapid.T, most int) *world {
 	cents := func(name string, lo, hi int) string {
@@ -171,8 +181,8 @@ func TestBreakEvenBidIsTrue(t *testing.T) {
 		}
 	}
 	// Few of the drawn clusters have a job that waits for its price.
-	for range rounds(20) {
-		if rapid.Check(t, property); asked >= 5 {
+	for round := range rounds(20) {
+		if rapid.Check(t, anew(round, property)); asked >= 5 {
 			return
 		}
 	}
@@ -211,8 +221,8 @@ func TestParksAboveIsTrue(t *testing.T) {
 			}
 		}
 	}
-	for range rounds(1) {
-		if rapid.Check(t, property); tried >= 20 {
+	for round := range rounds(1) {
+		if rapid.Check(t, anew(round, property)); tried >= 20 {
 			return
 		}
 	}

@@ -104,8 +104,8 @@ func TestBackfillNeverDelaysAGang(t *testing.T) {
 			w.run()
 		}
 	}
-	for range rounds(5) {
-		if rapid.Check(t, property); filled >= 20 && told >= 20 {
+	for round := range rounds(5) {
+		if rapid.Check(t, anew(round, property)); filled >= 20 && told >= 20 {
 			return
 		}
 	}

@@ -58,8 +58,8 @@ func TestSheetsAddUpToTheAccounts(t *testing.T) {
 			reached["corrections"] += n
 		}
 	}
-	for range rounds(10) { // few draws meet a correction
-		if rapid.Check(t, property); reached["lines"] > 0 && reached["corrections"] > 0 {
+	for round := range rounds(10) { // few draws meet a correction
+		if rapid.Check(t, anew(round, property)); reached["lines"] > 0 && reached["corrections"] > 0 {
 			return
 		}
 	}

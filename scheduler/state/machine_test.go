@@ -453,8 +453,8 @@ func TestStateMachine(t *testing.T) {
 	}
 	// What a round of draws reaches is luck; all of it is reached in a few.
 	var missing []string
-	for range rounds(30) {
-		if rapid.Check(t, property); t.Failed() {
+	for round := range rounds(30) {
+		if rapid.Check(t, anew(round, property)); t.Failed() {
 			return
 		}
 		if missing = unreached(reached); len(missing) == 0 {
@@ -472,6 +472,16 @@ func rounds(n int) int {
 		return 5 * n
 	}
 	return n
+}
+
+// anew gives each round other cases, although make test starts every call of rapid.Check from one seed.
+func anew(round int, property func(*rapid.T)) func(*rapid.T) {
+	return func(t *rapid.T) {
+		for range round {
+			rapid.Bool().Draw(t, "skipped")
+		}
+		property(t)
+	}
 }
 
 // unreached lists what the machine is meant to reach and has not.
