@@ -46,7 +46,7 @@ func TestUnfinishedMessagesAreBounded(t *testing.T) {
 		}()
 		go func() { _, _ = w.Write(unfinished(length, length-1)) }()
 	}
-	g.await("most are cut off", func() bool { return cut.Load() >= calls-13 }) // twelve are 48 MiB
+	g.await("most are cut off", func() bool { return cut.Load() >= calls-9 }) // eight are 32 MiB
 	whole := func(length int) bool {
 		resp, err := call(bytes.NewReader(unfinished(length, length)))
 		if err != nil {

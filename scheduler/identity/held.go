@@ -10,7 +10,7 @@ import (
 const (
 	// heldMost is how many bytes of requests that are not answered yet a server holds for one
 	// address. Who is over it is cut off, but for small requests: others may sit there, too.
-	heldMost  = 48 << 20
+	heldMost  = 32 << 20
 	heldSmall = 32 << 10
 )
 

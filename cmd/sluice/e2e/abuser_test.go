@@ -145,8 +145,12 @@ func (a abused) bombs() (r abuseResult) {
 			continue
 		}
 		must(resp, err).Body.Close()
-		if r.All++; resp.StatusCode == http.StatusBadRequest || resp.StatusCode == http.StatusRequestEntityTooLarge || resp.StatusCode == http.StatusUnsupportedMediaType {
+		switch r.All++; resp.StatusCode {
+		case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType,
+			http.StatusTooManyRequests, http.StatusServiceUnavailable: // a fast machine also reaches the limits on calls and connections
 			r.Refused++
+		default:
+			r.Why = resp.Status
 		}
 	}
 	return r
