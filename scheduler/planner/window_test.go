@@ -159,6 +159,25 @@ func TestALongWindowKeepsTheOnlyNodeThatItCanUse(t *testing.T) {
 	}
 }
 
+func TestAShortWindowTakesTheNodeThatIsNeededSoonest(t *testing.T) {
+	w := newWorld(t)
+	w.node("n1", "north", "g1", 2)
+	w.node("n2", "north", "g1", 2)
+	w.run()
+	whole := func(s *workload.Spec) { s.Gang.PerNode = 2 }
+	first := w.mustReserve(2, 3*time.Hour, time.Hour, whole) // sends the next window to n2
+	w.mustReserve(2, 3*time.Hour, 4*time.Hour, whole)
+	w.do(state.Command{Cancel: &state.JobCancelled{Job: first}})
+	w.mustReserve(2, 6*time.Hour, time.Hour, whole)
+	short := w.mustReserve(2, time.Hour, 90*time.Minute)
+	long := w.mustReserve(2, 2*time.Hour, 3*time.Hour) // fits only before the last window
+	for range 2 {
+		w.pass(time.Hour)
+		w.run()
+	}
+	w.wantPhase(workload.Active, short, long)
+}
+
 // Whatever jobs come, a job that was granted a window holds its GPUs all through it.
 func TestEveryGrantedWindowIsKept(t *testing.T) {
 	kept := 0
