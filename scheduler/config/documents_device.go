@@ -1,0 +1,95 @@
+package config
+
+import (
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Miner is one entry of the miner catalogue.
+type Miner struct {
+	Version    string           `json:"version,omitempty" doc:"version,word,none,its release; measured rates are valid for one release only"`
+	Program    string           `json:"program,omitempty" doc:"program,word,the document's name,path or name of the program on the nodes"`
+	SHA256     string           `json:"sha256,omitempty" doc:"sha256,sha256,any file,digest of the program; nodes start no other file"`
+	Algorithms []string         `json:"algorithms" doc:"algorithms,word,required,its algorithms, spelt as in Coin"`
+	Devices    []string         `json:"devices" doc:"devices,enum:cpu|cuda|netminer|opencl|serial|sim,required,the kinds of device that it drives"`
+	Args       []string         `json:"args" doc:"args,arg,required,its arguments, with placeholders such as {pool.endpoint} and {wallet.address}"` // with the placeholders of package workload/mining
+	API        *MinerAPI        `json:"api,omitempty" doc:"api,,as xmrig,how the agent reads its statistics"`
+	DevFee     workload.PPM     `json:"dev_fee,omitempty" doc:"devFee,share,=0%,the share that it mines for its developer; Sluice uses the cheapest miner that fits"`
+	Isolation  workload.Profile `json:"isolation,omitempty" doc:"isolation,enum:open|sealed|strict|training,strict,the isolation profile of its process"`
+}
+
+// MinerAPI says how a miner is asked for its figures: a known kind, or a
+// mapping of its answer; see workload.MinerAPI.
+type MinerAPI struct {
+	Kind      string `json:"kind,omitempty" doc:"kind,word,none,a known API, practice or xmrig; give this or the keys below"`
+	Transport string `json:"transport,omitempty" doc:"transport,enum:http|tcp,=http,the protocol of the API"`
+	Path      string `json:"path,omitempty" doc:"path,text,none,the path to request over http, such as /summary"`
+	Send      string `json:"send,omitempty" doc:"send,text,none,the line that is sent over tcp"`
+	Format    string `json:"format,omitempty" doc:"format,enum:json|pairs,=json,the form of its answer"`
+	Hashrate  string `json:"hashrate,omitempty" doc:"hashrate,text,not known,the expression for the hashrate, with its unit"`
+	Accepted  string `json:"accepted,omitempty" doc:"accepted,text,not known,the expression for the accepted shares"`
+	Rejected  string `json:"rejected,omitempty" doc:"rejected,text,not known,the expression for the rejected shares"`
+	Stale     string `json:"stale,omitempty" doc:"stale,text,not known,the expression for the late shares"`
+	Work      string `json:"work,omitempty" doc:"work,text,not known,the expression for the hashes behind the accepted shares, with their unit"`
+	Power     string `json:"power,omitempty" doc:"power,text,not known,the expression for the draw, with its unit"`
+	Uptime    string `json:"uptime,omitempty" doc:"uptime,text,not known,the expression for the time since the start, with its unit"`
+	Pool      string `json:"pool,omitempty" doc:"pool,text,not known,the expression for the time connected to a pool, with its unit"`
+}
+
+// Order is the same as nodes are told it; nil of nil.
+func (a *MinerAPI) Order() *workload.MinerAPI {
+	if a == nil {
+		return nil
+	}
+	o := workload.MinerAPI(*a)
+	return &o
+}
+
+// DeviceProfile is what one model does: its document's name is the model.
+type DeviceProfile struct {
+	Modes    []Mode           `json:"modes,omitempty" doc:"modes,,none,the ways in which it can mine"`
+	Training *TrainingProfile `json:"training,omitempty" doc:"training,,none,its figures for training; without it no job runs on it"`
+	Idle     int64            `json:"idle" doc:"idle,watts,required,the draw of a resting device"` // watts at the board when parked
+	// Hottest is the temperature, in milli-degrees Celsius, at which a node stops
+	// mining, and mining alone, on a device by itself; 0 leaves it to the last
+	// resort, the agent's own limit (--hot-gpu, --hot-asic), which cuts off all work.
+	Hottest int64   `json:"hottest,omitempty" doc:"hottest,temperature,the agent's limit,the temperature at which a device stops mining; jobs continue"`
+	Switch  *Switch `json:"switch,omitempty" doc:"switch,,none,the cost of changing its use"`
+	Parts   bool    `json:"parts,omitempty" since:"11" doc:"parts,bool,=false,the MIG instances and shares of this GPU take jobs, each with its fraction of this profile's speed and power"`
+}
+
+// Mode is one way to mine: hashrate in milli-hashes/s, watts at the board.
+type Mode struct {
+	Algorithm string `json:"algorithm" doc:"algorithm,word,required,its algorithm, spelt as in Coin"`
+	Hashrate  int64  `json:"hashrate" doc:"hashrate,hashrate,required,the hashrate, before fees"`
+	Power     int64  `json:"power" doc:"power,watts,required,the draw of one device"`
+	PowerCap  int64  `json:"power_cap,omitempty" doc:"powerCap,watts,not set,the power limit that is set on the device"` // 0 = none
+	Clocks    Clocks `json:"clocks,omitzero" since:"11" doc:"clocks,,not set,the clocks that are set on a GPU while it mines, and restored afterwards"`
+}
+
+// Clocks are settings of a GPU in MHz; see workload.Clocks.
+type Clocks struct {
+	Core         int64 `json:"core,omitempty" doc:"core,clock,not set,the core clock is locked to this"`
+	Memory       int64 `json:"memory,omitempty" doc:"memory,clock,not set,the memory clock is locked to this"`
+	CoreOffset   int64 `json:"core_offset,omitempty" doc:"coreOffset,clockOffset,not set,the offset of the core clock at each voltage"`
+	MemoryOffset int64 `json:"memory_offset,omitempty" doc:"memoryOffset,clockOffset,not set,the offset of the memory's transfer rate, as the driver for Linux counts it"`
+}
+
+// TrainingProfile gives speed relative to the reference device, in ppm.
+type TrainingProfile struct {
+	Speed workload.PPM `json:"speed" doc:"speed,factor,required,speed for jobs, with 1 for your reference model; a bid of 1 USD/GPU-h is worth this much here"`
+	Power int64        `json:"power" doc:"power,watts,required,the draw of one device that runs a job"`
+	Steps []PowerStep  `json:"power_steps,omitempty" doc:"powerSteps,,none,speeds under lower power limits; if a site's cap binds, Sluice slows all its jobs when that earns more than running fewer"`
+}
+
+// PowerStep is the speed, relative to the device's own, under a power cap.
+type PowerStep struct {
+	Cap   int64        `json:"cap" doc:"cap,watts,required,the power limit"`
+	Speed workload.PPM `json:"speed" doc:"speed,factor,required,the speed under that limit; 1 is the unlimited speed"`
+}
+
+// Switch is what a change of use costs.
+type Switch struct {
+	Warmup time.Duration `json:"warmup,omitempty" doc:"warmup,span,=0s,how long a miner takes to reach its hashrate"`
+}

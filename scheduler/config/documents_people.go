@@ -1,0 +1,79 @@
+package config
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Tenant is who jobs belong to.
+type Tenant struct {
+	Guarantee      int                   `json:"guarantee,omitempty" doc:"guarantee,gpus,=0 GPU,devices that its jobs get before any bid, and keep"`
+	Borrow         int                   `json:"borrow,omitempty" doc:"borrow,gpus,=0 GPU,devices that it may use beyond the guarantee; with guarantee and borrow both 0 there is no limit"`
+	Budget         *Amount               `json:"budget,omitempty" doc:"budget,per:month,no limit,the spending limit of its jobs in a calendar month; a job that could exceed it waits, and running jobs continue"`
+	TransferPrice  *Amount               `json:"transfer_price,omitempty" doc:"transferPrice,per:GPU-h,nothing,the value of its jobs that have no bid"`
+	Users          []User                `json:"users,omitempty" doc:"users,,none,the accounts that its jobs may use on the nodes"`
+	Isolation      workload.Profile      `json:"isolation,omitempty" doc:"isolation,enum:open|sealed|strict|training,=training,the isolation profile of its jobs; a job may tighten it"`
+	Mounts         []string              `json:"mounts,omitempty" since:"11" doc:"mounts,text,all that its account can reach,the folders of the nodes that its containers may mount, with :ro after read-only folders; [none] allows no mount"`
+	Reaches        []workload.TenantName `json:"reaches,omitempty" since:"11" doc:"reaches,name,none,the tenants whose jobs its jobs may reach over the network; both tenants must name each other"`
+	RegistrySecret string                `json:"registry_secret,omitempty" since:"11" doc:"registrySecret,name,the node's own credentials,the tenant's secret with which nodes pull its images: a config.json as docker login writes it"`
+	Machines       []Machines            `json:"machines,omitempty" since:"11" doc:"machines,,none,the devices that it owns; they mine for the pools whose scope names the tenant"`
+}
+
+// Machines are the devices that fit all keys of an entry.
+type Machines struct {
+	Site workload.SiteName `json:"site,omitempty" doc:"site,name,any,at this site"`
+	Hall workload.HallName `json:"hall,omitempty" doc:"hall,name,any,in this hall; name its site, too"`
+	Rack workload.RackName `json:"rack,omitempty" doc:"rack,name,any,in this rack; name its hall, too"`
+	Node workload.NodeID   `json:"node,omitempty" doc:"node,name,any,of this node"`
+	MACs []string          `json:"macs,omitempty" doc:"macs,mac,any,with one of these MACs"`
+}
+
+// User maps a name of run.user to an account of the nodes. A job of a tenant runs
+// as nobody else. Root has to be said of an account that is root's, by whatever
+// name.
+type User struct {
+	Name    string `json:"name" doc:"name,word,required,the name that a job gives in run.user"`
+	Account string `json:"account" doc:"account,word,required,the account on the nodes that it then runs as"`
+	Root    bool   `json:"root,omitempty" doc:"root,bool,=false,must be true if that account is root"`
+}
+
+// User finds who a job's run.user is.
+func (t *Tenant) User(name string) (User, bool) {
+	if t == nil {
+		return User{}, false
+	}
+	i := slices.IndexFunc(t.Users, func(u User) bool { return u.Name == name })
+	if i < 0 {
+		return User{}, false
+	}
+	return t.Users[i], true
+}
+
+// RoleBinding says what people may do. Package identity reads the bindings.
+type RoleBinding struct {
+	Role     string   `json:"role" doc:"role,enum:viewer|submitter|operator|finance|admin|user,required,their rights: a submitter (or user) submits and controls their own jobs; an operator whose scope is a tenant leads that tenant and controls all its jobs"`
+	Subjects []string `json:"subjects" doc:"subjects,text,required,the people, by the names of their tokens or as their login provider names them, and its groups: group:NAME"`
+	Users    []string `json:"users,omitempty" doc:"users,word,their own name,the tenant's users that their jobs may run as, besides their own name; a lead may use all of them"`
+	Scope    *Scope   `json:"scope,omitempty" doc:"scope,,everywhere,the tenant or site that the role covers; a site's operator may change that site, and control and release its devices"`
+}
+
+// Acts reports whether the binding is acted on: one with a site is where it is an
+// operator's, as jobs have no site before they run.
+func (b *RoleBinding) Acts() bool { return b.Scope == nil || b.Scope.Site == "" || b.Site() != "" }
+
+// Site is the one whose operators the binding names; empty: it is for no site.
+func (b *RoleBinding) Site() workload.SiteName {
+	if b.Scope == nil || b.Scope.Tenant != "" || b.Role != "operator" && b.Role != "admin" {
+		return ""
+	}
+	return b.Scope.Site
+}
+
+// Tenant is the one that the binding is for; empty is all.
+func (b *RoleBinding) Tenant() workload.TenantName {
+	if b.Scope == nil {
+		return ""
+	}
+	return b.Scope.Tenant
+}

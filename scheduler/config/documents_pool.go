@@ -1,0 +1,37 @@
+package config
+
+import (
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Scheme is how a pool pays.
+type Scheme string
+
+const (
+	SchemeFPPS  Scheme = "FPPS"
+	SchemePPS   Scheme = "PPS"
+	SchemePPLNS Scheme = "PPLNS"
+	SchemeSOLO  Scheme = "SOLO"
+)
+
+// Pool is where a coin is mined.
+type Pool struct {
+	Coin      workload.CoinName `json:"coin" doc:"coin,coin,required,the Coin that it pays in"`
+	Endpoints []string          `json:"endpoints" doc:"endpoints,endpoint,required,its addresses; the first that works is used, and an ASIC gets as many as it has slots"`
+	Scheme    Scheme            `json:"scheme" doc:"scheme,enum:FPPS|PPS|PPLNS|SOLO,required,how it pays; decisions count a share's average income, which is the same under each scheme; only SOLO can be mined while pools are forbidden"`
+	Window    time.Duration     `json:"window,omitempty" doc:"window,span,none,the PPLNS window, for information only: the pool still pays for shares after a miner leaves"`
+	Fee       workload.PPM      `json:"fee,omitempty" doc:"fee,share,=0%,the pool's fee; Sluice uses the cheapest pool for a coin"`
+	Wallet    string            `json:"wallet" doc:"wallet,name,required,the Wallet that it pays to"`
+	Scope     *Scope            `json:"scope,omitempty" since:"11" doc:"scope,,everywhere,the devices that mine for it; of several pools for a coin the narrowest scope counts before the fee"`
+	Share     workload.PPM      `json:"share,omitempty" since:"11" doc:"share,share,all,about this share of those devices mines for it, always the same ones; the others use the next pool"`
+}
+
+// Wallet is where a coin's payouts go.
+type Wallet struct {
+	Coin      workload.CoinName `json:"coin" doc:"coin,coin,required,the Coin that it holds"`
+	Address   string            `json:"address" doc:"address,word,required,where pools send the money"`
+	Signature string            `json:"signature,omitempty" doc:"signature,word,none,the signature of the payout key over the address and the endpoints of all pools that pay to it (sluice wallet sign); needed where Cluster has a payout key"` // base64
+	Miners    []string          `json:"miners,omitempty" since:"11" doc:"miners,word,none,the miners that the signature covers, each with a digest of its program and arguments; sluice wallet sign writes them"`
+}
