@@ -21,6 +21,9 @@ type Assignment struct {
 	// Rests says that a decision has the device rest. Without it a parked device is one
 	// that nothing was decided for yet, and what it does by itself is left alone.
 	Rests bool `json:"rests,omitempty"`
+	// AsFound says that Sluice knows too little to decide for the device. It works as it did
+	// before Sluice came, and wakes if Sluice put it to sleep.
+	AsFound bool `json:"as_found,omitempty"`
 	// Counted says that the node's caps leave out what the device draws against orders.
 	Counted bool `json:"counted,omitempty"`
 	// Hottest is the temperature in milli-degrees Celsius at which mining has to
@@ -38,9 +41,10 @@ type MineOrder struct {
 	Coin      CoinName `json:"coin"`
 	Algorithm string   `json:"algorithm"`
 	Pool      PoolName `json:"pool"`
-	Endpoints []string `json:"endpoints"` // in order of preference
-	Wallet    string   `json:"wallet"`    // address or account
-	Miner     string   `json:"miner"`     // catalogue entry
+	Endpoints []string `json:"endpoints"`          // in order of preference
+	Wallet    string   `json:"wallet"`             // address or account
+	Password  string   `json:"password,omitempty"` // of the pool
+	Miner     string   `json:"miner"`              // catalogue entry
 	Version   string   `json:"version,omitempty"`
 	Command   []string `json:"command"` // with the placeholders of package workload/mining
 	PowerCap  int64    `json:"power_cap,omitempty"`

@@ -59,6 +59,10 @@ type Device struct {
 	Model  ModelName  `json:"model"`
 	Memory int64      `json:"memory,omitempty"` // bytes
 	Driver string     `json:"driver"`           // "nvml", "sim", ...
+	// Version is the release of a GPU's driver or of an ASIC's firmware. It is empty if unknown.
+	Version string `json:"version,omitempty" since:"12"`
+	// Algorithm is the one algorithm that an ASIC computes. It is empty if unknown.
+	Algorithm string `json:"algorithm,omitempty" since:"12"`
 	// Island is common to the devices of a node that are linked closely, by NVLink
 	// or a NUMA node; empty: not known.
 	Island string `json:"island,omitempty"`

@@ -767,6 +767,8 @@ type Device struct {
 	PacePpm       int64                  `protobuf:"varint,60,opt,name=pace_ppm,json=pacePpm,proto3" json:"pace_ppm,omitempty"` // of a slow GPU, beside its equals; 0 = not known
 	Defies        *Defiance              `protobuf:"bytes,30,opt,name=defies,proto3" json:"defies,omitempty"`                   // absent where it obeys
 	Seat          *Seat                  `protobuf:"bytes,31,opt,name=seat,proto3" json:"seat,omitempty"`                       // absent where it stands in its node
+	Version       string                 `protobuf:"bytes,70,opt,name=version,proto3" json:"version,omitempty"`                 // of a GPU's driver or an ASIC's firmware; empty = not known
+	Algorithm     string                 `protobuf:"bytes,71,opt,name=algorithm,proto3" json:"algorithm,omitempty"`             // of an ASIC; empty = not known
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -904,6 +906,20 @@ func (x *Device) GetSeat() *Seat {
 		return x.Seat
 	}
 	return nil
+}
+
+func (x *Device) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *Device) GetAlgorithm() string {
+	if x != nil {
+		return x.Algorithm
+	}
+	return ""
 }
 
 // Seat is where a device stands that its node reaches over a network.
@@ -2820,7 +2836,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x18\n" +
 	"\adevices\x18\x03 \x01(\x05R\adevices\x12\x12\n" +
 	"\x04text\x18\x04 \x01(\tR\x04text\x12\x12\n" +
-	"\x04next\x18\x05 \x01(\tR\x04next\"\xf7\x02\n" +
+	"\x04next\x18\x05 \x01(\tR\x04next\"\xaf\x03\n" +
 	"\x06Device\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12\x12\n" +
@@ -2836,7 +2852,9 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x06island\x18\x16 \x01(\tR\x06island\x12\x19\n" +
 	"\bpace_ppm\x18< \x01(\x03R\apacePpm\x12+\n" +
 	"\x06defies\x18\x1e \x01(\v2\x13.sluice.v1.DefianceR\x06defies\x12#\n" +
-	"\x04seat\x18\x1f \x01(\v2\x0f.sluice.v1.SeatR\x04seat\"p\n" +
+	"\x04seat\x18\x1f \x01(\v2\x0f.sluice.v1.SeatR\x04seat\x12\x18\n" +
+	"\aversion\x18F \x01(\tR\aversion\x12\x1c\n" +
+	"\talgorithm\x18G \x01(\tR\talgorithm\"p\n" +
 	"\x04Seat\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x10\n" +
 	"\x03mac\x18\x02 \x01(\tR\x03mac\x12\x12\n" +

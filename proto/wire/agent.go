@@ -14,7 +14,8 @@ import (
 // DeviceToProto converts a device.
 func DeviceToProto(d workload.Device) *pb.Device {
 	return &pb.Device{Id: string(d.ID), Uuid: d.UUID, Kind: string(d.Kind), Model: string(d.Model), Memory: d.Memory, Driver: d.Driver, Sim: d.Sim,
-		Health: string(d.Health), Note: d.Note, Code: d.Code, PacePpm: int64(d.Pace), Foreign: d.Foreign, Island: d.Island, Defies: defianceToProto(d.Defies), Seat: seatToProto(d.Seat)}
+		Health: string(d.Health), Note: d.Note, Code: d.Code, PacePpm: int64(d.Pace), Foreign: d.Foreign, Island: d.Island, Defies: defianceToProto(d.Defies), Seat: seatToProto(d.Seat),
+		Version: d.Version, Algorithm: d.Algorithm}
 }
 
 // DeviceFromProto converts a device. What it holds is as trustworthy as the
@@ -22,7 +23,8 @@ func DeviceToProto(d workload.Device) *pb.Device {
 func DeviceFromProto(d *pb.Device) workload.Device {
 	return workload.Device{ID: workload.DeviceID(d.GetId()), UUID: d.GetUuid(), Kind: workload.DeviceKind(d.GetKind()), Model: workload.ModelName(d.GetModel()),
 		Memory: d.GetMemory(), Driver: d.GetDriver(), Sim: d.GetSim(), Health: workload.Health(d.GetHealth()), Note: d.GetNote(), Code: d.GetCode(), Pace: paceFromProto(d.GetPacePpm()), Foreign: d.GetForeign(), Island: d.GetIsland(),
-		Defies: defianceFromProto(d.GetDefies()), Seat: seatFromProto(d.GetSeat())}
+		Defies: defianceFromProto(d.GetDefies()), Seat: seatFromProto(d.GetSeat()),
+		Version: clip(d.GetVersion()), Algorithm: clip(d.GetAlgorithm())}
 }
 
 func seatToProto(s workload.Seat) *pb.Seat {

@@ -54,7 +54,7 @@ func (p Pools) Options(set *config.Set, model workload.ModelName, devices string
 				id += workload.OptionID("#" + strconv.Itoa(n))
 			}
 			n++
-			miner, devFee, ok := minerOf(set, mode.Algorithm, devices)
+			miner, devFee, ok := p.minerOf(set, mode.Algorithm, devices)
 			if !ok {
 				continue
 			}
@@ -77,12 +77,12 @@ func FindOption(set *config.Set, pools Pools, model workload.ModelName, devices 
 }
 
 // minerOf picks a miner: the one with the lowest developer's fee.
-func minerOf(set *config.Set, algorithm, devices string) (string, workload.PPM, bool) {
+func (p Pools) minerOf(set *config.Set, algorithm, devices string) (string, workload.PPM, bool) {
 	var best string
 	var fee workload.PPM
 	found := false
 	for d := range set.OfKind(config.KindMiner) {
-		if d.Miner != nil && slices.Contains(d.Miner.Algorithms, algorithm) && slices.Contains(d.Miner.Devices, devices) && (!found || d.Miner.DevFee < fee) {
+		if d.Miner != nil && slices.Contains(d.Miner.Algorithms, algorithm) && slices.Contains(d.Miner.Devices, devices) && p.allows(d.Name, algorithm) && (!found || d.Miner.DevFee < fee) {
 			best, fee, found = d.Name, d.Miner.DevFee, true
 		}
 	}

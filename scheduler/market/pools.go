@@ -16,6 +16,8 @@ type Pools struct {
 	names string // of pools with a scope or a share, with spaces; at most one for a coin
 	// owned: the device is a tenant's, and must not pay anybody else with another coin.
 	owned bool
+	// badMiners names the miners that fail on the device, with spaces.
+	badMiners string
 }
 
 func scoped(p *config.Pool) bool { return p.Scope != nil || p.Share > 0 }

@@ -3,16 +3,12 @@ package nodeplan
 import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
-	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/mining"
 )
 
-func mineOrder(set *config.Set, d state.Device) *workload.MineOrder {
-	o, ok := market.FindOption(set, d.Pools(set), d.Model, market.DeviceClassOf(d.Device), d.Assigned.Option)
-	if !ok {
-		return nil
-	}
+// mineOrder tells a node how to mine an option. It returns nil if the pool has no wallet.
+func mineOrder(set *config.Set, o market.Option) *workload.MineOrder {
 	pool, coin := set.Pool(o.Pool), set.Coin(o.Coin)
 	wallet := set.Wallet(pool.Wallet)
 	if wallet == nil {

@@ -84,7 +84,9 @@ func assignment(v *state.View, d state.Device) workload.Assignment {
 		a.Rests, a.Counted = d.Decided(), d.Defies.Cause != ""
 	case workload.Mining:
 		a.Lease = v.Policy.Cluster().MiningLease
-		a.Mine = mineOrder(v.Policy, d)
+		if o, ok := v.Ordered(d); ok {
+			a.Mine = mineOrder(v.Policy, o)
+		}
 		if a.Mine == nil { // the option has gone; the next plan moves the device
 			a.Use = workload.Use{Kind: workload.Parked}
 		}

@@ -266,8 +266,11 @@ func (b *Board) useOf(i int, use decide.Use) (workload.Use, state.Work) {
 		return workload.Use{Kind: workload.Parked}, state.Work{Watts: c.idle.Watts}
 	}
 	cell := b.mining.cells[use.Index]
-	return workload.Use{Kind: workload.Mining, Option: cell.option.ID},
-		state.Work{Watts: cell.money.Watts, Hash: cell.option.Hash, Coin: cell.option.Coin}
+	work := state.Work{Watts: cell.money.Watts, Hash: cell.option.Hash, Coin: cell.option.Coin}
+	if b.View.Measures() {
+		work.Miner, work.Pool = cell.option.Miner, cell.option.Pool
+	}
+	return workload.Use{Kind: workload.Mining, Option: cell.option.ID}, work
 }
 
 // addStarts grants gangs to the jobs that the plan newly places. A gang that

@@ -173,6 +173,8 @@ func (s *State) dispatch(c Command) Result {
 		return Result{}
 	case c.Drew != nil:
 		return s.applyDrew(*c.Drew)
+	case c.Avoided != nil:
+		return s.applyAvoided(*c.Avoided)
 	case c.Turns != nil:
 		return s.applyTurns(*c.Turns)
 	case c.Handed != nil:

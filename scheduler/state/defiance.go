@@ -26,12 +26,16 @@ func defying(devices []workload.Device) bool {
 // Tellable is what of devices the log can hold while the cluster still has servers that
 // know nothing of devices that do not obey, that stand apart from their nodes, or of their pace.
 func (s *State) Tellable(devices []workload.Device) []workload.Device {
-	if s.Agreed() >= Version11 {
+	if s.Measures() {
 		return devices
 	}
 	out := slices.Clone(devices)
 	for i := range out {
-		if out[i].Pace = 0; s.AtVersion4() {
+		out[i].Version, out[i].Algorithm = "", ""
+		if s.Agreed() < Version11 {
+			out[i].Pace = 0
+		}
+		if s.AtVersion4() {
 			out[i].Seat, out[i].Defies = workload.Seat{}, workload.Defiance{}
 		}
 	}

@@ -50,6 +50,9 @@ type Work struct {
 	Tenant workload.TenantName `json:"tenant,omitempty"`
 	// PowerCap is the limit, in watts at the board, under which a job runs; 0: none.
 	PowerCap int64 `json:"power_cap,omitempty"`
+	// Miner and Pool are the program and the pool that the plan chose for mining.
+	Miner string            `json:"miner,omitempty" since:"12"`
+	Pool  workload.PoolName `json:"pool,omitempty" since:"12"`
 }
 
 // Start grants a whole gang to a job's next attempt.

@@ -20,12 +20,14 @@ const (
 	Version4 = 4
 	// Version10 is that of the release a1e2795. Needs lists what it added.
 	Version10 = 10
-	// Version11 added the fields with the tag since:"11".
+	// Version11 is that of the release ae490730. It added the fields with the tag since:"11".
 	Version11 = 11
+	// Version12 added the fields with the tag since:"12".
+	Version12 = 12
 
 	// SchemaVersion is the newest. A new kind of command, or a new field of an old kind, needs
 	// a version that was not released yet, as its tag since.
-	SchemaVersion = Version11
+	SchemaVersion = Version12
 )
 
 // Needs is the version that a server must read to take the command.
@@ -129,6 +131,10 @@ func (s *State) AtVersion4() bool { return s.Agreed() < Version10 }
 // HoldsOrders reports that the log is the home of every order. Before that, etcd keeps the
 // Overrides that were written there, for a release that may come back.
 func (s *State) HoldsOrders() bool { return s.Agreed() >= Version11 }
+
+// Measures reports whether decisions and books follow what devices are seen to do. Before the
+// raise to version 12 they follow orders and profiles, as the older servers do.
+func (s *State) Measures() bool { return s.Agreed() >= Version12 }
 
 // Acted is the policy in force as every server of the cluster acts on it.
 func (s *State) Acted() *config.Set { return s.Acting(s.Policy) }

@@ -162,6 +162,8 @@ type Device struct {
 	Released uint64 `json:"released,omitempty"`
 	// Failed is the newest of the failures that Failures counts.
 	Failed *Failure `json:"failed,omitempty"`
+	// Avoids lists the pools and miners that fail on this device for now.
+	Avoids []market.Avoid `json:"avoids,omitempty"`
 }
 
 // Settled reports whether the device does what it is ordered to do.
