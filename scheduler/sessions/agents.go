@@ -45,7 +45,7 @@ func (s *Service) serveAgent(stream sluicev1.AgentService_SessionServer) error {
 	ctx, cancel := context.WithCancelCause(stream.Context())
 	defer cancel(nil)
 	ses := &session{node: workload.NodeID(hello.Node), instance: hello.Instance, sealTo: hello.SealingKey, answersVisits: hello.Attends, cancel: cancel,
-		out: make(chan *sluicev1.ServerMessage, 64), readers: map[uint64]func(*sluicev1.LogChunk){}}
+		out: make(chan *sluicev1.ServerMessage, 64), readers: map[uint64]func(*sluicev1.LogChunk){}, withheld: withheld{}}
 	if err := s.hub.join(ses); err != nil {
 		return err
 	}
@@ -60,7 +60,9 @@ func (s *Service) serveAgent(stream sluicev1.AgentService_SessionServer) error {
 		s.Logger.Warn("a node was refused", "err", err)
 		return err
 	}
-	cmd.Devices = told.Tellable(told.Complete(cmd))
+	reported := told.Complete(cmd)
+	cmd.Devices = told.Tellable(reported)
+	ses.withheld.update(ses.node, reported, cmd.Devices)
 	if !told.AtVersion4() {
 		cmd.Paces = hello.PacesJobs
 		cmd.Machine = workload.Machine{Processors: int(max(hello.Processors, 0)), Memory: max(hello.Memory, 0)}
@@ -144,6 +146,9 @@ func (s *Service) receive(ctx context.Context, stream sluicev1.AgentService_Sess
 					Seq: body.Heartbeat.Seq, WallMs: int64(part.Wall()), MarketMs: int64(s.Clock.Now()), Trusts: s.trustsWanted(),
 					PaceMs: s.hub.pace.Load()}}})
 			}
+			if len(ses.withheld) > 0 && s.group.View().Measures() {
+				s.proposeDevices(ctx, ses, ses.withheld.devices(), &sluicev1.Report{})
+			}
 		case *sluicev1.AgentMessage_Event:
 			s.queue(ctx, ses, excusable(s.group.View(), s.event(ses.node, body.Event)))
 		case *sluicev1.AgentMessage_Report:
@@ -207,12 +212,18 @@ func (s *Service) takeReport(ctx context.Context, ses *session, r *sluicev1.Repo
 	if len(r.Devices) == 0 && len(r.Drivers) == 0 && len(r.Benchmarks) == 0 {
 		return
 	}
-	v := s.group.View()
-	measured := s.hub.measured(v, r.Benchmarks)
 	devices := make([]workload.Device, len(r.Devices))
 	for i, m := range r.Devices {
 		devices[i] = wire.DeviceFromProto(m)
 	}
+	s.proposeDevices(ctx, ses, devices, r)
+}
+
+// proposeDevices proposes what has changed in the devices, and in the drivers and benchmarks of a report.
+func (s *Service) proposeDevices(ctx context.Context, ses *session, devices []workload.Device, r *sluicev1.Report) {
+	v := s.group.View()
+	measured := s.hub.measured(v, r.Benchmarks)
+	ses.withheld.update(ses.node, devices, v.Tellable(devices))
 	devices = slices.DeleteFunc(devices, v.Forgotten)
 	if slices.ContainsFunc(devices, func(d workload.Device) bool { return d.ID.Node() == ses.node && !v.Devices.Has(d.ID) }) {
 		ses.cancel(workload.Errorf(workload.Unavailable, "a forgotten device is back: node %s must register again", ses.node))

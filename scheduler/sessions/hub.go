@@ -42,6 +42,7 @@ type session struct {
 	answersVisits bool
 	out           chan *sluicev1.ServerMessage
 	cancel        context.CancelCauseFunc
+	withheld      withheld
 
 	mu       sync.Mutex
 	rules    leader.Session

@@ -63,6 +63,8 @@ type known struct {
 	err    error     // of the newest reading
 	rest   rest
 
+	firmware firmware
+
 	next    time.Time // when it is read again
 	reading bool
 	pulses  int // readings since it was last asked for all that it tells
@@ -89,7 +91,9 @@ func (f *Fleet) told(k *known) workload.Device {
 	if f.config.Now().Sub(k.uneven) < unevenFor*f.config.PollEvery {
 		report.Errors = slices.DeleteFunc(slices.Clone(report.Errors), ofBoards)
 	}
-	return report.Device(k.addr.String())
+	d := report.Device(k.addr.String())
+	d.Version, d.Algorithm = k.firmware.Version, k.firmware.Algorithm
+	return d
 }
 
 // Start begins to look for miners. It returns at once.

@@ -31,6 +31,8 @@ const (
 	modeFact  = "mode"  // string: the mode of a stock Antminer when it was last awake
 	powerFact = "power" // ownPower
 	poolsFact = "pools" // ownPools
+
+	firmwareFact = "firmware" // firmware
 )
 
 // ownPower is the target that a machine had, and the one that an order has put in its place.

@@ -72,11 +72,12 @@ func (f *Fleet) vacate(k *known) {
 		k.rest.stop()
 	}
 	if len(f.named[k.uuid]) == 0 && k.twin == "" {
-		away := &known{addr: k.addr, miner: k.miner, uuid: k.uuid, report: k.report, at: k.at, rest: k.rest, left: f.config.Now(),
+		away := &known{addr: k.addr, miner: k.miner, uuid: k.uuid, report: k.report, at: k.at, rest: k.rest, firmware: k.firmware, left: f.config.Now(),
 			err: workload.Errorf(workload.Unavailable, "%s: %w", k.addr, ErrAnother)}
 		f.named[k.uuid], f.away[k.uuid] = []*known{away}, away
 	}
 	k.uuid, k.twin, k.report, k.rest, k.uneven, k.unnamed = "", "", Report{}, rest{}, time.Time{}, time.Time{}
+	k.firmware = firmware{}
 	notify(f.settled)
 }
 
@@ -85,7 +86,7 @@ func (f *Fleet) christen(k *known, uuid string) {
 	f.unname(k)
 	k.uuid, k.since, k.arrived, k.twin = uuid, k.at, k.at, ""
 	for _, other := range slices.Clone(f.called(uuid)) {
-		k.rest = other.rest
+		k.rest, k.firmware = other.rest, other.firmware
 		k.rest.telling = false
 		if other.err != nil {
 			f.forget(other, k)

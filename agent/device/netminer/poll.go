@@ -161,6 +161,9 @@ func (f *Fleet) read(ctx context.Context, k *known) {
 		report, err := f.reread(ctx, k, miner, &before)
 		f.heard(k, report, err, began)
 		f.keepMode(k.addr, &report)
+		if err == nil {
+			f.keepFirmware(k, &report)
+		}
 		f.mu.Lock()
 		k.pulses = 1 + part(k.addr)
 	}

@@ -70,6 +70,11 @@ func (d *Driver) Discover(ctx context.Context) ([]workload.Device, error) {
 	if len(devices) == 0 && n > 0 {
 		return nil, workload.Errorf(workload.Internal, "nvml: %d devices are there and none answers", n)
 	}
+	d.mu.Lock()
+	for i := range devices {
+		devices[i].Version = d.driver
+	}
+	d.mu.Unlock()
 	d.slowed(devices)
 	d.place(devices)
 	slices.SortFunc(devices, func(a, b workload.Device) int { return strings.Compare(a.UUID, b.UUID) })

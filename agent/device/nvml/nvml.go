@@ -6,6 +6,7 @@
 package nvml
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -228,7 +229,7 @@ func (d *Driver) ready(ctx context.Context) error {
 		return err
 	}
 	d.openings++
-	d.driver, d.count = r.Driver, r.Count
+	d.driver, d.count = cmp.Or(r.Driver, d.driver), r.Count
 	return nil
 }
 

@@ -108,6 +108,9 @@ func TestFigures(t *testing.T) {
 	if d := devices["GPU-a"]; d.Model != "RTX 3080" || d.Memory != 10<<30 || d.Health != workload.Healthy {
 		t.Errorf("%+v", d)
 	}
+	if got := devices["GPU-a"].Version; got != "570.86.15" {
+		t.Errorf("version: got %q, want 570.86.15", got)
+	}
 	s, err := r.d.Sample(t.Context(), "GPU-a")
 	if err != nil || s.Watts != 219 || s.MilliC != 61_000 || s.MemoryUsed != 1<<30 || s.Utilisation != -1 || s.Hashrate != -1 {
 		t.Errorf("%+v, %v: what a card does not support stays unknown", s, err)

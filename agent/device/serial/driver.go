@@ -216,9 +216,12 @@ func fileVersion(path string) (string, error) {
 	return fmt.Sprint(realPath(path), " ", st.Rdev, " ", st.Ino), nil
 }
 
+// algorithm is what every supported chip computes.
+const algorithm = "sha256d"
+
 // describe says what is known without waiting for a look that is under way.
 func (u *unit) describe() workload.Device {
-	dev := workload.Device{UUID: u.uuid, Kind: workload.ASIC, Model: "serial ASIC", Driver: "serial", Health: workload.Failing, Note: "it is being identified"}
+	dev := workload.Device{UUID: u.uuid, Kind: workload.ASIC, Model: "serial ASIC", Driver: "serial", Algorithm: algorithm, Health: workload.Failing, Note: "it is being identified"}
 	if u.product != nil {
 		dev.Model = workload.ModelName(u.product.name)
 	}

@@ -1,0 +1,37 @@
+package netminer
+
+// firmware is the version and the algorithm under which a machine is listed.
+type firmware struct {
+	Version   string `json:"version,omitempty"`
+	Algorithm string `json:"algorithm,omitempty"`
+}
+
+// update takes the values of a new report. Several replies name a version, each in its own
+// spelling, and a machine that sleeps or is busy leaves some out. Such a report only fills gaps.
+func (w firmware) update(r *Report) firmware {
+	if r.Missed || r.Partial || !r.works() {
+		return firmware{first(w.Version, r.Version), first(w.Algorithm, r.Algorithm)}
+	}
+	return firmware{first(r.Version, w.Version), first(r.Algorithm, w.Algorithm)}
+}
+
+// keepFirmware updates the firmware of a machine after a full reading. The memory holds it too,
+// because the next agent may find the machine asleep.
+func (f *Fleet) keepFirmware(k *known, report *Report) {
+	f.mu.Lock()
+	m, before, named := f.machine(k), k.firmware, k.uuid != ""
+	f.mu.Unlock()
+	if !named {
+		return
+	}
+	if before == (firmware{}) {
+		m.recall(firmwareFact, &before)
+	}
+	now := before.update(report)
+	if now != before {
+		m.remember(firmwareFact, now)
+	}
+	f.mu.Lock()
+	k.firmware = now
+	f.mu.Unlock()
+}

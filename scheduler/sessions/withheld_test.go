@@ -1,0 +1,22 @@
+package sessions
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+func TestStrippedVersionsWaitForTheRaise(t *testing.T) {
+	bare := []workload.Device{{ID: "n1/0"}, {ID: "n1/1"}, {ID: "n2/0"}}
+	full := []workload.Device{{ID: "n1/0", Version: "570.86"}, {ID: "n1/1"}, {ID: "n2/0", Algorithm: "scrypt"}}
+	w := withheld{}
+	w.update("n1", full, bare)
+	if got := w.devices(); !slices.Equal(got, full[:1]) {
+		t.Errorf("before the raise: got %+v, want %+v", got, full[:1])
+	}
+	w.update("n1", full, full)
+	if got := w.devices(); len(got) != 0 {
+		t.Errorf("after the raise: got %+v, want none", got)
+	}
+}
