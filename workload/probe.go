@@ -1,0 +1,21 @@
+package workload
+
+// Probe asks a node whether a pool can be reached, or whether a miner is installed. It names
+// either a pool with its endpoints or a miner with its program.
+type Probe struct {
+	Pool      PoolName `json:"pool,omitempty"`
+	Endpoints []string `json:"endpoints,omitempty"`
+	Miner     string   `json:"miner,omitempty"`
+	Program   string   `json:"program,omitempty"`
+}
+
+// ProbeResult is what a node found at its latest probe of a pool or a miner.
+type ProbeResult struct {
+	Pool  PoolName
+	Miner string
+	// Error is empty if an endpoint took the connection, or if the program is there.
+	Error string
+}
+
+// CauseMissing is the cause of a start that failed because the miner's program is not installed.
+const CauseMissing = "missing"
