@@ -62,9 +62,11 @@ func (f *defiance) of(id workload.DeviceID, cause workload.DefianceCause) worklo
 // defied is what devices draw against orders, or may, in watts at the board.
 func (a *Agent) defied() map[workload.DeviceID]int64 {
 	var out map[workload.DeviceID]int64
+	asFound := a.controller.State.AsFound()
 	for _, d := range a.devices.Devices() {
 		is := a.defies(d)
-		if is.Cause == "" {
+		// A machine that works as found and is about to sleep must not make the next one give way.
+		if is.Cause == "" || (is.Cause == workload.StillAwake && asFound[d.ID]) {
 			continue
 		}
 		if out == nil {

@@ -40,6 +40,8 @@ func (a *Agent) execute(effects []reconcile.Effect) {
 			a.logReport(e.Report)
 		case reconcile.Fetch:
 			a.fetch(e)
+		case reconcile.Wake:
+			a.rest()
 		case reconcile.Stop:
 			if w := a.workers[e.Run]; w != nil {
 				a.config.Log.Info("stop", "run", e.Run, "why", e.Why)

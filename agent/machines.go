@@ -25,7 +25,7 @@ func machines(set *device.Set) map[workload.DeviceID]reconcile.Machine {
 			if out == nil {
 				out = map[workload.DeviceID]reconcile.Machine{}
 			}
-			out[d.ID] = reconcile.Machine{Address: address, Asleep: asleep}
+			out[d.ID] = reconcile.Machine{Address: address, Asleep: asleep, Watts: set.WorkingWatts(d)}
 		}
 	}
 	return out
@@ -41,7 +41,7 @@ func rest(set *device.Set, state reconcile.State, now reconcile.Now) {
 		held[run.Devices[0]] = true
 	}
 	for _, d := range set.Devices() {
-		set.Rest(d.ID, resting[d.ID])
+		set.Rest(d.ID, resting[d.ID], state.MayWorkAsFound(d.ID))
 		if state.Waiting(d.ID) && !held[d.ID] && d.Seat.Address != "" {
 			set.SetUse(d.ID, device.Activity{Use: workload.Parked}) // as if its process had only just ended
 		}

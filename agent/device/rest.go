@@ -1,6 +1,10 @@
 package device
 
-import "github.com/sluice-project/sluice/workload"
+import (
+	"cmp"
+
+	"github.com/sluice-project/sluice/workload"
+)
 
 // Rester is a driver of devices that work by themselves, whoever set them to it, until
 // they are told to rest.
@@ -8,14 +12,20 @@ type Rester interface {
 	// Rest says whether an order has the device rest while nothing of ours uses it. It
 	// is repeated with every measurement; the driver sees to it in its own time.
 	Rest(uuid string, ordered bool)
+	// WorkAsFound says whether a device may work as it did before Sluice came. The driver then
+	// undoes its own orders, and no others. The agent repeats it with every measurement.
+	WorkAsFound(uuid string, allowed bool)
+	// WorkingWatts is what a device drew when it last worked, or 0 if that is unknown.
+	WorkingWatts(uuid string) int64
 	// Defies says why a device works, or may, against orders; "" where it obeys.
 	Defies(uuid string) workload.DefianceCause
 }
 
-// Rest passes an order to rest on, where the driver needs one.
-func (s *Set) Rest(id workload.DeviceID, ordered bool) {
+// Rest tells a driver that needs it whether a device has to rest, or may work as found.
+func (s *Set) Rest(id workload.DeviceID, ordered, asFound bool) {
 	if e, err := s.entry(id); err == nil {
 		if r, ok := e.driver.(Rester); ok {
+			r.WorkAsFound(e.device.UUID, asFound && !ordered)
 			r.Rest(e.device.UUID, ordered)
 		}
 	}
@@ -29,4 +39,14 @@ func (s *Set) Defies(id workload.DeviceID) workload.DefianceCause {
 		}
 	}
 	return ""
+}
+
+// WorkingWatts is what a device that works by itself drew when it last worked. Without such a
+// reading it is the most that a device of its kind may draw.
+func (s *Set) WorkingWatts(d workload.Device) int64 {
+	driver, _ := s.Driver(d.ID)
+	if r, ok := driver.(Rester); ok {
+		return cmp.Or(r.WorkingWatts(d.UUID), d.Kind.MostWatts())
+	}
+	return d.Kind.MostWatts()
 }

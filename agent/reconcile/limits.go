@@ -28,14 +28,14 @@ func draw(r Run) int64 {
 }
 
 // overdraws lists the miners that have to give way under a limit: training stays,
-// and of what mines as much as fits, device by device.
+// then the machines that work as found, and of what mines as much as fits, device by device.
 func (s State) overdraws(watts int64) map[RunID]bool {
-	watts -= s.drawnAnyway()
+	watts = s.leftOf(watts)
+	found, _ := s.asFoundUnder(watts)
+	watts -= found
 	var mining []Run
 	for _, id := range s.RunIDs() {
-		if run := s.Runs[id]; run.Kind != workload.Mining {
-			watts -= draw(run)
-		} else if run.Phase != RunStopping {
+		if run := s.Runs[id]; run.Kind == workload.Mining && run.Phase != RunStopping {
 			mining = append(mining, run)
 		}
 	}
@@ -105,11 +105,14 @@ func (s State) fitsCap(now Now, more int64, grace time.Duration) bool {
 	if s.Plan == nil || len(s.Plan.Caps) == 0 || !s.alone(now) {
 		return true
 	}
-	more += s.drawnAnyway()
+	left := s.leftOf(s.capNow(now, grace))
+	found, _ := s.asFoundUnder(left)
 	for _, run := range s.Runs { // a sum: order does not matter
-		more += draw(run)
+		if run.Kind == workload.Mining {
+			more += draw(run)
+		}
 	}
-	return more <= s.capNow(now, grace)
+	return more+found <= left
 }
 
 // gaveWay lists, for each cap of the plan, the miners that would have to give way.
@@ -132,7 +135,8 @@ func (s *step) gaveWayWith(more int64) []map[RunID]bool {
 		return nil
 	}
 	if s.most == nil {
-		sum := s.drawnAnyway()
+		sum, _ := s.asFoundUnder(math.MaxInt64)
+		sum += s.drawnAnyway()
 		for _, run := range s.Runs { // a sum: order does not matter
 			sum += draw(run)
 		}

@@ -16,6 +16,7 @@ import (
 type Machine struct {
 	Address string // empty: another machine answers there, and this one has not been found since
 	Asleep  bool   // by its settings
+	Watts   int64  // The machine draws this much while it hashes, or may.
 }
 
 // turns is how much of its ramp a node has used.

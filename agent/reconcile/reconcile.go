@@ -144,6 +144,7 @@ type State struct {
 	turns    turns
 	credits  map[workload.DeviceID]credit
 	waiting  map[workload.DeviceID]bool // made anew by each step
+	admitted map[workload.DeviceID]bool // Each step replaces it; see MayWorkAsFound.
 }
 
 // wait is the back-off of a device whose mining keeps failing, and the endpoint

@@ -11,9 +11,12 @@ func (s State) Resting(now Now) map[workload.DeviceID]bool {
 		return nil
 	}
 	out, taken := map[workload.DeviceID]bool{}, s.taken(func(r Run) bool { return r.Phase != RunStopping })
+	asleep := s.asFoundAsleep(now)
 	banned := now.Market != 0 && s.Banned(now, 0)
 	for _, a := range s.Plan.Assignments {
-		if !taken[a.Device] && (a.Use.Kind == workload.Parked && a.Rests || a.Use.Kind == workload.Mining && banned) {
+		decided := a.Use.Kind == workload.Parked && a.Rests
+		forbidden := a.Use.Kind == workload.Mining && banned
+		if !taken[a.Device] && (decided || forbidden || asleep[a.Device]) {
 			out[a.Device] = true
 		}
 	}

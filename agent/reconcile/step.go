@@ -32,6 +32,7 @@ func Step(state State, event Event, now Now) (State, []Effect) {
 	s.stopCut()
 	s.converge()
 	s.renew()
+	s.admitAsFound()
 	s.extend()
 	s.persist()
 	return s.State, append(s.effects, s.later...)

@@ -205,6 +205,7 @@ func (m *Miner) Release(ctx context.Context, asleep bool, watch Watch) (Outcome,
 	}
 	own.Released = true
 	m.remember(poolsFact, own) // first: a process that still steers it would set it back
+	m.remember(sleptFact, nil)
 	// Awake and without pools of its own, it would go on for ours.
 	out, err := m.Apply(ctx, Order{Asleep: new(asleep || len(own.Pools) == 0), Pools: own.Pools, OwnPower: true, releases: true}, watch)
 	if len(own.Pools) == 0 {

@@ -33,6 +33,7 @@ const (
 	poolsFact = "pools" // ownPools
 
 	firmwareFact = "firmware" // firmware
+	sleptFact    = "slept"    // true: the agent has put the machine to sleep
 )
 
 // ownPower is the target that a machine had, and the one that an order has put in its place.

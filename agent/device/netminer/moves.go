@@ -87,7 +87,7 @@ func (f *Fleet) christen(k *known, uuid string) {
 	k.uuid, k.since, k.arrived, k.twin = uuid, k.at, k.at, ""
 	for _, other := range slices.Clone(f.called(uuid)) {
 		k.rest, k.firmware = other.rest, other.firmware
-		k.rest.telling = false
+		k.rest.telling, k.rest.restoring = false, false
 		if other.err != nil {
 			f.forget(other, k)
 			continue

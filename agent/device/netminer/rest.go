@@ -32,6 +32,13 @@ type rest struct {
 	refused bool
 	telling bool
 	stop    context.CancelFunc // of the telling
+
+	asFound      bool      // The plan lets the machine work as it was found.
+	slept        bool      // The fleet has put it to sleep, which sleptFact tells the next agent.
+	restoring    bool      // The order under way is the one that restores it.
+	restored     bool      // It has been restored, or needed nothing, since asFound was set.
+	restoreTried time.Time // The fleet last tried to restore it then.
+	watts        int64     // It drew this much when it last hashed.
 }
 
 const (
@@ -109,7 +116,7 @@ func (k *known) due(now time.Time) bool {
 }
 
 // lull puts the devices to sleep that hash though they shall rest, all at once. Whether
-// they obey, the next readings tell.
+// they obey, the next readings tell. It also restores those that may work as found.
 func (f *Fleet) lull(ctx context.Context) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -117,6 +124,8 @@ func (f *Fleet) lull(ctx context.Context) {
 	for addr, k := range f.known { // each by itself: order does not matter
 		if k.due(now) {
 			f.sleep(ctx, addr, k, now)
+		} else if k.restoreDue(now) {
+			f.restore(ctx, k, now)
 		}
 	}
 }
@@ -128,11 +137,15 @@ func (f *Fleet) sleep(ctx context.Context, addr netip.Addr, k *known, now time.T
 	if k.rest.told.IsZero() {
 		k.rest.told = now
 	}
+	k.rest.slept, k.rest.restored = true, false
 	miner := f.machine(k) // its own: the other is being read
 	miner.Turns = f.places.tell
 	f.config.Log.Info("a parked miner is hashing; the agent puts it to sleep", "address", addr)
 	f.done.Go(func() {
 		defer stop()
+		if !miner.altered() {
+			miner.remember(sleptFact, true)
+		}
 		done := miner.turn(ctx)
 		err := miner.Tell(ctx, Sleep())
 		done()
@@ -159,6 +172,9 @@ func (f *Fleet) sleep(ctx context.Context, addr netip.Addr, k *known, now time.T
 
 // seen takes what a reading says of how the device obeys.
 func (r *rest) seen(report *Report, now time.Time) {
+	if report.works() && report.Power != nil {
+		r.watts = report.Power.Watts
+	}
 	switch {
 	case !report.works():
 		r.told, r.denied, r.refused = time.Time{}, false, false
