@@ -1162,6 +1162,8 @@ type Report struct {
 	Service       *ServiceReport         `protobuf:"bytes,60,opt,name=service,proto3" json:"service,omitempty"`
 	Benchmarks    []*Benchmark           `protobuf:"bytes,20,rep,name=benchmarks,proto3" json:"benchmarks,omitempty"` // those that changed
 	Runs          []*RunProgress         `protobuf:"bytes,21,rep,name=runs,proto3" json:"runs,omitempty"`             // training runs that have something new to say
+	Probes        *Probes                `protobuf:"bytes,70,opt,name=probes,proto3" json:"probes,omitempty"`         // absent where nothing changed
+	Work          *WorkReport            `protobuf:"bytes,71,opt,name=work,proto3" json:"work,omitempty"`             // answers Welcome.unseen_from_ms
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1238,6 +1240,310 @@ func (x *Report) GetRuns() []*RunProgress {
 	return nil
 }
 
+func (x *Report) GetProbes() *Probes {
+	if x != nil {
+		return x.Probes
+	}
+	return nil
+}
+
+func (x *Report) GetWork() *WorkReport {
+	if x != nil {
+		return x.Work
+	}
+	return nil
+}
+
+// Probes are the latest results of all probes of a node.
+type Probes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Results       []*ProbeResult         `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Probes) Reset() {
+	*x = Probes{}
+	mi := &file_sluice_v1_agent_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Probes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Probes) ProtoMessage() {}
+
+func (x *Probes) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_agent_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Probes.ProtoReflect.Descriptor instead.
+func (*Probes) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *Probes) GetResults() []*ProbeResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+// ProbeResult says whether a node reaches a pool, or finds a miner's program.
+type ProbeResult struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pool          string                 `protobuf:"bytes,1,opt,name=pool,proto3" json:"pool,omitempty"`
+	Miner         string                 `protobuf:"bytes,2,opt,name=miner,proto3" json:"miner,omitempty"`
+	Error         string                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"` // empty if it does
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProbeResult) Reset() {
+	*x = ProbeResult{}
+	mi := &file_sluice_v1_agent_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProbeResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProbeResult) ProtoMessage() {}
+
+func (x *ProbeResult) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_agent_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProbeResult.ProtoReflect.Descriptor instead.
+func (*ProbeResult) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *ProbeResult) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *ProbeResult) GetMiner() string {
+	if x != nil {
+		return x.Miner
+	}
+	return ""
+}
+
+func (x *ProbeResult) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+// WorkReport says what some devices did while no leader saw them. A large node sends several,
+// and each holds all that the node knows of its devices.
+type WorkReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UntilMs       int64                  `protobuf:"varint,1,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"` // Welcome.unseen_until_ms
+	Devices       []*DeviceWork          `protobuf:"bytes,2,rep,name=devices,proto3" json:"devices,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WorkReport) Reset() {
+	*x = WorkReport{}
+	mi := &file_sluice_v1_agent_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WorkReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WorkReport) ProtoMessage() {}
+
+func (x *WorkReport) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_agent_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WorkReport.ProtoReflect.Descriptor instead.
+func (*WorkReport) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *WorkReport) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
+func (x *WorkReport) GetDevices() []*DeviceWork {
+	if x != nil {
+		return x.Devices
+	}
+	return nil
+}
+
+// DeviceWork lists the spans of one device, oldest first.
+type DeviceWork struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
+	Spans         []*WorkSpan            `protobuf:"bytes,2,rep,name=spans,proto3" json:"spans,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeviceWork) Reset() {
+	*x = DeviceWork{}
+	mi := &file_sluice_v1_agent_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeviceWork) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeviceWork) ProtoMessage() {}
+
+func (x *DeviceWork) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_agent_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeviceWork.ProtoReflect.Descriptor instead.
+func (*DeviceWork) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *DeviceWork) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *DeviceWork) GetSpans() []*WorkSpan {
+	if x != nil {
+		return x.Spans
+	}
+	return nil
+}
+
+// WorkSpan is a span of market time in which a device did one thing. Negative means not known.
+type WorkSpan struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	FromMs        int64                  `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	ToMs          int64                  `protobuf:"varint,2,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	Epoch         uint64                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`         // of the workload that ran; 0 = none did
+	Hashrate      int64                  `protobuf:"zigzag64,4,opt,name=hashrate,proto3" json:"hashrate,omitempty"` // mean for the ordered pool, milli-hashes/s
+	Watts         int64                  `protobuf:"zigzag64,5,opt,name=watts,proto3" json:"watts,omitempty"`       // mean at the board
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WorkSpan) Reset() {
+	*x = WorkSpan{}
+	mi := &file_sluice_v1_agent_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WorkSpan) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WorkSpan) ProtoMessage() {}
+
+func (x *WorkSpan) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_agent_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WorkSpan.ProtoReflect.Descriptor instead.
+func (*WorkSpan) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *WorkSpan) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *WorkSpan) GetToMs() int64 {
+	if x != nil {
+		return x.ToMs
+	}
+	return 0
+}
+
+func (x *WorkSpan) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *WorkSpan) GetHashrate() int64 {
+	if x != nil {
+		return x.Hashrate
+	}
+	return 0
+}
+
+func (x *WorkSpan) GetWatts() int64 {
+	if x != nil {
+		return x.Watts
+	}
+	return 0
+}
+
 // Benchmark is what a device has been seen to do, by work that pools accepted.
 type Benchmark struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1265,7 +1571,7 @@ type Benchmark struct {
 
 func (x *Benchmark) Reset() {
 	*x = Benchmark{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[11]
+	mi := &file_sluice_v1_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1277,7 +1583,7 @@ func (x *Benchmark) String() string {
 func (*Benchmark) ProtoMessage() {}
 
 func (x *Benchmark) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[11]
+	mi := &file_sluice_v1_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1290,7 +1596,7 @@ func (x *Benchmark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Benchmark.ProtoReflect.Descriptor instead.
 func (*Benchmark) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Benchmark) GetDevice() string {
@@ -1433,7 +1739,7 @@ type RunProgress struct {
 
 func (x *RunProgress) Reset() {
 	*x = RunProgress{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[12]
+	mi := &file_sluice_v1_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1445,7 +1751,7 @@ func (x *RunProgress) String() string {
 func (*RunProgress) ProtoMessage() {}
 
 func (x *RunProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[12]
+	mi := &file_sluice_v1_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1458,7 +1764,7 @@ func (x *RunProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunProgress.ProtoReflect.Descriptor instead.
 func (*RunProgress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{12}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RunProgress) GetJob() uint64 {
@@ -1500,7 +1806,7 @@ type ImageProgress struct {
 
 func (x *ImageProgress) Reset() {
 	*x = ImageProgress{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[13]
+	mi := &file_sluice_v1_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1512,7 +1818,7 @@ func (x *ImageProgress) String() string {
 func (*ImageProgress) ProtoMessage() {}
 
 func (x *ImageProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[13]
+	mi := &file_sluice_v1_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1525,7 +1831,7 @@ func (x *ImageProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImageProgress.ProtoReflect.Descriptor instead.
 func (*ImageProgress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{13}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ImageProgress) GetDone() int64 {
@@ -1561,7 +1867,7 @@ type JobProgress struct {
 
 func (x *JobProgress) Reset() {
 	*x = JobProgress{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[14]
+	mi := &file_sluice_v1_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1573,7 +1879,7 @@ func (x *JobProgress) String() string {
 func (*JobProgress) ProtoMessage() {}
 
 func (x *JobProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[14]
+	mi := &file_sluice_v1_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1586,7 +1892,7 @@ func (x *JobProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobProgress.ProtoReflect.Descriptor instead.
 func (*JobProgress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{14}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *JobProgress) GetStep() int64 {
@@ -1667,7 +1973,7 @@ type SavedCheckpoint struct {
 
 func (x *SavedCheckpoint) Reset() {
 	*x = SavedCheckpoint{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[15]
+	mi := &file_sluice_v1_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1679,7 +1985,7 @@ func (x *SavedCheckpoint) String() string {
 func (*SavedCheckpoint) ProtoMessage() {}
 
 func (x *SavedCheckpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[15]
+	mi := &file_sluice_v1_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1692,7 +1998,7 @@ func (x *SavedCheckpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SavedCheckpoint.ProtoReflect.Descriptor instead.
 func (*SavedCheckpoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{15}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SavedCheckpoint) GetStep() int64 {
@@ -1760,13 +2066,14 @@ type Sample struct {
 	UsualHashrate   int64 `protobuf:"varint,31,opt,name=usual_hashrate,json=usualHashrate,proto3" json:"usual_hashrate,omitempty"`
 	MissingHashrate int64 `protobuf:"varint,32,opt,name=missing_hashrate,json=missingHashrate,proto3" json:"missing_hashrate,omitempty"`
 	LowSinceMs      int64 `protobuf:"varint,33,opt,name=low_since_ms,json=lowSinceMs,proto3" json:"low_since_ms,omitempty"`
+	NoPool          bool  `protobuf:"varint,70,opt,name=no_pool,json=noPool,proto3" json:"no_pool,omitempty"` // the miner or the machine says that it has no pool
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Sample) Reset() {
 	*x = Sample{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[16]
+	mi := &file_sluice_v1_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1778,7 +2085,7 @@ func (x *Sample) String() string {
 func (*Sample) ProtoMessage() {}
 
 func (x *Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[16]
+	mi := &file_sluice_v1_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1791,7 +2098,7 @@ func (x *Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sample.ProtoReflect.Descriptor instead.
 func (*Sample) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{16}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Sample) GetDevice() string {
@@ -1913,6 +2220,13 @@ func (x *Sample) GetLowSinceMs() int64 {
 	return 0
 }
 
+func (x *Sample) GetNoPool() bool {
+	if x != nil {
+		return x.NoPool
+	}
+	return false
+}
+
 // WorkloadEvent is repeated until acknowledged; seq grows for the life of the
 // node's journal, so that each is taken exactly once.
 type WorkloadEvent struct {
@@ -1940,7 +2254,7 @@ type WorkloadEvent struct {
 
 func (x *WorkloadEvent) Reset() {
 	*x = WorkloadEvent{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[17]
+	mi := &file_sluice_v1_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1952,7 +2266,7 @@ func (x *WorkloadEvent) String() string {
 func (*WorkloadEvent) ProtoMessage() {}
 
 func (x *WorkloadEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[17]
+	mi := &file_sluice_v1_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1965,7 +2279,7 @@ func (x *WorkloadEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkloadEvent.ProtoReflect.Descriptor instead.
 func (*WorkloadEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{17}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WorkloadEvent) GetSeq() uint64 {
@@ -2094,7 +2408,7 @@ type Quit struct {
 
 func (x *Quit) Reset() {
 	*x = Quit{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[18]
+	mi := &file_sluice_v1_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2106,7 +2420,7 @@ func (x *Quit) String() string {
 func (*Quit) ProtoMessage() {}
 
 func (x *Quit) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[18]
+	mi := &file_sluice_v1_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2119,7 +2433,7 @@ func (x *Quit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quit.ProtoReflect.Descriptor instead.
 func (*Quit) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{18}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Quit) GetMiner() string {
@@ -2174,7 +2488,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[19]
+	mi := &file_sluice_v1_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2186,7 +2500,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[19]
+	mi := &file_sluice_v1_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2199,7 +2513,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{19}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Heartbeat) GetSeq() uint64 {
@@ -2249,7 +2563,7 @@ type RunUsage struct {
 
 func (x *RunUsage) Reset() {
 	*x = RunUsage{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[20]
+	mi := &file_sluice_v1_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2261,7 +2575,7 @@ func (x *RunUsage) String() string {
 func (*RunUsage) ProtoMessage() {}
 
 func (x *RunUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[20]
+	mi := &file_sluice_v1_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2274,7 +2588,7 @@ func (x *RunUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunUsage.ProtoReflect.Descriptor instead.
 func (*RunUsage) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{20}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RunUsage) GetJob() uint64 {
@@ -2314,7 +2628,7 @@ type HeartbeatAck struct {
 
 func (x *HeartbeatAck) Reset() {
 	*x = HeartbeatAck{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[21]
+	mi := &file_sluice_v1_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2326,7 +2640,7 @@ func (x *HeartbeatAck) String() string {
 func (*HeartbeatAck) ProtoMessage() {}
 
 func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[21]
+	mi := &file_sluice_v1_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2339,7 +2653,7 @@ func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatAck.ProtoReflect.Descriptor instead.
 func (*HeartbeatAck) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{21}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HeartbeatAck) GetSeq() uint64 {
@@ -2386,7 +2700,7 @@ type EventAck struct {
 
 func (x *EventAck) Reset() {
 	*x = EventAck{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[22]
+	mi := &file_sluice_v1_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2398,7 +2712,7 @@ func (x *EventAck) String() string {
 func (*EventAck) ProtoMessage() {}
 
 func (x *EventAck) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[22]
+	mi := &file_sluice_v1_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2411,7 +2725,7 @@ func (x *EventAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventAck.ProtoReflect.Descriptor instead.
 func (*EventAck) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{22}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *EventAck) GetSeq() uint64 {
@@ -2430,14 +2744,18 @@ type Welcome struct {
 	WallMs      int64                  `protobuf:"varint,5,opt,name=wall_ms,json=wallMs,proto3" json:"wall_ms,omitempty"`                // real clock of the leader
 	// spread_ms is the span over which the nodes of this fleet should come back
 	// when they lose this leader.
-	SpreadMs      int64 `protobuf:"varint,6,opt,name=spread_ms,json=spreadMs,proto3" json:"spread_ms,omitempty"`
+	SpreadMs int64 `protobuf:"varint,6,opt,name=spread_ms,json=spreadMs,proto3" json:"spread_ms,omitempty"`
+	// The books lack some of the node's time between these instants of the market clock.
+	// Both are 0 if they lack nothing.
+	UnseenFromMs  int64 `protobuf:"varint,7,opt,name=unseen_from_ms,json=unseenFromMs,proto3" json:"unseen_from_ms,omitempty"`
+	UnseenUntilMs int64 `protobuf:"varint,8,opt,name=unseen_until_ms,json=unseenUntilMs,proto3" json:"unseen_until_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[23]
+	mi := &file_sluice_v1_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2449,7 +2767,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[23]
+	mi := &file_sluice_v1_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2462,7 +2780,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{23}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Welcome) GetServer() string {
@@ -2507,6 +2825,20 @@ func (x *Welcome) GetSpreadMs() int64 {
 	return 0
 }
 
+func (x *Welcome) GetUnseenFromMs() int64 {
+	if x != nil {
+		return x.UnseenFromMs
+	}
+	return 0
+}
+
+func (x *Welcome) GetUnseenUntilMs() int64 {
+	if x != nil {
+		return x.UnseenUntilMs
+	}
+	return 0
+}
+
 // SignedPlan: body is the JSON of workload.NodePlan, signed as it stands.
 type SignedPlan struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2518,7 +2850,7 @@ type SignedPlan struct {
 
 func (x *SignedPlan) Reset() {
 	*x = SignedPlan{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[24]
+	mi := &file_sluice_v1_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2530,7 +2862,7 @@ func (x *SignedPlan) String() string {
 func (*SignedPlan) ProtoMessage() {}
 
 func (x *SignedPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[24]
+	mi := &file_sluice_v1_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2543,7 +2875,7 @@ func (x *SignedPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedPlan.ProtoReflect.Descriptor instead.
 func (*SignedPlan) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{24}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SignedPlan) GetBody() []byte {
@@ -2569,7 +2901,7 @@ type Redirect struct {
 
 func (x *Redirect) Reset() {
 	*x = Redirect{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[25]
+	mi := &file_sluice_v1_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2581,7 +2913,7 @@ func (x *Redirect) String() string {
 func (*Redirect) ProtoMessage() {}
 
 func (x *Redirect) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[25]
+	mi := &file_sluice_v1_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2594,7 +2926,7 @@ func (x *Redirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redirect.ProtoReflect.Descriptor instead.
 func (*Redirect) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{25}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Redirect) GetLeader() string {
@@ -2619,7 +2951,7 @@ type LogRequest struct {
 
 func (x *LogRequest) Reset() {
 	*x = LogRequest{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[26]
+	mi := &file_sluice_v1_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2631,7 +2963,7 @@ func (x *LogRequest) String() string {
 func (*LogRequest) ProtoMessage() {}
 
 func (x *LogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[26]
+	mi := &file_sluice_v1_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2644,7 +2976,7 @@ func (x *LogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogRequest.ProtoReflect.Descriptor instead.
 func (*LogRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{26}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LogRequest) GetId() uint64 {
@@ -2709,7 +3041,7 @@ type LogChunk struct {
 
 func (x *LogChunk) Reset() {
 	*x = LogChunk{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[27]
+	mi := &file_sluice_v1_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2721,7 +3053,7 @@ func (x *LogChunk) String() string {
 func (*LogChunk) ProtoMessage() {}
 
 func (x *LogChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[27]
+	mi := &file_sluice_v1_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2734,7 +3066,7 @@ func (x *LogChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogChunk.ProtoReflect.Descriptor instead.
 func (*LogChunk) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{27}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *LogChunk) GetId() uint64 {
@@ -2873,7 +3205,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\aattempt\x18\x06 \x01(\x05R\aattempt\x12\x10\n" +
 	"\x03pid\x18\a \x01(\x03R\x03pid\x12\x1f\n" +
 	"\vstart_ticks\x18\b \x01(\x04R\n" +
-	"startTicks\"\xab\x02\n" +
+	"startTicks\"\x81\x03\n" +
 	"\x06Report\x12+\n" +
 	"\asamples\x18\x01 \x03(\v2\x11.sluice.v1.SampleR\asamples\x12+\n" +
 	"\adevices\x18\x02 \x03(\v2\x11.sluice.v1.DeviceR\adevices\x121\n" +
@@ -2883,7 +3215,29 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\n" +
 	"benchmarks\x18\x14 \x03(\v2\x14.sluice.v1.BenchmarkR\n" +
 	"benchmarks\x12*\n" +
-	"\x04runs\x18\x15 \x03(\v2\x16.sluice.v1.RunProgressR\x04runs\"\xc4\x03\n" +
+	"\x04runs\x18\x15 \x03(\v2\x16.sluice.v1.RunProgressR\x04runs\x12)\n" +
+	"\x06probes\x18F \x01(\v2\x11.sluice.v1.ProbesR\x06probes\x12)\n" +
+	"\x04work\x18G \x01(\v2\x15.sluice.v1.WorkReportR\x04work\":\n" +
+	"\x06Probes\x120\n" +
+	"\aresults\x18\x01 \x03(\v2\x16.sluice.v1.ProbeResultR\aresults\"M\n" +
+	"\vProbeResult\x12\x12\n" +
+	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x14\n" +
+	"\x05miner\x18\x02 \x01(\tR\x05miner\x12\x14\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"X\n" +
+	"\n" +
+	"WorkReport\x12\x19\n" +
+	"\buntil_ms\x18\x01 \x01(\x03R\auntilMs\x12/\n" +
+	"\adevices\x18\x02 \x03(\v2\x15.sluice.v1.DeviceWorkR\adevices\"O\n" +
+	"\n" +
+	"DeviceWork\x12\x16\n" +
+	"\x06device\x18\x01 \x01(\tR\x06device\x12)\n" +
+	"\x05spans\x18\x02 \x03(\v2\x13.sluice.v1.WorkSpanR\x05spans\"\x80\x01\n" +
+	"\bWorkSpan\x12\x17\n" +
+	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
+	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\x12\x14\n" +
+	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x1a\n" +
+	"\bhashrate\x18\x04 \x01(\x12R\bhashrate\x12\x14\n" +
+	"\x05watts\x18\x05 \x01(\x12R\x05watts\"\xc4\x03\n" +
 	"\tBenchmark\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12\x16\n" +
@@ -2929,7 +3283,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12\x14\n" +
 	"\x05proof\x18\x04 \x01(\tR\x05proof\x12\x15\n" +
 	"\x06age_ms\x18\x05 \x01(\x03R\x05ageMs\x12\x17\n" +
-	"\asave_ms\x18\x06 \x01(\x03R\x06saveMs\"\x89\x04\n" +
+	"\asave_ms\x18\x06 \x01(\x03R\x06saveMs\"\xa2\x04\n" +
 	"\x06Sample\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x14\n" +
@@ -2950,7 +3304,8 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x0eusual_hashrate\x18\x1f \x01(\x03R\rusualHashrate\x12)\n" +
 	"\x10missing_hashrate\x18  \x01(\x03R\x0fmissingHashrate\x12 \n" +
 	"\flow_since_ms\x18! \x01(\x03R\n" +
-	"lowSinceMs\"\xbe\x03\n" +
+	"lowSinceMs\x12\x17\n" +
+	"\ano_pool\x18F \x01(\bR\x06noPool\"\xbe\x03\n" +
 	"\rWorkloadEvent\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
@@ -2993,14 +3348,16 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x06trusts\x18\x04 \x01(\fR\x06trusts\x12\x17\n" +
 	"\apace_ms\x18\x05 \x01(\x03R\x06paceMs\"\x1c\n" +
 	"\bEventAck\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\xb2\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x80\x02\n" +
 	"\aWelcome\x12\x16\n" +
 	"\x06server\x18\x01 \x01(\tR\x06server\x12\x1b\n" +
 	"\tmarket_ms\x18\x02 \x01(\x03R\bmarketMs\x12!\n" +
 	"\fmarket_speed\x18\x03 \x01(\x03R\vmarketSpeed\x12\x19\n" +
 	"\blast_seq\x18\x04 \x01(\x04R\alastSeq\x12\x17\n" +
 	"\awall_ms\x18\x05 \x01(\x03R\x06wallMs\x12\x1b\n" +
-	"\tspread_ms\x18\x06 \x01(\x03R\bspreadMs\">\n" +
+	"\tspread_ms\x18\x06 \x01(\x03R\bspreadMs\x12$\n" +
+	"\x0eunseen_from_ms\x18\a \x01(\x03R\funseenFromMs\x12&\n" +
+	"\x0funseen_until_ms\x18\b \x01(\x03R\runseenUntilMs\">\n" +
 	"\n" +
 	"SignedPlan\x12\x12\n" +
 	"\x04body\x18\x01 \x01(\fR\x04body\x12\x1c\n" +
@@ -3039,7 +3396,7 @@ func file_sluice_v1_agent_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_agent_proto_rawDescData
 }
 
-var file_sluice_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_sluice_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_sluice_v1_agent_proto_goTypes = []any{
 	(*EnrollRequest)(nil),   // 0: sluice.v1.EnrollRequest
 	(*EnrollResponse)(nil),  // 1: sluice.v1.EnrollResponse
@@ -3052,73 +3409,83 @@ var file_sluice_v1_agent_proto_goTypes = []any{
 	(*Defiance)(nil),        // 8: sluice.v1.Defiance
 	(*Running)(nil),         // 9: sluice.v1.Running
 	(*Report)(nil),          // 10: sluice.v1.Report
-	(*Benchmark)(nil),       // 11: sluice.v1.Benchmark
-	(*RunProgress)(nil),     // 12: sluice.v1.RunProgress
-	(*ImageProgress)(nil),   // 13: sluice.v1.ImageProgress
-	(*JobProgress)(nil),     // 14: sluice.v1.JobProgress
-	(*SavedCheckpoint)(nil), // 15: sluice.v1.SavedCheckpoint
-	(*Sample)(nil),          // 16: sluice.v1.Sample
-	(*WorkloadEvent)(nil),   // 17: sluice.v1.WorkloadEvent
-	(*Quit)(nil),            // 18: sluice.v1.Quit
-	(*Heartbeat)(nil),       // 19: sluice.v1.Heartbeat
-	(*RunUsage)(nil),        // 20: sluice.v1.RunUsage
-	(*HeartbeatAck)(nil),    // 21: sluice.v1.HeartbeatAck
-	(*EventAck)(nil),        // 22: sluice.v1.EventAck
-	(*Welcome)(nil),         // 23: sluice.v1.Welcome
-	(*SignedPlan)(nil),      // 24: sluice.v1.SignedPlan
-	(*Redirect)(nil),        // 25: sluice.v1.Redirect
-	(*LogRequest)(nil),      // 26: sluice.v1.LogRequest
-	(*LogChunk)(nil),        // 27: sluice.v1.LogChunk
-	(*ServiceReport)(nil),   // 28: sluice.v1.ServiceReport
-	(*Vitals)(nil),          // 29: sluice.v1.Vitals
-	(*Usage)(nil),           // 30: sluice.v1.Usage
-	(*VisitReply)(nil),      // 31: sluice.v1.VisitReply
-	(*Visit)(nil),           // 32: sluice.v1.Visit
+	(*Probes)(nil),          // 11: sluice.v1.Probes
+	(*ProbeResult)(nil),     // 12: sluice.v1.ProbeResult
+	(*WorkReport)(nil),      // 13: sluice.v1.WorkReport
+	(*DeviceWork)(nil),      // 14: sluice.v1.DeviceWork
+	(*WorkSpan)(nil),        // 15: sluice.v1.WorkSpan
+	(*Benchmark)(nil),       // 16: sluice.v1.Benchmark
+	(*RunProgress)(nil),     // 17: sluice.v1.RunProgress
+	(*ImageProgress)(nil),   // 18: sluice.v1.ImageProgress
+	(*JobProgress)(nil),     // 19: sluice.v1.JobProgress
+	(*SavedCheckpoint)(nil), // 20: sluice.v1.SavedCheckpoint
+	(*Sample)(nil),          // 21: sluice.v1.Sample
+	(*WorkloadEvent)(nil),   // 22: sluice.v1.WorkloadEvent
+	(*Quit)(nil),            // 23: sluice.v1.Quit
+	(*Heartbeat)(nil),       // 24: sluice.v1.Heartbeat
+	(*RunUsage)(nil),        // 25: sluice.v1.RunUsage
+	(*HeartbeatAck)(nil),    // 26: sluice.v1.HeartbeatAck
+	(*EventAck)(nil),        // 27: sluice.v1.EventAck
+	(*Welcome)(nil),         // 28: sluice.v1.Welcome
+	(*SignedPlan)(nil),      // 29: sluice.v1.SignedPlan
+	(*Redirect)(nil),        // 30: sluice.v1.Redirect
+	(*LogRequest)(nil),      // 31: sluice.v1.LogRequest
+	(*LogChunk)(nil),        // 32: sluice.v1.LogChunk
+	(*ServiceReport)(nil),   // 33: sluice.v1.ServiceReport
+	(*Vitals)(nil),          // 34: sluice.v1.Vitals
+	(*Usage)(nil),           // 35: sluice.v1.Usage
+	(*VisitReply)(nil),      // 36: sluice.v1.VisitReply
+	(*Visit)(nil),           // 37: sluice.v1.Visit
 }
 var file_sluice_v1_agent_proto_depIdxs = []int32{
 	4,  // 0: sluice.v1.AgentMessage.hello:type_name -> sluice.v1.Hello
 	10, // 1: sluice.v1.AgentMessage.report:type_name -> sluice.v1.Report
-	17, // 2: sluice.v1.AgentMessage.event:type_name -> sluice.v1.WorkloadEvent
-	19, // 3: sluice.v1.AgentMessage.heartbeat:type_name -> sluice.v1.Heartbeat
-	27, // 4: sluice.v1.AgentMessage.log:type_name -> sluice.v1.LogChunk
-	23, // 5: sluice.v1.ServerMessage.welcome:type_name -> sluice.v1.Welcome
-	24, // 6: sluice.v1.ServerMessage.plan:type_name -> sluice.v1.SignedPlan
-	21, // 7: sluice.v1.ServerMessage.heartbeat:type_name -> sluice.v1.HeartbeatAck
-	22, // 8: sluice.v1.ServerMessage.event:type_name -> sluice.v1.EventAck
-	26, // 9: sluice.v1.ServerMessage.log:type_name -> sluice.v1.LogRequest
-	25, // 10: sluice.v1.ServerMessage.redirect:type_name -> sluice.v1.Redirect
+	22, // 2: sluice.v1.AgentMessage.event:type_name -> sluice.v1.WorkloadEvent
+	24, // 3: sluice.v1.AgentMessage.heartbeat:type_name -> sluice.v1.Heartbeat
+	32, // 4: sluice.v1.AgentMessage.log:type_name -> sluice.v1.LogChunk
+	28, // 5: sluice.v1.ServerMessage.welcome:type_name -> sluice.v1.Welcome
+	29, // 6: sluice.v1.ServerMessage.plan:type_name -> sluice.v1.SignedPlan
+	26, // 7: sluice.v1.ServerMessage.heartbeat:type_name -> sluice.v1.HeartbeatAck
+	27, // 8: sluice.v1.ServerMessage.event:type_name -> sluice.v1.EventAck
+	31, // 9: sluice.v1.ServerMessage.log:type_name -> sluice.v1.LogRequest
+	30, // 10: sluice.v1.ServerMessage.redirect:type_name -> sluice.v1.Redirect
 	6,  // 11: sluice.v1.Hello.devices:type_name -> sluice.v1.Device
 	9,  // 12: sluice.v1.Hello.running:type_name -> sluice.v1.Running
 	5,  // 13: sluice.v1.Hello.drivers:type_name -> sluice.v1.DriverStatus
 	8,  // 14: sluice.v1.Device.defies:type_name -> sluice.v1.Defiance
 	7,  // 15: sluice.v1.Device.seat:type_name -> sluice.v1.Seat
-	16, // 16: sluice.v1.Report.samples:type_name -> sluice.v1.Sample
+	21, // 16: sluice.v1.Report.samples:type_name -> sluice.v1.Sample
 	6,  // 17: sluice.v1.Report.devices:type_name -> sluice.v1.Device
 	5,  // 18: sluice.v1.Report.drivers:type_name -> sluice.v1.DriverStatus
-	28, // 19: sluice.v1.Report.service:type_name -> sluice.v1.ServiceReport
-	11, // 20: sluice.v1.Report.benchmarks:type_name -> sluice.v1.Benchmark
-	12, // 21: sluice.v1.Report.runs:type_name -> sluice.v1.RunProgress
-	14, // 22: sluice.v1.RunProgress.progress:type_name -> sluice.v1.JobProgress
-	13, // 23: sluice.v1.RunProgress.image:type_name -> sluice.v1.ImageProgress
-	15, // 24: sluice.v1.JobProgress.saved:type_name -> sluice.v1.SavedCheckpoint
-	29, // 25: sluice.v1.Sample.vitals:type_name -> sluice.v1.Vitals
-	14, // 26: sluice.v1.WorkloadEvent.progress:type_name -> sluice.v1.JobProgress
-	30, // 27: sluice.v1.WorkloadEvent.usage:type_name -> sluice.v1.Usage
-	18, // 28: sluice.v1.WorkloadEvent.quit:type_name -> sluice.v1.Quit
-	16, // 29: sluice.v1.Heartbeat.samples:type_name -> sluice.v1.Sample
-	20, // 30: sluice.v1.Heartbeat.usage:type_name -> sluice.v1.RunUsage
-	30, // 31: sluice.v1.RunUsage.usage:type_name -> sluice.v1.Usage
-	0,  // 32: sluice.v1.AgentService.Enroll:input_type -> sluice.v1.EnrollRequest
-	2,  // 33: sluice.v1.AgentService.Session:input_type -> sluice.v1.AgentMessage
-	31, // 34: sluice.v1.AgentService.Attend:input_type -> sluice.v1.VisitReply
-	1,  // 35: sluice.v1.AgentService.Enroll:output_type -> sluice.v1.EnrollResponse
-	3,  // 36: sluice.v1.AgentService.Session:output_type -> sluice.v1.ServerMessage
-	32, // 37: sluice.v1.AgentService.Attend:output_type -> sluice.v1.Visit
-	35, // [35:38] is the sub-list for method output_type
-	32, // [32:35] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	33, // 19: sluice.v1.Report.service:type_name -> sluice.v1.ServiceReport
+	16, // 20: sluice.v1.Report.benchmarks:type_name -> sluice.v1.Benchmark
+	17, // 21: sluice.v1.Report.runs:type_name -> sluice.v1.RunProgress
+	11, // 22: sluice.v1.Report.probes:type_name -> sluice.v1.Probes
+	13, // 23: sluice.v1.Report.work:type_name -> sluice.v1.WorkReport
+	12, // 24: sluice.v1.Probes.results:type_name -> sluice.v1.ProbeResult
+	14, // 25: sluice.v1.WorkReport.devices:type_name -> sluice.v1.DeviceWork
+	15, // 26: sluice.v1.DeviceWork.spans:type_name -> sluice.v1.WorkSpan
+	19, // 27: sluice.v1.RunProgress.progress:type_name -> sluice.v1.JobProgress
+	18, // 28: sluice.v1.RunProgress.image:type_name -> sluice.v1.ImageProgress
+	20, // 29: sluice.v1.JobProgress.saved:type_name -> sluice.v1.SavedCheckpoint
+	34, // 30: sluice.v1.Sample.vitals:type_name -> sluice.v1.Vitals
+	19, // 31: sluice.v1.WorkloadEvent.progress:type_name -> sluice.v1.JobProgress
+	35, // 32: sluice.v1.WorkloadEvent.usage:type_name -> sluice.v1.Usage
+	23, // 33: sluice.v1.WorkloadEvent.quit:type_name -> sluice.v1.Quit
+	21, // 34: sluice.v1.Heartbeat.samples:type_name -> sluice.v1.Sample
+	25, // 35: sluice.v1.Heartbeat.usage:type_name -> sluice.v1.RunUsage
+	35, // 36: sluice.v1.RunUsage.usage:type_name -> sluice.v1.Usage
+	0,  // 37: sluice.v1.AgentService.Enroll:input_type -> sluice.v1.EnrollRequest
+	2,  // 38: sluice.v1.AgentService.Session:input_type -> sluice.v1.AgentMessage
+	36, // 39: sluice.v1.AgentService.Attend:input_type -> sluice.v1.VisitReply
+	1,  // 40: sluice.v1.AgentService.Enroll:output_type -> sluice.v1.EnrollResponse
+	3,  // 41: sluice.v1.AgentService.Session:output_type -> sluice.v1.ServerMessage
+	37, // 42: sluice.v1.AgentService.Attend:output_type -> sluice.v1.Visit
+	40, // [40:43] is the sub-list for method output_type
+	37, // [37:40] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_agent_proto_init() }
@@ -3145,14 +3512,14 @@ func file_sluice_v1_agent_proto_init() {
 		(*ServerMessage_Redirect)(nil),
 		(*ServerMessage_Visit)(nil),
 	}
-	file_sluice_v1_agent_proto_msgTypes[14].OneofWrappers = []any{}
+	file_sluice_v1_agent_proto_msgTypes[19].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_agent_proto_rawDesc), len(file_sluice_v1_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   28,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
