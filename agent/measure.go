@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -31,8 +32,11 @@ type Measurement struct {
 	Self    string        // path of the program that a command "sluice" means
 	WarmUp  time.Duration // left out at the beginning
 	Limit   time.Duration // after the warm-up
+	Span    time.Duration // The miner's own rate is averaged for this long; default 1 min.
+	// ByShares measures by accepted shares instead, if the miner reports their work.
+	ByShares bool
 	// Precision is half the width of the 95 % interval, as a share of the rate,
-	// at which it is enough.
+	// at which a measurement by shares is enough.
 	Precision workload.PPM
 	Every     time.Duration // between looks; default 1 s
 	Out       io.Writer     // the miner's own words
@@ -44,16 +48,23 @@ type Measurement struct {
 // the difficulty that suits the miner.
 const settled = 10 * time.Second
 
+// startTimeout is how long after the warm-up a miner may take to report a rate.
+const startTimeout = time.Minute
+
 // Ends of a measurement.
 const (
 	EndPrecise = "precision" // the interval is as narrow as was asked for
+	EndSpan    = "span"      // the miner's own rate was averaged for long enough
 	EndLimit   = "limit"     // the time is over
 )
 
 // Measure runs the miner until its rate is known well enough, or its time is
 // over. Unavailable: the miner ended by itself, does not tell what it does, or
-// no pool accepted anything.
-func Measure(ctx context.Context, m Measurement) (e rate.Estimate, end string, err error) {
+// its pool rejects everything. Invalid: the miner cannot be measured.
+func Measure(ctx context.Context, m Measurement) (e rate.Trial, end string, err error) {
+	if err := m.check(); err != nil {
+		return e, "", err
+	}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return e, "", err
@@ -105,16 +116,19 @@ func Measure(ctx context.Context, m Measurement) (e rate.Estimate, end string, e
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
-	e.Key = keyOf(m.Device, m.Order)
+	e.Shares.Key = keyOf(m.Device, m.Order)
 	end, err = m.watch(ctx, about, &e, ended)
 	if !errors.Is(err, errEnded) {
 		stopGroup(cmd.Process.Pid, ended)
 	}
-	if err == nil && e.Now.Shares == 0 {
-		err = workload.Errorf(workload.Unavailable, "no share was accepted in %s", m.Limit).Hint("give more time, or a pool with a lower difficulty; `sluice pool check` tries a pool")
+	if err == nil && e.Accepted == 0 && e.Rejected >= maxRejected {
+		err = workload.Errorf(workload.Unavailable, "the pool rejected all %d shares of miner %s", e.Rejected, m.Order.Miner).Hint("check that the pool mines %s; `sluice pool check` tries a pool", m.Order.Algorithm)
 	}
 	return e, end, err
 }
+
+// maxRejected is how many rejected shares, without an accepted one, make a measurement fail.
+const maxRejected = 3
 
 var errEnded = errors.New("it ended by itself")
 
@@ -128,16 +142,31 @@ func stopGroup(pid int, ended <-chan error) {
 	_ = unix.Kill(-pid, unix.SIGKILL)
 }
 
-func (m *Measurement) watch(ctx context.Context, about meta, e *rate.Estimate, ended <-chan error) (string, error) {
-	every := m.Every
-	if every <= 0 {
-		every = time.Second
+// check refuses a measurement that cannot succeed.
+func (m *Measurement) check() error {
+	reader, err := mining.NewReader(m.Order.API)
+	if err != nil {
+		return err
 	}
-	ticker := time.NewTicker(every)
+	switch api := reader.API; {
+	case api.Hashrate == "" && api.Work == "":
+		return workload.Errorf(workload.Invalid, "miner %s reports neither a hashrate nor its work", m.Order.Miner).
+			Hint("add api.hashrate to its document; `sluice miner check` tries the mapping")
+	case mining.Steers(m.Order):
+		return workload.Errorf(workload.Invalid, "miner %s steers machines on the network, which measure themselves", m.Order.Miner).
+			Hint("`sluice gpu list` shows their rates")
+	case m.Order.PowerCap > 0 && m.Device.ID == "":
+		return workload.Errorf(workload.Invalid, "a power cap needs a device").Hint("give --device; `sluice agent devices` lists them")
+	}
+	return nil
+}
+
+// watch polls the miner until the measurement ends.
+func (m *Measurement) watch(ctx context.Context, about meta, trial *rate.Trial, ended <-chan error) (string, error) {
+	ticker := time.NewTicker(cmp.Or(m.Every, time.Second))
 	defer ticker.Stop()
-	var last mining.Stats
-	var at, first time.Time
-	began := time.Now()
+	warm := time.Now().Add(m.WarmUp)
+	last := warm
 	for {
 		select {
 		case <-ctx.Done():
@@ -147,51 +176,69 @@ func (m *Measurement) watch(ctx context.Context, about meta, e *rate.Estimate, e
 		case <-ticker.C:
 		}
 		now := time.Now()
-		if now.Sub(began) > m.WarmUp+m.Limit {
-			if first.IsZero() {
-				return "", workload.Errorf(workload.Unavailable, "miner %s did not report its accepted work", m.Order.Miner).
-					Hint("its statistics must have accepted shares and the hashes they stand for")
-			}
-			return EndLimit, nil
-		}
-		stats, err := pollMiner(ctx, about)
-		if err != nil || stats.Work < 0 || stats.Accepted < 0 || now.Sub(began) < m.WarmUp {
+		if now.Before(warm) {
 			continue
 		}
-		if first.IsZero() || stats.Work < last.Work || stats.Accepted < last.Accepted {
-			if first.IsZero() {
-				first = now
-			}
-			last, at = stats, now
-			continue
+		stats, pollErr := pollMiner(ctx, about)
+		if pollErr == nil {
+			trial.Add(stats, m.watts(ctx), now.Sub(last).Milliseconds(), workload.Instant(now.UnixMilli()))
+			last = now
 		}
-		look := rate.Look{MS: now.Sub(at).Milliseconds(), Work: stats.Work - last.Work, Shares: stats.Accepted - last.Accepted,
-			Rejected: max(stats.Rejected-max(last.Rejected, 0), 0), EnergyMJ: -1, At: workload.Instant(now.UnixMilli())}
-		if m.Device.ID != "" {
-			if s, err := m.Devices.Sample(ctx, m.Device.ID); err == nil && s.Watts >= 0 {
-				look.EnergyMJ = s.Watts * look.MS
+		result, known := trial.Result(m.ByShares)
+		waited := now.Sub(warm)
+		if !known {
+			// A miner that reports only its work may wait long for its first share.
+			awaitsShare := pollErr == nil && !stats.Idle && stats.Hashrate < 0 && stats.Work >= 0
+			if waited > m.Limit || (waited > startTimeout && !awaitsShare) {
+				return "", m.noRate(stats, pollErr)
 			}
-		}
-		last, at = stats, now
-		e.Add(look)
-		b, ok := e.Benchmark()
-		if !ok {
 			continue
 		}
 		if m.Progress != nil {
-			m.Progress(b)
+			m.Progress(result.Benchmark)
 		}
-		if b.HalfWidth() <= m.Precision && now.Sub(first) >= min(settled, m.Limit/2) {
+		measured := time.Duration(trial.Millis()) * time.Millisecond
+		awaitsShares := m.ByShares && (pollErr != nil || stats.Work >= 0)
+		switch {
+		case result.Source == rate.FromShares && result.HalfWidth() <= m.Precision && measured >= min(settled, m.Limit/2):
 			return EndPrecise, nil
+		case result.Source == rate.FromMiner && !awaitsShares && measured >= cmp.Or(m.Span, time.Minute):
+			return EndSpan, nil
+		case waited > m.Limit:
+			return EndLimit, nil
 		}
 	}
+}
+
+// watts is the driver's reading of the device's draw, or -1.
+func (m *Measurement) watts(ctx context.Context) int64 {
+	if m.Device.ID == "" {
+		return -1
+	}
+	s, err := m.Devices.Sample(ctx, m.Device.ID)
+	if err != nil {
+		return -1
+	}
+	return s.Watts
+}
+
+// noRate explains from the miner's last reply why no rate is known.
+func (m *Measurement) noRate(stats mining.Stats, pollErr error) error {
+	switch {
+	case pollErr != nil:
+		return workload.Errorf(workload.Unavailable, "miner %s does not answer at its API: %w", m.Order.Miner, pollErr).Hint("check args and api in its document with `sluice miner check`")
+	case stats.Idle:
+		return workload.Errorf(workload.Unavailable, "miner %s has no pool", m.Order.Miner).Hint("`sluice pool check` tries a pool")
+	}
+	return workload.Errorf(workload.Unavailable, "miner %s reports no hashrate and no accepted work", m.Order.Miner).
+		Hint("give a longer --warm-up, or check api in its document with `sluice miner check`")
 }
 
 // KeepMeasured enters a figure among those of an agent that does not run now.
 // Conflict: an agent does; it measures by itself.
 func KeepMeasured(dir string, e rate.Estimate) error {
-	if _, err := os.Stat(dir); err != nil {
-		return nil // no agent was ever here
+	if _, err := os.Stat(dir); err != nil || e.Now.Shares == 0 {
+		return nil // No agent was ever here, or no shares were counted.
 	}
 	st, err := openStore(dir)
 	if err != nil {

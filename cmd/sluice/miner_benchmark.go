@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/device/rate"
 	"github.com/sluice-project/sluice/agent/stratum/practice"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/workload"
@@ -25,24 +26,29 @@ type benchmarkFlags struct {
 	pools, serials                                      []string
 	cap                                                 int64
 	warmUp, limit                                       time.Duration
+	byShares                                            bool
 }
 
 func minerBenchmark(a *app) *cobra.Command {
 	var b benchmarkFlags
 	cmd := &cobra.Command{
 		Use: "benchmark", Short: "Measure a device's hashrate with a miner and an algorithm", Args: arguments(),
-		Long: "Measure a device's hashrate with a miner and an algorithm, from the shares that a\n" +
-			"pool accepts. The run ends when the 95 % interval is within --precision, or after\n" +
-			"--limit. It prints the rate with that interval. Shares arrive by chance: n shares\n" +
-			"give a precision of about 2/sqrt(n), so 3 % needs about 4,300.\n\n" +
+		Long: "Measure a device's hashrate and draw with a miner and an algorithm, and print them as\n" +
+			"a mode for its DeviceProfile. After the warm-up, the miner's own rate and the driver's\n" +
+			"watts are averaged for a minute. Accepted shares check the rate, if the miner reports\n" +
+			"their work.\n\n" +
+			"With --precision, such a miner is measured by its shares instead, until their 95 %\n" +
+			"interval is that narrow or --limit is over. n shares give a precision of about\n" +
+			"2/sqrt(n), so 3 % needs about 4,300.\n\n" +
 			"Without --pool, the miner uses the built-in practice pool (sha256d only). Without\n" +
-			"-f, the practice miner runs on the processor. The result is saved for this\n" +
+			"-f, the practice miner runs on the processor. The count of shares is saved for this\n" +
 			"machine's agent, which must be stopped. A running agent measures by itself: see\n" +
 			"`sluice agent devices`.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := a.checkView(); err != nil {
 				return err
 			}
+			b.byShares = cmd.Flags().Changed("precision")
 			return a.benchmark(cmd.Context(), b)
 		},
 	}
@@ -50,12 +56,12 @@ func minerBenchmark(a *app) *cobra.Command {
 	f.VarP((*once)(&b.file), "file", "f", "file with the Miner document; - for standard input")
 	f.StringVar(&b.name, "miner", "", "which Miner of the file; default the only one")
 	f.StringVar(&b.algorithm, "algorithm", "sha256d", "algorithm to mine")
-	f.StringVar(&b.uuid, "device", "", "UUID of the device, as sluice agent devices lists it; default the processor")
+	f.StringVar(&b.uuid, "device", "", "UUID of the device, as sluice agent devices lists it; default the first free GPU for a CUDA miner, else the processor")
 	f.StringArrayVar(&b.serials, "serial", nil, "port with hashing chips, as PATH[,model=bm1370][,chips=4]")
 	f.StringArrayVar(&b.pools, "pool", nil, "pool endpoint; repeat for more, in order of preference")
 	f.StringVar(&b.wallet, "wallet", "benchmark", "wallet or account at the pool")
 	f.Int64Var(&b.cap, "power-cap", 0, "limit of the device's draw in watts; 0 = none")
-	f.StringVar(&b.precision, "precision", "3%", "stop when the 95 % interval is within this much of the rate")
+	f.StringVar(&b.precision, "precision", "3%", "measure by accepted shares, until the 95 % interval is within this much of the rate")
 	f.DurationVar(&b.warmUp, "warm-up", 30*time.Second, "time left out at the beginning")
 	f.DurationVar(&b.limit, "limit", 30*time.Minute, "longest time to measure")
 	f.StringVar(&b.dir, "data-dir", "/var/lib/sluice/agent", "data directory of this machine's agent")
@@ -68,17 +74,23 @@ func (a *app) benchmark(ctx context.Context, b benchmarkFlags) error {
 	if err != nil || precision <= 0 {
 		return usagef("--precision %q is not a share above nothing, such as 3%%", b.precision)
 	}
+	if b.limit <= 0 || b.warmUp < 0 {
+		return usagef("--limit must be above zero, and --warm-up not below it")
+	}
 	if agent.AgentRuns(b.dir) {
 		return workload.Errorf(workload.Conflict, "the agent of %s runs, and may want the device", b.dir).
 			Hint("a running agent measures by itself: `sluice agent devices`; or stop it first")
 	}
-	order, err := a.benchmarkOrder(b)
+	order, cuda, err := a.benchmarkOrder(b)
 	if err != nil {
 		return err
 	}
-	m := agent.Measurement{Order: order, WarmUp: b.warmUp, Limit: b.limit, Precision: precision, Out: io.Discard}
+	m := agent.Measurement{Order: order, WarmUp: b.warmUp, Limit: b.limit, ByShares: b.byShares, Precision: precision, Out: io.Discard}
 	if m.Self, err = os.Executable(); err != nil {
 		return err
+	}
+	if cuda && b.uuid == "" && len(b.serials) == 0 {
+		b.uuid = firstFreeGPU(ctx)
 	}
 	if b.uuid != "" || len(b.serials) > 0 {
 		if m.Devices, m.Device, err = benchmarkDevice(ctx, b); err != nil {
@@ -109,34 +121,52 @@ func (a *app) benchmark(ctx context.Context, b benchmarkFlags) error {
 		}
 		defer fmt.Fprintln(a.err)
 	}
-	e, end, err := agent.Measure(ctx, m)
+	trial, end, err := agent.Measure(ctx, m)
 	if err != nil {
 		return err
 	}
-	if err := agent.KeepMeasured(b.dir, e); err != nil {
+	if err := agent.KeepMeasured(b.dir, trial.Shares); err != nil {
 		fmt.Fprintf(a.err, "not kept for the agent: %v\n", err)
 	}
-	result, _ := e.Benchmark()
-	return a.showBenchmark(result, end)
+	result, _ := trial.Result(b.byShares)
+	return a.showBenchmark(result, m.Device.Model, end)
 }
 
-// benchmarkOrder is what the catalogue entry says of the miner.
-func (a *app) benchmarkOrder(b benchmarkFlags) (workload.MineOrder, error) {
-	order := workload.MineOrder{Coin: "benchmark", Algorithm: b.algorithm, Pool: "benchmark", Wallet: b.wallet, Endpoints: b.pools, PowerCap: b.cap, Miner: "practice",
+// benchmarkOrder is what the catalogue entry says of the miner, and whether it mines on NVIDIA's GPUs.
+func (a *app) benchmarkOrder(b benchmarkFlags) (order workload.MineOrder, cuda bool, err error) {
+	order = workload.MineOrder{Coin: "benchmark", Algorithm: b.algorithm, Pool: "benchmark", Wallet: b.wallet, Endpoints: b.pools, PowerCap: b.cap, Miner: "practice",
 		Command: []string{"sluice", "practice", "miner", "--pool", "{pool.endpoint}", "--worker", "{wallet.address}", "--api", "127.0.0.1:{api.port}", "--duty-ppm", "900000"}}
 	if b.file == "" {
-		return order, nil
+		return order, false, nil
 	}
 	d, err := a.minerOf(b.file, b.name)
 	if err != nil {
-		return order, err
+		return order, false, err
 	}
 	if !slices.Contains(d.Miner.Algorithms, b.algorithm) {
-		return order, workload.Errorf(workload.Invalid, "miner %s does not know %s", d.Name, b.algorithm).Hint("it knows %s", strings.Join(d.Miner.Algorithms, ", "))
+		return order, false, workload.Errorf(workload.Invalid, "miner %s does not know %s", d.Name, b.algorithm).Hint("it knows %s", strings.Join(d.Miner.Algorithms, ", "))
 	}
 	order.Miner, order.Version, order.Command = d.Name, d.Miner.Version, commandOf(d)
 	order.API = d.Miner.API.Order()
-	return order, nil
+	return order, slices.Contains(d.Miner.Devices, "cuda"), nil
+}
+
+// firstFreeGPU returns the UUID of a usable GPU without processes. If all are busy it returns one
+// of them, which the benchmark then refuses. It returns "" on a machine without a GPU.
+func firstFreeGPU(ctx context.Context) (uuid string) {
+	set := device.NewSet("benchmark", realDrivers(), nil, 0)
+	defer set.Close()
+	set.Discover(ctx)
+	for _, d := range set.Devices() {
+		if d.Kind != workload.GPU {
+			continue
+		}
+		uuid = d.UUID
+		if pids, _ := set.Processes(ctx, d.ID); len(pids) == 0 && d.Health.Usable() {
+			break
+		}
+	}
+	return uuid
 }
 
 // benchmarkDevice finds the device, and refuses one that is at work.
@@ -171,28 +201,65 @@ func benchmarkDevice(ctx context.Context, b benchmarkFlags) (*device.Set, worklo
 	return nil, workload.Device{}, workload.Errorf(workload.NotFound, "no device %s on this machine", b.uuid).Hint("sluice agent devices")
 }
 
-func (a *app) showBenchmark(b workload.Benchmark, end string) error {
+// profileMode writes a measurement as an entry of a DeviceProfile's modes. An unknown draw is left out.
+func profileMode(b workload.Benchmark) string {
+	mode := fmt.Sprintf("algorithm: %s, hashrate: %s", b.Algorithm, strings.ReplaceAll(workload.FormatHashrate(b.Hashrate), " ", ""))
+	if b.Watts >= 0 {
+		mode += fmt.Sprintf(", power: %dW", b.Watts)
+	}
+	if b.PowerCap > 0 {
+		mode += fmt.Sprintf(", powerCap: %dW", b.PowerCap)
+	}
+	return "{" + mode + "}"
+}
+
+func (a *app) showBenchmark(r rate.Result, model workload.ModelName, end string) error {
 	if !a.forPeople() {
 		raw, err := json.Marshal(struct {
-			workload.Benchmark
-			HalfWidth workload.PPM `json:"half_width_ppm"`
-			End       string       `json:"end"`
-		}{b, b.HalfWidth(), end})
+			rate.Result
+			HalfWidth workload.PPM       `json:"half_width_ppm"`
+			End       string             `json:"end"`
+			Model     workload.ModelName `json:"model,omitempty"`
+			Mode      string             `json:"mode"`
+		}{r, r.HalfWidth(), end, model, profileMode(r.Benchmark)})
 		if err != nil {
 			return err
 		}
 		return a.showJSON(raw)
 	}
 	l := lines{a: a}
-	l.add("device", "%s", clean(b.UUID))
-	l.add("miner", "%s, %s", clean(strings.TrimSpace(b.Miner+" "+b.Version)), b.Algorithm)
-	l.add("hashrate", "%s", benchmarkWords(b))
-	if b.Watts >= 0 {
-		l.add("power", "%d W, %s per joule", b.Watts, strings.TrimSuffix(workload.FormatHashrate(b.PerJoule), "/s"))
+	l.add("device", "%s", clean(r.UUID))
+	if model != "" {
+		l.add("model", "%s", clean(string(model)))
+	}
+	l.add("miner", "%s, %s", clean(strings.TrimSpace(r.Miner+" "+r.Version)), r.Algorithm)
+	if r.Source == rate.FromShares {
+		l.add("hashrate", "%s", benchmarkWords(r.Benchmark))
+	} else {
+		l.add("hashrate", "%s by the miner, readings from %s to %s in %d s", workload.FormatHashrate(r.Hashrate), workload.FormatHashrate(r.Low), workload.FormatHashrate(r.High), r.Seconds)
+		l.add("shares", "%s", describeCheck(r))
+	}
+	if r.Watts >= 0 {
+		l.add("power", "%d W by the %s, %s per joule", r.Watts, r.PowerSource, strings.TrimSuffix(workload.FormatHashrate(r.PerJoule), "/s"))
+	} else {
+		l.add("power", "not known: add the draw to the mode")
 	}
 	l.add("ended by", "%s", end)
+	l.add("mode", "%s", profileMode(r.Benchmark))
 	l.print()
 	return nil
+}
+
+// describeCheck says what the accepted shares make of the miner's own rate.
+func describeCheck(r rate.Result) string {
+	if r.Check == nil {
+		return fmt.Sprintf("%d accepted; the rate is not checked, as no work behind them is known", r.Shares)
+	}
+	verdict := "which confirms the rate"
+	if !r.Check.Agrees {
+		verdict = "which CONTRADICTS the rate; pools pay for shares, so measure with --precision"
+	}
+	return fmt.Sprintf("%d accepted, worth %s to %s, %s", r.Shares, workload.FormatHashrate(r.Check.Low), workload.FormatHashrate(r.Check.High), verdict)
 }
 
 // benchmarkWords is a figure with its interval.
