@@ -359,9 +359,7 @@ func (a *Agent) leave(cancel context.CancelFunc) error {
 	// Starts that were under way are abandoned with their context; calls into
 	// the loop give up on theirs.
 	a.wg.Wait()
-	if a.dirty || a.controller.Dirty {
-		a.save()
-	}
+	a.save() // The work log is always ahead of the disk.
 	a.keepBenchmarks(true)
 	if !a.config.StopWorkloadsOnExit {
 		a.runner.Close()

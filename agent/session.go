@@ -33,6 +33,7 @@ type session struct {
 	skewed bool
 	pace   time.Duration // of heartbeats, as the leader wishes
 	beaten time.Duration // CLOCK_BOOTTIME, of the newest heartbeat
+	opened time.Duration // CLOCK_BOOTTIME
 	trusts []byte        // digest of the authorities that this node goes by, once it was asked
 	// progress is what this server has been told of each training run.
 	progress map[reconcile.RunID]*checkpoint.Progress
@@ -179,6 +180,7 @@ func (a *Agent) openSession(s *session) {
 	a.catchUp()
 	a.dropSession()
 	a.session = s
+	s.opened = a.config.Boottime()
 	a.rest() // a new agent speaks of its devices under the plan of the last
 	devices := a.inventory()
 	hello := &pb.Hello{Node: string(a.config.Node), BootId: string(a.boot), Version: a.config.Version, Site: string(a.config.Site), Hall: string(a.config.Hall),
@@ -273,6 +275,7 @@ func (a *Agent) receive(s *session, m *pb.ServerMessage) {
 	switch body := m.GetBody().(type) {
 	case *pb.ServerMessage_Welcome:
 		a.welcomed(body.Welcome)
+		a.reportWork(s, body.Welcome)
 	case *pb.ServerMessage_Plan:
 		a.planned(body.Plan)
 	case *pb.ServerMessage_Heartbeat:

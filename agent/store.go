@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/health"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/agent/worklog"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -39,6 +40,8 @@ type record struct {
 	Service service `json:"service,omitzero"`
 	// Payees is whom miners may pay.
 	Payees payees `json:"payees,omitzero"`
+	// Work is what the devices did, for a leader that did not see it.
+	Work worklog.Log `json:"work,omitzero"`
 }
 
 // store writes the record with a checksum, atomically, and keeps the previous

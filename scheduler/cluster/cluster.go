@@ -74,6 +74,8 @@ type Service struct {
 	told    whereabouts
 	wall    wallWatch
 
+	coverage coverage
+
 	inOffice atomic.Bool // the duties of a term run
 	caughtUp atomic.Bool // once since the start: see watchStart
 
@@ -107,7 +109,7 @@ func (s *Service) Attach(parts Parts) { s.parts = parts }
 
 // Run joins the group, and runs the duties whenever this server leads.
 func (s *Service) Run(ctx context.Context) error {
-	return part.Run(ctx, s.follow, s.join, s.greetOthers, s.watchWall, s.watchStart)
+	return part.Run(ctx, s.follow, s.join, s.greetOthers, s.watchWall, s.watchStart, s.watchCoverage)
 }
 
 // Close closes the log and the connections to other servers.

@@ -58,6 +58,7 @@ func (s *Service) lead(ctx context.Context) error {
 	if err := s.replica.Barrier(ctx); err != nil {
 		return err
 	}
+	s.logLapse(ctx)
 	if err := s.raiseSchema(ctx); err != nil {
 		return err
 	}
@@ -69,7 +70,7 @@ func (s *Service) lead(ctx context.Context) error {
 	s.inOffice.Store(true)
 	defer s.inOffice.Store(false)
 	s.Logger.Info("leads", "server", s.Self, "index", s.View().Index)
-	return part.Run(ctx, append([]part.Loop{s.followSchema}, s.parts.Duties...)...)
+	return part.Run(ctx, append([]part.Loop{s.followSchema, s.logLapses}, s.parts.Duties...)...)
 }
 
 // Leads reports whether this server leads and has taken up its duties.

@@ -13,7 +13,6 @@
 package ledger
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -66,6 +65,8 @@ type Book struct {
 	Worked workload.Instant `json:"worked,omitempty"`
 	// Noting: each hour keeps its mean prices, so that a mended price can be told from them.
 	Noting bool `json:"noting,omitempty"`
+	// Unseen is the most that each device may draw while nobody sees it.
+	Unseen map[workload.DeviceID]int64 `json:"unseen,omitempty"`
 	// Drawn is set in views only: what each site with a quota of energy has drawn
 	// since the period began, in watt-milliseconds.
 	Drawn map[workload.SiteName]int64 `json:"-"`
@@ -92,7 +93,7 @@ func (b *Book) Clone() *Book {
 	c.Energy, c.Yields, c.Open, c.Closed = maps.Clone(b.Energy), maps.Clone(b.Yields), b.Open.clone(), maps.Clone(b.Closed)
 	c.Joined, c.Elapsed = maps.Clone(b.Joined), maps.Clone(b.Elapsed)
 	c.Offers, c.Drawing, c.Peaks = maps.Clone(b.Offers), maps.Clone(b.Drawing), maps.Clone(b.Peaks)
-	c.Promises = maps.Clone(b.Promises)
+	c.Promises, c.Unseen = maps.Clone(b.Promises), maps.Clone(b.Unseen)
 	for id, kept := range c.Closed {
 		c.Closed[id] = slices.Clip(kept)
 	}
@@ -254,11 +255,11 @@ func (b *Book) book(id workload.DeviceID, iv *Interval) {
 	got := b.value(iv)
 	iv.Booked.add(got)
 	at := hourOf(iv.MarkAt)
-	i, ok := slices.BinarySearchFunc(b.Hours, at, func(h Hour, at workload.Instant) int { return cmp.Compare(h.At, at) })
+	i, ok := b.hourIndex(at)
 	if !ok { // the hour passed before the device joined the book's time
 		b.Hours = slices.Insert(b.Hours, i, Hour{At: at})
 	}
-	line := Line{Site: iv.Site, Use: iv.Use.Kind, Coin: iv.Coin, Tenant: iv.Tenant, Sim: iv.Sim}
+	line := lineOf(iv.Doing)
 	h := &b.Hours[i]
 	j, ok := slices.BinarySearchFunc(h.Lines, line, Line.compare)
 	if !ok {
@@ -333,6 +334,7 @@ func (b *Book) value(iv *Interval) Booked {
 // Set says what a device does from now on. An unchanged Doing changes nothing
 // but the figures of its reason.
 func (b *Book) Set(id workload.DeviceID, do Doing) {
+	delete(b.Unseen, id)
 	iv := b.Open.Of(id)
 	if iv != nil && iv.Doing.same(do) {
 		iv.Reason, iv.Plan = do.Reason, do.Plan

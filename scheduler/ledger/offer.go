@@ -89,7 +89,8 @@ func (b *Book) leave(to workload.Instant) {
 	draw, span := b.drawing(), int64(to-b.At)
 	for site, o := range b.Offers {
 		if o.Now.MicroPerKWh > 0 {
-			o.WattMillis = workload.AddClamped(o.WattMillis, workload.MulDiv(max(0, o.Now.Baseline-draw[site]), span, 1, workload.Down))
+			undrawn := max(0, o.Now.Baseline-draw[site]-b.unseenWatts(site))
+			o.WattMillis = workload.AddClamped(o.WattMillis, workload.MulDiv(undrawn, span, 1, workload.Down))
 		}
 		if o.Now.PerHour > 0 {
 			o.Millis += span

@@ -65,7 +65,7 @@ func (b *Book) HoursSince(since workload.Instant) []Hour {
 		if iv.MarkAt == b.At {
 			continue
 		}
-		line := Line{Site: iv.Site, Use: iv.Use.Kind, Coin: iv.Coin, Tenant: iv.Tenant, Sim: iv.Sim}
+		line := lineOf(iv.Doing)
 		j, ok := slices.BinarySearchFunc(last.Lines, line, Line.compare)
 		if !ok {
 			last.Lines = slices.Insert(last.Lines, j, line)

@@ -134,6 +134,7 @@ func (s *State) dispatch(c Command) Result {
 	case c.Bearer != nil:
 		return s.applyBearer(*c.Bearer)
 	case c.Raise != nil:
+		defer s.startGaps()
 		return s.applyRaise(*c.Raise)
 	case c.Orders != nil:
 		return s.applyOrders(*c.Orders, c.Actor, c.Wall)
@@ -175,6 +176,10 @@ func (s *State) dispatch(c Command) Result {
 		return s.applyDrew(*c.Drew)
 	case c.Avoided != nil:
 		return s.applyAvoided(*c.Avoided)
+	case c.Unwatched != nil:
+		return s.applyUnwatched()
+	case c.Work != nil:
+		return s.applyWork(*c.Work)
 	case c.Turns != nil:
 		return s.applyTurns(*c.Turns)
 	case c.Handed != nil:
@@ -293,16 +298,20 @@ func (s *State) put(d Device) {
 	if old, seen := s.Devices.Get(d.ID); !seen || old.Use != d.Use {
 		d.Since, d.Draw = s.At, 0
 	}
+	s.trackGaps(&d)
 	s.Devices.Put(d.ID, d)
 	s.forgetPlace(d)
 	s.account(d)
 }
 
 // account tells the book what a device does. A device on the way from one use
-// to another draws its idle power and earns nothing; one whose node is silent
-// is presumed to do what it was told, since silence is neither failure nor
-// idleness.
+// to another draws its idle power and earns nothing. Before version 12, a device
+// whose node is silent is presumed to do what it was told.
 func (s *State) account(d Device) {
+	if d.inGap() {
+		s.accountGap(d)
+		return
+	}
 	do := ledger.Doing{Site: d.Site, Use: d.Use, Reason: d.Reason, Plan: d.Plan, Sim: d.Sim}
 	doing := d.Use.Kind
 	if doing == workload.Unknown {
@@ -330,6 +339,7 @@ func (s *State) account(d Device) {
 // order grants a device to a use under a new epoch, which is the index of the
 // command that does so.
 func (s *State) order(d Device, use workload.Use, work Work, why workload.Reason, plan uint64) {
+	s.supersede(&d)
 	switch {
 	case use.Kind != workload.Parked || d.Assigned.Kind == workload.Training:
 		d.Left = ""

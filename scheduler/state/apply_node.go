@@ -62,6 +62,9 @@ func (s *State) applyNode(c NodeRegistered) Result {
 		default:
 			d.Use = workload.Use{Kind: workload.Parked}
 		}
+		if !node.fencedNow() {
+			s.closeGap(&d)
+		}
 		s.put(d)
 	}
 	slices.SortFunc(node.Devices, func(a, b workload.DeviceID) int { return cmp.Compare(a.Slot(), b.Slot()) })

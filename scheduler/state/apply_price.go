@@ -85,7 +85,7 @@ func (s *State) enterMended(all []ledger.Correction) {
 			c.Into.Fix = ledger.InMonth
 		} else {
 			l := c.Was
-			moved = append(moved, Moved{c.Hour, c.Into.Hour, l.Site, l.Use, l.Coin, l.Tenant, l.Sim, c.Got.Revenue, c.Got.Energy})
+			moved = append(moved, Moved{Hour: c.Hour, Into: c.Into.Hour, Site: l.Site, Use: l.Use, Coin: l.Coin, Tenant: l.Tenant, Sim: l.Sim, Revenue: c.Got.Revenue, Energy: c.Got.Energy})
 		}
 		if s.memo.sheet != nil {
 			s.memo.sheet.Corrections = append(s.memo.sheet.Corrections, c)

@@ -43,8 +43,8 @@ func (s *State) SheetOfHours() *ledger.Sheet {
 		from.Use, from.Coin, from.Tenant, from.Sim = m.Use, m.Coin, m.Tenant, m.Sim
 		into.Whose = from.Whose
 		into.Fix = from.Day / 100
-		sheet.Add(from, ledger.Sum{Booked: ledger.Booked{Revenue: -m.Revenue, Energy: -m.Energy}})
-		sheet.Add(into, ledger.Sum{Booked: ledger.Booked{Revenue: m.Revenue, Energy: m.Energy}})
+		sheet.Add(from, m.sum(-1))
+		sheet.Add(into, m.sum(1))
 	}
 	return sheet
 }

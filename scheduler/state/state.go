@@ -164,6 +164,11 @@ type Device struct {
 	Failed *Failure `json:"failed,omitempty"`
 	// Avoids lists the pools and miners that fail on this device for now.
 	Avoids []market.Avoid `json:"avoids,omitempty"`
+	// Gaps are the spans in which no leader saw the device and on which its node has not reported,
+	// oldest first.
+	Gaps []Gap `json:"gaps,omitempty"`
+	// Superseded is the earlier order that the device still works on.
+	Superseded *Grant `json:"superseded,omitempty"`
 }
 
 // Settled reports whether the device does what it is ordered to do.

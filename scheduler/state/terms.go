@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -37,6 +38,34 @@ type Moved struct {
 	Sim     bool                `json:"sim,omitempty"`
 	Revenue workload.Money      `json:"revenue,omitempty"`
 	Energy  workload.Money      `json:"energy,omitempty"`
+	// The other amounts belong to work that a node reported late.
+	Millis              int64 `json:"millis,omitempty"`
+	WattMillis          int64 `json:"watt_millis,omitempty"`
+	UnpricedWattMillis  int64 `json:"unpriced_watt_millis,omitempty"`
+	UnpricedMining      int64 `json:"unpriced_mining,omitempty"`
+	EstimatedWattMillis int64 `json:"estimated_watt_millis,omitempty"`
+}
+
+func (m *Moved) add(millis int64, got ledger.Booked) {
+	m.Millis += millis
+	m.Revenue += got.Revenue
+	m.Energy += got.Energy
+	m.WattMillis += got.WattMillis
+	m.UnpricedWattMillis += got.UnpricedWattMillis
+	m.UnpricedMining += got.UnpricedMining
+	m.EstimatedWattMillis += got.EstimatedWattMillis
+}
+
+// sum is the correction as a row of the books, with a sign of 1 or -1.
+func (m Moved) sum(sign int64) ledger.Sum {
+	return ledger.Sum{Millis: sign * m.Millis, Booked: ledger.Booked{
+		Revenue:             workload.Money(sign) * m.Revenue,
+		Energy:              workload.Money(sign) * m.Energy,
+		WattMillis:          sign * m.WattMillis,
+		UnpricedWattMillis:  sign * m.UnpricedWattMillis,
+		UnpricedMining:      sign * m.UnpricedMining,
+		EstimatedWattMillis: sign * m.EstimatedWattMillis,
+	}}
 }
 
 // mostTerms bounds the terms of one site or coin. Older hours are priced anew only by a person.

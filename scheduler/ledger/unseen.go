@@ -1,0 +1,191 @@
+package ledger
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// SetUnseen says that nobody sees a device from now on. It may draw up to maxWatts, so no offer
+// pays for that power as undrawn.
+func (b *Book) SetUnseen(id workload.DeviceID, do Doing, maxWatts int64) {
+	b.Set(id, do)
+	if b.Unseen == nil {
+		b.Unseen = map[workload.DeviceID]int64{}
+	}
+	b.Unseen[id] = maxWatts
+}
+
+// unseenWatts is what the unseen devices of a site may draw.
+func (b *Book) unseenWatts(site workload.SiteName) int64 {
+	var sum int64
+	for id, watts := range b.Unseen { // A sum does not depend on the order.
+		if b.Open.Of(id).Site == site {
+			sum = workload.AddClamped(sum, watts)
+		}
+	}
+	return sum
+}
+
+// Recovered is what Recover added to one line of one hour. The line of unknown time gets negative
+// Millis.
+type Recovered struct {
+	Hour   workload.Instant
+	Device workload.DeviceID
+	Doing  Doing
+	Millis int64
+	Booked Booked
+}
+
+// Recover books what a device did in a span that the book holds as unknown, at the prices of
+// those hours. The device's interval of that span must be closed. The clerk is not told.
+func (b *Book) Recover(id workload.DeviceID, from, to workload.Instant, do Doing) []Recovered {
+	var out []Recovered
+	unknown := Doing{Site: do.Site, Use: workload.Use{Kind: workload.Unknown}, Sim: do.Sim}
+	listed := Interval{From: from, To: to, Doing: do}
+	if closed := b.Closed[id]; len(closed) > 0 {
+		listed.From = max(from, closed[0].From)
+	}
+	for at := from; at < to; {
+		end := min(to, hourOf(at)+workload.HourMillis)
+		i, found := b.hourIndex(hourOf(at))
+		if found && b.Hours[i].take(unknown, int64(end-at)) {
+			got := b.valuePast(i, at, end, do)
+			b.Hours[i].give(do, int64(end-at), got)
+			out = append(out,
+				Recovered{Hour: hourOf(at), Device: id, Doing: unknown, Millis: int64(at - end)},
+				Recovered{Hour: hourOf(at), Device: id, Doing: do, Millis: int64(end - at), Booked: got})
+			if listed.From < end {
+				listed.Booked.add(b.valuePast(i, max(at, listed.From), end, do))
+			}
+		}
+		at = end
+	}
+	if out != nil && listed.From < listed.To {
+		b.replaceClosed(id, listed)
+	}
+	return out
+}
+
+func (b *Book) hourIndex(hour workload.Instant) (int, bool) {
+	return slices.BinarySearchFunc(b.Hours, hour, func(h Hour, at workload.Instant) int { return cmp.Compare(h.At, at) })
+}
+
+func lineOf(do Doing) Line {
+	return Line{Site: do.Site, Use: do.Use.Kind, Coin: do.Coin, Tenant: do.Tenant, Sim: do.Sim}
+}
+
+// take removes time from a line, if the line has so much.
+func (h *Hour) take(do Doing, millis int64) bool {
+	j, found := slices.BinarySearchFunc(h.Lines, lineOf(do), Line.compare)
+	if !found || h.Lines[j].Millis < millis {
+		return false
+	}
+	h.Lines = slices.Clone(h.Lines) // Copies of the book share the lines.
+	h.Lines[j].Millis -= millis
+	if h.Lines[j] == lineOf(do) {
+		h.Lines = slices.Delete(h.Lines, j, j+1)
+	}
+	return true
+}
+
+// give adds to a line. It follows take, which has cloned the lines.
+func (h *Hour) give(do Doing, millis int64, got Booked) {
+	j, found := slices.BinarySearchFunc(h.Lines, lineOf(do), Line.compare)
+	if !found {
+		h.Lines = slices.Insert(h.Lines, j, lineOf(do))
+	}
+	h.Lines[j].Millis += millis
+	h.Lines[j].Booked.add(got)
+}
+
+// replaceClosed puts an interval in the place of the unknown ones that it overlaps. These have
+// no amounts, so they can be cut.
+func (b *Book) replaceClosed(id workload.DeviceID, recovered Interval) {
+	var before, after []Interval
+	for _, iv := range b.Closed[id] {
+		if iv.From < recovered.From {
+			head := iv
+			head.To = min(iv.To, recovered.From)
+			before = append(before, head)
+		}
+		if iv.To > recovered.To {
+			iv.From = max(iv.From, recovered.To)
+			after = append(after, iv)
+		}
+	}
+	all := slices.Concat(before, []Interval{recovered}, after)
+	b.Closed[id] = all[max(len(all)-b.keep(), 0):]
+}
+
+// valuePast values a span within one hour. It rounds as value does.
+func (b *Book) valuePast(hour int, from, to workload.Instant, do Doing) Booked {
+	span := int64(to - from)
+	got := Booked{WattMillis: workload.MulDiv(do.Watts, span, 1, workload.Up), Revenue: do.Rate.Over(span, workload.Down)}
+	if do.Estimated {
+		got.EstimatedWattMillis = got.WattMillis
+	}
+	price, levy, unpriced := b.Energy[do.Site].integralOver(from, to)
+	if mean, noted := b.Hours[hour].mean(Mean{Site: do.Site}); noted { // A correction changes only the mean.
+		price, unpriced = mean.Micro*span, 0
+	}
+	if do.Use.Kind == workload.Mining {
+		got.Levy = workload.Money(workload.MulDiv(do.Watts, levy, 1000*workload.HourMillis, workload.Up))
+	}
+	got.Energy = workload.Money(workload.AddClamped(workload.MulDiv(do.Watts, price, 1000*workload.HourMillis, workload.Up), int64(got.Levy)))
+	if do.Watts > 0 {
+		got.Unpriced, got.UnpricedWattMillis = unpriced, workload.MulDiv(do.Watts, unpriced, 1, workload.Up)
+	}
+	if do.Hash > 0 {
+		work := WorkOf(do.Hash, span)
+		if yield, known := b.meanYield(hour, do.Coin); known {
+			got.Revenue = work.worth(yield)
+		} else {
+			got.Unpriced, got.UnpricedMining, got.UnpricedWork = span, span, work
+		}
+	}
+	return got
+}
+
+func (h Hour) mean(of Mean) (Mean, bool) {
+	j, noted := slices.BinarySearchFunc(h.Means, of, Mean.compare)
+	if !noted {
+		return of, false
+	}
+	return h.Means[j], true
+}
+
+// integralOver integrates the price and the levy over a span of the past, and counts the
+// milliseconds without a price. Before the oldest step that is kept, only its levy counts.
+func (e Energy) integralOver(from, to workload.Instant) (price, levy, unpriced int64) {
+	unpriced = int64(to - from)
+	for i := len(e.Past) - 1; i >= 0 && from < to; i-- {
+		step := e.Past[i]
+		start := min(max(step.At, from), to)
+		if step.Known {
+			price += step.MicroPerKWh * int64(to-start)
+			unpriced -= int64(to - start)
+		}
+		if i == 0 {
+			start = from
+		}
+		levy += clampPrice(workload.Rate(step.Levy)) * int64(to-start)
+		to = start
+	}
+	return price, levy, unpriced
+}
+
+// meanYield is a coin's mean price in an hour. Of the present hour it is the mean so far.
+func (b *Book) meanYield(hour int, coin workload.CoinName) (workload.Hashprice, bool) {
+	h := b.Hours[hour]
+	if b.over(h.At) {
+		mean, noted := h.mean(Mean{Coin: coin})
+		return workload.Hashprice{MicroPerHour: mean.Micro, Scale: mean.Scale}, noted
+	}
+	y := b.Yields[coin]
+	if priced := h.Millis - y.Unknown; priced > 0 && y.Integral > 0 && y.Before == (Rebased{}) {
+		return workload.Hashprice{MicroPerHour: y.Integral / priced, Scale: y.Now.Scale}, true
+	}
+	return y.Now, y.Known
+}

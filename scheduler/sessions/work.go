@@ -1,0 +1,29 @@
+package sessions
+
+import (
+	"context"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/leader"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// takeWork commits what a node did while no leader saw it. If the log may lack the report, the
+// session ends, and the next one asks again.
+func (s *Service) takeWork(ctx context.Context, ses *session, m *sluicev1.WorkReport) {
+	if m == nil {
+		return
+	}
+	until, devices := wire.WorkFromProto(m)
+	c, some := leader.ReportedWork(s.group.View(), ses.node, until, devices, s.Clock.Speed())
+	if !some {
+		return
+	}
+	_, _, err := s.group.Propose(ctx, c)
+	if workload.KindOf(err) == workload.Invalid {
+		s.Logger.Warn("a node's report of its work was refused", "node", ses.node, "err", err)
+	} else if err != nil {
+		ses.cancel(err)
+	}
+}

@@ -1,0 +1,150 @@
+package state
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// WorkReported is a node's account of what some of its devices did while no leader saw them. It
+// settles their gaps that ended by Until. Time that no span covers stays unknown for good.
+type WorkReported struct {
+	Node  workload.NodeID  `json:"node"`
+	Until workload.Instant `json:"until"`
+	// Speed is that of the market clock. Leases run by the real one.
+	Speed   int64                 `json:"speed"`
+	Devices []workload.DeviceWork `json:"devices"`
+}
+
+func (c WorkReported) validate() *workload.Error {
+	size := len(c.Devices)
+	for _, work := range c.Devices {
+		size += len(work.Spans)
+		for i, span := range work.Spans {
+			if span.From >= span.To || (i > 0 && span.From < work.Spans[i-1].To) {
+				return workload.Errorf(workload.Invalid, "span %d of device %s is empty or out of order", i+1, work.Device)
+			}
+		}
+	}
+	if size > workload.MaxWorkSpans {
+		return workload.Errorf(workload.Invalid, "node %s reports %d devices and spans, and one report holds %d", c.Node, size, workload.MaxWorkSpans)
+	}
+	return nil
+}
+
+func (s *State) applyWork(c WorkReported) Result {
+	if err := c.validate(); err != nil {
+		return refuse(err)
+	}
+	var entries []ledger.Recovered
+	for _, work := range c.Devices {
+		d, known := s.Devices.Get(work.Device)
+		if !known || d.Node != c.Node {
+			continue
+		}
+		var remaining []Gap
+		for _, gap := range d.Gaps {
+			if !gap.EndedBy(c.Until) {
+				remaining = append(remaining, gap)
+				continue
+			}
+			for _, span := range work.Spans {
+				entries = append(entries, s.recoverSpan(d, gap, span, c.Speed)...)
+			}
+		}
+		d.Gaps = remaining
+		s.Devices.Put(d.ID, d)
+	}
+	s.enterRecovered(entries)
+	return Result{}
+}
+
+// recoverSpan books the part of a span that lies in a gap. Work that nobody granted, and a job's
+// time after its lease, cost their energy and earn nothing.
+func (s *State) recoverSpan(d Device, gap Gap, span workload.WorkSpan, speed int64) []ledger.Recovered {
+	from, to := max(span.From, gap.From), min(span.To, gap.To)
+	unpaid := ledger.Doing{Site: gap.Site, Use: workload.Use{Kind: workload.Parked}, Watts: s.idleWatts(d), Reason: workload.Why(workload.CodeSilent), Sim: d.Sim}
+	if span.Epoch != 0 {
+		unpaid.Use.Kind = workload.Draining
+	}
+	if span.Watts >= 0 {
+		unpaid.Watts = market.MeterWatts(min(span.Watts, maxReportedWatts), market.PUE(s.Policy, gap.Site, d.Hall))
+	}
+	unpaid.Estimated = span.Watts < 0 && !d.Sim
+	i := slices.IndexFunc(gap.Grants, func(g Grant) bool { return g.Epoch == span.Epoch })
+	if i < 0 {
+		return s.Book.Recover(d.ID, from, to, unpaid)
+	}
+
+	grant, paid, paidUntil := gap.Grants[i], unpaid, to
+	paid.Use, paid.Reason, paid.Plan = grant.Use, grant.Reason, grant.Plan
+	if span.Watts < 0 {
+		paid.Watts = grant.Work.Watts
+	}
+	if grant.Use.Kind == workload.Training {
+		paid.Rate, paid.Tenant = grant.Work.Rate, grant.Work.Tenant
+		lease := workload.MulDiv(grant.Lease.Milliseconds(), max(speed, 1), 1, workload.Down)
+		paidUntil = min(to, gap.From+workload.Instant(min(lease, lastInstant)))
+	} else {
+		paid.Coin, paid.Hash = grant.Work.Coin, grant.Work.Hash
+		if span.Hashrate >= 0 {
+			paid.Hash = s.afterFees(grant.Work, span.Hashrate)
+		}
+	}
+	entries := s.Book.Recover(d.ID, from, paidUntil, paid)
+	return append(entries, s.Book.Recover(d.ID, max(from, paidUntil), to, unpaid)...)
+}
+
+func (s *State) afterFees(work Work, hashrate int64) int64 {
+	if p := s.Policy.Pool(work.Pool); p != nil {
+		hashrate = (workload.One - p.Fee).Of(hashrate, workload.Down)
+	}
+	if m := s.Policy.Miner(work.Miner); m != nil {
+		hashrate = (workload.One - m.DevFee).Of(hashrate, workload.Down)
+	}
+	return hashrate
+}
+
+// maxReportedWatts keeps a false report from overflowing the books.
+const maxReportedWatts = 1_000_000
+
+// enterRecovered passes recovered time on to the books. In an hour that is over it is a
+// correction, which a closed month passes on to the present hour.
+func (s *State) enterRecovered(entries []ledger.Recovered) {
+	var moved []Moved
+	movedAt := map[Moved]int{}
+	for _, e := range entries {
+		k := s.newsKey(e.Hour, e.Doing.Site)
+		if e.Hour+workload.HourMillis <= s.At {
+			s.late()
+			if k.Fix == 0 {
+				k.Fix = ledger.InMonth
+			}
+		}
+		do, d := e.Doing, s.Devices.At(e.Device)
+		if k.Fix > ledger.InMonth {
+			key := Moved{Hour: e.Hour, Into: k.Hour, Site: do.Site, Use: do.Use.Kind, Coin: do.Coin, Tenant: do.Tenant, Sim: do.Sim}
+			if _, seen := movedAt[key]; !seen {
+				movedAt[key] = len(moved)
+				moved = append(moved, key)
+			}
+			moved[movedAt[key]].add(e.Millis, e.Booked)
+		}
+		if s.memo.sheet == nil {
+			continue
+		}
+		k.Use, k.Coin, k.Tenant, k.Sim, k.Hall, k.Model = do.Use.Kind, do.Coin, do.Tenant, do.Sim, d.Hall, d.Model
+		k.Job, k.Person = do.Use.Job, s.Jobs.At(do.Use.Job).Actor
+		sum := ledger.Sum{Millis: e.Millis, Booked: e.Booked}
+		if do.Hash > 0 {
+			sum.Coins = market.Mined(s.Policy, do.Coin, s.Quotes, ledger.WorkOf(do.Hash, e.Millis))
+			sum.UnpricedCoins = workload.MulDiv(sum.Coins, e.Booked.UnpricedMining, e.Millis, workload.Down)
+		}
+		s.memo.sheet.Add(k, sum)
+	}
+	if moved != nil {
+		s.Pricing.Moved = slices.Concat(s.Pricing.Moved, moved)
+	}
+}
