@@ -201,7 +201,7 @@ func (o Restore) restorePolicy(ctx context.Context, documents []config.Document)
 
 // writeOrder puts documents behind those they may name, so that each part of a
 // large policy is valid by itself.
-var writeOrder = []config.Kind{config.KindFeed, config.KindTariff, config.KindSite, config.KindCoin, config.KindWallet, config.KindPool, config.KindTenant}
+var writeOrder = []config.Kind{config.KindFeed, config.KindPrices, config.KindTariff, config.KindSite, config.KindCoin, config.KindWallet, config.KindPool, config.KindTenant}
 
 func order(k config.Kind) int {
 	if i := slices.Index(writeOrder, k); i >= 0 {

@@ -179,16 +179,15 @@ func (h Hashprice) Gross(milliHash int64) Rate {
 // "USD/PH/day", "USD/GH/day": amount of currency a day for each 10^n H/s.
 func ParseHashprice(amount, unit string) (Hashprice, string, error) {
 	parts := strings.Split(strings.ReplaceAll(strings.TrimSpace(unit), "/s", ""), "/")
-	prefixes := map[string]uint8{"H": 0, "kH": 3, "MH": 6, "GH": 9, "TH": 12, "PH": 15, "EH": 18}
 	hours := map[string]int64{"day": 24, "d": 24, "h": 1, "hour": 1}
 	if len(parts) != 3 || !validCurrency(parts[0]) || hours[parts[2]] == 0 {
 		return Hashprice{}, "", Errorf(Invalid, "hashprice unit %q is not of the form USD/TH/day", unit)
 	}
-	scale, ok := prefixes[parts[1]]
+	scale, ok := hashPrefixes[parts[1]]
 	if !ok {
 		return Hashprice{}, "", Errorf(Invalid, "hashprice unit %q: %q is not one of H, kH, MH, GH, TH, PH, EH", unit, parts[1])
 	}
-	r, err := parseDecimal(amount)
+	r, err := ParseDecimal(amount)
 	if err != nil {
 		return Hashprice{}, "", Errorf(Invalid, "hashprice %q is not a decimal number", amount)
 	}
@@ -222,7 +221,7 @@ func parseScaled(s, what string, units []suffix, extra ...int64) (int64, error) 
 		if !found {
 			continue
 		}
-		r, err := parseDecimal(strings.TrimSpace(num))
+		r, err := ParseDecimal(strings.TrimSpace(num))
 		if err != nil {
 			break
 		}
@@ -281,7 +280,7 @@ func splitPrice(s string, examples ...string) (*big.Rat, string, string, error) 
 	currency, per, ok := strings.Cut(text[len(amount):], "/")
 	currency = strings.ToUpper(strings.TrimSpace(currency))
 	if ok && validCurrency(currency) {
-		if r, err := parseDecimal(amount); err == nil {
+		if r, err := ParseDecimal(amount); err == nil {
 			return r, currency, strings.TrimSpace(per), nil
 		}
 	}
@@ -303,9 +302,9 @@ func validCurrency(s string) bool {
 // ValidCurrency reports whether s looks like a currency code (USD, EUR, USDT).
 func ValidCurrency(s string) bool { return validCurrency(s) }
 
-// parseDecimal accepts [+-]digits[.digits][e[+-]dd]; no NaN, no infinity, no
+// ParseDecimal accepts [+-]digits[.digits][e[+-]dd]; no NaN, no infinity, no
 // hexadecimal, and bounded so that a hostile exponent cannot cost memory.
-func parseDecimal(s string) (*big.Rat, error) {
+func ParseDecimal(s string) (*big.Rat, error) {
 	if len(s) == 0 || len(s) > 40 {
 		return nil, fmt.Errorf("not a decimal number")
 	}
@@ -329,7 +328,7 @@ func parseDecimal(s string) (*big.Rat, error) {
 
 // ParseMicro reads a decimal into micro-units, rounding towards minus infinity.
 func ParseMicro(s string) (int64, error) {
-	r, err := parseDecimal(typed(s))
+	r, err := ParseDecimal(typed(s))
 	if err != nil {
 		return 0, Errorf(Invalid, "%q is not a decimal number", s)
 	}
@@ -406,14 +405,4 @@ func FormatSpan(d time.Duration) string {
 	default:
 		return fmt.Sprintf("%d d %d h", s/86400, s%86400/3600)
 	}
-}
-
-// ParseWhole reads a decimal, also in scientific notation, and drops the
-// fraction: block difficulties do not fit micro-units.
-func ParseWhole(s string) (int64, error) {
-	r, err := parseDecimal(strings.TrimSpace(s))
-	if err != nil {
-		return 0, Errorf(Invalid, "%q is not a decimal number", s)
-	}
-	return fixed(r, big.NewRat(1, 1), s)
 }

@@ -95,6 +95,7 @@ func (s *stage) play(ctx context.Context, policy, readable *config.Set, factor w
 		if list := s.booked(d); len(list) > 0 {
 			coin := *d.Coin
 			coin.Hashprice, coin.Price, coin.Difficulty, d.Coin = &config.FeedRef{Feed: "booked/" + d.Name}, nil, nil, &coin
+			coin.Merged = nil // The booked price includes them.
 			scene.Prices.Others[d.Coin.Hashprice.Feed] = list
 			scene.Policy = scene.Policy.With(config.Edit{Put: &d}, config.Edit{Put: &config.Document{Kind: config.KindFeed, Name: d.Coin.Hashprice.Feed, Feed: &config.Feed{}}})
 			continue
@@ -205,10 +206,8 @@ func (s *stage) energy(policy, readable *config.Set, name string) (c market.Curv
 func (s *stage) coin(readable *config.Set, name string, factor workload.PPM) (list []market.Observation, told bool) {
 	read, last := s.reader(readable, name)
 	add := func(o market.Observation, at workload.Instant) {
-		if o.At = at; o.Unit != market.UnitDifficulty {
-			o.Value = factor.Of(o.Value, workload.Down)
-		}
-		list = append(list, o)
+		o.At = at
+		list = append(list, o.Times(factor))
 	}
 	if o, ok := read(s.now); ok && !(market.Quote{Observation: o}).Stale(readable.Feed(name), s.now) {
 		add(o, 0)

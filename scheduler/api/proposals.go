@@ -37,7 +37,13 @@ func (c change) guarded(before *config.Set) bool {
 	if !slices.Equal(was.SecondApprover, now.SecondApprover) || !reflect.DeepEqual(was.Payout, now.Payout) {
 		return true
 	}
-	return slices.ContainsFunc(c.diff, func(d config.Change) bool { return slices.Contains(was.SecondApprover, string(d.Key.Kind)) })
+	guards := func(kind config.Kind) bool { return slices.Contains(was.SecondApprover, string(kind)) }
+	return slices.ContainsFunc(c.diff, func(d config.Change) bool {
+		if d.Key.Kind == config.KindPrices { // It implies documents of both kinds.
+			return guards(config.KindCoin) || guards(config.KindFeed)
+		}
+		return guards(d.Key.Kind)
+	})
 }
 
 // digest stands for the documents that a change touches, before and after.

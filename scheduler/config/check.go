@@ -50,8 +50,10 @@ func (d *Document) check(bad report) {
 		d.Target.check(bad)
 	case d.Override != nil:
 		d.Override.check(bad)
+	case d.Prices != nil:
+		d.Prices.check(bad)
 	case d.Coin != nil:
-		d.Coin.check(bad)
+		d.Coin.check(workload.CoinName(d.Name), bad)
 	case d.Pool != nil:
 		if w := d.Pool.Window; w != 0 && d.Pool.Scheme != SchemePPLNS {
 			bad("window", "belongs to scheme PPLNS only")
@@ -255,9 +257,14 @@ func (o *Override) check(bad report) {
 	}
 }
 
-func (c *Coin) check(bad report) {
+func (c *Coin) check(name workload.CoinName, bad report) {
+	for i, other := range c.Merged {
+		if other == name || slices.Contains(c.Merged[:i], other) {
+			bad(fmt.Sprintf("merged[%d]", i), "%q would count twice", other)
+		}
+	}
 	switch {
-	case c.Hashprice != nil && (c.Difficulty == nil) != (c.Block == nil):
+	case c.Hashprice != nil && (c.Difficulty == nil) != (c.Block == nil && c.Reward == nil):
 		bad("hashprice", "goes with both difficulty and block, which then count the coins, or with neither")
 	case c.Hashprice == nil && (c.Price == nil || c.Difficulty == nil):
 		bad("", "needs feeds of price and difficulty, or one of hashprice")
@@ -339,6 +346,7 @@ func (f *Feed) check(bad report) {
 			bad(at, "a value needs nothing else: column, where, zone and the like belong to a file or url")
 		}
 		s.checkKey(at, bad)
+		s.checkPublic(at, f.Figure(), bad)
 		if s.Every != 0 && s.Every < time.Second {
 			bad(at+".every", "is below 1s")
 		}

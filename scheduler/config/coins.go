@@ -1,12 +1,65 @@
 package config
 
+import (
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
 // Earns lists the feeds that tell what a coin's work earns.
 func (c *Coin) Earns() []*FeedRef {
 	if c.Hashprice != nil {
 		return []*FeedRef{c.Hashprice}
 	}
+	if c.Reward != nil {
+		return []*FeedRef{c.Price, c.Difficulty, c.Reward}
+	}
 	return []*FeedRef{c.Price, c.Difficulty}
 }
+
+// Mines returns a coin and the coins that its work also mines. It is empty for an unknown coin.
+func (s *Set) Mines(name workload.CoinName) []*Coin {
+	own := s.Coin(name)
+	if own == nil {
+		return nil
+	}
+	coins := []*Coin{own}
+	for _, other := range own.Merged {
+		if c := s.Coin(other); c != nil {
+			coins = append(coins, c)
+		}
+	}
+	return coins
+}
+
+// Earns lists the feeds behind the income of a coin's work, with those of its merged coins.
+func (s *Set) Earns(name workload.CoinName) []*FeedRef {
+	var feeds []*FeedRef
+	for _, c := range s.Mines(name) {
+		feeds = append(feeds, c.Earns()...)
+	}
+	return feeds
+}
+
+// HoldingPrices returns the policy as decisions read it: a coin's stale figures count for
+// Cluster.priceHold. The books read the policy without it.
+func (s *Set) HoldingPrices() *Set {
+	return &Set{docs: s.documents(), requires: s != nil && s.requires, holds: true}
+}
+
+// PriceHold returns how long a coin's stale figures still count under this policy.
+func (s *Set) PriceHold() time.Duration {
+	if s == nil || !s.holds {
+		return 0
+	}
+	if hold := s.Cluster().PriceHold; hold != nil {
+		return *hold
+	}
+	return defaultPriceHold
+}
+
+// defaultPriceHold leaves a person a day to answer the incident.
+const defaultPriceHold = 24 * time.Hour
 
 // CountsCoins reports whether the set has a coin that older servers refuse: with a price
 // of hashes, and what else it takes to count its units.

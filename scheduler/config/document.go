@@ -32,6 +32,7 @@ const (
 	KindTarget        Kind = "Target"
 	KindOverride      Kind = "Override"
 	KindShadow        Kind = "Shadow"
+	KindPrices        Kind = "Prices"
 	KindCoin          Kind = "Coin"
 	KindPool          Kind = "Pool"
 	KindWallet        Kind = "Wallet"
@@ -46,7 +47,7 @@ const (
 )
 
 // Kinds lists the kinds of policy in the order in which pages list them.
-var Kinds = []Kind{KindCluster, KindSite, KindTariff, KindCalendar, KindTarget, KindOverride, KindShadow, KindCoin, KindPool,
+var Kinds = []Kind{KindCluster, KindSite, KindTariff, KindCalendar, KindTarget, KindOverride, KindShadow, KindPrices, KindCoin, KindPool,
 	KindWallet, KindMiner, KindDeviceProfile, KindTenant, KindFeed, KindRoleBinding, KindSignal}
 
 func kindIndex(k Kind) int {
@@ -63,6 +64,8 @@ func kindIndex(k Kind) int {
 type Document struct {
 	Kind Kind   `json:"kind"`
 	Name string `json:"name"`
+	// ImpliedBy names the Prices document that stands for this one. It is empty in a written document.
+	ImpliedBy string `json:"implied_by,omitempty" since:"12"`
 
 	Cluster       *Cluster       `json:"cluster,omitempty"`
 	Site          *Site          `json:"site,omitempty"`
@@ -71,6 +74,7 @@ type Document struct {
 	Target        *Target        `json:"target,omitempty"`
 	Override      *Override      `json:"override,omitempty"`
 	Shadow        *Shadow        `json:"shadow,omitempty" since:"11"`
+	Prices        *Prices        `json:"prices,omitempty" since:"12"`
 	Coin          *Coin          `json:"coin,omitempty"`
 	Pool          *Pool          `json:"pool,omitempty"`
 	Wallet        *Wallet        `json:"wallet,omitempty"`
@@ -139,6 +143,8 @@ func (d *Document) Body() any {
 		return d.Override
 	case d.Shadow != nil:
 		return d.Shadow
+	case d.Prices != nil:
+		return d.Prices
 	case d.Coin != nil:
 		return d.Coin
 	case d.Pool != nil:
@@ -179,6 +185,8 @@ func (d *Document) newBody() any {
 		d.Override = new(Override)
 	case KindShadow:
 		d.Shadow = new(Shadow)
+	case KindPrices:
+		d.Prices = new(Prices)
 	case KindCoin:
 		d.Coin = new(Coin)
 	case KindPool:

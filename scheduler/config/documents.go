@@ -20,8 +20,9 @@ type Cluster struct {
 	MaxGrace    time.Duration `json:"max_grace,omitempty" doc:"maxGrace,span,=10m,the longest time that a stopping job gets to save"`
 	MiningLease time.Duration `json:"mining_lease,omitempty" doc:"miningLease,span,=24h,how long nodes keep mining without contact to a server"`
 	// MinDwell and Horizon go by the market clock.
-	MinDwell time.Duration `json:"min_dwell,omitempty" doc:"minDwell,span,=10m,how long a device keeps its use before a better price may change it; new jobs need not wait"`
-	Horizon  time.Duration `json:"horizon,omitempty" doc:"horizon,span,=1h,a change of use has to earn back its cost within this time"`
+	MinDwell  time.Duration  `json:"min_dwell,omitempty" doc:"minDwell,span,=10m,how long a device keeps its use before a better price may change it; new jobs need not wait"`
+	Horizon   time.Duration  `json:"horizon,omitempty" doc:"horizon,span,=1h,a change of use has to earn back its cost within this time"`
+	PriceHold *time.Duration `json:"price_hold,omitempty" since:"12" doc:"priceHold,span,24h,how long decisions go on by a coin's last figures after they went stale; the books mark that time as unpriced; 0s ends mining with the price"`
 	// MaxMoves holds back nothing that has to stop.
 	MaxMoves       int     `json:"max_moves,omitempty" doc:"maxMoves,int,no limit,how many devices may change their use in one round; 0: no limit"`
 	MaxPreemptions *int    `json:"max_preemptions,omitempty" doc:"maxPreemptions,int,no limit,how many running jobs a round should stop at most; targets and other limits take precedence"`

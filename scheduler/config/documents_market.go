@@ -1,6 +1,7 @@
 package config
 
 import (
+	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/workload"
@@ -9,13 +10,15 @@ import (
 // Coin is something to mine. What its work earns comes either from a feed of
 // the hashprice, or from feeds of price and difficulty with the block's terms.
 type Coin struct {
-	Algorithm  string   `json:"algorithm" doc:"algorithm,word,required,its mining algorithm, spelt as in Miner and DeviceProfile"`
-	Hashprice  *FeedRef `json:"hashprice,omitempty" doc:"hashprice,,none,the income of a unit of hashrate; give this, or price, difficulty and block; if all are given, hashprice decides, and the others count and value the coins"`
-	Price      *FeedRef `json:"price,omitempty" doc:"price,,none,the price of one coin"`
-	Difficulty *FeedRef `json:"difficulty,omitempty" doc:"difficulty,,none,how hard a block is to find"`
-	Block      *Block   `json:"block,omitempty" doc:"block,,none,the reward for a block; a coin with price and difficulty but no block is not mined"`
-	Risk       Risk     `json:"risk,omitzero" doc:"risk,,none,risks that the price does not show"`
-	Address    *Address `json:"address,omitempty" doc:"address,,any text passes,how the addresses of its wallets are checked"`
+	Algorithm  string              `json:"algorithm" doc:"algorithm,word,required,its mining algorithm, spelt as in Miner and DeviceProfile"`
+	Hashprice  *FeedRef            `json:"hashprice,omitempty" doc:"hashprice,,none,the income of a unit of hashrate; give this, or price, difficulty and block; if all are given, hashprice decides, and the others count and value the coins"`
+	Price      *FeedRef            `json:"price,omitempty" doc:"price,,none,the price of one coin"`
+	Difficulty *FeedRef            `json:"difficulty,omitempty" doc:"difficulty,,none,how hard a block is to find"`
+	Block      *Block              `json:"block,omitempty" doc:"block,,none,the reward for a block; a coin with price and difficulty but neither block nor reward is not mined"`
+	Reward     *FeedRef            `json:"reward,omitempty" since:"12" doc:"reward,,none,the coins for a block, from a Feed with unit coins; it replaces block.reward"`
+	Merged     []workload.CoinName `json:"merged,omitempty" since:"12" doc:"merged,coin,none,the Coins that the same work also mines, such as DOGE for LTC; their income is added"`
+	Risk       Risk                `json:"risk,omitzero" doc:"risk,,none,risks that the price does not show"`
+	Address    *Address            `json:"address,omitempty" doc:"address,,any text passes,how the addresses of its wallets are checked"`
 }
 
 // FeedRef names a feed.
@@ -31,7 +34,7 @@ type Block struct {
 
 // Hashes are those that a block takes at difficulty 1.
 func (b *Block) Hashes() int64 {
-	if b.HashesPerDifficulty == 0 {
+	if b == nil || b.HashesPerDifficulty == 0 {
 		return 1 << 32
 	}
 	return b.HashesPerDifficulty
@@ -88,6 +91,38 @@ type FeedSource struct {
 	Every   time.Duration     `json:"every,omitempty" doc:"every,span,=1m,how often the address is asked"`
 	Secret  string            `json:"secret,omitempty" since:"11" doc:"secret,name,none,the secret with the publisher's key (sluice secret set NAME --policy); it replaces {secret} in url, or goes into header"`
 	Header  string            `json:"header,omitempty" since:"11" doc:"header,word,none,the header of the request that gets the secret as its value, such as X-Api-Key or Authorization"`
+	Public  PublicCoin        `json:"public,omitzero" since:"12" doc:"public,,none,a coin at the public source whose scheme and host are in url; the Feed's unit says which figure is read; a Prices document writes this"`
+}
+
+// PublicCoin is a coin at a public source.
+type PublicCoin struct {
+	Source              PriceSource `json:"source" doc:"source,enum:whattomine|minerstat|nicehash|mempool|coingecko,required,the public source"`
+	ID                  string      `json:"id" doc:"id,text,required,the coin's name at the source"`
+	HashesPerDifficulty int64       `json:"hashes_per_difficulty,omitempty" doc:"hashesPerDifficulty,int,4294967296,for a difficulty: the same number as in the Coin's block"`
+}
+
+// Hashes are those that a block takes at difficulty 1.
+func (p PublicCoin) Hashes() int64 {
+	return (&Block{HashesPerDifficulty: p.HashesPerDifficulty}).Hashes()
+}
+
+// The units of a Feed whose number is no money.
+const (
+	UnitDifficulty = "difficulty"
+	UnitCoins      = "coins"
+)
+
+// Figure returns which figure of a coin the feed's unit stands for.
+func (f *Feed) Figure() Figure {
+	switch {
+	case f.Unit == UnitDifficulty:
+		return FigureDifficulty
+	case f.Unit == UnitCoins:
+		return FigureReward
+	case strings.Count(f.Unit, "/") >= 2:
+		return FigureHashprice
+	}
+	return FigurePrice
 }
 
 // Gate says when a value is not to be believed.

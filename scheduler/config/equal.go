@@ -8,10 +8,7 @@ import (
 // Equal reports whether two policies are written alike. One that has travelled through the
 // log may differ in what no document can express, such as an empty list for none.
 func (s *Set) Equal(other *Set) bool {
-	if s.Len() != other.Len() {
-		return false
-	}
-	return s.Len() == 0 || slices.EqualFunc(s.docs, other.docs, Document.Equal)
+	return slices.EqualFunc(s.documents(), other.documents(), func(a, b Document) bool { return a.ImpliedBy == b.ImpliedBy && a.Equal(b) })
 }
 
 // Equal reports whether two documents are written alike.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/sluice-project/sluice/workload"
@@ -15,12 +16,27 @@ func (s FeedSource) checkKey(at string, bad report) {
 	switch {
 	case strings.Contains(s.URL, workload.Masked):
 		bad(at+".url", "has %s where its key was masked; write %s there and name a secret", workload.Masked, SecretInURL)
+	case s.Public.Source != "":
+		if s.Secret != "" && !priceSources[s.Public.Source].takesKey {
+			bad(at+".secret", "is not needed: Sluice reads %s without a key", s.Public.Source)
+		}
 	case s.Secret == "" && (placed || s.Header != ""):
 		bad(at+".secret", "is missing: it names the value for %s or header", SecretInURL)
 	case s.Secret != "" && (s.URL == "" || !placed && s.Header == ""):
 		bad(at+".secret", "needs a url with %s in it, or a url and a header", SecretInURL)
 	case strings.ContainsAny(s.Header, ":"):
 		bad(at+".header", "%q is not the name of a header; its value is the secret", s.Header)
+	}
+}
+
+// checkPublic checks that a public source has the figure of its feed.
+func (s FeedSource) checkPublic(at string, figure Figure, bad report) {
+	switch {
+	case s.Public == PublicCoin{}:
+	case s.URL == "" || s.Path != "" || s.Header != "" || s.Counts != "" || s.describes():
+		bad(at+".public", "needs a url, and goes only with secret and every")
+	case !slices.Contains(priceSources[s.Public.Source].figures, figure):
+		bad(at+".public.source", "%s gives no %s", s.Public.Source, figure)
 	}
 }
 

@@ -50,7 +50,7 @@ func (s *Set) Converted(rate func(feed, currency string) Convert) *Set {
 	if out == nil {
 		return s
 	}
-	return &Set{docs: out, requires: s.requires}
+	return &Set{docs: out, requires: s.requires, holds: s.holds}
 }
 
 // Converted is the same of one tariff.

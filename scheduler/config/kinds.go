@@ -113,6 +113,7 @@ policy: |
   forbids: [mine]
   window: {hours: "10:00-15:00"}
 `},
+	KindPrices: aboutPrices,
 	KindCoin: {
 		For:  "A coin and its mining income. Mining it also needs a Pool, a Miner and a mode in a DeviceProfile.",
 		Name: "its name, as in BTC",

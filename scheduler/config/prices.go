@@ -11,7 +11,7 @@ import (
 // cut down to what matters for that, the tariff and the feeds. A tariff that is named takes the
 // place of the site's own. The list is nil where nothing gives a price.
 func (s *Set) Prices(of Key, tariff string) []Document {
-	d, _ := s.Get(of)
+	d, _ := s.Lookup(of)
 	var docs []Document
 	var feeds []string
 	switch {
@@ -26,11 +26,17 @@ func (s *Set) Prices(of Key, tariff string) []Document {
 		docs = []Document{{Kind: KindSite, Name: d.Name, Site: &Site{Zone: d.Site.Zone, Tariff: tariff}}, {Kind: KindTariff, Name: tariff, Tariff: t}}
 		feeds = []string{t.Feed, t.FX}
 	case d.Coin != nil:
-		c := d.Coin
-		docs = []Document{{Kind: KindCoin, Name: d.Name, Coin: &Coin{Hashprice: c.Hashprice, Price: c.Price, Difficulty: c.Difficulty, Block: c.Block}}}
-		for _, ref := range []*FeedRef{c.Hashprice, c.Price, c.Difficulty} {
-			if ref != nil {
-				feeds = append(feeds, ref.Feed)
+		for _, name := range append([]workload.CoinName{workload.CoinName(d.Name)}, d.Coin.Merged...) {
+			c := s.Coin(name)
+			if c == nil {
+				continue
+			}
+			priced := &Coin{Hashprice: c.Hashprice, Price: c.Price, Difficulty: c.Difficulty, Block: c.Block, Reward: c.Reward, Merged: c.Merged}
+			docs = append(docs, Document{Kind: KindCoin, Name: string(name), Coin: priced})
+			for _, ref := range []*FeedRef{c.Hashprice, c.Price, c.Difficulty, c.Reward} {
+				if ref != nil {
+					feeds = append(feeds, ref.Feed)
+				}
 			}
 		}
 	}

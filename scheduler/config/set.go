@@ -11,15 +11,28 @@ import (
 )
 
 // Set is a whole policy: documents by kind and name. It is immutable; With
-// makes another.
+// makes another. It also holds the documents that Prices imply: Lookup, OfKind and
+// the lookups of bodies see them, while Get, All and Len see only what was written.
 type Set struct {
 	docs     []Document // sorted by Key, keys unique
 	requires bool       // see RequiringBindings
+	holds    bool       // see HoldingPrices
 }
 
 // NewSet builds a policy. Of documents with one key the last counts.
 func NewSet(docs ...Document) *Set {
-	sorted := slices.Clone(docs)
+	written := sortedSet(slices.Clone(docs))
+	for i := range written.docs {
+		written.docs[i].ImpliedBy = ""
+	}
+	if implied := written.implied(); len(implied) > 0 {
+		return sortedSet(append(written.docs, implied...))
+	}
+	return written
+}
+
+// sortedSet sorts documents in place, and keeps the last of those with one key.
+func sortedSet(sorted []Document) *Set {
 	slices.SortStableFunc(sorted, func(a, b Document) int { return a.Key().Compare(b.Key()) })
 	out := sorted[:0]
 	for _, d := range sorted {
@@ -32,16 +45,27 @@ func NewSet(docs ...Document) *Set {
 	return &Set{docs: slices.Clip(out)}
 }
 
-// Len returns the number of documents.
+// Len returns the number of written documents.
 func (s *Set) Len() int {
-	if s == nil {
-		return 0
+	n := 0
+	for i := range s.documents() {
+		if s.docs[i].ImpliedBy == "" {
+			n++
+		}
 	}
-	return len(s.docs)
+	return n
 }
 
-// Get looks a document up.
+// Get looks a written document up.
 func (s *Set) Get(k Key) (Document, bool) {
+	if d, ok := s.Lookup(k); ok && d.ImpliedBy == "" {
+		return d, true
+	}
+	return Document{}, false
+}
+
+// Lookup looks a written or implied document up.
+func (s *Set) Lookup(k Key) (Document, bool) {
 	if s == nil {
 		return Document{}, false
 	}
@@ -52,14 +76,14 @@ func (s *Set) Get(k Key) (Document, bool) {
 	return s.docs[i], true
 }
 
-// All yields every document in order of Key.
+// All yields every written document in order of Key.
 func (s *Set) All() iter.Seq[Document] {
 	return func(yield func(Document) bool) {
 		if s == nil {
 			return
 		}
 		for _, d := range s.docs {
-			if !yield(d) {
+			if d.ImpliedBy == "" && !yield(d) {
 				return
 			}
 		}
@@ -80,12 +104,16 @@ func (s *Set) OfKind(kind Kind) iter.Seq[Document] {
 // With returns the policy after the edits, in their order.
 func (s *Set) With(edits ...Edit) *Set {
 	last := make(map[Key]int, len(edits))
+	imply := false
 	for i, e := range edits {
 		last[e.Key()] = i
+		imply = imply || e.Key().Kind.shapesImplied()
 	}
 	var docs []Document
-	for d := range s.All() {
-		if _, edited := last[d.Key()]; !edited {
+	for _, d := range s.documents() {
+		_, edited := last[d.Key()]
+		outdated := imply && d.ImpliedBy != ""
+		if !edited && !outdated {
 			docs = append(docs, d)
 		}
 	}
@@ -94,7 +122,10 @@ func (s *Set) With(edits ...Edit) *Set {
 			docs = append(docs, *e.Put)
 		}
 	}
-	return NewSet(docs...)
+	if imply {
+		return NewSet(docs...)
+	}
+	return sortedSet(docs)
 }
 
 // Without returns the policy without the documents of a kind.
@@ -104,7 +135,7 @@ func (s *Set) Without(kind Kind) *Set {
 
 // MarshalJSON writes the documents in order of Key.
 func (s *Set) MarshalJSON() ([]byte, error) {
-	if s.Len() == 0 {
+	if len(s.documents()) == 0 {
 		return []byte("[]"), nil
 	}
 	return json.Marshal(s.docs)
@@ -116,7 +147,7 @@ func (s *Set) UnmarshalJSON(data []byte) error {
 	if err := json.Unmarshal(data, &docs); err != nil {
 		return err
 	}
-	*s = *NewSet(docs...)
+	*s = *sortedSet(docs)
 	return nil
 }
 
@@ -127,7 +158,7 @@ func (s *Set) Site(name workload.SiteName) *Site {
 }
 func (s *Set) Tariff(name string) *Tariff { d, _ := s.Get(Key{KindTariff, name}); return d.Tariff }
 func (s *Set) Coin(name workload.CoinName) *Coin {
-	d, _ := s.Get(Key{KindCoin, string(name)})
+	d, _ := s.Lookup(Key{KindCoin, string(name)})
 	return d.Coin
 }
 func (s *Set) Pool(name workload.PoolName) *Pool {
@@ -136,7 +167,7 @@ func (s *Set) Pool(name workload.PoolName) *Pool {
 }
 func (s *Set) Wallet(name string) *Wallet { d, _ := s.Get(Key{KindWallet, name}); return d.Wallet }
 func (s *Set) Miner(name string) *Miner   { d, _ := s.Get(Key{KindMiner, name}); return d.Miner }
-func (s *Set) Feed(name string) *Feed     { d, _ := s.Get(Key{KindFeed, name}); return d.Feed }
+func (s *Set) Feed(name string) *Feed     { d, _ := s.Lookup(Key{KindFeed, name}); return d.Feed }
 func (s *Set) Profile(model workload.ModelName) *DeviceProfile {
 	d, _ := s.Get(Key{KindDeviceProfile, string(model)})
 	if d.DeviceProfile == nil {

@@ -378,7 +378,7 @@ func checkEndpoint(text string) error {
 
 func checkFeedUnit(text string) error {
 	switch text {
-	case "difficulty":
+	case UnitDifficulty, UnitCoins:
 		return nil
 	}
 	if _, _, err := workload.ParseHashprice("1", text); err == nil {

@@ -37,7 +37,7 @@ func (v *validator) refers(path string, kind Kind, name string) bool {
 	if name == "" {
 		return true
 	}
-	if _, ok := v.set.Get(Key{kind, name}); ok {
+	if _, ok := v.set.Lookup(Key{kind, name}); ok {
 		return true
 	}
 	var names []string
@@ -102,6 +102,8 @@ func (v *validator) document(d Document) {
 		v.signal(d)
 	case d.Override != nil:
 		v.scope(d.Override.Scope)
+	case d.Prices != nil:
+		v.prices(d)
 	case d.Coin != nil:
 		v.coin(d.Coin)
 	case d.Pool != nil:
@@ -192,15 +194,34 @@ func (v *validator) coin(c *Coin) {
 	for _, r := range []struct {
 		path string
 		feed *FeedRef
-	}{{"hashprice", c.Hashprice}, {"price", c.Price}, {"difficulty", c.Difficulty}} {
+	}{{"hashprice", c.Hashprice}, {"price", c.Price}, {"difficulty", c.Difficulty}, {"reward", c.Reward}} {
 		if r.feed == nil || !v.refers(r.path+".feed", KindFeed, r.feed.Feed) {
 			continue
 		}
 		f := v.set.Feed(r.feed.Feed)
-		if _, _, err := workload.ParseHashprice("1", f.Unit); (err == nil) != (r.path == "hashprice") {
+		_, _, err := workload.ParseHashprice("1", f.Unit)
+		if (err == nil) != (r.path == "hashprice") || (f.Unit == UnitCoins) != (r.path == "reward") {
 			v.bad(r.path+".feed", "%q gives %s, which is no %s", r.feed.Feed, unitOf(f), r.path)
-		} else if money := f.Money(); r.path != "difficulty" && f.FX == "" && money != "" && money != v.currency {
+		} else if money := f.Money(); r.path != "difficulty" && r.path != "reward" && f.FX == "" && money != "" && money != v.currency {
 			v.bad(r.path+".feed", "%q is in %s but the cluster accounts in %s", r.feed.Feed, money, v.currency)
+		} else if r.path == "difficulty" {
+			v.sameDifficulty(c, f)
+		}
+	}
+	for i, name := range c.Merged {
+		at := fmt.Sprintf("merged[%d]", i)
+		if other := v.set.Coin(name); v.refers(at, KindCoin, string(name)) && other != nil && other.Algorithm != c.Algorithm {
+			v.bad(at, "%q is mined by %s, not by %s", name, other.Algorithm, c.Algorithm)
+		}
+	}
+}
+
+// sameDifficulty checks that a coin counts its difficulty as the public sources of its feed do.
+func (v *validator) sameDifficulty(c *Coin, f *Feed) {
+	for _, s := range f.Sources {
+		if s.Public.Source != "" && s.Public.Hashes() != c.Block.Hashes() {
+			v.bad("difficulty.feed", "%q counts %d hashes for difficulty 1: write that as block.hashesPerDifficulty", c.Difficulty.Feed, s.Public.Hashes())
+			return
 		}
 	}
 }
@@ -225,7 +246,7 @@ func (v *validator) feed(f *Feed) {
 
 // converts reports whether some document takes its exchange rate from a feed.
 func (v *validator) converts(name string) bool {
-	for d := range v.set.All() {
+	for _, d := range v.set.documents() {
 		if fx, _ := d.FX(); fx == name || d.Feed != nil && (d.Feed.FX == name || d.Feed.Via == name) {
 			return true
 		}

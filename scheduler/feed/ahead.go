@@ -11,11 +11,11 @@ import (
 // is written down: in a constant or a file. What an address will answer nobody
 // knows, and asking it is for feeds in force; such feeds are left out.
 func (p *Poller) Ahead(set *config.Set, at workload.Instant) []Reading {
-	written := set
+	var written []config.Document
 	for d := range set.OfKind(config.KindFeed) {
-		if len(d.Feed.Sources) > 0 && d.Feed.Sources[0].URL != "" {
-			written = written.With(config.Edit{Delete: &config.Key{Kind: config.KindFeed, Name: d.Name}})
+		if len(d.Feed.Sources) == 0 || d.Feed.Sources[0].URL == "" {
+			written = append(written, d)
 		}
 	}
-	return p.Poll(context.Background(), written, at)
+	return p.poll(context.Background(), set, written, at)
 }

@@ -23,6 +23,10 @@ type Ask struct {
 	AnyCurrency bool
 	// Converts are the pairs of currencies for which the values are the exchange rate.
 	Converts [][2]string
+
+	// figure is what a public source is asked for, and pages are its addresses.
+	figure config.Figure
+	pages  []config.FeedSource
 }
 
 // choice tells how to answer a question: as a key of the source, and as a flag of

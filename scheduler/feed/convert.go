@@ -31,7 +31,7 @@ func Convert(set *config.Set, quotes market.Quotes, read []Reading, now workload
 // At reads what a feed said at an instant of the past, converted at the exchange rate
 // of that instant. Constants and files tell; an address only knows the present.
 func (p *Poller) At(ctx context.Context, set *config.Set, name string, at workload.Instant) (market.Observation, bool) {
-	d, found := set.Get(config.Key{Kind: config.KindFeed, Name: name})
+	d, found := set.Lookup(config.Key{Kind: config.KindFeed, Name: name})
 	if !found {
 		return market.Observation{}, false
 	}

@@ -14,7 +14,7 @@ func (p *Poller) Curves(ctx context.Context, set *config.Set, quotes market.Quot
 	out := map[string]market.Curve{}
 	hour := market.HourOf(now)
 	for _, name := range set.EnergyFeeds() {
-		d, _ := set.Get(config.Key{Kind: config.KindFeed, Name: name})
+		d, _ := set.Lookup(config.Key{Kind: config.KindFeed, Name: name})
 		q, fresh := quotes.Fresh(set, name, now)
 		s, _, err := p.Series(ctx, set, name, now)
 		switch {

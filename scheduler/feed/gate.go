@@ -29,7 +29,7 @@ func (p *Poller) gate(d config.Document, point Point, o market.Observation) erro
 		return nil
 	}
 	last, known := p.before(d)
-	now := plainAmount(o)
+	now := o.Float()
 	if !known || now == 0 || last == 0 {
 		return nil
 	}
@@ -44,17 +44,14 @@ func (p *Poller) gate(d config.Document, point Point, o market.Observation) erro
 	return nil
 }
 
-// plainAmount is the number of an observation, to compare with others of its feed.
-func plainAmount(o market.Observation) float64 { return float64(o.Value) / math.Pow10(int(o.Scale)) }
-
 // near is how far sources that agree may lie apart, in parts of the greater.
 const near = 0.05
 
 // agreed finds as many values as have to agree, and of them the middle one.
 func agreed(said []market.Observation, agree int) (market.Observation, error) {
-	slices.SortStableFunc(said, func(a, b market.Observation) int { return cmp.Compare(plainAmount(a), plainAmount(b)) })
+	slices.SortStableFunc(said, func(a, b market.Observation) int { return cmp.Compare(a.Float(), b.Float()) })
 	for i := 0; i+agree <= len(said); i++ {
-		low, high := plainAmount(said[i]), plainAmount(said[i+agree-1])
+		low, high := said[i].Float(), said[i+agree-1].Float()
 		if high-low <= near*max(math.Abs(low), math.Abs(high)) {
 			return said[i+agree/2], nil
 		}

@@ -43,7 +43,7 @@ func TestASourceNamesItsKey(t *testing.T) {
 		if told := fmt.Sprint(r); strings.Contains(told, key) {
 			t.Errorf("the reading has the key: %s", told)
 		}
-		return fmt.Sprint(plainAmount(r.Observation) / 1e6)
+		return fmt.Sprint(r.Observation.Float() / 1e6)
 	}
 	got := []string{read("/", "X-Key"), read("/moved?key={secret}", "X-Key"), read("/?key={secret}", "")}
 	key = "second key"

@@ -40,7 +40,7 @@ func Stamp(file string) (stamp string, settled bool) {
 // At is what a feed says of an instant, at the exchange rate of then. until is when its next
 // value begins; 0: there is none.
 func (r *Past) At(name string, at workload.Instant) (o market.Observation, until workload.Instant, ok bool) {
-	d, found := r.set.Get(config.Key{Kind: config.KindFeed, Name: name})
+	d, found := r.set.Lookup(config.Key{Kind: config.KindFeed, Name: name})
 	if !found || !TellsPast(d.Feed) {
 		return o, 0, false
 	}

@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -61,14 +62,19 @@ const atOnce = 16
 // Poll reads every feed of the policy at a market instant. A feed that cannot
 // be read yields an error and leaves the others alone.
 func (p *Poller) Poll(ctx context.Context, set *config.Set, now workload.Instant) []Reading {
+	return p.poll(ctx, set, slices.Collect(set.OfKind(config.KindFeed)), now)
+}
+
+// poll reads some feeds of a policy, and forgets the answers of all others.
+func (p *Poller) poll(ctx context.Context, set *config.Set, docs []config.Document, now workload.Instant) []Reading {
 	p.once.Do(func() { p.web.client = p.Client })
-	var docs []config.Document
 	named := map[request]bool{}
-	for d := range set.OfKind(config.KindFeed) {
-		docs = append(docs, d)
+	for _, d := range docs {
 		for _, src := range d.Feed.Sources {
-			r, _ := p.request(src, p.day(set, d, src)) // its reading tells the error
-			named[r] = true
+			for _, page := range pagesOf(set, src) {
+				r, _ := p.request(page, p.day(set, d, src)) // its reading tells the error
+				named[r] = true
+			}
 		}
 	}
 	p.web.forget(named)
@@ -118,7 +124,10 @@ func (p *Poller) feed(ctx context.Context, set *config.Set, d config.Document, n
 			continue
 		}
 		r.Notes = append(r.Notes, notes...)
-		if said, r.Err = append(said, o), err; d.Feed.Gate.Agree <= 1 {
+		said, r.Err = append(said, o), err
+		// A public source that fails repeats its last figure, and the next source may have a newer one.
+		outdated := err != nil && src.Public.Source != ""
+		if d.Feed.Gate.Agree <= 1 && !outdated {
 			break
 		}
 	}
@@ -141,7 +150,7 @@ func (p *Poller) feed(ctx context.Context, set *config.Set, d config.Document, n
 		}
 		r.Observation, r.Err = o, nil
 	default:
-		r.Observation = said[0]
+		r.Observation = slices.MaxFunc(said, func(a, b market.Observation) int { return cmp.Compare(a.At, b.At) })
 	}
 	p.believe(d, r.Observation)
 	return r
@@ -150,7 +159,7 @@ func (p *Poller) feed(ctx context.Context, set *config.Set, d config.Document, n
 // Series is all that a feed says now, of the first source that answers, and where
 // that is. NotFound: the policy has no such feed.
 func (p *Poller) Series(ctx context.Context, set *config.Set, name string, now workload.Instant) (s Series, source string, err error) {
-	d, found := set.Get(config.Key{Kind: config.KindFeed, Name: name})
+	d, found := set.Lookup(config.Key{Kind: config.KindFeed, Name: name})
 	if !found {
 		return Series{}, "", workload.Errorf(workload.NotFound, "there is no feed %.100q", name).Hint("sluice policy get Feed")
 	}
@@ -195,6 +204,9 @@ func AskOf(set *config.Set, d config.Document, src config.FeedSource) Ask {
 		ask.Currency = set.Cluster().Currency
 	}
 	ask.Converts = pairsOf(set, d.Name)
+	if src.Public.Source != "" {
+		ask.figure, ask.pages = d.Feed.Figure(), pagesOf(set, src)
+	}
 	return ask
 }
 
@@ -249,6 +261,9 @@ func (p *Poller) series(ctx context.Context, ask Ask, today time.Time, now workl
 	case ask.File != "":
 		s, err = p.file(ask)
 		return s, ask.File, err
+	case ask.Public.Source != "":
+		s, err = p.public(ctx, ask, now)
+		return s, string(ask.Public.Source), err
 	case ask.URL != "":
 		var r request
 		if r, err = p.request(ask.FeedSource, today); err != nil {
@@ -342,7 +357,7 @@ func (p *Poller) believe(d config.Document, o market.Observation) {
 	if p.last == nil {
 		p.last = map[string]believed{}
 	}
-	p.last[d.Name] = believed{d.Feed, plainAmount(o)}
+	p.last[d.Name] = believed{d.Feed, o.Float()}
 }
 
 // before is the last value that was believed of a feed, as it is written today.

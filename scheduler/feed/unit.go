@@ -194,7 +194,7 @@ func (u unit) into(to unit) func(string) string {
 		if !ok {
 			return number
 		}
-		return trimmed(r.Mul(r, factor).FloatString(18))
+		return workload.Digits(r.Mul(r, factor), 18)
 	}
 }
 
@@ -223,7 +223,7 @@ func shift(number string, n int) string {
 		if !ok {
 			return number
 		}
-		number = r.FloatString(24)
+		number = workload.Digits(r, 24)
 	}
 	sign := ""
 	if number != "" && (number[0] == '-' || number[0] == '+') {

@@ -52,6 +52,8 @@ type page struct {
 	version int // changes with the text; 0: there was no answer yet
 	text    text
 	at      workload.Instant // by the market, when it was last so
+	fetched time.Time        // The same moment by the real clock.
+	objects func() []object  // The objects of the text, parsed once.
 }
 
 // answer is what an address said last, and why it says nothing newer.
@@ -59,6 +61,8 @@ type answer struct {
 	version int
 	text    text
 	at      workload.Instant
+	fetched time.Time
+	objects func() []object
 	err     error
 }
 
@@ -89,7 +93,7 @@ func (w *web) get(ctx context.Context, r request, every time.Duration, now workl
 		}
 		p.due = start.Add(wait)
 	}
-	return answer{p.version, p.text, p.at, p.err}
+	return answer{p.version, p.text, p.at, p.fetched, p.objects, p.err}
 }
 
 // forget drops the addresses that no feed names any more.
@@ -125,7 +129,7 @@ func (w *web) ask(ctx context.Context, r request, p *page, now workload.Instant)
 		}
 		return p.err
 	}
-	p.err, p.failed, p.at = nil, 0, now
+	p.err, p.failed, p.at, p.fetched = nil, 0, now, time.Now()
 	return nil
 }
 
@@ -177,6 +181,7 @@ func (w *web) fetch(ctx context.Context, r request, p *page) (retry time.Duratio
 	}
 	if p.version == 0 || text != p.text {
 		p.version++
+		p.objects = sync.OnceValue(func() []object { return objectsOf(text.body) })
 	}
 	p.text = text
 	p.etag, p.modified = resp.Header.Get("ETag"), resp.Header.Get("Last-Modified")

@@ -58,7 +58,14 @@ func Quotes(v *state.View, readings []market.Observation, now workload.Instant) 
 		if v.AtVersion4() && o.FX != (market.Conversion{}) {
 			continue // older servers could not read it
 		}
-		if old, seen := v.Quotes[o.Feed]; !seen || old.Observation != o && (old.Pending == nil || *old.Pending != o) {
+		if !v.Measures() {
+			o = o.Rounded()
+		}
+		old, seen := v.Quotes[o.Feed]
+		if seen && o.At < old.At && v.Measures() && !v.Quotes.Misquoted(v.Policy, o.Feed) {
+			continue // The state would drop it, at every poll.
+		}
+		if !seen || old.Observation != o && (old.Pending == nil || *old.Pending != o) {
 			q.Observations = append(q.Observations, o)
 		}
 	}

@@ -49,15 +49,15 @@ func (w Work) big() *big.Int {
 	return n.Lsh(n, 64).Or(n, new(big.Int).SetUint64(w.Low))
 }
 
-// Units is how many billionths of a coin the work finds, to the nearest, where so many
-// hashes find reward millionths of a coin.
-func (w Work) Units(reward int64, hashes *big.Int) int64 {
-	if reward <= 0 || hashes.Sign() <= 0 {
+// Units is how many billionths of a coin the work finds, to the nearest, where one hash
+// finds so many coins.
+func (w Work) Units(perHash *big.Rat) int64 {
+	if perHash.Sign() <= 0 {
 		return 0
 	}
 	n := w.big() // millionths of hashes
-	n.Mul(n, big.NewInt(reward))
-	d := new(big.Int).Mul(hashes, big.NewInt(1000)) // millionths of both make trillionths
+	n.Mul(n.Mul(n, perHash.Num()), big.NewInt(1000))
+	d := perHash.Denom()
 	if n.Quo(n.Add(n, new(big.Int).Rsh(d, 1)), d); !n.IsInt64() {
 		return math.MaxInt64
 	}

@@ -30,7 +30,11 @@ func Exchange(set *config.Set, quotes Quotes, feed, currency string, now workloa
 		// A change that brings a constant is priced before the log has heard it.
 		if sources := set.Feed(l.Feed).Sources; len(sources) == 1 && sources[0].Value != "" {
 			if micro, err := workload.ParseMicro(sources[0].Value); err == nil {
-				rates[l.Feed] = Quote{Observation: Observation{Value: micro, Unit: UnitPrice, At: now}}
+				rate := Observation{Value: micro, Unit: UnitPrice, At: now}
+				if logged := quotes[l.Feed]; logged.Value == micro {
+					rate.Exact = logged.Exact
+				}
+				rates[l.Feed] = Quote{Observation: rate}
 			}
 		}
 	}

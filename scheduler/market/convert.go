@@ -16,15 +16,10 @@ func ConvertQuote(feed, decimal, unit, currency string, at workload.Instant, sou
 		return Observation{}, workload.Errorf(workload.Invalid, "feed %s: %s: %w", feed, source, err)
 	}
 	switch {
-	case unit == "difficulty":
-		v, err := workload.ParseWhole(decimal)
-		if err != nil {
-			return wrong(err)
-		}
-		if v <= 0 {
-			return wrong(fmt.Errorf("difficulty %q is not positive", decimal))
-		}
-		o.Unit, o.Value = UnitDifficulty, v
+	case unit == config.UnitDifficulty:
+		o.Unit = UnitDifficulty
+	case unit == config.UnitCoins:
+		o.Unit = UnitCoins
 	case strings.HasSuffix(unit, "/kWh") || strings.HasSuffix(unit, "/MWh"):
 		v, of, err := workload.ParseEnergyPrice(strings.TrimSpace(decimal) + " " + unit)
 		if err != nil {
@@ -47,14 +42,23 @@ func ConvertQuote(feed, decimal, unit, currency string, at workload.Instant, sou
 		if _, _, pair := config.Pair(unit); unit != "" && unit != currency && !pair {
 			return wrong(fmt.Errorf("unit %q is not known", unit))
 		}
-		v, err := workload.ParseMicro(strings.TrimSpace(decimal))
-		if err != nil {
-			return wrong(err)
-		}
-		if v < 0 {
-			return wrong(fmt.Errorf("price %q is negative", decimal))
-		}
-		o.Unit, o.Value = UnitPrice, v
+		o.Unit = UnitPrice
+	}
+	if o.Unit == UnitEnergy || o.Unit == UnitHashprice {
+		return o, nil
+	}
+	number, err := workload.ParseDecimal(strings.TrimSpace(decimal))
+	switch {
+	case err != nil:
+		return wrong(fmt.Errorf("%q is not a decimal number", decimal))
+	case o.Unit == UnitDifficulty && number.Sign() <= 0:
+		return wrong(fmt.Errorf("difficulty %q is not positive", decimal))
+	case o.Unit == UnitCoins && number.Sign() < 0:
+		return wrong(fmt.Errorf("block reward %q is negative", decimal))
+	case number.Sign() < 0:
+		return wrong(fmt.Errorf("price %q is negative", decimal))
+	case !o.set(number):
+		return wrong(fmt.Errorf("%q is out of range", decimal))
 	}
 	return o, nil
 }

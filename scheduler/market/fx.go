@@ -22,14 +22,21 @@ type Conversion struct {
 	Feed    string           `json:"feed"` // that gave the rate, from Source
 	At      workload.Instant `json:"at"`
 	Source  string           `json:"source,omitempty"`
+	// Exact and ExactRate are Value and Rate as decimals, where those cannot hold them.
+	Exact     string `json:"exact,omitempty" since:"12"`
+	ExactRate string `json:"exact_rate,omitempty" since:"12"`
 }
+
+// RateNumber returns the exchange rate with all its digits.
+func (c Conversion) RateNumber() *big.Rat { return UnitPrice.number(c.Rate, c.ExactRate) }
 
 // ratio is how much of the accounting currency one unit of the other is.
 func (c Conversion) ratio() *big.Rat {
+	r := c.RateNumber()
 	if c.PerOurs {
-		return big.NewRat(1_000_000, c.Rate)
+		return r.Inv(r)
 	}
-	return big.NewRat(c.Rate, 1_000_000)
+	return r
 }
 
 // RateOf finds the exchange rate that a feed is converted by. Its Value is not set.
@@ -49,16 +56,30 @@ func rateOf(set *config.Set, quotes Quotes, feed, currency string, now workload.
 		if !fresh || q.Unit != UnitPrice {
 			return c, workload.Errorf(workload.Unavailable, "%q gives no fresh exchange rate, so that prices in %s are not known in %s", l.Feed, c.Currency, set.Cluster().Currency)
 		}
-		if err := l.Plausible(q.Value); err != nil {
+		if err := plausible(l, q.Observation); err != nil {
 			return c, workload.Errorf(workload.Invalid, "%q says %w", l.Feed, err)
 		}
 		if i == 0 {
-			c.Rate, c.PerOurs, c.At, c.Source = q.Value, l.Inverse, q.At, q.Source
+			c.Rate, c.ExactRate, c.PerOurs, c.At, c.Source = q.Value, q.Exact, l.Inverse, q.At, q.Source
 		} else {
-			c.then(Conversion{Rate: q.Value, PerOurs: l.Inverse, Feed: l.Feed})
+			c.then(Conversion{Rate: q.Value, ExactRate: q.Exact, PerOurs: l.Inverse, Feed: l.Feed})
 		}
 	}
 	return c, nil
+}
+
+// plausible refuses a rate that cannot be right. A small rate with all its digits is checked by
+// its reciprocal, as millionths would leave too little of it.
+func plausible(l config.Leg, rate Observation) error {
+	err := l.Plausible(rate.Value)
+	if r := rate.Number(); err != nil && rate.Exact != "" && r.Sign() > 0 {
+		reciprocal, _ := UnitPrice.fixed(r.Inv(r))
+		l.Inverse = !l.Inverse
+		if l.Plausible(reciprocal) == nil {
+			return nil
+		}
+	}
+	return err
 }
 
 // then adds a second step. The rate of both is rounded to the nearest millionth, in the direction
@@ -70,7 +91,7 @@ func (c *Conversion) then(second Conversion) {
 		r.Inv(r)
 	}
 	r.Add(r.Mul(r, big.NewRat(1_000_000, 1)), big.NewRat(1, 2))
-	c.Rate = math.MaxInt64
+	c.Rate, c.ExactRate = math.MaxInt64, ""
 	if n := new(big.Int).Quo(r.Num(), r.Denom()); n.IsInt64() {
 		c.Rate = n.Int64()
 	}
@@ -82,14 +103,14 @@ func (c *Conversion) then(second Conversion) {
 // earned down. Other observations stay as they are.
 func Convert(set *config.Set, quotes Quotes, o Observation, now workload.Instant) (Observation, error) {
 	f := set.Feed(o.Feed)
-	if f == nil || o.Unit == UnitDifficulty || set.Foreign(f) == "" {
+	if f == nil || !o.Unit.IsMoney() || set.Foreign(f) == "" {
 		return o, nil
 	}
 	c, err := RateOf(set, quotes, f, now)
 	if err != nil {
 		return o, err
 	}
-	c.Value, c.Scale = o.Value, o.Scale
+	c.Value, c.Scale, c.Exact = o.Value, o.Scale, o.Exact
 	r := c.ratio()
 	r.Mul(r, new(big.Rat).SetInt64(o.Value))
 	fits := true
@@ -98,6 +119,9 @@ func Convert(set *config.Set, quotes Quotes, o Observation, now workload.Instant
 		var p workload.Hashprice
 		p, fits = hashprice(r, o.Scale)
 		o.Value, o.Scale = p.MicroPerHour, p.Scale
+	case UnitPrice:
+		price := o.Number()
+		fits = o.set(price.Mul(price, c.ratio()))
 	default:
 		v, rest := new(big.Int).DivMod(r.Num(), r.Denom(), new(big.Int)) // Euclidean: the floor
 		if o.Unit == UnitEnergy && rest.Sign() > 0 {
@@ -134,7 +158,7 @@ func (c Conversion) Words(ours string) string {
 	if c.PerOurs {
 		money, of = of, money
 	}
-	return "1 " + of + " = " + workload.Decimal(c.Rate, 4) + " " + money
+	return "1 " + of + " = " + workload.FormatPrice(c.RateNumber()) + " " + money
 }
 
 // Misquoted reports whether a feed's quote is in another currency than the feed says: it
@@ -142,5 +166,5 @@ func (c Conversion) Words(ours string) string {
 func (quotes Quotes) Misquoted(set *config.Set, name string) bool {
 	q, seen := quotes[name]
 	f := set.Feed(name)
-	return seen && f != nil && q.Unit != UnitDifficulty && set.Foreign(f) != q.FX.Currency
+	return seen && f != nil && q.Unit.IsMoney() && set.Foreign(f) != q.FX.Currency
 }

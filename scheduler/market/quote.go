@@ -19,7 +19,11 @@ const (
 	UnitHashprice  Unit = "micro_per_hour" // for 10^Scale hashes/s
 	UnitPrice      Unit = "micro"          // for one coin
 	UnitDifficulty Unit = "difficulty"
+	UnitCoins      Unit = "micro_coins" // for one block
 )
+
+// IsMoney reports whether a number of this unit has a currency.
+func (u Unit) IsMoney() bool { return u != UnitDifficulty && u != UnitCoins }
 
 // Observation is one value as a feed read it, converted to fixed point and to
 // the accounting currency at the edge.
@@ -30,6 +34,8 @@ type Observation struct {
 	Unit   Unit             `json:"unit"`
 	At     workload.Instant `json:"at"` // market clock
 	Source string           `json:"source,omitempty"`
+	// Exact is the price, difficulty or reward as a decimal, where Value cannot hold it.
+	Exact string `json:"exact,omitempty" since:"12"`
 	// FX is how the value was converted; empty where it was not.
 	FX Conversion `json:"fx,omitzero"`
 }
@@ -87,7 +93,12 @@ func near(a, b Observation, jump workload.PPM) bool {
 	return diff.Abs(diff).Cmp(limit) <= 0
 }
 
+// amount returns the observation in steps of its Value, for one hash/s where it has a scale.
 func amount(o Observation) *big.Rat {
+	if o.Exact != "" {
+		r := o.Number()
+		return r.Mul(r, o.Unit.steps())
+	}
 	r := new(big.Rat).SetInt64(o.Value)
 	if o.Scale > 0 {
 		r.Quo(r, new(big.Rat).SetInt(new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(o.Scale)), nil)))
@@ -109,43 +120,6 @@ func (quotes Quotes) Fresh(set *config.Set, name string, now workload.Instant) (
 	return q, q.FX.Feed == "" || !rate.Stale(set.Feed(q.FX.Feed), now)
 }
 
-// Yield returns what a coin's work earns: its hashprice feed, or the price and
-// difficulty feeds with the block's terms. At is the age-defining instant, the
-// older one where two quotes go in. ok is false when a quote is missing or
-// stale.
-func Yield(set *config.Set, coin workload.CoinName, quotes Quotes, now workload.Instant) (p workload.Hashprice, at workload.Instant, ok bool) {
-	c := set.Coin(coin)
-	if c == nil {
-		return p, 0, false
-	}
-	fresh := func(ref *config.FeedRef) (Quote, bool) {
-		if ref == nil {
-			return Quote{}, false
-		}
-		return quotes.Fresh(set, ref.Feed, now)
-	}
-	if c.Hashprice != nil {
-		q, ok := fresh(c.Hashprice)
-		if !ok || q.Unit != UnitHashprice || q.Value < 0 {
-			return p, q.At, false
-		}
-		return workload.Hashprice{MicroPerHour: q.Value, Scale: q.Scale}, q.At, true
-	}
-	price, ok1 := fresh(c.Price)
-	difficulty, ok2 := fresh(c.Difficulty)
-	if !ok1 || !ok2 || price.Unit != UnitPrice || difficulty.Unit != UnitDifficulty || c.Block == nil ||
-		difficulty.Value <= 0 || price.Value < 0 || c.Block.Reward < 0 || c.Block.HashesPerDifficulty < 0 {
-		return p, min(price.At, difficulty.At), false
-	}
-	per := c.Block.Hashes()
-	// micro/coin x millionths of a coin per block x s/h / hashes per block
-	r := new(big.Rat).SetFrac(
-		new(big.Int).Mul(big.NewInt(price.Value), new(big.Int).Mul(big.NewInt(c.Block.Reward), big.NewInt(3600))),
-		new(big.Int).Mul(big.NewInt(1_000_000), new(big.Int).Mul(big.NewInt(difficulty.Value), big.NewInt(per))))
-	p, fits := hashprice(r, 0)
-	return p, min(price.At, difficulty.At), fits
-}
-
 // hashprice rounds down what 10^scale hashes/s earn, for as many hashes more or less
 // as it takes to keep six digits, and not many more than that.
 func hashprice(r *big.Rat, scale uint8) (workload.Hashprice, bool) {
@@ -164,7 +138,7 @@ func hashprice(r *big.Rat, scale uint8) (workload.Hashprice, bool) {
 func MeanYield(yields []workload.Hashprice) workload.Hashprice {
 	sum := new(big.Rat)
 	for _, y := range yields {
-		sum.Add(sum, amount(Observation{Value: y.MicroPerHour, Scale: y.Scale}))
+		sum.Add(sum, perHash(y))
 	}
 	if len(yields) == 0 {
 		return workload.Hashprice{}

@@ -191,10 +191,8 @@ func TestConvertQuote(t *testing.T) {
 		{"0", "", "", 0, 0, UnitPrice},
 		{"-1", "", "USD", 0, 0, ""},
 		{"1.8599e13", "difficulty", "", 18_599_000_000_000, 0, UnitDifficulty},
-		{"18599000000000.9", "difficulty", "", 18_599_000_000_000, 0, UnitDifficulty},
 		{"0", "difficulty", "", 0, 0, ""},
 		{"-5", "difficulty", "", 0, 0, ""},
-		{"1e19", "difficulty", "", 0, 0, ""},
 		{"0.042", "USD/kWh", "USD", 42_000, 0, UnitEnergy},
 		{"42", "USD/MWh", "", 42_000, 0, UnitEnergy},
 		{"-12.5", "EUR/MWh", "EUR", -12_500, 0, UnitEnergy}, // paid to draw

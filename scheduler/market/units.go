@@ -1,8 +1,6 @@
 package market
 
 import (
-	"math/big"
-
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/workload"
@@ -12,12 +10,12 @@ import (
 // old; 0 where none is known. Pools pay about as many.
 func Mined(set *config.Set, coin workload.CoinName, quotes Quotes, work ledger.Work) int64 {
 	c := set.Coin(coin)
-	if c == nil || c.Difficulty == nil || c.Block == nil {
+	if c == nil {
 		return 0
 	}
-	q := quotes[c.Difficulty.Feed]
-	if q.Unit != UnitDifficulty || q.Value <= 0 {
+	perHash, known := coinsPerHash(c, quotes)
+	if !known {
 		return 0
 	}
-	return work.Units(c.Block.Reward, new(big.Int).Mul(big.NewInt(q.Value), big.NewInt(c.Block.Hashes())))
+	return work.Units(perHash)
 }

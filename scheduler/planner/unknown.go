@@ -108,15 +108,14 @@ func HourPrice(set *config.Set, name workload.SiteName, hour workload.Instant, r
 // with the quotes that the hour began with. read tells what a feed said at an instant;
 // ok is false unless all of the hour has a price.
 func HourYield(set *config.Set, name workload.CoinName, hour workload.Instant, read func(feed string, at workload.Instant) (market.Observation, bool)) (price workload.Hashprice, from []market.Observation, ok bool) {
-	c := set.Coin(name)
-	if c == nil {
+	if set.Coin(name) == nil {
 		return price, nil, false
 	}
 	var yields []workload.Hashprice
 	for i := range workload.Instant(samples) {
 		at := hour + i*workload.HourMillis/samples
 		quotes := market.Quotes{}
-		for _, ref := range c.Earns() {
+		for _, ref := range set.Earns(name) {
 			if ref == nil {
 				continue
 			}

@@ -66,6 +66,7 @@ func (s *Service) earnLate(ctx context.Context, v *state.View, now workload.Inst
 		if !ok {
 			continue
 		}
+		h.From = forLog(v, h.From)
 		if len(earned[gap.Coin]) == 0 {
 			order = append(order, gap.Coin)
 		}
@@ -85,7 +86,7 @@ func (s *Service) hourPrice(ctx context.Context, v *state.View, gap ledger.SiteH
 	h.MicroPerKWh, ok = planner.HourPrice(v.Policy, gap.Site, gap.At, func(feed string, at workload.Instant) (market.Observation, bool) {
 		o, ok := s.poller.At(ctx, v.Policy, feed, at)
 		if ok && h.From == nil {
-			h.From = []market.Observation{o}
+			h.From = forLog(v, []market.Observation{o})
 		}
 		return o, ok
 	})

@@ -155,6 +155,7 @@ func (m *mender) hours(ctx context.Context, version string, deadline time.Time) 
 	var found []state.EarnedHour
 	look := func(at workload.Instant) {
 		if h, differs := m.differs(at); differs {
+			h.From = forLog(m.view, h.From)
 			found = append(found, h)
 		}
 	}
@@ -231,11 +232,11 @@ func (r reader) price(site workload.SiteName, coin workload.CoinName, at workloa
 		if !ok {
 			return o, false
 		}
-		v := plain(o.Value, o.Scale)
+		v := o.Float()
 		if seen[name] == nil {
 			seen[name] = &moves{v, v, lagPart}
 			if before, _, ok := r.past.At(name, at-1); ok {
-				seen[name].low, seen[name].high = plain(before.Value, before.Scale), plain(before.Value, before.Scale)
+				seen[name].low, seen[name].high = before.Float(), before.Float()
 			}
 		}
 		m := seen[name]

@@ -69,7 +69,8 @@ func (s *Service) Lead(ctx context.Context) error {
 		changed := s.group.Changed()
 		v := s.group.View()
 		now := s.Clock.At(v)
-		readings := s.noteFeeds(feed.Convert(v.Policy, v.Quotes, s.poller.Poll(ctx, v.Policy, now), now))
+		polled := feed.Convert(v.Policy, v.Quotes, s.poller.Poll(ctx, v.Policy, now), now)
+		readings := s.noteFeeds(refuseTooFine(v, polled))
 		if cmd, some := leader.Quotes(v, readings, now); some {
 			if _, _, err := s.group.Propose(ctx, cmd); err != nil && ctx.Err() == nil {
 				s.Logger.Warn("quotes were not committed", "err", err)

@@ -146,7 +146,7 @@ func (l *loader) hall() (err error) {
 			return workload.Errorf(workload.Invalid, "--policy: %s", issue).Hint("%s", issue.Next)
 		}
 	}
-	if l.policy.Without(config.KindCoin).Len() == l.policy.Len() {
+	if len(slices.Collect(l.policy.OfKind(config.KindCoin))) == 0 {
 		l.note("nothing is mined: neither --hashprice nor a Coin gives a price")
 	}
 	return nil

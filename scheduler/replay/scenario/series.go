@@ -40,7 +40,7 @@ func (l *loader) needed() []string {
 		}
 	}
 	for d := range l.policy.OfKind(config.KindCoin) {
-		for _, ref := range d.Coin.Earns() {
+		for _, ref := range l.policy.Earns(workload.CoinName(d.Name)) {
 			if ref != nil {
 				add(ref.Feed)
 			}
@@ -68,15 +68,15 @@ func (l *loader) recordedFeed(name string) []market.Observation {
 		return nil
 	}
 	key := config.Key{Kind: config.KindFeed, Name: name}
-	was, _ := l.record.last.Policy.Get(key)
-	if is, _ := l.policy.Get(key); was.Feed == nil || !was.Equal(is) {
+	was, _ := l.record.last.Policy.Lookup(key)
+	if is, _ := l.policy.Lookup(key); was.Feed == nil || !was.Equal(is) {
 		return nil
 	}
 	return l.record.quotes[name]
 }
 
 func (l *loader) read(name string) (series, error) {
-	d, _ := l.policy.Get(config.Key{Kind: config.KindFeed, Name: name})
+	d, _ := l.policy.Lookup(config.Key{Kind: config.KindFeed, Name: name})
 	s := series{name: name, source: "Feed/" + name, recorded: l.recordedFeed(name)}
 	if s.recorded != nil {
 		for _, o := range s.recorded {
