@@ -235,6 +235,7 @@ func (a *Agent) judgeRates(list []workload.Sample) {
 	for i, s := range list {
 		if stats, ok := a.samples.stats[s.Device]; ok {
 			s.Accepted, s.Rejected, s.ProcessHashrate = stats.Accepted, stats.Rejected, stats.Hashrate
+			s.NoPool = s.NoPool || stats.Idle
 			if s.Hashrate < 0 {
 				s.Hashrate = stats.Hashrate // a real device earns what its miner computes
 			}
@@ -244,6 +245,7 @@ func (a *Agent) judgeRates(list []workload.Sample) {
 		}
 		list[i] = a.samples.usual[s.Device].Judge(s, orders[s.Device], a.config.Boottime())
 	}
+	a.recordWork(list)
 }
 
 // due takes the samples that wait to be sent, in order of device.
@@ -259,7 +261,7 @@ func (s *samples) due() []*pb.Sample {
 // changed reports whether a sample differs by more than ripple.
 func changed(a, b workload.Sample) bool {
 	return beyond(a.Watts, b.Watts, 2) || beyond(a.Hashrate, b.Hashrate, 2) || beyond(a.MemoryUsed, b.MemoryUsed, 5) || beyond(a.ProcessHashrate, b.ProcessHashrate, 20) ||
-		(a.MilliC-b.MilliC)/2000 != 0 || (a.Utilisation-b.Utilisation)/50_000 != 0 || a.Accepted != b.Accepted || a.Rejected != b.Rejected || (a.Age > 0) != (b.Age > 0) || a.Pool != b.Pool ||
+		(a.MilliC-b.MilliC)/2000 != 0 || (a.Utilisation-b.Utilisation)/50_000 != 0 || a.Accepted != b.Accepted || a.Rejected != b.Rejected || (a.Age > 0) != (b.Age > 0) || a.Pool != b.Pool || a.NoPool != b.NoPool ||
 		a.Shortfall.Since != b.Shortfall.Since || beyond(a.Shortfall.Missing, b.Shortfall.Missing, 2)
 }
 
@@ -314,6 +316,10 @@ func (a *Agent) polled(id reconcile.RunID, d workload.DeviceID, stats mining.Sta
 	}
 	a.minded(id, d, stats, err)
 	if err != nil {
+		if last, ok := a.samples.stats[d]; ok { // A miner that no longer answers may have stopped.
+			last.Hashrate = -1
+			a.samples.stats[d] = last
+		}
 		return
 	}
 	if a.samples.stats == nil {

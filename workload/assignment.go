@@ -139,6 +139,8 @@ type NodePlan struct {
 	// Caps are this node's parts of the power caps above it, for as far ahead. A
 	// node that hears no leader keeps them by itself: what mines gives way.
 	Caps []Cap `json:"caps,omitempty"`
+	// Probes are the avoided pools and programs that the node checks for their return.
+	Probes []Probe `json:"probes,omitempty"`
 	// Ramp is this node's part of the site's limit on how fast mining starts; zero: no limit.
 	Ramp Ramp `json:"ramp,omitzero"`
 	// RampRests is the instant of the market clock up to which the node skips its turns: jobs have them.

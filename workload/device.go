@@ -114,6 +114,8 @@ type Sample struct {
 	// Pool is the host and port that a device works for by its own account; empty
 	// where it does not tell or does not work.
 	Pool string `json:"pool,omitempty"`
+	// NoPool is set while the miner or the machine says that it has no pool.
+	NoPool bool `json:"no_pool,omitempty"`
 	// User is for whom, likewise. It stays on the node.
 	User string `json:"-"`
 	// Arrived is when a device on the network was found at its address, or came back after a

@@ -73,6 +73,10 @@ const (
 	CodeNodeFault Code = "NODE_FAULT" // the node is at fault, and no job
 	CodeAbsent    Code = "ABSENT"     // its node no longer lists it
 
+	CodePoolDown     Code = "POOL_DOWN"     // Its pool gives no work, and it has no other choice.
+	CodeMinerMissing Code = "MINER_MISSING" // Its miner is not installed, and it has no other choice.
+	CodeMeasuring    Code = "MEASURING"     // The device runs a miner so that Sluice learns its rate and draw.
+
 	CodeCrashLoop    Code = "CRASH_LOOP"    // its miner keeps exiting
 	CodeLoginRefused Code = "LOGIN_REFUSED" // the device refuses Sluice's login
 	CodeOrderRefused Code = "ORDER_REFUSED" // the device refuses Sluice's orders
@@ -225,6 +229,10 @@ var sentences = map[Code]string{
 
 	CodeNodeFault: "the node has a fault",
 	CodeAbsent:    "its node no longer lists it",
+
+	CodePoolDown:     "its pool gives no work",
+	CodeMinerMissing: "its miner is not installed",
+	CodeMeasuring:    "Sluice measures its hashrate and draw",
 
 	CodeCrashLoop:    "its miner keeps exiting",
 	CodeLoginRefused: "the device refuses Sluice's login",

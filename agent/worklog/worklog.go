@@ -88,7 +88,7 @@ func (l *Log) Add(s workload.Sample, activity Activity, at workload.Instant, spe
 // paidHashrate is what the device hashes for the ordered pool.
 func paidHashrate(s workload.Sample, activity Activity) int64 {
 	ours := func(endpoint string) bool { return hostPort(endpoint) == hostPort(s.Pool) }
-	if activity.Use != workload.Mining || (s.Pool != "" && !slices.ContainsFunc(activity.Endpoints, ours)) {
+	if activity.Use != workload.Mining || s.NoPool || (s.Pool != "" && !slices.ContainsFunc(activity.Endpoints, ours)) {
 		return 0
 	}
 	return max(s.Hashrate, -1)

@@ -99,6 +99,12 @@ func (a *app) showGpuExplanation(e *sluicev1.GpuExplanation) {
 			label = "would earn"
 		}
 		l.add(label, "%s   %s", perHour(now.GetNet(), cur), breakdownWords(now, cur))
+		if figures := figureSources(now); figures != "" && !g.GetSim() {
+			l.add("figures", "%s", figures)
+		}
+		if booked := g.GetMoneyPerHour().GetNet(); g.GetSeen() != "" && booked != now.GetNet() {
+			l.add("booked", "%s now", perHour(booked, cur))
+		}
 	}
 	for _, t := range e.GetTargets() {
 		l.add("target", "%s", stakeWords(t, cur))
@@ -152,6 +158,19 @@ func breakdownWords(b *sluicev1.Breakdown, cur string) string {
 		s += fmt.Sprintf(" (%s x PUE %s x %s)", watts(b.GetBoardWatts()), workload.Decimal(b.GetPuePpm(), 2), perKWh(b.GetEnergyMicroPerKwh(), cur))
 	}
 	return s
+}
+
+// figureSources names the hashrate and the draw behind a breakdown, and where each comes from.
+func figureSources(b *sluicev1.Breakdown) string {
+	source := map[bool]string{true: " measured", false: " assumed"}
+	var parts []string
+	if b.GetHashrate() > 0 {
+		parts = append(parts, workload.FormatHashrate(b.GetHashrate())+source[b.GetHashrateMeasured()])
+	}
+	if b.GetBoardWatts() > 0 {
+		parts = append(parts, watts(b.GetBoardWatts())+source[b.GetWattsMeasured()])
+	}
+	return strings.Join(parts, ", ")
 }
 
 // isNow recognises the alternative that the device has chosen already.

@@ -3187,8 +3187,10 @@ type Gpu struct {
 	LossPerHour   int64 `protobuf:"varint,77,opt,name=loss_per_hour,json=lossPerHour,proto3" json:"loss_per_hour,omitempty"`     // revenue that it misses, in millionths of the currency
 	UsualHashrate int64 `protobuf:"varint,78,opt,name=usual_hashrate,json=usualHashrate,proto3" json:"usual_hashrate,omitempty"` // milli-hashes/s
 	LowSinceMs    int64 `protobuf:"varint,79,opt,name=low_since_ms,json=lowSinceMs,proto3" json:"low_since_ms,omitempty"`        // real clock
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The mining revenue in money_per_hour follows the plan's hashrate, as the device reports none.
+	IncomeEstimated bool `protobuf:"varint,80,opt,name=income_estimated,json=incomeEstimated,proto3" json:"income_estimated,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Gpu) Reset() {
@@ -3569,6 +3571,13 @@ func (x *Gpu) GetLowSinceMs() int64 {
 		return x.LowSinceMs
 	}
 	return 0
+}
+
+func (x *Gpu) GetIncomeEstimated() bool {
+	if x != nil {
+		return x.IncomeEstimated
+	}
+	return false
 }
 
 // Defies is why a device works, or may, against orders. Power caps count its draw.
@@ -5952,8 +5961,12 @@ type Breakdown struct {
 	EnergyMicroPerKwh int64                  `protobuf:"varint,6,opt,name=energy_micro_per_kwh,json=energyMicroPerKwh,proto3" json:"energy_micro_per_kwh,omitempty"`
 	PuePpm            int64                  `protobuf:"varint,7,opt,name=pue_ppm,json=puePpm,proto3" json:"pue_ppm,omitempty"`
 	BoardWatts        int64                  `protobuf:"varint,8,opt,name=board_watts,json=boardWatts,proto3" json:"board_watts,omitempty"` // what the device itself draws; watts = board_watts x PUE
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	Hashrate          int64                  `protobuf:"varint,9,opt,name=hashrate,proto3" json:"hashrate,omitempty"`                       // milli-hashes/s before fees; 0 for any use but mining
+	// Each figure was measured, or else is the profile's.
+	HashrateMeasured bool `protobuf:"varint,10,opt,name=hashrate_measured,json=hashrateMeasured,proto3" json:"hashrate_measured,omitempty"`
+	WattsMeasured    bool `protobuf:"varint,11,opt,name=watts_measured,json=wattsMeasured,proto3" json:"watts_measured,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Breakdown) Reset() {
@@ -6040,6 +6053,27 @@ func (x *Breakdown) GetBoardWatts() int64 {
 		return x.BoardWatts
 	}
 	return 0
+}
+
+func (x *Breakdown) GetHashrate() int64 {
+	if x != nil {
+		return x.Hashrate
+	}
+	return 0
+}
+
+func (x *Breakdown) GetHashrateMeasured() bool {
+	if x != nil {
+		return x.HashrateMeasured
+	}
+	return false
+}
+
+func (x *Breakdown) GetWattsMeasured() bool {
+	if x != nil {
+		return x.WattsMeasured
+	}
+	return false
 }
 
 type Alternative struct {
@@ -10581,7 +10615,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"R\n" +
 	"\x10ListGpusResponse\x12\"\n" +
 	"\x04gpus\x18\x01 \x03(\v2\x0e.sluice.v1.GpuR\x04gpus\x12\x1a\n" +
-	"\bcurrency\x18\x02 \x01(\tR\bcurrency\"\xde\v\n" +
+	"\bcurrency\x18\x02 \x01(\tR\bcurrency\"\x89\f\n" +
 	"\x03Gpu\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x14\n" +
@@ -10639,7 +10673,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\rloss_per_hour\x18M \x01(\x03R\vlossPerHour\x12%\n" +
 	"\x0eusual_hashrate\x18N \x01(\x03R\rusualHashrate\x12 \n" +
 	"\flow_since_ms\x18O \x01(\x03R\n" +
-	"lowSinceMs\"F\n" +
+	"lowSinceMs\x12)\n" +
+	"\x10income_estimated\x18P \x01(\bR\x0fincomeEstimated\"F\n" +
 	"\x06Defies\x12\x14\n" +
 	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x12\n" +
@@ -10890,7 +10925,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\tmarket_ms\x18\f \x01(\x03R\bmarketMs\x120\n" +
 	"\atargets\x18\x1e \x03(\v2\x16.sluice.v1.TargetStakeR\atargets\x12%\n" +
 	"\x0eenergy_assumed\x18\x15 \x01(\bR\renergyAssumed\x12(\n" +
-	"\x06quotes\x18\x16 \x03(\v2\x10.sluice.v1.QuoteR\x06quotes\"\xe0\x01\n" +
+	"\x06quotes\x18\x16 \x03(\v2\x10.sluice.v1.QuoteR\x06quotes\"\xd0\x02\n" +
 	"\tBreakdown\x12\x14\n" +
 	"\x05gross\x18\x01 \x01(\x03R\x05gross\x12\x12\n" +
 	"\x04risk\x18\x02 \x01(\x03R\x04risk\x12\x16\n" +
@@ -10900,7 +10935,11 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x14energy_micro_per_kwh\x18\x06 \x01(\x03R\x11energyMicroPerKwh\x12\x17\n" +
 	"\apue_ppm\x18\a \x01(\x03R\x06puePpm\x12\x1f\n" +
 	"\vboard_watts\x18\b \x01(\x03R\n" +
-	"boardWatts\"\xd9\x01\n" +
+	"boardWatts\x12\x1a\n" +
+	"\bhashrate\x18\t \x01(\x03R\bhashrate\x12+\n" +
+	"\x11hashrate_measured\x18\n" +
+	" \x01(\bR\x10hashrateMeasured\x12%\n" +
+	"\x0ewatts_measured\x18\v \x01(\bR\rwattsMeasured\"\xd9\x01\n" +
 	"\vAlternative\x12\x10\n" +
 	"\x03use\x18\x01 \x01(\tR\x03use\x12\x16\n" +
 	"\x06option\x18\x02 \x01(\tR\x06option\x12\x10\n" +

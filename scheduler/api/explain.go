@@ -9,7 +9,6 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
-	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -63,7 +62,7 @@ func (o *operator) explainGpu(ctx context.Context, text string) (*sluicev1.GpuEx
 	f := o.fleet(v)
 	now, _ := o.clock(v)
 	m := &sluicev1.GpuExplanation{Targets: stakesOf(stakes), Gpu: f.gpu(d), Plan: summary(v, o.core.Round()), Currency: f.currency,
-		Now: breakdown(x, x.Now.Money), ParksBelowGrossMicroPerHour: int64(max(x.ParksBelow, -1)), ParksAboveEnergyMicroPerKwh: max(x.ParksAbove, -1),
+		Now: breakdown(x, x.Now), ParksBelowGrossMicroPerHour: int64(max(x.ParksBelow, -1)), ParksAboveEnergyMicroPerKwh: max(x.ParksAbove, -1),
 		QuoteAgeMs: -1, HorizonMs: x.Horizon.Milliseconds(), MarketMs: int64(now), EnergyAssumed: !x.Priced && x.Micro != 0, Quotes: convertedFor(v, x, d, now)}
 	m.Verdict = deviceVerdict(d, x, now, f.currency)
 	if len(stakes) > 0 && stakes[0].Instead == d.Assigned {
@@ -110,15 +109,17 @@ func convertedFor(v *state.View, x planner.DeviceExplanation, d state.Device, no
 	return slices.DeleteFunc(quotes(v, now), func(q *sluicev1.Quote) bool { return q.Converted == nil || !behind[q.Feed] })
 }
 
-func breakdown(x planner.DeviceExplanation, money market.Money) *sluicev1.Breakdown {
+func breakdown(x planner.DeviceExplanation, alt planner.Alternative) *sluicev1.Breakdown {
+	money := alt.Money
 	// The meter shows board x PUE rounded up, so this finds the board's again.
 	board := workload.MulDiv(money.Watts, int64(workload.One), int64(max(x.PUE, 1)), workload.Down)
 	return &sluicev1.Breakdown{Gross: int64(money.Gross), Risk: int64(money.Risk), Energy: int64(money.Energy), Net: int64(money.Net()),
-		Watts: money.Watts, BoardWatts: board, EnergyMicroPerKwh: x.Micro + money.Levy, PuePpm: int64(x.PUE)}
+		Watts: money.Watts, BoardWatts: board, EnergyMicroPerKwh: x.Micro + money.Levy, PuePpm: int64(x.PUE),
+		Hashrate: alt.Hashrate, HashrateMeasured: alt.HashrateMeasured, WattsMeasured: alt.WattsMeasured}
 }
 
 func alternative(x planner.DeviceExplanation, alt planner.Alternative, currency string) *sluicev1.Alternative {
-	m := &sluicev1.Alternative{Use: string(alt.Use.Kind), Option: string(alt.Use.Option), Money: breakdown(x, alt.Money),
+	m := &sluicev1.Alternative{Use: string(alt.Use.Kind), Option: string(alt.Use.Option), Money: breakdown(x, alt),
 		VsNow: int64(alt.Money.Net() - x.Now.Money.Net()), Reason: reason(alt.Reason, currency)}
 	if alt.Use.Job != 0 {
 		m.Job = alt.Use.Job.String()

@@ -81,9 +81,9 @@ type fleet struct {
 	currency string
 	wall     workload.Instant
 	now      map[workload.DeviceID]doing
-	pools    map[string]bool // of our policy, once they are asked for
+	pools    map[string]bool // whether an address is of our policy, once it is asked for
 	modes    map[way]market.Option
-	ratings  map[rated]rating
+	rater    *state.Rater
 	board    *planner.Board // of the newest decision, once it is asked for; nil: there is none
 	asked    bool
 }
@@ -94,6 +94,7 @@ type way struct {
 	devices string
 	pools   market.Pools
 	option  workload.OptionID
+	miner   string
 }
 
 func (o *operator) fleet(v *state.View) *fleet { return o.fleetNow(v, o.present()) }
@@ -101,7 +102,7 @@ func (o *operator) fleet(v *state.View) *fleet { return o.fleetNow(v, o.present(
 // fleetNow is fleet for the devices of which it is known what they do.
 func (o *operator) fleetNow(v *state.View, now map[workload.DeviceID]doing) *fleet {
 	_, wall := o.clock(v)
-	return &fleet{o: o, v: v, currency: v.Policy.Cluster().Currency, wall: wall, now: now}
+	return &fleet{o: o, v: v, currency: v.Policy.Cluster().Currency, wall: wall, now: now, rater: v.Rater(v.Policy)}
 }
 
 // trainable reports whether a device counts in shares of devices, by the decision that
@@ -157,8 +158,9 @@ func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
 	switch use.Kind {
 	case workload.Mining:
 		g.Option, g.Coin = string(use.Option), string(use.Option.Coin())
-		option := f.option(d, use.Option)
+		option := f.option(d)
 		g.ProfileHashrate, g.ProfileWatts = option.Mode.Hashrate, option.Mode.Power
+		_, g.IncomeEstimated = f.rater.Rate(&d).Hash()
 		f.addLoss(g, d, option, s.Shortfall)
 	case workload.Training:
 		g.Job = use.Job.String()
@@ -169,11 +171,12 @@ func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
 
 // option is what the profile of a device promises of a way to mine, asked for once for all of a
 // model.
-func (f *fleet) option(d state.Device, id workload.OptionID) market.Option {
-	k := way{d.Model, market.DeviceClassOf(d.Device), d.Pools(f.v.Policy), id}
+func (f *fleet) option(d state.Device) market.Option {
+	k := way{d.Model, market.DeviceClassOf(d.Device), d.Pools(f.v.Policy), d.Assigned.Option, d.Work.Miner}
 	o, known := f.modes[k]
 	if !known {
-		if o, _ = market.FindOption(f.v.Policy, k.pools, d.Model, k.devices, id); f.modes == nil {
+		o, _ = f.rater.Rate(&d).Option()
+		if f.modes == nil {
 			f.modes = map[way]market.Option{}
 		}
 		f.modes[k] = o
@@ -184,12 +187,12 @@ func (f *fleet) option(d state.Device, id workload.OptionID) market.Option {
 // addLoss prices what a device mines less than usual: the revenue after fees, at the price now.
 // Without a price the loss stays 0, and the rates still name the device.
 func (f *fleet) addLoss(g *sluicev1.Gpu, d state.Device, o market.Option, short workload.Shortfall) {
-	if short.Missing == 0 || d.Use.Kind != workload.Mining || o.Mode.Hashrate == 0 {
+	if short.Missing == 0 || d.Use.Kind != workload.Mining || o.Hashrate == 0 {
 		return
 	}
 	g.UsualHashrate, g.LowSinceMs = short.Usual, int64(short.Since)
 	if yield := f.v.Book.Yields[o.Coin]; yield.Known {
-		g.LossPerHour = int64(yield.Now.Gross(workload.MulDiv(short.Missing, o.Hash, o.Mode.Hashrate, workload.Down)))
+		g.LossPerHour = int64(yield.Now.Gross(workload.MulDiv(short.Missing, o.Hash, o.Hashrate, workload.Down)))
 	}
 }
 

@@ -17,7 +17,7 @@ func TestALossIsTheRevenueThatIsMissed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	option := market.Option{Coin: "BTC", Mode: config.Mode{Hashrate: 100e15}, Hash: 98e15}
+	option := market.Option{Coin: "BTC", Mode: config.Mode{Hashrate: 100e15}, Hashrate: 100e15, Hash: 98e15}
 	for _, c := range []struct {
 		use         workload.UseKind
 		priced      bool

@@ -1,8 +1,6 @@
 package api
 
 import (
-	"github.com/sluice-project/sluice/scheduler/market"
-	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -20,7 +18,7 @@ func (m *Metrics) collectDefying(gauge gauges, f *fleet) {
 	causes := map[workload.DefianceCause]int{}
 	defied, ordered := map[workload.SiteName]int64{}, map[workload.SiteName]int64{}
 	for _, d := range v.Devices.All() { // sums: order does not matter
-		ordered[d.Site] += f.ordered(d)
+		ordered[d.Site] += f.rater.Rate(&d).Ordered()
 		w := int64(0)
 		if d.Defies.Cause != "" && d.Use.Kind != workload.Mining {
 			causes[d.Defies.Cause]++
@@ -35,15 +33,4 @@ func (m *Metrics) collectDefying(gauge gauges, f *fleet) {
 		gauge(orderedPowerDesc, float64(w), string(site))
 		gauge(defiedPowerDesc, float64(defied[site]), string(site))
 	}
-}
-
-// ordered is what a device draws at the meter by what it is ordered to do.
-func (f *fleet) ordered(d state.Device) int64 {
-	switch {
-	case d.Use.Kind == workload.Offline:
-		return 0
-	case d.Assigned.Kind == workload.Mining || d.Assigned.Kind == workload.Training:
-		return d.Work.Watts
-	}
-	return market.ParkedMoney(f.v.Policy.Profile(d.Model), market.PUE(f.v.Policy, d.Site, d.Hall), 0).Watts
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
-	"github.com/sluice-project/sluice/scheduler/market"
 	nodeplan "github.com/sluice-project/sluice/scheduler/nodeplan"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -113,24 +112,13 @@ func (f *fleet) draws(now workload.Instant) []draw {
 // sheds says of each place how much less it would draw if all that mines there were
 // parked. What is not heard cannot be told to.
 func (f *fleet) sheds() map[place]int64 {
-	type kind struct {
-		model workload.ModelName
-		place
-	}
-	idle := map[kind]int64{}
 	out := map[place]int64{}
 	for _, d := range f.v.Devices.All() { // sums: order does not matter
 		if d.Use.Kind != workload.Mining {
 			continue
 		}
-		k := kind{d.Model, place{site: d.Site, hall: d.Hall}}
-		rest, known := idle[k]
-		if !known {
-			rest = market.ParkedMoney(f.v.Policy.Profile(d.Model), market.PUE(f.v.Policy, d.Site, d.Hall), 0).Watts
-			idle[k] = rest
-		}
 		w, _ := f.watts(d, f.sample(d))
-		less := max(w-rest, 0)
+		less := max(w-f.rater.Rate(&d).Rest(), 0)
 		out[place{site: d.Site}] += less
 		if d.Hall != "" {
 			out[place{site: d.Site, hall: d.Hall}] += less

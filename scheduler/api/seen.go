@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -51,77 +50,22 @@ func (f *fleet) foreignPool(pool string) bool {
 	}
 	if f.pools == nil {
 		f.pools = map[string]bool{}
-		for d := range f.v.Policy.OfKind(config.KindPool) {
-			for _, e := range d.Pool.Endpoints {
-				f.pools[hostPort(e)] = true
-			}
-		}
 	}
-	return !f.pools[hostPort(pool)]
-}
-
-// hostPort leaves scheme and path of a pool's address out.
-func hostPort(url string) string {
-	if _, rest, ok := strings.Cut(url, "://"); ok {
-		url = rest
-	}
-	url, _, _ = strings.Cut(url, "/")
-	return strings.ToLower(url)
-}
-
-// watts is the draw at the meter: as measured where it is, else reckoned by what the
-// device does, which estimated tells. A simulated device's is modelled throughout.
-func (f *fleet) watts(d state.Device, s workload.Sample) (watts int64, estimated bool) {
-	pue, profile := f.ratingOf(&d)
-	if s.Watts >= 0 {
-		return market.MeterWatts(s.Watts, pue), false
-	}
-	switch booked := f.now[d.ID].Watts; {
-	case d.Unstopped():
-		return market.WorkingAtMeter(f.v.Policy, d.Device, d.Site, d.Hall), true
-	case d.Sim || d.Use.Kind == workload.Offline:
-		return booked, false
-	case d.Kind == workload.ASIC && s.Hashrate == 0 && s.Age == 0: // seen at rest, whatever it is on its way to
-		return market.MeterWatts(market.RestingWatts(profile, d.Kind), pue), true
-	case d.Use.Kind != workload.Mining && (s.Hashrate > 0 || d.Defies.Cause != ""):
-		board := d.Defies.Watts
-		if board == 0 {
-			board = market.WorkingWatts(profile, d.Kind, max(s.Hashrate, 0))
-		}
-		return market.MeterWatts(board, pue), true
-	case booked > 0:
-		return booked, true // by its profile
-	case d.Use.Kind == workload.Mining || d.Use.Kind == workload.Training:
-		return market.MeterWatts(market.WorkingWatts(profile, d.Kind, 0), pue), true
-	}
-	return market.MeterWatts(market.RestingWatts(profile, d.Kind), pue), true
-}
-
-// rated are the devices that share a rating.
-type rated struct {
-	site  workload.SiteName
-	hall  workload.HallName
-	model workload.ModelName
-}
-
-// rating is the policy's part in a device's draw.
-type rating struct {
-	pue     workload.PPM
-	profile *config.DeviceProfile
-}
-
-// ratingOf searches the policy once for all like devices, as a pass may cover 100,000.
-func (f *fleet) ratingOf(d *state.Device) (workload.PPM, *config.DeviceProfile) {
-	k := rated{d.Site, d.Hall, d.Model}
-	r, known := f.ratings[k]
+	own, known := f.pools[pool]
 	if !known {
-		if f.ratings == nil {
-			f.ratings = map[rated]rating{}
-		}
-		r = rating{market.PUE(f.v.Policy, d.Site, d.Hall), f.v.Policy.Profile(d.Model)}
-		f.ratings[k] = r
+		own = market.OwnPool(f.v.Policy, pool)
+		f.pools[pool] = own
 	}
-	return r.pue, r.profile
+	return !own
+}
+
+// watts is the draw at the meter by a device's sample. estimated says that nobody measured it.
+func (f *fleet) watts(d state.Device, s workload.Sample) (watts int64, estimated bool) {
+	hashrate := s.Hashrate
+	if s.Age > 0 && hashrate == 0 { // It may have woken since.
+		hashrate = -1
+	}
+	return f.rater.Rate(&d).Observed(s.Watts, hashrate)
 }
 
 // defies says why a device works, or may, against orders; nil where it obeys.

@@ -15,7 +15,7 @@ type Miner struct {
 	Devices    []string         `json:"devices" doc:"devices,enum:cpu|cuda|netminer|opencl|serial|sim,required,the kinds of device that it drives"`
 	Args       []string         `json:"args" doc:"args,arg,required,its arguments, with placeholders such as {pool.endpoint} and {wallet.address}"` // with the placeholders of package workload/mining
 	API        *MinerAPI        `json:"api,omitempty" doc:"api,,as xmrig,how the agent reads its statistics"`
-	DevFee     workload.PPM     `json:"dev_fee,omitempty" doc:"devFee,share,=0%,the share that it mines for its developer; Sluice uses the cheapest miner that fits"`
+	DevFee     workload.PPM     `json:"dev_fee,omitempty" doc:"devFee,share,=0%,the share that it mines for its developer; Sluice uses the miner that delivers most after this fee"`
 	Isolation  workload.Profile `json:"isolation,omitempty" doc:"isolation,enum:open|sealed|strict|training,strict,the isolation profile of its process"`
 }
 
@@ -56,6 +56,7 @@ type DeviceProfile struct {
 	// resort, the agent's own limit (--hot-gpu, --hot-asic), which cuts off all work.
 	Hottest int64   `json:"hottest,omitempty" doc:"hottest,temperature,the agent's limit,the temperature at which a device stops mining; jobs continue"`
 	Switch  *Switch `json:"switch,omitempty" doc:"switch,,none,the cost of changing its use"`
+	Measure bool    `json:"measure,omitempty" since:"12" doc:"measure,bool,=false,the devices measure each algorithm for which this profile has no mode, as those of a model without a profile do"`
 	Parts   bool    `json:"parts,omitempty" since:"11" doc:"parts,bool,=false,the MIG instances and shares of this GPU take jobs, each with its fraction of this profile's speed and power"`
 }
 

@@ -1,69 +1,142 @@
 package leader
 
 import (
+	"slices"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Draws makes of samples what the accounts shall know of the power that devices draw: the
-// first figure soon, so that little is estimated, and others only where they differ. The
-// zero value has looked at nothing yet.
-type Draws struct {
-	seen map[workload.DeviceID]drawing
-}
-
-// drawing adds up looks at one device while it does one thing.
-type drawing struct {
-	since       workload.Instant
-	watts       int64 // the sum
-	looks, dark int64 // with a figure and, since the last one, without
-}
-
 const (
-	// DrawsEvery is between two looks.
+	// DrawsEvery is the time between two rounds of samples.
 	DrawsEvery = 10 * time.Second
-	firstLooks = 3 // that the first figure of a use is the mean of
-	moreLooks  = 6 // of every later one; and after so many without any nobody measures it
-	// drawMoves is by how much, in ppm, a figure must have moved to be told again.
-	drawMoves = workload.PPM(50_000)
+	// settleTime is how long after a change of use a sample may still show the use before.
+	settleTime = 5 * time.Second
+	// maxEntries bounds the devices of one command.
+	maxEntries = 5000
 )
 
-// Look takes the newest samples and returns what is news to the log.
-func (d *Draws) Look(v *state.View, sample func(workload.DeviceID) (workload.Sample, bool)) (state.Command, bool) {
-	seen := make(map[workload.DeviceID]drawing, len(d.seen))
-	news := &state.DevicesDrew{}
+// Sampler returns the newest sample of a device.
+type Sampler func(workload.DeviceID) (workload.Sample, bool)
+
+// Draws averages samples for the books. It reports a device's draw and hashrate soon after the
+// device takes up a use, and again when the booked figures go wrong. The zero value is ready.
+type Draws struct {
+	devices map[workload.DeviceID]*usage
+	round   int
+}
+
+// usage follows one device during one use.
+type usage struct {
+	since       workload.Instant
+	round       int
+	watts, hash tracker
+	// pool is the last address that the device named. It is foreign if the policy lacks it.
+	pool    string
+	foreign bool
+	edition state.Edition
+}
+
+// Observe takes a round of samples at an instant of the market clock, and returns the commands
+// that correct the booked figures.
+func (d *Draws) Observe(v *state.View, now workload.Instant, sample Sampler) []state.Command {
+	if d.devices == nil {
+		d.devices = map[workload.DeviceID]*usage{}
+	}
+	d.round++
+	var changed []state.DeviceDrew
 	for _, id := range v.DeviceIDs() {
-		dev := v.Devices.At(id)
-		if dev.Sim || !dev.Settled() || dev.Use.Kind == workload.Unknown || dev.Use.Kind == workload.Offline {
+		device := v.Devices.Ref(id)
+		if !measurable(device, now) {
 			continue
 		}
-		now := d.seen[id]
-		if now.since != dev.Since {
-			now = drawing{since: dev.Since}
+		u := d.devices[id]
+		if u == nil || u.since != device.Since {
+			u = &usage{since: device.Since}
+			d.devices[id] = u
 		}
-		if s, known := sample(id); known && s.Watts > 0 && s.Age == 0 {
-			now.watts, now.looks, now.dark = now.watts+s.Watts, now.looks+1, 0
-		} else {
-			now.dark++
+		u.round = d.round
+		if drew, ok := u.observe(v, device, freshSample(sample, id)); ok {
+			changed = append(changed, drew)
 		}
-		enough := int64(moreLooks)
-		if dev.Draw == 0 {
-			enough = firstLooks
-		}
-		switch {
-		case now.dark >= moreLooks && dev.Draw > 0:
-			news.Devices = append(news.Devices, state.DeviceDrew{Device: id, Since: dev.Since})
-			now = drawing{since: dev.Since}
-		case now.looks >= enough:
-			if mean := (now.watts + now.looks/2) / now.looks; max(mean-dev.Draw, dev.Draw-mean) > drawMoves.Of(dev.Draw, workload.Down) {
-				news.Devices = append(news.Devices, state.DeviceDrew{Device: id, Since: dev.Since, Watts: mean})
-			}
-			now = drawing{since: dev.Since}
-		}
-		seen[id] = now
 	}
-	d.seen = seen
-	return state.Command{Actor: "scheduler", Drew: news}, len(news.Devices) > 0
+	for id, u := range d.devices { // Each entry stands alone, so the order does not matter.
+		if u.round != d.round {
+			delete(d.devices, id)
+		}
+	}
+	var commands []state.Command
+	for some := range slices.Chunk(changed, maxEntries) {
+		commands = append(commands, state.Command{Actor: "scheduler", Drew: &state.DevicesDrew{Devices: some}})
+	}
+	return commands
+}
+
+// measurable reports whether a device's samples belong to the use that the log knows.
+func measurable(d *state.Device, now workload.Instant) bool {
+	return !d.Sim && d.Settled() && now.Sub(d.Since) >= settleTime
+}
+
+// freshSample returns a device's sample without the figures that its node merely repeats.
+func freshSample(sample Sampler, id workload.DeviceID) workload.Sample {
+	s, ok := sample(id)
+	if !ok || s.Age > 0 {
+		return workload.UnknownSample(id, 0)
+	}
+	return s
+}
+
+// observe returns the device's figures, and reports whether they differ from the booked ones.
+func (u *usage) observe(v *state.View, d *state.Device, s workload.Sample) (state.DeviceDrew, bool) {
+	drew := state.DeviceDrew{Device: d.ID, Since: d.Since, Watts: d.Draw, Hashing: d.Hashing}
+	booked, watts := d.Draw, s.Watts
+	if booked == 0 {
+		booked = unknown
+	}
+	if watts == 0 { // No running board draws nothing.
+		watts = unknown
+	}
+	drew.Watts = max(u.watts.add(watts, booked), 0)
+	if v.Measures() && d.Use.Kind == workload.Mining {
+		drew.Hashing = u.hashing(v, d, s)
+	}
+	return drew, drew.Watts != d.Draw || drew.Hashing != d.Hashing
+}
+
+// hashing returns what the books should hold of a device's mining. It returns the device's own
+// pointer if that is still right.
+func (u *usage) hashing(v *state.View, d *state.Device, s workload.Sample) *state.Hashing {
+	rate, booked := s.Hashrate, int64(unknown)
+	if !market.Plausible(rate, d.Work.Hash) {
+		rate = unknown
+	}
+	if d.Hashing != nil && !d.Hashing.Lost {
+		booked = d.Hashing.Hashrate
+	}
+	next := state.Hashing{Hashrate: u.hash.add(rate, booked)}
+	switch {
+	case next.Hashrate == unknown && d.Hashing == nil && d.Defies.Cause != workload.NoAnswer:
+		return nil // Its miner may never report a rate, so the plan's figure stands.
+	case next.Hashrate == unknown:
+		next = state.Hashing{Lost: true}
+	case rate == unknown:
+		next.Unpaid = d.Hashing != nil && d.Hashing.Unpaid
+	default:
+		next.Unpaid = s.NoPool || u.forOthers(v, s.Pool)
+	}
+	if d.Hashing != nil && *d.Hashing == next {
+		return d.Hashing
+	}
+	return &next
+}
+
+// forOthers reports whether a device names a pool that the policy lacks.
+func (u *usage) forOthers(v *state.View, pool string) bool {
+	if pool != u.pool || v.Edition() != u.edition {
+		u.pool, u.edition = pool, v.Edition()
+		u.foreign = pool != "" && !market.OwnPool(v.Policy, pool)
+	}
+	return u.foreign
 }

@@ -2,6 +2,7 @@ package leader
 
 import (
 	"testing"
+	"time"
 
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -18,10 +19,9 @@ func TestDrawsAreBookedAsMeasured(t *testing.T) {
 	var draws Draws
 	look := func(n int, watts int64) (told int) {
 		for range n {
-			cmd, some := draws.Look(c.s.View(), func(id workload.DeviceID) (workload.Sample, bool) {
+			for _, cmd := range draws.Observe(c.s.View(), noon.Add(time.Minute), func(id workload.DeviceID) (workload.Sample, bool) {
 				return workload.Sample{Device: id, Watts: watts}, watts >= 0
-			})
-			if some {
+			}) {
 				told += len(cmd.Drew.Devices)
 				c.do(cmd)
 			}
@@ -37,9 +37,9 @@ func TestDrawsAreBookedAsMeasured(t *testing.T) {
 	}{
 		{2, 90, 0, -1, true},
 		{1, 90, 1, 90, false},
-		{12, 93, 0, 90, false}, // within a twentieth
+		{12, 93, 0, 90, false}, // a small error has yet to add up
 		{6, 200, 1, 200, false},
-		{5, -1, 0, 200, false}, // a moment without a figure
+		{2, -1, 0, 200, false}, // a moment without a figure
 		{1, -1, 1, -1, true},
 	} {
 		if told := look(tt.looks, tt.watts); told != tt.told {

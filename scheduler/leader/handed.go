@@ -22,7 +22,7 @@ type Handed struct {
 // handing adds up looks at one device while it does one thing.
 type handing struct {
 	since              workload.Instant
-	option             workload.OptionID
+	miner              string
 	at                 workload.Instant // of the last look
 	accepted, rejected int64            // as the miner counted then
 	row                state.MinerHanded
@@ -40,24 +40,26 @@ func (h *Handed) Look(v *state.View, now workload.Instant, sample func(workload.
 	}
 	for _, id := range v.DeviceIDs() {
 		d := v.Devices.At(id)
-		if d.Sim || !d.Settled() || d.Use.Kind != workload.Mining || d.Work.Hash <= 0 {
+		if d.Sim || !d.Settled() || d.Use.Kind != workload.Mining {
 			continue
 		}
+		hash, _ := v.Rate(v.Policy, &d).Hash()
 		s, known := sample(id)
-		if !known || s.Accepted < 0 {
+		if !known || s.Accepted < 0 || hash <= 0 {
 			continue
 		}
 		old, was := h.seen[id]
-		if !was || old.since != d.Since || old.row.Hash != d.Work.Hash || old.at > now {
-			h.end(v.Policy, d, old)
-			old = handing{since: d.Since, option: d.Use.Option, at: now, accepted: s.Accepted, rejected: max(s.Rejected, 0), row: state.MinerHanded{Device: id, Coin: d.Work.Coin, Hash: d.Work.Hash}}
+		if !was || old.since != d.Since || old.row.Hash != hash || old.at > now {
+			h.end(v.Policy, old)
+			option, _ := v.Rate(v.Policy, &d).Option()
+			old = handing{since: d.Since, miner: option.Miner, at: now, accepted: s.Accepted, rejected: max(s.Rejected, 0), row: state.MinerHanded{Device: id, Coin: d.Work.Coin, Pool: option.Pool, Hash: hash}}
 		}
 		old.look(now, s)
 		h.seen[id] = old
 	}
 	for id, old := range h.seen { // each alone, and they are sorted before they are told
 		if old.at != now {
-			h.end(v.Policy, v.Devices.At(id), old)
+			h.end(v.Policy, old)
 			delete(h.seen, id)
 		}
 	}
@@ -90,14 +92,13 @@ func (h *handing) look(now workload.Instant, s workload.Sample) {
 }
 
 // end keeps what a device did until it is told.
-func (h *Handed) end(policy *config.Set, d state.Device, old handing) {
+func (h *Handed) end(policy *config.Set, old handing) {
 	row := old.row
 	if row.Millis <= 0 {
 		return
 	}
-	row.Pool, _ = market.PoolOf(policy, d.Pools(policy), row.Coin)
-	if o, known := market.FindOption(policy, d.Pools(policy), d.Model, market.DeviceClassOf(d.Device), old.option); known && o.Mode.Hashrate > 0 && old.measured*2 >= row.Millis && o.Coin == row.Coin {
-		row.Real = workload.MulDiv(old.real, o.Hash, o.Mode.Hashrate, workload.Down) // without the same fees
+	if old.measured*2 >= row.Millis {
+		row.Real = market.AfterFees(policy, row.Pool, old.miner, old.real)
 	}
 	h.over = append(h.over, row)
 }
@@ -112,7 +113,7 @@ func (h *Handed) tell(v *state.View, now workload.Instant) []state.Command {
 	}
 	h.told = now
 	for id, old := range h.seen { // each alone, and they are sorted below
-		h.end(v.Policy, v.Devices.At(id), old)
+		h.end(v.Policy, old)
 		old.row.Millis, old.row.Accepted, old.row.Rejected, old.real, old.measured = 0, 0, 0, 0, 0
 		h.seen[id] = old
 	}

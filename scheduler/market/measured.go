@@ -1,24 +1,22 @@
 package market
 
-import (
-	"strconv"
-	"strings"
-
-	"github.com/sluice-project/sluice/workload"
-)
+import "github.com/sluice-project/sluice/workload"
 
 const (
-	// MeasureStep is how finely measured rates are told apart: devices that fall
-	// into one step stay interchangeable, and a step is about what the interval
-	// of a believed figure is wide.
-	MeasureStep workload.PPM = 50_000
+	// rateStep and wattsStep say how finely single devices are told apart. Devices in one step
+	// stay interchangeable, so a hall of ten thousand has only a few classes.
+	rateStep  workload.PPM = 50_000
+	wattsStep workload.PPM = 25_000
 	// trusted is half the interval of a figure that is better known than a
 	// profile, which says the same of every device of a model.
 	trusted workload.PPM = 50_000
-	// Beyond these shares of its profile a figure is taken for a mistake, not
-	// for a device: it is shown, and nothing is decided by it.
-	leastOfProfile workload.PPM = 200_000
-	mostOfProfile  workload.PPM = 1_500_000
+	// Beyond these shares of the expected rate, a count of accepted shares is taken for a
+	// mistake. It is shown, and decides nothing.
+	minShares workload.PPM = 200_000
+	maxShares workload.PPM = 1_500_000
+	// maxExcess is the factor by which a reported rate may exceed the expected one. More is taken
+	// for a wrong unit.
+	maxExcess = 10
 )
 
 // Trusted reports whether a measured rate is known well enough to decide by.
@@ -27,50 +25,75 @@ func Trusted(m workload.Measured) bool {
 		workload.MulDiv(m.High-m.Low, int64(workload.One), 2*m.Hashrate, workload.Up) <= int64(trusted)
 }
 
-// Measure puts what a device was seen to do in place of what its profile says,
-// in steps, wherever the profile's figure lies outside of the measurement's
-// interval. key names the steps: devices with equal keys have equal options;
-// it is empty where the profile stands.
-func Measure(options []Option, measured []workload.Measured) (out []Option, key string) {
-	if len(measured) == 0 {
-		return options, ""
-	}
-	var b strings.Builder
-	for i, o := range options {
-		step := stepOf(o, measured)
-		if step == 0 {
-			continue
+// Plausible reports whether a reported hashrate can be true of a device that should reach another.
+// Any rate is plausible if nothing is expected.
+func Plausible(reported, expected int64) bool { return expected <= 0 || reported/maxExcess <= expected }
+
+// Measure sets an option's figures. The readings of a GPU's model, or of an ASIC itself, replace
+// those of the mode. Accepted shares then check the rate.
+func (r Rating) Measure(o Option) Option {
+	o.Hashrate, o.Watts = o.Mode.Hashrate, o.Mode.Power
+	if reading, ok := r.reading(o); ok {
+		o.Hashrate, o.HashrateMeasured = reading.Hashrate, true
+		if reading.Watts > 0 {
+			o.Watts, o.WattsMeasured = reading.Watts, true
 		}
-		if out == nil {
-			out = append(out, options...)
-		}
-		out[i].Hash = (workload.One + workload.PPM(step)*MeasureStep).Of(o.Hash, workload.Down)
-		out[i].Step = step
-		b.WriteString(string(o.ID) + strconv.Itoa(step) + ";")
 	}
-	if out == nil {
-		return options, ""
+	// Shares are counted over days. They can expose a miner that claims too much, but they must
+	// not hide that a board has just failed.
+	if accepted, ok := r.accepted(o); ok && (accepted < o.Hashrate || !o.HashrateMeasured) {
+		o.Hashrate, o.HashrateMeasured = accepted, true
 	}
-	return out, b.String()
+	o.Hash = AfterFees(r.Policy, o.Pool, o.Miner, o.Hashrate)
+	return o
 }
 
-// stepOf is how many steps an option yields more on this device than its
-// profile says.
-func stepOf(o Option, measured []workload.Measured) int {
-	nominal := o.Mode.Hashrate
-	if nominal <= 0 {
-		return 0
+// reading finds the fresh reading of an option. That of a single ASIC comes in steps, with the
+// draw rounded up for the sake of caps.
+func (r Rating) reading(o Option) (Reading, bool) {
+	if len(r.Model)+len(r.Own) == 0 {
+		return Reading{}, false
 	}
-	for _, m := range measured {
-		if m.Algorithm != o.Mode.Algorithm || m.PowerCap != o.Mode.PowerCap || m.Miner != o.Miner || !Trusted(m) || (m.Low <= nominal && nominal <= m.High) {
+	setting, _ := r.SettingOf(o)
+	reading, ok := r.Model.Find(setting)
+	if r.Device.Kind == workload.ASIC {
+		reading, ok = r.Own.Find(setting)
+		reading.Hashrate = nearestStep(reading.Hashrate, o.Mode.Hashrate)
+		reading.Watts = stepAbove(reading.Watts, o.Mode.Power)
+	}
+	return reading, ok && reading.Hashrate > 0 && Plausible(reading.Hashrate, o.Mode.Hashrate)
+}
+
+// accepted returns the rate that pools have accepted, if it clearly differs from the option's.
+func (r Rating) accepted(o Option) (int64, bool) {
+	for _, m := range r.Shares {
+		if m.Algorithm != o.Mode.Algorithm || m.PowerCap != o.Mode.PowerCap || m.Miner != o.Miner || !Trusted(m) {
 			continue
 		}
-		ratio := workload.PPM(workload.MulDiv(m.Hashrate, int64(workload.One), nominal, workload.Down))
-		if ratio < leastOfProfile || ratio > mostOfProfile {
-			continue
+		agrees := m.Low <= o.Hashrate && o.Hashrate <= m.High
+		absurd := m.Hashrate < minShares.Of(o.Hashrate, workload.Up) || m.Hashrate > maxShares.Of(o.Hashrate, workload.Down)
+		if rate := nearestStep(m.Hashrate, o.Hashrate); !agrees && !absurd && rate != o.Hashrate {
+			return rate, true
 		}
-		// To the nearest step.
-		return int((ratio-workload.One+MeasureStep/2+100*MeasureStep)/MeasureStep) - 100
 	}
-	return 0
+	return 0, false
+}
+
+// nearestStep rounds a rate to the nearest step of a base, and to one step at least.
+func nearestStep(rate, base int64) int64 {
+	if rate <= 0 || base <= 0 {
+		return rate
+	}
+	share := workload.MulDiv(rate, int64(workload.One), base, workload.Down)
+	steps := max((share/int64(rateStep/2)+1)/2, 1)
+	return workload.MulDiv(base, steps, int64(workload.One/rateStep), workload.Down)
+}
+
+// stepAbove rounds a draw up to the next step of a base.
+func stepAbove(watts, base int64) int64 {
+	if base <= 0 {
+		return watts
+	}
+	steps := workload.MulDiv(watts, int64(workload.One/wattsStep), base, workload.Up)
+	return workload.MulDiv(base, steps, int64(workload.One/wattsStep), workload.Up)
 }

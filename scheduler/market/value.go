@@ -33,20 +33,11 @@ func EnergyRate(watts, microPerKWh int64) workload.Rate {
 // MiningMoney is what one device comes to on an option.
 func MiningMoney(o Option, price workload.Hashprice, haircut, pue workload.PPM, microPerKWh int64) Money {
 	gross := price.Gross(o.Hash)
-	watts := MeterWatts(o.Mode.Power, pue)
+	watts := MeterWatts(o.Watts, pue)
 	return Money{
 		Gross: gross, Risk: workload.Rate(haircut.Of(int64(gross), workload.Up)),
 		Energy: EnergyRate(watts, microPerKWh), Watts: watts,
 	}
-}
-
-// ParkedMoney is what a parked device comes to: its idle draw.
-func ParkedMoney(profile *config.DeviceProfile, pue workload.PPM, microPerKWh int64) Money {
-	if profile == nil {
-		return Money{}
-	}
-	watts := MeterWatts(profile.Idle, pue)
-	return Money{Energy: EnergyRate(watts, microPerKWh), Watts: watts}
 }
 
 // TrainingMoney is what one device comes to for a job that bids a rate per

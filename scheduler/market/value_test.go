@@ -1,6 +1,7 @@
 package market
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -47,8 +48,8 @@ func TestOptions(t *testing.T) {
 	// 30,000,000,001 less 1 % is 29,700,000,000.99, less another 1 % 29,403,000,000.
 	got := Options(set, "g1", "cuda")
 	want := []Option{
-		{ID: "RVN", Coin: "RVN", Pool: "alike", Miner: "taxed", Hash: 29_403_000_000},
-		{ID: "RVN#1", Coin: "RVN", Pool: "alike", Miner: "taxed", Hash: 19_602_000_000},
+		{ID: "RVN", Coin: "RVN", Pool: "alike", Miner: "taxed", Hashrate: 30_000_000_001, Hash: 29_403_000_000, Watts: 250},
+		{ID: "RVN#1", Coin: "RVN", Pool: "alike", Miner: "taxed", Hashrate: 20_000_000_000, Hash: 19_602_000_000, Watts: 150},
 	}
 	if len(got) != len(want) {
 		t.Fatalf("%+v", got)
@@ -59,11 +60,11 @@ func TestOptions(t *testing.T) {
 			t.Errorf("%+v, want %+v", o, want[i])
 		}
 	}
-	if o, ok := FindOption(set, Pools{}, "g1", "sim", "RVN"); !ok || o.Miner != "free" || o.Hash != 29_700_000_000 {
-		t.Errorf("the cheapest miner: %+v", o)
+	if o := Options(set, "g1", "sim"); !slices.ContainsFunc(o, func(o Option) bool { return o.ID == "RVN" && o.Miner == "free" && o.Hash == 29_700_000_000 }) {
+		t.Errorf("got %+v, want RVN with the cheapest miner", o)
 	}
-	if _, ok := FindOption(set, Pools{}, "g1", "cuda", "KAS"); ok {
-		t.Error("a coin that no miner can mine is an option")
+	if o := Options(set, "g1", "cuda"); slices.ContainsFunc(o, func(o Option) bool { return o.Coin == "KAS" }) {
+		t.Errorf("got %+v, want no coin that no miner can mine", o)
 	}
 	if got := Options(set, "nothing", "cuda"); got != nil {
 		t.Errorf("a model without profile: %+v", got)
@@ -100,17 +101,14 @@ func TestEnergyRateSignAndRounding(t *testing.T) {
 func TestMoney(t *testing.T) {
 	set := catalogue()
 	profile := set.Profile("g1")
-	o := Option{Mode: config.Mode{Power: 279}, Hash: 97_900_000_000}
+	o := Option{Watts: 279, Hash: 97_900_000_000}
 	m := MiningMoney(o, workload.Hashprice{MicroPerHour: 12_500_000, Scale: 9}, 30_001, workload.One, 100_000)
 	// 97.9 MH/s x 12.5 USD/h per GH/s = 1.22375 USD; 3.0001 % of it is 36713.72
 	if m.Gross != 1_223_750 || m.Risk != 36_714 || m.Energy != 27_900 || m.Watts != 279 || m.Net() != 1_223_750-36_714-27_900 {
 		t.Errorf("%+v", m)
 	}
-	if p := ParkedMoney(profile, 1_280_000, 100_000); p.Watts != 27 || p.Net() != -2700 {
-		t.Errorf("%+v", p)
-	}
-	if p := ParkedMoney(nil, 1_280_000, 100_000); p != (Money{}) {
-		t.Errorf("%+v", p)
+	if got := (Rating{Profile: profile, PUE: 1_280_000}).Rest(); got != 27 {
+		t.Errorf("at rest: got %d W, want 27", got)
 	}
 	tr, ok := TrainingMoney(profile, 1_000_001, workload.One, 100_000)
 	if !ok || tr.Gross != 930_000 || tr.Energy != 30_000 {

@@ -40,7 +40,7 @@ func For(v *state.View, ahead *Outlook, cluster string, id workload.NodeID, wall
 	p.Ending = ending(v, node)
 	p.Bans = ahead.bansOn(node.Site, p.Assignments)
 	p.Caps = ahead.caps(node, p.Assignments)
-	if slices.ContainsFunc(p.Assignments, func(a workload.Assignment) bool { return a.Mine != nil }) {
+	if slices.ContainsFunc(p.Assignments, func(a workload.Assignment) bool { return a.Mine != nil || a.AsFound }) {
 		p.Ramp, p.RampRests = ahead.ramp(v, node), RestsUntil(v, node)
 	}
 	p.Payouts = payouts(v.Policy, p.Assignments)
@@ -81,10 +81,12 @@ func assignment(v *state.View, d state.Device) workload.Assignment {
 	a := workload.Assignment{Device: d.ID, Epoch: d.Epoch, Use: d.Assigned, StopGrace: MinerGrace, Released: d.Released}
 	switch d.Assigned.Kind {
 	case workload.Parked:
-		a.Rests, a.Counted = d.Decided(), d.Defies.Cause != ""
+		a.AsFound = d.Decided() && v.Rate(v.Policy, &d).Unmanaged()
+		a.Rests = d.Decided() && !a.AsFound
+		a.Counted = d.Defies.Cause != ""
 	case workload.Mining:
 		a.Lease = v.Policy.Cluster().MiningLease
-		if o, ok := v.Ordered(d); ok {
+		if o, ok := v.Rate(v.Policy, &d).Option(); ok {
 			a.Mine = mineOrder(v.Policy, o)
 		}
 		if a.Mine == nil { // the option has gone; the next plan moves the device

@@ -55,6 +55,11 @@ func (o *Outlook) Bans(site workload.SiteName) []workload.Window {
 func (o *Outlook) bansOn(site workload.SiteName, as []workload.Assignment) []workload.Window {
 	solo := false
 	for _, a := range as {
+		if a.AsFound { // It mines for a pool of its own.
+			return o.Bans(site)
+		}
+	}
+	for _, a := range as {
 		if a.Mine != nil {
 			if solo = market.Solo(o.view.Policy, a.Mine.Coin); !solo {
 				break
@@ -82,6 +87,8 @@ func (o *Outlook) caps(node state.Node, as []workload.Assignment) []workload.Cap
 			train += a.Train.Watts
 		case a.Mine != nil:
 			mine += a.Mine.Watts
+		case a.AsFound && !a.Counted:
+			mine += o.view.Rate(o.view.Policy, o.view.Devices.Ref(a.Device)).WorkingWatts()
 		}
 	}
 	var out []workload.Cap
@@ -143,19 +150,18 @@ func (o *Outlook) limit(z zone, at workload.Instant) (int64, string) {
 // draw is what a zone is ordered to draw, at the meter: what stays whatever the
 // cap, what mining draws, and how much of that is left where it has given way.
 func (o *Outlook) draw(z zone) (fixed, mining, idle int64) {
-	doc := o.view.Policy.Site(z.site)
 	for _, d := range o.view.Devices.All() { // a sum: order does not matter
 		if d.Site != z.site || z.hall != "" && d.Hall != z.hall || d.Use.Kind == workload.Offline {
 			continue
 		}
-		if d.Assigned.Kind != workload.Mining {
-			fixed += max(d.Work.Watts, market.DefiedWatts(o.view.Policy, d.Device, d.Site, d.Hall))
+		rating := o.view.Rate(o.view.Policy, &d)
+		yields := d.Assigned.Kind == workload.Mining || (d.Defies.Cause == "" && rating.Unmanaged())
+		if !yields {
+			fixed += max(rating.Ordered(), rating.Disobedient())
 			continue
 		}
-		mining += d.Work.Watts
-		if p := o.view.Policy.Profile(d.Model); p != nil {
-			idle += market.MeterWatts(p.Idle, doc.PUE(d.Hall, nil))
-		}
+		mining += rating.Ordered()
+		idle += rating.Rest()
 	}
 	return fixed, mining, idle
 }

@@ -58,6 +58,9 @@ func RampsOf(v *state.View, site workload.SiteName) Ramps {
 					watts = max(watts, mode.Power)
 				}
 			}
+			if !known && v.Rate(v.Policy, &d).Learns() {
+				watts = max(watts, v.Rate(v.Policy, &d).WorkingWatts())
+			}
 			most[d.Model] = watts
 			load.Watts, load.Largest = load.Watts+watts, max(load.Largest, watts)
 			if d.Hall != node.Hall {

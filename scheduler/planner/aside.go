@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"slices"
+
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -21,6 +23,9 @@ type asides struct {
 	fixed  map[workload.DeviceID]workload.Reason
 	mates  map[workload.DeviceID]bool
 	frozen map[workload.DeviceID]bool // by a person, see freeze.go
+	// asFound are the fixed ASICs that work on as Sluice found them.
+	asFound map[workload.DeviceID]bool
+	menus   *menus
 	// ends are running jobs that stop: a time limit is over, or a device of theirs
 	// must park.
 	ends    map[workload.JobID]workload.Reason
@@ -29,7 +34,7 @@ type asides struct {
 
 // newAsides looks at devices one by one, then at the caps above frozen ones, then at gangs.
 func newAsides(in *base, s *sites, zs *zones) *asides {
-	as := &asides{base: in, sites: s, zones: zs}
+	as := &asides{base: in, sites: s, zones: zs, asFound: map[workload.DeviceID]bool{}, menus: &menus{base: in}}
 	as.setAside()
 	as.yieldToCaps()
 	as.setAsideGangs()
@@ -99,12 +104,20 @@ func (as *asides) setAside() {
 				continue
 			}
 		}
+		if d.Kind == workload.ASIC && as.rate(d).AsFound() {
+			if ban := as.sites.banOn(d.Site, ""); ban != "" {
+				as.forced[id] = workload.Why(workload.CodeBan, workload.Name("calendar", ban))
+				continue
+			}
+			as.asFound[id] = true
+			why = undescribed(as.Policy, d.Model) // Any other reason would put it to sleep.
+		}
 		as.fixed[id] = why
 	}
 }
 
 // unfit says why a device can be given no work, if so.
-func (b *base) unfit(d state.Device) (workload.Reason, bool) {
+func (as *asides) unfit(d state.Device) (workload.Reason, bool) {
 	switch {
 	case d.Foreign != "":
 		return workload.Why(workload.CodeForeign, workload.Name("by", d.Foreign)), true
@@ -112,9 +125,9 @@ func (b *base) unfit(d state.Device) (workload.Reason, bool) {
 		return unhealthy(d), true
 	case d.Defies.Cause == workload.NoAnswer:
 		return workload.Why(workload.CodeUnhealthy, workload.Name("fault", string(d.Defies.Cause)), workload.Name("note", d.Defies.Cause.Text())), true
-	case b.Policy.Profile(d.Model) == nil:
-		return undescribed(b.Policy, d.Model), true
-	case d.NotBefore > b.Wall && d.Assigned.Kind == workload.Parked:
+	case as.Policy.Profile(d.Model) == nil && len(as.menus.of(&d, d.AllPools(as.Policy)).options) == 0:
+		return undescribed(as.Policy, d.Model), true
+	case d.NotBefore > as.Wall && d.Assigned.Kind == workload.Parked && !as.hasSecondChoice(&d):
 		why := workload.Why(workload.CodeStartFailed, workload.Count("failures", int64(d.Failures)))
 		if d.Reason.Code == workload.CodeStartFailed {
 			why = d.Reason
@@ -122,6 +135,17 @@ func (b *base) unfit(d state.Device) (workload.Reason, bool) {
 		return why, true
 	}
 	return workload.Reason{}, false
+}
+
+// hasSecondChoice reports whether a device can mine without the miner that just failed to start.
+func (as *asides) hasSecondChoice(d *state.Device) bool {
+	if d.Failed == nil || len(d.Avoids) == 0 {
+		return false
+	}
+	options := as.menus.of(d, d.Pools(as.Policy)).options
+	return len(options) > 0 && !slices.ContainsFunc(options, func(o market.Option) bool {
+		return o.ID == d.Failed.Option && o.Miner == d.Failed.Miner
+	})
 }
 
 // unhealthy names what is wrong with a device.
@@ -180,9 +204,10 @@ func (as *asides) standsAside(a state.Attempt) (workload.Reason, bool) {
 		}
 	}
 	first := as.View.Devices.At(a.Devices[0])
-	key := as.sites.classKey(first, as.zones.of(first))
+	key, _ := as.sites.classKey(&first, as.zones.of(first), as.menus)
 	for _, dev := range a.Devices[1:] {
-		if d := as.View.Devices.At(dev); as.sites.classKey(d, as.zones.of(d)) != key {
+		d := as.View.Devices.At(dev)
+		if other, _ := as.sites.classKey(&d, as.zones.of(d), as.menus); other != key {
 			return workload.Why(workload.CodeJob), true
 		}
 	}
@@ -212,18 +237,14 @@ func ranFor(j state.Job, wall workload.Instant) workload.Instant {
 // draw is what a device outside the decision takes from its zone.
 func (as *asides) draw(id workload.DeviceID) int64 {
 	d := as.View.Devices.At(id)
-	return max(as.ordered(d), as.defied(d))
-}
-
-// ordered is what it draws where it obeys.
-func (as *asides) ordered(d state.Device) int64 {
-	if _, forced := as.forced[d.ID]; !forced && (d.Assigned.Kind == workload.Mining || d.Assigned.Kind == workload.Training) {
-		return d.Work.Watts
+	rating := as.View.Rate(as.Policy, &d)
+	watts := rating.Ordered()
+	if _, forced := as.forced[id]; forced {
+		watts = rating.Rest()
+	} else if as.asFound[id] {
+		watts = rating.Working()
 	}
-	if d.Use.Kind == workload.Offline {
-		return 0
-	}
-	return market.ParkedMoney(as.Policy.Profile(d.Model), market.PUE(as.Policy, d.Site, d.Hall), 0).Watts
+	return max(watts, as.defied(d))
 }
 
 func (as *asides) has(id workload.DeviceID) bool {

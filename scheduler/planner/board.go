@@ -111,6 +111,9 @@ func compose(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 
 	// 7. Figures that a decision can count.
 	p.Policy = in.problemPolicy()
+	if b.mining.measuring() {
+		p.Policy.HoldGapPPM = 0
+	}
 	clamp(p)
 	b.rows, p.Rows = countable(rules.names, p)
 	return b

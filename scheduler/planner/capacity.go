@@ -14,6 +14,7 @@ import (
 // registered, under the caps that stand in the documents of sites. What passes is left
 // out: orders of people, calendars, faults, and whatever else uses devices or power now.
 type Capacity struct {
+	view   *state.View
 	policy *config.Set
 	groups []group
 	zones  map[zoneKey]zonePower
@@ -44,7 +45,7 @@ type zonePower struct {
 
 // CapacityOf counts a fleet under a policy.
 func CapacityOf(v *state.View, policy *config.Set) *Capacity {
-	c := &Capacity{policy: policy, zones: map[zoneKey]zonePower{}}
+	c := &Capacity{view: v, policy: policy, zones: map[zoneKey]zonePower{}}
 	at := map[groupKey]int{}
 	for _, id := range v.DeviceIDs() {
 		d := v.Devices.At(id)
@@ -68,7 +69,7 @@ func CapacityOf(v *state.View, policy *config.Set) *Capacity {
 
 // add counts a device under the caps above it and returns the smallest zone with one.
 func (c *Capacity) add(d state.Device) zoneKey {
-	idle := market.ParkedMoney(c.policy.Profile(d.Model), market.PUE(c.policy, d.Site, d.Hall), 0).Watts
+	idle := c.view.Rate(c.policy, &d).Rest()
 	lowest := zoneKey{site: d.Site}
 	for _, z := range c.above(d) {
 		p := c.zones[z.key]
@@ -159,9 +160,8 @@ func (c *Capacity) room(spec workload.Spec, g *group, width int) (shortage, bool
 	for _, step := range profile.Training.Steps {
 		board = min(board, step.Cap)
 	}
-	pue := market.PUE(c.policy, g.kind.Site, g.kind.Hall)
-	watts := market.MeterWatts(board, pue)
-	rest := market.ParkedMoney(profile, pue, 0).Watts
+	rating := c.view.Rate(c.policy, &g.kind)
+	watts, rest := rating.AtMeter(board), rating.Rest()
 	for _, z := range c.above(g.kind) {
 		left := z.capW - c.zones[z.key].idle // beyond what all draw at rest
 		if more := watts - rest; more > 0 && int64(width)*more > left {

@@ -21,6 +21,7 @@ type stock struct {
 	nodeAt    map[workload.NodeID]int
 	asideKind []state.Device // one of each kind that stands aside
 	undecided []int64        // by zone: watts drawn right there whatever is decided
+	onTrial   bool           // Some device is being measured.
 }
 
 // unit is a device by the numbers of a decision. Racks and islands count from 1, so that
@@ -28,6 +29,7 @@ type stock struct {
 type unit struct {
 	class, node, rack, island int
 	dwells                    bool // before any job lifts it; see dwell.locked
+	menu                      *menu
 }
 
 // classKey is what makes devices interchangeable.
@@ -42,9 +44,8 @@ type classKey struct {
 	noMine   bool // a person's override
 	noTrain  bool
 	slow     bool // it would hold up a gang
-	// rates tells devices apart that were seen to do other than their profile
-	// says; see market.Measure.
-	rates string
+	// figures tells devices apart that mine at other rates or draws; see figuresOf.
+	figures string
 	// awake is whether they work on though they are told to rest, and fails how they
 	// are to mine and cannot; see defied.go.
 	awake bool
@@ -57,6 +58,7 @@ type class struct {
 	pue     workload.PPM
 	kind    workload.DeviceKind
 	options []market.Option
+	pools   market.Pools // The options are those of its first device, which has these pools.
 	idle    market.Money
 	devices []int // positions in stock.devices
 	banned  string
@@ -65,19 +67,27 @@ type class struct {
 	by      workload.Reason // what narrows it, if anything does
 }
 
-// classKey says what a device in a zone is interchangeable with.
-func (s *sites) classKey(d state.Device, zone int) classKey {
-	k := classKey{zone: zone, hall: d.Hall, model: d.Model, devices: market.DeviceClassOf(d.Device), memory: d.Memory,
-		pools: d.Pools(s.Policy), awake: sleepless(d), fails: s.failing(d)}
+// classKey says what a device in a zone is interchangeable with, and how it can mine.
+func (s *sites) classKey(d *state.Device, zone int, menus *menus) (classKey, *menu) {
+	m := menus.of(d, d.Pools(s.Policy))
+	k := classKey{zone: zone, hall: d.Hall, model: d.Model, devices: m.key.class, memory: d.Memory,
+		pools: m.key.pools, awake: sleepless(*d), fails: s.failing(*d)}
+	if len(d.Avoids) > 0 {
+		k.pools = d.AllPools(s.Policy)
+	}
 	if n := s.View.Nodes.Ref(d.Node); n != nil {
 		k.nodeSize = len(n.Devices)
 	}
-	k.noMine, k.noTrain, _ = s.restriction(d)
+	k.noMine, k.noTrain, _ = s.restriction(*d)
 	k.slow = d.Slow()
-	if len(d.Measured) > 0 && !k.noMine {
-		_, k.rates = market.Measure(k.pools.Options(s.Policy, d.Model, k.devices), d.Measured)
+	switch {
+	case k.noMine:
+	case len(d.Measured)+len(d.Readings) > 0:
+		k.figures = figuresOf(m.options, s.View.Rate(s.Policy, d).Rating)
+	default:
+		k.figures = m.figures
 	}
-	return k
+	return k, m
 }
 
 // numberOf numbers keys from 1, in the order in which they come.
@@ -109,6 +119,9 @@ func (s *sites) restriction(d state.Device) (noMine, noTrain bool, by workload.R
 	if c, closed := s.closed[d.Node]; closed && d.Trainable() {
 		noTrain, by = true, c.why
 	}
+	if d.Trainable() && s.View.Measures() && s.Policy.Profile(d.Model) == nil { // No reading tells its speed for jobs.
+		noTrain, by = true, undescribed(s.Policy, d.Model)
+	}
 	if d.Slow() && !noTrain {
 		by = unhealthy(d)
 	}
@@ -126,6 +139,7 @@ func (s *sites) restriction(d state.Device) (noMine, noTrain bool, by workload.R
 // finding is the part of the stock that follows from one device alone.
 type finding struct {
 	key       *classKey // nil: it stands aside. Neighbours that are alike share one.
+	menu      *menu
 	zone      int
 	undecided int64 // watts
 	dwells    bool
@@ -136,6 +150,7 @@ func findings(sites *sites, zs *zones, as *asides) []finding {
 	out := make([]finding, len(sites.ids))
 	decide.InParts(len(out), partDevices, func(from, to int) {
 		var last *classKey
+		menus := &menus{base: sites.base}
 		for at := from; at < to; at++ {
 			d := *sites.refs[at]
 			zone := zs.of(d)
@@ -143,10 +158,12 @@ func findings(sites *sites, zs *zones, as *asides) []finding {
 				out[at] = finding{zone: zone, undecided: as.draw(d.ID)}
 				continue
 			}
-			if k := sites.classKey(d, zone); last == nil || k != *last {
+			k, menu := sites.classKey(sites.refs[at], zone, menus)
+			if last == nil || k != *last {
 				last = new(k)
 			}
-			out[at] = finding{key: last, zone: zone, undecided: sites.surplus(d), dwells: sites.dwells(d)}
+			dwells := sites.dwells(d) && !sites.remeasured(sites.refs[at], menu)
+			out[at] = finding{key: last, menu: menu, zone: zone, undecided: sites.surplus(d), dwells: dwells}
 		}
 	})
 	return out
@@ -188,7 +205,8 @@ func newStock(in *base, sites *sites, zs *zones, as *asides) *stock {
 			s.nodeAt[d.Node] = node
 			s.nodes = append(s.nodes, d.Node)
 		}
-		u := unit{class: class, node: node, dwells: st.dwells}
+		s.onTrial = s.onTrial || d.Reason.Code == workload.CodeMeasuring
+		u := unit{class: class, node: node, dwells: st.dwells, menu: st.menu}
 		if d.Rack != "" {
 			u.rack = numberOf(racks, zoneKey{site: d.Site, hall: d.Hall, rack: d.Rack})
 		}
@@ -221,7 +239,8 @@ func (s *sites) newClass(k classKey, d state.Device) class {
 		c.by = noEnergyPrice(d.Site)
 	}
 	if !k.noMine {
-		c.options, _ = market.Measure(k.pools.Options(s.Policy, d.Model, k.devices), d.Measured)
+		c.pools = d.Pools(s.Policy)
+		c.options = s.rate(d).Options(c.pools)
 	}
 	return c
 }

@@ -76,21 +76,20 @@ func (b *base) unheard(d state.Device) workload.Reason {
 func (s *sites) atLoss(d state.Device) (workload.Reason, bool) {
 	site := s.byName[d.Site]
 	price, _, known := market.Yield(s.Policy, d.Work.Coin, s.View.Quotes, s.Now)
-	loss := market.EnergyRate(s.metered(d), site.priceOf(workload.Mining)) - price.Gross(d.Work.Hash) - s.atRest(d).Energy
-	return workload.Why(workload.CodeUnprofit, workload.RateOf("loses", loss)), known && site.known && loss > 0
-}
-
-// metered is what the accounts book for a device at work, in watts at the meter.
-func (b *base) metered(d state.Device) int64 {
-	if d.Draw > 0 && !d.Sim {
-		return market.MeterWatts(d.Draw, market.PUE(b.Policy, d.Site, d.Hall))
+	rating := s.rate(d)
+	watts, _ := rating.Booked()
+	hash, _ := rating.Hash()
+	if d.Use.Kind != workload.Mining { // It has yet to start.
+		watts = rating.Ordered()
 	}
-	return d.Work.Watts
+	loss := market.EnergyRate(watts, site.priceOf(workload.Mining)) - price.Gross(hash) - s.atRest(d).Energy
+	return workload.Why(workload.CodeUnprofit, workload.RateOf("loses", loss)), known && site.known && loss > 0
 }
 
 // booked is the money of a device that stands aside, as the accounts have it.
 func (s *sites) booked(d state.Device) market.Money {
-	money := market.Money{Watts: max(s.metered(d), s.defied(d)), Gross: d.Work.Rate}
+	watts, _ := s.rate(d).Booked()
+	money := market.Money{Watts: max(watts, s.defied(d)), Gross: d.Work.Rate}
 	if d.Assigned.Kind == workload.Mining {
 		money.Gross, money.Levy = s.earns(d), s.byName[d.Site].levy
 	}

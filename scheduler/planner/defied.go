@@ -14,13 +14,11 @@ import (
 
 // defied is what a device draws at the meter against orders, or may draw.
 func (b *base) defied(d state.Device) int64 {
-	if d.Unstopped() {
-		return market.WorkingAtMeter(b.Policy, d.Device, d.Site, d.Hall)
-	}
-	if d.Defies.Cause == "" || d.Use.Kind == workload.Offline && b.Now-d.Since > unlistedFor {
+	obeys := d.Defies.Cause == "" && !d.Unstopped()
+	if obeys || (d.Use.Kind == workload.Offline && b.Now-d.Since > unlistedFor) {
 		return 0
 	}
-	return market.DefiedWatts(b.Policy, d.Device, d.Site, d.Hall)
+	return b.rate(d).Disobedient()
 }
 
 // unlistedFor is how long what a device drew against orders counts on after its node
@@ -46,12 +44,12 @@ func sleepless(d state.Device) bool { return d.Defies.Cause == workload.SleepRef
 
 // atRest is what a device comes to that is told to rest.
 func (s *sites) atRest(d state.Device) market.Money {
-	profile, pue, micro := s.Policy.Profile(d.Model), market.PUE(s.Policy, d.Site, d.Hall), s.byName[d.Site].micro
-	if !sleepless(d) {
-		return market.ParkedMoney(profile, pue, micro)
+	rating := s.rate(d)
+	watts := rating.Rest()
+	if sleepless(d) {
+		watts = rating.Working()
 	}
-	watts := market.MeterWatts(market.WorkingWatts(profile, d.Kind, 0), pue)
-	return market.Money{Watts: watts, Energy: market.EnergyRate(watts, micro)}
+	return market.Money{Watts: watts, Energy: market.EnergyRate(watts, s.byName[d.Site].micro)}
 }
 
 // failing is the way to mine that a device is ordered to and does not get to: its miner

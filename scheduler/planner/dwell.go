@@ -30,7 +30,7 @@ type dwell struct {
 // mines where the price was just lost. A ban is no price.
 func (s *sites) dwells(d state.Device) bool {
 	site, mines := s.byName[d.Site], d.Assigned.Kind == workload.Mining
-	if s.terms.later || site.ban != "" || mines && s.banOn(d.Site, d.Work.Coin) != "" {
+	if s.terms.later || d.Reason.Code == workload.CodeMeasuring || site.ban != "" || mines && s.banOn(d.Site, d.Work.Coin) != "" {
 		return false
 	}
 	if !mines && slices.ContainsFunc(site.floors, func(f Floor) bool { return f.Hall == "" || f.Hall == d.Hall }) {

@@ -13,8 +13,11 @@ import (
 
 // Alternative is one thing a device does or could do, at the prices now.
 type Alternative struct {
-	Use    workload.Use
-	Money  market.Money
+	Use   workload.Use
+	Money market.Money
+	// Hashrate is that of mining, before fees. Sources says which figures behind Money were measured.
+	Hashrate int64
+	market.Sources
 	Now    bool            // it does this
 	Reason workload.Reason // why it does not, or does
 	// WouldWinAt is what has to change for it to be chosen; nil where no single
@@ -59,12 +62,19 @@ func (r *Round) ExplainDevice(id workload.DeviceID) (DeviceExplanation, error) {
 			why = fixed
 		}
 		x.Now = Alternative{Use: d.Assigned, Now: true, Reason: why, Money: b.sites.booked(d)}
+		_, estimated := b.rate(d).Booked()
+		x.Now.WattsMeasured = !estimated && !d.Sim
+		if d.Hashing != nil {
+			x.Now.Hashrate, x.Now.HashrateMeasured = d.Hashing.Hashrate, !d.Hashing.Lost
+		}
 		x.Alternatives = []Alternative{x.Now}
 		return x, nil
 	}
 	ci := b.Inventory.Devices[i].Class
 	c := b.stock.classes[ci]
 	parked := Alternative{Use: workload.Use{Kind: workload.Parked}, Money: c.idle}
+	rating := b.rate(d)
+	parked.WattsMeasured = rating.RestMeasured()
 	if more := b.sites.surplus(d); more > 0 { // it costs what it draws, though it be told to rest
 		parked.Money.Watts += more
 		parked.Money.Energy = market.EnergyRate(parked.Money.Watts, site.micro)
@@ -72,7 +82,7 @@ func (r *Round) ExplainDevice(id workload.DeviceID) (DeviceExplanation, error) {
 	x.Alternatives = append(x.Alternatives, parked)
 	for k, cl := range b.mining.cells {
 		if cl.class == ci {
-			x.Alternatives = append(x.Alternatives, r.miningAlternative(&x, k))
+			x.Alternatives = append(x.Alternatives, r.miningAlternative(&x, k, rating.Rating))
 		}
 	}
 	x.Alternatives = append(x.Alternatives, r.jobAlternatives(ci, d.Assigned)...)
@@ -89,7 +99,7 @@ func (r *Round) ExplainDevice(id workload.DeviceID) (DeviceExplanation, error) {
 	return x, nil
 }
 
-func (r *Round) miningAlternative(x *DeviceExplanation, k int) Alternative {
+func (r *Round) miningAlternative(x *DeviceExplanation, k int, rating market.Rating) Alternative {
 	b := r.Board
 	cl := b.mining.cells[k]
 	_, at, ok := market.Yield(b.Policy, cl.option.Coin, b.View.Quotes, b.Now)
@@ -97,6 +107,10 @@ func (r *Round) miningAlternative(x *DeviceExplanation, k int) Alternative {
 		x.QuoteAt = at
 	}
 	alt := Alternative{Use: workload.Use{Kind: workload.Mining, Option: cl.option.ID}, Money: cl.money}
+	alt.Hashrate = cl.option.Hashrate
+	if own, ok := b.stock.units[b.stock.place[x.Device]].menu.option(cl.option.ID); ok {
+		alt.Sources = rating.Measure(own).Sources
+	}
 	if b.Problem.Mining[k].Banned {
 		alt.Reason = workload.Why(workload.CodeNoPrice, workload.Name("coin", string(cl.option.Coin)))
 		if ban := b.sites.banOn(b.stock.classes[cl.class].site, cl.option.Coin); ban != "" {

@@ -253,7 +253,7 @@ func (w *world) checkCaps() {
 	at := map[zoneKey]*sum{}
 	for _, id := range w.s.DeviceIDs() {
 		d := w.s.Devices.At(id)
-		idle := market.ParkedMoney(w.docs.Profile(d.Model), market.PUE(w.docs, d.Site, d.Hall), 0).Watts
+		idle := w.s.Rate(w.docs, &d).Rest()
 		draw := idle
 		if d.Assigned.Kind == workload.Mining || d.Assigned.Kind == workload.Training {
 			draw = d.Work.Watts

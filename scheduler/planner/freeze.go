@@ -6,7 +6,6 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/decide"
-	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -27,7 +26,13 @@ func Owed(v *state.View, policy *config.Set, now, wall workload.Instant) (state.
 	p := state.Plan{Basis: v.Index, PlanSummary: state.PlanSummary{Stage: stageFrozen}}
 	as.addEnds(&p)
 	as.addForced(&p)
-	return p, len(p.Stops)+len(p.Moves) > 0
+	for _, id := range as.ids {
+		why, forced := as.forced[id]
+		if d := v.Devices.At(id); forced && in.rate(d).Unmanaged() { // Its reason is what puts it to sleep.
+			p.Reasons = append(p.Reasons, state.DeviceReason{Device: id, Epoch: d.Epoch, Reason: why})
+		}
+	}
+	return p, len(p.Stops)+len(p.Moves)+len(p.Reasons) > 0
 }
 
 // yielder is work on frozen devices that can give way to a cap: a miner, or a job whole.
@@ -38,10 +43,10 @@ type yielder struct {
 	frees   int64 // watts
 }
 
-// yieldToCaps forces frozen devices to rest where all others together cannot keep a cap:
-// miners first, who earn least for their power first.
+// yieldToCaps forces frozen and unmanaged devices to rest where all others together cannot keep
+// a cap: miners first, who earn least for their power first.
 func (as *asides) yieldToCaps() {
-	if len(as.frozen) == 0 {
+	if len(as.frozen)+len(as.asFound) == 0 {
 		return
 	}
 	must := make([]int64, len(as.zones.list)) // what each zone draws at least
@@ -92,18 +97,18 @@ func (as *asides) whyYields(d state.Device, z int) workload.Reason {
 	return workload.Why(workload.CodeCap, figures...)
 }
 
-// yielders lists what frozen devices do, in the order in which it gives way.
+// yielders lists what frozen and unmanaged devices do, in the order in which it gives way.
 func (as *asides) yielders() []yielder {
 	var out []yielder
 	jobs := map[workload.JobID]int{}
 	for _, id := range as.ids {
 		d := as.View.Devices.At(id)
-		if _, fixed := as.fixed[id]; !fixed || !as.frozen[id] {
+		if _, fixed := as.fixed[id]; !fixed || (!as.frozen[id] && !as.asFound[id]) {
 			continue
 		}
-		frees := d.Work.Watts - max(as.defied(d), market.ParkedMoney(as.Policy.Profile(d.Model), market.PUE(as.Policy, d.Site, d.Hall), 0).Watts)
+		frees := as.draw(id) - max(as.defied(d), as.rate(d).Rest())
 		switch d.Assigned.Kind {
-		case workload.Mining:
+		case workload.Mining, workload.Parked:
 			if frees > 0 {
 				out = append(out, yielder{devices: []workload.DeviceID{id}, worth: as.earns(d), frees: frees})
 			}
@@ -131,7 +136,8 @@ func (b *base) earns(d state.Device) workload.Rate {
 	if b.View.Book == nil {
 		return 0
 	}
-	return b.View.Book.Yields[d.Work.Coin].Now.Gross(d.Work.Hash)
+	hash, _ := b.rate(d).Hash()
+	return b.View.Book.Yields[d.Work.Coin].Now.Gross(hash)
 }
 
 // perWatt is what a thousand watts of it earn.

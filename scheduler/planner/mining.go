@@ -50,6 +50,7 @@ func (mb *miningBuilder) addClass(ci int) {
 	c := &mb.stock.classes[ci]
 	current, locked := mb.onOptions(c)
 	var runs []market.Option
+	first := len(mb.cells)
 	for _, o := range c.options {
 		money, ok := mb.miningMoney(c, o)
 		open := ok && c.priced && mb.sites.banOn(c.site, o.Coin) == ""
@@ -63,6 +64,7 @@ func (mb *miningBuilder) addClass(ci int) {
 		mb.addCell(ci, o, money, current[o.ID], locked[o.ID], !open)
 	}
 	mb.addStray(ci, runs, current)
+	mb.favourTrials(c, first)
 }
 
 // addStray adds banned cells for what devices mine though the policy no longer
@@ -167,7 +169,7 @@ func (b *Board) Counterfactuals() (allMining, allParked Flow) {
 	seen := make([]bool, len(b.stock.classes))
 	for _, c := range b.mining.cells {
 		f := Flow{c.money.Gross, c.money.Energy}
-		if !c.banned && (!seen[c.class] || f.Net() > best[c.class].Net()) {
+		if !c.banned && c.option.Hash > 0 && (!seen[c.class] || f.Net() > best[c.class].Net()) {
 			best[c.class], seen[c.class], watts[c.class] = f, true, c.money.Watts
 		}
 	}

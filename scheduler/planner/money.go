@@ -50,7 +50,8 @@ func (as *asides) money(id workload.DeviceID) (revenue, energy workload.Rate) {
 	case workload.Mining:
 		energy = market.EnergyRate(as.draw(id), as.sites.byName[d.Site].priceOf(workload.Mining))
 		if price, _, ok := market.Yield(as.Policy, d.Work.Coin, as.View.Quotes, as.Now); ok {
-			revenue = price.Gross(d.Work.Hash)
+			hash, _ := as.rate(d).Hash()
+			revenue = price.Gross(hash)
 		}
 	}
 	return revenue, energy

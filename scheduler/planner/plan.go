@@ -210,8 +210,10 @@ func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
 		switch {
 		case d.Assigned != want:
 			p.Moves = append(p.Moves, state.Move{Group: groups[id], Device: id, Epoch: d.Epoch, Use: want, Work: work, Reason: why})
+		case work != d.Work && want.Kind == workload.Mining && b.View.Measures() && sameChoice(work, d.Work):
+			// The miner goes on under its epoch, by other figures.
+			p.Reasons = append(p.Reasons, state.DeviceReason{Device: id, Epoch: d.Epoch, Reason: why, Work: &work})
 		case work != d.Work && want.Kind == workload.Mining:
-			// Same use, other figures (a new profile or fee): the ledger must know.
 			p.Moves = append(p.Moves, state.Move{Device: id, Epoch: d.Epoch, Use: want, Work: work, Reason: why})
 		case tellsOtherwise(d.Reason, why):
 			p.Reasons = append(p.Reasons, state.DeviceReason{Device: id, Epoch: d.Epoch, Reason: why})
@@ -266,12 +268,21 @@ func (b *Board) useOf(i int, use decide.Use) (workload.Use, state.Work) {
 		return workload.Use{Kind: workload.Parked}, state.Work{Watts: c.idle.Watts}
 	}
 	cell := b.mining.cells[use.Index]
-	work := state.Work{Watts: cell.money.Watts, Hash: cell.option.Hash, Coin: cell.option.Coin}
-	if b.View.Measures() {
-		work.Miner, work.Pool = cell.option.Miner, cell.option.Pool
+	option := cell.option
+	if menu := b.stock.units[i].menu; menu.key.pools != c.pools { // Other choices fail on this device.
+		if own, ok := menu.option(option.ID); ok {
+			option.Miner, option.Pool = own.Miner, own.Pool
+			option.Hash = market.AfterFees(b.Policy, own.Pool, own.Miner, option.Hashrate)
+		}
 	}
-	return workload.Use{Kind: workload.Mining, Option: cell.option.ID}, work
+	work := state.Work{Watts: cell.money.Watts, Hash: option.Hash, Coin: option.Coin}
+	if b.View.Measures() {
+		work.Miner, work.Pool = option.Miner, option.Pool
+	}
+	return workload.Use{Kind: workload.Mining, Option: option.ID}, work
 }
+
+func sameChoice(a, b state.Work) bool { return a.Miner == b.Miner && a.Pool == b.Pool }
 
 // addStarts grants gangs to the jobs that the plan newly places. A gang that
 // takes devices from a stopped job shares that stop's group: neither happens

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -176,7 +175,7 @@ func (cs *calls) stuck(site workload.SiteName, c call) int64 {
 		a, _ := j.Current()
 		for _, dev := range a.Devices {
 			if d := cs.View.Devices.At(dev); d.Site == site && d.Assigned.Job == id {
-				sum += max(d.Work.Watts-market.ParkedMoney(cs.Policy.Profile(d.Model), market.PUE(cs.Policy, d.Site, d.Hall), 0).Watts, 0)
+				sum += max(d.Work.Watts-cs.rate(d).Rest(), 0)
 			}
 		}
 	}

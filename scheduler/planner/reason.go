@@ -58,6 +58,9 @@ func (r *Round) whyMining(k reasonKey, other decide.Use, otherNet workload.Rate)
 	b := r.Board
 	own := b.mining.cells[k.use.Index].money.Net()
 	c := b.stock.classes[k.class]
+	if o := b.mining.cells[k.use.Index].option; o.Trial {
+		return whyOnTrial(&c, o)
+	}
 	if pays, _ := b.energy.paid(c.site, b.mining.cells[k.use.Index].money.Watts-c.idle.Watts); pays > 0 && pays-c.idle.Energy > otherNet {
 		other, otherNet = decide.Use{Kind: decide.UseParked, Index: decide.None}, pays-c.idle.Energy
 	}
@@ -123,6 +126,8 @@ func (r *Round) whyParked(k reasonKey, other decide.Use, otherNet workload.Rate)
 		return workload.Why(workload.CodeNoProfile, workload.Name("missing", "a coin, pool and miner for "+string(c.key.model)))
 	case other.Kind != decide.UseMining:
 		return workload.Why(workload.CodeNoPrice, workload.Name("missing", "a fresh price of any coin for "+string(c.key.model)))
+	case otherNet <= idle && b.mining.trialOf(ci) != decide.None:
+		return r.whyLimited(ci, b.mining.trialOf(ci), true, workload.Name("waits to measure", string(b.mining.cells[b.mining.trialOf(ci)].option.ID)))
 	case otherNet <= idle:
 		return workload.Why(workload.CodeUnprofit, workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net", otherNet), workload.RateOf("parked nets", idle))
 	}

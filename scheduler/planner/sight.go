@@ -175,7 +175,7 @@ func (s *stock) modesOf(ci int) lookahead.Device {
 	for _, o := range c.options {
 		price, _, ok := market.Yield(s.Policy, o.Coin, s.View.Quotes, s.Now)
 		m := market.MiningMoney(o, price, market.Haircut(s.Policy, o.Coin, s.View.Quotes), c.pue, s.levy(c.site))
-		if ok && o.ID != c.key.fails && m.Watts > d.Idle {
+		if ok && !o.Trial && o.ID != c.key.fails && m.Watts > d.Idle {
 			d.Modes = append(d.Modes, lookahead.Mode{Watts: m.Watts, Gross: min(int64(m.Net()), maxMiningMicro)})
 		}
 	}

@@ -171,7 +171,7 @@ func (ws *windows) seat(w *window, taken [][]int) {
 	}
 	for _, ci := range order {
 		c := ws.stock.classes[ci]
-		if p := ws.Policy.Profile(c.key.model); p.Training == nil || !ws.stock.trains(w.job.Spec, c) {
+		if p := ws.Policy.Profile(c.key.model); p == nil || p.Training == nil || !ws.stock.trains(w.job.Spec, c) {
 			continue
 		}
 		if devices, nodes := ws.choose(w, c, taken, granted); len(devices) > len(w.devices) {

@@ -2,17 +2,20 @@ package sessions
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/leader"
 )
 
 // recordDraws is a duty of the leader: it has the log know what devices are measured to
-// draw, so that this is booked and not what their profiles say, and what miners hand in.
+// draw and to hash, so that books and decisions follow that and not their profiles, and what
+// miners hand in.
 func (s *Service) recordDraws(ctx context.Context) error {
 	tick := time.NewTicker(leader.DrawsEvery)
 	defer tick.Stop()
 	var draws leader.Draws
+	var readings leader.Readings
 	var handed leader.Handed
 	for {
 		select {
@@ -24,14 +27,11 @@ func (s *Service) recordDraws(ctx context.Context) error {
 		if v.AtVersion4() {
 			continue
 		}
-		if c, some := draws.Look(v, s.hub.sample); some {
+		now := s.Clock.Read(v)
+		commands := slices.Concat(draws.Observe(v, now.Market, s.hub.sample), readings.Observe(v, now, s.hub.sample), handed.Look(v, now.Market, s.hub.sample))
+		for _, c := range commands {
 			if _, _, err := s.group.Propose(ctx, c); err != nil && ctx.Err() == nil {
-				s.Logger.Warn("the devices' draw was not recorded", "err", err)
-			}
-		}
-		for _, c := range handed.Look(v, s.Clock.At(v), s.hub.sample) {
-			if _, _, err := s.group.Propose(ctx, c); err != nil && ctx.Err() == nil {
-				s.Logger.Warn("the miners' shares were not recorded", "err", err)
+				s.Logger.Warn("the devices' measurements were not recorded", "err", err)
 			}
 		}
 	}

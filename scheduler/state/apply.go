@@ -174,6 +174,8 @@ func (s *State) dispatch(c Command) Result {
 		return Result{}
 	case c.Drew != nil:
 		return s.applyDrew(*c.Drew)
+	case c.Readings != nil:
+		return s.applyReadings(*c.Readings)
 	case c.Avoided != nil:
 		return s.applyAvoided(*c.Avoided)
 	case c.Unwatched != nil:
@@ -201,7 +203,7 @@ func (s *State) applyPolicy(c PolicyChanged) Result {
 	}
 	s.takeOrders(c.Orders)
 	s.Policy, s.Revision, s.PolicyBatch = s.underOrders(c.Documents), c.Revision, c.Batch
-	s.memo.idle, s.memo.keys = nil, nil
+	s.memo.keys = nil
 	s.memo.sheets++ // rows are of others now
 	s.noteTerms()
 	s.refreshYields()
@@ -296,7 +298,7 @@ func (s *State) applyConsume(c TokenConsumed) Result {
 // put stores a device and tells the book what it now does.
 func (s *State) put(d Device) {
 	if old, seen := s.Devices.Get(d.ID); !seen || old.Use != d.Use {
-		d.Since, d.Draw = s.At, 0
+		d.Since, d.Draw, d.Hashing = s.At, 0, nil
 	}
 	s.trackGaps(&d)
 	s.Devices.Put(d.ID, d)
@@ -308,8 +310,8 @@ func (s *State) put(d Device) {
 // to another draws its idle power and earns nothing. Before version 12, a device
 // whose node is silent is presumed to do what it was told.
 func (s *State) account(d Device) {
-	if d.inGap() {
-		s.accountGap(d)
+	if d.unseen() {
+		s.accountUnseen(d)
 		return
 	}
 	do := ledger.Doing{Site: d.Site, Use: d.Use, Reason: d.Reason, Plan: d.Plan, Sim: d.Sim}
@@ -319,18 +321,12 @@ func (s *State) account(d Device) {
 	}
 	switch doing {
 	case workload.Mining:
-		do.Watts, do.Hash, do.Coin = d.Work.Watts, d.Work.Hash, d.Work.Coin
+		do.Hash, do.Coin = d.Work.Hash, d.Work.Coin
 	case workload.Training:
-		do.Watts, do.Rate, do.Tenant = d.Work.Watts, d.Work.Rate, d.Work.Tenant
+		do.Rate, do.Tenant = d.Work.Rate, d.Work.Tenant
 	case workload.Offline:
 	default:
-		do.Watts = max(s.idleWatts(d), market.DefiedWatts(s.Policy, d.Device, d.Site, d.Hall))
-		if !s.AtVersion4() {
-			if d.Unstopped() {
-				do.Watts = max(do.Watts, market.WorkingAtMeter(s.Policy, d.Device, d.Site, d.Hall))
-			}
-			do.Defies = d.Unstopped() || d.Defies.Cause != ""
-		}
+		do.Defies = !s.AtVersion4() && (d.Unstopped() || d.Defies.Cause != "")
 	}
 	s.meter(d, &do)
 	s.Book.Set(d.ID, do)

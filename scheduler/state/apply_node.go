@@ -45,7 +45,7 @@ func (s *State) applyNode(c NodeRegistered) Result {
 				Epoch: workload.Epoch(s.Index), AssignedAt: s.At, Reason: workload.Why(workload.CodeNew)}
 		}
 		if d.UUID != desc.UUID {
-			d.Measured = nil // another piece of hardware in its place
+			d.Measured, d.Readings = nil, nil // another piece of hardware in its place
 			d.forgive()
 		}
 		d.Device = desc

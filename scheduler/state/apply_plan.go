@@ -32,8 +32,12 @@ func (s *State) applyPlan(p Plan) Result {
 	for _, r := range p.Reasons {
 		if d, ok := s.Devices.Get(r.Device); ok && d.Epoch == r.Epoch {
 			known := d.Decided()
+			wasUnmanaged := d.Reason.Code == workload.CodeNoProfile
 			d.Reason, d.Plan = r.Reason, s.Index
-			if r.Work != nil && d.Assigned.Kind == workload.Training {
+			if s.Measures() && wasUnmanaged != (d.Reason.Code == workload.CodeNoProfile) {
+				s.touch(d.Node) // The node learns whether to leave the device as it found it.
+			}
+			if r.Work != nil && (d.Assigned.Kind == workload.Training || s.Measures()) {
 				d.Work = *r.Work
 				s.touch(d.Node)
 			}

@@ -97,9 +97,10 @@ type Command struct {
 	Metered *PowerMetered `json:"metered,omitempty" since:"11"`
 	Turns   *TurnsGiven   `json:"turns,omitempty" since:"11"`
 
-	Avoided   *ChoicesAvoided `json:"avoided,omitempty" since:"12"`
-	Unwatched *FleetUnwatched `json:"unwatched,omitempty" since:"12"`
-	Work      *WorkReported   `json:"work,omitempty" since:"12"`
+	Readings  *ReadingsChanged `json:"readings,omitempty" since:"12"`
+	Avoided   *ChoicesAvoided  `json:"avoided,omitempty" since:"12"`
+	Unwatched *FleetUnwatched  `json:"unwatched,omitempty" since:"12"`
+	Work      *WorkReported    `json:"work,omitempty" since:"12"`
 }
 
 // Via is from where and with what a person gave their word.

@@ -3,7 +3,6 @@ package state
 import (
 	"testing"
 
-	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -40,7 +39,7 @@ func TestDefianceIsAccounted(t *testing.T) {
 	// A stranger's, of which nobody tells the watts, costs what its kind may draw.
 	d.Foreign, d.Defies = "its own firmware", workload.Defiance{Cause: workload.ReadOnly}
 	c.do(Command{Devices: &DevicesChanged{Node: "n1", Devices: []workload.Device{d}}})
-	if w, most := c.s.Book.Open.Of(d.ID).Watts, market.DefiedWatts(c.s.Policy, d, c.s.Devices.At(d.ID).Site, ""); w != most || w <= rests {
+	if w, most := c.s.Book.Open.Of(d.ID).Watts, c.s.Rate(c.s.Policy, c.s.Devices.Ref(d.ID)).Working(); w != most || w <= rests {
 		t.Errorf("%d W of a stranger's device are accounted, not %d", w, most)
 	}
 	d.Foreign, d.Defies = "", workload.Defiance{}

@@ -2,11 +2,10 @@ package state
 
 import (
 	"github.com/sluice-project/sluice/scheduler/ledger"
-	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// DevicesDrew tells what devices were measured to draw while they did what they do now.
+// DevicesDrew tells what devices were measured to draw and to hash while they did what they do now.
 type DevicesDrew struct {
 	Devices []DeviceDrew `json:"devices"`
 }
@@ -14,29 +13,51 @@ type DevicesDrew struct {
 // DeviceDrew is the mean draw of one device at its board. Since is when it took up its use:
 // a figure of what it did before is no news. 0 watts: nobody measures it any more.
 type DeviceDrew struct {
-	Device workload.DeviceID `json:"device"`
-	Since  workload.Instant  `json:"since"`
-	Watts  int64             `json:"watts"`
+	Device  workload.DeviceID `json:"device"`
+	Since   workload.Instant  `json:"since"`
+	Watts   int64             `json:"watts"`
+	Hashing *Hashing          `json:"hashing,omitempty" since:"12"`
+}
+
+// Hashing is what a device reports of its mining.
+type Hashing struct {
+	// Hashrate is the mean in milli-hashes/s, before fees.
+	Hashrate int64 `json:"hashrate,omitempty"`
+	// Unpaid says that the device has no pool, or works for one that the policy does not name.
+	Unpaid bool `json:"unpaid,omitempty"`
+	// Lost says that the device no longer reports a rate, so that nobody sees what it does.
+	Lost bool `json:"lost,omitempty"`
 }
 
 func (s *State) applyDrew(c DevicesDrew) Result {
 	for _, m := range c.Devices {
-		if d, there := s.Devices.Get(m.Device); there && d.Since == m.Since && m.Watts >= 0 {
-			d.Draw = m.Watts
+		d, there := s.Devices.Get(m.Device)
+		negative := m.Watts < 0 || (m.Hashing != nil && m.Hashing.Hashrate < 0)
+		if there && d.Since == m.Since && !negative {
+			d.Draw, d.Hashing = m.Watts, m.Hashing
 			s.put(d)
 		}
 	}
 	return Result{}
 }
 
-// meter has the accounts go by what a device was measured to draw, and tell where nobody
+// meter has the accounts go by what a device was measured to do, and tell where nobody
 // measures it. Of simulated devices nothing is measured, nor has to be.
 func (s *State) meter(d Device, do *ledger.Doing) {
-	switch {
-	case s.AtVersion4() || d.Sim || do.Watts == 0 && d.Draw == 0:
-	case d.Draw > 0:
-		do.Watts = market.MeterWatts(d.Draw, market.PUE(s.Policy, d.Site, d.Hall))
-	default:
-		do.Estimated = true
+	if s.AtVersion4() { // That release knew neither draws nor devices that may not have stopped.
+		d.Draw, d.Busy = 0, false
+	}
+	rating := s.Rate(s.Policy, &d)
+	if !s.Measures() || d.Sim {
+		do.Watts = rating.Expected()
+		do.Estimated = !s.AtVersion4() && !d.Sim && d.Draw == 0 && do.Watts > 0
+		if !d.Sim && d.Draw > 0 {
+			do.Watts = rating.AtMeter(d.Draw)
+		}
+		return
+	}
+	do.Watts, do.Estimated = rating.Booked()
+	if d.Use.Kind == workload.Mining {
+		do.Hash, _ = rating.Hash()
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/ledger"
-	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -140,9 +139,17 @@ func (s *State) grantOf(d Device) *Grant {
 	return grant
 }
 
-// accountGap books a device's time as unknown, without income and without energy.
-func (s *State) accountGap(d Device) {
-	do := ledger.Doing{Site: d.Gaps[len(d.Gaps)-1].Site, Use: workload.Use{Kind: workload.Unknown}, Reason: d.Reason, Plan: d.Plan, Sim: d.Sim}
+// unseen reports whether nobody sees a device: no leader hears its node, or it reports no figures.
+func (d Device) unseen() bool {
+	return d.inGap() || (d.Hashing != nil && d.Hashing.Lost && d.Draw == 0)
+}
+
+// accountUnseen books a device's time as unknown, without income and without energy.
+func (s *State) accountUnseen(d Device) {
+	do := ledger.Doing{Site: d.Site, Use: workload.Use{Kind: workload.Unknown}, Reason: d.Reason, Plan: d.Plan, Sim: d.Sim}
+	if d.inGap() {
+		do.Site = d.Gaps[len(d.Gaps)-1].Site
+	}
 	do.Defies = d.Unstopped() || d.Defies.Cause != ""
-	s.Book.SetUnseen(d.ID, do, max(d.Work.Watts, market.WorkingAtMeter(s.Policy, d.Device, d.Site, d.Hall)))
+	s.Book.SetUnseen(d.ID, do, max(d.Work.Watts, s.Rate(s.Policy, &d).Working()))
 }

@@ -85,12 +85,12 @@ type Wait struct {
 }
 
 // DeviceReason records a changed reason for an unchanged use, and the work it
-// now comes to (a new power mode or tariff figure is a move, not this).
+// now comes to (another miner or pool is a move, not this).
 type DeviceReason struct {
 	Device workload.DeviceID `json:"device"`
 	Epoch  workload.Epoch    `json:"epoch"`
 	Reason workload.Reason   `json:"reason"`
-	// Work is what a job that goes on comes to under another power limit.
+	// Work is what a job that goes on comes to under another power limit, or mining by other figures.
 	Work *Work `json:"work,omitempty"`
 }
 

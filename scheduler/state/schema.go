@@ -145,6 +145,9 @@ func (s *State) Acting(policy *config.Set) *config.Set {
 	if s.AtVersion4() {
 		return policy.ForVersion4()
 	}
+	if s.Measures() {
+		policy = policy.HoldingPrices()
+	}
 	return market.Converted(policy, s.Quotes)
 }
 

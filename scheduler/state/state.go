@@ -37,6 +37,8 @@ type State struct {
 	NextJob workload.JobID                    `json:"next_job"`
 	// Curves are the hourly prices of energy feeds, past and published; replaced, never edited.
 	Curves map[string]market.Curve `json:"curves,omitempty"`
+	// Readings are the steady figures of each model. The map is replaced, never edited.
+	Readings map[workload.ModelName]market.Readings `json:"readings,omitempty"`
 	// Shadow is the record of the second policy; replaced, never edited.
 	Shadow *Shadow `json:"shadow,omitempty"`
 	// JobLoads is set in views only, for the sites that look ahead.
@@ -135,6 +137,8 @@ type Device struct {
 	Use   workload.Use     `json:"use"`
 	Since workload.Instant `json:"since"`          // market clock; of Use
 	Draw  int64            `json:"draw,omitempty"` // watts at the board, as measured since then; 0 = nobody does
+	// Hashing is what it has reported of its mining since then. It is nil until the first report.
+	Hashing *Hashing `json:"hashing,omitempty"`
 
 	Assigned   workload.Use     `json:"assigned"`
 	Epoch      workload.Epoch   `json:"epoch"`
@@ -158,6 +162,8 @@ type Device struct {
 	// Measured is what the device has been seen to do, as far as it is better
 	// known than its model's profile; ascending by algorithm, miner and cap.
 	Measured []workload.Measured `json:"measured,omitempty"`
+	// Readings are the steady figures of an ASIC. Those of a GPU count for its model.
+	Readings market.Readings `json:"readings,omitempty"`
 	// Released is the log index of the last word that it was looked after.
 	Released uint64 `json:"released,omitempty"`
 	// Failed is the newest of the failures that Failures counts.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
-	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -93,7 +92,6 @@ func (s *State) copy() *State {
 
 // memo holds what can be derived from the state at any time.
 type memo struct {
-	idle    map[idleKey]int64                   // of the present policy
 	touched map[workload.NodeID]bool            // see TakeTouched
 	groups  map[workload.JobID][]workload.JobID // by the first, ascending; see members
 	sheet   *ledger.Sheet                       // see KeepSheet
@@ -126,23 +124,3 @@ func (s *State) putNode(n Node) {
 }
 
 func (s *State) putJob(j Job) { s.Jobs.Put(j.ID, j) }
-
-type idleKey struct {
-	model workload.ModelName
-	site  workload.SiteName
-	hall  workload.HallName
-}
-
-// idleWatts is what a device of ours draws at the meter while it does nothing.
-func (s *State) idleWatts(d Device) int64 {
-	k := idleKey{d.Model, d.Site, d.Hall}
-	w, known := s.memo.idle[k]
-	if !known {
-		if s.memo.idle == nil {
-			s.memo.idle = map[idleKey]int64{}
-		}
-		w = market.ParkedMoney(s.Policy.Profile(d.Model), market.PUE(s.Policy, d.Site, d.Hall), 0).Watts
-		s.memo.idle[k] = w
-	}
-	return w
-}

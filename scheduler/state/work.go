@@ -65,7 +65,7 @@ func (s *State) applyWork(c WorkReported) Result {
 // time after its lease, cost their energy and earn nothing.
 func (s *State) recoverSpan(d Device, gap Gap, span workload.WorkSpan, speed int64) []ledger.Recovered {
 	from, to := max(span.From, gap.From), min(span.To, gap.To)
-	unpaid := ledger.Doing{Site: gap.Site, Use: workload.Use{Kind: workload.Parked}, Watts: s.idleWatts(d), Reason: workload.Why(workload.CodeSilent), Sim: d.Sim}
+	unpaid := ledger.Doing{Site: gap.Site, Use: workload.Use{Kind: workload.Parked}, Watts: s.Rate(s.Policy, &d).Rest(), Reason: workload.Why(workload.CodeSilent), Sim: d.Sim}
 	if span.Epoch != 0 {
 		unpaid.Use.Kind = workload.Draining
 	}
@@ -90,21 +90,11 @@ func (s *State) recoverSpan(d Device, gap Gap, span workload.WorkSpan, speed int
 	} else {
 		paid.Coin, paid.Hash = grant.Work.Coin, grant.Work.Hash
 		if span.Hashrate >= 0 {
-			paid.Hash = s.afterFees(grant.Work, span.Hashrate)
+			paid.Hash = market.AfterFees(s.Policy, grant.Work.Pool, grant.Work.Miner, span.Hashrate)
 		}
 	}
 	entries := s.Book.Recover(d.ID, from, paidUntil, paid)
 	return append(entries, s.Book.Recover(d.ID, max(from, paidUntil), to, unpaid)...)
-}
-
-func (s *State) afterFees(work Work, hashrate int64) int64 {
-	if p := s.Policy.Pool(work.Pool); p != nil {
-		hashrate = (workload.One - p.Fee).Of(hashrate, workload.Down)
-	}
-	if m := s.Policy.Miner(work.Miner); m != nil {
-		hashrate = (workload.One - m.DevFee).Of(hashrate, workload.Down)
-	}
-	return hashrate
 }
 
 // maxReportedWatts keeps a false report from overflowing the books.

@@ -67,7 +67,7 @@ func (w *Watch) Judge(s workload.Sample, order *workload.MineOrder, now time.Dur
 		return s
 	}
 	rate := s.Hashrate
-	if mining.Steers(*order) && s.Watts >= 0 && order.Watts > 0 {
+	if mining.Steers(*order) && s.Watts >= 0 && order.Watts > 0 && order.Hashrate > 0 {
 		explained := workload.MulDiv(order.Hashrate, min(s.Watts, order.Watts*100), order.Watts, workload.Down)
 		if rate/unexplained > explained || rate < 0 && s.Watts < order.Watts/unexplained {
 			s.Hashrate, rate = -1, explained

@@ -1,0 +1,84 @@
+package leader
+
+import "github.com/sluice-project/sluice/workload"
+
+// unknown stands for a figure that nobody measured.
+const unknown = -1
+
+const (
+	// firstWindow is the number of samples behind the first figure, and laterWindow of those
+	// behind each later one.
+	firstWindow = 3
+	laterWindow = 6
+	// maxMissing is the number of missing samples in a row after which a figure is unknown.
+	maxMissing = 3
+	// jump is the change of a window's mean that is booked at once.
+	jump workload.PPM = 100_000
+	// maxDrift is the error, in samples' worth of the figure, that a smaller change may add up to.
+	maxDrift = 3
+)
+
+// A tracker keeps a booked figure close to a series of samples, with few changes. A lasting
+// error is corrected however small it is, while noise cancels out.
+type tracker struct {
+	window  mean
+	since   mean // It holds the full windows since the figure last changed.
+	missing int
+}
+
+// add takes a sample and returns the figure that should be booked from now on.
+func (t *tracker) add(sample, booked int64) int64 {
+	if sample < 0 {
+		t.missing++
+		if t.missing < maxMissing {
+			return booked
+		}
+		return t.reset(unknown)
+	}
+	t.missing = 0
+	stopped := sample == 0 && booked != 0
+	started := sample > 0 && booked == 0
+	if stopped || started {
+		return t.reset(sample)
+	}
+	t.window.add(sample)
+	if booked == unknown && t.window.count >= firstWindow {
+		return t.reset(t.window.value)
+	}
+	if t.window.count < laterWindow {
+		return booked
+	}
+	if differs(t.window.value, booked, jump) {
+		return t.reset(t.window.value)
+	}
+	t.since.add(t.window.value)
+	t.window = mean{}
+	drift := workload.MulDiv(distance(t.since.value, booked), t.since.count*laterWindow, maxDrift, workload.Down)
+	if drift > booked {
+		return t.reset(t.since.value)
+	}
+	return booked
+}
+
+func (t *tracker) reset(figure int64) int64 {
+	t.window, t.since = mean{}, mean{}
+	return figure
+}
+
+// mean is a running mean. It keeps the remainder instead of the sum, which large hashrates
+// would overflow.
+type mean struct{ value, remainder, count int64 }
+
+func (m *mean) add(sample int64) {
+	m.count++
+	excess := sample - m.value + m.remainder
+	m.value += excess / m.count
+	m.remainder = excess % m.count
+}
+
+func distance(a, b int64) int64 { return max(a-b, b-a) }
+
+// differs reports whether a figure lies more than a share away from a base.
+func differs(figure, base int64, share workload.PPM) bool {
+	return distance(figure, base) > share.Of(base, workload.Down)
+}

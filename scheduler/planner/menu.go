@@ -1,0 +1,89 @@
+package planner
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// A menu lists how like devices can mine, before the measurements of any single one.
+type menu struct {
+	key     menuKey
+	options []market.Option
+	figures string // See figuresOf.
+}
+
+type menuKey struct {
+	model                     workload.ModelName
+	class, version, algorithm string
+	pools                     market.Pools
+}
+
+// menus builds each menu once. It serves one goroutine.
+type menus struct {
+	*base
+	known map[menuKey]*menu
+	last  *menu // Neighbours are mostly alike.
+}
+
+func (m *menus) of(d *state.Device, pools market.Pools) *menu {
+	key := menuKey{d.Model, market.DeviceClassOf(d.Device), d.Version, d.Algorithm, pools}
+	if m.last != nil && m.last.key == key {
+		return m.last
+	}
+	if m.known == nil {
+		m.known = map[menuKey]*menu{}
+	}
+	if m.known[key] == nil {
+		rating := m.rate(*d).Rating
+		rating.Own, rating.Shares = nil, nil
+		options := rating.Options(pools)
+		m.known[key] = &menu{key: key, options: options, figures: figuresOf(options, rating)}
+	}
+	m.last = m.known[key]
+	return m.last
+}
+
+// option finds an option by its id.
+func (m *menu) option(id workload.OptionID) (market.Option, bool) {
+	i := slices.IndexFunc(m.options, func(o market.Option) bool { return o.ID == id })
+	if i < 0 {
+		return market.Option{}, false
+	}
+	return m.options[i], true
+}
+
+// figuresOf spells out what a device does on each option. It leaves out pools and miners, so a
+// device that needs a second choice stays in its class, where gangs can have it.
+func figuresOf(options []market.Option, rating market.Rating) string {
+	text := make([]byte, 0, 64)
+	for _, o := range options {
+		o = rating.Measure(o)
+		text = append(text, o.ID...)
+		text = strconv.AppendInt(append(text, ' '), o.Hashrate, 36)
+		text = strconv.AppendInt(append(text, ' '), o.Watts, 36)
+		if o.Trial {
+			text = append(text, '?')
+		}
+		text = append(text, ';')
+	}
+	return string(text)
+}
+
+// rate rates a device under the board's policy.
+func (b *base) rate(d state.Device) state.Rating { return b.View.Rate(b.Policy, &d) }
+
+// remeasured reports whether a measurement contradicts the figures on which a device was set to
+// mine. Its dwell then ends, as a dwell guards only against the moves of prices.
+func (b *base) remeasured(d *state.Device, m *menu) bool {
+	o, offered := m.option(d.Assigned.Option)
+	if !offered || !b.View.Measures() {
+		return false
+	}
+	rating := b.View.Rate(b.Policy, d)
+	o = rating.Measure(o)
+	return o.HashrateMeasured && (o.Hash != d.Work.Hash || rating.AtMeter(o.Watts) != d.Work.Watts)
+}
