@@ -65,7 +65,7 @@ var reports = []report{
 	{name: "coins", short: "Income of each coin", by: "coin", where: []string{"use=mining"}, figures: []figure{deviceHours, energyDrawn, mined, energyCost, allNet, withoutCoin}},
 	{name: "tenants", short: "Usage and charges of each tenant's jobs", by: "tenant", where: []string{"use=training"},
 		figures: []figure{deviceHours, energyDrawn, trained, energyCost, allNet, lostWork, lostMoney}},
-	{name: "corrections", short: "Corrections to the books from corrected prices", by: "day,site,corrects", where: []string{"entry=correction"}, figures: []figure{mined, energyCost, allNet}},
+	{name: "corrections", short: "Corrections to the books from corrected prices and late reports", by: "day,site,corrects", where: []string{"entry=correction"}, figures: []figure{mined, energyCost, allNet, trained}},
 	{name: "breakeven", short: "Show the highest power price at which mining pays", by: "site,hall,model", where: []string{"use=mining"}, figures: []figure{energyDrawn, mined, energyCost}, more: breakEvenColumns},
 }
 
@@ -190,12 +190,20 @@ func (a *app) aboutBooks(m *sluicev1.Books) {
 	if t := m.GetTotal(); t.GetEstimatedWh() > 0 {
 		fmt.Fprintf(a.err, "%s of %s kWh estimated: they were not measured\n", workload.Decimal(t.GetEstimatedWh()*1000, 2), workload.Decimal(t.GetWh()*1000, 2))
 	}
+	if ms := m.GetUnknownMs(); ms > 0 {
+		fmt.Fprintf(a.err, "%s: no leader saw them, and no node has reported on them\n", unknownHours(ms))
+	}
 	if later := m.GetLater(); later.GetNet() != 0 {
 		fmt.Fprintf(a.err, "as closed; later corrections change the net of these months by %s %s: --known shows them as they are known now\n", workload.Decimal(later.GetNet(), 2), clean(m.GetCurrency()))
 	}
 	if m.GetCoarse() {
 		fmt.Fprintln(a.err, "the server is still reading the history: until it is done, older rows lack hall, model, person and job")
 	}
+}
+
+// unknownHours describes device time that nobody saw.
+func unknownHours(ms int64) string {
+	return workload.Decimal(workload.MulDiv(ms, 100, workload.HourMillis, workload.Up)*10_000, 2) + " device-hours unknown"
 }
 
 // column shows hundredths, and files get millionths: of either the rows add up to the total.

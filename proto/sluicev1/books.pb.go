@@ -117,6 +117,7 @@ type Books struct {
 	Coarse        bool          `protobuf:"varint,8,opt,name=coarse,proto3" json:"coarse,omitempty"`
 	UnpricedCoins []*CoinAmount `protobuf:"bytes,21,rep,name=unpriced_coins,json=unpricedCoins,proto3" json:"unpriced_coins,omitempty"` // that the total's revenue is without, as far as a difficulty tells
 	Later         *BooksRow     `protobuf:"bytes,22,opt,name=later,proto3" json:"later,omitempty"`                                      // corrections of these months that were booked after the last day; not in total
+	UnknownMs     int64         `protobuf:"varint,23,opt,name=unknown_ms,json=unknownMs,proto3" json:"unknown_ms,omitempty"`            // device time of these days and places that nobody saw; 0 for one tenant, person or job
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -219,6 +220,13 @@ func (x *Books) GetLater() *BooksRow {
 		return x.Later
 	}
 	return nil
+}
+
+func (x *Books) GetUnknownMs() int64 {
+	if x != nil {
+		return x.UnknownMs
+	}
+	return 0
 }
 
 // CoinAmount is so much of one coin, in billionths.
@@ -2875,7 +2883,7 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x0e\n" +
 	"\x02by\x18\x03 \x03(\tR\x02by\x12\x14\n" +
 	"\x05where\x18\x04 \x03(\tR\x05where\x12\x14\n" +
-	"\x05known\x18\x05 \x01(\bR\x05known\"\xc7\x02\n" +
+	"\x05known\x18\x05 \x01(\bR\x05known\"\xe6\x02\n" +
 	"\x05Books\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x0e\n" +
@@ -2886,7 +2894,9 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"\buntil_ms\x18\a \x01(\x03R\auntilMs\x12\x16\n" +
 	"\x06coarse\x18\b \x01(\bR\x06coarse\x12<\n" +
 	"\x0eunpriced_coins\x18\x15 \x03(\v2\x15.sluice.v1.CoinAmountR\runpricedCoins\x12)\n" +
-	"\x05later\x18\x16 \x01(\v2\x13.sluice.v1.BooksRowR\x05later\"4\n" +
+	"\x05later\x18\x16 \x01(\v2\x13.sluice.v1.BooksRowR\x05later\x12\x1d\n" +
+	"\n" +
+	"unknown_ms\x18\x17 \x01(\x03R\tunknownMs\"4\n" +
 	"\n" +
 	"CoinAmount\x12\x12\n" +
 	"\x04coin\x18\x01 \x01(\tR\x04coin\x12\x12\n" +

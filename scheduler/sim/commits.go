@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"cmp"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -35,7 +36,7 @@ func (w *world) propose(s *server, c state.Command, done func(state.Result, erro
 		return
 	}
 	c.Version = state.SchemaVersion
-	c.At, c.Wall = w.wall(), s.real()
+	c.At, c.Wall = cmp.Or(c.At, w.wall()), s.real()
 	data, err := state.Encode(c)
 	if err != nil {
 		panic(err)

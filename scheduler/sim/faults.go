@@ -11,6 +11,7 @@ import (
 // plague draws the faults of a run: at least five, at times of their own.
 func (w *world) plague() {
 	w.after(w.o.Faults/4, w.losePrice)
+	w.after(w.o.Faults/3, w.avoidChoices)
 	for range 5 + w.rng.IntN(8) {
 		w.after(w.between(4*time.Second, w.o.Faults), func() {
 			if !w.calm {

@@ -13,13 +13,14 @@ import (
 // package desk, as in a real one; here is what stands for the loops, locks and streams
 // of package scheduler around it.
 type server struct {
-	w     *world
-	id    string
-	skew  time.Duration // of its real clock
-	rate  int64         // how much faster its clocks run than the world's, in ppm
-	down  bool
-	nodes leader.Nodes[*link]
-	stale *state.View // what a deposed leader that has not noticed still believes
+	w        *world
+	id       string
+	skew     time.Duration // of its real clock
+	rate     int64         // how much faster its clocks run than the world's, in ppm
+	down     bool
+	nodes    leader.Nodes[*link]
+	stale    *state.View // what a deposed leader that has not noticed still believes
+	coverage leader.Coverage
 	term
 }
 
@@ -50,12 +51,14 @@ func (w *world) elect(s *server) {
 	s.endSessions() // of an earlier term
 	s.stale, s.term = nil, term{}
 	s.nodes.Lead(s.steady())
+	s.logLapse()
 	number := w.term
 	leads := func() bool { return w.term == number && w.leader == s }
 	w.every(time.Second, func() bool { return leads() && s.liveness() })
 	w.every(time.Second, func() bool { return leads() && s.recordSaves() })
 	w.every(time.Second, func() bool { return leads() && s.dispatch(true) })
 	w.every(time.Second, func() bool { return leads() && s.followPolicy() })
+	w.every(time.Second, func() bool { return leads() && w.observeLeader() })
 	s.round()
 }
 
@@ -197,7 +200,11 @@ func (s *server) hello(l *link, reg state.NodeRegistered) {
 		l.reads.release()
 		v := w.view()
 		seq, now := v.Nodes.At(l.node.id).LastSeq, s.now(v)
-		l.toAgent(func(n *node) { n.welcomed(seq, now.Market, now.Real) })
+		from, until := v.Unseen(l.node.id)
+		l.toAgent(func(n *node) {
+			n.welcomed(seq, now.Market, now.Real)
+			n.reportWork(l, from, until)
+		})
 		l.plan(v)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/agent/worklog"
 	"github.com/sluice-project/sluice/scheduler/leader"
 	"github.com/sluice-project/sluice/scheduler/nodeplan"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -43,6 +44,7 @@ type node struct {
 	plan     *workload.NodePlan // what the agent believes is on disk
 	link     *link
 	backOff  reconcile.BackOff
+	work     worklog.Log // outlives the process, but not a loss of power
 }
 
 // disk is the agent's record.
@@ -116,6 +118,7 @@ func (n *node) begin() {
 		return n.up && n.instance == instance
 	})
 	n.w.every(2*time.Second, func() bool {
+		n.awake(instance, n.recordWork)
 		n.awake(instance, n.heartbeat)
 		return n.up && n.instance == instance
 	})
@@ -143,7 +146,7 @@ func (n *node) kill() {
 // crash takes the power away.
 func (n *node) crash() {
 	n.kill()
-	n.off, n.skew = true, n.kept
+	n.off, n.skew, n.work = true, n.kept, worklog.Log{}
 	for _, id := range sorted(n.procs) {
 		if n.procs[id].live {
 			n.ends = append(n.ends, reconcile.RunEnd{Run: n.metas[id], Exit: reconcile.Exited{Run: id, Code: -1, Cause: reconcile.CauseReboot}})

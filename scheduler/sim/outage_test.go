@@ -75,6 +75,22 @@ func TestAnHourWithoutServers(t *testing.T) {
 				t.Errorf("seed %d: job %s after the outage: %+v", w.o.Seed, j.Spec.Name, j.Attempts)
 			}
 		}
+		var trained, unknown time.Duration
+		for _, h := range w.state.Book.HoursSince(0) {
+			for _, l := range h.Lines {
+				switch l.Use {
+				case workload.Training:
+					trained += time.Duration(l.Millis) * time.Millisecond
+				case workload.Unknown:
+					unknown += time.Duration(l.Millis) * time.Millisecond
+				}
+			}
+		}
+		// The long job ran throughout, and the short one lost what the outage had beyond its lease.
+		want := 2*(w.now-20*time.Second) - (outage - 15*time.Minute)
+		if (trained-want).Abs() > 4*time.Minute || unknown > 0 {
+			t.Errorf("seed %d: got %s of training and %s unknown, want about %s and none", w.o.Seed, trained, unknown, want)
+		}
 		if slices.ContainsFunc(w.nodes, func(n *node) bool { return len(n.control.Journal) > 0 }) {
 			t.Errorf("seed %d: reports are left", w.o.Seed)
 		}

@@ -26,7 +26,7 @@ var needed = []string{
 	"node silent", "attempt lost by lease", "ended by lease", "lease cut on a full disk", "adopted", "miner kept", "save refused", "journal renumbered", "second agent refused",
 	"plan parts refused", "preemptions", "cancels", "job succeeded", "job failed", "job cancelled", "snapshot restored", "accounts checked", "checked in a ban", "checked in a new ban", "checked under a cap",
 	"decided by the planner", "job inserted", "steer: hold", "steer: release", "steer: requeue", "job held", "device released", "order given", "policy under orders",
-	"checkpoint acknowledged", "checkpoints recorded", "last words taken",
+	"checkpoint acknowledged", "checkpoints recorded", "last words taken", "lapse logged", "work reported", "choices avoided",
 }
 
 // rare is what needs more clusters to be sure of: one in a hundred meets it.

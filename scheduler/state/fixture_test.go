@@ -328,7 +328,11 @@ func invariants(s *State) error {
 		case uint64(d.Epoch) > s.Index:
 			return fmt.Errorf("I2: %s has epoch %d at index %d", id, d.Epoch, s.Index)
 		}
-		if o := s.Book.Open.Of(id); o.Use != d.Use || o.Site != d.Site {
+		use, site := d.Use, d.Site
+		if d.inGap() {
+			use, site = workload.Use{Kind: workload.Unknown}, d.Gaps[len(d.Gaps)-1].Site
+		}
+		if o := s.Book.Open.Of(id); o.Use != use || o.Site != site {
 			return fmt.Errorf("I9: %s does %s, the book says %s", id, d.Use, o.Use)
 		}
 	}

@@ -155,6 +155,15 @@ func (m *machine) command() Command {
 	case k < 67:
 		c.Saved = &CheckpointsSaved{Saves: []JobSave{{Job: m.job(), Attempt: m.n(0, 4), SaveMs: int64(m.n(-5, 5000)),
 			Save: Save{Node: m.node(), Step: int64(m.n(-1, 99)), At: m.at + workload.Instant(m.n(-9000, 9000))}}}}
+	case k < 68:
+		c.Avoided = &ChoicesAvoided{Devices: []DeviceAvoids{{Device: m.device(), Avoids: []market.Avoid{{Pool: "p"}, {Miner: "m"}}[:m.n(0, 2)]}}}
+	case k < 69:
+		c.Unwatched = &FleetUnwatched{}
+		if !m.s.Measures() {
+			c.Unwatched, c.Raise = nil, &SchemaRaised{To: SchemaVersion}
+		}
+	case k < 72:
+		c.Work = m.work()
 	default:
 		c.Events = m.events()
 	}
@@ -486,7 +495,7 @@ func anew(round int, property func(*rapid.T)) func(*rapid.T) {
 
 // unreached lists what the machine is meant to reach and has not.
 func unreached(reached map[string]int) []string {
-	return slices.DeleteFunc([]string{"use parked", "use mining", "use training", "use draining", "use offline", "use unknown", "repeat", "priced late",
+	return slices.DeleteFunc([]string{"use parked", "use mining", "use training", "use draining", "use offline", "use unknown", "repeat", "priced late", "work reported",
 		"job waiting", "job queued", "job active", "job succeeded", "job failed", "job cancelled",
 		"attempt reserved", "attempt starting", "attempt running", "attempt stopping", "attempt exited", "attempt preempted", "attempt lost",
 		"refused was given to something else meanwhile", "refused another part of its group no longer applies"},
