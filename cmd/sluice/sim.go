@@ -183,8 +183,8 @@ type simReport struct {
 
 func resultOf(o *replay.Outcome) simResult {
 	t := replay.Total(o.Hours)
-	return simResult{Net: t.Net(), Violations: o.Broken.Sum(), Moves: o.Moves, Preemptions: o.Preemptions, Revenue: t.Revenue - t.Warmup,
-		Energy: t.Energy, Charges: t.Charges, WattHours: t.WattHours, Jobs: o.Jobs, Broken: o.Broken}
+	return simResult{Net: t.Net(), Violations: o.Broken.Sum(), Moves: o.Moves, Preemptions: o.Preemptions, Revenue: t.Revenue(),
+		Energy: t.Energy, Charges: t.Peaks, WattHours: t.WattHours, Jobs: o.Jobs, Broken: o.Broken}
 }
 
 func strategyWords(s replay.Strategy) string {

@@ -136,7 +136,7 @@ func nextHour(at workload.Instant) workload.Instant {
 func (p played) days(zone *time.Location) (out []state.PlayedDay) {
 	for _, hours := range replay.Days(p.hours, zone) {
 		t := replay.Total(hours)
-		day := state.PlayedDay{At: hours[0].At, Revenue: t.Revenue - t.Warmup, Energy: t.Energy + t.Charges, WattHours: t.WattHours, Unpriced: t.Unpriced,
+		day := state.PlayedDay{At: hours[0].At, Revenue: t.Revenue(), Cost: t.Cost(), WattHours: t.WattHours, Unpriced: t.Unpriced,
 			Estimated: hours[len(hours)-1].At >= p.published, Binds: map[string]int64{}}
 		for _, h := range hours {
 			for _, name := range h.Binds {
@@ -154,8 +154,8 @@ func outcomeOf(name string, days, inForce []state.PlayedDay, coins bool, zone *t
 	m, binds := &sluicev1.VariantOutcome{Name: name}, map[string]int64{}
 	var costs []int64
 	for i, d := range days {
-		day := &sluicev1.VariantDay{Date: string(config.DateOf(d.At, zone)), AtMs: int64(d.At), Revenue: int64(d.Revenue), Energy: int64(d.Energy),
-			Net: int64(d.Net()), Cost: int64(inForce[i].Net() - d.Net()), WattHours: d.WattHours, Published: !d.Estimated && !inForce[i].Estimated}
+		day := &sluicev1.VariantDay{Date: string(config.DateOf(d.At, zone)), AtMs: int64(d.At), Revenue: int64(d.Revenue), Energy: int64(d.Cost),
+			Net: int64(d.Totals().Net()), Cost: int64(inForce[i].Totals().Net() - d.Totals().Net()), WattHours: d.WattHours, Published: !d.Estimated && !inForce[i].Estimated}
 		if limits := limitsOf(d.Binds); len(limits) > 0 {
 			day.Limit = limits[0].GetName()
 		}

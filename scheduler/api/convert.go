@@ -25,7 +25,7 @@ func reason(r workload.Reason, currency string) *sluicev1.Reason {
 
 // perHour adds up; net is revenue less energy.
 func perHour(revenue, energy workload.Rate) *sluicev1.MoneyPerHour {
-	return &sluicev1.MoneyPerHour{Revenue: int64(revenue), Energy: int64(energy), Net: int64(revenue - energy)}
+	return &sluicev1.MoneyPerHour{Revenue: int64(revenue), Energy: int64(energy), Net: int64(workload.Totals[workload.Rate]{Gross: revenue, Energy: energy}.Net())}
 }
 
 // addPerHour adds to a sum.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -188,6 +189,8 @@ func TestMoneyReAdds(t *testing.T) {
 			t.Errorf("point does not add up: %v", p)
 		}
 		add(sum, p)
+		sum.Revenue, sum.Energy, sum.Net = sum.Revenue+p.Revenue, sum.Energy+p.Energy, sum.Net+p.Net
+		sum.MiningRevenue, sum.TrainingRevenue = sum.MiningRevenue+p.MiningRevenue, sum.TrainingRevenue+p.TrainingRevenue
 	}
 	if len(m.Points) != 4 || sum.String() != m.Totals.String() || sum.MiningRevenue == 0 || sum.TrainingRevenue == 0 {
 		t.Errorf("%d points, sum %v, totals %v", len(m.Points), sum, m.Totals)
@@ -195,7 +198,7 @@ func TestMoneyReAdds(t *testing.T) {
 	if last := m.Points[3]; last.Millis != (20 * time.Minute).Milliseconds() {
 		t.Errorf("the running hour is %d ms long", last.Millis)
 	}
-	v := f.state.Book.Totals()
+	v := ledger.Total(f.state.Book.HoursSince(0)...)
 	if int64(v.Net()) != m.Totals.Net {
 		t.Errorf("ledger nets %d, answer %d", v.Net(), m.Totals.Net)
 	}

@@ -40,7 +40,10 @@ func (o *operator) getMoney(req *sluicev1.GetMoneyRequest) (*sluicev1.Money, err
 	this := now - now%workload.HourMillis
 	var hours []ledger.Hour
 	o.core.Book(func(b *ledger.Book) { hours = b.HoursSince(this - workload.Instant(n-1)*workload.HourMillis) })
-	m := &sluicev1.Money{Totals: &sluicev1.MoneyTotals{}, Currency: v.Policy.Cluster().Currency}
+	a := ledger.Total(hours...)
+	m := &sluicev1.Money{Currency: v.Policy.Cluster().Currency, Totals: &sluicev1.MoneyTotals{
+		MiningRevenue: int64(a.Mining), TrainingRevenue: int64(a.Training), GridRevenue: int64(a.Grid),
+		Revenue: int64(a.Revenue()), Energy: int64(a.Energy), PeakCharges: int64(a.Peaks), Net: int64(a.Net())}}
 	for _, h := range hours {
 		p := point(h)
 		m.Points = append(m.Points, p)
@@ -52,50 +55,25 @@ func (o *operator) getMoney(req *sluicev1.GetMoneyRequest) (*sluicev1.Money, err
 }
 
 func point(h ledger.Hour) *sluicev1.MoneyPoint {
-	p := &sluicev1.MoneyPoint{AtMs: int64(h.At), AllMining: int64(h.AllMining), AllParked: int64(h.AllParked), Millis: h.Millis}
+	a := ledger.Total(h)
+	p := &sluicev1.MoneyPoint{AtMs: int64(h.At), AllMining: int64(h.AllMining), AllParked: int64(h.AllParked), Millis: h.Millis,
+		MiningRevenue: int64(a.Mining), TrainingRevenue: int64(a.Training), GridRevenue: int64(a.Grid),
+		Revenue: int64(a.Revenue()), Energy: int64(a.Energy), PeakCharges: int64(a.Peaks), Net: int64(a.Net())}
 	var unpriced, drawn, estimated int64 // watt-milliseconds
 	for _, l := range h.Lines {
 		p.UnpricedMs += l.Unpriced
 		p.UnpricedMiningMs += l.UnpricedMining
 		unpriced = workload.AddClamped(unpriced, l.UnpricedWattMillis)
 		drawn, estimated = workload.AddClamped(drawn, l.WattMillis), workload.AddClamped(estimated, l.EstimatedWattMillis)
-		energy, peaks := costsOf(l)
-		p.Energy, p.PeakCharges = p.Energy+energy, p.PeakCharges+peaks
-		p.Revenue += int64(l.Revenue)
-		switch {
-		case l.Coin != "":
-			p.MiningRevenue += int64(l.Revenue)
-		case l.Use == ledger.Undrawn || l.Use == ledger.Promised:
-			p.GridRevenue += int64(l.Revenue)
-		case l.Use != ledger.Peaked:
-			p.TrainingRevenue += int64(l.Revenue)
-		}
 	}
 	p.UnpricedWh = workload.MulDiv(unpriced, 1, workload.HourMillis, workload.Up)
 	p.Wh, p.EstimatedWh = drawn/workload.HourMillis, estimated/workload.HourMillis
-	p.Net = p.Revenue - p.Energy - p.PeakCharges
 	return p
 }
 
-// costsOf tells energy from the charge for a highest draw, as the books do. The ledger keeps
-// both in one column.
-func costsOf(l ledger.Line) (energy, peaks int64) {
-	if l.Use == ledger.Peaked {
-		return 0, int64(l.Energy)
-	}
-	return int64(l.Energy), 0
-}
-
 func add(t *sluicev1.MoneyTotals, p *sluicev1.MoneyPoint) {
-	t.Revenue += p.Revenue
-	t.Energy += p.Energy
-	t.Net += p.Net
 	t.AllMining += p.AllMining
 	t.AllParked += p.AllParked
-	t.MiningRevenue += p.MiningRevenue
-	t.TrainingRevenue += p.TrainingRevenue
-	t.GridRevenue += p.GridRevenue
-	t.PeakCharges += p.PeakCharges
 	t.UnpricedMs += p.UnpricedMs
 	t.UnpricedWh += p.UnpricedWh
 	t.UnpricedMiningMs += p.UnpricedMiningMs

@@ -49,7 +49,7 @@ func (o *operator) planAhead(ctx context.Context, hours int64) (*sluicev1.PlanAh
 	devices := func(millis int64) int64 { return (millis + workload.HourMillis/2) / workload.HourMillis }
 	for _, h := range p.hours {
 		hour := &sluicev1.PlannedHour{AtMs: int64(h.At), Watts: h.WattHours, Mining: devices(h.Mining), Training: devices(h.Training), Parked: devices(h.Resting),
-			Revenue: int64(h.Revenue - h.Warmup), Energy: int64(h.Energy + h.Charges), Net: int64(h.Net()), Priced: h.Unpriced == 0, Published: h.At < p.published,
+			Revenue: int64(h.Revenue()), Energy: int64(h.Cost()), Net: int64(h.Net()), Priced: h.Unpriced == 0, Published: h.At < p.published,
 			MicroPerKwh: workload.MulDiv(int64(h.Energy), 1000, max(h.WattHours, 1), workload.Down)}
 		for _, t := range h.Turns {
 			why := t.Reason.Open()

@@ -188,7 +188,7 @@ func (o *operator) shadowReport(req *sluicev1.ComparePoliciesRequest) (*sluicev1
 	o.core.Book(func(b *ledger.Book) {
 		for _, h := range b.HoursSince(inForce[0].At) {
 			if h.At < record.Until {
-				booked += h.Total().Net()
+				booked += ledger.Total(h).Net()
 			}
 		}
 	})

@@ -45,27 +45,22 @@ func promises(v *state.View, site workload.SiteName, now workload.Instant) []*sl
 
 // entities adds up hours by whose the sites are.
 func entities(v *state.View, hours []ledger.Hour) []*sluicev1.EntityMoney {
-	at := map[string]*sluicev1.EntityMoney{}
+	at := map[string]ledger.Accounts{}
 	for _, h := range hours {
 		for _, l := range h.Lines {
 			name := ""
 			if s := v.Policy.Site(l.Site); s != nil {
 				name = s.LegalEntity
 			}
-			m := at[name]
-			if m == nil {
-				m = &sluicev1.EntityMoney{LegalEntity: name}
-				at[name] = m
-			}
-			m.Revenue += int64(l.Revenue)
-			energy, peaks := costsOf(l)
-			m.Energy, m.PeakCharges = m.Energy+energy, m.PeakCharges+peaks
-			m.Net = m.Revenue - m.Energy - m.PeakCharges
+			a := at[name]
+			a.Enter(l.Use, l.Coin, l.Revenue, l.Energy)
+			at[name] = a
 		}
 	}
 	var out []*sluicev1.EntityMoney
 	for _, name := range slices.Sorted(maps.Keys(at)) {
-		out = append(out, at[name])
+		a := at[name]
+		out = append(out, &sluicev1.EntityMoney{LegalEntity: name, Revenue: int64(a.Revenue()), Energy: int64(a.Energy), PeakCharges: int64(a.Peaks), Net: int64(a.Net())})
 	}
 	return out
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -45,11 +46,7 @@ type Row struct {
 type Totals struct {
 	DeviceMillis int64
 	WattHours    int64 // rounded to the nearest
-	// Mining, Training and Grid are revenue: of coins, of jobs, and of promises to the
-	// grid and power left undrawn.
-	Mining, Training, Grid workload.Money
-	Energy                 workload.Money // what energy cost, without Peaks
-	Peaks                  workload.Money // what the highest draws cost
+	ledger.Accounts
 	// What the amounts are without, as no price is known.
 	UnpricedWattHours, UnpricedMiningMillis int64
 	LostMillis                              int64 // device time whose work no checkpoint held
@@ -59,11 +56,6 @@ type Totals struct {
 	Coins, UnpricedCoins int64
 	EstimatedWattHours   int64 // of WattHours: nobody measured them
 }
-
-// Revenue, Cost and Net are what stands on the last lines.
-func (t Totals) Revenue() workload.Money { return t.Mining + t.Training + t.Grid }
-func (t Totals) Cost() workload.Money    { return t.Energy + t.Peaks }
-func (t Totals) Net() workload.Money     { return t.Revenue() - t.Cost() }
 
 // grain is the smallest table that tells some keys apart.
 func (q Question) grain() (grain, error) {

@@ -80,7 +80,8 @@ func TestEntriesAreAddedUpOnce(t *testing.T) {
 	b.Applied(5, one(start+25*hour))
 
 	got := ask(t, b, Question{})
-	want := Totals{DeviceMillis: 8 * workload.HourMillis, WattHours: 4 * 3700, Mining: 400, Training: 2000, Energy: 200, Peaks: 20}
+	want := Totals{DeviceMillis: 8 * workload.HourMillis, WattHours: 4 * 3700,
+		Accounts: ledger.Accounts{Totals: workload.Totals[workload.Money]{Gross: 2400, Energy: 200, Peaks: 20}, Mining: 400, Training: 2000}}
 	if len(got) != 1 || got[0].Totals != want {
 		t.Errorf("in all %+v, want %+v", got, want)
 	}

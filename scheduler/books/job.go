@@ -33,6 +33,7 @@ func (b *Books) OfJobs(ctx context.Context, first, last workload.JobID, from, to
 		if err := found.Scan(&job, &t.DeviceMillis, &wh, &wm, &t.Training, &t.Energy, &unwh, &unwm, &t.LostMillis, &t.Lost); err != nil {
 			return nil, fmt.Errorf("reading the books: %w", err)
 		}
+		t.Gross = t.Training
 		t.WattHours, t.UnpricedWattHours = wattHours(wh, wm), unwh+(unwm+workload.HourMillis-1)/workload.HourMillis
 		out[workload.JobID(job)] = t
 	}

@@ -15,19 +15,10 @@ import (
 // owner is whose rows are, as far as a question tells them apart.
 type owner struct {
 	group int32 // of those that it does not; -1: they are not asked for
-	sort  sort
+	use   workload.UseKind
+	coin  workload.CoinName
 	fix   int64 // the closed month that they correct
 }
-
-// sort is what amounts are booked as.
-type sort int8
-
-const (
-	asTraining sort = iota
-	asMining
-	asGrid
-	asPeaks
-)
 
 // group is what rows have in common that are one row of the answer.
 type group struct {
@@ -101,7 +92,7 @@ func (a *adder) own(ctx context.Context, tx *sql.Tx, past int) error {
 		}
 		values := map[Key]string{"site": string(w.Site), "hall": string(w.Hall), "entity": w.Entity, "use": string(w.Use), "coin": string(w.Coin),
 			"model": string(w.Model), "tenant": string(w.Tenant), "person": w.Person, "kind": sim, "corrects": strconv.Itoa(w.Fix), "entry": entry}
-		one := owner{group: -1, sort: sortOf(w), fix: int64(w.Fix)}
+		one := owner{group: -1, use: w.Use, coin: w.Coin, fix: int64(w.Fix)}
 		if a.wants(values) {
 			var names []string
 			for _, k := range a.By {
@@ -127,18 +118,6 @@ func (a *adder) wants(values map[Key]string) bool {
 		}
 	}
 	return true
-}
-
-func sortOf(w ledger.Whose) sort {
-	switch {
-	case w.Use == ledger.Peaked:
-		return asPeaks
-	case w.Use == ledger.Undrawn || w.Use == ledger.Promised:
-		return asGrid
-	case w.Coin != "":
-		return asMining
-	}
-	return asTraining
 }
 
 // add takes one row.
@@ -173,27 +152,14 @@ func (a *adder) add(e *entry) error {
 		}
 		a.last = i
 	}
-	a.sums[a.last].add(e, who.sort)
+	a.sums[a.last].add(e, &who)
 	return nil
 }
 
-func (s *sum) add(e *entry, as sort) {
+func (s *sum) add(e *entry, who *owner) {
 	s.DeviceMillis += e.sums[ofMillis]
 	s.drawn.add(e.sums[ofWattMillis])
-	revenue := workload.Money(e.sums[ofRevenue])
-	switch as {
-	case asMining:
-		s.Mining += revenue
-	case asGrid:
-		s.Grid += revenue
-	default:
-		s.Training += revenue
-	}
-	if energy := workload.Money(e.sums[ofEnergy]); as == asPeaks {
-		s.Peaks += energy
-	} else {
-		s.Energy += energy
-	}
+	s.Enter(who.use, who.coin, workload.Money(e.sums[ofRevenue]), workload.Money(e.sums[ofEnergy]))
 	s.unpriced.add(e.sums[ofUnpricedWattMillis])
 	s.UnpricedMiningMillis += e.sums[ofUnpricedMillis]
 	s.LostMillis += e.sums[ofLostMillis]

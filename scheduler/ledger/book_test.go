@@ -37,9 +37,6 @@ func TestKnownExample(t *testing.T) {
 	if iv.WattMillis != 279*2*workload.HourMillis || iv.Unpriced != 0 {
 		t.Errorf("%d W ms, %d ms unpriced", iv.WattMillis, iv.Unpriced)
 	}
-	if got := iv.Net(); got != iv.Revenue-iv.Energy {
-		t.Errorf("net %d", got)
-	}
 	if tot := b.Totals(); tot.WattHours != 558 || tot.DeviceMillis != 2*workload.HourMillis || tot.Energy != iv.Energy {
 		t.Errorf("totals %+v", tot)
 	}
@@ -375,7 +372,9 @@ func TestI9BookIsExactOverRandomHistories(t *testing.T) {
 		}
 		var sum Booked
 		for _, h := range whole.HoursSince(0) {
-			sum.add(h.Total())
+			for _, l := range h.Lines {
+				sum.add(l.Booked)
+			}
 		}
 		if tot := whole.Totals(); sum != tot.Booked {
 			t.Fatalf("hours add up to %+v, the book to %+v", sum, tot.Booked)

@@ -49,7 +49,7 @@ func (d Doing) same(o Doing) bool {
 		d.Rate == o.Rate && d.Tenant == o.Tenant && d.Reason.Code == o.Reason.Code && d.Sim == o.Sim && d.Estimated == o.Estimated && d.Defies == o.Defies
 }
 
-// Booked is what time came to.
+// Booked is what time came to, as it is stored. Accounts adds its money up.
 type Booked struct {
 	Revenue    workload.Money `json:"revenue"`
 	Energy     workload.Money `json:"energy"`      // cost; negative when we were paid to draw
@@ -112,15 +112,6 @@ type Hour struct {
 	AllParked workload.Money   `json:"all_parked"`
 	// Means are the prices that the hour is booked at, where the book notes them.
 	Means []Mean `json:"means,omitempty"`
-}
-
-// Total adds the lines up.
-func (h Hour) Total() Booked {
-	var b Booked
-	for _, l := range h.Lines {
-		b.add(l.Booked)
-	}
-	return b
 }
 
 // Step is an energy price from an instant on, in micro-units per kWh. Known is

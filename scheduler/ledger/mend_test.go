@@ -45,7 +45,7 @@ func TestMendedHoursEqualRightOnes(t *testing.T) {
 		if off := got.Revenue - want.Revenue; got.Energy != want.Energy || max(off, -off) > 600 || want.Revenue == 0 {
 			t.Fatalf("%+v, want %+v", got, want)
 		}
-		if copied.Totals() != before || before.Net()+told.Net() != got.Net() {
+		if copied.Totals() != before || before.Revenue+told.Revenue != got.Revenue || before.Energy+told.Energy != got.Energy {
 			t.Fatalf("%+v with the corrections %+v is not %+v", before, told, got)
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/audit"
 	"github.com/sluice-project/sluice/scheduler/books/trail"
+	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -50,7 +51,7 @@ func (s *Service) VerifyHistory(ctx context.Context) (api.Verification, error) {
 	}
 	if live.Book != nil {
 		t := live.Book.Totals()
-		v.DeviceMillis, v.Net = t.DeviceMillis, t.Net()
+		v.DeviceMillis, v.Net = t.DeviceMillis, ledger.Total(live.Book.HoursSince(-1<<62)...).Net()
 		v.UnpricedWh, v.UnpricedMining = workload.MulDiv(t.UnpricedWattMillis, 1, workload.HourMillis, workload.Up), t.UnpricedMining
 		if err := live.Book.Check(); err != nil {
 			v.Text = err.Error()

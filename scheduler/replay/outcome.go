@@ -37,25 +37,21 @@ type Hour struct {
 	Turns                     []Turn
 }
 
-// Sum is money and energy.
+// Sum is money and energy. Its Risk is the gross that miners miss until they reach their hashrate:
+// the accounts count a miner from its start, and the pool does not.
 type Sum struct {
-	Revenue, Energy workload.Money
-	Charges         workload.Money // demand charges and fixed parts
-	// Warmup is the gross that miners miss until they reach their hashrate. The accounts count a
-	// miner from its start; the pool does not.
-	Warmup    workload.Money
+	workload.Totals[workload.Money]
 	WattHours int64
 	Unpriced  int64 // hours in which some energy had no price
 }
-
-// Net is what is left.
-func (s Sum) Net() workload.Money { return s.Revenue - s.Warmup - s.Energy - s.Charges }
 
 // Total adds hours up.
 func Total(hours []Hour) Sum {
 	var t Sum
 	for _, h := range hours {
-		t = Sum{t.Revenue + h.Revenue, t.Energy + h.Energy, t.Charges + h.Charges, t.Warmup + h.Warmup, t.WattHours + h.WattHours, t.Unpriced + h.Unpriced}
+		t.Add(h.Totals)
+		t.WattHours += h.WattHours
+		t.Unpriced += h.Unpriced
 	}
 	return t
 }
@@ -137,7 +133,7 @@ func (p *play) count(v *state.View, plan *state.Plan) {
 		moved(d, m.Use, m.Reason)
 		p.checkDwell(d, m)
 		if profile := p.Policy.Profile(d.Model); h != nil && m.Use.Kind == workload.Mining && profile.Switch != nil {
-			h.Warmup += market.SwitchCost(profile.Switch.Warmup, market.Money{Gross: v.Book.Yields[m.Work.Coin].Now.Gross(m.Work.Hash)})
+			h.Risk += market.SwitchCost(profile.Switch.Warmup, market.Money{Gross: v.Book.Yields[m.Work.Coin].Now.Gross(m.Work.Hash)})
 		}
 	}
 	for _, st := range plan.Starts {
@@ -178,9 +174,6 @@ func (p *play) tally() {
 		for _, l := range booked.Lines {
 			switch l.Use {
 			case ledger.Peaked:
-				if !p.Evenly {
-					h.Charges += l.Energy
-				}
 				continue
 			case workload.Mining:
 				h.Mining += l.Millis
@@ -189,14 +182,19 @@ func (p *play) tally() {
 			default:
 				h.Resting += l.Millis
 			}
-			if h.Revenue, h.Energy, drawn = h.Revenue+l.Revenue, h.Energy+l.Energy, drawn+l.WattMillis; l.UnpricedWattMillis > 0 {
+			drawn += l.WattMillis
+			if l.UnpricedWattMillis > 0 {
 				h.Unpriced = 1
 			}
 		}
 		h.WattHours = drawn / workload.HourMillis
+		h.Add(ledger.Total(booked).Totals)
+		if p.Evenly {
+			h.Peaks = 0
+		}
 		for k, bill := range p.bills { // a sum: order does not matter
 			if p.Evenly && h.At >= k.from && h.At < k.until {
-				h.Charges += workload.Money(workload.MulDiv(int64(bill), workload.HourMillis, int64(k.until-k.from), workload.Up))
+				h.Peaks += workload.Money(workload.MulDiv(int64(bill), workload.HourMillis, int64(k.until-k.from), workload.Up))
 			}
 		}
 	}

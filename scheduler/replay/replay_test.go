@@ -136,7 +136,7 @@ func TestAStoppedJobGoesOn(t *testing.T) {
 	s := hall(t, "g1", 1, "kind: Calendar\nname: call\nreduce: {to: 200W}\nwindow: {hours: \"02:00-04:00\"}")
 	s.Jobs = []Job{{At: begin, Work: 5 * time.Hour, Spec: workload.Spec{Name: "j", Gang: workload.Gang{GPUs: 2}, Run: workload.Run{Command: []string{"true"}}, Value: workload.Value{Bid: 500_000}}}}
 	o := played(t, s, Sluice)
-	if o.Preemptions != 1 || o.Jobs.Done != 1 || Total(o.Hours).Revenue != 5_000_000 || o.Hours[6].Training != 2*workload.HourMillis {
+	if o.Preemptions != 1 || o.Jobs.Done != 1 || Total(o.Hours).Gross != 5_000_000 || o.Hours[6].Training != 2*workload.HourMillis {
 		t.Errorf("%d preemptions, %+v, %+v", o.Preemptions, o.Jobs, Total(o.Hours))
 	}
 }

@@ -28,15 +28,17 @@ type ShadowDay struct {
 type PlayedDay struct {
 	At        workload.Instant `json:"at"`
 	Revenue   workload.Money   `json:"revenue"`
-	Energy    workload.Money   `json:"energy"` // with the day's share of demand charges and fixed parts
+	Cost      workload.Money   `json:"energy"` // energy, with the day's share of demand charges and fixed parts
 	WattHours int64            `json:"wh"`
 	Unpriced  int64            `json:"unpriced,omitempty"`  // hours
 	Estimated bool             `json:"estimated,omitempty"` // some prices of energy are
 	Binds     map[string]int64 `json:"binds,omitempty"`     // hours by limit
 }
 
-// Net is revenue less energy.
-func (d PlayedDay) Net() workload.Money { return d.Revenue - d.Energy }
+// Totals converts a stored day. It keeps only the last lines, so only those can be read.
+func (d PlayedDay) Totals() workload.Totals[workload.Money] {
+	return workload.Totals[workload.Money]{Gross: d.Revenue, Energy: d.Cost}
+}
 
 // shadowDaysKept bounds the record.
 const shadowDaysKept = 366

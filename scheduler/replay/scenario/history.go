@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/history"
+	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -71,7 +72,7 @@ func (r *record) jobIDs() []workload.JobID { return slices.Sorted(maps.Keys(r.jo
 func (r *record) net(from, until workload.Instant) (net workload.Money) {
 	for _, h := range r.last.Book.Hours {
 		if h.At >= from && h.At < until {
-			net += h.Total().Net()
+			net += ledger.Total(h).Net()
 		}
 	}
 	return net

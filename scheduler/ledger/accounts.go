@@ -1,0 +1,35 @@
+package ledger
+
+import "github.com/sluice-project/sluice/workload"
+
+// Accounts are booked totals. Mining, Training and Grid are the sources of their gross.
+type Accounts struct {
+	workload.Totals[workload.Money]
+	Mining, Training, Grid workload.Money
+}
+
+// Enter adds the stored amounts of one use. Storage keeps a demand charge in the column of energy.
+func (a *Accounts) Enter(use workload.UseKind, coin workload.CoinName, revenue, energy workload.Money) {
+	entry := workload.Totals[workload.Money]{Gross: revenue, Energy: energy}
+	switch {
+	case use == Peaked:
+		entry.Energy, entry.Peaks = 0, energy
+	case use == Undrawn || use == Promised:
+		a.Grid += revenue
+	case coin != "":
+		a.Mining += revenue
+	default:
+		a.Training += revenue
+	}
+	a.Add(entry)
+}
+
+// Total adds up the lines of some hours.
+func Total(hours ...Hour) (a Accounts) {
+	for _, h := range hours {
+		for _, l := range h.Lines {
+			a.Enter(l.Use, l.Coin, l.Revenue, l.Energy)
+		}
+	}
+	return a
+}
