@@ -154,6 +154,7 @@ type wait struct {
 	until    time.Duration
 	name     workload.PoolName // that pool is of
 	pool     int
+	miner    string // the program that failed; empty where the device itself causes the wait
 }
 
 // New returns the state of an agent that has just been started, before

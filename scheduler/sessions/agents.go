@@ -78,8 +78,10 @@ func (s *Service) serveAgent(stream sluicev1.AgentService_SessionServer) error {
 		return err
 	}
 	v := s.group.View()
+	unseenFrom, unseenUntil := v.Unseen(ses.node)
 	ses.send(&sluicev1.ServerMessage{Body: &sluicev1.ServerMessage_Welcome{Welcome: &sluicev1.Welcome{
-		Server: s.Self, MarketMs: int64(s.Clock.Now()), MarketSpeed: s.Clock.Speed(), LastSeq: v.Nodes.At(ses.node).LastSeq, WallMs: int64(part.Wall()), SpreadMs: nodeplan.Spread(v.Nodes.Len()).Milliseconds()}}})
+		Server: s.Self, MarketMs: int64(s.Clock.Now()), MarketSpeed: s.Clock.Speed(), LastSeq: v.Nodes.At(ses.node).LastSeq, WallMs: int64(part.Wall()), SpreadMs: nodeplan.Spread(v.Nodes.Len()).Milliseconds(),
+		UnseenFromMs: int64(unseenFrom), UnseenUntilMs: int64(unseenUntil)}}})
 	s.sendPlan(ses, v, s.Clock.Read(v), true)
 
 	received := make(chan error, 1)
@@ -154,6 +156,7 @@ func (s *Service) receive(ctx context.Context, stream sluicev1.AgentService_Sess
 		case *sluicev1.AgentMessage_Report:
 			s.takeReport(ctx, ses, body.Report)
 			s.takeService(ctx, ses, body.Report.Service)
+			s.takeWork(ctx, ses, body.Report.Work)
 		case *sluicev1.AgentMessage_Log:
 			ses.mu.Lock()
 			deliver := ses.readers[body.Log.Id]

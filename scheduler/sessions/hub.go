@@ -49,7 +49,8 @@ type session struct {
 	readers  map[uint64]func(*sluicev1.LogChunk)
 	nextRead uint64
 	clock    nodeClock
-	trusts   []byte // digest of the authorities that the node goes by
+	trusts   []byte                 // digest of the authorities that the node goes by
+	probes   []workload.ProbeResult // the node's latest
 }
 
 // nodeClock is a node's wall clock less this server's. What travels long makes a clock
