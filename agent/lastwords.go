@@ -48,7 +48,7 @@ func lastWords(e *reconcile.Exited, end runner.Ended) {
 		e.Cause, e.Moved, e.Note = reconcile.CauseOrder, true, "its machine has left the address"
 		return
 	}
-	e.Said = runner.LastWords(end.Dir)
+	e.Said = withoutPassword(runner.LastWords(end.Dir), m.Run.Mine)
 	var spec shim.Spec
 	if e.Code != exitRefused || shim.ReadJSON(end.Dir, shim.SpecFile, &spec) != nil ||
 		!slices.ContainsFunc(spec.Env, func(v string) bool { return strings.HasPrefix(v, steeredDevice) }) {
@@ -60,4 +60,12 @@ func lastWords(e *reconcile.Exited, end runner.Ended) {
 	}
 	// What this program suggests is for who runs it by hand; the leader says it better.
 	e.Said, _, _ = strings.Cut(e.Said, " | next: ")
+}
+
+// withoutPassword masks the pool's password in a text that viewers may read.
+func withoutPassword(text string, order *workload.MineOrder) string {
+	if order == nil || len(order.Password) <= len(mining.DefaultPassword) {
+		return text
+	}
+	return strings.ReplaceAll(text, order.Password, workload.Masked)
 }

@@ -141,7 +141,7 @@ func (c *payoutCheck) look(pools []netip.AddrPort, tables map[string][]socket) {
 		return
 	}
 	if !sameCommand(live, c.argv) {
-		c.found = "its command line differs from the order: " + firstDifference(live, c.argv)
+		c.found = "its command line differs from the order: " + withoutPassword(firstDifference(live, c.argv), c.run.Mine)
 		return
 	}
 	holders := map[string]int{} // of sockets, by inode

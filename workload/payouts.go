@@ -23,5 +23,7 @@ type PayoutTerms struct {
 	Address   string   `json:"address"`
 	Endpoints []string `json:"endpoints"`        // of all pools that pay to it
 	Miners    []string `json:"miners,omitempty"` // see payout.Miner; empty in signatures of older releases
+	// Logins bind each endpoint to its password; see payout.Login. They are empty if no pool has one.
+	Logins    []string `json:"logins,omitempty"`
 	Signature string   `json:"signature,omitempty"`
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/json"
@@ -15,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/mining"
 )
 
 func poolVerb(a *app) *cobra.Command {
@@ -35,14 +37,14 @@ func poolCheck(a *app) *cobra.Command {
 			"time some round trips. The command uses the pool's dialect of Stratum, and sends\n" +
 			"no share. URL is an endpoint such as stratum+ssl://pool.example:3333. POOL is a\n" +
 			"Pool document of the cluster: the command tries each of its endpoints with its\n" +
-			"wallet, and fails if any endpoint fails.",
+			"wallet and password, and fails if any endpoint fails.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.poolCheck(cmd.Context(), args[0], f)
 		},
 	}
 	g := cmd.Flags()
 	g.StringVarP(&f.user, "user", "u", "", "worker, often WALLET.NAME; default the pool's wallet, or \"check\"")
-	g.StringVarP(&f.password, "password", "p", "x", "password for the pool")
+	g.StringVarP(&f.password, "password", "p", "", "password for the pool; default the Pool's, or \"x\"")
 	g.StringVar(&f.ca, "ca", "", "PEM file with the CA of a pool with TLS; default the system's")
 	g.IntVarP(&f.samples, "samples", "n", 5, "round trips to time")
 	g.DurationVar(&f.limit, "limit", 10*time.Second, "longest time for each stage")
@@ -66,18 +68,17 @@ func (a *app) poolCheck(ctx context.Context, what string, f poolFlags) error {
 	}
 	endpoints := []string{what}
 	if !strings.ContainsAny(what, ":/") {
-		var wallet string
-		var err error
-		if endpoints, wallet, err = a.poolOf(ctx, what); err != nil {
+		pool, wallet, err := a.poolOf(ctx, what)
+		if err != nil {
 			return err
 		}
-		if conf.User == "" {
-			conf.User = wallet
+		endpoints = pool.Endpoints
+		conf.User, conf.Password = cmp.Or(conf.User, wallet), cmp.Or(conf.Password, pool.Password)
+		if conf.Password == workload.Masked {
+			return workload.Errorf(workload.Denied, "only operators and admins may read the password of Pool %s", what).Hint("give --password")
 		}
 	}
-	if conf.User == "" {
-		conf.User = "check"
-	}
+	conf.User, conf.Password = cmp.Or(conf.User, "check"), cmp.Or(conf.Password, mining.DefaultPassword)
 	var failed []error
 	for _, text := range endpoints {
 		e, err := stratum.ParseEndpoint(text)
@@ -101,7 +102,7 @@ func (a *app) poolCheck(ctx context.Context, what string, f poolFlags) error {
 }
 
 // poolOf reads a Pool document and its wallet's address.
-func (a *app) poolOf(ctx context.Context, name string) (endpoints []string, wallet string, err error) {
+func (a *app) poolOf(ctx context.Context, name string) (_ *config.Pool, wallet string, err error) {
 	c, err := a.connect()
 	if err != nil {
 		return nil, "", err
@@ -128,7 +129,7 @@ func (a *app) poolOf(ctx context.Context, name string) (endpoints []string, wall
 	if err != nil {
 		return nil, "", err
 	}
-	return pool.Pool.Endpoints, w.Wallet.Address, nil
+	return pool.Pool, w.Wallet.Address, nil
 }
 
 func (a *app) showPool(e stratum.Endpoint, got stratum.Checked) error {

@@ -50,6 +50,7 @@ func practiceMiner(a *app) *cobra.Command {
 	f := cmd.Flags()
 	f.StringArrayVar(&conf.Pools, "pool", []string{practicePoolAddr}, "pool endpoint; repeat for more, in order of preference")
 	f.StringVar(&conf.Worker, "worker", "practice", "worker name")
+	f.StringVar(&conf.Password, "password", "", "password for the pool")
 	f.StringVar(&conf.API, "api", "", "loopback address of the statistics API; its token comes from "+minerapi.TokenEnv)
 	f.Int64Var(&conf.DutyPPM, "duty-ppm", 0, "share of one core in parts per million; default 2000")
 	return cmd

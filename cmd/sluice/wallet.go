@@ -190,6 +190,11 @@ func (a *app) signWallets(set *config.Set, f payoutFiles) error {
 		d.Wallet = &w
 		docs = append(docs, d)
 		fmt.Fprintf(a.err, "signed: %s to %s (Wallet/%s), mined at %s\n", clean(string(w.Coin)), clean(w.Address), clean(d.Name), clean(strings.Join(terms.Endpoints, ", ")))
+		for pool := range set.OfKind(config.KindPool) {
+			if pool.HasPassword() && pool.Pool.Wallet == d.Name {
+				fmt.Fprintf(a.err, "  with the password of Pool/%s: %q\n", clean(pool.Name), pool.Pool.Password)
+			}
+		}
 		for _, m := range miners {
 			fmt.Fprintf(a.err, "  by Miner/%s, sha256 %s: %q\n", m.Miner, first(m.SHA256, "any"), m.Command)
 		}

@@ -37,6 +37,9 @@ func border(ctx context.Context, req any, _ *grpc.UnaryServerInfo, next grpc.Una
 		if identity.MayApply(caller, []string{string(config.KindFeed)}) != nil {
 			maskKeys(m.(proto.Message).ProtoReflect())
 		}
+		if identity.MayApply(caller, []string{string(config.KindPool)}) != nil {
+			maskPasswords(m)
+		}
 	}
 	return m, nil
 }
@@ -123,6 +126,22 @@ func only(m proto.Message, names ...protoreflect.Name) {
 		}
 		return true
 	})
+}
+
+// maskPasswords masks the passwords of the Pools that an answer holds whole.
+func maskPasswords(m any) {
+	switch m := m.(type) {
+	case *sluicev1.ListPoliciesResponse:
+		for _, p := range m.Policies {
+			if p.Kind == string(config.KindPool) {
+				p.Yaml = config.WithoutPasswords(p.Yaml)
+			}
+		}
+	case *sluicev1.ListProposalsResponse:
+		for _, p := range m.Proposals {
+			p.Document = config.WithoutPasswords(p.Document)
+		}
+	}
 }
 
 // maskKeys masks the keys in every address that a message names.

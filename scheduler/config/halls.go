@@ -96,6 +96,7 @@ func (v *validator) poolScope(d Document) {
 	p := d.Pool
 	checkScope("scope", p.Scope, v.bad)
 	v.scope(p.Scope)
+	v.poolPassword(p)
 	if p.Scope != nil && p.Scope.Tenant != "" {
 		if t := v.set.Tenant(p.Scope.Tenant); t != nil && len(t.Machines) == 0 {
 			v.bad("scope.tenant", "tenant %q has no machines: list them under machines in its document", p.Scope.Tenant)

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload/payout"
 )
 
-// PayoutTerms are what the owner of a wallet signs: its address, the endpoints of all
+// PayoutTerms are what the owner of a wallet signs: its address, the endpoints and passwords of all
 // pools that pay to it, and the miners that it lists.
 func (s *Set) PayoutTerms(wallet string) workload.PayoutTerms {
 	w := s.Wallet(wallet)
@@ -17,10 +17,21 @@ func (s *Set) PayoutTerms(wallet string) workload.PayoutTerms {
 		return workload.PayoutTerms{}
 	}
 	t := workload.PayoutTerms{Coin: w.Coin, Address: w.Address, Miners: w.Miners, Signature: w.Signature}
+	var logins []string
+	hasPassword := false
 	for d := range s.OfKind(KindPool) {
-		if d.Pool.Wallet == wallet {
-			t.Endpoints = append(t.Endpoints, d.Pool.Endpoints...)
+		if d.Pool.Wallet != wallet {
+			continue
 		}
+		t.Endpoints = append(t.Endpoints, d.Pool.Endpoints...)
+		hasPassword = hasPassword || d.HasPassword()
+		for _, e := range d.Pool.Endpoints {
+			logins = append(logins, payout.Login(e, d.Pool.Password))
+		}
+	}
+	if hasPassword { // Signatures without a password stay as they are.
+		slices.Sort(logins)
+		t.Logins = slices.Compact(logins)
 	}
 	slices.Sort(t.Endpoints)
 	t.Endpoints = slices.Compact(t.Endpoints)

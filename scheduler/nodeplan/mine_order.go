@@ -16,6 +16,7 @@ func mineOrder(set *config.Set, o market.Option) *workload.MineOrder {
 	}
 	order := new(set.MinerOrder(o.Miner))
 	order.Coin, order.Algorithm, order.Pool, order.Endpoints, order.Wallet = o.Coin, coin.Algorithm, o.Pool, pool.Endpoints, wallet.Address
+	order.Password = pool.Password
 	order.PowerCap, order.Hashrate, order.Watts = o.Mode.PowerCap, o.Mode.Hashrate, o.Mode.Power
 	order.Clocks = workload.Clocks(o.Mode.Clocks)
 	if len(wallet.Miners) > 0 {

@@ -30,7 +30,7 @@ type Local struct {
 }
 
 // placeholders in the order in which errors list them.
-var placeholders = []string{"algorithm", "api.port", "api.token", "coin", "device.address", "device.address.x", "device.index", "device.mac", "device.place", "device.slot", "device.uuid", "hall", "node", "pool.endpoint", "pool.endpoints", "pool.host", "pool.name", "pool.port", "pool.tls", "power.cap", "rack", "site", "wallet.address", "watts"}
+var placeholders = []string{"algorithm", "api.port", "api.token", "coin", "device.address", "device.address.x", "device.index", "device.mac", "device.place", "device.slot", "device.uuid", "hall", "node", "pool.endpoint", "pool.endpoints", "pool.host", "pool.name", "pool.password", "pool.port", "pool.tls", "power.cap", "rack", "site", "wallet.address", "watts"}
 
 // Placeholders lists every name that may stand in braces in a miner's command.
 func Placeholders() []string { return append([]string(nil), placeholders...) }
@@ -53,9 +53,11 @@ func Command(order workload.MineOrder, local Local) ([]string, error) {
 		}
 	}
 	if Steers(order) {
-		return withAllPools(argv, order, local)
+		if argv, err = withAllPools(argv, order, local); err != nil {
+			return nil, err
+		}
 	}
-	return argv, nil
+	return withPassword(argv, order), nil
 }
 
 func valuesOf(order workload.MineOrder, local Local) (map[string]string, error) {
@@ -100,6 +102,7 @@ func valuesOf(order workload.MineOrder, local Local) (map[string]string, error) 
 		"pool.endpoints":   strings.Join(slices.Concat(order.Endpoints[first:], order.Endpoints[:first]), ","), // for miners that fail over by themselves
 		"pool.host":        host,
 		"pool.name":        string(order.Pool),
+		"pool.password":    passwordOf(order),
 		"pool.port":        port,
 		"pool.tls":         secured(endpoint),
 		"power.cap":        strconv.FormatInt(max(order.PowerCap, 0), 10), // 0 = none
@@ -189,6 +192,9 @@ func Resolved(order workload.MineOrder) ([]string, error) {
 	out := slices.Clone(order.Command)
 	var failed error
 	for i, arg := range out {
+		if arg == "{pool.password}" && order.Password == "" {
+			arg = DefaultPassword
+		}
 		out[i] = choice.Get().ReplaceAllStringFunc(arg, func(s string) string {
 			name, _, _ := strings.Cut(strings.Trim(s, "{}"), " ")
 			if _, known := values[name]; !known {
@@ -223,7 +229,7 @@ func Check(command []string) error {
 // grant of equal work needs no restart. What the profile expects of the device
 // does not reach the process and is left out.
 func SameProcess(a, b workload.MineOrder) bool {
-	return a.Coin == b.Coin && a.Algorithm == b.Algorithm && a.Pool == b.Pool && a.Wallet == b.Wallet && a.Miner == b.Miner &&
+	return a.Coin == b.Coin && a.Algorithm == b.Algorithm && a.Pool == b.Pool && a.Wallet == b.Wallet && a.Password == b.Password && a.Miner == b.Miner &&
 		a.PowerCap == b.PowerCap && slices.Equal(a.Endpoints, b.Endpoints) && slices.Equal(a.Command, b.Command) && a.SHA256 == b.SHA256 &&
 		a.Isolation == b.Isolation && a.Clocks == b.Clocks && (!uses(a.Command, "{watts}") || a.Watts == b.Watts)
 }

@@ -102,6 +102,9 @@ func text(t workload.PayoutTerms) []byte {
 	for _, m := range t.Miners {
 		out = fmt.Appendf(out, "miner %q\n", m)
 	}
+	for _, l := range t.Logins {
+		out = fmt.Appendf(out, "login %q\n", l)
+	}
 	return out
 }
 
@@ -143,7 +146,11 @@ func Judge(good []workload.PayoutTerms, order workload.MineOrder) string {
 	good = slices.DeleteFunc(slices.Clone(good), func(t workload.PayoutTerms) bool {
 		return t.Coin != order.Coin || t.Address != order.Wallet || !within(order.Endpoints, t.Endpoints)
 	})
+	paid := len(good) > 0
+	good = slices.DeleteFunc(good, func(t workload.PayoutTerms) bool { return !coversPassword(t, order) })
 	switch {
+	case paid && len(good) == 0:
+		return fmt.Sprintf("the payout key has not signed this password for pool %s", order.Pool)
 	case len(good) == 0:
 		return fmt.Sprintf("it would pay %s to %s at %s, which the payout key has not signed", order.Coin, order.Wallet, strings.Join(order.Endpoints, " and "))
 	case !plainName(order.Algorithm) || !plainName(string(order.Pool)):

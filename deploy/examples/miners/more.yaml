@@ -5,7 +5,7 @@ name: gminer
 program: /opt/miners/gminer
 algorithms: [kawpow, autolykos2, equihash125_4]
 devices: [cuda]
-args: [--algo, "{algorithm equihash125_4=125_4}", --server, "{pool.host}:{pool.port}", --ssl, "{pool.tls yes=1 no=0}", --user, "{wallet.address}.{node}-{device.slot}", --pass, x, --devices, "{device.index}",
+args: [--algo, "{algorithm equihash125_4=125_4}", --server, "{pool.host}:{pool.port}", --ssl, "{pool.tls yes=1 no=0}", --user, "{wallet.address}.{node}-{device.slot}", --pass, "{pool.password}", --devices, "{device.index}",
   --watchdog, "0", --pec, "0", --nvml, "1", --color, "0", --api, "127.0.0.1:{api.port}"]
 api:
   path: /stat
@@ -22,7 +22,7 @@ name: rigel
 program: /opt/miners/rigel
 algorithms: [kawpow, kheavyhash, autolykos2, nexapow]
 devices: [cuda]
-args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}", -w, "{node}-{device.slot}", -p, x, -d, "{device.index}",
+args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}", -w, "{node}-{device.slot}", -p, "{pool.password}", -d, "{device.index}",
   --no-tui, --no-watchdog, --no-colour, --api-bind, "127.0.0.1:{api.port}"]
 # Its figures are objects with one member for each algorithm.
 api:
@@ -39,7 +39,7 @@ name: bzminer
 program: /opt/miners/bzminer
 algorithms: [kawpow, kheavyhash, etchash]
 devices: [cuda]
-args: [-a, "{algorithm kheavyhash=kaspa}", -p, "{pool.endpoint}", -w, "{wallet.address}", -r, "{node}-{device.slot}", --pool_password, x, --nvidia, "1", --amd, "0", --nc, "1",
+args: [-a, "{algorithm kheavyhash=kaspa}", -p, "{pool.endpoint}", -w, "{wallet.address}", -r, "{node}-{device.slot}", --pool_password, "{pool.password}", --nvidia, "1", --amd, "0", --nc, "1",
   --http_enabled, "1", --http_address, 127.0.0.1, --http_port, "{api.port}"]
 # Each device has lists: what it mines first, and what it mines beside it.
 api:
@@ -58,7 +58,7 @@ name: srbminer-multi
 program: /opt/miners/SRBMiner-MULTI
 algorithms: [randomx, verushash]
 devices: [cpu]
-args: [--algorithm, "{algorithm}", --pool, "{pool.host}:{pool.port}", --tls, "{pool.tls yes=true no=false}", --wallet, "{wallet.address}", --worker, "{node}-{device.slot}", --password, x,
+args: [--algorithm, "{algorithm}", --pool, "{pool.host}:{pool.port}", --tls, "{pool.tls yes=true no=false}", --wallet, "{wallet.address}", --worker, "{node}-{device.slot}", --password, "{pool.password}",
   --disable-gpu, --api-enable, --api-port, "{api.port}", --api-rig-name, "{node}"]
 api:
   path: /
@@ -75,7 +75,7 @@ name: srbminer-gpu
 program: /opt/miners/SRBMiner-MULTI
 algorithms: [autolykos2, etchash, kawpow]
 devices: [cuda]
-args: [--algorithm, "{algorithm}", --pool, "{pool.host}:{pool.port}", --tls, "{pool.tls yes=true no=false}", --wallet, "{wallet.address}", --worker, "{node}-{device.slot}", --password, x,
+args: [--algorithm, "{algorithm}", --pool, "{pool.host}:{pool.port}", --tls, "{pool.tls yes=true no=false}", --wallet, "{wallet.address}", --worker, "{node}-{device.slot}", --password, "{pool.password}",
   --disable-cpu, --api-enable, --api-port, "{api.port}", --api-rig-name, "{node}"]
 api:
   path: /
@@ -92,7 +92,7 @@ name: cpuminer-opt
 program: /opt/miners/cpuminer
 algorithms: [sha256d, yespower, verus]
 devices: [cpu]
-args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}.{node}", -p, x, --no-color, -b, "127.0.0.1:{api.port}"]
+args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}.{node}", -p, "{pool.password}", --no-color, -b, "127.0.0.1:{api.port}"]
 api:
   transport: tcp
   send: summary

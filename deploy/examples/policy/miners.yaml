@@ -40,7 +40,7 @@ program: /opt/miners/xmrig
 version: 6.26.0
 algorithms: [rx/0]
 devices: [cpu]
-args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}.{node}-{device.slot}", -p, x, --rig-id, "{node}-{device.slot}", --keepalive, --no-color,
+args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}.{node}-{device.slot}", -p, "{pool.password}", --rig-id, "{node}-{device.slot}", --keepalive, --no-color,
   --donate-level=1, --http-enabled, --http-host=127.0.0.1, "--http-port={api.port}", "--http-access-token={api.token}"]
 api: {kind: xmrig}
 devFee: 1%
@@ -52,7 +52,7 @@ program: /opt/miners/xmrig
 version: 6.26.0
 algorithms: [kawpow]
 devices: [cuda]
-args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}.{node}-{device.slot}", -p, x, --rig-id, "{node}-{device.slot}", --keepalive, --no-color,
+args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}.{node}-{device.slot}", -p, "{pool.password}", --rig-id, "{node}-{device.slot}", --keepalive, --no-color,
   --no-cpu, --cuda, "--cuda-devices={device.index}", --donate-level=1, --http-enabled, --http-host=127.0.0.1, "--http-port={api.port}", "--http-access-token={api.token}"]
 api: {kind: xmrig}
 devFee: 1%
@@ -63,7 +63,7 @@ program: /opt/miners/t-rex
 algorithms: [kawpow, autolykos2, etchash]
 devices: [cuda]
 # Its own watchdog and restarts are off: the agent does that, and counts it.
-args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}", -w, "{node}-{device.slot}", -p, x, -d, "{device.index}",
+args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}", -w, "{node}-{device.slot}", -p, "{pool.password}", -d, "{device.index}",
   --no-watchdog, --no-color, --exit-on-cuda-error, --api-bind-http, "127.0.0.1:{api.port}"]
 api:
   path: /summary
@@ -81,7 +81,7 @@ program: /opt/miners/lolMiner
 algorithms: [kheavyhash, autolykos2, etchash]
 devices: [cuda]
 args: [--algo, "{algorithm kheavyhash=KASPA autolykos2=AUTOLYKOS2 etchash=ETCHASH}", --pool, "{pool.host}:{pool.port}", --tls, "{pool.tls yes=on no=off}",
-  --user, "{wallet.address}.{node}-{device.slot}", --pass, x, --devices, "{device.index}", --watchdog, exit, --nocolor, "on", --apihost, 127.0.0.1, --apiport, "{api.port}"]
+  --user, "{wallet.address}.{node}-{device.slot}", --pass, "{pool.password}", --devices, "{device.index}", --watchdog, exit, --nocolor, "on", --apihost, 127.0.0.1, --apiport, "{api.port}"]
 api:
   path: /summary
   # It tells MH/s or sol/s, and by what to multiply.
@@ -100,7 +100,7 @@ name: teamredminer
 program: /opt/miners/teamredminer
 algorithms: [kawpow, kheavyhash, etchash]
 devices: [opencl]
-args: [-a, "{algorithm kheavyhash=kas}", -o, "{pool.endpoint}", -u, "{wallet.address}.{node}-{device.slot}", -p, x, --bus_reorder, -d, "{device.slot}", "--api_listen=127.0.0.1:{api.port}"]
+args: [-a, "{algorithm kheavyhash=kas}", -o, "{pool.endpoint}", -u, "{wallet.address}.{node}-{device.slot}", -p, "{pool.password}", --bus_reorder, -d, "{device.slot}", "--api_listen=127.0.0.1:{api.port}"]
 api:
   transport: tcp
   send: '{"command":"summary"}'
@@ -116,7 +116,7 @@ name: cgminer
 program: /opt/miners/cgminer
 algorithms: [sha256d]
 devices: [serial]
-args: [-o, "{pool.endpoint}", -u, "{wallet.address}.{node}-{device.slot}", -p, x, --text-only, --api-listen, --api-allow, "R:127.0.0.1", --api-host, 127.0.0.1, --api-port, "{api.port}"]
+args: [-o, "{pool.endpoint}", -u, "{wallet.address}.{node}-{device.slot}", -p, "{pool.password}", --text-only, --api-listen, --api-allow, "R:127.0.0.1", --api-host, 127.0.0.1, --api-port, "{api.port}"]
 api:
   transport: tcp
   send: '{"command":"summary"}'
