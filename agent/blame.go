@@ -66,7 +66,12 @@ func (w *worker) fit() error {
 func (w *worker) failed(err error) reconcile.StartFailed {
 	e := reconcile.StartFailed{Run: w.meta.Run.ID, Note: err.Error()}
 	switch {
+	case w.meta.Run.Train == nil && errors.As(err, new(nodeFault)):
+		e.Cause = workload.CauseNode
 	case w.meta.Run.Train == nil:
+		if missing := findProgram(programOf(w.meta.Run.Mine)); missing != nil {
+			e.Cause, e.Note = workload.CauseMissing, missing.Error()
+		}
 	case errors.As(err, new(oci.HostError)):
 		e.Cause, e.Note = workload.CauseImage, faultOf(err)
 	case errors.As(err, new(nodeFault)) || w.agent.checkDisk() != nil:

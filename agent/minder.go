@@ -1,9 +1,6 @@
 package agent
 
 import (
-	"context"
-	"crypto/tls"
-	"net"
 	"slices"
 	"strings"
 	"time"
@@ -11,7 +8,6 @@ import (
 	"github.com/sluice-project/sluice/agent/device/health"
 	"github.com/sluice-project/sluice/agent/device/rate"
 	"github.com/sluice-project/sluice/agent/reconcile"
-	"github.com/sluice-project/sluice/agent/stratum"
 	"github.com/sluice-project/sluice/agent/watchdog"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/mining"
@@ -124,7 +120,7 @@ func (a *Agent) well(m *minder, run reconcile.Run, dev workload.Device, now time
 	m.probing, m.probed = true, now
 	endpoint := run.Mine.Endpoints[0]
 	a.wg.Go(func() {
-		err := probePool(a.ctx, endpoint)
+		err := probeEndpoint(a.ctx, endpoint)
 		a.call(a.ctx, func() { a.poolProbed(m, run.ID, endpoint, err) })
 	})
 }
@@ -146,25 +142,6 @@ func (a *Agent) poolProbed(m *minder, id reconcile.RunID, endpoint string, err e
 	}
 	a.config.Log.Info("the preferred pool is back", "run", id, "pool", endpoint)
 	a.apply(reconcile.Ailing{Run: id, Note: "back to " + endpoint + ", which answers again", Pool: reconcile.FirstPool})
-}
-
-// probePool connects. What is spoken after that differs from coin to coin.
-func probePool(ctx context.Context, endpoint string) error {
-	e, err := stratum.ParseEndpoint(endpoint)
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", e.Addr())
-	if err == nil && e.TLS {
-		secure := tls.Client(conn, &tls.Config{ServerName: e.Host, MinVersion: tls.VersionTLS12})
-		err = secure.HandshakeContext(ctx)
-	}
-	if conn != nil {
-		conn.Close()
-	}
-	return err
 }
 
 // baseline is what a device does with a miner by the shares that pools took, in

@@ -276,7 +276,7 @@ func (s *step) pace(run Run, order *workload.TrainOrder) {
 // startMining starts a miner. It may without
 // a leader, under an unexpired plan; its lease then counts from now.
 func (s *step) startMining(a workload.Assignment) {
-	w := s.waits[a.Device]
+	w := s.waitFor(a)
 	if a.Barred != "" || s.cut[a.Device] || s.now.Boot < w.until || s.Banned(s.now, a.StopGrace) || a.Lease <= 0 || s.hot[a.Device] || !s.fitsCap(s.now, a.Mine.Watts, a.StopGrace) {
 		return
 	}

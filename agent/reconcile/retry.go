@@ -43,10 +43,11 @@ func (s *step) backOff(run Run, refused workload.Refusal) {
 			failures, pool = 0, run.Pool
 		}
 		pause := firstWait << min(failures, 6)
+		miner := run.Mine.Miner
 		if refused != "" {
-			pause, pool = firstWait<<longestAil, run.Pool
+			pause, pool, miner = firstWait<<longestAil, run.Pool, ""
 		}
-		s.waits[d] = wait{failures: failures + 1, until: s.now.Boot + pause, name: run.Mine.Pool, pool: pool}
+		s.waits[d] = wait{failures: failures + 1, until: s.now.Boot + pause, name: run.Mine.Pool, pool: pool, miner: miner}
 	}
 }
 
@@ -73,7 +74,7 @@ func (s *step) ail(e Ailing) {
 	run.Ailing = e.Note
 	s.Runs[e.Run] = run
 	for _, d := range run.Devices {
-		w := wait{failures: s.waits[d].failures, name: run.Mine.Pool, pool: run.Pool}
+		w := wait{failures: s.waits[d].failures, name: run.Mine.Pool, pool: run.Pool, miner: run.Mine.Miner}
 		if s.now.Boot-run.Began >= sound {
 			w.failures = 0
 		}
@@ -97,6 +98,17 @@ func (s *step) ail(e Ailing) {
 		return // another order of its pools needs no sleep: see renew
 	}
 	s.stop(run, e.Note)
+}
+
+// waitFor returns the back-off that holds for an order. Another miner or pool does not inherit the
+// back-off of the one that failed.
+func (s *step) waitFor(a workload.Assignment) wait {
+	w := s.waits[a.Device]
+	if w.miner != "" && (w.miner != a.Mine.Miner || w.name != a.Mine.Pool) {
+		delete(s.waits, a.Device)
+		return wait{}
+	}
+	return w
 }
 
 // at is the endpoint of a pool that is its turn; another pool begins with its

@@ -199,7 +199,7 @@ groups:
           description: 'With so many at once, suspect the network or the power of a hall.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/deploy/docs/operations.md#a-node-is-silent
       - alert: SluiceDevicesFailing
-        expr: 'max by (kind) (last_over_time(sluice_incidents{kind=~"crash-loop|login-refused|refuses-orders|failing"}[1m])) > 0'
+        expr: 'max by (kind) (last_over_time(sluice_incidents{kind=~"crash-loop|pool-down|miner-missing|login-refused|refuses-orders|failing"}[1m])) > 0'
         for: 15m
         labels: {severity: warning}
         annotations:

@@ -52,10 +52,11 @@ func (o *operator) facts(ctx context.Context, v *state.View) incident.Facts {
 	_, speed := o.core.Market()
 	f := o.fleet(v)
 	facts := incident.Facts{View: v, Now: now, Wall: wall, Speed: speed, Feeds: o.feedErrors(ctx),
-		Money: func(id workload.DeviceID) (revenue, energy workload.Rate) { return f.now[id].Revenue, f.now[id].Energy },
-		Seen:  func(d state.Device) string { return f.seen(d, f.sample(d)) },
-		Ends:  o.ends(now - workload.Instant(incident.EndsWithin*speed)),
-		Draws: o.overdrawn(f, now, speed),
+		Money:  func(id workload.DeviceID) (revenue, energy workload.Rate) { return f.now[id].Revenue, f.now[id].Energy },
+		Seen:   func(d state.Device) string { return f.seen(d, f.sample(d)) },
+		Sample: f.sample,
+		Ends:   o.ends(now - workload.Instant(incident.EndsWithin*speed)),
+		Draws:  o.overdrawn(f, now, speed),
 	}
 	facts.Store, _, facts.Invalid = o.core.PolicyState()
 	if r := o.core.Round().Round; r != nil {

@@ -67,6 +67,10 @@ func (l *list) devices() {
 		}
 	}
 	at := map[string]int{}
+	listed := map[string]bool{}
+	for _, i := range l.found {
+		listed[i.Key] = true
+	}
 	for _, x := range all {
 		cost := x.f.cost
 		if cost == idle {
@@ -77,6 +81,9 @@ func (l *list) devices() {
 			names = append(names, x.f.cause)
 		}
 		k := key(x.f.kind, names...)
+		if listed[k] {
+			continue // The miner's avoidance is the incident.
+		}
 		n, known := at[k]
 		if !known {
 			at[k] = len(l.found)
@@ -86,11 +93,7 @@ func (l *list) devices() {
 		}
 		i := &l.found[n]
 		i.Devices = append(i.Devices, x.d.ID)
-		if i.Cost == Unpriced || cost == Unpriced {
-			i.Cost = Unpriced
-		} else {
-			i.Cost += cost
-		}
+		i.Cost = addCosts(i.Cost, cost)
 	}
 	for _, n := range at { // each stands alone: order does not matter
 		l.found[n].What = Pack(l.found[n].Devices)
@@ -134,6 +137,8 @@ func (l *list) fault(d state.Device) fault {
 		f.kind, f.code, f.cause = Payout, "PAYOUT", d.Code
 		f.text = "Its miner was set to pay somebody else: " + strings.Join(strings.Fields(d.Note), " ")
 		f.next, f.command = "find the change to the wallet, pool or miner; if the change was right, sign it", "sluice audit list --from 24h"
+	case blamesPool(d) && d.Usable() && d.Defies.Cause == "":
+		return fault{}
 	case d.Looping(l.Wall):
 		return l.failure(d)
 	case l.defies(d, lasts, &f):
@@ -152,11 +157,15 @@ func (l *list) fault(d state.Device) fault {
 		f.kind, f.next = Probation, "nothing: it takes jobs again after half an hour of good mining"
 	case d.Slow():
 		l.slow(d, &f)
+	case d.Health == workload.Degraded && l.degradedByPool(d):
+		return fault{}
 	case d.Health == workload.Degraded:
 		f.kind, f.next = Degraded, "check the device when its node is empty"
 	case d.Use.Kind == workload.Draining && lasts >= l.real(patience) && d.Failing(l.Wall) == nil && lasts >= l.real(patience)+l.turn(d):
 		f.kind, f.code, f.text = Stuck, "STUCK", "It has been switching to "+d.Assigned.String()+" for longer than usual"
 		f.next = "check the node's processes and its agent's log"
+	case l.lacksProfile(d):
+		return l.unknownModel(d)
 	default:
 		return fault{}
 	}
@@ -214,6 +223,9 @@ func (l *list) loop(d state.Device, f fault) fault {
 func (l *list) defies(d state.Device, lasts workload.Instant, f *fault) bool {
 	seen, cause := l.Seen(d), d.Defies.Cause
 	if seen == "" || (cause == "" || cause == workload.StillAwake) && lasts < l.real(warmUp)+l.turn(d) {
+		return false
+	}
+	if cause == "" && l.hasNoPool(d) {
 		return false
 	}
 	f.kind, f.code, f.cause = DoesNotObey, "DEFIES", string(cause)

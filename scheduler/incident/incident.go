@@ -35,6 +35,9 @@ const (
 // The others cost money, or may come to.
 const (
 	CrashLoop      Kind = "crash-loop"
+	PoolDown       Kind = "pool-down"
+	MinerMissing   Kind = "miner-missing"
+	UnknownModel   Kind = "unknown-model"
 	LoginRefused   Kind = "login-refused"
 	RefusesOrders  Kind = "refuses-orders"
 	Quarantined    Kind = "quarantined"
@@ -63,7 +66,8 @@ const (
 )
 
 // Kinds lists them all.
-var Kinds = []Kind{NoLeader, DiskFull, OverCap, DoesNotObey, Payout, OrderUnheard, PolicyStore, PolicyInvalid, CrashLoop, LoginRefused, RefusesOrders, Quarantined, Failing,
+var Kinds = []Kind{NoLeader, DiskFull, OverCap, DoesNotObey, Payout, OrderUnheard, PolicyStore, PolicyInvalid, CrashLoop, PoolDown, MinerMissing, UnknownModel,
+	LoginRefused, RefusesOrders, Quarantined, Failing,
 	Degraded, Probation, Foreign, Offline, Stuck, Driver, NotHeard, Fenced, FailsJobs, Maintenance, TargetMissed, FeedLate, FeedUnreadable, ServerLost, BackupFailing,
 	ServerRefuses, StoreUnreached, NodeClock, NotifyFailing, CostUnusual, BudgetLow}
 
@@ -121,6 +125,8 @@ type Facts struct {
 	// use, empty where the two agree.
 	Money func(workload.DeviceID) (revenue, energy workload.Rate)
 	Seen  func(state.Device) string
+	// Sample returns the latest sample of a device. It may be nil.
+	Sample func(state.Device) workload.Sample
 	// Ends counts how often the miners of devices ended by themselves within EndsWithin,
 	// as the accounts tell.
 	Ends map[workload.DeviceID]int
@@ -171,6 +177,7 @@ func List(f Facts) []Incident {
 	l.servers()
 	l.machines()
 	l.policy()
+	l.choices() // first: a miner that is avoided needs no second incident
 	l.devices() // whose worth the others are priced by
 	l.draws()
 	l.targets()

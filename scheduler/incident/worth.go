@@ -90,9 +90,9 @@ func (w *worth) best(d state.Device) (workload.Rate, bool) {
 	if known {
 		price = w.View.Book.Energy[d.Site].Now.For(workload.Mining)
 	}
-	for _, o := range k.pools.Options(w.View.Policy, k.model, k.devices) {
+	for _, o := range w.View.Rate(w.View.Policy, &d).Options(k.pools) {
 		yield, _, ok := market.Yield(w.View.Policy, o.Coin, w.View.Quotes, w.Now)
-		if !ok || !known {
+		if !ok || !known || o.Trial {
 			continue
 		}
 		net := max(market.MiningMoney(o, yield, market.Haircut(w.View.Acted(), o.Coin, w.View.Quotes), market.PUE(w.View.Policy, d.Site, d.Hall), price).Net(), 0)

@@ -7,23 +7,83 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Avoid names a pool, or a miner, that is known to fail on a device.
-type Avoid struct {
-	Pool  workload.PoolName `json:"pool,omitempty"`
-	Miner string            `json:"miner,omitempty"`
+// AvoidCause says how a pool or a miner fails.
+type AvoidCause string
+
+const (
+	PoolUnreachable AvoidCause = "unreachable" // No endpoint takes a connection from the node.
+	PoolGivesNoWork AvoidCause = "no-work"     // Devices get no work from it, or it rejects all shares.
+	MinerMissing    AvoidCause = "missing"     // The program is not installed on the node.
+	MinerCrashes    AvoidCause = "crashes"     // The program ends by itself, or does not start.
+)
+
+// Choice names either a pool or a miner. A miner without an algorithm stands for all of them.
+type Choice struct {
+	Pool             workload.PoolName
+	Miner, Algorithm string
 }
 
-// Without leaves the failing pools and miners out of a device's choices.
-func (p Pools) Without(avoids []Avoid) Pools {
+// Avoid records that a choice fails on a device. Its times are of the real clock.
+type Avoid struct {
+	Pool      workload.PoolName `json:"pool,omitempty"`
+	Miner     string            `json:"miner,omitempty"`
+	Algorithm string            `json:"algorithm,omitempty"`
+	Cause     AvoidCause        `json:"cause,omitempty"`
+	// Coin is what the device was ordered to mine.
+	Coin workload.CoinName `json:"coin,omitempty"`
+	// Detail is what the node or the miner said.
+	Detail string `json:"detail,omitempty"`
+	// Digest identifies the policy under which the choice failed. An edit ends the avoidance.
+	Digest string `json:"digest,omitempty"`
+	// At is when the choice last failed.
+	At workload.Instant `json:"at,omitempty"`
+	// Retry is when the device was allowed to try the choice again. While it is set, the decision
+	// may use the choice on this device.
+	Retry workload.Instant `json:"retry,omitempty"`
+	// Trial says that the miner failed while it was only being measured.
+	Trial bool `json:"trial,omitempty"`
+}
+
+// Choice returns what is avoided.
+func (a Avoid) Choice() Choice { return Choice{a.Pool, a.Miner, a.Algorithm} }
+
+// without returns the fleet's pools less the avoided choices. Causes, times and order leave no
+// trace, so that devices with equal choices stay alike.
+func without(avoids []Avoid) Pools {
+	var pools, miners []string
 	for _, a := range avoids {
-		if a.Miner != "" {
-			p.badMiners += a.Miner + " "
+		switch {
+		case a.Retry != 0:
+		case a.Pool != "":
+			pools = append(pools, string(a.Pool))
+		case a.Algorithm != "":
+			miners = append(miners, a.Miner+"\t"+a.Algorithm)
+		default:
+			miners = append(miners, a.Miner)
 		}
 	}
-	return p
+	slices.Sort(pools)
+	slices.Sort(miners)
+	return Pools{badPools: strings.Join(pools, "\n"), badMiners: strings.Join(miners, "\n")}
+}
+
+// avoids reports whether a pool fails on the device.
+func (p Pools) avoids(pool string) bool {
+	for line := range strings.SplitSeq(p.badPools, "\n") {
+		if line == pool {
+			return true
+		}
+	}
+	return false
 }
 
 // allows reports whether a miner may run an algorithm on the device.
-func (p Pools) allows(miner, _ string) bool {
-	return !slices.Contains(strings.Fields(p.badMiners), miner)
+func (p Pools) allows(miner, algorithm string) bool {
+	for line := range strings.SplitSeq(p.badMiners, "\n") {
+		name, only, _ := strings.Cut(line, "\t")
+		if name == miner && (only == "" || only == algorithm) {
+			return false
+		}
+	}
+	return true
 }

@@ -16,15 +16,17 @@ type Pools struct {
 	names string // of pools with a scope or a share, with spaces; at most one for a coin
 	// owned: the device is a tenant's, and must not pay anybody else with another coin.
 	owned bool
-	// badMiners names the miners that fail on the device, with spaces.
-	badMiners string
+	// badPools and badMiners list what fails on the device, one a line. A tab and an algorithm
+	// may follow a miner.
+	badPools, badMiners string
 }
 
 func scoped(p *config.Pool) bool { return p.Scope != nil || p.Share > 0 }
 
 // PoolsOf finds the pools of a device. Its seat holds the hall and rack of its node where it has
-// none of its own.
-func PoolsOf(set *config.Set, d workload.Device, site workload.SiteName, seat workload.Seat) Pools {
+// none of its own. The next pool takes the place of an avoided one.
+func PoolsOf(set *config.Set, d workload.Device, site workload.SiteName, seat workload.Seat, avoids ...Avoid) Pools {
+	pools := without(avoids)
 	type named struct {
 		*config.Pool
 		name string
@@ -50,8 +52,9 @@ func PoolsOf(set *config.Set, d workload.Device, site workload.SiteName, seat wo
 		}
 		list = append(list, named{p, doc.Name})
 	}
+	pools.owned = owner != ""
 	if len(list) == 0 {
-		return Pools{owned: owner != ""}
+		return pools
 	}
 	slices.SortFunc(list, func(a, b named) int {
 		return cmp.Or(narrowness(b.Scope)-narrowness(a.Scope), cmp.Compare(min(b.Share, 1), min(a.Share, 1)), cmp.Compare(a.Fee, b.Fee), cmp.Compare(a.name, b.name))
@@ -62,11 +65,15 @@ func PoolsOf(set *config.Set, d workload.Device, site workload.SiteName, seat wo
 		if served[p.Coin] || owner != "" && (p.Scope == nil || p.Scope.Tenant != owner) {
 			continue
 		}
-		if shared[p.Coin] += p.Share; p.Share == 0 || lot(d.ID) < shared[p.Coin] {
+		from := shared[p.Coin]
+		shared[p.Coin] += p.Share
+		drawn := p.Share == 0 || (from <= lot(d.ID) && lot(d.ID) < shared[p.Coin])
+		if drawn && !pools.avoids(p.name) {
 			names, served[p.Coin] = append(names, p.name), true
 		}
 	}
-	return Pools{names: strings.Join(names, " "), owned: owner != ""}
+	pools.names = strings.Join(names, " ")
+	return pools
 }
 
 // narrowness orders scopes: a tenant, then a device, a node, a hall, a site, a model.
@@ -102,8 +109,16 @@ func (p Pools) of(set *config.Set, coin workload.CoinName) (best workload.PoolNa
 	if p.owned {
 		return "", 0, false
 	}
+	// A ban on pools lets a solo coin go on, so its second choice must be solo too.
+	soloOnly := p.badPools != "" && bansPools(set) && Solo(set, coin)
 	for d := range set.OfKind(config.KindPool) {
-		if d.Pool != nil && d.Pool.Coin == coin && !scoped(d.Pool) && (!found || d.Pool.Fee < fee) {
+		if d.Pool == nil || d.Pool.Coin != coin || scoped(d.Pool) || p.avoids(d.Name) {
+			continue
+		}
+		if soloOnly && d.Pool.Scheme != config.SchemeSOLO {
+			continue
+		}
+		if !found || d.Pool.Fee < fee {
 			best, fee, found = workload.PoolName(d.Name), d.Pool.Fee, true
 		}
 	}

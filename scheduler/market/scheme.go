@@ -28,3 +28,13 @@ func Solo(set *config.Set, coin workload.CoinName) bool {
 	}
 	return some
 }
+
+// bansPools reports whether some calendar forbids pools, at whatever time and place.
+func bansPools(set *config.Set) bool {
+	for d := range set.OfKind(config.KindCalendar) {
+		if d.Calendar != nil && d.Calendar.Forbidding(config.ActivityPool) {
+			return true
+		}
+	}
+	return false
+}

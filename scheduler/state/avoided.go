@@ -1,6 +1,8 @@
 package state
 
 import (
+	"slices"
+
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -18,10 +20,59 @@ type DeviceAvoids struct {
 
 func (s *State) applyAvoided(c ChoicesAvoided) Result {
 	for _, change := range c.Devices {
-		if d, ok := s.Devices.Get(change.Device); ok {
-			d.Avoids = change.Avoids
-			s.put(d)
+		d, ok := s.Devices.Get(change.Device)
+		if !ok {
+			continue
+		}
+		d.Avoids = change.Avoids
+		if d.Failed != nil && d.explains(d.Failed) {
+			d.forgive()
+			d.NotBefore = 0
+		}
+		s.put(d)
+		// The node's plan lists what it shall probe.
+		if node := s.Nodes.At(d.Node); node.Touched != s.Index {
+			node.Touched = s.Index
+			s.putNode(node)
 		}
 	}
 	return Result{}
+}
+
+// explains reports whether an avoided choice accounts for a failure. Such a failure does not count
+// against the device, nor against its next choice.
+func (d Device) explains(f *Failure) bool {
+	if f.Refused != "" {
+		return false
+	}
+	return slices.ContainsFunc(d.Avoids, func(a market.Avoid) bool {
+		switch {
+		case a.Retry != 0:
+			return false
+		case a.Pool != "":
+			return a.Pool == f.Pool
+		}
+		return a.Miner == f.Miner && (a.Algorithm == "" || a.Coin == f.Coin)
+	})
+}
+
+// WhyAvoided is the reason of a device that rests because its choices are avoided. It names a
+// pool before a miner, and a miner that crashes before one that is not installed.
+func (d Device) WhyAvoided() (workload.Reason, bool) {
+	for _, cause := range []market.AvoidCause{market.PoolUnreachable, market.PoolGivesNoWork, market.MinerCrashes, market.MinerMissing} {
+		i := slices.IndexFunc(d.Avoids, func(a market.Avoid) bool { return a.Cause == cause && a.Retry == 0 })
+		if i < 0 {
+			continue
+		}
+		a := d.Avoids[i]
+		because := workload.Name(workload.Because, a.Detail)
+		switch cause {
+		case market.MinerCrashes:
+			return workload.Why(workload.CodeCrashLoop, workload.Name("miner", a.Miner), because), true
+		case market.MinerMissing:
+			return workload.Why(workload.CodeMinerMissing, workload.Name("miner", a.Miner), because), true
+		}
+		return workload.Why(workload.CodePoolDown, workload.Name("pool", string(a.Pool)), because), true
+	}
+	return workload.Reason{}, false
 }

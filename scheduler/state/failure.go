@@ -16,6 +16,11 @@ type Failure struct {
 	Code   int               `json:"code,omitempty"`
 	Cause  string            `json:"cause,omitempty"`
 	Note   string            `json:"note,omitempty"`
+	// Pool and Coin are those of the order that failed. They are empty before version 12.
+	Pool workload.PoolName `json:"pool,omitempty"`
+	Coin workload.CoinName `json:"coin,omitempty"`
+	// Trial says that the miner was being measured.
+	Trial bool `json:"trial,omitempty"`
 	// Again is since when mining runs again; 0 = it does not.
 	Again workload.Instant `json:"again,omitempty"`
 }
@@ -70,10 +75,22 @@ func (d *Device) ends(e WorkloadEvent, wall workload.Instant) {
 
 // fails counts a failure and keeps what is known of it.
 func (d *Device) fails(e WorkloadEvent, wall workload.Instant) {
-	d.Failures++
-	if e.Quit != nil {
-		d.Failed = &Failure{Quit: *e.Quit, Kind: e.Kind, Option: d.Assigned.Option, At: wall, Code: e.Code, Cause: e.Cause, Note: e.Note}
+	if e.Quit == nil {
+		d.Failures++
+		return
 	}
+	f := &Failure{Quit: *e.Quit, Kind: e.Kind, Option: d.Assigned.Option, Pool: d.Work.Pool, At: wall, Code: e.Code, Cause: e.Cause, Note: e.Note}
+	if f.Pool != "" {
+		f.Coin, f.Trial = d.Work.Coin, d.Reason.Code == workload.CodeMeasuring
+		if d.explains(f) {
+			return
+		}
+		if last := d.Failed; last != nil && (last.Miner != f.Miner || last.Coin != f.Coin) {
+			d.Failures = 0
+		}
+	}
+	d.Failures++
+	d.Failed = f
 }
 
 // forgive forgets the failures of mining.

@@ -9,7 +9,7 @@ import (
 func (d Device) Pools(set *config.Set) market.Pools {
 	seat := d.Seat
 	seat.Hall, seat.Rack = d.Hall, d.Rack
-	return market.PoolsOf(set, d.Device, d.Site, seat).Without(d.Avoids)
+	return market.PoolsOf(set, d.Device, d.Site, seat, d.Avoids...)
 }
 
 // In reports whether a document with a scope speaks of the device. Nothing belongs to a

@@ -19,7 +19,7 @@ const tones: Record<string, string> = {
   failing: 'bad', degraded: 'warn', mismatch: 'bad', denied: 'bad', isolated: 'bad', unresponsive: 'bad', 'not-loaded': 'bad', partial: 'warn',
   'no leader': 'bad', 'over cap': 'bad', 'order unheard': 'bad', 'policy store': 'bad', 'policy invalid': 'bad', 'target missed': 'bad', driver: 'bad',
   'fails jobs': 'bad', maintenance: 'bad', stuck: 'warn', 'not heard': 'warn', fenced: 'warn', 'feed late': 'warn', 'feed unreadable': 'warn', 'server lost': 'warn',
-  'cost unusual': 'warn', 'budget low': 'warn',
+  'pool down': 'bad', 'miner missing': 'warn', 'unknown model': 'warn', 'cost unusual': 'warn', 'budget low': 'warn',
   active: 'ok', running: 'ok', succeeded: 'ok', leader: 'ok',
 };
 export const State = ({ children }: { children: string }) => <span className={`badge ${tones[children.toLowerCase()] ?? ''}`}>{children}</span>;

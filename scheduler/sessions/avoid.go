@@ -1,0 +1,52 @@
+package sessions
+
+import (
+	"context"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/leader"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// avoidFailures is a duty of the leader: it records which pools and miners fail, and their return.
+func (s *Service) avoidFailures(ctx context.Context) error {
+	tick := time.NewTicker(leader.FailoverEvery)
+	defer tick.Stop()
+	var failover leader.Failover
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-tick.C:
+		}
+		v := s.group.View()
+		for _, c := range failover.Check(v, s.Clock.Read(v), s.hub.sample, s.hub.probes) {
+			if _, _, err := s.group.Propose(ctx, c); err != nil && ctx.Err() == nil {
+				s.Logger.Warn("the avoided pools and miners were not recorded", "err", err)
+			}
+		}
+	}
+}
+
+// takeProbes keeps the results that a report carries, if it carries any.
+func (s *session) takeProbes(m *sluicev1.Probes) {
+	if m == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.probes = wire.ProbesFromProto(m)
+}
+
+// probes returns the latest results of a node. They end with its session.
+func (h *hub) probes(id workload.NodeID) []workload.ProbeResult {
+	s := h.session(id)
+	if s == nil {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.probes
+}
