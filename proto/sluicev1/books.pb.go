@@ -1288,6 +1288,7 @@ type Payment struct {
 	File          string                 `protobuf:"bytes,15,opt,name=file,proto3" json:"file,omitempty"`
 	FeeNano       int64                  `protobuf:"varint,16,opt,name=fee_nano,json=feeNano,proto3" json:"fee_nano,omitempty"` // what the pool kept of it, as it tells; nano is without
 	ImportId      string                 `protobuf:"bytes,17,opt,name=import_id,json=importId,proto3" json:"import_id,omitempty"`
+	PriceExact    string                 `protobuf:"bytes,18,opt,name=price_exact,json=priceExact,proto3" json:"price_exact,omitempty"` // price as a decimal, where millionths cannot hold all its digits
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1437,6 +1438,13 @@ func (x *Payment) GetFeeNano() int64 {
 func (x *Payment) GetImportId() string {
 	if x != nil {
 		return x.ImportId
+	}
+	return ""
+}
+
+func (x *Payment) GetPriceExact() string {
+	if x != nil {
+		return x.PriceExact
 	}
 	return ""
 }
@@ -2998,7 +3006,7 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\abecause\x18\x02 \x01(\tR\abecause\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x14 \x01(\tR\trequestId\"\x88\x03\n" +
+	"request_id\x18\x14 \x01(\tR\trequestId\"\xa9\x03\n" +
 	"\aPayment\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x12\n" +
 	"\x04coin\x18\x02 \x01(\tR\x04coin\x12\x12\n" +
@@ -3017,7 +3025,9 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"\x06source\x18\x0e \x01(\tR\x06source\x12\x12\n" +
 	"\x04file\x18\x0f \x01(\tR\x04file\x12\x19\n" +
 	"\bfee_nano\x18\x10 \x01(\x03R\afeeNano\x12\x1b\n" +
-	"\timport_id\x18\x11 \x01(\tR\bimportId\"j\n" +
+	"\timport_id\x18\x11 \x01(\tR\bimportId\x12\x1f\n" +
+	"\vprice_exact\x18\x12 \x01(\tR\n" +
+	"priceExact\"j\n" +
 	"\x13ListPaymentsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x12\n" +

@@ -124,7 +124,7 @@ func documents(before, after *config.Set, words []config.Word, why string) []Ent
 		if now, _ := after.Get(d.Key); e.Why == "" && now.Override != nil {
 			e.Why = now.Override.Reason
 		}
-		if old, was := before.Get(d.Key); was {
+		if old, was := before.Get(d.Key); was && !old.HasPassword() {
 			if text := string(config.Render(old)); workload.WithoutKeys(text) == text {
 				e.Document = text
 			}

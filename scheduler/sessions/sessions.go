@@ -75,7 +75,7 @@ func (s *Service) Close() { s.hub.depose() }
 
 // Lead sends plans, and has the log know silence, checkpoints and measured draws.
 func (s *Service) Lead(ctx context.Context) error {
-	return part.Run(ctx, s.dispatch, s.watchLiveness, s.recordSaves, s.recordDraws)
+	return part.Run(ctx, s.dispatch, s.watchLiveness, s.recordSaves, s.recordDraws, s.avoidFailures)
 }
 
 // Tell adds to a server's description.
