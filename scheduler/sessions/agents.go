@@ -209,6 +209,7 @@ func (s *Service) proposeEvents(ctx context.Context, ses *session) {
 // takeReport keeps samples in memory and proposes only what changes a
 // device's description.
 func (s *Service) takeReport(ctx context.Context, ses *session, r *sluicev1.Report) {
+	ses.takeProbes(r.Probes)
 	s.hub.sampled(ses.node, r.Samples)
 	s.hub.benchmarked(ses.node, r.Benchmarks)
 	s.takeProgress(ses.node, r.Runs)

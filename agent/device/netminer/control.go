@@ -93,6 +93,7 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 	if err != nil {
 		return out, err
 	}
+	from = m.withKnownPasswords(from, order)
 	to, err := order.onto(slow, l, from, m.Identity.Family)
 	if err != nil {
 		return out, err
@@ -188,6 +189,7 @@ func (m *Miner) reckon(order Order, from, to Settings) (_ Settings, warning stri
 
 // fulfilled forgets a power target that the machine has back.
 func (m *Miner) fulfilled(order Order) {
+	m.rememberPasswords(order)
 	if order.Power == 0 && order.OwnPower && m.recall(powerFact, &ownPower{}) {
 		m.remember(powerFact, nil)
 	}

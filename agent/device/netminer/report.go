@@ -197,6 +197,7 @@ func (r *Report) Sample(at workload.Instant) workload.Sample {
 	if r.Hashrate != nil {
 		s.Hashrate = r.Hashrate.Milli
 	}
+	s.NoPool = r.cutOff()
 	if s.Hashrate > 0 && len(r.Pools) > 0 {
 		p, told := r.ActivePool()
 		if !told {
