@@ -26,7 +26,7 @@ func (o *operator) GetStatus(ctx context.Context, _ *sluicev1.GetStatusRequest) 
 	o.describeGroup(ctx, m)
 	if info.Round != nil {
 		mining, parked := info.Round.Board.Counterfactuals()
-		m.AllMining, m.AllParked = perHour(mining.Revenue, mining.Energy), perHour(parked.Revenue, parked.Energy)
+		m.AllMining, m.AllParked = perHour(mining.Revenue(), mining.Cost()), perHour(parked.Revenue(), parked.Cost())
 	} else if v.Book != nil { // no plan of our own: the standing figures of the books, whole
 		m.AllMining, m.AllParked = wholeNet(v.Book.Base.AllMining), wholeNet(v.Book.Base.AllParked)
 	}

@@ -70,9 +70,6 @@ type Booked struct {
 	Levy workload.Money `json:"levy,omitempty"`
 }
 
-// Net is revenue less energy.
-func (b Booked) Net() workload.Money { return b.Revenue - b.Energy }
-
 // add saturates: 292 MW drawn for a year is all that WattMillis can count.
 func (b *Booked) add(o Booked) {
 	b.Revenue = workload.Money(workload.AddClamped(int64(b.Revenue), int64(o.Revenue)))

@@ -7,18 +7,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Money is what a device comes to per hour in one use: gross less the risk
-// haircut less energy. Watts are at the meter.
-type Money struct {
-	Gross  workload.Rate
-	Risk   workload.Rate
-	Energy workload.Rate
-	Watts  int64
-	Levy   int64 // the part of the price of a kWh that falls on this use alone
-}
+// PerHour is the totals of one hour.
+type PerHour = workload.Totals[workload.Rate]
 
-// Net is what is left.
-func (m Money) Net() workload.Rate { return m.Gross - m.Risk - m.Energy }
+// Money is what a device comes to per hour in one use. Watts are at the meter.
+type Money struct {
+	PerHour
+	Watts int64
+	Levy  int64 // the part of the price of a kWh that falls on this use alone
+}
 
 // MeterWatts converts board watts by the hall's PUE, rounded up.
 func MeterWatts(board int64, pue workload.PPM) int64 {
@@ -34,10 +31,8 @@ func EnergyRate(watts, microPerKWh int64) workload.Rate {
 func MiningMoney(o Option, price workload.Hashprice, haircut, pue workload.PPM, microPerKWh int64) Money {
 	gross := price.Gross(o.Hash)
 	watts := MeterWatts(o.Watts, pue)
-	return Money{
-		Gross: gross, Risk: workload.Rate(haircut.Of(int64(gross), workload.Up)),
-		Energy: EnergyRate(watts, microPerKWh), Watts: watts,
-	}
+	risk := workload.Rate(haircut.Of(int64(gross), workload.Up))
+	return Money{PerHour: PerHour{Gross: gross, Risk: risk, Energy: EnergyRate(watts, microPerKWh)}, Watts: watts}
 }
 
 // TrainingMoney is what one device comes to for a job that bids a rate per
@@ -47,10 +42,8 @@ func TrainingMoney(profile *config.DeviceProfile, bid workload.Rate, pue workloa
 		return Money{}, false
 	}
 	watts := MeterWatts(profile.Training.Power, pue)
-	return Money{
-		Gross:  workload.Rate(profile.Training.Speed.Of(int64(bid), workload.Down)),
-		Energy: EnergyRate(watts, microPerKWh), Watts: watts,
-	}, true
+	gross := workload.Rate(profile.Training.Speed.Of(int64(bid), workload.Down))
+	return Money{PerHour: PerHour{Gross: gross, Energy: EnergyRate(watts, microPerKWh)}, Watts: watts}, true
 }
 
 // SwitchCost is what it costs one device to take up a use: what it would have

@@ -118,7 +118,7 @@ func TestMoney(t *testing.T) {
 		t.Error("no profile, yet it trains")
 	}
 	// Six minutes of what it would earn, rounded up; the energy is charged anyhow.
-	if got := SwitchCost(6*time.Minute, Money{Gross: 1_000_001, Energy: 30_005}); got != 100_001 {
+	if got := SwitchCost(6*time.Minute, Money{PerHour: PerHour{Gross: 1_000_001, Energy: 30_005}}); got != 100_001 {
 		t.Errorf("switch %d", got)
 	}
 }

@@ -5,13 +5,14 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decide"
+	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/workload"
 )
 
 // mayMine is how many devices of each class can mine at once under the caps of
 // power while all others rest, when one of a class nets best and draws watts.
 // Those that net most for a watt come first.
-func (b *Board) mayMine(best []Flow, watts []int64) []int64 {
+func (b *Board) mayMine(best []market.PerHour, watts []int64) []int64 {
 	room := make([]int64, len(b.Problem.Zones))
 	for i, z := range b.Problem.Zones {
 		room[i] = z.CapW

@@ -89,7 +89,7 @@ func (s *sites) atLoss(d state.Device) (workload.Reason, bool) {
 // booked is the money of a device that stands aside, as the accounts have it.
 func (s *sites) booked(d state.Device) market.Money {
 	watts, _ := s.rate(d).Booked()
-	money := market.Money{Watts: max(watts, s.defied(d)), Gross: d.Work.Rate}
+	money := market.Money{Watts: max(watts, s.defied(d)), PerHour: market.PerHour{Gross: d.Work.Rate}}
 	if d.Assigned.Kind == workload.Mining {
 		money.Gross, money.Levy = s.earns(d), s.byName[d.Site].levy
 	}

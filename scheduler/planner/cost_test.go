@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -60,12 +61,12 @@ name: research
 
 // aDay lets a day pass, with rounds as a leader has them, and returns its net.
 func (w *world) aDay() workload.Money {
-	before := w.s.Book.Totals().Net()
+	before := ledger.Total(w.s.Book.HoursSince(0)...).Net()
 	for range 24 {
 		w.run()
 		w.pass(time.Hour)
 	}
-	return w.s.Book.Totals().Net() - before
+	return ledger.Total(w.s.Book.HoursSince(0)...).Net() - before
 }
 
 // kindsOfTarget are one target of each kind.

@@ -49,7 +49,7 @@ func (s *sites) atRest(d state.Device) market.Money {
 	if sleepless(d) {
 		watts = rating.Working()
 	}
-	return market.Money{Watts: watts, Energy: market.EnergyRate(watts, s.byName[d.Site].micro)}
+	return market.Money{Watts: watts, PerHour: market.PerHour{Energy: market.EnergyRate(watts, s.byName[d.Site].micro)}}
 }
 
 // failing is the way to mine that a device is ordered to and does not get to: its miner
@@ -64,7 +64,7 @@ func (b *base) failing(d state.Device) workload.OptionID {
 // fruitless is what an option comes to that a class fails at: no revenue, and no more
 // energy than at rest. Its watts stand, as the next try may succeed.
 func (c *class) fruitless(money market.Money) market.Money {
-	return market.Money{Watts: money.Watts, Energy: c.idle.Energy}
+	return market.Money{Watts: money.Watts, PerHour: market.PerHour{Energy: c.idle.Energy}}
 }
 
 // fruitful leaves out of a target's classes, where none means all, those whose mining

@@ -80,7 +80,7 @@ func (mb *miningBuilder) addStray(ci int, offered []market.Option, current map[w
 	c := mb.stock.classes[ci]
 	for _, id := range ids {
 		stray := market.Option{ID: id, Coin: id.Coin()}
-		mb.addCell(ci, stray, market.Money{Watts: c.idle.Watts, Energy: c.idle.Energy}, current[id], 0, true)
+		mb.addCell(ci, stray, market.Money{Watts: c.idle.Watts, PerHour: market.PerHour{Energy: c.idle.Energy}}, current[id], 0, true)
 	}
 }
 
@@ -147,12 +147,6 @@ func (mb *miningBuilder) miningMoney(c *class, o market.Option) (market.Money, b
 	return market.MiningMoney(o, price, market.Haircut(mb.Policy, o.Coin, mb.View.Quotes), c.pue, mb.sites.byName[c.site].priceOf(workload.Mining)), ok
 }
 
-// Flow is revenue and energy cost per hour.
-type Flow struct{ Revenue, Energy workload.Rate }
-
-// Net is what is left.
-func (f Flow) Net() workload.Rate { return f.Revenue - f.Energy }
-
 // Baseline is what two simpler rules would net now with the same devices: mine
 // the best coin always, and park always.
 func (b *Board) Baseline() (allMining, allParked workload.Rate) {
@@ -160,15 +154,15 @@ func (b *Board) Baseline() (allMining, allParked workload.Rate) {
 	return mining.Net(), parked.Net()
 }
 
-// Counterfactuals are the flows of both rules.
-func (b *Board) Counterfactuals() (allMining, allParked Flow) {
-	best, watts := make([]Flow, len(b.stock.classes)), make([]int64, len(b.stock.classes))
+// Counterfactuals are the totals of both rules.
+func (b *Board) Counterfactuals() (allMining, allParked market.PerHour) {
+	best, watts := make([]market.PerHour, len(b.stock.classes)), make([]int64, len(b.stock.classes))
 	for i, c := range b.stock.classes {
-		best[i], watts[i] = Flow{Energy: c.idle.Energy}, c.idle.Watts // what cannot mine is parked
+		best[i], watts[i] = market.PerHour{Energy: c.idle.Energy}, c.idle.Watts // what cannot mine is parked
 	}
 	seen := make([]bool, len(b.stock.classes))
 	for _, c := range b.mining.cells {
-		f := Flow{c.money.Gross, c.money.Energy}
+		f := market.PerHour{Gross: c.money.Gross, Energy: c.money.Energy}
 		if !c.banned && c.option.Hash > 0 && (!seen[c.class] || f.Net() > best[c.class].Net()) {
 			best[c.class], seen[c.class], watts[c.class] = f, true, c.money.Watts
 		}
@@ -177,14 +171,14 @@ func (b *Board) Counterfactuals() (allMining, allParked Flow) {
 	for i, c := range b.stock.classes {
 		n, on := workload.Rate(len(c.devices)), workload.Rate(mine[i])
 		allParked.Energy += n * c.idle.Energy
-		allMining.Revenue += on * best[i].Revenue
+		allMining.Gross += on * best[i].Gross
 		allMining.Energy += on*best[i].Energy + (n-on)*c.idle.Energy
 	}
 	rest := func(i int) int64 { return int64(len(b.stock.classes[i].devices)) * b.stock.classes[i].idle.Watts }
-	allMining.Revenue += b.energy.undrawn(func(i int) int64 { return rest(i) + mine[i]*(watts[i]-b.stock.classes[i].idle.Watts) })
-	allParked.Revenue += b.energy.undrawn(rest)
+	allMining.Gross += b.energy.undrawn(func(i int) int64 { return rest(i) + mine[i]*(watts[i]-b.stock.classes[i].idle.Watts) })
+	allParked.Gross += b.energy.undrawn(rest)
 	paid := b.sites.gridPay()
-	allMining.Revenue, allParked.Revenue = allMining.Revenue+paid, allParked.Revenue+paid
+	allMining.Gross, allParked.Gross = allMining.Gross+paid, allParked.Gross+paid
 	for name, p := range b.energy.peaks { // sums: order does not matter
 		resting, working := p.aside, p.aside
 		for i, c := range b.stock.classes {
@@ -192,8 +186,8 @@ func (b *Board) Counterfactuals() (allMining, allParked Flow) {
 				resting, working = resting+rest(i), working+rest(i)+mine[i]*(watts[i]-c.idle.Watts)
 			}
 		}
-		allMining.Energy += b.energy.peakOf(name, working)
-		allParked.Energy += b.energy.peakOf(name, resting)
+		allMining.Peaks += b.energy.peakOf(name, working)
+		allParked.Peaks += b.energy.peakOf(name, resting)
 	}
 	return allMining, allParked
 }

@@ -42,7 +42,9 @@ func TestUrgency(t *testing.T) {
 
 // Uplifts decide between jobs, never between a job and a coin.
 func TestWorthNeverCrossesTheOtherUse(t *testing.T) {
-	money := func(gross workload.Rate) market.Money { return market.Money{Gross: gross, Energy: 100} }
+	money := func(gross workload.Rate) market.Money {
+		return market.Money{PerHour: market.PerHour{Gross: gross, Energy: 100}}
+	}
 	const other, top = workload.Rate(1000), workload.Rate(9000)
 	for name, tt := range map[string]struct {
 		gross workload.Rate

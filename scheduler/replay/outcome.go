@@ -133,7 +133,7 @@ func (p *play) count(v *state.View, plan *state.Plan) {
 		moved(d, m.Use, m.Reason)
 		p.checkDwell(d, m)
 		if profile := p.Policy.Profile(d.Model); h != nil && m.Use.Kind == workload.Mining && profile.Switch != nil {
-			h.Risk += market.SwitchCost(profile.Switch.Warmup, market.Money{Gross: v.Book.Yields[m.Work.Coin].Now.Gross(m.Work.Hash)})
+			h.Risk += market.SwitchCost(profile.Switch.Warmup, market.Money{PerHour: market.PerHour{Gross: v.Book.Yields[m.Work.Coin].Now.Gross(m.Work.Hash)}})
 		}
 	}
 	for _, st := range plan.Starts {
