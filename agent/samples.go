@@ -25,6 +25,7 @@ type samples struct {
 	full    time.Duration // when the last full report was sent
 	good    map[workload.DeviceID]*lastGood
 	usual   map[workload.DeviceID]*shortfall.Watch
+	probes  prober
 }
 
 // sampleLoop measures all devices; each costs at most its own deadline. Where a driver
@@ -196,6 +197,7 @@ func (a *Agent) yieldToHeat(fresh []workload.Sample) {
 // what changed.
 func (a *Agent) queueSamples(list []workload.Sample) {
 	a.judgeRates(list)
+	a.samples.probes.start(a, list)
 	if !a.controller.Up() {
 		return
 	}

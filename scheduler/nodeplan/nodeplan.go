@@ -43,6 +43,7 @@ func For(v *state.View, ahead *Outlook, cluster string, id workload.NodeID, wall
 	if slices.ContainsFunc(p.Assignments, func(a workload.Assignment) bool { return a.Mine != nil || a.AsFound }) {
 		p.Ramp, p.RampRests = ahead.ramp(v, node), RestsUntil(v, node)
 	}
+	p.Probes = probes(v, node)
 	p.Payouts = payouts(v.Policy, p.Assignments)
 	return p
 }

@@ -1,10 +1,7 @@
 package planner
 
 import (
-	"slices"
-
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -127,7 +124,7 @@ func (as *asides) unfit(d state.Device) (workload.Reason, bool) {
 		return workload.Why(workload.CodeUnhealthy, workload.Name("fault", string(d.Defies.Cause)), workload.Name("note", d.Defies.Cause.Text())), true
 	case as.Policy.Profile(d.Model) == nil && len(as.menus.of(&d, d.AllPools(as.Policy)).options) == 0:
 		return undescribed(as.Policy, d.Model), true
-	case d.NotBefore > as.Wall && d.Assigned.Kind == workload.Parked && !as.hasSecondChoice(&d):
+	case d.NotBefore > as.Wall && d.Assigned.Kind == workload.Parked:
 		why := workload.Why(workload.CodeStartFailed, workload.Count("failures", int64(d.Failures)))
 		if d.Reason.Code == workload.CodeStartFailed {
 			why = d.Reason
@@ -135,17 +132,6 @@ func (as *asides) unfit(d state.Device) (workload.Reason, bool) {
 		return why, true
 	}
 	return workload.Reason{}, false
-}
-
-// hasSecondChoice reports whether a device can mine without the miner that just failed to start.
-func (as *asides) hasSecondChoice(d *state.Device) bool {
-	if d.Failed == nil || len(d.Avoids) == 0 {
-		return false
-	}
-	options := as.menus.of(d, d.Pools(as.Policy)).options
-	return len(options) > 0 && !slices.ContainsFunc(options, func(o market.Option) bool {
-		return o.ID == d.Failed.Option && o.Miner == d.Failed.Miner
-	})
 }
 
 // unhealthy names what is wrong with a device.

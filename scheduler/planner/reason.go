@@ -30,6 +30,8 @@ type reasonKey struct {
 	dwell bool
 	// capped: a cap stopped it that still holds, and its dwell keeps it at rest.
 	capped bool
+	// avoids is the device itself if pools or miners fail on it, as each may fail in its own way.
+	avoids *state.Device
 }
 
 func (r *Round) keyOf(i int, d state.Device, use decide.Use) reasonKey {
@@ -39,6 +41,9 @@ func (r *Round) keyOf(i int, d state.Device, use decide.Use) reasonKey {
 	} else {
 		k.kept = d.Assigned.Kind == workload.Parked
 		k.cap = r.Board.sites.curtailedBy(d)
+		if _, avoids := d.WhyAvoided(); avoids && len(r.Board.stock.classes[k.class].options) == 0 {
+			k.avoids = r.Board.stock.states[i]
+		}
 	}
 	k.dwell = k.kept && r.Board.Inventory.Devices[i].Dwell
 	k.capped = k.dwell && use.Kind == decide.UseParked && d.Reason.Code == workload.CodeCap
@@ -122,6 +127,9 @@ func (r *Round) whyParked(k reasonKey, other decide.Use, otherNet workload.Rate)
 		return workload.Why(workload.CodeBan, workload.Name("calendar", b.sites.byName[c.site].pools), workload.Name("forbids", "to take part in pools"))
 	case !c.priced:
 		return noEnergyPrice(c.site)
+	case len(c.options) == 0 && k.avoids != nil:
+		why, _ := k.avoids.WhyAvoided()
+		return why
 	case len(c.options) == 0:
 		return workload.Why(workload.CodeNoProfile, workload.Name("missing", "a coin, pool and miner for "+string(c.key.model)))
 	case other.Kind != decide.UseMining:

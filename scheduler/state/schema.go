@@ -32,6 +32,9 @@ const (
 
 // Needs is the version that a server must read to take the command.
 func (c Command) Needs() int {
+	if c.Policy != nil && c.Policy.Documents.NamesPoolPassword() { // Older servers refuse the placeholder.
+		return Version12
+	}
 	if tagged := newestOfCommand()(reflect.ValueOf(c)); tagged > 0 {
 		return tagged
 	}
