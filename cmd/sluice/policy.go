@@ -234,9 +234,10 @@ func (a *app) plan(ctx context.Context, c *client.Client, e edit) (*sluicev1.Pol
 }
 
 // showAbsent names the documents that stay in force although the files lack them. A single
-// file is rarely meant as the whole policy.
+// file is rarely meant as the whole policy, unless it has a Rig: a pool whose line was deleted
+// there would otherwise stay in force unnoticed.
 func (a *app) showAbsent(e edit, absent []string) {
-	if !e.from.prune && !e.from.hasFolder() {
+	if !e.from.prune && !e.from.hasFolder() && !config.HasRig([]byte(e.document)) {
 		return
 	}
 	var documents, orders []string

@@ -48,9 +48,9 @@ func policyFieldsVerb(a *app) *cobra.Command {
 	}
 }
 
-// describedKinds are those of policy, and the job.
+// describedKinds are those of policy, their short form, and the job.
 func describedKinds() []config.Kind {
-	return slices.Concat(config.Kinds, []config.Kind{config.KindJob})
+	return slices.Concat(config.Kinds, []config.Kind{config.KindRig, config.KindJob})
 }
 
 func (a *app) showKinds() error {

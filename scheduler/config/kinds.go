@@ -194,6 +194,7 @@ unit: USD/MH/day
 gate: {stale: 2h, jump: 50%}
 `},
 	KindSignal: aboutSignal,
+	KindRig:    aboutRig,
 	KindRoleBinding: {
 		For:  "People's rights, and the tenant that they apply to. A person with bindings has their rights, limited by the token's role. Unless the cluster requires bindings, a person without any has the token's role, and may submit for every tenant that has no bound people. Only admins change bindings.",
 		See:  "access.md",

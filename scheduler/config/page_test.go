@@ -3,6 +3,7 @@ package config_test
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,11 +12,14 @@ import (
 	"github.com/sluice-project/sluice/scheduler/planner"
 )
 
+// pageKinds are the kinds that a policy file may hold.
+var pageKinds = append(slices.Clone(config.Kinds), config.KindRig)
+
 // TestThePages: what stands between the marks of the pages is made from the
 // reference. UPDATE=1 writes it anew.
 func TestThePages(t *testing.T) {
 	kinds := ""
-	for _, k := range config.Kinds {
+	for _, k := range pageKinds {
 		kinds += "## " + string(k) + "\n\n" + aboutText(k) + "\n" + tableOf(k) + "\n"
 	}
 	for name, parts := range map[string]map[string]string{
@@ -70,7 +74,7 @@ func tableOf(k config.Kind) string {
 func listOfKinds() string {
 	var b strings.Builder
 	b.WriteString("| kind | is |\n|---|---|\n")
-	for _, k := range config.Kinds {
+	for _, k := range pageKinds {
 		fmt.Fprintf(&b, "| [%s](#%s) | %s |\n", k, strings.ToLower(string(k)), config.AboutKind(k).Short())
 	}
 	return b.String()

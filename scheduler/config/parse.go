@@ -40,26 +40,29 @@ type reader struct {
 // Parse reads every policy document of a file, separated by lines of "---".
 // The error is an *Errors with every fault up to MaxErrors; each document is
 // complete and valid by itself when there is none. References between
-// documents are checked by Validate.
+// documents are checked by Validate. A Rig is returned as the documents that it
+// stands for.
 func Parse(file string, data []byte) ([]Document, error) {
 	r, nodes, err := open(file, data)
 	if err != nil {
 		return nil, err
 	}
 	var docs []Document
-	seen := map[Key]place{}
+	seen := map[Key]bool{}
 	for _, n := range nodes {
 		before := len(r.list)
-		d, at, ok := r.document(n)
-		if !ok || len(r.list) > before {
+		found := r.documents(n)
+		if len(r.list) > before {
 			continue
 		}
-		if _, dup := seen[d.Key()]; dup {
-			r.fault(at, "", "a second document named %s in this file", d.Key())
-			continue
+		for _, d := range found {
+			if seen[d.Key()] {
+				r.fault(d.at, "", "a second document named %s in this file", d.Key())
+				continue
+			}
+			seen[d.Key()] = true
+			docs = append(docs, d.Document)
 		}
-		seen[d.Key()] = at
-		docs = append(docs, d)
 	}
 	if len(nodes) == 0 {
 		r.fault(place{1, 1}, "", "contains no document")
@@ -296,55 +299,79 @@ func (r *reader) begin(n ast.Node) {
 	r.places, r.first, r.faulted = map[string]place{}, startOf(n), nil
 }
 
-// document reads one policy document.
-func (r *reader) document(n ast.Node) (Document, place, bool) {
+// parsed is a document with its position in the file.
+type parsed struct {
+	Document
+	at place
+	// origins maps the paths of a document that a Rig implies to the paths of the Rig; the empty
+	// path serves all others. It is nil for a document that is written out.
+	origins map[string]string
+}
+
+// writtenPath translates a path of the document into the path that the file has.
+func (p parsed) writtenPath(path string) string {
+	if p.origins == nil {
+		return path
+	}
+	return cmp.Or(p.origins[path], p.origins[""])
+}
+
+// documents reads one YAML document. A Rig gives several policy documents, any other kind one.
+func (r *reader) documents(n ast.Node) []parsed {
 	r.begin(n)
 	all, ok := r.entries("", n)
 	if !ok {
-		return Document{}, r.first, false
+		return nil
 	}
 	kind, kindAt, ok := r.kind(all, "kinds are "+joinKinds())
 	if !ok {
-		return Document{}, r.first, false
+		return nil
+	}
+	if kind == KindRig {
+		return r.rig(all)
 	}
 	d := Document{Kind: kind}
 	body := d.newBody()
 	if body == nil {
 		if kind == KindJob {
 			r.fault(kindAt, "", "a Job is not policy: submit it with sluice job submit -f")
-			return Document{}, r.first, false
+			return nil
 		}
 		names := make([]string, len(Kinds))
 		for i, k := range Kinds {
 			names[i] = string(k)
 		}
 		e := r.fault(kindAt, "", "unknown kind %q: kinds are %s", kind, joinKinds())
-		e.Suggestion = workload.Nearest(string(kind), names)
-		return Document{}, r.first, false
+		e.Suggestion = workload.Nearest(string(kind), append(names, string(KindRig)))
+		return nil
 	}
-	nameKey := d.nameKey()
+	d.Name = r.body(all, d.nameKey(), d.nameUnit(), body)
+	if d.Prices != nil {
+		d.Name = cmp.Or(d.Name, string(d.Prices.Source))
+	}
+	d.check(r.consequence)
+	return []parsed{{Document: d, at: r.placeOf(d.nameKey())}}
+}
+
+// body reads the keys of a document into body and returns the document's name.
+func (r *reader) body(all []entry, nameKey, nameUnit string, body any) (name string) {
 	rest := all[:0:0]
-	nameAt := r.first
 	for _, e := range all {
 		switch e.key {
 		case "kind":
 		case nameKey:
-			nameAt = e.at
 			r.places[nameKey] = e.at
-			var name string
-			if r.scalar(nameKey, d.nameUnit(), reflect.ValueOf(&name).Elem(), e.value) {
-				d.Name = name
-			}
+			r.scalar(nameKey, nameUnit, reflect.ValueOf(&name).Elem(), e.value)
 		default:
 			rest = append(rest, e)
 		}
 	}
-	if _, given := r.places[nameKey]; !given {
+	_, optional := body.(*Prices)
+	if _, given := r.places[nameKey]; !given && !optional {
 		r.fault(r.first, "", "has no %q", nameKey)
 	}
 	r.fields("", reflect.ValueOf(body).Elem(), rest, r.first, "kind", nameKey)
-	d.check(r.consequence)
-	return d, nameAt, true
+	return name
 }
 
 // kind finds the kind of a document; expected tells which to write where it has none.

@@ -27,7 +27,7 @@ type Field struct {
 	Meaning string `json:"meaning"`
 }
 
-// Fields lists every key of a kind of policy, or of KindJob, in the order in
+// Fields lists every key of a kind of policy, KindRig or KindJob, in the order in
 // which they are rendered; of a kind that is none it lists nothing.
 func Fields(kind Kind) []Field {
 	if kind == KindJob {
@@ -35,12 +35,18 @@ func Fields(kind Kind) []Field {
 	}
 	d := Document{Kind: kind}
 	body := d.newBody()
+	if kind == KindRig {
+		body = new(Rig)
+	}
 	if body == nil {
 		return nil
 	}
 	name := field{key: d.nameKey(), unit: d.nameUnit(), required: true, meaning: AboutKind(kind).Name}
 	if kind == KindCluster {
 		name.unit = "enum:" + ClusterName
+	}
+	if kind == KindPrices {
+		name.required, name.missing = false, "the source"
 	}
 	out := []Field{name.described()}
 	return fieldsOf(out, "", reflect.TypeOf(body).Elem(), notNarrowing[kind])

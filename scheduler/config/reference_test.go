@@ -22,6 +22,9 @@ func bodyOf(kind Kind) reflect.Value {
 	if kind == KindJob {
 		return reflect.ValueOf(new(jobDoc)).Elem()
 	}
+	if kind == KindRig {
+		return reflect.ValueOf(new(Rig)).Elem()
+	}
 	d := Document{Kind: kind}
 	return reflect.ValueOf(d.newBody()).Elem()
 }
@@ -49,7 +52,7 @@ func eachKey(kind Kind, see func(path string, f field, of reflect.Type)) {
 }
 
 func TestEveryKeyIsDescribed(t *testing.T) {
-	for _, kind := range append(slices.Clone(Kinds), KindJob) {
+	for _, kind := range append(slices.Clone(Kinds), KindRig, KindJob) {
 		if a := AboutKind(kind); a.For == "" || a.Example == "" || a.Name == "" && kind != KindJob {
 			t.Errorf("kinds.go does not say what a %s is for, what its name means and how one looks", kind)
 		}

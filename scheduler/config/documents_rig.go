@@ -1,0 +1,74 @@
+package config
+
+import "github.com/sluice-project/sluice/workload"
+
+// KindRig is a short form of several documents. Parse expands it, so it is never part of a Set.
+const KindRig Kind = "Rig"
+
+// Rig describes a small site in one document: its power price, devices, miners and pools.
+type Rig struct {
+	Zone       string      `doc:"zone,zone,required,the time zone of the site's days"`
+	Cap        int64       `doc:"cap,watts,no limit,the most that the site may draw"`
+	PowerPrice Amount      `doc:"powerPrice,energyPrice,required,the price of energy at all hours, in the cluster's currency"`
+	Prices     PriceSource `doc:"prices,enum:whattomine|nicehash|mempool,required,the public source of coin prices; a coin that is merged with a pool's coin counts too, such as DOGE with LTC"`
+	PricesURL  string      `doc:"pricesUrl,url,the source's own,the address of a mirror of that source"`
+	USDRate    string      `doc:"usdRate,number,none,the price of one US dollar in the cluster's currency, for a source that does not quote in it"`
+	GPUs       []RigGPU    `doc:"gpus,,none,the GPU models; each measures its own hashrates and takes jobs"`
+	ASICs      []RigASIC   `doc:"asics,,none,the ASIC models whose firmware reports no draw; other ASICs need no entry"`
+	Miners     []RigMiner  `doc:"miners,,required,the installed miners of the catalogue (sluice example policy/miners, miners/more)"`
+	Pools      []RigPool   `doc:"pools,,required,the pools; a coin may have several, and a dead pool leads to the next"`
+}
+
+// RigGPU holds the figures of a GPU model that mining trials do not measure.
+type RigGPU struct {
+	Model string `doc:"model,model,required,the model, as sluice gpu list shows it"`
+	Idle  int64  `doc:"idle,watts,required,the draw of a resting card"`
+	Limit int64  `doc:"limit,watts,required,the card's power limit, which plans assume for a job"`
+}
+
+// RigASIC is the profile of an ASIC model that cannot report a whole one itself.
+type RigASIC struct {
+	Model     string `doc:"model,model,required,the model, as sluice gpu list shows it"`
+	Algorithm string `doc:"algorithm,word,required,its algorithm, spelt as in Coin"`
+	Hashrate  int64  `doc:"hashrate,hashrate,required,its hashrate, until Sluice has measured it"`
+	Power     int64  `doc:"power,watts,required,its draw while it mines"`
+	Idle      int64  `doc:"idle,watts,=0W,its draw while it sleeps"`
+}
+
+// RigMiner selects an entry of the catalogue.
+type RigMiner struct {
+	Name    string `doc:"name,name,required,its name in the catalogue"`
+	Program string `doc:"program,word,the catalogue's,the path of the program"`
+	Version string `doc:"version,word,none,its release; a new one is measured again"`
+	SHA256  string `doc:"sha256,sha256,any file,digest of the program; nodes start no other file"`
+}
+
+// RigPool is a pool together with the wallet that it pays.
+type RigPool struct {
+	Coin     workload.CoinName `doc:"coin,coin,required,the coin that it pays in"`
+	URL      string            `doc:"url,endpoint,required,its address"`
+	Wallet   string            `doc:"wallet,word,none,your address for the coin, checked if Sluice knows its format; give this or account"`
+	Account  string            `doc:"account,word,none,your user name, at a pool that has accounts"`
+	Password string            `doc:"password,text,x,the password, as in Pool"`
+	Fee      workload.PPM      `doc:"fee,share,=0%,the pool's fee"`
+	Scheme   Scheme            `doc:"scheme,enum:FPPS|PPS|PPLNS|SOLO,=PPLNS,how it pays, as in Pool"`
+}
+
+var aboutRig = About{
+	For: "A small site in one document. It is a short form: Sluice reads it as a Site, a Tariff and Prices of its name, and as Pools, Wallets, Miners and DeviceProfiles. " +
+		"`sluice cluster init --rig` writes it, and `sluice policy get` lists what it stands for.",
+	Name: "the name of its Site",
+	See:  "first-rig.md",
+	Example: `kind: Rig
+name: garage
+zone: America/Chicago
+powerPrice: 0.06 USD/kWh
+prices: whattomine
+gpus:
+  - {model: RTX 4090, idle: 20W, limit: 450W}
+miners:
+  - {name: trex, program: /opt/miners/t-rex}
+pools:
+  - {coin: RVN, url: "stratum+tcp://rvn.pool.example:3333", account: your-name, fee: 1%}
+`,
+}

@@ -1,0 +1,242 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// rig reads a Rig and returns the documents that it stands for.
+func (r *reader) rig(all []entry) []parsed {
+	before := len(r.list)
+	x := expansion{reader: r}
+	x.name = r.body(all, "name", "name", &x.rig)
+	if len(r.list) > before {
+		return nil
+	}
+	x.site()
+	x.pools()
+	x.prices()
+	x.miners()
+	x.profiles()
+	if len(r.list) > before {
+		return nil
+	}
+	for _, d := range x.docs {
+		d.check(func(path, format string, args ...any) { r.consequence(d.writtenPath(path), format, args...) })
+	}
+	return x.docs
+}
+
+// expansion turns one Rig into documents, and reports faults at the Rig's own lines.
+type expansion struct {
+	*reader
+	name string
+	rig  Rig
+	docs []parsed
+}
+
+// add appends a document that comes from a path of the Rig. The pairs in keys map a key of the
+// document to a more exact path.
+func (x *expansion) add(d Document, path string, keys ...string) {
+	if slices.ContainsFunc(x.docs, func(other parsed) bool { return other.Key() == d.Key() }) {
+		x.refuse(path, "%q is listed twice", d.Name)
+		return
+	}
+	origins := map[string]string{"": path}
+	for pair := range slices.Chunk(keys, 2) {
+		origins[pair[0]] = pair[1]
+	}
+	x.docs = append(x.docs, parsed{Document: d, at: x.placeOf(path), origins: origins})
+}
+
+func (x *expansion) refuse(path, format string, args ...any) *Error {
+	return x.fault(x.placeOf(path), path, format, args...)
+}
+
+func (x *expansion) site() {
+	power := SitePower{Cap: x.rig.Cap, Cooling: &Cooling{PUE: workload.One}}
+	x.add(Document{Kind: KindSite, Name: x.name, Site: &Site{Zone: x.rig.Zone, Power: power, Tariff: x.name}}, "name")
+	price := x.rig.PowerPrice
+	x.add(Document{Kind: KindTariff, Name: x.name, Tariff: &Tariff{Currency: price.Currency, Bands: []Band{{Price: price}}}}, "powerPrice")
+}
+
+// pools names each pool and its wallet after the coin: main-rvn, then main-rvn-2. So a changed
+// address replaces the old one, and the first of two pools with equal fees is preferred.
+func (x *expansion) pools() {
+	count := map[workload.CoinName]int{}
+	for i, p := range x.rig.Pools {
+		path := fmt.Sprintf("pools[%d]", i)
+		if !x.checkPool(path, p, x.rig.Pools[:i]) {
+			continue
+		}
+		count[p.Coin]++
+		name := x.name + "-" + strings.ToLower(string(p.Coin))
+		if n := count[p.Coin]; n > 1 {
+			name += fmt.Sprintf("-%d", n)
+		}
+		if !workload.ValidName(name) {
+			x.consequence("name", "is too long to name the pool %q", name)
+			continue
+		}
+		pool := &Pool{Coin: p.Coin, Endpoints: []string{p.URL}, Scheme: cmp.Or(p.Scheme, SchemePPLNS), Fee: p.Fee, Wallet: name, Password: p.Password}
+		x.add(Document{Kind: KindPool, Name: name, Pool: pool}, path, "coin", path+".coin", "password", path+".password")
+		wallet := &Wallet{Coin: p.Coin, Address: cmp.Or(p.Wallet, p.Account)}
+		x.add(Document{Kind: KindWallet, Name: name, Wallet: wallet}, path, "coin", path+".coin")
+	}
+}
+
+// checkPool reports whether a pool is valid after the earlier ones.
+func (x *expansion) checkPool(path string, p RigPool, earlier []RigPool) bool {
+	before := len(x.list)
+	coin, known := FindCoin(p.Coin)
+	switch {
+	case !known:
+		var names []string
+		for _, c := range knownCoins {
+			names = append(names, string(c.Name))
+		}
+		x.refuse(path+".coin", "%q is not one of the known coins %s", p.Coin, strings.Join(names, ", ")).Suggestion = workload.Nearest(strings.ToUpper(string(p.Coin)), names)
+	case coin.IDAt(x.rig.Prices) == "":
+		x.refuse(path+".coin", "%s has no price of %s", x.rig.Prices, p.Coin)
+	case (p.Wallet == "") == (p.Account == ""):
+		x.refuse(path, "a pool needs either a wallet's address or an account")
+	case slices.ContainsFunc(earlier, func(other RigPool) bool { return other.Coin == p.Coin && other.URL == p.URL }):
+		x.refuse(path+".url", "%q is listed twice for %s", p.URL, p.Coin)
+	case p.Wallet != "":
+		if err := coin.document().Address.Check(p.Wallet); err != nil {
+			x.refuse(path+".wallet", "%s; a user name at the pool is an account", err)
+		}
+	}
+	return len(x.list) == before
+}
+
+// prices adds the source of the pools' coins, and the exchange rate if the rig has one.
+func (x *expansion) prices() {
+	prices := &Prices{Source: x.rig.Prices, Coins: x.coins(), URL: x.rig.PricesURL}
+	for _, p := range x.rig.Pools {
+		if p.Account != "" && !slices.Contains(prices.Accounts, p.Coin) {
+			prices.Accounts = append(prices.Accounts, p.Coin)
+		}
+		coin, _ := FindCoin(p.Coin)
+		if coin.merged != "" && prices.Source == SourceWhatToMine && !slices.Contains(prices.Coins, coin.merged) {
+			prices.Coins = append(prices.Coins, coin.merged)
+		}
+	}
+	currency := x.rig.PowerPrice.Currency
+	rate, hasRate := parseNumber(x.rig.USDRate)
+	switch {
+	case !hasRate && prices.currency(currency) != currency:
+		x.refuse("powerPrice", "%s quotes in USD: give the price of one US dollar in %s as usdRate", prices.Source, currency)
+	case hasRate && currency == "USD":
+		x.refuse("usdRate", "a rig that pays for its power in USD needs no exchange rate")
+	case hasRate && rate.Sign() == 0:
+		x.refuse("usdRate", "an exchange rate cannot be zero")
+	case hasRate:
+		prices.FX = "usd-rate"
+		feed := &Feed{Sources: []FeedSource{{Value: x.rig.USDRate}}, Currency: currency, Unit: currency + "/USD"}
+		x.add(Document{Kind: KindFeed, Name: prices.FX, Feed: feed}, "usdRate")
+	}
+	x.add(Document{Kind: KindPrices, Name: x.name, Prices: prices}, "prices", "url", "pricesUrl")
+}
+
+// miners copies the listed entries from the catalogue.
+func (x *expansion) miners() {
+	catalogue, err := Catalogue()
+	if err != nil {
+		x.refuse("miners", "the catalogue cannot be read: %v", err)
+		return
+	}
+	names := make([]string, len(catalogue))
+	for i, d := range catalogue {
+		names[i] = d.Name
+	}
+	for i, m := range x.rig.Miners {
+		path := fmt.Sprintf("miners[%d]", i)
+		at := slices.Index(names, m.Name)
+		if at < 0 {
+			x.refuse(path+".name", "the catalogue has no miner %q: it has %s", m.Name, strings.Join(names, ", ")).Suggestion = workload.Nearest(m.Name, names)
+			continue
+		}
+		miner := catalogue[at].Miner
+		miner.Program, miner.Version, miner.SHA256 = cmp.Or(m.Program, miner.Program), m.Version, m.SHA256
+		if slices.Contains(miner.Devices, "netminer") { // It only sets pools, whatever the ASIC computes.
+			miner.Algorithms = x.algorithms()
+		}
+		x.add(catalogue[at], path)
+	}
+}
+
+// coins lists the coins of the pools in order, each once.
+func (x *expansion) coins() []workload.CoinName {
+	var coins []workload.CoinName
+	for _, p := range x.rig.Pools {
+		coins = append(coins, p.Coin)
+	}
+	slices.Sort(coins)
+	return slices.Compact(coins)
+}
+
+// algorithms lists those of the coins in order, each once.
+func (x *expansion) algorithms() []string {
+	var algorithms []string
+	for _, name := range x.coins() {
+		coin, _ := FindCoin(name)
+		algorithms = append(algorithms, coin.Algorithm)
+	}
+	slices.Sort(algorithms)
+	return slices.Compact(algorithms)
+}
+
+func (x *expansion) profiles() {
+	for i, g := range x.rig.GPUs {
+		path := fmt.Sprintf("gpus[%d]", i)
+		if g.Idle >= g.Limit {
+			x.refuse(path+".limit", "%s is not above the idle draw of %s", showWatts(g.Limit), showWatts(g.Idle))
+		}
+		profile := &DeviceProfile{Measure: true, Idle: g.Idle, Training: &TrainingProfile{Speed: workload.One, Power: g.Limit}}
+		x.add(Document{Kind: KindDeviceProfile, Name: g.Model, DeviceProfile: profile}, path)
+	}
+	for i, a := range x.rig.ASICs {
+		path := fmt.Sprintf("asics[%d]", i)
+		profile := &DeviceProfile{Idle: a.Idle, Modes: []Mode{{Algorithm: a.Algorithm, Hashrate: a.Hashrate, Power: a.Power}}}
+		x.add(Document{Kind: KindDeviceProfile, Name: a.Model, DeviceProfile: profile}, path,
+			"modes[0].hashrate", path+".hashrate", "modes[0].power", path+".power")
+	}
+}
+
+// Render writes the Rig as a document, with one line for each model, miner and pool.
+func (rig Rig) Render(name string) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "kind: %s\nname: %s\n", KindRig, quote(name, false))
+	present(reflect.ValueOf(rig), func(f field, v reflect.Value) {
+		if v.Kind() != reflect.Slice {
+			fmt.Fprintf(&b, "%s: %s\n", f.key, quote(showScalar(f.unit, v), false))
+			return
+		}
+		fmt.Fprintf(&b, "%s:\n", f.key)
+		for i := range v.Len() {
+			line, _ := flowText(f.unit, v.Index(i))
+			fmt.Fprintf(&b, "  - %s\n", line)
+		}
+	})
+	return b.String()
+}
+
+// HasRig reports whether a file holds a valid Rig.
+func HasRig(data []byte) bool {
+	r, nodes, err := open("", data)
+	if err != nil {
+		return false
+	}
+	for _, n := range nodes {
+		if docs := r.documents(n); len(docs) > 0 && docs[0].origins != nil {
+			return true
+		}
+	}
+	return false
+}
