@@ -25,7 +25,7 @@ type namedMiners struct {
 func readMiners(args []string) (n namedMiners, err error) {
 	var words []string
 	for _, arg := range args {
-		if ext := strings.ToLower(filepath.Ext(arg)); ext != ".csv" && ext != ".tsv" && ext != ".txt" && ext != ".xlsx" {
+		if !isTable(arg) {
 			words = append(words, arg)
 			continue
 		}
@@ -44,6 +44,11 @@ func readMiners(args []string) (n namedMiners, err error) {
 	n.expected = netminer.Expected(words...)
 	n.all, err = netminer.Targets(words...)
 	return n, err
+}
+
+// isTable reports whether an argument names a file of machines.
+func isTable(arg string) bool {
+	return slices.Contains([]string{".csv", ".tsv", ".txt", ".xlsx"}, strings.ToLower(filepath.Ext(arg)))
 }
 
 // scan identifies the addresses, in their order. One that is expected and silent is found with an

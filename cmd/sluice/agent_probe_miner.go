@@ -92,7 +92,11 @@ func (a *app) probeMiners(ctx context.Context, args []string, p probeFlags) erro
 	case len(args) == 0:
 		return usagef("nothing to probe").Hint("give an address, a CIDR range or --replay FILE")
 	}
-	list, err := probeAddresses(ctx, args, p.minerFlags)
+	ports, logins, err := p.parse()
+	if err != nil {
+		return err
+	}
+	list, err := probeAddresses(ctx, args, ports, logins)
 	if err != nil {
 		return err
 	}
@@ -141,12 +145,8 @@ func (p probed) tell(r netminer.Report, address string, at workload.Instant) pro
 	return p
 }
 
-func probeAddresses(ctx context.Context, args []string, flags minerFlags) ([]probed, error) {
+func probeAddresses(ctx context.Context, args []string, ports netminer.Ports, logins netminer.Logins) ([]probed, error) {
 	named, err := readMiners(args)
-	if err != nil {
-		return nil, err
-	}
-	ports, logins, err := flags.parse()
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -16,7 +15,6 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/deploy/setup"
 	"github.com/sluice-project/sluice/scheduler"
 	"github.com/sluice-project/sluice/scheduler/config"
@@ -30,17 +28,10 @@ type newCluster struct {
 	etcd etcdFlags
 	life time.Duration
 	file string
+	rig  newRig
 
 	machine setup.Machine
 	seats   []setup.Server
-}
-
-// question is one of `sluice cluster init`. Its name is that of its flag and of its key in
-// a file.
-type question struct {
-	name, ask, usual string
-	value            *string
-	check            func() error
 }
 
 func (n *newCluster) questions(a *app) []question {
@@ -81,7 +72,9 @@ func (n *newCluster) questions(a *app) []question {
 	}
 }
 
-func clusterInitVerb(a *app) *cobra.Command { return clusterInitWith(a, &newCluster{}) }
+func clusterInitVerb(a *app) *cobra.Command {
+	return clusterInitWith(a, &newCluster{rig: newRig{gpus: localGPUs}})
+}
 
 func clusterInitWith(a *app, n *newCluster) *cobra.Command {
 	cmd := &cobra.Command{
@@ -91,9 +84,12 @@ func clusterInitWith(a *app, n *newCluster) *cobra.Command {
 			"writes the cluster's authority, a first policy, and the settings of this machine's\n" +
 			"server and etcd. It starts nothing. It then prints the commands to run here, on\n" +
 			"the other servers and on the nodes.\n\n" +
+			"With --rig the machine also becomes a node. The command then looks at its GPUs,\n" +
+			"its installed miners and the ASICs that you name. It asks for the price of power,\n" +
+			"the pools and the wallets, and writes the policy to " + setup.PolicyFile + ".\n\n" +
 			"Flags, or a file of `flag: value` lines, answer the questions in advance. Without\n" +
 			"a terminal the command asks nothing. A lone server embeds its own etcd.",
-		Example: "  sluice cluster init\n  sluice cluster init --servers s1.example.org,s2.example.org,s3.example.org --cap 120kW --nodes n1,n2",
+		Example: "  sluice cluster init\n  sluice cluster init --rig\n  sluice cluster init --servers s1.example.org,s2.example.org,s3.example.org --cap 120kW --nodes n1,n2",
 		Args:    arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := n.machine.Writable(); err != nil {
@@ -112,6 +108,7 @@ func clusterInitWith(a *app, n *newCluster) *cobra.Command {
 	// Manual pages and the reference must not name the machine that generated them.
 	f.Lookup("servers").DefValue, f.Lookup("zone").DefValue = "this machine", "this machine's"
 	n.etcd.add(f)
+	n.rig.add(cmd)
 	spanVar(f, &n.life, "life", 24*time.Hour, "lifetime of the join tokens")
 	f.StringVarP(&n.file, "file", "f", "", "`FILE` with answers, - for standard input")
 	return cmd
@@ -119,64 +116,34 @@ func clusterInitWith(a *app, n *newCluster) *cobra.Command {
 
 // answer takes what flags and file say, and asks for the rest where somebody is there.
 func (n *newCluster) answer(a *app, cmd *cobra.Command) error {
-	told, all := map[string]bool{}, n.questions(a)
+	told := map[string]bool{}
 	if n.file != "" {
 		if err := n.read(a, cmd, told); err != nil {
 			return err
 		}
 	}
-	asks := a.inTTY && a.errTTY && n.file != "-"
-	in := bufio.NewReader(a.in)
-	for _, q := range all {
-		for answered := cmd.Flags().Changed(q.name) || told[q.name] || !asks; ; {
-			typed := ""
-			if !answered {
-				var err error
-				if typed, err = a.ask(cmd.Context(), in, q); err != nil {
-					return err
-				}
-				*q.value = cmp.Or(typed, q.usual)
-			}
-			err := q.check()
-			if err == nil {
-				break
-			}
-			if typed == "" { // nobody is there, or what one falls back on does not do here
-				return ofAnswer(q.name, err)
-			}
-			a.report(err)
+	v := interview{a: a, ctx: cmd.Context(), in: bufio.NewReader(a.in), asks: a.inTTY && a.errTTY && n.file != "-",
+		given: func(name string) bool { return cmd.Flags().Changed(name) || told[name] }}
+	if n.rig.wanted {
+		if err := n.machine.CanBeRig(); err != nil {
+			return err
 		}
+	} else if i := slices.IndexFunc(rigFlags, v.given); i >= 0 {
+		return usagef("--%s describes a rig", rigFlags[i]).Hint("add --rig")
+	}
+	for _, q := range n.questions(a) {
+		settle := v.settle
+		if n.rig.wanted && !slices.Contains(askedOfRig, q.name) {
+			settle = question.verify
+		}
+		if err := settle(q); err != nil {
+			return err
+		}
+	}
+	if n.rig.wanted {
+		return n.rig.answer(v, n)
 	}
 	return nil
-}
-
-// ask puts one question and returns what was typed, nothing for the answer that was offered.
-func (a *app) ask(ctx context.Context, in *bufio.Reader, q question) (string, error) {
-	fmt.Fprintf(a.err, "%s [%s]: ", q.ask, q.usual)
-	type typed struct {
-		line string
-		err  error
-	}
-	got := make(chan typed, 1)
-	go func() { line, err := in.ReadString('\n'); got <- typed{line, err} }()
-	select {
-	case <-ctx.Done():
-		return "", ctx.Err()
-	case t := <-got:
-		if t.err != nil && t.line == "" {
-			return "", &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "nothing was changed: the questions were not answered to their end")}
-		}
-		return strings.TrimSpace(t.line), nil
-	}
-}
-
-// ofAnswer says which answer an error is about.
-func ofAnswer(name string, err error) error {
-	e := usagef("--%s: %v", name, err)
-	if next := workload.NextOf(err); next != "" {
-		return e.Hint("%s", next)
-	}
-	return e
 }
 
 // read takes answers from a file; flags go before it.
@@ -193,7 +160,7 @@ func (n *newCluster) read(a *app, cmd *cobra.Command, told map[string]bool) erro
 	for _, q := range n.questions(a) {
 		known = append(known, q.name)
 	}
-	known = append(known, "life", "etcd-cacert", "etcd-cert", "etcd-key")
+	known = slices.Concat(known, []string{"life", "etcd-cacert", "etcd-cert", "etcd-key", "rig"}, rigFlags)
 	for key, value := range answers {
 		if !slices.Contains(known, key) {
 			e := usagef("%s: there is no answer %q", n.file, clean(key))
@@ -202,18 +169,24 @@ func (n *newCluster) read(a *app, cmd *cobra.Command, told map[string]bool) erro
 			}
 			return e.Hint("there are: %s", strings.Join(known, ", "))
 		}
-		text := fmt.Sprint(value)
-		if list, is := value.([]any); is {
-			text = ""
-			for i, v := range list {
-				text += strings.Repeat(",", min(i, 1)) + fmt.Sprint(v)
-			}
-		}
 		if value == nil || cmd.Flags().Changed(key) {
 			continue
 		}
-		if err := cmd.Flags().Lookup(key).Value.Set(text); err != nil {
-			return usagef("%s: %s: %v", n.file, key, err)
+		flag := cmd.Flags().Lookup(key).Value
+		texts := []string{fmt.Sprint(value)}
+		if list, is := value.([]any); is {
+			texts = nil
+			for _, item := range list {
+				texts = append(texts, fmt.Sprint(item))
+			}
+		}
+		if flag.Type() != "stringArray" {
+			texts = []string{strings.Join(texts, ",")}
+		}
+		for _, text := range texts {
+			if err := flag.Set(text); err != nil {
+				return usagef("%s: %s: %v", n.file, key, err)
+			}
 		}
 		told[key] = true
 	}
@@ -232,6 +205,13 @@ func firstPolicy(site, zone, most, currency string) string {
 // holds checks a policy that is ours but for one answer.
 func holds(policy string) error {
 	docs, err := config.Parse("", []byte(policy))
+	if faults, ok := errors.AsType[*config.Errors](err); ok { // Their lines are of a text that nobody has seen.
+		e := usagef("%s", faults.List[0].Text)
+		if near := faults.List[0].Suggestion; near != "" {
+			return e.Hint("did you mean %s?", near)
+		}
+		return e
+	}
 	if err != nil {
 		return err
 	}
@@ -260,6 +240,11 @@ func localZone(a *app) string {
 func (n *newCluster) write(a *app) error {
 	c := setup.Cluster{Name: n.name, Admin: n.admin, Servers: n.seats, Nodes: n.nodeNames(), Etcd: n.etcd.named(a),
 		Policy: firstPolicy(n.site, n.zone, n.cap, n.currency), TokenLife: n.life}
+	if n.rig.wanted {
+		if err := n.rig.describe(&c, n.site); err != nil {
+			return err
+		}
+	}
 	tokens, err := n.machine.Init(c, time.Now())
 	if err != nil {
 		return err
@@ -282,11 +267,18 @@ func (n *newCluster) tell(a *app, own bool, tokens setup.Tokens) {
 	if own {
 		start = "  systemctl restart etcd\n" + start
 	}
-	fmt.Fprintf(a.out, "Cluster %s is set up, and server %s on this machine. Start it:\n%s", n.name, n.seats[0].ID, start)
+	if n.rig.wanted {
+		fmt.Fprintf(a.out, "The rig is set up, and its policy is in %s. Start it:\n%s sluice-agent\n", setup.PolicyFile, strings.TrimSuffix(start, "\n"))
+	} else {
+		fmt.Fprintf(a.out, "Cluster %s is set up, and server %s on this machine. Start it:\n%s", n.name, n.seats[0].ID, start)
+	}
 	for _, s := range n.seats[1:] {
 		fmt.Fprintf(a.out, "\nThen on %s:\n  sluice cluster join %s %s --servers %s%s\n%s", s.Host, s.ID, tokens.Servers[s.ID], servers, n.etcd, start)
 	}
 	for _, node := range n.nodeNames() {
+		if tokens.Nodes[node] == "" { // It is the rig itself.
+			continue
+		}
 		fmt.Fprintf(a.out, "\nThen on node %s:\n  sluice node join %s %s --servers %s --site %s\n  systemctl enable --now sluice-agent\n", node, node, tokens.Nodes[node], servers, n.site)
 	}
 	if len(tokens.Servers)+len(tokens.Nodes) > 0 {

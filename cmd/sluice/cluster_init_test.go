@@ -21,12 +21,16 @@ import (
 // setUp runs `cluster init` on a machine below root.
 func setUp(t *testing.T, root, typed string, tty bool, args ...string) (out, errOut string, err error) {
 	t.Helper()
+	return setUpWith(t, &newCluster{machine: setup.Machine{Root: root}}, typed, tty, args...)
+}
+
+func setUpWith(t *testing.T, n *newCluster, typed string, tty bool, args ...string) (out, errOut string, err error) {
+	t.Helper()
 	var o, e bytes.Buffer
 	home := t.TempDir()
 	a := &app{in: strings.NewReader(typed), out: &o, err: &e, inTTY: tty, errTTY: tty, now: time.Now,
 		env: func(name string) string { return map[string]string{"HOME": home, "TZ": "Europe/Berlin"}[name] }}
 	a.view.format = "table"
-	n := &newCluster{machine: setup.Machine{Root: root}}
 	cmd := clusterInitWith(a, n)
 	cmd.SetArgs(args)
 	cmd.SilenceErrors, cmd.SilenceUsage = true, true

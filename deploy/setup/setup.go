@@ -25,6 +25,7 @@ type Cluster struct {
 	Etcd        Etcd
 	Policy      string        // the first documents
 	TokenLife   time.Duration // of the tokens with which the others join
+	Rig         *Rig          // nil unless this machine is a node too
 }
 
 // RunsEtcd reports whether each server gets an etcd beside it. A lone server has its own inside.
@@ -39,9 +40,16 @@ type Tokens struct {
 // Init makes the authority and all files of a cluster's first server, or leaves nothing.
 func (m Machine) Init(c Cluster, now time.Time) (_ Tokens, err error) {
 	me, data := c.Servers[0], m.at(ServerData)
-	if _, err := os.Stat(filepath.Join(data, "ca")); err == nil {
-		return Tokens{}, workload.Errorf(workload.Conflict, "this machine is a server already: %s contains an authority", ServerData).
-			Hint("sluice cluster status; to start over, move that directory away")
+	if err := m.notServer(); err != nil {
+		return Tokens{}, err
+	}
+	if c.Rig != nil {
+		if err := m.CanBeRig(); err != nil {
+			return Tokens{}, err
+		}
+		if !slices.Contains(c.Nodes, c.Rig.Node) {
+			c.Nodes = slices.Concat(c.Nodes, []string{c.Rig.Node})
+		}
 	}
 	if err := m.has(c.RunsEtcd()); err != nil {
 		return Tokens{}, err
@@ -88,6 +96,14 @@ func (m Machine) Init(c Cluster, now time.Time) (_ Tokens, err error) {
 		first.Tokens = append(first.Tokens, rec)
 		texts[name] = token.Text()
 	}
+	if c.Rig != nil {
+		more, err := m.rigFiles(c, tokens.Nodes[c.Rig.Node])
+		if err != nil {
+			return Tokens{}, err
+		}
+		files = append(files, more...)
+		delete(tokens.Nodes, c.Rig.Node)
+	}
 	if err := first.Save(data); err != nil {
 		return Tokens{}, err
 	}
@@ -95,6 +111,15 @@ func (m Machine) Init(c Cluster, now time.Time) (_ Tokens, err error) {
 		return Tokens{}, err
 	}
 	return tokens, nil
+}
+
+// notServer refuses a machine that is a server already.
+func (m Machine) notServer() error {
+	if _, err := os.Stat(filepath.Join(m.at(ServerData), "ca")); err == nil {
+		return workload.Errorf(workload.Conflict, "this machine is a server already: %s contains an authority", ServerData).
+			Hint("sluice cluster status; to start over, move that directory away")
+	}
+	return nil
 }
 
 // startsWithin is how long a server may take to answer that somebody has just started.
@@ -176,14 +201,28 @@ type Node struct {
 
 // JoinNode writes the settings of a node's agent.
 func (m Machine) JoinNode(n Node) error {
-	if _, err := os.Stat(m.at(AgentData + "/identity")); err == nil {
-		return workload.Errorf(workload.Conflict, "this machine is a node already").
-			Hint("a new token goes into %s, as SLUICE_JOIN_TOKEN; to start over, move /var/lib/sluice/agent away", AgentSettings)
+	if err := m.notNode(); err != nil {
+		return err
 	}
-	settings, err := m.settings(AgentSettings, setting{"SLUICE_NODE", n.Name}, setting{"SLUICE_SERVERS", Addresses(n.Servers)},
-		setting{"SLUICE_SITE", n.Site}, setting{"SLUICE_HALL", n.Hall}, setting{"SLUICE_RACK", n.Rack}, setting{"SLUICE_JOIN_TOKEN", n.Token})
+	settings, err := m.nodeSettings(n)
 	if err != nil {
 		return err
 	}
 	return m.write([]file{settings})
+}
+
+// notNode refuses a machine that is a node already.
+func (m Machine) notNode() error {
+	if _, err := os.Stat(m.at(AgentData + "/identity")); err == nil {
+		return workload.Errorf(workload.Conflict, "this machine is a node already").
+			Hint("a new token goes into %s, as SLUICE_JOIN_TOKEN; to start over, move /var/lib/sluice/agent away", AgentSettings)
+	}
+	return nil
+}
+
+// nodeSettings returns the agent's settings with those of a node added.
+func (m Machine) nodeSettings(n Node, more ...setting) (file, error) {
+	set := []setting{{"SLUICE_NODE", n.Name}, {"SLUICE_SERVERS", Addresses(n.Servers)},
+		{"SLUICE_SITE", n.Site}, {"SLUICE_HALL", n.Hall}, {"SLUICE_RACK", n.Rack}, {"SLUICE_JOIN_TOKEN", n.Token}}
+	return m.settings(AgentSettings, append(set, more...)...)
 }
