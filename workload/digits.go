@@ -31,3 +31,13 @@ func FormatPrice(r *big.Rat) string {
 	}
 	return r.FloatString(4)
 }
+
+// ExactOr returns the number that a decimal states, or else so many millionths.
+func ExactOr(exact string, micro int64) *big.Rat {
+	if exact != "" {
+		if r, err := ParseDecimal(exact); err == nil {
+			return r
+		}
+	}
+	return big.NewRat(micro, 1_000_000)
+}

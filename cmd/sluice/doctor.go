@@ -414,7 +414,7 @@ func (c checkup) quotes(st *sluicev1.Status) {
 		c.warn("feeds", first(f.GetNext(), "sluice feed check "+f.GetFeed()), "%s", faultWords(f))
 	}
 	if len(stale) > 0 {
-		c.warn("feeds", "check their sources; coins without a fresh price are not mined", "stale: %s", strings.Join(stale, ", "))
+		c.warn("feeds", "check their sources; a coin is mined by its last figures only for Cluster.priceHold", "stale: %s", strings.Join(stale, ", "))
 	} else if len(st.GetFeedsFailing()) == 0 {
 		c.ok("feeds", "%d read, none stale", len(st.GetQuotes()))
 	}

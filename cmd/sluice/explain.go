@@ -112,6 +112,7 @@ func (a *app) showGpuExplanation(e *sluicev1.GpuExplanation) {
 	if e.GetEnergyAssumed() {
 		l.add("energy", "price not known: %s is assumed, the highest of the last day; running work goes on for a day", perKWh(e.GetNow().GetEnergyMicroPerKwh(), cur))
 	}
+	l.addHashprices(e.GetHashprices())
 	for _, q := range e.GetQuotes() {
 		l.add("price", "%s", quoteWords(q, cur))
 	}

@@ -124,6 +124,7 @@ func (a *app) showStatus(s *sluicev1.Status) {
 	}
 	j := s.GetJobs()
 	l.add("jobs", "%d queued, %d active, %d done", j.GetQueued(), j.GetActive(), j.GetDone())
+	l.addHashprices(s.GetHashprices())
 	for _, q := range s.GetQuotes() {
 		l.add("price", "%s", quoteWords(q, s.GetCurrency()))
 	}
@@ -202,33 +203,4 @@ func targetWords(t *sluicev1.TargetStatus, currency string) string {
 		fmt.Fprintf(&b, "  %s", t.GetCode())
 	}
 	return b.String()
-}
-
-func quoteWords(q *sluicev1.Quote, currency string) string {
-	words := func(value, scale int64, currency string) string {
-		amount := workload.Decimal(value, 4) + " " + currency
-		switch q.GetUnit() {
-		case "micro_per_kwh":
-			amount += "/kWh"
-		case "micro_per_hour":
-			amount += fmt.Sprintf("/h for 10^%d H/s", scale)
-		case "difficulty":
-			amount = fmt.Sprintf("difficulty %d", value)
-		}
-		return amount
-	}
-	amount := words(q.GetValue(), q.GetScale(), first(q.GetCurrency(), currency))
-	if c := q.GetConverted(); c != nil {
-		ours, theirs := q.GetCurrency(), c.GetCurrency()
-		if c.GetPerOurs() {
-			ours, theirs = theirs, ours
-		}
-		amount += fmt.Sprintf(" = %s at 1 %s = %s %s (%s, %s old)", words(c.GetValue(), c.GetScale(), c.GetCurrency()), theirs, workload.Decimal(c.GetRateMicro(), 4), ours,
-			c.GetFeed(), span(max(0, q.GetAtMs()+q.GetAgeMs()-c.GetAtMs())))
-	}
-	stale := ""
-	if q.GetStale() {
-		stale = "  STALE"
-	}
-	return fmt.Sprintf("%s  %s  %s old%s", q.GetFeed(), amount, span(q.GetAgeMs()), stale)
 }

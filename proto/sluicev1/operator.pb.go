@@ -222,7 +222,8 @@ type Status struct {
 	// feeds_failing are the feeds that cannot be read now.
 	FeedsFailing []*FeedFault `protobuf:"bytes,40,rep,name=feeds_failing,json=feedsFailing,proto3" json:"feeds_failing,omitempty"`
 	// tenants are those of a caller who sees nothing of other tenants: power, prices and money are left out.
-	Tenants       []string `protobuf:"bytes,90,rep,name=tenants,proto3" json:"tenants,omitempty"`
+	Tenants       []string         `protobuf:"bytes,90,rep,name=tenants,proto3" json:"tenants,omitempty"`
+	Hashprices    []*CoinHashprice `protobuf:"bytes,60,rep,name=hashprices,proto3" json:"hashprices,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -456,6 +457,13 @@ func (x *Status) GetFeedsFailing() []*FeedFault {
 func (x *Status) GetTenants() []string {
 	if x != nil {
 		return x.Tenants
+	}
+	return nil
+}
+
+func (x *Status) GetHashprices() []*CoinHashprice {
+	if x != nil {
+		return x.Hashprices
 	}
 	return nil
 }
@@ -1305,7 +1313,9 @@ type Quote struct {
 	Stale         bool                   `protobuf:"varint,6,opt,name=stale,proto3" json:"stale,omitempty"`
 	Scale         int64                  `protobuf:"varint,7,opt,name=scale,proto3" json:"scale,omitempty"` // hashprice: per 10^scale hashes/s
 	Currency      string                 `protobuf:"bytes,21,opt,name=currency,proto3" json:"currency,omitempty"`
-	Converted     *Conversion            `protobuf:"bytes,22,opt,name=converted,proto3" json:"converted,omitempty"` // absent where the feed is in the accounting currency
+	Converted     *Conversion            `protobuf:"bytes,22,opt,name=converted,proto3" json:"converted,omitempty"`               // absent where the feed is in the accounting currency
+	Exact         string                 `protobuf:"bytes,23,opt,name=exact,proto3" json:"exact,omitempty"`                       // a price, difficulty or block reward as a decimal, where value cannot hold all its digits
+	HashUnit      string                 `protobuf:"bytes,24,opt,name=hash_unit,json=hashUnit,proto3" json:"hash_unit,omitempty"` // hashprice: the hashrate for which its trade quotes it, such as PH
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1403,6 +1413,113 @@ func (x *Quote) GetConverted() *Conversion {
 	return nil
 }
 
+func (x *Quote) GetExact() string {
+	if x != nil {
+		return x.Exact
+	}
+	return ""
+}
+
+func (x *Quote) GetHashUnit() string {
+	if x != nil {
+		return x.HashUnit
+	}
+	return ""
+}
+
+// CoinHashprice is what a coin's work earns before fees, in the unit of its trade.
+type CoinHashprice struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Coin          string                 `protobuf:"bytes,1,opt,name=coin,proto3" json:"coin,omitempty"`
+	Algorithm     string                 `protobuf:"bytes,2,opt,name=algorithm,proto3" json:"algorithm,omitempty"`
+	Merged        []string               `protobuf:"bytes,3,rep,name=merged,proto3" json:"merged,omitempty"`                                 // the coins whose income is included
+	Decimal       string                 `protobuf:"bytes,4,opt,name=decimal,proto3" json:"decimal,omitempty"`                               // the hashprice in unit; empty while it is not known
+	Unit          string                 `protobuf:"bytes,5,opt,name=unit,proto3" json:"unit,omitempty"`                                     // such as USD/PH/day
+	AgeMs         int64                  `protobuf:"varint,6,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`                     // of its oldest figure, by the market clock
+	HeldUntilMs   int64                  `protobuf:"varint,7,opt,name=held_until_ms,json=heldUntilMs,proto3" json:"held_until_ms,omitempty"` // a figure is stale, and decisions go by it until then; 0: all are fresh
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CoinHashprice) Reset() {
+	*x = CoinHashprice{}
+	mi := &file_sluice_v1_operator_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CoinHashprice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CoinHashprice) ProtoMessage() {}
+
+func (x *CoinHashprice) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_operator_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CoinHashprice.ProtoReflect.Descriptor instead.
+func (*CoinHashprice) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *CoinHashprice) GetCoin() string {
+	if x != nil {
+		return x.Coin
+	}
+	return ""
+}
+
+func (x *CoinHashprice) GetAlgorithm() string {
+	if x != nil {
+		return x.Algorithm
+	}
+	return ""
+}
+
+func (x *CoinHashprice) GetMerged() []string {
+	if x != nil {
+		return x.Merged
+	}
+	return nil
+}
+
+func (x *CoinHashprice) GetDecimal() string {
+	if x != nil {
+		return x.Decimal
+	}
+	return ""
+}
+
+func (x *CoinHashprice) GetUnit() string {
+	if x != nil {
+		return x.Unit
+	}
+	return ""
+}
+
+func (x *CoinHashprice) GetAgeMs() int64 {
+	if x != nil {
+		return x.AgeMs
+	}
+	return 0
+}
+
+func (x *CoinHashprice) GetHeldUntilMs() int64 {
+	if x != nil {
+		return x.HeldUntilMs
+	}
+	return 0
+}
+
 // Conversion is what an amount was in its own currency, and the exchange rate.
 type Conversion struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1414,13 +1531,15 @@ type Conversion struct {
 	Feed          string                 `protobuf:"bytes,6,opt,name=feed,proto3" json:"feed,omitempty"`
 	AtMs          int64                  `protobuf:"varint,7,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"` // market clock
 	Source        string                 `protobuf:"bytes,8,opt,name=source,proto3" json:"source,omitempty"`
+	Exact         string                 `protobuf:"bytes,9,opt,name=exact,proto3" json:"exact,omitempty"`                           // value as a decimal, where value cannot hold all its digits
+	ExactRate     string                 `protobuf:"bytes,10,opt,name=exact_rate,json=exactRate,proto3" json:"exact_rate,omitempty"` // the same of rate_micro
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Conversion) Reset() {
 	*x = Conversion{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[15]
+	mi := &file_sluice_v1_operator_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1432,7 +1551,7 @@ func (x *Conversion) String() string {
 func (*Conversion) ProtoMessage() {}
 
 func (x *Conversion) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[15]
+	mi := &file_sluice_v1_operator_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1445,7 +1564,7 @@ func (x *Conversion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conversion.ProtoReflect.Descriptor instead.
 func (*Conversion) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{15}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Conversion) GetCurrency() string {
@@ -1504,6 +1623,20 @@ func (x *Conversion) GetSource() string {
 	return ""
 }
 
+func (x *Conversion) GetExact() string {
+	if x != nil {
+		return x.Exact
+	}
+	return ""
+}
+
+func (x *Conversion) GetExactRate() string {
+	if x != nil {
+		return x.ExactRate
+	}
+	return ""
+}
+
 // FeedFault is why a feed cannot be read.
 type FeedFault struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1518,7 +1651,7 @@ type FeedFault struct {
 
 func (x *FeedFault) Reset() {
 	*x = FeedFault{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[16]
+	mi := &file_sluice_v1_operator_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1530,7 +1663,7 @@ func (x *FeedFault) String() string {
 func (*FeedFault) ProtoMessage() {}
 
 func (x *FeedFault) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[16]
+	mi := &file_sluice_v1_operator_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1543,7 +1676,7 @@ func (x *FeedFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedFault.ProtoReflect.Descriptor instead.
 func (*FeedFault) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{16}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FeedFault) GetFeed() string {
@@ -1590,7 +1723,7 @@ type CheckFeedRequest struct {
 
 func (x *CheckFeedRequest) Reset() {
 	*x = CheckFeedRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[17]
+	mi := &file_sluice_v1_operator_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1602,7 +1735,7 @@ func (x *CheckFeedRequest) String() string {
 func (*CheckFeedRequest) ProtoMessage() {}
 
 func (x *CheckFeedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[17]
+	mi := &file_sluice_v1_operator_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1615,7 +1748,7 @@ func (x *CheckFeedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckFeedRequest.ProtoReflect.Descriptor instead.
 func (*CheckFeedRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{17}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CheckFeedRequest) GetName() string {
@@ -1641,7 +1774,7 @@ type FeedSeries struct {
 
 func (x *FeedSeries) Reset() {
 	*x = FeedSeries{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[18]
+	mi := &file_sluice_v1_operator_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1653,7 +1786,7 @@ func (x *FeedSeries) String() string {
 func (*FeedSeries) ProtoMessage() {}
 
 func (x *FeedSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[18]
+	mi := &file_sluice_v1_operator_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1666,7 +1799,7 @@ func (x *FeedSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedSeries.ProtoReflect.Descriptor instead.
 func (*FeedSeries) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{18}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *FeedSeries) GetSource() string {
@@ -1728,7 +1861,7 @@ type FeedPoint struct {
 
 func (x *FeedPoint) Reset() {
 	*x = FeedPoint{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[19]
+	mi := &file_sluice_v1_operator_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1740,7 +1873,7 @@ func (x *FeedPoint) String() string {
 func (*FeedPoint) ProtoMessage() {}
 
 func (x *FeedPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[19]
+	mi := &file_sluice_v1_operator_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1753,7 +1886,7 @@ func (x *FeedPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedPoint.ProtoReflect.Descriptor instead.
 func (*FeedPoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{19}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FeedPoint) GetAtMs() int64 {
@@ -1797,7 +1930,7 @@ type TargetStatus struct {
 
 func (x *TargetStatus) Reset() {
 	*x = TargetStatus{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[20]
+	mi := &file_sluice_v1_operator_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1809,7 +1942,7 @@ func (x *TargetStatus) String() string {
 func (*TargetStatus) ProtoMessage() {}
 
 func (x *TargetStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[20]
+	mi := &file_sluice_v1_operator_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1822,7 +1955,7 @@ func (x *TargetStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetStatus.ProtoReflect.Descriptor instead.
 func (*TargetStatus) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{20}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TargetStatus) GetName() string {
@@ -1952,7 +2085,7 @@ type ListTargetsRequest struct {
 
 func (x *ListTargetsRequest) Reset() {
 	*x = ListTargetsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[21]
+	mi := &file_sluice_v1_operator_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1964,7 +2097,7 @@ func (x *ListTargetsRequest) String() string {
 func (*ListTargetsRequest) ProtoMessage() {}
 
 func (x *ListTargetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[21]
+	mi := &file_sluice_v1_operator_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1977,7 +2110,7 @@ func (x *ListTargetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTargetsRequest.ProtoReflect.Descriptor instead.
 func (*ListTargetsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{21}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{22}
 }
 
 type ListTargetsResponse struct {
@@ -1992,7 +2125,7 @@ type ListTargetsResponse struct {
 
 func (x *ListTargetsResponse) Reset() {
 	*x = ListTargetsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[22]
+	mi := &file_sluice_v1_operator_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2004,7 +2137,7 @@ func (x *ListTargetsResponse) String() string {
 func (*ListTargetsResponse) ProtoMessage() {}
 
 func (x *ListTargetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[22]
+	mi := &file_sluice_v1_operator_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2017,7 +2150,7 @@ func (x *ListTargetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTargetsResponse.ProtoReflect.Descriptor instead.
 func (*ListTargetsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{22}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListTargetsResponse) GetTargets() []*TargetStatus {
@@ -2058,7 +2191,7 @@ type GetTargetHistoryRequest struct {
 
 func (x *GetTargetHistoryRequest) Reset() {
 	*x = GetTargetHistoryRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[23]
+	mi := &file_sluice_v1_operator_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2070,7 +2203,7 @@ func (x *GetTargetHistoryRequest) String() string {
 func (*GetTargetHistoryRequest) ProtoMessage() {}
 
 func (x *GetTargetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[23]
+	mi := &file_sluice_v1_operator_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2083,7 +2216,7 @@ func (x *GetTargetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTargetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetTargetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{23}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *GetTargetHistoryRequest) GetName() string {
@@ -2111,7 +2244,7 @@ type TargetHistory struct {
 
 func (x *TargetHistory) Reset() {
 	*x = TargetHistory{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[24]
+	mi := &file_sluice_v1_operator_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2123,7 +2256,7 @@ func (x *TargetHistory) String() string {
 func (*TargetHistory) ProtoMessage() {}
 
 func (x *TargetHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[24]
+	mi := &file_sluice_v1_operator_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2136,7 +2269,7 @@ func (x *TargetHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetHistory.ProtoReflect.Descriptor instead.
 func (*TargetHistory) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{24}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *TargetHistory) GetName() string {
@@ -2179,7 +2312,7 @@ type TargetDay struct {
 
 func (x *TargetDay) Reset() {
 	*x = TargetDay{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[25]
+	mi := &file_sluice_v1_operator_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2191,7 +2324,7 @@ func (x *TargetDay) String() string {
 func (*TargetDay) ProtoMessage() {}
 
 func (x *TargetDay) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[25]
+	mi := &file_sluice_v1_operator_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2204,7 +2337,7 @@ func (x *TargetDay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetDay.ProtoReflect.Descriptor instead.
 func (*TargetDay) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{25}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *TargetDay) GetDate() string {
@@ -2279,7 +2412,7 @@ type ExplainTargetRequest struct {
 
 func (x *ExplainTargetRequest) Reset() {
 	*x = ExplainTargetRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[26]
+	mi := &file_sluice_v1_operator_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2291,7 +2424,7 @@ func (x *ExplainTargetRequest) String() string {
 func (*ExplainTargetRequest) ProtoMessage() {}
 
 func (x *ExplainTargetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[26]
+	mi := &file_sluice_v1_operator_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2304,7 +2437,7 @@ func (x *ExplainTargetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainTargetRequest.ProtoReflect.Descriptor instead.
 func (*ExplainTargetRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{26}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ExplainTargetRequest) GetName() string {
@@ -2328,7 +2461,7 @@ type TargetExplanation struct {
 
 func (x *TargetExplanation) Reset() {
 	*x = TargetExplanation{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[27]
+	mi := &file_sluice_v1_operator_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2340,7 +2473,7 @@ func (x *TargetExplanation) String() string {
 func (*TargetExplanation) ProtoMessage() {}
 
 func (x *TargetExplanation) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[27]
+	mi := &file_sluice_v1_operator_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2353,7 +2486,7 @@ func (x *TargetExplanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetExplanation.ProtoReflect.Descriptor instead.
 func (*TargetExplanation) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{27}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *TargetExplanation) GetTarget() *TargetStatus {
@@ -2414,7 +2547,7 @@ type TargetStake struct {
 
 func (x *TargetStake) Reset() {
 	*x = TargetStake{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[28]
+	mi := &file_sluice_v1_operator_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2426,7 +2559,7 @@ func (x *TargetStake) String() string {
 func (*TargetStake) ProtoMessage() {}
 
 func (x *TargetStake) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[28]
+	mi := &file_sluice_v1_operator_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2439,7 +2572,7 @@ func (x *TargetStake) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetStake.ProtoReflect.Descriptor instead.
 func (*TargetStake) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{28}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TargetStake) GetTarget() string {
@@ -2508,7 +2641,7 @@ type TargetDate struct {
 
 func (x *TargetDate) Reset() {
 	*x = TargetDate{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[29]
+	mi := &file_sluice_v1_operator_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2520,7 +2653,7 @@ func (x *TargetDate) String() string {
 func (*TargetDate) ProtoMessage() {}
 
 func (x *TargetDate) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[29]
+	mi := &file_sluice_v1_operator_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2533,7 +2666,7 @@ func (x *TargetDate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetDate.ProtoReflect.Descriptor instead.
 func (*TargetDate) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{29}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TargetDate) GetTarget() string {
@@ -2642,7 +2775,7 @@ type ListNodesRequest struct {
 
 func (x *ListNodesRequest) Reset() {
 	*x = ListNodesRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[30]
+	mi := &file_sluice_v1_operator_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2654,7 +2787,7 @@ func (x *ListNodesRequest) String() string {
 func (*ListNodesRequest) ProtoMessage() {}
 
 func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[30]
+	mi := &file_sluice_v1_operator_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2667,7 +2800,7 @@ func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
 func (*ListNodesRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{30}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{31}
 }
 
 type ListNodesResponse struct {
@@ -2679,7 +2812,7 @@ type ListNodesResponse struct {
 
 func (x *ListNodesResponse) Reset() {
 	*x = ListNodesResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[31]
+	mi := &file_sluice_v1_operator_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2691,7 +2824,7 @@ func (x *ListNodesResponse) String() string {
 func (*ListNodesResponse) ProtoMessage() {}
 
 func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[31]
+	mi := &file_sluice_v1_operator_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2704,7 +2837,7 @@ func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
 func (*ListNodesResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{31}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListNodesResponse) GetNodes() []*Node {
@@ -2739,7 +2872,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[32]
+	mi := &file_sluice_v1_operator_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2751,7 +2884,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[32]
+	mi := &file_sluice_v1_operator_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2764,7 +2897,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{32}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Node) GetId() string {
@@ -2899,7 +3032,7 @@ type NodeGpus struct {
 
 func (x *NodeGpus) Reset() {
 	*x = NodeGpus{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[33]
+	mi := &file_sluice_v1_operator_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2911,7 +3044,7 @@ func (x *NodeGpus) String() string {
 func (*NodeGpus) ProtoMessage() {}
 
 func (x *NodeGpus) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[33]
+	mi := &file_sluice_v1_operator_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2924,7 +3057,7 @@ func (x *NodeGpus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeGpus.ProtoReflect.Descriptor instead.
 func (*NodeGpus) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{33}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *NodeGpus) GetModel() string {
@@ -2969,7 +3102,7 @@ type NodeDriver struct {
 
 func (x *NodeDriver) Reset() {
 	*x = NodeDriver{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[34]
+	mi := &file_sluice_v1_operator_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2981,7 +3114,7 @@ func (x *NodeDriver) String() string {
 func (*NodeDriver) ProtoMessage() {}
 
 func (x *NodeDriver) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[34]
+	mi := &file_sluice_v1_operator_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2994,7 +3127,7 @@ func (x *NodeDriver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDriver.ProtoReflect.Descriptor instead.
 func (*NodeDriver) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{34}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *NodeDriver) GetDriver() string {
@@ -3041,7 +3174,7 @@ type ListGpusRequest struct {
 
 func (x *ListGpusRequest) Reset() {
 	*x = ListGpusRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[35]
+	mi := &file_sluice_v1_operator_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3053,7 +3186,7 @@ func (x *ListGpusRequest) String() string {
 func (*ListGpusRequest) ProtoMessage() {}
 
 func (x *ListGpusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[35]
+	mi := &file_sluice_v1_operator_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3066,7 +3199,7 @@ func (x *ListGpusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGpusRequest.ProtoReflect.Descriptor instead.
 func (*ListGpusRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{35}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListGpusRequest) GetNode() string {
@@ -3086,7 +3219,7 @@ type ListGpusResponse struct {
 
 func (x *ListGpusResponse) Reset() {
 	*x = ListGpusResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[36]
+	mi := &file_sluice_v1_operator_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3098,7 +3231,7 @@ func (x *ListGpusResponse) String() string {
 func (*ListGpusResponse) ProtoMessage() {}
 
 func (x *ListGpusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[36]
+	mi := &file_sluice_v1_operator_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3111,7 +3244,7 @@ func (x *ListGpusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGpusResponse.ProtoReflect.Descriptor instead.
 func (*ListGpusResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{36}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListGpusResponse) GetGpus() []*Gpu {
@@ -3195,7 +3328,7 @@ type Gpu struct {
 
 func (x *Gpu) Reset() {
 	*x = Gpu{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[37]
+	mi := &file_sluice_v1_operator_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3207,7 +3340,7 @@ func (x *Gpu) String() string {
 func (*Gpu) ProtoMessage() {}
 
 func (x *Gpu) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[37]
+	mi := &file_sluice_v1_operator_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3220,7 +3353,7 @@ func (x *Gpu) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gpu.ProtoReflect.Descriptor instead.
 func (*Gpu) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{37}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Gpu) GetId() string {
@@ -3592,7 +3725,7 @@ type Defies struct {
 
 func (x *Defies) Reset() {
 	*x = Defies{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[38]
+	mi := &file_sluice_v1_operator_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3604,7 +3737,7 @@ func (x *Defies) String() string {
 func (*Defies) ProtoMessage() {}
 
 func (x *Defies) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[38]
+	mi := &file_sluice_v1_operator_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3617,7 +3750,7 @@ func (x *Defies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Defies.ProtoReflect.Descriptor instead.
 func (*Defies) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{38}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Defies) GetCause() string {
@@ -3664,7 +3797,7 @@ type MiningFailure struct {
 
 func (x *MiningFailure) Reset() {
 	*x = MiningFailure{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[39]
+	mi := &file_sluice_v1_operator_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3676,7 +3809,7 @@ func (x *MiningFailure) String() string {
 func (*MiningFailure) ProtoMessage() {}
 
 func (x *MiningFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[39]
+	mi := &file_sluice_v1_operator_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3689,7 +3822,7 @@ func (x *MiningFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MiningFailure.ProtoReflect.Descriptor instead.
 func (*MiningFailure) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{39}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *MiningFailure) GetCode() string {
@@ -3801,7 +3934,7 @@ type SubmitJobRequest struct {
 
 func (x *SubmitJobRequest) Reset() {
 	*x = SubmitJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[40]
+	mi := &file_sluice_v1_operator_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3813,7 +3946,7 @@ func (x *SubmitJobRequest) String() string {
 func (*SubmitJobRequest) ProtoMessage() {}
 
 func (x *SubmitJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[40]
+	mi := &file_sluice_v1_operator_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3826,7 +3959,7 @@ func (x *SubmitJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitJobRequest.ProtoReflect.Descriptor instead.
 func (*SubmitJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{40}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SubmitJobRequest) GetDocument() string {
@@ -3891,7 +4024,7 @@ type SubmitJobResponse struct {
 
 func (x *SubmitJobResponse) Reset() {
 	*x = SubmitJobResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[41]
+	mi := &file_sluice_v1_operator_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3903,7 +4036,7 @@ func (x *SubmitJobResponse) String() string {
 func (*SubmitJobResponse) ProtoMessage() {}
 
 func (x *SubmitJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[41]
+	mi := &file_sluice_v1_operator_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3916,7 +4049,7 @@ func (x *SubmitJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitJobResponse.ProtoReflect.Descriptor instead.
 func (*SubmitJobResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{41}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SubmitJobResponse) GetId() string {
@@ -3984,7 +4117,7 @@ type ListJobsRequest struct {
 
 func (x *ListJobsRequest) Reset() {
 	*x = ListJobsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[42]
+	mi := &file_sluice_v1_operator_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3996,7 +4129,7 @@ func (x *ListJobsRequest) String() string {
 func (*ListJobsRequest) ProtoMessage() {}
 
 func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[42]
+	mi := &file_sluice_v1_operator_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4009,7 +4142,7 @@ func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsRequest.ProtoReflect.Descriptor instead.
 func (*ListJobsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{42}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ListJobsRequest) GetAll() bool {
@@ -4137,7 +4270,7 @@ type ListJobsResponse struct {
 
 func (x *ListJobsResponse) Reset() {
 	*x = ListJobsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[43]
+	mi := &file_sluice_v1_operator_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4149,7 +4282,7 @@ func (x *ListJobsResponse) String() string {
 func (*ListJobsResponse) ProtoMessage() {}
 
 func (x *ListJobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[43]
+	mi := &file_sluice_v1_operator_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4162,7 +4295,7 @@ func (x *ListJobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsResponse.ProtoReflect.Descriptor instead.
 func (*ListJobsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{43}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ListJobsResponse) GetJobs() []*Job {
@@ -4238,7 +4371,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[44]
+	mi := &file_sluice_v1_operator_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4250,7 +4383,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[44]
+	mi := &file_sluice_v1_operator_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4263,7 +4396,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{44}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *GetJobRequest) GetId() string {
@@ -4292,7 +4425,7 @@ type CancelJobRequest struct {
 
 func (x *CancelJobRequest) Reset() {
 	*x = CancelJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[45]
+	mi := &file_sluice_v1_operator_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4304,7 +4437,7 @@ func (x *CancelJobRequest) String() string {
 func (*CancelJobRequest) ProtoMessage() {}
 
 func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[45]
+	mi := &file_sluice_v1_operator_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4317,7 +4450,7 @@ func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobRequest.ProtoReflect.Descriptor instead.
 func (*CancelJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{45}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *CancelJobRequest) GetId() string {
@@ -4352,7 +4485,7 @@ type HoldJobRequest struct {
 
 func (x *HoldJobRequest) Reset() {
 	*x = HoldJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[46]
+	mi := &file_sluice_v1_operator_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4364,7 +4497,7 @@ func (x *HoldJobRequest) String() string {
 func (*HoldJobRequest) ProtoMessage() {}
 
 func (x *HoldJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[46]
+	mi := &file_sluice_v1_operator_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4377,7 +4510,7 @@ func (x *HoldJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldJobRequest.ProtoReflect.Descriptor instead.
 func (*HoldJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{46}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *HoldJobRequest) GetId() string {
@@ -4412,7 +4545,7 @@ type ReleaseJobRequest struct {
 
 func (x *ReleaseJobRequest) Reset() {
 	*x = ReleaseJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[47]
+	mi := &file_sluice_v1_operator_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4424,7 +4557,7 @@ func (x *ReleaseJobRequest) String() string {
 func (*ReleaseJobRequest) ProtoMessage() {}
 
 func (x *ReleaseJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[47]
+	mi := &file_sluice_v1_operator_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4437,7 +4570,7 @@ func (x *ReleaseJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseJobRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{47}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ReleaseJobRequest) GetId() string {
@@ -4472,7 +4605,7 @@ type RequeueJobRequest struct {
 
 func (x *RequeueJobRequest) Reset() {
 	*x = RequeueJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[48]
+	mi := &file_sluice_v1_operator_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4484,7 +4617,7 @@ func (x *RequeueJobRequest) String() string {
 func (*RequeueJobRequest) ProtoMessage() {}
 
 func (x *RequeueJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[48]
+	mi := &file_sluice_v1_operator_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4497,7 +4630,7 @@ func (x *RequeueJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequeueJobRequest.ProtoReflect.Descriptor instead.
 func (*RequeueJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{48}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RequeueJobRequest) GetId() string {
@@ -4544,7 +4677,7 @@ type UpdateJobRequest struct {
 
 func (x *UpdateJobRequest) Reset() {
 	*x = UpdateJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[49]
+	mi := &file_sluice_v1_operator_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4556,7 +4689,7 @@ func (x *UpdateJobRequest) String() string {
 func (*UpdateJobRequest) ProtoMessage() {}
 
 func (x *UpdateJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[49]
+	mi := &file_sluice_v1_operator_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4569,7 +4702,7 @@ func (x *UpdateJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateJobRequest.ProtoReflect.Descriptor instead.
 func (*UpdateJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{49}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *UpdateJobRequest) GetId() string {
@@ -4681,7 +4814,7 @@ type JobConditions struct {
 
 func (x *JobConditions) Reset() {
 	*x = JobConditions{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[50]
+	mi := &file_sluice_v1_operator_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4693,7 +4826,7 @@ func (x *JobConditions) String() string {
 func (*JobConditions) ProtoMessage() {}
 
 func (x *JobConditions) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[50]
+	mi := &file_sluice_v1_operator_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4706,7 +4839,7 @@ func (x *JobConditions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobConditions.ProtoReflect.Descriptor instead.
 func (*JobConditions) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{50}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *JobConditions) GetConditions() []*JobCondition {
@@ -4736,7 +4869,7 @@ type JobCondition struct {
 
 func (x *JobCondition) Reset() {
 	*x = JobCondition{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[51]
+	mi := &file_sluice_v1_operator_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4748,7 +4881,7 @@ func (x *JobCondition) String() string {
 func (*JobCondition) ProtoMessage() {}
 
 func (x *JobCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[51]
+	mi := &file_sluice_v1_operator_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4761,7 +4894,7 @@ func (x *JobCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobCondition.ProtoReflect.Descriptor instead.
 func (*JobCondition) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{51}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *JobCondition) GetJob() string {
@@ -4844,7 +4977,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[52]
+	mi := &file_sluice_v1_operator_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4856,7 +4989,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[52]
+	mi := &file_sluice_v1_operator_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4869,7 +5002,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{52}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Job) GetId() string {
@@ -5089,7 +5222,7 @@ type ImagePull struct {
 
 func (x *ImagePull) Reset() {
 	*x = ImagePull{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[53]
+	mi := &file_sluice_v1_operator_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5101,7 +5234,7 @@ func (x *ImagePull) String() string {
 func (*ImagePull) ProtoMessage() {}
 
 func (x *ImagePull) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[53]
+	mi := &file_sluice_v1_operator_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5114,7 +5247,7 @@ func (x *ImagePull) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImagePull.ProtoReflect.Descriptor instead.
 func (*ImagePull) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{53}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ImagePull) GetNode() string {
@@ -5162,7 +5295,7 @@ type Checkpoint struct {
 
 func (x *Checkpoint) Reset() {
 	*x = Checkpoint{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[54]
+	mi := &file_sluice_v1_operator_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5174,7 +5307,7 @@ func (x *Checkpoint) String() string {
 func (*Checkpoint) ProtoMessage() {}
 
 func (x *Checkpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[54]
+	mi := &file_sluice_v1_operator_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5187,7 +5320,7 @@ func (x *Checkpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoint.ProtoReflect.Descriptor instead.
 func (*Checkpoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{54}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Checkpoint) GetAttempt() int32 {
@@ -5259,7 +5392,7 @@ type LostWork struct {
 
 func (x *LostWork) Reset() {
 	*x = LostWork{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[55]
+	mi := &file_sluice_v1_operator_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5271,7 +5404,7 @@ func (x *LostWork) String() string {
 func (*LostWork) ProtoMessage() {}
 
 func (x *LostWork) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[55]
+	mi := &file_sluice_v1_operator_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5284,7 +5417,7 @@ func (x *LostWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostWork.ProtoReflect.Descriptor instead.
 func (*LostWork) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{55}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *LostWork) GetDeviceMs() int64 {
@@ -5328,7 +5461,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[56]
+	mi := &file_sluice_v1_operator_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5340,7 +5473,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[56]
+	mi := &file_sluice_v1_operator_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5353,7 +5486,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{56}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Attempt) GetNumber() int32 {
@@ -5455,7 +5588,7 @@ type Spent struct {
 
 func (x *Spent) Reset() {
 	*x = Spent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[57]
+	mi := &file_sluice_v1_operator_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5467,7 +5600,7 @@ func (x *Spent) String() string {
 func (*Spent) ProtoMessage() {}
 
 func (x *Spent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[57]
+	mi := &file_sluice_v1_operator_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5480,7 +5613,7 @@ func (x *Spent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spent.ProtoReflect.Descriptor instead.
 func (*Spent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{57}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Spent) GetDeviceMs() int64 {
@@ -5540,7 +5673,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[58]
+	mi := &file_sluice_v1_operator_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5552,7 +5685,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[58]
+	mi := &file_sluice_v1_operator_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5565,7 +5698,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{58}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Progress) GetStep() int64 {
@@ -5625,7 +5758,7 @@ type JobLogsRequest struct {
 
 func (x *JobLogsRequest) Reset() {
 	*x = JobLogsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[59]
+	mi := &file_sluice_v1_operator_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5637,7 +5770,7 @@ func (x *JobLogsRequest) String() string {
 func (*JobLogsRequest) ProtoMessage() {}
 
 func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[59]
+	mi := &file_sluice_v1_operator_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5650,7 +5783,7 @@ func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLogsRequest.ProtoReflect.Descriptor instead.
 func (*JobLogsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{59}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *JobLogsRequest) GetId() string {
@@ -5701,7 +5834,7 @@ type JobLogsResponse struct {
 
 func (x *JobLogsResponse) Reset() {
 	*x = JobLogsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[60]
+	mi := &file_sluice_v1_operator_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5713,7 +5846,7 @@ func (x *JobLogsResponse) String() string {
 func (*JobLogsResponse) ProtoMessage() {}
 
 func (x *JobLogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[60]
+	mi := &file_sluice_v1_operator_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5726,7 +5859,7 @@ func (x *JobLogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLogsResponse.ProtoReflect.Descriptor instead.
 func (*JobLogsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{60}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *JobLogsResponse) GetData() []byte {
@@ -5759,7 +5892,7 @@ type ExplainGpuRequest struct {
 
 func (x *ExplainGpuRequest) Reset() {
 	*x = ExplainGpuRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[61]
+	mi := &file_sluice_v1_operator_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5771,7 +5904,7 @@ func (x *ExplainGpuRequest) String() string {
 func (*ExplainGpuRequest) ProtoMessage() {}
 
 func (x *ExplainGpuRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[61]
+	mi := &file_sluice_v1_operator_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5784,7 +5917,7 @@ func (x *ExplainGpuRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainGpuRequest.ProtoReflect.Descriptor instead.
 func (*ExplainGpuRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{61}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ExplainGpuRequest) GetId() string {
@@ -5812,13 +5945,14 @@ type GpuExplanation struct {
 	Targets                     []*TargetStake         `protobuf:"bytes,30,rep,name=targets,proto3" json:"targets,omitempty"`                                   // that decide what it does, and what they cost here
 	EnergyAssumed               bool                   `protobuf:"varint,21,opt,name=energy_assumed,json=energyAssumed,proto3" json:"energy_assumed,omitempty"` // the energy price is not known: see SiteStatus
 	Quotes                      []*Quote               `protobuf:"bytes,22,rep,name=quotes,proto3" json:"quotes,omitempty"`                                     // that were converted from another currency
+	Hashprices                  []*CoinHashprice       `protobuf:"bytes,60,rep,name=hashprices,proto3" json:"hashprices,omitempty"`                             // of the coins that the device can mine
 	unknownFields               protoimpl.UnknownFields
 	sizeCache                   protoimpl.SizeCache
 }
 
 func (x *GpuExplanation) Reset() {
 	*x = GpuExplanation{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[62]
+	mi := &file_sluice_v1_operator_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5830,7 +5964,7 @@ func (x *GpuExplanation) String() string {
 func (*GpuExplanation) ProtoMessage() {}
 
 func (x *GpuExplanation) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[62]
+	mi := &file_sluice_v1_operator_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5843,7 +5977,7 @@ func (x *GpuExplanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GpuExplanation.ProtoReflect.Descriptor instead.
 func (*GpuExplanation) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{62}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *GpuExplanation) GetGpu() *Gpu {
@@ -5951,6 +6085,13 @@ func (x *GpuExplanation) GetQuotes() []*Quote {
 	return nil
 }
 
+func (x *GpuExplanation) GetHashprices() []*CoinHashprice {
+	if x != nil {
+		return x.Hashprices
+	}
+	return nil
+}
+
 type Breakdown struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	Gross             int64                  `protobuf:"varint,1,opt,name=gross,proto3" json:"gross,omitempty"`
@@ -5971,7 +6112,7 @@ type Breakdown struct {
 
 func (x *Breakdown) Reset() {
 	*x = Breakdown{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[63]
+	mi := &file_sluice_v1_operator_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5983,7 +6124,7 @@ func (x *Breakdown) String() string {
 func (*Breakdown) ProtoMessage() {}
 
 func (x *Breakdown) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[63]
+	mi := &file_sluice_v1_operator_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5996,7 +6137,7 @@ func (x *Breakdown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Breakdown.ProtoReflect.Descriptor instead.
 func (*Breakdown) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{63}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Breakdown) GetGross() int64 {
@@ -6091,7 +6232,7 @@ type Alternative struct {
 
 func (x *Alternative) Reset() {
 	*x = Alternative{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[64]
+	mi := &file_sluice_v1_operator_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6103,7 +6244,7 @@ func (x *Alternative) String() string {
 func (*Alternative) ProtoMessage() {}
 
 func (x *Alternative) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[64]
+	mi := &file_sluice_v1_operator_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6116,7 +6257,7 @@ func (x *Alternative) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alternative.ProtoReflect.Descriptor instead.
 func (*Alternative) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{64}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Alternative) GetUse() string {
@@ -6177,7 +6318,7 @@ type ExplainJobRequest struct {
 
 func (x *ExplainJobRequest) Reset() {
 	*x = ExplainJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[65]
+	mi := &file_sluice_v1_operator_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6189,7 +6330,7 @@ func (x *ExplainJobRequest) String() string {
 func (*ExplainJobRequest) ProtoMessage() {}
 
 func (x *ExplainJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[65]
+	mi := &file_sluice_v1_operator_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6202,7 +6343,7 @@ func (x *ExplainJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainJobRequest.ProtoReflect.Descriptor instead.
 func (*ExplainJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{65}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ExplainJobRequest) GetId() string {
@@ -6228,7 +6369,7 @@ type JobExplanation struct {
 
 func (x *JobExplanation) Reset() {
 	*x = JobExplanation{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[66]
+	mi := &file_sluice_v1_operator_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6240,7 +6381,7 @@ func (x *JobExplanation) String() string {
 func (*JobExplanation) ProtoMessage() {}
 
 func (x *JobExplanation) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[66]
+	mi := &file_sluice_v1_operator_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6253,7 +6394,7 @@ func (x *JobExplanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobExplanation.ProtoReflect.Descriptor instead.
 func (*JobExplanation) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{66}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *JobExplanation) GetJob() *Job {
@@ -6322,7 +6463,7 @@ type ListPoliciesRequest struct {
 
 func (x *ListPoliciesRequest) Reset() {
 	*x = ListPoliciesRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[67]
+	mi := &file_sluice_v1_operator_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6334,7 +6475,7 @@ func (x *ListPoliciesRequest) String() string {
 func (*ListPoliciesRequest) ProtoMessage() {}
 
 func (x *ListPoliciesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[67]
+	mi := &file_sluice_v1_operator_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6347,7 +6488,7 @@ func (x *ListPoliciesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPoliciesRequest.ProtoReflect.Descriptor instead.
 func (*ListPoliciesRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{67}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ListPoliciesRequest) GetKind() string {
@@ -6376,7 +6517,7 @@ type ListPoliciesResponse struct {
 
 func (x *ListPoliciesResponse) Reset() {
 	*x = ListPoliciesResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[68]
+	mi := &file_sluice_v1_operator_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6388,7 +6529,7 @@ func (x *ListPoliciesResponse) String() string {
 func (*ListPoliciesResponse) ProtoMessage() {}
 
 func (x *ListPoliciesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[68]
+	mi := &file_sluice_v1_operator_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6401,7 +6542,7 @@ func (x *ListPoliciesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPoliciesResponse.ProtoReflect.Descriptor instead.
 func (*ListPoliciesResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{68}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ListPoliciesResponse) GetPolicies() []*Policy {
@@ -6447,7 +6588,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[69]
+	mi := &file_sluice_v1_operator_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6459,7 +6600,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[69]
+	mi := &file_sluice_v1_operator_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6472,7 +6613,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{69}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Policy) GetKind() string {
@@ -6536,7 +6677,7 @@ type PlanPolicyRequest struct {
 
 func (x *PlanPolicyRequest) Reset() {
 	*x = PlanPolicyRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[70]
+	mi := &file_sluice_v1_operator_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6548,7 +6689,7 @@ func (x *PlanPolicyRequest) String() string {
 func (*PlanPolicyRequest) ProtoMessage() {}
 
 func (x *PlanPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[70]
+	mi := &file_sluice_v1_operator_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6561,7 +6702,7 @@ func (x *PlanPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanPolicyRequest.ProtoReflect.Descriptor instead.
 func (*PlanPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{70}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *PlanPolicyRequest) GetDocument() string {
@@ -6606,7 +6747,7 @@ type ApplyPolicyRequest struct {
 
 func (x *ApplyPolicyRequest) Reset() {
 	*x = ApplyPolicyRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[71]
+	mi := &file_sluice_v1_operator_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6618,7 +6759,7 @@ func (x *ApplyPolicyRequest) String() string {
 func (*ApplyPolicyRequest) ProtoMessage() {}
 
 func (x *ApplyPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[71]
+	mi := &file_sluice_v1_operator_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6631,7 +6772,7 @@ func (x *ApplyPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPolicyRequest.ProtoReflect.Descriptor instead.
 func (*ApplyPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{71}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ApplyPolicyRequest) GetDocument() string {
@@ -6700,7 +6841,7 @@ type ApplyPolicyResponse struct {
 
 func (x *ApplyPolicyResponse) Reset() {
 	*x = ApplyPolicyResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[72]
+	mi := &file_sluice_v1_operator_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6712,7 +6853,7 @@ func (x *ApplyPolicyResponse) String() string {
 func (*ApplyPolicyResponse) ProtoMessage() {}
 
 func (x *ApplyPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[72]
+	mi := &file_sluice_v1_operator_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6725,7 +6866,7 @@ func (x *ApplyPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPolicyResponse.ProtoReflect.Descriptor instead.
 func (*ApplyPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{72}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ApplyPolicyResponse) GetRevision() int64 {
@@ -6807,7 +6948,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[73]
+	mi := &file_sluice_v1_operator_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6819,7 +6960,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[73]
+	mi := &file_sluice_v1_operator_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6832,7 +6973,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{73}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Proposal) GetId() string {
@@ -6935,7 +7076,7 @@ type ListProposalsRequest struct {
 
 func (x *ListProposalsRequest) Reset() {
 	*x = ListProposalsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[74]
+	mi := &file_sluice_v1_operator_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6947,7 +7088,7 @@ func (x *ListProposalsRequest) String() string {
 func (*ListProposalsRequest) ProtoMessage() {}
 
 func (x *ListProposalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[74]
+	mi := &file_sluice_v1_operator_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6960,7 +7101,7 @@ func (x *ListProposalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProposalsRequest.ProtoReflect.Descriptor instead.
 func (*ListProposalsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{74}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ListProposalsRequest) GetId() string {
@@ -6979,7 +7120,7 @@ type ListProposalsResponse struct {
 
 func (x *ListProposalsResponse) Reset() {
 	*x = ListProposalsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[75]
+	mi := &file_sluice_v1_operator_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6991,7 +7132,7 @@ func (x *ListProposalsResponse) String() string {
 func (*ListProposalsResponse) ProtoMessage() {}
 
 func (x *ListProposalsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[75]
+	mi := &file_sluice_v1_operator_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7004,7 +7145,7 @@ func (x *ListProposalsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProposalsResponse.ProtoReflect.Descriptor instead.
 func (*ListProposalsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{75}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ListProposalsResponse) GetProposals() []*Proposal {
@@ -7026,7 +7167,7 @@ type JudgeProposalRequest struct {
 
 func (x *JudgeProposalRequest) Reset() {
 	*x = JudgeProposalRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[76]
+	mi := &file_sluice_v1_operator_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7038,7 +7179,7 @@ func (x *JudgeProposalRequest) String() string {
 func (*JudgeProposalRequest) ProtoMessage() {}
 
 func (x *JudgeProposalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[76]
+	mi := &file_sluice_v1_operator_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7051,7 +7192,7 @@ func (x *JudgeProposalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeProposalRequest.ProtoReflect.Descriptor instead.
 func (*JudgeProposalRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{76}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *JudgeProposalRequest) GetId() string {
@@ -7094,7 +7235,7 @@ type PolicyChange struct {
 
 func (x *PolicyChange) Reset() {
 	*x = PolicyChange{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[77]
+	mi := &file_sluice_v1_operator_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7106,7 +7247,7 @@ func (x *PolicyChange) String() string {
 func (*PolicyChange) ProtoMessage() {}
 
 func (x *PolicyChange) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[77]
+	mi := &file_sluice_v1_operator_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7119,7 +7260,7 @@ func (x *PolicyChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyChange.ProtoReflect.Descriptor instead.
 func (*PolicyChange) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{77}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *PolicyChange) GetKind() string {
@@ -7181,7 +7322,7 @@ type PolicyPlan struct {
 
 func (x *PolicyPlan) Reset() {
 	*x = PolicyPlan{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[78]
+	mi := &file_sluice_v1_operator_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7193,7 +7334,7 @@ func (x *PolicyPlan) String() string {
 func (*PolicyPlan) ProtoMessage() {}
 
 func (x *PolicyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[78]
+	mi := &file_sluice_v1_operator_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7206,7 +7347,7 @@ func (x *PolicyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyPlan.ProtoReflect.Descriptor instead.
 func (*PolicyPlan) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{78}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *PolicyPlan) GetCheckIndex() int64 {
@@ -7361,7 +7502,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[79]
+	mi := &file_sluice_v1_operator_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7373,7 +7514,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[79]
+	mi := &file_sluice_v1_operator_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7386,7 +7527,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{79}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *PlannedMove) GetDevices() int64 {
@@ -7426,7 +7567,7 @@ type GetTimelineRequest struct {
 
 func (x *GetTimelineRequest) Reset() {
 	*x = GetTimelineRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[80]
+	mi := &file_sluice_v1_operator_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7438,7 +7579,7 @@ func (x *GetTimelineRequest) String() string {
 func (*GetTimelineRequest) ProtoMessage() {}
 
 func (x *GetTimelineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[80]
+	mi := &file_sluice_v1_operator_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7451,7 +7592,7 @@ func (x *GetTimelineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTimelineRequest.ProtoReflect.Descriptor instead.
 func (*GetTimelineRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{80}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *GetTimelineRequest) GetHours() int64 {
@@ -7474,7 +7615,7 @@ type Timeline struct {
 
 func (x *Timeline) Reset() {
 	*x = Timeline{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[81]
+	mi := &file_sluice_v1_operator_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7486,7 +7627,7 @@ func (x *Timeline) String() string {
 func (*Timeline) ProtoMessage() {}
 
 func (x *Timeline) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[81]
+	mi := &file_sluice_v1_operator_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7499,7 +7640,7 @@ func (x *Timeline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timeline.ProtoReflect.Descriptor instead.
 func (*Timeline) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{81}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Timeline) GetFromMs() int64 {
@@ -7547,7 +7688,7 @@ type DeviceTimeline struct {
 
 func (x *DeviceTimeline) Reset() {
 	*x = DeviceTimeline{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[82]
+	mi := &file_sluice_v1_operator_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7559,7 +7700,7 @@ func (x *DeviceTimeline) String() string {
 func (*DeviceTimeline) ProtoMessage() {}
 
 func (x *DeviceTimeline) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[82]
+	mi := &file_sluice_v1_operator_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7572,7 +7713,7 @@ func (x *DeviceTimeline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceTimeline.ProtoReflect.Descriptor instead.
 func (*DeviceTimeline) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{82}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *DeviceTimeline) GetId() string {
@@ -7611,7 +7752,7 @@ type Interval struct {
 
 func (x *Interval) Reset() {
 	*x = Interval{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[83]
+	mi := &file_sluice_v1_operator_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7623,7 +7764,7 @@ func (x *Interval) String() string {
 func (*Interval) ProtoMessage() {}
 
 func (x *Interval) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[83]
+	mi := &file_sluice_v1_operator_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7636,7 +7777,7 @@ func (x *Interval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Interval.ProtoReflect.Descriptor instead.
 func (*Interval) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{83}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Interval) GetFromMs() int64 {
@@ -7735,7 +7876,7 @@ type PriceStep struct {
 
 func (x *PriceStep) Reset() {
 	*x = PriceStep{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[84]
+	mi := &file_sluice_v1_operator_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7747,7 +7888,7 @@ func (x *PriceStep) String() string {
 func (*PriceStep) ProtoMessage() {}
 
 func (x *PriceStep) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[84]
+	mi := &file_sluice_v1_operator_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7760,7 +7901,7 @@ func (x *PriceStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PriceStep.ProtoReflect.Descriptor instead.
 func (*PriceStep) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{84}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *PriceStep) GetAtMs() int64 {
@@ -7802,7 +7943,7 @@ type GetFleetRequest struct {
 
 func (x *GetFleetRequest) Reset() {
 	*x = GetFleetRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[85]
+	mi := &file_sluice_v1_operator_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7814,7 +7955,7 @@ func (x *GetFleetRequest) String() string {
 func (*GetFleetRequest) ProtoMessage() {}
 
 func (x *GetFleetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[85]
+	mi := &file_sluice_v1_operator_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7827,7 +7968,7 @@ func (x *GetFleetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetFleetRequest.ProtoReflect.Descriptor instead.
 func (*GetFleetRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{85}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *GetFleetRequest) GetNodes() []string {
@@ -7847,7 +7988,7 @@ type Fleet struct {
 
 func (x *Fleet) Reset() {
 	*x = Fleet{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[86]
+	mi := &file_sluice_v1_operator_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7859,7 +8000,7 @@ func (x *Fleet) String() string {
 func (*Fleet) ProtoMessage() {}
 
 func (x *Fleet) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[86]
+	mi := &file_sluice_v1_operator_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7872,7 +8013,7 @@ func (x *Fleet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fleet.ProtoReflect.Descriptor instead.
 func (*Fleet) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{86}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Fleet) GetRows() []*FleetRow {
@@ -7913,7 +8054,7 @@ type FleetRow struct {
 
 func (x *FleetRow) Reset() {
 	*x = FleetRow{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[87]
+	mi := &file_sluice_v1_operator_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7925,7 +8066,7 @@ func (x *FleetRow) String() string {
 func (*FleetRow) ProtoMessage() {}
 
 func (x *FleetRow) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[87]
+	mi := &file_sluice_v1_operator_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7938,7 +8079,7 @@ func (x *FleetRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetRow.ProtoReflect.Descriptor instead.
 func (*FleetRow) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{87}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *FleetRow) GetSite() string {
@@ -8060,7 +8201,7 @@ type GetFleetPastRequest struct {
 
 func (x *GetFleetPastRequest) Reset() {
 	*x = GetFleetPastRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[88]
+	mi := &file_sluice_v1_operator_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8072,7 +8213,7 @@ func (x *GetFleetPastRequest) String() string {
 func (*GetFleetPastRequest) ProtoMessage() {}
 
 func (x *GetFleetPastRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[88]
+	mi := &file_sluice_v1_operator_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8085,7 +8226,7 @@ func (x *GetFleetPastRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetFleetPastRequest.ProtoReflect.Descriptor instead.
 func (*GetFleetPastRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{88}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *GetFleetPastRequest) GetHours() int64 {
@@ -8137,7 +8278,7 @@ type FleetPast struct {
 
 func (x *FleetPast) Reset() {
 	*x = FleetPast{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[89]
+	mi := &file_sluice_v1_operator_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8149,7 +8290,7 @@ func (x *FleetPast) String() string {
 func (*FleetPast) ProtoMessage() {}
 
 func (x *FleetPast) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[89]
+	mi := &file_sluice_v1_operator_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8162,7 +8303,7 @@ func (x *FleetPast) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetPast.ProtoReflect.Descriptor instead.
 func (*FleetPast) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{89}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *FleetPast) GetFromMs() int64 {
@@ -8272,7 +8413,7 @@ type FleetLane struct {
 
 func (x *FleetLane) Reset() {
 	*x = FleetLane{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[90]
+	mi := &file_sluice_v1_operator_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8284,7 +8425,7 @@ func (x *FleetLane) String() string {
 func (*FleetLane) ProtoMessage() {}
 
 func (x *FleetLane) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[90]
+	mi := &file_sluice_v1_operator_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8297,7 +8438,7 @@ func (x *FleetLane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetLane.ProtoReflect.Descriptor instead.
 func (*FleetLane) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{90}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *FleetLane) GetKey() string {
@@ -8404,7 +8545,7 @@ type FleetUse struct {
 
 func (x *FleetUse) Reset() {
 	*x = FleetUse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[91]
+	mi := &file_sluice_v1_operator_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8416,7 +8557,7 @@ func (x *FleetUse) String() string {
 func (*FleetUse) ProtoMessage() {}
 
 func (x *FleetUse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[91]
+	mi := &file_sluice_v1_operator_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8429,7 +8570,7 @@ func (x *FleetUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetUse.ProtoReflect.Descriptor instead.
 func (*FleetUse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{91}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *FleetUse) GetUse() string {
@@ -8473,7 +8614,7 @@ type FleetStretch struct {
 
 func (x *FleetStretch) Reset() {
 	*x = FleetStretch{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[92]
+	mi := &file_sluice_v1_operator_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8485,7 +8626,7 @@ func (x *FleetStretch) String() string {
 func (*FleetStretch) ProtoMessage() {}
 
 func (x *FleetStretch) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[92]
+	mi := &file_sluice_v1_operator_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8498,7 +8639,7 @@ func (x *FleetStretch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetStretch.ProtoReflect.Descriptor instead.
 func (*FleetStretch) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{92}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *FleetStretch) GetStep() int64 {
@@ -8550,7 +8691,7 @@ type FleetDevice struct {
 
 func (x *FleetDevice) Reset() {
 	*x = FleetDevice{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[93]
+	mi := &file_sluice_v1_operator_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8562,7 +8703,7 @@ func (x *FleetDevice) String() string {
 func (*FleetDevice) ProtoMessage() {}
 
 func (x *FleetDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[93]
+	mi := &file_sluice_v1_operator_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8575,7 +8716,7 @@ func (x *FleetDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetDevice.ProtoReflect.Descriptor instead.
 func (*FleetDevice) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{93}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *FleetDevice) GetId() string {
@@ -8678,7 +8819,7 @@ type GetMoneyRequest struct {
 
 func (x *GetMoneyRequest) Reset() {
 	*x = GetMoneyRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[94]
+	mi := &file_sluice_v1_operator_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8690,7 +8831,7 @@ func (x *GetMoneyRequest) String() string {
 func (*GetMoneyRequest) ProtoMessage() {}
 
 func (x *GetMoneyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[94]
+	mi := &file_sluice_v1_operator_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8703,7 +8844,7 @@ func (x *GetMoneyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMoneyRequest.ProtoReflect.Descriptor instead.
 func (*GetMoneyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{94}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *GetMoneyRequest) GetHours() int64 {
@@ -8725,7 +8866,7 @@ type Money struct {
 
 func (x *Money) Reset() {
 	*x = Money{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[95]
+	mi := &file_sluice_v1_operator_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8737,7 +8878,7 @@ func (x *Money) String() string {
 func (*Money) ProtoMessage() {}
 
 func (x *Money) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[95]
+	mi := &file_sluice_v1_operator_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8750,7 +8891,7 @@ func (x *Money) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Money.ProtoReflect.Descriptor instead.
 func (*Money) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{95}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Money) GetPoints() []*MoneyPoint {
@@ -8795,7 +8936,7 @@ type EntityMoney struct {
 
 func (x *EntityMoney) Reset() {
 	*x = EntityMoney{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[96]
+	mi := &file_sluice_v1_operator_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8807,7 +8948,7 @@ func (x *EntityMoney) String() string {
 func (*EntityMoney) ProtoMessage() {}
 
 func (x *EntityMoney) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[96]
+	mi := &file_sluice_v1_operator_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8820,7 +8961,7 @@ func (x *EntityMoney) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityMoney.ProtoReflect.Descriptor instead.
 func (*EntityMoney) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{96}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *EntityMoney) GetLegalEntity() string {
@@ -8884,7 +9025,7 @@ type MoneyPoint struct {
 
 func (x *MoneyPoint) Reset() {
 	*x = MoneyPoint{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[97]
+	mi := &file_sluice_v1_operator_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8896,7 +9037,7 @@ func (x *MoneyPoint) String() string {
 func (*MoneyPoint) ProtoMessage() {}
 
 func (x *MoneyPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[97]
+	mi := &file_sluice_v1_operator_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8909,7 +9050,7 @@ func (x *MoneyPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyPoint.ProtoReflect.Descriptor instead.
 func (*MoneyPoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{97}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *MoneyPoint) GetAtMs() int64 {
@@ -9047,7 +9188,7 @@ type MoneyTotals struct {
 
 func (x *MoneyTotals) Reset() {
 	*x = MoneyTotals{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[98]
+	mi := &file_sluice_v1_operator_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9059,7 +9200,7 @@ func (x *MoneyTotals) String() string {
 func (*MoneyTotals) ProtoMessage() {}
 
 func (x *MoneyTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[98]
+	mi := &file_sluice_v1_operator_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9072,7 +9213,7 @@ func (x *MoneyTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyTotals.ProtoReflect.Descriptor instead.
 func (*MoneyTotals) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{98}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *MoneyTotals) GetRevenue() int64 {
@@ -9189,7 +9330,7 @@ type GetPowerRequest struct {
 
 func (x *GetPowerRequest) Reset() {
 	*x = GetPowerRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[99]
+	mi := &file_sluice_v1_operator_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9201,7 +9342,7 @@ func (x *GetPowerRequest) String() string {
 func (*GetPowerRequest) ProtoMessage() {}
 
 func (x *GetPowerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[99]
+	mi := &file_sluice_v1_operator_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9214,7 +9355,7 @@ func (x *GetPowerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPowerRequest.ProtoReflect.Descriptor instead.
 func (*GetPowerRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{99}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *GetPowerRequest) GetHours() int64 {
@@ -9244,7 +9385,7 @@ type Power struct {
 
 func (x *Power) Reset() {
 	*x = Power{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[100]
+	mi := &file_sluice_v1_operator_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9256,7 +9397,7 @@ func (x *Power) String() string {
 func (*Power) ProtoMessage() {}
 
 func (x *Power) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[100]
+	mi := &file_sluice_v1_operator_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9269,7 +9410,7 @@ func (x *Power) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Power.ProtoReflect.Descriptor instead.
 func (*Power) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{100}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *Power) GetFromMs() int64 {
@@ -9358,7 +9499,7 @@ type PowerZone struct {
 
 func (x *PowerZone) Reset() {
 	*x = PowerZone{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[101]
+	mi := &file_sluice_v1_operator_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9370,7 +9511,7 @@ func (x *PowerZone) String() string {
 func (*PowerZone) ProtoMessage() {}
 
 func (x *PowerZone) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[101]
+	mi := &file_sluice_v1_operator_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9383,7 +9524,7 @@ func (x *PowerZone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerZone.ProtoReflect.Descriptor instead.
 func (*PowerZone) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{101}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *PowerZone) GetSite() string {
@@ -9489,7 +9630,7 @@ type PowerOrder struct {
 
 func (x *PowerOrder) Reset() {
 	*x = PowerOrder{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[102]
+	mi := &file_sluice_v1_operator_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9501,7 +9642,7 @@ func (x *PowerOrder) String() string {
 func (*PowerOrder) ProtoMessage() {}
 
 func (x *PowerOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[102]
+	mi := &file_sluice_v1_operator_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9514,7 +9655,7 @@ func (x *PowerOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerOrder.ProtoReflect.Descriptor instead.
 func (*PowerOrder) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{102}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *PowerOrder) GetKind() string {
@@ -9603,7 +9744,7 @@ type PriceLine struct {
 
 func (x *PriceLine) Reset() {
 	*x = PriceLine{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[103]
+	mi := &file_sluice_v1_operator_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9615,7 +9756,7 @@ func (x *PriceLine) String() string {
 func (*PriceLine) ProtoMessage() {}
 
 func (x *PriceLine) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[103]
+	mi := &file_sluice_v1_operator_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9628,7 +9769,7 @@ func (x *PriceLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PriceLine.ProtoReflect.Descriptor instead.
 func (*PriceLine) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{103}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *PriceLine) GetSite() string {
@@ -9681,7 +9822,7 @@ type VerifyLedgerRequest struct {
 
 func (x *VerifyLedgerRequest) Reset() {
 	*x = VerifyLedgerRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[104]
+	mi := &file_sluice_v1_operator_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9693,7 +9834,7 @@ func (x *VerifyLedgerRequest) String() string {
 func (*VerifyLedgerRequest) ProtoMessage() {}
 
 func (x *VerifyLedgerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[104]
+	mi := &file_sluice_v1_operator_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9706,7 +9847,7 @@ func (x *VerifyLedgerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyLedgerRequest.ProtoReflect.Descriptor instead.
 func (*VerifyLedgerRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{104}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{105}
 }
 
 type LedgerVerification struct {
@@ -9721,13 +9862,14 @@ type LedgerVerification struct {
 	UnpricedWh       int64                  `protobuf:"varint,21,opt,name=unpriced_wh,json=unpricedWh,proto3" json:"unpriced_wh,omitempty"`                     // energy that net is without, as its price is not known
 	UnpricedMiningMs int64                  `protobuf:"varint,22,opt,name=unpriced_mining_ms,json=unpricedMiningMs,proto3" json:"unpriced_mining_ms,omitempty"` // device time of mining that it is without
 	UnpricedCoins    []*CoinAmount          `protobuf:"bytes,23,rep,name=unpriced_coins,json=unpricedCoins,proto3" json:"unpriced_coins,omitempty"`             // mined in that time, as far as a difficulty tells
+	UnknownMs        int64                  `protobuf:"varint,24,opt,name=unknown_ms,json=unknownMs,proto3" json:"unknown_ms,omitempty"`                        // device time that nobody saw
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *LedgerVerification) Reset() {
 	*x = LedgerVerification{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[105]
+	mi := &file_sluice_v1_operator_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9739,7 +9881,7 @@ func (x *LedgerVerification) String() string {
 func (*LedgerVerification) ProtoMessage() {}
 
 func (x *LedgerVerification) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[105]
+	mi := &file_sluice_v1_operator_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9752,7 +9894,7 @@ func (x *LedgerVerification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedgerVerification.ProtoReflect.Descriptor instead.
 func (*LedgerVerification) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{105}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *LedgerVerification) GetOk() bool {
@@ -9825,6 +9967,13 @@ func (x *LedgerVerification) GetUnpricedCoins() []*CoinAmount {
 	return nil
 }
 
+func (x *LedgerVerification) GetUnknownMs() int64 {
+	if x != nil {
+		return x.UnknownMs
+	}
+	return 0
+}
+
 type IssueTokenRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // node | server | person
@@ -9841,7 +9990,7 @@ type IssueTokenRequest struct {
 
 func (x *IssueTokenRequest) Reset() {
 	*x = IssueTokenRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[106]
+	mi := &file_sluice_v1_operator_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9853,7 +10002,7 @@ func (x *IssueTokenRequest) String() string {
 func (*IssueTokenRequest) ProtoMessage() {}
 
 func (x *IssueTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[106]
+	mi := &file_sluice_v1_operator_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9866,7 +10015,7 @@ func (x *IssueTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueTokenRequest.ProtoReflect.Descriptor instead.
 func (*IssueTokenRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{106}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *IssueTokenRequest) GetKind() string {
@@ -9936,7 +10085,7 @@ type IssueTokenResponse struct {
 
 func (x *IssueTokenResponse) Reset() {
 	*x = IssueTokenResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[107]
+	mi := &file_sluice_v1_operator_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9948,7 +10097,7 @@ func (x *IssueTokenResponse) String() string {
 func (*IssueTokenResponse) ProtoMessage() {}
 
 func (x *IssueTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[107]
+	mi := &file_sluice_v1_operator_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9961,7 +10110,7 @@ func (x *IssueTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueTokenResponse.ProtoReflect.Descriptor instead.
 func (*IssueTokenResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{107}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *IssueTokenResponse) GetToken() string {
@@ -9993,7 +10142,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[108]
+	mi := &file_sluice_v1_operator_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10005,7 +10154,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[108]
+	mi := &file_sluice_v1_operator_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10018,7 +10167,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{108}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{109}
 }
 
 // WatchResponse lists what changed since the stream's previous message.
@@ -10039,7 +10188,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[109]
+	mi := &file_sluice_v1_operator_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10051,7 +10200,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[109]
+	mi := &file_sluice_v1_operator_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10064,7 +10213,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{109}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *WatchResponse) GetLogIndex() uint64 {
@@ -10130,7 +10279,7 @@ type JobEvent struct {
 
 func (x *JobEvent) Reset() {
 	*x = JobEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[110]
+	mi := &file_sluice_v1_operator_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10142,7 +10291,7 @@ func (x *JobEvent) String() string {
 func (*JobEvent) ProtoMessage() {}
 
 func (x *JobEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[110]
+	mi := &file_sluice_v1_operator_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10155,7 +10304,7 @@ func (x *JobEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobEvent.ProtoReflect.Descriptor instead.
 func (*JobEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{110}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *JobEvent) GetId() string {
@@ -10207,7 +10356,7 @@ type DeviceEvent struct {
 
 func (x *DeviceEvent) Reset() {
 	*x = DeviceEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[111]
+	mi := &file_sluice_v1_operator_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10219,7 +10368,7 @@ func (x *DeviceEvent) String() string {
 func (*DeviceEvent) ProtoMessage() {}
 
 func (x *DeviceEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[111]
+	mi := &file_sluice_v1_operator_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10232,7 +10381,7 @@ func (x *DeviceEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceEvent.ProtoReflect.Descriptor instead.
 func (*DeviceEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{111}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *DeviceEvent) GetId() string {
@@ -10282,7 +10431,7 @@ type DocumentEvent struct {
 
 func (x *DocumentEvent) Reset() {
 	*x = DocumentEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[112]
+	mi := &file_sluice_v1_operator_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10294,7 +10443,7 @@ func (x *DocumentEvent) String() string {
 func (*DocumentEvent) ProtoMessage() {}
 
 func (x *DocumentEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[112]
+	mi := &file_sluice_v1_operator_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10307,7 +10456,7 @@ func (x *DocumentEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DocumentEvent.ProtoReflect.Descriptor instead.
 func (*DocumentEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{112}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *DocumentEvent) GetKind() string {
@@ -10345,7 +10494,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
 	"\x04unit\x18\x04 \x01(\tR\x04unit\"\x12\n" +
-	"\x10GetStatusRequest\"\xe3\b\n" +
+	"\x10GetStatusRequest\"\x9d\t\n" +
 	"\x06Status\x12+\n" +
 	"\aservers\x18\x01 \x03(\v2\x11.sluice.v1.ServerR\aservers\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x12\n" +
@@ -10379,7 +10528,10 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x0funstored_orders\x18\x1a \x03(\tR\x0eunstoredOrders\x12+\n" +
 	"\abudgets\x18\x1b \x03(\v2\x11.sluice.v1.BudgetR\abudgets\x129\n" +
 	"\rfeeds_failing\x18( \x03(\v2\x14.sluice.v1.FeedFaultR\ffeedsFailing\x12\x18\n" +
-	"\atenants\x18Z \x03(\tR\atenants\"\x87\x01\n" +
+	"\atenants\x18Z \x03(\tR\atenants\x128\n" +
+	"\n" +
+	"hashprices\x18< \x03(\v2\x18.sluice.v1.CoinHashpriceR\n" +
+	"hashprices\"\x87\x01\n" +
 	"\x06Budget\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x14\n" +
@@ -10451,7 +10603,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\tJobCounts\x12\x16\n" +
 	"\x06queued\x18\x01 \x01(\x03R\x06queued\x12\x16\n" +
 	"\x06active\x18\x02 \x01(\x03R\x06active\x12\x12\n" +
-	"\x04done\x18\x03 \x01(\x03R\x04done\"\xee\x01\n" +
+	"\x04done\x18\x03 \x01(\x03R\x04done\"\xa1\x02\n" +
 	"\x05Quote\x12\x12\n" +
 	"\x04feed\x18\x01 \x01(\tR\x04feed\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value\x12\x12\n" +
@@ -10461,7 +10613,17 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05stale\x18\x06 \x01(\bR\x05stale\x12\x14\n" +
 	"\x05scale\x18\a \x01(\x03R\x05scale\x12\x1a\n" +
 	"\bcurrency\x18\x15 \x01(\tR\bcurrency\x123\n" +
-	"\tconverted\x18\x16 \x01(\v2\x15.sluice.v1.ConversionR\tconverted\"\xcf\x01\n" +
+	"\tconverted\x18\x16 \x01(\v2\x15.sluice.v1.ConversionR\tconverted\x12\x14\n" +
+	"\x05exact\x18\x17 \x01(\tR\x05exact\x12\x1b\n" +
+	"\thash_unit\x18\x18 \x01(\tR\bhashUnit\"\xc2\x01\n" +
+	"\rCoinHashprice\x12\x12\n" +
+	"\x04coin\x18\x01 \x01(\tR\x04coin\x12\x1c\n" +
+	"\talgorithm\x18\x02 \x01(\tR\talgorithm\x12\x16\n" +
+	"\x06merged\x18\x03 \x03(\tR\x06merged\x12\x18\n" +
+	"\adecimal\x18\x04 \x01(\tR\adecimal\x12\x12\n" +
+	"\x04unit\x18\x05 \x01(\tR\x04unit\x12\x15\n" +
+	"\x06age_ms\x18\x06 \x01(\x03R\x05ageMs\x12\"\n" +
+	"\rheld_until_ms\x18\a \x01(\x03R\vheldUntilMs\"\x84\x02\n" +
 	"\n" +
 	"Conversion\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x14\n" +
@@ -10472,7 +10634,11 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\bper_ours\x18\x05 \x01(\bR\aperOurs\x12\x12\n" +
 	"\x04feed\x18\x06 \x01(\tR\x04feed\x12\x13\n" +
 	"\x05at_ms\x18\a \x01(\x03R\x04atMs\x12\x16\n" +
-	"\x06source\x18\b \x01(\tR\x06source\"y\n" +
+	"\x06source\x18\b \x01(\tR\x06source\x12\x14\n" +
+	"\x05exact\x18\t \x01(\tR\x05exact\x12\x1d\n" +
+	"\n" +
+	"exact_rate\x18\n" +
+	" \x01(\tR\texactRate\"y\n" +
 	"\tFeedFault\x12\x12\n" +
 	"\x04feed\x18\x01 \x01(\tR\x04feed\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x12\n" +
@@ -10906,7 +11072,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x10\n" +
 	"\x03end\x18\x03 \x01(\bR\x03end\"#\n" +
 	"\x11ExplainGpuRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\x96\x05\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xd0\x05\n" +
 	"\x0eGpuExplanation\x12 \n" +
 	"\x03gpu\x18\x01 \x01(\v2\x0e.sluice.v1.GpuR\x03gpu\x12*\n" +
 	"\x04plan\x18\x02 \x01(\v2\x16.sluice.v1.PlanSummaryR\x04plan\x12\x1a\n" +
@@ -10925,7 +11091,10 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\tmarket_ms\x18\f \x01(\x03R\bmarketMs\x120\n" +
 	"\atargets\x18\x1e \x03(\v2\x16.sluice.v1.TargetStakeR\atargets\x12%\n" +
 	"\x0eenergy_assumed\x18\x15 \x01(\bR\renergyAssumed\x12(\n" +
-	"\x06quotes\x18\x16 \x03(\v2\x10.sluice.v1.QuoteR\x06quotes\"\xd0\x02\n" +
+	"\x06quotes\x18\x16 \x03(\v2\x10.sluice.v1.QuoteR\x06quotes\x128\n" +
+	"\n" +
+	"hashprices\x18< \x03(\v2\x18.sluice.v1.CoinHashpriceR\n" +
+	"hashprices\"\xd0\x02\n" +
 	"\tBreakdown\x12\x14\n" +
 	"\x05gross\x18\x01 \x01(\x03R\x05gross\x12\x12\n" +
 	"\x04risk\x18\x02 \x01(\x03R\x04risk\x12\x16\n" +
@@ -11273,7 +11442,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\adevices\x18\x04 \x01(\x03R\adevices\x128\n" +
 	"\x19parks_above_micro_per_kwh\x18\x05 \x01(\x03R\x15parksAboveMicroPerKwh\x12:\n" +
 	"\x1astarts_below_micro_per_kwh\x18\x06 \x01(\x03R\x16startsBelowMicroPerKwh\"\x15\n" +
-	"\x13VerifyLedgerRequest\"\xc5\x02\n" +
+	"\x13VerifyLedgerRequest\"\xe4\x02\n" +
 	"\x12LedgerVerification\x12\x0e\n" +
 	"\x02ok\x18\x01 \x01(\bR\x02ok\x12\x18\n" +
 	"\aentries\x18\x02 \x01(\x04R\aentries\x12\x19\n" +
@@ -11285,7 +11454,9 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\vunpriced_wh\x18\x15 \x01(\x03R\n" +
 	"unpricedWh\x12,\n" +
 	"\x12unpriced_mining_ms\x18\x16 \x01(\x03R\x10unpricedMiningMs\x12<\n" +
-	"\x0eunpriced_coins\x18\x17 \x03(\v2\x15.sluice.v1.CoinAmountR\runpricedCoins\"\xbe\x01\n" +
+	"\x0eunpriced_coins\x18\x17 \x03(\v2\x15.sluice.v1.CoinAmountR\runpricedCoins\x12\x1d\n" +
+	"\n" +
+	"unknown_ms\x18\x18 \x01(\x03R\tunknownMs\"\xbe\x01\n" +
 	"\x11IssueTokenRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -11418,7 +11589,7 @@ func file_sluice_v1_operator_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_operator_proto_rawDescData
 }
 
-var file_sluice_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 116)
+var file_sluice_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 117)
 var file_sluice_v1_operator_proto_goTypes = []any{
 	(*Reason)(nil),                  // 0: sluice.v1.Reason
 	(*Figure)(nil),                  // 1: sluice.v1.Figure
@@ -11435,188 +11606,189 @@ var file_sluice_v1_operator_proto_goTypes = []any{
 	(*PlanSummary)(nil),             // 12: sluice.v1.PlanSummary
 	(*JobCounts)(nil),               // 13: sluice.v1.JobCounts
 	(*Quote)(nil),                   // 14: sluice.v1.Quote
-	(*Conversion)(nil),              // 15: sluice.v1.Conversion
-	(*FeedFault)(nil),               // 16: sluice.v1.FeedFault
-	(*CheckFeedRequest)(nil),        // 17: sluice.v1.CheckFeedRequest
-	(*FeedSeries)(nil),              // 18: sluice.v1.FeedSeries
-	(*FeedPoint)(nil),               // 19: sluice.v1.FeedPoint
-	(*TargetStatus)(nil),            // 20: sluice.v1.TargetStatus
-	(*ListTargetsRequest)(nil),      // 21: sluice.v1.ListTargetsRequest
-	(*ListTargetsResponse)(nil),     // 22: sluice.v1.ListTargetsResponse
-	(*GetTargetHistoryRequest)(nil), // 23: sluice.v1.GetTargetHistoryRequest
-	(*TargetHistory)(nil),           // 24: sluice.v1.TargetHistory
-	(*TargetDay)(nil),               // 25: sluice.v1.TargetDay
-	(*ExplainTargetRequest)(nil),    // 26: sluice.v1.ExplainTargetRequest
-	(*TargetExplanation)(nil),       // 27: sluice.v1.TargetExplanation
-	(*TargetStake)(nil),             // 28: sluice.v1.TargetStake
-	(*TargetDate)(nil),              // 29: sluice.v1.TargetDate
-	(*ListNodesRequest)(nil),        // 30: sluice.v1.ListNodesRequest
-	(*ListNodesResponse)(nil),       // 31: sluice.v1.ListNodesResponse
-	(*Node)(nil),                    // 32: sluice.v1.Node
-	(*NodeGpus)(nil),                // 33: sluice.v1.NodeGpus
-	(*NodeDriver)(nil),              // 34: sluice.v1.NodeDriver
-	(*ListGpusRequest)(nil),         // 35: sluice.v1.ListGpusRequest
-	(*ListGpusResponse)(nil),        // 36: sluice.v1.ListGpusResponse
-	(*Gpu)(nil),                     // 37: sluice.v1.Gpu
-	(*Defies)(nil),                  // 38: sluice.v1.Defies
-	(*MiningFailure)(nil),           // 39: sluice.v1.MiningFailure
-	(*SubmitJobRequest)(nil),        // 40: sluice.v1.SubmitJobRequest
-	(*SubmitJobResponse)(nil),       // 41: sluice.v1.SubmitJobResponse
-	(*ListJobsRequest)(nil),         // 42: sluice.v1.ListJobsRequest
-	(*ListJobsResponse)(nil),        // 43: sluice.v1.ListJobsResponse
-	(*GetJobRequest)(nil),           // 44: sluice.v1.GetJobRequest
-	(*CancelJobRequest)(nil),        // 45: sluice.v1.CancelJobRequest
-	(*HoldJobRequest)(nil),          // 46: sluice.v1.HoldJobRequest
-	(*ReleaseJobRequest)(nil),       // 47: sluice.v1.ReleaseJobRequest
-	(*RequeueJobRequest)(nil),       // 48: sluice.v1.RequeueJobRequest
-	(*UpdateJobRequest)(nil),        // 49: sluice.v1.UpdateJobRequest
-	(*JobConditions)(nil),           // 50: sluice.v1.JobConditions
-	(*JobCondition)(nil),            // 51: sluice.v1.JobCondition
-	(*Job)(nil),                     // 52: sluice.v1.Job
-	(*ImagePull)(nil),               // 53: sluice.v1.ImagePull
-	(*Checkpoint)(nil),              // 54: sluice.v1.Checkpoint
-	(*LostWork)(nil),                // 55: sluice.v1.LostWork
-	(*Attempt)(nil),                 // 56: sluice.v1.Attempt
-	(*Spent)(nil),                   // 57: sluice.v1.Spent
-	(*Progress)(nil),                // 58: sluice.v1.Progress
-	(*JobLogsRequest)(nil),          // 59: sluice.v1.JobLogsRequest
-	(*JobLogsResponse)(nil),         // 60: sluice.v1.JobLogsResponse
-	(*ExplainGpuRequest)(nil),       // 61: sluice.v1.ExplainGpuRequest
-	(*GpuExplanation)(nil),          // 62: sluice.v1.GpuExplanation
-	(*Breakdown)(nil),               // 63: sluice.v1.Breakdown
-	(*Alternative)(nil),             // 64: sluice.v1.Alternative
-	(*ExplainJobRequest)(nil),       // 65: sluice.v1.ExplainJobRequest
-	(*JobExplanation)(nil),          // 66: sluice.v1.JobExplanation
-	(*ListPoliciesRequest)(nil),     // 67: sluice.v1.ListPoliciesRequest
-	(*ListPoliciesResponse)(nil),    // 68: sluice.v1.ListPoliciesResponse
-	(*Policy)(nil),                  // 69: sluice.v1.Policy
-	(*PlanPolicyRequest)(nil),       // 70: sluice.v1.PlanPolicyRequest
-	(*ApplyPolicyRequest)(nil),      // 71: sluice.v1.ApplyPolicyRequest
-	(*ApplyPolicyResponse)(nil),     // 72: sluice.v1.ApplyPolicyResponse
-	(*Proposal)(nil),                // 73: sluice.v1.Proposal
-	(*ListProposalsRequest)(nil),    // 74: sluice.v1.ListProposalsRequest
-	(*ListProposalsResponse)(nil),   // 75: sluice.v1.ListProposalsResponse
-	(*JudgeProposalRequest)(nil),    // 76: sluice.v1.JudgeProposalRequest
-	(*PolicyChange)(nil),            // 77: sluice.v1.PolicyChange
-	(*PolicyPlan)(nil),              // 78: sluice.v1.PolicyPlan
-	(*PlannedMove)(nil),             // 79: sluice.v1.PlannedMove
-	(*GetTimelineRequest)(nil),      // 80: sluice.v1.GetTimelineRequest
-	(*Timeline)(nil),                // 81: sluice.v1.Timeline
-	(*DeviceTimeline)(nil),          // 82: sluice.v1.DeviceTimeline
-	(*Interval)(nil),                // 83: sluice.v1.Interval
-	(*PriceStep)(nil),               // 84: sluice.v1.PriceStep
-	(*GetFleetRequest)(nil),         // 85: sluice.v1.GetFleetRequest
-	(*Fleet)(nil),                   // 86: sluice.v1.Fleet
-	(*FleetRow)(nil),                // 87: sluice.v1.FleetRow
-	(*GetFleetPastRequest)(nil),     // 88: sluice.v1.GetFleetPastRequest
-	(*FleetPast)(nil),               // 89: sluice.v1.FleetPast
-	(*FleetLane)(nil),               // 90: sluice.v1.FleetLane
-	(*FleetUse)(nil),                // 91: sluice.v1.FleetUse
-	(*FleetStretch)(nil),            // 92: sluice.v1.FleetStretch
-	(*FleetDevice)(nil),             // 93: sluice.v1.FleetDevice
-	(*GetMoneyRequest)(nil),         // 94: sluice.v1.GetMoneyRequest
-	(*Money)(nil),                   // 95: sluice.v1.Money
-	(*EntityMoney)(nil),             // 96: sluice.v1.EntityMoney
-	(*MoneyPoint)(nil),              // 97: sluice.v1.MoneyPoint
-	(*MoneyTotals)(nil),             // 98: sluice.v1.MoneyTotals
-	(*GetPowerRequest)(nil),         // 99: sluice.v1.GetPowerRequest
-	(*Power)(nil),                   // 100: sluice.v1.Power
-	(*PowerZone)(nil),               // 101: sluice.v1.PowerZone
-	(*PowerOrder)(nil),              // 102: sluice.v1.PowerOrder
-	(*PriceLine)(nil),               // 103: sluice.v1.PriceLine
-	(*VerifyLedgerRequest)(nil),     // 104: sluice.v1.VerifyLedgerRequest
-	(*LedgerVerification)(nil),      // 105: sluice.v1.LedgerVerification
-	(*IssueTokenRequest)(nil),       // 106: sluice.v1.IssueTokenRequest
-	(*IssueTokenResponse)(nil),      // 107: sluice.v1.IssueTokenResponse
-	(*WatchRequest)(nil),            // 108: sluice.v1.WatchRequest
-	(*WatchResponse)(nil),           // 109: sluice.v1.WatchResponse
-	(*JobEvent)(nil),                // 110: sluice.v1.JobEvent
-	(*DeviceEvent)(nil),             // 111: sluice.v1.DeviceEvent
-	(*DocumentEvent)(nil),           // 112: sluice.v1.DocumentEvent
-	nil,                             // 113: sluice.v1.ListJobsResponse.PhasesEntry
-	nil,                             // 114: sluice.v1.ListJobsResponse.TenantsEntry
-	nil,                             // 115: sluice.v1.UpdateJobRequest.EnvEntry
-	(*EnergyQuota)(nil),             // 116: sluice.v1.EnergyQuota
-	(*Floor)(nil),                   // 117: sluice.v1.Floor
-	(*NodeMaintenance)(nil),         // 118: sluice.v1.NodeMaintenance
-	(*Benchmark)(nil),               // 119: sluice.v1.Benchmark
-	(*Usage)(nil),                   // 120: sluice.v1.Usage
-	(*DayCost)(nil),                 // 121: sluice.v1.DayCost
-	(*CoinAmount)(nil),              // 122: sluice.v1.CoinAmount
-	(*TendDevicesRequest)(nil),      // 123: sluice.v1.TendDevicesRequest
-	(*SignalJobRequest)(nil),        // 124: sluice.v1.SignalJobRequest
-	(*Visit)(nil),                   // 125: sluice.v1.Visit
-	(*GetObligationsRequest)(nil),   // 126: sluice.v1.GetObligationsRequest
-	(*ComparePoliciesRequest)(nil),  // 127: sluice.v1.ComparePoliciesRequest
-	(*GetPlanAheadRequest)(nil),     // 128: sluice.v1.GetPlanAheadRequest
-	(*PriceJobRequest)(nil),         // 129: sluice.v1.PriceJobRequest
-	(*PriceRentRequest)(nil),        // 130: sluice.v1.PriceRentRequest
-	(*GetBooksRequest)(nil),         // 131: sluice.v1.GetBooksRequest
-	(*ListMonthsRequest)(nil),       // 132: sluice.v1.ListMonthsRequest
-	(*CloseMonthRequest)(nil),       // 133: sluice.v1.CloseMonthRequest
-	(*ImportPaymentsRequest)(nil),   // 134: sluice.v1.ImportPaymentsRequest
-	(*ListPaymentsRequest)(nil),     // 135: sluice.v1.ListPaymentsRequest
-	(*ListImportsRequest)(nil),      // 136: sluice.v1.ListImportsRequest
-	(*UndoImportRequest)(nil),       // 137: sluice.v1.UndoImportRequest
-	(*RepriceRequest)(nil),          // 138: sluice.v1.RepriceRequest
-	(*GetBridgeRequest)(nil),        // 139: sluice.v1.GetBridgeRequest
-	(*GetTenantCostsRequest)(nil),   // 140: sluice.v1.GetTenantCostsRequest
-	(*ExportBooksRequest)(nil),      // 141: sluice.v1.ExportBooksRequest
-	(*ListTokensRequest)(nil),       // 142: sluice.v1.ListTokensRequest
-	(*RevokeTokenRequest)(nil),      // 143: sluice.v1.RevokeTokenRequest
-	(*SetSecretRequest)(nil),        // 144: sluice.v1.SetSecretRequest
-	(*ListSecretsRequest)(nil),      // 145: sluice.v1.ListSecretsRequest
-	(*DeleteSecretRequest)(nil),     // 146: sluice.v1.DeleteSecretRequest
-	(*RotateSecretsRequest)(nil),    // 147: sluice.v1.RotateSecretsRequest
-	(*ListIncidentsRequest)(nil),    // 148: sluice.v1.ListIncidentsRequest
-	(*TakeIncidentRequest)(nil),     // 149: sluice.v1.TakeIncidentRequest
-	(*DropIncidentRequest)(nil),     // 150: sluice.v1.DropIncidentRequest
-	(*ListAuditRequest)(nil),        // 151: sluice.v1.ListAuditRequest
-	(*GetAuditHeadRequest)(nil),     // 152: sluice.v1.GetAuditHeadRequest
-	(*VerifyAuditRequest)(nil),      // 153: sluice.v1.VerifyAuditRequest
-	(*ListCallsRequest)(nil),        // 154: sluice.v1.ListCallsRequest
-	(*GetProofRequest)(nil),         // 155: sluice.v1.GetProofRequest
-	(*GetQuartersRequest)(nil),      // 156: sluice.v1.GetQuartersRequest
-	(*BeginLoginRequest)(nil),       // 157: sluice.v1.BeginLoginRequest
-	(*FinishLoginRequest)(nil),      // 158: sluice.v1.FinishLoginRequest
-	(*EndLoginRequest)(nil),         // 159: sluice.v1.EndLoginRequest
-	(*GetCallerRequest)(nil),        // 160: sluice.v1.GetCallerRequest
-	(*TendDevicesResponse)(nil),     // 161: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),       // 162: sluice.v1.SignalJobResponse
-	(*VisitReply)(nil),              // 163: sluice.v1.VisitReply
-	(*Obligations)(nil),             // 164: sluice.v1.Obligations
-	(*PolicyComparison)(nil),        // 165: sluice.v1.PolicyComparison
-	(*PlanAhead)(nil),               // 166: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                // 167: sluice.v1.JobPrice
-	(*RentPrices)(nil),              // 168: sluice.v1.RentPrices
-	(*Books)(nil),                   // 169: sluice.v1.Books
-	(*ListMonthsResponse)(nil),      // 170: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                   // 171: sluice.v1.Month
-	(*ImportPaymentsResponse)(nil),  // 172: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),    // 173: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),     // 174: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),           // 175: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),         // 176: sluice.v1.RepriceResponse
-	(*Bridge)(nil),                  // 177: sluice.v1.Bridge
-	(*TenantCosts)(nil),             // 178: sluice.v1.TenantCosts
-	(*BooksFile)(nil),               // 179: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),      // 180: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),     // 181: sluice.v1.RevokeTokenResponse
-	(*Secret)(nil),                  // 182: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),     // 183: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),   // 184: sluice.v1.RotateSecretsResponse
-	(*ListIncidentsResponse)(nil),   // 185: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                // 186: sluice.v1.Incident
-	(*ListAuditResponse)(nil),       // 187: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),               // 188: sluice.v1.AuditHead
-	(*AuditVerification)(nil),       // 189: sluice.v1.AuditVerification
-	(*ListCallsResponse)(nil),       // 190: sluice.v1.ListCallsResponse
-	(*Proof)(nil),                   // 191: sluice.v1.Proof
-	(*Quarters)(nil),                // 192: sluice.v1.Quarters
-	(*BeginLoginResponse)(nil),      // 193: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),     // 194: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),        // 195: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                  // 196: sluice.v1.Caller
+	(*CoinHashprice)(nil),           // 15: sluice.v1.CoinHashprice
+	(*Conversion)(nil),              // 16: sluice.v1.Conversion
+	(*FeedFault)(nil),               // 17: sluice.v1.FeedFault
+	(*CheckFeedRequest)(nil),        // 18: sluice.v1.CheckFeedRequest
+	(*FeedSeries)(nil),              // 19: sluice.v1.FeedSeries
+	(*FeedPoint)(nil),               // 20: sluice.v1.FeedPoint
+	(*TargetStatus)(nil),            // 21: sluice.v1.TargetStatus
+	(*ListTargetsRequest)(nil),      // 22: sluice.v1.ListTargetsRequest
+	(*ListTargetsResponse)(nil),     // 23: sluice.v1.ListTargetsResponse
+	(*GetTargetHistoryRequest)(nil), // 24: sluice.v1.GetTargetHistoryRequest
+	(*TargetHistory)(nil),           // 25: sluice.v1.TargetHistory
+	(*TargetDay)(nil),               // 26: sluice.v1.TargetDay
+	(*ExplainTargetRequest)(nil),    // 27: sluice.v1.ExplainTargetRequest
+	(*TargetExplanation)(nil),       // 28: sluice.v1.TargetExplanation
+	(*TargetStake)(nil),             // 29: sluice.v1.TargetStake
+	(*TargetDate)(nil),              // 30: sluice.v1.TargetDate
+	(*ListNodesRequest)(nil),        // 31: sluice.v1.ListNodesRequest
+	(*ListNodesResponse)(nil),       // 32: sluice.v1.ListNodesResponse
+	(*Node)(nil),                    // 33: sluice.v1.Node
+	(*NodeGpus)(nil),                // 34: sluice.v1.NodeGpus
+	(*NodeDriver)(nil),              // 35: sluice.v1.NodeDriver
+	(*ListGpusRequest)(nil),         // 36: sluice.v1.ListGpusRequest
+	(*ListGpusResponse)(nil),        // 37: sluice.v1.ListGpusResponse
+	(*Gpu)(nil),                     // 38: sluice.v1.Gpu
+	(*Defies)(nil),                  // 39: sluice.v1.Defies
+	(*MiningFailure)(nil),           // 40: sluice.v1.MiningFailure
+	(*SubmitJobRequest)(nil),        // 41: sluice.v1.SubmitJobRequest
+	(*SubmitJobResponse)(nil),       // 42: sluice.v1.SubmitJobResponse
+	(*ListJobsRequest)(nil),         // 43: sluice.v1.ListJobsRequest
+	(*ListJobsResponse)(nil),        // 44: sluice.v1.ListJobsResponse
+	(*GetJobRequest)(nil),           // 45: sluice.v1.GetJobRequest
+	(*CancelJobRequest)(nil),        // 46: sluice.v1.CancelJobRequest
+	(*HoldJobRequest)(nil),          // 47: sluice.v1.HoldJobRequest
+	(*ReleaseJobRequest)(nil),       // 48: sluice.v1.ReleaseJobRequest
+	(*RequeueJobRequest)(nil),       // 49: sluice.v1.RequeueJobRequest
+	(*UpdateJobRequest)(nil),        // 50: sluice.v1.UpdateJobRequest
+	(*JobConditions)(nil),           // 51: sluice.v1.JobConditions
+	(*JobCondition)(nil),            // 52: sluice.v1.JobCondition
+	(*Job)(nil),                     // 53: sluice.v1.Job
+	(*ImagePull)(nil),               // 54: sluice.v1.ImagePull
+	(*Checkpoint)(nil),              // 55: sluice.v1.Checkpoint
+	(*LostWork)(nil),                // 56: sluice.v1.LostWork
+	(*Attempt)(nil),                 // 57: sluice.v1.Attempt
+	(*Spent)(nil),                   // 58: sluice.v1.Spent
+	(*Progress)(nil),                // 59: sluice.v1.Progress
+	(*JobLogsRequest)(nil),          // 60: sluice.v1.JobLogsRequest
+	(*JobLogsResponse)(nil),         // 61: sluice.v1.JobLogsResponse
+	(*ExplainGpuRequest)(nil),       // 62: sluice.v1.ExplainGpuRequest
+	(*GpuExplanation)(nil),          // 63: sluice.v1.GpuExplanation
+	(*Breakdown)(nil),               // 64: sluice.v1.Breakdown
+	(*Alternative)(nil),             // 65: sluice.v1.Alternative
+	(*ExplainJobRequest)(nil),       // 66: sluice.v1.ExplainJobRequest
+	(*JobExplanation)(nil),          // 67: sluice.v1.JobExplanation
+	(*ListPoliciesRequest)(nil),     // 68: sluice.v1.ListPoliciesRequest
+	(*ListPoliciesResponse)(nil),    // 69: sluice.v1.ListPoliciesResponse
+	(*Policy)(nil),                  // 70: sluice.v1.Policy
+	(*PlanPolicyRequest)(nil),       // 71: sluice.v1.PlanPolicyRequest
+	(*ApplyPolicyRequest)(nil),      // 72: sluice.v1.ApplyPolicyRequest
+	(*ApplyPolicyResponse)(nil),     // 73: sluice.v1.ApplyPolicyResponse
+	(*Proposal)(nil),                // 74: sluice.v1.Proposal
+	(*ListProposalsRequest)(nil),    // 75: sluice.v1.ListProposalsRequest
+	(*ListProposalsResponse)(nil),   // 76: sluice.v1.ListProposalsResponse
+	(*JudgeProposalRequest)(nil),    // 77: sluice.v1.JudgeProposalRequest
+	(*PolicyChange)(nil),            // 78: sluice.v1.PolicyChange
+	(*PolicyPlan)(nil),              // 79: sluice.v1.PolicyPlan
+	(*PlannedMove)(nil),             // 80: sluice.v1.PlannedMove
+	(*GetTimelineRequest)(nil),      // 81: sluice.v1.GetTimelineRequest
+	(*Timeline)(nil),                // 82: sluice.v1.Timeline
+	(*DeviceTimeline)(nil),          // 83: sluice.v1.DeviceTimeline
+	(*Interval)(nil),                // 84: sluice.v1.Interval
+	(*PriceStep)(nil),               // 85: sluice.v1.PriceStep
+	(*GetFleetRequest)(nil),         // 86: sluice.v1.GetFleetRequest
+	(*Fleet)(nil),                   // 87: sluice.v1.Fleet
+	(*FleetRow)(nil),                // 88: sluice.v1.FleetRow
+	(*GetFleetPastRequest)(nil),     // 89: sluice.v1.GetFleetPastRequest
+	(*FleetPast)(nil),               // 90: sluice.v1.FleetPast
+	(*FleetLane)(nil),               // 91: sluice.v1.FleetLane
+	(*FleetUse)(nil),                // 92: sluice.v1.FleetUse
+	(*FleetStretch)(nil),            // 93: sluice.v1.FleetStretch
+	(*FleetDevice)(nil),             // 94: sluice.v1.FleetDevice
+	(*GetMoneyRequest)(nil),         // 95: sluice.v1.GetMoneyRequest
+	(*Money)(nil),                   // 96: sluice.v1.Money
+	(*EntityMoney)(nil),             // 97: sluice.v1.EntityMoney
+	(*MoneyPoint)(nil),              // 98: sluice.v1.MoneyPoint
+	(*MoneyTotals)(nil),             // 99: sluice.v1.MoneyTotals
+	(*GetPowerRequest)(nil),         // 100: sluice.v1.GetPowerRequest
+	(*Power)(nil),                   // 101: sluice.v1.Power
+	(*PowerZone)(nil),               // 102: sluice.v1.PowerZone
+	(*PowerOrder)(nil),              // 103: sluice.v1.PowerOrder
+	(*PriceLine)(nil),               // 104: sluice.v1.PriceLine
+	(*VerifyLedgerRequest)(nil),     // 105: sluice.v1.VerifyLedgerRequest
+	(*LedgerVerification)(nil),      // 106: sluice.v1.LedgerVerification
+	(*IssueTokenRequest)(nil),       // 107: sluice.v1.IssueTokenRequest
+	(*IssueTokenResponse)(nil),      // 108: sluice.v1.IssueTokenResponse
+	(*WatchRequest)(nil),            // 109: sluice.v1.WatchRequest
+	(*WatchResponse)(nil),           // 110: sluice.v1.WatchResponse
+	(*JobEvent)(nil),                // 111: sluice.v1.JobEvent
+	(*DeviceEvent)(nil),             // 112: sluice.v1.DeviceEvent
+	(*DocumentEvent)(nil),           // 113: sluice.v1.DocumentEvent
+	nil,                             // 114: sluice.v1.ListJobsResponse.PhasesEntry
+	nil,                             // 115: sluice.v1.ListJobsResponse.TenantsEntry
+	nil,                             // 116: sluice.v1.UpdateJobRequest.EnvEntry
+	(*EnergyQuota)(nil),             // 117: sluice.v1.EnergyQuota
+	(*Floor)(nil),                   // 118: sluice.v1.Floor
+	(*NodeMaintenance)(nil),         // 119: sluice.v1.NodeMaintenance
+	(*Benchmark)(nil),               // 120: sluice.v1.Benchmark
+	(*Usage)(nil),                   // 121: sluice.v1.Usage
+	(*DayCost)(nil),                 // 122: sluice.v1.DayCost
+	(*CoinAmount)(nil),              // 123: sluice.v1.CoinAmount
+	(*TendDevicesRequest)(nil),      // 124: sluice.v1.TendDevicesRequest
+	(*SignalJobRequest)(nil),        // 125: sluice.v1.SignalJobRequest
+	(*Visit)(nil),                   // 126: sluice.v1.Visit
+	(*GetObligationsRequest)(nil),   // 127: sluice.v1.GetObligationsRequest
+	(*ComparePoliciesRequest)(nil),  // 128: sluice.v1.ComparePoliciesRequest
+	(*GetPlanAheadRequest)(nil),     // 129: sluice.v1.GetPlanAheadRequest
+	(*PriceJobRequest)(nil),         // 130: sluice.v1.PriceJobRequest
+	(*PriceRentRequest)(nil),        // 131: sluice.v1.PriceRentRequest
+	(*GetBooksRequest)(nil),         // 132: sluice.v1.GetBooksRequest
+	(*ListMonthsRequest)(nil),       // 133: sluice.v1.ListMonthsRequest
+	(*CloseMonthRequest)(nil),       // 134: sluice.v1.CloseMonthRequest
+	(*ImportPaymentsRequest)(nil),   // 135: sluice.v1.ImportPaymentsRequest
+	(*ListPaymentsRequest)(nil),     // 136: sluice.v1.ListPaymentsRequest
+	(*ListImportsRequest)(nil),      // 137: sluice.v1.ListImportsRequest
+	(*UndoImportRequest)(nil),       // 138: sluice.v1.UndoImportRequest
+	(*RepriceRequest)(nil),          // 139: sluice.v1.RepriceRequest
+	(*GetBridgeRequest)(nil),        // 140: sluice.v1.GetBridgeRequest
+	(*GetTenantCostsRequest)(nil),   // 141: sluice.v1.GetTenantCostsRequest
+	(*ExportBooksRequest)(nil),      // 142: sluice.v1.ExportBooksRequest
+	(*ListTokensRequest)(nil),       // 143: sluice.v1.ListTokensRequest
+	(*RevokeTokenRequest)(nil),      // 144: sluice.v1.RevokeTokenRequest
+	(*SetSecretRequest)(nil),        // 145: sluice.v1.SetSecretRequest
+	(*ListSecretsRequest)(nil),      // 146: sluice.v1.ListSecretsRequest
+	(*DeleteSecretRequest)(nil),     // 147: sluice.v1.DeleteSecretRequest
+	(*RotateSecretsRequest)(nil),    // 148: sluice.v1.RotateSecretsRequest
+	(*ListIncidentsRequest)(nil),    // 149: sluice.v1.ListIncidentsRequest
+	(*TakeIncidentRequest)(nil),     // 150: sluice.v1.TakeIncidentRequest
+	(*DropIncidentRequest)(nil),     // 151: sluice.v1.DropIncidentRequest
+	(*ListAuditRequest)(nil),        // 152: sluice.v1.ListAuditRequest
+	(*GetAuditHeadRequest)(nil),     // 153: sluice.v1.GetAuditHeadRequest
+	(*VerifyAuditRequest)(nil),      // 154: sluice.v1.VerifyAuditRequest
+	(*ListCallsRequest)(nil),        // 155: sluice.v1.ListCallsRequest
+	(*GetProofRequest)(nil),         // 156: sluice.v1.GetProofRequest
+	(*GetQuartersRequest)(nil),      // 157: sluice.v1.GetQuartersRequest
+	(*BeginLoginRequest)(nil),       // 158: sluice.v1.BeginLoginRequest
+	(*FinishLoginRequest)(nil),      // 159: sluice.v1.FinishLoginRequest
+	(*EndLoginRequest)(nil),         // 160: sluice.v1.EndLoginRequest
+	(*GetCallerRequest)(nil),        // 161: sluice.v1.GetCallerRequest
+	(*TendDevicesResponse)(nil),     // 162: sluice.v1.TendDevicesResponse
+	(*SignalJobResponse)(nil),       // 163: sluice.v1.SignalJobResponse
+	(*VisitReply)(nil),              // 164: sluice.v1.VisitReply
+	(*Obligations)(nil),             // 165: sluice.v1.Obligations
+	(*PolicyComparison)(nil),        // 166: sluice.v1.PolicyComparison
+	(*PlanAhead)(nil),               // 167: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                // 168: sluice.v1.JobPrice
+	(*RentPrices)(nil),              // 169: sluice.v1.RentPrices
+	(*Books)(nil),                   // 170: sluice.v1.Books
+	(*ListMonthsResponse)(nil),      // 171: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                   // 172: sluice.v1.Month
+	(*ImportPaymentsResponse)(nil),  // 173: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),    // 174: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),     // 175: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),           // 176: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),         // 177: sluice.v1.RepriceResponse
+	(*Bridge)(nil),                  // 178: sluice.v1.Bridge
+	(*TenantCosts)(nil),             // 179: sluice.v1.TenantCosts
+	(*BooksFile)(nil),               // 180: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),      // 181: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),     // 182: sluice.v1.RevokeTokenResponse
+	(*Secret)(nil),                  // 183: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),     // 184: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),   // 185: sluice.v1.RotateSecretsResponse
+	(*ListIncidentsResponse)(nil),   // 186: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                // 187: sluice.v1.Incident
+	(*ListAuditResponse)(nil),       // 188: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),               // 189: sluice.v1.AuditHead
+	(*AuditVerification)(nil),       // 190: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),       // 191: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                   // 192: sluice.v1.Proof
+	(*Quarters)(nil),                // 193: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),      // 194: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),     // 195: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),        // 196: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                  // 197: sluice.v1.Caller
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
@@ -11629,245 +11801,247 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	14,  // 7: sluice.v1.Status.quotes:type_name -> sluice.v1.Quote
 	11,  // 8: sluice.v1.Status.all_mining:type_name -> sluice.v1.MoneyPerHour
 	11,  // 9: sluice.v1.Status.all_parked:type_name -> sluice.v1.MoneyPerHour
-	20,  // 10: sluice.v1.Status.targets:type_name -> sluice.v1.TargetStatus
+	21,  // 10: sluice.v1.Status.targets:type_name -> sluice.v1.TargetStatus
 	7,   // 11: sluice.v1.Status.sites:type_name -> sluice.v1.SiteStatus
 	4,   // 12: sluice.v1.Status.budgets:type_name -> sluice.v1.Budget
-	16,  // 13: sluice.v1.Status.feeds_failing:type_name -> sluice.v1.FeedFault
-	5,   // 14: sluice.v1.SiteStatus.highest:type_name -> sluice.v1.HighestDraw
-	6,   // 15: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
-	116, // 16: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
-	117, // 17: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
-	15,  // 18: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
-	19,  // 19: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
-	20,  // 20: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
-	25,  // 21: sluice.v1.TargetHistory.days:type_name -> sluice.v1.TargetDay
-	20,  // 22: sluice.v1.TargetExplanation.target:type_name -> sluice.v1.TargetStatus
-	28,  // 23: sluice.v1.TargetExplanation.stakes:type_name -> sluice.v1.TargetStake
-	29,  // 24: sluice.v1.TargetExplanation.dates:type_name -> sluice.v1.TargetDate
-	32,  // 25: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
-	9,   // 26: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
-	34,  // 27: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
-	118, // 28: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
-	33,  // 29: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
-	37,  // 30: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
-	1,   // 31: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
-	11,  // 32: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
-	119, // 33: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
-	38,  // 34: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
-	39,  // 35: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
-	52,  // 36: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
-	52,  // 37: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
-	113, // 38: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
-	114, // 39: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
-	50,  // 40: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
-	115, // 41: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
-	51,  // 42: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
-	0,   // 43: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
-	56,  // 44: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
-	58,  // 45: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
-	54,  // 46: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
-	55,  // 47: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
-	53,  // 48: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
-	57,  // 49: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
-	0,   // 50: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
-	54,  // 51: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
-	55,  // 52: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
-	120, // 53: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
-	37,  // 54: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
-	12,  // 55: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
-	63,  // 56: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
-	64,  // 57: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
-	83,  // 58: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
-	28,  // 59: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
-	14,  // 60: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
-	63,  // 61: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
-	0,   // 62: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
-	52,  // 63: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
-	12,  // 64: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
-	0,   // 65: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
-	28,  // 66: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
-	69,  // 67: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
-	77,  // 68: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
-	20,  // 69: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
-	29,  // 70: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
-	73,  // 71: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
-	77,  // 72: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
-	78,  // 73: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
-	73,  // 74: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
-	77,  // 75: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
-	79,  // 76: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
-	11,  // 77: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
-	11,  // 78: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
-	20,  // 79: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
-	29,  // 80: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
-	121, // 81: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
-	121, // 82: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
-	82,  // 83: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
-	84,  // 84: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
-	83,  // 85: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
-	0,   // 86: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
-	87,  // 87: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
-	84,  // 88: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
-	90,  // 89: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
-	91,  // 90: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
-	92,  // 91: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
-	93,  // 92: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
-	83,  // 93: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
-	97,  // 94: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
-	98,  // 95: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
-	96,  // 96: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
-	122, // 97: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	101, // 98: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
-	102, // 99: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
-	84,  // 100: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
-	103, // 101: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
-	122, // 102: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	110, // 103: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
-	111, // 104: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
-	112, // 105: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
-	2,   // 106: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
-	30,  // 107: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
-	35,  // 108: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
-	123, // 109: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
-	40,  // 110: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
-	42,  // 111: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
-	44,  // 112: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
-	45,  // 113: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
-	46,  // 114: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
-	47,  // 115: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
-	48,  // 116: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
-	49,  // 117: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
-	59,  // 118: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
-	124, // 119: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
-	125, // 120: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	61,  // 121: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	65,  // 122: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	26,  // 123: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	21,  // 124: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	23,  // 125: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	67,  // 126: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	70,  // 127: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	126, // 128: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	127, // 129: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	128, // 130: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	129, // 131: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	130, // 132: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	71,  // 133: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	74,  // 134: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	76,  // 135: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	80,  // 136: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	85,  // 137: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	88,  // 138: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	94,  // 139: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	131, // 140: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	132, // 141: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	133, // 142: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	134, // 143: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	135, // 144: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	136, // 145: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	137, // 146: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	138, // 147: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	139, // 148: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	140, // 149: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	141, // 150: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	99,  // 151: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	104, // 152: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	17,  // 153: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	106, // 154: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	142, // 155: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	143, // 156: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	144, // 157: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	145, // 158: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	146, // 159: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	147, // 160: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	148, // 161: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	149, // 162: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	150, // 163: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	151, // 164: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	152, // 165: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	153, // 166: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	154, // 167: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	155, // 168: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	156, // 169: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	157, // 170: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	158, // 171: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	159, // 172: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	160, // 173: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	108, // 174: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 175: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	31,  // 176: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	36,  // 177: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	161, // 178: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	41,  // 179: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	43,  // 180: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	52,  // 181: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	52,  // 182: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	52,  // 183: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	52,  // 184: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	52,  // 185: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	52,  // 186: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	60,  // 187: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	162, // 188: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	163, // 189: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	62,  // 190: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	66,  // 191: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	27,  // 192: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	22,  // 193: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	24,  // 194: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	68,  // 195: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	78,  // 196: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	164, // 197: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	165, // 198: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	166, // 199: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	167, // 200: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	168, // 201: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	72,  // 202: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	75,  // 203: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	72,  // 204: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	81,  // 205: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	86,  // 206: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	89,  // 207: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	95,  // 208: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	169, // 209: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	170, // 210: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	171, // 211: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	172, // 212: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	173, // 213: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	174, // 214: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	175, // 215: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	176, // 216: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	177, // 217: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	178, // 218: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	179, // 219: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	100, // 220: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	105, // 221: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	18,  // 222: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	107, // 223: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	180, // 224: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	181, // 225: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	182, // 226: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	183, // 227: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	182, // 228: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	184, // 229: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	185, // 230: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	186, // 231: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	186, // 232: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	187, // 233: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	188, // 234: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	189, // 235: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	190, // 236: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	191, // 237: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	192, // 238: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	193, // 239: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	194, // 240: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	195, // 241: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	196, // 242: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	109, // 243: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	175, // [175:244] is the sub-list for method output_type
-	106, // [106:175] is the sub-list for method input_type
-	106, // [106:106] is the sub-list for extension type_name
-	106, // [106:106] is the sub-list for extension extendee
-	0,   // [0:106] is the sub-list for field type_name
+	17,  // 13: sluice.v1.Status.feeds_failing:type_name -> sluice.v1.FeedFault
+	15,  // 14: sluice.v1.Status.hashprices:type_name -> sluice.v1.CoinHashprice
+	5,   // 15: sluice.v1.SiteStatus.highest:type_name -> sluice.v1.HighestDraw
+	6,   // 16: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
+	117, // 17: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
+	118, // 18: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
+	16,  // 19: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
+	20,  // 20: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
+	21,  // 21: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
+	26,  // 22: sluice.v1.TargetHistory.days:type_name -> sluice.v1.TargetDay
+	21,  // 23: sluice.v1.TargetExplanation.target:type_name -> sluice.v1.TargetStatus
+	29,  // 24: sluice.v1.TargetExplanation.stakes:type_name -> sluice.v1.TargetStake
+	30,  // 25: sluice.v1.TargetExplanation.dates:type_name -> sluice.v1.TargetDate
+	33,  // 26: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
+	9,   // 27: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
+	35,  // 28: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
+	119, // 29: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
+	34,  // 30: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
+	38,  // 31: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
+	1,   // 32: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
+	11,  // 33: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
+	120, // 34: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
+	39,  // 35: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
+	40,  // 36: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
+	53,  // 37: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
+	53,  // 38: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
+	114, // 39: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
+	115, // 40: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
+	51,  // 41: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
+	116, // 42: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
+	52,  // 43: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
+	0,   // 44: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
+	57,  // 45: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
+	59,  // 46: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
+	55,  // 47: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
+	56,  // 48: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
+	54,  // 49: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
+	58,  // 50: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
+	0,   // 51: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
+	55,  // 52: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
+	56,  // 53: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
+	121, // 54: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
+	38,  // 55: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
+	12,  // 56: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
+	64,  // 57: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
+	65,  // 58: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
+	84,  // 59: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
+	29,  // 60: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
+	14,  // 61: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
+	15,  // 62: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
+	64,  // 63: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
+	0,   // 64: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
+	53,  // 65: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
+	12,  // 66: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
+	0,   // 67: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
+	29,  // 68: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
+	70,  // 69: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
+	78,  // 70: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
+	21,  // 71: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
+	30,  // 72: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
+	74,  // 73: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
+	78,  // 74: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
+	79,  // 75: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
+	74,  // 76: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
+	78,  // 77: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
+	80,  // 78: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
+	11,  // 79: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
+	11,  // 80: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
+	21,  // 81: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
+	30,  // 82: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
+	122, // 83: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
+	122, // 84: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
+	83,  // 85: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
+	85,  // 86: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
+	84,  // 87: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
+	0,   // 88: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
+	88,  // 89: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
+	85,  // 90: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
+	91,  // 91: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
+	92,  // 92: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
+	93,  // 93: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
+	94,  // 94: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
+	84,  // 95: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
+	98,  // 96: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
+	99,  // 97: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
+	97,  // 98: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
+	123, // 99: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	102, // 100: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
+	103, // 101: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
+	85,  // 102: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
+	104, // 103: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
+	123, // 104: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	111, // 105: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
+	112, // 106: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
+	113, // 107: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
+	2,   // 108: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
+	31,  // 109: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
+	36,  // 110: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
+	124, // 111: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
+	41,  // 112: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
+	43,  // 113: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
+	45,  // 114: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
+	46,  // 115: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
+	47,  // 116: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
+	48,  // 117: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
+	49,  // 118: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
+	50,  // 119: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
+	60,  // 120: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
+	125, // 121: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
+	126, // 122: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	62,  // 123: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	66,  // 124: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	27,  // 125: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	22,  // 126: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	24,  // 127: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	68,  // 128: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	71,  // 129: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	127, // 130: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	128, // 131: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	129, // 132: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	130, // 133: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	131, // 134: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	72,  // 135: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	75,  // 136: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	77,  // 137: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	81,  // 138: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	86,  // 139: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	89,  // 140: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	95,  // 141: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	132, // 142: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	133, // 143: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	134, // 144: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	135, // 145: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	136, // 146: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	137, // 147: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	138, // 148: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	139, // 149: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	140, // 150: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	141, // 151: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	142, // 152: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	100, // 153: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	105, // 154: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	18,  // 155: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	107, // 156: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	143, // 157: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	144, // 158: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	145, // 159: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	146, // 160: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	147, // 161: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	148, // 162: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	149, // 163: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	150, // 164: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	151, // 165: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	152, // 166: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	153, // 167: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	154, // 168: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	155, // 169: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	156, // 170: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	157, // 171: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	158, // 172: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	159, // 173: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	160, // 174: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	161, // 175: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	109, // 176: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 177: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	32,  // 178: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	37,  // 179: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	162, // 180: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	42,  // 181: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	44,  // 182: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	53,  // 183: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	53,  // 184: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	53,  // 185: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	53,  // 186: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	53,  // 187: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	53,  // 188: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	61,  // 189: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	163, // 190: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	164, // 191: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	63,  // 192: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	67,  // 193: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	28,  // 194: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	23,  // 195: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	25,  // 196: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	69,  // 197: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	79,  // 198: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	165, // 199: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	166, // 200: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	167, // 201: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	168, // 202: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	169, // 203: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	73,  // 204: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	76,  // 205: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	73,  // 206: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	82,  // 207: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	87,  // 208: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	90,  // 209: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	96,  // 210: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	170, // 211: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	171, // 212: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	172, // 213: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	173, // 214: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	174, // 215: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	175, // 216: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	176, // 217: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	177, // 218: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	178, // 219: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	179, // 220: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	180, // 221: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	101, // 222: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	106, // 223: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	19,  // 224: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	108, // 225: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	181, // 226: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	182, // 227: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	183, // 228: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	184, // 229: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	183, // 230: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	185, // 231: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	186, // 232: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	187, // 233: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	187, // 234: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	188, // 235: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	189, // 236: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	190, // 237: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	191, // 238: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	192, // 239: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	193, // 240: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	194, // 241: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	195, // 242: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	196, // 243: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	197, // 244: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	110, // 245: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	177, // [177:246] is the sub-list for method output_type
+	108, // [108:177] is the sub-list for method input_type
+	108, // [108:108] is the sub-list for extension type_name
+	108, // [108:108] is the sub-list for extension extendee
+	0,   // [0:108] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_operator_proto_init() }
@@ -11888,15 +12062,15 @@ func file_sluice_v1_operator_proto_init() {
 	file_sluice_v1_secret_proto_init()
 	file_sluice_v1_token_proto_init()
 	file_sluice_v1_usage_proto_init()
-	file_sluice_v1_operator_proto_msgTypes[49].OneofWrappers = []any{}
-	file_sluice_v1_operator_proto_msgTypes[58].OneofWrappers = []any{}
+	file_sluice_v1_operator_proto_msgTypes[50].OneofWrappers = []any{}
+	file_sluice_v1_operator_proto_msgTypes[59].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_operator_proto_rawDesc), len(file_sluice_v1_operator_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   116,
+			NumMessages:   117,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -28,10 +28,17 @@ func (o *operator) listPolicies(req *sluicev1.ListPoliciesRequest) (*sluicev1.Li
 	}
 	m := &sluicev1.ListPoliciesResponse{Revision: v.Edition().Number(), BindingsRequired: v.Rules().RequiresBindings()}
 	now, _ := o.clock(v)
-	for d := range v.Policy.All() {
+	docs := slices.Collect(v.Policy.All())
+	// An implied document is shown only to who names it, so a whole policy can be applied again.
+	if key, err := config.ParseKey(kind + "/" + name); err == nil {
+		if d, _ := v.Policy.Lookup(key); d.ImpliedBy != "" {
+			docs = append(docs, d)
+		}
+	}
+	for _, d := range docs {
 		if (kind == "" || strings.EqualFold(string(d.Kind), kind)) && (name == "" || d.Name == name) {
 			ended, begins := term(v.Policy, d, now)
-			m.Policies = append(m.Policies, &sluicev1.Policy{Kind: string(d.Kind), Name: d.Name, Yaml: string(config.Render(d)), Revision: m.Revision,
+			m.Policies = append(m.Policies, &sluicev1.Policy{Kind: string(d.Kind), Name: d.Name, Yaml: d.ImpliedNote() + string(config.Render(d)), Revision: m.Revision,
 				EndedMs: int64(ended), BeginsMs: int64(begins)})
 		}
 	}

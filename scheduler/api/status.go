@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -20,7 +21,7 @@ func (o *operator) GetStatus(ctx context.Context, _ *sluicev1.GetStatusRequest) 
 	info := o.core.Round()
 	m := &sluicev1.Status{
 		LogIndex: v.Index, ConfigRevision: v.Edition().Number(), Nodes: int64(v.Nodes.Len()), Devices: &sluicev1.DeviceCounts{}, PowerW: &sluicev1.PowerNow{Cap: -1},
-		Plan: summary(v, info), Currency: v.Policy.Cluster().Currency, MarketMs: int64(now), MarketSpeed: speed, Jobs: jobCounts(v), Quotes: quotes(v, now),
+		Plan: summary(v, info), Currency: v.Policy.Cluster().Currency, MarketMs: int64(now), MarketSpeed: speed, Jobs: jobCounts(v), Quotes: quotes(v, now), Hashprices: hashprices(v, now),
 		AllMining: &sluicev1.MoneyPerHour{}, AllParked: &sluicev1.MoneyPerHour{},
 	}
 	o.describeGroup(ctx, m)
@@ -139,11 +140,11 @@ func quotes(v *state.View, now workload.Instant) []*sluicev1.Quote {
 		}
 		q, fresh := v.Quotes.Fresh(v.Policy, name, now)
 		m := &sluicev1.Quote{Feed: name, Value: q.Value, Unit: string(q.Unit), AtMs: int64(q.At), AgeMs: int64(max(now-q.At, 0)),
-			Stale: !fresh, Scale: int64(q.Scale), Currency: cmp.Or(feed.Money(), v.Policy.Cluster().Currency)}
+			Exact: q.Exact, HashUnit: market.HashUnitOf(v.Policy, name), Stale: !fresh, Scale: int64(q.Scale), Currency: cmp.Or(feed.Money(), v.Policy.Cluster().Currency)}
 		if fx := q.FX; fx.Feed != "" {
 			m.Currency = v.Policy.Cluster().Currency
 			m.Converted = &sluicev1.Conversion{Currency: fx.Currency, Value: fx.Value, Scale: int64(fx.Scale), RateMicro: fx.Rate, PerOurs: fx.PerOurs,
-				Feed: fx.Feed, AtMs: int64(fx.At), Source: fx.Source}
+				Feed: fx.Feed, AtMs: int64(fx.At), Source: fx.Source, Exact: fx.Exact, ExactRate: fx.ExactRate}
 		}
 		out = append(out, m)
 	}

@@ -6,6 +6,8 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"math"
+	"math/big"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,7 +34,15 @@ type Lot struct {
 
 // Value is what the lot was worth, rounded down.
 func (l Lot) Value() workload.Money {
-	return workload.Money(workload.MulDiv(l.Nano, l.Price.Micro, 1_000_000_000, workload.Down))
+	if l.Price.Exact == "" {
+		return workload.Money(workload.MulDiv(l.Nano, l.Price.Micro, 1_000_000_000, workload.Down))
+	}
+	value := workload.ExactOr(l.Price.Exact, l.Price.Micro)
+	value.Mul(value, big.NewRat(l.Nano, 1000))
+	if micro := new(big.Int).Div(value.Num(), value.Denom()); micro.IsInt64() {
+		return workload.Money(micro.Int64())
+	}
+	return math.MaxInt64
 }
 
 // KeyOf is the same for one payment whoever tells of it, and however often: what has a
@@ -70,6 +80,9 @@ func (b *Books) enterPayments(tx *sql.Tx, sheet *ledger.Sheet) error {
 			b.tellOf(dayOf(workload.Instant(ms).Time()))
 		}
 		if _, err := tx.Exec("INSERT INTO prices VALUES (?, ?, ?, ?) ON CONFLICT DO UPDATE SET micro = excluded.micro, feed = excluded.feed", at.Coin, at.At, price.Micro, price.Feed); err != nil {
+			return err
+		}
+		if _, err := tx.Exec("REPLACE INTO price_digits VALUES (?, ?, ?, ?)", at.Coin, at.At, price.Micro, price.Exact); err != nil {
 			return err
 		}
 	}
@@ -204,7 +217,7 @@ func (b *Books) Payments(ctx context.Context, from, to int, coin workload.CoinNa
 
 // value looks up the prices of lots, which are in the order of their times.
 func value(ctx context.Context, tx *sql.Tx, lots []Lot) error {
-	find, err := tx.PrepareContext(ctx, `SELECT hour, micro, feed FROM prices WHERE coin = ?1 AND hour = coalesce(
+	find, err := tx.PrepareContext(ctx, `SELECT hour, micro, coalesce(exact, ''), feed FROM prices NATURAL LEFT JOIN price_digits WHERE coin = ?1 AND hour = coalesce(
 		(SELECT max(hour) FROM prices WHERE coin = ?1 AND hour BETWEEN ?2 - ?3 AND ?2), (SELECT min(hour) FROM prices WHERE coin = ?1 AND hour BETWEEN ?2 AND ?2 + ?4))`)
 	if err != nil {
 		return err
@@ -216,7 +229,7 @@ func value(ctx context.Context, tx *sql.Tx, lots []Lot) error {
 			l.Priced, l.Price, l.Hour = lots[i-1].Priced, lots[i-1].Price, lots[i-1].Hour
 			continue
 		}
-		err := find.QueryRowContext(ctx, l.Coin, l.At, priceLife, priceNext).Scan(&l.Hour, &l.Price.Micro, &l.Price.Feed)
+		err := find.QueryRowContext(ctx, l.Coin, l.At, priceLife, priceNext).Scan(&l.Hour, &l.Price.Micro, &l.Price.Exact, &l.Price.Feed)
 		if l.Priced = err == nil; err != nil && !errors.Is(err, sql.ErrNoRows) {
 			return err
 		}
@@ -229,9 +242,10 @@ func value(ctx context.Context, tx *sql.Tx, lots []Lot) error {
 func (b *Books) PaidHours(ctx context.Context, coin workload.CoinName) (hours map[workload.Instant]ledger.CoinPrice, err error) {
 	hours = map[workload.Instant]ledger.CoinPrice{}
 	err = b.read(ctx, func(tx *sql.Tx) error {
-		rows, err := tx.QueryContext(ctx, `SELECT h.hour, coalesce(micro, 0), coalesce(feed, '') FROM
+		rows, err := tx.QueryContext(ctx, `SELECT h.hour, coalesce(p.micro, 0), coalesce(exact, ''), coalesce(feed, '') FROM
 			(SELECT at / 3600000 * 3600000 AS hour FROM payments WHERE coin = ?1 UNION SELECT at / 3600000 * 3600000 FROM told WHERE coin = ?1 AND kind <> 'sent') h
-			LEFT JOIN prices p ON p.coin = ?1 AND p.hour = h.hour`, coin)
+			LEFT JOIN prices p ON p.coin = ?1 AND p.hour = h.hour
+			LEFT JOIN price_digits d ON d.coin = ?1 AND d.hour = h.hour AND d.micro = p.micro`, coin)
 		if err != nil {
 			return err
 		}
@@ -239,7 +253,7 @@ func (b *Books) PaidHours(ctx context.Context, coin workload.CoinName) (hours ma
 		for rows.Next() {
 			var hour workload.Instant
 			var p ledger.CoinPrice
-			if err := rows.Scan(&hour, &p.Micro, &p.Feed); err != nil {
+			if err := rows.Scan(&hour, &p.Micro, &p.Exact, &p.Feed); err != nil {
 				return err
 			}
 			hours[hour] = p

@@ -55,7 +55,8 @@ PRAGMA user_version = 2;
 // later are tables that came after the version was released. A program that does not know
 // them leaves them as they are. In handed a worker has a row for each month, whose day is 0,
 // and all of them together one for each day. told has the payments of each import, where payments
-// has those of releases that knew no imports.
+// has those of releases that knew no imports. price_digits has the prices that millionths cut; a row
+// counts only while prices has the same millionths, as an older program may have changed those.
 const later = `
 CREATE TABLE IF NOT EXISTS packs(grain TEXT NOT NULL, span INTEGER NOT NULL, rows BLOB NOT NULL, PRIMARY KEY(grain, span));
 CREATE TABLE IF NOT EXISTS fees(payment TEXT PRIMARY KEY, nano INTEGER NOT NULL) WITHOUT ROWID;
@@ -66,12 +67,13 @@ CREATE TABLE IF NOT EXISTS imports(id TEXT PRIMARY KEY, entry INTEGER NOT NULL, 
 	undone INTEGER NOT NULL, undone_by TEXT NOT NULL, undone_at INTEGER NOT NULL, because TEXT NOT NULL) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS told(id TEXT NOT NULL, import TEXT NOT NULL, at INTEGER NOT NULL, coin TEXT NOT NULL, nano INTEGER NOT NULL, kind TEXT NOT NULL, pool TEXT NOT NULL, wallet TEXT NOT NULL,
 	entity TEXT NOT NULL, worker TEXT NOT NULL, tx TEXT NOT NULL, address TEXT NOT NULL, file TEXT NOT NULL, fee INTEGER NOT NULL, PRIMARY KEY(id, import)) WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS price_digits(coin TEXT NOT NULL, hour INTEGER NOT NULL, micro INTEGER NOT NULL, exact TEXT NOT NULL, PRIMARY KEY(coin, hour)) WITHOUT ROWID;
 CREATE INDEX IF NOT EXISTS told_at ON told(at);
 CREATE INDEX IF NOT EXISTS told_sent ON told(kind, tx);
 `
 
 // emptied are the tables that books begin anew with.
-var emptied = []string{"marks", "whose", "running", "hours", "days", "jobs", "unpriced", "later", "payments", "prices", "packs", "fees", "handed", "imports", "told"}
+var emptied = []string{"marks", "whose", "running", "hours", "days", "jobs", "unpriced", "later", "payments", "prices", "price_digits", "packs", "fees", "handed", "imports", "told"}
 
 // moves bring the rows of hours that are over to where they are read.
 var moves = []string{

@@ -46,7 +46,7 @@ func (b *Books) Told(ctx context.Context) (ledger.Told, error) {
 }
 
 func (b *Books) allPrices(ctx context.Context) (map[ledger.CoinHour]ledger.CoinPrice, error) {
-	rows, err := b.db.QueryContext(ctx, "SELECT coin, hour, micro, feed FROM prices")
+	rows, err := b.db.QueryContext(ctx, "SELECT coin, hour, micro, coalesce(exact, ''), feed FROM prices NATURAL LEFT JOIN price_digits")
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +55,7 @@ func (b *Books) allPrices(ctx context.Context) (map[ledger.CoinHour]ledger.CoinP
 	for rows.Next() {
 		var at ledger.CoinHour
 		var p ledger.CoinPrice
-		if err := rows.Scan(&at.Coin, &at.At, &p.Micro, &p.Feed); err != nil {
+		if err := rows.Scan(&at.Coin, &at.At, &p.Micro, &p.Exact, &p.Feed); err != nil {
 			return nil, err
 		}
 		out[at] = p

@@ -105,3 +105,12 @@ func (p *Prices) feed(coin KnownCoin, id string, figure Figure, cluster string) 
 	feed.Sources = []FeedSource{source}
 	return feed
 }
+
+// ImpliedNote returns a line of comment that says where an implied document comes from. It is empty
+// for a written one.
+func (d Document) ImpliedNote() string {
+	if d.ImpliedBy == "" {
+		return ""
+	}
+	return "# Prices/" + d.ImpliedBy + " implies this document. A written one of the same name replaces it.\n"
+}

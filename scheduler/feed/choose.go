@@ -209,18 +209,15 @@ func (t *table) matching(word string, among []int) []int {
 }
 
 func (t *table) match(word string, among []int) (level int, found []int) {
-	plain := func(s string) string {
-		return strings.NewReplacer(" ", "", "_", "", "-", "").Replace(strings.ToLower(s))
-	}
-	want := plain(word)
+	want := plainName(word)
 	for level, fits := range []func(name string) bool{
 		func(name string) bool { return name == word },
-		func(name string) bool { return plain(name) == want },
-		func(name string) bool { return plain(name[strings.LastIndexByte(name, '.')+1:]) == want },
+		func(name string) bool { return plainName(name) == want },
+		func(name string) bool { return plainName(name[strings.LastIndexByte(name, '.')+1:]) == want },
 		func(name string) bool {
-			return slices.ContainsFunc(strings.Split(name, "."), func(part string) bool { return plain(part) == want })
+			return slices.ContainsFunc(strings.Split(name, "."), func(part string) bool { return plainName(part) == want })
 		},
-		func(name string) bool { return strings.Contains(plain(name), want) },
+		func(name string) bool { return strings.Contains(plainName(name), want) },
 	} {
 		for _, c := range among {
 			if fits(t.columns[c]) {
@@ -234,6 +231,11 @@ func (t *table) match(word string, among []int) (level int, found []int) {
 	return 9, nil
 }
 
+// plainName is a column's name without case and separators.
+func plainName(name string) string {
+	return strings.NewReplacer(" ", "", "_", "", "-", "").Replace(strings.ToLower(name))
+}
+
 // names lists columns.
 func (t *table) names(columns []int) []string {
 	var out []string
@@ -245,10 +247,7 @@ func (t *table) names(columns []int) []string {
 
 // pick leaves the rows that a source asks for.
 func (t *table) pick(where map[string]string) error {
-	all := make([]int, len(t.columns))
-	for i := range all {
-		all[i] = i
-	}
+	all := t.allColumns()
 	for _, key := range slices.Sorted(maps.Keys(where)) {
 		found := t.matching(key, all)
 		if len(found) != 1 {

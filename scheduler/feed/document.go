@@ -91,8 +91,9 @@ func after(n node, i int) int {
 	return i
 }
 
-// readDocument finds the lists of times and values of a JSON document.
-func readDocument(name, text string) ([]*table, error) {
+// readDocument finds the lists of times and values of a JSON document. Where it has none, a
+// filter may still name the columns of a list of present values.
+func readDocument(name, text string, where map[string]string) ([]*table, error) {
 	if !json.Valid([]byte(text)) {
 		err := json.Unmarshal([]byte(text), new(json.RawMessage))
 		at := len(text)
@@ -102,23 +103,28 @@ func readDocument(name, text string) ([]*table, error) {
 		return nil, workload.Errorf(workload.Invalid, "%s:%d: not JSON: %w", name, strings.Count(text[:at], "\n")+1, err).
 			Hint(`write an array of objects, such as [{"time": "2026-11-20T15:00:00Z", "price": 47.5}]`)
 	}
-	f := finder{name: name}
+	f := finder{name: name, wanted: (*table).timed}
 	root := node(strings.TrimSpace(text))
 	f.walk(root, "", nil, 0)
+	if len(f.found) == 0 && len(where) > 0 {
+		f.wanted = func(t *table) bool { return t.hasColumns(where) }
+		f.walk(root, "", nil, 0)
+	}
 	if len(f.found) == 0 {
 		f.single(root, nil, 0)
 	}
 	if len(f.found) == 0 {
 		return nil, workload.Errorf(workload.Invalid, "%s: has no array of objects with a time and a value", name).
-			Hint(`write one such as [{"time": "2026-11-20T15:00:00Z", "price": 47.5}]`)
+			Hint(`write one such as [{"time": "2026-11-20T15:00:00Z", "price": 47.5}], or pick a row of present values by its columns with where`)
 	}
 	return f.found, nil
 }
 
 // finder collects the lists of a document.
 type finder struct {
-	name  string
-	found []*table
+	name   string
+	found  []*table
+	wanted func(*table) bool
 }
 
 // maxDepth is how deep a list may lie.
@@ -139,7 +145,7 @@ func (f *finder) walk(n node, path string, beside map[string]string, depth int) 
 			}
 			return false
 		})
-		if t := rowsOf(n, path); len(f.found) == before && t.timed() {
+		if t := rowsOf(n, path); len(f.found) == before && f.wanted(t) {
 			f.add(t, path, beside)
 		}
 		return
@@ -148,11 +154,11 @@ func (f *finder) walk(n node, path string, beside map[string]string, depth int) 
 		return
 	}
 	beside = besideIn(n, beside)
-	if t := columnsOf(n); t.timed() {
+	if t := columnsOf(n); f.wanted(t) {
 		f.add(t, path, beside)
 		return
 	}
-	if t := keyed(n); t.timed() {
+	if t := keyed(n); f.wanted(t) {
 		f.add(t, path, beside)
 		return
 	}
@@ -423,7 +429,9 @@ func keyed(n node) *table {
 	if times && len(t.columns) == 1 {
 		t.columns = append(t.columns, "value")
 	}
-	if !times {
+	if !times && slices.Contains(t.columns, "name") {
+		t.columns[0] = "key"
+	} else if !times {
 		t.columns[0] = "name"
 	}
 	return t

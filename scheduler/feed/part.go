@@ -22,7 +22,8 @@ func part(text, path string) (string, error) {
 	for rest := strings.TrimPrefix(path, "$"); rest != ""; {
 		key, next, ok := step(rest)
 		if !ok {
-			return "", workload.Errorf(workload.Invalid, `path %s is not of the form $.a.b[0] or $["a"][-1]`, path)
+			return "", workload.Errorf(workload.Invalid, `path %s is not of the form $.a.b[0] or $["a"][-1]`, path).
+				Hint("to pick a row by its content, write column and where in the source, such as where: {algorithm: KAWPOW}")
 		}
 		found, has := n.member(key)
 		if !has {

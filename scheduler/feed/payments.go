@@ -66,7 +66,7 @@ func paymentTable(name string, data []byte, encoding string) (*table, error) {
 		t, err = readWorkbook(name, in.body, &Ask{})
 	case strings.HasPrefix(head, "{"), strings.HasPrefix(head, "["):
 		var lists []*table
-		if lists, err = readDocument(name, in.body); err == nil {
+		if lists, err = readDocument(name, in.body, nil); err == nil {
 			if t = joined(lists); t == nil {
 				t, err = one(lists, "")
 			}

@@ -160,6 +160,15 @@ func (p *Poller) feed(ctx context.Context, set *config.Set, d config.Document, n
 // that is. NotFound: the policy has no such feed.
 func (p *Poller) Series(ctx context.Context, set *config.Set, name string, now workload.Instant) (s Series, source string, err error) {
 	d, found := set.Lookup(config.Key{Kind: config.KindFeed, Name: name})
+	if prices, _ := set.Get(config.Key{Kind: config.KindPrices, Name: name}); !found && prices.Prices != nil {
+		var feeds []string
+		for feed := range set.OfKind(config.KindFeed) {
+			if feed.ImpliedBy == name {
+				feeds = append(feeds, feed.Name)
+			}
+		}
+		return Series{}, "", workload.Errorf(workload.Invalid, "%s is no feed", prices.Key()).Hint("name one of its feeds: %s", few(feeds))
+	}
 	if !found {
 		return Series{}, "", workload.Errorf(workload.NotFound, "there is no feed %.100q", name).Hint("sluice policy get Feed")
 	}
@@ -303,7 +312,8 @@ func (p *Poller) file(ask Ask) (Series, error) {
 			return Series{}, err
 		}
 		text.growing = !version.settled
-		return read(ask.File, text, ask)
+		s, err := read(ask.File, text, ask)
+		return s.writtenAt(workload.InstantOf(info.ModTime())), err
 	})
 }
 
@@ -320,7 +330,7 @@ func (p *Poller) answer(ask Ask, r request, a answer) (Series, error) {
 			return Series{}, err
 		}
 		if value := scalar(text.body); value != "" {
-			return single(Point{Value: value}, ask)
+			return valueAt(shown(ask.URL), a.text.body, value, ask)
 		}
 		return read(shown(ask.URL), text, ask)
 	})

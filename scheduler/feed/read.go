@@ -17,7 +17,11 @@ func ReadFile(path string, ask Ask) (Series, error) {
 	if err != nil {
 		return Series{}, err
 	}
-	return read(path, text, ask)
+	s, err := read(path, text, ask)
+	if info, statErr := os.Stat(path); statErr == nil {
+		s = s.writtenAt(workload.InstantOf(info.ModTime()))
+	}
+	return s, err
 }
 
 func fileText(path string) (text, error) {
@@ -82,7 +86,7 @@ func tableOf(name string, in text, ask *Ask) (t *table, err error) {
 			}
 		}
 		var lists []*table
-		if lists, err = readDocument(name, text); err == nil {
+		if lists, err = readDocument(name, text, ask.Where); err == nil {
 			t, err = one(lists, ask.Column)
 		}
 	default:
@@ -107,11 +111,12 @@ func (t *table) series(ask Ask) (Series, error) {
 		return Series{}, err
 	}
 	r, ends := t.clock()
-	if r.at < 0 {
+	present := r.at < 0 && len(ask.Where) > 0
+	if r.at < 0 && !present {
 		return Series{}, workload.Errorf(workload.Invalid, "%s: %q is not a time: use 2026-11-20, 2026-11-20T15 or RFC 3339", t.place(0), cell(t.rows[0], 0)).
 			Hint("one column has to give the time; these were found: %s", few(t.columns))
 	}
-	if t.zoned(r.at) && slices.ContainsFunc(t.timeColumns(), func(c int) bool { return !t.zoned(c) && !lateName.MatchString(t.columns[c]) }) {
+	if !present && t.zoned(r.at) && slices.ContainsFunc(t.timeColumns(), func(c int) bool { return !t.zoned(c) && !lateName.MatchString(t.columns[c]) }) {
 		ask.Zone = "" // it is that of the other column
 	}
 	if ask.Currency == "" && strings.HasPrefix(ask.Unit, "ct/") { // somebody looks at cents, of whatever currency
@@ -120,6 +125,9 @@ func (t *table) series(ask Ask) (Series, error) {
 	want, _ := unitOf(ask.Unit, "")
 	if _, _, pair := config.Pair(ask.Unit); want.money == "" || pair && ask.Currency != "" { // the order of a pair says nothing
 		want.money = ask.Currency
+	}
+	if present {
+		return t.presentValue(r, ask, want)
 	}
 	if err := t.choose(&r, ask, want); err != nil {
 		return Series{}, err

@@ -17,7 +17,10 @@ func (t *table) unit(column int, money string) (unit, error) {
 		return u, err
 	}
 	currency := t.fact("currency")
-	for _, text := range []string{t.fact("unit"), publisherOf(t.columns).unit(t.columns[column])} {
+	if code := t.statedCurrency(column); code != "" {
+		u, currency = unit{money: code, name: code}, code
+	}
+	for _, text := range []string{t.companion(column, "unit"), t.fact("unit"), publisherOf(t.columns).unit(t.columns[column])} {
 		if strings.HasPrefix(text, "/") {
 			if u.money != "" {
 				currency = u.money

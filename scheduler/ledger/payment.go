@@ -50,5 +50,6 @@ type Import struct {
 // CoinPrice is what one coin was worth in an hour, by a feed.
 type CoinPrice struct {
 	Micro int64
+	Exact string // The price as a decimal, where Micro cannot hold all its digits.
 	Feed  string
 }

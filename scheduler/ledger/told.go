@@ -25,6 +25,8 @@ type CoinPrices struct {
 	Feed  string            `json:"feed"`
 	Hours []int64           `json:"hours"`
 	Micro []int64           `json:"micro"`
+	// Exact has the decimals of the prices that Micro cuts, by hour.
+	Exact map[int64]string `json:"exact,omitempty" since:"12"`
 }
 
 // TellPrices brings the prices of hours into the form of a snapshot.
@@ -43,6 +45,13 @@ func TellPrices(prices map[CoinHour]CoinPrice) []CoinPrices {
 			of[source{at.Coin, p.Feed}] = list
 		}
 		list.Hours, list.Micro = append(list.Hours, int64(at.At/workload.HourMillis)), append(list.Micro, p.Micro)
+		if p.Exact == "" {
+			continue
+		}
+		if list.Exact == nil {
+			list.Exact = map[int64]string{}
+		}
+		list.Exact[int64(at.At/workload.HourMillis)] = p.Exact
 	}
 	var out []CoinPrices
 	for _, s := range slices.SortedFunc(maps.Keys(of), func(a, b source) int { return cmp.Or(cmp.Compare(a.coin, b.coin), cmp.Compare(a.feed, b.feed)) }) {
@@ -61,7 +70,7 @@ func (t Told) Enter(s *Sheet) {
 			if s.Prices == nil {
 				s.Prices = map[CoinHour]CoinPrice{}
 			}
-			s.Prices[CoinHour{Coin: p.Coin, At: workload.Instant(hour * workload.HourMillis)}] = CoinPrice{Micro: p.Micro[i], Feed: p.Feed}
+			s.Prices[CoinHour{Coin: p.Coin, At: workload.Instant(hour * workload.HourMillis)}] = CoinPrice{Micro: p.Micro[i], Exact: p.Exact[hour], Feed: p.Feed}
 		}
 	}
 }

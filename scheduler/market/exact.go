@@ -23,13 +23,10 @@ func (u Unit) steps() *big.Rat {
 
 // number returns the number that a value and its exact form stand for.
 func (u Unit) number(value int64, exact string) *big.Rat {
-	if exact != "" {
-		if r, err := workload.ParseDecimal(exact); err == nil {
-			return r
-		}
+	if u == UnitDifficulty && exact == "" {
+		return big.NewRat(value, 1)
 	}
-	r := big.NewRat(value, 1)
-	return r.Quo(r, u.steps())
+	return workload.ExactOr(exact, value)
 }
 
 // fixed splits a number into its value, rounded down, and its exact form where the value differs.
@@ -81,11 +78,6 @@ func (o Observation) Rounded() Observation {
 // NeedsExact reports whether nothing is left of the number without its exact form.
 func (o Observation) NeedsExact() bool {
 	return o.Exact != "" && (o.Value == 0 || o.Value == math.MaxInt64)
-}
-
-// Original returns the observation before its conversion.
-func (o Observation) Original() Observation {
-	return Observation{Feed: o.Feed, Unit: o.Unit, Value: o.FX.Value, Scale: o.FX.Scale, Exact: o.FX.Exact, At: o.At, Source: o.Source}
 }
 
 // Float returns the observation in steps of its Value, to compare it with others of its feed.

@@ -54,11 +54,15 @@ const DefaultStale = 36 * workload.HourMillis
 
 // Stale reports whether a quote is too old to decide by.
 func (q Quote) Stale(feed *config.Feed, now workload.Instant) bool {
-	limit := workload.Instant(DefaultStale)
+	return q.At < now-staleAfter(feed) // not now-q.At, which a hostile instant could overflow
+}
+
+// staleAfter returns the age from which a feed's quote is stale.
+func staleAfter(feed *config.Feed) workload.Instant {
 	if feed != nil && feed.Gate.Stale > 0 {
-		limit = workload.Instant(feed.Gate.Stale.Milliseconds())
+		return workload.Instant(feed.Gate.Stale.Milliseconds())
 	}
-	return q.At < now-limit // not now-q.At, which a hostile instant could overflow
+	return DefaultStale
 }
 
 // Observe takes a new value under the feed's gate and returns the quote now in

@@ -292,7 +292,7 @@ func (m *mender) valueLots(ctx context.Context, version string) error {
 	}
 	worth := map[ledger.CoinHour]ledger.CoinPrice{}
 	for at, booked := range paid { // each alone: order does not matter
-		if p, ok := m.worth(at, booked.Feed == ""); ok && p.Micro != booked.Micro {
+		if p, ok := m.worth(at, booked.Feed == ""); ok && (p.Micro != booked.Micro || p.Exact != booked.Exact) {
 			worth[ledger.CoinHour{Coin: coin, At: at}] = p
 		}
 	}
@@ -328,7 +328,8 @@ func (m *mender) worth(at workload.Instant, missing bool) (ledger.CoinPrice, boo
 		if r := m.reader(i); r.past != nil {
 			o, _, ok := r.past.At(name, end)
 			if dated := o.Source != "constant" || m.terms[i].Backdated != 0 && i == m.at(end); ok && dated && o.Unit == market.UnitPrice && end-o.At <= valueLife {
-				return ledger.CoinPrice{Micro: o.Value, Feed: name}, true
+				o = forLog(m.view, []market.Observation{o})[0]
+				return ledger.CoinPrice{Micro: o.Value, Exact: o.Exact, Feed: name}, true
 			}
 		}
 		if !missing {

@@ -4,6 +4,8 @@ package prices
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -15,7 +17,9 @@ import (
 	"github.com/sluice-project/sluice/scheduler/feed"
 	"github.com/sluice-project/sluice/scheduler/leader"
 	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -151,8 +155,21 @@ func (s *Service) ReadFeed(ctx context.Context, name string) (*sluicev1.FeedSeri
 		return nil, err
 	}
 	out := &sluicev1.FeedSeries{Source: source, Column: series.Column, Zone: series.Zone, Unit: series.Unit, Currency: series.Currency, Notes: series.Notes}
+	out.Notes = append(slices.Clip(out.Notes), tradeNotes(v, s.Clock.At(v), name)...)
 	for _, p := range series.Points {
 		out.Points = append(out.Points, &sluicev1.FeedPoint{AtMs: int64(p.At), Value: strings.TrimSpace(p.Value)})
 	}
 	return out, nil
+}
+
+// tradeNotes give the hashprices that rest on a feed, in the unit of their trade.
+func tradeNotes(v *state.View, now workload.Instant, name string) []string {
+	var notes []string
+	for _, h := range market.Hashprices(v.Acted(), v.Quotes, now) {
+		needs := slices.ContainsFunc(v.Policy.Earns(h.Coin), func(ref *config.FeedRef) bool { return ref != nil && ref.Feed == name })
+		if needs && h.PerDay != nil {
+			notes = append(notes, fmt.Sprintf("%s earns %s %s", h.Coin, workload.FormatPrice(h.PerDay), h.Unit))
+		}
+	}
+	return notes
 }

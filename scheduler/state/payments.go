@@ -62,5 +62,5 @@ func (s *State) notePrice(coin workload.CoinName) {
 	if s.memo.sheet.Prices == nil {
 		s.memo.sheet.Prices = map[ledger.CoinHour]ledger.CoinPrice{}
 	}
-	s.memo.sheet.Prices[ledger.CoinHour{Coin: coin, At: s.At - s.At%workload.HourMillis}] = ledger.CoinPrice{Micro: q.Value, Feed: c.Price.Feed}
+	s.memo.sheet.Prices[ledger.CoinHour{Coin: coin, At: s.At - s.At%workload.HourMillis}] = ledger.CoinPrice{Micro: q.Value, Exact: q.Exact, Feed: c.Price.Feed}
 }

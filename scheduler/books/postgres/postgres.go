@@ -324,6 +324,9 @@ func payments(d books.Day, date time.Time) [][]any {
 		if l.Priced {
 			row[12], row[13], row[14] = decimal(l.Price.Micro, 6), decimal(int64(l.Value()), 6), plain(l.Price.Feed)
 		}
+		if exact := (pgtype.Numeric{}); l.Price.Exact != "" && exact.Scan(l.Price.Exact) == nil {
+			row[12] = exact
+		}
 		out = append(out, row)
 	}
 	return out

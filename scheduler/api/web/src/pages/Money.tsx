@@ -1,6 +1,6 @@
 import { Button, NativeSelect } from '@mantine/core';
 import { useSearch } from '@tanstack/react-router';
-import { useBooks, useBridge, useMoney, useMonths, useTargetCosts } from '../api/queries';
+import { useBooks, useBridge, useMoney, useMonths, useStatus, useTargetCosts } from '../api/queries';
 import type { Books, BooksRow, Month } from '../api/types';
 import { Waterfall } from '../charts/Waterfall';
 import { keys, monthsOf, type MoneySearch, periods, pnlGrid, steps } from '../fmt/books';
@@ -11,6 +11,7 @@ import { instant, offset } from '../fmt/time';
 import { daysOf, HOUR, quoted, whereOf } from '../fmt/view';
 import { useGo, useTime, useView } from '../parts/address';
 import { Card, Fail } from '../parts/bits';
+import { Hashprices } from '../parts/Hashprices';
 import { Loading, Source } from '../parts/known';
 import { without } from '../parts/MoneyCard';
 import { Imports, Months } from '../parts/MoneyMonths';
@@ -34,6 +35,7 @@ export function Money() {
   const against = view.before ? bridge : undefined;
   const earlier = useBooks({ from: against?.against_from, to: against?.against_to, where, by: [by] }, against !== undefined);
   const months = useMonths();
+  const status = useStatus().data;
   const period = `--from ${from}${to === from ? '' : ` --to ${to}`}`;
   const command = [period, ...where.map((w) => `--where ${quoted(w)}`)].join(' ');
   const days = { from, to, where, period, command };
@@ -61,6 +63,7 @@ export function Money() {
               {(b) => <Rows books={b} by={b.by[0] ?? by} before={against && !earlier.isPlaceholderData ? earlier.data : undefined} />}
             </Asked>
           </Card>
+          <Hashprices list={status?.hashprices ?? []} now={now} zone={zone} />
           <TenantCostsCard {...days} />
           <div className="two even flush">
             <BreakEvenCard {...days} />

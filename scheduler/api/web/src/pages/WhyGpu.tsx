@@ -10,6 +10,7 @@ import { assignedOf, colourKey, optionText, parseUse, shortId, useOf, useText } 
 import { zoneOf } from '../fmt/zone';
 import { ActOn } from '../parts/ActOn';
 import { Card, Code, Command, Pending, State, Why } from '../parts/bits';
+import { Hashprices } from '../parts/Hashprices';
 import { History } from '../parts/History';
 import { Source } from '../parts/known';
 import { Measured } from '../parts/Measured';
@@ -73,6 +74,7 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
             </Source>
           </section>
           <Alternatives e={e} zone={zone} />
+          <Hashprices list={e.hashprices} now={now} zone={zone} />
           <Measured list={g.benchmarks} />
           <History e={e} zone={zone} />
         </div>
