@@ -59,7 +59,7 @@ func Diff(before, after *Set) []Change {
 	add := func(op Op, key Key, old, now Document) {
 		fields := diffFields(flatten(old), flatten(now))
 		if op != Changed || len(fields) > 0 {
-			out = append(out, Change{op, key, fields})
+			out = append(out, Change{op, key, maskPassword(key, fields)})
 		}
 	}
 	var old, now []Document
