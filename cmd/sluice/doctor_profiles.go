@@ -8,25 +8,30 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// profiles says why a new cluster does nothing: what a device of an unknown model does and
-// draws, nobody can say.
+// profiles names the models for which the policy lacks something.
 func (c checkup) profiles(gpus []*sluicev1.Gpu) {
-	models, unminable, n := map[string]bool{}, map[string]bool{}, int64(0)
+	unknown, unminable, unmetered := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	var n int64
 	for _, g := range gpus {
-		if g.GetReason() != string(workload.CodeNoProfile) {
-			continue
-		}
-		if slices.ContainsFunc(g.GetReasonFigures(), func(f *sluicev1.Figure) bool { return f.GetName() == "missing" }) {
+		switch {
+		case g.GetReason() != string(workload.CodeNoProfile):
+		case g.GetAssigned() == string(workload.Mining):
+			unmetered[g.GetModel()] = true
+		case slices.ContainsFunc(g.GetReasonFigures(), func(f *sluicev1.Figure) bool { return f.GetName() == "missing" }):
 			unminable[g.GetModel()] = true
-		} else {
-			models[g.GetModel()] = true
+		default:
+			unknown[g.GetModel()] = true
 			n++
 		}
 	}
+	names := func(models map[string]bool) string { return some(slices.Sorted(maps.Keys(models))) }
+	if len(unmetered) > 0 {
+		c.warn("profiles", "give its power in a DeviceProfile; sluice example profiles shows examples", "%s reports no power, so it mines at any price", names(unmetered))
+	}
 	if len(unminable) > 0 {
-		c.warn("profiles", "for mining, a Coin with a Pool and a Miner has to name the algorithm of one of the profile's modes", "nothing is there to mine for %s", some(slices.Sorted(maps.Keys(unminable))))
+		c.warn("profiles", "for mining, a Coin with a Pool and a Miner has to name the algorithm of one of the profile's modes", "nothing is there to mine for %s", names(unminable))
 	}
 	if n > 0 {
-		c.warn("profiles", "sluice example profiles shows examples; sluice policy apply -f FILE", "%s no work: no DeviceProfile names %s", count(n, "device")+" can be given", some(slices.Sorted(maps.Keys(models))))
+		c.warn("profiles", "sluice example profiles shows examples; sluice policy apply -f FILE", "%s no work: no DeviceProfile names %s", count(n, "device")+" can be given", names(unknown))
 	}
 }

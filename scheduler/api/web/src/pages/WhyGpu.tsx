@@ -67,7 +67,7 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
         <div className="stackv">
           <section className="card" aria-label="Verdict">
             <p className="verdict">{trueMinus(e.verdict)}</p>
-            <Margin b={e.now} coin={colourKey(use, slot)} pays={use.kind === 'training' ? 'the job’s bid' : use.kind === 'mining' ? `${use.coin} for its hash rate, after fees` : 'no revenue'} currency={e.currency} parked={e.alternatives.find((a) => a.use === 'parked')?.money} />
+            <Margin b={e.now} sim={g.sim} coin={colourKey(use, slot)} pays={use.kind === 'training' ? 'the job’s bid' : use.kind === 'mining' ? `${use.coin} after fees` : 'no revenue'} currency={e.currency} parked={e.alternatives.find((a) => a.use === 'parked')?.money} />
             <Thresholds e={e} />
             <Source asks="explain" command={`sluice explain gpu ${g.id}`}>
               <span>plan {e.plan.id} · gap {share(e.plan.gap_ppm, 2)} proven · {e.quote_age_ms < 0 ? 'no price needed' : `prices ${span(e.quote_age_ms)} old`}</span>
@@ -86,11 +86,12 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
   );
 }
 
-function Margin({ b, coin, pays, currency, parked }: { b: Breakdown; coin: string; pays: string; currency: string; parked: Breakdown | undefined }) {
+function Margin({ b, sim, coin, pays, currency, parked }: { b: Breakdown; sim: boolean; coin: string; pays: string; currency: string; parked: Breakdown | undefined }) {
+  const source = (measured: boolean) => (sim ? '' : measured ? ', measured' : ', assumed');
   const parts: [string, number, string, string][] = [
-    ['gross', b.gross, `var(--u-${/^(btc|kas|rvn|coinx|train)$/.test(coin) ? coin : 'park'})`, pays],
+    ['gross', b.gross, `var(--u-${/^(btc|kas|rvn|coinx|train)$/.test(coin) ? coin : 'park'})`, b.hashrate > 0 ? `${pays}; ${hashrate(b.hashrate)}${source(b.hashrate_measured)}` : pays],
     ['− risk', -b.risk, 'var(--ink-3)', b.risk ? 'allows for a fall of the price before the sale; not booked' : 'none'],
-    ['− energy', -b.energy, 'var(--ink-3)', energyText(b, currency)],
+    ['− energy', -b.energy, 'var(--ink-3)', energyText(b, currency) + source(b.watts_measured)],
   ];
   // One axis from the lowest running sum to the highest; zero is always on it.
   let run = 0;
