@@ -65,6 +65,7 @@ func (o *operator) explainGpu(ctx context.Context, text string) (*sluicev1.GpuEx
 		Now: breakdown(x, x.Now), ParksBelowGrossMicroPerHour: int64(max(x.ParksBelow, -1)), ParksAboveEnergyMicroPerKwh: max(x.ParksAbove, -1),
 		QuoteAgeMs: -1, HorizonMs: x.Horizon.Milliseconds(), MarketMs: int64(now), EnergyAssumed: !x.Priced && x.Micro != 0, Quotes: convertedFor(v, x, d, now)}
 	m.Verdict = deviceVerdict(d, x, now, f.currency)
+	m.Hashprices = hashpricesFor(v, x, now)
 	if len(stakes) > 0 && stakes[0].Instead == d.Assigned {
 		m.Verdict += fmt.Sprintf(" Target %s will have it %s once it may change.", stakes[0].Target, orders(stakes[0].Use))
 	} else if len(stakes) > 0 {
