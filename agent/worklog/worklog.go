@@ -66,7 +66,11 @@ func (l *Log) Add(s workload.Sample, activity Activity, at workload.Instant, spe
 	}
 	next := span{From: at, To: at, Epoch: activity.Epoch, Hashrate: paidHashrate(s, activity), WattMillis: -1}
 	if len(spans) > 0 {
-		switch last := spans[len(spans)-1]; {
+		last := spans[len(spans)-1]
+		if next.Hashrate < 0 && last.Epoch == next.Epoch && last.Hashrate >= 0 {
+			next.Hashrate = 0 // A miner that no longer tells its rate may have stopped.
+		}
+		switch {
 		case at <= last.To:
 			return
 		case at-last.To <= pause:

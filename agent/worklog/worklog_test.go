@@ -36,6 +36,9 @@ func TestSpans(t *testing.T) {
 		"work for another pool earns nothing": {
 			[]step{{0, mining, 100, 10, ""}, {10, mining, 100, 10, "other.example:3333"}}, 10,
 			[]workload.WorkSpan{{From: 0, To: 10, Epoch: 7, Watts: 10}}},
+		"a miner that falls silent earns nothing": {
+			[]step{{0, mining, 100, 10, ""}, {10, mining, 100, 10, ""}, {20, mining, -1, 10, ""}}, 20,
+			[]workload.WorkSpan{{From: 0, To: 20, Epoch: 7, Hashrate: 50, Watts: 10}}},
 		"the time without power stays unknown": {
 			[]step{{0, mining, 100, 10, ""}, {10, mining, 100, 10, ""}, {500, mining, 100, 10, ""}, {510, Activity{}, 0, 2, ""}}, 900,
 			[]workload.WorkSpan{{From: 0, To: 10, Epoch: 7, Hashrate: 100, Watts: 10}, {From: 500, To: 510, Watts: 2}}},
@@ -60,6 +63,12 @@ func TestSpans(t *testing.T) {
 		if !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
+	}
+}
+
+func TestAMinerWithoutAPoolEarnsNothing(t *testing.T) {
+	if got := paidHashrate(workload.Sample{Hashrate: 100, NoPool: true}, mining); got != 0 {
+		t.Errorf("hashrate: got %d, want 0", got)
 	}
 }
 

@@ -69,6 +69,9 @@ func (a *app) showVerification(v *sluicev1.LedgerVerification) {
 	l.add("ledger", "%s", verdict)
 	l.add("entries", "%d, up to log index %d", v.GetEntries(), v.GetToIndex())
 	l.add("covers", "%s device-hours, net %s%s", workload.Decimal(v.GetDeviceMillis()*10/36, 2), workload.Decimal(v.GetNet(), 4), withoutWords(v.GetUnpricedWh(), unearned(v.GetUnpricedMiningMs(), v.GetUnpricedCoins())))
+	if ms := v.GetUnknownMs(); ms > 0 {
+		l.add("unknown", "%s", unknownHours(ms))
+	}
 	l.add("head", "%s", v.GetHead())
 	if v.GetText() != "" {
 		l.add("note", "%s", v.GetText())

@@ -191,7 +191,7 @@ func (a *app) aboutBooks(m *sluicev1.Books) {
 		fmt.Fprintf(a.err, "%s of %s kWh estimated: they were not measured\n", workload.Decimal(t.GetEstimatedWh()*1000, 2), workload.Decimal(t.GetWh()*1000, 2))
 	}
 	if ms := m.GetUnknownMs(); ms > 0 {
-		fmt.Fprintf(a.err, "%s: no leader saw them, and no node has reported on them\n", unknownHours(ms))
+		fmt.Fprintf(a.err, "unknown: %s\n", unknownHours(ms))
 	}
 	if later := m.GetLater(); later.GetNet() != 0 {
 		fmt.Fprintf(a.err, "as closed; later corrections change the net of these months by %s %s: --known shows them as they are known now\n", workload.Decimal(later.GetNet(), 2), clean(m.GetCurrency()))
@@ -203,7 +203,7 @@ func (a *app) aboutBooks(m *sluicev1.Books) {
 
 // unknownHours describes device time that nobody saw.
 func unknownHours(ms int64) string {
-	return workload.Decimal(workload.MulDiv(ms, 100, workload.HourMillis, workload.Up)*10_000, 2) + " device-hours unknown"
+	return workload.Decimal(workload.MulDiv(ms, 100, workload.HourMillis, workload.Up)*10_000, 2) + " device-hours that nobody saw"
 }
 
 // column shows hundredths, and files get millionths: of either the rows add up to the total.

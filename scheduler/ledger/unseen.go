@@ -28,6 +28,19 @@ func (b *Book) unseenWatts(site workload.SiteName) int64 {
 	return sum
 }
 
+// UnknownMillis is the device time of some hours that nobody saw.
+func UnknownMillis(hours []Hour) int64 {
+	var sum int64
+	for _, h := range hours {
+		for _, l := range h.Lines {
+			if l.Use == workload.Unknown {
+				sum += l.Millis
+			}
+		}
+	}
+	return sum
+}
+
 // Recovered is what Recover added to one line of one hour. The line of unknown time gets negative
 // Millis.
 type Recovered struct {

@@ -65,36 +65,45 @@ func (s *State) applyWork(c WorkReported) Result {
 // time after its lease, cost their energy and earn nothing.
 func (s *State) recoverSpan(d Device, gap Gap, span workload.WorkSpan, speed int64) []ledger.Recovered {
 	from, to := max(span.From, gap.From), min(span.To, gap.To)
-	unpaid := ledger.Doing{Site: gap.Site, Use: workload.Use{Kind: workload.Parked}, Watts: s.Rate(s.Policy, &d).Rest(), Reason: workload.Why(workload.CodeSilent), Sim: d.Sim}
-	if span.Epoch != 0 {
-		unpaid.Use.Kind = workload.Draining
-	}
-	if span.Watts >= 0 {
-		unpaid.Watts = market.MeterWatts(min(span.Watts, maxReportedWatts), market.PUE(s.Policy, gap.Site, d.Hall))
-	}
-	unpaid.Estimated = span.Watts < 0 && !d.Sim
 	i := slices.IndexFunc(gap.Grants, func(g Grant) bool { return g.Epoch == span.Epoch })
 	if i < 0 {
-		return s.Book.Recover(d.ID, from, to, unpaid)
+		return s.Book.Recover(d.ID, from, to, s.unpaidDoing(d, gap, span))
 	}
-
-	grant, paid, paidUntil := gap.Grants[i], unpaid, to
-	paid.Use, paid.Reason, paid.Plan = grant.Use, grant.Reason, grant.Plan
-	if span.Watts < 0 {
-		paid.Watts = grant.Work.Watts
+	grant := gap.Grants[i]
+	if !market.Plausible(span.Hashrate, grant.Work.Hash) {
+		span.Hashrate = -1
 	}
-	if grant.Use.Kind == workload.Training {
-		paid.Rate, paid.Tenant = grant.Work.Rate, grant.Work.Tenant
-		lease := workload.MulDiv(grant.Lease.Milliseconds(), max(speed, 1), 1, workload.Down)
-		paidUntil = min(to, gap.From+workload.Instant(min(lease, lastInstant)))
-	} else {
+	paid := s.reportedDoing(d, gap, span, grant)
+	if grant.Use.Kind == workload.Mining {
 		paid.Coin, paid.Hash = grant.Work.Coin, grant.Work.Hash
 		if span.Hashrate >= 0 {
 			paid.Hash = market.AfterFees(s.Policy, grant.Work.Pool, grant.Work.Miner, span.Hashrate)
 		}
+		return s.Book.Recover(d.ID, from, to, paid)
 	}
+	paid.Rate, paid.Tenant = grant.Work.Rate, grant.Work.Tenant
+	lease := workload.MulDiv(grant.Lease.Milliseconds(), max(speed, 1), 1, workload.Down)
+	paidUntil := min(to, gap.From+workload.Instant(min(lease, lastInstant)))
 	entries := s.Book.Recover(d.ID, from, paidUntil, paid)
-	return append(entries, s.Book.Recover(d.ID, max(from, paidUntil), to, unpaid)...)
+	return append(entries, s.Book.Recover(d.ID, max(from, paidUntil), to, s.unpaidDoing(d, gap, span))...)
+}
+
+// unpaidDoing is a span of rest, or of work that no grant covers.
+func (s *State) unpaidDoing(d Device, gap Gap, span workload.WorkSpan) ledger.Doing {
+	span.Hashrate = -1
+	do := s.reportedDoing(d, gap, span, Grant{Use: workload.Use{Kind: workload.Parked}, Reason: workload.Why(workload.CodeSilent)})
+	if span.Epoch != 0 {
+		do.Use.Kind = workload.Draining
+	}
+	return do
+}
+
+// reportedDoing is a span without its income. The device is rated as it stood under the grant.
+func (s *State) reportedDoing(d Device, gap Gap, span workload.WorkSpan, grant Grant) ledger.Doing {
+	d.Site, d.Use, d.Assigned, d.Work, d.Defies = gap.Site, grant.Use, grant.Use, grant.Work, workload.Defiance{}
+	do := ledger.Doing{Site: gap.Site, Use: grant.Use, Reason: grant.Reason, Plan: grant.Plan, Sim: d.Sim}
+	do.Watts, do.Estimated = s.Rate(s.Policy, &d).Observed(min(span.Watts, maxReportedWatts), span.Hashrate)
+	return do
 }
 
 // maxReportedWatts keeps a false report from overflowing the books.
