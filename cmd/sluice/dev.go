@@ -308,7 +308,11 @@ func (d *dev) applyPolicy(ctx context.Context) error {
 		return err
 	}
 	var edits []config.Edit
+	stored := config.NewSet(have.Documents...)
 	for i := range docs {
+		if kept := stored.Pool(workload.PoolName(docs[i].Name)); kept != nil && docs[i].Pool != nil {
+			docs[i].Pool.LastResort = kept.LastResort // The cluster of an earlier release refuses the key.
+		}
 		if len(have.Documents) == 0 || docs[i].Kind == config.KindPool || docs[i].Kind == config.KindFeed {
 			edits = append(edits, config.Edit{Put: &docs[i]})
 		}

@@ -13,7 +13,8 @@ func TestTheNextPoolReplacesAnAvoidedOne(t *testing.T) {
 	for name, rest := range map[string]string{
 		"main": "coin: BTC\nscheme: FPPS", "spare": "coin: BTC\nscheme: FPPS\nfee: 1%", "near": "coin: BTC\nscheme: FPPS\nfee: 2%\nscope: {site: near}",
 		"own": "coin: BTC\nscheme: FPPS\nscope: {tenant: client}", "own-spare": "coin: BTC\nscheme: FPPS\nfee: 1%\nscope: {tenant: client}",
-		"solo": "coin: BCH\nscheme: SOLO", "pooled": "coin: BCH\nscheme: FPPS\nfee: 1%",
+		"practice": "coin: BTC\nscheme: FPPS\nfee: 0.5%\nlastResort: true",
+		"solo":     "coin: BCH\nscheme: SOLO", "pooled": "coin: BCH\nscheme: FPPS\nfee: 1%",
 	} {
 		text += fmt.Sprintf("---\nkind: Pool\nname: %s\nendpoints: [\"stratum+tcp://127.0.0.1:1\"]\nwallet: w\n%s\n", name, rest)
 	}
@@ -31,7 +32,8 @@ func TestTheNextPoolReplacesAnAvoidedOne(t *testing.T) {
 		want    workload.PoolName
 	}{
 		{free, "far", "BTC", []workload.PoolName{"main"}, "spare"},
-		{free, "far", "BTC", []workload.PoolName{"main", "spare"}, ""},
+		{free, "far", "BTC", []workload.PoolName{"main", "spare"}, "practice"},
+		{free, "far", "BTC", []workload.PoolName{"main", "spare", "practice"}, ""},
 		{free, "near", "BTC", []workload.PoolName{"near"}, "main"},
 		{free, "theirs", "BTC", []workload.PoolName{"own"}, "own-spare"},
 		{free, "theirs", "BTC", []workload.PoolName{"own", "own-spare"}, ""},

@@ -99,7 +99,7 @@ func lot(id workload.DeviceID) workload.PPM {
 }
 
 // of picks a coin's pool: the device's own, else the fleet's with the lowest fee, by name where
-// fees are equal.
+// fees are equal. The next one replaces a pool that is avoided.
 func (p Pools) of(set *config.Set, coin workload.CoinName) (best workload.PoolName, fee workload.PPM, found bool) {
 	for name := range strings.FieldsSeq(p.names) {
 		if pool := set.Pool(workload.PoolName(name)); pool != nil && pool.Coin == coin {
@@ -109,16 +109,35 @@ func (p Pools) of(set *config.Set, coin workload.CoinName) (best workload.PoolNa
 	if p.owned {
 		return "", 0, false
 	}
+	if !p.avoidsCoin(set, coin) {
+		return cheapest(set, coin, func(config.Document) bool { return true })
+	}
 	// A ban on pools lets a solo coin go on, so its second choice must be solo too.
-	soloOnly := p.badPools != "" && bansPools(set) && Solo(set, coin)
+	soloOnly := bansPools(set) && Solo(set, coin)
+	spare := func(d config.Document) bool {
+		return !p.avoids(d.Name) && (!soloOnly || d.Pool.Scheme == config.SchemeSOLO)
+	}
+	best, fee, found = cheapest(set, coin, func(d config.Document) bool { return spare(d) && !d.Pool.LastResort })
+	if found {
+		return best, fee, true
+	}
+	return cheapest(set, coin, spare)
+}
+
+// avoidsCoin reports whether some pool of a coin fails on the device.
+func (p Pools) avoidsCoin(set *config.Set, coin workload.CoinName) bool {
+	for name := range strings.FieldsSeq(p.badPools) {
+		if pool := set.Pool(workload.PoolName(name)); pool != nil && pool.Coin == coin {
+			return true
+		}
+	}
+	return false
+}
+
+// cheapest picks among the fleet's pools for a coin that pass a test.
+func cheapest(set *config.Set, coin workload.CoinName, passes func(config.Document) bool) (best workload.PoolName, fee workload.PPM, found bool) {
 	for d := range set.OfKind(config.KindPool) {
-		if d.Pool == nil || d.Pool.Coin != coin || scoped(d.Pool) || p.avoids(d.Name) {
-			continue
-		}
-		if soloOnly && d.Pool.Scheme != config.SchemeSOLO {
-			continue
-		}
-		if !found || d.Pool.Fee < fee {
+		if d.Pool != nil && d.Pool.Coin == coin && !scoped(d.Pool) && passes(d) && (!found || d.Pool.Fee < fee) {
 			best, fee, found = workload.PoolName(d.Name), d.Pool.Fee, true
 		}
 	}

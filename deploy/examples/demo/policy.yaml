@@ -94,6 +94,7 @@ endpoints: ["stratum+tcp://{pool}"]
 scheme: FPPS
 fee: 1%
 wallet: practice
+lastResort: true
 ---
 kind: Pool
 name: practice-kas
@@ -102,6 +103,7 @@ endpoints: ["stratum+tcp://{pool}"]
 scheme: FPPS
 fee: 1%
 wallet: practice-kas
+lastResort: true
 ---
 kind: Pool
 name: practice-rvn
@@ -110,6 +112,7 @@ endpoints: ["stratum+tcp://{pool}"]
 scheme: FPPS
 fee: 1%
 wallet: practice-rvn
+lastResort: true
 ---
 kind: Miner
 name: practice
