@@ -128,7 +128,7 @@ func (a *Agent) addWork(id reconcile.RunID, d workload.DeviceID, stats mining.St
 	run, ok := a.controller.State.Runs[id]
 	dev, there := a.devices.Device(d)
 	now := a.config.Boottime()
-	if !ok || run.Mine == nil || !there || dev.Sim || stats.Work < 0 || stats.Accepted < 0 || now-run.Began < a.config.WarmUp {
+	if !ok || run.Mine == nil || !there || dev.Sim || !stats.ReportsWork() || stats.Accepted < 0 || now-run.Began < a.config.WarmUp {
 		return
 	}
 	l := a.bench.looks[id]
@@ -146,7 +146,7 @@ func (a *Agent) addWork(id reconcile.RunID, d workload.DeviceID, stats mining.St
 	span := now - l.at
 	joules, known := m.mj, m.known
 	m.mj, m.known = 0, 0
-	work, shares, rejected := stats.Work-l.last.Work, stats.Accepted-l.last.Accepted, max(stats.Rejected, 0)-max(l.last.Rejected, 0)
+	work, shares, rejected := max(stats.Minus(l.last).Work, 0), stats.Accepted-l.last.Accepted, max(stats.Rejected, 0)-max(l.last.Rejected, 0)
 	l.at, l.last = now, stats
 	if stats.Idle {
 		l.look, l.lost = rate.Look{}, false // without a pool nothing is asked of the device

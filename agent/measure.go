@@ -198,7 +198,7 @@ func (m *Measurement) watch(ctx context.Context, about meta, trial *rate.Trial, 
 			m.Progress(result.Benchmark)
 		}
 		measured := time.Duration(trial.Millis()) * time.Millisecond
-		awaitsShares := m.ByShares && (pollErr != nil || stats.Work >= 0)
+		awaitsShares := m.ByShares && (pollErr != nil || stats.ReportsWork())
 		switch {
 		case result.Source == rate.FromShares && result.HalfWidth() <= m.Precision && measured >= min(settled, m.Limit/2):
 			return EndPrecise, nil

@@ -18,4 +18,6 @@ type MinerAPI struct {
 	Power     string `json:"power,omitempty"`
 	Uptime    string `json:"uptime,omitempty"`
 	Pool      string `json:"pool,omitempty"` // seconds since it has a pool; 0 = it has none
+	// Difficulty is the work of one share now. It serves a miner that does not report Work.
+	Difficulty string `json:"difficulty,omitempty"`
 }

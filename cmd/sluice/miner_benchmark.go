@@ -36,7 +36,7 @@ func minerBenchmark(a *app) *cobra.Command {
 		Long: "Measure a device's hashrate and draw with a miner and an algorithm, and print them as\n" +
 			"a mode for its DeviceProfile. After the warm-up, the miner's own rate and the driver's\n" +
 			"watts are averaged for a minute. Accepted shares check the rate, if the miner reports\n" +
-			"their work.\n\n" +
+			"their work or difficulty.\n\n" +
 			"With --precision, such a miner is measured by its shares instead, until their 95 %\n" +
 			"interval is that narrow or --limit is over. n shares give a precision of about\n" +
 			"2/sqrt(n), so 3 % needs about 4,300.\n\n" +

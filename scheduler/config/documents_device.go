@@ -35,6 +35,8 @@ type MinerAPI struct {
 	Power     string `json:"power,omitempty" doc:"power,text,not known,the expression for the draw, with its unit"`
 	Uptime    string `json:"uptime,omitempty" doc:"uptime,text,not known,the expression for the time since the start, with its unit"`
 	Pool      string `json:"pool,omitempty" doc:"pool,text,not known,the expression for the time connected to a pool, with its unit"`
+
+	Difficulty string `json:"difficulty,omitempty" since:"12" doc:"difficulty,text,not known,the expression for the hashes behind one share, with their unit; it serves if work is not known"`
 }
 
 // Order is the same as nodes are told it; nil of nil.

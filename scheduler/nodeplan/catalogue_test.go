@@ -137,7 +137,7 @@ func TestCatalogueReadsAnswers(t *testing.T) {
 			mining.Stats{Hashrate: 25_600_000_500, Accepted: 6, Rejected: 0, Stale: -1, Work: -1, Power: 150_000, Uptime: 25}},
 		{"trex", "steady", `{"accepted_count":12,"rejected_count":1,"solved_count":0,"hashrate":46400000,"uptime":600,"gpus":[{"device_id":0,"hashrate":46400000,"power":279,"temperature":61,"fan_speed":70}],
 			"active_pool":{"url":"stratum+tcp://a.example:3333","difficulty":"8.59 G","uptime":590}}`,
-			mining.Stats{Hashrate: 46_400_000_000, Accepted: 12, Rejected: 1, Stale: -1, Work: -1, Power: 279_000, Uptime: 600}},
+			mining.Stats{Hashrate: 46_400_000_000, Accepted: 12, Rejected: 1, Stale: -1, Work: -1, Power: 279_000, Uptime: 600, Difficulty: 8_590_000}},
 		{"trex", "its card has hung: null, not 0", `{"accepted_count":12,"rejected_count":1,"hashrate":0,"uptime":600,"gpus":[{"device_id":0,"hashrate":null,"power":null}],"active_pool":{"uptime":0}}`,
 			mining.Stats{Hashrate: 0, Accepted: 12, Rejected: 1, Stale: -1, Work: -1, Power: -1, Uptime: 600, Idle: true}},
 		{"lolminer", "in MH/s", `{"Session":{"Uptime":120},"Num_Workers":1,"Workers":[{"Index":0,"Power":121.4}],"Num_Algorithms":1,"Algorithms":[{"Algorithm":"Autolykos V2","Performance_Unit":"Mh/s","Performance_Factor":1000000,

@@ -300,13 +300,20 @@ func walk(v any, steps []step, leaf func(any) bool) bool {
 	return there && (child != nil || len(rest) == 0) && walk(child, rest, leaf)
 }
 
+// prefixes are the factors that may follow a number in a string, as in "4.29 G".
+var prefixes = map[string]int64{"": 1, "k": 1e3, "K": 1e3, "M": 1e6, "G": 1e9, "T": 1e12, "P": 1e15}
+
 // numberOf reads a number, or a string that is one: miners send both.
 func numberOf(v any) (*big.Rat, bool) {
 	switch v := v.(type) {
 	case json.Number:
 		return decimal(string(v))
 	case string:
-		return decimal(strings.TrimSpace(v))
+		digits, prefix, _ := strings.Cut(strings.TrimSpace(v), " ")
+		n, ok := decimal(digits)
+		if factor := prefixes[prefix]; ok && factor > 0 {
+			return n.Mul(n, big.NewRat(factor, 1)), true
+		}
 	}
 	return nil, false
 }

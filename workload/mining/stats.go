@@ -20,6 +20,8 @@ type Stats struct {
 	Work   int64
 	Power  int64 // milliwatts
 	Uptime int64 // seconds
+	// Difficulty is the work of one share now, in thousands of hashes. It is 0 if unknown.
+	Difficulty int64
 	// Idle is set where the miner says that it has no pool.
 	Idle bool
 }
@@ -55,7 +57,7 @@ const MaxStats = 256 << 10
 // Reader reads the answers of one sort of miner.
 type Reader struct {
 	API    workload.MinerAPI // with the kind's own filled in
-	fields [8]*expr
+	fields [9]*expr
 	named  bool // a known kind, and no mapping of one's own
 }
 
@@ -100,7 +102,8 @@ func NewReader(api *workload.MinerAPI) (*Reader, error) {
 	}
 	r := &Reader{API: a, named: api.Kind != ""}
 	for i, f := range []struct{ name, sort, text string }{{"hashrate", "hashrate", a.Hashrate}, {"accepted", "count", a.Accepted}, {"rejected", "count", a.Rejected},
-		{"stale", "count", a.Stale}, {"work", "work", a.Work}, {"power", "power", a.Power}, {"uptime", "uptime", a.Uptime}, {"pool", "uptime", a.Pool}} {
+		{"stale", "count", a.Stale}, {"work", "work", a.Work}, {"power", "power", a.Power}, {"uptime", "uptime", a.Uptime}, {"pool", "uptime", a.Pool},
+		{"difficulty", "work", a.Difficulty}} {
 		if f.text == "" {
 			continue
 		}
@@ -123,7 +126,7 @@ func (r *Reader) Parse(body []byte) (Stats, error) {
 	if err != nil {
 		return Unknown, workload.Errorf(workload.Invalid, "miner's answer is not readable: %w", err)
 	}
-	var v [8]int64
+	var v [9]int64
 	for i, f := range r.fields {
 		v[i] = f.eval(doc)
 	}
@@ -133,7 +136,7 @@ func (r *Reader) Parse(body []byte) (Stats, error) {
 			v[0] *= 1000
 		}
 	}
-	return Stats{Hashrate: v[0], Accepted: v[1], Rejected: v[2], Stale: v[3], Work: v[4], Power: v[5], Uptime: v[6], Idle: v[7] == 0}, nil
+	return Stats{Hashrate: v[0], Accepted: v[1], Rejected: v[2], Stale: v[3], Work: v[4], Power: v[5], Uptime: v[6], Idle: v[7] == 0, Difficulty: max(v[8], 0)}, nil
 }
 
 // Why says of each mapped figure that an answer does not tell, by its name, what stands in its
@@ -144,7 +147,7 @@ func (r *Reader) Why(body []byte) map[string]string {
 		return nil
 	}
 	out := map[string]string{}
-	for i, name := range []string{"hashrate", "accepted", "rejected", "stale", "work", "power", "uptime", "pool"} {
+	for i, name := range []string{"hashrate", "accepted", "rejected", "stale", "work", "power", "uptime", "pool", "difficulty"} {
 		if f := r.fields[i]; f != nil && f.eval(doc) < 0 {
 			out[name] = f.why(doc)
 		}
@@ -204,6 +207,9 @@ func pairs(body []byte) (any, error) {
 	return list, nil
 }
 
+// ReportsWork reports whether Minus can give the work behind the accepted shares.
+func (s Stats) ReportsWork() bool { return s.Work >= 0 || s.Difficulty > 0 }
+
 // Minus is what a miner has done since it answered old; what either does not
 // know stays unknown, and so does all where it has begun anew.
 func (s Stats) Minus(old Stats) Stats {
@@ -213,6 +219,10 @@ func (s Stats) Minus(old Stats) Stats {
 		}
 		return now - then
 	}
-	return Stats{Hashrate: s.Hashrate, Accepted: d(s.Accepted, old.Accepted), Rejected: d(s.Rejected, old.Rejected), Stale: d(s.Stale, old.Stale),
+	done := Stats{Hashrate: s.Hashrate, Accepted: d(s.Accepted, old.Accepted), Rejected: d(s.Rejected, old.Rejected), Stale: d(s.Stale, old.Stale),
 		Work: d(s.Work, old.Work), Power: s.Power, Uptime: s.Uptime, Idle: s.Idle}
+	if s.Work < 0 && done.Accepted >= 0 && s.Difficulty > 0 {
+		done.Work = workload.MulDiv(done.Accepted, s.Difficulty, 1, workload.Down)
+	}
+	return done
 }

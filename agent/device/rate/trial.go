@@ -15,7 +15,7 @@ const (
 // Trial measures one run of a miner in two ways: by the rate that the miner reports, and by the
 // shares that its pool accepts.
 type Trial struct {
-	// Shares is empty if the miner does not report the work behind its shares.
+	// Shares is empty if the miner reports neither the work nor the difficulty of its shares.
 	Shares             Estimate
 	Accepted, Rejected int64
 

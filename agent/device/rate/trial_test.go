@@ -25,6 +25,7 @@ func TestTrial(t *testing.T) {
 		"the driver's win":  {func(_ int64, s *mining.Stats) { s.Power = 300_000 }, 330, false, figures{62 * mh, 330, FromMiner, FromDriver, false, false}},
 		"a slow start":      {func(n int64, s *mining.Stats) { s.Hashrate *= min(n/20, 1) }, -1, false, figures{62 * mh, -1, FromMiner, "", false, false}},
 		"shares agree":      {func(n int64, s *mining.Stats) { s.Work = n * 62_000 }, -1, false, figures{62 * mh, -1, FromMiner, "", true, true}},
+		"by difficulty":     {func(_ int64, s *mining.Stats) { s.Difficulty = 62_000 }, -1, false, figures{62 * mh, -1, FromMiner, "", true, true}},
 		"shares contradict": {func(n int64, s *mining.Stats) { s.Work = n * 31_000 }, -1, false, figures{62 * mh, -1, FromMiner, "", true, false}},
 		"shares are wanted": {func(n int64, s *mining.Stats) { s.Work = n * 31_000 }, -1, true, figures{31 * mh, -1, FromShares, "", false, false}},
 		"shares alone":      {func(n int64, s *mining.Stats) { s.Work, s.Hashrate = n*31_000, -1 }, -1, false, figures{31 * mh, -1, FromShares, "", false, false}},

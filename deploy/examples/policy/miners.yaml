@@ -70,6 +70,7 @@ api:
   hashrate: gpus[*].hashrate | hashrate H/s
   accepted: accepted_count
   rejected: rejected_count
+  difficulty: active_pool.difficulty H
   power: gpus[*].power W
   uptime: uptime s
   pool: active_pool.uptime s
