@@ -56,6 +56,10 @@ func (o *operator) getBooks(ctx context.Context, req *sluicev1.GetBooksRequest) 
 		m.Rows = append(m.Rows, row)
 		addRow(m.Total, row)
 	}
+	m.UnknownMs, err = kept.UnknownMillis(ctx, q)
+	if err != nil {
+		return nil, err
+	}
 	if m.Total.UnpricedMiningMs > 0 {
 		m.UnpricedCoins, err = unpricedIn(ctx, kept, q)
 	}

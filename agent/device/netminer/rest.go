@@ -67,7 +67,7 @@ const (
 
 // steerable reports whether Sluice can tell the miner what to do.
 func (m *Miner) steerable() bool {
-	return m.Identity.Family.Controllable() && (m.Login.Password != "" || m.Identity.Family == AxeOS)
+	return m.Identity.Family.Obeys(m.Login)
 }
 
 // works reports whether a device draws the power of one that hashes, as far as it tells:
