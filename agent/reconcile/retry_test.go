@@ -122,3 +122,30 @@ func TestAWaitIsKept(t *testing.T) {
 		t.Error("it never mines again")
 	}
 }
+
+func TestAnotherChoiceDoesNotInheritTheBackOff(t *testing.T) {
+	for _, c := range []struct {
+		miner   string
+		pool    workload.PoolName
+		refused workload.Refusal
+		starts  bool
+	}{{"a", "p", "", false}, {"b", "p", "", true}, {"a", "spare", "", true}, {"a", "spare", workload.LoginRefused, false}} {
+		n := newAilingNode(t)
+		order := func(serial uint64, miner string, pool workload.PoolName) {
+			plan, a := *n.state.Plan, n.state.Plan.Assignments[0]
+			a.Epoch++
+			a.Mine = &workload.MineOrder{Miner: miner, Pool: pool, Endpoints: []string{"a:1"}, Command: []string{miner}}
+			plan.Serial, plan.Assignments = serial, []workload.Assignment{a}
+			n.step(PlanReceived{Plan: &plan, Heard: n.now.Boot})
+		}
+		order(2, "a", "p")
+		r, _ := n.run()
+		n.step(Exited{Run: r.ID, Cause: CauseOrder})
+		r, _ = n.run()
+		n.step(Exited{Run: r.ID, Cause: CauseSelf, Code: 1, Refused: c.refused})
+		order(3, c.miner, c.pool)
+		if _, got := n.run(); got != c.starts {
+			t.Errorf("%+v: got a start %t, want %t", c, got, c.starts)
+		}
+	}
+}

@@ -19,6 +19,7 @@ type outage struct {
 }
 
 // choices lists the pools and miners that devices avoid. A pool makes one incident for the fleet.
+// The first of a device's incidents bears all that the device loses.
 func (l *list) choices() {
 	var outages []*outage
 	byKey := map[string]*outage{}
@@ -26,8 +27,8 @@ func (l *list) choices() {
 		for _, id := range l.View.Nodes.At(node).Devices {
 			d := l.View.Devices.At(id)
 			priced := false
-			for _, a := range d.Avoids {
-				if a.Trial && d.Assigned.Kind != workload.Parked {
+			for _, a := range d.AvoidsByWeight() {
+				if a.Trial && d.Reason.Code != workload.CodeMinerMissing && d.Reason.Code != workload.CodeCrashLoop {
 					continue // A catalogue lists more miners than a node needs.
 				}
 				i := outageOf(d, a)

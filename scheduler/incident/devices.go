@@ -205,6 +205,9 @@ func (l *list) failure(d state.Device) fault {
 // loops reports whether a miner fails again and again whose node does not tell how: an
 // older agent.
 func (l *list) loops(d state.Device) bool {
+	if l.View.Measures() && l.View.Nodes.At(d.Node).Paces {
+		return false // Such an agent reports each failure, and an avoided choice explains this one.
+	}
 	return (d.Failures >= failsToLoop || l.Ends[d.ID] >= endsToLoop) && (d.Assigned.Kind == workload.Mining || d.Reason.Code == workload.CodeStartFailed)
 }
 

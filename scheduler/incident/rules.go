@@ -100,7 +100,12 @@ func (l *list) feeds() {
 			last = "its last value is " + workload.FormatSpan(l.Now.Sub(q.At)) + " old"
 		}
 		if late {
-			i.Kind, i.Code, last = FeedLate, "FEED_LATE", last+", so work that needs it does not start"
+			i.Kind, i.Code = FeedLate, "FEED_LATE"
+			if until, held := market.HeldUntil(l.View.Acted(), l.View.Quotes, d.Name, l.Now); held {
+				last += ", and mining goes on by it until " + until.Time().UTC().Format("2006-01-02 15:04 UTC")
+			} else {
+				last += ", so work that needs it does not start"
+			}
 		}
 		i.Text = fmt.Sprintf("Feed %s cannot be read: %s; %s", d.Name, why, last)
 		if !failed {

@@ -131,8 +131,9 @@ type poolEvidence struct {
 	// kinds are those of the devices that are ordered to the pool.
 	kinds []workload.DeviceKind
 	// stalled devices do no useful work, whatever the cause. Starved ones have long had no work
-	// from the pool. Proven ones had a share accepted just now.
-	working, stalled, starved, proven, rejected int
+	// from the pool. Stopped ones have long ceased to hash, and do not say why. Proven ones had a
+	// share accepted just now.
+	working, stalled, starved, stopped, proven, rejected int
 }
 
 // evidence gathers what the devices say of each pool, in the order of the devices.
@@ -170,11 +171,17 @@ func (c *nodeCheck) evidence() []*poolEvidence {
 			if r.rejects >= rejectedInARow {
 				e.rejected++
 			}
-		case reached && r.hashed && r.noHash != 0, reached && c.lasted(r.shared, sharesStopped), !remote(d) && c.lasted(r.noHash, noWorkAfter):
-			e.stalled++
-			if r.working != 0 {
-				e.working++
+		case r.noHash != 0:
+			// An ASIC that boots says nothing of a pool that its agent has never reached.
+			if (reached && r.hashed) || ((reached || !remote(d)) && c.lasted(r.noHash, noWorkAfter)) {
+				e.stalled++
 			}
+			if r.hashed && c.lasted(r.noHash, max(c.noWorkLimit(d, r), bootingNoWorkAfter)) {
+				e.stopped++
+			}
+		case reached && r.working != 0 && c.lasted(r.shared, sharesStopped):
+			e.stalled++ // It may be hashing on old work.
+			e.working++
 		case r.working != 0:
 			e.working++
 			if r.shared != 0 && !c.lasted(r.shared, shareFresh) {
@@ -219,6 +226,8 @@ func (c *nodeCheck) checkPools() {
 			if e.rejected > 0 {
 				a.Detail = "it rejects every share"
 			}
+		case e.stopped > 1 && e.working == 0:
+			a.Cause, a.Detail = market.PoolGivesNoWork, "all its devices have stopped hashing"
 		default:
 			continue
 		}

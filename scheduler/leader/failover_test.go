@@ -46,7 +46,9 @@ type farm struct {
 	missing map[string]bool
 	// blind is an agent whose probes all fail, and old one that sends none.
 	blind, old bool
-	shares     int64
+	// terse miners do not say that they have no pool.
+	terse  bool
+	shares int64
 	// wasted is the device time spent on pools that give no work.
 	wasted time.Duration
 }
@@ -83,8 +85,8 @@ func (f *farm) starves(d state.Device) bool {
 func (f *farm) sample(id workload.DeviceID) (workload.Sample, bool) {
 	d, s := f.s.Devices.At(id), workload.UnknownSample(id, f.now)
 	if d.Use.Kind == workload.Mining {
-		s.Hashrate, s.NoPool = 0, f.starves(d)
-		if !s.NoPool {
+		s.Hashrate, s.NoPool = 0, f.starves(d) && !f.terse
+		if !f.starves(d) {
 			s.Hashrate, s.Accepted = 1000, f.shares
 		}
 	}
@@ -251,6 +253,14 @@ func TestOneScoutTriesAPoolThatNoProbeCanJudge(t *testing.T) {
 		f.mute["kas"] = false
 		f.reaches("10 kas/practice", scoutAfter+2*poolProof)
 		f.avoidsNothing()
+	}
+}
+
+func TestMinersNeedNotSayThatTheirPoolFails(t *testing.T) {
+	for _, dead := range []bool{true, false} {
+		f := mines(t, 2, spareKAS)
+		f.terse, f.dead["kas"], f.mute["kas"] = true, dead, true
+		f.reaches("2 spare/practice", 100*time.Second)
 	}
 }
 

@@ -56,23 +56,31 @@ func (d Device) explains(f *Failure) bool {
 	})
 }
 
-// WhyAvoided is the reason of a device that rests because its choices are avoided. It names a
-// pool before a miner, and a miner that crashes before one that is not installed.
+// AvoidsByWeight lists the avoided choices as people should read them: pools, then miners that
+// crash, then miners that are not installed.
+func (d Device) AvoidsByWeight() []market.Avoid {
+	if len(d.Avoids) < 2 {
+		return d.Avoids
+	}
+	order := []market.AvoidCause{market.PoolUnreachable, market.PoolGivesNoWork, market.MinerCrashes, market.MinerMissing}
+	return slices.SortedStableFunc(slices.Values(d.Avoids), func(a, b market.Avoid) int {
+		return slices.Index(order, a.Cause) - slices.Index(order, b.Cause)
+	})
+}
+
+// WhyAvoided is the reason of a device that rests because its choices are avoided.
 func (d Device) WhyAvoided() (workload.Reason, bool) {
-	for _, cause := range []market.AvoidCause{market.PoolUnreachable, market.PoolGivesNoWork, market.MinerCrashes, market.MinerMissing} {
-		i := slices.IndexFunc(d.Avoids, func(a market.Avoid) bool { return a.Cause == cause && a.Retry == 0 })
-		if i < 0 {
-			continue
-		}
-		a := d.Avoids[i]
+	for _, a := range d.AvoidsByWeight() {
 		because := workload.Name(workload.Because, a.Detail)
-		switch cause {
-		case market.MinerCrashes:
+		switch {
+		case a.Retry != 0:
+		case a.Pool != "":
+			return workload.Why(workload.CodePoolDown, workload.Name("pool", string(a.Pool)), because), true
+		case a.Cause == market.MinerCrashes:
 			return workload.Why(workload.CodeCrashLoop, workload.Name("miner", a.Miner), because), true
-		case market.MinerMissing:
+		default:
 			return workload.Why(workload.CodeMinerMissing, workload.Name("miner", a.Miner), because), true
 		}
-		return workload.Why(workload.CodePoolDown, workload.Name("pool", string(a.Pool)), because), true
 	}
 	return workload.Reason{}, false
 }
