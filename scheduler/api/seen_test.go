@@ -65,7 +65,7 @@ func TestOrderedAndSeenStandSideBySide(t *testing.T) {
 		}
 		s := workload.UnknownSample(d.ID, 0)
 		s.Hashrate, s.Watts, s.Pool = tt.rate, tt.watts, tt.pool
-		f := &fleet{v: v, now: map[workload.DeviceID]doing{}}
+		f := &fleet{v: v, now: map[workload.DeviceID]doing{}, rater: v.Rater(v.Policy)}
 		watts, estimated := f.watts(d, s)
 		if got := f.seen(d, s); got != tt.seen || watts != tt.draws || estimated != tt.estimated {
 			t.Errorf("%s: %q, %d W, estimated %v", name, got, watts, estimated)

@@ -11,9 +11,10 @@ type Accounts struct {
 // Enter adds the stored amounts of one use. Storage keeps a demand charge in the column of energy.
 func (a *Accounts) Enter(use workload.UseKind, coin workload.CoinName, revenue, energy workload.Money) {
 	entry := workload.Totals[workload.Money]{Gross: revenue, Energy: energy}
-	switch {
-	case use == Peaked:
+	if use == Peaked {
 		entry.Energy, entry.Peaks = 0, energy
+	}
+	switch {
 	case use == Undrawn || use == Promised:
 		a.Grid += revenue
 	case coin != "":

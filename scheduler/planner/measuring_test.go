@@ -199,7 +199,7 @@ func TestASecondChoiceKeepsADeviceInItsGangsClass(t *testing.T) {
 	w.realNode("m", "g1", "", 1)
 	w.realNode("n", "g1", "", 1)
 	w.run()
-	w.do(state.Command{Avoided: &state.ChoicesAvoided{Devices: []state.DeviceAvoids{{Device: "m/0", Avoids: []market.Avoid{{Choice: market.Choice{Miner: "rex"}}}}}}})
+	w.do(state.Command{Avoided: &state.ChoicesAvoided{Devices: []state.DeviceAvoids{{Device: "m/0", Avoids: []market.Avoid{{Miner: "rex"}}}}}})
 	w.run()
 	if m, n := w.s.Devices.At("m/0").Work.Miner, w.s.Devices.At("n/0").Work.Miner; m != "spare" || n != "rex" {
 		t.Errorf("got miners %s and %s, want spare and rex", m, n)

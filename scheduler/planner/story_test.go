@@ -63,11 +63,15 @@ func TestUnknownEnergyPriceParks(t *testing.T) {
 	w.settled()
 }
 
-func TestStaleCoinPriceParks(t *testing.T) {
+func TestAStaleCoinPriceCountsForADayAndThenParks(t *testing.T) {
 	w := newWorld(t)
 	w.node("n1", "north", "g1", 1)
 	w.run()
 	w.at += workload.Instant((49 * time.Hour).Milliseconds())
+	w.do(state.Command{Quotes: &state.QuotesObserved{}})
+	w.run()
+	w.wantUses(map[string]int{"KAS": 1})
+	w.at += workload.Instant((24 * time.Hour).Milliseconds())
 	w.do(state.Command{Quotes: &state.QuotesObserved{}})
 	w.run()
 	w.wantUses(map[string]int{"parked": 1})

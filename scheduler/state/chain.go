@@ -69,7 +69,11 @@ func (s *State) handOver(j Job, next workload.JobID) {
 // that stops a job by itself says so only with the end: a successor within the grace counts then.
 func (s *State) continued(a Attempt) bool {
 	next, known := s.Jobs.Get(a.Successor)
-	byNode := (a.Reason.Code == workload.CodeCut || a.Reason.Code == workload.CodeLost) && s.Wall <= a.Handed.Add(a.Grace+chainSlack)
+	stopped := a.Reason.Code == workload.CodeCut || a.Reason.Code == workload.CodeLost
+	if s.Agreed() >= Version12 { // The node may have stopped the job, and rebooted before it could say so.
+		stopped = stopped || a.Reason.Code == workload.CodeRebooted
+	}
+	byNode := stopped && s.Wall <= a.Handed.Add(a.Grace+chainSlack)
 	return known && (a.Saving || byNode) && (next.Phase != workload.Cancelled || next.Reason.Code == workload.CodeContinued)
 }
 
