@@ -410,8 +410,8 @@ func (c checkup) quotes(st *sluicev1.Status) {
 			stale = append(stale, q.GetFeed()+" ("+span(q.GetAgeMs())+" old)")
 		}
 	}
-	for _, f := range st.GetFeedsFailing() {
-		c.warn("feeds", first(f.GetNext(), "sluice feed check "+f.GetFeed()), "%s", faultWords(f))
+	for _, f := range sharedFaults(st.GetFeedsFailing()) {
+		c.warn("feeds", first(f[0].GetNext(), "sluice feed check "+f[0].GetFeed()), "%s", faultWords(f...))
 	}
 	if len(stale) > 0 {
 		c.warn("feeds", "check their sources; a coin is mined by its last figures only for Cluster.priceHold", "stale: %s", strings.Join(stale, ", "))

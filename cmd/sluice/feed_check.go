@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -110,9 +111,26 @@ func (a *app) readFeed(ctx context.Context, flags *pflag.FlagSet, name string, a
 	return s, nil
 }
 
-// faultWords say why a feed cannot be read, and for how long.
-func faultWords(f *sluicev1.FeedFault) string {
-	return fmt.Sprintf("%s cannot be read for %s: %s", f.GetFeed(), span(f.GetAgeMs()), firstLine(f.GetText()))
+// sharedFaults groups the feeds that fail alike, as all feeds of one public source do.
+func sharedFaults(faults []*sluicev1.FeedFault) [][]*sluicev1.FeedFault {
+	var groups [][]*sluicev1.FeedFault
+	for _, f := range faults {
+		i := slices.IndexFunc(groups, func(g []*sluicev1.FeedFault) bool { return g[0].GetText() == f.GetText() })
+		if i < 0 {
+			i, groups = len(groups), append(groups, nil)
+		}
+		groups[i] = append(groups[i], f)
+	}
+	return groups
+}
+
+// faultWords say why feeds that fail alike cannot be read, and for how long.
+func faultWords(alike ...*sluicev1.FeedFault) string {
+	f, names := alike[0], alike[0].GetFeed()
+	if len(alike) > 1 {
+		names += " and " + count(int64(len(alike)-1), "other feed")
+	}
+	return fmt.Sprintf("%s cannot be read for %s: %s", names, span(f.GetAgeMs()), firstLine(f.GetText()))
 }
 
 // showSeries prints a series: in full for programs, its span and ends for people.

@@ -185,7 +185,8 @@ func lotList(valued bool, currency *string) list[lot] {
 		}
 		l.columns = append(l.columns,
 			column[lot]{name: "value", head: "VALUE CUR", num: lot.GetValue, cell: func(l lot) string { return dash(money(lot.GetValue, 2)(l)) }, raw: money(lot.GetValue, 6)},
-			column[lot]{name: "price", head: "PRICE CUR", wide: true, num: lot.GetPrice, cell: func(l lot) string { return dash(money(lot.GetPrice, 2)(l)) }, raw: money(lot.GetPrice, 6)},
+			column[lot]{name: "price", head: "PRICE CUR", wide: true, num: lot.GetPrice, cell: lotPrice,
+				raw: func(l lot) string { return first(l.GetPriceExact(), money(lot.GetPrice, 6)(l)) }},
 			column[lot]{name: "source", head: "PRICE FROM", wide: true, cell: func(l lot) string { return dash(l.GetSource()) }, raw: lot.GetSource})
 	}
 	for _, c := range []struct {

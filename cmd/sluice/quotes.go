@@ -58,3 +58,14 @@ func (l *lines) addHashprices(list []*sluicev1.CoinHashprice) {
 		}
 	}
 }
+
+// lotPrice shows the price of a payment's coin: in cents, or with four digits where it is below 1.
+func lotPrice(p *sluicev1.Payment) string {
+	switch {
+	case !p.GetPriced():
+		return dash("")
+	case p.GetPrice() >= int64(workload.One):
+		return workload.Decimal(p.GetPrice(), 2)
+	}
+	return workload.FormatPrice(workload.ExactOr(p.GetPriceExact(), p.GetPrice()))
+}

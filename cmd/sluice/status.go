@@ -128,8 +128,8 @@ func (a *app) showStatus(s *sluicev1.Status) {
 	for _, q := range s.GetQuotes() {
 		l.add("price", "%s", quoteWords(q, s.GetCurrency()))
 	}
-	for _, f := range s.GetFeedsFailing() {
-		l.add("feed", "%s", faultWords(f))
+	for _, f := range sharedFaults(s.GetFeedsFailing()) {
+		l.add("feed", "%s", faultWords(f...))
 	}
 	speed := ""
 	if s.GetMarketSpeed() > 1 {

@@ -50,7 +50,7 @@ func (c change) readableFeeds(ctx context.Context, v *state.View) (readable *con
 		}
 		for _, src := range feed.Sources {
 			if _, set := v.Secrets[state.Secret{Name: src.Secret}.Key()]; src.Secret != "" && !set {
-				notes = append(notes, fmt.Sprintf("%s cannot be read until its secret is set: sluice secret set %s --policy", d.Key, src.Secret))
+				notes = append(notes, unsetSecret(d.Key, src.Secret))
 			}
 		}
 		if feed.Sources[0].Value != "" {

@@ -34,11 +34,17 @@ func (o *operator) unread(ctx context.Context, edits []config.Edit) []string {
 	defer cancel()
 	var notes []string
 	for _, e := range edits {
-		if e.Put == nil || e.Put.Feed == nil || ctx.Err() != nil {
+		if e.Put == nil {
 			continue
 		}
-		if _, err := o.core.ReadFeed(ctx, e.Put.Name); err != nil && ctx.Err() == nil && workload.KindOf(err) != workload.NotLeader {
-			notes = append(notes, unreadable(e.Put.Name, err))
+		for _, name := range e.Put.Feeds() {
+			if ctx.Err() != nil {
+				return notes
+			}
+			if _, err := o.core.ReadFeed(ctx, name); err != nil && ctx.Err() == nil && workload.KindOf(err) != workload.NotLeader {
+				notes = append(notes, unreadable(name, err))
+				break // The other feeds of a public source usually fail alike.
+			}
 		}
 	}
 	return notes

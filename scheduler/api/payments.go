@@ -195,7 +195,7 @@ func payment(l books.Lot) *sluicev1.Payment {
 	m := &sluicev1.Payment{AtMs: int64(l.At), Coin: string(l.Coin), Nano: l.Nano, Kind: l.Kind, Pool: string(l.Pool), Wallet: l.Wallet, Entity: l.Entity,
 		Worker: l.Worker, Tx: l.Tx, Address: l.Address, File: l.File, Priced: l.Priced, FeeNano: l.Fee, ImportId: l.Import}
 	if l.Priced {
-		m.Value, m.Price = int64(l.Value()), l.Price.Micro
+		m.Value, m.Price, m.PriceExact = int64(l.Value()), l.Price.Micro, l.Price.Exact
 		m.Source = l.Price.Feed + " of " + l.Hour.Time().UTC().Format("2006-01-02 15:04") + " UTC"
 	}
 	return m

@@ -213,6 +213,8 @@ func (s *stage) coin(readable *config.Set, name string, factor workload.PPM) (li
 		add(o, 0)
 	} else if q, fresh := s.v.Quotes.Fresh(s.v.Policy, name, s.now); fresh {
 		add(q.Observation, 0)
+	} else if _, held := market.HeldUntil(s.v.Acted(), s.v.Quotes, name, s.now); held {
+		add(q.Observation, 0)
 	}
 	for at := market.HourOf(s.scene.From); at < s.until && at <= last; at += workload.HourMillis {
 		if o, ok := read(at); ok {

@@ -100,6 +100,9 @@ func readChange(v *state.View, file, document string, remove []string) (change, 
 		if err != nil {
 			return c, err
 		}
+		if d, _ := v.Policy.Lookup(key); d.ImpliedBy != "" {
+			return c, workload.Errorf(workload.Invalid, "%s is not written: Prices/%s implies it", key, d.ImpliedBy).Hint("take its coin out of that document")
+		}
 		if _, ok := v.Policy.Get(key); !ok {
 			return c, workload.Errorf(workload.NotFound, "there is no policy document %s", key).Hint("sluice policy get")
 		}

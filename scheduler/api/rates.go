@@ -16,7 +16,30 @@ import (
 
 // priceNotes tell what a change means for exchange rates, and for the prices of the past.
 func (o *operator) priceNotes(ctx context.Context, v *state.View, c change, now workload.Instant) []string {
-	return append(c.rateNotes(o.rates(ctx, v, c, now), now), c.pastNotes(v)...)
+	return slices.Concat(c.rateNotes(o.rates(ctx, v, c, now), now), c.sourceNotes(v), c.pastNotes(v))
+}
+
+// sourceNotes name what keeps a changed Prices document from pricing its coins.
+func (c *change) sourceNotes(v *state.View) []string {
+	var notes []string
+	for _, edit := range c.diff {
+		d, _ := c.after.Get(edit.Key)
+		if d.Prices == nil {
+			continue
+		}
+		if _, set := v.Secrets[state.Secret{Name: d.Prices.Secret}.Key()]; d.Prices.Secret != "" && !set {
+			notes = append(notes, unsetSecret(d.Key(), d.Prices.Secret))
+		}
+		for _, key := range c.after.Replacing(d) {
+			notes = append(notes, fmt.Sprintf("%s is written, so it counts instead of the one that %s implies; to use the source: sluice policy delete %[1]s", key, d.Key()))
+		}
+	}
+	return notes
+}
+
+// unsetSecret is the note about a document whose secret nobody has set.
+func unsetSecret(key config.Key, secret string) string {
+	return fmt.Sprintf("%s cannot be read until its secret is set: sluice secret set %s --policy", key, secret)
 }
 
 // rates are the quotes in force, with what the exchange rates of a change say in their place.

@@ -51,6 +51,10 @@ func (s *Set) implied() []Document {
 				coins[name] = known.document()
 				docs = append(docs, Document{Kind: KindCoin, Name: string(name), Coin: coins[name], ImpliedBy: d.Name})
 			}
+			// A Feed that merely has this name must not take the place of the source's figures.
+			if slices.Contains(priceSources[d.Prices.Source].figures, FigureHashprice) {
+				coins[name].Hashprice = &FeedRef{Feed: FeedOf(name, FigureHashprice)}
+			}
 			coins[name].Algorithm = cmp.Or(coins[name].Algorithm, known.Algorithm)
 			if slices.Contains(d.Prices.Accounts, name) {
 				coins[name].Address = nil
@@ -64,7 +68,7 @@ func (s *Set) implied() []Document {
 			}
 			return nil
 		}
-		coin.Hashprice, coin.Price = ref(FigureHashprice), ref(FigurePrice)
+		coin.Price = ref(FigurePrice)
 		known, _ := FindCoin(name)
 		if ref(FigureDifficulty) != nil && ref(FigureReward) != nil {
 			coin.Difficulty, coin.Reward = ref(FigureDifficulty), ref(FigureReward)
@@ -104,6 +108,38 @@ func (p *Prices) feed(coin KnownCoin, id string, figure Figure, cluster string) 
 	}
 	feed.Sources = []FeedSource{source}
 	return feed
+}
+
+// Feeds returns the name of a Feed, or the names of the Feeds that a Prices document stands for.
+func (d Document) Feeds() []string {
+	if d.Feed != nil {
+		return []string{d.Name}
+	}
+	if d.Prices == nil {
+		return nil
+	}
+	var names []string
+	for _, coin := range d.Prices.Coins {
+		for _, figure := range priceSources[d.Prices.Source].figures {
+			names = append(names, FeedOf(coin, figure))
+		}
+	}
+	return names
+}
+
+// Replacing lists the written documents that take the place of those that a Prices document implies.
+func (s *Set) Replacing(prices Document) []Key {
+	var keys []Key
+	for _, coin := range prices.Prices.Coins {
+		keys = append(keys, Key{KindCoin, string(coin)})
+	}
+	for _, feed := range prices.Feeds() {
+		keys = append(keys, Key{KindFeed, feed})
+	}
+	return slices.DeleteFunc(keys, func(key Key) bool {
+		_, written := s.Get(key)
+		return !written
+	})
 }
 
 // ImpliedNote returns a line of comment that says where an implied document comes from. It is empty

@@ -35,6 +35,13 @@ func TestPricesImplyCoinsAndFeeds(t *testing.T) {
 	if got := replaced.Coin("RVN").Algorithm; got != "own" {
 		t.Errorf("with a written Coin: got algorithm %q, want own", got)
 	}
+	if got := replaced.Replacing(set.docs[0]); !slices.Equal(got, []Key{own.Key()}) {
+		t.Errorf("got %v in the place of implied documents, want Coin/RVN", got)
+	}
+	unrelated := Document{Kind: KindFeed, Name: "rvn-hashprice", Feed: &Feed{Unit: "USD/MH/day"}}
+	if got := set.With(Edit{Put: &unrelated}).Coin("RVN").Hashprice; got != nil {
+		t.Errorf("RVN goes by %v, want the figures of its source", got)
+	}
 	if back := replaced.With(Edit{Delete: &Key{KindCoin, "RVN"}}); !back.Equal(set) {
 		t.Errorf("without the written Coin: got %+v, want the implied one", back.Coin("RVN"))
 	}

@@ -161,13 +161,7 @@ func (p *Poller) feed(ctx context.Context, set *config.Set, d config.Document, n
 func (p *Poller) Series(ctx context.Context, set *config.Set, name string, now workload.Instant) (s Series, source string, err error) {
 	d, found := set.Lookup(config.Key{Kind: config.KindFeed, Name: name})
 	if prices, _ := set.Get(config.Key{Kind: config.KindPrices, Name: name}); !found && prices.Prices != nil {
-		var feeds []string
-		for feed := range set.OfKind(config.KindFeed) {
-			if feed.ImpliedBy == name {
-				feeds = append(feeds, feed.Name)
-			}
-		}
-		return Series{}, "", workload.Errorf(workload.Invalid, "%s is no feed", prices.Key()).Hint("name one of its feeds: %s", few(feeds))
+		return Series{}, "", workload.Errorf(workload.Invalid, "%s is no feed", prices.Key()).Hint("name one of its feeds: %s", few(prices.Feeds()))
 	}
 	if !found {
 		return Series{}, "", workload.Errorf(workload.NotFound, "there is no feed %.100q", name).Hint("sluice policy get Feed")

@@ -74,7 +74,23 @@ func Quotes(v *state.View, readings []market.Observation, now workload.Instant) 
 	}
 	q.Energy, q.Offers, q.Peaks = energySteps(v, q, now), offerSteps(v, now), peakTerms(v, now)
 	q.Promises = promises(v, now)
-	return state.Command{Actor: "scheduler", Quotes: &q}, len(q.Observations)+len(q.Gone)+len(q.Energy)+len(q.Offers)+len(q.Peaks)+len(q.Promises) > 0
+	changes := len(q.Observations) + len(q.Gone) + len(q.Energy) + len(q.Offers) + len(q.Peaks) + len(q.Promises)
+	return state.Command{Actor: "scheduler", Quotes: &q}, changes > 0 || booksStalePrice(v, now)
+}
+
+// booksStalePrice reports whether the book still values a coin by a quote that went stale. The book
+// looks at quotes only when a command brings some, and decisions that hold the price cause none.
+func booksStalePrice(v *state.View, now workload.Instant) bool {
+	if !v.Measures() || v.Book == nil {
+		return false
+	}
+	for d := range v.Policy.OfKind(config.KindCoin) {
+		coin := workload.CoinName(d.Name)
+		if _, _, fresh := market.Yield(v.Policy, coin, v.Quotes, now); !fresh && v.Book.Yields[coin].Known {
+			return true
+		}
+	}
+	return false
 }
 
 // Curves returns the command that tells the log the hours of energy feeds that it lacks.
