@@ -134,7 +134,7 @@ func releasedBackupIsRestored(t *testing.T, release released.Release) {
 	}
 	defer e.Close()
 	documents := 0
-	for range f.State.Policy.All() {
+	for range f.State.Stored().All() { // Orders stay in the state.
 		documents++
 	}
 	r, err := Restore{ID: "s1", Dir: filepath.Join(t.TempDir(), "s1"), Raft: "127.0.0.1:7071", Etcd: etcd.Options{Endpoints: []string{e.Endpoint()}}}.Restore(t.Context(), f)

@@ -60,7 +60,9 @@ func (s *State) handOver(j Job, next workload.JobID) {
 	limit := j.Spec.Limits.Time
 	late := asked && limit > 0 && a.Started != 0 && a.RunTime(s.Wall) >= workload.Instant((limit-lead-chainSlack).Milliseconds())
 	// A node that is not heard stops the job by itself, when its lease is over.
-	unheard := slices.ContainsFunc(a.Devices, func(d workload.DeviceID) bool { return s.Nodes.At(d.Node()).Silent })
+	unheard := slices.ContainsFunc(a.Devices, func(d workload.DeviceID) bool {
+		return s.Nodes.At(d.Node()).Silent || s.Devices.At(d).inGap()
+	})
 	a.Successor, a.Handed, a.Saving = next, s.Wall, late || unheard || a.Phase == workload.Stopping
 	s.attempt(j.ID, a)
 }
@@ -69,11 +71,7 @@ func (s *State) handOver(j Job, next workload.JobID) {
 // that stops a job by itself says so only with the end: a successor within the grace counts then.
 func (s *State) continued(a Attempt) bool {
 	next, known := s.Jobs.Get(a.Successor)
-	stopped := a.Reason.Code == workload.CodeCut || a.Reason.Code == workload.CodeLost
-	if s.Agreed() >= Version12 { // The node may have stopped the job, and rebooted before it could say so.
-		stopped = stopped || a.Reason.Code == workload.CodeRebooted
-	}
-	byNode := stopped && s.Wall <= a.Handed.Add(a.Grace+chainSlack)
+	byNode := (a.Reason.Code == workload.CodeCut || a.Reason.Code == workload.CodeLost) && s.Wall <= a.Handed.Add(a.Grace+chainSlack)
 	return known && (a.Saving || byNode) && (next.Phase != workload.Cancelled || next.Reason.Code == workload.CodeContinued)
 }
 
