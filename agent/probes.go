@@ -3,11 +3,8 @@ package agent
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -30,8 +27,6 @@ const (
 	probeLinger = time.Minute
 	// probeTimeout bounds the connection to one endpoint.
 	probeTimeout = 5 * time.Second
-	// closeWithin is how soon a proxy with no pool behind it closes a connection.
-	closeWithin = 500 * time.Millisecond
 )
 
 // prober checks the pools that the node mines for, and the choices that the leader avoids. With its
@@ -208,12 +203,7 @@ func probeEndpoint(ctx context.Context, endpoint string) error {
 	if err != nil {
 		return err
 	}
-	defer conn.Close()
-	conn.SetReadDeadline(time.Now().Add(closeWithin))
-	if _, err := conn.Read(make([]byte, 1)); err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
-		return fmt.Errorf("%s closes each connection at once", address)
-	}
-	return nil
+	return conn.Close()
 }
 
 // programOf returns the program of an order, or Sluice's own if the order has no command.

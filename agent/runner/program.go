@@ -11,20 +11,23 @@ import (
 // FindProgram returns an error if a workload outside a container would not find its program.
 func FindProgram(name string) error {
 	if strings.Contains(name, "/") {
-		if !executable(name) {
-			return workload.Errorf(workload.NotFound, "%s is no executable file", name)
-		}
-		return nil
+		return checkExecutable(name)
 	}
 	for _, dir := range filepath.SplitList(defaultPath) {
-		if executable(filepath.Join(dir, name)) {
+		if checkExecutable(filepath.Join(dir, name)) == nil {
 			return nil
 		}
 	}
 	return workload.Errorf(workload.NotFound, "%s is not found in %s", name, defaultPath)
 }
 
-func executable(path string) bool {
+func checkExecutable(path string) error {
 	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0
+	if err != nil {
+		return err
+	}
+	if !info.Mode().IsRegular() || info.Mode()&0o111 == 0 {
+		return workload.Errorf(workload.Denied, "%s is not executable: %w", path, os.ErrPermission)
+	}
+	return nil
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"unicode"
@@ -72,4 +73,24 @@ func (s *Set) NamesPoolPassword() bool {
 		}
 	}
 	return false
+}
+
+// unsentPasswords names the miners that would not send a Pool's password, if the document is that
+// Pool or that Miner.
+func (d Document) unsentPasswords(s *Set) (notes []string) {
+	if !d.HasPassword() && d.Miner == nil {
+		return nil
+	}
+	for pool := range s.OfKind(KindPool) {
+		if !pool.HasPassword() {
+			continue
+		}
+		for _, order := range s.MinersOf(&Wallet{Coin: pool.Pool.Coin}) {
+			miner := Key{KindMiner, order.Miner}
+			if (d.Key() == pool.Key() || d.Key() == miner) && !mining.TakesPassword(order.Command) {
+				notes = append(notes, fmt.Sprintf("%s does not send the password of %s; write {pool.password} in its args", miner, pool.Key()))
+			}
+		}
+	}
+	return notes
 }

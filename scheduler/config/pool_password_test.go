@@ -61,3 +61,17 @@ func TestTheSignatureCoversThePassword(t *testing.T) {
 		}
 	}
 }
+
+func TestAMinerWithoutThePasswordIsNoted(t *testing.T) {
+	for args, want := range map[string]int{"-p, x": 1, `-p, "{pool.password}"`: 0, "agent, steer": 0} {
+		text := poolWith("c=BTC") + "---\n{kind: Coin, name: BTC, algorithm: sha256d, hashprice: {feed: f}}\n---\n" +
+			"{kind: Miner, name: m, algorithms: [sha256d], devices: [sim], args: [" + args + "]}\n"
+		docs, err := Parse("p.yaml", []byte(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := Unmatched(NewSet(docs...), []Edit{{Put: &docs[1]}, {Put: &docs[3]}}); len(got) != want {
+			t.Errorf("args [%s]: got the notes %q, want %d", args, got, want)
+		}
+	}
+}

@@ -9,11 +9,17 @@ import (
 )
 
 // Unmatched names the algorithms in edited documents that the other kinds lack, so that nothing is
-// mined by them. Such a policy is valid, as the other document may come later.
+// mined by them. Such a policy is valid, as the other document may come later. It also names the
+// miners that would not send a pool's password.
 func Unmatched(s *Set, edits []Edit) (notes []string) {
 	for _, e := range edits {
 		if e.Put != nil {
 			notes = append(notes, e.Put.Unmatched(s)...)
+			for _, note := range e.Put.unsentPasswords(s) {
+				if !slices.Contains(notes, note) {
+					notes = append(notes, note)
+				}
+			}
 		}
 	}
 	return notes
