@@ -58,3 +58,13 @@ func (s *Set) ReadsSeries() bool {
 	}
 	return false
 }
+
+// ReadsRewards reports a feed with the unit coins, which servers before version 12 refuse.
+func (s *Set) ReadsRewards() bool {
+	for d := range s.OfKind(KindFeed) {
+		if d.Feed != nil && d.Feed.Unit == UnitCoins {
+			return true
+		}
+	}
+	return false
+}

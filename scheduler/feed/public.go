@@ -3,6 +3,7 @@ package feed
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"math/big"
 	"net/url"
 	"slices"
@@ -84,8 +85,8 @@ func (q *publicQuery) find(page int, match func(object) bool) ([]object, error) 
 	if a.version == 0 {
 		return nil, a.err
 	}
-	if len(a.objects()) == 0 && !strings.HasPrefix(strings.TrimSpace(a.text.body), "{") && strings.TrimSpace(a.text.body) != "[]" {
-		return nil, workload.Errorf(workload.Unavailable, "the answer is not the source's JSON: it begins with %.30q", strings.TrimSpace(a.text.body))
+	if len(a.objects()) == 0 && !json.Valid([]byte(a.text.body)) {
+		return nil, workload.Errorf(workload.Unavailable, "the answer is not valid JSON: it begins with %.30q", strings.TrimSpace(a.text.body))
 	}
 	var found []object
 	for _, o := range a.objects() {
