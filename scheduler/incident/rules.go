@@ -83,6 +83,11 @@ func getDocument(k config.Key) string { return "sluice policy get " + k.String()
 // feeds finds those that cannot be read, and those whose last value is too old to decide
 // by.
 func (l *list) feeds() {
+	type cause struct {
+		source, why string
+		late        bool
+	}
+	reported := map[cause]bool{}
 	var lates []int
 	for d := range l.View.Policy.OfKind(config.KindFeed) {
 		why, failed := l.Feeds[d.Name]
@@ -91,6 +96,12 @@ func (l *list) feeds() {
 		if !failed && !late {
 			continue
 		}
+		// The feeds of one public source fail together, and the first stands for all.
+		c := cause{d.ImpliedBy, why, late}
+		if d.ImpliedBy != "" && reported[c] {
+			continue
+		}
+		reported[c] = true
 		doc := config.Key{Kind: config.KindFeed, Name: d.Name}
 		// One key for both: what cannot be read is late after a while.
 		i := Incident{Key: key("feed", d.Name), Kind: FeedUnreadable, Code: "FEED_UNREADABLE", Document: doc, What: d.Name, Cost: Unpriced,
