@@ -1,0 +1,105 @@
+package leader
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const cudaMiner = `---
+{kind: Miner, name: rex, algorithms: [kheavyhash], devices: [cuda], args: [mine]}
+`
+
+// bench is a farm with one real GPU, whose samples the test chooses.
+type bench struct {
+	*farm
+	readings Readings
+	draws    Draws
+	mining   workload.Sample
+}
+
+const (
+	benchGPU workload.DeviceID = "n2/0"
+	megahash                   = 1e9 // Rates count in mH/s.
+)
+
+func newBench(t *testing.T, model workload.ModelName) *bench {
+	b := &bench{farm: newFarm(t, 0, cudaMiner)}
+	gpu := workload.Device{ID: benchGPU, UUID: "u", Kind: workload.GPU, Model: model, Memory: 24 << 30, Driver: "nvml", Health: workload.Healthy}
+	b.commit(state.Command{Node: &state.NodeRegistered{Node: "n2", Site: "north", Boot: "b", Instance: "i", Devices: []workload.Device{gpu}}})
+	return b
+}
+
+func (b *bench) gpu() state.Device { return b.s.Devices.At(benchGPU) }
+
+func (b *bench) sample(id workload.DeviceID) (workload.Sample, bool) {
+	if b.gpu().Use.Kind == workload.Mining {
+		return b.mining, true
+	}
+	return workload.Sample{Device: id, Watts: 20}, true
+}
+
+func (b *bench) run(span time.Duration) {
+	b.farm.run(span, func() {
+		if b.now.Sub(noon)%DrawsEvery != 0 {
+			return
+		}
+		commands := b.readings.Observe(b.s.View(), Now{Real: b.now, Market: b.now, Speed: 1}, b.sample)
+		for _, c := range append(commands, b.draws.Observe(b.s.View(), b.now, b.sample)...) {
+			b.commit(c)
+		}
+	})
+}
+
+func (b *bench) expect(when string, use workload.UseKind, measuring bool) {
+	b.t.Helper()
+	d := b.gpu()
+	if d.Use.Kind != use || (d.Reason.Code == workload.CodeMeasuring) != measuring {
+		b.t.Fatalf("%s: got %v for the reason %s, want %v (on trial: %t)", when, d.Use.Kind, d.Reason.Code, use, measuring)
+	}
+}
+
+func TestAMeasuredLossParksAGPUUntilTheReadingExpires(t *testing.T) {
+	b := newBench(t, "g1")
+	b.mining = workload.Sample{Hashrate: 200 * megahash, Watts: 400}
+	b.run(30 * time.Second)
+	b.expect("by the profile", workload.Mining, false)
+	b.run(2 * time.Minute)
+	b.expect("by the measurement", workload.Parked, false)
+
+	b.now = b.now.Add(modelTTL - 5*time.Minute)
+	b.run(time.Minute)
+	b.expect("while the reading is fresh", workload.Parked, false)
+	b.now = b.now.Add(5 * time.Minute)
+	b.run(30 * time.Second)
+	b.expect("after it", workload.Mining, false)
+}
+
+func TestATrialWithoutARateEndsAndIsRepeatedLater(t *testing.T) {
+	b := newBench(t, "new model")
+	b.mining = workload.Sample{Hashrate: -1, Watts: 300, Accepted: -1}
+	b.run(4 * time.Minute)
+	b.expect("in the trial", workload.Mining, true)
+	b.run(2 * time.Minute)
+	b.expect("after five minutes", workload.Parked, false)
+
+	b.mining = workload.Sample{Hashrate: 2000 * megahash, Watts: 300}
+	b.now = b.now.Add(failedTTL)
+	b.run(30 * time.Second)
+	b.expect("in the second trial", workload.Mining, true)
+	b.run(2 * time.Minute)
+	b.expect("with a result", workload.Mining, false)
+}
+
+func TestHashingForAnotherPoolEarnsNothing(t *testing.T) {
+	for pool, earns := range map[string]bool{"stratum+tcp://127.0.0.1:3333": true, "stratum+tcp://stranger.example:3333": false} {
+		b := newBench(t, "g1")
+		b.mining = workload.Sample{Hashrate: 2000 * megahash, Watts: 300, Pool: pool}
+		b.run(2 * time.Minute)
+		if got := b.s.Book.Open.Of(benchGPU).Hash; (got > 0) != earns {
+			t.Errorf("%s: got %d mH/s in the books, want some: %t", pool, got, earns)
+		}
+	}
+}
