@@ -115,7 +115,7 @@ policy: |
 `},
 	KindPrices: aboutPrices,
 	KindCoin: {
-		For:  "A coin and its mining income. Mining it also needs a Pool, a Miner and a mode in a DeviceProfile.",
+		For:  "A coin and its mining income. Mining it also needs a Pool and a Miner.",
 		Name: "its name, as in BTC",
 		Example: `kind: Coin
 name: RVN
@@ -159,7 +159,7 @@ api: {path: /summary, hashrate: "gpus[*].hashrate H/s", accepted: accepted_count
 devFee: 1%
 `},
 	KindDeviceProfile: {
-		For:  "The rates and draw of one device model. A device whose model has no profile gets no work.",
+		For:  "The rates and draw of one device model. A model without a profile measures itself and mines, but takes no jobs.",
 		Name: "the model, as `sluice gpu list` shows it",
 		See:  "devices.md",
 		Example: `kind: DeviceProfile
