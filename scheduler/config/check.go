@@ -304,8 +304,8 @@ func (m *Miner) check(bad report) {
 }
 
 func (p *DeviceProfile) check(bad report) {
-	if len(p.Modes) == 0 && p.Training == nil {
-		bad("", "needs modes or training")
+	if len(p.Modes) == 0 && p.Training == nil && !p.Measure {
+		bad("", "needs modes, training or measure")
 	}
 	for i, m := range p.Modes {
 		at := fmt.Sprintf("modes[%d]", i)
