@@ -134,7 +134,6 @@ func (s *State) dispatch(c Command) Result {
 	case c.Bearer != nil:
 		return s.applyBearer(*c.Bearer)
 	case c.Raise != nil:
-		defer s.startGaps()
 		return s.applyRaise(*c.Raise)
 	case c.Orders != nil:
 		return s.applyOrders(*c.Orders, c.Actor, c.Wall)

@@ -32,7 +32,8 @@ const (
 
 // Needs is the version that a server must read to take the command.
 func (c Command) Needs() int {
-	if c.Policy != nil && c.Policy.Documents.NamesPoolPassword() { // Older servers refuse the placeholder.
+	// No tag covers a new value of an old field, which older servers refuse.
+	if c.Policy != nil && (c.Policy.Documents.NamesPoolPassword() || c.Policy.Documents.ReadsRewards()) {
 		return Version12
 	}
 	if tagged := newestOfCommand()(reflect.ValueOf(c)); tagged > 0 {
@@ -186,5 +187,6 @@ func (s *State) applyRaise(c SchemaRaised) Result {
 	s.refreshYields()
 	s.Book.CountWork()
 	s.noteTerms()
+	s.startGaps()
 	return Result{}
 }
