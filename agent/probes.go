@@ -195,11 +195,7 @@ func findProgram(program string) error {
 // probeEndpoint connects and sends nothing, as the protocol differs from coin to coin. It leaves
 // certificates to the miner: many pools sign their own.
 func probeEndpoint(ctx context.Context, endpoint string) error {
-	address := endpoint
-	if _, rest, ok := strings.Cut(endpoint, "://"); ok {
-		address, _, _ = strings.Cut(rest, "/")
-	}
-	conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, "tcp", address)
+	conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, "tcp", workload.HostPort(endpoint))
 	if err != nil {
 		return err
 	}

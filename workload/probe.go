@@ -1,5 +1,7 @@
 package workload
 
+import "strings"
+
 // Probe asks a node whether a pool can be reached, or whether a miner is installed. It names
 // either a pool with its endpoints or a miner with its program.
 type Probe struct {
@@ -19,3 +21,12 @@ type ProbeResult struct {
 
 // CauseMissing is the cause of a start that failed because the miner's program is not installed.
 const CauseMissing = "missing"
+
+// HostPort returns a pool's address in lower case, without scheme and path.
+func HostPort(endpoint string) string {
+	if _, rest, ok := strings.Cut(endpoint, "://"); ok {
+		endpoint = rest
+	}
+	address, _, _ := strings.Cut(endpoint, "/")
+	return strings.ToLower(address)
+}

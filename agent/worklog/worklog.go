@@ -5,7 +5,6 @@ package worklog
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/sluice-project/sluice/workload"
 )
@@ -91,19 +90,11 @@ func (l *Log) Add(s workload.Sample, activity Activity, at workload.Instant, spe
 
 // paidHashrate is what the device hashes for the ordered pool.
 func paidHashrate(s workload.Sample, activity Activity) int64 {
-	ours := func(endpoint string) bool { return hostPort(endpoint) == hostPort(s.Pool) }
+	ours := func(endpoint string) bool { return workload.HostPort(endpoint) == workload.HostPort(s.Pool) }
 	if activity.Use != workload.Mining || s.NoPool || (s.Pool != "" && !slices.ContainsFunc(activity.Endpoints, ours)) {
 		return 0
 	}
 	return max(s.Hashrate, -1)
-}
-
-func hostPort(address string) string {
-	if _, rest, ok := strings.Cut(address, "://"); ok {
-		address = rest
-	}
-	address, _, _ = strings.Cut(address, "/")
-	return strings.ToLower(address)
 }
 
 func appendSpan(spans []span, next span) []span {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -113,15 +112,7 @@ func (a *app) readFeed(ctx context.Context, flags *pflag.FlagSet, name string, a
 
 // sharedFaults groups the feeds that fail alike, as all feeds of one public source do.
 func sharedFaults(faults []*sluicev1.FeedFault) [][]*sluicev1.FeedFault {
-	var groups [][]*sluicev1.FeedFault
-	for _, f := range faults {
-		i := slices.IndexFunc(groups, func(g []*sluicev1.FeedFault) bool { return g[0].GetText() == f.GetText() })
-		if i < 0 {
-			i, groups = len(groups), append(groups, nil)
-		}
-		groups[i] = append(groups[i], f)
-	}
-	return groups
+	return groupBy(faults, (*sluicev1.FeedFault).GetText)
 }
 
 // faultWords say why feeds that fail alike cannot be read, and for how long.

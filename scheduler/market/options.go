@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
@@ -183,22 +182,13 @@ func AfterFees(set *config.Set, pool workload.PoolName, miner string, hashrate i
 
 // OwnPool reports whether a host and port belong to a Pool of the policy.
 func OwnPool(set *config.Set, address string) bool {
-	address = hostPort(address)
+	address = workload.HostPort(address)
 	for doc := range set.OfKind(config.KindPool) {
-		if slices.ContainsFunc(doc.Pool.Endpoints, func(e string) bool { return strings.EqualFold(hostPort(e), address) }) {
+		if slices.ContainsFunc(doc.Pool.Endpoints, func(e string) bool { return workload.HostPort(e) == address }) {
 			return true
 		}
 	}
 	return false
-}
-
-// hostPort cuts the scheme and the path off a pool's address.
-func hostPort(url string) string {
-	if _, rest, ok := strings.Cut(url, "://"); ok {
-		url = rest
-	}
-	url, _, _ = strings.Cut(url, "/")
-	return url
 }
 
 // DeviceClassOf names what a miner must support to drive a device.

@@ -66,10 +66,7 @@ func (r *Rater) Rate(d *Device) Rating {
 	return ratingOf(d, model)
 }
 
-// Choices lists the ways in which the device can mine now.
-func (r Rating) Choices() []market.Option { return r.Options(r.device.Pools(r.Policy)) }
-
-// AllChoices also lists the ways that fail on the device for now.
+// AllChoices lists the ways in which the device can mine, with those that fail on it for now.
 func (r Rating) AllChoices() []market.Option {
 	return r.Options(r.device.AllPools(r.Policy))
 }
