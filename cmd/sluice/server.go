@@ -126,10 +126,16 @@ func runServer(ctx context.Context, conf scheduler.Config) error {
 	if err != nil {
 		return ofAccount(err)
 	}
+	first, err := scheduler.LoadFirst(conf.Dir)
+	if err != nil {
+		conf.Log.Error("the cluster's first policy cannot be read", "err", err)
+	}
+	// The agent of a rig starts as soon as its server is ready, and fails if its token is not known
+	// yet. Only a server with its own etcd may wait for that: others depend on further machines.
+	readyLater := first.Admin != "" && len(conf.Etcd.Endpoints) == 0
 	go func() {
-		first, err := scheduler.LoadFirst(conf.Dir)
-		if err != nil {
-			conf.Log.Error("the cluster's first policy cannot be read", "err", err)
+		if readyLater {
+			defer tellReady()
 		}
 		if err := firstToken(ctx, s, conf.Dir, cmp.Or(first.Admin, "admin")); err != nil && ctx.Err() == nil {
 			conf.Log.Error("no admin token could be made", "err", err)
@@ -141,7 +147,9 @@ func runServer(ctx context.Context, conf scheduler.Config) error {
 			conf.Log.Error("the first policy is not in force", "err", err, "next", workload.NextOf(err))
 		}
 	}()
-	tellReady() // whether a majority is up is not this server's own matter
+	if !readyLater {
+		tellReady() // whether a majority is up is not this server's own matter
+	}
 	conf.Log.Info("listening", "grpc", s.GRPCAddr(), "http", s.HTTPAddr(), "data", conf.Dir)
 	err = s.Run(ctx)
 	if cause := context.Cause(ctx); cause != nil && !errors.Is(cause, context.Canceled) {
