@@ -1,0 +1,290 @@
+package e2e
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/agent/device/devicetest/nvmlfake"
+	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/emulate"
+)
+
+// rigCoin is a coin's network with made-up figures, and the rig's pool and wallet for it.
+type rigCoin struct {
+	name, tag, file   string
+	algorithm, spelt  string // as miners and as WhatToMine write it
+	reward, blockTime float64
+	nethash, perDiff  float64 // H/s, and hashes for a difficulty of 1
+	bitcoins          float64 // the price of one coin
+	endpoint, wallet  string
+}
+
+// RVN brings a card more than ETC, but ETC leaves more after the power is paid.
+var rigCoins = []rigCoin{
+	{"Bitcoin", "BTC", "asic.json", "sha256d", "SHA-256", 3.14, 600, 9.45e20, 1 << 32, 1, "btc.pool.example:3333", "bc1q7472ej2nhsxk8ahynt2ugu6rz2cd447v7mj9le"},
+	{"Ravencoin", "RVN", "coins.json", "kawpow", "KawPow", 1250, 60, 1.89e12, 1 << 32, 1.45e-7, "rvn.pool.example:6060", "RUvFyDuZGMixC3Wav6WbTpssby27B9GrYU"},
+	{"EthereumClassic", "ETC", "coins.json", "etchash", "Etchash", 2.048, 13, 2e14, 1, 9.3e-4, "etc.pool.example:1010", "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed"},
+}
+
+const (
+	bitcoinUSD  = 84_000
+	rigPoolFee  = 0.01
+	shareHashes = 20e6 // as in testdata/t-rex
+	mirrorAddr  = "127.0.0.1:3301"
+	cardIdle    = 20 // W
+)
+
+// pays is what the coin's pool credits for some hashes, in USD.
+func (c rigCoin) pays(hashes float64) float64 {
+	return hashes / (c.nethash * c.blockTime) * c.reward * c.bitcoins * bitcoinUSD * (1 - rigPoolFee)
+}
+
+// rigWorld is what surrounds a rig: two GPUs, four ASICs, a mirror of WhatToMine, the pools and
+// the meter. The pools and the meter count by themselves, and use no code of the books.
+type rigWorld struct {
+	asics  []*emulate.Model
+	script *nvmlfake.Script
+
+	mu      sync.Mutex
+	cards   map[string]int64   // the draw in W, by device
+	credits map[string]float64 // USD, by coin
+	joules  float64
+	strays  []string // shares for a wrong wallet or algorithm
+}
+
+// tally is a reading of the pools' credit and the meter.
+type tally struct{ usd, wh float64 }
+
+func (t tally) minus(before tally) tally { return tally{t.usd - before.usd, t.wh - before.wh} }
+
+// newRigWorld starts the world on the machine's own loopback, and installs its driver and its miner.
+func newRigWorld(t *testing.T, m *machine) *rigWorld {
+	t.Helper()
+	w := &rigWorld{script: nvmlfake.NewScript(t), cards: map[string]int64{"rig/0": cardIdle, "rig/1": cardIdle}, credits: map[string]float64{}}
+	dir := m.h.path("machines", m.name, "lib", "nvml") // The machine sees it below /var/lib.
+	miner, err := os.ReadFile("testdata/t-rex")
+	if err := errors.Join(err, os.Mkdir(dir, 0o755), os.WriteFile(filepath.Join(dir, "t-rex"), miner, 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := nvmlfake.Build(dir); errors.Is(err, nvmlfake.ErrNoCompiler) {
+		t.Skip(err)
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	w.script.Path = filepath.Join(dir, "script")
+	w.showCards(w.cards)
+	m.run("export LD_LIBRARY_PATH=/var/lib/nvml FAKE_NVML=/var/lib/nvml/script")
+	m.run("mount -t tmpfs none /opt && install -D /var/lib/nvml/t-rex /opt/miners/t-rex")
+	m.run(`sed -i 's/SLUICE_SIM="[^"]*"//' /usr/local/bin/systemctl`)
+	m.run("echo 127.0.0.1 btc.pool.example rvn.pool.example etc.pool.example >> /etc/hosts")
+
+	listen := func(addr string) (l net.Listener) {
+		err := m.h.on(m.name, func() (err error) {
+			l, err = net.Listen("tcp", addr)
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { l.Close() })
+		return l
+	}
+	go http.Serve(listen(mirrorAddr), http.HandlerFunc(whatToMine))
+	for _, coin := range rigCoins {
+		_, port, _ := strings.Cut(coin.endpoint, ":")
+		go serveEach(listen("127.0.0.1:"+port), func(c net.Conn) { w.takeShares(c, coin) })
+	}
+	for i := range 4 {
+		w.addASIC(t, m, fmt.Sprintf("127.0.1.%d", 10+i))
+	}
+	var counting sync.WaitGroup
+	counting.Go(func() { w.count(t.Context().Done()) })
+	t.Cleanup(counting.Wait)
+	return w
+}
+
+func (w *rigWorld) addASIC(t *testing.T, m *machine, host string) {
+	t.Helper()
+	asic, err := emulate.NewModel(netminer.Braiins, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	asic.Name, asic.Rated, asic.Delay = "Antminer S21", 200_000, time.Second
+	err = m.h.on(m.name, func() error {
+		s, err := emulate.Serve(asic, host, netminer.Ports{RPC: 4028, Web: 80}, emulate.Faults{})
+		if err == nil {
+			t.Cleanup(func() { s.Close() })
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.asics = append(w.asics, asic)
+}
+
+func serveEach(l net.Listener, serve func(net.Conn)) {
+	for {
+		c, err := l.Accept()
+		if err != nil {
+			return
+		}
+		go func() {
+			defer c.Close()
+			serve(c)
+		}()
+	}
+}
+
+// whatToMine answers coins.json and asic.json. Prices are in bitcoin, except that of bitcoin itself.
+func whatToMine(w http.ResponseWriter, r *http.Request) {
+	coins := map[string]any{}
+	for i, c := range rigCoins {
+		if r.URL.Path != "/"+c.file {
+			continue
+		}
+		rate, difficulty := c.bitcoins, c.nethash*c.blockTime/c.perDiff
+		if c.tag == "BTC" {
+			rate = bitcoinUSD
+		}
+		coins[c.name] = map[string]any{"id": i + 1, "tag": c.tag, "algorithm": c.spelt, "block_time": fmt.Sprintf("%.1f", c.blockTime),
+			"block_reward": c.reward, "block_reward24": c.reward, "last_block": 4_100_000, "difficulty": difficulty, "difficulty24": difficulty,
+			"nethash": json.Number(fmt.Sprintf("%.0f", c.nethash)), "exchange_rate": rate, "exchange_rate24": rate, "exchange_rate_vol": 12.5,
+			"exchange_rate_curr": "BTC", "market_cap": "$90,000,000", "lagging": false, "timestamp": time.Now().Unix() - 60}
+	}
+	if len(coins) == 0 {
+		http.NotFound(w, r)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	json.NewEncoder(w).Encode(map[string]any{"coins": coins})
+}
+
+func (w *rigWorld) loadCard(id string, moreWatts int64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.cards[id] += moreWatts
+}
+
+func (w *rigWorld) showCards(watts map[string]int64) {
+	var gpus []nvmlfake.GPU
+	for i, id := range []string{"rig/0", "rig/1"} {
+		load := "0"
+		if watts[id] > cardIdle {
+			load = "100"
+		}
+		gpus = append(gpus, nvmlfake.New(fmt.Sprint("GPU-", i), i).With("name", "NVIDIA GeForce RTX 4090", "memory_used", "1048576", "throttle", "0", "utilization", load,
+			"power", fmt.Sprint(watts[id]*1000), "limit_default", "450000", "limit_max", "600000"))
+	}
+	w.script.Set(nil, gpus...)
+}
+
+// takeShares speaks enough Stratum for a login and for shares, and credits each share.
+func (w *rigWorld) takeShares(c net.Conn, coin rigCoin) {
+	for lines := bufio.NewScanner(c); lines.Scan(); {
+		var call struct {
+			ID     any
+			Method string
+			Params []any
+		}
+		if json.Unmarshal(lines.Bytes(), &call) != nil {
+			return
+		}
+		var result any = true
+		switch call.Method {
+		case "mining.subscribe":
+			result = []any{[][]string{{"mining.notify", "1"}}, "00000001", 4}
+		case "card.load": // The card draws this until the miner's process ends.
+			id, more := call.Params[0].(string), int64(call.Params[1].(float64))-cardIdle
+			w.loadCard(id, more)
+			defer w.loadCard(id, -more)
+		case "mining.submit":
+			w.mu.Lock()
+			if len(call.Params) == 2 && strings.HasPrefix(fmt.Sprint(call.Params[0]), coin.wallet+".") && call.Params[1] == coin.algorithm {
+				w.credits[coin.tag] += coin.pays(shareHashes)
+			} else {
+				w.strays = append(w.strays, lines.Text())
+			}
+			w.mu.Unlock()
+		}
+		json.NewEncoder(c).Encode(map[string]any{"id": call.ID, "result": result, "error": nil})
+	}
+}
+
+// count runs the meter, credits the ASICs' work, and lets the driver show the cards' draw.
+func (w *rigWorld) count(done <-chan struct{}) {
+	var shown map[string]int64
+	for last := time.Now(); ; {
+		select {
+		case <-done:
+			return
+		case <-time.After(100 * time.Millisecond):
+		}
+		now := time.Now()
+		seconds := now.Sub(last).Seconds()
+		last = now
+		w.mu.Lock()
+		for _, asic := range w.asics {
+			_, _, watts, _ := asic.Seen()
+			w.joules += float64(watts) * seconds
+			w.credits["BTC"] += rigCoins[0].pays(hashesForUs(asic) * seconds)
+		}
+		cards := maps.Clone(w.cards)
+		for _, watts := range cards {
+			w.joules += float64(watts) * seconds
+		}
+		w.mu.Unlock()
+		if !maps.Equal(cards, shown) {
+			w.showCards(cards)
+			shown = cards
+		}
+	}
+}
+
+// hashesForUs is the rate in H/s at which an ASIC works for the rig's pool and wallet.
+func hashesForUs(asic *emulate.Model) float64 {
+	btc := rigCoins[0]
+	_, pools, _, ghs := asic.Seen()
+	if len(pools) == 0 || !strings.HasSuffix(pools[0].URL, btc.endpoint) || !strings.HasPrefix(pools[0].User, btc.wallet+".") {
+		return 0
+	}
+	return float64(ghs) * 1e9
+}
+
+func (w *rigWorld) read() tally {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	sum := tally{wh: w.joules / 3600}
+	for _, usd := range w.credits {
+		sum.usd += usd
+	}
+	return sum
+}
+
+// busy counts the cards that draw some watts, and the ASICs that work for the rig.
+func (w *rigWorld) busy(watts int64) (cards, asics int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, drawn := range w.cards {
+		if drawn == watts {
+			cards++
+		}
+	}
+	for _, asic := range w.asics {
+		if hashesForUs(asic) > 0 {
+			asics++
+		}
+	}
+	return cards, asics
+}
