@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/deploy/setup"
 	"github.com/sluice-project/sluice/scheduler"
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -199,5 +200,16 @@ func TestGPUFiguresOfBusyCardsAreEstimated(t *testing.T) {
 	busy := seenDevice{Sample: workload.Sample{Watts: 300, Vitals: &workload.Vitals{LimitMW: 400_000}}, Processes: []int{7}}
 	if got, estimated := gpuFigures([]seenDevice{busy}); got.Idle != 20 || got.Limit != 400 || !estimated {
 		t.Errorf("got %+v, estimated %t; want 20 W of 400 W, estimated", got, estimated)
+	}
+}
+
+// A pool whose line was deleted from a Rig stays in force without --prune, and the command says so.
+func TestRigFileCountsAsTheWholePolicy(t *testing.T) {
+	for document, want := range map[string]bool{config.AboutKind(config.KindRig).Example: true, config.AboutKind(config.KindPool).Example: false} {
+		var said strings.Builder
+		(&app{err: &said}).showAbsent(edit{document: document}, []string{"Pool/garage-rvn-2"})
+		if got := strings.Contains(said.String(), "Pool/garage-rvn-2"); got != want {
+			t.Errorf("got %q, want the absent pool named: %t, for\n%s", &said, want, document)
+		}
 	}
 }
