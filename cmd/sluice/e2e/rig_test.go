@@ -61,9 +61,9 @@ func TestYourFirstRig(t *testing.T) {
 	r.follows(blocksOf(t, rigPage, "See the money", 1)[0])
 	atEnd := r.accounts()
 	// A device on trial earns nothing in the books until its first samples are in. After the
-	// decision only one GPU changes its use, and that is under 4 % of the rig.
+	// decision only the GPUs change their use, and at their limits they are 7 % of the rig.
 	r.compare("from the first trial", atStart, atEnd, 0.35)
-	r.compare("from the decision", atDecision, atEnd, 0.05)
+	r.compare("from the decision", atDecision, atEnd, 0.07)
 	r.world.mu.Lock()
 	credits, strays := fmt.Sprint(r.world.credits), slices.Clone(r.world.strays)
 	if r.world.credits["RVN"] == 0 || len(strays) > 0 {
