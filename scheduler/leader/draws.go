@@ -115,6 +115,9 @@ func (u *usage) hashing(v *state.View, d *state.Device, s workload.Sample) *stat
 	if d.Hashing != nil && !d.Hashing.Lost {
 		booked = d.Hashing.Hashrate
 	}
+	if booked == unknown && d.Work.Hash == 0 && rate > 0 {
+		booked = 0 // A trial has no planned figure, so its first sample counts at once.
+	}
 	next := state.Hashing{Hashrate: u.hash.add(rate, booked)}
 	switch {
 	case next.Hashrate == unknown && d.Hashing == nil && d.Defies.Cause != workload.NoAnswer:

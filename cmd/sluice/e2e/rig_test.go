@@ -62,7 +62,7 @@ func TestYourFirstRig(t *testing.T) {
 	atEnd := r.accounts()
 	// A device on trial earns nothing in the books until its first samples are in. After the
 	// decision only the GPUs change their use, and at their limits they are 7 % of the rig.
-	r.compare("from the first trial", atStart, atEnd, 0.35)
+	r.compare("from the first trial", atStart, atEnd, 0.20)
 	r.compare("from the decision", atDecision, atEnd, 0.07)
 	r.world.mu.Lock()
 	credits, strays := fmt.Sprint(r.world.credits), slices.Clone(r.world.strays)
