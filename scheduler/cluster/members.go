@@ -91,6 +91,12 @@ func (s *Service) HandOver(ctx context.Context, req *sluicev1.TransferLeadership
 		return nil, err
 	}
 	for {
+		// A read's barrier can leave the successor one entry short. This server then wins the election.
+		if s.replica.IsLeader() {
+			if err := s.replica.Transfer(ctx, req.Server); err != nil {
+				return nil, err
+			}
+		}
 		leader, next := s.replica.LeaderChanged()
 		if leader.ID != "" && leader.ID != s.Self {
 			s.Note(ctx, "made leader", "server", leader.ID)
