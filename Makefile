@@ -11,10 +11,10 @@ PRIVATE = export TMPDIR="$${TMPDIR:-/tmp}/sluice-$$(id -u)" && mkdir -p -m 700 "
   { [ -O "$$TMPDIR" ] || { echo "$$TMPDIR belongs to somebody else; set TMPDIR to another folder"; exit 1; }; } &&
 # Tools come from modules of their own, so that the product does not depend on them.
 BIN = $(CURDIR)/.tmp/bin
-$(BIN)/gotestsum: deploy/tools/checks/go.sum
-	@$(GO) build -C deploy/tools/checks -o $@ gotest.tools/gotestsum
-$(BIN)/staticcheck: deploy/tools/checks/go.sum
-	@$(GO) build -C deploy/tools/checks -o $@ honnef.co/go/tools/cmd/staticcheck
+$(BIN)/gotestsum: test/tools/checks/go.sum
+	@$(GO) build -C test/tools/checks -o $@ gotest.tools/gotestsum
+$(BIN)/staticcheck: test/tools/checks/go.sum
+	@$(GO) build -C test/tools/checks -o $@ honnef.co/go/tools/cmd/staticcheck
 
 .DEFAULT_GOAL = run
 .PHONY: generators run build packages try-packages try-clients test test-all race test-gpu test-vm faults soak properties fuzz mutants deps bench bench-hall bench-page bench-scale bench-slurm bench-decide replay measurements web screenshots generate lint
@@ -37,15 +37,15 @@ try-packages:
 TESTS = $(PRIVATE) GO="$(GO)" $(BIN)/gotestsum --format pkgname --format-hide-empty-pkg --jsonfile .tmp/$@.json
 ## test: every test in its short form, for newcomers and developers
 test: deps $(BIN)/gotestsum
-	@$(TESTS) --hide-summary skipped --raw-command -- deploy/tools/test short $(TESTFLAGS)
+	@$(TESTS) --hide-summary skipped --raw-command -- test/tools/test short $(TESTFLAGS)
 
 ## test-all: every test in full and under the race detector, with campaigns, upgrades and the reinstallation
 test-all: deps $(BIN)/gotestsum generators
-	@$(TESTS) --raw-command -- deploy/tools/test all $(TESTFLAGS)
+	@$(TESTS) --raw-command -- test/tools/test all $(TESTFLAGS)
 
 # The generators of clients that TestGeneratedClients runs. Go fetches its own. Where pip cannot
 # install Python's, that part of the test skips.
-GENERATORS = deploy/tools/generators
+GENERATORS = test/tools/generators
 generators: $(GENERATORS)/node_modules/.package-lock.json
 	@cmp -s $(GENERATORS)/requirements.txt .tmp/generators/requirements.txt || { python3 -m venv .tmp/generators && \
 	  .tmp/generators/bin/pip install -q --retries 0 -r $(GENERATORS)/requirements.txt && cp $(GENERATORS)/requirements.txt .tmp/generators/; } || \
@@ -53,7 +53,7 @@ generators: $(GENERATORS)/node_modules/.package-lock.json
 
 ## race: the whole program once more, each of its processes under the race detector (10 minutes)
 race: deps
-	@$(PRIVATE) $(GO) test -race -count=1 -timeout 60m $(TESTFLAGS) ./cmd/sluice/e2e ./cmd/sluice
+	@$(PRIVATE) $(GO) test -race -count=1 -timeout 60m $(TESTFLAGS) ./test/e2e ./cmd/sluice
 
 # The campaigns. In virtual time, side by side, FOR as long each: clusters simulated
 # from a seed, and fault schedules through the real raft library, with turned bits
@@ -78,19 +78,19 @@ HANGS ?= $(if $(filter 0,$(shell id -u)),5,0)
 ## faults: play the fault campaigns (SEEDS=10000 SCHEDULES=50000 WINDOWS=200 KILLS=20 ROUNDS=85 HANGS=5 CRASHES=50 PREEMPTIONS=1000 ORDERS=1000 ENDS=1000, or FOR=60m)
 faults: deps
 	@$(PRIVATE) failed=0; play() { $(GO) test -v -count=1 -timeout 0 "$$@"; }; \
-	play ./scheduler/sim -run 'TestSeeds$$' -args $(if $(FOR),-for $(FOR),-seeds $(SEEDS)) & \
+	play ./test/faultsim -run 'TestSeeds$$' -args $(if $(FOR),-for $(FOR),-seeds $(SEEDS)) & \
 	play ./scheduler/replica -run 'TestSchedules$$|TestLinearizable$$|TestTurnedBits|TestCutLogs|TestTornWrite' -args -flips 2000 -windows $(WINDOWS) -window 10000 $(if $(FOR),-schedules-for $(FOR),-schedules $(SCHEDULES)) || failed=1; \
 	wait $$! || failed=1; \
 	play ./scheduler/policy -run 'TestOrdersStand$$' -args -order-seeds $(SEEDS) || failed=1; \
 	play ./scheduler/alarms -run 'EveryAlarm' -args -schedules 1000 || failed=1; \
 	play ./agent -run 'TestPreemptionLosesNothingAcknowledged$$' -args -preemptions $(PREEMPTIONS) || failed=1; \
 	play ./agent/runner -run '^TestF7' -args -adopt.workloads 64 -adopt.restarts 200 || failed=1; \
-	TMPDIR=/tmp play ./cmd/sluice/e2e -run 'TestLeaderKilled$$|TestHistoryKeepsItsPromises$$|TestLostDisks$$|TestDiskHang$$|TestCutLinks$$|TestCrashPoints$$|TestOrdersStand$$|TestEndsOfJobs$$' -args -ends $(ENDS) -ends-clusters 4 -orders $(ORDERS) $(if $(filter 0,$(shell id -u)),-cuts) -kills $(KILLS) -stops $(KILLS) -rounds $(ROUNDS) -hangs $(HANGS) -crashes $(CRASHES) || failed=1; \
+	TMPDIR=/tmp play ./test/e2e -run 'TestLeaderKilled$$|TestHistoryKeepsItsPromises$$|TestLostDisks$$|TestDiskHang$$|TestCutLinks$$|TestCrashPoints$$|TestOrdersStand$$|TestEndsOfJobs$$' -args -ends $(ENDS) -ends-clusters 4 -orders $(ORDERS) $(if $(filter 0,$(shell id -u)),-cuts) -kills $(KILLS) -stops $(KILLS) -rounds $(ROUNDS) -hangs $(HANGS) -crashes $(CRASHES) || failed=1; \
 	if [ $$failed = 0 ]; then echo "faults: every campaign passed"; else echo "faults: a campaign failed; look for FAIL above"; exit 1; fi
 
 ## soak: run a hall of 50 agents with a fault a minute (FOR=8h), and see that nothing grows or breaks
 soak: deps
-	@$(PRIVATE) TMPDIR=/tmp $(GO) test ./cmd/sluice/e2e -run 'TestSoak$$' -v -timeout 0 -args -soak $(or $(FOR),8h)
+	@$(PRIVATE) TMPDIR=/tmp $(GO) test ./test/e2e -run 'TestSoak$$' -v -timeout 0 -args -soak $(or $(FOR),8h)
 
 ## properties: the property tests with new random cases, CHECKS=1000 each; make test draws the same ones every time
 properties:
@@ -104,7 +104,7 @@ fuzz:
 
 ## mutants: break the committed program on purpose, one rule at a time, and see a test go red
 mutants:
-	@$(PRIVATE) $(GO) run ./deploy/tools/mutants $(MUTANTS)
+	@$(PRIVATE) $(GO) run ./test/tools/mutants $(MUTANTS)
 
 ## test-gpu: the drivers' conformance suite on this machine's NVIDIA GPUs; REPORT=FILE keeps what it saw
 test-gpu:
@@ -114,7 +114,7 @@ test-gpu:
 # its processor for half an hour.
 ## test-vm: install the units in a virtual machine with systemd and cgroups of version 2, reboot and reset it
 test-vm:
-	@$(PRIVATE) deploy/tools/vm/run
+	@$(PRIVATE) test/tools/vm/run
 
 # What the tests use of Debian: gcc for the race detector and NVML, chromium for
 # the page, procps to look at processes, clp to judge linear programs, crun for
@@ -140,31 +140,31 @@ bench: build
 	$(BENCH) '^BenchmarkPropose$$//clients=64$$' ./scheduler/replica && \
 	$(BENCH) '^BenchmarkStart$$' -benchtime 20x ./agent && \
 	$(BENCH) '^BenchmarkAgentMemory$$' -benchtime 3x ./agent && \
-	$(GO) run ./cmd/sluice/bench -sluice ./sluice $(ARGS)
+	$(GO) run ./test/bench -sluice ./sluice $(ARGS)
 
 ## bench-hall: how long a hall of a thousand emulated miners takes to obey; ARGS="-miners 200" for fewer
 bench-hall: build
-	@$(PRIVATE) $(GO) run ./cmd/sluice/bench -sluice ./sluice -only hall $(ARGS)
+	@$(PRIVATE) $(GO) run ./test/bench -sluice ./sluice -only hall $(ARGS)
 
 ## try-clients: public clients of Slurm that this machine's Python has (submitit, Snakemake, ...) against
 ## the tools here (ARGS="-python venv/bin/python submitit" for one of them)
 try-clients: build
-	@$(GO) run ./deploy/tools/clients $(ARGS)
+	@$(GO) run ./test/tools/clients $(ARGS)
 
 ## bench-page: what a tab over 100,000 devices is sent, how it scrolls and what memory it takes (needs chromium; ARGS="-page-devices 10000" for fewer)
 bench-page: build
-	@$(PRIVATE) TMPDIR=/tmp $(GO) run ./cmd/sluice/bench -sluice ./sluice -only page $(ARGS)
+	@$(PRIVATE) TMPDIR=/tmp $(GO) run ./test/bench -sluice ./sluice -only page $(ARGS)
 
 ## bench-scale: a million devices, 10,000 agents and the first page, on all processors (needs chromium and 6 GB; ROWS=solver,file,memory,whole,agents,page for some)
 bench-scale: build
-	@$(PRIVATE) TMPDIR=/tmp $(GO) run ./cmd/sluice/bench -sluice ./sluice -only scale $(if $(ROWS),-rows $(ROWS)) $(ARGS)
+	@$(PRIVATE) TMPDIR=/tmp $(GO) run ./test/bench -sluice ./sluice -only scale $(if $(ROWS),-rows $(ROWS)) $(ARGS)
 
 ## bench-slurm: the commands of Slurm beside Debian's own, in turn, as ratios (root; ARGS="-slurm-waiting 1000" for fewer jobs)
 bench-slurm: build
 	@if ! command -v slurmctld >/dev/null; then \
 	  if [ -z "$(NO_DEPS)" ] && command -v apt-get >/dev/null && [ "$$(id -u)" = 0 ]; then \
 	    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends slurmctld slurmd slurm-client munge >/dev/null || true; fi; fi
-	@$(PRIVATE) $(GO) run ./cmd/sluice/bench -sluice ./sluice -only slurm $(ARGS)
+	@$(PRIVATE) $(GO) run ./test/bench -sluice ./sluice -only slurm $(ARGS)
 
 ## bench-decide: the figures of the decision, one `name value unit` line each, a
 ## few minutes; FULL=1 is the campaign of hours
@@ -176,18 +176,18 @@ bench-decide:
 	@$(PRIVATE) set -o pipefail; \
 	$(GO) test ./scheduler/decide/lp -count=1 -timeout 0 -run '^TestAgreesWithClp$$' -v -args -instances $(if $(FULL),1500,1000) | sed -n 's/.* figure //p;s/.*SKIP.*/# clp comparison skipped: not installed/p;/^--- FAIL/p' && \
 	$(GO) test ./scheduler/decide/solve -count=1 -timeout 0 -run '^TestTinyFleetsEqualBruteForce$$' -v -args -tiny 10000 | sed -n 's/.* figure //p;/^--- FAIL/p' && \
-	$(GO) run ./cmd/sluice/bench/decide $(if $(FULL),-full) $(if $(ONLY),-only $(ONLY))
+	$(GO) run ./test/bench/decide $(if $(FULL),-full) $(if $(ONLY),-only $(ONLY))
 
 ## replay: the worth of looking ahead, on the recorded series in SLUICE_DATA (ROWS=quota,peak for some rows; ROWS=year times 10,000 devices; ARGS="-seeds 2" for a trial)
 replay:
-	@$(PRIVATE) $(GO) run ./cmd/sluice/bench/replay $(if $(ROWS),-rows $(ROWS)) $(ARGS)
+	@$(PRIVATE) $(GO) run ./test/bench/replay $(if $(ROWS),-rows $(ROWS)) $(ARGS)
 
-## measurements: run the benchmarks of deploy/docs/measurements.md and write their output there (ONLY=hall for some)
+## measurements: run the benchmarks of docs/measurements.md and write their output there (ONLY=hall for some)
 measurements:
-	@deploy/tools/measure $(ONLY)
+	@test/tools/measure $(ONLY)
 
 # What npm installs stays until the versions that are pinned change.
-WEB = scheduler/api/web
+WEB = scheduler/web
 %/node_modules/.package-lock.json: %/package-lock.json
 	@command -v npm >/dev/null || { echo "needs Node.js with npm"; exit 1; }
 	cd $* && npm ci --no-audit --no-fund && touch node_modules/.package-lock.json
@@ -199,15 +199,15 @@ web: $(WEB)/node_modules/.package-lock.json
 ## screenshots: draw every page light, dark, wide and phone, with a busy fleet and an empty one, into SHOTS, and have axe check each (PAGES=money,power for some)
 SHOTS ?= $(CURDIR)/.tmp/screenshots
 screenshots: deps $(WEB)/node_modules/.package-lock.json
-	@$(PRIVATE) $(GO) test ./cmd/sluice/e2e -run '^TestPages$$' -count=1 -timeout 20m -v -args -shots "$(SHOTS)" $(if $(PAGES),-pages $(PAGES))
+	@$(PRIVATE) $(GO) test ./test/e2e -run '^TestPages$$' -count=1 -timeout 20m -v -args -shots "$(SHOTS)" $(if $(PAGES),-pages $(PAGES))
 	@echo "the pictures are in $(SHOTS)"
 
 ## generate: rebuild the generated code
 generate:
-	@$(PRIVATE) GOBIN=$(BIN) $(GO) install -C deploy/tools/buf tool && cd proto && export PATH="$(BIN):$$PATH" && buf lint && buf generate
+	@$(PRIVATE) GOBIN=$(BIN) $(GO) install -C test/tools/buf tool && cd proto && export PATH="$(BIN):$$PATH" && buf lint && buf generate
 	@sed -i 's/^\([Pp]ackage\) sluicev1/\1 gateway/' proto/gateway/*.pb.gw.go # the generator takes no name for the package
 
-ESLINT = deploy/tools/eslint
+ESLINT = test/tools/eslint
 ## lint: formatting, vet, types, staticcheck and eslint
 # Staticcheck's cache names files by their place, and would serve another checkout's findings.
 lint: export STATICCHECK_CACHE = $(CURDIR)/.tmp/staticcheck

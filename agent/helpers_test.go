@@ -14,11 +14,11 @@ import (
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
 
-// The example files of deploy/examples/checkpoint show users the whole
+// The example files of examples/checkpoint show users the whole
 // contract. Each is run as it lies there, preempted, and run again.
 func TestExampleJobsKeepTheContract(t *testing.T) {
 	t.Parallel()
-	examples, err := filepath.Abs("../deploy/examples/checkpoint")
+	examples, err := filepath.Abs("../examples/checkpoint")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func TestExampleJobsKeepTheContract(t *testing.T) {
 				command = []string{python, filepath.Join(examples, "sluice_job.py")}
 			case "go":
 				program := filepath.Join(t.TempDir(), "job")
-				if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", program, "../deploy/examples/checkpoint/go").CombinedOutput(); err != nil {
+				if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", program, "../examples/checkpoint/go").CombinedOutput(); err != nil {
 					t.Fatalf("%v\n%s", err, out)
 				}
 				command = []string{program}

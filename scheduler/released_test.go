@@ -11,7 +11,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sluice-project/sluice/deploy/tools/released"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/backup"
 	"github.com/sluice-project/sluice/scheduler/config"
@@ -19,6 +18,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/history"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/test/released"
 	"github.com/sluice-project/sluice/workload"
 )
 

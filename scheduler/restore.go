@@ -78,7 +78,7 @@ func (o Restore) Restore(ctx context.Context, f *backup.File) (r Restored, err e
 	}
 	if up := listening(ctx, others); inPlace && len(up) > len(f.State.Servers)/2 {
 		return r, workload.Errorf(workload.Conflict, "servers of the old cluster run at %s, and would end when they meet the restored one", strings.Join(up, ", ")).
-			Hint("stop them first; or let this server join them again: deploy/docs/rescue.md#a-server-comes-back")
+			Hint("stop them first; or let this server join them again: docs/rescue.md#a-server-comes-back")
 	}
 	if r, err = o.stage(ctx, f); err != nil {
 		return r, errors.Join(err, os.RemoveAll(filepath.Join(o.Dir, "etcd")))

@@ -11,12 +11,12 @@ import (
 	"github.com/sluice-project/sluice/scheduler/admin"
 	"github.com/sluice-project/sluice/scheduler/alarms"
 	"github.com/sluice-project/sluice/scheduler/api"
-	"github.com/sluice-project/sluice/scheduler/api/web"
 	"github.com/sluice-project/sluice/scheduler/authority"
 	"github.com/sluice-project/sluice/scheduler/cluster"
 	"github.com/sluice-project/sluice/scheduler/listeners"
 	"github.com/sluice-project/sluice/scheduler/record"
 	"github.com/sluice-project/sluice/scheduler/sessions"
+	"github.com/sluice-project/sluice/scheduler/web"
 
 	"google.golang.org/grpc"
 )

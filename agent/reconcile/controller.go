@@ -19,7 +19,7 @@ type Memory struct {
 
 // Controller is the agent's side of the conversation with its leader: journal, session
 // and clocks around the reconciler. It is a function of its arguments alone. The
-// agent gives it real messages, disks and clocks, scheduler/sim drawn ones.
+// agent gives it real messages, disks and clocks, test/faultsim drawn ones.
 //
 // A Controller belongs to one agent process. Effects that it returns are to be executed
 // in order; when a Persist cannot be, what follows it must not be, except that leases

@@ -1,6 +1,6 @@
 // Package reconcile is the agent's decision: what a node does with the plans
 // it is sent and the ends it observes. Step is a function of values; the agent
-// executes its effects with real processes, scheduler/sim with virtual ones,
+// executes its effects with real processes, test/faultsim with virtual ones,
 // so that one set of properties holds for both.
 //
 // The rules, in the order in which converge applies them:

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/sluice-project/sluice/deploy/setup"
+	"github.com/sluice-project/sluice/cmd/sluice/setup"
 )
 
 // ownEtcd is the word for an etcd that is set up beside the servers.

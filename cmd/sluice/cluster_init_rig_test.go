@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer"
 	"github.com/sluice-project/sluice/agent/device/netminer/emulate"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
-	"github.com/sluice-project/sluice/deploy/setup"
+	"github.com/sluice-project/sluice/cmd/sluice/setup"
 	"github.com/sluice-project/sluice/scheduler"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"

@@ -21,10 +21,10 @@ var common = []struct {
 	{"Lists", "Verbs that print a list take these flags.", "lists", (*app).addListFlags},
 }
 
-// TestCommandsPage holds deploy/docs/commands.md, which has every verb and flag.
+// TestCommandsPage holds docs/commands.md, which has every verb and flag.
 // UPDATE=1 writes it anew.
 func TestCommandsPage(t *testing.T) {
-	const file = "../../deploy/docs/commands.md"
+	const file = "../../docs/commands.md"
 	a := &app{in: strings.NewReader(""), out: io.Discard, err: io.Discard, env: func(string) string { return "" }}
 	root := newRoot(a)
 	var out strings.Builder

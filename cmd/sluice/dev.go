@@ -20,7 +20,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/sluice-project/sluice/agent/stratum/practice"
-	"github.com/sluice-project/sluice/deploy/examples"
+	"github.com/sluice-project/sluice/examples"
 	"github.com/sluice-project/sluice/scheduler"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/feed"

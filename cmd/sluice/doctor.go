@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
-	"github.com/sluice-project/sluice/deploy/setup"
+	"github.com/sluice-project/sluice/cmd/sluice/setup"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/planner"
@@ -260,7 +260,7 @@ func (c checkup) containment(kind string) {
 	case shim.ContainFreezer:
 		c.warn("this machine", "boot with the unified cgroup hierarchy", "only the older cgroup freezer can be used for workloads")
 	default:
-		c.warn("this machine", "run the agent where it may make cgroups, as the packaged units do: deploy/docs/install.md", "this user cannot create cgroups, so only its process group contains a workload")
+		c.warn("this machine", "run the agent where it may make cgroups, as the packaged units do: docs/install.md", "this user cannot create cgroups, so only its process group contains a workload")
 	}
 }
 
@@ -296,7 +296,7 @@ func (c checkup) group(m *sluicev1.GetMembersResponse) {
 	up, voters := quorum(m)
 	switch {
 	case leading(m) == nil:
-		c.fail("leader", fmt.Sprintf("start servers until %d of the %d voters reach one another; if that many are not left: deploy/docs/rescue.md", voters/2+1, voters), "none; %d of %d voters can be reached", up, voters)
+		c.fail("leader", fmt.Sprintf("start servers until %d of the %d voters reach one another; if that many are not left: docs/rescue.md", voters/2+1, voters), "none; %d of %d voters can be reached", up, voters)
 	case up < voters:
 		c.warn("leader", "start the others, or sluice cluster remove those that are gone for good", "%s in term %d; %d of %d voters can be reached, %d must be", m.GetLeader(), m.GetTerm(), up, voters, voters/2+1)
 	default:
@@ -340,7 +340,7 @@ func (c checkup) group(m *sluicev1.GetMembersResponse) {
 func (c checkup) member(s *sluicev1.Member) {
 	before := len(c.Findings)
 	if s.GetTrouble() != "" {
-		c.fail(s.GetId(), "see its checks below; deploy/docs/operations.md", "%s", s.GetTrouble())
+		c.fail(s.GetId(), "see its checks below; docs/operations.md", "%s", s.GetTrouble())
 	}
 	clock := time.Duration(s.GetClockMs()) * time.Millisecond
 	unsure := time.Duration(s.GetClockErrorMs()) * time.Millisecond

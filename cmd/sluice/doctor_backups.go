@@ -36,7 +36,7 @@ func (c checkup) backups(m *sluicev1.GetMembersResponse, now time.Time) {
 		old = 2 * time.Duration(every) * time.Millisecond
 	}
 	age := now.Sub(time.UnixMilli(newest))
-	const take = "sluice cluster snapshot save FILE; --backup-to has the servers take them: deploy/docs/operations.md#backups"
+	const take = "sluice cluster snapshot save FILE; --backup-to has the servers take them: docs/operations.md#backups"
 	switch {
 	case !told:
 	case newest == 0 && to == "":

@@ -108,7 +108,7 @@ func (c checkup) settings(file, name string) {
 	defer f.Close()
 	w, err := accountNamed(name)
 	if err != nil {
-		c.warn("settings", "systemd-sysusers sluice.conf: deploy/docs/cluster.md#the-programs", "there is no account %s, under which the unit runs", name)
+		c.warn("settings", "systemd-sysusers sluice.conf: docs/cluster.md#the-programs", "there is no account %s, under which the unit runs", name)
 		return
 	}
 	seen, bad := 0, 0

@@ -29,6 +29,6 @@ func (c checkup) bare(jobs []*sluicev1.Job) {
 		}
 	}
 	if len(found) > 0 {
-		c.warn("secrets", "sluice secret set NAME, and run.secrets in the job: deploy/docs/access.md", "job documents contain keys in plain text: %s", some(found))
+		c.warn("secrets", "sluice secret set NAME, and run.secrets in the job: docs/access.md", "job documents contain keys in plain text: %s", some(found))
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-const tenantsPage = "deploy/docs/tenants.md"
+const tenantsPage = "docs/tenants.md"
 
 // tenants checks the settings that keep tenants apart, in a cluster that has several.
 func (c checkup) tenants(docs *sluicev1.ListPoliciesResponse, nodes []*sluicev1.Node) {

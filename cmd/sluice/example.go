@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/deploy/examples"
+	"github.com/sluice-project/sluice/examples"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 )
 
-const examplesDir = "../../deploy/examples"
+const examplesDir = "../../examples"
 
 // What `sluice example` prints is what a checkout has, byte for byte, and the list
 // says of each file what it is.

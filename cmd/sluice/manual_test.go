@@ -28,7 +28,7 @@ func TestManualPages(t *testing.T) {
 		return newRoot(&app{in: strings.NewReader(""), out: io.Discard, err: io.Discard, env: func(string) string { return "" }})
 	}
 	root := tree()
-	root.Long += "\n\nThe guides and references are Markdown files. Their index is\n/usr/share/doc/sluice/deploy/docs/README.md."
+	root.Long += "\n\nThe guides and references are Markdown files. Their index is\n/usr/share/doc/sluice/docs/README.md."
 	eachVerb(root, func(cmd *cobra.Command) {
 		if cmd.Long == "" {
 			cmd.Long = cmd.Short + "."
@@ -106,7 +106,7 @@ func markdownOfHelp(help string) string {
 	return out.String()
 }
 
-// markdownOfFlags is a definition list with the words of deploy/docs/commands.md.
+// markdownOfFlags is a definition list with the words of docs/commands.md.
 func markdownOfFlags(flags *pflag.FlagSet) (list string) {
 	flags.VisitAll(func(f *pflag.Flag) {
 		var item strings.Builder

@@ -169,7 +169,7 @@ func TestOpenAPIIsWhole(t *testing.T) {
 	}
 }
 
-// TestRESTPage holds deploy/docs/rest.md: UPDATE=1 writes its tables anew.
+// TestRESTPage holds docs/rest.md: UPDATE=1 writes its tables anew.
 func TestRESTPage(t *testing.T) {
 	doc := describeNow(t)
 	type row struct{ path, method, summary, parameters string }
@@ -198,7 +198,7 @@ func TestRESTPage(t *testing.T) {
 			fmt.Fprintf(&out, "| `%s %s` | %s | %s |\n", r.method, r.path, strings.ReplaceAll(r.summary, "|", "\\|"), r.parameters)
 		}
 	}
-	holdTable(t, "../../deploy/docs/rest.md", "calls", out.String())
+	holdTable(t, "../../docs/rest.md", "calls", out.String())
 }
 
 // holdTable compares the part of a page between two marks with what it should be.
@@ -231,7 +231,7 @@ var (
 	labelIn = regexp.MustCompile(`(\w+)="`)
 )
 
-// TestMetricsPage holds deploy/docs/metrics.md: UPDATE=1 writes it anew.
+// TestMetricsPage holds docs/metrics.md: UPDATE=1 writes it anew.
 func TestMetricsPage(t *testing.T) {
 	s := hall(t)
 	for path, name := range map[string]string{"/metrics": "metrics", "/metrics/devices": "devices"} {
@@ -269,6 +269,6 @@ func TestMetricsPage(t *testing.T) {
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			out.WriteString(all[name])
 		}
-		holdTable(t, "../../deploy/docs/metrics.md", name, out.String())
+		holdTable(t, "../../docs/metrics.md", name, out.String())
 	}
 }

@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sluice-project/sluice/deploy/tools/released"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/test/released"
 )
 
 // TestReleasedMetrics keeps names, kinds and labels of metrics for the boards and alerts
-// that ask for them. deploy/tools/released/record wrote them down from a running release.
+// that ask for them. test/released/record wrote them down from a running release.
 func TestReleasedMetrics(t *testing.T) {
 	s := hall(t)
 	_, body, _ := s.do("GET", "/metrics", identity.Viewer, "")

@@ -1,7 +1,7 @@
 package config
 
 import (
-	"github.com/sluice-project/sluice/deploy/examples"
+	"github.com/sluice-project/sluice/examples"
 )
 
 // catalogueFiles are the shipped examples that describe miners.

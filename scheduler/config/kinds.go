@@ -6,7 +6,7 @@ import "strings"
 type About struct {
 	For     string // in a sentence or two
 	Name    string // the meaning of the key that names the document
-	See     string // a page of deploy/docs that tells more
+	See     string // a page of docs that tells more
 	Example string // documents that are accepted as they stand
 }
 

@@ -26,7 +26,7 @@ func TestThePages(t *testing.T) {
 		"policy.md": {"list": listOfKinds(), "values": tableOfForms(), "kinds": strings.TrimSuffix(kinds, "\n")},
 		"job.md":    {"keys": tableOf(config.KindJob), "example": "```yaml\n" + config.AboutKind(config.KindJob).Example + "```\n"},
 	} {
-		path := "../../deploy/docs/" + name
+		path := "../../docs/" + name
 		data, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -44,7 +44,7 @@ func TestThePages(t *testing.T) {
 		switch {
 		case page == string(data):
 		case os.Getenv("UPDATE") == "":
-			t.Errorf("deploy/docs/%s is not what the documents' tags say: run UPDATE=1 go test ./scheduler/config -run TestThePages", name)
+			t.Errorf("docs/%s is not what the documents' tags say: run UPDATE=1 go test ./scheduler/config -run TestThePages", name)
 		default:
 			if err := os.WriteFile(path, []byte(page), 0o644); err != nil {
 				t.Fatal(err)
@@ -102,7 +102,7 @@ func TestExamplesOfTheReference(t *testing.T) {
 	var all []config.Document
 	for _, k := range config.Kinds {
 		about := config.AboutKind(k)
-		if _, err := os.Stat("../../deploy/docs/" + about.See); err != nil {
+		if _, err := os.Stat("../../docs/" + about.See); err != nil {
 			t.Errorf("%s: the page that tells more: %v", k, err)
 		}
 		docs, err := config.Parse(string(k), []byte(about.Example))

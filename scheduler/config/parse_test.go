@@ -20,7 +20,7 @@ var update = flag.Bool("update", false, "rewrite the golden files")
 // goodFiles are the policy files that operators are given to start from.
 func goodFiles(t testing.TB) map[string][]byte {
 	t.Helper()
-	paths, err := filepath.Glob("../../deploy/examples/policy/*.yaml")
+	paths, err := filepath.Glob("../../examples/policy/*.yaml")
 	if err != nil || len(paths) < 8 {
 		t.Fatalf("example policy: %d files, %v", len(paths), err)
 	}
@@ -103,7 +103,7 @@ func TestExampleFigures(t *testing.T) {
 }
 
 func TestJobExample(t *testing.T) {
-	data, err := os.ReadFile("../../deploy/examples/jobs/llama-ft.yaml")
+	data, err := os.ReadFile("../../examples/jobs/llama-ft.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

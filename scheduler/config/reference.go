@@ -7,7 +7,7 @@ import (
 )
 
 // Field describes one key of a kind of document to the people who write it. The
-// pages deploy/docs/policy.md and deploy/docs/job.md and the answer of `sluice
+// pages docs/policy.md and docs/job.md and the answer of `sluice
 // policy fields` are made of these. They come from the tags by which documents
 // are read, so that what is read is described.
 type Field struct {

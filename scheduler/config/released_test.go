@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sluice-project/sluice/deploy/tools/released"
+	"github.com/sluice-project/sluice/test/released"
 )
 
 // TestReleasedKeys keeps the keys of documents: those that people have written are read.

@@ -47,7 +47,7 @@ func (c Caller) SeesFleet() error {
 
 func (c Caller) unbound() error {
 	return workload.Errorf(workload.Denied, "%s has no right here: no RoleBinding gives this token a role", c.Actor()).
-		Hint("an admin applies a RoleBinding with subjects: [%s]; see deploy/docs/tenants.md", c.Actor())
+		Hint("an admin applies a RoleBinding with subjects: [%s]; see docs/tenants.md", c.Actor())
 }
 
 // Words lists what the rights allow, so that people can compare two of them.

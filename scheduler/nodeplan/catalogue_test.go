@@ -21,7 +21,7 @@ var update = flag.Bool("update", false, "rewrite the golden files")
 func catalogue(t *testing.T) (names []string, miners map[string]*config.Miner) {
 	t.Helper()
 	miners = map[string]*config.Miner{}
-	for _, path := range []string{"../../deploy/examples/policy/miners.yaml", "../../deploy/examples/miners/more.yaml"} {
+	for _, path := range []string{"../../examples/policy/miners.yaml", "../../examples/miners/more.yaml"} {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)

@@ -171,7 +171,7 @@ func Read(file string) (*Config, error) {
 		return nil, workload.Errorf(workload.Invalid, "%s: %s", file, yaml.FormatError(err, false, true))
 	}
 	if len(c.To) == 0 {
-		return nil, workload.Errorf(workload.Invalid, "%s names no receiver", file).Hint("list the receivers under the key to: deploy/docs/monitoring.md#notifications")
+		return nil, workload.Errorf(workload.Invalid, "%s names no receiver", file).Hint("list the receivers under the key to: docs/monitoring.md#notifications")
 	}
 	if c.Page != "" {
 		if _, err := address(c.Page); err != nil {

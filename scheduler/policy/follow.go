@@ -40,7 +40,7 @@ func (s *Service) setState(snap config.Snapshot, err error) {
 	case snap.Regressed:
 		s.status.invalid = nil // of documents that nobody obeys
 		s.status.text = fmt.Sprintf("etcd holds an older copy of the policy, as if it was restored; revision %d stays in force"+
-			"; next: sluice policy restore puts that back into etcd, or accept the older copy: deploy/docs/operations.md", v.Edition().Number())
+			"; next: sluice policy restore puts that back into etcd, or accept the older copy: docs/operations.md", v.Edition().Number())
 	case len(snap.Invalid) > 0:
 		s.status.text = "ok, but " + snap.Invalid[0].String()
 	default:

@@ -18,7 +18,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/config/etcd"
-	"github.com/sluice-project/sluice/scheduler/sim/words"
+	"github.com/sluice-project/sluice/test/faultsim/words"
 )
 
 var (

@@ -11,8 +11,8 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/config/etcd"
 	"github.com/sluice-project/sluice/scheduler/identity"
-	"github.com/sluice-project/sluice/scheduler/sim/words"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/test/faultsim/words"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -43,7 +43,7 @@ func Usage(tool string) string {
 
 // Help lists the options, each with what it lacks here.
 func Help(tool string) string {
-	text := "Usage: " + tool + " [OPTIONS...] " + calls[tool] + "\n\nOptions, as Slurm's manual has them; deploy/docs/from-slurm.md says what differs:\n"
+	text := "Usage: " + tool + " [OPTIONS...] " + calls[tool] + "\n\nOptions, as Slurm's manual has them; docs/from-slurm.md says what differs:\n"
 	for _, k := range options(tool) {
 		short := "    "
 		if k.short != 0 {

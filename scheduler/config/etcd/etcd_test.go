@@ -116,7 +116,7 @@ func TestExamplePolicyIsStoredAndReadBack(t *testing.T) {
 	s, _ := dial(t)
 	var edits []config.Edit
 	var docs []config.Document
-	paths, _ := filepath.Glob("../../../deploy/examples/policy/*.yaml")
+	paths, _ := filepath.Glob("../../../examples/policy/*.yaml")
 	for _, p := range paths {
 		data, err := os.ReadFile(p)
 		if err != nil {

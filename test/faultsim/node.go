@@ -1,0 +1,342 @@
+package faultsim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/agent/worklog"
+	"github.com/sluice-project/sluice/scheduler/leader"
+	"github.com/sluice-project/sluice/scheduler/nodeplan"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// node is one machine: its disk, its agent process and its workloads. What the
+// agent decides and says is package reconcile; how it saves and connects follows
+// package agent.
+type node struct {
+	w        *world
+	id       workload.NodeID
+	devices  []workload.Device
+	boot     int
+	bootedAt time.Duration // when the boot clock was 0
+	rate     int64         // how much faster its clocks run than the world's, in ppm
+	skew     time.Duration // of its real clock
+	kept     time.Duration // skew as it will be after the next boot: what is set is kept once it has been noted
+	disk     disk
+	heard    time.Duration // when a leader's word last reached its agent
+	knows    time.Duration // since when its agent must know the second revision of the policy; 0: it need not
+	full     bool          // the disk takes no writes
+	off      bool          // without power
+	cut      bool          // no network
+	paused   time.Duration // the agent does nothing before
+	procs    map[reconcile.RunID]*proc
+	metas    map[reconcile.RunID]reconcile.Run // what is stored with each run
+	ends     []reconcile.RunEnd                // not released
+	released uint64                            // newest word about its first device that was heeded
+
+	// Of the agent process.
+	instance int // 0: none yet
+	up       bool
+	control  *reconcile.Controller
+	plan     *workload.NodePlan // what the agent believes is on disk
+	link     *link
+	backOff  reconcile.BackOff
+	work     worklog.Log // outlives the process, but not a loss of power
+}
+
+// disk is the agent's record.
+type disk struct {
+	memory reconcile.Memory
+	plan   *workload.NodePlan
+}
+
+// scaled is a span of the world as a clock measures it that runs wrong.
+func scaled(d time.Duration, ppm int64) time.Duration {
+	return d + time.Duration(int64(d/1000)*ppm/1000)
+}
+
+// unscaled is the span of the world in which such a clock measures d, rounded up.
+func unscaled(d time.Duration, ppm int64) time.Duration {
+	return d - time.Duration(int64(d/1000)*ppm/(1000+ppm/1000)) + time.Microsecond
+}
+
+func (n *node) bootClock() time.Duration { return scaled(n.w.now-n.bootedAt, n.rate) }
+
+func (n *node) read() reconcile.Reading {
+	return reconcile.Reading{BootID: workload.BootID(fmt.Sprint(n.boot)), Boot: n.bootClock(), Wall: began.Add(scaled(n.w.now, n.rate) + n.skew)}
+}
+
+// awake runs do in the agent's loop: not at all when that process has gone,
+// later while it is stopped.
+func (n *node) awake(instance int, do func()) {
+	if !n.up || n.instance != instance {
+		return
+	}
+	if n.w.now < n.paused {
+		n.w.after(n.paused-n.w.now, func() { n.awake(instance, do) })
+		return
+	}
+	do()
+}
+
+// begin starts an agent process.
+func (n *node) begin() {
+	if n.up || n.off {
+		return
+	}
+	n.instance++
+	n.up, n.plan, n.backOff, n.knows = true, n.disk.plan, reconcile.BackOff{}, 0
+	boot := n.read().BootID
+	n.control = reconcile.NewController(n.id, boot, n.disk.memory, n.disk.plan)
+	e := reconcile.Restarted{Boot: boot, Ended: slices.Clone(n.ends)}
+	for _, id := range sorted(n.procs) {
+		p := n.procs[id]
+		p.spawn(0) // one that was just begun gets a moment
+		run := n.metas[id]
+		run.PID, run.StartTicks, run.Deadline = p.pid, uint64(p.pid), p.deadline
+		e.Live = append(e.Live, run)
+		n.w.cover["adopted"]++
+	}
+	n.w.tracef("%s agent %d begins: %d live, %d ended", n.id, n.instance, len(e.Live), len(e.Ended))
+	saved := n.step(e)
+	if saved {
+		for _, end := range e.Ended {
+			n.release(end.Run.ID)
+		}
+	}
+	instance := n.instance
+	n.w.every(time.Second, func() bool {
+		n.awake(instance, func() {
+			if n.step(reconcile.Tick{}); n.control.Dirty {
+				n.save()
+			}
+			n.pump()
+		})
+		return n.up && n.instance == instance
+	})
+	n.w.every(2*time.Second, func() bool {
+		n.awake(instance, n.recordWork)
+		n.awake(instance, n.heartbeat)
+		return n.up && n.instance == instance
+	})
+	n.connectLater(instance)
+}
+
+// kill ends the agent process; what it started goes on.
+func (n *node) kill() {
+	if !n.up {
+		return
+	}
+	n.w.tracef("%s agent dies", n.id)
+	n.up, n.paused = false, 0
+	if l := n.link; l != nil {
+		l.closeAgent()
+	}
+	for _, id := range sorted(n.procs) {
+		if p := n.procs[id]; !p.live && n.w.chance(50) {
+			delete(n.procs, id) // its shim was not even started
+			delete(n.metas, id)
+		}
+	}
+}
+
+// crash takes the power away.
+func (n *node) crash() {
+	n.kill()
+	n.off, n.skew, n.work = true, n.kept, worklog.Log{}
+	for _, id := range sorted(n.procs) {
+		if n.procs[id].live {
+			n.ends = append(n.ends, reconcile.RunEnd{Run: n.metas[id], Exit: reconcile.Exited{Run: id, Code: -1, Cause: reconcile.CauseReboot}})
+		}
+		delete(n.procs, id)
+	}
+	n.w.tracef("%s loses power", n.id)
+}
+
+func (n *node) powerUp() {
+	n.off = false
+	n.boot++
+	n.bootedAt = n.w.now
+	n.begin()
+}
+
+// step steps the reconciler and executes its effects, as the agent does. It
+// reports whether all that had to be on disk is.
+func (n *node) step(e reconcile.Event) bool {
+	return n.execute(n.control.Apply(e, n.read()))
+}
+
+func (n *node) execute(effects []reconcile.Effect) bool {
+	saved := true
+	for _, e := range effects {
+		switch e := e.(type) {
+		case reconcile.Persist:
+			saved = n.save()
+		case reconcile.Emit:
+			n.w.cover["report "+e.Report.Kind]++
+			n.w.tracef("%s %s %s epoch %d job %d.%d %s", n.id, e.Report.Kind, e.Report.Device, e.Report.Epoch, e.Report.Job, e.Report.Attempt, e.Report.Note)
+		case reconcile.Fetch:
+			n.fetch(e)
+		case reconcile.Start:
+			n.start(e.Run, saved)
+		case reconcile.Stop:
+			if p := n.procs[e.Run]; p != nil {
+				n.w.tracef("%s stop %s: %s", n.id, e.Run, e.Why)
+				p.stop(e.Signal, e.Grace, reconcile.CauseOrder)
+			}
+		case reconcile.Adopt:
+			if saved && n.procs[e.Run.ID] != nil {
+				n.metas[e.Run.ID] = e.Run
+				n.w.cover["miner kept"]++
+			}
+		case reconcile.Extend:
+			if p := n.procs[e.Run]; p != nil && (saved || e.Exact) {
+				if !saved {
+					n.w.cover["lease cut on a full disk"]++
+				}
+				p.extend(e)
+			}
+		}
+	}
+	return saved
+}
+
+func (n *node) save() bool {
+	if n.full {
+		n.w.cover["save refused"]++
+		return false
+	}
+	m := n.control.Memory
+	for _, d := range sorted(n.disk.memory.Durable.Epochs) {
+		if was := n.disk.memory.Durable.Epochs[d]; m.Durable.Epochs[d] < was {
+			n.w.fail(ruleEpochs, "the epoch of %s falls from %d to %d", d, was, m.Durable.Epochs[d])
+		}
+	}
+	m.Journal = slices.Clone(m.Journal)
+	n.disk = disk{memory: m, plan: n.plan}
+	n.control.Dirty, n.kept = false, n.skew
+	return true
+}
+
+func (n *node) release(id reconcile.RunID) {
+	n.ends = slices.DeleteFunc(n.ends, func(e reconcile.RunEnd) bool { return e.Run.ID == id })
+	delete(n.metas, id)
+}
+
+// Session.
+
+func (n *node) connectLater(instance int) {
+	n.w.after(n.backOff.Wait(n.w.rng.Int64N), func() { n.awake(instance, func() { n.connect(instance) }) })
+}
+
+func (n *node) connect(instance int) {
+	if n.link != nil {
+		return
+	}
+	s := n.w.leader
+	if n.cut || s == nil || s.down || n.w.chance(5) {
+		n.connectLater(instance)
+		return
+	}
+	n.w.cover["sessions"]++
+	l := &link{w: n.w, node: n, server: s, instance: instance, atAgent: true, atServer: true}
+	n.link = l
+	n.control.Open(n.bootClock())
+	reg := state.NodeRegistered{Node: n.id, Site: "north", Boot: workload.BootID(fmt.Sprint(n.boot)), Instance: fmt.Sprint(instance), Address: string(n.id) + ":1",
+		Devices: n.devices, Sim: true, Paces: true}
+	for _, id := range n.control.State.RunIDs() {
+		if run := n.control.State.Runs[id]; run.Phase != reconcile.RunStarting {
+			reg.Running = append(reg.Running, state.Running{Devices: run.Devices, Epoch: run.Epoch(), Pid: run.PID})
+		}
+	}
+	l.toServer(func(s *server) { s.hello(l, reg) })
+	n.heartbeat()
+}
+
+// silence is how long a session may say nothing.
+const silence = 11 * time.Second
+
+func (n *node) heartbeat() {
+	l := n.link
+	if l == nil {
+		return
+	}
+	beat, ok := n.control.Beat(n.bootClock(), silence)
+	if !ok {
+		l.closeAgent()
+		n.connectLater(n.instance)
+		return
+	}
+	n.tellProgress(l)
+	l.toServer(func(s *server) {
+		if !s.heardFrom(l) || s.w.leader != s || !nodeplan.Answers(beat) {
+			return
+		}
+		// Whom a leader answers it has told of a new policy before: it looks at all
+		// sessions each second, and a stream keeps its order.
+		told := s.w.revised != 0 && s.w.now-s.w.revised > time.Second
+		now := s.now(s.w.view())
+		l.toAgent(func(n *node) {
+			if told && n.knows == 0 {
+				n.knows = n.w.now
+			}
+			n.backOff = reconcile.BackOff{}
+			n.execute(n.control.Acked(beat, now.Market, now.Real, n.read()))
+		})
+	})
+}
+
+func (n *node) closed(l *link) {
+	l.closeAgent()
+	n.connectLater(n.instance)
+}
+
+func (n *node) welcomed(last uint64, market, real workload.Instant) {
+	if n.control.Welcomed(last, market, real, 1, n.read()) {
+		n.w.cover["journal renumbered"]++
+		n.save()
+	}
+	n.pump()
+}
+
+func (n *node) planned(p *workload.NodePlan) {
+	before := n.plan
+	n.plan = p
+	effects, ok := n.control.Planned(p, n.read())
+	if !ok {
+		n.plan = before
+		n.w.cover["stale plan refused"]++
+		return
+	}
+	n.heed(p)
+	n.checkCancels(p)
+	n.execute(effects)
+	n.pump()
+}
+
+// pump sends the reports that are due.
+func (n *node) pump() {
+	l := n.link
+	if l == nil {
+		return
+	}
+	for _, r := range n.control.Post(128) {
+		e := state.WorkloadEvent{Seq: r.Seq, Kind: state.EventKind(r.Kind), Device: r.Device, Epoch: r.Epoch, Job: r.Job, Attempt: r.Attempt,
+			Pid: r.PID, Code: r.ExitCode, Saved: r.Progress != nil && r.Progress.Answered, Cause: r.Cause, Note: r.Note, Quit: r.Quit}
+		progress, age := r.Progress, time.Duration(0)
+		if progress != nil && progress.Saved != nil {
+			age = n.bootClock() - time.Duration(progress.Saved.AtMs)*time.Millisecond // of another boot: as if it were new
+		}
+		l.toServer(func(s *server) {
+			if s.heardFrom(l) {
+				if progress != nil {
+					e.Told = leader.Told(n.id, s.hears(progress, age), s.now(s.w.view()))
+				}
+				s.report(l, e)
+			}
+		})
+	}
+}
