@@ -3,7 +3,6 @@ package scheduler
 import (
 	"context"
 	"slices"
-	"time"
 
 	"google.golang.org/grpc/reflection"
 
@@ -20,19 +19,6 @@ import (
 
 	"google.golang.org/grpc"
 )
-
-// core gives the API each part that it reads.
-func (s *Server) core() api.Core {
-	return api.Core{Log: s.cluster, Members: s.cluster, Records: s.record, Policies: s.policy, Prices: s.prices, Rounds: s.rounds, Sessions: s.sessions, Keys: s.authority}
-}
-
-// host is what this server tells of itself and its machine, as series and for its health.
-func (s *Server) host() api.Host {
-	h := s.cluster.Host()
-	h.Backup, h.BackupFails = s.record.Backed()
-	h.Certificates = map[string]time.Time{"server": s.keys.Credential().Leaf().NotAfter, "authority": s.keys.Trust().CA().NotAfter}
-	return h
-}
 
 // Several parts answer these two services. The compiler names a method that none of them has.
 type (

@@ -1,4 +1,5 @@
-package main
+// Package test checks rules that hold for the whole repository.
+package test
 
 import (
 	"encoding/json"
