@@ -14,11 +14,11 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/audit"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/history"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/record"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -138,7 +138,7 @@ func TestWhoDidWhat(t *testing.T) {
 func signedAs(s *Server, edit func(*sluicev1.AuditHead)) *sluicev1.AuditHead {
 	m := s.record.SignHead()
 	edit(m)
-	m.Signature = base64.StdEncoding.EncodeToString(s.keys.PlanKey().SignHead(api.HeadText(m)))
+	m.Signature = base64.StdEncoding.EncodeToString(s.keys.PlanKey().SignHead(record.HeadText(m)))
 	return m
 }
 

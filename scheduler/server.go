@@ -293,7 +293,7 @@ func (s *Server) core() api.Core {
 }
 
 // host is what this server tells of itself and its machine, as series and for its health.
-func (s *Server) host() api.Host {
+func (s *Server) host() part.Host {
 	h := s.cluster.Host()
 	h.Backup, h.BackupFails = s.record.Backed()
 	h.Certificates = map[string]time.Time{"server": s.keys.Credential().Leaf().NotAfter, "authority": s.keys.Trust().CA().NotAfter}

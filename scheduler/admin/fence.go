@@ -6,8 +6,8 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -36,7 +36,7 @@ func (s *Service) fence(ctx context.Context, req *sluicev1.FenceNodeRequest) (*s
 		out.Boot = req.Boot
 	}
 	actor := identity.CallerFrom(ctx).Actor()
-	index, _, err := s.group.Propose(ctx, state.Command{Request: api.RequestID(ctx, req.RequestId, "fence"), Actor: actor, Via: api.Via(ctx), Content: api.Content(ctx, s.group.View()),
+	index, _, err := s.group.Propose(ctx, state.Command{Request: part.RequestID(ctx, req.RequestId, "fence"), Actor: actor, Via: part.Via(ctx), Content: part.Content(ctx, s.group.View()),
 		Fence: &state.NodeFenced{Node: node.ID, Boot: workload.BootID(out.Boot)}})
 	if err != nil {
 		return nil, err

@@ -8,7 +8,6 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -22,13 +21,13 @@ func (s *Service) DrainNodes(ctx context.Context, req *sluicev1.DrainNodesReques
 	if req.WithinMs != nil { // bounded, so that the log refuses it and it does not wrap around
 		order.Within = new(time.Duration(min(max(*req.WithinMs, -1), int64(state.MaxLeap)+1)) * time.Millisecond)
 	}
-	index, err := s.maintain(ctx, order.Nodes, state.Command{Request: api.RequestID(ctx, req.RequestId, "drain"), Drain: order})
+	index, err := s.maintain(ctx, order.Nodes, state.Command{Request: part.RequestID(ctx, req.RequestId, "drain"), Drain: order})
 	if err != nil {
 		return nil, wire.ToStatus(err)
 	}
 	out, v := &sluicev1.DrainNodesResponse{Index: index}, s.group.View()
 	for _, id := range order.Nodes {
-		if m := api.Maintenance(v, v.Nodes.At(id), part.Wall()); m != nil {
+		if m := part.Maintenance(v, v.Nodes.At(id), part.Wall()); m != nil {
 			out.Nodes = append(out.Nodes, m)
 		}
 	}
@@ -38,7 +37,7 @@ func (s *Service) DrainNodes(ctx context.Context, req *sluicev1.DrainNodesReques
 // ResumeNodes gives nodes back to work.
 func (s *Service) ResumeNodes(ctx context.Context, req *sluicev1.ResumeNodesRequest) (*sluicev1.ResumeNodesResponse, error) {
 	order := &state.NodesResumed{Nodes: distinct[workload.NodeID](req.Nodes), Reason: part.Clip(req.Reason)}
-	index, err := s.maintain(ctx, order.Nodes, state.Command{Request: api.RequestID(ctx, req.RequestId, "resume"), Resume: order})
+	index, err := s.maintain(ctx, order.Nodes, state.Command{Request: part.RequestID(ctx, req.RequestId, "resume"), Resume: order})
 	if err != nil {
 		return nil, wire.ToStatus(err)
 	}
@@ -52,7 +51,7 @@ func (s *Service) ForgetDevices(ctx context.Context, req *sluicev1.ForgetDevices
 	for _, id := range order.Devices {
 		nodes = append(nodes, id.Node())
 	}
-	index, err := s.maintain(ctx, nodes, state.Command{Request: api.RequestID(ctx, req.RequestId, "forget"), Forget: order})
+	index, err := s.maintain(ctx, nodes, state.Command{Request: part.RequestID(ctx, req.RequestId, "forget"), Forget: order})
 	if err != nil {
 		return nil, wire.ToStatus(err)
 	}
@@ -71,7 +70,7 @@ func (s *Service) maintain(ctx context.Context, nodes []workload.NodeID, c state
 			return 0, workload.Errorf(workload.Denied, "%s may not maintain nodes of site %s", caller.Actor(), n.Site)
 		}
 	}
-	c.Actor, c.Via = caller.Actor(), api.Via(ctx)
+	c.Actor, c.Via = caller.Actor(), part.Via(ctx)
 	index, _, err := s.group.Propose(ctx, c)
 	if err != nil {
 		return 0, err

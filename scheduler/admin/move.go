@@ -5,8 +5,8 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -18,8 +18,8 @@ func (s *Service) MoveNode(ctx context.Context, req *sluicev1.MoveNodeRequest) (
 	if _, told := v.Placed[place.Node]; !told && !v.Nodes.Has(place.Node) {
 		return nil, wire.ToStatus(workload.Errorf(workload.NotFound, "there is no node %.80q", req.GetNode()).Hint("sluice node list"))
 	}
-	index, _, err := s.group.Propose(ctx, state.Command{Request: api.RequestID(ctx, req.GetRequestId(), "move"), Actor: identity.CallerFrom(ctx).Actor(), Via: api.Via(ctx),
-		Content: api.Content(ctx, v), Placed: place})
+	index, _, err := s.group.Propose(ctx, state.Command{Request: part.RequestID(ctx, req.GetRequestId(), "move"), Actor: identity.CallerFrom(ctx).Actor(), Via: part.Via(ctx),
+		Content: part.Content(ctx, v), Placed: place})
 	if err == nil {
 		err = s.group.WaitApplied(ctx, index)
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -32,7 +31,7 @@ func (s *Service) release(ctx context.Context, req *sluicev1.ReleaseDeviceReques
 		return nil, workload.Errorf(workload.Denied, "%s may not release devices of site %s", caller.Actor(), d.Site)
 	}
 	actor := caller.Actor()
-	index, _, err := s.group.Propose(ctx, state.Command{Request: api.RequestID(ctx, req.RequestId, "release"), Actor: actor, Via: api.Via(ctx), Content: api.Content(ctx, s.group.View()),
+	index, _, err := s.group.Propose(ctx, state.Command{Request: part.RequestID(ctx, req.RequestId, "release"), Actor: actor, Via: part.Via(ctx), Content: part.Content(ctx, s.group.View()),
 		Release: &state.DeviceReleased{Device: d.ID, Because: part.Clip(req.Because)}})
 	if err != nil {
 		return nil, err

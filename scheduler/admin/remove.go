@@ -5,8 +5,8 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -22,7 +22,7 @@ func (s *Service) RemoveNode(ctx context.Context, req *sluicev1.RemoveNodeReques
 
 func (s *Service) removeNode(ctx context.Context, req *sluicev1.RemoveNodeRequest) (*sluicev1.RemoveNodeResponse, error) {
 	actor, id := identity.CallerFrom(ctx).Actor(), workload.NodeID(req.Node)
-	index, _, err := s.group.Propose(ctx, state.Command{Request: api.RequestID(ctx, req.RequestId, "remove-node"), Actor: actor, Via: api.Via(ctx), Content: api.Content(ctx, s.group.View()),
+	index, _, err := s.group.Propose(ctx, state.Command{Request: part.RequestID(ctx, req.RequestId, "remove-node"), Actor: actor, Via: part.Via(ctx), Content: part.Content(ctx, s.group.View()),
 		Remove: &state.NodeRemoved{Node: id, Revoke: req.Revoke}})
 	if err != nil {
 		return nil, err

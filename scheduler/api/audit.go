@@ -105,11 +105,6 @@ func (o *operator) GetAuditHead(ctx context.Context, _ *sluicev1.GetAuditHeadReq
 	return o.core.SignHead(), nil
 }
 
-// HeadText is what the signature of a head is for.
-func HeadText(m *sluicev1.AuditHead) []byte {
-	return fmt.Appendf(nil, "%s %d %s %d %s", m.GetCluster(), m.GetLogIndex(), m.GetHash(), m.GetAtMs(), m.GetServer())
-}
-
 func (o *operator) VerifyAudit(ctx context.Context, req *sluicev1.VerifyAuditRequest) (*sluicev1.AuditVerification, error) {
 	m, err := o.verifyAudit(ctx, req.GetHead())
 	return answer(o, "VerifyAudit", m, err)

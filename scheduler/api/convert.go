@@ -3,6 +3,7 @@ package api
 import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/rounds"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -39,7 +40,7 @@ func addPerHour(sum, m *sluicev1.MoneyPerHour) {
 
 // summary describes the standing plan. Stage, gap and time are those of the
 // newest decision, which may have confirmed a plan made earlier.
-func summary(v *state.View, info RoundInfo) *sluicev1.PlanSummary {
+func summary(v *state.View, info rounds.Info) *sluicev1.PlanSummary {
 	p := v.Plan
 	m := &sluicev1.PlanSummary{Id: p.ID, AtMs: int64(p.At), Moves: int64(p.Moves), Stage: p.Stage, GapPpm: p.GapPPM,
 		GapMicroPerHour: int64(p.Gap), BoundMicroPerHour: int64(p.Bound), ObjectiveMicroPerHour: int64(p.Objective), Milliseconds: millis(p.Micros)}

@@ -16,9 +16,12 @@ import (
 	"github.com/sluice-project/sluice/scheduler/feed"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/login"
-	"github.com/sluice-project/sluice/scheduler/planner"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/proof"
+	"github.com/sluice-project/sluice/scheduler/record"
+	"github.com/sluice-project/sluice/scheduler/rounds"
 	"github.com/sluice-project/sluice/scheduler/seal"
+	"github.com/sluice-project/sluice/scheduler/sessions"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
@@ -55,7 +58,7 @@ type Log interface {
 // Members are the servers.
 type Members interface {
 	// Group describes the servers.
-	Group(ctx context.Context) Group
+	Group(ctx context.Context) part.Group
 	// Leader is the service of the server that leads, with the context in which it hears
 	// who asks; false where this one leads, or none is known.
 	Leader(ctx context.Context) (context.Context, sluicev1.OperatorClient, bool)
@@ -82,7 +85,7 @@ type Records interface {
 	CheckHead(*sluicev1.AuditHead) (string, error)
 	// VerifyHistory recomputes the state and the accounts from the history and
 	// compares them with those in force.
-	VerifyHistory(ctx context.Context) (Verification, error)
+	VerifyHistory(ctx context.Context) (record.Verification, error)
 }
 
 // Policies are the documents in etcd.
@@ -111,7 +114,7 @@ type Prices interface {
 type Rounds interface {
 	// Round is the newest decision this server made or, on a follower, makes
 	// from its own view.
-	Round() RoundInfo
+	Round() rounds.Info
 }
 
 // Sessions reach the nodes.
@@ -134,7 +137,7 @@ type Sessions interface {
 	// it is.
 	JobLog(ctx context.Context, job workload.JobID, attempt int, offset int64, follow, progress bool, send func(data []byte, offset int64) error) error
 	// Visit opens a line to the agent of a node until hangUp is called. Errors: Unavailable.
-	Visit(ctx context.Context, node workload.NodeID) (line Visit, hangUp func(), err error)
+	Visit(ctx context.Context, node workload.NodeID) (line sessions.Visit, hangUp func(), err error)
 }
 
 // Keys say who is who, and keep secrets.
@@ -149,49 +152,4 @@ type Keys interface {
 	IssueLogin(ctx context.Context, who login.Person) (token string, expires workload.Instant, err error)
 	// Seal is the key to the secrets of jobs.
 	Seal() seal.Key
-}
-
-// Group is the servers as this one sees them.
-type Group struct {
-	Cluster  string
-	Version  string
-	Self     string
-	Leader   string
-	Term     uint64
-	LogIndex uint64
-	Backup   string // why the backup that is due cannot be taken by this server; empty: it can
-	Notices  string // why this server cannot tell people; empty: it can
-	Servers  []GroupServer
-	// Clocks are those of nodes that are off, less this server's. Only the leader knows them.
-	Clocks map[workload.NodeID]time.Duration
-}
-
-// GroupServer is one member: leader, follower or unreachable.
-type GroupServer struct {
-	ID, Address, State string
-	Voter              bool
-
-	Trouble string // why it takes no commands
-	DiskLow bool   // that is its disk
-	Store   string // why it cannot read the policy store
-}
-
-// RoundInfo is a decision and how long it took. Round is nil before the first.
-type RoundInfo struct {
-	Round  *planner.Round
-	Micros int64
-}
-
-// Verification is what a recomputation came to.
-type Verification struct {
-	OK           bool
-	Entries      uint64
-	ToIndex      uint64
-	Changes      int64 // of people
-	Head         string
-	Text         string
-	DeviceMillis int64
-	Net          workload.Money
-	// Unpriced is what Net is without.
-	UnpricedWh, UnpricedMining int64
 }

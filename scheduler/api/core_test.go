@@ -20,8 +20,12 @@ import (
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/login"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
+	"github.com/sluice-project/sluice/scheduler/record"
+	"github.com/sluice-project/sluice/scheduler/rounds"
 	"github.com/sluice-project/sluice/scheduler/seal"
+	"github.com/sluice-project/sluice/scheduler/sessions"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
@@ -120,7 +124,7 @@ type fake struct {
 	state   *state.State
 	changed chan struct{}
 	now     workload.Instant
-	round   RoundInfo
+	round   rounds.Info
 	poller  feed.Poller
 	source  *memorySource
 	books   *books.Books
@@ -215,7 +219,7 @@ func (f *fake) decide() {
 	plan, some := r.Plan()
 	plan.Micros = 1234
 	f.mu.Lock()
-	f.round = RoundInfo{Round: r, Micros: 1234}
+	f.round = rounds.Info{Round: r, Micros: 1234}
 	f.mu.Unlock()
 	if some {
 		f.must(state.Command{Plan: &plan})
@@ -344,12 +348,12 @@ func (f *fake) ReadAhead(set *config.Set, at workload.Instant) []feed.Reading {
 	return f.poller.Ahead(set, at)
 }
 
-func (f *fake) Group(context.Context) Group {
-	return Group{Cluster: "test", Version: "v0", Self: "s1", Leader: f.leader, Term: 3, LogIndex: f.View().Index,
-		Servers: []GroupServer{{ID: "s1", Address: "192.0.2.9:7070", State: "leader", Voter: true}}}
+func (f *fake) Group(context.Context) part.Group {
+	return part.Group{Cluster: "test", Version: "v0", Self: "s1", Leader: f.leader, Term: 3, LogIndex: f.View().Index,
+		Servers: []part.GroupServer{{ID: "s1", Address: "192.0.2.9:7070", State: "leader", Voter: true}}}
 }
 
-func (f *fake) Round() RoundInfo {
+func (f *fake) Round() rounds.Info {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.round
@@ -385,7 +389,7 @@ func (f *fake) JobLog(_ context.Context, job workload.JobID, attempt int, offset
 
 // Visit is answered by an agent that reaches a process with each signal, and gives a
 // command its own input back.
-func (f *fake) Visit(context.Context, workload.NodeID) (Visit, func(), error) {
+func (f *fake) Visit(context.Context, workload.NodeID) (sessions.Visit, func(), error) {
 	return &visited{f: f}, func() {}, nil
 }
 
@@ -430,8 +434,8 @@ func (f *fake) IssueLogin(context.Context, login.Person) (string, workload.Insta
 
 func (f *fake) Seal() seal.Key { return seal.NewKey(bytes.Repeat([]byte{7}, 32)) }
 
-func (f *fake) VerifyHistory(context.Context) (Verification, error) {
-	return Verification{OK: true, Entries: 7, ToIndex: f.View().Index, Head: "abc", Text: "agrees", DeviceMillis: 5, Net: 6}, f.verifyErr
+func (f *fake) VerifyHistory(context.Context) (record.Verification, error) {
+	return record.Verification{OK: true, Entries: 7, ToIndex: f.View().Index, Head: "abc", Text: "agrees", DeviceMillis: 5, Net: 6}, f.verifyErr
 }
 
 // memorySource stores policy as etcd would, and puts it in force at once.
@@ -489,3 +493,5 @@ func working(t *testing.T) (*fake, sluicev1.OperatorServer) {
 
 // core has the fake stand in for every part.
 func (f *fake) core() Core { return Core{f, f, f, f, f, f, f, f} }
+
+type Host = part.Host

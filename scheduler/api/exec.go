@@ -16,15 +16,11 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/sessions"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
-
-// Visit is a line to the agent of a node, for one command or signal.
-type Visit interface {
-	Send(*sluicev1.Visit) error
-	Recv() (*sluicev1.VisitReply, error)
-}
 
 // leader is that of core, for what only it can do: an election that is on may end first.
 func (o *operator) leader(ctx context.Context) (context.Context, sluicev1.OperatorClient, bool) {
@@ -103,7 +99,7 @@ func (o *operator) announce(ctx context.Context, request string, deed state.Deed
 	if o.core.View().AtVersion4() {
 		return nil // an older server could not read it
 	}
-	_, _, err := o.commit(ctx, state.Command{Request: cmp.Or(request, RequestID(ctx, "", "deed")), Noted: &deed})
+	_, _, err := o.commit(ctx, state.Command{Request: cmp.Or(request, part.RequestID(ctx, "", "deed")), Noted: &deed})
 	return err
 }
 
@@ -124,7 +120,7 @@ func commandWords(argv []string) string {
 func clipped(s string) string { return s[:min(len(s), 80)] }
 
 // between passes messages both ways until the end has come or either side is gone.
-func between(caller sluicev1.Operator_ExecJobServer, node Visit, first *sluicev1.Visit) error {
+func between(caller sluicev1.Operator_ExecJobServer, node sessions.Visit, first *sluicev1.Visit) error {
 	if err := node.Send(first); err != nil {
 		return lostNode(err)
 	}

@@ -47,12 +47,12 @@ func (k rowKey) compare(o rowKey) int {
 	return cmp.Or(k.place.compare(o.place), cmp.Compare(k.node, o.node), cmp.Compare(k.model, o.model), cmp.Compare(k.kind, o.kind), k.fill.compare(o.fill))
 }
 
-// part is a part of a path to a place: one without a name is "-".
-func part(name string) string { return cmp.Or(name, "-") }
+// orDash is a part of a path to a place: one without a name is "-".
+func orDash(name string) string { return cmp.Or(name, "-") }
 
 // path is the place as pages name it: "site/hall/rack".
 func (p place) path() string {
-	return part(string(p.site)) + "/" + part(string(p.hall)) + "/" + part(string(p.rack))
+	return orDash(string(p.site)) + "/" + orDash(string(p.hall)) + "/" + orDash(string(p.rack))
 }
 
 func (o *operator) GetFleet(_ context.Context, req *sluicev1.GetFleetRequest) (*sluicev1.Fleet, error) {
@@ -123,7 +123,7 @@ func scopeOf(path string) scope {
 // has reports whether a place lies in the scope, but for its node.
 func (s scope) has(p place) bool {
 	for i, name := range [...]string{string(p.site), string(p.hall), string(p.rack)} {
-		if i < len(s) && s[i] != part(name) {
+		if i < len(s) && s[i] != orDash(name) {
 			return false
 		}
 	}

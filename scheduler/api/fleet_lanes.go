@@ -40,7 +40,7 @@ func (k laneKey) hall() string {
 
 // String is the key by which addresses of the page name the lane.
 func (k laneKey) String() string {
-	return k.hall() + "/" + part(string(k.rack)) + "/" + string(k.model)
+	return k.hall() + "/" + orDash(string(k.rack)) + "/" + string(k.model)
 }
 
 // levels are the ways to fold lanes, the finest first.

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -243,7 +244,7 @@ func (o *operator) ListNodes(context.Context, *sluicev1.ListNodesRequest) (*slui
 		n := v.Nodes.At(id)
 		node := &sluicev1.Node{Id: string(id), Site: string(n.Site), Hall: string(n.Hall), Rack: string(n.Rack), State: n.State(), Sim: n.Sim,
 			Version: n.Version, Address: n.Address, Devices: &sluicev1.DeviceCounts{}, Processors: int64(n.Machine.Processors), Memory: n.Machine.Memory}
-		node.Maintenance = Maintenance(v, n, f.wall)
+		node.Maintenance = part.Maintenance(v, n, f.wall)
 		if at, ok := o.core.LastSeen(id); ok {
 			node.LastSeenMs = at.UnixMilli()
 		}

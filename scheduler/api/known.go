@@ -92,7 +92,7 @@ func (o *operator) checkNames(ctx context.Context, req any) error {
 			Hint("%s; sluice node list", among(r.GetNode(), "nodes", texts(slices.Sorted(v.Nodes.Keys())...)))
 	}
 	for _, site := range sitesOf(req) {
-		if site == "" || site == part("") || v.Policy.Site(workload.SiteName(site)) != nil {
+		if site == "" || site == orDash("") || v.Policy.Site(workload.SiteName(site)) != nil {
 			continue
 		}
 		if known := o.sites(ctx, v); !slices.Contains(known, site) {

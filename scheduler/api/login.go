@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/login"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -79,6 +80,6 @@ func (o *operator) EndLogin(ctx context.Context, _ *sluicev1.EndLoginRequest) (*
 	if !c.Login {
 		return answer[*sluicev1.EndLoginResponse](o, "EndLogin", nil, workload.Errorf(workload.Invalid, "%s has not logged in", c.Actor()).Hint("a token ends when an admin revokes it: sluice token revoke"))
 	}
-	_, _, err := o.commit(ctx, state.Command{Request: RequestID(ctx, "", "logout"), Revoke: &state.TokensRevoked{ID: c.TokenID}})
+	_, _, err := o.commit(ctx, state.Command{Request: part.RequestID(ctx, "", "logout"), Revoke: &state.TokensRevoked{ID: c.TokenID}})
 	return answer(o, "EndLogin", &sluicev1.EndLoginResponse{Name: c.Name}, err)
 }

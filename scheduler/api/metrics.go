@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -23,7 +24,7 @@ type Metrics struct {
 	sessions  func() int
 	workloads workloadCounters
 	totals    totals
-	host      func() Host // nil: not known
+	host      func() part.Host // nil: not known
 }
 
 var (

@@ -3,20 +3,9 @@ package api
 import (
 	"runtime"
 	"strconv"
-	"time"
-)
 
-// Host is what a server knows of itself and its machine.
-type Host struct {
-	Free, Size   int64                // bytes of the disk below the data directory; Size 0: not known
-	Low          bool                 // so full that the server takes no commands
-	ClockLead    time.Duration        // by how much its clock runs ahead; 0 while it can be relied on
-	Certificates map[string]time.Time // when they end, by what they are for
-	Backup       time.Time            // newest backup that was taken from here; zero: none
-	BackupFails  bool                 // the last one that was due could not be taken
-	Commands     int                  // newest version of commands that it reads
-	Stopped      string               // why it has left the group; empty while it takes part
-}
+	"github.com/sluice-project/sluice/scheduler/part"
+)
 
 // Every server tells these of itself.
 var (
@@ -33,10 +22,10 @@ var (
 )
 
 // Tell has the metrics tell of the machine as well. Call it before they are served.
-func (m *Metrics) Tell(host func() Host) { m.host = host }
+func (m *Metrics) Tell(host func() part.Host) { m.host = host }
 
 // collectHost needs no leader, so that what keeps one from being found can be seen.
-func (m *Metrics) collectHost(gauge gauges, g Group) {
+func (m *Metrics) collectHost(gauge gauges, g part.Group) {
 	gauge(ledDesc, one(g.Leader != ""))
 	members := map[string]int{}
 	for _, s := range g.Servers {

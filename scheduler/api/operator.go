@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"crypto/rand"
 	"log/slog"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/incident"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -108,21 +108,15 @@ func (o *operator) clock(v *state.View) (market, wall workload.Instant) {
 // commit proposes a command on behalf of the caller and waits until this server
 // has applied it, so that the next answer shows it.
 func (o *operator) commit(ctx context.Context, c state.Command) (uint64, state.Result, error) {
-	c.Actor, c.Via = identity.CallerFrom(ctx).Actor(), Via(ctx)
+	c.Actor, c.Via = identity.CallerFrom(ctx).Actor(), part.Via(ctx)
 	if c.Request != "" {
-		c.Content = Content(ctx, o.core.View())
+		c.Content = part.Content(ctx, o.core.View())
 	}
 	index, r, err := o.core.Propose(ctx, c)
 	if err != nil {
 		return index, r, err
 	}
 	return index, r, o.core.WaitApplied(ctx, index)
-}
-
-// Via is how the request that a context belongs to came here.
-func Via(ctx context.Context) state.Via {
-	caller := identity.CallerFrom(ctx)
-	return state.Via{From: caller.From, Client: caller.Client}
 }
 
 const maxRequestID = 128
@@ -132,17 +126,7 @@ func request(ctx context.Context, given, verb string) (string, error) {
 	if len(given) > maxRequestID {
 		return "", workload.Errorf(workload.Invalid, "request_id: is longer than %d bytes", maxRequestID)
 	}
-	return RequestID(ctx, given, verb), nil
-}
-
-// RequestID makes the id under which the log remembers a request. What the caller
-// gave is kept in front, as it may carry its date; caller and verb are added so
-// that two requests are never taken for one by an accident of ids.
-func RequestID(ctx context.Context, given, verb string) string {
-	if given == "" {
-		given = state.NewRequestID(workload.InstantOf(time.Now()), rand.Text())
-	}
-	return given + "/" + verb + "/" + identity.CallerFrom(ctx).Actor()
+	return part.RequestID(ctx, given, verb), nil
 }
 
 // freshFor bounds how long a decision made for an explanation serves others.

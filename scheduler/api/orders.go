@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -22,7 +23,7 @@ func (o *operator) putInForce(ctx context.Context, v *state.View, b config.Batch
 			given.After = &now.Order
 		}
 	}
-	index, _, err := o.commit(ctx, state.Command{Request: RequestID(ctx, "", "order"), Orders: given})
+	index, _, err := o.commit(ctx, state.Command{Request: part.RequestID(ctx, "", "order"), Orders: given})
 	return state.Edition{Revision: o.core.View().Revision, Order: index}.Number(), err
 }
 
@@ -65,7 +66,7 @@ func (o *operator) store(ctx context.Context, v *state.View, b config.Batch, che
 		}
 	}
 	if err = o.awaitForce(ctx, revision, plain); err == nil && len(again.Edits) > 0 {
-		_, _, err = o.commit(ctx, state.Command{Request: RequestID(ctx, "", "order"), Orders: ordersOf(again)})
+		_, _, err = o.commit(ctx, state.Command{Request: part.RequestID(ctx, "", "order"), Orders: ordersOf(again)})
 	}
 	return state.Edition{Revision: revision, Order: o.core.View().Edition().Order}.Number(), err
 }

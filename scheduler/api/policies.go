@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -123,16 +124,10 @@ func readChange(v *state.View, file, document string, remove []string) (change, 
 	return c, c.checkTargets(v, file, document)
 }
 
-// Unraised refuses what the cluster's log cannot hold before a person has ended an upgrade.
-func Unraised(needs, agreed int) error {
-	return workload.Errorf(workload.Conflict, "this needs version %d of the commands, and the cluster is at version %d", needs, agreed).
-		Hint("once every server is upgraded an admin types: sluice cluster raise")
-}
-
 // readable refuses documents that would wait in the policy store until then.
 func (c change) readable(v *state.View) error {
 	if needs := (state.Command{Policy: &state.PolicyChanged{Documents: c.after}}).Needs(); needs > v.Agreed() {
-		return Unraised(needs, v.Agreed())
+		return part.Unraised(needs, v.Agreed())
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -69,7 +70,7 @@ func (o *operator) propose(ctx context.Context, v *state.View, c change, req *sl
 		return err
 	}
 	digest := c.digest(v.Policy)
-	index, _, err := o.commit(ctx, state.Command{Request: RequestID(ctx, "", "propose"), Proposed: &state.ChangeProposed{Document: req.GetDocument(), File: req.GetFile(), Delete: req.GetDelete(),
+	index, _, err := o.commit(ctx, state.Command{Request: part.RequestID(ctx, "", "propose"), Proposed: &state.ChangeProposed{Document: req.GetDocument(), File: req.GetFile(), Delete: req.GetDelete(),
 		Comment: req.GetComment(), Changes: c.diff, Digest: digest, Foreseen: o.previews.of(digest), Life: workload.Instant(proposalLife.Milliseconds())}})
 	if err != nil {
 		return err
@@ -201,7 +202,7 @@ func (o *operator) judgeProposal(ctx context.Context, req *sluicev1.JudgeProposa
 				return nil, err
 			}
 		}
-		if _, _, err := o.commit(ctx, state.Command{Request: RequestID(ctx, "", "judge"), Judged: judged}); err != nil {
+		if _, _, err := o.commit(ctx, state.Command{Request: part.RequestID(ctx, "", "judge"), Judged: judged}); err != nil {
 			return nil, err
 		}
 		m, _ := o.proposal(v, caller, p)
@@ -214,7 +215,7 @@ func (o *operator) judgeProposal(ctx context.Context, req *sluicev1.JudgeProposa
 	if err := c.mayApprove(v, caller, p.By); err != nil {
 		return nil, err
 	}
-	if _, _, err := o.commit(ctx, state.Command{Request: RequestID(ctx, "", "judge"), Judged: judged}); err != nil {
+	if _, _, err := o.commit(ctx, state.Command{Request: part.RequestID(ctx, "", "judge"), Judged: judged}); err != nil {
 		return nil, err
 	}
 	return o.enact(ctx, p, caller.Actor())
@@ -255,7 +256,7 @@ func (o *operator) enact(ctx context.Context, p state.Proposal, approver string)
 		if err != nil && !workload.IsKept(err) {
 			return nil, workload.Errorf(workload.KindOf(err), "change %d is approved, and not in force: %w", p.ID, err).Hint("approve it again once that is fixed")
 		}
-		if _, _, told := o.commit(ctx, state.Command{Request: RequestID(ctx, "", "stored"), Judged: &state.ProposalJudged{ID: p.ID, Stored: true}}); told != nil {
+		if _, _, told := o.commit(ctx, state.Command{Request: part.RequestID(ctx, "", "stored"), Judged: &state.ProposalJudged{ID: p.ID, Stored: true}}); told != nil {
 			o.log.Warn("a change that is in force is still listed as waiting", "change", p.ID, "err", told)
 		}
 		if err != nil {

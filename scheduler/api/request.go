@@ -10,14 +10,12 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/part"
 )
 
 // contentBytes is the length of a digest in the log. It guards a caller against their own
 // mistake, and the state keeps up to a million of them.
 const contentBytes = 12
-
-type contentKey struct{}
 
 // digested is an interceptor that notes the content of every request with a request_id.
 func digested(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
@@ -46,15 +44,5 @@ func digested(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grp
 		return nil, err
 	}
 	sum := sha256.Sum256(data)
-	return next(context.WithValue(ctx, contentKey{}, base64.RawURLEncoding.EncodeToString(sum[:contentBytes])), req)
-}
-
-// Content is the digest of the request that a context belongs to, for state.Command. It is
-// empty without a request_id, and while a server of the cluster could not read it.
-func Content(ctx context.Context, v *state.View) string {
-	digest, _ := ctx.Value(contentKey{}).(string)
-	if v.Agreed() < state.Version11 {
-		return ""
-	}
-	return digest
+	return next(part.WithContent(ctx, base64.RawURLEncoding.EncodeToString(sum[:contentBytes])), req)
 }

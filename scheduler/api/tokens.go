@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -97,7 +98,7 @@ func (o *operator) issueToken(ctx context.Context, req *sluicev1.IssueTokenReque
 	}
 	if kind == "node" && req.GetName() != "" && req.GetSite() != "" && o.core.View().Agreed() >= state.Version11 {
 		place := &state.NodePlaced{Node: workload.NodeID(req.GetName()), Site: workload.SiteName(req.GetSite()), Hall: workload.HallName(req.GetHall())}
-		if _, _, err := o.commit(ctx, state.Command{Request: RequestID(ctx, "", "place"), Placed: place}); err != nil {
+		if _, _, err := o.commit(ctx, state.Command{Request: part.RequestID(ctx, "", "place"), Placed: place}); err != nil {
 			return "", err
 		}
 	}

@@ -7,8 +7,8 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/seal"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -244,9 +244,9 @@ func (s *Service) KeepOn(ctx context.Context, req *sluicev1.KeepAuthorityRequest
 
 // changeAuthority puts a person's word into the log.
 func (s *Service) changeAuthority(ctx context.Context, change *state.AuthorityChanged) error {
-	c := state.Command{Request: api.RequestID(ctx, "", "authority"), Actor: identity.CallerFrom(ctx).Actor(), Via: api.Via(ctx), Authority: change}
+	c := state.Command{Request: part.RequestID(ctx, "", "authority"), Actor: identity.CallerFrom(ctx).Actor(), Via: part.Via(ctx), Authority: change}
 	if need, has := c.Needs(), s.group.View().Agreed(); need > has {
-		return api.Unraised(need, has)
+		return part.Unraised(need, has)
 	}
 	index, _, err := s.group.Propose(ctx, c)
 	if err != nil {

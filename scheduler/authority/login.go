@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/login"
@@ -39,9 +38,9 @@ func (s *Service) IssueLogin(ctx context.Context, who login.Person) (string, wor
 	expires := now.Add(s.login.Life)
 	token, rec := identity.NewLogin(who.Name, keptGroups(v, who.Groups), int64(now), int64(expires))
 	if s.group.View().AtVersion4() {
-		return "", 0, api.Unraised(state.Version10, state.Version4)
+		return "", 0, part.Unraised(state.Version10, state.Version4)
 	}
-	text, err := s.token(ctx, state.Command{Actor: who.Name, Via: api.Via(ctx),
+	text, err := s.token(ctx, state.Command{Actor: who.Name, Via: part.Via(ctx),
 		Bearer: &state.BearerIssued{ID: rec.ID, Hash: rec.HashSHA256, Name: who.Name, Created: now, Expires: expires, By: who.Name, Login: true, Groups: rec.Groups}}, token)
 	return text, expires, err
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/part"
@@ -29,7 +28,7 @@ func (s *Service) IssueToken(ctx context.Context, kind, name string, roles []str
 		if err != nil {
 			return "", err
 		}
-		issued := state.Command{Actor: by, Via: api.Via(ctx), Bearer: &state.BearerIssued{ID: rec.ID, Hash: rec.HashSHA256, Name: name, Roles: roles, Created: now, Tenant: tenant, By: by}}
+		issued := state.Command{Actor: by, Via: part.Via(ctx), Bearer: &state.BearerIssued{ID: rec.ID, Hash: rec.HashSHA256, Name: name, Roles: roles, Created: now, Tenant: tenant, By: by}}
 		if life > 0 {
 			issued.Bearer.Expires = now.Add(life)
 		}
@@ -49,7 +48,7 @@ func (s *Service) IssueToken(ctx context.Context, kind, name string, roles []str
 		if err != nil {
 			return "", err
 		}
-		issued := state.Command{Actor: by, Via: api.Via(ctx), Token: &state.TokenIssued{ID: rec.ID, Hash: rec.Hash, Role: string(role), Name: name, Expires: workload.Instant(rec.Expires), By: by}}
+		issued := state.Command{Actor: by, Via: part.Via(ctx), Token: &state.TokenIssued{ID: rec.ID, Hash: rec.Hash, Role: string(role), Name: name, Expires: workload.Instant(rec.Expires), By: by}}
 		if s.group.View().AtVersion4() {
 			issued.Token.By = ""
 		}

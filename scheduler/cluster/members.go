@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/replica"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -151,10 +151,10 @@ func (s *Service) Remove(ctx context.Context, req *sluicev1.RemoveServerRequest,
 }
 
 // Group asks every other server how it is.
-func (s *Service) Group(ctx context.Context) api.Group {
+func (s *Service) Group(ctx context.Context) part.Group {
 	st, v, own := s.replica.Stats(), s.View(), s.describe(ctx, nil)
-	g := api.Group{Cluster: s.Cluster, Version: s.Version, Self: s.Self, Leader: st.Leader.ID, Term: st.Term, LogIndex: st.LastIndex,
-		Backup: own.GetBackups().GetTrouble(), Notices: own.NoticesTrouble, Servers: make([]api.GroupServer, len(st.Servers))}
+	g := part.Group{Cluster: s.Cluster, Version: s.Version, Self: s.Self, Leader: st.Leader.ID, Term: st.Term, LogIndex: st.LastIndex,
+		Backup: own.GetBackups().GetTrouble(), Notices: own.NoticesTrouble, Servers: make([]part.GroupServer, len(st.Servers))}
 	if nodes := s.wall.nodes.Load(); nodes != nil && s.Leads() {
 		g.Clocks = *nodes
 	}
@@ -167,7 +167,7 @@ func (s *Service) Group(ctx context.Context) api.Group {
 			if m.ID != s.Self {
 				d = s.Ask(ctx, m)
 			}
-			one := api.GroupServer{ID: m.ID, Address: v.Servers[m.ID].GRPC, Voter: m.Voter, State: "follower",
+			one := part.GroupServer{ID: m.ID, Address: v.Servers[m.ID].GRPC, Voter: m.Voter, State: "follower",
 				Trouble: d.GetTrouble(), DiskLow: d.GetDiskLow(), Store: d.GetStoreTrouble()}
 			switch {
 			case d == nil:

@@ -9,7 +9,6 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/replica"
@@ -124,9 +123,9 @@ func (s *Service) ask(ctx context.Context, m replica.Server) (d *sluicev1.Descri
 }
 
 // Host is what the log and the machine tell of this server, as series and for its health.
-func (s *Service) Host() api.Host {
+func (s *Service) Host() part.Host {
 	st := s.replica.Stats()
-	h := api.Host{Low: st.Low, ClockLead: s.wall.leads(), Commands: int(s.schema)}
+	h := part.Host{Low: st.Low, ClockLead: s.wall.leads(), Commands: int(s.schema)}
 	if st.Broken != nil {
 		h.Stopped = st.Broken.Error()
 	}

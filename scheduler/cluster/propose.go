@@ -7,7 +7,6 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/replica"
@@ -76,7 +75,7 @@ func (s *Service) Note(ctx context.Context, what, kind, name string) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), noteWithin)
 	defer cancel()
-	c := state.Command{Request: api.RequestID(ctx, "", "note"), Actor: identity.CallerFrom(ctx).Actor(), Via: api.Via(ctx), Noted: &state.DeedNoted{What: what, Kind: kind, Name: name}}
+	c := state.Command{Request: part.RequestID(ctx, "", "note"), Actor: identity.CallerFrom(ctx).Actor(), Via: part.Via(ctx), Noted: &state.DeedNoted{What: what, Kind: kind, Name: name}}
 	if _, _, err := s.Propose(ctx, c); err != nil {
 		s.Logger.Error("the history lacks a person's action", "what", what, "kind", kind, "name", name, "by", c.Actor, "err", err)
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/api"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/replica"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -38,7 +38,7 @@ func (s *Service) admit(command []byte) error {
 		return workload.Errorf(workload.Unavailable, "this needs version %d of the commands, and the cluster is at version %d%s", needs, v.Agreed(), behind).
 			Hint("upgrade every server, or remove those that are gone (sluice cluster members), then sluice cluster raise")
 	}
-	return api.Unraised(needs, v.Agreed())
+	return part.Unraised(needs, v.Agreed())
 }
 
 // schemaText says which servers hold the cluster back.

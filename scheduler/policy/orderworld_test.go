@@ -393,7 +393,7 @@ type alone struct {
 }
 
 func (alone) Market() (workload.Instant, int64) { return part.Wall(), 1 }
-func (alone) Group(context.Context) api.Group   { return api.Group{} }
+func (alone) Group(context.Context) part.Group  { return part.Group{} }
 
 // orderGroup is the log as a server has it.
 type orderGroup struct {

@@ -3,12 +3,12 @@ package record
 import (
 	"context"
 	"encoding/base64"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/audit"
 	"github.com/sluice-project/sluice/scheduler/books/trail"
 	"github.com/sluice-project/sluice/scheduler/part"
@@ -48,7 +48,7 @@ func (s *Service) SignHead() *sluicev1.AuditHead {
 }
 
 func (s *Service) signHead(m *sluicev1.AuditHead) {
-	m.Signature = base64.StdEncoding.EncodeToString(s.signer.PlanKey().SignHead(api.HeadText(m)))
+	m.Signature = base64.StdEncoding.EncodeToString(s.signer.PlanKey().SignHead(HeadText(m)))
 }
 
 // CheckHead looks for an entry that was signed before.
@@ -60,7 +60,7 @@ func (s *Service) CheckHead(m *sluicev1.AuditHead) (string, error) {
 	if err != nil {
 		return "", workload.Errorf(workload.Invalid, "head: its signature is not base64")
 	}
-	if err := s.signer.Trust().Also(s.group.View().Authority.Past...).VerifyHead(api.HeadText(m), signature, time.UnixMilli(m.GetAtMs())); err != nil {
+	if err := s.signer.Trust().Also(s.group.View().Authority.Past...).VerifyHead(HeadText(m), signature, time.UnixMilli(m.GetAtMs())); err != nil {
 		return "", workload.Errorf(workload.Invalid, "head: no server of this cluster signed it: %w", err)
 	}
 	for e, err := range s.machine.history.Read(m.GetLogIndex() - 1) {
@@ -102,4 +102,9 @@ func (s *Service) lastSetUp(ctx context.Context) (index uint64, what string, err
 		}
 		q.Before, q.Part = page[len(page)-1].Index, page[len(page)-1].Part
 	}
+}
+
+// HeadText is what the signature of a head is for.
+func HeadText(m *sluicev1.AuditHead) []byte {
+	return fmt.Appendf(nil, "%s %d %s %d %s", m.GetCluster(), m.GetLogIndex(), m.GetHash(), m.GetAtMs(), m.GetServer())
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"strconv"
 
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/audit"
 	"github.com/sluice-project/sluice/scheduler/books/trail"
 	"github.com/sluice-project/sluice/scheduler/ledger"
@@ -14,29 +13,43 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
+// Verification is what a recomputation came to.
+type Verification struct {
+	OK           bool
+	Entries      uint64
+	ToIndex      uint64
+	Changes      int64 // of people
+	Head         string
+	Text         string
+	DeviceMillis int64
+	Net          workload.Money
+	// Unpriced is what Net is without.
+	UnpricedWh, UnpricedMining int64
+}
+
 // VerifyHistory replays the history into a fresh state and compares it, byte by
 // byte, with the one in force at the same entry.
-func (s *Service) VerifyHistory(ctx context.Context) (api.Verification, error) {
+func (s *Service) VerifyHistory(ctx context.Context) (Verification, error) {
 	live := s.machine.clone()
 	if _, complete := s.machine.history.Contiguous(); !complete {
-		return api.Verification{}, workload.Errorf(workload.Unavailable, "the history before this server's snapshot is still being fetched")
+		return Verification{}, workload.Errorf(workload.Unavailable, "the history before this server's snapshot is still being fetched")
 	}
 	chain, err := s.machine.history.Verify()
 	if err != nil {
-		return api.Verification{}, err
+		return Verification{}, err
 	}
 	if p := chain.Problem; p != nil {
-		return api.Verification{Entries: uint64(chain.Entries), ToIndex: chain.Head.Index, Head: chain.Head.Hash.String(),
+		return Verification{Entries: uint64(chain.Entries), ToIndex: chain.Head.Index, Head: chain.Head.Hash.String(),
 			Text: "history/" + p.File + ":" + strconv.FormatInt(p.Line, 10) + ": " + p.Text + "; the entries before it are good"}, nil
 	}
 	again := state.New()
 	proof, err := proofOf(live.Closed)
 	if err != nil {
-		return api.Verification{}, err
+		return Verification{}, err
 	}
 	defer proof.close()
 	proof.follow(again)
-	v := api.Verification{ToIndex: live.Index, Head: s.machine.history.Head().Hash.String()}
+	v := Verification{ToIndex: live.Index, Head: s.machine.history.Head().Hash.String()}
 	changes := trail.NewDigest()
 	if err := s.replay(ctx, again, live.Index, func(index uint64, _ state.Command, told []audit.Entry) error {
 		v.Entries++

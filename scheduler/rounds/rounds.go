@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/decide/solve"
 	"github.com/sluice-project/sluice/scheduler/leader"
 	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/replica"
 	"github.com/sluice-project/sluice/scheduler/state"
 )
@@ -21,6 +21,12 @@ type Group interface {
 	Leads() bool
 }
 
+// Info is a decision and how long it took. Round is nil before the first.
+type Info struct {
+	Round  *planner.Round
+	Micros int64
+}
+
 // Service decides.
 type Service struct {
 	part.Env
@@ -28,13 +34,13 @@ type Service struct {
 	observe  func(stage string, took time.Duration)
 	begun    chan struct{} // closed when rounds may be decided
 	arrivals arrivals
-	newest   atomic.Pointer[api.RoundInfo]
+	newest   atomic.Pointer[Info]
 }
 
 // New makes the part, which decides nothing before Begin. observe hears of each decision.
 func New(env part.Env, group Group, observe func(stage string, took time.Duration)) *Service {
 	s := &Service{Env: env, group: group, observe: observe, begun: make(chan struct{}), arrivals: arrivals{waiting: make(chan struct{}, 1)}}
-	s.newest.Store(&api.RoundInfo{})
+	s.newest.Store(&Info{})
 	return s
 }
 
@@ -60,7 +66,7 @@ func (s *Service) decide(ctx context.Context) error {
 		s.startArrivals(ctx) // what fits need not be decided
 		changed := s.group.Changed()
 		begun := time.Now()
-		var r api.RoundInfo
+		var r Info
 		within, span := s.Traces.Start(ctx, "decide")
 		r, warm = s.round(s.group.View(), warm)
 		err := s.enact(within, r)
@@ -80,16 +86,16 @@ func (s *Service) decide(ctx context.Context) error {
 
 // round is one decision. Its Round is nil where nothing may be decided, or nothing
 // could.
-func (s *Service) round(v *state.View, warm *solve.Warm) (api.RoundInfo, *solve.Warm) {
+func (s *Service) round(v *state.View, warm *solve.Warm) (Info, *solve.Warm) {
 	start := time.Now()
 	r, next, err := leader.Decide(v, warm, s.Clock.Read(v))
 	if err != nil {
 		s.Logger.Error("nothing was decided", "err", err)
 	}
 	if r == nil {
-		return api.RoundInfo{}, next
+		return Info{}, next
 	}
-	info := api.RoundInfo{Round: r, Micros: time.Since(start).Microseconds()}
+	info := Info{Round: r, Micros: time.Since(start).Microseconds()}
 	s.newest.Store(&info)
 	s.observe(string(r.Result.Stage), time.Duration(info.Micros)*time.Microsecond)
 	return info, next
@@ -114,7 +120,7 @@ func (s *Service) proposePlan(ctx context.Context, v *state.View, cmd state.Comm
 
 // enact proposes what a round changes, and opens what it leaves to jobs that
 // arrive.
-func (s *Service) enact(ctx context.Context, r api.RoundInfo) error {
+func (s *Service) enact(ctx context.Context, r Info) error {
 	var plan state.Plan
 	var changes bool
 	if r.Round != nil {
@@ -146,7 +152,7 @@ func (s *Service) enact(ctx context.Context, r api.RoundInfo) error {
 
 // Round is the leader's last decision; a follower decides its own view, which
 // gives the same.
-func (s *Service) Round() api.RoundInfo {
+func (s *Service) Round() Info {
 	info := *s.newest.Load()
 	if s.group.Leads() && info.Round != nil {
 		return info
@@ -156,5 +162,5 @@ func (s *Service) Round() api.RoundInfo {
 	if err != nil || r == nil {
 		return info
 	}
-	return api.RoundInfo{Round: r, Micros: time.Since(start).Microseconds()}
+	return Info{Round: r, Micros: time.Since(start).Microseconds()}
 }

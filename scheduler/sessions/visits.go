@@ -8,7 +8,6 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/workload"
@@ -31,8 +30,14 @@ type awaited struct {
 // visitPatience is how long an agent may take to call back.
 const visitPatience = 15 * time.Second
 
+// Visit is a line to the agent of a node, for one command or signal.
+type Visit interface {
+	Send(*sluicev1.Visit) error
+	Recv() (*sluicev1.VisitReply, error)
+}
+
 // Visit opens a line to the agent of a node, until the function that it returns is called.
-func (s *Service) Visit(ctx context.Context, node workload.NodeID) (api.Visit, func(), error) {
+func (s *Service) Visit(ctx context.Context, node workload.NodeID) (Visit, func(), error) {
 	ses := s.returning(ctx, node)
 	if ses == nil {
 		return nil, nil, workload.Errorf(workload.Unavailable, "node %s is not connected", node).Hint("sluice node show %s says since when", node)

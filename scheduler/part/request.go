@@ -1,0 +1,50 @@
+package part
+
+import (
+	"context"
+	"crypto/rand"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Via is how the request that a context belongs to came here.
+func Via(ctx context.Context) state.Via {
+	caller := identity.CallerFrom(ctx)
+	return state.Via{From: caller.From, Client: caller.Client}
+}
+
+// RequestID makes the id under which the log remembers a request. What the caller
+// gave is kept in front, as it may carry its date; caller and verb are added so
+// that two requests are never taken for one by an accident of ids.
+func RequestID(ctx context.Context, given, verb string) string {
+	if given == "" {
+		given = state.NewRequestID(workload.InstantOf(time.Now()), rand.Text())
+	}
+	return given + "/" + verb + "/" + identity.CallerFrom(ctx).Actor()
+}
+
+type contentKey struct{}
+
+// WithContent returns a context that carries the digest of its request.
+func WithContent(ctx context.Context, digest string) context.Context {
+	return context.WithValue(ctx, contentKey{}, digest)
+}
+
+// Content is the digest of the request that a context belongs to, for state.Command. It is
+// empty without a request_id, and while a server of the cluster could not read it.
+func Content(ctx context.Context, v *state.View) string {
+	digest, _ := ctx.Value(contentKey{}).(string)
+	if v.Agreed() < state.Version11 {
+		return ""
+	}
+	return digest
+}
+
+// Unraised refuses what the cluster's log cannot hold before a person has ended an upgrade.
+func Unraised(needs, agreed int) error {
+	return workload.Errorf(workload.Conflict, "this needs version %d of the commands, and the cluster is at version %d", needs, agreed).
+		Hint("once every server is upgraded an admin types: sluice cluster raise")
+}
