@@ -2,22 +2,23 @@ package scheduler
 
 import (
 	"context"
+	"net/http"
 	"slices"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/reflection"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/admin"
 	"github.com/sluice-project/sluice/scheduler/alarms"
 	"github.com/sluice-project/sluice/scheduler/api"
+	"github.com/sluice-project/sluice/scheduler/api/rest"
 	"github.com/sluice-project/sluice/scheduler/authority"
 	"github.com/sluice-project/sluice/scheduler/cluster"
 	"github.com/sluice-project/sluice/scheduler/listeners"
 	"github.com/sluice-project/sluice/scheduler/record"
 	"github.com/sluice-project/sluice/scheduler/sessions"
 	"github.com/sluice-project/sluice/scheduler/web"
-
-	"google.golang.org/grpc"
 )
 
 // Several parts answer these two services. The compiler names a method that none of them has.
@@ -48,7 +49,7 @@ func (s *Server) examine(ctx context.Context, forNode bool) *sluicev1.Checkup {
 func (s *Server) listen() error {
 	conf, guard, traced := s.conf, s.authority.Guard(), s.env.Traces.ServerOptions()
 
-	services := grpc.NewServer(slices.Concat(api.ServerOptions(guard), traced, []grpc.ServerOption{grpc.Creds(listeners.Admission(s.keys.Credential(), &guard.Held))})...)
+	services := grpc.NewServer(slices.Concat(listeners.ServerOptions(guard, api.Interceptors()), traced, []grpc.ServerOption{grpc.Creds(listeners.Admission(s.keys.Credential(), &guard.Held))})...)
 	sluicev1.RegisterOperatorServer(services, s.operator)
 	sluicev1.RegisterClusterServer(services, s.admin)
 	sluicev1.RegisterAgentServiceServer(services, agentService{Agents: s.sessions.Agents(), Enroller: s.authority.Enroller()})
@@ -56,18 +57,31 @@ func (s *Server) listen() error {
 		Relay: s.alarms.Relay(), Examiner: s.admin.Examiner(s.examine)})
 	reflection.Register(services)
 
-	path, err := api.CleanPath(conf.Path)
+	path, err := rest.CleanPath(conf.Path)
 	if err != nil {
 		return err
 	}
-	handler, err := api.NewHandler(api.Options{Operator: s.operator, Cluster: s.admin, Guard: guard, Core: s.core(), Dist: web.Dist(), Metrics: s.metrics, Log: conf.Log, Path: path, Origins: conf.Origins, Server: traced})
+	handler, err := rest.NewHandler(rest.Options{
+		Operator:      s.operator,
+		Cluster:       s.admin,
+		Guard:         guard,
+		Interceptors:  api.Interceptors(),
+		Server:        traced,
+		Core:          s.core(),
+		Stopped:       func() string { return s.host().Stopped },
+		Dist:          web.Dist(),
+		Metrics:       s.metrics.Handler(),
+		DeviceMetrics: http.HandlerFunc(s.metrics.ServeDevices),
+		Path:          path,
+		Origins:       conf.Origins,
+	})
 	if err != nil {
 		return err
 	}
 	s.undo = append(s.undo, handler.Close)
 
 	s.listeners, err = listeners.New(listeners.Config{GRPC: conf.GRPC, HTTP: conf.HTTP, HTTPCert: conf.HTTPCert, HTTPKey: conf.HTTPKey, Metrics: conf.Metrics, Advertise: conf.Advertise,
-		Credential: s.keys.Credential(), Services: services, Handler: handler, Logger: conf.Log})
+		Credential: s.keys.Credential(), Services: services, Handler: handler, Scrapes: handler.Scrapes(), Logger: conf.Log})
 	if err != nil {
 		return err
 	}

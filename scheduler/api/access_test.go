@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/api/rest"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -122,7 +123,7 @@ func TestWhoMayWhatWithAJob(t *testing.T) {
 		}
 		store.recs[rec.ID], shown[name] = rec, text
 	}
-	h, err := NewHandler(Options{Operator: op, Guard: &identity.Guard{Tokens: binders{store, f}}, Core: f.core(), Metrics: NewMetrics(f.core(), nil), Log: quiet()})
+	h, err := rest.NewHandler(restOptions(f, op, binders{store, f}))
 	if err != nil {
 		t.Fatal(err)
 	}

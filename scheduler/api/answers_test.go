@@ -14,12 +14,23 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/books/sheet"
+	"github.com/sluice-project/sluice/scheduler/api/rest"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
+
+// object is a JSON object.
+type object = map[string]any
+
+// dig follows a path of names into a document. It returns nil if the path does not exist.
+func dig(o object, names ...string) object {
+	for _, name := range names {
+		o, _ = o[name].(object)
+	}
+	return o
+}
 
 // misfit says where a value differs from a schema of OpenAPI 3, as a strict client would.
 func misfit(doc, schema object, value any, where string) error {
@@ -86,7 +97,7 @@ func TestAnswersAreAsDescribed(t *testing.T) {
 		t.Fatalf("%d %v %.200s", code, err, text)
 	}
 	names := strings.NewReplacer("gpus/{id}", "gpus/n01%2F0", "{id}", "1", "{name}", "ai-share")
-	checked := 0
+	checked, swagger := 0, s.swagger()
 	for path := range dig(doc, "paths") {
 		call := dig(doc, "paths", path, "get")
 		schema := dig(call, "responses", "200", "content", "application/json", "schema")
@@ -108,7 +119,16 @@ func TestAnswersAreAsDescribed(t *testing.T) {
 			continue
 		}
 		checked++
-		for _, table := range tablesOf(methodOf(call["operationId"].(string)).Output()) {
+		var tables []string
+		for _, p := range swagger[path]["get"].Parameters {
+			if p.Name == "table" {
+				tables = p.Enum
+			}
+		}
+		if len(tables) == 0 {
+			t.Errorf("%s: got no tables, want at least the summary", path)
+		}
+		for _, table := range tables {
 			code, body, head := s.do("GET", names.Replace(path)+"?format=csv&table="+table, identity.Admin, "")
 			if _, err := csv.NewReader(strings.NewReader(body)).ReadAll(); code != 200 || err != nil || head.Get("Content-Type") != "text/csv; charset=utf-8" || strings.Contains(body, "CUR") {
 				t.Errorf("%s, table %s: %d %v %.300s", path, table, code, err, body)
@@ -117,42 +137,6 @@ func TestAnswersAreAsDescribed(t *testing.T) {
 	}
 	if checked < 18 {
 		t.Errorf("only %d calls answered", checked)
-	}
-}
-
-func TestTablesHaveUnits(t *testing.T) {
-	books := &sluicev1.Books{By: []string{"tenant", "day"}, Rows: []*sluicev1.BooksRow{{Keys: map[string]string{"day": "2026-11-03", "tenant": "=cmd()"}, Net: -1, Energy: 1_250_000}}}
-	incidents := &sluicev1.ListIncidentsResponse{Incidents: []*sluicev1.Incident{{CostMicroPerHour: -1, SinceMs: 1_793_700_000_000}}}
-	gpus := &sluicev1.ListGpusResponse{Gpus: []*sluicev1.Gpu{{Watts: 310, MoneyPerHour: &sluicev1.MoneyPerHour{Net: 420_000}}}}
-	timeline := &sluicev1.Timeline{Devices: []*sluicev1.DeviceTimeline{{Id: "n01/0", Intervals: []*sluicev1.Interval{{Revenue: 5}, {}}}}}
-	power := &sluicev1.Power{AtMs: []int64{1000}, Zones: []*sluicev1.PowerZone{{Site: "a", Watts: []int64{900}, Caps: []int64{-1}}}}
-	for _, c := range []struct {
-		rows [][]sheet.Cell
-		want map[string]string
-	}{
-		{tabulate(books, "rows", "EUR"), map[string]string{"tenant": "'=cmd()", "day": "2026-11-03", "net_eur": "-0.000001", "energy_eur": "1.250000"}},
-		{tabulate(incidents, "incidents", "USD"), map[string]string{"cost_usd_per_hour": "", "since_utc": "2026-11-03 10:00:00", "taken_utc": ""}},
-		{tabulate(gpus, "gpus", "USD"), map[string]string{"watts": "310", "money_per_hour.net_usd_per_hour": "0.420000", "failure.exit_code": ""}},
-		{tabulate(timeline, "devices.intervals", "USD"), map[string]string{"devices.id": "n01/0", "revenue_usd": "0.000005"}},
-		{allocationRows([]map[string]*allocation{{"lab": {GPUHours: 2, TotalCost: 6.5}}}, "USD"), map[string]string{"name": "lab", "gpu_hours": "2.000000", "cost_usd": "6.500000"}},
-		{tabulate(power, powerHistory, "USD"), map[string]string{"site": "a", "watts": "900", "cap_w": ""}},
-	} {
-		var text strings.Builder
-		if err := sheet.WriteCSV(&text, c.rows); err != nil {
-			t.Fatal(err)
-		}
-		rows, err := csv.NewReader(strings.NewReader(text.String())).ReadAll()
-		if err != nil {
-			t.Fatal(err)
-		}
-		for head, want := range c.want {
-			if i := slices.Index(rows[0], head); i < 0 || rows[1][i] != want {
-				t.Errorf("%s is not %q in\n%s", head, want, &text)
-			}
-		}
-	}
-	if heads := tabulate(&sluicev1.Books{By: books.By}, "rows", "USD"); len(heads) != 1 || heads[0][0].Text != "tenant" || heads[0][1].Text != "day" {
-		t.Errorf("books without rows: %v", heads)
 	}
 }
 
@@ -174,10 +158,10 @@ func TestBrokenLogsHaveNoEnd(t *testing.T) {
 	s := serve(t)
 	logs := "/api/v1/jobs/" + s.submit(4) + "/logs"
 	s.work()
-	o := s.handler.o
-	o.Core.Sessions = breakingLog{s.fake}
-	o.Operator = NewOperator(o.Core, quiet())
-	h, err := NewHandler(o)
+	o, core := s.options, s.core()
+	core.Sessions = breakingLog{s.fake}
+	o.Operator = NewOperator(core, quiet())
+	h, err := rest.NewHandler(o)
 	if err != nil {
 		t.Fatal(err)
 	}

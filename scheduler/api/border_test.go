@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/api/rest"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -19,7 +20,7 @@ type neighbours struct {
 	*fake
 	t       *testing.T
 	op      sluicev1.OperatorServer
-	handler *Handler
+	handler *rest.Handler
 	tokens  map[string]string
 }
 
@@ -48,7 +49,7 @@ func newNeighbours(t *testing.T) *neighbours {
 		f.must(state.Command{Bearer: &state.BearerIssued{ID: rec.ID, Name: name, Roles: []string{string(role)}}})
 	}
 	var err error
-	if n.handler, err = NewHandler(Options{Operator: op, Guard: &identity.Guard{Tokens: binders{store, f}}, Core: f.core(), Metrics: NewMetrics(f.core(), nil), Log: quiet()}); err != nil {
+	if n.handler, err = rest.NewHandler(restOptions(f, op, binders{store, f})); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { n.handler.Close() })

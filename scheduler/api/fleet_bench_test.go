@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/api/rest"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -57,7 +58,7 @@ func BenchmarkFleetPage(b *testing.B) {
 			}
 			b.ReportMetric(zipped(before), "bytes/whole")
 			f.must(state.Command{Silent: &state.NodesSilent{Nodes: []workload.NodeID{workload.NodeID(fmt.Sprintf("m0000%d", len(name))), workload.NodeID(fmt.Sprintf("m0900%d", len(name)))}}})
-			b.ReportMetric(zipped(changesOf(before, ask())), "bytes/change")
+			b.ReportMetric(zipped(rest.Delta(before, ask())), "bytes/change")
 		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/proto/gateway"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/listeners"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -24,7 +25,7 @@ func TestListenersAreGuarded(t *testing.T) {
 		t.Fatal(err)
 	}
 	guard := &identity.Guard{Tokens: &tokens{recs: map[string]identity.BearerRecord{rec.ID: rec}}}
-	server := grpc.NewServer(ServerOptions(guard)...)
+	server := grpc.NewServer(listeners.ServerOptions(guard, Interceptors())...)
 	sluicev1.RegisterOperatorServer(server, op)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -16,7 +16,9 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/api/rest"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/listeners"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -40,7 +42,15 @@ type site struct {
 	url    string
 	tokens map[identity.Role]string
 
-	handler *Handler
+	options rest.Options
+	handler *rest.Handler
+}
+
+// restOptions wires REST to an operator as a server does.
+func restOptions(f *fake, op sluicev1.OperatorServer, store identity.TokenStore) rest.Options {
+	m := NewMetrics(f.core(), nil)
+	return rest.Options{Operator: op, Guard: &identity.Guard{Tokens: store}, Interceptors: Interceptors(), Core: f.core(),
+		Metrics: m.Handler(), DeviceMetrics: http.HandlerFunc(m.ServeDevices)}
 }
 
 func serve(t *testing.T) *site { return serveAt(t, "") }
@@ -61,14 +71,18 @@ func serveAt(t *testing.T, path string) *site {
 	m := NewMetrics(f.core(), func() int { return 2 })
 	m.ObserveDecision("optimal", 3*time.Millisecond)
 	m.Tell(func() Host {
-		return Host{Free: 4 << 30, Size: 9 << 30, Commands: state.SchemaVersion, Certificates: map[string]time.Time{"server": time.Now().Add(time.Hour)}, Backup: time.Now(), Stopped: s.stopped}
+		return Host{Free: 4 << 30, Size: 9 << 30, Commands: state.SchemaVersion, Certificates: map[string]time.Time{"server": time.Now().Add(time.Hour)}, Backup: time.Now()}
 	})
-	h, err := NewHandler(Options{Operator: op, Guard: &identity.Guard{Tokens: store}, Core: f.core(), Dist: dist, Metrics: m, Log: quiet(), Path: path})
+	s.options = restOptions(f, op, store)
+	s.options.Dist, s.options.Path = dist, path
+	s.options.Metrics, s.options.DeviceMetrics = m.Handler(), http.HandlerFunc(m.ServeDevices)
+	s.options.Stopped = func() string { return s.stopped }
+	h, err := rest.NewHandler(s.options)
 	if err != nil {
 		t.Fatal(err)
 	}
 	server := httptest.NewUnstartedServer(nil)
-	server.Config = NewServer(h, quiet())
+	server.Config = listeners.NewServer(h, quiet())
 	server.Start()
 	t.Cleanup(func() {
 		server.CloseClientConnections()
@@ -457,5 +471,16 @@ func TestWatchPace(t *testing.T) {
 	}
 	if took := time.Since(began); n > int(took/watchPause)+1 {
 		t.Errorf("%d messages in %v", n, took)
+	}
+}
+
+// It is asked with a token, like everything else.
+func TestAllocationOverHTTP(t *testing.T) {
+	s := serve(t)
+	if code, _, _ := s.do("GET", "/allocation?window=7d", "", ""); code != 401 {
+		t.Errorf("%d without a token", code)
+	}
+	if code, body, _ := s.do("GET", "/allocation?window=soon", "viewer", ""); code != 400 || !strings.Contains(body, "lastweek") {
+		t.Errorf("%d: %s", code, body)
 	}
 }

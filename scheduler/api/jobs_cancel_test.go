@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-project/sluice/scheduler/api/rest"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -24,7 +25,7 @@ func TestCancelSeveralJobs(t *testing.T) {
 		store.recs[rec.ID], shown[name] = rec, text
 	}
 	f.apply("{kind: RoleBinding, name: a, role: user, subjects: [eve, bob], scope: {tenant: research}}")
-	h, err := NewHandler(Options{Operator: op, Guard: &identity.Guard{Tokens: binders{store, f}}, Core: f.core(), Metrics: NewMetrics(f.core(), nil), Log: quiet()})
+	h, err := rest.NewHandler(restOptions(f, op, binders{store, f}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,6 +22,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/api/rest"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -151,7 +152,7 @@ func deedsOf(method string) []deed {
 type estate struct {
 	*fake
 	t      *testing.T
-	face   *Handler
+	face   *rest.Handler
 	shown  map[string]string // tokens by name
 	roles  map[string]identity.Caller
 	state  []byte
@@ -199,7 +200,7 @@ func newEstate(t *testing.T) *estate {
 	person("held", identity.Operator, "research") // whose token is good there alone
 
 	var err error
-	if e.face, err = NewHandler(Options{Operator: op, Guard: &identity.Guard{Tokens: binders{store, f}}, Core: f.core(), Log: quiet()}); err != nil {
+	if e.face, err = rest.NewHandler(restOptions(f, op, binders{store, f})); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -266,7 +267,7 @@ func (e *estate) call(name, method, request string) (codes.Code, string) {
 	if e.shown[name] != "" {
 		ctx = metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+e.shown[name])
 	}
-	stream, err := e.face.loop.conn.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}, "/"+string(m.Parent().FullName())+"/"+method)
+	stream, err := e.face.Conn().NewStream(ctx, &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}, "/"+string(m.Parent().FullName())+"/"+method)
 	if err == nil {
 		_ = stream.SendMsg(in) // who is refused hears why from what is received
 		_ = stream.CloseSend()

@@ -17,6 +17,7 @@ func TestOpenAPIDescribesErrorsAsSent(t *testing.T) {
 		Info                struct{ Title, Version string }
 		SecurityDefinitions map[string]struct{ Type, Name string }
 		Paths               map[string]map[string]struct {
+			Security  *[]any // set where no token is needed
 			Responses map[string]struct {
 				Schema struct {
 					Ref string `json:"$ref"`
@@ -58,7 +59,7 @@ func TestOpenAPIDescribesErrorsAsSent(t *testing.T) {
 	}
 	for path, methods := range doc.Paths {
 		for method, call := range methods {
-			if ref := call.Responses["default"].Schema.Ref; ref != "#/definitions/Error" && !besides[path].open {
+			if ref := call.Responses["default"].Schema.Ref; ref != "#/definitions/Error" && call.Security == nil {
 				t.Errorf("%s %s fails with %q", method, path, ref)
 			}
 		}
@@ -92,18 +93,5 @@ func TestPageBelowAPath(t *testing.T) {
 	}
 	if _, body, _ := serve(t).do("GET", "/", "", ""); !strings.Contains(body, `<base href="/" />`) {
 		t.Errorf("without a path: %s", body)
-	}
-}
-
-func TestPathsOfProxies(t *testing.T) {
-	for given, want := range map[string]string{"": "/", "/": "/", "sluice": "/sluice/", "/sluice": "/sluice/", "/a/b/": "/a/b/"} {
-		if got, err := CleanPath(given); got != want || err != nil {
-			t.Errorf("%q: %q, %v; want %q", given, got, err, want)
-		}
-	}
-	for _, bad := range []string{"/a b", `/"><script>`, "//evil.example", "/a/../b", "https://x.example/sluice", "/a?b"} {
-		if got, err := CleanPath(bad); err == nil {
-			t.Errorf("%q is taken as %q", bad, got)
-		}
 	}
 }

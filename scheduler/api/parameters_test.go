@@ -3,28 +3,24 @@ package api
 import (
 	"encoding/json"
 	"maps"
-	"net/http"
 	"net/http/httptest"
-	"net/url"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/sluice-project/sluice/scheduler/api/rest"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
-	"github.com/sluice-project/sluice/workload"
 )
 
 // addresses lists every described endpoint as method and address, with names that the site has.
-func addresses(t *testing.T) (all [][2]string) {
-	table, err := endpoints()
-	if err != nil {
-		t.Fatal(err)
-	}
+func (s *site) addresses() (all [][2]string) {
 	names := strings.NewReplacer("gpus/{id}", "gpus/n01%2F0", "{id}", "1", "{name}", "ai-share", "{node}", "n01", "{server}", "s1")
-	for _, key := range slices.Sorted(maps.Keys(table)) {
-		method, path, _ := strings.Cut(key, " ")
-		all = append(all, [2]string{method, names.Replace(path)})
+	paths := s.swagger()
+	for _, path := range slices.Sorted(maps.Keys(paths)) {
+		for _, method := range slices.Sorted(maps.Keys(paths[path])) {
+			all = append(all, [2]string{strings.ToUpper(method), names.Replace(path)})
+		}
 	}
 	return all
 }
@@ -43,7 +39,7 @@ func TestNoCallIgnoresAParameter(t *testing.T) {
 	s := serve(t)
 	s.submit(1)
 	before := s.View().Index
-	for _, a := range addresses(t) {
+	for _, a := range s.addresses() {
 		if !strings.HasPrefix(a[1], "/api/v1/") && !strings.HasPrefix(a[1], "/allocation") {
 			continue
 		}
@@ -134,47 +130,6 @@ func TestOtherSpellingsWork(t *testing.T) {
 	}
 }
 
-func TestCommasWithinValues(t *testing.T) {
-	for _, c := range []struct {
-		name, text string
-		want       []string
-	}{
-		{"ids", "7,12_[1,3-5],9", []string{"7", "12_[1,3-5]", "9"}},
-		{"where", "entity=Example, Inc.,site=a", []string{"entity=Example, Inc.", "site=a"}},
-		{"users", "Doe, Jane", []string{"Doe", "Jane", "Doe, Jane"}},
-		{"by", ",day,,", []string{"day"}},
-	} {
-		if got := (parameter{Name: c.name}).split(c.text); !slices.Equal(got, c.want) {
-			t.Errorf("%s=%s: %q, want %q", c.name, c.text, got, c.want)
-		}
-	}
-}
-
-// Only described parameters reach the gateway, whatever was sent.
-func FuzzParameters(f *testing.F) {
-	f.Add("phases=queued,active&all=1&_=5")
-	f.Add("ids=1_[2,3&users=a,,b&Limit[]=4;%zz")
-	table, err := endpoints()
-	if err != nil {
-		f.Fatal(err)
-	}
-	e := table["GET /api/v1/jobs"]
-	f.Fuzz(func(t *testing.T, query string) {
-		r := &http.Request{Method: "GET", URL: &url.URL{RawQuery: query}}
-		if err := e.respell(r); err != nil {
-			if workload.KindOf(err) != workload.Invalid {
-				t.Fatal(err)
-			}
-			return
-		}
-		for name := range r.URL.Query() {
-			if !slices.Contains(e.names(), name) {
-				t.Fatalf("%q passes", name)
-			}
-		}
-	})
-}
-
 func TestRequestIDServesOneRequest(t *testing.T) {
 	s := serve(t)
 	s.must(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
@@ -205,15 +160,15 @@ func TestRequestIDServesOneRequest(t *testing.T) {
 
 func TestPagesOfOtherOrigins(t *testing.T) {
 	s := serve(t)
-	o := s.handler.o
+	o := s.options
 	o.Origins = []string{"https://Dash.example.org:443/"}
-	h, err := NewHandler(o)
+	h, err := rest.NewHandler(o)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer h.Close()
 	const dash, other = "https://dash.example.org", "https://other.example.org"
-	token, cookie := []string{"Authorization", "Bearer " + s.tokens[identity.Admin]}, []string{"Cookie", plainSession + "=" + s.tokens[identity.Admin]}
+	token, cookie := []string{"Authorization", "Bearer " + s.tokens[identity.Admin]}, []string{"Cookie", "sluice-session=" + s.tokens[identity.Admin]}
 	preflight := []string{"Access-Control-Request-Method", "GET"}
 	for _, c := range []struct {
 		method, path, origin string
@@ -240,11 +195,6 @@ func TestPagesOfOtherOrigins(t *testing.T) {
 		}
 		if c.origin == other && w.Code == 403 && !strings.Contains(w.Body.String(), "--origins") {
 			t.Errorf("the refusal names no setting: %s", w.Body)
-		}
-	}
-	for _, bad := range []string{"dash.example.org", "https://dash.example.org/app", "null", "https://*.example.org", "https://u@dash.example.org", ""} {
-		if got, err := readOrigins([]string{bad}); err == nil {
-			t.Errorf("%q is taken as %q", bad, got)
 		}
 	}
 }

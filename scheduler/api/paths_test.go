@@ -23,7 +23,7 @@ var paths = map[string]string{
 func TestWhoMayTakeWhichPath(t *testing.T) {
 	s := serve(t)
 	checks := 0
-	for _, pattern := range s.handler.served {
+	for _, pattern := range s.handler.Patterns() {
 		who := paths[pattern]
 		method, path, ok := strings.Cut(pattern, " ")
 		if !ok {
@@ -52,8 +52,8 @@ func TestWhoMayTakeWhichPath(t *testing.T) {
 			checks++
 		}
 	}
-	if len(s.handler.served) != len(paths) || !slices.Contains(s.handler.served, "/api/") {
-		t.Errorf("%d paths are listed, there are %d", len(paths), len(s.handler.served))
+	if len(s.handler.Patterns()) != len(paths) || !slices.Contains(s.handler.Patterns(), "/api/") {
+		t.Errorf("%d paths are listed, there are %d", len(paths), len(s.handler.Patterns()))
 	}
 	t.Logf("%d pairs of path and role", checks)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/api/rest"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -42,7 +43,9 @@ func TestBackupOverHTTP(t *testing.T) {
 		}
 		store.recs[rec.ID], shown[role] = rec, text
 	}
-	h, err := NewHandler(Options{Operator: NewOperator(f.core(), quiet()), Cluster: saver{}, Guard: &identity.Guard{Tokens: store}, Core: f.core(), Log: quiet()})
+	o := restOptions(f, NewOperator(f.core(), quiet()), store)
+	o.Cluster = saver{}
+	h, err := rest.NewHandler(o)
 	if err != nil {
 		t.Fatal(err)
 	}

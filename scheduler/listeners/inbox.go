@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/identity"
 
 	"golang.org/x/net/http2"
@@ -160,7 +159,7 @@ func (m *message) add(data []byte, padded bool) (tooLong bool) {
 			m.got, data = m.got+n, data[n:]
 			if m.got == len(m.head) {
 				m.left = int(binary.BigEndian.Uint32(m.head[1:]))
-				tooLong = tooLong || m.left > api.MaxMessage
+				tooLong = tooLong || m.left > MaxMessage
 			}
 			continue
 		}

@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"syscall"
 
-	"github.com/sluice-project/sluice/scheduler/api"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/workload"
@@ -29,7 +28,8 @@ type Config struct {
 
 	Credential *identity.Credential
 	Services   *grpc.Server
-	Handler    *api.Handler
+	Handler    http.Handler // answers at HTTP
+	Scrapes    http.Handler // answers at Metrics
 	Logger     *slog.Logger
 }
 
@@ -102,7 +102,7 @@ func (s *Service) HTTPAddr() string { return s.httpListener.Addr().String() }
 func (s *Service) Run(ctx context.Context) error {
 	loops := []part.Loop{s.serveGRPC, s.serveHTTP(s.page, s.conf.Handler)}
 	if s.scrapes != nil { // with the certificate that agents and people know, so that Prometheus needs no proxy
-		loops = append(loops, s.serveHTTP(tls.NewListener(s.scrapes, identity.ListenTLS(s.conf.Credential)), s.conf.Handler.Scrapes()))
+		loops = append(loops, s.serveHTTP(tls.NewListener(s.scrapes, identity.ListenTLS(s.conf.Credential)), s.conf.Scrapes))
 	}
 	return part.Run(ctx, loops...)
 }
@@ -115,7 +115,7 @@ func (s *Service) serveGRPC(ctx context.Context) error {
 }
 
 func (s *Service) serveHTTP(l net.Listener, h http.Handler) part.Loop {
-	server := api.NewServer(h, s.conf.Logger)
+	server := NewServer(h, s.conf.Logger)
 	return func(ctx context.Context) error {
 		return serve(ctx, func() error { return server.Serve(l) }, server.Close)
 	}

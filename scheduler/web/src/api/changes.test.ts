@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { apply, type Change } from './changes';
 import { pause, spent } from './pace';
-import cases from '../../../api/testdata/changes.json';
+import cases from '../../../api/rest/testdata/changes.json';
 
 describe('changes', () => {
   // The server's own, written by its test.

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"bytes"
@@ -111,7 +111,7 @@ func (s *sent) changed(head http.Header, r *http.Request, body []byte) (int, []b
 	}
 	head.Set("IM", onlyChanges)
 	head.Set("Delta-Base", had)
-	return http.StatusIMUsed, changesOf(bytes.TrimSpace(before), bytes.TrimSpace(body))
+	return http.StatusIMUsed, Delta(bytes.TrimSpace(before), bytes.TrimSpace(body))
 }
 
 // accepts reports whether a header names one of several.

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"bytes"
@@ -24,8 +24,8 @@ const (
 	smallEnough = 64  // bytes, below which nothing is compared
 )
 
-// changesOf says how to make the newer of two JSON texts out of the older.
-func changesOf(from, to json.RawMessage) json.RawMessage {
+// Delta says how to make the newer of two JSON texts out of the older.
+func Delta(from, to json.RawMessage) json.RawMessage {
 	if len(to) > smallEnough && len(from) > 0 && from[0] == to[0] {
 		var out json.RawMessage
 		switch to[0] {
@@ -55,7 +55,7 @@ func changesOfObject(from, to json.RawMessage) json.RawMessage {
 		if was, ok := a[k]; !ok {
 			changed[k] = whole(v)
 		} else if !bytes.Equal(was, v) {
-			changed[k] = changesOf(was, v)
+			changed[k] = Delta(was, v)
 		}
 	}
 	for k := range a {
@@ -147,7 +147,7 @@ func changesOfList(from, to json.RawMessage) json.RawMessage {
 			}
 		}
 		if at, ok := known[knownBy(v)]; ok {
-			p.change(at, changesOf(a[at], v))
+			p.change(at, Delta(a[at], v))
 			continue
 		}
 		p.fresh(v)

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"bytes"
@@ -80,7 +80,7 @@ func (e endpoint) addForm(given url.Values, r *http.Request) error {
 	}
 	form, err := url.ParseQuery(text)
 	if err != nil || text[0] == '{' || !strings.HasPrefix(r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
-		return workload.Errorf(workload.Invalid, "this call takes no body").Hint("put its parameters into the address; %s", among("", "parameters", e.names()))
+		return workload.Errorf(workload.Invalid, "this call takes no body").Hint("put its parameters into the address; %s", workload.Among("", "parameters", e.names()))
 	}
 	for name, values := range form { // into a map: order does not matter
 		given[name] = append(given[name], values...)
@@ -100,7 +100,7 @@ func (e endpoint) names() (names []string) {
 // unknown is the error for a parameter that the endpoint lacks.
 func (e endpoint) unknown(name string) error {
 	err := workload.Errorf(workload.Invalid, "there is no parameter %.100q", name)
-	known := among(name, "parameters", e.names())
+	known := workload.Among(name, "parameters", e.names())
 	if e.OperationID == "Operator_ApplyPolicy" && spelling(name) == "dryrun" {
 		return err.Hint("POST /api/v1/policies/plan checks documents and changes nothing; %s", known)
 	}
@@ -132,7 +132,7 @@ func (p parameter) read(text string) ([]string, error) {
 		return values, nil
 	}
 	if p.Enum != nil && !slices.Contains(p.Enum, text) {
-		return nil, workload.Errorf(workload.Invalid, "%s: there is no %[1]s %.40q", p.Name, text).Hint("%s", among(text, p.Name+"s", p.Enum))
+		return nil, workload.Errorf(workload.Invalid, "%s: there is no %[1]s %.40q", p.Name, text).Hint("%s", workload.Among(text, p.Name+"s", p.Enum))
 	}
 	return []string{text}, nil
 }

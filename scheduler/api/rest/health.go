@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"context"
@@ -28,8 +28,8 @@ type liveness struct {
 // healthy looks at the state as every answer does. A server that has left its group for good
 // says so too, though it mostly ends by itself before.
 func (h *Handler) healthy(w http.ResponseWriter, r *http.Request) {
-	if m := h.o.Metrics; m != nil && m.host != nil {
-		if why := m.host().Stopped; why != "" {
+	if h.o.Stopped != nil {
+		if why := h.o.Stopped(); why != "" {
 			http.Error(w, "this server takes no part any more: "+why, http.StatusServiceUnavailable)
 			return
 		}

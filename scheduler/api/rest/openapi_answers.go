@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"cmp"
@@ -7,13 +7,14 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/sluice-project/sluice/proto/gateway"
+	"github.com/sluice-project/sluice/workload"
 )
 
 const definitionsAt = "#/definitions/"
 
 // enumerations are the words of fields that the protos have as plain strings.
-var enumerations = map[protoreflect.FullName][]string{
-	"sluice.v1.Job.phase": jobPhases, "sluice.v1.JobEvent.phase": jobPhases, "sluice.v1.Attempt.phase": attemptPhases,
+var enumerations = map[protoreflect.FullName]any{
+	"sluice.v1.Job.phase": workload.JobPhases, "sluice.v1.JobEvent.phase": workload.JobPhases, "sluice.v1.Attempt.phase": workload.AttemptPhases,
 }
 
 var formatQuery = object{"name": formatParameter, "in": "query", "type": "string", "enum": []string{"json", "csv"},
@@ -32,7 +33,7 @@ func describeAnswer(verb string, c, definitions object) {
 	for _, p := range list {
 		switch p := p.(object); {
 		case p["name"] == "phases":
-			dig(p, "items")["enum"] = jobPhases
+			dig(p, "items")["enum"] = workload.JobPhases
 		case p["in"] == "body" && p["name"] != "body" && dig(p, "schema")["$ref"] != nil:
 			p["required"] = false // a message within the request, which may be unset
 		}

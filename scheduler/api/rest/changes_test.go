@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"bytes"
@@ -83,7 +83,7 @@ func TestChangesMakeTheNewerAnswer(t *testing.T) {
 			return map[string]any{"things": rapid.SliceOfN(thing, 0, 8).Draw(t, "things"), "currency": "USD", "market_ms": rapid.IntRange(0, 9).Draw(t, "now"), "none": nil}
 		})
 		a, b := text(answer.Draw(t, "from")), text(answer.Draw(t, "to"))
-		change := changesOf(a, b)
+		change := Delta(a, b)
 		if got := applied(t, read(t, a), read(t, change)); !reflect.DeepEqual(got, read(t, b)) {
 			t.Fatalf("%s\nand %s\nmake %v, want %s", a, change, got, b)
 		}
@@ -131,7 +131,7 @@ func TestChangesAreSmall(t *testing.T) {
 		o := one{Name: c.name, most: c.most}
 		o.From, _ = json.Marshal(c.from) // it is made of maps and lists
 		o.To, _ = json.Marshal(c.to)
-		o.Change = changesOf(o.From, o.To)
+		o.Change = Delta(o.From, o.To)
 		if got := applied(t, read(t, o.From), read(t, o.Change)); !reflect.DeepEqual(got, read(t, o.To)) {
 			t.Errorf("%s: %s makes %v", c.name, o.Change, got)
 		}

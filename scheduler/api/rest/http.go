@@ -1,11 +1,11 @@
-package api
+// Package rest serves the API over HTTP, together with events, health checks, logins and the dashboard.
+package rest
 
 import (
 	"cmp"
 	"context"
 	"errors"
 	"io/fs"
-	"log/slog"
 	"net"
 	"net/http"
 	"strconv"
@@ -19,22 +19,53 @@ import (
 	"github.com/sluice-project/sluice/proto/gateway"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/login"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Options says what the HTTP face stands on.
+// Core is what the HTTP side reads from the server directly. Everything else is a gRPC call.
+type Core interface {
+	// View returns an immutable copy of the state.
+	View() *state.View
+	// CaughtUp returns once View holds everything that was committed before the call.
+	CaughtUp(ctx context.Context) error
+	// Group describes the servers.
+	Group(ctx context.Context) part.Group
+	// PolicyState returns the policy store's status, the time since it was last read, and its invalid documents.
+	PolicyState() (status string, age time.Duration, invalid []config.Issue)
+	// Login returns the login provider, or nil if there is none.
+	Login() *login.Provider
+	// IssueLogin creates a token for a person who has logged in at the provider.
+	IssueLogin(ctx context.Context, who login.Person) (token string, expires workload.Instant, err error)
+}
+
+// Options configures a Handler.
 type Options struct {
+	// Operator and Cluster answer the REST calls. Cluster may be nil.
 	Operator sluicev1.OperatorServer
-	Cluster  sluicev1.ClusterServer // nil: its calls are not served
-	Guard    *identity.Guard
-	Core     Core
-	Dist     fs.FS    // built dashboard with index.html at its root; nil = none
-	Metrics  *Metrics // nil = none
-	Log      *slog.Logger
-	Path     string              // below which a proxy offers all of it, as CleanPath gives it; empty: /
-	Origins  []string            // whose pages may call the API from a browser
-	Server   []grpc.ServerOption // of the listener behind REST, besides its own; to trace it
+	Cluster  sluicev1.ClusterServer
+	// Guard authenticates callers and checks their rights.
+	Guard *identity.Guard
+	// Interceptors run after the guard on every unary call. They must be those of the gRPC listener.
+	Interceptors []grpc.UnaryServerInterceptor
+	// Server holds further options for the in-memory gRPC server, such as tracing.
+	Server []grpc.ServerOption
+	// Core answers health checks and logins.
+	Core Core
+	// Stopped returns why this server has left its group, or "" while it takes part. It may be nil.
+	Stopped func() string
+	// Dist holds the built dashboard, with index.html at its root. It may be nil.
+	Dist fs.FS
+	// Metrics and DeviceMetrics answer /metrics and /metrics/devices. Set both or neither.
+	Metrics, DeviceMetrics http.Handler
+	// Path is the prefix under which a proxy offers the server, as CleanPath returns it. The default is "/".
+	Path string
+	// Origins are the sites whose pages may call the API from a browser.
+	Origins []string
 }
 
 // Handler serves REST, events, metrics and the dashboard. Close it after the
@@ -52,20 +83,9 @@ type Handler struct {
 
 // Limits of one HTTP request.
 const (
-	maxHeaderBytes    = 64 << 10
-	readHeaderTimeout = 5 * time.Second
-	bodyTimeout       = time.Minute
-	idleTimeout       = 2 * time.Minute
-	readyTimeout      = 2 * time.Second
+	bodyTimeout  = time.Minute
+	readyTimeout = 2 * time.Second
 )
-
-// NewServer returns a server with the limits that every listener of ours has.
-func NewServer(h http.Handler, log *slog.Logger) *http.Server {
-	// No WriteTimeout: events and logs are streams. A write deadline of its own
-	// stands before each of their messages.
-	return &http.Server{Handler: h, ReadHeaderTimeout: readHeaderTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeaderBytes,
-		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
-}
 
 // NewHandler returns the HTTP face. Everything below /api/ and /metrics needs a
 // person's token; /healthz, /readyz, the description and the pages, which hold no data, do not.
@@ -74,7 +94,7 @@ func NewHandler(o Options) (*Handler, error) {
 	if err != nil {
 		return nil, err
 	}
-	l, err := newLoop(o.Operator, o.Cluster, o.Guard, o.Server)
+	l, err := newLoop(o.Operator, o.Cluster, o.Guard, o.Interceptors, o.Server)
 	if err != nil {
 		return nil, err
 	}
@@ -119,8 +139,8 @@ func NewHandler(o Options) (*Handler, error) {
 	on("GET /allocation", h.people(strict(h.allocation)))
 	on("GET /allocation/compute", h.people(strict(h.allocation)))
 	if o.Metrics != nil {
-		on("GET /metrics", h.people(h.fleetWide(o.Metrics.handler())))
-		on("GET /metrics/devices", h.people(h.fleetWide(http.HandlerFunc(o.Metrics.serveDevices))))
+		on("GET /metrics", h.people(h.fleetWide(o.Metrics)))
+		on("GET /metrics/devices", h.people(h.fleetWide(o.DeviceMetrics)))
 	}
 	on("GET /api/login", http.HandlerFunc(h.provider))
 	on("GET /login", h.counted(h.login))
@@ -131,6 +151,12 @@ func NewHandler(o Options) (*Handler, error) {
 	h.Handler = guarded(belowPath(o.Path, allowed.admit(mux)))
 	return h, nil
 }
+
+// Patterns lists the routes of the handler. The single pattern "/api/" stands for all gRPC calls.
+func (h *Handler) Patterns() []string { return h.served }
+
+// Conn returns the in-memory gRPC connection through which the handler calls the services.
+func (h *Handler) Conn() grpc.ClientConnInterface { return h.loop.conn }
 
 // Close ends the in-memory connection and every stream on it.
 func (h *Handler) Close() error { return h.loop.close() }

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"encoding/json"
@@ -72,17 +72,6 @@ func TestAllocationSets(t *testing.T) {
 		if !strings.Contains(string(text), `"`+adds+`":`) {
 			t.Errorf("%s, which clients add up, is not in %s", adds, text)
 		}
-	}
-}
-
-// It is asked with a token, like everything else.
-func TestAllocationOverHTTP(t *testing.T) {
-	s := serve(t)
-	if code, _, _ := s.do("GET", "/allocation?window=7d", "", ""); code != 401 {
-		t.Errorf("%d without a token", code)
-	}
-	if code, body, _ := s.do("GET", "/allocation?window=soon", "viewer", ""); code != 400 || !strings.Contains(body, "lastweek") {
-		t.Errorf("%d: %s", code, body)
 	}
 }
 
