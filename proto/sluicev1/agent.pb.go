@@ -680,7 +680,8 @@ type DriverStatus struct {
 	State         string                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"` // ok | partial | absent | not-built | not-loaded | mismatch | denied | isolated | unresponsive | failed
 	Devices       int32                  `protobuf:"varint,3,opt,name=devices,proto3" json:"devices,omitempty"`
 	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
-	Next          string                 `protobuf:"bytes,5,opt,name=next,proto3" json:"next,omitempty"` // what a person may do
+	Next          string                 `protobuf:"bytes,5,opt,name=next,proto3" json:"next,omitempty"`           // what a person may do
+	Isolation     *Isolation             `protobuf:"bytes,6,opt,name=isolation,proto3" json:"isolation,omitempty"` // set only for the driver "isolation"
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -750,6 +751,82 @@ func (x *DriverStatus) GetNext() string {
 	return ""
 }
 
+func (x *DriverStatus) GetIsolation() *Isolation {
+	if x != nil {
+		return x.Isolation
+	}
+	return nil
+}
+
+// Isolation lists the means by which a node keeps the jobs of different tenants apart.
+type Isolation struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	OwnAccounts    bool                   `protobuf:"varint,1,opt,name=own_accounts,json=ownAccounts,proto3" json:"own_accounts,omitempty"`
+	PidNamespace   bool                   `protobuf:"varint,2,opt,name=pid_namespace,json=pidNamespace,proto3" json:"pid_namespace,omitempty"`
+	MountNamespace bool                   `protobuf:"varint,3,opt,name=mount_namespace,json=mountNamespace,proto3" json:"mount_namespace,omitempty"`
+	TenantNetwork  bool                   `protobuf:"varint,4,opt,name=tenant_network,json=tenantNetwork,proto3" json:"tenant_network,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *Isolation) Reset() {
+	*x = Isolation{}
+	mi := &file_sluice_v1_agent_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Isolation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Isolation) ProtoMessage() {}
+
+func (x *Isolation) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_agent_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Isolation.ProtoReflect.Descriptor instead.
+func (*Isolation) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Isolation) GetOwnAccounts() bool {
+	if x != nil {
+		return x.OwnAccounts
+	}
+	return false
+}
+
+func (x *Isolation) GetPidNamespace() bool {
+	if x != nil {
+		return x.PidNamespace
+	}
+	return false
+}
+
+func (x *Isolation) GetMountNamespace() bool {
+	if x != nil {
+		return x.MountNamespace
+	}
+	return false
+}
+
+func (x *Isolation) GetTenantNetwork() bool {
+	if x != nil {
+		return x.TenantNetwork
+	}
+	return false
+}
+
 type Device struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -769,13 +846,14 @@ type Device struct {
 	Seat          *Seat                  `protobuf:"bytes,31,opt,name=seat,proto3" json:"seat,omitempty"`                       // absent where it stands in its node
 	Version       string                 `protobuf:"bytes,70,opt,name=version,proto3" json:"version,omitempty"`                 // of a GPU's driver or an ASIC's firmware; empty = not known
 	Algorithm     string                 `protobuf:"bytes,71,opt,name=algorithm,proto3" json:"algorithm,omitempty"`             // of an ASIC; empty = not known
+	Partitioned   bool                   `protobuf:"varint,72,opt,name=partitioned,proto3" json:"partitioned,omitempty"`        // a GPU whose MIG instances work in its place
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Device) Reset() {
 	*x = Device{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[6]
+	mi := &file_sluice_v1_agent_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -787,7 +865,7 @@ func (x *Device) String() string {
 func (*Device) ProtoMessage() {}
 
 func (x *Device) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[6]
+	mi := &file_sluice_v1_agent_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -800,7 +878,7 @@ func (x *Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Device.ProtoReflect.Descriptor instead.
 func (*Device) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{6}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Device) GetId() string {
@@ -922,6 +1000,13 @@ func (x *Device) GetAlgorithm() string {
 	return ""
 }
 
+func (x *Device) GetPartitioned() bool {
+	if x != nil {
+		return x.Partitioned
+	}
+	return false
+}
+
 // Seat is where a device stands that its node reaches over a network.
 type Seat struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -936,7 +1021,7 @@ type Seat struct {
 
 func (x *Seat) Reset() {
 	*x = Seat{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[7]
+	mi := &file_sluice_v1_agent_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -948,7 +1033,7 @@ func (x *Seat) String() string {
 func (*Seat) ProtoMessage() {}
 
 func (x *Seat) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[7]
+	mi := &file_sluice_v1_agent_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -961,7 +1046,7 @@ func (x *Seat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seat.ProtoReflect.Descriptor instead.
 func (*Seat) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{7}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Seat) GetAddress() string {
@@ -1010,7 +1095,7 @@ type Defiance struct {
 
 func (x *Defiance) Reset() {
 	*x = Defiance{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[8]
+	mi := &file_sluice_v1_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1022,7 +1107,7 @@ func (x *Defiance) String() string {
 func (*Defiance) ProtoMessage() {}
 
 func (x *Defiance) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[8]
+	mi := &file_sluice_v1_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1035,7 +1120,7 @@ func (x *Defiance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Defiance.ProtoReflect.Descriptor instead.
 func (*Defiance) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Defiance) GetCause() string {
@@ -1069,7 +1154,7 @@ type Running struct {
 
 func (x *Running) Reset() {
 	*x = Running{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[9]
+	mi := &file_sluice_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1081,7 +1166,7 @@ func (x *Running) String() string {
 func (*Running) ProtoMessage() {}
 
 func (x *Running) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[9]
+	mi := &file_sluice_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1094,7 +1179,7 @@ func (x *Running) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Running.ProtoReflect.Descriptor instead.
 func (*Running) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Running) GetDevices() []string {
@@ -1170,7 +1255,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[10]
+	mi := &file_sluice_v1_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1182,7 +1267,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[10]
+	mi := &file_sluice_v1_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1195,7 +1280,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Report) GetSamples() []*Sample {
@@ -1264,7 +1349,7 @@ type Probes struct {
 
 func (x *Probes) Reset() {
 	*x = Probes{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[11]
+	mi := &file_sluice_v1_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1276,7 +1361,7 @@ func (x *Probes) String() string {
 func (*Probes) ProtoMessage() {}
 
 func (x *Probes) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[11]
+	mi := &file_sluice_v1_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1289,7 +1374,7 @@ func (x *Probes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probes.ProtoReflect.Descriptor instead.
 func (*Probes) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Probes) GetResults() []*ProbeResult {
@@ -1311,7 +1396,7 @@ type ProbeResult struct {
 
 func (x *ProbeResult) Reset() {
 	*x = ProbeResult{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[12]
+	mi := &file_sluice_v1_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1323,7 +1408,7 @@ func (x *ProbeResult) String() string {
 func (*ProbeResult) ProtoMessage() {}
 
 func (x *ProbeResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[12]
+	mi := &file_sluice_v1_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1336,7 +1421,7 @@ func (x *ProbeResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeResult.ProtoReflect.Descriptor instead.
 func (*ProbeResult) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{12}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ProbeResult) GetPool() string {
@@ -1372,7 +1457,7 @@ type WorkReport struct {
 
 func (x *WorkReport) Reset() {
 	*x = WorkReport{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[13]
+	mi := &file_sluice_v1_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1384,7 +1469,7 @@ func (x *WorkReport) String() string {
 func (*WorkReport) ProtoMessage() {}
 
 func (x *WorkReport) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[13]
+	mi := &file_sluice_v1_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1397,7 +1482,7 @@ func (x *WorkReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkReport.ProtoReflect.Descriptor instead.
 func (*WorkReport) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{13}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WorkReport) GetUntilMs() int64 {
@@ -1425,7 +1510,7 @@ type DeviceWork struct {
 
 func (x *DeviceWork) Reset() {
 	*x = DeviceWork{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[14]
+	mi := &file_sluice_v1_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1437,7 +1522,7 @@ func (x *DeviceWork) String() string {
 func (*DeviceWork) ProtoMessage() {}
 
 func (x *DeviceWork) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[14]
+	mi := &file_sluice_v1_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1450,7 +1535,7 @@ func (x *DeviceWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceWork.ProtoReflect.Descriptor instead.
 func (*DeviceWork) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{14}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DeviceWork) GetDevice() string {
@@ -1481,7 +1566,7 @@ type WorkSpan struct {
 
 func (x *WorkSpan) Reset() {
 	*x = WorkSpan{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[15]
+	mi := &file_sluice_v1_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1493,7 +1578,7 @@ func (x *WorkSpan) String() string {
 func (*WorkSpan) ProtoMessage() {}
 
 func (x *WorkSpan) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[15]
+	mi := &file_sluice_v1_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1506,7 +1591,7 @@ func (x *WorkSpan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkSpan.ProtoReflect.Descriptor instead.
 func (*WorkSpan) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{15}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *WorkSpan) GetFromMs() int64 {
@@ -1571,7 +1656,7 @@ type Benchmark struct {
 
 func (x *Benchmark) Reset() {
 	*x = Benchmark{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[16]
+	mi := &file_sluice_v1_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1583,7 +1668,7 @@ func (x *Benchmark) String() string {
 func (*Benchmark) ProtoMessage() {}
 
 func (x *Benchmark) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[16]
+	mi := &file_sluice_v1_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1596,7 +1681,7 @@ func (x *Benchmark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Benchmark.ProtoReflect.Descriptor instead.
 func (*Benchmark) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{16}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Benchmark) GetDevice() string {
@@ -1739,7 +1824,7 @@ type RunProgress struct {
 
 func (x *RunProgress) Reset() {
 	*x = RunProgress{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[17]
+	mi := &file_sluice_v1_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1751,7 +1836,7 @@ func (x *RunProgress) String() string {
 func (*RunProgress) ProtoMessage() {}
 
 func (x *RunProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[17]
+	mi := &file_sluice_v1_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1764,7 +1849,7 @@ func (x *RunProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunProgress.ProtoReflect.Descriptor instead.
 func (*RunProgress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{17}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RunProgress) GetJob() uint64 {
@@ -1806,7 +1891,7 @@ type ImageProgress struct {
 
 func (x *ImageProgress) Reset() {
 	*x = ImageProgress{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[18]
+	mi := &file_sluice_v1_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1818,7 +1903,7 @@ func (x *ImageProgress) String() string {
 func (*ImageProgress) ProtoMessage() {}
 
 func (x *ImageProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[18]
+	mi := &file_sluice_v1_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1831,7 +1916,7 @@ func (x *ImageProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImageProgress.ProtoReflect.Descriptor instead.
 func (*ImageProgress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{18}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ImageProgress) GetDone() int64 {
@@ -1867,7 +1952,7 @@ type JobProgress struct {
 
 func (x *JobProgress) Reset() {
 	*x = JobProgress{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[19]
+	mi := &file_sluice_v1_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1879,7 +1964,7 @@ func (x *JobProgress) String() string {
 func (*JobProgress) ProtoMessage() {}
 
 func (x *JobProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[19]
+	mi := &file_sluice_v1_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1892,7 +1977,7 @@ func (x *JobProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobProgress.ProtoReflect.Descriptor instead.
 func (*JobProgress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{19}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *JobProgress) GetStep() int64 {
@@ -1973,7 +2058,7 @@ type SavedCheckpoint struct {
 
 func (x *SavedCheckpoint) Reset() {
 	*x = SavedCheckpoint{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[20]
+	mi := &file_sluice_v1_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1985,7 +2070,7 @@ func (x *SavedCheckpoint) String() string {
 func (*SavedCheckpoint) ProtoMessage() {}
 
 func (x *SavedCheckpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[20]
+	mi := &file_sluice_v1_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1998,7 +2083,7 @@ func (x *SavedCheckpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SavedCheckpoint.ProtoReflect.Descriptor instead.
 func (*SavedCheckpoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{20}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SavedCheckpoint) GetStep() int64 {
@@ -2073,7 +2158,7 @@ type Sample struct {
 
 func (x *Sample) Reset() {
 	*x = Sample{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[21]
+	mi := &file_sluice_v1_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2085,7 +2170,7 @@ func (x *Sample) String() string {
 func (*Sample) ProtoMessage() {}
 
 func (x *Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[21]
+	mi := &file_sluice_v1_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2098,7 +2183,7 @@ func (x *Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sample.ProtoReflect.Descriptor instead.
 func (*Sample) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{21}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Sample) GetDevice() string {
@@ -2254,7 +2339,7 @@ type WorkloadEvent struct {
 
 func (x *WorkloadEvent) Reset() {
 	*x = WorkloadEvent{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[22]
+	mi := &file_sluice_v1_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2266,7 +2351,7 @@ func (x *WorkloadEvent) String() string {
 func (*WorkloadEvent) ProtoMessage() {}
 
 func (x *WorkloadEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[22]
+	mi := &file_sluice_v1_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2279,7 +2364,7 @@ func (x *WorkloadEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkloadEvent.ProtoReflect.Descriptor instead.
 func (*WorkloadEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{22}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *WorkloadEvent) GetSeq() uint64 {
@@ -2408,7 +2493,7 @@ type Quit struct {
 
 func (x *Quit) Reset() {
 	*x = Quit{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[23]
+	mi := &file_sluice_v1_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2420,7 +2505,7 @@ func (x *Quit) String() string {
 func (*Quit) ProtoMessage() {}
 
 func (x *Quit) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[23]
+	mi := &file_sluice_v1_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2433,7 +2518,7 @@ func (x *Quit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quit.ProtoReflect.Descriptor instead.
 func (*Quit) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{23}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Quit) GetMiner() string {
@@ -2488,7 +2573,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[24]
+	mi := &file_sluice_v1_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2500,7 +2585,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[24]
+	mi := &file_sluice_v1_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2513,7 +2598,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{24}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Heartbeat) GetSeq() uint64 {
@@ -2563,7 +2648,7 @@ type RunUsage struct {
 
 func (x *RunUsage) Reset() {
 	*x = RunUsage{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[25]
+	mi := &file_sluice_v1_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2575,7 +2660,7 @@ func (x *RunUsage) String() string {
 func (*RunUsage) ProtoMessage() {}
 
 func (x *RunUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[25]
+	mi := &file_sluice_v1_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2588,7 +2673,7 @@ func (x *RunUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunUsage.ProtoReflect.Descriptor instead.
 func (*RunUsage) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{25}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RunUsage) GetJob() uint64 {
@@ -2628,7 +2713,7 @@ type HeartbeatAck struct {
 
 func (x *HeartbeatAck) Reset() {
 	*x = HeartbeatAck{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[26]
+	mi := &file_sluice_v1_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2640,7 +2725,7 @@ func (x *HeartbeatAck) String() string {
 func (*HeartbeatAck) ProtoMessage() {}
 
 func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[26]
+	mi := &file_sluice_v1_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2653,7 +2738,7 @@ func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatAck.ProtoReflect.Descriptor instead.
 func (*HeartbeatAck) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{26}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *HeartbeatAck) GetSeq() uint64 {
@@ -2700,7 +2785,7 @@ type EventAck struct {
 
 func (x *EventAck) Reset() {
 	*x = EventAck{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[27]
+	mi := &file_sluice_v1_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2712,7 +2797,7 @@ func (x *EventAck) String() string {
 func (*EventAck) ProtoMessage() {}
 
 func (x *EventAck) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[27]
+	mi := &file_sluice_v1_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2725,7 +2810,7 @@ func (x *EventAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventAck.ProtoReflect.Descriptor instead.
 func (*EventAck) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{27}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *EventAck) GetSeq() uint64 {
@@ -2755,7 +2840,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[28]
+	mi := &file_sluice_v1_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2767,7 +2852,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[28]
+	mi := &file_sluice_v1_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2780,7 +2865,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{28}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Welcome) GetServer() string {
@@ -2850,7 +2935,7 @@ type SignedPlan struct {
 
 func (x *SignedPlan) Reset() {
 	*x = SignedPlan{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[29]
+	mi := &file_sluice_v1_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2862,7 +2947,7 @@ func (x *SignedPlan) String() string {
 func (*SignedPlan) ProtoMessage() {}
 
 func (x *SignedPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[29]
+	mi := &file_sluice_v1_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2875,7 +2960,7 @@ func (x *SignedPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedPlan.ProtoReflect.Descriptor instead.
 func (*SignedPlan) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{29}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SignedPlan) GetBody() []byte {
@@ -2901,7 +2986,7 @@ type Redirect struct {
 
 func (x *Redirect) Reset() {
 	*x = Redirect{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[30]
+	mi := &file_sluice_v1_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2913,7 +2998,7 @@ func (x *Redirect) String() string {
 func (*Redirect) ProtoMessage() {}
 
 func (x *Redirect) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[30]
+	mi := &file_sluice_v1_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2926,7 +3011,7 @@ func (x *Redirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redirect.ProtoReflect.Descriptor instead.
 func (*Redirect) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{30}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Redirect) GetLeader() string {
@@ -2951,7 +3036,7 @@ type LogRequest struct {
 
 func (x *LogRequest) Reset() {
 	*x = LogRequest{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[31]
+	mi := &file_sluice_v1_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2963,7 +3048,7 @@ func (x *LogRequest) String() string {
 func (*LogRequest) ProtoMessage() {}
 
 func (x *LogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[31]
+	mi := &file_sluice_v1_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2976,7 +3061,7 @@ func (x *LogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogRequest.ProtoReflect.Descriptor instead.
 func (*LogRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{31}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *LogRequest) GetId() uint64 {
@@ -3041,7 +3126,7 @@ type LogChunk struct {
 
 func (x *LogChunk) Reset() {
 	*x = LogChunk{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[32]
+	mi := &file_sluice_v1_agent_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3053,7 +3138,7 @@ func (x *LogChunk) String() string {
 func (*LogChunk) ProtoMessage() {}
 
 func (x *LogChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[32]
+	mi := &file_sluice_v1_agent_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3066,7 +3151,7 @@ func (x *LogChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogChunk.ProtoReflect.Descriptor instead.
 func (*LogChunk) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{32}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *LogChunk) GetId() uint64 {
@@ -3162,13 +3247,19 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x06memory\x18) \x01(\x03R\x06memory\x12\x1f\n" +
 	"\vsealing_key\x18\x16 \x01(\fR\n" +
 	"sealingKey\x12\x18\n" +
-	"\aattends\x18\x17 \x01(\bR\aattends\"~\n" +
+	"\aattends\x18\x17 \x01(\bR\aattends\"\xb2\x01\n" +
 	"\fDriverStatus\x12\x16\n" +
 	"\x06driver\x18\x01 \x01(\tR\x06driver\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x18\n" +
 	"\adevices\x18\x03 \x01(\x05R\adevices\x12\x12\n" +
 	"\x04text\x18\x04 \x01(\tR\x04text\x12\x12\n" +
-	"\x04next\x18\x05 \x01(\tR\x04next\"\xaf\x03\n" +
+	"\x04next\x18\x05 \x01(\tR\x04next\x122\n" +
+	"\tisolation\x18\x06 \x01(\v2\x14.sluice.v1.IsolationR\tisolation\"\xa3\x01\n" +
+	"\tIsolation\x12!\n" +
+	"\fown_accounts\x18\x01 \x01(\bR\vownAccounts\x12#\n" +
+	"\rpid_namespace\x18\x02 \x01(\bR\fpidNamespace\x12'\n" +
+	"\x0fmount_namespace\x18\x03 \x01(\bR\x0emountNamespace\x12%\n" +
+	"\x0etenant_network\x18\x04 \x01(\bR\rtenantNetwork\"\xd1\x03\n" +
 	"\x06Device\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12\x12\n" +
@@ -3186,7 +3277,8 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x06defies\x18\x1e \x01(\v2\x13.sluice.v1.DefianceR\x06defies\x12#\n" +
 	"\x04seat\x18\x1f \x01(\v2\x0f.sluice.v1.SeatR\x04seat\x12\x18\n" +
 	"\aversion\x18F \x01(\tR\aversion\x12\x1c\n" +
-	"\talgorithm\x18G \x01(\tR\talgorithm\"p\n" +
+	"\talgorithm\x18G \x01(\tR\talgorithm\x12 \n" +
+	"\vpartitioned\x18H \x01(\bR\vpartitioned\"p\n" +
 	"\x04Seat\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x10\n" +
 	"\x03mac\x18\x02 \x01(\tR\x03mac\x12\x12\n" +
@@ -3396,7 +3488,7 @@ func file_sluice_v1_agent_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_agent_proto_rawDescData
 }
 
-var file_sluice_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_sluice_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_sluice_v1_agent_proto_goTypes = []any{
 	(*EnrollRequest)(nil),   // 0: sluice.v1.EnrollRequest
 	(*EnrollResponse)(nil),  // 1: sluice.v1.EnrollResponse
@@ -3404,88 +3496,90 @@ var file_sluice_v1_agent_proto_goTypes = []any{
 	(*ServerMessage)(nil),   // 3: sluice.v1.ServerMessage
 	(*Hello)(nil),           // 4: sluice.v1.Hello
 	(*DriverStatus)(nil),    // 5: sluice.v1.DriverStatus
-	(*Device)(nil),          // 6: sluice.v1.Device
-	(*Seat)(nil),            // 7: sluice.v1.Seat
-	(*Defiance)(nil),        // 8: sluice.v1.Defiance
-	(*Running)(nil),         // 9: sluice.v1.Running
-	(*Report)(nil),          // 10: sluice.v1.Report
-	(*Probes)(nil),          // 11: sluice.v1.Probes
-	(*ProbeResult)(nil),     // 12: sluice.v1.ProbeResult
-	(*WorkReport)(nil),      // 13: sluice.v1.WorkReport
-	(*DeviceWork)(nil),      // 14: sluice.v1.DeviceWork
-	(*WorkSpan)(nil),        // 15: sluice.v1.WorkSpan
-	(*Benchmark)(nil),       // 16: sluice.v1.Benchmark
-	(*RunProgress)(nil),     // 17: sluice.v1.RunProgress
-	(*ImageProgress)(nil),   // 18: sluice.v1.ImageProgress
-	(*JobProgress)(nil),     // 19: sluice.v1.JobProgress
-	(*SavedCheckpoint)(nil), // 20: sluice.v1.SavedCheckpoint
-	(*Sample)(nil),          // 21: sluice.v1.Sample
-	(*WorkloadEvent)(nil),   // 22: sluice.v1.WorkloadEvent
-	(*Quit)(nil),            // 23: sluice.v1.Quit
-	(*Heartbeat)(nil),       // 24: sluice.v1.Heartbeat
-	(*RunUsage)(nil),        // 25: sluice.v1.RunUsage
-	(*HeartbeatAck)(nil),    // 26: sluice.v1.HeartbeatAck
-	(*EventAck)(nil),        // 27: sluice.v1.EventAck
-	(*Welcome)(nil),         // 28: sluice.v1.Welcome
-	(*SignedPlan)(nil),      // 29: sluice.v1.SignedPlan
-	(*Redirect)(nil),        // 30: sluice.v1.Redirect
-	(*LogRequest)(nil),      // 31: sluice.v1.LogRequest
-	(*LogChunk)(nil),        // 32: sluice.v1.LogChunk
-	(*ServiceReport)(nil),   // 33: sluice.v1.ServiceReport
-	(*Vitals)(nil),          // 34: sluice.v1.Vitals
-	(*Usage)(nil),           // 35: sluice.v1.Usage
-	(*VisitReply)(nil),      // 36: sluice.v1.VisitReply
-	(*Visit)(nil),           // 37: sluice.v1.Visit
+	(*Isolation)(nil),       // 6: sluice.v1.Isolation
+	(*Device)(nil),          // 7: sluice.v1.Device
+	(*Seat)(nil),            // 8: sluice.v1.Seat
+	(*Defiance)(nil),        // 9: sluice.v1.Defiance
+	(*Running)(nil),         // 10: sluice.v1.Running
+	(*Report)(nil),          // 11: sluice.v1.Report
+	(*Probes)(nil),          // 12: sluice.v1.Probes
+	(*ProbeResult)(nil),     // 13: sluice.v1.ProbeResult
+	(*WorkReport)(nil),      // 14: sluice.v1.WorkReport
+	(*DeviceWork)(nil),      // 15: sluice.v1.DeviceWork
+	(*WorkSpan)(nil),        // 16: sluice.v1.WorkSpan
+	(*Benchmark)(nil),       // 17: sluice.v1.Benchmark
+	(*RunProgress)(nil),     // 18: sluice.v1.RunProgress
+	(*ImageProgress)(nil),   // 19: sluice.v1.ImageProgress
+	(*JobProgress)(nil),     // 20: sluice.v1.JobProgress
+	(*SavedCheckpoint)(nil), // 21: sluice.v1.SavedCheckpoint
+	(*Sample)(nil),          // 22: sluice.v1.Sample
+	(*WorkloadEvent)(nil),   // 23: sluice.v1.WorkloadEvent
+	(*Quit)(nil),            // 24: sluice.v1.Quit
+	(*Heartbeat)(nil),       // 25: sluice.v1.Heartbeat
+	(*RunUsage)(nil),        // 26: sluice.v1.RunUsage
+	(*HeartbeatAck)(nil),    // 27: sluice.v1.HeartbeatAck
+	(*EventAck)(nil),        // 28: sluice.v1.EventAck
+	(*Welcome)(nil),         // 29: sluice.v1.Welcome
+	(*SignedPlan)(nil),      // 30: sluice.v1.SignedPlan
+	(*Redirect)(nil),        // 31: sluice.v1.Redirect
+	(*LogRequest)(nil),      // 32: sluice.v1.LogRequest
+	(*LogChunk)(nil),        // 33: sluice.v1.LogChunk
+	(*ServiceReport)(nil),   // 34: sluice.v1.ServiceReport
+	(*Vitals)(nil),          // 35: sluice.v1.Vitals
+	(*Usage)(nil),           // 36: sluice.v1.Usage
+	(*VisitReply)(nil),      // 37: sluice.v1.VisitReply
+	(*Visit)(nil),           // 38: sluice.v1.Visit
 }
 var file_sluice_v1_agent_proto_depIdxs = []int32{
 	4,  // 0: sluice.v1.AgentMessage.hello:type_name -> sluice.v1.Hello
-	10, // 1: sluice.v1.AgentMessage.report:type_name -> sluice.v1.Report
-	22, // 2: sluice.v1.AgentMessage.event:type_name -> sluice.v1.WorkloadEvent
-	24, // 3: sluice.v1.AgentMessage.heartbeat:type_name -> sluice.v1.Heartbeat
-	32, // 4: sluice.v1.AgentMessage.log:type_name -> sluice.v1.LogChunk
-	28, // 5: sluice.v1.ServerMessage.welcome:type_name -> sluice.v1.Welcome
-	29, // 6: sluice.v1.ServerMessage.plan:type_name -> sluice.v1.SignedPlan
-	26, // 7: sluice.v1.ServerMessage.heartbeat:type_name -> sluice.v1.HeartbeatAck
-	27, // 8: sluice.v1.ServerMessage.event:type_name -> sluice.v1.EventAck
-	31, // 9: sluice.v1.ServerMessage.log:type_name -> sluice.v1.LogRequest
-	30, // 10: sluice.v1.ServerMessage.redirect:type_name -> sluice.v1.Redirect
-	6,  // 11: sluice.v1.Hello.devices:type_name -> sluice.v1.Device
-	9,  // 12: sluice.v1.Hello.running:type_name -> sluice.v1.Running
+	11, // 1: sluice.v1.AgentMessage.report:type_name -> sluice.v1.Report
+	23, // 2: sluice.v1.AgentMessage.event:type_name -> sluice.v1.WorkloadEvent
+	25, // 3: sluice.v1.AgentMessage.heartbeat:type_name -> sluice.v1.Heartbeat
+	33, // 4: sluice.v1.AgentMessage.log:type_name -> sluice.v1.LogChunk
+	29, // 5: sluice.v1.ServerMessage.welcome:type_name -> sluice.v1.Welcome
+	30, // 6: sluice.v1.ServerMessage.plan:type_name -> sluice.v1.SignedPlan
+	27, // 7: sluice.v1.ServerMessage.heartbeat:type_name -> sluice.v1.HeartbeatAck
+	28, // 8: sluice.v1.ServerMessage.event:type_name -> sluice.v1.EventAck
+	32, // 9: sluice.v1.ServerMessage.log:type_name -> sluice.v1.LogRequest
+	31, // 10: sluice.v1.ServerMessage.redirect:type_name -> sluice.v1.Redirect
+	7,  // 11: sluice.v1.Hello.devices:type_name -> sluice.v1.Device
+	10, // 12: sluice.v1.Hello.running:type_name -> sluice.v1.Running
 	5,  // 13: sluice.v1.Hello.drivers:type_name -> sluice.v1.DriverStatus
-	8,  // 14: sluice.v1.Device.defies:type_name -> sluice.v1.Defiance
-	7,  // 15: sluice.v1.Device.seat:type_name -> sluice.v1.Seat
-	21, // 16: sluice.v1.Report.samples:type_name -> sluice.v1.Sample
-	6,  // 17: sluice.v1.Report.devices:type_name -> sluice.v1.Device
-	5,  // 18: sluice.v1.Report.drivers:type_name -> sluice.v1.DriverStatus
-	33, // 19: sluice.v1.Report.service:type_name -> sluice.v1.ServiceReport
-	16, // 20: sluice.v1.Report.benchmarks:type_name -> sluice.v1.Benchmark
-	17, // 21: sluice.v1.Report.runs:type_name -> sluice.v1.RunProgress
-	11, // 22: sluice.v1.Report.probes:type_name -> sluice.v1.Probes
-	13, // 23: sluice.v1.Report.work:type_name -> sluice.v1.WorkReport
-	12, // 24: sluice.v1.Probes.results:type_name -> sluice.v1.ProbeResult
-	14, // 25: sluice.v1.WorkReport.devices:type_name -> sluice.v1.DeviceWork
-	15, // 26: sluice.v1.DeviceWork.spans:type_name -> sluice.v1.WorkSpan
-	19, // 27: sluice.v1.RunProgress.progress:type_name -> sluice.v1.JobProgress
-	18, // 28: sluice.v1.RunProgress.image:type_name -> sluice.v1.ImageProgress
-	20, // 29: sluice.v1.JobProgress.saved:type_name -> sluice.v1.SavedCheckpoint
-	34, // 30: sluice.v1.Sample.vitals:type_name -> sluice.v1.Vitals
-	19, // 31: sluice.v1.WorkloadEvent.progress:type_name -> sluice.v1.JobProgress
-	35, // 32: sluice.v1.WorkloadEvent.usage:type_name -> sluice.v1.Usage
-	23, // 33: sluice.v1.WorkloadEvent.quit:type_name -> sluice.v1.Quit
-	21, // 34: sluice.v1.Heartbeat.samples:type_name -> sluice.v1.Sample
-	25, // 35: sluice.v1.Heartbeat.usage:type_name -> sluice.v1.RunUsage
-	35, // 36: sluice.v1.RunUsage.usage:type_name -> sluice.v1.Usage
-	0,  // 37: sluice.v1.AgentService.Enroll:input_type -> sluice.v1.EnrollRequest
-	2,  // 38: sluice.v1.AgentService.Session:input_type -> sluice.v1.AgentMessage
-	36, // 39: sluice.v1.AgentService.Attend:input_type -> sluice.v1.VisitReply
-	1,  // 40: sluice.v1.AgentService.Enroll:output_type -> sluice.v1.EnrollResponse
-	3,  // 41: sluice.v1.AgentService.Session:output_type -> sluice.v1.ServerMessage
-	37, // 42: sluice.v1.AgentService.Attend:output_type -> sluice.v1.Visit
-	40, // [40:43] is the sub-list for method output_type
-	37, // [37:40] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	6,  // 14: sluice.v1.DriverStatus.isolation:type_name -> sluice.v1.Isolation
+	9,  // 15: sluice.v1.Device.defies:type_name -> sluice.v1.Defiance
+	8,  // 16: sluice.v1.Device.seat:type_name -> sluice.v1.Seat
+	22, // 17: sluice.v1.Report.samples:type_name -> sluice.v1.Sample
+	7,  // 18: sluice.v1.Report.devices:type_name -> sluice.v1.Device
+	5,  // 19: sluice.v1.Report.drivers:type_name -> sluice.v1.DriverStatus
+	34, // 20: sluice.v1.Report.service:type_name -> sluice.v1.ServiceReport
+	17, // 21: sluice.v1.Report.benchmarks:type_name -> sluice.v1.Benchmark
+	18, // 22: sluice.v1.Report.runs:type_name -> sluice.v1.RunProgress
+	12, // 23: sluice.v1.Report.probes:type_name -> sluice.v1.Probes
+	14, // 24: sluice.v1.Report.work:type_name -> sluice.v1.WorkReport
+	13, // 25: sluice.v1.Probes.results:type_name -> sluice.v1.ProbeResult
+	15, // 26: sluice.v1.WorkReport.devices:type_name -> sluice.v1.DeviceWork
+	16, // 27: sluice.v1.DeviceWork.spans:type_name -> sluice.v1.WorkSpan
+	20, // 28: sluice.v1.RunProgress.progress:type_name -> sluice.v1.JobProgress
+	19, // 29: sluice.v1.RunProgress.image:type_name -> sluice.v1.ImageProgress
+	21, // 30: sluice.v1.JobProgress.saved:type_name -> sluice.v1.SavedCheckpoint
+	35, // 31: sluice.v1.Sample.vitals:type_name -> sluice.v1.Vitals
+	20, // 32: sluice.v1.WorkloadEvent.progress:type_name -> sluice.v1.JobProgress
+	36, // 33: sluice.v1.WorkloadEvent.usage:type_name -> sluice.v1.Usage
+	24, // 34: sluice.v1.WorkloadEvent.quit:type_name -> sluice.v1.Quit
+	22, // 35: sluice.v1.Heartbeat.samples:type_name -> sluice.v1.Sample
+	26, // 36: sluice.v1.Heartbeat.usage:type_name -> sluice.v1.RunUsage
+	36, // 37: sluice.v1.RunUsage.usage:type_name -> sluice.v1.Usage
+	0,  // 38: sluice.v1.AgentService.Enroll:input_type -> sluice.v1.EnrollRequest
+	2,  // 39: sluice.v1.AgentService.Session:input_type -> sluice.v1.AgentMessage
+	37, // 40: sluice.v1.AgentService.Attend:input_type -> sluice.v1.VisitReply
+	1,  // 41: sluice.v1.AgentService.Enroll:output_type -> sluice.v1.EnrollResponse
+	3,  // 42: sluice.v1.AgentService.Session:output_type -> sluice.v1.ServerMessage
+	38, // 43: sluice.v1.AgentService.Attend:output_type -> sluice.v1.Visit
+	41, // [41:44] is the sub-list for method output_type
+	38, // [38:41] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_agent_proto_init() }
@@ -3512,14 +3606,14 @@ func file_sluice_v1_agent_proto_init() {
 		(*ServerMessage_Redirect)(nil),
 		(*ServerMessage_Visit)(nil),
 	}
-	file_sluice_v1_agent_proto_msgTypes[19].OneofWrappers = []any{}
+	file_sluice_v1_agent_proto_msgTypes[20].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_agent_proto_rawDesc), len(file_sluice_v1_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   33,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

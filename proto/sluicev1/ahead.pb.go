@@ -885,6 +885,7 @@ type PlannedTurn struct {
 	To            string                 `protobuf:"bytes,5,opt,name=to,proto3" json:"to,omitempty"`
 	Code          string                 `protobuf:"bytes,6,opt,name=code,proto3" json:"code,omitempty"`
 	Why           string                 `protobuf:"bytes,7,opt,name=why,proto3" json:"why,omitempty"`
+	Verdict       string                 `protobuf:"bytes,8,opt,name=verdict,proto3" json:"verdict,omitempty"` // why, without its figures
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -964,6 +965,13 @@ func (x *PlannedTurn) GetCode() string {
 func (x *PlannedTurn) GetWhy() string {
 	if x != nil {
 		return x.Why
+	}
+	return ""
+}
+
+func (x *PlannedTurn) GetVerdict() string {
+	if x != nil {
+		return x.Verdict
 	}
 	return ""
 }
@@ -1484,7 +1492,7 @@ const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\x06priced\x18\n" +
 	" \x01(\bR\x06priced\x12\x1c\n" +
 	"\tpublished\x18\v \x01(\bR\tpublished\x12,\n" +
-	"\x05turns\x18\f \x03(\v2\x16.sluice.v1.PlannedTurnR\x05turns\"\x9c\x01\n" +
+	"\x05turns\x18\f \x03(\v2\x16.sluice.v1.PlannedTurnR\x05turns\"\xb6\x01\n" +
 	"\vPlannedTurn\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x18\n" +
 	"\adevices\x18\x02 \x01(\x03R\adevices\x12\x14\n" +
@@ -1492,7 +1500,8 @@ const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\x04from\x18\x04 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x05 \x01(\tR\x02to\x12\x12\n" +
 	"\x04code\x18\x06 \x01(\tR\x04code\x12\x10\n" +
-	"\x03why\x18\a \x01(\tR\x03why\"A\n" +
+	"\x03why\x18\a \x01(\tR\x03why\x12\x18\n" +
+	"\averdict\x18\b \x01(\tR\averdict\"A\n" +
 	"\x0fPriceJobRequest\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\tR\x04file\"\xe6\x01\n" +

@@ -440,11 +440,13 @@ type Member struct {
 	Commands           int32    `protobuf:"varint,18,opt,name=commands,proto3" json:"commands,omitempty"` // newest version of commands that it reads
 	Backups            *Backups `protobuf:"bytes,19,opt,name=backups,proto3" json:"backups,omitempty"`
 	// books_copy is how the copy of the books in PostgreSQL fares: ok, or why not; empty: it makes none.
-	BooksCopy     string `protobuf:"bytes,20,opt,name=books_copy,json=booksCopy,proto3" json:"books_copy,omitempty"`
-	Keyless       bool   `protobuf:"varint,21,opt,name=keyless,proto3" json:"keyless,omitempty"`                              // it does not hold the authority's key: others sign for it
-	StoreTrouble  string `protobuf:"bytes,22,opt,name=store_trouble,json=storeTrouble,proto3" json:"store_trouble,omitempty"` // why it has not read the policy store for a while; empty: it has
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	BooksCopy      string     `protobuf:"bytes,20,opt,name=books_copy,json=booksCopy,proto3" json:"books_copy,omitempty"`
+	Keyless        bool       `protobuf:"varint,21,opt,name=keyless,proto3" json:"keyless,omitempty"`                                    // it does not hold the authority's key: others sign for it
+	StoreTrouble   string     `protobuf:"bytes,22,opt,name=store_trouble,json=storeTrouble,proto3" json:"store_trouble,omitempty"`       // why it has not read the policy store for a while; empty: it has
+	BooksCondition *Condition `protobuf:"bytes,23,opt,name=books_condition,json=booksCondition,proto3" json:"books_condition,omitempty"` // books_copy for programs; absent: it makes no copy
+	StoreCondition *Condition `protobuf:"bytes,24,opt,name=store_condition,json=storeCondition,proto3" json:"store_condition,omitempty"` // store_trouble for programs; absent: it reads the store
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Member) Reset() {
@@ -631,6 +633,20 @@ func (x *Member) GetStoreTrouble() string {
 	return ""
 }
 
+func (x *Member) GetBooksCondition() *Condition {
+	if x != nil {
+		return x.BooksCondition
+	}
+	return nil
+}
+
+func (x *Member) GetStoreCondition() *Condition {
+	if x != nil {
+		return x.StoreCondition
+	}
+	return nil
+}
+
 // StoreMember is one etcd that keeps the policy.
 type StoreMember struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -717,6 +733,7 @@ type Backups struct {
 	EveryMs        int64                  `protobuf:"varint,4,opt,name=every_ms,json=everyMs,proto3" json:"every_ms,omitempty"`    // how often it does while it leads
 	Trouble        string                 `protobuf:"bytes,5,opt,name=trouble,proto3" json:"trouble,omitempty"`                    // why the last one failed; empty where it did not
 	TroubleSinceMs int64                  `protobuf:"varint,6,opt,name=trouble_since_ms,json=troubleSinceMs,proto3" json:"trouble_since_ms,omitempty"`
+	Condition      *Condition             `protobuf:"bytes,7,opt,name=condition,proto3" json:"condition,omitempty"` // trouble for programs; absent: the last one did not fail
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -791,6 +808,13 @@ func (x *Backups) GetTroubleSinceMs() int64 {
 		return x.TroubleSinceMs
 	}
 	return 0
+}
+
+func (x *Backups) GetCondition() *Condition {
+	if x != nil {
+		return x.Condition
+	}
+	return nil
 }
 
 type TransferLeadershipRequest struct {
@@ -1976,7 +2000,7 @@ var File_sluice_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17sluice/v1/cluster.proto\x12\tsluice.v1\x1a\x1bsluice/v1/maintenance.proto\x1a\x15sluice/v1/token.proto\"0\n" +
+	"\x17sluice/v1/cluster.proto\x12\tsluice.v1\x1a\x19sluice/v1/condition.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x15sluice/v1/token.proto\"0\n" +
 	"\x14KeepAuthorityRequest\x12\x18\n" +
 	"\aservers\x18\x01 \x03(\tR\aservers\"\x15\n" +
 	"\x13GetAuthorityRequest\"G\n" +
@@ -2005,7 +2029,7 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\bcommands\x18\n" +
 	" \x01(\x05R\bcommands\x12%\n" +
 	"\x0ecommands_ready\x18\v \x01(\x05R\rcommandsReady\x12,\n" +
-	"\x05store\x18\f \x03(\v2\x16.sluice.v1.StoreMemberR\x05store\"\xae\x05\n" +
+	"\x05store\x18\f \x03(\v2\x16.sluice.v1.StoreMemberR\x05store\"\xac\x06\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x14\n" +
@@ -2031,20 +2055,23 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"books_copy\x18\x14 \x01(\tR\tbooksCopy\x12\x18\n" +
 	"\akeyless\x18\x15 \x01(\bR\akeyless\x12#\n" +
-	"\rstore_trouble\x18\x16 \x01(\tR\fstoreTrouble\"\x89\x01\n" +
+	"\rstore_trouble\x18\x16 \x01(\tR\fstoreTrouble\x12=\n" +
+	"\x0fbooks_condition\x18\x17 \x01(\v2\x14.sluice.v1.ConditionR\x0ebooksCondition\x12=\n" +
+	"\x0fstore_condition\x18\x18 \x01(\v2\x14.sluice.v1.ConditionR\x0estoreCondition\"\x89\x01\n" +
 	"\vStoreMember\x12\x1a\n" +
 	"\bendpoint\x18\x01 \x01(\tR\bendpoint\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x14\n" +
 	"\x05leads\x18\x03 \x01(\bR\x05leads\x12\x18\n" +
 	"\atrouble\x18\x04 \x01(\tR\atrouble\x12\x14\n" +
-	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\"\xab\x01\n" +
+	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\"\xdf\x01\n" +
 	"\aBackups\x12\x1b\n" +
 	"\tnewest_ms\x18\x01 \x01(\x03R\bnewestMs\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x0e\n" +
 	"\x02to\x18\x03 \x01(\tR\x02to\x12\x19\n" +
 	"\bevery_ms\x18\x04 \x01(\x03R\aeveryMs\x12\x18\n" +
 	"\atrouble\x18\x05 \x01(\tR\atrouble\x12(\n" +
-	"\x10trouble_since_ms\x18\x06 \x01(\x03R\x0etroubleSinceMs\"3\n" +
+	"\x10trouble_since_ms\x18\x06 \x01(\x03R\x0etroubleSinceMs\x122\n" +
+	"\tcondition\x18\a \x01(\v2\x14.sluice.v1.ConditionR\tcondition\"3\n" +
 	"\x19TransferLeadershipRequest\x12\x16\n" +
 	"\x06server\x18\x01 \x01(\tR\x06server\"\x80\x01\n" +
 	"\x1aTransferLeadershipResponse\x12\x12\n" +
@@ -2202,59 +2229,63 @@ var file_sluice_v1_cluster_proto_goTypes = []any{
 	(*Checkup)(nil),                    // 24: sluice.v1.Checkup
 	(*Finding)(nil),                    // 25: sluice.v1.Finding
 	nil,                                // 26: sluice.v1.SnapshotInfo.JobsEntry
-	(*MoveNodeRequest)(nil),            // 27: sluice.v1.MoveNodeRequest
-	(*ForgetDevicesRequest)(nil),       // 28: sluice.v1.ForgetDevicesRequest
-	(*DrainNodesRequest)(nil),          // 29: sluice.v1.DrainNodesRequest
-	(*ResumeNodesRequest)(nil),         // 30: sluice.v1.ResumeNodesRequest
-	(*RemoveNodeRequest)(nil),          // 31: sluice.v1.RemoveNodeRequest
-	(*MoveNodeResponse)(nil),           // 32: sluice.v1.MoveNodeResponse
-	(*ForgetDevicesResponse)(nil),      // 33: sluice.v1.ForgetDevicesResponse
-	(*DrainNodesResponse)(nil),         // 34: sluice.v1.DrainNodesResponse
-	(*ResumeNodesResponse)(nil),        // 35: sluice.v1.ResumeNodesResponse
-	(*RemoveNodeResponse)(nil),         // 36: sluice.v1.RemoveNodeResponse
+	(*Condition)(nil),                  // 27: sluice.v1.Condition
+	(*MoveNodeRequest)(nil),            // 28: sluice.v1.MoveNodeRequest
+	(*ForgetDevicesRequest)(nil),       // 29: sluice.v1.ForgetDevicesRequest
+	(*DrainNodesRequest)(nil),          // 30: sluice.v1.DrainNodesRequest
+	(*ResumeNodesRequest)(nil),         // 31: sluice.v1.ResumeNodesRequest
+	(*RemoveNodeRequest)(nil),          // 32: sluice.v1.RemoveNodeRequest
+	(*MoveNodeResponse)(nil),           // 33: sluice.v1.MoveNodeResponse
+	(*ForgetDevicesResponse)(nil),      // 34: sluice.v1.ForgetDevicesResponse
+	(*DrainNodesResponse)(nil),         // 35: sluice.v1.DrainNodesResponse
+	(*ResumeNodesResponse)(nil),        // 36: sluice.v1.ResumeNodesResponse
+	(*RemoveNodeResponse)(nil),         // 37: sluice.v1.RemoveNodeResponse
 }
 var file_sluice_v1_cluster_proto_depIdxs = []int32{
 	6,  // 0: sluice.v1.GetMembersResponse.members:type_name -> sluice.v1.Member
 	7,  // 1: sluice.v1.GetMembersResponse.store:type_name -> sluice.v1.StoreMember
 	8,  // 2: sluice.v1.Member.backups:type_name -> sluice.v1.Backups
-	19, // 3: sluice.v1.FenceNodeResponse.ranks:type_name -> sluice.v1.FencedRank
-	26, // 4: sluice.v1.SnapshotInfo.jobs:type_name -> sluice.v1.SnapshotInfo.JobsEntry
-	25, // 5: sluice.v1.Checkup.findings:type_name -> sluice.v1.Finding
-	4,  // 6: sluice.v1.Cluster.GetMembers:input_type -> sluice.v1.GetMembersRequest
-	9,  // 7: sluice.v1.Cluster.TransferLeadership:input_type -> sluice.v1.TransferLeadershipRequest
-	11, // 8: sluice.v1.Cluster.RemoveServer:input_type -> sluice.v1.RemoveServerRequest
-	13, // 9: sluice.v1.Cluster.SaveSnapshot:input_type -> sluice.v1.SaveSnapshotRequest
-	15, // 10: sluice.v1.Cluster.RaiseCommands:input_type -> sluice.v1.RaiseCommandsRequest
-	17, // 11: sluice.v1.Cluster.FenceNode:input_type -> sluice.v1.FenceNodeRequest
-	27, // 12: sluice.v1.Cluster.MoveNode:input_type -> sluice.v1.MoveNodeRequest
-	20, // 13: sluice.v1.Cluster.ReleaseDevice:input_type -> sluice.v1.ReleaseDeviceRequest
-	28, // 14: sluice.v1.Cluster.ForgetDevices:input_type -> sluice.v1.ForgetDevicesRequest
-	29, // 15: sluice.v1.Cluster.DrainNodes:input_type -> sluice.v1.DrainNodesRequest
-	30, // 16: sluice.v1.Cluster.ResumeNodes:input_type -> sluice.v1.ResumeNodesRequest
-	31, // 17: sluice.v1.Cluster.RemoveNode:input_type -> sluice.v1.RemoveNodeRequest
-	1,  // 18: sluice.v1.Cluster.GetAuthority:input_type -> sluice.v1.GetAuthorityRequest
-	2,  // 19: sluice.v1.Cluster.ReplaceAuthority:input_type -> sluice.v1.ReplaceAuthorityRequest
-	0,  // 20: sluice.v1.Cluster.KeepAuthority:input_type -> sluice.v1.KeepAuthorityRequest
-	5,  // 21: sluice.v1.Cluster.GetMembers:output_type -> sluice.v1.GetMembersResponse
-	10, // 22: sluice.v1.Cluster.TransferLeadership:output_type -> sluice.v1.TransferLeadershipResponse
-	12, // 23: sluice.v1.Cluster.RemoveServer:output_type -> sluice.v1.RemoveServerResponse
-	14, // 24: sluice.v1.Cluster.SaveSnapshot:output_type -> sluice.v1.SaveSnapshotResponse
-	16, // 25: sluice.v1.Cluster.RaiseCommands:output_type -> sluice.v1.RaiseCommandsResponse
-	18, // 26: sluice.v1.Cluster.FenceNode:output_type -> sluice.v1.FenceNodeResponse
-	32, // 27: sluice.v1.Cluster.MoveNode:output_type -> sluice.v1.MoveNodeResponse
-	21, // 28: sluice.v1.Cluster.ReleaseDevice:output_type -> sluice.v1.ReleaseDeviceResponse
-	33, // 29: sluice.v1.Cluster.ForgetDevices:output_type -> sluice.v1.ForgetDevicesResponse
-	34, // 30: sluice.v1.Cluster.DrainNodes:output_type -> sluice.v1.DrainNodesResponse
-	35, // 31: sluice.v1.Cluster.ResumeNodes:output_type -> sluice.v1.ResumeNodesResponse
-	36, // 32: sluice.v1.Cluster.RemoveNode:output_type -> sluice.v1.RemoveNodeResponse
-	3,  // 33: sluice.v1.Cluster.GetAuthority:output_type -> sluice.v1.Authority
-	3,  // 34: sluice.v1.Cluster.ReplaceAuthority:output_type -> sluice.v1.Authority
-	3,  // 35: sluice.v1.Cluster.KeepAuthority:output_type -> sluice.v1.Authority
-	21, // [21:36] is the sub-list for method output_type
-	6,  // [6:21] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	27, // 3: sluice.v1.Member.books_condition:type_name -> sluice.v1.Condition
+	27, // 4: sluice.v1.Member.store_condition:type_name -> sluice.v1.Condition
+	27, // 5: sluice.v1.Backups.condition:type_name -> sluice.v1.Condition
+	19, // 6: sluice.v1.FenceNodeResponse.ranks:type_name -> sluice.v1.FencedRank
+	26, // 7: sluice.v1.SnapshotInfo.jobs:type_name -> sluice.v1.SnapshotInfo.JobsEntry
+	25, // 8: sluice.v1.Checkup.findings:type_name -> sluice.v1.Finding
+	4,  // 9: sluice.v1.Cluster.GetMembers:input_type -> sluice.v1.GetMembersRequest
+	9,  // 10: sluice.v1.Cluster.TransferLeadership:input_type -> sluice.v1.TransferLeadershipRequest
+	11, // 11: sluice.v1.Cluster.RemoveServer:input_type -> sluice.v1.RemoveServerRequest
+	13, // 12: sluice.v1.Cluster.SaveSnapshot:input_type -> sluice.v1.SaveSnapshotRequest
+	15, // 13: sluice.v1.Cluster.RaiseCommands:input_type -> sluice.v1.RaiseCommandsRequest
+	17, // 14: sluice.v1.Cluster.FenceNode:input_type -> sluice.v1.FenceNodeRequest
+	28, // 15: sluice.v1.Cluster.MoveNode:input_type -> sluice.v1.MoveNodeRequest
+	20, // 16: sluice.v1.Cluster.ReleaseDevice:input_type -> sluice.v1.ReleaseDeviceRequest
+	29, // 17: sluice.v1.Cluster.ForgetDevices:input_type -> sluice.v1.ForgetDevicesRequest
+	30, // 18: sluice.v1.Cluster.DrainNodes:input_type -> sluice.v1.DrainNodesRequest
+	31, // 19: sluice.v1.Cluster.ResumeNodes:input_type -> sluice.v1.ResumeNodesRequest
+	32, // 20: sluice.v1.Cluster.RemoveNode:input_type -> sluice.v1.RemoveNodeRequest
+	1,  // 21: sluice.v1.Cluster.GetAuthority:input_type -> sluice.v1.GetAuthorityRequest
+	2,  // 22: sluice.v1.Cluster.ReplaceAuthority:input_type -> sluice.v1.ReplaceAuthorityRequest
+	0,  // 23: sluice.v1.Cluster.KeepAuthority:input_type -> sluice.v1.KeepAuthorityRequest
+	5,  // 24: sluice.v1.Cluster.GetMembers:output_type -> sluice.v1.GetMembersResponse
+	10, // 25: sluice.v1.Cluster.TransferLeadership:output_type -> sluice.v1.TransferLeadershipResponse
+	12, // 26: sluice.v1.Cluster.RemoveServer:output_type -> sluice.v1.RemoveServerResponse
+	14, // 27: sluice.v1.Cluster.SaveSnapshot:output_type -> sluice.v1.SaveSnapshotResponse
+	16, // 28: sluice.v1.Cluster.RaiseCommands:output_type -> sluice.v1.RaiseCommandsResponse
+	18, // 29: sluice.v1.Cluster.FenceNode:output_type -> sluice.v1.FenceNodeResponse
+	33, // 30: sluice.v1.Cluster.MoveNode:output_type -> sluice.v1.MoveNodeResponse
+	21, // 31: sluice.v1.Cluster.ReleaseDevice:output_type -> sluice.v1.ReleaseDeviceResponse
+	34, // 32: sluice.v1.Cluster.ForgetDevices:output_type -> sluice.v1.ForgetDevicesResponse
+	35, // 33: sluice.v1.Cluster.DrainNodes:output_type -> sluice.v1.DrainNodesResponse
+	36, // 34: sluice.v1.Cluster.ResumeNodes:output_type -> sluice.v1.ResumeNodesResponse
+	37, // 35: sluice.v1.Cluster.RemoveNode:output_type -> sluice.v1.RemoveNodeResponse
+	3,  // 36: sluice.v1.Cluster.GetAuthority:output_type -> sluice.v1.Authority
+	3,  // 37: sluice.v1.Cluster.ReplaceAuthority:output_type -> sluice.v1.Authority
+	3,  // 38: sluice.v1.Cluster.KeepAuthority:output_type -> sluice.v1.Authority
+	24, // [24:39] is the sub-list for method output_type
+	9,  // [9:24] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_cluster_proto_init() }
@@ -2262,6 +2293,7 @@ func file_sluice_v1_cluster_proto_init() {
 	if File_sluice_v1_cluster_proto != nil {
 		return
 	}
+	file_sluice_v1_condition_proto_init()
 	file_sluice_v1_maintenance_proto_init()
 	file_sluice_v1_token_proto_init()
 	type x struct{}

@@ -212,10 +212,11 @@ type Status struct {
 	AllParked *MoneyPerHour   `protobuf:"bytes,20,opt,name=all_parked,json=allParked,proto3" json:"all_parked,omitempty"`
 	Targets   []*TargetStatus `protobuf:"bytes,21,rep,name=targets,proto3" json:"targets,omitempty"`
 	// config_state says whether policy can be written: ok, or why not.
-	ConfigState string        `protobuf:"bytes,22,opt,name=config_state,json=configState,proto3" json:"config_state,omitempty"`
-	ConfigAgeMs int64         `protobuf:"varint,23,opt,name=config_age_ms,json=configAgeMs,proto3" json:"config_age_ms,omitempty"`
-	Sites       []*SiteStatus `protobuf:"bytes,24,rep,name=sites,proto3" json:"sites,omitempty"`
-	Sim         bool          `protobuf:"varint,25,opt,name=sim,proto3" json:"sim,omitempty"` // some devices are simulated: their rate and money are modelled
+	ConfigState     string        `protobuf:"bytes,22,opt,name=config_state,json=configState,proto3" json:"config_state,omitempty"`
+	ConfigCondition *Condition    `protobuf:"bytes,28,opt,name=config_condition,json=configCondition,proto3" json:"config_condition,omitempty"` // config_state for programs
+	ConfigAgeMs     int64         `protobuf:"varint,23,opt,name=config_age_ms,json=configAgeMs,proto3" json:"config_age_ms,omitempty"`
+	Sites           []*SiteStatus `protobuf:"bytes,24,rep,name=sites,proto3" json:"sites,omitempty"`
+	Sim             bool          `protobuf:"varint,25,opt,name=sim,proto3" json:"sim,omitempty"` // some devices are simulated: their rate and money are modelled
 	// unstored_orders is empty: the log is the home of orders, and none waits for etcd.
 	UnstoredOrders []string  `protobuf:"bytes,26,rep,name=unstored_orders,json=unstoredOrders,proto3" json:"unstored_orders,omitempty"`
 	Budgets        []*Budget `protobuf:"bytes,27,rep,name=budgets,proto3" json:"budgets,omitempty"`
@@ -410,6 +411,13 @@ func (x *Status) GetConfigState() string {
 		return x.ConfigState
 	}
 	return ""
+}
+
+func (x *Status) GetConfigCondition() *Condition {
+	if x != nil {
+		return x.ConfigCondition
+	}
+	return nil
 }
 
 func (x *Status) GetConfigAgeMs() int64 {
@@ -3095,7 +3103,8 @@ type NodeDriver struct {
 	State         string                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"` // ok | partial | absent | not-built | not-loaded | mismatch | denied | isolated | unresponsive | failed
 	Devices       int64                  `protobuf:"varint,3,opt,name=devices,proto3" json:"devices,omitempty"`
 	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
-	Next          string                 `protobuf:"bytes,5,opt,name=next,proto3" json:"next,omitempty"` // what a person may do
+	Next          string                 `protobuf:"bytes,5,opt,name=next,proto3" json:"next,omitempty"`           // what a person may do
+	Isolation     *Isolation             `protobuf:"bytes,6,opt,name=isolation,proto3" json:"isolation,omitempty"` // set only for the driver "isolation"
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3163,6 +3172,13 @@ func (x *NodeDriver) GetNext() string {
 		return x.Next
 	}
 	return ""
+}
+
+func (x *NodeDriver) GetIsolation() *Isolation {
+	if x != nil {
+		return x.Isolation
+	}
+	return nil
 }
 
 type ListGpusRequest struct {
@@ -4018,6 +4034,7 @@ type SubmitJobResponse struct {
 	Job           *Job                   `protobuf:"bytes,3,opt,name=job,proto3" json:"job,omitempty"`
 	Jobs          int32                  `protobuf:"varint,4,opt,name=jobs,proto3" json:"jobs,omitempty"` // of an array: so many, numbered from id on
 	Warnings      []string               `protobuf:"bytes,33,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	WholeGpu      bool                   `protobuf:"varint,34,opt,name=whole_gpu,json=wholeGpu,proto3" json:"whole_gpu,omitempty"` // the job asked for a part of a GPU and gets a whole one, as no part fits
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4085,6 +4102,13 @@ func (x *SubmitJobResponse) GetWarnings() []string {
 		return x.Warnings
 	}
 	return nil
+}
+
+func (x *SubmitJobResponse) GetWholeGpu() bool {
+	if x != nil {
+		return x.WholeGpu
+	}
+	return false
 }
 
 // ListJobsRequest: of a field with several values one must fit, and every field that is
@@ -10484,7 +10508,7 @@ var File_sluice_v1_operator_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\n" +
-	"\x18sluice/v1/operator.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x15sluice/v1/ahead.proto\x1a\x15sluice/v1/audit.proto\x1a\x15sluice/v1/books.proto\x1a\x14sluice/v1/exec.proto\x1a\x18sluice/v1/incident.proto\x1a\x15sluice/v1/login.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x1asluice/v1/obligation.proto\x1a\x15sluice/v1/proof.proto\x1a\x16sluice/v1/secret.proto\x1a\x15sluice/v1/token.proto\x1a\x15sluice/v1/usage.proto\"]\n" +
+	"\x18sluice/v1/operator.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x15sluice/v1/ahead.proto\x1a\x15sluice/v1/audit.proto\x1a\x15sluice/v1/books.proto\x1a\x19sluice/v1/condition.proto\x1a\x14sluice/v1/exec.proto\x1a\x18sluice/v1/incident.proto\x1a\x15sluice/v1/login.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x1asluice/v1/obligation.proto\x1a\x15sluice/v1/proof.proto\x1a\x16sluice/v1/secret.proto\x1a\x15sluice/v1/token.proto\x1a\x15sluice/v1/usage.proto\"]\n" +
 	"\x06Reason\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12+\n" +
@@ -10494,7 +10518,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
 	"\x04unit\x18\x04 \x01(\tR\x04unit\"\x12\n" +
-	"\x10GetStatusRequest\"\x9d\t\n" +
+	"\x10GetStatusRequest\"\xde\t\n" +
 	"\x06Status\x12+\n" +
 	"\aservers\x18\x01 \x03(\v2\x11.sluice.v1.ServerR\aservers\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x12\n" +
@@ -10521,7 +10545,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\n" +
 	"all_parked\x18\x14 \x01(\v2\x17.sluice.v1.MoneyPerHourR\tallParked\x121\n" +
 	"\atargets\x18\x15 \x03(\v2\x17.sluice.v1.TargetStatusR\atargets\x12!\n" +
-	"\fconfig_state\x18\x16 \x01(\tR\vconfigState\x12\"\n" +
+	"\fconfig_state\x18\x16 \x01(\tR\vconfigState\x12?\n" +
+	"\x10config_condition\x18\x1c \x01(\v2\x14.sluice.v1.ConditionR\x0fconfigCondition\x12\"\n" +
 	"\rconfig_age_ms\x18\x17 \x01(\x03R\vconfigAgeMs\x12+\n" +
 	"\x05sites\x18\x18 \x03(\v2\x15.sluice.v1.SiteStatusR\x05sites\x12\x10\n" +
 	"\x03sim\x18\x19 \x01(\bR\x03sim\x12'\n" +
@@ -10769,14 +10794,15 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x03R\x05total\x12\x12\n" +
 	"\x04held\x18\x03 \x01(\x03R\x04held\x12\x12\n" +
-	"\x04open\x18\x04 \x01(\x03R\x04open\"|\n" +
+	"\x04open\x18\x04 \x01(\x03R\x04open\"\xb0\x01\n" +
 	"\n" +
 	"NodeDriver\x12\x16\n" +
 	"\x06driver\x18\x01 \x01(\tR\x06driver\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x18\n" +
 	"\adevices\x18\x03 \x01(\x03R\adevices\x12\x12\n" +
 	"\x04text\x18\x04 \x01(\tR\x04text\x12\x12\n" +
-	"\x04next\x18\x05 \x01(\tR\x04next\"%\n" +
+	"\x04next\x18\x05 \x01(\tR\x04next\x122\n" +
+	"\tisolation\x18\x06 \x01(\v2\x14.sluice.v1.IsolationR\tisolation\"%\n" +
 	"\x0fListGpusRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"R\n" +
 	"\x10ListGpusResponse\x12\"\n" +
@@ -10868,13 +10894,14 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\adry_run\x18\x04 \x01(\bR\x06dryRun\x12\x19\n" +
 	"\bfrom_job\x18! \x01(\tR\afromJob\x12!\n" +
 	"\ffrom_attempt\x18\" \x01(\x05R\vfromAttempt\x12\x1a\n" +
-	"\bexpected\x18# \x01(\bR\bexpected\"\x92\x01\n" +
+	"\bexpected\x18# \x01(\bR\bexpected\"\xaf\x01\n" +
 	"\x11SubmitJobResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\tlog_index\x18\x02 \x01(\x04R\blogIndex\x12 \n" +
 	"\x03job\x18\x03 \x01(\v2\x0e.sluice.v1.JobR\x03job\x12\x12\n" +
 	"\x04jobs\x18\x04 \x01(\x05R\x04jobs\x12\x1a\n" +
-	"\bwarnings\x18! \x03(\tR\bwarnings\"\xe1\x02\n" +
+	"\bwarnings\x18! \x03(\tR\bwarnings\x12\x1b\n" +
+	"\twhole_gpu\x18\" \x01(\bR\bwholeGpu\"\xe1\x02\n" +
 	"\x0fListJobsRequest\x12\x10\n" +
 	"\x03all\x18\x01 \x01(\bR\x03all\x12\x1a\n" +
 	"\bexpected\x18P \x01(\bR\bexpected\x12\x10\n" +
@@ -11708,87 +11735,89 @@ var file_sluice_v1_operator_proto_goTypes = []any{
 	nil,                             // 114: sluice.v1.ListJobsResponse.PhasesEntry
 	nil,                             // 115: sluice.v1.ListJobsResponse.TenantsEntry
 	nil,                             // 116: sluice.v1.UpdateJobRequest.EnvEntry
-	(*EnergyQuota)(nil),             // 117: sluice.v1.EnergyQuota
-	(*Floor)(nil),                   // 118: sluice.v1.Floor
-	(*NodeMaintenance)(nil),         // 119: sluice.v1.NodeMaintenance
-	(*Benchmark)(nil),               // 120: sluice.v1.Benchmark
-	(*Usage)(nil),                   // 121: sluice.v1.Usage
-	(*DayCost)(nil),                 // 122: sluice.v1.DayCost
-	(*CoinAmount)(nil),              // 123: sluice.v1.CoinAmount
-	(*TendDevicesRequest)(nil),      // 124: sluice.v1.TendDevicesRequest
-	(*SignalJobRequest)(nil),        // 125: sluice.v1.SignalJobRequest
-	(*Visit)(nil),                   // 126: sluice.v1.Visit
-	(*GetObligationsRequest)(nil),   // 127: sluice.v1.GetObligationsRequest
-	(*ComparePoliciesRequest)(nil),  // 128: sluice.v1.ComparePoliciesRequest
-	(*GetPlanAheadRequest)(nil),     // 129: sluice.v1.GetPlanAheadRequest
-	(*PriceJobRequest)(nil),         // 130: sluice.v1.PriceJobRequest
-	(*PriceRentRequest)(nil),        // 131: sluice.v1.PriceRentRequest
-	(*GetBooksRequest)(nil),         // 132: sluice.v1.GetBooksRequest
-	(*ListMonthsRequest)(nil),       // 133: sluice.v1.ListMonthsRequest
-	(*CloseMonthRequest)(nil),       // 134: sluice.v1.CloseMonthRequest
-	(*ImportPaymentsRequest)(nil),   // 135: sluice.v1.ImportPaymentsRequest
-	(*ListPaymentsRequest)(nil),     // 136: sluice.v1.ListPaymentsRequest
-	(*ListImportsRequest)(nil),      // 137: sluice.v1.ListImportsRequest
-	(*UndoImportRequest)(nil),       // 138: sluice.v1.UndoImportRequest
-	(*RepriceRequest)(nil),          // 139: sluice.v1.RepriceRequest
-	(*GetBridgeRequest)(nil),        // 140: sluice.v1.GetBridgeRequest
-	(*GetTenantCostsRequest)(nil),   // 141: sluice.v1.GetTenantCostsRequest
-	(*ExportBooksRequest)(nil),      // 142: sluice.v1.ExportBooksRequest
-	(*ListTokensRequest)(nil),       // 143: sluice.v1.ListTokensRequest
-	(*RevokeTokenRequest)(nil),      // 144: sluice.v1.RevokeTokenRequest
-	(*SetSecretRequest)(nil),        // 145: sluice.v1.SetSecretRequest
-	(*ListSecretsRequest)(nil),      // 146: sluice.v1.ListSecretsRequest
-	(*DeleteSecretRequest)(nil),     // 147: sluice.v1.DeleteSecretRequest
-	(*RotateSecretsRequest)(nil),    // 148: sluice.v1.RotateSecretsRequest
-	(*ListIncidentsRequest)(nil),    // 149: sluice.v1.ListIncidentsRequest
-	(*TakeIncidentRequest)(nil),     // 150: sluice.v1.TakeIncidentRequest
-	(*DropIncidentRequest)(nil),     // 151: sluice.v1.DropIncidentRequest
-	(*ListAuditRequest)(nil),        // 152: sluice.v1.ListAuditRequest
-	(*GetAuditHeadRequest)(nil),     // 153: sluice.v1.GetAuditHeadRequest
-	(*VerifyAuditRequest)(nil),      // 154: sluice.v1.VerifyAuditRequest
-	(*ListCallsRequest)(nil),        // 155: sluice.v1.ListCallsRequest
-	(*GetProofRequest)(nil),         // 156: sluice.v1.GetProofRequest
-	(*GetQuartersRequest)(nil),      // 157: sluice.v1.GetQuartersRequest
-	(*BeginLoginRequest)(nil),       // 158: sluice.v1.BeginLoginRequest
-	(*FinishLoginRequest)(nil),      // 159: sluice.v1.FinishLoginRequest
-	(*EndLoginRequest)(nil),         // 160: sluice.v1.EndLoginRequest
-	(*GetCallerRequest)(nil),        // 161: sluice.v1.GetCallerRequest
-	(*TendDevicesResponse)(nil),     // 162: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),       // 163: sluice.v1.SignalJobResponse
-	(*VisitReply)(nil),              // 164: sluice.v1.VisitReply
-	(*Obligations)(nil),             // 165: sluice.v1.Obligations
-	(*PolicyComparison)(nil),        // 166: sluice.v1.PolicyComparison
-	(*PlanAhead)(nil),               // 167: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                // 168: sluice.v1.JobPrice
-	(*RentPrices)(nil),              // 169: sluice.v1.RentPrices
-	(*Books)(nil),                   // 170: sluice.v1.Books
-	(*ListMonthsResponse)(nil),      // 171: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                   // 172: sluice.v1.Month
-	(*ImportPaymentsResponse)(nil),  // 173: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),    // 174: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),     // 175: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),           // 176: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),         // 177: sluice.v1.RepriceResponse
-	(*Bridge)(nil),                  // 178: sluice.v1.Bridge
-	(*TenantCosts)(nil),             // 179: sluice.v1.TenantCosts
-	(*BooksFile)(nil),               // 180: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),      // 181: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),     // 182: sluice.v1.RevokeTokenResponse
-	(*Secret)(nil),                  // 183: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),     // 184: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),   // 185: sluice.v1.RotateSecretsResponse
-	(*ListIncidentsResponse)(nil),   // 186: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                // 187: sluice.v1.Incident
-	(*ListAuditResponse)(nil),       // 188: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),               // 189: sluice.v1.AuditHead
-	(*AuditVerification)(nil),       // 190: sluice.v1.AuditVerification
-	(*ListCallsResponse)(nil),       // 191: sluice.v1.ListCallsResponse
-	(*Proof)(nil),                   // 192: sluice.v1.Proof
-	(*Quarters)(nil),                // 193: sluice.v1.Quarters
-	(*BeginLoginResponse)(nil),      // 194: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),     // 195: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),        // 196: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                  // 197: sluice.v1.Caller
+	(*Condition)(nil),               // 117: sluice.v1.Condition
+	(*EnergyQuota)(nil),             // 118: sluice.v1.EnergyQuota
+	(*Floor)(nil),                   // 119: sluice.v1.Floor
+	(*NodeMaintenance)(nil),         // 120: sluice.v1.NodeMaintenance
+	(*Isolation)(nil),               // 121: sluice.v1.Isolation
+	(*Benchmark)(nil),               // 122: sluice.v1.Benchmark
+	(*Usage)(nil),                   // 123: sluice.v1.Usage
+	(*DayCost)(nil),                 // 124: sluice.v1.DayCost
+	(*CoinAmount)(nil),              // 125: sluice.v1.CoinAmount
+	(*TendDevicesRequest)(nil),      // 126: sluice.v1.TendDevicesRequest
+	(*SignalJobRequest)(nil),        // 127: sluice.v1.SignalJobRequest
+	(*Visit)(nil),                   // 128: sluice.v1.Visit
+	(*GetObligationsRequest)(nil),   // 129: sluice.v1.GetObligationsRequest
+	(*ComparePoliciesRequest)(nil),  // 130: sluice.v1.ComparePoliciesRequest
+	(*GetPlanAheadRequest)(nil),     // 131: sluice.v1.GetPlanAheadRequest
+	(*PriceJobRequest)(nil),         // 132: sluice.v1.PriceJobRequest
+	(*PriceRentRequest)(nil),        // 133: sluice.v1.PriceRentRequest
+	(*GetBooksRequest)(nil),         // 134: sluice.v1.GetBooksRequest
+	(*ListMonthsRequest)(nil),       // 135: sluice.v1.ListMonthsRequest
+	(*CloseMonthRequest)(nil),       // 136: sluice.v1.CloseMonthRequest
+	(*ImportPaymentsRequest)(nil),   // 137: sluice.v1.ImportPaymentsRequest
+	(*ListPaymentsRequest)(nil),     // 138: sluice.v1.ListPaymentsRequest
+	(*ListImportsRequest)(nil),      // 139: sluice.v1.ListImportsRequest
+	(*UndoImportRequest)(nil),       // 140: sluice.v1.UndoImportRequest
+	(*RepriceRequest)(nil),          // 141: sluice.v1.RepriceRequest
+	(*GetBridgeRequest)(nil),        // 142: sluice.v1.GetBridgeRequest
+	(*GetTenantCostsRequest)(nil),   // 143: sluice.v1.GetTenantCostsRequest
+	(*ExportBooksRequest)(nil),      // 144: sluice.v1.ExportBooksRequest
+	(*ListTokensRequest)(nil),       // 145: sluice.v1.ListTokensRequest
+	(*RevokeTokenRequest)(nil),      // 146: sluice.v1.RevokeTokenRequest
+	(*SetSecretRequest)(nil),        // 147: sluice.v1.SetSecretRequest
+	(*ListSecretsRequest)(nil),      // 148: sluice.v1.ListSecretsRequest
+	(*DeleteSecretRequest)(nil),     // 149: sluice.v1.DeleteSecretRequest
+	(*RotateSecretsRequest)(nil),    // 150: sluice.v1.RotateSecretsRequest
+	(*ListIncidentsRequest)(nil),    // 151: sluice.v1.ListIncidentsRequest
+	(*TakeIncidentRequest)(nil),     // 152: sluice.v1.TakeIncidentRequest
+	(*DropIncidentRequest)(nil),     // 153: sluice.v1.DropIncidentRequest
+	(*ListAuditRequest)(nil),        // 154: sluice.v1.ListAuditRequest
+	(*GetAuditHeadRequest)(nil),     // 155: sluice.v1.GetAuditHeadRequest
+	(*VerifyAuditRequest)(nil),      // 156: sluice.v1.VerifyAuditRequest
+	(*ListCallsRequest)(nil),        // 157: sluice.v1.ListCallsRequest
+	(*GetProofRequest)(nil),         // 158: sluice.v1.GetProofRequest
+	(*GetQuartersRequest)(nil),      // 159: sluice.v1.GetQuartersRequest
+	(*BeginLoginRequest)(nil),       // 160: sluice.v1.BeginLoginRequest
+	(*FinishLoginRequest)(nil),      // 161: sluice.v1.FinishLoginRequest
+	(*EndLoginRequest)(nil),         // 162: sluice.v1.EndLoginRequest
+	(*GetCallerRequest)(nil),        // 163: sluice.v1.GetCallerRequest
+	(*TendDevicesResponse)(nil),     // 164: sluice.v1.TendDevicesResponse
+	(*SignalJobResponse)(nil),       // 165: sluice.v1.SignalJobResponse
+	(*VisitReply)(nil),              // 166: sluice.v1.VisitReply
+	(*Obligations)(nil),             // 167: sluice.v1.Obligations
+	(*PolicyComparison)(nil),        // 168: sluice.v1.PolicyComparison
+	(*PlanAhead)(nil),               // 169: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                // 170: sluice.v1.JobPrice
+	(*RentPrices)(nil),              // 171: sluice.v1.RentPrices
+	(*Books)(nil),                   // 172: sluice.v1.Books
+	(*ListMonthsResponse)(nil),      // 173: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                   // 174: sluice.v1.Month
+	(*ImportPaymentsResponse)(nil),  // 175: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),    // 176: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),     // 177: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),           // 178: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),         // 179: sluice.v1.RepriceResponse
+	(*Bridge)(nil),                  // 180: sluice.v1.Bridge
+	(*TenantCosts)(nil),             // 181: sluice.v1.TenantCosts
+	(*BooksFile)(nil),               // 182: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),      // 183: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),     // 184: sluice.v1.RevokeTokenResponse
+	(*Secret)(nil),                  // 185: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),     // 186: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),   // 187: sluice.v1.RotateSecretsResponse
+	(*ListIncidentsResponse)(nil),   // 188: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                // 189: sluice.v1.Incident
+	(*ListAuditResponse)(nil),       // 190: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),               // 191: sluice.v1.AuditHead
+	(*AuditVerification)(nil),       // 192: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),       // 193: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                   // 194: sluice.v1.Proof
+	(*Quarters)(nil),                // 195: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),      // 196: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),     // 197: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),        // 198: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                  // 199: sluice.v1.Caller
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
@@ -11802,246 +11831,248 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	11,  // 8: sluice.v1.Status.all_mining:type_name -> sluice.v1.MoneyPerHour
 	11,  // 9: sluice.v1.Status.all_parked:type_name -> sluice.v1.MoneyPerHour
 	21,  // 10: sluice.v1.Status.targets:type_name -> sluice.v1.TargetStatus
-	7,   // 11: sluice.v1.Status.sites:type_name -> sluice.v1.SiteStatus
-	4,   // 12: sluice.v1.Status.budgets:type_name -> sluice.v1.Budget
-	17,  // 13: sluice.v1.Status.feeds_failing:type_name -> sluice.v1.FeedFault
-	15,  // 14: sluice.v1.Status.hashprices:type_name -> sluice.v1.CoinHashprice
-	5,   // 15: sluice.v1.SiteStatus.highest:type_name -> sluice.v1.HighestDraw
-	6,   // 16: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
-	117, // 17: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
-	118, // 18: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
-	16,  // 19: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
-	20,  // 20: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
-	21,  // 21: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
-	26,  // 22: sluice.v1.TargetHistory.days:type_name -> sluice.v1.TargetDay
-	21,  // 23: sluice.v1.TargetExplanation.target:type_name -> sluice.v1.TargetStatus
-	29,  // 24: sluice.v1.TargetExplanation.stakes:type_name -> sluice.v1.TargetStake
-	30,  // 25: sluice.v1.TargetExplanation.dates:type_name -> sluice.v1.TargetDate
-	33,  // 26: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
-	9,   // 27: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
-	35,  // 28: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
-	119, // 29: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
-	34,  // 30: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
-	38,  // 31: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
-	1,   // 32: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
-	11,  // 33: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
-	120, // 34: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
-	39,  // 35: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
-	40,  // 36: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
-	53,  // 37: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
-	53,  // 38: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
-	114, // 39: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
-	115, // 40: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
-	51,  // 41: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
-	116, // 42: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
-	52,  // 43: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
-	0,   // 44: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
-	57,  // 45: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
-	59,  // 46: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
-	55,  // 47: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
-	56,  // 48: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
-	54,  // 49: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
-	58,  // 50: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
-	0,   // 51: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
-	55,  // 52: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
-	56,  // 53: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
-	121, // 54: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
-	38,  // 55: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
-	12,  // 56: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
-	64,  // 57: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
-	65,  // 58: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
-	84,  // 59: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
-	29,  // 60: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
-	14,  // 61: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
-	15,  // 62: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
-	64,  // 63: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
-	0,   // 64: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
-	53,  // 65: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
-	12,  // 66: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
-	0,   // 67: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
-	29,  // 68: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
-	70,  // 69: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
-	78,  // 70: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
-	21,  // 71: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
-	30,  // 72: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
-	74,  // 73: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
-	78,  // 74: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
-	79,  // 75: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
-	74,  // 76: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
-	78,  // 77: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
-	80,  // 78: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
-	11,  // 79: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
-	11,  // 80: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
-	21,  // 81: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
-	30,  // 82: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
-	122, // 83: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
-	122, // 84: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
-	83,  // 85: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
-	85,  // 86: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
-	84,  // 87: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
-	0,   // 88: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
-	88,  // 89: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
-	85,  // 90: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
-	91,  // 91: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
-	92,  // 92: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
-	93,  // 93: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
-	94,  // 94: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
-	84,  // 95: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
-	98,  // 96: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
-	99,  // 97: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
-	97,  // 98: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
-	123, // 99: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	102, // 100: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
-	103, // 101: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
-	85,  // 102: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
-	104, // 103: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
-	123, // 104: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	111, // 105: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
-	112, // 106: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
-	113, // 107: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
-	2,   // 108: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
-	31,  // 109: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
-	36,  // 110: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
-	124, // 111: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
-	41,  // 112: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
-	43,  // 113: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
-	45,  // 114: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
-	46,  // 115: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
-	47,  // 116: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
-	48,  // 117: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
-	49,  // 118: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
-	50,  // 119: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
-	60,  // 120: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
-	125, // 121: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
-	126, // 122: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	62,  // 123: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	66,  // 124: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	27,  // 125: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	22,  // 126: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	24,  // 127: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	68,  // 128: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	71,  // 129: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	127, // 130: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	128, // 131: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	129, // 132: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	130, // 133: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	131, // 134: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	72,  // 135: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	75,  // 136: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	77,  // 137: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	81,  // 138: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	86,  // 139: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	89,  // 140: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	95,  // 141: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	132, // 142: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	133, // 143: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	134, // 144: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	135, // 145: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	136, // 146: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	137, // 147: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	138, // 148: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	139, // 149: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	140, // 150: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	141, // 151: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	142, // 152: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	100, // 153: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	105, // 154: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	18,  // 155: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	107, // 156: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	143, // 157: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	144, // 158: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	145, // 159: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	146, // 160: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	147, // 161: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	148, // 162: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	149, // 163: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	150, // 164: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	151, // 165: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	152, // 166: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	153, // 167: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	154, // 168: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	155, // 169: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	156, // 170: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	157, // 171: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	158, // 172: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	159, // 173: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	160, // 174: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	161, // 175: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	109, // 176: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 177: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	32,  // 178: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	37,  // 179: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	162, // 180: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	42,  // 181: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	44,  // 182: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	53,  // 183: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	53,  // 184: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	53,  // 185: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	53,  // 186: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	53,  // 187: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	53,  // 188: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	61,  // 189: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	163, // 190: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	164, // 191: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	63,  // 192: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	67,  // 193: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	28,  // 194: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	23,  // 195: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	25,  // 196: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	69,  // 197: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	79,  // 198: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	165, // 199: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	166, // 200: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	167, // 201: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	168, // 202: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	169, // 203: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	73,  // 204: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	76,  // 205: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	73,  // 206: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	82,  // 207: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	87,  // 208: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	90,  // 209: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	96,  // 210: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	170, // 211: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	171, // 212: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	172, // 213: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	173, // 214: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	174, // 215: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	175, // 216: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	176, // 217: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	177, // 218: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	178, // 219: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	179, // 220: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	180, // 221: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	101, // 222: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	106, // 223: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	19,  // 224: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	108, // 225: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	181, // 226: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	182, // 227: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	183, // 228: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	184, // 229: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	183, // 230: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	185, // 231: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	186, // 232: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	187, // 233: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	187, // 234: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	188, // 235: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	189, // 236: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	190, // 237: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	191, // 238: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	192, // 239: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	193, // 240: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	194, // 241: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	195, // 242: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	196, // 243: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	197, // 244: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	110, // 245: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	177, // [177:246] is the sub-list for method output_type
-	108, // [108:177] is the sub-list for method input_type
-	108, // [108:108] is the sub-list for extension type_name
-	108, // [108:108] is the sub-list for extension extendee
-	0,   // [0:108] is the sub-list for field type_name
+	117, // 11: sluice.v1.Status.config_condition:type_name -> sluice.v1.Condition
+	7,   // 12: sluice.v1.Status.sites:type_name -> sluice.v1.SiteStatus
+	4,   // 13: sluice.v1.Status.budgets:type_name -> sluice.v1.Budget
+	17,  // 14: sluice.v1.Status.feeds_failing:type_name -> sluice.v1.FeedFault
+	15,  // 15: sluice.v1.Status.hashprices:type_name -> sluice.v1.CoinHashprice
+	5,   // 16: sluice.v1.SiteStatus.highest:type_name -> sluice.v1.HighestDraw
+	6,   // 17: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
+	118, // 18: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
+	119, // 19: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
+	16,  // 20: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
+	20,  // 21: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
+	21,  // 22: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
+	26,  // 23: sluice.v1.TargetHistory.days:type_name -> sluice.v1.TargetDay
+	21,  // 24: sluice.v1.TargetExplanation.target:type_name -> sluice.v1.TargetStatus
+	29,  // 25: sluice.v1.TargetExplanation.stakes:type_name -> sluice.v1.TargetStake
+	30,  // 26: sluice.v1.TargetExplanation.dates:type_name -> sluice.v1.TargetDate
+	33,  // 27: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
+	9,   // 28: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
+	35,  // 29: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
+	120, // 30: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
+	34,  // 31: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
+	121, // 32: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
+	38,  // 33: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
+	1,   // 34: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
+	11,  // 35: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
+	122, // 36: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
+	39,  // 37: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
+	40,  // 38: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
+	53,  // 39: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
+	53,  // 40: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
+	114, // 41: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
+	115, // 42: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
+	51,  // 43: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
+	116, // 44: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
+	52,  // 45: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
+	0,   // 46: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
+	57,  // 47: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
+	59,  // 48: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
+	55,  // 49: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
+	56,  // 50: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
+	54,  // 51: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
+	58,  // 52: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
+	0,   // 53: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
+	55,  // 54: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
+	56,  // 55: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
+	123, // 56: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
+	38,  // 57: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
+	12,  // 58: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
+	64,  // 59: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
+	65,  // 60: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
+	84,  // 61: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
+	29,  // 62: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
+	14,  // 63: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
+	15,  // 64: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
+	64,  // 65: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
+	0,   // 66: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
+	53,  // 67: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
+	12,  // 68: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
+	0,   // 69: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
+	29,  // 70: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
+	70,  // 71: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
+	78,  // 72: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
+	21,  // 73: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
+	30,  // 74: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
+	74,  // 75: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
+	78,  // 76: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
+	79,  // 77: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
+	74,  // 78: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
+	78,  // 79: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
+	80,  // 80: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
+	11,  // 81: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
+	11,  // 82: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
+	21,  // 83: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
+	30,  // 84: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
+	124, // 85: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
+	124, // 86: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
+	83,  // 87: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
+	85,  // 88: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
+	84,  // 89: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
+	0,   // 90: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
+	88,  // 91: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
+	85,  // 92: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
+	91,  // 93: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
+	92,  // 94: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
+	93,  // 95: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
+	94,  // 96: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
+	84,  // 97: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
+	98,  // 98: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
+	99,  // 99: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
+	97,  // 100: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
+	125, // 101: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	102, // 102: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
+	103, // 103: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
+	85,  // 104: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
+	104, // 105: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
+	125, // 106: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	111, // 107: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
+	112, // 108: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
+	113, // 109: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
+	2,   // 110: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
+	31,  // 111: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
+	36,  // 112: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
+	126, // 113: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
+	41,  // 114: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
+	43,  // 115: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
+	45,  // 116: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
+	46,  // 117: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
+	47,  // 118: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
+	48,  // 119: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
+	49,  // 120: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
+	50,  // 121: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
+	60,  // 122: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
+	127, // 123: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
+	128, // 124: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	62,  // 125: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	66,  // 126: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	27,  // 127: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	22,  // 128: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	24,  // 129: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	68,  // 130: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	71,  // 131: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	129, // 132: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	130, // 133: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	131, // 134: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	132, // 135: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	133, // 136: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	72,  // 137: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	75,  // 138: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	77,  // 139: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	81,  // 140: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	86,  // 141: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	89,  // 142: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	95,  // 143: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	134, // 144: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	135, // 145: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	136, // 146: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	137, // 147: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	138, // 148: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	139, // 149: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	140, // 150: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	141, // 151: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	142, // 152: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	143, // 153: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	144, // 154: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	100, // 155: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	105, // 156: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	18,  // 157: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	107, // 158: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	145, // 159: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	146, // 160: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	147, // 161: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	148, // 162: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	149, // 163: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	150, // 164: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	151, // 165: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	152, // 166: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	153, // 167: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	154, // 168: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	155, // 169: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	156, // 170: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	157, // 171: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	158, // 172: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	159, // 173: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	160, // 174: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	161, // 175: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	162, // 176: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	163, // 177: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	109, // 178: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 179: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	32,  // 180: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	37,  // 181: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	164, // 182: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	42,  // 183: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	44,  // 184: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	53,  // 185: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	53,  // 186: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	53,  // 187: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	53,  // 188: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	53,  // 189: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	53,  // 190: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	61,  // 191: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	165, // 192: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	166, // 193: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	63,  // 194: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	67,  // 195: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	28,  // 196: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	23,  // 197: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	25,  // 198: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	69,  // 199: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	79,  // 200: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	167, // 201: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	168, // 202: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	169, // 203: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	170, // 204: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	171, // 205: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	73,  // 206: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	76,  // 207: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	73,  // 208: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	82,  // 209: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	87,  // 210: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	90,  // 211: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	96,  // 212: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	172, // 213: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	173, // 214: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	174, // 215: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	175, // 216: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	176, // 217: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	177, // 218: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	178, // 219: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	179, // 220: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	180, // 221: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	181, // 222: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	182, // 223: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	101, // 224: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	106, // 225: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	19,  // 226: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	108, // 227: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	183, // 228: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	184, // 229: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	185, // 230: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	186, // 231: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	185, // 232: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	187, // 233: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	188, // 234: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	189, // 235: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	189, // 236: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	190, // 237: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	191, // 238: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	192, // 239: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	193, // 240: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	194, // 241: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	195, // 242: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	196, // 243: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	197, // 244: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	198, // 245: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	199, // 246: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	110, // 247: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	179, // [179:248] is the sub-list for method output_type
+	110, // [110:179] is the sub-list for method input_type
+	110, // [110:110] is the sub-list for extension type_name
+	110, // [110:110] is the sub-list for extension extendee
+	0,   // [0:110] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_operator_proto_init() }
@@ -12053,6 +12084,7 @@ func file_sluice_v1_operator_proto_init() {
 	file_sluice_v1_ahead_proto_init()
 	file_sluice_v1_audit_proto_init()
 	file_sluice_v1_books_proto_init()
+	file_sluice_v1_condition_proto_init()
 	file_sluice_v1_exec_proto_init()
 	file_sluice_v1_incident_proto_init()
 	file_sluice_v1_login_proto_init()

@@ -901,15 +901,18 @@ type DescribeResponse struct {
 	Backups *Backups `protobuf:"bytes,16,opt,name=backups,proto3" json:"backups,omitempty"`
 	Trusts  []byte   `protobuf:"bytes,17,opt,name=trusts,proto3" json:"trusts,omitempty"` // digest of the authorities that this server goes by
 	// feeds_failing are the feeds that this server, where it leads, cannot read.
-	FeedsFailing   []*FeedFault `protobuf:"bytes,40,rep,name=feeds_failing,json=feedsFailing,proto3" json:"feeds_failing,omitempty"`
-	Live           *Live        `protobuf:"bytes,50,opt,name=live,proto3" json:"live,omitempty"`                                           // as it was asked for; of a leader alone
-	BooksCopy      string       `protobuf:"bytes,18,opt,name=books_copy,json=booksCopy,proto3" json:"books_copy,omitempty"`                // see Member
-	Keyless        bool         `protobuf:"varint,19,opt,name=keyless,proto3" json:"keyless,omitempty"`                                    // it does not hold the authority's key
-	DiskLow        bool         `protobuf:"varint,20,opt,name=disk_low,json=diskLow,proto3" json:"disk_low,omitempty"`                     // its trouble is a disk that is nearly full
-	StoreTrouble   string       `protobuf:"bytes,21,opt,name=store_trouble,json=storeTrouble,proto3" json:"store_trouble,omitempty"`       // see Member
-	NoticesTrouble string       `protobuf:"bytes,22,opt,name=notices_trouble,json=noticesTrouble,proto3" json:"notices_trouble,omitempty"` // why people are not told, where it leads
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	FeedsFailing     []*FeedFault `protobuf:"bytes,40,rep,name=feeds_failing,json=feedsFailing,proto3" json:"feeds_failing,omitempty"`
+	Live             *Live        `protobuf:"bytes,50,opt,name=live,proto3" json:"live,omitempty"`                                                 // as it was asked for; of a leader alone
+	BooksCopy        string       `protobuf:"bytes,18,opt,name=books_copy,json=booksCopy,proto3" json:"books_copy,omitempty"`                      // see Member
+	Keyless          bool         `protobuf:"varint,19,opt,name=keyless,proto3" json:"keyless,omitempty"`                                          // it does not hold the authority's key
+	DiskLow          bool         `protobuf:"varint,20,opt,name=disk_low,json=diskLow,proto3" json:"disk_low,omitempty"`                           // its trouble is a disk that is nearly full
+	StoreTrouble     string       `protobuf:"bytes,21,opt,name=store_trouble,json=storeTrouble,proto3" json:"store_trouble,omitempty"`             // see Member
+	NoticesTrouble   string       `protobuf:"bytes,22,opt,name=notices_trouble,json=noticesTrouble,proto3" json:"notices_trouble,omitempty"`       // why people are not told, where it leads
+	BooksCondition   *Condition   `protobuf:"bytes,23,opt,name=books_condition,json=booksCondition,proto3" json:"books_condition,omitempty"`       // see Member
+	StoreCondition   *Condition   `protobuf:"bytes,24,opt,name=store_condition,json=storeCondition,proto3" json:"store_condition,omitempty"`       // see Member
+	NoticesCondition *Condition   `protobuf:"bytes,25,opt,name=notices_condition,json=noticesCondition,proto3" json:"notices_condition,omitempty"` // notices_trouble for programs
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *DescribeResponse) Reset() {
@@ -1110,11 +1113,32 @@ func (x *DescribeResponse) GetNoticesTrouble() string {
 	return ""
 }
 
+func (x *DescribeResponse) GetBooksCondition() *Condition {
+	if x != nil {
+		return x.BooksCondition
+	}
+	return nil
+}
+
+func (x *DescribeResponse) GetStoreCondition() *Condition {
+	if x != nil {
+		return x.StoreCondition
+	}
+	return nil
+}
+
+func (x *DescribeResponse) GetNoticesCondition() *Condition {
+	if x != nil {
+		return x.NoticesCondition
+	}
+	return nil
+}
+
 var File_sluice_v1_peer_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\n" +
-	"\x14sluice/v1/peer.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x17sluice/v1/cluster.proto\x1a\x18sluice/v1/operator.proto\"\x80\x01\n" +
+	"\x14sluice/v1/peer.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x17sluice/v1/cluster.proto\x1a\x19sluice/v1/condition.proto\x1a\x18sluice/v1/operator.proto\"\x80\x01\n" +
 	"\rGreetResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04life\x18\x02 \x01(\tR\x04life\x12!\n" +
@@ -1165,7 +1189,7 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\bprogress\x18) \x03(\v2\x16.sluice.v1.RunProgressR\bprogress\"8\n" +
 	"\tNodeHeard\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
-	"\tsilent_ms\x18\x02 \x01(\x03R\bsilentMs\"\x84\x06\n" +
+	"\tsilent_ms\x18\x02 \x01(\x03R\bsilentMs\"\xc5\a\n" +
 	"\x10DescribeResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x18\n" +
@@ -1193,7 +1217,10 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\akeyless\x18\x13 \x01(\bR\akeyless\x12\x19\n" +
 	"\bdisk_low\x18\x14 \x01(\bR\adiskLow\x12#\n" +
 	"\rstore_trouble\x18\x15 \x01(\tR\fstoreTrouble\x12'\n" +
-	"\x0fnotices_trouble\x18\x16 \x01(\tR\x0enoticesTrouble2\xe4\x04\n" +
+	"\x0fnotices_trouble\x18\x16 \x01(\tR\x0enoticesTrouble\x12=\n" +
+	"\x0fbooks_condition\x18\x17 \x01(\v2\x14.sluice.v1.ConditionR\x0ebooksCondition\x12=\n" +
+	"\x0fstore_condition\x18\x18 \x01(\v2\x14.sluice.v1.ConditionR\x0estoreCondition\x12A\n" +
+	"\x11notices_condition\x18\x19 \x01(\v2\x14.sluice.v1.ConditionR\x10noticesCondition2\xe4\x04\n" +
 	"\x04Peer\x12@\n" +
 	"\aPropose\x12\x19.sluice.v1.ProposeRequest\x1a\x1a.sluice.v1.ProposeResponse\x127\n" +
 	"\x04Join\x12\x16.sluice.v1.JoinRequest\x1a\x17.sluice.v1.JoinResponse\x12I\n" +
@@ -1242,8 +1269,9 @@ var file_sluice_v1_peer_proto_goTypes = []any{
 	(*RunProgress)(nil),            // 20: sluice.v1.RunProgress
 	(*Backups)(nil),                // 21: sluice.v1.Backups
 	(*FeedFault)(nil),              // 22: sluice.v1.FeedFault
-	(*EnrollRequest)(nil),          // 23: sluice.v1.EnrollRequest
-	(*EnrollResponse)(nil),         // 24: sluice.v1.EnrollResponse
+	(*Condition)(nil),              // 23: sluice.v1.Condition
+	(*EnrollRequest)(nil),          // 24: sluice.v1.EnrollRequest
+	(*EnrollResponse)(nil),         // 25: sluice.v1.EnrollResponse
 }
 var file_sluice_v1_peer_proto_depIdxs = []int32{
 	17, // 0: sluice.v1.ExamineResponse.checkup:type_name -> sluice.v1.Checkup
@@ -1254,29 +1282,32 @@ var file_sluice_v1_peer_proto_depIdxs = []int32{
 	21, // 5: sluice.v1.DescribeResponse.backups:type_name -> sluice.v1.Backups
 	22, // 6: sluice.v1.DescribeResponse.feeds_failing:type_name -> sluice.v1.FeedFault
 	14, // 7: sluice.v1.DescribeResponse.live:type_name -> sluice.v1.Live
-	7,  // 8: sluice.v1.Peer.Propose:input_type -> sluice.v1.ProposeRequest
-	9,  // 9: sluice.v1.Peer.Join:input_type -> sluice.v1.JoinRequest
-	11, // 10: sluice.v1.Peer.FetchHistory:input_type -> sluice.v1.FetchHistoryRequest
-	13, // 11: sluice.v1.Peer.Describe:input_type -> sluice.v1.DescribeRequest
-	23, // 12: sluice.v1.Peer.Certify:input_type -> sluice.v1.EnrollRequest
-	5,  // 13: sluice.v1.Peer.ShareAuthority:input_type -> sluice.v1.ShareAuthorityRequest
-	9,  // 14: sluice.v1.Peer.Greet:input_type -> sluice.v1.JoinRequest
-	1,  // 15: sluice.v1.Peer.Notify:input_type -> sluice.v1.NotifyRequest
-	3,  // 16: sluice.v1.Peer.Examine:input_type -> sluice.v1.ExamineRequest
-	8,  // 17: sluice.v1.Peer.Propose:output_type -> sluice.v1.ProposeResponse
-	10, // 18: sluice.v1.Peer.Join:output_type -> sluice.v1.JoinResponse
-	12, // 19: sluice.v1.Peer.FetchHistory:output_type -> sluice.v1.HistoryChunk
-	16, // 20: sluice.v1.Peer.Describe:output_type -> sluice.v1.DescribeResponse
-	24, // 21: sluice.v1.Peer.Certify:output_type -> sluice.v1.EnrollResponse
-	6,  // 22: sluice.v1.Peer.ShareAuthority:output_type -> sluice.v1.ShareAuthorityResponse
-	0,  // 23: sluice.v1.Peer.Greet:output_type -> sluice.v1.GreetResponse
-	2,  // 24: sluice.v1.Peer.Notify:output_type -> sluice.v1.NotifyResponse
-	4,  // 25: sluice.v1.Peer.Examine:output_type -> sluice.v1.ExamineResponse
-	17, // [17:26] is the sub-list for method output_type
-	8,  // [8:17] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	23, // 8: sluice.v1.DescribeResponse.books_condition:type_name -> sluice.v1.Condition
+	23, // 9: sluice.v1.DescribeResponse.store_condition:type_name -> sluice.v1.Condition
+	23, // 10: sluice.v1.DescribeResponse.notices_condition:type_name -> sluice.v1.Condition
+	7,  // 11: sluice.v1.Peer.Propose:input_type -> sluice.v1.ProposeRequest
+	9,  // 12: sluice.v1.Peer.Join:input_type -> sluice.v1.JoinRequest
+	11, // 13: sluice.v1.Peer.FetchHistory:input_type -> sluice.v1.FetchHistoryRequest
+	13, // 14: sluice.v1.Peer.Describe:input_type -> sluice.v1.DescribeRequest
+	24, // 15: sluice.v1.Peer.Certify:input_type -> sluice.v1.EnrollRequest
+	5,  // 16: sluice.v1.Peer.ShareAuthority:input_type -> sluice.v1.ShareAuthorityRequest
+	9,  // 17: sluice.v1.Peer.Greet:input_type -> sluice.v1.JoinRequest
+	1,  // 18: sluice.v1.Peer.Notify:input_type -> sluice.v1.NotifyRequest
+	3,  // 19: sluice.v1.Peer.Examine:input_type -> sluice.v1.ExamineRequest
+	8,  // 20: sluice.v1.Peer.Propose:output_type -> sluice.v1.ProposeResponse
+	10, // 21: sluice.v1.Peer.Join:output_type -> sluice.v1.JoinResponse
+	12, // 22: sluice.v1.Peer.FetchHistory:output_type -> sluice.v1.HistoryChunk
+	16, // 23: sluice.v1.Peer.Describe:output_type -> sluice.v1.DescribeResponse
+	25, // 24: sluice.v1.Peer.Certify:output_type -> sluice.v1.EnrollResponse
+	6,  // 25: sluice.v1.Peer.ShareAuthority:output_type -> sluice.v1.ShareAuthorityResponse
+	0,  // 26: sluice.v1.Peer.Greet:output_type -> sluice.v1.GreetResponse
+	2,  // 27: sluice.v1.Peer.Notify:output_type -> sluice.v1.NotifyResponse
+	4,  // 28: sluice.v1.Peer.Examine:output_type -> sluice.v1.ExamineResponse
+	20, // [20:29] is the sub-list for method output_type
+	11, // [11:20] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_peer_proto_init() }
@@ -1286,6 +1317,7 @@ func file_sluice_v1_peer_proto_init() {
 	}
 	file_sluice_v1_agent_proto_init()
 	file_sluice_v1_cluster_proto_init()
+	file_sluice_v1_condition_proto_init()
 	file_sluice_v1_operator_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
