@@ -27,7 +27,6 @@ import (
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -172,7 +171,7 @@ func (l *leader) take(stream pb.AgentService_SessionServer, m *pb.AgentMessage) 
 		}
 		stream.Send(&pb.ServerMessage{Body: &pb.ServerMessage_Heartbeat{Heartbeat: &pb.HeartbeatAck{Seq: m.GetHeartbeat().Seq, WallMs: time.Now().UnixMilli(), PaceMs: l.pace.Milliseconds()}}})
 	case m.GetEvent() != nil && !(l.ignore && stream == l.first):
-		r := wire.ReportFromProto(m.GetEvent())
+		r := reportFromProto(m.GetEvent())
 		if r.Seq <= l.last {
 			l.repeats++
 		} else {

@@ -191,7 +191,7 @@ func (a *Agent) openSession(s *session) {
 	}
 	for _, id := range a.controller.State.RunIDs() {
 		if run := a.controller.State.Runs[id]; run.Phase != reconcile.RunStarting {
-			hello.Running = append(hello.Running, wire.RunToProto(run))
+			hello.Running = append(hello.Running, runToProto(run))
 		}
 	}
 	hello.Processors, hello.Memory = machine(hello.Sim, len(devices))
@@ -341,6 +341,6 @@ func (a *Agent) pump() {
 		return
 	}
 	for _, r := range a.controller.Post(cap(s.out)/2 - len(s.out)) {
-		a.send(&pb.AgentMessage{Body: &pb.AgentMessage_Event{Event: wire.ReportToProto(r)}})
+		a.send(&pb.AgentMessage{Body: &pb.AgentMessage_Event{Event: reportToProto(r)}})
 	}
 }

@@ -1,12 +1,9 @@
-// Package wire is the only place where generated protobuf types and the
-// product's own types meet.
 package wire
 
 import (
 	"encoding/json"
 	"strings"
 
-	"github.com/sluice-project/sluice/agent/reconcile"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -87,34 +84,6 @@ func SampleFromProto(s *pb.Sample) workload.Sample {
 		Utilisation: workload.PPM(s.GetUtilisationPpm()), MemoryUsed: s.GetMemoryUsed(), Hashrate: s.GetHashrate(), Accepted: s.GetAccepted(),
 		Rejected: s.GetRejected(), ProcessHashrate: s.GetProcessHashrate(), Sim: s.GetSim(), Age: max(s.GetAgeMs(), 0), Pool: clip(s.GetPool()), NoPool: s.GetNoPool(),
 		Shortfall: workload.Shortfall{Usual: max(s.GetUsualHashrate(), 0), Missing: max(min(s.GetMissingHashrate(), s.GetUsualHashrate()), 0), Since: workload.Instant(s.GetLowSinceMs())}}
-}
-
-// ReportToProto converts a node's report about a workload.
-func ReportToProto(r reconcile.Report) *pb.WorkloadEvent {
-	return &pb.WorkloadEvent{Seq: r.Seq, Kind: r.Kind, Device: string(r.Device), Epoch: uint64(r.Epoch), Job: uint64(r.Job), Attempt: int32(r.Attempt), WaitMs: int64(r.Wait), Pid: max(r.PID, 0),
-		StartTicks: r.StartTicks, ExitCode: int32(r.ExitCode), Note: r.Note, AtMs: int64(r.At), Cause: r.Cause, Progress: ProgressToProto(r.Progress, r.At.Time()), Usage: usageOrNil(r.Used), Quit: quitToProto(r.Quit)}
-}
-
-// ReportFromProto converts a node's report about a workload.
-func ReportFromProto(e *pb.WorkloadEvent) reconcile.Report {
-	return reconcile.Report{Seq: e.GetSeq(), Kind: e.GetKind(), Device: workload.DeviceID(e.GetDevice()), Epoch: workload.Epoch(e.GetEpoch()),
-		Job: workload.JobID(e.GetJob()), Attempt: int(e.GetAttempt()), PID: e.GetPid(), StartTicks: e.GetStartTicks(), ExitCode: int(e.GetExitCode()),
-		Note: e.GetNote(), At: workload.Instant(e.GetAtMs()), Cause: e.GetCause(), Wait: workload.Instant(e.GetWaitMs()),
-		Progress: ProgressFromProto(e.GetProgress(), workload.Instant(e.GetAtMs()).Time()), Used: UsedFromProto(e.GetUsage()), Quit: QuitFromProto(e.GetQuit())}
-}
-
-// RunToProto converts a live workload.
-func RunToProto(r reconcile.Run) *pb.Running {
-	out := &pb.Running{Kind: string(r.Kind), Option: string(r.Option), Pid: max(r.PID, 0), StartTicks: r.StartTicks}
-	for _, d := range r.Devices {
-		out.Devices = append(out.Devices, string(d))
-	}
-	if len(r.Epochs) > 0 {
-		out.Epoch = uint64(r.Epochs[0])
-	}
-	job, attempt := r.Attempt()
-	out.Job, out.Attempt = uint64(job), int32(attempt)
-	return out
 }
 
 // OpenPlan verifies a plan and that it is meant for this cluster and node. It

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/sluice-project/sluice/agent/reconcile"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -19,10 +18,6 @@ func TestRoundTrips(t *testing.T) {
 	s := workload.Sample{Device: "n1/3", At: 1, Watts: 2, MilliC: 3, Utilisation: 4, MemoryUsed: 5, Hashrate: -1, Accepted: 7, Rejected: 8, ProcessHashrate: 9, Sim: true}
 	if got := SampleFromProto(SampleToProto(s)); got != s {
 		t.Errorf("sample %+v became %+v", s, got)
-	}
-	r := reconcile.Report{Seq: 1, Kind: "exited", Device: "n1/3", Epoch: 2, Job: 3, Attempt: 4, PID: 5, StartTicks: 6, ExitCode: 7, Note: "n", At: 8, Cause: "self"}
-	if got := ReportFromProto(ReportToProto(r)); got != r {
-		t.Errorf("report %+v became %+v", r, got)
 	}
 }
 

@@ -5,7 +5,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func quitToProto(q *workload.Quit) *pb.Quit {
+// QuitToProto converts what a node says of mining that failed. Nil stays nil.
+func QuitToProto(q *workload.Quit) *pb.Quit {
 	if q == nil {
 		return nil
 	}

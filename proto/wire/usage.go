@@ -17,7 +17,8 @@ func UsageFromProto(m *pb.Usage) workload.Usage {
 		Nodes: int(m.GetNodes()), Busy: workload.Instant(m.GetGpuBusyMs()), Watched: workload.Instant(m.GetGpuWatchedMs()), GPUMemory: m.GetGpuPeakMemory()}
 }
 
-func usageOrNil(u *workload.Usage) *pb.Usage {
+// UsedToProto converts the usage of a run that has ended. Nil stays nil.
+func UsedToProto(u *workload.Usage) *pb.Usage {
 	if u == nil {
 		return nil
 	}
