@@ -49,6 +49,24 @@ type DriverStatus struct {
 	Devices int         `json:"devices"`
 	Text    string      `json:"text,omitempty"`
 	Next    string      `json:"next,omitempty"` // what a person may do
+	// Isolation is set only for the driver "isolation". Readers call Isolates.
+	Isolation Isolation `json:"isolation,omitzero" since:"12"`
+}
+
+// Isolation lists the means by which a node keeps the jobs of different tenants apart.
+type Isolation struct {
+	OwnAccounts    bool `json:"own_accounts,omitempty"`
+	PIDNamespace   bool `json:"pid_namespace,omitempty"`
+	MountNamespace bool `json:"mount_namespace,omitempty"`
+	TenantNetwork  bool `json:"tenant_network,omitempty"`
+}
+
+// Isolates returns the means that the driver "isolation" reports, whatever the agent's version.
+func (s DriverStatus) Isolates() Isolation {
+	if s.Isolation == (Isolation{}) {
+		return releasedIsolation(s.Text)
+	}
+	return s.Isolation
 }
 
 // Device is the slowly changing description of one piece of hardware.
@@ -67,8 +85,10 @@ type Device struct {
 	// or a NUMA node; empty: not known.
 	Island string `json:"island,omitempty"`
 	Sim    bool   `json:"sim,omitempty"` // simulated: its rate and money are modelled, and shown as such
-	Health Health `json:"health"`
-	Note   string `json:"note,omitempty"` // why the health is not healthy
+	// Partitioned marks a GPU whose MIG instances work in its place. Readers call HasInstances.
+	Partitioned bool   `json:"partitioned,omitempty" since:"12"`
+	Health      Health `json:"health"`
+	Note        string `json:"note,omitempty"` // why the health is not healthy
 	// Code names the fault behind the health: "xid-79", "unresponsive", ...
 	Code string `json:"code,omitempty"`
 	// Pace is the share of its equals' clock at which a slow GPU runs; 0: not known.
@@ -90,6 +110,9 @@ type Seat struct {
 	Rack    RackName `json:"rack,omitempty"`
 	Place   string   `json:"place,omitempty"` // within the rack, as people write it
 }
+
+// HasInstances reports whether MIG instances work in the GPU's place, whatever the agent's version.
+func (d Device) HasInstances() bool { return d.Partitioned || releasedPartitioned(d.Note) }
 
 // Trainable reports whether a training job can run on the device at all.
 func (d Device) Trainable() bool { return d.Kind == GPU }

@@ -51,6 +51,9 @@ type Error struct {
 	Kept bool
 	// Wait is after how long it is worth asking again; 0 = not known.
 	Wait time.Duration
+	// Field is the path of the field at fault, such as "gang.gpus", and Detail says what is
+	// wrong with it. Both are already part of Text. FieldErrorf sets them.
+	Field, Detail string
 }
 
 func (e *Error) Error() string { return e.Text }
@@ -62,6 +65,23 @@ func Errorf(kind Kind, format string, args ...any) *Error {
 	err := fmt.Errorf(format, args...)
 	cause := errors.Unwrap(err)
 	return &Error{Kind: kind, Text: err.Error(), Err: cause, Next: NextOf(cause)}
+}
+
+// FieldErrorf builds an error about one field of a job or a request.
+func FieldErrorf(kind Kind, field, format string, args ...any) *Error {
+	e := Errorf(kind, format, args...)
+	e.Field, e.Detail = field, e.Text
+	e.Text = field + ": " + e.Detail
+	return e
+}
+
+// FieldOf returns the field at fault and what is wrong with it, as the first Error in the
+// chain names them. Both are empty if it names no field.
+func FieldOf(err error) (field, detail string) {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e.Field, e.Detail
+	}
+	return "", ""
 }
 
 // Hint sets the next step.

@@ -103,7 +103,15 @@ type Figure struct {
 	Value int64      `json:"value,omitempty"`
 	Text  string     `json:"text,omitempty"`
 	Unit  FigureUnit `json:"unit"`
+	// Role identifies a figure to code, as its name is a label for people.
+	Role FigureRole `json:"role,omitempty" since:"12"`
 }
+
+// FigureRole says what a figure means to the code that reads it. Most figures have none.
+type FigureRole string
+
+// RoleNode marks the figure whose text is the node that a reason is about.
+const RoleNode FigureRole = "node"
 
 // Reason is a code with the figures that made it so. Sentence renders it; no
 // other code turns reasons into words.
@@ -114,6 +122,16 @@ type Reason struct {
 
 // Why builds a reason.
 func Why(code Code, figures ...Figure) Reason { return Reason{Code: code, Figures: figures} }
+
+// Node returns the node that the reason is about. It is empty if the reason names none.
+func (r Reason) Node() NodeID {
+	for _, f := range r.Figures {
+		if f.Role == RoleNode || releasedNodeFigure(f) {
+			return NodeID(f.Text)
+		}
+	}
+	return ""
+}
 
 // Figures that not everybody may read.
 const (
@@ -249,8 +267,8 @@ var rejections = map[string]string{
 // bids are the figures that count by the GPU-hour, with their names in a sentence.
 var bids = map[string]string{"bids per GPU": "bids", "prices ask": "prices ask", "would start at": "would start at"}
 
-// Sentence renders a reason: verdict first, then the figures.
-func (r Reason) Sentence(currency string) string {
+// Verdict renders a reason without its figures.
+func (r Reason) Verdict() string {
 	text, ok := sentences[r.Code]
 	if !ok {
 		text = strings.ToLower(string(r.Code))
@@ -260,6 +278,12 @@ func (r Reason) Sentence(currency string) string {
 			text = rejected
 		}
 	}
+	return text
+}
+
+// Sentence renders a reason: verdict first, then the figures.
+func (r Reason) Sentence(currency string) string {
+	text := r.Verdict()
 	if len(r.Figures) == 0 {
 		return text
 	}

@@ -12,7 +12,7 @@ import (
 func DeviceToProto(d workload.Device) *pb.Device {
 	return &pb.Device{Id: string(d.ID), Uuid: d.UUID, Kind: string(d.Kind), Model: string(d.Model), Memory: d.Memory, Driver: d.Driver, Sim: d.Sim,
 		Health: string(d.Health), Note: d.Note, Code: d.Code, PacePpm: int64(d.Pace), Foreign: d.Foreign, Island: d.Island, Defies: defianceToProto(d.Defies), Seat: seatToProto(d.Seat),
-		Version: d.Version, Algorithm: d.Algorithm}
+		Version: d.Version, Algorithm: d.Algorithm, Partitioned: d.Partitioned}
 }
 
 // DeviceFromProto converts a device. What it holds is as trustworthy as the
@@ -21,7 +21,7 @@ func DeviceFromProto(d *pb.Device) workload.Device {
 	return workload.Device{ID: workload.DeviceID(d.GetId()), UUID: d.GetUuid(), Kind: workload.DeviceKind(d.GetKind()), Model: workload.ModelName(d.GetModel()),
 		Memory: d.GetMemory(), Driver: d.GetDriver(), Sim: d.GetSim(), Health: workload.Health(d.GetHealth()), Note: d.GetNote(), Code: d.GetCode(), Pace: paceFromProto(d.GetPacePpm()), Foreign: d.GetForeign(), Island: d.GetIsland(),
 		Defies: defianceFromProto(d.GetDefies()), Seat: seatFromProto(d.GetSeat()),
-		Version: clip(d.GetVersion()), Algorithm: clip(d.GetAlgorithm())}
+		Version: clip(d.GetVersion()), Algorithm: clip(d.GetAlgorithm()), Partitioned: d.GetPartitioned()}
 }
 
 func seatToProto(s workload.Seat) *pb.Seat {
@@ -48,7 +48,7 @@ func DevicesToProto(ds []workload.Device) []*pb.Device {
 func DriversToProto(list []workload.DriverStatus) []*pb.DriverStatus {
 	out := make([]*pb.DriverStatus, len(list))
 	for i, d := range list {
-		out[i] = &pb.DriverStatus{Driver: d.Driver, State: string(d.State), Devices: int32(d.Devices), Text: d.Text, Next: d.Next}
+		out[i] = &pb.DriverStatus{Driver: d.Driver, State: string(d.State), Devices: int32(d.Devices), Text: d.Text, Next: d.Next, Isolation: IsolationToProto(d.Isolation)}
 	}
 	return out
 }
@@ -64,9 +64,22 @@ func DriversFromProto(list []*pb.DriverStatus) []workload.DriverStatus {
 	var out []workload.DriverStatus
 	for _, d := range list[:min(len(list), maxDrivers)] {
 		out = append(out, workload.DriverStatus{Driver: clip(d.GetDriver()), State: workload.DriverState(clip(d.GetState())), Devices: int(d.GetDevices()),
-			Text: clip(d.GetText()), Next: clip(d.GetNext())})
+			Text: clip(d.GetText()), Next: clip(d.GetNext()), Isolation: IsolationFromProto(d.GetIsolation())})
 	}
 	return out
+}
+
+// IsolationToProto converts a node's means of isolation. The zero value becomes nil.
+func IsolationToProto(i workload.Isolation) *pb.Isolation {
+	if i == (workload.Isolation{}) {
+		return nil
+	}
+	return &pb.Isolation{OwnAccounts: i.OwnAccounts, PidNamespace: i.PIDNamespace, MountNamespace: i.MountNamespace, TenantNetwork: i.TenantNetwork}
+}
+
+// IsolationFromProto converts a node's means of isolation.
+func IsolationFromProto(m *pb.Isolation) workload.Isolation {
+	return workload.Isolation{OwnAccounts: m.GetOwnAccounts(), PIDNamespace: m.GetPidNamespace(), MountNamespace: m.GetMountNamespace(), TenantNetwork: m.GetTenantNetwork()}
 }
 
 func clip(s string) string { return strings.ToValidUTF8(s[:min(len(s), maxDriverText)], "") }

@@ -58,6 +58,13 @@ func ToStatus(err error) error {
 	if wait := workload.WaitOf(err); wait > 0 {
 		info.Metadata = map[string]string{"next": workload.NextOf(err), "wait": wait.String()}
 	}
+	if field, detail := workload.FieldOf(err); field != "" {
+		if info.Metadata == nil {
+			info.Metadata = map[string]string{}
+		}
+		info.Metadata["field"] = strings.ToValidUTF8(field, "\uFFFD")
+		info.Metadata["detail"] = strings.ToValidUTF8(detail, "\uFFFD")
+	}
 	st := status.New(k.code, strings.ToValidUTF8(err.Error(), "\uFFFD"))
 	if detailed, derr := st.WithDetails(info); derr == nil {
 		st = detailed
@@ -95,8 +102,17 @@ func FromStatus(err error) error {
 		}
 		e.Next, e.Kept = info.GetMetadata()["next"], info.GetMetadata()["kept"] == "true"
 		e.Wait, _ = time.ParseDuration(info.GetMetadata()["wait"]) // 0 where there is none
+		e.Field, e.Detail = info.GetMetadata()["field"], info.GetMetadata()["detail"]
 	}
 	return e
+}
+
+// RemoteFieldOf is workload.FieldOf for an error that a server of any version has sent.
+func RemoteFieldOf(err error) (field, detail string) {
+	if field, detail = workload.FieldOf(err); field != "" {
+		return field, detail
+	}
+	return releasedField(err.Error())
 }
 
 // statusIn finds the status in a chain. status.FromError would put the words of

@@ -1,0 +1,36 @@
+package wire
+
+import (
+	"strings"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// The functions of this file read the wording of released servers, which send no typed
+// fields. The wording here is frozen: it must not follow a change of today's messages.
+
+// releasedCondition reads a text such as Status.config_state.
+func releasedCondition(text string) workload.Condition {
+	switch text {
+	case "":
+		return workload.Condition{}
+	case "ok":
+		return workload.Condition{State: workload.ConditionOK}
+	case "followed by the leader":
+		return workload.Condition{State: workload.ConditionUnknown, Text: text}
+	}
+	if warning, ok := strings.CutPrefix(text, "ok, but "); ok {
+		return workload.Condition{State: workload.ConditionWarning, Text: warning}
+	}
+	text, next, _ := strings.Cut(text, "; next: ")
+	return workload.Condition{State: workload.ConditionFailing, Text: text, Next: next}
+}
+
+// releasedField reads the field that an error's text begins with.
+func releasedField(text string) (field, detail string) {
+	field, detail, ok := strings.Cut(text, ": ")
+	if !ok || strings.ContainsAny(field, " /") {
+		return "", ""
+	}
+	return field, detail
+}
