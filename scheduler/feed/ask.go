@@ -5,6 +5,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pattern"
 )
 
 // Ask is what a Feed, or a person, says of a series beyond what its publisher
@@ -23,10 +24,6 @@ type Ask struct {
 	AnyCurrency bool
 	// Converts are the pairs of currencies for which the values are the exchange rate.
 	Converts [][2]string
-
-	// figure is what a public source is asked for, and pages are its addresses.
-	figure config.Figure
-	pages  []config.FeedSource
 }
 
 // choice tells how to answer a question: as a key of the source, and as a flag of
@@ -49,4 +46,18 @@ func few(names []string) string {
 		return strings.Join(names[:most], ", ") + " and others"
 	}
 	return strings.Join(names, ", ")
+}
+
+var (
+	flagIn = pattern.New(`\(sluice feed check: (--(?:[^)']|'[^']*')*)\)(.*)$`)
+	keyIn  = pattern.New(`or (\w+): `)
+)
+
+// asFlags has questions name the flags of an import, where the reader of series would
+// name the keys of a feed.
+func asFlags(err error) error {
+	if m := flagIn.FindStringSubmatch(workload.NextOf(err)); m != nil {
+		return workload.Errorf(workload.KindOf(err), "%w", err).Hint("give %s%s", m[1], keyIn.ReplaceAllString(m[2], "or --$1 "))
+	}
+	return err
 }

@@ -41,7 +41,7 @@ var (
 func (t *table) sample(column int) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for i := 0; i < len(t.rows); i += max(1, len(t.rows)/40) {
-			if c := cell(t.rows[i], column); !missing(c) && !unconfirmed.MatchString(c) && !yield(c) {
+			if c := cell(t.rows[i], column); !missing(c) && !isUnconfirmed(c) && !yield(c) {
 				return
 			}
 		}
@@ -390,3 +390,7 @@ func (t *table) choose(r *roles, ask Ask, want unit) error {
 func (t *table) filled(column int) bool {
 	return slices.ContainsFunc(t.rows, func(row []string) bool { return !missing(cell(row, column)) })
 }
+
+// mayBeStart reports whether a time column's name allows that it tells when a row begins. Other
+// names stand for the row's end, or for the time at which it was written.
+func mayBeStart(name string) bool { return !lateName.MatchString(name) && !endName.MatchString(name) }

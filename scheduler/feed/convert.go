@@ -46,7 +46,7 @@ func (p *Poller) At(ctx context.Context, set *config.Set, name string, at worklo
 		if src.URL != "" {
 			continue
 		}
-		point, source, _, err := p.read(ctx, AskOf(set, d, src), at.Time(), at)
+		point, source, _, err := p.read(ctx, queryOf(set, d, src), at.Time(), at)
 		if err != nil {
 			continue
 		}

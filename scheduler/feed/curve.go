@@ -24,7 +24,7 @@ func (p *Poller) Curves(ctx context.Context, set *config.Set, quotes market.Quot
 				out[name] = market.Curve{From: hour, Micro: []int64{q.Value}}
 			}
 		default:
-			out[name] = s.Curve(hour-market.CurvePast, hour+market.CurveAhead, p.Replay, func(point Point) (int64, bool) {
+			out[name] = Curve(s, hour-market.CurvePast, hour+market.CurveAhead, p.Replay, func(point Point) (int64, bool) {
 				o, err := market.ConvertQuote(name, point.Value, d.Feed.Unit, d.Feed.Currency, point.At, "")
 				if err == nil && (d.Feed.Gate.Min != "" || d.Feed.Gate.Max != "") {
 					err = p.gate(d, point, o)
@@ -39,25 +39,12 @@ func (p *Poller) Curves(ctx context.Context, set *config.Set, quotes market.Quot
 	return out
 }
 
-// Until is the end of the last value's own step.
-func (s Series) Until() workload.Instant {
-	n := len(s.Points)
-	if n == 0 {
-		return 0
-	}
-	step := workload.Instant(workload.HourMillis)
-	if n > 1 {
-		step = max(s.Points[n-1].At-s.Points[n-2].At, 1)
-	}
-	return s.Points[n-1].At + step
-}
-
 // curveSamples is how often an hour is looked at: exchanges change prices every five minutes at most.
 const curveSamples = 12
 
 // Curve is the mean of each hour from one full hour to another, as far as the series reaches.
 // micro reads a value; an hour with a value that it refuses has no price.
-func (s Series) Curve(from, until workload.Instant, replay bool, micro func(Point) (int64, bool)) market.Curve {
+func Curve(s Series, from, until workload.Instant, replay bool, micro func(Point) (int64, bool)) market.Curve {
 	if len(s.Points) == 0 {
 		return market.Curve{}
 	}

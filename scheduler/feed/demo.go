@@ -11,6 +11,8 @@ import (
 // power price has a valley at noon, a peak in the evening and an hour or two
 // below zero a week; hashprices wander. The same start gives the same bytes.
 
+const dayMillis = 24 * workload.HourMillis
+
 // demoDays is how long the demo series are before they repeat.
 const demoDays = 28
 
@@ -22,7 +24,7 @@ func WriteDemoPower(w io.Writer, start workload.Instant) error {
 	if _, err := fmt.Fprintln(w, "hour_utc,usd_mwh"); err != nil {
 		return err
 	}
-	midnight := start - start%day
+	midnight := start - start%dayMillis
 	for h := range demoDays * 24 {
 		milli := shape[h%24]*1000 + rng.between(-9000, 9000)
 		if h%24 == 12 && rng.between(0, 6) == 0 {
@@ -45,7 +47,7 @@ func WriteDemoHashprice(w io.Writer, start workload.Instant) error {
 	}
 	micro := [3]int64{56_000, 620_000, 14_500}
 	anchor := micro
-	midnight := start - start%day
+	midnight := start - start%dayMillis
 	for i := range demoDays * 8 {
 		for k := range micro {
 			// A walk of up to 3 % a step that is drawn back to where it began.

@@ -387,7 +387,7 @@ func TestDemoSeriesIsTheSameAndSane(t *testing.T) {
 				if name == "hashprice" && (lo <= 0 || hi > 3*lo) {
 					t.Errorf("%s: %d to %d", column, lo, hi)
 				}
-				if s.span() != demoDays*day {
+				if s.span() != demoDays*dayMillis {
 					t.Errorf("%s repeats after %d h", column, s.span()/workload.HourMillis)
 				}
 			}

@@ -39,9 +39,8 @@ var (
 var (
 	notPaid = pattern.New(`未|中$|미지급|не |失败|取消|un ?paid|pending|paying|not |un(confirmed|successful|settled)|in(complete|valid)|fail|error|reject|cancel|processing|in pro|queue|wait|confirming|` +
 		`expire|declin|denied|rever[st]|void|drop|refund|return|replaced|orphan|immature|conflict|abandon|^(false|no|0)$`)
-	isPaid      = pattern.New(`paid|^已|成功|完了|완료|済|выплачен|confirmed|complete|succe|sent|done|settled|finish|credited|processed|approved|received|executed|^(true|yes|ok|1)$`)
-	isYes       = pattern.New(`^(true|yes|y|1)$`)
-	unconfirmed = pattern.New(`(?i)^\s*(unconfirmed|pending)\s*$`)
+	isPaid = pattern.New(`paid|^已|成功|完了|완료|済|выплачен|confirmed|complete|succe|sent|done|settled|finish|credited|processed|approved|received|executed|^(true|yes|ok|1)$`)
+	isYes  = pattern.New(`^(true|yes|y|1)$`)
 
 	ofMining = pattern.New(`\bmin(ing|er|ed)\b|hash ?power|\bpplns\b|\bf?pps\b|\bsolo\b|^(generated?|coinbase|block reward)$|挖矿|майнинг`)
 	ofFee    = pattern.New(`\b(fees?|commission)\b`)
@@ -191,7 +190,7 @@ func (p *payments) sort(i int, v *big.Rat) (is verdict, why string, err error) {
 func (p *payments) unpaid(i int) (why string, open int) {
 	row := p.rows[i]
 	depth, err := strconv.ParseFloat(strings.TrimSpace(cell(row, p.depth)), 64)
-	if unconfirmed.MatchString(cell(row, p.at)) || err == nil && depth <= 0 && field(row, p.offChain) == "" {
+	if isUnconfirmed(cell(row, p.at)) || err == nil && depth <= 0 && field(row, p.offChain) == "" {
 		return "unconfirmed", -1
 	}
 	for _, c := range p.flags {

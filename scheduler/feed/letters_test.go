@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/text/encoding/htmlindex"
+
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -22,7 +24,11 @@ func TestPaymentsInCodePages(t *testing.T) {
 		"Korean":      {"euc-kr", "날짜,금액,상태,워커\n2026-11-01,0.5,완료,서울 공장\n", "서울 공장"},
 		"a name only": {"shift-jis", "date,amount,miner\n2026-11-01,0.5,鈴木カメラ\n", "鈴木カメラ"},
 	} {
-		data, err := pageOf(c.page).of.NewEncoder().String(c.text)
+		encoding, err := htmlindex.Get(c.page)
+		if err != nil {
+			t.Fatal(name, err)
+		}
+		data, err := encoding.NewEncoder().String(c.text)
 		if err != nil {
 			t.Fatal(name, err)
 		}

@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/sluice-project/sluice/workload/pattern"
 )
 
 // moment is a time as written: a day, what a clock showed, and what stands beside
@@ -311,3 +313,8 @@ func unix(secs int64, clock bool, zone string) moment {
 	day := int32(secs / 86400)
 	return moment{day: [2]int32{day, day}, secs: int32(secs % 86400), clock: clock, zone: zone}
 }
+
+var unconfirmed = pattern.New(`(?i)^\s*(unconfirmed|pending)\s*$`)
+
+// isUnconfirmed reports whether a cell has the word that wallets write in place of a time.
+func isUnconfirmed(cell string) bool { return unconfirmed.MatchString(cell) }

@@ -83,7 +83,7 @@ func amount(cell string) (digits, sign string) {
 // isAmount reports a number, with the sign of a currency or without.
 func isAmount(cell string) bool {
 	digits, sign := amount(cell)
-	if !number(noMarks.Replace(digits)) || strings.HasPrefix(sign, "#") { // #DIV/0!
+	if !number(stripSeparators(digits)) || strings.HasPrefix(sign, "#") { // #DIV/0!
 		return false
 	}
 	word := strings.ToLower(strings.Trim(sign, ". "))
@@ -120,7 +120,7 @@ func marksOf(cells iter.Seq[string]) (m marks, open string) {
 				return german, ""
 			}
 			return english, ""
-		case points+commas == 1 && grouped.MatchString(v) && v[0] != '0':
+		case points+commas == 1 && hasDigitGroups(v) && v[0] != '0':
 			open = cell
 		case commas == 1, points > 1:
 			return german, ""
@@ -134,7 +134,7 @@ func marksOf(cells iter.Seq[string]) (m marks, open string) {
 // plain writes a number with a point and without groups.
 func (m marks) plain(digits string) (string, error) {
 	n := digits
-	if strings.IndexByte(n, m.group) >= 0 && grouped.MatchString(n) { // else 12.5 among numbers such as 47,50 would be 125
+	if strings.IndexByte(n, m.group) >= 0 && hasDigitGroups(n) { // else 12.5 among numbers such as 47,50 would be 125
 		n = strings.ReplaceAll(n, string(m.group), "")
 	}
 	if m.decimal != '.' && !strings.Contains(n, ".") {
@@ -145,3 +145,9 @@ func (m marks) plain(digits string) (string, error) {
 	}
 	return n, nil
 }
+
+// stripSeparators removes all points and commas from a number.
+func stripSeparators(digits string) string { return noMarks.Replace(digits) }
+
+// hasDigitGroups reports whether a number may be written in groups of three digits, as 1,234 is.
+func hasDigitGroups(digits string) bool { return grouped.MatchString(digits) }

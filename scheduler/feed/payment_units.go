@@ -26,10 +26,8 @@ var inParts = []struct {
 // unitIn finds the coin and how many of a unit are one, in the name of a column or beside
 // an amount.
 func unitIn(text string) (coin string, scale int64) {
-	text, scale = strings.ReplaceAll(camel.ReplaceAllString(text, "$1 $2"), "_", " "), 1
-	if m := inBrackets.FindStringSubmatch(text); m != nil {
-		coin = m[1]
-	}
+	text, scale = splitWords(text), 1
+	coin = codeInBrackets(text)
 	for _, part := range inParts {
 		if m := part.name.FindStringSubmatch(text); m != nil {
 			if scale = part.scale; len(m) > 1 {
@@ -76,10 +74,10 @@ func (p *payments) whole(column int) bool {
 	large := false
 	for _, cells := range p.rows {
 		digits, sign := amount(cell(cells, column))
-		if sign != "" || strings.Contains(digits, ".") || strings.Contains(strings.ToLower(digits), "e-") || strings.Contains(digits, ",") && (digits[0] == '0' || !grouped.MatchString(digits)) {
+		if sign != "" || strings.Contains(digits, ".") || strings.Contains(strings.ToLower(digits), "e-") || strings.Contains(digits, ",") && (digits[0] == '0' || !hasDigitGroups(digits)) {
 			return false
 		}
-		large = large || len(strings.Trim(noMarks.Replace(digits), "-")) > 3
+		large = large || len(strings.Trim(stripSeparators(digits), "-")) > 3
 	}
 	return large
 }
@@ -91,7 +89,7 @@ var ticker = pattern.New(`^[A-Z][A-Z0-9]{1,9}$`)
 func isCoins(cell string) bool {
 	digits, sign := amount(cell)
 	word := strings.ToUpper(sign)
-	return strings.HasPrefix(cell, "#") || number(noMarks.Replace(digits)) && (sign == "" || ticker.MatchString(word) && !ofStates.MatchString(word))
+	return strings.HasPrefix(cell, "#") || number(stripSeparators(digits)) && (sign == "" || ticker.MatchString(word) && !ofStates.MatchString(word))
 }
 
 // coins is the column that names the coin: of several the one with short names.

@@ -1,12 +1,10 @@
 package feed
 
 import (
-	"cmp"
 	"fmt"
 	"math/big"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
@@ -48,11 +46,7 @@ func ReadPayments(name string, data []byte, ask AskPayments) (list []ledger.Paym
 }
 
 func paymentTable(name string, data []byte, encoding string) (*table, error) {
-	letters := pageOf(encoding)
-	if encoding != "" && letters == nil {
-		return nil, workload.Errorf(workload.Invalid, "encoding: %q is not known", encoding).Hint("one of %s", strings.Join(pageNames(), ", "))
-	}
-	in, err := textInPage(name, data, letters)
+	in, err := textInPage(name, data, encoding)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +56,7 @@ func paymentTable(name string, data []byte, encoding string) (*table, error) {
 	head := strings.TrimLeft(in.body[:min(len(in.body), 4096)], " \t\r\n")
 	var t *table
 	switch {
-	case strings.HasPrefix(in.body, zipStart):
+	case in.isWorkbook():
 		t, err = readWorkbook(name, in.body, &Ask{})
 	case strings.HasPrefix(head, "{"), strings.HasPrefix(head, "["):
 		var lists []*table
@@ -122,26 +116,11 @@ func hasTime(column string) bool {
 	return len(words) > 0 && isTime(words[len(words)-1])
 }
 
-var (
-	flagIn = pattern.New(`\(sluice feed check: (--(?:[^)']|'[^']*')*)\)(.*)$`)
-	keyIn  = pattern.New(`or (\w+): `)
-)
-
-// asFlags has questions name the flags of an import, where the reader of series would
-// name the keys of a feed.
-func asFlags(err error) error {
-	if m := flagIn.FindStringSubmatch(workload.NextOf(err)); m != nil {
-		return workload.Errorf(workload.KindOf(err), "%w", err).Hint("give %s%s", m[1], keyIn.ReplaceAllString(m[2], "or --$1 "))
-	}
-	return err
-}
-
 // What columns are called. Names of several words are compared with blanks between them.
 var (
 	amountName  = pattern.New(`\b((?:coin|in)?amount|reward|rewards|profit|earning|earnings|earned|payout|paid|income|revenue|credit|value|received|quantity|qty|change|effect|montant|betrag|menge|total)\b|сумма|金额|金額|数量|數量|收益|報酬|금액|수량|수익`)
 	noCoins     = pattern.New(`\b(usd|eur|gbp|jpy|cad|chf|cny|fiat|equivalent|countervalue|exchange|rate|price|balance|then|now|hash|hashrate|fee|fees|difficulty|shares?|workers?|confirmations?|height|block|id|threshold|unit|per|bonus|referral|referrals|sent|out|outgoing|debit|sell|native)\b`)
 	coinName    = pattern.New(`^(coin|coins|currency|currency type|coin type|ticker|currency ticker|asset|amount unit|in ?currency|symbol|crypto|cryptocurrency|token|amount currency|received currency|incoming asset|amount/balance unit|w\x{e4}hrung|coin name|монета|валюта|币种|幣種|通貨|코인|통화)$`)
-	inBrackets  = pattern.New(`[(\[]\s*([A-Z][A-Z0-9]{1,9})\s*[)\]]`)
 	txName      = pattern.New(`^(tx|tx ?id|tx ?hash|txn|txn hash|hash|transaction|transaction id|transaction hash|operation hash|in ?txid|payment id|交易(哈希|id|號|号)|交易哈希值|取引id|거래id)$`)
 	otherTxName = pattern.New(`\b(tx|txn|trx\.?|transaction|payment) ?(id|hash)$`)
 	noTxName    = pattern.New(`block|\bout|withdraw|address|key|worker|account|\bfrom\b|\bto\b`)
@@ -164,21 +143,13 @@ type payments struct {
 	sorter
 }
 
-// spoken writes a column's name as people say it: transaction_id, TransactionID.
-func spoken(name string) string {
-	name = inBrackets.ReplaceAllString(name, " ")
-	name = strings.ReplaceAll(camel.ReplaceAllString(name, "$1 $2"), "_", " ")
-	return strings.ToLower(strings.Join(strings.Fields(strings.Trim(name, " :*#-")), " "))
-}
-
 func (p *payments) named(form *pattern.Pattern) int {
 	return slices.IndexFunc(p.columns, func(c string) bool { return form.MatchString(spoken(c)) })
 }
 
 // inMoney reports a column such as "Amount (USD)".
 func inMoney(column string) bool {
-	m := inBrackets.FindStringSubmatch(column)
-	return m != nil && ofStates.MatchString(m[1])
+	return ofStates.MatchString(codeInBrackets(column))
 }
 
 // ofStates are the currencies in which pools tell what coins were worth.
@@ -189,7 +160,7 @@ func (p *payments) find() error {
 	r, _ := p.clock()
 	p.who = payerOf(p.columns)
 	for _, c := range p.timeColumns() { // one that all rows have
-		if r.at >= 0 && !lateName.MatchString(p.columns[c]) && !endName.MatchString(p.columns[c]) && p.gaps(c) < p.gaps(r.at) {
+		if r.at >= 0 && mayBeStart(p.columns[c]) && p.gaps(c) < p.gaps(r.at) {
 			r.at = c
 		}
 	}
@@ -271,28 +242,6 @@ func (p *payments) gaps(column int) (n int) {
 	return n
 }
 
-// joinClock puts the time of day that stands in a column beside days behind them.
-func (p *payments) joinClock(at int) {
-	if !p.most(at, func(c string) bool { m, ok := p.moment(c); return ok && !m.clock }) {
-		return
-	}
-	for clock := range p.columns {
-		if clock == at || !p.most(clock, func(c string) bool { return strings.Contains(c, ":") && isTime("2026-01-01 "+c) }) {
-			continue
-		}
-		for i, row := range p.rows {
-			if beside := cell(row, clock); beside != "" && at < len(row) {
-				p.rows[i] = slices.Clone(row)
-				if m, ok := p.moment(row[at]); ok && !isTime(row[at]) { // a spreadsheet's number of the day
-					p.rows[i][at] = time.Unix(m.wall(dayFirst), 0).UTC().Format(time.DateOnly)
-				}
-				p.rows[i][at] += " " + beside
-			}
-		}
-		return
-	}
-}
-
 func (p *payments) findAmount(r roles) error {
 	var found, totals []int
 	named, said := p.ask.Amount, ""
@@ -362,7 +311,7 @@ func (p *payments) read() ([]ledger.Payment, error) {
 	if err := p.direction(); err != nil {
 		return nil, err
 	}
-	var rows, sent []row
+	var rows, sent []int
 	kept, paid := map[int]*big.Rat{}, map[int]*big.Rat{} // to the pool
 	left := map[string]int{}
 	for i := range p.rows {
@@ -375,27 +324,27 @@ func (p *payments) read() ([]ledger.Payment, error) {
 			return nil, wrong
 		}
 		switch n := len(rows); {
-		case is == poolFee && n > 0 && strings.TrimSpace(cell(p.rows[i], p.at)) == strings.TrimSpace(cell(p.rows[rows[n-1].index], p.at)): // the pool writes what it kept beside it
-			of := rows[n-1].index
+		case is == poolFee && n > 0 && strings.TrimSpace(cell(p.rows[i], p.at)) == strings.TrimSpace(cell(p.rows[rows[n-1]], p.at)): // the pool writes what it kept beside it
+			of := rows[n-1]
 			kept[of].Sub(kept[of], v.Abs(v))
 			paid[of] = v
 		case is == income:
-			rows, kept[i] = append(rows, row{index: i}), v
+			rows, kept[i] = append(rows, i), v
 			if fee, ok := new(big.Rat).SetString(cell(p.rows[i], p.column(p.who.fee))); ok && fee.Sign() > 0 {
 				paid[i] = fee
 			}
 		default:
 			if left[why]++; is == outgoing && v != nil && v.Sign() != 0 && p.txOf(p.rows[i]) != "" {
-				sent, kept[i] = append(sent, row{index: i}), v.Abs(v)
+				sent, kept[i] = append(sent, i), v.Abs(v)
 			}
 		}
 	}
 	gone := map[string]bool{}
 	for _, r := range sent {
-		gone[p.txOf(p.rows[r.index])] = true
+		gone[p.txOf(p.rows[r])] = true
 	}
-	rows = slices.DeleteFunc(rows, func(r row) bool { // one account of the wallet paid another
-		moved := !p.mines && gone[p.txOf(p.rows[r.index])]
+	rows = slices.DeleteFunc(rows, func(r int) bool { // one account of the wallet paid another
+		moved := !p.mines && gone[p.txOf(p.rows[r])]
 		if moved {
 			left["transfer within the wallet"]++
 		}
@@ -421,14 +370,14 @@ func (p *payments) read() ([]ledger.Payment, error) {
 
 // sent are the transactions by which coins left a wallet whose lots count as paid. A pool's
 // credits do not: their payout is the payment.
-func (p *payments) sent(lots []ledger.Payment, rows []row, amounts map[int]*big.Rat) (out []ledger.Payment) {
+func (p *payments) sent(lots []ledger.Payment, rows []int, amounts map[int]*big.Rat) (out []ledger.Payment) {
 	paid, seen := map[workload.CoinName]bool{}, map[string]bool{}
 	for _, l := range lots {
 		paid[l.Coin], seen[l.Tx] = paid[l.Coin] || l.Kind == ledger.Paid, true
 	}
 	for _, r := range rows {
-		coin, _ := p.coinOf(r.index)
-		if tx, nano := p.txOf(p.rows[r.index]), p.nano(amounts[r.index]); paid[coin] && !seen[tx] && nano.IsInt64() && nano.Sign() > 0 {
+		coin, _ := p.coinOf(r)
+		if tx, nano := p.txOf(p.rows[r]), p.nano(amounts[r]); paid[coin] && !seen[tx] && nano.IsInt64() && nano.Sign() > 0 {
 			seen[tx], out = true, append(out, ledger.Payment{At: lots[0].At, Coin: coin, Nano: nano.Int64(), Kind: ledger.Sent, Tx: tx})
 		}
 	}
@@ -469,31 +418,30 @@ func (p *payments) addMore(v *big.Rat, i int, mark marks) error {
 	return nil
 }
 
-func (p *payments) lots(rows []row, kept, paid map[int]*big.Rat) ([]ledger.Payment, error) {
-	c := clocks{table: p.table, roles: roles{p.at, -1, -1, -1, -1, -1}, rows: rows, ask: Ask{FeedSource: config.FeedSource{Zone: p.ask.Zone, Dates: p.ask.Dates, Times: "begin"}}, who: p.who.publisher()}
-	if err := c.settle(); err != nil {
+func (p *payments) lots(rows []int, kept, paid map[int]*big.Rat) ([]ledger.Payment, error) {
+	timed, err := p.SortByTime(p.at, rows, Ask{FeedSource: config.FeedSource{Zone: p.ask.Zone, Dates: p.ask.Dates, Times: "begin"}}, p.who.publisher())
+	if err != nil {
 		return nil, err
 	}
-	slices.SortStableFunc(c.rows, func(a, b row) int { return cmp.Compare(a.at, b.at) })
 	kind := ledger.Credited
 	if len(p.txs) > 0 || p.worded {
 		kind = ledger.Paid
 	}
 	var out []ledger.Payment
 	times := map[ledger.Payment]int{}
-	for _, r := range c.rows {
-		coin, err := p.coinOf(r.index)
+	for _, r := range timed {
+		coin, err := p.coinOf(r.Index)
 		if err != nil {
 			return nil, err
 		}
-		cells := p.rows[r.index]
-		whole := p.nano(kept[r.index])
+		cells := p.rows[r.Index]
+		whole := p.nano(kept[r.Index])
 		if whole.Sign() <= 0 || !whole.IsInt64() {
-			return nil, p.bad(r.index, fmt.Errorf("%q is no amount of coins that can be booked", cell(cells, p.amount)))
+			return nil, p.bad(r.Index, fmt.Errorf("%q is no amount of coins that can be booked", cell(cells, p.amount)))
 		}
-		one := ledger.Payment{At: workload.InstantOf(time.Unix(r.at, 0)), Coin: coin, Nano: whole.Int64(), Kind: kind,
+		one := ledger.Payment{At: r.At, Coin: coin, Nano: whole.Int64(), Kind: kind,
 			Worker: field(cells, p.worker), Tx: p.txOf(cells), Address: field(cells, p.address)}
-		if fee := paid[r.index]; fee != nil {
+		if fee := paid[r.Index]; fee != nil {
 			one.Fee = p.nano(fee).Int64()
 		}
 		if len(p.txs) > 0 && one.Tx == "" { // it stands on the pool's account

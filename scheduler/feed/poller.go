@@ -167,7 +167,7 @@ func (p *Poller) Series(ctx context.Context, set *config.Set, name string, now w
 		return Series{}, "", workload.Errorf(workload.NotFound, "there is no feed %.100q", name).Hint("sluice policy get Feed")
 	}
 	for i, src := range d.Feed.Sources {
-		ask := AskOf(set, d, src)
+		ask := queryOf(set, d, src)
 		var why error
 		if s, source, why = p.series(ctx, ask, p.day(set, d, src), now); len(s.Points) > 0 {
 			if why != nil {
@@ -184,7 +184,7 @@ func (p *Poller) Series(ctx context.Context, set *config.Set, name string, now w
 
 // observe reads a source. There may be an observation beside an error.
 func (p *Poller) observe(ctx context.Context, set *config.Set, d config.Document, src config.FeedSource, now workload.Instant) (market.Observation, []string, error) {
-	ask := AskOf(set, d, src)
+	ask := queryOf(set, d, src)
 	point, source, notes, err := p.read(ctx, ask, p.day(set, d, src), now)
 	if point.Value == "" {
 		return market.Observation{}, nil, err
@@ -207,10 +207,23 @@ func AskOf(set *config.Set, d config.Document, src config.FeedSource) Ask {
 		ask.Currency = set.Cluster().Currency
 	}
 	ask.Converts = pairsOf(set, d.Name)
-	if src.Public.Source != "" {
-		ask.figure, ask.pages = d.Feed.Figure(), pagesOf(set, src)
-	}
 	return ask
+}
+
+// query describes how one source of a feed is read.
+type query struct {
+	Ask
+	// A public source is asked for figure, and pages are its addresses.
+	figure config.Figure
+	pages  []config.FeedSource
+}
+
+func queryOf(set *config.Set, d config.Document, src config.FeedSource) query {
+	q := query{Ask: AskOf(set, d, src)}
+	if src.Public.Source != "" {
+		q.figure, q.pages = d.Feed.Figure(), pagesOf(set, src)
+	}
+	return q
 }
 
 // siteZone is the zone of the sites that a feed is for: those whose tariff names it,
@@ -237,7 +250,7 @@ func siteZone(set *config.Set, feed string) string {
 }
 
 // read is the value of a source that is in force.
-func (p *Poller) read(ctx context.Context, ask Ask, today time.Time, now workload.Instant) (point Point, source string, notes []string, err error) {
+func (p *Poller) read(ctx context.Context, ask query, today time.Time, now workload.Instant) (point Point, source string, notes []string, err error) {
 	s, source, err := p.series(ctx, ask, today, now)
 	if len(s.Points) == 0 {
 		return Point{}, source, nil, err
@@ -247,22 +260,22 @@ func (p *Poller) read(ctx context.Context, ask Ask, today time.Time, now workloa
 	}
 	point, ok := s.At(now, p.Replay)
 	if !ok {
-		return Point{}, source, nil, workload.Errorf(workload.Unavailable, "%s begins only at %s", source, clock(s.Points[0].At))
+		return Point{}, source, nil, workload.Errorf(workload.Unavailable, "%s begins only at %s", source, s.Points[0].At.Time().UTC().Format(time.RFC3339))
 	}
 	return point, source, s.Notes, err
 }
 
 // series is all that a source says; one value without a time is of now. There may be
 // a series beside an error: an address that fails was read before.
-func (p *Poller) series(ctx context.Context, ask Ask, today time.Time, now workload.Instant) (s Series, source string, err error) {
+func (p *Poller) series(ctx context.Context, ask query, today time.Time, now workload.Instant) (s Series, source string, err error) {
 	switch {
 	case ask.Value != "":
 		// A constant is as fresh as the moment it is asked for, to the hour, so
 		// that it does not become a new observation at every poll.
-		s, err = single(Point{At: now - now%workload.HourMillis, Value: ask.Value}, ask)
+		s, err = single(Point{At: now - now%workload.HourMillis, Value: ask.Value}, ask.Ask)
 		return s, "constant", err
 	case ask.File != "":
-		s, err = p.file(ask)
+		s, err = p.file(ask.Ask)
 		return s, ask.File, err
 	case ask.Public.Source != "":
 		s, err = p.public(ctx, ask, now)
@@ -276,7 +289,7 @@ func (p *Poller) series(ctx context.Context, ask Ask, today time.Time, now workl
 		if a.version == 0 {
 			return Series{}, shown(ask.URL), a.err
 		}
-		if s, err = p.answer(ask, r, a); err == nil {
+		if s, err = p.answer(ask.Ask, r, a); err == nil {
 			err = a.err
 		}
 		if s.alone {
@@ -318,15 +331,7 @@ const settleTime = 2 * time.Second
 // answer reads the number or the series in an answer.
 func (p *Poller) answer(ask Ask, r request, a answer) (Series, error) {
 	return p.keep(ask, [2]any{r, a.version}, func() (Series, error) {
-		text := a.text
-		var err error
-		if text.body, err = part(text.body, ask.Path); err != nil {
-			return Series{}, err
-		}
-		if value := scalar(text.body); value != "" {
-			return valueAt(shown(ask.URL), a.text.body, value, ask)
-		}
-		return read(shown(ask.URL), text, ask)
+		return parseResponse(shown(ask.URL), a.text, ask)
 	})
 }
 

@@ -141,3 +141,16 @@ func parentOf(text, path string) (parent node, name string) {
 	}
 	return parent, name
 }
+
+// parseResponse reads the single number or the series to which the source's path leads.
+func parseResponse(name string, in text, ask Ask) (Series, error) {
+	selected, err := part(in.body, ask.Path)
+	if err != nil {
+		return Series{}, err
+	}
+	if value := scalar(selected); value != "" {
+		return valueAt(name, in.body, value, ask)
+	}
+	in.body = selected
+	return read(name, in, ask)
+}

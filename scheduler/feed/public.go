@@ -128,7 +128,7 @@ func (q *publicQuery) dated(o object, field string) {
 }
 
 // public reads a figure from a public source. It may return a series beside an error.
-func (p *Poller) public(ctx context.Context, ask Ask, now workload.Instant) (Series, error) {
+func (p *Poller) public(ctx context.Context, ask query, now workload.Instant) (Series, error) {
 	q := &publicQuery{figure: ask.figure, id: ask.Public.ID, currency: ask.Currency, at: now}
 	want, _ := unitOf(ask.Unit, "")
 	if ask.figure == config.FigureHashprice {

@@ -73,7 +73,7 @@ func tableOf(name string, in text, ask *Ask) (t *table, err error) {
 		_, head, _ = strings.Cut(head, "\n")
 	}
 	switch {
-	case strings.HasPrefix(text, zipStart):
+	case in.isWorkbook():
 		t, err = readWorkbook(name, text, ask)
 	case strings.HasPrefix(head, "<"):
 		t, err = readXML(name, text, ask.Column)

@@ -16,7 +16,7 @@ func Rows(name string, data []byte) (rows [][]string, lines []int, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	if strings.HasPrefix(in.body, zipStart) {
+	if in.isWorkbook() {
 		return nil, nil, workload.Errorf(workload.Invalid, "%s is a workbook", name).Hint("save the sheet as CSV (UTF-8)")
 	}
 	r := csv.NewReader(strings.NewReader(in.body))

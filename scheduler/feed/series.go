@@ -94,3 +94,16 @@ func (s Series) span() workload.Instant {
 	days := (last + step - first + day - 1) / day
 	return max(days, 1) * day
 }
+
+// Until is the end of the last value's own step.
+func (s Series) Until() workload.Instant {
+	n := len(s.Points)
+	if n == 0 {
+		return 0
+	}
+	step := workload.Instant(workload.HourMillis)
+	if n > 1 {
+		step = max(s.Points[n-1].At-s.Points[n-2].At, 1)
+	}
+	return s.Points[n-1].At + step
+}

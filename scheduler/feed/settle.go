@@ -350,3 +350,49 @@ func (c *clocks) sorted() error {
 	}
 	return nil
 }
+
+// joinClock puts the time of day that stands in a column beside days behind them.
+func (t *table) joinClock(at int) {
+	if !t.most(at, func(c string) bool { m, ok := t.moment(c); return ok && !m.clock }) {
+		return
+	}
+	for clock := range t.columns {
+		if clock == at || !t.most(clock, func(c string) bool { return strings.Contains(c, ":") && isTime("2026-01-01 "+c) }) {
+			continue
+		}
+		for i, row := range t.rows {
+			if beside := cell(row, clock); beside != "" && at < len(row) {
+				t.rows[i] = slices.Clone(row)
+				if m, ok := t.moment(row[at]); ok && !isTime(row[at]) { // a spreadsheet's number of the day
+					t.rows[i][at] = time.Unix(m.wall(dayFirst), 0).UTC().Format(time.DateOnly)
+				}
+				t.rows[i][at] += " " + beside
+			}
+		}
+		return
+	}
+}
+
+// TimedRow is the index of a table's row, with the instant of that row.
+type TimedRow struct {
+	Index int
+	At    workload.Instant
+}
+
+// SortByTime reads the times of some rows from one column, and returns the rows with the oldest
+// first. The publisher may be nil.
+func (t *table) SortByTime(column int, indexes []int, ask Ask, who *publisher) ([]TimedRow, error) {
+	c := clocks{table: t, roles: roles{column, -1, -1, -1, -1, -1}, ask: ask, who: who}
+	for _, i := range indexes {
+		c.rows = append(c.rows, row{index: i})
+	}
+	if err := c.settle(); err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(c.rows, func(a, b row) int { return cmp.Compare(a.at, b.at) })
+	timed := make([]TimedRow, len(c.rows))
+	for i, r := range c.rows {
+		timed[i] = TimedRow{Index: r.index, At: workload.InstantOf(time.Unix(r.at, 0))}
+	}
+	return timed, nil
+}

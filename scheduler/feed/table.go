@@ -183,7 +183,7 @@ func (t *table) heading() error {
 	first := firstRow(all)
 	if first < len(all) { // rows with a flaw are rows too
 		at := slices.IndexFunc(all[first], isTime)
-		for first > 1 && len(all[first-1]) == len(all[first]) && (isTime(cell(all[first-1], at)) && !isTitle(all[first-1]) || unconfirmed.MatchString(cell(all[first-1], at))) {
+		for first > 1 && len(all[first-1]) == len(all[first]) && (isTime(cell(all[first-1], at)) && !isTitle(all[first-1]) || isUnconfirmed(cell(all[first-1], at))) {
 			first--
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
@@ -38,11 +39,18 @@ type text struct {
 	growing bool   // somebody may be writing its last line
 }
 
+// isWorkbook reports whether the text is an Excel file.
+func (t text) isWorkbook() bool { return strings.HasPrefix(t.body, zipStart) }
+
 // textOf reads a file, whatever program saved or packed it.
-func textOf(name string, data []byte) (text, error) { return textInPage(name, data, nil) }
+func textOf(name string, data []byte) (text, error) { return textInPage(name, data, "") }
 
 // textInPage reads a file whose letters are in a code page; nil: as it looks.
-func textInPage(name string, data []byte, letters *codePage) (text, error) {
+func textInPage(name string, data []byte, encoding string) (text, error) {
+	letters := pageOf(encoding)
+	if encoding != "" && letters == nil {
+		return text{}, workload.Errorf(workload.Invalid, "encoding: %q is not known", encoding).Hint("one of %s", strings.Join(pageNames(), ", "))
+	}
 	data, err := unpack(data)
 	note, doubt := "", ""
 	if err == nil && isWorkbook(data) {

@@ -50,7 +50,7 @@ func zoneOf(text string) (*time.Location, error) {
 			return zone, nil
 		}
 	}
-	for _, word := range zoneWords.FindAllString(strings.ReplaceAll(camel.ReplaceAllString(capitals.ReplaceAllString(text, "$1 $2"), "$1 $2"), "_", " "), -1) {
+	for _, word := range zoneWords.FindAllString(splitWords(capitals.ReplaceAllString(text, "$1 $2")), -1) {
 		switch w, a := strings.ToLower(word), abbreviations[strings.ToLower(word)]; {
 		case w == "utc" || w == "gmt" || w == "zulu":
 			return time.UTC, nil

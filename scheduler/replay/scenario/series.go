@@ -173,7 +173,7 @@ func (l *loader) prices(all []series, from, until workload.Instant) (p replay.Pr
 		switch {
 		case slices.Contains(energy, s.name) && !s.constant:
 			s.Points = append(slices.Clip(s.Points), feed.Point{At: max(s.until, s.Points[len(s.Points)-1].At+1), Value: s.Points[len(s.Points)-1].Value})
-			p.Energy[s.name] = s.Curve(from-market.CurvePast, until, false, func(point feed.Point) (int64, bool) { return observe(s, point).Value, true })
+			p.Energy[s.name] = feed.Curve(s.Series, from-market.CurvePast, until, false, func(point feed.Point) (int64, bool) { return observe(s, point).Value, true })
 		case s.recorded != nil:
 			p.Others[s.name] = s.recorded
 		default:
