@@ -10,8 +10,8 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/books"
+	"github.com/sluice-project/sluice/scheduler/books/payouts"
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/feed"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -90,7 +90,7 @@ func (in *importer) file() string { return cmp.Or(in.req.GetFile(), "payments") 
 
 func (in *importer) read() ([]ledger.Payment, []string, error) {
 	req, name := in.req, in.file()
-	ask := feed.AskPayments{Coin: req.GetCoin(), Zone: req.GetZone(), Amount: req.GetAmount(), Dates: req.GetDates(), Encoding: req.GetEncoding(), Where: map[string]string{},
+	ask := payouts.ReadOptions{Coin: req.GetCoin(), Zone: req.GetZone(), Amount: req.GetAmount(), Dates: req.GetDates(), Encoding: req.GetEncoding(), Where: map[string]string{},
 		Income: req.GetIncome(), NoIncome: req.GetNoIncome()}
 	if !slices.Contains([]string{"", "day-first", "month-first", "year-first"}, ask.Dates) {
 		return nil, nil, workload.Errorf(workload.Invalid, "dates: %q is neither day-first, month-first nor year-first", ask.Dates)
@@ -119,7 +119,7 @@ func (in *importer) read() ([]ledger.Payment, []string, error) {
 	if len(data) == 0 {
 		data = []byte(req.GetText())
 	}
-	payments, notes, err := feed.ReadPayments(name, data, ask)
+	payments, notes, err := payouts.Read(name, data, ask)
 	if err != nil {
 		return nil, nil, err
 	}

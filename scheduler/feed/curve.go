@@ -5,6 +5,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -19,12 +20,12 @@ func (p *Poller) Curves(ctx context.Context, set *config.Set, quotes market.Quot
 		s, _, err := p.Series(ctx, set, name, now)
 		switch {
 		case err != nil || len(d.Feed.Sources) == 1 && d.Feed.Sources[0].Value != "":
-		case s.alone || d.Feed.Gate.Agree > 1:
+		case s.Timeless || d.Feed.Gate.Agree > 1:
 			if fresh && q.Unit == market.UnitEnergy {
 				out[name] = market.Curve{From: hour, Micro: []int64{q.Value}}
 			}
 		default:
-			out[name] = Curve(s, hour-market.CurvePast, hour+market.CurveAhead, p.Replay, func(point Point) (int64, bool) {
+			out[name] = Curve(s, hour-market.CurvePast, hour+market.CurveAhead, p.Replay, func(point tabular.Point) (int64, bool) {
 				o, err := market.ConvertQuote(name, point.Value, d.Feed.Unit, d.Feed.Currency, point.At, "")
 				if err == nil && (d.Feed.Gate.Min != "" || d.Feed.Gate.Max != "") {
 					err = p.gate(d, point, o)
@@ -44,7 +45,7 @@ const curveSamples = 12
 
 // Curve is the mean of each hour from one full hour to another, as far as the series reaches.
 // micro reads a value; an hour with a value that it refuses has no price.
-func Curve(s Series, from, until workload.Instant, replay bool, micro func(Point) (int64, bool)) market.Curve {
+func Curve(s tabular.Series, from, until workload.Instant, replay bool, micro func(tabular.Point) (int64, bool)) market.Curve {
 	if len(s.Points) == 0 {
 		return market.Curve{}
 	}
@@ -52,7 +53,7 @@ func Curve(s Series, from, until workload.Instant, replay bool, micro func(Point
 		from, until = max(from, market.HourOf(s.Points[0].At)), min(until, market.HourOf(s.Until()))
 	}
 	c := market.Curve{From: from}
-	var last Point
+	var last tabular.Point
 	var value int64
 	var good bool
 	for hour := from; hour < until; hour += workload.HourMillis {

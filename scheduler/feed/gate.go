@@ -8,12 +8,13 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
 // gate refuses a value that is not to be believed: beyond the limits of its feed, or,
 // where it has none, a thousand times what was said before.
-func (p *Poller) gate(d config.Document, point Point, o market.Observation) error {
+func (p *Poller) gate(d config.Document, point tabular.Point, o market.Observation) error {
 	value, _ := new(big.Rat).SetString(point.Value)
 	for _, limit := range []struct {
 		text, word string
@@ -37,7 +38,7 @@ func (p *Poller) gate(d config.Document, point Point, o market.Observation) erro
 		last = max(math.Abs(last), 10_000)
 		now = max(math.Abs(now), 10_000)
 	}
-	if ratio := now / last; ratio >= aLeap || ratio <= 1.0/aLeap {
+	if ratio := now / last; ratio >= tabular.JumpFactor || ratio <= 1.0/tabular.JumpFactor {
 		return workload.Errorf(workload.Invalid, "%s is hundreds of times more, or less, than the value before: more likely another unit, column or decimal mark", point.Value).
 			Hint("check the source; if the value is right, raise the limit: gate: {max: %s}", point.Value)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -17,11 +18,11 @@ import (
 type Past struct {
 	poller *Poller
 	set    *config.Set
-	series map[string]Series
+	series map[string]tabular.Series
 }
 
 // Past reads the feeds of a policy, each file once.
-func (p *Poller) Past(set *config.Set) *Past { return &Past{p, set, map[string]Series{}} }
+func (p *Poller) Past(set *config.Set) *Past { return &Past{p, set, map[string]tabular.Series{}} }
 
 // TellsPast reports a feed that can be read for past times. An address only knows the present.
 func TellsPast(f *config.Feed) bool {
@@ -47,10 +48,10 @@ func (r *Past) At(name string, at workload.Instant) (o market.Observation, until
 	f, src := d.Feed, d.Feed.Sources[0]
 	s, read := r.series[name]
 	if !read {
-		if ask := AskOf(r.set, d, src); src.File != "" {
+		if ask := OptionsOf(r.set, d, src); src.File != "" {
 			s, _ = r.poller.file(ask) // the poll tells what is wrong with it
 		} else {
-			s, _ = single(Point{Value: src.Value}, ask)
+			s, _ = tabular.SingleValue(tabular.Point{Value: src.Value}, ask)
 		}
 		r.series[name] = s
 	}
@@ -67,7 +68,7 @@ func (r *Past) At(name string, at workload.Instant) (o market.Observation, until
 	return o, until, err == nil && !(market.Quote{Observation: o}).Stale(f, at)
 }
 
-func (r *Past) observed(d config.Document, s Series, at workload.Instant) (o market.Observation, until workload.Instant, ok bool) {
+func (r *Past) observed(d config.Document, s tabular.Series, at workload.Instant) (o market.Observation, until workload.Instant, ok bool) {
 	f := d.Feed
 	quote := func(i int) (market.Observation, bool) {
 		if i < 0 || i >= len(s.Points) {
@@ -76,13 +77,13 @@ func (r *Past) observed(d config.Document, s Series, at workload.Instant) (o mar
 		o, err := market.ConvertQuote(d.Name, s.Points[i].Value, f.Unit, f.Currency, s.Points[i].At, f.Sources[0].File)
 		return o, err == nil
 	}
-	if s.alone {
+	if s.Timeless {
 		o, ok = quote(0)
 		o.At, o.Source = at-at%workload.HourMillis, "constant"
 		return o, 0, ok
 	}
 	i := sort.Search(len(s.Points), func(i int) bool { return s.Points[i].At > at }) - 1
-	if o, ok = quote(i); !ok || r.poller.Replay && at >= s.Points[0].At+s.span() { // a replay has begun anew there
+	if o, ok = quote(i); !ok || r.poller.Replay && at >= s.Points[0].At+s.Span() { // a replay has begun anew there
 		return o, 0, false
 	}
 	if (f.Gate.Min != "" || f.Gate.Max != "") && r.poller.gate(d, s.Points[i], o) != nil {

@@ -1,3 +1,7 @@
+// Package feed polls prices, difficulties and exchange rates from files, URLs and constants.
+//
+// Package tabular reads their formats. This package decides when to read, checks each value
+// against its feed's gate, and makes observations and hourly price curves of the values.
 package feed
 
 import (
@@ -13,6 +17,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -38,7 +43,7 @@ type Poller struct {
 // kept is a series that was read, as long as its text is the same.
 type kept struct {
 	version any
-	series  Series
+	series  tabular.Series
 	err     error
 }
 
@@ -101,7 +106,7 @@ func (p *Poller) day(set *config.Set, d config.Document, src config.FeedSource) 
 	if name == "" {
 		name = siteZone(set, d.Name)
 	}
-	zone, err := namedZone(name)
+	zone, err := tabular.LoadZone(name)
 	if err != nil {
 		zone = time.UTC
 	}
@@ -158,13 +163,13 @@ func (p *Poller) feed(ctx context.Context, set *config.Set, d config.Document, n
 
 // Series is all that a feed says now, of the first source that answers, and where
 // that is. NotFound: the policy has no such feed.
-func (p *Poller) Series(ctx context.Context, set *config.Set, name string, now workload.Instant) (s Series, source string, err error) {
+func (p *Poller) Series(ctx context.Context, set *config.Set, name string, now workload.Instant) (s tabular.Series, source string, err error) {
 	d, found := set.Lookup(config.Key{Kind: config.KindFeed, Name: name})
 	if prices, _ := set.Get(config.Key{Kind: config.KindPrices, Name: name}); !found && prices.Prices != nil {
-		return Series{}, "", workload.Errorf(workload.Invalid, "%s is no feed", prices.Key()).Hint("name one of its feeds: %s", few(prices.Feeds()))
+		return tabular.Series{}, "", workload.Errorf(workload.Invalid, "%s is no feed", prices.Key()).Hint("name one of its feeds: %s", tabular.JoinNames(prices.Feeds()))
 	}
 	if !found {
-		return Series{}, "", workload.Errorf(workload.NotFound, "there is no feed %.100q", name).Hint("sluice policy get Feed")
+		return tabular.Series{}, "", workload.Errorf(workload.NotFound, "there is no feed %.100q", name).Hint("sluice policy get Feed")
 	}
 	for i, src := range d.Feed.Sources {
 		ask := queryOf(set, d, src)
@@ -179,7 +184,7 @@ func (p *Poller) Series(ctx context.Context, set *config.Set, name string, now w
 			err = fmt.Errorf("source %d: %w", i+1, why)
 		}
 	}
-	return Series{}, "", err
+	return tabular.Series{}, "", err
 }
 
 // observe reads a source. There may be an observation beside an error.
@@ -200,8 +205,8 @@ func (p *Poller) observe(ctx context.Context, set *config.Set, d config.Document
 }
 
 // AskOf is what a feed says of a source.
-func AskOf(set *config.Set, d config.Document, src config.FeedSource) Ask {
-	ask := Ask{FeedSource: src, Unit: d.Feed.Unit, Currency: d.Feed.Currency, SiteZone: siteZone(set, d.Name),
+func OptionsOf(set *config.Set, d config.Document, src config.FeedSource) tabular.Options {
+	ask := tabular.Options{FeedSource: src, Unit: d.Feed.Unit, Currency: d.Feed.Currency, SiteZone: siteZone(set, d.Name),
 		Bounded: d.Feed.Gate.Min != "" || d.Feed.Gate.Max != ""}
 	if ask.Currency == "" {
 		ask.Currency = set.Cluster().Currency
@@ -212,14 +217,14 @@ func AskOf(set *config.Set, d config.Document, src config.FeedSource) Ask {
 
 // query describes how one source of a feed is read.
 type query struct {
-	Ask
+	tabular.Options
 	// A public source is asked for figure, and pages are its addresses.
 	figure config.Figure
 	pages  []config.FeedSource
 }
 
 func queryOf(set *config.Set, d config.Document, src config.FeedSource) query {
-	q := query{Ask: AskOf(set, d, src)}
+	q := query{Options: OptionsOf(set, d, src)}
 	if src.Public.Source != "" {
 		q.figure, q.pages = d.Feed.Figure(), pagesOf(set, src)
 	}
@@ -250,32 +255,32 @@ func siteZone(set *config.Set, feed string) string {
 }
 
 // read is the value of a source that is in force.
-func (p *Poller) read(ctx context.Context, ask query, today time.Time, now workload.Instant) (point Point, source string, notes []string, err error) {
+func (p *Poller) read(ctx context.Context, ask query, today time.Time, now workload.Instant) (point tabular.Point, source string, notes []string, err error) {
 	s, source, err := p.series(ctx, ask, today, now)
 	if len(s.Points) == 0 {
-		return Point{}, source, nil, err
+		return tabular.Point{}, source, nil, err
 	}
-	if s.alone {
+	if s.Timeless {
 		return s.Points[0], source, nil, err
 	}
 	point, ok := s.At(now, p.Replay)
 	if !ok {
-		return Point{}, source, nil, workload.Errorf(workload.Unavailable, "%s begins only at %s", source, s.Points[0].At.Time().UTC().Format(time.RFC3339))
+		return tabular.Point{}, source, nil, workload.Errorf(workload.Unavailable, "%s begins only at %s", source, s.Points[0].At.Time().UTC().Format(time.RFC3339))
 	}
 	return point, source, s.Notes, err
 }
 
 // series is all that a source says; one value without a time is of now. There may be
 // a series beside an error: an address that fails was read before.
-func (p *Poller) series(ctx context.Context, ask query, today time.Time, now workload.Instant) (s Series, source string, err error) {
+func (p *Poller) series(ctx context.Context, ask query, today time.Time, now workload.Instant) (s tabular.Series, source string, err error) {
 	switch {
 	case ask.Value != "":
 		// A constant is as fresh as the moment it is asked for, to the hour, so
 		// that it does not become a new observation at every poll.
-		s, err = single(Point{At: now - now%workload.HourMillis, Value: ask.Value}, ask.Ask)
+		s, err = tabular.SingleValue(tabular.Point{At: now - now%workload.HourMillis, Value: ask.Value}, ask.Options)
 		return s, "constant", err
 	case ask.File != "":
-		s, err = p.file(ask.Ask)
+		s, err = p.file(ask.Options)
 		return s, ask.File, err
 	case ask.Public.Source != "":
 		s, err = p.public(ctx, ask, now)
@@ -283,29 +288,29 @@ func (p *Poller) series(ctx context.Context, ask query, today time.Time, now wor
 	case ask.URL != "":
 		var r request
 		if r, err = p.request(ask.FeedSource, today); err != nil {
-			return Series{}, shown(ask.URL), err
+			return tabular.Series{}, shown(ask.URL), err
 		}
 		a := p.web.get(ctx, r, ask.Every, now)
 		if a.version == 0 {
-			return Series{}, shown(ask.URL), a.err
+			return tabular.Series{}, shown(ask.URL), a.err
 		}
-		if s, err = p.answer(ask.Ask, r, a); err == nil {
+		if s, err = p.answer(ask.Options, r, a); err == nil {
 			err = a.err
 		}
-		if s.alone {
-			s.Points = []Point{{At: a.at, Value: s.Points[0].Value}}
+		if s.Timeless {
+			s.Points = []tabular.Point{{At: a.at, Value: s.Points[0].Value}}
 		}
 		return s, shown(ask.URL), err
 	}
-	return Series{}, "", workload.Errorf(workload.Invalid, "the source names neither value, file nor url")
+	return tabular.Series{}, "", workload.Errorf(workload.Invalid, "the source names neither value, file nor url")
 }
 
 // file reads a file anew when it has changed. One that somebody is writing is read up
 // to its last whole line, or stays what it was.
-func (p *Poller) file(ask Ask) (Series, error) {
+func (p *Poller) file(ask tabular.Options) (tabular.Series, error) {
 	info, err := os.Stat(ask.File)
 	if err != nil {
-		return Series{}, workload.Errorf(workload.Unavailable, "cannot read %s: %w", ask.File, err)
+		return tabular.Series{}, workload.Errorf(workload.Unavailable, "cannot read %s: %w", ask.File, err)
 	}
 	type stamp struct { // the clock of files may be too coarse for two writes in a row
 		changed time.Time
@@ -313,14 +318,14 @@ func (p *Poller) file(ask Ask) (Series, error) {
 		settled bool
 	}
 	version := stamp{info.ModTime(), info.Size(), time.Since(info.ModTime()) >= settleTime}
-	return p.keep(ask, version, func() (Series, error) {
-		text, err := fileText(ask.File)
+	return p.keep(ask, version, func() (tabular.Series, error) {
+		text, err := tabular.DecodeFile(ask.File)
 		if err != nil {
-			return Series{}, err
+			return tabular.Series{}, err
 		}
-		text.growing = !version.settled
-		s, err := read(ask.File, text, ask)
-		return s.writtenAt(workload.InstantOf(info.ModTime())), err
+		text.Growing = !version.settled
+		s, err := tabular.ParseSeries(ask.File, text, ask)
+		return s.WrittenAt(workload.InstantOf(info.ModTime())), err
 	})
 }
 
@@ -329,14 +334,14 @@ func (p *Poller) file(ask Ask) (Series, error) {
 const settleTime = 2 * time.Second
 
 // answer reads the number or the series in an answer.
-func (p *Poller) answer(ask Ask, r request, a answer) (Series, error) {
-	return p.keep(ask, [2]any{r, a.version}, func() (Series, error) {
-		return parseResponse(shown(ask.URL), a.text, ask)
+func (p *Poller) answer(ask tabular.Options, r request, a answer) (tabular.Series, error) {
+	return p.keep(ask, [2]any{r, a.version}, func() (tabular.Series, error) {
+		return tabular.ParseResponse(shown(ask.URL), a.text, ask)
 	})
 }
 
 // keep returns the series of a source, which is read where its version is new.
-func (p *Poller) keep(ask Ask, version any, read func() (Series, error)) (Series, error) {
+func (p *Poller) keep(ask tabular.Options, version any, read func() (tabular.Series, error)) (tabular.Series, error) {
 	key := fmt.Sprintf("%+v", ask) // maps are written in the order of their keys
 	p.mu.Lock()
 	k, ok := p.kept[key]

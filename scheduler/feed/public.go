@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -80,15 +81,15 @@ type publicQuery struct {
 }
 
 // find returns the objects of a page that match.
-func (q *publicQuery) find(page int, match func(object) bool) ([]object, error) {
+func (q *publicQuery) find(page int, match func(tabular.Object) bool) ([]tabular.Object, error) {
 	a := q.fetch(page)
 	if a.version == 0 {
 		return nil, a.err
 	}
-	if len(a.objects()) == 0 && !json.Valid([]byte(a.text.body)) {
-		return nil, workload.Errorf(workload.Unavailable, "the answer is not valid JSON: it begins with %.30q", strings.TrimSpace(a.text.body))
+	if len(a.objects()) == 0 && !json.Valid([]byte(a.text.Body)) {
+		return nil, workload.Errorf(workload.Unavailable, "the answer is not valid JSON: it begins with %.30q", strings.TrimSpace(a.text.Body))
 	}
-	var found []object
+	var found []tabular.Object
 	for _, o := range a.objects() {
 		if match(o) {
 			found = append(found, o)
@@ -101,13 +102,13 @@ func (q *publicQuery) find(page int, match func(object) bool) ([]object, error) 
 }
 
 // first returns the first object of a page that matches. what names it in the error.
-func (q *publicQuery) first(page int, what string, match func(object) bool) (object, error) {
+func (q *publicQuery) first(page int, what string, match func(tabular.Object) bool) (tabular.Object, error) {
 	found, err := q.find(page, match)
 	if err != nil {
-		return object{}, err
+		return tabular.Object{}, err
 	}
 	if len(found) == 0 {
-		return object{}, notListed(what)
+		return tabular.Object{}, notListed(what)
 	}
 	return found[0], nil
 }
@@ -118,8 +119,8 @@ func notListed(what string) error {
 
 // dated ages the figure by the Unix time at which the source computed an object of the last page.
 // Only whole hours count, so a clock that is a little off changes nothing.
-func (q *publicQuery) dated(o object, field string) {
-	seconds, err := strconv.ParseInt(o.fields[field], 10, 64)
+func (q *publicQuery) dated(o tabular.Object, field string) {
+	seconds, err := strconv.ParseInt(o.Fields[field], 10, 64)
 	if err != nil || seconds <= 0 {
 		return
 	}
@@ -128,9 +129,9 @@ func (q *publicQuery) dated(o object, field string) {
 }
 
 // public reads a figure from a public source. It may return a series beside an error.
-func (p *Poller) public(ctx context.Context, ask query, now workload.Instant) (Series, error) {
+func (p *Poller) public(ctx context.Context, ask query, now workload.Instant) (tabular.Series, error) {
 	q := &publicQuery{figure: ask.figure, id: ask.Public.ID, currency: ask.Currency, at: now}
-	want, _ := unitOf(ask.Unit, "")
+	want, _ := tabular.ParseUnit(ask.Unit, "")
 	if ask.figure == config.FigureHashprice {
 		q.currency, _, _ = strings.Cut(ask.Unit, "/")
 	}
@@ -143,25 +144,25 @@ func (p *Poller) public(ctx context.Context, ask query, now workload.Instant) (S
 	}
 	api, known := publicAPIs[ask.Public.Source]
 	if !known {
-		return Series{}, workload.Errorf(workload.Invalid, "%q is not a public source", ask.Public.Source)
+		return tabular.Series{}, workload.Errorf(workload.Invalid, "%q is not a public source", ask.Public.Source)
 	}
 	value, err := api.read(q)
 	if err != nil {
-		return Series{}, workload.Errorf(workload.Unavailable, "%s, %s of %s: %w", ask.Public.Source, ask.figure, q.id, err)
+		return tabular.Series{}, workload.Errorf(workload.Unavailable, "%s, %s of %s: %w", ask.Public.Source, ask.figure, q.id, err)
 	}
-	s := Series{Column: string(ask.figure) + " of " + q.id, Zone: "UTC", Unit: ask.Unit, alone: true}
+	s := tabular.Series{Column: string(ask.figure) + " of " + q.id, Zone: "UTC", Unit: ask.Unit, Timeless: true}
 	switch ask.figure {
 	case config.FigureDifficulty:
 		value.Quo(value, big.NewRat(ask.Public.Hashes(), 1))
 	case config.FigureHashprice:
-		if want.size == nil {
-			return Series{}, workload.Errorf(workload.Invalid, "Sluice cannot read %s in the unit %s", ask.Public.Source, ask.Unit).Hint("write unit: USD/MH/day")
+		if want.Size == nil {
+			return tabular.Series{}, workload.Errorf(workload.Invalid, "Sluice cannot read %s in the unit %s", ask.Public.Source, ask.Unit).Hint("write unit: USD/MH/day")
 		}
-		value.Quo(value.Quo(value, big.NewRat(24, 1)), want.size)
+		value.Quo(value.Quo(value, big.NewRat(24, 1)), want.Size)
 		s.Currency = q.currency
 	case config.FigurePrice:
 		s.Currency = q.currency
 	}
-	s.Points = []Point{{At: q.at, Value: workload.Digits(value, 12)}}
+	s.Points = []tabular.Point{{At: q.at, Value: workload.Digits(value, 12)}}
 	return s, q.fault
 }

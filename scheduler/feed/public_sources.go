@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -39,16 +40,16 @@ func readWhatToMine(q *publicQuery) (*big.Rat, error) {
 	}
 	switch q.figure {
 	case config.FigureReward:
-		return coin.positive("block_reward")
+		return coin.Positive("block_reward")
 	case config.FigureDifficulty:
 		return product(coin, "nethash", "block_time")
 	}
-	price, err := coin.positive("exchange_rate")
+	price, err := coin.Positive("exchange_rate")
 	if err != nil {
 		return nil, err
 	}
-	quoted := strings.ToUpper(cmp.Or(coin.fields["exchange_rate_curr"], "BTC"))
-	if quoted == "BTC" && coin.is("tag", "BTC") {
+	quoted := strings.ToUpper(cmp.Or(coin.Fields["exchange_rate_curr"], "BTC"))
+	if quoted == "BTC" && coin.FieldIs("tag", "BTC") {
 		quoted = "USD"
 	}
 	if quoted == "BTC" && q.currency != "BTC" {
@@ -56,7 +57,7 @@ func readWhatToMine(q *publicQuery) (*big.Rat, error) {
 		if err != nil {
 			return nil, err
 		}
-		dollars, err := bitcoin.positive("exchange_rate")
+		dollars, err := bitcoin.Positive("exchange_rate")
 		if err != nil {
 			return nil, err
 		}
@@ -66,27 +67,27 @@ func readWhatToMine(q *publicQuery) (*big.Rat, error) {
 }
 
 // whatToMineCoin finds a coin by its name or ticker, on the first page that lists it.
-func whatToMineCoin(q *publicQuery, id string) (object, error) {
+func whatToMineCoin(q *publicQuery, id string) (tabular.Object, error) {
 	var failed error
 	for page := range whatToMinePaths {
-		found, err := q.find(page, func(o object) bool { return strings.EqualFold(o.name, id) || o.is("tag", id) })
+		found, err := q.find(page, func(o tabular.Object) bool { return strings.EqualFold(o.Key, id) || o.FieldIs("tag", id) })
 		failed = cmp.Or(failed, err)
 		if len(found) == 0 {
 			continue
 		}
-		coin, err := only(found, id, func(o object) string { return o.name })
+		coin, err := only(found, id, func(o tabular.Object) string { return o.Key })
 		q.dated(coin, "timestamp")
 		return coin, err
 	}
-	return object{}, cmp.Or(failed, notListed(id))
+	return tabular.Object{}, cmp.Or(failed, notListed(id))
 }
 
 // readMinerstat reads [{"coin": "RVN", ...}]. "price" is in US dollars, and "reward" is the coins
 // that 1 H/s finds in an hour. An id such as DGB/Scrypt picks one algorithm of a coin.
 func readMinerstat(q *publicQuery) (*big.Rat, error) {
-	fullName := func(o object) string { return o.fields["coin"] + "/" + o.fields["algorithm"] }
-	found, err := q.find(0, func(o object) bool {
-		return !o.is("type", "pool") && (o.is("coin", q.id) || strings.EqualFold(fullName(o), q.id))
+	fullName := func(o tabular.Object) string { return o.Fields["coin"] + "/" + o.Fields["algorithm"] }
+	found, err := q.find(0, func(o tabular.Object) bool {
+		return !o.FieldIs("type", "pool") && (o.FieldIs("coin", q.id) || strings.EqualFold(fullName(o), q.id))
 	})
 	if err != nil {
 		return nil, err
@@ -97,17 +98,17 @@ func readMinerstat(q *publicQuery) (*big.Rat, error) {
 	}
 	q.dated(coin, "updated")
 	if q.figure == config.FigurePrice {
-		price, err := coin.positive("price")
+		price, err := coin.Positive("price")
 		return price, cmp.Or(err, q.inCurrency("USD"))
 	}
-	if unit := coin.fields["reward_unit"]; unit != "" && !coin.is("coin", unit) {
+	if unit := coin.Fields["reward_unit"]; unit != "" && !coin.FieldIs("coin", unit) {
 		return nil, workload.Errorf(workload.Invalid, "the reward is in %.20q", unit)
 	}
-	block, err := coin.positive("reward_block")
+	block, err := coin.Positive("reward_block")
 	if err != nil || q.figure == config.FigureReward {
 		return block, err
 	}
-	hourly, err := coin.positive("reward")
+	hourly, err := coin.Positive("reward")
 	if err != nil {
 		return nil, err
 	}
@@ -117,24 +118,26 @@ func readMinerstat(q *publicQuery) (*big.Rat, error) {
 // readNiceHash reads {"miningAlgorithms": [{"algorithm": "KAWPOW", "paying": ...}]}, in satoshis
 // for a day of 1 H/s, and converts it by NiceHash's own exchange rate.
 func readNiceHash(q *publicQuery) (*big.Rat, error) {
-	algorithm, err := q.first(0, q.id, func(o object) bool { return o.is("algorithm", q.id) })
+	algorithm, err := q.first(0, q.id, func(o tabular.Object) bool { return o.FieldIs("algorithm", q.id) })
 	if err != nil {
 		return nil, err
 	}
 	// An algorithm without buyers pays 0, and that is a price.
-	paying, err := workload.ParseDecimal(algorithm.fields["paying"])
+	paying, err := workload.ParseDecimal(algorithm.Fields["paying"])
 	if err != nil || paying.Sign() < 0 {
-		return nil, workload.Errorf(workload.Unavailable, "paying is %.40q, which is no price", algorithm.fields["paying"])
+		return nil, workload.Errorf(workload.Unavailable, "paying is %.40q, which is no price", algorithm.Fields["paying"])
 	}
 	paying.Quo(paying, big.NewRat(satoshisPerBitcoin, 1))
 	if q.currency == "BTC" {
 		return paying, nil
 	}
-	pair, err := q.first(1, "the price of BTC in "+q.currency, func(o object) bool { return o.is("fromCurrency", "BTC") && o.is("toCurrency", q.currency) })
+	pair, err := q.first(1, "the price of BTC in "+q.currency, func(o tabular.Object) bool {
+		return o.FieldIs("fromCurrency", "BTC") && o.FieldIs("toCurrency", q.currency)
+	})
 	if err != nil {
 		return nil, err
 	}
-	rate, err := pair.positive("exchangeRate")
+	rate, err := pair.Positive("exchangeRate")
 	if err != nil {
 		return nil, err
 	}
@@ -147,13 +150,13 @@ func readMempool(q *publicQuery) (*big.Rat, error) {
 	if !strings.EqualFold(q.id, "BTC") {
 		return nil, workload.Errorf(workload.Invalid, "mempool knows only BTC")
 	}
-	field := func(page int, name string) (*big.Rat, object, error) {
-		found, err := q.find(page, func(o object) bool { return o.fields[name] != "" })
+	field := func(page int, name string) (*big.Rat, tabular.Object, error) {
+		found, err := q.find(page, func(o tabular.Object) bool { return o.Fields[name] != "" })
 		if err != nil {
-			return nil, object{}, err
+			return nil, tabular.Object{}, err
 		}
-		o := append(found, object{})[0]
-		value, err := o.positive(name)
+		o := append(found, tabular.Object{})[0]
+		value, err := o.Positive(name)
 		return value, o, err
 	}
 	switch q.figure {
@@ -172,8 +175,8 @@ func readMempool(q *publicQuery) (*big.Rat, error) {
 	if err != nil {
 		return nil, err
 	}
-	start, startErr := stats.positive("startBlock")
-	end, endErr := stats.positive("endBlock")
+	start, startErr := stats.Positive("startBlock")
+	end, endErr := stats.Positive("endBlock")
 	if err := cmp.Or(startErr, endErr); err != nil {
 		return nil, err
 	}
@@ -186,12 +189,12 @@ func readMempool(q *publicQuery) (*big.Rat, error) {
 
 // readCoinGecko reads {"ravencoin": {"usd": 0.00588, "last_updated_at": ...}}.
 func readCoinGecko(q *publicQuery) (*big.Rat, error) {
-	coin, err := q.first(0, q.id, func(o object) bool { return strings.EqualFold(o.name, q.id) })
+	coin, err := q.first(0, q.id, func(o tabular.Object) bool { return strings.EqualFold(o.Key, q.id) })
 	if err != nil {
 		return nil, err
 	}
 	q.dated(coin, "last_updated_at")
-	return coin.positive(strings.ToLower(q.currency))
+	return coin.Positive(strings.ToLower(q.currency))
 }
 
 // inCurrency refuses a price in another currency than the feed's.
@@ -203,7 +206,7 @@ func (q *publicQuery) inCurrency(quoted string) error {
 }
 
 // only returns the one coin that an id stands for. A coin with several algorithms has several rows.
-func only(found []object, id string, nameOf func(object) string) (object, error) {
+func only(found []tabular.Object, id string, nameOf func(tabular.Object) string) (tabular.Object, error) {
 	var names []string
 	for _, o := range found {
 		if len(found) == 1 || strings.EqualFold(nameOf(o), id) {
@@ -212,15 +215,15 @@ func only(found []object, id string, nameOf func(object) string) (object, error)
 		names = append(names, nameOf(o))
 	}
 	if len(names) == 0 {
-		return object{}, notListed(id)
+		return tabular.Object{}, notListed(id)
 	}
-	return object{}, workload.Errorf(workload.Invalid, "the answer lists it %d times: %s", len(names), few(names)).Hint("write one of these as id under details in the Prices document")
+	return tabular.Object{}, workload.Errorf(workload.Invalid, "the answer lists it %d times: %s", len(names), tabular.JoinNames(names)).Hint("write one of these as id under details in the Prices document")
 }
 
 // product multiplies two fields that must be above 0.
-func product(o object, a, b string) (*big.Rat, error) {
-	x, errA := o.positive(a)
-	y, errB := o.positive(b)
+func product(o tabular.Object, a, b string) (*big.Rat, error) {
+	x, errA := o.Positive(a)
+	y, errB := o.Positive(b)
 	if err := cmp.Or(errA, errB); err != nil {
 		return nil, err
 	}

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -50,19 +51,19 @@ type page struct {
 	spelled  *regexp.Regexp // its key, once an answer was searched for it
 
 	version int // changes with the text; 0: there was no answer yet
-	text    text
-	at      workload.Instant // by the market, when it was last so
-	fetched time.Time        // The same moment by the real clock.
-	objects func() []object  // The objects of the text, parsed once.
+	text    tabular.Text
+	at      workload.Instant        // by the market, when it was last so
+	fetched time.Time               // The same moment by the real clock.
+	objects func() []tabular.Object // The objects of the text, parsed once.
 }
 
 // answer is what an address said last, and why it says nothing newer.
 type answer struct {
 	version int
-	text    text
+	text    tabular.Text
 	at      workload.Instant
 	fetched time.Time
-	objects func() []object
+	objects func() []tabular.Object
 	err     error
 }
 
@@ -168,20 +169,20 @@ func (w *web) fetch(ctx context.Context, r request, p *page) (retry time.Duratio
 	case resp.StatusCode != http.StatusOK:
 		return patience(resp, time.Now()), fmt.Errorf("answered %s", resp.Status)
 	}
-	data, err := readAll(resp.Body, maxAnswer)
-	if errors.Is(err, errLong) {
+	data, err := tabular.ReadLimited(resp.Body, maxAnswer)
+	if errors.Is(err, tabular.ErrTooLong) {
 		return 0, fmt.Errorf("sent more than %d MiB", maxAnswer>>20)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("broke off: %w", err)
 	}
-	text, err := textOf("sent what", []byte(p.without(r.key, string(data))))
+	text, err := tabular.Decode("sent what", []byte(p.without(r.key, string(data))))
 	if err != nil {
 		return 0, err
 	}
 	if p.version == 0 || text != p.text {
 		p.version++
-		p.objects = sync.OnceValue(func() []object { return objectsOf(text.body) })
+		p.objects = sync.OnceValue(func() []tabular.Object { return tabular.JSONObjects(text.Body) })
 	}
 	p.text = text
 	p.etag, p.modified = resp.Header.Get("ETag"), resp.Header.Get("Last-Modified")

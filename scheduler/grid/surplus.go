@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -47,7 +47,7 @@ type surplus struct {
 // watts reads a message.
 func (m *surplus) watts(message []byte) (int64, error) {
 	message = bytes.Trim(message, "\ufeff\x00") // a byte-order mark, and the end of a string of C
-	text, err := feed.Part(string(message), m.Path)
+	text, err := tabular.SelectJSON(string(message), m.Path)
 	switch {
 	case err != nil && !json.Valid(message):
 		return 0, workload.Errorf(workload.Invalid, "a message on %s says %.60q, which is not JSON", m.Topic, message).Hint("for a bare number leave meter.path out")

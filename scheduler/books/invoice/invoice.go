@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
 // Readings come from the supplier's meters, whose energy adds up.
 type Readings struct {
-	Meters []feed.Meter
+	Meters []tabular.Meter
 	File   string // names them in errors
 	Unit   string // Wh, kWh, MWh, kW or MW; empty: the file tells
 }
@@ -78,7 +78,7 @@ type hour struct {
 }
 
 // hourly reports readings by the hour or finer.
-func hourly(points []feed.Point) bool {
+func hourly(points []tabular.Point) bool {
 	for i := 1; i < len(points); i++ {
 		if points[i].At-points[i-1].At <= workload.HourMillis {
 			return true
@@ -109,7 +109,7 @@ func booked(m *sluicev1.Books, amount int64) (*sluicev1.InvoiceComparison, map[s
 
 // add adds a meter's readings up by the day, in watt-hours. left are those of hours that the books
 // do not have.
-func (in Readings) add(meter feed.Meter, hours map[int64]*hour, sums map[*sluicev1.InvoiceRow]*big.Rat) (left int, err error) {
+func (in Readings) add(meter tabular.Meter, hours map[int64]*hour, sums map[*sluicev1.InvoiceRow]*big.Rat) (left int, err error) {
 	size, power, err := in.size(meter)
 	if err != nil {
 		return 0, err
@@ -146,7 +146,7 @@ var readingUnits = []struct {
 }{{"MWh", 1_000_000, false}, {"kWh", 1000, false}, {"Wh", 1, false}, {"MW", 1_000_000, true}, {"kW", 1000, true}}
 
 // size is how many watt-hours, or watts, a reading of 1 is.
-func (in Readings) size(meter feed.Meter) (*big.Rat, bool, error) {
+func (in Readings) size(meter tabular.Meter) (*big.Rat, bool, error) {
 	text := cmp.Or(in.Unit, meter.Column+" "+meter.Unit)
 	for _, u := range readingUnits {
 		if in.Unit != "" && strings.EqualFold(in.Unit, u.name) || in.Unit == "" && strings.Contains(strings.ToLower(text), strings.ToLower(u.name)) {

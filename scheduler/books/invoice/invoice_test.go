@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -23,7 +23,7 @@ func TestTotal(t *testing.T) {
 // A reading of power counts for its interval, and for an hour at most.
 func TestReadingsOfPower(t *testing.T) {
 	const hour = workload.HourMillis
-	in := Readings{Meters: []feed.Meter{{Series: feed.Series{Column: "Load (kW)", Points: []feed.Point{
+	in := Readings{Meters: []tabular.Meter{{Series: tabular.Series{Column: "Load (kW)", Points: []tabular.Point{
 		{At: 23 * hour, Value: "1"}, {At: 23*hour + hour/2, Value: "3.5"}, {At: 24 * hour, Value: "4"}, {At: 30 * hour, Value: "9"},
 	}}}}}
 	got, left, err := CompareReadings(books, 0, in)
@@ -39,10 +39,10 @@ func TestReadingsOfPower(t *testing.T) {
 // Meters add up, and stand beside the hours that they tell of.
 func TestSeveralMeters(t *testing.T) {
 	const hour = workload.HourMillis
-	meter := func(value string) feed.Meter {
-		return feed.Meter{Unit: "kWh", Series: feed.Series{Points: []feed.Point{{At: 23 * hour, Value: value}, {At: 23*hour + hour/2, Value: value}}}}
+	meter := func(value string) tabular.Meter {
+		return tabular.Meter{Unit: "kWh", Series: tabular.Series{Points: []tabular.Point{{At: 23 * hour, Value: value}, {At: 23*hour + hour/2, Value: value}}}}
 	}
-	got, left, err := CompareReadings(books, 0, Readings{Meters: []feed.Meter{meter("0.601"), meter("0.433")}})
+	got, left, err := CompareReadings(books, 0, Readings{Meters: []tabular.Meter{meter("0.601"), meter("0.433")}})
 	if err != nil || left != (Left{Hours: 1}) || got.Total.InvoicedWh != 2068 || got.Total.MeteredWh != 2000 {
 		t.Errorf("%v, %v left, %v", got, left, err)
 	}

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/feed"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -115,7 +115,7 @@ func (l *loader) hall() (err error) {
 		l.put(d)
 	}
 	if _, set := l.policy.Get(config.Key{Kind: config.KindCluster, Name: config.ClusterName}); !set && len(l.Policy) == 0 && l.Power != "" {
-		s, _ := feed.ReadFile(l.Power, feed.Ask{FeedSource: config.FeedSource{Column: l.PowerColumn}, SiteZone: "UTC"}) // its faults are told when it is read in earnest
+		s, _ := tabular.ReadSeriesFile(l.Power, tabular.Options{FeedSource: config.FeedSource{Column: l.PowerColumn}, SiteZone: "UTC"}) // its faults are told when it is read in earnest
 		l.put(config.Document{Kind: config.KindCluster, Name: config.ClusterName, Cluster: &config.Cluster{Currency: s.Currency}})
 	}
 	l.currency = l.policy.Cluster().Currency

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/feed"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/replay"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -18,7 +19,7 @@ const day = 24 * workload.HourMillis
 
 // series is a feed's values. Those of a history are converted already, and stand in recorded.
 type series struct {
-	feed.Series
+	tabular.Series
 	name, source string
 	constant     bool
 	recorded     []market.Observation
@@ -80,7 +81,7 @@ func (l *loader) read(name string) (series, error) {
 	s := series{name: name, source: "Feed/" + name, recorded: l.recordedFeed(name)}
 	if s.recorded != nil {
 		for _, o := range s.recorded {
-			s.Points = append(s.Points, feed.Point{At: o.At, Value: strconv.FormatInt(o.Value, 10)})
+			s.Points = append(s.Points, tabular.Point{At: o.At, Value: strconv.FormatInt(o.Value, 10)})
 		}
 		s.until = l.record.last.At
 		return s, nil
@@ -92,20 +93,20 @@ func (l *loader) read(name string) (series, error) {
 	}
 	src := d.Feed.Sources[i]
 	if src.Value != "" {
-		s.Points, s.constant = []feed.Point{{Value: src.Value}}, true
+		s.Points, s.constant = []tabular.Point{{Value: src.Value}}, true
 		return s, nil
 	}
-	ask := feed.AskOf(l.policy, d, src)
+	ask := feed.OptionsOf(l.policy, d, src)
 	ask.SiteZone = cmp.Or(ask.SiteZone, l.policy.Zone().String())
 	flag := map[string]string{powerFeed: "--region", hashFeed: "--hashprice FILE:COLUMN"}[name]
-	read, err := feed.ReadFile(src.File, ask)
+	read, err := tabular.ReadSeriesFile(src.File, ask)
 	if asks := strings.Contains(workload.NextOf(err), "--column"); asks && flag != "" {
 		_, columns, _ := strings.Cut(workload.NextOf(err), "; columns: ")
 		if ask.Column = firstValues(src.File); name == hashFeed || src.Column != "" || ask.Column == "" {
 			return s, workload.Errorf(workload.Invalid, "%s", err).Hint("%s chooses among %s", flag, columns)
 		}
 		l.note("%s has several prices: the first is played; %s chooses among %s", src.File, flag, columns)
-		read, err = feed.ReadFile(src.File, ask)
+		read, err = tabular.ReadSeriesFile(src.File, ask)
 	}
 	if err != nil {
 		return s, err
@@ -123,7 +124,7 @@ func (l *loader) read(name string) (series, error) {
 // firstValues names the column beside the times of a CSV file.
 func firstValues(path string) string {
 	data, _ := os.ReadFile(path)
-	if rows, _, err := feed.Rows(path, data); err == nil && len(rows) > 0 && len(rows[0]) > 2 {
+	if rows, _, err := tabular.ReadRows(path, data); err == nil && len(rows) > 0 && len(rows[0]) > 2 {
 		return rows[0][1]
 	}
 	return ""
@@ -148,8 +149,8 @@ func (l *loader) begin(s *series, from workload.Instant) {
 // prices converts the series.
 func (l *loader) prices(all []series, from, until workload.Instant) (p replay.Prices, err error) {
 	p = replay.Prices{Energy: map[string]market.Curve{}, Others: map[string][]market.Observation{}}
-	var observe func(s series, point feed.Point) market.Observation
-	observe = func(s series, point feed.Point) market.Observation {
+	var observe func(s series, point tabular.Point) market.Observation
+	observe = func(s series, point tabular.Point) market.Observation {
 		f, rates := l.policy.Feed(s.name), market.Quotes{}
 		if i := slices.IndexFunc(all, func(o series) bool { return o.name == f.FX }); i >= 0 && l.policy.Feed(f.FX).FX == "" {
 			rate, _ := all[i].At(max(point.At, all[i].Points[0].At), false)
@@ -172,8 +173,8 @@ func (l *loader) prices(all []series, from, until workload.Instant) (p replay.Pr
 	for _, s := range all {
 		switch {
 		case slices.Contains(energy, s.name) && !s.constant:
-			s.Points = append(slices.Clip(s.Points), feed.Point{At: max(s.until, s.Points[len(s.Points)-1].At+1), Value: s.Points[len(s.Points)-1].Value})
-			p.Energy[s.name] = feed.Curve(s.Series, from-market.CurvePast, until, false, func(point feed.Point) (int64, bool) { return observe(s, point).Value, true })
+			s.Points = append(slices.Clip(s.Points), tabular.Point{At: max(s.until, s.Points[len(s.Points)-1].At+1), Value: s.Points[len(s.Points)-1].Value})
+			p.Energy[s.name] = feed.Curve(s.Series, from-market.CurvePast, until, false, func(point tabular.Point) (int64, bool) { return observe(s, point).Value, true })
 		case s.recorded != nil:
 			p.Others[s.name] = s.recorded
 		default:

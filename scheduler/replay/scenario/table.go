@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -20,8 +20,8 @@ type table struct {
 
 // readTable takes the first row that has one of some columns for the head.
 func readTable(path string, known ...string) (*table, error) {
-	if info, err := os.Stat(path); err == nil && info.Size() > feed.MaxFile {
-		return nil, workload.Errorf(workload.Invalid, "%s is larger than %s", path, workload.FormatBytes(feed.MaxFile)).Hint("cut it to the period that is played")
+	if info, err := os.Stat(path); err == nil && info.Size() > tabular.MaxFileBytes {
+		return nil, workload.Errorf(workload.Invalid, "%s is larger than %s", path, workload.FormatBytes(tabular.MaxFileBytes)).Hint("cut it to the period that is played")
 	}
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -31,7 +31,7 @@ func readTable(path string, known ...string) (*table, error) {
 }
 
 func parseTable(name string, data []byte, known ...string) (*table, error) {
-	rows, lines, err := feed.Rows(name, data)
+	rows, lines, err := tabular.ReadRows(name, data)
 	if err != nil {
 		return nil, err
 	}

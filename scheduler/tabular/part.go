@@ -1,0 +1,90 @@
+package tabular
+
+import (
+	"encoding/json"
+	"strconv"
+	"strings"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// part takes the part of a JSON document to which a path leads: $.data[0].usd,
+// $[-1][4] for the last row, $["a.b"] for a name with marks. An empty path takes it
+// whole.
+func SelectJSON(text, path string) (string, error) {
+	if path == "" || path == "$" {
+		return text, nil
+	}
+	if !json.Valid([]byte(text)) {
+		return "", workload.Errorf(workload.Invalid, "the answer is not JSON, and path %s leads into none", path).Hint("leave path out for a table")
+	}
+	n := node(strings.TrimSpace(text))
+	for rest := strings.TrimPrefix(path, "$"); rest != ""; {
+		key, next, ok := step(rest)
+		if !ok {
+			return "", workload.Errorf(workload.Invalid, `path %s is not of the form $.a.b[0] or $["a"][-1]`, path).
+				Hint("to pick a row by its content, write column and where in the source, such as where: {algorithm: KAWPOW}")
+		}
+		found, has := n.member(key)
+		if !has {
+			return "", workload.Errorf(workload.Invalid, "path %s: there is no %s", path, rest[:len(rest)-len(next)])
+		}
+		n, rest = found, next
+	}
+	return string(n), nil
+}
+
+// step reads the first step of a path: a name, or the place of an element.
+func step(path string) (key any, rest string, ok bool) {
+	if name, found := strings.CutPrefix(path, "."); found {
+		end := strings.IndexAny(name, ".[")
+		if end < 0 {
+			end = len(name)
+		}
+		return name[:end], name[end:], true
+	}
+	inner, found := strings.CutPrefix(path, "[")
+	if !found {
+		return nil, "", false
+	}
+	if inner != "" && (inner[0] == '"' || inner[0] == '\'') {
+		name, rest, closed := strings.Cut(inner[1:], inner[:1]+"]")
+		return name, rest, closed
+	}
+	digits, rest, closed := strings.Cut(inner, "]")
+	at, err := strconv.Atoi(digits)
+	return at, rest, closed && err == nil
+}
+
+// member is a member by its name, or an element by its place; -1 is the last.
+func (n node) member(key any) (found node, has bool) {
+	at, placed := key.(int)
+	if placed != n.is('[') {
+		return "", false
+	}
+	if placed && at < 0 {
+		n.each(func(string, node) bool { at++; return true })
+		if at < 0 {
+			return "", false
+		}
+	}
+	i := 0
+	n.each(func(name string, v node) bool {
+		if placed && i == at || !placed && name == key {
+			found, has = v, true
+			return false
+		}
+		i++
+		return true
+	})
+	return found, has
+}
+
+// scalar is a document that is a single value.
+func scalar(text string) string {
+	text = strings.TrimSpace(text)
+	if text == "" || text[0] == '{' || text[0] == '[' || !json.Valid([]byte(text)) {
+		return ""
+	}
+	return node(text).text()
+}

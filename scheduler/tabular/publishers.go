@@ -1,0 +1,100 @@
+package tabular
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// publisher is what the makers of a table say of it elsewhere, in their documents,
+// and not in the table: in which zone its times are, whether they end an interval,
+// and what its prices count.
+type Publisher struct {
+	Name string
+	// has is by which columns a table is known, in lower case and any order: whole
+	// names between bars, or parts of names.
+	Signature []string
+	Zone      string
+	times     string            // end; short end: where an interval is shorter than an hour
+	dates     string            // as in a source
+	units     map[string]string // of columns, in lower case and without blanks; *: of all others
+	base      string            // of a central bank: the currency of which 1 costs what its columns say
+}
+
+var publishers = []Publisher{
+	{Name: "SMARD", Signature: []string{"|datum von|", "|datum bis|", "€/mwh"}, Zone: "Europe/Berlin"},
+	{Name: "SMARD", Signature: []string{"|datum|", "|anfang|", "€/mwh"}, Zone: "Europe/Berlin"},
+	{Name: "SMARD", Signature: []string{"|start date|", "|end date|", "resolutions"}, Zone: "Europe/Berlin"},
+	{Name: "SMARD", Signature: []string{"|date|", "|start|", "resolutions"}, Zone: "Europe/Berlin"},
+	{Name: "ENTSO-E", Signature: []string{"|mtu ("}, dates: "day-first"},
+	{Name: "ERCOT", Signature: []string{"|deliverydate|", "|settlementpoint"}, Zone: "America/Chicago", times: "end", dates: "month-first", units: map[string]string{"settlementpointprice": "USD/MWh"}},
+	{Name: "ERCOT", Signature: []string{"|delivery date|", "|settlement point"}, Zone: "America/Chicago", times: "end", dates: "month-first", units: map[string]string{"settlementpointprice": "USD/MWh"}},
+	{Name: "ERCOT", Signature: []string{"|deliverydate|", "|hourending|", "|lmp|"}, Zone: "America/Chicago", times: "end", dates: "month-first", units: map[string]string{"lmp": "USD/MWh"}},
+	{Name: "ERCOT", Signature: []string{"|scedtimestamp|"}, Zone: "America/Chicago", dates: "month-first", units: map[string]string{"lmp": "USD/MWh"}},
+	{Name: "NYISO", Signature: []string{"|time stamp|", "|ptid|", "|lbmp"}, Zone: "America/New_York", times: "short end", dates: "month-first"},
+	{Name: "AEMO", Signature: []string{"|settlementdate|", "|rrp|"}, Zone: "Australia/Brisbane", times: "end", units: map[string]string{"rrp": "AUD/MWh"}},
+	{Name: "PJM", Signature: []string{"|datetime_beginning_"}, dates: "month-first", units: map[string]string{"total_lmp_da": "USD/MWh", "total_lmp_rt": "USD/MWh"}},
+	{Name: "CAISO", Signature: []string{"|intervalstarttime_gmt|", "|lmp_type|"}, units: map[string]string{"mw": "USD/MWh", "prc": "USD/MWh", "lmp_prc": "USD/MWh"}},
+	{Name: "AESO", Signature: []string{"|date (he)|", "|price ($)|"}, Zone: "America/Edmonton", times: "end", dates: "month-first", units: map[string]string{"price($)": "CAD/MWh"}},
+	{Name: "SPP", Signature: []string{"|gmtintervalend|", "|settlement location|"}, dates: "month-first", units: map[string]string{"lmp": "USD/MWh"}},
+	{Name: "MISO", Signature: []string{"|node|", "|type|", "|value|", "|hour|", "|date|"}, Zone: "Etc/GMT+5", times: "end", dates: "month-first", units: map[string]string{"value": "USD/MWh"}},
+	{Name: "OMIE", Signature: []string{"|period|", "|portugal [eur/mwh]|spain [eur/mwh]|"}, Zone: "Europe/Madrid", times: "end"},
+	{Name: "GME", Signature: []string{"|data|", "|mercato|", "|pun|"}, Zone: "Europe/Rome", times: "end", units: map[string]string{"*": "EUR/MWh"}},
+	{Name: "ComEd", Signature: []string{"|millisutc|", "|price|"}, units: map[string]string{"price": "\u00a2/kWh"}},
+	{Name: "the ECB", Signature: []string{"|date|", "|usd|", "|jpy|", "|czk|", "|dkk|"}, Zone: "Europe/Berlin", base: "EUR"},
+	// Also in Siberia the market counts its hours by the clocks of Moscow.
+	{Name: "ATS", Signature: []string{"|час|", "равновесн"}, Zone: "Europe/Moscow", dates: "day-first"},
+	{Name: "Octopus Energy", Signature: []string{"|value_exc_vat|"}, units: map[string]string{"value_exc_vat": "pence/kWh", "value_inc_vat": "pence/kWh"}},
+	{Name: "Nord Pool", Signature: []string{"|deliverystart|", "|entryperarea."}, units: map[string]string{"entryperarea": "/MWh"}},
+	{Name: "Tibber", Signature: []string{"|startsat|", "|total|"}, units: map[string]string{"total": "/kWh", "energy": "/kWh", "tax": "/kWh"}},
+}
+
+// publisherOf knows a table by its columns; nil where it does not.
+func publisherOf(columns []string) *Publisher {
+	joined := strings.ToLower("|" + strings.Join(columns, "|") + "|")
+	i := slices.IndexFunc(publishers, func(p Publisher) bool {
+		own := p.base != "" && strings.Contains(joined, "|"+strings.ToLower(p.base)+"|") // no bank lists its own currency
+		return !own && !slices.ContainsFunc(p.Signature, func(part string) bool { return !strings.Contains(joined, part) })
+	})
+	if i < 0 {
+		return nil
+	}
+	return &publishers[i]
+}
+
+// unit is what a column counts by its publisher's documents. One that begins with a
+// slash lacks the currency, which then stands beside the rows.
+func (p *Publisher) unit(column string) string {
+	if p == nil {
+		return ""
+	}
+	return cmp.Or(p.named(column), p.units["*"])
+}
+
+// named is the unit of a column that its publisher's documents name.
+func (p *Publisher) named(column string) string {
+	if p == nil {
+		return ""
+	}
+	name := strings.ReplaceAll(strings.ToLower(column), " ", "")
+	first, _, _ := strings.Cut(name, ".")
+	return cmp.Or(p.units[name], p.units[strings.TrimRight(first, "$-")])
+}
+
+// rateOf refuses a central bank's rate for a pair that it is not of.
+func (t *Table) rateOf(column string, converts [][2]string) error {
+	bank := publisherOf(t.Columns)
+	if bank == nil || bank.base == "" {
+		return nil
+	}
+	t.AddNote("%s gives how many %s 1 %s costs", bank.Name, column, bank.base)
+	for _, pair := range converts {
+		if pair != [2]string{bank.base, column} && pair != [2]string{column, bank.base} {
+			return workload.Errorf(workload.Invalid, "%s: column %q is the price of 1 %s, and does not convert %s into %s", t.HeaderLocation(), column, bank.base, pair[0], pair[1]).
+				Hint("take two steps: a Feed with column: %[1]s, currency: %[1]s, unit: %[2]s/%[1]s, whose via names a Feed with column: %[3]s", pair[0], bank.base, pair[1])
+		}
+	}
+	return nil
+}

@@ -1,0 +1,205 @@
+package tabular
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pattern"
+)
+
+// Some tables have no header, or tell their day or their unit in a title. They get the columns
+// that others have, before any rule looks at them.
+
+// isTitle reports a line with nothing but its first field.
+func isTitle(row []string) bool { return len(row) > 0 && empty(row[1:]) }
+
+// nameColumns names the columns of a table without a header, whose rows begin at first.
+func (t *Table) nameColumns(first int) {
+	title := ""
+	if first > 0 {
+		title = strings.ToUpper(strings.TrimSpace(t.Rows[first-1][0]))
+	}
+	t.Rows, t.Lines, t.Headerless = t.Rows[first:], t.Lines[first:], true
+	width := 0
+	for _, row := range t.Rows {
+		width = min(max(width, len(row)), maxColumns)
+	}
+	for c := range width {
+		t.Columns = append(t.Columns, fmt.Sprint("column ", c+1))
+	}
+	if strings.HasPrefix(title, "MARGINALP") && width >= 6 { // OMIE's marginal prices
+		copy(t.Columns, []string{"Date", "month", "day", "Period", "Portugal [EUR/MWh]", "Spain [EUR/MWh]"})
+		return
+	}
+	t.AddNote("there is no header: columns are called by their place")
+	at := slices.IndexFunc(t.Rows[0], IsTime)
+	if at < 0 {
+		return
+	}
+	t.Columns[at] = "time"
+	days, again := t.days(at)
+	for c := at + 1; c < width && days && again; c++ {
+		if t.filled(c) {
+			if t.MostCells(c, func(c string) bool { _, _, ok := hourNumber(c); return ok }) {
+				t.Columns[c] = "Period"
+			}
+			return
+		}
+	}
+}
+
+var dayParts = [3]*pattern.Pattern{
+	pattern.New(`(?i)^\s*(year|yyyy|jahr|a\x{f1}o|ano|anno|ann\x{e9}e|rok|год)\s*$`),
+	pattern.New(`(?i)^\s*(month|mm|monat|mes|m\x{ea}s|mese|mois|месяц)\s*$`),
+	pattern.New(`(?i)^\s*(day|dd|tag|d[i\x{ed}]a|giorno|jour|день)\s*$`),
+}
+
+// joinDays writes a day that has three columns into that of its year, and empties the others.
+// Without a header they are the first three, the year first.
+func joinDays(all [][]string) {
+	at, from := [3]int{0, 1, 2}, 0
+	for i, row := range all[:min(len(all), 30)] {
+		var named [3]int
+		for n, part := range dayParts {
+			named[n] = slices.IndexFunc(row, part.MatchString)
+		}
+		if !slices.Contains(named[:], -1) {
+			at, from = named, i+1
+			break
+		}
+	}
+	dayIn := func(row []string) (string, bool) {
+		var n [3]int
+		for i, c := range at {
+			n[i], _ = strconv.Atoi(strings.TrimSpace(Cell(row, c)))
+		}
+		if len(row) < 4 || dayOf(n[0], n[1], n[2]) == noDay {
+			return "", false
+		}
+		return fmt.Sprintf("%04d-%02d-%02d", n[0], n[1], n[2]), true
+	}
+	if _, ok := dayIn(all[(from+len(all)-1)/2]); !ok {
+		return
+	}
+	if from > 0 {
+		all[from-1][at[0]] = "Date"
+	}
+	for _, row := range all[from:] {
+		if day, ok := dayIn(row); ok {
+			row[at[0]], row[at[1]], row[at[2]] = day, "", ""
+		}
+	}
+}
+
+// titleUnit notes the price of energy that a title names.
+func (t *Table) titleUnit() {
+	for _, row := range t.Rows[:min(len(t.Rows), 10)] {
+		text := strings.Join(row, " ")
+		if len(text) > 400 || !isTitle(row) && (len(daysIn(row)) == 0 || slices.ContainsFunc(row, isAmount)) {
+			continue
+		}
+		if u, err := ParseUnit(text, "EUR"); err == nil && u.of == "energy" && strings.Count(lower(text), "wh") == 1 {
+			t.beside = map[string]string{"unit": text}
+			return
+		}
+	}
+}
+
+var (
+	dayText = pattern.New(`\b(\d{4}[-/.]\d\d?[-/.]\d\d?|\d\d?[-/.]\d\d?[-/.]\d{4}|\d\d?\.?[ -]\p{L}{3,9}\.?[ -]\d{4}|\p{L}{3,9}\.? \d\d?,? \d{4})\b`)
+	// issued stands before the day on which a file was written.
+	issued  = pattern.New(`(?i)updat|creat|publi|generat|issu|export|download|print|as of|emisi|erstellt|\bstand\b`)
+	dayName = pattern.New(`(?i)date|datum|fecha|\bdata\b|\bday$|\btag\b|дата`)
+)
+
+// daysIn lists the days that a title names, without that of its issue.
+func daysIn(row []string) (days []string) {
+	for i, c := range row {
+		end := 0
+		for _, at := range dayText.Get().FindAllStringIndex(c, -1) {
+			before := c[end:at[0]]
+			if at[0] == 0 && !strings.ContainsAny(Cell(row, i-1), "0123456789") {
+				before = Cell(row, i-1)
+			}
+			if day := c[at[0]:at[1]]; IsTime(day) && !issued.MatchString(before) && !slices.Contains(days, day) {
+				days = append(days, day)
+			}
+			end = at[1]
+		}
+	}
+	return days
+}
+
+func isHourCell(c string) bool {
+	_, clock := readClock(c)
+	_, _, number := hourNumber(c)
+	return clock || number
+}
+
+// hoursHeader finds the header of a table of hours without days: with a row for each hour, or a
+// column.
+func hoursHeader(all [][]string) (header int, found bool) {
+	for i, row := range all[:min(len(all)-1, 30)] {
+		below, hours := all[i+1], 0
+		if slices.ContainsFunc(below, IsTime) || !slices.ContainsFunc(below, isAmount) || slices.ContainsFunc(row, dayName.MatchString) {
+			continue
+		}
+		for c, name := range row {
+			if hourColumn.MatchString(strings.TrimSpace(name)) {
+				hours++
+			} else if len(row) > 1 && hourName.MatchString(name) && isHourCell(Cell(below, c)) && !slices.ContainsFunc(row, IsTime) && !isTitle(row) && !isNumberedTime(below[0]) {
+				return i, true
+			}
+		}
+		if hours >= 23 && !slices.ContainsFunc(row, IsTime) && !isNumberedTime(row[0]) && !isNumberedTime(below[0]) {
+			return i, true
+		}
+	}
+	return 0, false
+}
+
+// dayOfTitle gives each row of a table of hours the day of the title above it.
+func (t *Table) dayOfTitle() (dated bool, err error) {
+	all, lines := t.Rows, t.Lines
+	header, found := hoursHeader(all)
+	if !found {
+		return false, nil
+	}
+	var days []string
+	t.Rows, t.Lines, t.top = nil, nil, lines[header]
+	for _, name := range all[header] {
+		t.Columns = append(t.Columns, strings.Join(strings.Fields(name), " "))
+	}
+	if t.Columns[0] == "" {
+		t.Columns[0] = "series"
+	}
+	width, below := len(t.Columns), false
+	t.Columns = append(t.Columns, "Date")
+	for i, row := range all {
+		named := daysIn(row)
+		switch {
+		case i == header || slices.EqualFunc(row, all[header], func(a, b string) bool { return strings.EqualFold(strings.TrimSpace(a), strings.TrimSpace(b)) }):
+		case i < header || len(named) > 0:
+			if below {
+				days, below = nil, false
+			}
+			days = slices.Compact(append(days, named...))
+		case isTitle(row) && !isHourCell(row[0]) || ofDay.MatchString(strings.TrimSpace(row[0])): // a remark, a sum
+		case len(days) != 1:
+			return true, workload.Errorf(workload.Invalid, "%s:%d: the rows have hours and no day, so the title has to name one day; it names %s", t.Name, lines[i], JoinNames(append(days, "none")[:max(len(days), 1)])).
+				Hint("write the day into a line above the header, such as 2026-11-20")
+		case len(row) > width && !empty(row[width:]):
+			return true, workload.Errorf(workload.Invalid, "%s:%d has %d fields, and the header %d", t.Name, lines[i], len(row), width).
+				Hint("where numbers have decimal commas, part the fields with semicolons, or put the numbers in quotes")
+		default:
+			cells := make([]string, width+1)
+			copy(cells, row)
+			cells[width], below = days[0], true
+			t.Rows, t.Lines = append(t.Rows, cells), append(t.Lines, lines[i])
+		}
+	}
+	return true, nil
+}

@@ -1,0 +1,126 @@
+package tabular
+
+import (
+	"encoding/xml"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// marketDocument is what ENTSO-E answers for prices, in the parts that count.
+type marketDocument struct {
+	XMLName xml.Name
+	Series  []struct {
+		Currency string `xml:"currency_Unit.name"`
+		Measure  string `xml:"price_Measure_Unit.name"`
+		Area     string `xml:"in_Domain.mRID"`
+		Auction  string `xml:"auction.type"`
+		Contract string `xml:"contract_MarketAgreement.type"`
+		Sequence string `xml:"classificationSequence_AttributeInstanceComponent.position"`
+		Curve    string `xml:"curveType"`
+		Periods  []struct {
+			Start      string `xml:"timeInterval>start"`
+			End        string `xml:"timeInterval>end"`
+			Resolution string `xml:"resolution"`
+			Points     []struct {
+				Position int    `xml:"position"`
+				Price    string `xml:"price.amount"`
+			} `xml:"Point"`
+		} `xml:"Period"`
+	} `xml:"TimeSeries"`
+	Reason []struct {
+		Text string `xml:"text"`
+	} `xml:"Reason"`
+}
+
+// mostPoints bounds what the periods of one document may span.
+const mostPoints = 4_000_000
+
+// readXML makes a table of a document: of ENTSO-E's and of a Green Button by their own rules, of
+// any other by the element that it repeats.
+func readXML(name, text, column string) (*Table, error) {
+	root, err := parseXML(text)
+	if err != nil {
+		return nil, workload.Errorf(workload.Invalid, "%s: not XML: %w", name, err).Hint("ask its publisher for CSV or JSON")
+	}
+	switch {
+	case strings.HasSuffix(root.name, "_MarketDocument"):
+		return readMarketDocument(name, text)
+	case root.first("IntervalReading") != nil:
+		return readGreenButton(name, root)
+	}
+	return readRecords(name, root, column)
+}
+
+// readMarketDocument reads a Publication_MarketDocument. Under curve type A03 a position that is
+// not there repeats the price before it.
+func readMarketDocument(name, text string) (*Table, error) {
+	var doc marketDocument
+	if err := decoder(text).Decode(&doc); err != nil {
+		return nil, workload.Errorf(workload.Invalid, "%s: not XML: %w", name, err).Hint("ask its publisher for CSV or JSON")
+	}
+	if len(doc.Reason) > 0 {
+		return nil, workload.Errorf(workload.Invalid, "%s: the publisher answers: %s", name, strings.TrimSpace(doc.Reason[0].Text))
+	}
+	if doc.XMLName.Local != "Publication_MarketDocument" {
+		return nil, workload.Errorf(workload.Invalid, "%s: XML with the root %q is not read", name, doc.XMLName.Local).Hint("ask its publisher for CSV or JSON; of ENTSO-E take prices, document type A44")
+	}
+	t := &Table{Name: name, Columns: []string{"time", "price", "sequence", "contract", "auction", "area", "resolution", "unit"}, typed: true, Unordered: true}
+	for _, s := range doc.Series {
+		for _, p := range s.Periods {
+			start, end, step, err := period(p.Start, p.End, p.Resolution)
+			if err != nil {
+				return nil, workload.Errorf(workload.Invalid, "%s: %w", name, err)
+			}
+			if len(t.Rows)+int(end.Sub(start)/step) > mostPoints {
+				return nil, workload.Errorf(workload.Invalid, "%s %w", name, ErrTooLong)
+			}
+			next, price := 1, ""
+			add := func(position int, price string) {
+				at := start.Add(time.Duration(position-1) * step)
+				t.Rows = append(t.Rows, []string{at.Format(time.RFC3339), price, s.Sequence, s.Contract, s.Auction, s.Area, p.Resolution, s.Currency + "/" + s.Measure})
+			}
+			last := int(end.Sub(start) / step)
+			for _, point := range p.Points {
+				if point.Position < next || point.Position > last {
+					return nil, workload.Errorf(workload.Invalid, "%s: position %d of the period from %s is out of place", name, point.Position, p.Start)
+				}
+				for ; s.Curve == "A03" && price != "" && next < point.Position; next++ {
+					add(next, price)
+				}
+				next, price = point.Position+1, point.Price
+				add(point.Position, price)
+			}
+			for ; s.Curve == "A03" && price != "" && next <= last; next++ {
+				add(next, price)
+			}
+		}
+	}
+	return t, nil
+}
+
+// period reads the span of a period and the step between its positions.
+func period(from, to, resolution string) (start, end time.Time, step time.Duration, err error) {
+	for _, t := range []struct {
+		text string
+		into *time.Time
+	}{{from, &start}, {to, &end}} {
+		if *t.into, err = time.Parse("2006-01-02T15:04Z07:00", strings.TrimSpace(t.text)); err != nil {
+			if *t.into, err = time.Parse(time.RFC3339, strings.TrimSpace(t.text)); err != nil {
+				return start, end, 0, err
+			}
+		}
+	}
+	unit, minutes := strings.TrimPrefix(strings.TrimSpace(resolution), "PT"), 1
+	if rest, hours := strings.CutSuffix(unit, "H"); hours {
+		unit, minutes = rest, 60
+	}
+	n, err := strconv.Atoi(strings.TrimSuffix(unit, "M"))
+	if err != nil || n < 1 || n > 1440 || !strings.HasPrefix(strings.TrimSpace(resolution), "PT") {
+		return start, end, 0, fmt.Errorf("resolution %q is not read", resolution)
+	}
+	return start, end, time.Duration(n*minutes) * time.Minute, nil
+}

@@ -1,0 +1,164 @@
+package tabular
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pattern"
+)
+
+// abbreviations of one meaning. EST, CST, IST and BST have several, and are asked
+// about.
+var abbreviations = map[string]struct {
+	zone   string // of a column with such times: with its summer time
+	offset int    // of a single time, in hours
+}{
+	"cet": {"Europe/Brussels", 1}, "cest": {"Europe/Brussels", 2}, "mez": {"Europe/Berlin", 1}, "mesz": {"Europe/Berlin", 2},
+	"wet": {"Europe/Lisbon", 0}, "west": {"Europe/Lisbon", 1}, "eet": {"Europe/Helsinki", 2}, "eest": {"Europe/Helsinki", 3}, "msk": {"Europe/Moscow", 3},
+	"edt": {"America/New_York", -4}, "cdt": {"America/Chicago", -5}, "mdt": {"America/Denver", -6}, "pdt": {"America/Los_Angeles", -7},
+	"aest": {"Australia/Brisbane", 10}, "aedt": {"Australia/Sydney", 11}, "nzst": {"Pacific/Auckland", 12}, "nzdt": {"Pacific/Auckland", 13}, "jst": {"Asia/Tokyo", 9}, "sgt": {"Asia/Singapore", 8},
+}
+
+// prevailing are names of a column's zone that no single time has: with summer
+// time, as American operators write them.
+var prevailing = map[string]string{"ept": "America/New_York", "cpt": "America/Chicago", "mpt": "America/Denver", "ppt": "America/Los_Angeles"}
+
+var (
+	zoneName   = pattern.New(`[A-Za-z_]+/[A-Za-z_-]+(/[A-Za-z_-]+)?`)
+	zoneOffset = pattern.New(`(?:(?i:UTC|GMT) ?|^|[ (\[])([-+][0-9]{1,2})(?::?([0-9]{2}))?(?:[ )\]]|$)`)
+	zoneWords  = pattern.New(`[\p{L}]+`)
+	capitals   = pattern.New(`(?i)\b(gmt|utc)(interval|time|date|start|end|hour)`) // GMTIntervalEnd
+	// zonePlace is where a column's name tells its zone; what else stands there is
+	// often the form of its dates.
+	zonePlace = pattern.New(`[(\[]([^()\[\]]+)[)\]]`)
+	dateForm  = pattern.New(`(?i)^[ymdhst0-9 .:/_-]*$`)
+)
+
+// zoneOf reads the zone that the name of a column, or a member beside the rows,
+// tells: "MTU (CET/CEST)", hour_utc, "time (Europe/Berlin)", "Date (GMT+1)". Nil: it
+// tells none.
+func zoneOf(text string) (*time.Location, error) {
+	if m := zoneOffset.FindStringSubmatch(text); m != nil {
+		return fixedZone(m[1], m[2]), nil
+	}
+	for _, name := range zoneName.FindAllString(text, -1) {
+		if zone, err := time.LoadLocation(inTitle(name)); err == nil {
+			return zone, nil
+		}
+	}
+	for _, word := range zoneWords.FindAllString(SplitWords(capitals.ReplaceAllString(text, "$1 $2")), -1) {
+		switch w, a := strings.ToLower(word), abbreviations[strings.ToLower(word)]; {
+		case w == "utc" || w == "gmt" || w == "zulu":
+			return time.UTC, nil
+		case a.zone != "":
+			return time.LoadLocation(a.zone)
+		case prevailing[w] != "":
+			return time.LoadLocation(prevailing[w])
+		case strings.Contains(" EST CST MST PST IST BST AST HST ET CT MT PT ", " "+word+" "):
+			return nil, fmt.Errorf("%q may be more than one zone", word)
+		}
+	}
+	for _, m := range zonePlace.FindAllStringSubmatch(text, -1) {
+		word := strings.TrimSpace(m[1])
+		if !dateForm.MatchString(word) && !endHour.MatchString(word) && (strings.Contains(word, "/") || word == strings.ToUpper(word) && len(word) <= 5) {
+			return nil, fmt.Errorf("%q is no zone that is known", word)
+		}
+	}
+	return nil, nil
+}
+
+// inTitle writes europe/berlin as Europe/Berlin.
+func inTitle(name string) string {
+	b := []byte(strings.ToLower(name))
+	for i := range b {
+		if (i == 0 || strings.IndexByte("/_-", b[i-1]) >= 0) && b[i] >= 'a' && b[i] <= 'z' {
+			b[i] -= 'a' - 'A'
+		}
+	}
+	return string(b)
+}
+
+func fixedZone(hours, minutes string) *time.Location {
+	h, _ := strconv.Atoi(hours)
+	m, _ := strconv.Atoi(minutes)
+	if hours[0] == '-' {
+		m = -m
+	}
+	if h == 0 && m == 0 {
+		return time.UTC
+	}
+	return time.FixedZone(fmt.Sprintf("%s%02d:%02d", hours[:1], max(h, -h), max(m, -m)), h*3600+m*60)
+}
+
+// zones are those that were read, as feeds are asked all the time.
+var zones sync.Map
+
+// namedZone is a zone that a person named.
+func LoadZone(name string) (*time.Location, error) {
+	kept, _ := zones.Load(name)
+	if zone, ok := kept.(*time.Location); ok {
+		return zone, nil
+	}
+	if name != "Local" && name != "" {
+		if zone, err := time.LoadLocation(name); err == nil {
+			zones.Store(name, zone)
+			return zone, nil
+		}
+		if zone, err := time.LoadLocation(inTitle(name)); err == nil {
+			return zone, nil
+		}
+	}
+	return nil, workload.Errorf(workload.Invalid, "zone %q is not known", name).Hint("use a name of the IANA database, such as Europe/Berlin, America/Chicago or UTC")
+}
+
+// offsets finds the instants of clocks in a zone. It remembers the last day: most
+// have one offset.
+type offsets struct {
+	loc           *time.Location
+	day           int64
+	before, after int64
+	known         bool
+}
+
+func (o *offsets) at(instant int64) int64 {
+	_, off := time.Unix(instant, 0).In(o.loc).Zone()
+	return int64(off)
+}
+
+// instants are those at which the clocks of the zone show a time: one, two where
+// they go back, none where they go forward.
+func (o *offsets) instants(wall int64) (found [2]int64, n int) {
+	if day := wall / 86400; !o.known || day != o.day {
+		o.day, o.known = day, true
+		o.before, o.after = o.at((day-1)*86400), o.at((day+2)*86400)
+	}
+	if o.before == o.after {
+		found[0] = wall - o.before
+		return found, 1
+	}
+	for _, off := range [2]int64{max(o.before, o.after), min(o.before, o.after)} { // the earlier instant first
+		if at := wall - off; o.at(at) == off {
+			found[n] = at
+			n++
+		}
+	}
+	return found, n
+}
+
+// abbreviated is the instant of a time with a name of its zone behind: CET.
+func (o *offsets) abbreviated(wall int64, name string) (int64, bool) {
+	if o.loc != nil {
+		found, n := o.instants(wall)
+		for _, at := range found[:n] {
+			if short, _ := time.Unix(at, 0).In(o.loc).Zone(); strings.EqualFold(short, name) {
+				return at, true
+			}
+		}
+	}
+	a, known := abbreviations[strings.ToLower(name)]
+	return wall - int64(a.offset)*3600, known
+}
