@@ -5,7 +5,6 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/books"
-	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -67,17 +66,8 @@ func (o *operator) undoImport(ctx context.Context, req *sluicev1.UndoImportReque
 			return nil, err
 		}
 	}
-	var payments []ledger.Payment
-	for _, l := range i.Lots {
-		payments = append(payments, l.Payment)
-	}
-	c, err := kept.Match(ctx, payments, "")
 	m := paymentImport(i)
-	for _, found := range c.Matches {
-		if found.Likeness != books.New && found.Likeness != books.Moved {
-			m.Staying++
-		}
-	}
+	m.Staying, err = StillBooked(ctx, kept, i)
 	return m, err
 }
 

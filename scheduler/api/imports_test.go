@@ -71,7 +71,7 @@ func TestAWrongImportIsPutRight(t *testing.T) {
 		l, err := op.ListPayments(t.Context(), &sluicev1.ListPaymentsRequest{From: "2026-11"})
 		var got []string
 		for _, p := range l.GetPayments() {
-			got = append(got, coinText(p.GetNano()))
+			got = append(got, FormatCoins(p.GetNano()))
 		}
 		if err != nil || strings.Join(got, " ") != lots {
 			t.Fatalf("%v, %v, want %s", got, err, lots)

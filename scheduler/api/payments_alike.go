@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/books"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/workload"
@@ -12,8 +11,8 @@ import (
 
 // What a person may answer about payments that resemble booked ones.
 const (
-	alikeSame     = "same"
-	alikeSeparate = "separate"
+	AlikeSame     = "same"
+	AlikeSeparate = "separate"
 )
 
 // minedInADay is roughly what all miners of a coin find in a day, rounded up. One payment of more is
@@ -31,21 +30,21 @@ func (in *importer) believed(p ledger.Payment, largest int64) error {
 	} else if largest > 0 && p.Nano/times >= largest {
 		why = "a million times the largest payment in the books"
 	}
-	if why == "" || in.req.GetLarge() {
+	if why == "" || in.AllowLarge {
 		return nil
 	}
-	return workload.Errorf(workload.Invalid, "%s: %s is %s", in.file(), paymentWords(p), why).
+	return workload.Errorf(workload.Invalid, "%s: %s is %s", in.File, paymentWords(p), why).
 		Hint("name the unit if these are parts of a coin, as in --amount 'Value (sats)'; give --large if the amount is true")
 }
 
 func paymentWords(p ledger.Payment) string {
-	return fmt.Sprintf("%s %s of %s UTC", coinText(p.Nano), p.Coin, p.At.Time().UTC().Format("2006-01-02 15:04"))
+	return fmt.Sprintf("%s %s of %s UTC", FormatCoins(p.Nano), p.Coin, p.At.Time().UTC().Format("2006-01-02 15:04"))
 }
 
 // compare sets the payments of a file beside the books, and asks where it cannot tell whether they
 // are there. It returns what the log is to be told, and whether that is news.
-func (in *importer) compare(ctx context.Context, kept *books.Books, payments []ledger.Payment, m *sluicev1.ImportPaymentsResponse) (told []ledger.Payment, news bool, err error) {
-	c, err := kept.Match(ctx, payments, in.req.GetReplace())
+func (in *importer) compare(ctx context.Context, kept *books.Books, payments []ledger.Payment, plan *ImportPlan) (told []ledger.Payment, news bool, err error) {
+	c, err := kept.Match(ctx, payments, in.Replace)
 	if err != nil {
 		return nil, false, err
 	}
@@ -63,10 +62,10 @@ func (in *importer) compare(ctx context.Context, kept *books.Books, payments []l
 		case found.Likeness == books.Moved:
 			told, moved = append(told, p), moved+1 // it counts once the other import is taken back
 			continue
-		case found.Likeness == books.New || found.Likeness != books.Known && in.req.GetAlike() == alikeSeparate:
+		case found.Likeness == books.New || found.Likeness != books.Known && in.Alike == AlikeSeparate:
 			p.Nth, news = found.Nth, true
-		case found.Likeness == books.Known || in.req.GetAlike() == alikeSame:
-			m.Known++
+		case found.Likeness == books.Known || in.Alike == AlikeSame:
+			plan.Known++
 			if news = news || lot.File != p.File; books.KeyOf(p) != lot.Key {
 				p.Same = lot.Key
 			}
@@ -76,16 +75,16 @@ func (in *importer) compare(ctx context.Context, kept *books.Books, payments []l
 		default:
 			return nil, false, in.which(p, found)
 		}
-		told, m.Payments = append(told, p), append(m.Payments, payment(books.Lot{Payment: p}))
+		told, plan.Payments = append(told, p), append(plan.Payments, p)
 	}
 	if otherwise != "" {
-		m.Notes = append(m.Notes, fmt.Sprintf("import %[1]s booked these payments with another time, pool, wallet or entity, and they stay so: --replace %[1]s books them as they are read now", otherwise))
+		plan.Notes = append(plan.Notes, fmt.Sprintf("import %[1]s booked these payments with another time, pool, wallet or entity, and they stay so: --replace %[1]s books them as they are read now", otherwise))
 	}
 	if moved > 0 {
-		m.Notes = append(m.Notes, fmt.Sprintf("%d more came from a wallet whose income is booked: a transfer is no income", moved))
+		plan.Notes = append(plan.Notes, fmt.Sprintf("%d more came from a wallet whose income is booked: a transfer is no income", moved))
 	}
 	for _, l := range c.Moved {
-		m.Notes = append(m.Notes, fmt.Sprintf("%s (import %s) came from this wallet, and counts no more: a transfer is no income", paymentWords(l.Payment), l.Import))
+		plan.Notes = append(plan.Notes, fmt.Sprintf("%s (import %s) came from this wallet, and counts no more: a transfer is no income", paymentWords(l.Payment), l.Import))
 	}
 	return told, news, nil
 }
@@ -93,9 +92,9 @@ func (in *importer) compare(ctx context.Context, kept *books.Books, payments []l
 // which asks about a payment that resembles a lot.
 func (in *importer) which(p ledger.Payment, found books.Match) error {
 	lot := found.Lot
-	text := fmt.Sprintf("%s: %s may be booked already: import %s (%s) has %s", in.file(), paymentWords(p), lot.Import, lot.File, paymentWords(lot.Payment))
+	text := fmt.Sprintf("%s: %s may be booked already: import %s (%s) has %s", in.File, paymentWords(p), lot.Import, lot.File, paymentWords(lot.Payment))
 	if found.Likeness == books.Differs {
-		text = fmt.Sprintf("%s: transaction %.80s has %s %s, and import %s (%s) booked %s %s for it", in.file(), p.Tx, coinText(p.Nano), p.Coin, lot.Import, lot.File, coinText(lot.Nano), lot.Coin)
+		text = fmt.Sprintf("%s: transaction %.80s has %s %s, and import %s (%s) booked %s %s for it", in.File, p.Tx, FormatCoins(p.Nano), p.Coin, lot.Import, lot.File, FormatCoins(lot.Nano), lot.Coin)
 	}
 	return workload.Errorf(workload.Conflict, "%s", text).
 		Hint("--replace %s if that import was wrong; --alike same keeps the booked payment; --alike separate books both", lot.Import)

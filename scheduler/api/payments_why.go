@@ -2,11 +2,13 @@ package api
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/books"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/workload"
@@ -30,15 +32,80 @@ const (
 	mostNamed = 20
 )
 
+// Reconciliation compares what was mined of one coin with what came in. All amounts are billionths
+// of a coin.
+type Reconciliation struct {
+	// Coin names the coin, and Pool one of its pools in the policy.
+	Coin, Pool string
+	// Expected is what was mined by the books, after the pool's fee. Measured is the part of it for
+	// which the miners' shares were counted.
+	Expected, Measured int64
+	// PolicyFee is the pool's fee by the policy, and PoolFee is the fee that its files report.
+	PolicyFee, PoolFee int64
+	// Credited is what the pool put on its account, and Paid is what arrived in a wallet.
+	Credited, Paid int64
+	// Causes add up to what came in, less what was expected. Summary tells them in one line.
+	Causes  []Cause
+	Summary string
+	// Workers are those that deliver clearly less than the books count, the worst first.
+	Workers []ledger.Handed
+}
+
+// Cause is a part of the difference between mined and paid coins.
+type Cause struct {
+	Name string
+	Nano int64 // It is negative where less came in.
+}
+
+// Reconcile compares the lots of a period with what the books say was mined in it, for each coin.
+// from and to are days such as 20261120. If coin is not empty, only the mining of that coin counts.
+func Reconcile(ctx context.Context, b *books.Books, policy *config.Set, from, to int, coin string, lots []books.Lot) ([]Reconciliation, error) {
+	byCoin := map[string]*Reconciliation{}
+	of := func(coin string) *Reconciliation {
+		if byCoin[coin] == nil {
+			byCoin[coin] = &Reconciliation{Coin: coin}
+		}
+		return byCoin[coin]
+	}
+	for _, l := range lots {
+		r := of(string(l.Coin))
+		r.PoolFee = workload.AddClamped(r.PoolFee, l.Fee)
+		if l.Kind == ledger.Credited {
+			r.Credited = workload.AddClamped(r.Credited, l.Nano)
+		} else {
+			r.Paid = workload.AddClamped(r.Paid, l.Nano)
+		}
+	}
+	mined, err := b.Ask(ctx, books.Question{From: from, To: to, By: []books.Key{"coin"}, Where: map[books.Key]string{"kind": "real", "use": string(workload.Mining)}})
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range mined {
+		if coin == "" || row.Keys[0] == coin {
+			of(row.Keys[0]).Expected = row.Coins
+		}
+	}
+	pools, workers, err := b.Handed(ctx, from, to)
+	if err != nil {
+		return nil, err
+	}
+	var all []Reconciliation
+	for _, name := range slices.Sorted(maps.Keys(byCoin)) {
+		explainStanding(policy, byCoin[name], pools, workers)
+		all = append(all, *byCoin[name])
+	}
+	return all, nil
+}
+
 // explainStanding says what the difference between mined and paid is made of: what was
 // measured, and what the pool tells. All else is not known. Fees that policy has are out of
 // what is expected already.
-func explainStanding(policy *config.Set, s *sluicev1.CoinStanding, pools, workers []ledger.Handed) {
+func explainStanding(policy *config.Set, s *Reconciliation, pools, workers []ledger.Handed) {
 	var scheme config.Scheme
 	for d := range policy.OfKind(config.KindPool) {
 		if string(d.Pool.Coin) == s.Coin {
 			s.Pool, scheme = d.Name, d.Pool.Scheme
-			s.FeeNano = workload.MulDiv(s.ExpectedNano, int64(d.Pool.Fee), int64(max(workload.One-d.Pool.Fee, 1)), workload.Down)
+			s.PolicyFee = workload.MulDiv(s.Expected, int64(d.Pool.Fee), int64(max(workload.One-d.Pool.Fee, 1)), workload.Down)
 		}
 	}
 	var all ledger.Figures
@@ -47,20 +114,20 @@ func explainStanding(policy *config.Set, s *sluicev1.CoinStanding, pools, worker
 			all.Add(h.Figures)
 		}
 	}
-	s.WatchedNano, s.Workers = min(all.Expected, s.ExpectedNano), outstanding(s.Coin, workers)
-	got := cmp.Or(s.CreditedNano, s.PaidNano)
+	s.Measured, s.Workers = min(all.Expected, s.Expected), outstanding(s.Coin, workers)
+	got := cmp.Or(s.Credited, s.Paid)
 	switch {
-	case s.ExpectedNano == 0:
-		s.Text = "how many were mined is not known: the Coin names no difficulty and block, or only simulated devices mined it"
+	case s.Expected == 0:
+		s.Summary = "how many were mined is not known: the Coin names no difficulty and block, or only simulated devices mined it"
 		return
 	case got == 0:
-		s.Text = "no payment is in the books"
+		s.Summary = "no payment is in the books"
 		return
 	}
-	rest := got - s.ExpectedNano
+	rest := got - s.Expected
 	part := func(what string, nano int64) {
 		if nano != 0 {
-			s.Parts = append(s.Parts, &sluicev1.StandingPart{What: what, Nano: nano})
+			s.Causes = append(s.Causes, Cause{Name: what, Nano: nano})
 			rest -= nano
 		}
 	}
@@ -70,21 +137,21 @@ func explainStanding(policy *config.Set, s *sluicev1.CoinStanding, pools, worker
 	} else {
 		part(partFast, -all.Slow)
 	}
-	if s.PoolFeeNano > 0 {
-		part(partFee, s.FeeNano-s.PoolFeeNano)
+	if s.PoolFee > 0 {
+		part(partFee, s.PolicyFee-s.PoolFee)
 	}
 	if scheme == config.SchemeSOLO { // who finds a block gets it: nothing else is left
 		part(partLuck, rest)
 	} else {
 		part(partUnknown, rest)
 	}
-	s.Text = coinDifference(s, got, scheme)
+	s.Summary = coinDifference(s, got, scheme)
 }
 
 // coinDifference tells the parts in a line.
-func coinDifference(s *sluicev1.CoinStanding, got int64, scheme config.Scheme) string {
-	diff := got - s.ExpectedNano
-	share := workload.PPM(workload.MulDiv(max(diff, -diff), int64(workload.One), s.ExpectedNano, workload.Down))
+func coinDifference(s *Reconciliation, got int64, scheme config.Scheme) string {
+	diff := got - s.Expected
+	share := workload.PPM(workload.MulDiv(max(diff, -diff), int64(workload.One), s.Expected, workload.Down))
 	text := "as mined"
 	if share >= asMined {
 		text = workload.Share("", share).Show("") + " more than mined"
@@ -93,21 +160,21 @@ func coinDifference(s *sluicev1.CoinStanding, got int64, scheme config.Scheme) s
 		}
 	}
 	var parts []string
-	for _, p := range s.Parts {
-		if size := max(p.Nano, -p.Nano); share < asMined || workload.MulDiv(size, int64(workload.One), s.ExpectedNano, workload.Down) < int64(asMined) {
+	for _, p := range s.Causes {
+		if size := max(p.Nano, -p.Nano); share < asMined || workload.MulDiv(size, int64(workload.One), s.Expected, workload.Down) < int64(asMined) {
 			continue
 		}
-		line := signed(p.Nano) + " " + p.What
-		if p.What == partUnknown {
-			line += " (" + mayBe(p.Nano, scheme, s.WatchedNano < s.ExpectedNano/2) + ")"
+		line := signed(p.Nano) + " " + p.Name
+		if p.Name == partUnknown {
+			line += " (" + mayBe(p.Nano, scheme, s.Measured < s.Expected/2) + ")"
 		}
 		parts = append(parts, line)
 	}
 	if len(parts) > 0 {
 		text += ": " + strings.Join(parts, ", ")
 	}
-	if open := s.CreditedNano - s.PaidNano; s.CreditedNano > 0 && open > 0 {
-		text += "; the pool holds " + coinText(open) + " of what it credited"
+	if open := s.Credited - s.Paid; s.Credited > 0 && open > 0 {
+		text += "; the pool holds " + FormatCoins(open) + " of what it credited"
 	}
 	return text
 }
@@ -131,27 +198,27 @@ func mayBe(nano int64, scheme config.Scheme, unwatched bool) string {
 
 func signed(nano int64) string {
 	if nano < 0 {
-		return "-" + coinText(-nano)
+		return "-" + FormatCoins(-nano)
 	}
-	return "+" + coinText(nano)
+	return "+" + FormatCoins(nano)
 }
 
 // outstanding lists the workers of a coin that bring clearly less than is counted, those
 // that cost most first.
-func outstanding(coin string, workers []ledger.Handed) []*sluicev1.WorkerStanding {
-	var out []*sluicev1.WorkerStanding
+func outstanding(coin string, workers []ledger.Handed) []ledger.Handed {
+	var out []ledger.Handed
 	for _, h := range workers {
 		if string(h.Coin) == coin && h.Refused+h.Slow > 0 && h.Refused+h.Slow >= standsOut.Of(h.Expected, workload.Up) {
-			out = append(out, &sluicev1.WorkerStanding{Pool: string(h.Pool), Worker: h.Worker, ExpectedNano: h.Expected, RefusedNano: h.Refused, SlowNano: h.Slow, Accepted: h.Accepted, Rejected: h.Rejected})
+			out = append(out, h)
 		}
 	}
-	slices.SortStableFunc(out, func(a, b *sluicev1.WorkerStanding) int {
-		return cmp.Compare(b.RefusedNano+b.SlowNano, a.RefusedNano+a.SlowNano)
+	slices.SortStableFunc(out, func(a, b ledger.Handed) int {
+		return cmp.Compare(b.Refused+b.Slow, a.Refused+a.Slow)
 	})
 	return out[:min(len(out), mostNamed)]
 }
 
-// coinText shows billionths of a coin as coins.
-func coinText(nano int64) string {
+// FormatCoins shows billionths of a coin as coins.
+func FormatCoins(nano int64) string {
 	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%d.%09d", nano/1_000_000_000, nano%1_000_000_000), "0"), ".")
 }

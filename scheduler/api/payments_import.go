@@ -1,0 +1,207 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/scheduler/books"
+	"github.com/sluice-project/sluice/scheduler/books/payouts"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// MaxPayments bounds the payments of one import, and those of one listing.
+const MaxPayments = 50_000
+
+// ImportRequest is a payout file with what a person says about it.
+type ImportRequest struct {
+	// RequestID makes a repeated request harmless. The import's id derives from it.
+	RequestID string
+	// File is the file's name, and Data its content.
+	File string
+	Data []byte
+	// Options tell how to read the file.
+	Options payouts.ReadOptions
+	// Pool, Wallet and Entity tell whose coins they are. The policy fills in what is empty.
+	Pool           workload.PoolName
+	Wallet, Entity string
+	// Replace is the id of an import to undo in the same step.
+	Replace string
+	// Alike settles payments that resemble booked ones. It is AlikeSame, AlikeSeparate or empty.
+	Alike string
+	// AllowLarge accepts amounts that look as if they were in another unit.
+	AllowLarge bool
+	// DryRun asks for a plan without commands.
+	DryRun bool
+}
+
+// ImportPlan is what an import found, and what it writes to the log.
+type ImportPlan struct {
+	// Payments are the file's income. Known counts those of them that the books have already.
+	Payments []ledger.Payment
+	Known    int64
+	// Notes tell how the file was read and what was left out.
+	Notes []string
+	// Commands must be committed in their order, and ImportID then names the import. Both are
+	// empty in a dry run, and if the file changes nothing.
+	Commands []state.Command
+	ImportID string
+}
+
+// PlanImport reads a payout file, compares it with the books, and returns the commands that book
+// it. version is the schema version on which the cluster has agreed.
+func PlanImport(ctx context.Context, b *books.Books, policy *config.Set, version int, req ImportRequest) (ImportPlan, error) {
+	in := importer{ImportRequest: req, policy: policy, unknownAddresses: map[string]bool{}}
+	payments, notes, err := in.read()
+	if err != nil {
+		return ImportPlan{}, err
+	}
+	var undo *state.ImportUndone
+	if req.Replace != "" {
+		old, err := b.Import(ctx, req.Replace)
+		if err != nil {
+			return ImportPlan{}, err
+		}
+		undo = &state.ImportUndone{ID: old.ID, File: old.File, Because: "replaced by " + books.ImportID(req.RequestID)}
+	}
+	plan := ImportPlan{Notes: notes}
+	payments, changed, err := in.compare(ctx, b, payments, &plan)
+	if err != nil || req.DryRun || (!changed && undo == nil) {
+		return plan, err
+	}
+	if version < state.Version11 && undo == nil {
+		// Older servers identify a payment by its content alone, and an import by its file's name.
+		payments = slices.DeleteFunc(payments, func(p ledger.Payment) bool { return p.Same != "" || p.Kind == ledger.Sent })
+		plan.ImportID = books.ImportID("file " + req.File)
+	} else {
+		plan.ImportID = books.ImportID(req.RequestID)
+		for i := range payments {
+			payments[i].Import = plan.ImportID
+		}
+	}
+	chunks := slices.Collect(slices.Chunk(payments, state.MostPayments))
+	if len(chunks) == 0 && undo != nil {
+		chunks = append(chunks, nil)
+	}
+	for n, chunk := range chunks {
+		entry := &state.PaymentsTold{Payments: chunk}
+		if n == 0 { // The undo goes first, so that nothing counts twice if a later command fails.
+			entry.Undo = undo
+		}
+		plan.Commands = append(plan.Commands, state.Command{Request: fmt.Sprintf("%s/%d", req.RequestID, n), Payments: entry})
+	}
+	return plan, nil
+}
+
+// StillBooked counts the payments of an undone import that other imports keep in the books.
+func StillBooked(ctx context.Context, b *books.Books, undone books.Import) (n int64, err error) {
+	var payments []ledger.Payment
+	for _, l := range undone.Lots {
+		payments = append(payments, l.Payment)
+	}
+	c, err := b.Match(ctx, payments, "")
+	for _, found := range c.Matches {
+		if found.Likeness != books.New && found.Likeness != books.Moved {
+			n++
+		}
+	}
+	return n, err
+}
+
+// importer holds the state of one import.
+type importer struct {
+	ImportRequest
+	policy *config.Set
+	// unknownAddresses are the file's addresses that belong to no Wallet of the policy.
+	unknownAddresses map[string]bool
+}
+
+// read returns the file's payments with their pool, wallet and entity, and the notes about them.
+func (in *importer) read() ([]ledger.Payment, []string, error) {
+	if in.Pool != "" {
+		pool := in.policy.Pool(in.Pool)
+		if pool == nil {
+			return nil, nil, workload.Errorf(workload.NotFound, "there is no pool %q", string(in.Pool)).Hint("sluice policy get Pool")
+		}
+		in.Options.Coin = cmp.Or(in.Options.Coin, string(pool.Coin))
+	}
+	if in.Wallet != "" && in.policy.Wallet(in.Wallet) == nil {
+		return nil, nil, workload.Errorf(workload.NotFound, "there is no wallet %q", in.Wallet).Hint("sluice policy get Wallet")
+	}
+	payments, notes, err := payouts.Read(in.File, in.Data, in.Options)
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(payments) > MaxPayments {
+		return nil, nil, workload.Errorf(workload.Invalid, "%s has %d payments, and one import takes %d", in.File, len(payments), MaxPayments).Hint("export fewer months at once")
+	}
+	if in.Entity, err = in.entityOf(); err != nil {
+		return nil, nil, err
+	}
+	for i := range payments {
+		if err := in.place(&payments[i]); err != nil {
+			return nil, nil, err
+		}
+	}
+	for _, a := range slices.Sorted(maps.Keys(in.unknownAddresses)) {
+		notes = append(notes, fmt.Sprintf("%s is the address of no Wallet in the policy: are these coins yours?", a))
+	}
+	return payments, notes, nil
+}
+
+// entityOf is the legal entity whose coins they are: that of all sites, where nobody says.
+func (in *importer) entityOf() (string, error) {
+	if in.Entity != "" {
+		return in.Entity, nil
+	}
+	names := map[string]bool{}
+	for d := range in.policy.OfKind(config.KindSite) {
+		names[d.Site.LegalEntity] = true
+	}
+	all := slices.Sorted(maps.Keys(names))
+	switch len(all) {
+	case 0:
+		return "", nil
+	case 1:
+		return all[0], nil
+	}
+	return "", workload.Errorf(workload.Invalid, "whose coins are they? The sites have several legal entities").Hint("--entity NAME, of %q", all)
+}
+
+// place finds pool and wallet of a payment.
+func (in *importer) place(p *ledger.Payment) error {
+	p.File, p.Entity, p.Wallet, p.Pool = in.File, in.Entity, in.Wallet, in.Pool
+	var pools []string
+	for d := range in.policy.OfKind(config.KindPool) {
+		if d.Pool.Coin == p.Coin {
+			pools = append(pools, d.Name)
+		}
+	}
+	switch {
+	case p.Pool != "" || p.Wallet != "" || len(pools) == 0:
+	case len(pools) > 1:
+		return workload.Errorf(workload.Invalid, "which pool paid these %s?", p.Coin).Hint("--pool NAME, of %s; or --wallet NAME where a wallet exported them", strings.Join(pools, ", "))
+	default:
+		p.Pool = workload.PoolName(pools[0])
+	}
+	if p.Address != "" {
+		for d := range in.policy.OfKind(config.KindWallet) {
+			if d.Wallet.Address == p.Address || d.Name == p.Address {
+				p.Wallet = d.Name
+				return nil
+			}
+		}
+		in.unknownAddresses[p.Address] = true
+		return nil
+	}
+	if pool := in.policy.Pool(p.Pool); pool != nil && p.Wallet == "" && p.Kind == ledger.Paid {
+		p.Wallet = pool.Wallet
+	}
+	return nil
+}
