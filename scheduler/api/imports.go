@@ -5,6 +5,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/books"
+	"github.com/sluice-project/sluice/scheduler/books/payouts"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -67,7 +68,7 @@ func (o *operator) undoImport(ctx context.Context, req *sluicev1.UndoImportReque
 		}
 	}
 	m := paymentImport(i)
-	m.Staying, err = StillBooked(ctx, kept, i)
+	m.Staying, err = payouts.StillBooked(ctx, kept, i)
 	return m, err
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/books"
+	"github.com/sluice-project/sluice/scheduler/books/payouts"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -71,7 +72,7 @@ func TestAWrongImportIsPutRight(t *testing.T) {
 		l, err := op.ListPayments(t.Context(), &sluicev1.ListPaymentsRequest{From: "2026-11"})
 		var got []string
 		for _, p := range l.GetPayments() {
-			got = append(got, FormatCoins(p.GetNano()))
+			got = append(got, payouts.FormatCoins(p.GetNano()))
 		}
 		if err != nil || strings.Join(got, " ") != lots {
 			t.Fatalf("%v, %v, want %s", got, err, lots)

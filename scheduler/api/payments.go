@@ -31,7 +31,7 @@ func (o *operator) importPayments(ctx context.Context, req *sluicev1.ImportPayme
 		return nil, err
 	}
 	v := o.core.View()
-	plan, err := PlanImport(ctx, kept, v.Policy, v.Agreed(), in)
+	plan, err := payouts.PlanImport(ctx, kept, v.Policy, v.Agreed(), in)
 	if err != nil {
 		return nil, err
 	}
@@ -48,8 +48,8 @@ func (o *operator) importPayments(ctx context.Context, req *sluicev1.ImportPayme
 }
 
 // importRequestOf checks the form of a request and converts it.
-func importRequestOf(id string, req *sluicev1.ImportPaymentsRequest) (ImportRequest, error) {
-	in := ImportRequest{
+func importRequestOf(id string, req *sluicev1.ImportPaymentsRequest) (payouts.ImportRequest, error) {
+	in := payouts.ImportRequest{
 		RequestID: id, File: cmp.Or(req.GetFile(), "payments"), Data: req.GetData(),
 		Pool: workload.PoolName(req.GetPool()), Wallet: req.GetWallet(), Entity: req.GetEntity(),
 		Replace: req.GetReplace(), Alike: req.GetAlike(), AllowLarge: req.GetLarge(), DryRun: req.GetCheck(),
@@ -64,7 +64,7 @@ func importRequestOf(id string, req *sluicev1.ImportPaymentsRequest) (ImportRequ
 	if !slices.Contains([]string{"", "day-first", "month-first", "year-first"}, req.GetDates()) {
 		return in, workload.Errorf(workload.Invalid, "dates: %q is neither day-first, month-first nor year-first", req.GetDates())
 	}
-	if in.Alike != "" && in.Alike != AlikeSame && in.Alike != AlikeSeparate {
+	if in.Alike != "" && in.Alike != payouts.AlikeSame && in.Alike != payouts.AlikeSeparate {
 		return in, workload.Errorf(workload.Invalid, "alike: %q is neither same nor separate", in.Alike)
 	}
 	for _, w := range req.GetWhere() {
@@ -105,11 +105,11 @@ func (o *operator) listPayments(ctx context.Context, req *sluicev1.ListPaymentsR
 	if err != nil {
 		return nil, err
 	}
-	lots, err := kept.Payments(ctx, from.number(), to.number(), workload.CoinName(req.GetCoin()), MaxPayments)
+	lots, err := kept.Payments(ctx, from.number(), to.number(), workload.CoinName(req.GetCoin()), payouts.MaxPayments)
 	if err != nil {
 		return nil, err
 	}
-	coins, err := Reconcile(ctx, kept, v.Policy, from.number(), to.number(), req.GetCoin(), lots)
+	coins, err := payouts.Reconcile(ctx, kept, v.Policy, from.number(), to.number(), req.GetCoin(), lots)
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +123,7 @@ func (o *operator) listPayments(ctx context.Context, req *sluicev1.ListPaymentsR
 	return m, nil
 }
 
-func coinStanding(r Reconciliation) *sluicev1.CoinStanding {
+func coinStanding(r payouts.Reconciliation) *sluicev1.CoinStanding {
 	m := &sluicev1.CoinStanding{Coin: r.Coin, Pool: r.Pool, ExpectedNano: r.Expected, WatchedNano: r.Measured, FeeNano: r.PolicyFee,
 		PoolFeeNano: r.PoolFee, CreditedNano: r.Credited, PaidNano: r.Paid, Text: r.Summary}
 	for _, c := range r.Causes {

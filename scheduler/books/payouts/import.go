@@ -1,4 +1,4 @@
-package api
+package payouts
 
 import (
 	"cmp"
@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/books"
-	"github.com/sluice-project/sluice/scheduler/books/payouts"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -27,7 +26,7 @@ type ImportRequest struct {
 	File string
 	Data []byte
 	// Options tell how to read the file.
-	Options payouts.ReadOptions
+	Options ReadOptions
 	// Pool, Wallet and Entity tell whose coins they are. The policy fills in what is empty.
 	Pool           workload.PoolName
 	Wallet, Entity string
@@ -134,7 +133,7 @@ func (in *importer) read() ([]ledger.Payment, []string, error) {
 	if in.Wallet != "" && in.policy.Wallet(in.Wallet) == nil {
 		return nil, nil, workload.Errorf(workload.NotFound, "there is no wallet %q", in.Wallet).Hint("sluice policy get Wallet")
 	}
-	payments, notes, err := payouts.Read(in.File, in.Data, in.Options)
+	payments, notes, err := Read(in.File, in.Data, in.Options)
 	if err != nil {
 		return nil, nil, err
 	}
