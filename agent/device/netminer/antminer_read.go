@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"time"
@@ -238,14 +239,14 @@ func (b *build) cgiRates(v lenient.Value) {
 		if s.Get("status").Str() == "s" || s.Kind != lenient.Object || s.Get("code").Str() == "0" && s.Get("msg").Str() == "" {
 			continue // well, or not looked at yet
 		}
-		b.fault(s.Get("code").Str(), first(s.Get("msg").Str(), s.Get("type").Str()), "status")
+		b.fault(s.Get("code").Str(), cmp.Or(s.Get("msg").Str(), s.Get("type").Str()), "status")
 	}
 }
 
 // cgiStats reads stats.cgi of newer firmware: one object per chain.
 func (b *build) cgiStats(v lenient.Value) {
 	b.cgiRates(v)
-	b.workMode(first(v.Get("miner-mode").Str(), v.Get("bitmain-work-mode").Str()))
+	b.workMode(cmp.Or(v.Get("miner-mode").Str(), v.Get("bitmain-work-mode").Str()))
 	b.power("watt", v.Get("watt"), false)
 	unit := cgiUnit(v)
 	for i, c := range v.Get("chain").List() {
@@ -279,7 +280,7 @@ func (b *build) cgiStats(v lenient.Value) {
 // workMode is the lever of stock firmware: 0 mines, 1 sleeps, 2 mines at high
 // efficiency, 3 at low power.
 func (b *build) workMode(text string) {
-	b.WorkMode = first(trimTo(text, 8), b.WorkMode)
+	b.WorkMode = cmp.Or(trimTo(text, 8), b.WorkMode)
 	switch text {
 	case "2":
 		b.Mode = "high efficiency"
@@ -333,18 +334,18 @@ func (b *build) antminerStatus(v lenient.Value) {
 func (b *build) antminerCGI(v lenient.Value) {
 	b.claim(Antminer)
 	b.known = true
-	b.models(first(v.Get("minertype").Str(), v.Get("miner_type").Str()))
-	b.Algorithm = first(b.Algorithm, algorithmName(v.Get("Algorithm").Str()))
-	set(&b.Hostname, first(v.Get("hostname").Str(), v.Get("conf_hostname").Str()))
+	b.models(cmp.Or(v.Get("minertype").Str(), v.Get("miner_type").Str()))
+	b.Algorithm = cmp.Or(b.Algorithm, algorithmName(v.Get("Algorithm").Str()))
+	set(&b.Hostname, cmp.Or(v.Get("hostname").Str(), v.Get("conf_hostname").Str()))
 	b.serial(v.Get("serinum").Str())
-	version := first(v.Get("system_filesystem_version").Str(), v.Get("fw_version").Str())
+	version := cmp.Or(v.Get("system_filesystem_version").Str(), v.Get("fw_version").Str())
 	if _, err := time.Parse("Mon Jan _2 15:04:05 MST 2006", version); err == nil { // of old it has no other
 		set(&b.Built, version)
 	} else {
 		set(&b.Version, version)
 	}
 	b.mac("macaddr", v.Get("macaddr").Str())
-	b.workMode(first(v.Get("bitmain-work-mode").Str(), v.Get("miner-mode").Str()))
+	b.workMode(cmp.Or(v.Get("bitmain-work-mode").Str(), v.Get("miner-mode").Str()))
 	if len(b.Pools) > 0 {
 		return // the API has told them, with what they do
 	}

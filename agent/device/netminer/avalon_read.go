@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -211,7 +212,7 @@ func (b *build) avalonModule(list []bracket) {
 	if ver := field(list, "Ver"); ver != "" {
 		model, version, _ := strings.Cut(ver, "-")
 		set(&b.Model, avalonModel(model))
-		set(&b.Version, first(avalonRelease.FindString(version), version, ver))
+		set(&b.Version, cmp.Or(avalonRelease.FindString(version), version, ver))
 	}
 	b.serial(field(list, "DNA"))
 	b.elapsed("Elapsed", get("Elapsed"))

@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 	"strings"
@@ -29,11 +30,11 @@ func (a avalon) write(ctx context.Context, from, to Settings) error {
 // setPools writes all slots, the free ones with the first pool: what a former owner left there
 // would else be mined for as soon as ours does not answer. The device reads them as it starts.
 func (a avalon) setPools(ctx context.Context, pools []PoolSetting) error {
-	user := first(a.m.Login.User, "admin")
+	user := cmp.Or(a.m.Login.User, "admin")
 	if err := plainFields(append([]PoolSetting{{User: user, Password: a.m.Login.Password}}, pools...)); err != nil {
 		return err
 	}
-	for i := range poolSlots[Avalon] {
+	for i := range protocols[Avalon].poolSlots {
 		p := pools[0]
 		if i < len(pools) {
 			p = pools[i]

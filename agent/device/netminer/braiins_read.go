@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -62,7 +63,7 @@ func (b *build) braiinsREST(v lenient.Value) bool {
 		if r, ok := f.Get("target_speed_ratio").Milli(); ok && r >= 0 && r <= 1000 {
 			percent = str(strconv.FormatInt(r/10, 10))
 		}
-		b.fan(first(f.Get("position").Str(), strconv.Itoa(i)), "rpm", f.Get("rpm"), percent)
+		b.fan(cmp.Or(f.Get("position").Str(), strconv.Itoa(i)), "rpm", f.Get("rpm"), percent)
 	}
 	b.temperature("chip", nil, "highest_temperature", v.Path("highest_temperature", "temperature", "degree_c"))
 	mode := v.Get("power_target_mode_state") // gRPC
@@ -72,7 +73,7 @@ func (b *build) braiinsREST(v lenient.Value) bool {
 	b.limit("power target", first2(mode.Path("current_target", "watt"), first2(v.Path("power_target", "watt"), v.Path("tunermode", "target", "powertarget", "power_target", "watt"))))
 	for _, e := range list.List() {
 		code := e.Path("error_codes", "code").Str()
-		b.datedFault(code, first(e.Get("message").Str(), e.Get("reason").Str()), "errors", e.Get("timestamp").Str())
+		b.datedFault(code, cmp.Or(e.Get("message").Str(), e.Get("reason").Str()), "errors", e.Get("timestamp").Str())
 	}
 	return true
 }
@@ -172,11 +173,11 @@ var braiinsStates = map[string]State{
 
 func (b *build) braiinsDetails(v lenient.Value) {
 	// The release that a person knows, rather than the API's own number.
-	if text := trimTo(first(v.Path("bos_version", "current").Str(), scalar(v.Get("bos_version"))), nameLimit); text != "" {
+	if text := trimTo(cmp.Or(v.Path("bos_version", "current").Str(), scalar(v.Get("bos_version"))), nameLimit); text != "" {
 		b.Version = text
 	}
 	id := v.Get("miner_identity")
-	b.models(first(id.Get("miner_model").Str(), id.Get("name").Str()))
+	b.models(cmp.Or(id.Get("miner_model").Str(), id.Get("name").Str()))
 	b.serial(v.Get("serial_number").Str())
 	b.mac("mac_address", v.Get("mac_address").Str())
 	set(&b.Hostname, v.Get("hostname").Str())
@@ -273,7 +274,7 @@ func (b *build) braiinsChild(i int, c lenient.Value) {
 	if n, ok := chipCount(c.Path("hwDetails", "chips")); ok {
 		board.Chips = n
 	}
-	if milli, ok := scaled(first(c.Path("realHashrate", "mhs5S").Str(), c.Path("realHashrate", "mhs1M").Str()), "MH"); ok && milli >= 0 && milli <= maxRate {
+	if milli, ok := scaled(cmp.Or(c.Path("realHashrate", "mhs5S").Str(), c.Path("realHashrate", "mhs1M").Str()), "MH"); ok && milli >= 0 && milli <= maxRate {
 		board.Rate = milli / 1000
 	}
 	for _, t := range c.Get("temperatures").List() {
@@ -295,7 +296,7 @@ func (b *build) braiinsGraph(v lenient.Value) {
 	set(&b.Version, bos.Path("info", "version", "full").Str())
 	b.models(info.Get("modelName").Str())
 	for i, f := range info.Get("fans").List() {
-		b.fan(first(f.Get("name").Str(), strconv.Itoa(i)), "rpm", f.Get("rpm"), f.Get("speed"))
+		b.fan(cmp.Or(f.Get("name").Str(), strconv.Itoa(i)), "rpm", f.Get("rpm"), f.Get("speed"))
 	}
 	b.power("approxConsumptionW", info.Path("summary", "power", "approxConsumptionW"), true)
 	b.limit("limitW", info.Path("summary", "power", "limitW"))

@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"context"
 	"crypto/aes"
 	"crypto/md5"
@@ -167,7 +168,7 @@ func (m *Miner) v2Order(ctx context.Context, cmd string, params map[string]any) 
 		}
 	}
 	if s := r.Value.Get("STATUS").Str(); s != "S" {
-		return workload.Errorf(workload.Denied, "%s refuses %s: %s", m.Host, cmd, trimTo(first(r.Value.Get("Msg").Str(), r.Value.Path("STATUS", "Msg").Str(), s), 64))
+		return workload.Errorf(workload.Denied, "%s refuses %s: %s", m.Host, cmd, trimTo(cmp.Or(r.Value.Get("Msg").Str(), r.Value.Path("STATUS", "Msg").Str(), s), 64))
 	}
 	return nil
 }
@@ -206,7 +207,7 @@ func (m *Miner) v3Order(ctx context.Context, cmd string, param any, hide bool) e
 	if err != nil {
 		return err
 	}
-	salt := first(r.Value.Path("msg", "salt").Str(), scalar(r.Value.Get("msg")))
+	salt := cmp.Or(r.Value.Path("msg", "salt").Str(), scalar(r.Value.Get("msg")))
 	clock := time.Now().Unix()
 	token, key := V3Token(cmd, m.Login.Password, salt, strconv.FormatInt(clock, 10))
 	if hide {
@@ -240,6 +241,6 @@ func (m *Miner) v3Order(ctx context.Context, cmd string, param any, hide bool) e
 	case "-2":
 		return workload.Errorf(workload.NotFound, "%s does not know %s", m.Host, cmd)
 	default:
-		return workload.Errorf(workload.Denied, "%s refuses %s: code %s %s", m.Host, cmd, code, trimTo(first(r.Value.Get("desc").Str(), scalar(r.Value.Get("msg"))), 64))
+		return workload.Errorf(workload.Denied, "%s refuses %s: code %s %s", m.Host, cmd, code, trimTo(cmp.Or(r.Value.Get("desc").Str(), scalar(r.Value.Get("msg"))), 64))
 	}
 }

@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -126,9 +127,9 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 			case errors.Is(err, ErrAnother):
 				return out, workload.Errorf(workload.Conflict, "%s: %w", m.Host, ErrAnother)
 			case err != nil:
-				missing = first(missing, "its settings cannot be read: "+err.Error())
+				missing = cmp.Or(missing, "its settings cannot be read: "+err.Error())
 			case !settled(back, changes(from, to)):
-				missing, holding, write = first(missing, "its settings differ from those that were written"), back, due
+				missing, holding, write = cmp.Or(missing, "its settings differ from those that were written"), back, due
 			case missing == "":
 				m.fulfilled(order)
 				return out, nil
@@ -333,7 +334,7 @@ func (o Order) onto(ctx context.Context, l lever, from Settings, family Family) 
 	}
 	if len(o.Pools) > 0 {
 		to.Pools = slices.Clone(o.Pools)
-		if slots := poolSlots[family]; len(to.Pools) > slots {
+		if slots := protocols[family].poolSlots; len(to.Pools) > slots {
 			to.Pools = to.Pools[:slots]
 		}
 		if holds(from.Pools, to.Pools) {
@@ -341,7 +342,7 @@ func (o Order) onto(ctx context.Context, l lever, from Settings, family Family) 
 		}
 	}
 	if o.Power > 0 {
-		if from.Power == nil || !powerTargets[family] {
+		if from.Power == nil || !protocols[family].powerTarget {
 			return to, workload.Errorf(workload.Invalid, "%s has no power target in watts", family)
 		}
 		to.Power = new(o.Power)
@@ -356,12 +357,6 @@ func (o Order) onto(ctx context.Context, l lever, from Settings, family Family) 
 	return to, nil
 }
 
-// poolSlots is how many pools a device of a family holds.
-var poolSlots = map[Family]int{Antminer: 3, Whatsminer: 3, Braiins: 8, AxeOS: 2, LuxOS: 8, Vnish: 3, Avalon: 3, EPIC: 3}
-
-// powerTargets are the families that take a target in watts.
-var powerTargets = map[Family]bool{Whatsminer: true, Braiins: true, LuxOS: true, Vnish: true, EPIC: true}
-
 // settled reports whether settings are as wanted. Empty slots do not count,
 // nor does a sleep that the device does not tell: its effect is watched anyway.
 func settled(have, want Settings) bool {
@@ -371,6 +366,9 @@ func settled(have, want Settings) bool {
 	n := min(len(have.Pools), len(want.Pools))
 	return n == len(want.Pools) && samePools(have.Pools[:n], want.Pools)
 }
+
+// wrongPool is the discrepancy of a miner that hashes for a pool that was not ordered.
+const wrongPool = "it works for another pool"
 
 // shown says what of an order a report does not show; "" is all of it.
 func (o Order) shown(before, now Report) string {
@@ -397,7 +395,7 @@ func (o Order) shown(before, now Report) string {
 			p = now.Pools[0] // it does not tell, but it hashes: for the first
 		}
 		if !slices.ContainsFunc(o.Pools, func(w PoolSetting) bool { return SameEndpoint(w.URL, p.URL) && strings.EqualFold(w.User, p.User) }) {
-			return "it works for another pool"
+			return wrongPool
 		}
 	}
 	return ""

@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -165,7 +166,7 @@ func (b *build) hardware(name string) {
 	for _, n := range deviceNames {
 		if strings.HasPrefix(name, n.prefix) {
 			b.claim(n.family)
-			b.model = first(b.model, n.model)
+			b.model = cmp.Or(b.model, n.model)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 
@@ -33,7 +34,7 @@ func (b *build) joinBoards() {
 		o.Index = number(o.Index)
 		to := b.board(o.Index)
 		to.Chips, to.Bad, to.Rate = max(to.Chips, o.Chips), max(to.Bad, o.Bad), max(to.Rate, o.Rate)
-		to.Status = first(to.Status, o.Status)
+		to.Status = cmp.Or(to.Status, o.Status)
 		to.usual, to.vacant = max(to.usual, o.usual), o.vacant && (to.vacant || to.Chips <= 0 && to.Rate <= 0)
 	}
 	for i, t := range b.Temperatures {
@@ -164,16 +165,13 @@ func (b *build) reduce(c *rate, factor int64) {
 	}
 }
 
-// strongest is more hashes/s than the best device of a maker does, whatever it hashes.
-var strongest = map[Family]int64{Innosilicon: 100e12, Goldshell: 200e12, IceRiver: 100e12, AxeOS: 100e12, LuckyMiner: 100e12, Elphapex: 100e9}
-
 // reachable leaves out rates that no device of this algorithm or maker reaches. A label that is
 // a thousand or a million too high is put right where the algorithm is known; else nobody can
 // tell by how much it is wrong, and the rate is unknown.
 func (b *build) reachable(list []rate) []rate {
 	limit, known := fastest[b.Algorithm]
 	if !known {
-		if limit, known = strongest[b.Family]; !known {
+		if limit = traits[b.Family].maxRate; limit == 0 {
 			return list
 		}
 	}
@@ -194,7 +192,7 @@ func (b *build) reachable(list []rate) []rate {
 		switch {
 		case c.milli/1000 <= limit && (c.told || factor == 1):
 		case c.told || !sure || c.milli/factor/1000 > limit:
-			b.warn(c.source, c.text, "more than any %s device does: its unit is not known", first(b.Algorithm, string(b.Family)))
+			b.warn(c.source, c.text, "more than any %s device does: its unit is not known", cmp.Or(b.Algorithm, string(b.Family)))
 			continue
 		default:
 			b.warn(c.source, c.text, "labelled %s, which no %s device reaches: %d times too much", c.prefix, b.Algorithm, factor)

@@ -460,7 +460,7 @@ func (d *Driver) Discover(ctx context.Context) ([]workload.Device, error) {
 
 func observedNote(k known) string {
 	if !k.miner.Identity.Family.Controllable() {
-		return "mines by itself; Sluice only reads " + first(k.report.Firmware, string(k.report.Family))
+		return "mines by itself; Sluice only reads " + cmp.Or(k.report.Firmware, string(k.report.Family))
 	}
 	return "mines by itself; no login to steer it was given"
 }

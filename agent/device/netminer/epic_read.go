@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -19,14 +20,21 @@ var epicStates = []struct {
 	state State
 }{{"mining", StateMining}, {"idl", StateAsleep}, {"stop", StateAsleep}, {"init", StateStarting}, {"start", StateStarting}, {"err", StateFailed}, {"fail", StateFailed}}
 
+// EPICState returns the state that an ePIC summary names.
+func EPICState(summary lenient.Value) State {
+	b := &build{}
+	b.epic(summary)
+	return b.State
+}
+
 func (b *build) epic(v lenient.Value) {
 	b.claim(EPIC)
 	b.known = true
 	b.models(v.Get("Model").Str())
 	set(&b.Hostname, v.Get("Hostname").Str())
 	set(&b.Version, strings.TrimPrefix(v.Get("Software").Str(), "PowerPlay-BM "))
-	b.mac("mac_address", first(v.Path("dhcp", "mac_address").Str(), v.Path("static", "mac_address").Str()))
-	b.Algorithm = first(b.Algorithm, algorithmName(v.Path("Mining", "Algorithm").Str()))
+	b.mac("mac_address", cmp.Or(v.Path("dhcp", "mac_address").Str(), v.Path("static", "mac_address").Str()))
+	b.Algorithm = cmp.Or(b.Algorithm, algorithmName(v.Path("Mining", "Algorithm").Str()))
 	status := strings.ToLower(v.Path("Status", "Operating State").Str())
 	for _, s := range epicStates {
 		if strings.Contains(status, s.word) {

@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -26,7 +27,7 @@ func (e epic) tell(ctx context.Context, path string, param any) error {
 		return err
 	}
 	if !r.Value.Get("result").True() {
-		return workload.Errorf(workload.Denied, "%s refuses %s: %s", e.m.Host, path, trimTo(first(r.Value.Get("error").Str(), "no reason"), nameLimit))
+		return workload.Errorf(workload.Denied, "%s refuses %s: %s", e.m.Host, path, trimTo(cmp.Or(r.Value.Get("error").Str(), "no reason"), nameLimit))
 	}
 	return nil
 }
@@ -54,9 +55,8 @@ func (e epic) settings(ctx context.Context) (Settings, error) {
 	if watts, ok := powerTune(v).Get("Target").Int(); ok {
 		s.Power = new(watts)
 	}
-	b := &build{}
-	if b.epic(v); b.State == StateAsleep || b.State == StateMining || b.State == StateStarting {
-		s.Asleep = new(b.State == StateAsleep)
+	if state := EPICState(v); state == StateAsleep || state == StateMining || state == StateStarting {
+		s.Asleep = new(state == StateAsleep)
 	}
 	return s, nil
 }
@@ -77,7 +77,7 @@ func (e epic) write(ctx context.Context, from, to Settings) error {
 			for _, p := range to.Pools {
 				pools = append(pools, map[string]string{"pool": p.URL, "login": p.User, "password": password(p)})
 			}
-			if err := e.tell(ctx, "coin", map[string]any{"coin": first(v.Path("Mining", "Coin").Str(), "BTC"), "stratum_configs": pools, "unique_id": v.Path("Stratum", "Worker Unique Id").True()}); err != nil {
+			if err := e.tell(ctx, "coin", map[string]any{"coin": cmp.Or(v.Path("Mining", "Coin").Str(), "BTC"), "stratum_configs": pools, "unique_id": v.Path("Stratum", "Worker Unique Id").True()}); err != nil {
 				return err
 			}
 		}

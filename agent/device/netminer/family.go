@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
@@ -76,6 +77,9 @@ func Abilities() []Ability {
 // others mine by themselves and are only observed.
 func (f Family) Controllable() bool { return controllable[f] }
 
+// NeedsLogin reports whether Sluice can control the family, but only with a login.
+func (f Family) NeedsLogin() bool { return f.Controllable() && f != AxeOS }
+
 // controllable is asked for each miner of a hall several times a second.
 var controllable = func() map[Family]bool {
 	out := map[Family]bool{}
@@ -145,12 +149,38 @@ func (b *build) claim(f Family) {
 	}
 }
 
-// makes of families that run on one maker's hardware only.
-var makes = map[Family]string{Antminer: "Antminer", Whatsminer: "Whatsminer", Avalon: "Avalon", AxeOS: "Bitaxe", LuckyMiner: "LuckyMiner", Goldshell: "Goldshell",
-	Innosilicon: "Innosilicon", Auradine: "Auradine", IceRiver: "IceRiver", Elphapex: "Elphapex", Hammer: "Hammer", SealMiner: "SealMiner"}
+// familyTraits holds what is true of every miner of a family. A zero field is unknown.
+type familyTraits struct {
+	maker     string // The family runs on this maker's hardware only.
+	firmware  string // This name is empty for a maker's stock firmware.
+	algorithm string // This algorithm applies if the model implies no other.
+	maxRate   int64  // No miner of the family reaches this many hashes/s with any algorithm.
+}
 
-// firmwares by their names; the others run what their maker wrote.
-var firmwares = map[Family]string{Braiins: "Braiins OS", LuxOS: "LuxOS", Vnish: "Vnish", AxeOS: "AxeOS", Hiveon: "Hiveon", Marathon: "Marathon", MSKMiner: "MSKMiner", EPIC: "ePIC"}
+var traits = map[Family]familyTraits{
+	Antminer:    {maker: "Antminer"},
+	Whatsminer:  {maker: "Whatsminer", algorithm: "sha256d"},
+	Braiins:     {firmware: "Braiins OS", algorithm: "sha256d"},
+	LuxOS:       {firmware: "LuxOS", algorithm: "sha256d"},
+	Avalon:      {maker: "Avalon", algorithm: "sha256d"},
+	Vnish:       {firmware: "Vnish"},
+	AxeOS:       {maker: "Bitaxe", firmware: "AxeOS", algorithm: "sha256d", maxRate: 100e12},
+	Hiveon:      {firmware: "Hiveon"},
+	Marathon:    {firmware: "Marathon"},
+	MSKMiner:    {firmware: "MSKMiner"},
+	Goldshell:   {maker: "Goldshell", maxRate: 200e12},
+	Innosilicon: {maker: "Innosilicon", maxRate: 100e12},
+	Auradine:    {maker: "Auradine"},
+	EPIC:        {firmware: "ePIC"},
+	IceRiver:    {maker: "IceRiver", maxRate: 100e12},
+	Hammer:      {maker: "Hammer"},
+	Elphapex:    {maker: "Elphapex", algorithm: "scrypt", maxRate: 100e9},
+	LuckyMiner:  {maker: "LuckyMiner", maxRate: 100e12},
+	SealMiner:   {maker: "SealMiner"},
+}
+
+// Maker returns the maker of the hardware that the family runs on, or "" if there are several.
+func (f Family) Maker() string { return traits[f].maker }
 
 // name settles make, model and firmware from all that was said.
 func (b *build) name() {
@@ -164,10 +194,10 @@ func (b *build) name() {
 	default:
 		b.Family = CGMiner
 	}
-	b.Model = modelName(first(b.Model, b.model))
+	b.Model = modelName(cmp.Or(b.Model, b.model))
 	for _, f := range []Family{Whatsminer, SealMiner} { // which leave out their maker
-		if b.Family == f && b.Model != "" && !strings.HasPrefix(b.Model, makes[f]+" ") {
-			b.Model = makes[f] + " " + b.Model
+		if b.Family == f && b.Model != "" && !strings.HasPrefix(b.Model, f.Maker()+" ") {
+			b.Model = f.Maker() + " " + b.Model
 		}
 	}
 	switch {
@@ -175,11 +205,11 @@ func (b *build) name() {
 	case strings.HasPrefix(b.Model, "Antminer "):
 		b.Make = "Antminer"
 	default:
-		b.Make = first(makes[b.Family], makerOf(b.Model))
+		b.Make = cmp.Or(b.Family.Maker(), makerOf(b.Model))
 	}
-	switch name, others := firmwares[b.Family]; {
+	switch name := traits[b.Family].firmware; {
 	case b.Firmware != "":
-	case others:
+	case name != "":
 		b.Firmware = name
 	case b.Family != CGMiner && b.Family != Other:
 		b.Firmware = "stock"
@@ -226,7 +256,7 @@ func (b *build) described(v lenient.Value) {
 		return
 	}
 	if b.API == "" && strings.ContainsAny(text, "0123456789") || familyOf(text) != "" {
-		b.API = first(b.API, text)
+		b.API = cmp.Or(b.API, text)
 	}
 	b.claim(familyOf(text))
 	up := strings.ToUpper(text)
@@ -250,7 +280,7 @@ func (b *build) described(v lenient.Value) {
 		}
 	case strings.HasPrefix(up, "INNOMINER "): // "innominer a11-1"
 		if model, _, ok := strings.Cut(up[len("INNOMINER "):], "-"); ok && model != "" {
-			set(&b.model, makes[Innosilicon]+" "+model)
+			set(&b.model, Innosilicon.Maker()+" "+model)
 		}
 	case strings.HasPrefix(up, "LUXMINER "):
 		set(&b.Version, strings.Fields(text)[1])

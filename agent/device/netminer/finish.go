@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"fmt"
 	"math/bits"
 	"slices"
@@ -76,10 +77,10 @@ func (b *build) judgeWork() {
 // a long run is never shown for a device that has stopped: the zero is.
 func (b *build) chooseRate() {
 	unit, algorithm := unitOf(b.Model, b.unit)
-	b.Algorithm = first(algorithm, b.Algorithm, algorithms[b.Family])
+	b.Algorithm = cmp.Or(algorithm, b.Algorithm, traits[b.Family].algorithm)
 	switch b.Family { // whose models hash several
 	case Innosilicon:
-		b.Algorithm = first(b.Algorithm, innosilicon(b.Model))
+		b.Algorithm = cmp.Or(b.Algorithm, innosilicon(b.Model))
 	case SealMiner:
 		if strings.HasPrefix(b.Model, "SealMiner A") {
 			b.Algorithm = "sha256d"

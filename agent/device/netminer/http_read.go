@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,10 +23,10 @@ var bitaxeChips = map[string]string{"BM1397": "Max", "BM1366": "Ultra", "BM1368"
 func (b *build) axeOS(v lenient.Value) {
 	b.claim(AxeOS)
 	b.known = true
-	set(&b.Version, first(v.Get("axeOSVersion").Str(), v.Get("version").Str()))
+	set(&b.Version, cmp.Or(v.Get("axeOSVersion").Str(), v.Get("version").Str()))
 	set(&b.Hostname, v.Get("hostname").Str())
 	b.mac("macAddr", v.Get("macAddr").Str())
-	b.axeModel(first(v.Get("deviceModel").Str(), v.Get("minerModel").Str()), v.Get("boardVersion").Str(), v.Get("ASICModel").Str())
+	b.axeModel(cmp.Or(v.Get("deviceModel").Str(), v.Get("minerModel").Str()), v.Get("boardVersion").Str(), v.Get("ASICModel").Str())
 	b.elapsed("uptimeSeconds", v.Get("uptimeSeconds"))
 	b.blank = v.Has("hashRate") && v.Get("hashRate").Str() == ""
 	b.candidate(0, spanNow, "GH", "hashRate", v.Get("hashRate"))
@@ -78,17 +79,17 @@ func (b *build) axeModel(model, board, chip string) {
 			return
 		}
 	}
-	name := first(model, board)
+	name := cmp.Or(model, board)
 	low := strings.ToLower(name + " " + board)
 	switch {
 	case low[0] >= '0' && low[0] <= '9':
-		name = "Bitaxe " + first(bitaxeChips[chip], "board") + " " + name
+		name = "Bitaxe " + cmp.Or(bitaxeChips[chip], "board") + " " + name
 	case low[0] < 'a' || low[0] > 'z':
 		return // nothing that is a name
 	case strings.HasPrefix(low, "nerd"):
 		b.Make = "NerdAxe"
 	case strings.Contains(low, "lucky"), strings.Contains(low, "lv0"):
-		b.Make = makes[LuckyMiner]
+		b.Make = LuckyMiner.Maker()
 	case !strings.HasPrefix(low, "bitaxe"):
 		b.Make, _, _ = strings.Cut(name, " ")
 	}
@@ -188,13 +189,13 @@ func vnishMiner(v lenient.Value) bool {
 func (b *build) vnish(v lenient.Value) {
 	b.claim(Vnish)
 	b.known = true
-	b.models(first(scalar(v.Get("miner")), v.Get("full_name").Str(), v.Get("model").Str()))
+	b.models(cmp.Or(scalar(v.Get("miner")), v.Get("full_name").Str(), v.Get("model").Str()))
 	set(&b.Version, v.Get("fw_version").Str())
 	b.serial(v.Get("serial").Str())
 	net := v.Path("system", "network_status")
 	b.mac("mac", net.Get("mac").Str())
 	set(&b.Hostname, net.Get("hostname").Str())
-	b.Algorithm = first(b.Algorithm, algorithmName(v.Get("algorithm").Str()))
+	b.Algorithm = cmp.Or(b.Algorithm, algorithmName(v.Get("algorithm").Str()))
 	set(&b.Mode, v.Path("current_preset", "pretty").Str())
 	m := v.Get("miner")
 	if m.Kind != lenient.Object {
@@ -208,7 +209,7 @@ func (b *build) vnish(v lenient.Value) {
 	}{{"hr_realtime", spanNow}, {"instant_hashrate", 10}, {"average_hashrate", spanAverage}, {"hr_average", spanAverage}} {
 		b.candidate(0, r.span, b.vnishUnit(m, r.key, m.Get(r.key)), r.key, m.Get(r.key))
 	}
-	if text := first(m.Get("hr_nominal").Str(), m.Get("hr_stock").Str()); text != "" && text != "0" {
+	if text := cmp.Or(m.Get("hr_nominal").Str(), m.Get("hr_stock").Str()); text != "" && text != "0" {
 		b.Nominal = &Rate{Source: "hr_nominal", Text: text, Unit: b.vnishUnit(m, "hr_nominal", str(text))}
 	}
 	b.vnishPower(m)
@@ -217,7 +218,7 @@ func (b *build) vnish(v lenient.Value) {
 	b.temperature("board", nil, "pcb_temp", m.Path("pcb_temp", "min"), m.Path("pcb_temp", "max"))
 	b.temperature("chip", nil, "chip_temp", m.Path("chip_temp", "min"), m.Path("chip_temp", "max"))
 	for i, f := range m.Path("cooling", "fans").List() {
-		b.fan(first(f.Get("id").Str(), strconv.Itoa(i)), "rpm", f.Get("rpm"), lenient.Value{})
+		b.fan(cmp.Or(f.Get("id").Str(), strconv.Itoa(i)), "rpm", f.Get("rpm"), lenient.Value{})
 		if s := f.Get("status").Str(); !wellWords(s) {
 			b.fault("", "fan "+f.Get("id").Str()+" "+s, "cooling")
 		}
@@ -260,7 +261,7 @@ const leastWatts = 250_000
 // firmware does less than 2 TH/s or more than 2 PH/s. Others count as their
 // model does.
 func (b *build) vnishUnit(m lenient.Value, key string, v lenient.Value) string {
-	if u := first(m.Get("hashrate_unit").Str(), m.Get("hr_unit").Str(), m.Get("hr_measure").Str()); u != "" {
+	if u := cmp.Or(m.Get("hashrate_unit").Str(), m.Get("hr_unit").Str(), m.Get("hr_measure").Str()); u != "" {
 		return unitName(u) + "/s"
 	}
 	if unit, _ := unitOf(modelName(b.Model), ""); unit != "" {
@@ -321,6 +322,13 @@ func vnishIndex(i int, c lenient.Value) int {
 		return int(n)
 	}
 	return i
+}
+
+// VnishState returns the state that Vnish's field miner_state names.
+func VnishState(text string) State {
+	b := &build{}
+	b.vnishState(text)
+	return b.State
 }
 
 func (b *build) vnishState(text string) {

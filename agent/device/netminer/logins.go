@@ -43,7 +43,7 @@ func ParseLogins(text string) (Logins, error) {
 			rule.Prefix = prefix.Masked()
 		} else if from, to, ok := dashed4(words[0]); ok && !to.Less(from) {
 			rule.From, rule.To = from, to
-		} else if f := Family(words[0]); f.Controllable() || f == IceRiver || len(loginPages[f]) > 0 {
+		} else if f := Family(words[0]); f.Controllable() || f == IceRiver || len(protocols[f].loginPages) > 0 {
 			rule.Family = f
 		} else {
 			return nil, workload.Errorf(workload.Invalid, "line %d: %q is no address, no range and no family that takes a login", i+1, words[0])

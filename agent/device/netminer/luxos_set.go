@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -27,7 +28,7 @@ func (m *Miner) order(ctx context.Context, name, parameter string) (lenient.Valu
 		status = r.Value.Get("STATUS").Str()
 	}
 	if status == "E" || status == "F" || status == "" {
-		why := first(r.Value.Path("STATUS", "Msg").Str(), "no reason")
+		why := cmp.Or(r.Value.Path("STATUS", "Msg").Str(), "no reason")
 		if m.Login.Password != "" { // some repeat it: "userpass err for ..."
 			why = strings.ReplaceAll(why, m.Login.Password, "***")
 		}
@@ -180,17 +181,13 @@ func (l luxos) inSession(ctx context.Context, name string, parameters ...string)
 			break
 		}
 		if time.Now().After(end) || until(ctx, 500*time.Millisecond) != nil {
-			return workload.Errorf(workload.Unavailable, "%s is being changed by somebody else: %w", l.m.Host, first2err(err)).Hint("try again in a minute")
+			if err == nil {
+				err = workload.Errorf(workload.Unavailable, "it gives no session")
+			}
+			return workload.Errorf(workload.Unavailable, "%s is being changed by somebody else: %w", l.m.Host, err).Hint("try again in a minute")
 		}
 	}
 	_, err := l.m.order(ctx, name, strings.Join(append([]string{id}, parameters...), ","))
 	_, _ = l.m.order(whole, "logoff", id) // else it ends by itself
 	return err
-}
-
-func first2err(err error) error {
-	if err != nil {
-		return err
-	}
-	return workload.Errorf(workload.Unavailable, "it gives no session")
 }

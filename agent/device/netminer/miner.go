@@ -66,32 +66,6 @@ func Open(ctx context.Context, host string, ports Ports, login Login) (*Miner, e
 	return NewMiner(host, ports, id, login), nil
 }
 
-// questions are the commands of the cgminer API that a family answers.
-var questions = map[Family][]string{
-	Antminer:   {"stats", "summary", "pools", "version"},
-	Whatsminer: {"summary", "devs", "pools", "get_version", "get_error_code", "devdetails", "status"},
-	Braiins:    {"summary", "devs", "devdetails", "temps", "fans", "pools", "tunerstatus", "version", "stats"},
-	LuxOS:      {"stats", "summary", "power", "pools", "version", "config", "temps", "events"},
-	Avalon:     {"version", "stats", "summary", "pools"},
-	Vnish:      {"stats", "summary", "pools", "version"},
-	AxeOS:      {},
-	EPIC:       {},
-	IceRiver:   {},
-	LuckyMiner: {},
-}
-
-// pages are paths of HTTP APIs that need no login; loginPages need one.
-var (
-	pages      = map[Family][]string{AxeOS: {"/api/system/info"}, LuckyMiner: {"/api/system/info"}, Vnish: {"/api/v1/summary", "/api/v1/info"}, EPIC: {"/summary", "/capabilities", "/network"}}
-	loginPages = map[Family][]string{
-		Antminer: {"/cgi-bin/get_system_info.cgi", "/cgi-bin/get_miner_conf.cgi"},
-		Hammer:   {"/cgi-bin/get_system_info.cgi"},
-		Elphapex: {"/cgi-bin/get_system_info.cgi"},
-		Marathon: {"/kaonsu/v1/brief"},
-		Braiins:  {"/api/v1/miner/errors", "/api/v1/miner/details", "/api/v1/miner/stats", "/api/v1/miner/hw/hashboards", "/api/v1/cooling/state", "/api/v1/performance/tuner-state", "/api/v1/pools"},
-	}
-)
-
 // cgiFigures are the pages of stock Antminers, and of what copies them, that tell what the API
 // would where that is switched off.
 var cgiFigures = []string{"/cgi-bin/stats.cgi", "/cgi-bin/summary.cgi"}
@@ -119,7 +93,13 @@ func (m *Miner) read(ctx context.Context, list bool) (Report, []Unused, error) {
 		return Report{}, nil, err
 	}
 	missed := workload.KindOf(err) == workload.Unavailable
-	report, unused, err := parse(list, replies)
+	var report Report
+	var unused []Unused
+	if list {
+		report, unused, err = Examine(replies...)
+	} else {
+		report, err = Parse(replies...)
+	}
 	if err != nil {
 		return report, nil, err
 	}
@@ -128,19 +108,15 @@ func (m *Miner) read(ctx context.Context, list bool) (Report, []Unused, error) {
 	if m.Identity.Family.rank() < report.Family.rank() {
 		report.Family = m.Identity.Family
 		if report.Make == "" {
-			report.Make = makes[report.Family]
+			report.Make = report.Family.Maker()
 		}
 	}
 	return report, unused, nil
 }
 
-// glances are the questions that tell what a device does and for whom, and no more.
-var glances = map[Family][]string{Antminer: {"stats", "summary", "pools"}, Whatsminer: {"summary", "pools"}, Braiins: {"summary", "pools"},
-	LuxOS: {"stats", "summary", "pools"}, Avalon: {"stats", "summary", "pools"}, Vnish: {"/api/v1/summary"}, EPIC: {"/summary"}}
-
 // look is Read as far as it tells what a device does and for whom.
 func (m *Miner) look(ctx context.Context) (Report, error) {
-	asked := glances[m.Identity.Family]
+	asked := protocols[m.Identity.Family].statusQueries
 	if len(asked) == 0 {
 		return m.Read(ctx)
 	}
@@ -172,7 +148,7 @@ func (m *Miner) ask(ctx context.Context, what string) ([]byte, error) {
 func (m *Miner) works(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, replyLimit)
 	defer cancel()
-	if !m.Identity.V3 && len(questions[m.Identity.Family]) == 0 {
+	if !m.Identity.V3 && len(protocols[m.Identity.Family].commands) == 0 {
 		return false // it is read whole by one question
 	}
 	body, err := m.ask(ctx, "summary")
@@ -197,9 +173,10 @@ func (m *Miner) replies(ctx context.Context) ([][]byte, error) {
 		return true
 	}
 	family := m.Identity.Family
-	asked, known := questions[family]
-	if !known {
-		asked = []string{"stats", "summary", "devs", "pools", "version"}
+	api := protocols[family]
+	asked := api.commands
+	if len(asked) == 0 && !api.httpOnly {
+		asked = defaultCommands
 	}
 	if m.Identity.V3 {
 		asked = nil
@@ -243,7 +220,7 @@ func (m *Miner) replies(ctx context.Context) ([][]byte, error) {
 			}
 		}
 	}
-	for _, path := range pages[family] {
+	for _, path := range api.pages {
 		if !keep(m.web.get(ctx, path)) && len(out) == 0 && unreachable(failed) {
 			return nil, failed
 		}
@@ -254,7 +231,7 @@ func (m *Miner) replies(ctx context.Context) ([][]byte, error) {
 				return out, err
 			}
 		}
-		for _, path := range loginPages[family] {
+		for _, path := range api.loginPages {
 			keep(m.web.get(ctx, path))
 		}
 	}

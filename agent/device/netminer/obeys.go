@@ -1,6 +1,4 @@
 package netminer
 
-// Obeys reports whether Sluice gives orders to devices of a family when it has this login.
-func (f Family) Obeys(login Login) bool {
-	return f.Controllable() && (login.Password != "" || f == AxeOS)
-}
+// Obeys reports whether Sluice controls the family without a login. Use NeedsLogin instead.
+func (f Family) Obeys(any) bool { return f.Controllable() && !f.NeedsLogin() }

@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -20,8 +21,8 @@ func (b *build) iceRiver(d lenient.Value) {
 			set(&b.Model, "IceRiver "+strings.ToUpper(found[1]))
 		}
 	}
-	b.Algorithm = first(b.Algorithm, map[bool]string{true: "kheavyhash"}[strings.Contains(b.Model, " KS")])
-	set(&b.Version, first(d.Get("firmver2").Str(), d.Get("firmver1").Str()))
+	b.Algorithm = cmp.Or(b.Algorithm, map[bool]string{true: "kheavyhash"}[strings.Contains(b.Model, " KS")])
+	set(&b.Version, cmp.Or(d.Get("firmver2").Str(), d.Get("firmver1").Str()))
 	set(&b.Hostname, d.Get("host").Str())
 	b.mac("mac", d.Get("mac").Str())
 	b.iceRuntime(d.Get("runtime").Str())
@@ -71,7 +72,7 @@ func iceRate(d lenient.Value, key string) lenient.Value {
 	if figure == "" {
 		return lenient.Value{}
 	}
-	return str(figure + " " + first(unit, d.Get("unit").Str(), "G") + "H/s")
+	return str(figure + " " + cmp.Or(unit, d.Get("unit").Str(), "G") + "H/s")
 }
 
 // iceRuntime reads days, hours, minutes and seconds with colons.

@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -44,7 +45,7 @@ func parse(list bool, replies [][]byte) (r Report, unused []Unused, err error) {
 	case b.said != "":
 		return Report{}, nil, workload.Errorf(workload.Invalid, "the miner says %q, which is no reading", b.said)
 	default:
-		return Report{}, nil, workload.Errorf(workload.Invalid, "the reply is of no kind we know; it has %s", first(strings.Join(b.strange, ", "), "no keys"))
+		return Report{}, nil, workload.Errorf(workload.Invalid, "the reply is of no kind we know; it has %s", cmp.Or(strings.Join(b.strange, ", "), "no keys"))
 	}
 	for _, text := range b.refused {
 		b.warn("reply", "", "the miner refuses: %s", text)
@@ -217,7 +218,7 @@ func (b *build) status(v lenient.Value) {
 		b.claim(familyOf(s.Get("Msg").Str()))
 		switch code := s.Get("STATUS").Str(); code {
 		case "E", "F":
-			b.refused = append(b.refused, trimTo(first(s.Get("Msg").Str(), "STATUS "+code), nameLimit))
+			b.refused = append(b.refused, trimTo(cmp.Or(s.Get("Msg").Str(), "STATUS "+code), nameLimit))
 		case "S", "I", "W":
 			b.said = trimTo(s.Get("Msg").Str(), nameLimit)
 		}

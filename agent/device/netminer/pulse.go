@@ -1,21 +1,16 @@
 package netminer
 
 import (
+	"cmp"
 	"context"
 	"slices"
 )
-
-// pulses are the questions whose answers change while a device goes on as before: rate,
-// watts, heat, faults. The others take most of a reading, on both sides.
-var pulses = map[Family][]string{
-	Antminer: {"stats"}, Whatsminer: {"summary"}, Braiins: {"summary", "temps"}, LuxOS: {"stats", "power"}, Avalon: {"stats"}, Vnish: {"/api/v1/summary"}, EPIC: {"/summary"},
-}
 
 // pulse looks whether a device goes on as before, and brings what it said then up to date,
 // on demand its pools too. False: it does not, or does not answer, and a whole reading has
 // to tell.
 func (m *Miner) pulse(ctx context.Context, before *Report, due, pools bool) (Report, bool) {
-	asked := pulses[m.Identity.Family]
+	asked := protocols[m.Identity.Family].refreshQueries
 	if !due || len(asked) == 0 {
 		return Report{}, false
 	}
@@ -61,7 +56,7 @@ func (r *Report) goesOn(before *Report) bool {
 func (r *Report) complete(before *Report) {
 	now := *r
 	r.Family, r.Make, r.Model, r.Firmware, r.Version, r.Built, r.API = before.Family, before.Make, before.Model, before.Firmware, before.Version, before.Built, before.API
-	r.Serial, r.MAC, r.Hostname, r.Algorithm, r.Mode = before.Serial, before.MAC, before.Hostname, before.Algorithm, first(now.Mode, before.Mode)
+	r.Serial, r.MAC, r.Hostname, r.Algorithm, r.Mode = before.Serial, before.MAC, before.Hostname, before.Algorithm, cmp.Or(now.Mode, before.Mode)
 	r.recall(&now)
 	for to, from := range map[**int64]*int64{&r.PowerLimit: before.PowerLimit, &r.Accepted: before.Accepted, &r.Rejected: before.Rejected, &r.Work: before.Work, &r.HardwareErrors: before.HardwareErrors, &r.Elapsed: before.Elapsed} {
 		if *to == nil {

@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"errors"
 	"strings"
 
 	"github.com/sluice-project/sluice/workload"
@@ -20,12 +21,20 @@ func refusal(err error) error {
 	text := strings.ToLower(err.Error())
 	for _, words := range loginWords {
 		if strings.Contains(text, words) {
-			return workload.Errorf(workload.Denied, "%s: %w", workload.RefusesLogin, err).Hint("correct it in the file that the agent's --miner-logins names, and restart the agent")
+			return workload.Errorf(workload.Denied, "%w", loginError{err}).Hint("correct it in the file that the agent's --miner-logins names, and restart the agent")
 		}
 	}
 	return err
 }
 
+// loginError marks a miner's refusal as a refusal of the login.
+type loginError struct{ cause error }
+
+func (e loginError) Error() string { return workload.RefusesLogin + ": " + e.cause.Error() }
+
+func (e loginError) Unwrap() error { return e.cause }
+
 func loginRefused(err error) bool {
-	return workload.KindOf(err) == workload.Denied && strings.HasPrefix(err.Error(), workload.RefusesLogin)
+	_, ok := errors.AsType[loginError](err)
+	return ok
 }

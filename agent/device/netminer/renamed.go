@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -60,7 +61,7 @@ func (b *build) renamed() {
 				warm[at] = append(warm[at], v)
 			case steers.MatchString(key) || !runs(in):
 			case !rates && namedRate(key, figure, unit):
-				b.candidate(0, spanReal, first(unit, labelOf(key)), name, str(figure))
+				b.candidate(0, spanReal, cmp.Or(unit, labelOf(key)), name, str(figure))
 				take(name, v)
 			case !watts && n >= 1000 && n <= maxMilliW && (drawn.MatchString(key) && unit == "" || strings.EqualFold(unit, "W") || strings.EqualFold(unit, "kW")):
 				b.power(name, v, true)

@@ -7,6 +7,7 @@
 package netminer
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -272,7 +273,7 @@ func clean(s string) string {
 func (r *Report) Device(address string) workload.Device {
 	d := workload.Device{UUID: r.UUID(address), Kind: workload.ASIC, Model: workload.ModelName(r.Model), Health: workload.Healthy}
 	if d.Model == "" {
-		d.Model = workload.ModelName(strings.TrimSpace(first(r.Make, string(r.Family)) + " of unknown model"))
+		d.Model = workload.ModelName(strings.TrimSpace(cmp.Or(r.Make, string(r.Family)) + " of unknown model"))
 	}
 	d.Health, d.Note = r.health()
 	return d
@@ -283,7 +284,7 @@ func (r *Report) Device(address string) workload.Device {
 func (r *Report) health() (workload.Health, string) {
 	switch {
 	case r.State == StateFailed:
-		return workload.Failing, first(faultText(r.Errors), "the miner says that it has failed")
+		return workload.Failing, cmp.Or(faultText(r.Errors), "the miner says that it has failed")
 	case len(r.Errors) > 0:
 		return workload.Degraded, faultText(r.Errors)
 	}
@@ -306,13 +307,4 @@ func faultText(faults []Fault) string {
 		parts = append(parts, "...")
 	}
 	return strings.Join(parts, "; ")
-}
-
-func first(texts ...string) string {
-	for _, t := range texts {
-		if t != "" {
-			return t
-		}
-	}
-	return ""
 }

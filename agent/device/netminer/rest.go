@@ -67,7 +67,8 @@ const (
 
 // steerable reports whether Sluice can tell the miner what to do.
 func (m *Miner) steerable() bool {
-	return m.Identity.Family.Obeys(m.Login)
+	family := m.Identity.Family
+	return family.Controllable() && (m.Login.Password != "" || !family.NeedsLogin())
 }
 
 // works reports whether a device draws the power of one that hashes, as far as it tells:

@@ -15,10 +15,6 @@ import (
 // ErrAnother is in the error of an order that was not sent: the address has changed hands.
 var ErrAnother = errors.New("another machine answers at its address")
 
-// nameplates are the one question whose answer holds the MAC.
-var nameplates = map[Family]string{Antminer: "/cgi-bin/get_system_info.cgi", Whatsminer: "summary", Braiins: "/api/v1/miner/details", LuxOS: "config",
-	Avalon: "version", Vnish: "/api/v1/info", EPIC: "/network", AxeOS: "/api/system/info"}
-
 // confirmedFor is how long a machine counts as the one that has just told its name. No address
 // changes hands faster.
 const confirmedFor = 3 * time.Second
@@ -71,11 +67,11 @@ func (m *Miner) nameplate(ctx context.Context) ([]byte, error) {
 			return nil, err
 		}
 	}
-	body, err := m.ask(ctx, nameplates[m.Identity.Family])
+	body, err := m.ask(ctx, protocols[m.Identity.Family].macQuery)
 	if m.Identity.Family == Braiins && workload.KindOf(err) == workload.Denied {
 		m.web.token = "" // it is over, or of another machine
 		if err = m.braiinsLogin(ctx); err == nil {
-			return m.ask(ctx, nameplates[Braiins])
+			return m.ask(ctx, protocols[Braiins].macQuery)
 		}
 	}
 	return body, err

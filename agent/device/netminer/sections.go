@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -147,7 +148,7 @@ func (b *build) lcd(items []lenient.Value) {
 
 func (b *build) coin(items []lenient.Value) {
 	for _, v := range items {
-		b.Algorithm = first(b.Algorithm, algorithmName(v.Get("Hash Method").Str()))
+		b.Algorithm = cmp.Or(b.Algorithm, algorithmName(v.Get("Hash Method").Str()))
 	}
 }
 
@@ -162,10 +163,10 @@ func (b *build) version(items []lenient.Value) {
 			b.claim(Avalon)
 			set(&b.Model, avalonModel(prod))
 			b.serial(v.Get("DNA").Str())
-			set(&b.Version, first(v.Get("LVERSION").Str(), v.Get("VERSION").Str(), v.Get("SWTYPE").Str()))
+			set(&b.Version, cmp.Or(v.Get("LVERSION").Str(), v.Get("VERSION").Str(), v.Get("SWTYPE").Str()))
 		}
 		b.mac("MAC", v.Get("MAC").Str())
-		set(&b.Version, first(v.Get("Miner").Str(), v.Get("LUXminer").Str(), v.Get("fw_ver").Str()))
+		set(&b.Version, cmp.Or(v.Get("Miner").Str(), v.Get("LUXminer").Str(), v.Get("fw_ver").Str()))
 		set(&b.Built, v.Get("CompileTime").Str())
 		for _, key := range []string{"BMMiner", "CGMiner", "BOSminer", "BOSer"} {
 			if text := v.Get(key).Str(); text != "" {
@@ -187,7 +188,7 @@ func (b *build) temps(items []lenient.Value) {
 		b.temperature("chip", new(index), "Chip", v.Get("Chip"))
 		corners := map[string][]lenient.Value{}
 		for _, key := range []string{"TopLeft", "TopRight", "BottomLeft", "BottomRight"} {
-			place := first(b.places[key], "board")
+			place := cmp.Or(b.places[key], "board")
 			corners[place] = append(corners[place], v.Get(key))
 		}
 		for _, place := range []string{"board", "inlet", "outlet"} {
@@ -249,7 +250,7 @@ func (b *build) supplyFlags(items []lenient.Value) {
 
 func (b *build) fans(items []lenient.Value) {
 	for i, v := range items {
-		name := first(v.Get("ID").Str(), v.Get("FAN").Str(), strconv.Itoa(i))
+		name := cmp.Or(v.Get("ID").Str(), v.Get("FAN").Str(), strconv.Itoa(i))
 		b.fan(name, "RPM", v.Get("RPM"), v.Get("Speed"))
 	}
 	for _, f := range b.Fans {
@@ -296,7 +297,7 @@ func (b *build) tuner(items []lenient.Value) {
 func (b *build) notify(items []lenient.Value) {
 	for _, v := range items {
 		if why := v.Get("Reason Not Well").Str(); why != "" && !wellWords(why) {
-			b.fault("", first(v.Get("Name").Str(), "board")+" "+v.Get("ID").Str()+": "+why, "NOTIFY")
+			b.fault("", cmp.Or(v.Get("Name").Str(), "board")+" "+v.Get("ID").Str()+": "+why, "NOTIFY")
 		}
 	}
 }

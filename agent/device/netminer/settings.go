@@ -2,6 +2,7 @@ package netminer
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -80,25 +81,8 @@ type lever interface {
 
 // lever finds the way to steer a device. Denied: its family is read-only.
 func (m *Miner) lever() (lever, error) {
-	switch {
-	case m.Identity.Family == Whatsminer && m.Identity.V3:
-		return whatsminer3{m}, nil
-	case m.Identity.Family == Whatsminer:
-		return whatsminer2{m}, nil
-	case m.Identity.Family == Antminer:
-		return antminer{m}, nil
-	case m.Identity.Family == Braiins:
-		return braiins{m}, nil
-	case m.Identity.Family == AxeOS:
-		return axe{m}, nil
-	case m.Identity.Family == LuxOS:
-		return luxos{m}, nil
-	case m.Identity.Family == Vnish:
-		return vnish{m}, nil
-	case m.Identity.Family == Avalon:
-		return avalon{m}, nil
-	case m.Identity.Family == EPIC:
-		return epic{m}, nil
+	if open := protocols[m.Identity.Family].controller; open != nil {
+		return open(m), nil
 	}
 	return nil, workload.Errorf(workload.Denied, "%s is read-only: Sluice does not steer %s", m.Host, m.Identity.Family)
 }
@@ -130,7 +114,7 @@ func (a antminer) settings(ctx context.Context) (Settings, error) {
 	if err != nil {
 		return Settings{}, err
 	}
-	if mode := first(r.Value.Get("bitmain-work-mode").Str(), r.Value.Get("miner-mode").Str()); mode != "" {
+	if mode := cmp.Or(r.Value.Get("bitmain-work-mode").Str(), r.Value.Get("miner-mode").Str()); mode != "" {
 		s.Asleep = new(mode == "1")
 	}
 	for _, p := range r.Value.Get("pools").List() {

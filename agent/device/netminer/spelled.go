@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -160,7 +161,7 @@ func (b *build) spellOne(words, key, unit string, v lenient.Value) {
 		if found := keyUnit.FindStringSubmatch(key); found != nil {
 			unit = found[1]
 		}
-		unit = first(own, unit)
+		unit = cmp.Or(own, unit)
 		if _, ok := scaled(figure, unit); !ok || unit == "" {
 			return
 		}

@@ -166,7 +166,7 @@ func (s *Steer) steer(ctx context.Context, figures *figures) error {
 		if err := s.Miner.confirm(ctx, false); errors.Is(err, ErrAnother) {
 			return err
 		}
-		if missing != "it works for another pool" {
+		if missing != wrongPool {
 			continue // the agent has one that sleeps woken at its turn
 		}
 		if time.Since(strayed) > strayMemory {

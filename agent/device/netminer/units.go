@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -50,9 +51,6 @@ var antminerUnits = []struct{ prefix, algorithm, unit string }{
 	{"V9", "sha256d", ""},
 	{"B", "tensority", "H"},
 }
-
-// algorithms of families that know one only, where the model tells nothing.
-var algorithms = map[Family]string{Whatsminer: "sha256d", Avalon: "sha256d", Braiins: "sha256d", LuxOS: "sha256d", AxeOS: "sha256d", Elphapex: "scrypt"}
 
 // algorithmName brings what a device calls its algorithm into our words.
 func algorithmName(s string) string {
@@ -111,7 +109,7 @@ var fastest = map[string]int64{
 // faster than any there is: the label GHS has outlived what it counted.
 func (b *build) possible(unit string) string {
 	ladder := []string{"TH", "GH", "MH", "KH", "H"}
-	at := slices.Index(ladder, unitName(first(unit, "GH")))
+	at := slices.Index(ladder, unitName(cmp.Or(unit, "GH")))
 	limit, known := fastest[b.Algorithm]
 	if at < 0 || !known {
 		return unit

@@ -1,5 +1,7 @@
 package netminer
 
+import "cmp"
+
 // firmware is the version and the algorithm under which a machine is listed.
 type firmware struct {
 	Version   string `json:"version,omitempty"`
@@ -10,9 +12,9 @@ type firmware struct {
 // spelling, and a machine that sleeps or is busy leaves some out. Such a report only fills gaps.
 func (w firmware) update(r *Report) firmware {
 	if r.Missed || r.Partial || !r.works() {
-		return firmware{first(w.Version, r.Version), first(w.Algorithm, r.Algorithm)}
+		return firmware{cmp.Or(w.Version, r.Version), cmp.Or(w.Algorithm, r.Algorithm)}
 	}
-	return firmware{first(r.Version, w.Version), first(r.Algorithm, w.Algorithm)}
+	return firmware{cmp.Or(r.Version, w.Version), cmp.Or(r.Algorithm, w.Algorithm)}
 }
 
 // keepFirmware updates the firmware of a machine after a full reading. The memory holds it too,

@@ -89,10 +89,8 @@ func (v vnish) settings(ctx context.Context) (Settings, error) {
 	if watts, ok := preset.Int(); ok || preset.Str() != "" {
 		s.Power = new(watts)
 	}
-	b := &build{}
-	b.vnishState(status.Get("miner_state").Str())
-	if b.State != StateUnknown {
-		s.Asleep = new(b.State == StateAsleep)
+	if state := VnishState(status.Get("miner_state").Str()); state != StateUnknown {
+		s.Asleep = new(state == StateAsleep)
 	}
 	return s, nil
 }

@@ -1,6 +1,7 @@
 package netminer
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -85,7 +86,7 @@ func (b *build) errorList(v lenient.Value, source string) {
 		case lenient.Object:
 			for _, m := range item.Members {
 				if m.Key != "reason" && m.Key != "time" {
-					b.datedFault(m.Key, first(btminerText(m.Key), item.Get("reason").Str()), source, first(item.Get("time").Str(), m.Value.Str()))
+					b.datedFault(m.Key, cmp.Or(btminerText(m.Key), item.Get("reason").Str()), source, cmp.Or(item.Get("time").Str(), m.Value.Str()))
 				}
 			}
 		case lenient.String, lenient.Number:
@@ -113,7 +114,7 @@ func (b *build) message(envelope, v lenient.Value) {
 	}
 	b.claim(Whatsminer)
 	b.known = true
-	set(&b.Version, first(v.Get("fw_ver").Str(), v.Get("FirmwareVersion").Str(), strings.Trim(v.Get("Firmware Version").Str(), "'")))
+	set(&b.Version, cmp.Or(v.Get("fw_ver").Str(), v.Get("FirmwareVersion").Str(), strings.Trim(v.Get("Firmware Version").Str(), "'")))
 	b.mac("mac", v.Get("mac").Str())
 	set(&b.Hostname, v.Get("hostname").Str())
 	b.serial(v.Get("minersn").Str())
@@ -146,7 +147,7 @@ func (b *build) message(envelope, v lenient.Value) {
 func (b *build) whatsminerV3(v lenient.Value) {
 	b.claim(Whatsminer)
 	if code, ok := v.Get("code").Int(); ok && code != 0 {
-		b.refused = append(b.refused, trimTo(first(v.Get("msg").Str(), v.Get("desc").Str(), "code "+v.Get("code").Str()), nameLimit))
+		b.refused = append(b.refused, trimTo(cmp.Or(v.Get("msg").Str(), v.Get("desc").Str(), "code "+v.Get("code").Str()), nameLimit))
 		return
 	}
 	m := v.Get("msg")
@@ -159,7 +160,7 @@ func (b *build) whatsminerV3(v lenient.Value) {
 	set(&b.Mode, m.Get("power-mode").Str())
 	var pools []lenient.Value
 	for _, p := range m.Get("pools").List() {
-		user := first(p.Get("account").Str(), p.Get("user").Str())
+		user := cmp.Or(p.Get("account").Str(), p.Get("user").Str())
 		pools = append(pools, lenient.Value{Kind: lenient.Object, Members: []lenient.Member{{Key: "URL", Value: p.Get("url")}, {Key: "User", Value: str(user)},
 			{Key: "Status", Value: p.Get("status")}, {Key: "Stratum Active", Value: p.Get("stratum-active")}}})
 	}
