@@ -15,8 +15,10 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device"
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/agent/device/netminer/emulate"
+	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -100,7 +102,7 @@ func newHall(t *testing.T, size hallSize) *hall {
 	h := &hall{T: t, hallSize: size, random: rand.New(rand.NewPCG(*hallSeed, 0)), began: time.Now(), state: reconcile.New("h", reconcile.Durable{}, nil),
 		endpoints: []string{"stratum+tcp://a.example:3333", "stratum+tcp://b.example:3333"}, parked: func(int) bool { return false },
 		ordered: map[workload.DeviceID]workload.Assignment{}, runs: map[reconcile.RunID]*hallRun{}, payees: map[workload.DeviceID]payee{}}
-	h.ctx = netminer.Through(t.Context(), h.Dial)
+	h.ctx = control.Through(t.Context(), h.Dial)
 	var targets []netip.Addr
 	for addr := netip.MustParseAddr("127.16.0.1"); len(targets) < size.miners+4; addr = addr.Next() {
 		if targets = append(targets, addr); len(targets) > size.miners {
@@ -109,12 +111,12 @@ func newHall(t *testing.T, size hallSize) *hall {
 			h.rigs = append(h.rigs, h.unpack(addr.String()))
 		}
 	}
-	var logins netminer.Logins
+	var logins control.Logins
 	for _, r := range h.rigs[:10] {
-		logins = append(logins, netminer.LoginRule{Family: r.Kind, Login: r.Login})
+		logins = append(logins, control.LoginRule{Family: r.Kind, Login: r.Login})
 	}
-	fleet := netminer.Start(netminer.Config{Targets: targets, Logins: logins, Memory: netminer.MemoryIn(t.TempDir()), Dial: h.Dial, PollEvery: size.poll})
-	h.set = device.NewSet("h", fleet.Drivers(), nil, 0)
+	miners := fleet.Start(fleet.Config{Targets: targets, Logins: logins, Memory: control.MemoryIn(t.TempDir()), Dial: h.Dial, PollEvery: size.poll})
+	h.set = device.NewSet("h", miners.Drivers(), nil, 0)
 	time.Sleep(time.Minute)
 	h.set.Discover(h.ctx)
 	return h
@@ -126,7 +128,7 @@ func (h *hall) unpack(host string) *rig {
 	h.made++
 	kinds := []string{"antminer", "whatsminer", "braiins", "whatsminer 3", "luxos", "vnish", "avalon", "epic", "axeos 2.15.0", "axeos 2.14.0"}
 	kind, release, _ := strings.Cut(kinds[(n+n/20+int(*hallSeed))%len(kinds)], " ")
-	m, err := emulate.NewModel(netminer.Family(kind), release == "3")
+	m, err := emulate.NewModel(parse.Family(kind), release == "3")
 	if err != nil {
 		h.Fatal(err)
 	}
@@ -134,7 +136,7 @@ func (h *hall) unpack(host string) *rig {
 	if n%20 == 19 {
 		m.Slow = 20*time.Second + time.Duration(h.random.IntN(21))*time.Second
 	}
-	if m.Kind == netminer.Antminer {
+	if m.Kind == parse.Antminer {
 		m.Efficient, m.Low = n%3 == 0, n%3 == 1
 	}
 	r := &rig{Model: m, host: host, disobeys: m.Stubborn, touched: time.Now()}
@@ -182,7 +184,7 @@ func (h *hall) start(run reconcile.Run) {
 	if err != nil {
 		h.Fatalf("%s cannot be started: %v", run.Devices[0], err)
 	}
-	miner, err := netminer.FromEnvironment(func(name string) string {
+	miner, err := control.FromEnvironment(func(name string) string {
 		_, value, _ := strings.Cut(env[slices.IndexFunc(env, func(v string) bool { return strings.HasPrefix(v, name+"=") })], "=")
 		return value
 	})
@@ -192,11 +194,11 @@ func (h *hall) start(run reconcile.Run) {
 	ctx, stop := context.WithCancel(h.ctx)
 	r := &hallRun{stop: stop}
 	h.runs[run.ID] = r
-	s := &netminer.Steer{Miner: miner, Every: h.poll * 3 / 2, Watch: netminer.Watch{Within: 10 * time.Minute}, Relieved: r.relieved.Load}
+	s := &control.Steer{Miner: miner, Every: h.poll * 3 / 2, Watch: control.Watch{Within: 10 * time.Minute}, Relieved: r.relieved.Load}
 	argv, worker := h.worker(run)
 	for i, arg := range argv {
 		if arg == "--pool" {
-			s.Pools = append(s.Pools, netminer.PoolSetting{URL: argv[i+1], User: worker})
+			s.Pools = append(s.Pools, control.PoolSetting{URL: argv[i+1], User: worker})
 		}
 	}
 	h.set.SetUse(run.Devices[0], device.Activity{Use: workload.Mining})
@@ -336,7 +338,7 @@ func (h *hall) handle() {
 		r.host, other.host, other.touched = other.host, r.host, r.touched
 		h.Plug(other.host, other.Model)
 	case 2: // back from the workshop, with its pool
-		r.Meddle(netminer.PoolSetting{URL: "stratum+tcp://workshop.example:3333", User: "workshop.1"})
+		r.Meddle(control.PoolSetting{URL: "stratum+tcp://workshop.example:3333", User: "workshop.1"})
 		fallthrough
 	default:
 		h.Plug(r.host, nil)
@@ -362,7 +364,7 @@ func (h *hall) judge() {
 		case mines && watts != r.watts:
 			h.modes++
 			h.Errorf("after %v %s (%s) draws %d W instead of %d W: %v", time.Since(h.began), d, r.Kind, watts, r.watts, r.Ordered())
-		case mines && (len(pools) < 2 || !netminer.SameEndpoint(pools[0].URL, h.endpoints[0]) || !netminer.SameEndpoint(pools[1].URL, h.endpoints[1]) ||
+		case mines && (len(pools) < 2 || !control.SameEndpoint(pools[0].URL, h.endpoints[0]) || !control.SameEndpoint(pools[1].URL, h.endpoints[1]) ||
 			pools[0].User != hallWallet+"."+strings.ReplaceAll(r.host, ".", "x")):
 			h.Errorf("after %v %s (%s) at %s mines for %v", time.Since(h.began), d, r.Kind, r.host, pools)
 		case !mines && ghs > 0:
@@ -423,7 +425,7 @@ func (h *hall) play() {
 
 // idOf is the id of a miner; empty while no device goes by that name.
 func (h *hall) idOf(uuid string) workload.DeviceID {
-	if found := h.set.Find(netminer.Steered, uuid); len(found) > 0 {
+	if found := h.set.Find(fleet.Steered, uuid); len(found) > 0 {
 		return found[0].ID
 	}
 	return ""

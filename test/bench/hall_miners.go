@@ -9,13 +9,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/agent/device/netminer/emulate"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 )
 
 // hallPorts are the same at every miner, as in a real hall; each has an address of its
 // own. They lie below those that the system gives to connections.
-var hallPorts = netminer.Ports{RPC: 26028, Web: 26080, TLS: 26443, V3: 26433}
+var hallPorts = control.Ports{RPC: 26028, Web: 26080, TLS: 26443, V3: 26433}
 
 const (
 	hallFirst  = "127.16.0.1"
@@ -53,12 +54,12 @@ func rack(n, share int) (seats []*seat, err error) {
 	bad := 0
 	for i := range n {
 		kind, release, _ := strings.Cut(hallKinds[(i+i/20)%len(hallKinds)], " ") // so that each kind has vices
-		family := netminer.Family(kind)
+		family := parse.Family(kind)
 		m, err := emulate.NewModel(family, release == "3")
 		if err != nil {
 			return seats, err
 		}
-		if family == netminer.AxeOS {
+		if family == parse.AxeOS {
 			m.Release = release
 		}
 		s := &seat{Model: m}
@@ -68,7 +69,7 @@ func rack(n, share int) (seats []*seat, err error) {
 		}
 		m.Seat, m.Delay = addr.String(), 3*time.Second
 		m.Forgetful = s.vice == foreign
-		if s.vice == locked && (family == netminer.AxeOS || family == netminer.LuxOS) {
+		if s.vice == locked && (family == parse.AxeOS || family == parse.LuxOS) {
 			s.vice = refuses // they ask for no password
 		}
 		m.Stubborn = s.vice == refuses

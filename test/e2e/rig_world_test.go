@@ -16,8 +16,9 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device/devicetest/nvmlfake"
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/agent/device/netminer/emulate"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 )
 
 // rigCoin is a coin's network with made-up figures, and the rig's pool and wallet for it.
@@ -116,13 +117,13 @@ func newRigWorld(t *testing.T, m *machine) *rigWorld {
 
 func (w *rigWorld) addASIC(t *testing.T, m *machine, host string) {
 	t.Helper()
-	asic, err := emulate.NewModel(netminer.Braiins, false)
+	asic, err := emulate.NewModel(parse.Braiins, false)
 	if err != nil {
 		t.Fatal(err)
 	}
 	asic.Name, asic.Rated, asic.Delay = "Antminer S21", 200_000, time.Second
 	err = m.h.on(m.name, func() error {
-		s, err := emulate.Serve(asic, host, netminer.Ports{RPC: 4028, Web: 80}, emulate.Faults{})
+		s, err := emulate.Serve(asic, host, control.Ports{RPC: 4028, Web: 80}, emulate.Faults{})
 		if err == nil {
 			t.Cleanup(func() { s.Close() })
 		}

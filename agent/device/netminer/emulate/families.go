@@ -14,20 +14,21 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
 // RPC implements Miner.
 func (m *Model) RPC() func([]byte) []byte {
 	switch {
-	case m.Kind == netminer.AxeOS || m.Kind == netminer.EPIC || m.Version3:
+	case m.Kind == parse.AxeOS || m.Kind == parse.EPIC || m.Version3:
 		return nil
-	case m.Kind == netminer.Whatsminer:
+	case m.Kind == parse.Whatsminer:
 		return joined(m.btminer)
-	case m.Kind == netminer.LuxOS:
+	case m.Kind == parse.LuxOS:
 		return joined(m.luxos)
-	case m.Kind == netminer.Avalon:
+	case m.Kind == parse.Avalon:
 		return joined(m.avalon)
 	}
 	return joined(m.cgminer)
@@ -36,15 +37,15 @@ func (m *Model) RPC() func([]byte) []byte {
 // Web implements Miner.
 func (m *Model) Web() http.Handler {
 	switch m.Kind {
-	case netminer.Antminer:
+	case parse.Antminer:
 		return http.HandlerFunc(m.cgi)
-	case netminer.Braiins:
+	case parse.Braiins:
 		return http.HandlerFunc(m.braiins)
-	case netminer.AxeOS:
+	case parse.AxeOS:
 		return http.HandlerFunc(m.axe)
-	case netminer.Vnish:
+	case parse.Vnish:
 		return http.HandlerFunc(m.vnish)
-	case netminer.EPIC:
+	case parse.EPIC:
 		return http.HandlerFunc(m.epic)
 	}
 	return nil
@@ -69,7 +70,7 @@ func poolsJSON(s state) string {
 // cgminer answers what stock Antminers and Braiins OS answer alike.
 func (m *Model) cgminer(request []byte) []byte {
 	s := m.state()
-	description := map[netminer.Family]string{netminer.Antminer: "cgminer 1.0.0", netminer.Braiins: "BOSer boser-openwrt 0.1.0", netminer.Vnish: "cgminer 1.0.0"}[m.Kind]
+	description := map[parse.Family]string{parse.Antminer: "cgminer 1.0.0", parse.Braiins: "BOSer boser-openwrt 0.1.0", parse.Vnish: "cgminer 1.0.0"}[m.Kind]
 	switch name, _ := asked(request); name {
 	case "stats":
 		return envelope("STATS", description, fmt.Sprintf(`[{"BMMiner":"1.0.0","Miner":"49.0.1.3","CompileTime":"Tue Dec 6 16:12:30 CST 2022","Type":%q},
@@ -162,7 +163,7 @@ func (m *Model) cgi(w http.ResponseWriter, r *http.Request) {
 			m.asleep, m.Efficient, m.Low, m.pools = conf.Mode == "1", conf.Mode == "2", conf.Mode == "3", nil
 			for _, p := range conf.Pools {
 				if p.URL != "" {
-					m.pools = append(m.pools, netminer.PoolSetting{URL: p.URL, User: p.User, Password: p.Pass})
+					m.pools = append(m.pools, control.PoolSetting{URL: p.URL, User: p.User, Password: p.Pass})
 				}
 			}
 		})
@@ -209,7 +210,7 @@ func (m *Model) braiins(w http.ResponseWriter, r *http.Request) {
 		}
 		json.NewEncoder(w).Encode([]map[string]any{{"name": "default", "pools": pools}})
 	case "PUT pools/batch":
-		var groups []struct{ Pools []netminer.PoolSetting }
+		var groups []struct{ Pools []control.PoolSetting }
 		if json.Unmarshal(body, &groups) != nil || len(groups) == 0 {
 			w.WriteHeader(http.StatusBadRequest)
 			return
@@ -298,7 +299,7 @@ func (m *Model) axePatch(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusBadRequest)
 		return
 	}
-	read := func(fields map[string]json.RawMessage, prefix string, old netminer.PoolSetting) netminer.PoolSetting {
+	read := func(fields map[string]json.RawMessage, prefix string, old control.PoolSetting) control.PoolSetting {
 		text := func(key, otherwise string) string {
 			var s string
 			if json.Unmarshal(fields[prefix+key], &s) != nil {
@@ -314,12 +315,12 @@ func (m *Model) axePatch(w http.ResponseWriter, r *http.Request) {
 		if number := string(fields[prefix+"Port"]); number != "" {
 			port = number
 		}
-		return netminer.PoolSetting{URL: scheme + "://" + text("URL", host) + ":" + port, User: text("User", old.User), Password: text("Password", old.Password)}
+		return control.PoolSetting{URL: scheme + "://" + text("URL", host) + ":" + port, User: text("User", old.User), Password: text("Password", old.Password)}
 	}
 	m.mu.Lock()
-	pools := append([]netminer.PoolSetting(nil), m.pools...)
+	pools := append([]control.PoolSetting(nil), m.pools...)
 	m.mu.Unlock()
-	empty := netminer.PoolSetting{URL: "stratum+tcp://:0"}
+	empty := control.PoolSetting{URL: "stratum+tcp://:0"}
 	if m.before(2, 15) {
 		pools[0] = read(in, "stratum", pools[0])
 		if in["fallbackStratumURL"] != nil {
@@ -361,8 +362,8 @@ func (m *Model) btminer(request []byte) []byte {
 	}
 	s := m.state()
 	if r.Enc == 1 {
-		key, sign := netminer.V2Keys(m.Login.Password, clock, salt, newsalt)
-		plain, err := netminer.V2Open(key, r.Data)
+		key, sign := control.V2Keys(m.Login.Password, clock, salt, newsalt)
+		plain, err := control.V2Open(key, r.Data)
 		fields, order := map[string]any{}, map[string]string{}
 		if err == nil {
 			err = json.Unmarshal(plain, &fields)
@@ -377,7 +378,7 @@ func (m *Model) btminer(request []byte) []byte {
 		if !m.v2Order(order) {
 			reply = `{"STATUS":"E","When":1,"Code":132,"Msg":"invalid order","Description":""}`
 		}
-		sealed, _ := netminer.V2Seal(key, []byte(reply))
+		sealed, _ := control.V2Seal(key, []byte(reply))
 		return []byte(`{"enc":"` + sealed + `"}`)
 	}
 	switch name := r.Cmd + r.Command; name {
@@ -419,7 +420,7 @@ func (m *Model) v2Order(order map[string]string) bool {
 			m.pools = nil
 			for _, n := range []string{"1", "2", "3"} {
 				if order["pool"+n] != "" {
-					m.pools = append(m.pools, netminer.PoolSetting{URL: order["pool"+n], User: order["worker"+n], Password: order["passwd"+n]})
+					m.pools = append(m.pools, control.PoolSetting{URL: order["pool"+n], User: order["worker"+n], Password: order["passwd"+n]})
 				}
 			}
 		})
@@ -466,7 +467,7 @@ func (m *Model) v3(request []byte) []byte {
 		}
 		return []byte(`{"code":0,"when":1,"msg":{"edevs":[]},"desc":""}`)
 	}
-	token, key := netminer.V3Token(r.Cmd, m.Login.Password, salt, strconv.FormatInt(r.TS, 10))
+	token, key := control.V3Token(r.Cmd, m.Login.Password, salt, strconv.FormatInt(r.TS, 10))
 	if token != r.Token {
 		return []byte(`{"code":-4,"msg":"no permission"}`)
 	}
@@ -495,7 +496,7 @@ func (m *Model) v3Order(cmd string, param any, key [32]byte) []byte {
 		m.order(cmd, func() {
 			m.pools = nil
 			for _, p := range pools {
-				m.pools = append(m.pools, netminer.PoolSetting{URL: p.Pool, User: p.Worker, Password: p.Passwd})
+				m.pools = append(m.pools, control.PoolSetting{URL: p.Pool, User: p.Worker, Password: p.Passwd})
 			}
 		})
 	default:

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
 )
 
 const luxVersion = "LUXminer 2026.4.3.150000-aaaaaaaa"
@@ -48,7 +48,7 @@ func (m *Model) luxos(request []byte) []byte {
 			return refusal("Invalid addpool details")
 		}
 		m.order(name, func() {
-			m.pools = append(m.pools, netminer.PoolSetting{URL: fields[0], User: fields[1], Password: fields[2]})
+			m.pools = append(m.pools, control.PoolSetting{URL: fields[0], User: fields[1], Password: fields[2]})
 		})
 		return done(luxVersion, "Added pool")
 	case "switchpool", "removepool":
@@ -64,7 +64,7 @@ func (m *Model) luxos(request []byte) []byte {
 				m.first = n
 				return
 			}
-			m.pools = append(append([]netminer.PoolSetting(nil), m.pools[:n]...), m.pools[n+1:]...)
+			m.pools = append(append([]control.PoolSetting(nil), m.pools[:n]...), m.pools[n+1:]...)
 			if m.first > n {
 				m.first--
 			}
@@ -140,9 +140,9 @@ func (m *Model) avalon(request []byte) []byte {
 		}
 		m.order(name, func() {
 			for len(m.staged) <= slot {
-				m.staged = append(m.staged, netminer.PoolSetting{})
+				m.staged = append(m.staged, control.PoolSetting{})
 			}
-			m.staged[slot] = netminer.PoolSetting{URL: fields[3], User: fields[4], Password: fields[5]}
+			m.staged[slot] = control.PoolSetting{URL: fields[3], User: fields[4], Password: fields[5]}
 		})
 		return done(description, "Set pool")
 	case "ascset":
@@ -252,7 +252,7 @@ func (m *Model) vnishOrder(w http.ResponseWriter, r *http.Request, what string, 
 			}
 			for _, p := range in.Miner.Pools {
 				if p.URL != "" {
-					m.pools = append(m.pools, netminer.PoolSetting{URL: p.URL, User: p.User, Password: p.Pass})
+					m.pools = append(m.pools, control.PoolSetting{URL: p.URL, User: p.User, Password: p.Pass})
 				}
 			}
 			if in.Miner.Overclock != nil {
@@ -317,7 +317,7 @@ func (m *Model) epic(w http.ResponseWriter, r *http.Request) {
 		m.order(what, func() {
 			m.pools = nil
 			for _, p := range c.Configs {
-				m.pools = append(m.pools, netminer.PoolSetting{URL: p.Pool, User: p.Login, Password: p.Password})
+				m.pools = append(m.pools, control.PoolSetting{URL: p.Pool, User: p.Login, Password: p.Password})
 			}
 		})
 	case "POST /perpetualtune/algo":

@@ -8,18 +8,19 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/workload"
 )
 
 // Model is a device whose figures follow its settings. Its fields may be
 // changed only before it is served; afterwards through its methods.
 type Model struct {
-	Kind     netminer.Family
+	Kind     parse.Family
 	Version3 bool // a Whatsminer of API 3
 	Name     string
 	Seat     string // tells devices of one name apart
-	Login    netminer.Login
+	Login    control.Login
 	Rated    int64         // GH/s at full power
 	Watts    int64         // at full power
 	Idle     int64         // watts asleep
@@ -39,11 +40,11 @@ type Model struct {
 	mu      sync.Mutex
 	asleep  bool
 	thrifty bool // an Antminer was in a low mode when it was told to sleep, and keeps that until it does
-	pools   []netminer.PoolSetting
-	staged  []netminer.PoolSetting // what counts after a restart
-	first   int                    // the pool that is preferred
-	session atomic.Int64           // of LuxOS: when it was last used, 0 where there is none
-	light   atomic.Bool            // of Vnish
+	pools   []control.PoolSetting
+	staged  []control.PoolSetting // what counts after a restart
+	first   int                   // the pool that is preferred
+	session atomic.Int64          // of LuxOS: when it was last used, 0 where there is none
+	light   atomic.Bool           // of Vnish
 	target  int64
 	since   time.Time   // of the newest change
 	told    []time.Time // of every order, heeded or not
@@ -60,28 +61,28 @@ type setting struct {
 }
 
 // NewModel makes a device of a family with figures of a usual model.
-func NewModel(family netminer.Family, v3 bool) (*Model, error) {
-	m := &Model{Kind: family, Version3: v3, Idle: 60, Login: netminer.Login{User: "root", Password: "root"}, Now: time.Now,
-		pools: []netminer.PoolSetting{{URL: "stratum+tcp://old.example:3333", User: "somebody.1", Password: "old"}}}
+func NewModel(family parse.Family, v3 bool) (*Model, error) {
+	m := &Model{Kind: family, Version3: v3, Idle: 60, Login: control.Login{User: "root", Password: "root"}, Now: time.Now,
+		pools: []control.PoolSetting{{URL: "stratum+tcp://old.example:3333", User: "somebody.1", Password: "old"}}}
 	switch family {
-	case netminer.Antminer:
+	case parse.Antminer:
 		m.Name, m.Rated, m.Watts = "Antminer S19 Pro", 110_000, 3250
-	case netminer.Whatsminer:
+	case parse.Whatsminer:
 		m.Name, m.Rated, m.Watts = "M30S++", 112_000, 3472
-		m.Login = netminer.Login{User: "super", Password: "secret"}
-	case netminer.Braiins:
+		m.Login = control.Login{User: "super", Password: "secret"}
+	case parse.Braiins:
 		m.Name, m.Rated, m.Watts = "Antminer S19j Pro", 104_000, 3068
-	case netminer.AxeOS:
+	case parse.AxeOS:
 		m.Name, m.Rated, m.Watts, m.Idle = "Gamma", 1_071, 18, 2
-		m.Login, m.Release = netminer.Login{}, "2.15.0"
-	case netminer.LuxOS:
+		m.Login, m.Release = control.Login{}, "2.15.0"
+	case parse.LuxOS:
 		m.Name, m.Rated, m.Watts = "Antminer S21", 200_000, 3500
-	case netminer.Vnish:
+	case parse.Vnish:
 		m.Name, m.Rated, m.Watts = "Antminer S19j Pro", 104_000, 3060
-	case netminer.Avalon:
+	case parse.Avalon:
 		m.Name, m.Rated, m.Watts = "Avalon 1566", 185_000, 3420
-		m.Login = netminer.Login{User: "admin", Password: "secret"}
-	case netminer.EPIC:
+		m.Login = control.Login{User: "admin", Password: "secret"}
+	case parse.EPIC:
 		m.Name, m.Rated, m.Watts = "Antminer S19 XP", 140_000, 3010
 	default:
 		return nil, workload.Errorf(workload.Invalid, "there is no model of %q; use antminer, whatsminer, braiins, axeos, luxos, vnish, avalon or epic", family)
@@ -92,7 +93,7 @@ func NewModel(family netminer.Family, v3 bool) (*Model, error) {
 }
 
 // Family implements Miner.
-func (m *Model) Family() netminer.Family { return m.Kind }
+func (m *Model) Family() parse.Family { return m.Kind }
 
 // order notes an order and carries it out.
 func (m *Model) order(text string, change func()) {
@@ -136,7 +137,7 @@ type state struct {
 	target  int64
 	elapsed int64
 	shares  int64 // accepted
-	pools   []netminer.PoolSetting
+	pools   []control.PoolSetting
 	first   int
 
 	low, efficient bool
@@ -149,7 +150,7 @@ func (m *Model) state() state {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	asleep, target := m.effect()
-	s := state{asleep: m.asleep, watts: m.Idle, target: m.target, elapsed: int64(m.Now().Sub(m.started) / time.Second), pools: append([]netminer.PoolSetting(nil), m.pools...), first: m.first}
+	s := state{asleep: m.asleep, watts: m.Idle, target: m.target, elapsed: int64(m.Now().Sub(m.started) / time.Second), pools: append([]control.PoolSetting(nil), m.pools...), first: m.first}
 	now := m.Now()
 	if !asleep && !m.counted.IsZero() {
 		m.worked += now.Sub(m.counted)
@@ -168,7 +169,7 @@ func (m *Model) state() state {
 
 // Seen returns what the device holds and does: for tests and the table of
 // `sluice agent emulate miner`.
-func (m *Model) Seen() (asleep bool, pools []netminer.PoolSetting, watts, ghs int64) {
+func (m *Model) Seen() (asleep bool, pools []control.PoolSetting, watts, ghs int64) {
 	s := m.state()
 	return s.asleep, s.pools, s.watts, s.ghs
 }
@@ -207,7 +208,7 @@ func (m *Model) Lull() {
 }
 
 // Meddle sets pools as a person at the device would.
-func (m *Model) Meddle(pools ...netminer.PoolSetting) {
+func (m *Model) Meddle(pools ...control.PoolSetting) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.pools = pools

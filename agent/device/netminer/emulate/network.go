@@ -11,7 +11,7 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 )
 
 // Network holds miners at addresses, in memory and with the usual ports. No socket is opened, so a
@@ -31,7 +31,7 @@ func (n *Network) Plug(host string, m Miner) {
 	n.at[host] = m
 }
 
-// Dial is a netminer.Dialer.
+// Dial is a control.Dialer.
 func (n *Network) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err = cmp.Or(err, ctx.Err()); err != nil {
@@ -44,7 +44,7 @@ func (n *Network) Dial(ctx context.Context, network, address string) (net.Conn, 
 	s := &Server{}
 	switch {
 	case m == nil:
-	case (port == "80" || port == "4028" && m.Family() == netminer.EPIC) && m.Web() != nil:
+	case (port == "80" || port == "4028" && m.Family() == parse.EPIC) && m.Web() != nil:
 		serve = func(c net.Conn) { answerOnce(c, m.Web()) }
 	case port == "4028" && m.RPC() != nil:
 		serve = func(c net.Conn) { s.rpc(c, m.RPC()) }

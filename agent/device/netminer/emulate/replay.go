@@ -8,15 +8,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/workload"
 )
 
 // Replay is a device that says what was recorded, byte for byte.
 type Replay struct {
 	Name   string
-	family netminer.Family
+	family parse.Family
 	rpc    map[string][]byte // by command
 	web    map[string][]byte // by path
 	v3     []byte
@@ -55,7 +55,7 @@ func Load(dir string) (list []*Replay, skipped []string, err error) {
 
 // NewReplay makes a device of one recorded reply.
 func NewReplay(name string, body []byte) (*Replay, error) {
-	report, err := netminer.Parse(body)
+	report, err := parse.Parse(body)
 	if err != nil {
 		return nil, err
 	}
@@ -79,9 +79,9 @@ func NewReplay(name string, body []byte) (*Replay, error) {
 // answers notes what a reply is the answer to.
 func (r *Replay) answers(v lenient.Value, body []byte) {
 	switch {
-	case r.family == netminer.AxeOS:
+	case r.family == parse.AxeOS:
 		r.web["/api/system/info"] = body
-	case r.family == netminer.EPIC:
+	case r.family == parse.EPIC:
 		r.web["/summary"] = body
 	case v.Has("miner_stats"):
 		r.web["/api/v1/miner/stats"] = body
@@ -120,7 +120,7 @@ func (r *Replay) commands(v lenient.Value, body []byte) {
 }
 
 // Family implements Miner.
-func (r *Replay) Family() netminer.Family { return r.family }
+func (r *Replay) Family() parse.Family { return r.family }
 
 // RPC implements Miner.
 func (r *Replay) RPC() func([]byte) []byte {
@@ -142,7 +142,7 @@ func (r *Replay) RPC() func([]byte) []byte {
 }
 
 func (r *Replay) description() string {
-	if r.family == netminer.Antminer || r.family == netminer.CGMiner {
+	if r.family == parse.Antminer || r.family == parse.CGMiner {
 		return "cgminer 4.9.0"
 	}
 	return "replay"
@@ -160,8 +160,8 @@ func (r *Replay) Web() http.Handler {
 			return
 		}
 		if request.URL.Path == "/" {
-			title := map[netminer.Family]string{netminer.AxeOS: "AxeOS", netminer.Braiins: "Braiins OS", netminer.Vnish: "AnthillOS"}[r.family]
-			if r.family == netminer.Antminer {
+			title := map[parse.Family]string{parse.AxeOS: "AxeOS", parse.Braiins: "Braiins OS", parse.Vnish: "AnthillOS"}[r.family]
+			if r.family == parse.Antminer {
 				w.Header().Set("WWW-Authenticate", `Digest realm="antMiner Configuration", nonce="0", qop="auth"`)
 				w.WriteHeader(http.StatusUnauthorized)
 				return

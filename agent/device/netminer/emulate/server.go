@@ -21,7 +21,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -39,7 +40,7 @@ type Faults struct {
 // Miner is one device that can be served.
 type Miner interface {
 	// Family names the firmware that is played.
-	Family() netminer.Family
+	Family() parse.Family
 	// RPC answers the cgminer API; nil is no such service.
 	RPC() func(request []byte) []byte
 	// Web answers HTTP; nil is no such service.
@@ -57,12 +58,12 @@ type Server struct {
 	close  []io.Closer
 	mute   atomic.Bool
 	Host   string
-	Ports  netminer.Ports
+	Ports  control.Ports
 }
 
 // Serve listens on loopback for a miner; a port of 0 takes a free one. Ports
 // tells which they are. Invalid: the host is not loopback.
-func Serve(m Miner, host string, ports netminer.Ports, faults Faults) (*Server, error) {
+func Serve(m Miner, host string, ports control.Ports, faults Faults) (*Server, error) {
 	if ip := net.ParseIP(host); ip == nil || !ip.IsLoopback() {
 		return nil, workload.Errorf(workload.Invalid, "emulated miners listen on loopback only, not on %q", host)
 	}
@@ -72,7 +73,7 @@ func Serve(m Miner, host string, ports netminer.Ports, faults Faults) (*Server, 
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Server{faults: faults, ctx: ctx, cancel: cancel, Host: host}
 	// A port without a service is one that nothing listens on.
-	s.Ports = netminer.Ports{RPC: 1, Web: 1, TLS: 1, V3: 1}
+	s.Ports = control.Ports{RPC: 1, Web: 1, TLS: 1, V3: 1}
 	var err error
 	if answer := m.RPC(); answer != nil && err == nil {
 		s.Ports.RPC, err = s.listen(ports.RPC, func(c net.Conn) { s.rpc(c, answer) })
@@ -81,7 +82,7 @@ func Serve(m Miner, host string, ports netminer.Ports, faults Faults) (*Server, 
 		s.Ports.V3, err = s.listen(ports.V3, func(c net.Conn) { s.v3(c, answer) })
 	}
 	if handler := m.Web(); handler != nil && err == nil {
-		if s.Ports.Web, err = s.web(ports.Web, handler); m.Family() == netminer.EPIC && err == nil {
+		if s.Ports.Web, err = s.web(ports.Web, handler); m.Family() == parse.EPIC && err == nil {
 			s.Ports.RPC, err = s.web(ports.RPC, handler) // it speaks HTTP there
 		}
 	}

@@ -7,7 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/pattern"
 )
@@ -26,8 +27,8 @@ var placeColumns = []struct {
 
 // Parse reads a table with a row for each miner. The name of its file and lines, the line of each
 // row there, serve the errors.
-func Parse(name string, rows [][]string, lines []int) (netminer.Places, error) {
-	p := netminer.Places{ByAddress: map[netip.Addr]workload.Seat{}, ByMAC: map[string]workload.Seat{}}
+func Parse(name string, rows [][]string, lines []int) (fleet.Places, error) {
+	p := fleet.Places{ByAddress: map[netip.Addr]workload.Seat{}, ByMAC: map[string]workload.Seat{}}
 	top, columns := placeHeader(rows)
 	if top < 0 {
 		return p, workload.Errorf(workload.Invalid, "%s: no line names a column of addresses or MACs", name).Hint("write a line such as address,hall,rack,place above the rows")
@@ -54,7 +55,7 @@ func Parse(name string, rows [][]string, lines []int) (netminer.Places, error) {
 			p.ByAddress[addr.Unmap()] = seat
 		}
 		for _, text := range texts["mac"] {
-			mac, ok := netminer.MAC(text)
+			mac, ok := parse.MAC(text)
 			if !ok {
 				return p, workload.Errorf(workload.Invalid, "%s: %q is no MAC", at, text).Hint("write it as 02:00:0a:00:03:11")
 			}

@@ -5,15 +5,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
 	"github.com/sluice-project/sluice/scheduler/feed"
 	"github.com/sluice-project/sluice/workload"
 )
 
-func parse(text string) (netminer.Places, error) {
+func parseText(text string) (fleet.Places, error) {
 	rows, lines, err := feed.Rows("places.csv", []byte(text))
 	if err != nil {
-		return netminer.Places{}, err
+		return fleet.Places{}, err
 	}
 	return Parse("places.csv", rows, lines)
 }
@@ -26,7 +26,7 @@ func TestPlaces(t *testing.T) {
 		"as people write": "\ufeffMiners of the first hall;;;;\nIP Address;Hall;Rack;Shelf;Slot;Owner\n10.0.3.16;Hall 1;R 04;3;1;x\n10.0.3.17;Hall 1;R 04;3;2;x\n;Hall 1;R 04;3;3;free\n",
 		"by MAC":          "MAC-Address\tContainer\tRack\tPosition\n02-00-0A-00-03-11\tHall 1\tr_04\t3 / 2\n",
 	} {
-		p, err := parse(text)
+		p, err := parseText(text)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -45,7 +45,7 @@ func TestPlaces(t *testing.T) {
 		"mac,hall\n02:00,a\n":                                `"02:00" is no MAC`,
 		"PK\x03\x04":                                         "zip",
 	} {
-		if _, err := parse(text); err == nil || !strings.Contains(err.Error(), says) {
+		if _, err := parseText(text); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%q: %v, want %q", text, err, says)
 		}
 	}

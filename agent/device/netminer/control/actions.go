@@ -1,0 +1,61 @@
+package control
+
+import (
+	"context"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// starter restarts a device whole, finder has it show where it stands.
+type (
+	starter interface {
+		reboot(ctx context.Context) error
+	}
+	finder interface {
+		locate(ctx context.Context, on bool) error
+	}
+	// stepper has no free choice of watts: step is the most within a target.
+	stepper interface {
+		step(ctx context.Context, watts int64) (int64, error)
+	}
+)
+
+// Reboot restarts a device. It comes back with the settings that it holds.
+func (m *Miner) Reboot(ctx context.Context) error {
+	l, err := m.lever()
+	if err != nil {
+		return err
+	}
+	s, ok := l.(starter)
+	if !ok {
+		return workload.Errorf(workload.Invalid, "%s: Sluice cannot restart %s", m.Host, m.Identity.Family)
+	}
+	if err := m.confirm(ctx, false); err != nil {
+		return err
+	}
+	return MarkLoginError(s.reboot(ctx))
+}
+
+// Locate switches the light that a person finds the device by.
+func (m *Miner) Locate(ctx context.Context, on bool) error {
+	l, err := m.lever()
+	if err != nil {
+		return err
+	}
+	f, ok := l.(finder)
+	if !ok {
+		return workload.Errorf(workload.Invalid, "%s: Sluice has no light to switch on %s", m.Host, m.Identity.Family)
+	}
+	if err := m.confirm(ctx, false); err != nil {
+		return err
+	}
+	return MarkLoginError(f.locate(ctx, on))
+}
+
+// silent takes no answer for a yes: who restarts at once gives none.
+func silent(err error) error {
+	if workload.KindOf(err) == workload.Unavailable {
+		return nil
+	}
+	return err
+}

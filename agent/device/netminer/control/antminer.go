@@ -1,0 +1,94 @@
+package control
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+
+	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// antminer writes its configuration whole: what was read and is not ours to
+// change goes back as it was.
+type antminer struct{ m *Miner }
+
+func (a antminer) settings(ctx context.Context) (Settings, error) {
+	body, err := a.m.web.get(ctx, "/cgi-bin/get_miner_conf.cgi")
+	if err != nil {
+		return Settings{}, err
+	}
+	decoder := json.NewDecoder(bytes.NewReader(bytes.TrimRight(body, "\x00 \r\n")))
+	decoder.UseNumber()
+	s := Settings{raw: map[string]any{}}
+	if err := decoder.Decode(&s.raw); err != nil {
+		// To write back what was only half understood could lose settings.
+		return Settings{}, workload.Errorf(workload.Unavailable, "%s: its configuration cannot be read: %w", a.m.Host, err)
+	}
+	r, err := lenient.Parse(body)
+	if err != nil {
+		return Settings{}, err
+	}
+	if mode := cmp.Or(r.Value.Get("bitmain-work-mode").Str(), r.Value.Get("miner-mode").Str()); mode != "" {
+		s.Asleep = new(mode == "1")
+	}
+	for _, p := range r.Value.Get("pools").List() {
+		if url := p.Get("url").Str(); url != "" {
+			s.Pools = append(s.Pools, PoolSetting{URL: url, User: p.Get("user").Str(), Password: p.Get("pass").Str()})
+		}
+	}
+	return s, nil
+}
+
+func (a antminer) write(ctx context.Context, from, to Settings) error {
+	out := map[string]any{}
+	for k, v := range from.raw {
+		switch k { // read under one name, written under another
+		case "bitmain-work-mode":
+			k = "miner-mode"
+		case "bitmain-freq-level":
+			k = "freq-level"
+		}
+		out[k] = v
+	}
+	mode := fmt.Sprint(out["miner-mode"]) // told as a text or as a number
+	if IsAwakeMode(mode) {
+		a.m.Remember(ModeFact, mode) // sleep is a mode too, and overwrites it
+	} else {
+		mode, _ = a.m.wakeMode()
+	}
+	if to.Asleep != nil && *to.Asleep {
+		mode = "1"
+	}
+	out["miner-mode"] = json.Number(mode)
+	var pools []map[string]string
+	for i := range 3 {
+		p := map[string]string{"url": "", "user": "", "pass": ""}
+		if i < len(to.Pools) {
+			p = map[string]string{"url": to.Pools[i].URL, "user": to.Pools[i].User, "pass": password(to.Pools[i])}
+		}
+		pools = append(pools, p)
+	}
+	if !samePools(from.Pools, to.Pools) {
+		out["pools"] = pools
+	}
+	body, err := json.Marshal(out)
+	if err != nil {
+		return workload.Errorf(workload.Internal, "configuration: %w", err)
+	}
+	_, err = a.m.web.must(ctx, http.MethodPost, "/cgi-bin/set_miner_conf.cgi", body)
+	return err
+}
+
+func (a antminer) reboot(ctx context.Context) error {
+	_, err := a.m.web.must(ctx, http.MethodPost, "/cgi-bin/reboot.cgi", nil)
+	return silent(err)
+}
+
+func (a antminer) locate(ctx context.Context, on bool) error {
+	_, err := a.m.web.must(ctx, http.MethodPost, "/cgi-bin/blink.cgi", []byte(map[bool]string{true: `{"blink":"true"}`, false: `{"blink":"false"}`}[on]))
+	return err
+}

@@ -1,0 +1,88 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
+	"github.com/sluice-project/sluice/workload"
+)
+
+type avalon struct{ m *Miner }
+
+func (a avalon) settings(ctx context.Context) (Settings, error) { return a.m.readSettings(ctx) }
+
+func (a avalon) write(ctx context.Context, from, to Settings) error {
+	if !samePools(from.Pools, to.Pools) && len(to.Pools) > 0 {
+		if err := a.setPools(ctx, to.Pools); err != nil {
+			return err
+		}
+	}
+	if differs(from.Asleep, to.Asleep) {
+		return a.soft(ctx, *to.Asleep)
+	}
+	return nil
+}
+
+// setPools writes all slots, the free ones with the first pool: what a former owner left there
+// would else be mined for as soon as ours does not answer. The device reads them as it starts.
+func (a avalon) setPools(ctx context.Context, pools []PoolSetting) error {
+	user := cmp.Or(a.m.Login.User, "admin")
+	if err := plainFields(append([]PoolSetting{{User: user, Password: a.m.Login.Password}}, pools...)); err != nil {
+		return err
+	}
+	for i := range protocols[parse.Avalon].poolSlots {
+		p := pools[0]
+		if i < len(pools) {
+			p = pools[i]
+		}
+		if _, err := a.m.order(ctx, "setpool", strings.Join([]string{user, a.m.Login.Password, strconv.Itoa(i), p.URL, p.User, password(p)}, ",")); err != nil {
+			return err
+		}
+	}
+	return a.reboot(ctx)
+}
+
+// soft sends to sleep, or wakes. The moment is by the device's own clock, which may be
+// anywhere; it tells it with each reply.
+func (a avalon) soft(ctx context.Context, asleep bool) error {
+	v, err := a.m.order(ctx, "version", "")
+	if err != nil {
+		return err
+	}
+	at, ok := v.Path("STATUS", "When").Int()
+	if !ok || at <= 0 {
+		at = time.Now().Unix()
+	}
+	v, err = a.m.order(ctx, "ascset", "0,"+map[bool]string{true: "softoff", false: "softon"}[asleep]+",1:"+strconv.FormatInt(at+2, 10))
+	if workload.KindOf(err) == workload.Unavailable && !asleep {
+		return nil // it starts at once and says nothing more
+	}
+	return a.took(v, err)
+}
+
+// took reads what came of an order to a device: with "I" and words, or "S".
+func (a avalon) took(v lenient.Value, err error) error {
+	if err != nil {
+		return err
+	}
+	text := strings.ToLower(v.Path("STATUS", "Msg").Str())
+	if v.Path("STATUS", "STATUS").Str() != "S" && !strings.Contains(text, "success") && !strings.Contains(text, "reboot") {
+		return workload.Errorf(workload.Denied, "%s refuses: %s", a.m.Host, parse.Sanitize(text, parse.MaxTextBytes))
+	}
+	return nil
+}
+
+func (a avalon) reboot(ctx context.Context) error {
+	v, err := a.m.order(ctx, "ascset", "0,reboot,0")
+	return a.took(v, silent(err))
+}
+
+func (a avalon) locate(ctx context.Context, on bool) error {
+	v, err := a.m.order(ctx, "ascset", "0,led,"+map[bool]string{true: "1-1", false: "1-0"}[on])
+	return a.took(v, err)
+}

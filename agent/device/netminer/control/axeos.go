@@ -1,0 +1,115 @@
+package control
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"net"
+	"net/http"
+	"strconv"
+
+	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
+	"github.com/sluice-project/sluice/workload"
+)
+
+type axe struct{ m *Miner }
+
+func (a axe) info(ctx context.Context) (lenient.Value, error) {
+	body, err := a.m.web.get(ctx, "/api/system/info")
+	if err != nil {
+		return lenient.Value{}, err
+	}
+	r, err := lenient.Parse(body)
+	return r.Value, err
+}
+
+func (a axe) settings(ctx context.Context) (Settings, error) { return a.m.readSettings(ctx) }
+
+func (a axe) write(ctx context.Context, from, to Settings) error {
+	if !samePools(from.Pools, to.Pools) && len(to.Pools) > 0 {
+		if err := a.setPools(ctx, to.Pools); err != nil {
+			return err
+		}
+	}
+	if differs(from.Asleep, to.Asleep) {
+		_, err := a.m.web.must(ctx, http.MethodPost, "/api/system/"+map[bool]string{true: "pause", false: "resume"}[*to.Asleep], nil)
+		if workload.KindOf(err) == workload.NotFound {
+			return workload.Errorf(workload.Denied, "%s cannot pause: AxeOS can from 2.14 on", a.m.Host).Hint("update its firmware, or take it out of --miners")
+		}
+		return err
+	}
+	return nil
+}
+
+// setPools writes pools as the release has them: a list with slots from 2.15 on, settings of the
+// first and the fallback pool before. What else belongs to a pool is written too, as far as the
+// release knows it, so that nothing of a former owner stays.
+func (a axe) setPools(ctx context.Context, pools []PoolSetting) error {
+	info, err := a.info(ctx)
+	if err != nil {
+		return err
+	}
+	slots := info.Get("pools").Kind == lenient.Array
+	patch, list := map[string]any{}, []map[string]any{}
+	for i, p := range []PoolSetting{pools[0], pools[min(len(pools), 2)-1]} { // the fallback is never left to a former owner
+		host, portText, err := net.SplitHostPort(parse.Endpoint(p.URL))
+		port, perr := strconv.Atoi(portText)
+		if err != nil || perr != nil {
+			return workload.Errorf(workload.Invalid, "pool %q is not host:port", p.URL)
+		}
+		one := map[string]any{"URL": host, "Port": port, "User": p.User, "Password": password(p)}
+		if slots || info.Has("stratumProtocol") {
+			one["Protocol"] = "SV1"
+		}
+		if slots || info.Has("stratumTLS") {
+			one["TLS"] = map[bool]int{true: 1}[secure(p.URL)]
+		} else if secure(p.URL) {
+			return workload.Errorf(workload.Invalid, "%s: this release of AxeOS reaches no pool by TLS", a.m.Host).Hint("update its firmware, or give the pool an endpoint without TLS")
+		}
+		prefix := []string{"stratum", "fallbackStratum"}[i]
+		if slots {
+			prefix = "stratum"
+		}
+		named := map[string]any{}
+		for key, value := range one {
+			named[prefix+key] = value
+		}
+		if !slots {
+			maps.Copy(patch, named)
+			continue
+		}
+		named["id"] = i
+		if n, ok := info.Get([]string{"primaryPoolIndex", "secondaryPoolIndex"}[i]).Int(); ok {
+			named["id"] = n
+		}
+		list = append(list, named)
+	}
+	if slots {
+		patch["pools"] = list
+	}
+	body, err := json.Marshal(patch)
+	if err != nil {
+		return workload.Errorf(workload.Internal, "settings: %w", err)
+	}
+	if _, err := a.m.web.must(ctx, http.MethodPatch, "/api/system", body); err != nil {
+		return err
+	}
+	// It reads its pools only when it starts.
+	_, err = a.m.web.must(ctx, http.MethodPost, "/api/system/restart", nil)
+	return err
+}
+
+func (a axe) reboot(ctx context.Context) error {
+	_, err := a.m.web.must(ctx, http.MethodPost, "/api/system/restart", nil)
+	return silent(err)
+}
+
+// locate: it shows itself for 30 s, and a second order ends that.
+func (a axe) locate(ctx context.Context, on bool) error {
+	if !on {
+		return nil
+	}
+	_, err := a.m.web.must(ctx, http.MethodPost, "/api/system/identify", nil)
+	return err
+}

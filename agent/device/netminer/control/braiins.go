@@ -1,0 +1,110 @@
+package control
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"strconv"
+
+	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// braiinsLogin fetches a token where none is held; tokens live for an hour.
+func (m *Miner) braiinsLogin(ctx context.Context) error {
+	if m.web.token != "" {
+		if a, err := m.web.do(ctx, http.MethodGet, "/api/v1/miner/details", nil); err == nil && a.status != http.StatusUnauthorized && a.status != http.StatusForbidden {
+			return nil
+		}
+		m.web.token = ""
+	}
+	body, err := json.Marshal(map[string]string{"username": m.Login.User, "password": m.Login.Password})
+	if err != nil {
+		return workload.Errorf(workload.Internal, "login: %w", err)
+	}
+	reply, err := m.web.must(ctx, http.MethodPost, "/api/v1/auth/login", body)
+	if err != nil {
+		return err
+	}
+	r, err := lenient.Parse(reply)
+	if err != nil {
+		return err
+	}
+	if m.web.token = r.Value.Get("token").Str(); m.web.token == "" {
+		return workload.Errorf(workload.Denied, "%s gives no token", m.Host)
+	}
+	return nil
+}
+
+type braiins struct{ m *Miner }
+
+func (b braiins) settings(ctx context.Context) (Settings, error) {
+	s, err := b.m.readSettings(ctx)
+	if err != nil {
+		return s, err
+	}
+	// A busy device may have answered that reading without a login, and that is no refusal.
+	if err := b.m.braiinsLogin(ctx); err != nil {
+		return s, err
+	}
+	body, err := b.m.web.get(ctx, "/api/v1/pools")
+	if err != nil {
+		return s, err
+	}
+	r, err := lenient.Parse(body)
+	if err != nil {
+		return s, err
+	}
+	s.Pools = nil
+	for _, group := range r.Value.List() {
+		for _, p := range group.Get("pools").List() {
+			s.Pools = append(s.Pools, PoolSetting{URL: p.Get("url").Str(), User: p.Get("user").Str(), Password: p.Get("password").Str()})
+		}
+	}
+	return s, nil
+}
+
+func (b braiins) write(ctx context.Context, from, to Settings) error {
+	if err := b.m.braiinsLogin(ctx); err != nil {
+		return err
+	}
+	if !samePools(from.Pools, to.Pools) {
+		var pools []map[string]string
+		for _, p := range to.Pools {
+			pools = append(pools, map[string]string{"url": p.URL, "user": p.User, "password": password(p)})
+		}
+		body, err := json.Marshal([]map[string]any{{"name": "sluice", "pools": pools, "load_balance_strategy": map[string]any{"quota": map[string]int{"value": 1}}}})
+		if err != nil {
+			return workload.Errorf(workload.Internal, "pools: %w", err)
+		}
+		if _, err := b.m.web.must(ctx, http.MethodPut, "/api/v1/pools/batch", body); err != nil {
+			return err
+		}
+	}
+	if differs(from.Power, to.Power) {
+		if _, err := b.m.web.must(ctx, http.MethodPut, "/api/v1/performance/power-target", []byte(`{"watt":`+strconv.FormatInt(*to.Power, 10)+`}`)); err != nil {
+			return err
+		}
+	}
+	if differs(from.Asleep, to.Asleep) {
+		_, err := b.m.web.must(ctx, http.MethodPut, "/api/v1/actions/"+map[bool]string{true: "pause", false: "resume"}[*to.Asleep], nil)
+		return err
+	}
+	return nil
+}
+
+func (b braiins) reboot(ctx context.Context) error {
+	if err := b.m.braiinsLogin(ctx); err != nil {
+		return err
+	}
+	_, err := b.m.web.must(ctx, http.MethodPut, "/api/v1/actions/reboot", nil)
+	return silent(err)
+}
+
+func (b braiins) locate(ctx context.Context, on bool) error {
+	if err := b.m.braiinsLogin(ctx); err != nil {
+		return err
+	}
+	_, err := b.m.web.must(ctx, http.MethodPut, "/api/v1/actions/locate", []byte(map[bool]string{true: "true", false: "false"}[on]))
+	return err
+}

@@ -1,0 +1,105 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"net/http"
+
+	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
+	"github.com/sluice-project/sluice/workload"
+)
+
+type epic struct{ m *Miner }
+
+// tell sends an order, whose password stands beside what it says.
+func (e epic) tell(ctx context.Context, path string, param any) error {
+	body, err := json.Marshal(map[string]any{"param": param, "password": e.m.Login.Password})
+	if err != nil {
+		return workload.Errorf(workload.Internal, "%s: %w", path, err)
+	}
+	reply, err := e.m.web.must(ctx, http.MethodPost, "/"+path, body)
+	if err != nil {
+		return err
+	}
+	r, err := lenient.Parse(reply)
+	if err != nil {
+		return err
+	}
+	if !r.Value.Get("result").True() {
+		return workload.Errorf(workload.Denied, "%s refuses %s: %s", e.m.Host, path, parse.Sanitize(cmp.Or(r.Value.Get("error").Str(), "no reason"), parse.MaxTextBytes))
+	}
+	return nil
+}
+
+func (e epic) summary(ctx context.Context) (lenient.Value, error) {
+	body, err := e.m.web.get(ctx, "/summary")
+	if err != nil {
+		return lenient.Value{}, err
+	}
+	r, err := lenient.Parse(body)
+	return r.Value, err
+}
+
+func (e epic) settings(ctx context.Context) (Settings, error) {
+	v, err := e.summary(ctx)
+	if err != nil {
+		return Settings{}, err
+	}
+	var s Settings
+	for _, p := range v.Get("StratumConfigs").List() {
+		if url := p.Get("pool").Str(); url != "" {
+			s.Pools = append(s.Pools, PoolSetting{URL: url, User: p.Get("login").Str(), Password: p.Get("password").Str()})
+		}
+	}
+	if watts, ok := powerTune(v).Get("Target").Int(); ok {
+		s.Power = new(watts)
+	}
+	if state := parse.EPICState(v); state == parse.StateAsleep || state == parse.StateMining || state == parse.StateStarting {
+		s.Asleep = new(state == parse.StateAsleep)
+	}
+	return s, nil
+}
+
+// powerTune is the tuning by watts; others tune by hashrate, and have no target to change.
+func powerTune(summary lenient.Value) lenient.Value {
+	return summary.Path("PerpetualTune", "Algorithm", "PowerTune")
+}
+
+func (e epic) write(ctx context.Context, from, to Settings) error {
+	if !samePools(from.Pools, to.Pools) && len(to.Pools) > 0 || differs(from.Power, to.Power) {
+		v, err := e.summary(ctx)
+		if err != nil {
+			return err
+		}
+		if !samePools(from.Pools, to.Pools) && len(to.Pools) > 0 {
+			var pools []map[string]string
+			for _, p := range to.Pools {
+				pools = append(pools, map[string]string{"pool": p.URL, "login": p.User, "password": password(p)})
+			}
+			if err := e.tell(ctx, "coin", map[string]any{"coin": cmp.Or(v.Path("Mining", "Coin").Str(), "BTC"), "stratum_configs": pools, "unique_id": v.Path("Stratum", "Worker Unique Id").True()}); err != nil {
+				return err
+			}
+		}
+		if differs(from.Power, to.Power) {
+			tune := map[string]any{"algo": "PowerTune", "target": *to.Power}
+			for to, key := range map[string]string{"min_throttle": "Min Throttle Target", "throttle_step": "Throttle Step"} {
+				if n, ok := powerTune(v).Get(key).Int(); ok { // goes with the target, and is not ours to change
+					tune[to] = n
+				}
+			}
+			if err := e.tell(ctx, "perpetualtune/algo", tune); err != nil {
+				return err
+			}
+		}
+	}
+	if differs(from.Asleep, to.Asleep) {
+		return e.tell(ctx, "miner", map[bool]string{true: "Stop", false: "Autostart"}[*to.Asleep])
+	}
+	return nil
+}
+
+func (e epic) reboot(ctx context.Context) error { return silent(e.tell(ctx, "reboot", "0")) }
+
+func (e epic) locate(ctx context.Context, on bool) error { return e.tell(ctx, "identify", on) }

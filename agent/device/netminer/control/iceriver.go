@@ -1,0 +1,37 @@
+package control
+
+import (
+	"bytes"
+	"context"
+	"net/http"
+	"net/url"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// formStart begins every form that an IceRiver's pages post.
+const formStart = "post="
+
+// icePanel reads an IceRiver, which has no API: its page posts a form for the figures. Newer
+// firmware wants the cookie of a login for that.
+func (m *Miner) icePanel(ctx context.Context) ([]byte, error) {
+	panel := func() ([]byte, bool, error) {
+		a, err := m.web.do(ctx, http.MethodPost, "/user/userpanel?"+formStart+"4", []byte(formStart+"4"))
+		return a.body, err != nil || a.status == http.StatusOK && bytes.Contains(a.body, []byte(`"rtpow"`)), err
+	}
+	if body, done, err := panel(); done {
+		return body, err
+	}
+	if m.Login.Password != "" {
+		form := formStart + "6&" + url.Values{"user": {m.Login.User}, "pwd": {m.Login.Password}}.Encode()
+		a, err := m.web.do(ctx, http.MethodPost, "/user/loginpost", []byte(form))
+		if err != nil {
+			return nil, err
+		}
+		m.web.cookies = (&http.Response{Header: a.header}).Cookies()
+		if body, done, err := panel(); done {
+			return body, err
+		}
+	}
+	return nil, workload.Errorf(workload.Denied, "%s is an IceRiver that shows its figures only after a login", m.Host).Hint("give the login of its page with --miner-logins")
+}

@@ -1,0 +1,162 @@
+package control
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+type luxos struct{ m *Miner }
+
+// luxPool is a pool with the number that the device gives it.
+type luxPool struct {
+	PoolSetting
+	id, priority int64
+}
+
+func (l luxos) pools(ctx context.Context) ([]luxPool, error) {
+	v, err := l.m.order(ctx, "pools", "")
+	if err != nil {
+		return nil, err
+	}
+	var out []luxPool
+	for i, p := range v.Get("POOLS").List() {
+		pool := luxPool{PoolSetting: PoolSetting{URL: p.Get("URL").Str(), User: p.Get("User").Str()}, id: int64(i), priority: int64(i)}
+		if n, ok := p.Get("POOL").Int(); ok {
+			pool.id = n
+		}
+		if n, ok := p.Get("Priority").Int(); ok {
+			pool.priority = n
+		}
+		if pool.URL != "" {
+			out = append(out, pool)
+		}
+	}
+	slices.SortStableFunc(out, func(a, b luxPool) int { return int(a.priority - b.priority) })
+	return out, nil
+}
+
+func (l luxos) settings(ctx context.Context) (Settings, error) {
+	pools, err := l.pools(ctx)
+	if err != nil {
+		return Settings{}, err
+	}
+	var s Settings
+	for _, p := range pools {
+		s.Pools = append(s.Pools, p.PoolSetting)
+	}
+	v, err := l.m.order(ctx, "config", "")
+	if err != nil {
+		return s, err
+	}
+	c := v.Get("CONFIG")
+	s.Asleep = new(strings.EqualFold(c.Path("CurtailMode").Str(), "Sleep"))
+	if watts, ok := c.Path("PowerTarget").Int(); ok { // releases before 2025 have none
+		if !c.Path("IsPowerTargetEnabled").True() {
+			watts = 0
+		}
+		s.Power = new(watts)
+	}
+	return s, nil
+}
+
+func (l luxos) write(ctx context.Context, from, to Settings) error {
+	if !samePools(from.Pools, to.Pools) && len(to.Pools) > 0 {
+		if err := l.setPools(ctx, to.Pools); err != nil {
+			return err
+		}
+	}
+	if differs(from.Power, to.Power) && *to.Power > 0 {
+		// The maker's page gives the watts alone; newer releases want their name.
+		err := l.inSession(ctx, "powertargetset", "power="+strconv.FormatInt(*to.Power, 10))
+		if workload.KindOf(err) == workload.Denied {
+			err = l.inSession(ctx, "powertargetset", strconv.FormatInt(*to.Power, 10))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if differs(from.Asleep, to.Asleep) {
+		return l.inSession(ctx, "curtail", map[bool]string{true: "sleep", false: "wakeup"}[*to.Asleep])
+	}
+	return nil
+}
+
+// setPools puts ours behind those that are there, moves to the first of them, and takes the
+// others away: at no moment has the device none.
+func (l luxos) setPools(ctx context.Context, pools []PoolSetting) error {
+	if err := plainFields(pools); err != nil {
+		return err
+	}
+	old, err := l.pools(ctx)
+	if err != nil {
+		return err
+	}
+	for _, p := range pools {
+		if _, err := l.m.order(ctx, "addpool", strings.Join([]string{p.URL, p.User, password(p)}, ",")); err != nil {
+			return err
+		}
+	}
+	now, err := l.pools(ctx)
+	if err != nil {
+		return err
+	}
+	had := map[int64]bool{}
+	for _, p := range old {
+		had[p.id] = true
+	}
+	for _, p := range now { // by priority, so the first that is new is the first of ours
+		if !had[p.id] {
+			if _, err := l.m.order(ctx, "switchpool", strconv.FormatInt(p.id, 10)); err != nil {
+				return err
+			}
+			break
+		}
+	}
+	slices.SortFunc(old, func(a, b luxPool) int { return int(b.id - a.id) }) // those behind a pool that goes are numbered anew
+	for _, p := range old {
+		if _, err := l.m.order(ctx, "removepool", strconv.FormatInt(p.id, 10)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sessionWait is how long another's session is waited for: they end after a minute unused.
+const sessionWait = 5 * time.Second
+
+// inSession sends an order that needs a session. There is one at a time, so that two who change
+// settings do not meet.
+func (l luxos) inSession(ctx context.Context, name string, parameters ...string) error {
+	if still := stillOf(ctx); still != nil {
+		if err := still(asking(ctx)); err != nil {
+			return err
+		}
+	}
+	id, whole := "", asking(context.WithoutCancel(ctx))
+	for end := time.Now().Add(sessionWait); ; {
+		v, err := l.m.order(whole, "logon", "") // a session that nobody hears of locks all out for a minute
+		if id = v.Path("SESSION", "SessionID").Str(); err == nil && id != "" {
+			break
+		}
+		if time.Now().After(end) || until(ctx, 500*time.Millisecond) != nil {
+			if err == nil {
+				err = workload.Errorf(workload.Unavailable, "it gives no session")
+			}
+			return workload.Errorf(workload.Unavailable, "%s is being changed by somebody else: %w", l.m.Host, err).Hint("try again in a minute")
+		}
+	}
+	_, err := l.m.order(ctx, name, strings.Join(append([]string{id}, parameters...), ","))
+	_, _ = l.m.order(whole, "logoff", id) // else it ends by itself
+	return err
+}
+
+func (l luxos) reboot(ctx context.Context) error { return silent(l.inSession(ctx, "rebootdevice")) }
+
+func (l luxos) locate(ctx context.Context, on bool) error {
+	return l.inSession(ctx, "ledset", "red", map[bool]string{true: "blink", false: "auto"}[on])
+}

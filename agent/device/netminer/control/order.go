@@ -1,0 +1,446 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Order is what a device shall do; what is left out stays as it is.
+type Order struct {
+	Asleep *bool
+	Pools  []PoolSetting // in order of preference
+	Power  int64         // target in watts; 0 leaves it
+	// OwnPower restores, where Power is 0, the target that an earlier order has overwritten.
+	OwnPower bool
+
+	releases bool // its pools are the machine's own
+}
+
+// Sleep and Wake are the two ends of curtailment.
+func Sleep() Order { return Order{Asleep: new(true)} }
+
+// Wake ends a sleep.
+func Wake() Order { return Order{Asleep: new(false)} }
+
+// Watch says how an order's effect is looked for.
+type Watch struct {
+	Every  time.Duration // between looks; default 2 s
+	Within time.Duration // then it did not work; default 5 min, as waking takes minutes
+	Apart  time.Duration // between the orders to two devices of a Curtail
+}
+
+func (w Watch) defaults() Watch {
+	if w.Every <= 0 {
+		w.Every = 2 * time.Second
+	}
+	if w.Within <= 0 {
+		w.Within = 5 * time.Minute
+	}
+	return w
+}
+
+// Outcome of an order.
+type Outcome struct {
+	Changed    bool         // something was written
+	RolledBack bool         // a higher power target was taken back
+	Warning    string       // for people
+	Report     parse.Report // newest
+}
+
+// An order that a device does not hold after so many looks is written again, so many times in all.
+const rewriteLooks, writes = 15, 3
+
+// Apply brings a device to what an order says: it reads what is set, writes what differs, and
+// watches settings, watts, hashrate and pool until they show it. A lost answer is no failure: the
+// settings tell what became of the order. Only a higher power target is ever taken back. The
+// pools of before may pay somebody else, and to undo a sleep, a wake or a lower target does more
+// harm than to leave it.
+//
+// Denied: the family is read-only or the login is wrong. Unavailable: the device does not answer,
+// or does not do it. Conflict: see ErrAnother.
+func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, error) {
+	watch = watch.defaults()
+	l, err := m.lever()
+	if err != nil {
+		return Outcome{}, err
+	}
+	// A hall is woken together: what is not asked for is not read from each device.
+	see := m.Read
+	if order.Power == 0 && !order.sleeps() {
+		see = m.look
+	}
+	done := m.AcquireSlot(ctx)
+	defer func() { done() }()
+	if err := m.name(ctx); err != nil {
+		return Outcome{}, err
+	}
+	slow, err := m.begin(ctx, order.sleeps())
+	if err != nil {
+		return Outcome{}, err
+	}
+	before, err := see(ctx)
+	if err != nil {
+		return Outcome{}, err
+	}
+	out := Outcome{Report: before}
+	from, err := l.settings(slow)
+	if err != nil {
+		return out, err
+	}
+	from = m.withKnownPasswords(from, order)
+	to, err := order.onto(slow, l, from, m.Identity.Family)
+	if err != nil {
+		return out, err
+	}
+	to, out.Warning = m.reckon(order, from, to)
+	if alike(from, to) && order.shown(before, before) == "" {
+		m.fulfilled(order)
+		return out, nil
+	}
+	holding, tries, written := from, 0, time.Now()
+	deadline := time.NewTimer(watch.Within)
+	defer deadline.Stop()
+	for write := !alike(from, to); ; {
+		if write {
+			out.Changed, tries = true, tries+1
+			if err := m.set(slow, l, holding, to); err != nil && !lost(err) {
+				return out, err
+			}
+			write, written = false, time.Now()
+		}
+		var missing string
+		if now, err := see(ctx); err == nil {
+			out.Report, missing = now, order.shown(before, now)
+		} else {
+			missing = "it does not answer: " + err.Error()
+		}
+		if due := tries < writes && time.Since(written) >= rewriteLooks*watch.Every; missing == "" || due {
+			back, err := l.settings(slow)
+			switch {
+			case errors.Is(err, ErrAnother):
+				return out, workload.Errorf(workload.Conflict, "%s: %w", m.Host, ErrAnother)
+			case err != nil:
+				missing = cmp.Or(missing, "its settings cannot be read: "+err.Error())
+			case !settled(back, changes(from, to)):
+				missing, holding, write = cmp.Or(missing, "its settings differ from those that were written"), back, due
+			case missing == "":
+				m.fulfilled(order)
+				return out, nil
+			}
+		}
+		done()
+		select {
+		case <-ctx.Done():
+			return out, workload.Errorf(workload.Unavailable, "%s: %s: %w", m.Host, missing, context.Cause(ctx))
+		case <-deadline.C:
+			return out, m.takeBack(slow, l, from, to, &out, workload.Errorf(workload.Unavailable, "%s: after %v %s", m.Host, watch.Within, missing))
+		case <-time.After(max(watch.Every, time.Since(written)/8)): // some take seconds, others minutes
+		}
+		done = m.AcquireSlot(ctx)
+	}
+}
+
+func (o Order) sleeps() bool { return o.Asleep != nil && *o.Asleep }
+
+// name takes the machine at the address for the one that is meant, where none was named.
+func (m *Miner) name(ctx context.Context) error {
+	if m.UUID != "" {
+		return nil
+	}
+	report, err := m.Read(ctx)
+	if err == nil {
+		m.UUID = report.UUID(m.Host)
+	}
+	return err
+}
+
+// reckon remembers what an order is about to overwrite, and adds what it restores.
+func (m *Miner) reckon(order Order, from, to Settings) (_ Settings, warning string) {
+	var pools ownPools
+	if len(order.Pools) > 0 && !order.releases && (!m.Recall(poolsFact, &pools) || pools.Released) {
+		m.Remember(poolsFact, ownPools{Pools: from.Pools})
+	}
+	var power ownPower
+	ours := m.Recall(powerFact, &power) && (from.Power == nil || *from.Power == power.Set) // else a person has set another since
+	switch {
+	case order.Power > 0 && differs(from.Power, to.Power):
+		if !ours {
+			power.Own = *from.Power
+		}
+		m.Remember(powerFact, ownPower{Own: power.Own, Set: *to.Power})
+	case order.Power == 0 && order.OwnPower && ours && power.Own == 0 && m.Identity.Family == parse.LuxOS:
+		warning = "it had no power target, and keeps the last one: choose its profile on its own page"
+	case order.Power == 0 && order.OwnPower && ours:
+		to.Power = &power.Own
+	}
+	if wakes := from.Asleep != nil && *from.Asleep && !*to.Asleep; wakes && m.Identity.Family == parse.Antminer {
+		if _, known := m.wakeMode(); !known {
+			warning = "it wakes in its normal mode: the mode before its sleep is not known here"
+		}
+	}
+	return to, warning
+}
+
+// fulfilled forgets a power target that the machine has back.
+func (m *Miner) fulfilled(order Order) {
+	m.rememberPasswords(order)
+	if order.Power == 0 && order.OwnPower && m.Recall(powerFact, &ownPower{}) {
+		m.Remember(powerFact, nil)
+	}
+}
+
+// Release gives a machine back the pools, the power target and the mode that it had before Sluice
+// took it over. NotFound: nothing is known of that.
+func (m *Miner) Release(ctx context.Context, asleep bool, watch Watch) (Outcome, error) {
+	if err := m.name(ctx); err != nil {
+		return Outcome{}, err
+	}
+	var own ownPools
+	if !m.Recall(poolsFact, &own) {
+		return Outcome{}, workload.Errorf(workload.NotFound, "%s: this agent has not taken it over", m.Host)
+	}
+	own.Released = true
+	m.Remember(poolsFact, own) // first: a process that still steers it would set it back
+	m.Remember(SleptFact, nil)
+	// Awake and without pools of its own, it would go on for ours.
+	out, err := m.Apply(ctx, Order{Asleep: new(asleep || len(own.Pools) == 0), Pools: own.Pools, OwnPower: true, releases: true}, watch)
+	if len(own.Pools) == 0 {
+		out.Warning = "it had no pools of its own, and sleeps"
+	}
+	return out, err
+}
+
+// holdsPlace is how long one device may keep a place from the others. One that takes longer is
+// only waited for, which costs nothing.
+const holdsPlace = 2 * time.Second
+
+// AcquireSlot waits for a place among those that are set at the same time, where Turns bounds
+// them; the function that it returns gives it up.
+func (m *Miner) AcquireSlot(ctx context.Context) (done func()) {
+	if m.Turns == nil {
+		return func() {}
+	}
+	select {
+	case m.Turns <- struct{}{}:
+		leave := sync.OnceFunc(func() { <-m.Turns })
+		late := time.AfterFunc(holdsPlace, leave)
+		return func() { late.Stop(); leave() }
+	case <-ctx.Done():
+		return func() {}
+	}
+}
+
+// Tell writes what an order says and waits for nothing that follows from it: who reads the
+// device anyway sees whether it obeys. Errors are those of Apply.
+func (m *Miner) Tell(ctx context.Context, order Order) error {
+	l, err := m.lever()
+	if err != nil {
+		return err
+	}
+	if ctx, err = m.begin(ctx, order.sleeps()); err != nil {
+		return err
+	}
+	var from Settings
+	if _, whole := l.(antminer); whole || m.unsure || len(order.Pools) > 0 || order.Power > 0 {
+		if from, err = l.settings(ctx); err != nil {
+			return err
+		}
+	}
+	to, err := order.onto(ctx, l, from, m.Identity.Family)
+	if err != nil {
+		return err
+	}
+	if to, _ = m.reckon(order, from, to); alike(from, to) {
+		return nil
+	}
+	return m.set(ctx, l, from, to)
+}
+
+// set writes settings. Where the answer is lost it reads them, before anything else is done.
+func (m *Miner) set(ctx context.Context, l lever, from, to Settings) error {
+	err := l.write(ctx, from, to)
+	if errors.Is(err, ErrAnother) {
+		return workload.Errorf(workload.Conflict, "%s: %w", m.Host, ErrAnother)
+	}
+	if m.unsure = lost(err); !m.unsure {
+		return err
+	}
+	if now, unread := l.settings(ctx); unread == nil && settled(now, changes(from, to)) && !differs(now.Asleep, to.Asleep) {
+		m.unsure = false
+		return nil
+	}
+	return err
+}
+
+// lost reports whether an order may have been carried out though it ended in an error.
+func lost(err error) bool {
+	return err != nil && workload.KindOf(err) == workload.Unavailable && !errors.Is(err, ErrAnother)
+}
+
+// alike reports whether nothing has to be written.
+func alike(from, to Settings) bool {
+	return samePools(from.Pools, to.Pools) && !differs(from.Power, to.Power) && !differs(from.Asleep, to.Asleep)
+}
+
+// changes are the settings that have to read back: a device that sleeps may not tell the others.
+func changes(from, to Settings) Settings {
+	if samePools(from.Pools, to.Pools) {
+		to.Pools = nil
+	}
+	if !differs(from.Power, to.Power) {
+		to.Power = nil
+	}
+	return to
+}
+
+// takeBack lowers a power target again that was raised in vain, and says so.
+func (m *Miner) takeBack(ctx context.Context, l lever, from, to Settings, out *Outcome, cause error) error {
+	if !out.Changed || from.Power == nil || to.Power == nil || *from.Power == 0 || *to.Power <= *from.Power {
+		return cause
+	}
+	now, err := l.settings(ctx)
+	if err == nil && !differs(now.Power, from.Power) {
+		return cause // it was never taken
+	}
+	if err == nil {
+		lower := now
+		lower.Power = from.Power
+		err = m.set(ctx, l, now, lower)
+	}
+	if err != nil {
+		return workload.Errorf(workload.KindOf(cause), "%w; its power target could not be set back", cause)
+	}
+	var power ownPower
+	if m.Recall(powerFact, &power) {
+		m.Remember(powerFact, ownPower{Own: power.Own, Set: *from.Power})
+	}
+	out.RolledBack = true
+	return workload.Errorf(workload.KindOf(cause), "%w; its power target is set back", cause)
+}
+
+// onto works out the settings that an order asks for. Invalid: the family
+// cannot do that.
+func (o Order) onto(ctx context.Context, l lever, from Settings, family parse.Family) (Settings, error) {
+	to := from
+	if o.Asleep != nil {
+		to.Asleep = o.Asleep
+	}
+	if len(o.Pools) > 0 {
+		to.Pools = slices.Clone(o.Pools)
+		if slots := protocols[family].poolSlots; len(to.Pools) > slots {
+			to.Pools = to.Pools[:slots]
+		}
+		if holds(from.Pools, to.Pools) {
+			to.Pools = from.Pools // some restart to write them
+		}
+	}
+	if o.Power > 0 {
+		if from.Power == nil || !protocols[family].powerTarget {
+			return to, workload.Errorf(workload.Invalid, "%s has no power target in watts", family)
+		}
+		to.Power = new(o.Power)
+		if s, ok := l.(stepper); ok {
+			watts, err := s.step(ctx, o.Power)
+			if err != nil {
+				return to, err
+			}
+			to.Power = new(watts)
+		}
+	}
+	return to, nil
+}
+
+// settled reports whether settings are as wanted. Empty slots do not count,
+// nor does a sleep that the device does not tell: its effect is watched anyway.
+func settled(have, want Settings) bool {
+	if have.Asleep != nil && differs(have.Asleep, want.Asleep) || differs(have.Power, want.Power) {
+		return false
+	}
+	n := min(len(have.Pools), len(want.Pools))
+	return n == len(want.Pools) && samePools(have.Pools[:n], want.Pools)
+}
+
+// wrongPool is the discrepancy of a miner that hashes for a pool that was not ordered.
+const wrongPool = "it works for another pool"
+
+// shown says what of an order a report does not show; "" is all of it.
+func (o Order) shown(before, now parse.Report) string {
+	asleep := o.Asleep != nil && *o.Asleep
+	switch {
+	case asleep && now.Hashrate == nil && now.Power == nil:
+		return "neither hashrate nor watts can be seen"
+	case asleep && now.Hashrate != nil && now.Hashrate.Milli > 0:
+		return "it still hashes"
+	case asleep && now.Power != nil && before.Power != nil && before.Hashrate != nil && before.Hashrate.Milli > 0 && now.Power.Watts > before.Power.Watts/2:
+		return "it still draws more than half of its former power"
+	case asleep:
+		return ""
+	case (o.Asleep != nil || len(o.Pools) > 0) && (now.Hashrate == nil || now.Hashrate.Milli == 0):
+		return "it does not hash"
+	case o.Power > 0 && now.Power == nil:
+		return "its watts cannot be seen"
+	case o.Power > 0 && now.Power.Watts > o.Power+o.Power*3/100+10:
+		return "it draws more than its target"
+	}
+	if len(o.Pools) > 0 {
+		p, ok := now.ActivePool()
+		if !ok && len(now.Pools) > 0 {
+			p = now.Pools[0] // it does not tell, but it hashes: for the first
+		}
+		if !slices.ContainsFunc(o.Pools, func(w PoolSetting) bool { return SameEndpoint(w.URL, p.URL) && strings.EqualFold(w.User, p.User) }) {
+			return wrongPool
+		}
+	}
+	return ""
+}
+
+// Result is the outcome for one of many.
+type Result struct {
+	Miner *Miner
+	Outcome
+	Err error
+}
+
+// Curtail gives one order to many devices, at most parallel at once, and
+// returns when each has shown it or the context ends. Results are in the order
+// of the devices. One that hangs holds up only its own place.
+func Curtail(ctx context.Context, miners []*Miner, order Order, watch Watch, parallel int) []Result {
+	return toAll(ctx, miners, watch.Apart, parallel, func(m *Miner) (Outcome, error) { return m.Apply(ctx, order, watch) })
+}
+
+// Release hands many devices back as Curtail gives an order; see Miner.Release.
+func Release(ctx context.Context, miners []*Miner, asleep bool, watch Watch, parallel int) []Result {
+	return toAll(ctx, miners, watch.Apart, parallel, func(m *Miner) (Outcome, error) { return m.Release(ctx, asleep, watch) })
+}
+
+func toAll(ctx context.Context, miners []*Miner, apart time.Duration, parallel int, do func(*Miner) (Outcome, error)) []Result {
+	results := make([]Result, len(miners))
+	limit := make(chan struct{}, max(parallel, 1))
+	var wg sync.WaitGroup
+	for i, m := range miners {
+		results[i].Miner = m
+		if i > 0 && apart > 0 {
+			_ = until(ctx, apart) // the end of the context is told below
+		}
+		select {
+		case limit <- struct{}{}:
+		case <-ctx.Done():
+			results[i].Err = workload.Errorf(workload.Unavailable, "%s: %w", m.Host, context.Cause(ctx))
+			continue
+		}
+		wg.Go(func() {
+			defer func() { <-limit }()
+			results[i].Outcome, results[i].Err = do(m)
+		})
+	}
+	wg.Wait()
+	return results
+}

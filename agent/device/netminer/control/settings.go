@@ -1,0 +1,113 @@
+package control
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// PoolSetting is a pool as it is written to a device. Devices do not give
+// passwords back; one that is not known is written as "x", which pools ignore.
+type PoolSetting struct {
+	URL      string `json:"url"`
+	User     string `json:"user"`
+	Password string `json:"password,omitempty"`
+}
+
+// Settings are what can be set, as a device holds them; nil is unknown.
+type Settings struct {
+	Asleep *bool
+	Pools  []PoolSetting
+	Power  *int64 // target in watts
+
+	raw map[string]any // of configurations that are written whole
+}
+
+// samePools reports whether two lists name the same pools, as far as is known: few devices tell
+// a password, and some leave out the scheme.
+func samePools(a, b []PoolSetting) bool {
+	return slices.EqualFunc(a, b, func(x, y PoolSetting) bool {
+		return SameEndpoint(x.URL, y.URL) && x.User == y.User && (hidden(x.Password) || hidden(y.Password) || x.Password == y.Password) &&
+			(!strings.Contains(x.URL, "://") || !strings.Contains(y.URL, "://") || secure(x.URL) == secure(y.URL))
+	})
+}
+
+// holds reports whether a device has just these pools. Some fill a free slot with the first pool;
+// any other pool there would be mined for as soon as ours are down.
+func holds(have, want []PoolSetting) bool {
+	if len(have) < len(want) || !samePools(have[:len(want)], want) {
+		return false
+	}
+	return !slices.ContainsFunc(have[len(want):], func(p PoolSetting) bool { return !samePools([]PoolSetting{p}, want[:1]) })
+}
+
+// hidden reports whether a device leaves a password out, or shows stars for it.
+func hidden(password string) bool { return strings.Trim(password, "*") == "" }
+
+// secure reports whether an address asks for TLS, however it is spelled.
+func secure(url string) bool {
+	scheme, _, _ := strings.Cut(strings.ToLower(url), "://")
+	return strings.Contains(scheme, "ssl") || strings.Contains(scheme, "tls")
+}
+
+// SameEndpoint compares pool addresses without their scheme and path.
+func SameEndpoint(a, b string) bool { return parse.Endpoint(a) == parse.Endpoint(b) }
+
+// lever is how one family is steered. settings reads what is set; write brings
+// the device from one to another, touching only what differs.
+type lever interface {
+	settings(ctx context.Context) (Settings, error)
+	write(ctx context.Context, from, to Settings) error
+}
+
+// lever finds the way to steer a device. Denied: its family is read-only.
+func (m *Miner) lever() (lever, error) {
+	if open := protocols[m.Identity.Family].controller; open != nil {
+		return open(m), nil
+	}
+	return nil, workload.Errorf(workload.Denied, "%s is read-only: Sluice does not steer %s", m.Host, m.Identity.Family)
+}
+
+func password(p PoolSetting) string {
+	if hidden(p.Password) {
+		return "x"
+	}
+	return p.Password
+}
+
+// readSettings is what a report alone tells, for devices without a
+// configuration that can be read.
+func (m *Miner) readSettings(ctx context.Context) (Settings, error) {
+	r, err := m.Read(ctx)
+	if err != nil {
+		return Settings{}, err
+	}
+	s := Settings{Power: r.PowerLimit}
+	if r.State == parse.StateAsleep || r.State == parse.StateMining {
+		s.Asleep = new(r.State == parse.StateAsleep)
+	}
+	pools := slices.Clone(r.Pools)
+	slices.SortStableFunc(pools, func(a, b parse.Pool) int { return int(a.Priority - b.Priority) })
+	for _, p := range pools {
+		if p.URL != "" {
+			s.Pools = append(s.Pools, PoolSetting{URL: p.URL, User: p.User})
+		}
+	}
+	return s, nil
+}
+
+// differs reports whether an order changes a value that may be unknown.
+func differs[T comparable](from, to *T) bool { return to != nil && (from == nil || *from != *to) }
+
+// plainFields refuses what a list with commas cannot carry, before anything is sent.
+func plainFields(pools []PoolSetting) error {
+	for _, p := range pools {
+		if strings.Contains(p.URL+p.User+p.Password, ",") {
+			return workload.Errorf(workload.Invalid, "pool %s: a comma in its address, worker or password cannot be set on this miner", parse.Endpoint(p.URL))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,175 @@
+package control
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"strconv"
+
+	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
+	"github.com/sluice-project/sluice/workload"
+)
+
+type vnish struct{ m *Miner }
+
+// login trades the password for a token. 403 is a wrong one, 429 too many of those.
+func (v vnish) login(ctx context.Context) error {
+	body, err := json.Marshal(map[string]string{"pw": v.m.Login.Password})
+	if err != nil {
+		return workload.Errorf(workload.Internal, "login: %w", err)
+	}
+	v.m.web.token = ""
+	reply, err := v.m.web.must(ctx, http.MethodPost, "/api/v1/unlock", body)
+	if err != nil {
+		return err
+	}
+	r, err := lenient.Parse(reply)
+	if err != nil {
+		return err
+	}
+	token := r.Value.Get("token").Str()
+	if token == "" {
+		return workload.Errorf(workload.Denied, "%s gives no token for its password", v.m.Host)
+	}
+	v.m.web.token = "Bearer " + token
+	return nil
+}
+
+// ask sends a request with a token, and logs in where there is none or it is over.
+func (v vnish) ask(ctx context.Context, method, path string, body any) (lenient.Value, error) {
+	var text []byte
+	if body != nil {
+		var err error
+		if text, err = json.Marshal(body); err != nil {
+			return lenient.Value{}, workload.Errorf(workload.Internal, "%s: %w", path, err)
+		}
+	}
+	v.m.mu.Lock()
+	defer v.m.mu.Unlock()
+	fresh := v.m.web.token == ""
+	if fresh {
+		if err := v.login(ctx); err != nil {
+			return lenient.Value{}, err
+		}
+	}
+	reply, err := v.m.web.must(ctx, method, "/api/v1/"+path, text)
+	if workload.KindOf(err) == workload.Denied && !fresh {
+		if err := v.login(ctx); err != nil {
+			return lenient.Value{}, err
+		}
+		reply, err = v.m.web.must(ctx, method, "/api/v1/"+path, text)
+	}
+	if err != nil || len(reply) == 0 {
+		return lenient.Value{}, err
+	}
+	r, err := lenient.Parse(reply)
+	if err != nil {
+		return lenient.Value{}, nil // most orders are answered with nothing that is to be read
+	}
+	return r.Value, nil
+}
+
+func (v vnish) settings(ctx context.Context) (Settings, error) {
+	conf, err := v.ask(ctx, http.MethodGet, "settings", nil)
+	if err != nil {
+		return Settings{}, err
+	}
+	status, err := v.ask(ctx, http.MethodGet, "status", nil)
+	if err != nil {
+		return Settings{}, err
+	}
+	var s Settings
+	for _, p := range conf.Path("miner", "pools").List() {
+		if url := p.Get("url").Str(); url != "" {
+			s.Pools = append(s.Pools, PoolSetting{URL: url, User: p.Get("user").Str(), Password: p.Get("pass").Str()})
+		}
+	}
+	// A preset is named for the watts it aims at; "disabled" is none.
+	preset := conf.Path("miner", "overclock", "preset")
+	if watts, ok := preset.Int(); ok || preset.Str() != "" {
+		s.Power = new(watts)
+	}
+	if state := parse.VnishState(status.Get("miner_state").Str()); state != parse.StateUnknown {
+		s.Asleep = new(state == parse.StateAsleep)
+	}
+	return s, nil
+}
+
+// step finds the preset of most watts within a target.
+func (v vnish) step(ctx context.Context, watts int64) (int64, error) {
+	list, err := v.ask(ctx, http.MethodGet, "autotune/presets", nil)
+	if err != nil {
+		return 0, err
+	}
+	best, least := int64(0), int64(0)
+	for _, p := range list.List() {
+		n, ok := p.Get("name").Int()
+		if !ok || n <= 0 || p.Get("modded_psu_required").True() {
+			continue
+		}
+		if least == 0 || n < least {
+			least = n
+		}
+		if n <= watts {
+			best = max(best, n)
+		}
+	}
+	if best == 0 {
+		return 0, workload.Errorf(workload.Invalid, "%s has no preset within %d W; the least is %d W", v.m.Host, watts, least)
+	}
+	return best, nil
+}
+
+func (v vnish) write(ctx context.Context, from, to Settings) error {
+	miner := map[string]any{}
+	if !samePools(from.Pools, to.Pools) && len(to.Pools) > 0 {
+		pools := make([]map[string]string, 3) // it wants all three
+		for i := range pools {
+			pools[i] = map[string]string{"url": "", "user": "", "pass": ""}
+			if i < len(to.Pools) {
+				pools[i] = map[string]string{"url": to.Pools[i].URL, "user": to.Pools[i].User, "pass": password(to.Pools[i])}
+			}
+		}
+		miner["pools"] = pools
+	}
+	if differs(from.Power, to.Power) {
+		preset := "disabled"
+		if *to.Power > 0 {
+			preset = strconv.FormatInt(*to.Power, 10)
+		}
+		miner["overclock"] = map[string]any{"preset": preset}
+	}
+	restart := false
+	if len(miner) > 0 {
+		saved, err := v.ask(ctx, http.MethodPost, "settings", map[string]any{"miner": miner})
+		if err != nil {
+			return err
+		}
+		restart = saved.Get("restart_required").True()
+	}
+	switch {
+	case differs(from.Asleep, to.Asleep):
+		_, err := v.ask(ctx, http.MethodPost, map[bool]string{true: "mining/stop", false: "mining/start"}[*to.Asleep], nil)
+		return err
+	case restart:
+		_, err := v.ask(ctx, http.MethodPost, "mining/restart", nil)
+		return err
+	}
+	return nil
+}
+
+func (v vnish) reboot(ctx context.Context) error {
+	_, err := v.ask(ctx, http.MethodPost, "system/reboot", nil)
+	return silent(err)
+}
+
+// locate turns the light over where it is not as wanted: the order only switches.
+func (v vnish) locate(ctx context.Context, on bool) error {
+	status, err := v.ask(ctx, http.MethodGet, "status", nil)
+	if err != nil || status.Get("find_miner").True() == on {
+		return err
+	}
+	_, err = v.ask(ctx, http.MethodPost, "find-miner", map[string]bool{"on": on})
+	return err
+}

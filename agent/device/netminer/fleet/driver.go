@@ -1,0 +1,193 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Settled implements device.Herald.
+func (d *Driver) Settled() <-chan struct{} { return d.fleet.settled }
+
+// Joined implements device.Herald.
+func (d *Driver) Joined() <-chan struct{} { return d.fleet.joined }
+
+// Drivers are the two drivers of a fleet: of the miners that Sluice steers,
+// and of those it only observes. They are two so that a Miner document can name
+// the first alone: for the others there is nothing to decide.
+func (f *Fleet) Drivers() []device.Driver {
+	return []device.Driver{&Driver{fleet: f, steered: true}, &Driver{fleet: f}}
+}
+
+// Driver is the device.Driver of one part of a fleet.
+type Driver struct {
+	fleet   *Fleet
+	steered bool
+}
+
+var (
+	_ device.Driver    = (*Driver)(nil)
+	_ device.UseSetter = (*Driver)(nil)
+	_ device.Equipper  = (*Driver)(nil)
+	_ device.Observer  = (*Driver)(nil)
+	_ device.Herald    = (*Driver)(nil)
+	_ device.Renamer   = (*Driver)(nil)
+
+	_ device.Identifier = (*Driver)(nil)
+	_ device.Restarter  = (*Driver)(nil)
+)
+
+// The names of the drivers.
+const (
+	Steered  = "netminer"
+	Observed = "netminer-observed"
+)
+
+// Name implements device.Driver.
+func (d *Driver) Name() string {
+	if d.steered {
+		return Steered
+	}
+	return Observed
+}
+
+// mine reports whether a miner belongs to this driver.
+func (d *Driver) mine(k known) bool {
+	return d.steered == k.miner.Controllable()
+}
+
+// Discover implements device.Driver. The first call waits for the first scan
+// for as long as its context allows.
+func (d *Driver) Discover(ctx context.Context) ([]workload.Device, error) {
+	d.fleet.mu.Lock()
+	closed := d.fleet.closed
+	d.fleet.mu.Unlock()
+	if closed {
+		return nil, workload.Errorf(workload.Unavailable, "the miners' driver is closed")
+	}
+	var late error
+	select {
+	case <-d.fleet.first:
+	default:
+		timer := time.NewTimer(device.DefaultLimit * 2 / 3)
+		defer timer.Stop()
+		select {
+		case <-d.fleet.first:
+		case <-timer.C:
+			late = workload.Errorf(workload.Unavailable, "the first scan for miners is still under way")
+		case <-ctx.Done():
+			late = ctx.Err()
+		}
+	}
+	var out []workload.Device
+	seen := map[string]bool{}
+	for _, k := range d.fleet.list() {
+		name := k.name()
+		if name == "" || seen[name] || !d.mine(k) {
+			continue
+		}
+		seen[name] = true
+		dev := d.fleet.told(&k)
+		if dev.UUID = name; k.twin != "" {
+			dev.Note = "answers with the same MAC as " + k.twin + "; it is known by its address"
+		}
+		dev.Driver, dev.Seat = d.Name(), d.fleet.config.Places.For(k.addr, k.report.MAC)
+		if k.err != nil && k.left.IsZero() && d.fleet.config.Now().Sub(k.at) > lostAfter {
+			// Until then it is unknown, as its samples say: devices restart.
+			dev.Health, dev.Note = workload.Failing, k.err.Error()
+		}
+		out = append(out, dev)
+	}
+	if len(out) == 0 && late != nil {
+		return nil, late
+	}
+	return out, nil
+}
+
+func observedNote(k known) string {
+	if !k.miner.Identity.Family.Controllable() {
+		return "mines by itself; Sluice only reads " + cmp.Or(k.report.Firmware, string(k.report.Family))
+	}
+	return "mines by itself; no login to steer it was given"
+}
+
+// Former implements device.Renamer: a device may tell its MAC only after a while.
+func (d *Driver) Former(uuid string) []string {
+	k, ok := d.fleet.find(uuid)
+	if !ok {
+		return nil
+	}
+	return slices.DeleteFunc(k.report.Names(k.addr.String()), func(name string) bool { return name == uuid })
+}
+
+// Sample implements device.Driver: the newest reading, if it is fresh.
+func (d *Driver) Sample(_ context.Context, uuid string) (workload.Sample, error) {
+	now := d.fleet.config.Now()
+	unknown := workload.UnknownSample("", workload.Instant(now.UnixMilli()))
+	k, ok := d.fleet.find(uuid)
+	switch {
+	case !ok || !d.mine(k):
+		return unknown, workload.Errorf(workload.NotFound, "no miner %q", uuid)
+	case k.err != nil:
+		return unknown, k.err
+	case now.Sub(k.at) > d.fleet.stale():
+		return unknown, workload.Errorf(workload.Unavailable, "%s was last read %v ago", k.addr, now.Sub(k.at).Round(time.Second))
+	}
+	s := k.report.Sample(workload.Instant(k.at.UnixMilli()))
+	s.Arrived = workload.Instant(k.arrived.UnixMilli())
+	s.Setting, s.Rated = k.report.Setting()
+	return s, nil
+}
+
+// Equip implements device.Equipper: what a process needs to steer the miner.
+func (d *Driver) Equip(uuid string) ([]string, error) {
+	k, ok := d.fleet.find(uuid)
+	if !ok || !d.mine(k) {
+		return nil, workload.Errorf(workload.NotFound, "no miner %q", uuid)
+	}
+	if !d.steered {
+		return nil, workload.Errorf(workload.Denied, "%s: %s", k.addr, observedNote(k))
+	}
+	return d.fleet.machine(&k).Environment(), nil
+}
+
+// Observed implements device.Observer.
+func (d *Driver) Observed(uuid string) string {
+	if k, ok := d.fleet.find(uuid); ok && !d.steered && d.mine(k) {
+		return observedNote(k)
+	}
+	return ""
+}
+
+// Close implements device.Driver.
+func (d *Driver) Close() error {
+	d.fleet.Close()
+	return nil
+}
+
+// Identify implements device.Identifier.
+func (d *Driver) Identify(ctx context.Context, uuid string, on bool) error {
+	return d.byHand(uuid, func(m *control.Miner) error { return m.Locate(ctx, on) })
+}
+
+// Restart implements device.Restarter.
+func (d *Driver) Restart(ctx context.Context, uuid string) error {
+	return d.byHand(uuid, func(m *control.Miner) error { return m.Reboot(ctx) })
+}
+
+// byHand does something to a device beside all that reads and steers it.
+func (d *Driver) byHand(uuid string, do func(*control.Miner) error) error {
+	k, ok := d.fleet.find(uuid)
+	switch {
+	case !ok || !d.mine(k):
+		return workload.Errorf(workload.NotFound, "no miner %q", uuid)
+	case !d.steered:
+		return workload.Errorf(workload.Denied, "%s: %s", k.addr, observedNote(k))
+	}
+	return do(d.fleet.machine(&k))
+}

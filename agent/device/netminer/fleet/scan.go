@@ -1,0 +1,151 @@
+package fleet
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pattern"
+)
+
+// Limits of a scan: an operator names what to scan, and it stays within that.
+const (
+	scanParallel = 256
+	scanRate     = 400 // addresses begun per second
+	scanMax      = 65_536
+)
+
+// Targets reads addresses and ranges separated by commas, as an operator writes them: 10.0.1.17,
+// 10.0.1.0/24, 10.0.1.10-10.0.1.99 or 10.0.1.10-99. Names are not resolved: a scan goes where it is
+// told, nowhere else. Invalid: a word is none of these, or all are more than 65,536 addresses.
+func Targets(list ...string) ([]netip.Addr, error) {
+	var out []netip.Addr
+	for _, word := range targetWords(list) {
+		addrs, err := span(word)
+		if err != nil {
+			return nil, err
+		}
+		if out = append(out, addrs...); len(out) > 2*scanMax {
+			if out = sorted(out); len(out) > scanMax {
+				break
+			}
+		}
+	}
+	if out = sorted(out); len(out) > scanMax {
+		return nil, workload.Errorf(workload.Invalid, "%d addresses are more than %d", len(out), scanMax)
+	}
+	return out, nil
+}
+
+// Expected lists the addresses that are written out one by one.
+func Expected(list ...string) []netip.Addr {
+	var out []netip.Addr
+	for _, word := range targetWords(list) {
+		if addr, err := netip.ParseAddr(word); err == nil {
+			out = append(out, addr.Unmap())
+		}
+	}
+	return sorted(out)
+}
+
+func sorted(addrs []netip.Addr) []netip.Addr {
+	slices.SortFunc(addrs, netip.Addr.Compare)
+	return slices.Compact(addrs)
+}
+
+var dash = pattern.New(`\s*[-\x{2013}]\s*`)
+
+func targetWords(list []string) []string {
+	return strings.FieldsFunc(dash.Get().ReplaceAllString(strings.Join(list, ","), "-"), func(c rune) bool { return c == ',' || unicode.IsSpace(c) })
+}
+
+// span lists the addresses of one word.
+func span(word string) ([]netip.Addr, error) {
+	if addr, err := netip.ParseAddr(word); err == nil {
+		return []netip.Addr{addr.Unmap()}, nil
+	}
+	tooMany := workload.Errorf(workload.Invalid, "%s has more than %d addresses", word, scanMax).Hint("name the ranges that contain miners")
+	if prefix, err := netip.ParsePrefix(word); err == nil {
+		if prefix.Addr().BitLen()-prefix.Bits() > 16 {
+			return nil, tooMany
+		}
+		return hostsOf(prefix.Masked()), nil
+	}
+	from, to, ok := control.ParseRange(word)
+	if !ok {
+		return nil, workload.Errorf(workload.Invalid, "%q is neither an address nor a CIDR range, nor two addresses with a dash", word).Hint("write 192.0.2.17, 192.0.2.0/24 or 192.0.2.10-192.0.2.99")
+	}
+	if to.Less(from) {
+		return nil, workload.Errorf(workload.Invalid, "%s ends before it begins", word).Hint("write %s-%s", to, from)
+	}
+	out := []netip.Addr{from}
+	for from != to {
+		if from = from.Next(); len(out) == scanMax {
+			return nil, tooMany
+		}
+		out = append(out, from)
+	}
+	return out, nil
+}
+
+// hostsOf leaves out the network's own address and the broadcast address.
+func hostsOf(p netip.Prefix) []netip.Addr {
+	var out []netip.Addr
+	for a := p.Addr(); p.Contains(a); a = a.Next() {
+		out = append(out, a)
+		if !a.Next().IsValid() {
+			break
+		}
+	}
+	if p.Addr().Is4() && p.Bits() <= 30 {
+		out = out[1 : len(out)-1]
+	}
+	return out
+}
+
+// Found is one address at which something answers.
+type Found struct {
+	Addr netip.Addr `json:"addr"`
+	control.Identity
+	Err error `json:"-"` // it answers, but is no miner we know
+}
+
+// Scan identifies every address, at most 256 at once and 400 a second, and
+// tells of each that answers. It sends no login.
+func Scan(ctx context.Context, addrs []netip.Addr, ports control.Ports, found func(Found)) error {
+	limit := make(chan struct{}, scanParallel)
+	pace := time.NewTicker(time.Second / scanRate)
+	defer pace.Stop()
+	var wg sync.WaitGroup
+	var mu sync.Mutex
+	defer wg.Wait()
+	for _, addr := range addrs {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-pace.C:
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case limit <- struct{}{}:
+		}
+		wg.Go(func() {
+			defer func() { <-limit }()
+			id, err := control.Identify(ctx, addr.String(), ports)
+			if err != nil && workload.KindOf(err) == workload.Unavailable {
+				return
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			found(Found{Addr: addr, Identity: id, Err: err})
+		})
+	}
+	return nil
+}

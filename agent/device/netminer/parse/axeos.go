@@ -1,0 +1,180 @@
+package parse
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+
+	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
+)
+
+// bitaxes by the first digits of their board version.
+var bitaxes = []struct{ board, name string }{
+	{"102", "Max"}, {"2.2", "Max"}, {"20", "Ultra"}, {"302", "Hex"}, {"303", "Hex"}, {"40", "Supra"}, {"60", "Gamma"}, {"650", "GammaDuo"},
+	{"701", "SupraHex"}, {"702", "SupraHex"}, {"801", "GammaTurbo"},
+}
+
+// bitaxeChips name the boards that came before such numbers.
+var bitaxeChips = map[string]string{"BM1397": "Max", "BM1366": "Ultra", "BM1368": "Supra", "BM1370": "Gamma"}
+
+// axeOS reads /api/system/info. Every field is optional: names and types have
+// changed between releases.
+func (b *build) axeOS(v lenient.Value) {
+	b.claim(AxeOS)
+	b.known = true
+	set(&b.Version, cmp.Or(v.Get("axeOSVersion").Str(), v.Get("version").Str()))
+	set(&b.Hostname, v.Get("hostname").Str())
+	b.mac("macAddr", v.Get("macAddr").Str())
+	b.axeModel(cmp.Or(v.Get("deviceModel").Str(), v.Get("minerModel").Str()), v.Get("boardVersion").Str(), v.Get("ASICModel").Str())
+	b.elapsed("uptimeSeconds", v.Get("uptimeSeconds"))
+	b.blank = v.Has("hashRate") && v.Get("hashRate").Str() == ""
+	b.candidate(0, spanNow, "GH", "hashRate", v.Get("hashRate"))
+	b.candidate(0, spanMinute, "GH", "hashRate_1m", v.Get("hashRate_1m"))
+	b.candidate(0, 600, "GH", "hashRate_10m", v.Get("hashRate_10m"))
+	b.candidate(0, 3600, "GH", "hashRate_1h", v.Get("hashRate_1h"))
+	chips, counted := v.Get("asicCount").Int()
+	counted = counted && chips >= 1 && chips <= 100
+	if text := v.Get("expectedHashrate").Str(); text != "" {
+		b.Nominal = &Rate{Source: "expectedHashrate", Text: text, Unit: "GH"}
+	} else if mhz, ok := v.Get("frequency").Milli(); counted && ok && mhz > 0 && mhz < 10_000_000 {
+		if cores, ok := v.Get("smallCoreCount").Int(); ok && cores > 0 && cores < 100_000 {
+			b.Nominal = &Rate{Source: "frequency x smallCoreCount x asicCount", Text: strconv.FormatInt(mhz*cores*chips/1000, 10), Unit: "MH"}
+		}
+	}
+	if counted {
+		b.board(0).Chips = chips
+	}
+	b.axeMonitor(v.Path("hashrateMonitor", "asics"))
+	b.power("power", v.Get("power"), false)
+	b.limit("maxPower", v.Get("maxPower"))
+	b.scalarTemp("chip", "temp", axeTemp(v.Get("temp")))
+	b.temperature("chip", nil, "temp2", axeTemp(v.Get("temp2")))
+	b.temperature("chip", nil, "asicTemps", v.Get("asicTemps").List()...)
+	b.temperature("regulator", nil, "vrTemp", axeTemp(v.Get("vrTemp")))
+	b.fan("1", "fanrpm", v.Get("fanrpm"), v.Get("fanspeed"))
+	if n, ok := v.Get("fan2rpm").Int(); ok && n != 0 { // boards with one fan say 0
+		b.fan("2", "fan2rpm", v.Get("fan2rpm"), lenient.Value{})
+	}
+	b.count(&b.Accepted, "sharesAccepted", v.Get("sharesAccepted"))
+	b.count(&b.Rejected, "sharesRejected", v.Get("sharesRejected"))
+	b.axePools(v)
+	b.axeState(v)
+}
+
+// axeTemp is a temperature, -1 being a sensor that the board does not have.
+func axeTemp(v lenient.Value) lenient.Value {
+	if n, ok := v.Milli(); ok && n == -1000 {
+		return lenient.Value{}
+	}
+	return v
+}
+
+// axeModel names a device by its own word or by its board. Others than Bitaxe
+// have taken the firmware over, and say so.
+func (b *build) axeModel(model, board, chip string) {
+	for _, x := range bitaxes {
+		if model == "" && strings.HasPrefix(board, x.board) || strings.EqualFold(model, x.name) {
+			set(&b.Model, strings.TrimSpace("Bitaxe "+x.name+" "+board))
+			return
+		}
+	}
+	name := cmp.Or(model, board)
+	low := strings.ToLower(name + " " + board)
+	switch {
+	case low[0] >= '0' && low[0] <= '9':
+		name = "Bitaxe " + cmp.Or(bitaxeChips[chip], "board") + " " + name
+	case low[0] < 'a' || low[0] > 'z':
+		return // nothing that is a name
+	case strings.HasPrefix(low, "nerd"):
+		b.Make = "NerdAxe"
+	case strings.Contains(low, "lucky"), strings.Contains(low, "lv0"):
+		b.Make = LuckyMiner.Maker()
+	case !strings.HasPrefix(low, "bitaxe"):
+		b.Make, _, _ = strings.Cut(name, " ")
+	}
+	set(&b.Model, name)
+}
+
+// axeHistory reads the newest row of /api/system/statistics.
+func (b *build) axeHistory(labels, rows lenient.Value) {
+	b.claim(AxeOS)
+	if len(rows.Items) == 0 {
+		b.known = true
+		return
+	}
+	row := rows.Items[len(rows.Items)-1].Items
+	get := func(label string) lenient.Value {
+		for i, l := range labels.Items {
+			if i < len(row) && strings.EqualFold(l.Str(), label) {
+				return row[i]
+			}
+		}
+		return lenient.Value{}
+	}
+	b.candidate(0, spanNow, "GH", "hashrate", get("hashrate"))
+	b.power("power", get("power"), false)
+	b.temperature("chip", nil, "asicTemp", axeTemp(get("asicTemp")))
+	b.temperature("regulator", nil, "vrTemp", axeTemp(get("vrTemp")))
+	b.fan("1", "fanRpm", get("fanRpm"), get("fanSpeed"))
+}
+
+// axeMonitor reads what each chip counts of its own work.
+func (b *build) axeMonitor(list lenient.Value) {
+	errors, known := int64(0), false
+	for i, chip := range list.Items {
+		if i >= listLimit || chip.Kind != lenient.Object {
+			break
+		}
+		if milli, ok := scaled(chip.Get("total").Str(), "GH"); ok && milli >= 0 && milli <= maxRate {
+			b.board(i).Rate = milli / 1000
+		}
+		if n, ok := chip.Get("errorCount").Int(); ok && n >= 0 && n < 1e12 {
+			errors, known = errors+n, true
+		}
+	}
+	if known && b.HardwareErrors == nil {
+		b.HardwareErrors = new(errors)
+	}
+}
+
+// axePools: the fallback is in use only while the first pool is down.
+func (b *build) axePools(v lenient.Value) {
+	if list := v.Path("stratum", "pools").List(); len(list) > 0 { // forks for several pools at once
+		for i, p := range list[:min(len(list), listLimit)] {
+			b.Pools = append(b.Pools, Pool{URL: Sanitize(p.Get("host").Str()+":"+p.Get("port").Str(), 256), User: Sanitize(p.Get("user").Str(), 256), Active: p.Get("connected").True(), Priority: int64(i),
+				Accepted: counter(p.Get("accepted")), Rejected: counter(p.Get("rejected"))})
+		}
+		return
+	}
+	fallback := v.Get("isUsingFallbackStratum").True()
+	for i, prefix := range []string{"stratum", "fallbackStratum"} {
+		url := Sanitize(v.Get(prefix+"URL").Str(), 256)
+		if url == "" {
+			continue
+		}
+		if port := v.Get(prefix + "Port").Str(); port != "" && port != "0" {
+			url += ":" + Sanitize(port, 8)
+		}
+		if n, ok := v.Get(prefix + "TLS").Int(); (ok && n > 0 || v.Get(prefix+"TLS").True()) && !strings.Contains(url, "://") {
+			url = "stratum+ssl://" + url
+		}
+		b.Pools = append(b.Pools, Pool{URL: url, User: Sanitize(v.Get(prefix+"User").Str(), 256), Active: (i == 1) == fallback, Priority: int64(i), Accepted: -1, Rejected: -1})
+	}
+}
+
+func (b *build) axeState(v lenient.Value) {
+	if v.Get("miningPaused").True() {
+		b.State = StateAsleep
+	}
+	for _, f := range []struct{ key, text string }{{"overheat_mode", "stopped because it was too hot"}, {"power_fault", "power fault"}, {"hardware_fault", "hardware fault"}} {
+		s := v.Get(f.key).Str()
+		if n, ok := v.Get(f.key).Milli(); ok && n == 0 || s == "" || s == "false" {
+			continue
+		}
+		b.State = StateFailed
+		if len(s) < 3 || s == "true" {
+			s = f.text // a flag; newer releases say in words what happened
+		}
+		b.fault(f.key, s, f.key)
+	}
+}

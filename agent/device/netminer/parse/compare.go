@@ -1,0 +1,71 @@
+package parse
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Continues reports whether a device does what it did: works as before, or rests. A rate of
+// another order may be one in another unit, which the replies together tell.
+func (r *Report) Continues(before *Report) bool {
+	if r.MAC != "" && before.MAC != "" && r.MAC != before.MAC {
+		return false // another device at this address
+	}
+	if r.Elapsed != nil && before.Elapsed != nil && *r.Elapsed < *before.Elapsed {
+		return false // it has restarted, or is another
+	}
+	if len(r.Pools) > 0 && len(before.Pools) > 0 && !slices.ContainsFunc(before.Pools, func(p Pool) bool { return p.User == r.Pools[0].User }) {
+		return false // only its MAC tells another machine from one that was set to another worker
+	}
+	if r.Hashrate == nil || before.Hashrate == nil || r.MayHash() != before.MayHash() || r.State != before.State {
+		return false
+	}
+	a, b := r.Hashrate.Milli, before.Hashrate.Milli
+	return a <= 2*b && b <= 2*a
+}
+
+// FillFrom takes from an earlier report what a pulse does not ask for.
+func (r *Report) FillFrom(before *Report) {
+	now := *r
+	r.Family, r.Make, r.Model, r.Firmware, r.Version, r.Built, r.API = before.Family, before.Make, before.Model, before.Firmware, before.Version, before.Built, before.API
+	r.Serial, r.MAC, r.Hostname, r.Algorithm, r.Mode = before.Serial, before.MAC, before.Hostname, before.Algorithm, cmp.Or(now.Mode, before.Mode)
+	r.FillIdentity(&now)
+	for to, from := range map[**int64]*int64{&r.PowerLimit: before.PowerLimit, &r.Accepted: before.Accepted, &r.Rejected: before.Rejected, &r.Work: before.Work, &r.HardwareErrors: before.HardwareErrors, &r.Elapsed: before.Elapsed} {
+		if *to == nil {
+			*to = from
+		}
+	}
+	if r.Nominal == nil {
+		r.Nominal = before.Nominal
+	}
+	if r.Power == nil {
+		r.Power = before.Power
+	}
+	if len(r.Temperatures) == 0 {
+		r.Temperatures = before.Temperatures
+	}
+	if len(r.Fans) == 0 {
+		r.Fans = before.Fans
+	}
+	if len(r.Boards) == 0 {
+		r.Boards = before.Boards
+	}
+	if len(r.Pools) == 0 {
+		r.Pools = before.Pools
+	}
+	for _, e := range before.Errors { // until a whole reading no longer has them
+		if !slices.Contains(r.Errors, e) && (e.Source != boardsFault || len(now.Boards) == 0) {
+			r.Errors = append(slices.Clip(r.Errors), e)
+		}
+	}
+	r.Settled = r.Settled || before.Settled
+}
+
+// MayHash reports whether a device draws the power of one that hashes, as far as it tells:
+// one of which neither rate nor state is known may.
+func (r *Report) MayHash() bool {
+	if r.Hashrate != nil {
+		return r.Hashrate.Milli > 0
+	}
+	return r.State == StateMining || r.State == StateStarting || r.State == StateUnknown
+}

@@ -1,0 +1,288 @@
+package parse
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
+)
+
+// Family is one way to speak to a miner: its firmware, not its maker.
+type Family string
+
+const (
+	Antminer   Family = "antminer"
+	Whatsminer Family = "whatsminer"
+	Braiins    Family = "braiins"
+	LuxOS      Family = "luxos"
+	Avalon     Family = "avalon"
+	Vnish      Family = "vnish"
+	AxeOS      Family = "axeos"
+	// CGMiner is any other device that answers the cgminer API.
+	CGMiner Family = "cgminer"
+	// Other is a device whose replies are of no kind we know, and say in words
+	// what they hold.
+	Other Family = "other"
+
+	// Recognised, and read as far as they answer the cgminer API.
+	Hiveon      Family = "hiveon"
+	Marathon    Family = "marathon"
+	MSKMiner    Family = "mskminer"
+	Goldshell   Family = "goldshell"
+	Innosilicon Family = "innosilicon"
+	Auradine    Family = "auradine"
+	EPIC        Family = "epic"
+	IceRiver    Family = "iceriver"
+	Hammer      Family = "hammer"
+	Elphapex    Family = "elphapex"
+	LuckyMiner  Family = "luckyminer"
+	SealMiner   Family = "sealminer"
+)
+
+// Ability is one row of the capability matrix.
+type Ability struct {
+	Family   Family `json:"family"`
+	Make     string `json:"make"`
+	Firmware string `json:"firmware"`
+	Read     string `json:"read"`  // through what
+	Sleep    string `json:"sleep"` // sleep and wake; "" is read-only
+	Power    string `json:"power"` // power target in watts
+	Pools    string `json:"pools"`
+	Actions  string `json:"actions"` // by hand
+	Login    string `json:"login"`   // what control needs
+}
+
+// Controllable reports whether any control is offered.
+func (a Ability) Controllable() bool { return a.Sleep != "" }
+
+// Abilities is the capability matrix, as `sluice agent probe --models` prints
+// it. A blank is an ability we do not use, though the device may have it.
+func Abilities() []Ability {
+	return []Ability{
+		{Antminer, "Antminer", "stock", "4028 stats summary pools version; CGI", "CGI miner-mode 1/0", "", "CGI pools", "reboot, light", "digest, root"},
+		{Whatsminer, "Whatsminer", "stock, API 2", "4028 summary devs pools get_version get_error_code", "power_off/power_on", "adjust_power_limit", "update_pools", "reboot, light", "admin password, API switch on"},
+		{Whatsminer, "Whatsminer", "stock, API 3", "4433 get.miner.status get.device.info", "set.miner.service", "set.miner.power_limit", "set.miner.pools", "reboot, light", "super password"},
+		{Braiins, "Antminer, Braiins", "Braiins OS 25", "4028 summary devs temps fans pools; REST", "REST actions pause/resume", "REST power-target", "REST pools", "reboot, light", "root password"},
+		{AxeOS, "Bitaxe", "AxeOS", "HTTP system/info", "pause/resume (2.14 and later)", "", "PATCH system, restart", "reboot, light", "none"},
+		{LuxOS, "Antminer", "LuxOS", "4028 stats summary power pools temps events", "curtail sleep/wakeup", "powertargetset", "addpool switchpool removepool", "reboot, light", "any: a line that allows it"},
+		{Vnish, "Antminer", "Vnish", "4028 stats summary pools; HTTP summary", "HTTP mining/stop, start", "HTTP settings, by presets", "HTTP settings", "reboot, light", "password"},
+		{Avalon, "Avalon", "stock", "4028 stats litestats summary pools version", "ascset softoff/softon", "", "setpool, restart", "reboot, light", "admin password"},
+		{EPIC, "Antminer", "ePIC", "HTTP on 4028: summary capabilities network", "HTTP miner Stop/Autostart", "HTTP perpetualtune, where it tunes by watts", "HTTP coin", "reboot, light", "password"},
+		{IceRiver, "IceRiver", "stock", "HTTP user/userpanel", "", "", "", "", "that of its page, where it asks"},
+		{CGMiner, "any", "cgminer and its descendants", "4028 stats summary devs pools version", "", "", "", "", ""},
+	}
+}
+
+// Controllable reports whether Sluice can steer devices of a family; the
+// others mine by themselves and are only observed.
+func (f Family) Controllable() bool { return controllable[f] }
+
+// NeedsLogin reports whether Sluice can control the family, but only with a login.
+func (f Family) NeedsLogin() bool { return f.Controllable() && f != AxeOS }
+
+// controllable is asked for each miner of a hall several times a second.
+var controllable = func() map[Family]bool {
+	out := map[Family]bool{}
+	for _, a := range Abilities() {
+		out[a.Family] = out[a.Family] || a.Controllable()
+	}
+	return out
+}()
+
+// signs in what a miner calls itself, the more specific first: firmware from
+// others often keeps the names of the maker beside its own.
+var signs = []struct {
+	text   string
+	family Family
+}{
+	{"BOSMINER", Braiins}, {"BOSER", Braiins}, {"BRAIINS", Braiins}, {"BMMINER BOS_", Braiins}, {"LUXMINER", LuxOS}, {"LUXOS", LuxOS}, {"VNISH", Vnish},
+	{"HIVEON", Hiveon}, {"KAONSU", Marathon}, {"RWGLR", MSKMiner}, {"BTMINER", Whatsminer}, {"BITMICRO", Whatsminer}, {"WHATSMINER", Whatsminer},
+	{"GCMINER", Auradine}, {"FLUXOS", Auradine}, {"INTCHAINS_QOMO", Goldshell}, {"KDAMINER", Goldshell},
+	{"GOLDSHELL", Goldshell}, {"BDMINER", SealMiner}, {"SEALMINER", SealMiner}, {"INNOMINER", Innosilicon}, {"INNOSILICON", Innosilicon}, {"AURADINE", Auradine}, {"ICERIVER", IceRiver}, {"HAMMER", Hammer}, {"ELPHAPEX", Elphapex}, {"AVALON", Avalon}, {"ANTMINER", Antminer},
+	{"BITMAIN", Antminer}, {"BMMINER", Antminer},
+}
+
+// DetectFamily finds the first sign in a text.
+func DetectFamily(text string) Family {
+	up := strings.ToUpper(text)
+	for _, s := range signs {
+		if named(up, s.text) {
+			return s.family
+		}
+	}
+	return ""
+}
+
+// named reports whether a name begins a word of a text: "FLUXOS" names no LuxOS.
+func named(text, name string) bool {
+	for at := 0; ; at++ {
+		i := strings.Index(text[at:], name)
+		if i < 0 {
+			return false
+		}
+		if at += i; at == 0 || text[at-1] < 'A' || text[at-1] > 'Z' {
+			return true
+		}
+	}
+}
+
+// Rank orders families by how much they tell: aftermarket firmware before the
+// maker's, which it imitates, and anything before the bare API.
+func (f Family) Rank() int {
+	switch f {
+	case "":
+		return 99
+	case CGMiner:
+		return 50
+	case Other:
+		return 60
+	case Antminer, Whatsminer, Avalon:
+		return 20
+	}
+	return 10
+}
+
+// claim notes that a reply shows a family's sign.
+func (b *build) claim(f Family) {
+	if f != "" && f.Rank() < b.Family.Rank() {
+		b.Family = f
+	}
+}
+
+// familyTraits holds what is true of every miner of a family. A zero field is unknown.
+type familyTraits struct {
+	maker     string // The family runs on this maker's hardware only.
+	firmware  string // This name is empty for a maker's stock firmware.
+	algorithm string // This algorithm applies if the model implies no other.
+	maxRate   int64  // No miner of the family reaches this many hashes/s with any algorithm.
+}
+
+var traits = map[Family]familyTraits{
+	Antminer:    {maker: "Antminer"},
+	Whatsminer:  {maker: "Whatsminer", algorithm: "sha256d"},
+	Braiins:     {firmware: "Braiins OS", algorithm: "sha256d"},
+	LuxOS:       {firmware: "LuxOS", algorithm: "sha256d"},
+	Avalon:      {maker: "Avalon", algorithm: "sha256d"},
+	Vnish:       {firmware: "Vnish"},
+	AxeOS:       {maker: "Bitaxe", firmware: "AxeOS", algorithm: "sha256d", maxRate: 100e12},
+	Hiveon:      {firmware: "Hiveon"},
+	Marathon:    {firmware: "Marathon"},
+	MSKMiner:    {firmware: "MSKMiner"},
+	Goldshell:   {maker: "Goldshell", maxRate: 200e12},
+	Innosilicon: {maker: "Innosilicon", maxRate: 100e12},
+	Auradine:    {maker: "Auradine"},
+	EPIC:        {firmware: "ePIC"},
+	IceRiver:    {maker: "IceRiver", maxRate: 100e12},
+	Hammer:      {maker: "Hammer"},
+	Elphapex:    {maker: "Elphapex", algorithm: "scrypt", maxRate: 100e9},
+	LuckyMiner:  {maker: "LuckyMiner", maxRate: 100e12},
+	SealMiner:   {maker: "SealMiner"},
+}
+
+// Maker returns the maker of the hardware that the family runs on, or "" if there are several.
+func (f Family) Maker() string { return traits[f].maker }
+
+// name settles make, model and firmware from all that was said.
+func (b *build) name() {
+	switch {
+	case b.Family != "":
+	case b.labels:
+		// cgminer labels its summary MHS; bmminer, which names itself
+		// "cgminer" there, GHS.
+		b.Family = Antminer
+		b.warn("make", "", "recognised only by the labels of the summary")
+	default:
+		b.Family = CGMiner
+	}
+	b.Model = modelName(cmp.Or(b.Model, b.model))
+	for _, f := range []Family{Whatsminer, SealMiner} { // which leave out their maker
+		if b.Family == f && b.Model != "" && !strings.HasPrefix(b.Model, f.Maker()+" ") {
+			b.Model = f.Maker() + " " + b.Model
+		}
+	}
+	switch {
+	case b.Make != "":
+	case strings.HasPrefix(b.Model, "Antminer "):
+		b.Make = "Antminer"
+	default:
+		b.Make = cmp.Or(b.Family.Maker(), makerOf(b.Model))
+	}
+	switch name := traits[b.Family].firmware; {
+	case b.Firmware != "":
+	case name != "":
+		b.Firmware = name
+	case b.Family != CGMiner && b.Family != Other:
+		b.Firmware = "stock"
+	}
+}
+
+// makerOf takes the maker from a model that begins with one: "VolcMiner D1".
+func makerOf(model string) string {
+	name, _, more := strings.Cut(model, " ")
+	if !more || len(name) < 4 || strings.ContainsAny(name, "0123456789") {
+		return ""
+	}
+	return name
+}
+
+// modelName brings a model as devices write it into one form.
+func modelName(s string) string {
+	s = strings.Join(strings.Fields(strings.NewReplacer("_", " ", "\t", " ").Replace(s)), " ")
+	// "Antminer S19 (Vnish 1.2.0)", "Antminer S9 (BOS+)": the rest is firmware.
+	if i := strings.IndexByte(s, '('); i > 0 {
+		s = strings.TrimSpace(s[:i])
+	}
+	s = strings.TrimSuffix(strings.TrimSuffix(s, " Hiveon"), " Vnish")
+	low := strings.ToLower(s)
+	for _, p := range []struct{ from, to string }{{"bitmain antminer ", "Antminer "}, {"antminer ", "Antminer "}, {"braiins-am", "am"}, {"whatsminer ", "Whatsminer "}} {
+		if strings.HasPrefix(low, p.from) {
+			s = p.to + s[len(p.from):]
+			low = strings.ToLower(s)
+		}
+	}
+	// "am1-s9", "am2-s17": the board name of Braiins OS.
+	if rest, ok := strings.CutPrefix(low, "am"); ok {
+		if _, model, found := strings.Cut(rest, "-"); found && model != "" {
+			return "Antminer " + strings.ToUpper(model[:1]) + model[1:]
+		}
+	}
+	return s
+}
+
+// described reads what the API calls itself.
+func (b *build) described(v lenient.Value) {
+	text := Sanitize(v.Str(), MaxTextBytes)
+	if text == "" {
+		return
+	}
+	if b.API == "" && strings.ContainsAny(text, "0123456789") || DetectFamily(text) != "" {
+		b.API = cmp.Or(b.API, text)
+	}
+	b.claim(DetectFamily(text))
+	up := strings.ToUpper(text)
+	switch {
+	case strings.HasPrefix(up, "BOSMINER") || strings.HasPrefix(up, "BOSER "):
+		// "BOSminer bosminer-plus-am2-s17 0.8.0-feaec278", "BOSminer+ 0.2.0-d360818c"
+		words := strings.Fields(text)
+		if len(words) >= 2 {
+			set(&b.Version, words[len(words)-1])
+		}
+		if strings.HasSuffix(words[0], "+") {
+			set(&b.Firmware, "Braiins OS+")
+		}
+		for _, w := range words[1:] {
+			if i := strings.LastIndex(w, "-am"); i > 0 {
+				set(&b.model, w[i+1:])
+				if strings.Contains(w, "-plus-") {
+					set(&b.Firmware, "Braiins OS+")
+				}
+			}
+		}
+	case strings.HasPrefix(up, "INNOMINER "): // "innominer a11-1"
+		if model, _, ok := strings.Cut(up[len("INNOMINER "):], "-"); ok && model != "" {
+			set(&b.model, Innosilicon.Maker()+" "+model)
+		}
+	case strings.HasPrefix(up, "LUXMINER "):
+		set(&b.Version, strings.Fields(text)[1])
+	}
+}

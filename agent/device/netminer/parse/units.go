@@ -1,0 +1,151 @@
+package parse
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
+	"github.com/sluice-project/sluice/workload/pattern"
+)
+
+// unitOf tells in which unit the device really counts where it labels rates
+// "GHS": as it says itself, or as its model is known to. unit is "" where the
+// label holds.
+func unitOf(model, told string) (unit, algorithm string) {
+	name, antminer := strings.CutPrefix(model, "Antminer ")
+	if antminer {
+		for _, m := range antminerUnits {
+			if strings.HasPrefix(name, m.prefix) {
+				unit, algorithm = m.unit, m.algorithm
+				break
+			}
+		}
+	}
+	if _, ok := scaled("1", told); ok && told != "" {
+		unit = told // newer firmware says it itself
+	}
+	return unit, algorithm
+}
+
+// antminerUnits: the firmware of every Antminer labels its rates "GHS". An
+// empty unit lets the label stand.
+var antminerUnits = []struct{ prefix, algorithm, unit string }{
+	{"Z", "equihash", "kSol"},
+	{"L", "scrypt", "MH"},
+	{"E", "ethash", "MH"},
+	{"DR", "blake256r14", ""},
+	{"D", "x11", ""},
+	{"KS", "kheavyhash", ""},
+	{"KA", "blake2s", ""},
+	{"K", "eaglesong", ""},
+	{"X3", "cryptonight", "KH"},
+	{"X", "randomx", "KH"},
+	{"AL", "blake3", ""},
+	{"HS", "handshake", ""},
+	{"A3", "blake2b", ""},
+	{"S", "sha256d", ""},
+	{"T", "sha256d", ""},
+	{"R4", "sha256d", ""},
+	{"V9", "sha256d", ""},
+	{"B", "tensority", "H"},
+}
+
+// algorithmName brings what a device calls its algorithm into our words.
+func algorithmName(s string) string {
+	switch s = strings.ToLower(Sanitize(s, 32)); s {
+	case "sha256", "sha-256", "sha256d", "sha-256d", "btc", "bitcoin":
+		return "sha256d"
+	case "ltc", "litecoin":
+		return "scrypt"
+	}
+	return s
+}
+
+// byWork tells unit and algorithm of a summary, which names no model: a share of
+// difficulty 1 stands for 2^32 hashes of SHA-256d, and for 2^16 of scrypt, whose
+// devices count mega-hashes under the same label.
+func (b *build) byWork() (unit, algorithm string) {
+	difficulty, ok := b.difficulty.Milli()
+	average := b.average()
+	if !ok || difficulty <= 0 || difficulty > 1<<43*1000 || average <= 0 || b.Elapsed == nil || *b.Elapsed < 3600 {
+		return "", ""
+	}
+	// Shares come by chance: twice and half of what is due will do.
+	switch due := difficulty * 1000 / *b.Elapsed * 1000 / average; { // in millionths
+	case due > 232_831/2 && due < 232_831*2: // 10^9 / 2^32
+		return "", "sha256d"
+	case due > 15_258_789/2 && due < 15_258_789*2: // 10^6 / 2^16
+		return "MH", "scrypt"
+	}
+	return "", ""
+}
+
+// average tells best, in thousandths, what a device does in the unit labelled
+// GHS: what it is made for, else its longest average.
+func (b *build) average() int64 {
+	if b.Nominal != nil && b.Nominal.Unit == "GH" {
+		if n, ok := lenient.Milli(b.Nominal.Text); ok && n > 0 {
+			return n
+		}
+	}
+	best, span := int64(0), int64(-1)
+	for _, c := range b.rates {
+		if n, ok := lenient.Milli(c.text); ok && n > 0 && c.prefix == "GH" && !c.told && c.span > span {
+			best, span = n, c.span
+		}
+	}
+	return best
+}
+
+// fastest devices of each algorithm in hashes/s, with room for the next.
+var fastest = map[string]int64{
+	"scrypt": 200e9, "x11": 5e12, "ethash": 100e9, "equihash": 5e6, "eaglesong": 500e12, "kheavyhash": 200e12, "blake2s": 1e15, "blake2b": 200e12,
+	"blake256r14": 500e12, "blake3": 500e12, "handshake": 200e12, "cryptonight": 2e6, "randomx": 10e6, "tensority": 150e3,
+}
+
+// possible is the largest unit, up to the one given, in which a device is no
+// faster than any there is: the label GHS has outlived what it counted.
+func (b *build) possible(unit string) string {
+	ladder := []string{"TH", "GH", "MH", "KH", "H"}
+	at := slices.Index(ladder, unitName(cmp.Or(unit, "GH")))
+	limit, known := fastest[b.Algorithm]
+	if at < 0 || !known {
+		return unit
+	}
+	average, divisor := strconv.FormatInt(b.average(), 10), int64(1)
+	for ; at < len(ladder); at++ {
+		if n, ok := lenient.Fixed(average, exponents[strings.TrimSuffix(ladder[at], "H")]-3); ok && n <= limit {
+			break
+		}
+		divisor *= 1000
+	}
+	if divisor == 1 || at == len(ladder) {
+		return unit
+	}
+	for i := range b.Boards {
+		if b.Boards[i].Rate > 0 {
+			b.Boards[i].Rate /= divisor
+		}
+	}
+	return ladder[at]
+}
+
+// innosilicons for other algorithms than SHA-256d, by their models; "T" are for that.
+var innosilicons = map[string]string{"A4": "scrypt", "A6": "scrypt", "A5": "x11", "A8": "cryptonight", "A9": "equihash", "A10": "ethash", "A11": "ethash"}
+
+// innoModel finds the number of such a model: "A11MX", "A10X", "T3H".
+var innoModel = pattern.New(`(?i)\b([AT]\d{1,2})`)
+
+func innosilicon(model string) string {
+	found := innoModel.FindStringSubmatch(model)
+	if found == nil {
+		return ""
+	}
+	name := strings.ToUpper(found[1])
+	if name[0] == 'T' {
+		return "sha256d"
+	}
+	return innosilicons[name]
+}
