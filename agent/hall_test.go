@@ -102,7 +102,7 @@ func newHall(t *testing.T, size hallSize) *hall {
 	h := &hall{T: t, hallSize: size, random: rand.New(rand.NewPCG(*hallSeed, 0)), began: time.Now(), state: reconcile.New("h", reconcile.Durable{}, nil),
 		endpoints: []string{"stratum+tcp://a.example:3333", "stratum+tcp://b.example:3333"}, parked: func(int) bool { return false },
 		ordered: map[workload.DeviceID]workload.Assignment{}, runs: map[reconcile.RunID]*hallRun{}, payees: map[workload.DeviceID]payee{}}
-	h.ctx = control.Through(t.Context(), h.Dial)
+	h.ctx = control.WithDialer(t.Context(), h.Dial)
 	var targets []netip.Addr
 	for addr := netip.MustParseAddr("127.16.0.1"); len(targets) < size.miners+4; addr = addr.Next() {
 		if targets = append(targets, addr); len(targets) > size.miners {
@@ -194,7 +194,7 @@ func (h *hall) start(run reconcile.Run) {
 	ctx, stop := context.WithCancel(h.ctx)
 	r := &hallRun{stop: stop}
 	h.runs[run.ID] = r
-	s := &control.Steer{Miner: miner, Every: h.poll * 3 / 2, Watch: control.Watch{Within: 10 * time.Minute}, Relieved: r.relieved.Load}
+	s := &control.Session{Miner: miner, Every: h.poll * 3 / 2, Watch: control.Watch{Within: 10 * time.Minute}, Relieved: r.relieved.Load}
 	argv, worker := h.worker(run)
 	for i, arg := range argv {
 		if arg == "--pool" {

@@ -54,9 +54,9 @@ var Scan = fleet.Scan
 var Sleep = control.Sleep
 var Start = fleet.Start
 
-type Steer = control.Steer
+type Steer = control.Session
 
-const Steered = fleet.Steered
+const Steered = fleet.ControlledDriver
 
 var Targets = fleet.Targets
 

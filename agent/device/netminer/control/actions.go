@@ -8,25 +8,25 @@ import (
 
 // starter restarts a device whole, finder has it show where it stands.
 type (
-	starter interface {
+	rebooter interface {
 		reboot(ctx context.Context) error
 	}
-	finder interface {
+	locator interface {
 		locate(ctx context.Context, on bool) error
 	}
-	// stepper has no free choice of watts: step is the most within a target.
-	stepper interface {
-		step(ctx context.Context, watts int64) (int64, error)
+	// presetChooser has no free choice of watts: step is the most within a target.
+	presetChooser interface {
+		presetWithin(ctx context.Context, watts int64) (int64, error)
 	}
 )
 
 // Reboot restarts a device. It comes back with the settings that it holds.
 func (m *Miner) Reboot(ctx context.Context) error {
-	l, err := m.lever()
+	l, err := m.controller()
 	if err != nil {
 		return err
 	}
-	s, ok := l.(starter)
+	s, ok := l.(rebooter)
 	if !ok {
 		return workload.Errorf(workload.Invalid, "%s: Sluice cannot restart %s", m.Host, m.Identity.Family)
 	}
@@ -38,11 +38,11 @@ func (m *Miner) Reboot(ctx context.Context) error {
 
 // Locate switches the light that a person finds the device by.
 func (m *Miner) Locate(ctx context.Context, on bool) error {
-	l, err := m.lever()
+	l, err := m.controller()
 	if err != nil {
 		return err
 	}
-	f, ok := l.(finder)
+	f, ok := l.(locator)
 	if !ok {
 		return workload.Errorf(workload.Invalid, "%s: Sluice has no light to switch on %s", m.Host, m.Identity.Family)
 	}
@@ -52,8 +52,8 @@ func (m *Miner) Locate(ctx context.Context, on bool) error {
 	return MarkLoginError(f.locate(ctx, on))
 }
 
-// silent takes no answer for a yes: who restarts at once gives none.
-func silent(err error) error {
+// ignoreNoAnswer takes no answer for a yes: who restarts at once gives none.
+func ignoreNoAnswer(err error) error {
 	if workload.KindOf(err) == workload.Unavailable {
 		return nil
 	}

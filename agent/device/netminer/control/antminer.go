@@ -68,7 +68,7 @@ func (a antminer) write(ctx context.Context, from, to Settings) error {
 	for i := range 3 {
 		p := map[string]string{"url": "", "user": "", "pass": ""}
 		if i < len(to.Pools) {
-			p = map[string]string{"url": to.Pools[i].URL, "user": to.Pools[i].User, "pass": password(to.Pools[i])}
+			p = map[string]string{"url": to.Pools[i].URL, "user": to.Pools[i].User, "pass": passwordOrDefault(to.Pools[i])}
 		}
 		pools = append(pools, p)
 	}
@@ -79,16 +79,16 @@ func (a antminer) write(ctx context.Context, from, to Settings) error {
 	if err != nil {
 		return workload.Errorf(workload.Internal, "configuration: %w", err)
 	}
-	_, err = a.m.web.must(ctx, http.MethodPost, "/cgi-bin/set_miner_conf.cgi", body)
+	_, err = a.m.web.request(ctx, http.MethodPost, "/cgi-bin/set_miner_conf.cgi", body)
 	return err
 }
 
 func (a antminer) reboot(ctx context.Context) error {
-	_, err := a.m.web.must(ctx, http.MethodPost, "/cgi-bin/reboot.cgi", nil)
-	return silent(err)
+	_, err := a.m.web.request(ctx, http.MethodPost, "/cgi-bin/reboot.cgi", nil)
+	return ignoreNoAnswer(err)
 }
 
 func (a antminer) locate(ctx context.Context, on bool) error {
-	_, err := a.m.web.must(ctx, http.MethodPost, "/cgi-bin/blink.cgi", []byte(map[bool]string{true: `{"blink":"true"}`, false: `{"blink":"false"}`}[on]))
+	_, err := a.m.web.request(ctx, http.MethodPost, "/cgi-bin/blink.cgi", []byte(map[bool]string{true: `{"blink":"true"}`, false: `{"blink":"false"}`}[on]))
 	return err
 }

@@ -23,7 +23,7 @@ func (a avalon) write(ctx context.Context, from, to Settings) error {
 		}
 	}
 	if differs(from.Asleep, to.Asleep) {
-		return a.soft(ctx, *to.Asleep)
+		return a.setSleep(ctx, *to.Asleep)
 	}
 	return nil
 }
@@ -32,7 +32,7 @@ func (a avalon) write(ctx context.Context, from, to Settings) error {
 // would else be mined for as soon as ours does not answer. The device reads them as it starts.
 func (a avalon) setPools(ctx context.Context, pools []PoolSetting) error {
 	user := cmp.Or(a.m.Login.User, "admin")
-	if err := plainFields(append([]PoolSetting{{User: user, Password: a.m.Login.Password}}, pools...)); err != nil {
+	if err := rejectCommas(append([]PoolSetting{{User: user, Password: a.m.Login.Password}}, pools...)); err != nil {
 		return err
 	}
 	for i := range protocols[parse.Avalon].poolSlots {
@@ -40,17 +40,17 @@ func (a avalon) setPools(ctx context.Context, pools []PoolSetting) error {
 		if i < len(pools) {
 			p = pools[i]
 		}
-		if _, err := a.m.order(ctx, "setpool", strings.Join([]string{user, a.m.Login.Password, strconv.Itoa(i), p.URL, p.User, password(p)}, ",")); err != nil {
+		if _, err := a.m.cgminerOrder(ctx, "setpool", strings.Join([]string{user, a.m.Login.Password, strconv.Itoa(i), p.URL, p.User, passwordOrDefault(p)}, ",")); err != nil {
 			return err
 		}
 	}
 	return a.reboot(ctx)
 }
 
-// soft sends to sleep, or wakes. The moment is by the device's own clock, which may be
+// setSleep sends to sleep, or wakes. The moment is by the device's own clock, which may be
 // anywhere; it tells it with each reply.
-func (a avalon) soft(ctx context.Context, asleep bool) error {
-	v, err := a.m.order(ctx, "version", "")
+func (a avalon) setSleep(ctx context.Context, asleep bool) error {
+	v, err := a.m.cgminerOrder(ctx, "version", "")
 	if err != nil {
 		return err
 	}
@@ -58,15 +58,15 @@ func (a avalon) soft(ctx context.Context, asleep bool) error {
 	if !ok || at <= 0 {
 		at = time.Now().Unix()
 	}
-	v, err = a.m.order(ctx, "ascset", "0,"+map[bool]string{true: "softoff", false: "softon"}[asleep]+",1:"+strconv.FormatInt(at+2, 10))
+	v, err = a.m.cgminerOrder(ctx, "ascset", "0,"+map[bool]string{true: "softoff", false: "softon"}[asleep]+",1:"+strconv.FormatInt(at+2, 10))
 	if workload.KindOf(err) == workload.Unavailable && !asleep {
 		return nil // it starts at once and says nothing more
 	}
-	return a.took(v, err)
+	return a.checkReply(v, err)
 }
 
-// took reads what came of an order to a device: with "I" and words, or "S".
-func (a avalon) took(v lenient.Value, err error) error {
+// checkReply reads what came of an order to a device: with "I" and words, or "S".
+func (a avalon) checkReply(v lenient.Value, err error) error {
 	if err != nil {
 		return err
 	}
@@ -78,11 +78,11 @@ func (a avalon) took(v lenient.Value, err error) error {
 }
 
 func (a avalon) reboot(ctx context.Context) error {
-	v, err := a.m.order(ctx, "ascset", "0,reboot,0")
-	return a.took(v, silent(err))
+	v, err := a.m.cgminerOrder(ctx, "ascset", "0,reboot,0")
+	return a.checkReply(v, ignoreNoAnswer(err))
 }
 
 func (a avalon) locate(ctx context.Context, on bool) error {
-	v, err := a.m.order(ctx, "ascset", "0,led,"+map[bool]string{true: "1-1", false: "1-0"}[on])
-	return a.took(v, err)
+	v, err := a.m.cgminerOrder(ctx, "ascset", "0,led,"+map[bool]string{true: "1-1", false: "1-0"}[on])
+	return a.checkReply(v, err)
 }

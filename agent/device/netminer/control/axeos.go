@@ -33,7 +33,7 @@ func (a axe) write(ctx context.Context, from, to Settings) error {
 		}
 	}
 	if differs(from.Asleep, to.Asleep) {
-		_, err := a.m.web.must(ctx, http.MethodPost, "/api/system/"+map[bool]string{true: "pause", false: "resume"}[*to.Asleep], nil)
+		_, err := a.m.web.request(ctx, http.MethodPost, "/api/system/"+map[bool]string{true: "pause", false: "resume"}[*to.Asleep], nil)
 		if workload.KindOf(err) == workload.NotFound {
 			return workload.Errorf(workload.Denied, "%s cannot pause: AxeOS can from 2.14 on", a.m.Host).Hint("update its firmware, or take it out of --miners")
 		}
@@ -58,13 +58,13 @@ func (a axe) setPools(ctx context.Context, pools []PoolSetting) error {
 		if err != nil || perr != nil {
 			return workload.Errorf(workload.Invalid, "pool %q is not host:port", p.URL)
 		}
-		one := map[string]any{"URL": host, "Port": port, "User": p.User, "Password": password(p)}
+		one := map[string]any{"URL": host, "Port": port, "User": p.User, "Password": passwordOrDefault(p)}
 		if slots || info.Has("stratumProtocol") {
 			one["Protocol"] = "SV1"
 		}
 		if slots || info.Has("stratumTLS") {
-			one["TLS"] = map[bool]int{true: 1}[secure(p.URL)]
-		} else if secure(p.URL) {
+			one["TLS"] = map[bool]int{true: 1}[usesTLS(p.URL)]
+		} else if usesTLS(p.URL) {
 			return workload.Errorf(workload.Invalid, "%s: this release of AxeOS reaches no pool by TLS", a.m.Host).Hint("update its firmware, or give the pool an endpoint without TLS")
 		}
 		prefix := []string{"stratum", "fallbackStratum"}[i]
@@ -92,17 +92,17 @@ func (a axe) setPools(ctx context.Context, pools []PoolSetting) error {
 	if err != nil {
 		return workload.Errorf(workload.Internal, "settings: %w", err)
 	}
-	if _, err := a.m.web.must(ctx, http.MethodPatch, "/api/system", body); err != nil {
+	if _, err := a.m.web.request(ctx, http.MethodPatch, "/api/system", body); err != nil {
 		return err
 	}
 	// It reads its pools only when it starts.
-	_, err = a.m.web.must(ctx, http.MethodPost, "/api/system/restart", nil)
+	_, err = a.m.web.request(ctx, http.MethodPost, "/api/system/restart", nil)
 	return err
 }
 
 func (a axe) reboot(ctx context.Context) error {
-	_, err := a.m.web.must(ctx, http.MethodPost, "/api/system/restart", nil)
-	return silent(err)
+	_, err := a.m.web.request(ctx, http.MethodPost, "/api/system/restart", nil)
+	return ignoreNoAnswer(err)
 }
 
 // locate: it shows itself for 30 s, and a second order ends that.
@@ -110,6 +110,6 @@ func (a axe) locate(ctx context.Context, on bool) error {
 	if !on {
 		return nil
 	}
-	_, err := a.m.web.must(ctx, http.MethodPost, "/api/system/identify", nil)
+	_, err := a.m.web.request(ctx, http.MethodPost, "/api/system/identify", nil)
 	return err
 }

@@ -22,7 +22,7 @@ func (m *Miner) braiinsLogin(ctx context.Context) error {
 	if err != nil {
 		return workload.Errorf(workload.Internal, "login: %w", err)
 	}
-	reply, err := m.web.must(ctx, http.MethodPost, "/api/v1/auth/login", body)
+	reply, err := m.web.request(ctx, http.MethodPost, "/api/v1/auth/login", body)
 	if err != nil {
 		return err
 	}
@@ -71,23 +71,23 @@ func (b braiins) write(ctx context.Context, from, to Settings) error {
 	if !samePools(from.Pools, to.Pools) {
 		var pools []map[string]string
 		for _, p := range to.Pools {
-			pools = append(pools, map[string]string{"url": p.URL, "user": p.User, "password": password(p)})
+			pools = append(pools, map[string]string{"url": p.URL, "user": p.User, "password": passwordOrDefault(p)})
 		}
 		body, err := json.Marshal([]map[string]any{{"name": "sluice", "pools": pools, "load_balance_strategy": map[string]any{"quota": map[string]int{"value": 1}}}})
 		if err != nil {
 			return workload.Errorf(workload.Internal, "pools: %w", err)
 		}
-		if _, err := b.m.web.must(ctx, http.MethodPut, "/api/v1/pools/batch", body); err != nil {
+		if _, err := b.m.web.request(ctx, http.MethodPut, "/api/v1/pools/batch", body); err != nil {
 			return err
 		}
 	}
 	if differs(from.Power, to.Power) {
-		if _, err := b.m.web.must(ctx, http.MethodPut, "/api/v1/performance/power-target", []byte(`{"watt":`+strconv.FormatInt(*to.Power, 10)+`}`)); err != nil {
+		if _, err := b.m.web.request(ctx, http.MethodPut, "/api/v1/performance/power-target", []byte(`{"watt":`+strconv.FormatInt(*to.Power, 10)+`}`)); err != nil {
 			return err
 		}
 	}
 	if differs(from.Asleep, to.Asleep) {
-		_, err := b.m.web.must(ctx, http.MethodPut, "/api/v1/actions/"+map[bool]string{true: "pause", false: "resume"}[*to.Asleep], nil)
+		_, err := b.m.web.request(ctx, http.MethodPut, "/api/v1/actions/"+map[bool]string{true: "pause", false: "resume"}[*to.Asleep], nil)
 		return err
 	}
 	return nil
@@ -97,14 +97,14 @@ func (b braiins) reboot(ctx context.Context) error {
 	if err := b.m.braiinsLogin(ctx); err != nil {
 		return err
 	}
-	_, err := b.m.web.must(ctx, http.MethodPut, "/api/v1/actions/reboot", nil)
-	return silent(err)
+	_, err := b.m.web.request(ctx, http.MethodPut, "/api/v1/actions/reboot", nil)
+	return ignoreNoAnswer(err)
 }
 
 func (b braiins) locate(ctx context.Context, on bool) error {
 	if err := b.m.braiinsLogin(ctx); err != nil {
 		return err
 	}
-	_, err := b.m.web.must(ctx, http.MethodPut, "/api/v1/actions/locate", []byte(map[bool]string{true: "true", false: "false"}[on]))
+	_, err := b.m.web.request(ctx, http.MethodPut, "/api/v1/actions/locate", []byte(map[bool]string{true: "true", false: "false"}[on]))
 	return err
 }

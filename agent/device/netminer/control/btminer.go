@@ -129,7 +129,7 @@ func V2Open(key [32]byte, text string) ([]byte, error) {
 // v2Order sends a command that needs a token. Denied: the password is wrong or
 // the device takes no orders over its API.
 func (m *Miner) v2Order(ctx context.Context, cmd string, params map[string]any) error {
-	body, err := command(ctx, m.Host, m.Ports.RPC, []byte(`{"cmd":"get_token"}`))
+	body, err := exchange(ctx, m.Host, m.Ports.RPC, []byte(`{"cmd":"get_token"}`))
 	if err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func (m *Miner) v2Order(ctx context.Context, cmd string, params map[string]any) 
 	if err != nil {
 		return err
 	}
-	reply, err := command(ctx, m.Host, m.Ports.RPC, []byte(`{"enc":1,"data":"`+sealed+`"}`))
+	reply, err := exchange(ctx, m.Host, m.Ports.RPC, []byte(`{"enc":1,"data":"`+sealed+`"}`))
 	if err != nil {
 		return err
 	}
@@ -174,8 +174,8 @@ func (m *Miner) v2Order(ctx context.Context, cmd string, params map[string]any) 
 	return nil
 }
 
-// v3Ask sends a command of API 3 that needs no token.
-func (m *Miner) v3Ask(ctx context.Context, cmd, param string) ([]byte, error) {
+// v3Query sends a command of API 3 that needs no token.
+func (m *Miner) v3Query(ctx context.Context, cmd, param string) ([]byte, error) {
 	request := map[string]string{"cmd": cmd}
 	if param != "" {
 		request["param"] = param
@@ -189,7 +189,7 @@ func (m *Miner) v3Ask(ctx context.Context, cmd, param string) ([]byte, error) {
 		return nil, err
 	}
 	defer conn.Close()
-	return frame(ctx, conn, text)
+	return exchangeFrame(ctx, conn, text)
 }
 
 // V3Token is the token of an order of API 3, and the key for what it hides.
@@ -200,7 +200,7 @@ func V3Token(cmd, password, salt, clock string) (string, [32]byte) {
 
 // v3Order sends a command of API 3 with a token; hide enciphers its parameter.
 func (m *Miner) v3Order(ctx context.Context, cmd string, param any, hide bool) error {
-	body, err := m.v3Ask(ctx, "get.device.info", "salt")
+	body, err := m.v3Query(ctx, "get.device.info", "salt")
 	if err != nil {
 		return err
 	}
@@ -229,7 +229,7 @@ func (m *Miner) v3Order(ctx context.Context, cmd string, param any, hide bool) e
 		return err
 	}
 	defer conn.Close()
-	reply, err := frame(ctx, conn, text)
+	reply, err := exchangeFrame(ctx, conn, text)
 	if err != nil {
 		return err
 	}

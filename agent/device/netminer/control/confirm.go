@@ -23,11 +23,11 @@ const confirmedFor = 3 * time.Second
 // confirm makes sure that the machine at the address is the one that is meant. A machine of the
 // right family that keeps its name to itself gets only an order that draws less: power caps must
 // hold, and its own process wakes a machine that was not meant.
-func (m *Miner) confirm(ctx context.Context, less bool) error {
+func (m *Miner) confirm(ctx context.Context, lowersPower bool) error {
 	if m.UUID == "" || strings.HasPrefix(m.UUID, AddressPrefix) {
 		return nil
 	}
-	body, err := m.nameplate(ctx)
+	body, err := m.queryMAC(ctx)
 	plain := bytes.ToLower(bytes.ReplaceAll(body, []byte(":"), nil))
 	if bytes.Contains(plain, []byte(`"`+strings.TrimPrefix(m.UUID, "asic-")+`"`)) {
 		return nil
@@ -53,45 +53,45 @@ func (m *Miner) confirm(ctx context.Context, less bool) error {
 		return silent
 	case id.Family != m.Identity.Family:
 		return another
-	case less || locked: // the order itself then meets the refusal
+	case lowersPower || locked: // the order itself then meets the refusal
 		return nil
 	}
 	return errors.Join(workload.Errorf(workload.Unavailable, "%s does not say which machine it is", m.Host), err)
 }
 
-func (m *Miner) nameplate(ctx context.Context) ([]byte, error) {
+func (m *Miner) queryMAC(ctx context.Context) ([]byte, error) {
 	switch {
 	case m.Identity.V3:
-		return m.v3Ask(ctx, "get.device.info", "")
+		return m.v3Query(ctx, "get.device.info", "")
 	case m.Identity.Family == parse.Braiins && m.web.token == "":
 		if err := m.braiinsLogin(ctx); err != nil {
 			return nil, err
 		}
 	}
-	body, err := m.ask(ctx, protocols[m.Identity.Family].macQuery)
+	body, err := m.query(ctx, protocols[m.Identity.Family].macQuery)
 	if m.Identity.Family == parse.Braiins && workload.KindOf(err) == workload.Denied {
 		m.web.token = "" // it is over, or of another machine
 		if err = m.braiinsLogin(ctx); err == nil {
-			return m.ask(ctx, protocols[parse.Braiins].macQuery)
+			return m.query(ctx, protocols[parse.Braiins].macQuery)
 		}
 	}
 	return body, err
 }
 
-// begin confirms the machine and returns the context for the requests of one order.
-func (m *Miner) begin(ctx context.Context, less bool) (context.Context, error) {
-	if err := m.confirm(asking(ctx), less); err != nil {
+// beginOrder confirms the machine and returns the context for the requests of one order.
+func (m *Miner) beginOrder(ctx context.Context, lowersPower bool) (context.Context, error) {
+	if err := m.confirm(withoutOrder(ctx), lowersPower); err != nil {
 		return ctx, err
 	}
 	var mu sync.Mutex // a transport of net/http dials beside its caller
 	confirmed := time.Now()
-	return ordering(ctx, func(ctx context.Context) error {
+	return withOrder(ctx, func(ctx context.Context) error {
 		mu.Lock()
 		defer mu.Unlock()
 		if time.Since(confirmed) < confirmedFor {
 			return nil
 		}
-		if err := m.Clone().confirm(ctx, less); err != nil { // m is in the middle of a request
+		if err := m.Clone().confirm(ctx, lowersPower); err != nil { // m is in the middle of a request
 			return err
 		}
 		confirmed = time.Now()

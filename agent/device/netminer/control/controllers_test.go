@@ -67,7 +67,7 @@ func TestNothingOfAFormerOwnerStays(t *testing.T) {
 func TestOldAxeOSCannotPause(t *testing.T) {
 	t.Parallel()
 	_, m := serve(t, parse.AxeOS, false, func(m *emulate.Model) { m.Release = "2.13.1" }, emulate.Faults{})
-	if err := m.Tell(t.Context(), control.Sleep()); workload.KindOf(err) != workload.Denied || !strings.Contains(err.Error(), "2.14") {
+	if err := m.Send(t.Context(), control.Sleep()); workload.KindOf(err) != workload.Denied || !strings.Contains(err.Error(), "2.14") {
 		t.Error(err)
 	}
 }
@@ -127,7 +127,7 @@ func TestCommasAreRefused(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []parse.Family{parse.LuxOS, parse.Avalon} {
 		model, m := serve(t, kind, false, nil, emulate.Faults{})
-		err := m.Tell(t.Context(), control.Order{Pools: []control.PoolSetting{{URL: "stratum+tcp://new.example:3333", User: "u", Password: "c=BTC,d=5"}}})
+		err := m.Send(t.Context(), control.Order{Pools: []control.PoolSetting{{URL: "stratum+tcp://new.example:3333", User: "u", Password: "c=BTC,d=5"}}})
 		if workload.KindOf(err) != workload.Invalid || len(model.Ordered()) > 0 {
 			t.Errorf("%s: %v, orders %v", kind, err, model.Ordered())
 		}

@@ -13,13 +13,13 @@ import (
 
 type epic struct{ m *Miner }
 
-// tell sends an order, whose password stands beside what it says.
-func (e epic) tell(ctx context.Context, path string, param any) error {
+// post sends an order, whose password stands beside what it says.
+func (e epic) post(ctx context.Context, path string, param any) error {
 	body, err := json.Marshal(map[string]any{"param": param, "password": e.m.Login.Password})
 	if err != nil {
 		return workload.Errorf(workload.Internal, "%s: %w", path, err)
 	}
-	reply, err := e.m.web.must(ctx, http.MethodPost, "/"+path, body)
+	reply, err := e.m.web.request(ctx, http.MethodPost, "/"+path, body)
 	if err != nil {
 		return err
 	}
@@ -76,9 +76,9 @@ func (e epic) write(ctx context.Context, from, to Settings) error {
 		if !samePools(from.Pools, to.Pools) && len(to.Pools) > 0 {
 			var pools []map[string]string
 			for _, p := range to.Pools {
-				pools = append(pools, map[string]string{"pool": p.URL, "login": p.User, "password": password(p)})
+				pools = append(pools, map[string]string{"pool": p.URL, "login": p.User, "password": passwordOrDefault(p)})
 			}
-			if err := e.tell(ctx, "coin", map[string]any{"coin": cmp.Or(v.Path("Mining", "Coin").Str(), "BTC"), "stratum_configs": pools, "unique_id": v.Path("Stratum", "Worker Unique Id").True()}); err != nil {
+			if err := e.post(ctx, "coin", map[string]any{"coin": cmp.Or(v.Path("Mining", "Coin").Str(), "BTC"), "stratum_configs": pools, "unique_id": v.Path("Stratum", "Worker Unique Id").True()}); err != nil {
 				return err
 			}
 		}
@@ -89,17 +89,17 @@ func (e epic) write(ctx context.Context, from, to Settings) error {
 					tune[to] = n
 				}
 			}
-			if err := e.tell(ctx, "perpetualtune/algo", tune); err != nil {
+			if err := e.post(ctx, "perpetualtune/algo", tune); err != nil {
 				return err
 			}
 		}
 	}
 	if differs(from.Asleep, to.Asleep) {
-		return e.tell(ctx, "miner", map[bool]string{true: "Stop", false: "Autostart"}[*to.Asleep])
+		return e.post(ctx, "miner", map[bool]string{true: "Stop", false: "Autostart"}[*to.Asleep])
 	}
 	return nil
 }
 
-func (e epic) reboot(ctx context.Context) error { return silent(e.tell(ctx, "reboot", "0")) }
+func (e epic) reboot(ctx context.Context) error { return ignoreNoAnswer(e.post(ctx, "reboot", "0")) }
 
-func (e epic) locate(ctx context.Context, on bool) error { return e.tell(ctx, "identify", on) }
+func (e epic) locate(ctx context.Context, on bool) error { return e.post(ctx, "identify", on) }

@@ -21,13 +21,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// web speaks HTTP to one miner. Certificates of miners are their own making,
+// httpClient speaks HTTP to one miner. Certificates of miners are their own making,
 // so they are not verified; what is sent is secret to nobody on that network.
-type web struct {
+type httpClient struct {
 	base    string
 	client  *http.Client
 	login   Login
-	nonces  digest
+	nonces  digestAuth
 	token   string         // of APIs that log in
 	cookies []*http.Cookie // of pages that do
 }
@@ -38,7 +38,7 @@ type Login struct {
 	Password string `json:"password,omitempty"`
 }
 
-func newWeb(scheme, host string, port int, login Login) *web {
+func newHTTPClient(scheme, host string, port int, login Login) *httpClient {
 	transport := &http.Transport{
 		Proxy:                  nil, // miners are on our own network
 		DialContext:            connect,
@@ -47,7 +47,7 @@ func newWeb(scheme, host string, port int, login Login) *web {
 		MaxResponseHeaderBytes: 64 << 10,
 	}
 	client := &http.Client{Transport: transport, CheckRedirect: sameHost}
-	return &web{base: scheme + "://" + net.JoinHostPort(host, strconv.Itoa(port)), client: client, login: login}
+	return &httpClient{base: scheme + "://" + net.JoinHostPort(host, strconv.Itoa(port)), client: client, login: login}
 }
 
 // sameHost keeps a device from sending us, and our login, elsewhere.
@@ -58,8 +58,8 @@ func sameHost(next *http.Request, via []*http.Request) error {
 	return nil
 }
 
-// answer is what came back.
-type answer struct {
+// httpReply is what came back.
+type httpReply struct {
 	status int
 	header http.Header
 	body   []byte
@@ -67,8 +67,8 @@ type answer struct {
 }
 
 // do sends one request, with a digest login where the device asks for one.
-func (w *web) do(ctx context.Context, method, path string, body []byte) (answer, error) {
-	a, err := w.once(ctx, method, path, body, "")
+func (w *httpClient) do(ctx context.Context, method, path string, body []byte) (httpReply, error) {
+	a, err := w.send(ctx, method, path, body, "")
 	if err != nil || a.status != http.StatusUnauthorized || w.login.Password == "" {
 		return a, err
 	}
@@ -76,16 +76,16 @@ func (w *web) do(ctx context.Context, method, path string, body []byte) (answer,
 	if !ok {
 		return a, nil
 	}
-	return w.once(ctx, method, path, body, authorization)
+	return w.send(ctx, method, path, body, authorization)
 }
 
-func (w *web) once(ctx context.Context, method, path string, body []byte, authorization string) (answer, error) {
-	limit := dialLimit + answerLimit(ctx)
+func (w *httpClient) send(ctx context.Context, method, path string, body []byte, authorization string) (httpReply, error) {
+	limit := dialTimeout + answerTimeout(ctx)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, method, w.base+path, bytes.NewReader(body))
 	if err != nil {
-		return answer{}, workload.Errorf(workload.Invalid, "%s %s: %w", method, path, err)
+		return httpReply{}, workload.Errorf(workload.Invalid, "%s %s: %w", method, path, err)
 	}
 	if bytes.HasPrefix(body, []byte(formStart)) {
 		request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
@@ -105,35 +105,35 @@ func (w *web) once(ctx context.Context, method, path string, body []byte, author
 		response, data, err := oneshot.Do(request, oneshot.Limits{Connect: connect, Whole: limit, Bytes: lenient.MaxBytes})
 		switch {
 		case response == nil:
-			return answer{}, workload.Errorf(workload.Unavailable, "%s: %w", w.base, err)
+			return httpReply{}, workload.Errorf(workload.Unavailable, "%s: %w", w.base, err)
 		case response.Header.Get("Location") == "":
-			return w.answered(path, response, data, err)
+			return w.makeReply(path, response, data, err)
 		}
 		request.Body = io.NopCloser(bytes.NewReader(body)) // the client follows it as far as it may
 	}
 	response, err := w.client.Do(request)
 	if err != nil {
-		return answer{}, workload.Errorf(workload.Unavailable, "%s: %w", w.base, plainError(err))
+		return httpReply{}, workload.Errorf(workload.Unavailable, "%s: %w", w.base, withoutURL(err))
 	}
 	defer response.Body.Close()
 	// A body that never ends is read until the limit.
 	data, err := io.ReadAll(io.LimitReader(response.Body, lenient.MaxBytes+1))
-	return w.answered(path, response, data, err)
+	return w.makeReply(path, response, data, err)
 }
 
-// answered takes an answer as far as it came.
-func (w *web) answered(path string, response *http.Response, data []byte, err error) (answer, error) {
+// makeReply takes an answer as far as it came.
+func (w *httpClient) makeReply(path string, response *http.Response, data []byte, err error) (httpReply, error) {
 	if len(data) > lenient.MaxBytes {
-		return answer{}, workload.Errorf(workload.Invalid, "%s%s answers more than %d bytes", w.base, path, lenient.MaxBytes)
+		return httpReply{}, workload.Errorf(workload.Invalid, "%s%s answers more than %d bytes", w.base, path, lenient.MaxBytes)
 	}
 	if err != nil && len(data) == 0 {
-		return answer{}, workload.Errorf(workload.Unavailable, "%s%s: %w", w.base, path, err)
+		return httpReply{}, workload.Errorf(workload.Unavailable, "%s%s: %w", w.base, path, err)
 	}
-	return answer{status: response.StatusCode, header: response.Header, body: data, url: response.Request.URL.String()}, nil
+	return httpReply{status: response.StatusCode, header: response.Header, body: data, url: response.Request.URL.String()}, nil
 }
 
-// plainError drops the URL that net/http repeats, which may hold a name.
-func plainError(err error) error {
+// withoutURL drops the URL that net/http repeats, which may hold a name.
+func withoutURL(err error) error {
 	if inner := errors.Unwrap(err); inner != nil {
 		return inner
 	}
@@ -141,12 +141,12 @@ func plainError(err error) error {
 }
 
 // get fetches a path that must succeed.
-func (w *web) get(ctx context.Context, path string) ([]byte, error) {
-	return w.must(ctx, http.MethodGet, path, nil)
+func (w *httpClient) get(ctx context.Context, path string) ([]byte, error) {
+	return w.request(ctx, http.MethodGet, path, nil)
 }
 
-// must turns statuses into errors. Denied: the login is wrong or missing.
-func (w *web) must(ctx context.Context, method, path string, body []byte) ([]byte, error) {
+// request turns statuses into errors. Denied: the login is wrong or missing.
+func (w *httpClient) request(ctx context.Context, method, path string, body []byte) ([]byte, error) {
 	a, err := w.do(ctx, method, path, body)
 	switch {
 	case err != nil:
@@ -161,10 +161,10 @@ func (w *web) must(ctx context.Context, method, path string, body []byte) ([]byt
 	return a.body, nil
 }
 
-// digest answers RFC 2617 challenges as the web servers of miners make them.
-type digest struct{ count int }
+// digestAuth answers RFC 2617 challenges as the web servers of miners make them.
+type digestAuth struct{ count int }
 
-func (d *digest) authorize(challenge string, login Login, method, path string) (string, bool) {
+func (d *digestAuth) authorize(challenge string, login Login, method, path string) (string, bool) {
 	kind, rest, _ := strings.Cut(challenge, " ")
 	if !strings.EqualFold(kind, "digest") {
 		return "", false
@@ -218,8 +218,8 @@ func challengeFields(s string) map[string]string {
 	return fields
 }
 
-// until waits for a moment or the context.
-func until(ctx context.Context, d time.Duration) error {
+// sleepFor waits for a moment or the context.
+func sleepFor(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {

@@ -12,9 +12,9 @@ import (
 // formStart begins every form that an IceRiver's pages post.
 const formStart = "post="
 
-// icePanel reads an IceRiver, which has no API: its page posts a form for the figures. Newer
+// readIceRiverPanel reads an IceRiver, which has no API: its page posts a form for the figures. Newer
 // firmware wants the cookie of a login for that.
-func (m *Miner) icePanel(ctx context.Context) ([]byte, error) {
+func (m *Miner) readIceRiverPanel(ctx context.Context) ([]byte, error) {
 	panel := func() ([]byte, bool, error) {
 		a, err := m.web.do(ctx, http.MethodPost, "/user/userpanel?"+formStart+"4", []byte(formStart+"4"))
 		return a.body, err != nil || a.status == http.StatusOK && bytes.Contains(a.body, []byte(`"rtpow"`)), err

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// identifyLimit bounds the probing of one address.
-const identifyLimit = 3 * time.Second
+// identifyTimeout bounds the probing of one address.
+const identifyTimeout = 3 * time.Second
 
 // Identity is what an address was found to be.
 type Identity struct {
@@ -20,14 +20,14 @@ type Identity struct {
 	V3     bool         `json:"v3,omitempty"`
 }
 
-// headSigns are realms of the login that a web server asks for.
-var headSigns = []struct {
+// realmSignatures are realms of the login that a web server asks for.
+var realmSignatures = []struct {
 	realm  string
 	family parse.Family
 }{{"antminer", parse.Antminer}, {"blackminer", parse.Hammer}, {"daoge", parse.Elphapex}}
 
-// pageSigns are words of the first page, the more specific first.
-var pageSigns = []struct {
+// pageSignatures are words of the first page, the more specific first.
+var pageSignatures = []struct {
 	text   string
 	family parse.Family
 }{
@@ -41,18 +41,18 @@ var pageSigns = []struct {
 // Unavailable: nothing answers. Nothing is sent that could change a device,
 // and no login.
 func Identify(ctx context.Context, host string, ports Ports) (Identity, error) {
-	ports = ports.defaults()
-	ctx, cancel := context.WithTimeout(ctx, identifyLimit)
+	ports = ports.withDefaults()
+	ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
 	defer cancel()
 	type found struct {
 		Identity
 		answered bool
 	}
 	probes := []func() found{
-		func() found { id, ok := bySocket(ctx, host, ports); return found{id, ok} },
-		func() found { id, ok := byPage(ctx, "http", host, ports.Web); return found{id, ok} },
-		func() found { id, ok := byPage(ctx, "https", host, ports.TLS); return found{id, ok} },
-		func() found { id, ok := byV3(ctx, host, ports.V3); return found{id, ok} },
+		func() found { id, ok := probeCGMiner(ctx, host, ports); return found{id, ok} },
+		func() found { id, ok := probePage(ctx, "http", host, ports.Web); return found{id, ok} },
+		func() found { id, ok := probePage(ctx, "https", host, ports.TLS); return found{id, ok} },
+		func() found { id, ok := probeV3(ctx, host, ports.V3); return found{id, ok} },
 	}
 	results := make(chan found, len(probes))
 	for _, p := range probes {
@@ -80,12 +80,12 @@ func Identify(ctx context.Context, host string, ports Ports) (Identity, error) {
 	return Identity{}, workload.Errorf(workload.Unavailable, "%s does not answer", host)
 }
 
-// bySocket asks the cgminer API what it is.
-func bySocket(ctx context.Context, host string, ports Ports) (Identity, bool) {
+// probeCGMiner asks the cgminer API what it is.
+func probeCGMiner(ctx context.Context, host string, ports Ports) (Identity, bool) {
 	answered := false
 	best := Identity{}
 	for _, name := range []string{"version", "devdetails"} {
-		body, err := ask(ctx, host, ports.RPC, name, "")
+		body, err := cgminerRequest(ctx, host, ports.RPC, name, "")
 		if err != nil {
 			if !answered {
 				return best, false // no such service: the second would not answer either
@@ -98,7 +98,7 @@ func bySocket(ctx context.Context, host string, ports Ports) (Identity, bool) {
 		if family == parse.Antminer && name == "devdetails" {
 			family = ""
 		}
-		if family == "" && usable(body) && best.Family == "" && strings.Contains(strings.ToUpper(string(body)), `"STATUS"`) {
+		if family == "" && isComplete(body) && best.Family == "" && strings.Contains(strings.ToUpper(string(body)), `"STATUS"`) {
 			family = parse.CGMiner
 		}
 		if family.Rank() < best.Family.Rank() {
@@ -111,9 +111,9 @@ func bySocket(ctx context.Context, host string, ports Ports) (Identity, bool) {
 	return best, answered
 }
 
-// byPage looks at the first page and at what it asks.
-func byPage(ctx context.Context, scheme, host string, port int) (Identity, bool) {
-	w := newWeb(scheme, host, port, Login{})
+// probePage looks at the first page and at what it asks.
+func probePage(ctx context.Context, scheme, host string, port int) (Identity, bool) {
+	w := newHTTPClient(scheme, host, port, Login{})
 	var redirects []string
 	w.client.CheckRedirect = func(next *http.Request, via []*http.Request) error {
 		redirects = append(redirects, next.URL.Scheme)
@@ -125,14 +125,14 @@ func byPage(ctx context.Context, scheme, host string, port int) (Identity, bool)
 	}
 	if a.status == http.StatusUnauthorized {
 		challenge := strings.ToLower(a.header.Get("WWW-Authenticate"))
-		for _, s := range headSigns {
+		for _, s := range realmSignatures {
 			if strings.Contains(challenge, `realm="`+s.realm) {
 				return Identity{Family: s.family, Sign: "login realm"}, true
 			}
 		}
 	}
 	page := strings.ToLower(string(a.body[:min(len(a.body), 256<<10)]))
-	for _, s := range pageSigns {
+	for _, s := range pageSignatures {
 		if !strings.Contains(page, s.text) {
 			continue
 		}
@@ -154,14 +154,14 @@ func iceRiverTitle(page string) bool {
 	return i >= 0 && strings.HasPrefix(strings.TrimSpace(page[i+len("<title>"):]), words)
 }
 
-// byV3 asks for the device information of btminer API 3, which needs no login.
-func byV3(ctx context.Context, host string, port int) (Identity, bool) {
+// probeV3 asks for the device information of btminer API 3, which needs no login.
+func probeV3(ctx context.Context, host string, port int) (Identity, bool) {
 	conn, err := dial(ctx, host, port)
 	if err != nil {
 		return Identity{}, false
 	}
 	defer conn.Close()
-	body, err := frame(ctx, conn, []byte(`{"cmd":"get.device.info"}`))
+	body, err := exchangeFrame(ctx, conn, []byte(`{"cmd":"get.device.info"}`))
 	if err != nil {
 		return Identity{}, true
 	}

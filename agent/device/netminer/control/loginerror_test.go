@@ -23,7 +23,7 @@ func TestSteeringNamesARefusedLogin(t *testing.T) {
 		t.Run(f.Name, func(t *testing.T) {
 			t.Parallel()
 			model, m := serve(t, f.Kind, f.V3, nil, emulate.Faults{})
-			s := &control.Steer{Miner: control.NewMiner(m.Host, m.Ports, m.Identity, control.Login{User: "root", Password: "wrong"}),
+			s := &control.Session{Miner: control.NewMiner(m.Host, m.Ports, m.Identity, control.Login{User: "root", Password: "wrong"}),
 				Pools: []control.PoolSetting{{URL: "stratum+tcp://ours.example:3333", User: "w.1"}}, Watch: control.Watch{Every: time.Millisecond, Within: time.Second}, Grace: time.Second}
 			err := s.Run(t.Context())
 			if workload.KindOf(err) != workload.Denied || !strings.HasPrefix(err.Error(), workload.RefusesLogin+": ") || !strings.Contains(workload.NextOf(err), "--miner-logins") || len(model.Ordered()) > 0 {
@@ -38,7 +38,7 @@ func TestSteeringNamesARefusedLogin(t *testing.T) {
 
 func TestAnotherRefusalIsNoLogin(t *testing.T) {
 	m := control.NewMiner("127.0.0.1", control.Ports{RPC: 1}, control.Identity{Family: parse.Goldshell}, control.Login{Password: "x"})
-	err := (&control.Steer{Miner: m, Grace: time.Millisecond}).Run(t.Context())
+	err := (&control.Session{Miner: m, Grace: time.Millisecond}).Run(t.Context())
 	if workload.KindOf(err) != workload.Denied || strings.Contains(err.Error(), workload.RefusesLogin) {
 		t.Errorf("%v", err)
 	}

@@ -19,7 +19,7 @@ type luxPool struct {
 }
 
 func (l luxos) pools(ctx context.Context) ([]luxPool, error) {
-	v, err := l.m.order(ctx, "pools", "")
+	v, err := l.m.cgminerOrder(ctx, "pools", "")
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (l luxos) settings(ctx context.Context) (Settings, error) {
 	for _, p := range pools {
 		s.Pools = append(s.Pools, p.PoolSetting)
 	}
-	v, err := l.m.order(ctx, "config", "")
+	v, err := l.m.cgminerOrder(ctx, "config", "")
 	if err != nil {
 		return s, err
 	}
@@ -89,7 +89,7 @@ func (l luxos) write(ctx context.Context, from, to Settings) error {
 // setPools puts ours behind those that are there, moves to the first of them, and takes the
 // others away: at no moment has the device none.
 func (l luxos) setPools(ctx context.Context, pools []PoolSetting) error {
-	if err := plainFields(pools); err != nil {
+	if err := rejectCommas(pools); err != nil {
 		return err
 	}
 	old, err := l.pools(ctx)
@@ -97,7 +97,7 @@ func (l luxos) setPools(ctx context.Context, pools []PoolSetting) error {
 		return err
 	}
 	for _, p := range pools {
-		if _, err := l.m.order(ctx, "addpool", strings.Join([]string{p.URL, p.User, password(p)}, ",")); err != nil {
+		if _, err := l.m.cgminerOrder(ctx, "addpool", strings.Join([]string{p.URL, p.User, passwordOrDefault(p)}, ",")); err != nil {
 			return err
 		}
 	}
@@ -111,7 +111,7 @@ func (l luxos) setPools(ctx context.Context, pools []PoolSetting) error {
 	}
 	for _, p := range now { // by priority, so the first that is new is the first of ours
 		if !had[p.id] {
-			if _, err := l.m.order(ctx, "switchpool", strconv.FormatInt(p.id, 10)); err != nil {
+			if _, err := l.m.cgminerOrder(ctx, "switchpool", strconv.FormatInt(p.id, 10)); err != nil {
 				return err
 			}
 			break
@@ -119,7 +119,7 @@ func (l luxos) setPools(ctx context.Context, pools []PoolSetting) error {
 	}
 	slices.SortFunc(old, func(a, b luxPool) int { return int(b.id - a.id) }) // those behind a pool that goes are numbered anew
 	for _, p := range old {
-		if _, err := l.m.order(ctx, "removepool", strconv.FormatInt(p.id, 10)); err != nil {
+		if _, err := l.m.cgminerOrder(ctx, "removepool", strconv.FormatInt(p.id, 10)); err != nil {
 			return err
 		}
 	}
@@ -132,30 +132,32 @@ const sessionWait = 5 * time.Second
 // inSession sends an order that needs a session. There is one at a time, so that two who change
 // settings do not meet.
 func (l luxos) inSession(ctx context.Context, name string, parameters ...string) error {
-	if still := stillOf(ctx); still != nil {
-		if err := still(asking(ctx)); err != nil {
+	if confirm := confirmerOf(ctx); confirm != nil {
+		if err := confirm(withoutOrder(ctx)); err != nil {
 			return err
 		}
 	}
-	id, whole := "", asking(context.WithoutCancel(ctx))
+	id, full := "", withoutOrder(context.WithoutCancel(ctx))
 	for end := time.Now().Add(sessionWait); ; {
-		v, err := l.m.order(whole, "logon", "") // a session that nobody hears of locks all out for a minute
+		v, err := l.m.cgminerOrder(full, "logon", "") // a session that nobody hears of locks all out for a minute
 		if id = v.Path("SESSION", "SessionID").Str(); err == nil && id != "" {
 			break
 		}
-		if time.Now().After(end) || until(ctx, 500*time.Millisecond) != nil {
+		if time.Now().After(end) || sleepFor(ctx, 500*time.Millisecond) != nil {
 			if err == nil {
 				err = workload.Errorf(workload.Unavailable, "it gives no session")
 			}
 			return workload.Errorf(workload.Unavailable, "%s is being changed by somebody else: %w", l.m.Host, err).Hint("try again in a minute")
 		}
 	}
-	_, err := l.m.order(ctx, name, strings.Join(append([]string{id}, parameters...), ","))
-	_, _ = l.m.order(whole, "logoff", id) // else it ends by itself
+	_, err := l.m.cgminerOrder(ctx, name, strings.Join(append([]string{id}, parameters...), ","))
+	_, _ = l.m.cgminerOrder(full, "logoff", id) // else it ends by itself
 	return err
 }
 
-func (l luxos) reboot(ctx context.Context) error { return silent(l.inSession(ctx, "rebootdevice")) }
+func (l luxos) reboot(ctx context.Context) error {
+	return ignoreNoAnswer(l.inSession(ctx, "rebootdevice"))
+}
 
 func (l luxos) locate(ctx context.Context, on bool) error {
 	return l.inSession(ctx, "ledset", "red", map[bool]string{true: "blink", false: "auto"}[on])

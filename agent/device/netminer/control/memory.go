@@ -37,14 +37,14 @@ const (
 	SleptFact    = "slept"    // true: the agent has put the machine to sleep
 )
 
-// ownPower is the target that a machine had, and the one that an order has put in its place.
-type ownPower struct {
+// savedPower is the target that a machine had, and the one that an order has put in its place.
+type savedPower struct {
 	Own int64 `json:"own"`
 	Set int64 `json:"set"`
 }
 
-// ownPools are those that a machine had when Sluice took it over.
-type ownPools struct {
+// savedPools are those that a machine had when Sluice took it over.
+type savedPools struct {
 	Pools    []PoolSetting `json:"pools,omitempty"`
 	Released bool          `json:"released,omitempty"` // it gets them back, or has
 }
@@ -58,7 +58,7 @@ func (m *Miner) file(fact string) string {
 
 // Recall reads a fact; false where there is none.
 func (m *Miner) Recall(fact string, into any) bool {
-	data, unwritten := m.facts[fact]
+	data, unwritten := m.unsaved[fact]
 	if file := m.file(fact); file != "" && !unwritten {
 		var err error
 		if data, err = os.ReadFile(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -80,20 +80,20 @@ func (m *Miner) Recall(fact string, into any) bool {
 func (m *Miner) Remember(fact string, value any) {
 	data, err := json.Marshal(value)
 	if file := m.file(fact); file != "" && err == nil {
-		if err = replace(file, data); err == nil {
-			delete(m.facts, fact)
+		if err = writeIfChanged(file, data); err == nil {
+			delete(m.unsaved, fact)
 			return
 		}
 	}
 	if err != nil {
 		m.Log.Error("the miner's former settings are not saved to disk", "address", m.Host, "error", err)
 	}
-	m.facts[fact] = data
+	m.unsaved[fact] = data
 }
 
-// replace writes a file whole or not at all, unless it holds the data already. Pools come with
+// writeIfChanged writes a file whole or not at all, unless it holds the data already. Pools come with
 // passwords, so only its owner reads it.
-func replace(file string, data []byte) error {
+func writeIfChanged(file string, data []byte) error {
 	if old, err := os.ReadFile(file); err == nil && bytes.Equal(old, data) {
 		return nil
 	}
@@ -130,7 +130,7 @@ func IsAwakeMode(mode string) bool {
 
 // released reports whether the machine was handed back since Sluice took it over.
 func (m *Miner) released() bool {
-	var own ownPools
+	var own savedPools
 	return m.Recall(poolsFact, &own) && own.Released
 }
 

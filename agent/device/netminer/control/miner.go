@@ -35,18 +35,18 @@ type Miner struct {
 	Memory Memory
 	Log    *slog.Logger
 
-	facts  map[string][]byte // that Memory does not hold
-	unsure bool              // the answer to its last order was lost, and its settings were not read since
+	unsaved    map[string][]byte // that Memory does not hold
+	answerLost bool              // the answer to its last order was lost, and its settings were not read since
 
-	mu    sync.Mutex
-	web   *web
-	apart atomic.Int32 // how often it is still asked one thing at a time
+	mu        sync.Mutex
+	web       *httpClient
+	unbatched atomic.Int32 // how often it is still asked one thing at a time
 }
 
 // NewMiner prepares to speak to a device. An empty login reads what is open to
 // all.
 func NewMiner(host string, ports Ports, id Identity, login Login) *Miner {
-	m := &Miner{Host: host, Ports: ports.defaults(), Identity: id, Login: login, Log: slog.New(slog.DiscardHandler), facts: map[string][]byte{}}
+	m := &Miner{Host: host, Ports: ports.withDefaults(), Identity: id, Login: login, Log: slog.New(slog.DiscardHandler), unsaved: map[string][]byte{}}
 	if login.Password != "" && login.User == "" {
 		m.Login.User = "root"
 	}
@@ -54,13 +54,13 @@ func NewMiner(host string, ports Ports, id Identity, login Login) *Miner {
 	if id.Family == parse.EPIC { // speaks HTTP where others speak the cgminer API
 		port = m.Ports.RPC
 	}
-	m.web = newWeb("http", host, port, m.Login)
+	m.web = newHTTPClient("http", host, port, m.Login)
 	return m
 }
 
-// cgiFigures are the pages of stock Antminers, and of what copies them, that tell what the API
+// cgiStatsPages are the pages of stock Antminers, and of what copies them, that tell what the API
 // would where that is switched off.
-var cgiFigures = []string{"/cgi-bin/stats.cgi", "/cgi-bin/summary.cgi"}
+var cgiStatsPages = []string{"/cgi-bin/stats.cgi", "/cgi-bin/summary.cgi"}
 
 // ReadTimeout bounds one reading; what came until then is used.
 const ReadTimeout = 8 * time.Second
@@ -79,7 +79,7 @@ func (m *Miner) Examine(ctx context.Context) (parse.Report, []parse.Unused, erro
 func (m *Miner) read(ctx context.Context, list bool) (parse.Report, []parse.Unused, error) {
 	ctx, cancel := context.WithTimeout(ctx, ReadTimeout)
 	defer cancel()
-	replies, err := m.replies(ctx)
+	replies, err := m.fetchReplies(ctx)
 	if len(replies) == 0 {
 		if err == nil {
 			err = workload.Errorf(workload.Unavailable, "%s does not answer", m.Host)
@@ -92,7 +92,7 @@ func (m *Miner) read(ctx context.Context, list bool) (parse.Report, []parse.Unus
 	if list {
 		report, unused, err = parse.Examine(replies...)
 	} else {
-		report, err = parse.Parse(replies...)
+		report, err = parse.Replies(replies...)
 	}
 	if err != nil {
 		return report, nil, err
@@ -108,52 +108,52 @@ func (m *Miner) read(ctx context.Context, list bool) (parse.Report, []parse.Unus
 	return report, unused, nil
 }
 
-// look is Read as far as it tells what a device does and for whom.
-func (m *Miner) look(ctx context.Context) (parse.Report, error) {
-	asked := protocols[m.Identity.Family].statusQueries
-	if len(asked) == 0 {
+// readStatus is Read as far as it tells what a device does and for whom.
+func (m *Miner) readStatus(ctx context.Context) (parse.Report, error) {
+	queries := protocols[m.Identity.Family].statusQueries
+	if len(queries) == 0 {
 		return m.Read(ctx)
 	}
 	ctx, cancel := context.WithTimeout(ctx, ReadTimeout)
 	defer cancel()
-	replies, err := m.askAll(ctx, asked)
+	replies, err := m.queryAll(ctx, queries)
 	if err != nil && m.Identity.Family == parse.Antminer && !unreachable(err) {
 		return m.Read(ctx) // its pages tell while its API is down
 	}
 	if err != nil {
 		return parse.Report{}, err
 	}
-	return parse.Parse(replies...)
+	return parse.Replies(replies...)
 }
 
-// ask puts one question to a device: a path to its pages, else a word to its API.
-func (m *Miner) ask(ctx context.Context, what string) ([]byte, error) {
+// query puts one question to a device: a path to its pages, else a word to its API.
+func (m *Miner) query(ctx context.Context, what string) ([]byte, error) {
 	switch {
 	case what[0] == '/':
 		return m.web.get(ctx, what)
 	case m.Identity.V3:
-		return m.v3Ask(ctx, "get.miner.status", what)
+		return m.v3Query(ctx, "get.miner.status", what)
 	}
-	return ask(ctx, m.Host, m.Ports.RPC, what, "")
+	return cgminerRequest(ctx, m.Host, m.Ports.RPC, what, "")
 }
 
 // Hashing asks a device the one thing that tells that it hashes on. False asks for a whole
 // reading: it seems to rest, or something is wrong.
 func (m *Miner) Hashing(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, replyLimit)
+	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
 	defer cancel()
 	if !m.Identity.V3 && len(protocols[m.Identity.Family].commands) == 0 {
 		return false // it is read whole by one question
 	}
-	body, err := m.ask(ctx, "summary")
+	body, err := m.query(ctx, "summary")
 	if err != nil {
 		return false // the whole reading says what is wrong
 	}
-	report, err := parse.Parse(body)
+	report, err := parse.Replies(body)
 	return err == nil && report.State == parse.StateMining && report.MayHash()
 }
 
-func (m *Miner) replies(ctx context.Context) ([][]byte, error) {
+func (m *Miner) fetchReplies(ctx context.Context) ([][]byte, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var out [][]byte
@@ -168,27 +168,27 @@ func (m *Miner) replies(ctx context.Context) ([][]byte, error) {
 	}
 	family := m.Identity.Family
 	api := protocols[family]
-	asked := api.commands
-	if len(asked) == 0 && !api.httpOnly {
-		asked = defaultCommands
+	queries := api.commands
+	if len(queries) == 0 && !api.httpOnly {
+		queries = defaultCommands
 	}
 	if m.Identity.V3 {
-		asked = nil
+		queries = nil
 		for _, q := range []struct{ cmd, param string }{{"get.device.info", ""}, {"get.miner.status", "summary"}, {"get.miner.status", "edevs"}, {"get.miner.status", "pools"}} {
-			if !keep(m.v3Ask(ctx, q.cmd, q.param)) {
+			if !keep(m.v3Query(ctx, q.cmd, q.param)) {
 				break
 			}
 		}
 	}
-	together := slices.DeleteFunc(slices.Clone(asked), func(name string) bool { return !joinable(name) })
-	if body, ok, err := m.joined(ctx, together); err != nil {
+	together := slices.DeleteFunc(slices.Clone(queries), func(name string) bool { return !batchable(name) })
+	if body, ok, err := m.queryBatch(ctx, together); err != nil {
 		return nil, err
 	} else if ok {
 		out = append(out, body)
-		asked = slices.DeleteFunc(slices.Clone(asked), joinable)
+		queries = slices.DeleteFunc(slices.Clone(queries), batchable)
 	}
-	for i, name := range asked {
-		ok := keep(ask(ctx, m.Host, m.Ports.RPC, name, ""))
+	for i, name := range queries {
+		ok := keep(cgminerRequest(ctx, m.Host, m.Ports.RPC, name, ""))
 		if !ok && i == 0 || workload.KindOf(failed) == workload.Invalid {
 			break // a service that is down or mad is not asked seven times
 		}
@@ -198,17 +198,17 @@ func (m *Miner) replies(ctx context.Context) ([][]byte, error) {
 	}
 	if family == parse.Avalon && len(out) > 0 {
 		// Where stats leaves the module out, litestats may hold it.
-		if r, err := parse.Parse(out...); err == nil && r.Nominal == nil && r.Power == nil {
-			keep(ask(ctx, m.Host, m.Ports.RPC, "litestats", ""))
+		if r, err := parse.Replies(out...); err == nil && r.Nominal == nil && r.Power == nil {
+			keep(cgminerRequest(ctx, m.Host, m.Ports.RPC, "litestats", ""))
 		}
 	}
 	switch {
 	case family == parse.IceRiver:
-		keep(m.icePanel(ctx))
+		keep(m.readIceRiverPanel(ctx))
 	case family == parse.Whatsminer && !m.Identity.V3 && len(out) > 0 && !slices.ContainsFunc(out, func(reply []byte) bool { return bytes.Contains(reply, []byte(`"MAC"`)) }):
-		keep(ask(ctx, m.Host, m.Ports.RPC, "get_miner_info", "")) // newer releases tell the MAC only here
+		keep(cgminerRequest(ctx, m.Host, m.Ports.RPC, "get_miner_info", "")) // newer releases tell the MAC only here
 	case (family == parse.Antminer || family == parse.Hammer || family == parse.Elphapex) && len(out) == 0 && m.Login.Password != "":
-		for _, path := range cgiFigures {
+		for _, path := range cgiStatsPages {
 			if body, err := m.web.get(ctx, path); err == nil {
 				out = append(out, body)
 			}

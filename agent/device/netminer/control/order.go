@@ -21,7 +21,7 @@ type Order struct {
 	// OwnPower restores, where Power is 0, the target that an earlier order has overwritten.
 	OwnPower bool
 
-	releases bool // its pools are the machine's own
+	restoresPools bool // its pools are the machine's own
 }
 
 // Sleep and Wake are the two ends of curtailment.
@@ -37,7 +37,7 @@ type Watch struct {
 	Apart  time.Duration // between the orders to two devices of a Curtail
 }
 
-func (w Watch) defaults() Watch {
+func (w Watch) withDefaults() Watch {
 	if w.Every <= 0 {
 		w.Every = 2 * time.Second
 	}
@@ -56,7 +56,7 @@ type Outcome struct {
 }
 
 // An order that a device does not hold after so many looks is written again, so many times in all.
-const rewriteLooks, writes = 15, 3
+const rewriteAfterChecks, maxWrites = 15, 3
 
 // Apply brings a device to what an order says: it reads what is set, writes what differs, and
 // watches settings, watts, hashrate and pool until they show it. A lost answer is no failure: the
@@ -67,72 +67,72 @@ const rewriteLooks, writes = 15, 3
 // Denied: the family is read-only or the login is wrong. Unavailable: the device does not answer,
 // or does not do it. Conflict: see ErrAnother.
 func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, error) {
-	watch = watch.defaults()
-	l, err := m.lever()
+	watch = watch.withDefaults()
+	l, err := m.controller()
 	if err != nil {
 		return Outcome{}, err
 	}
 	// A hall is woken together: what is not asked for is not read from each device.
-	see := m.Read
+	read := m.Read
 	if order.Power == 0 && !order.sleeps() {
-		see = m.look
+		read = m.readStatus
 	}
 	done := m.AcquireSlot(ctx)
 	defer func() { done() }()
-	if err := m.name(ctx); err != nil {
+	if err := m.resolveUUID(ctx); err != nil {
 		return Outcome{}, err
 	}
-	slow, err := m.begin(ctx, order.sleeps())
+	orderCtx, err := m.beginOrder(ctx, order.sleeps())
 	if err != nil {
 		return Outcome{}, err
 	}
-	before, err := see(ctx)
+	before, err := read(ctx)
 	if err != nil {
 		return Outcome{}, err
 	}
 	out := Outcome{Report: before}
-	from, err := l.settings(slow)
+	from, err := l.settings(orderCtx)
 	if err != nil {
 		return out, err
 	}
 	from = m.withKnownPasswords(from, order)
-	to, err := order.onto(slow, l, from, m.Identity.Family)
+	to, err := order.targetSettings(orderCtx, l, from, m.Identity.Family)
 	if err != nil {
 		return out, err
 	}
-	to, out.Warning = m.reckon(order, from, to)
-	if alike(from, to) && order.shown(before, before) == "" {
-		m.fulfilled(order)
+	to, out.Warning = m.backUpSettings(order, from, to)
+	if sameSettings(from, to) && order.discrepancy(before, before) == "" {
+		m.recordSuccess(order)
 		return out, nil
 	}
 	holding, tries, written := from, 0, time.Now()
 	deadline := time.NewTimer(watch.Within)
 	defer deadline.Stop()
-	for write := !alike(from, to); ; {
+	for write := !sameSettings(from, to); ; {
 		if write {
 			out.Changed, tries = true, tries+1
-			if err := m.set(slow, l, holding, to); err != nil && !lost(err) {
+			if err := m.writeSettings(orderCtx, l, holding, to); err != nil && !answerLost(err) {
 				return out, err
 			}
 			write, written = false, time.Now()
 		}
 		var missing string
-		if now, err := see(ctx); err == nil {
-			out.Report, missing = now, order.shown(before, now)
+		if now, err := read(ctx); err == nil {
+			out.Report, missing = now, order.discrepancy(before, now)
 		} else {
 			missing = "it does not answer: " + err.Error()
 		}
-		if due := tries < writes && time.Since(written) >= rewriteLooks*watch.Every; missing == "" || due {
-			back, err := l.settings(slow)
+		if due := tries < maxWrites && time.Since(written) >= rewriteAfterChecks*watch.Every; missing == "" || due {
+			back, err := l.settings(orderCtx)
 			switch {
 			case errors.Is(err, ErrAnother):
 				return out, workload.Errorf(workload.Conflict, "%s: %w", m.Host, ErrAnother)
 			case err != nil:
 				missing = cmp.Or(missing, "its settings cannot be read: "+err.Error())
-			case !settled(back, changes(from, to)):
+			case !settingsApplied(back, changedSettings(from, to)):
 				missing, holding, write = cmp.Or(missing, "its settings differ from those that were written"), back, due
 			case missing == "":
-				m.fulfilled(order)
+				m.recordSuccess(order)
 				return out, nil
 			}
 		}
@@ -141,7 +141,7 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 		case <-ctx.Done():
 			return out, workload.Errorf(workload.Unavailable, "%s: %s: %w", m.Host, missing, context.Cause(ctx))
 		case <-deadline.C:
-			return out, m.takeBack(slow, l, from, to, &out, workload.Errorf(workload.Unavailable, "%s: after %v %s", m.Host, watch.Within, missing))
+			return out, m.rollBackPower(orderCtx, l, from, to, &out, workload.Errorf(workload.Unavailable, "%s: after %v %s", m.Host, watch.Within, missing))
 		case <-time.After(max(watch.Every, time.Since(written)/8)): // some take seconds, others minutes
 		}
 		done = m.AcquireSlot(ctx)
@@ -150,8 +150,8 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 
 func (o Order) sleeps() bool { return o.Asleep != nil && *o.Asleep }
 
-// name takes the machine at the address for the one that is meant, where none was named.
-func (m *Miner) name(ctx context.Context) error {
+// resolveUUID takes the machine at the address for the one that is meant, where none was named.
+func (m *Miner) resolveUUID(ctx context.Context) error {
 	if m.UUID != "" {
 		return nil
 	}
@@ -162,20 +162,20 @@ func (m *Miner) name(ctx context.Context) error {
 	return err
 }
 
-// reckon remembers what an order is about to overwrite, and adds what it restores.
-func (m *Miner) reckon(order Order, from, to Settings) (_ Settings, warning string) {
-	var pools ownPools
-	if len(order.Pools) > 0 && !order.releases && (!m.Recall(poolsFact, &pools) || pools.Released) {
-		m.Remember(poolsFact, ownPools{Pools: from.Pools})
+// backUpSettings remembers what an order is about to overwrite, and adds what it restores.
+func (m *Miner) backUpSettings(order Order, from, to Settings) (_ Settings, warning string) {
+	var pools savedPools
+	if len(order.Pools) > 0 && !order.restoresPools && (!m.Recall(poolsFact, &pools) || pools.Released) {
+		m.Remember(poolsFact, savedPools{Pools: from.Pools})
 	}
-	var power ownPower
+	var power savedPower
 	ours := m.Recall(powerFact, &power) && (from.Power == nil || *from.Power == power.Set) // else a person has set another since
 	switch {
 	case order.Power > 0 && differs(from.Power, to.Power):
 		if !ours {
 			power.Own = *from.Power
 		}
-		m.Remember(powerFact, ownPower{Own: power.Own, Set: *to.Power})
+		m.Remember(powerFact, savedPower{Own: power.Own, Set: *to.Power})
 	case order.Power == 0 && order.OwnPower && ours && power.Own == 0 && m.Identity.Family == parse.LuxOS:
 		warning = "it had no power target, and keeps the last one: choose its profile on its own page"
 	case order.Power == 0 && order.OwnPower && ours:
@@ -189,10 +189,10 @@ func (m *Miner) reckon(order Order, from, to Settings) (_ Settings, warning stri
 	return to, warning
 }
 
-// fulfilled forgets a power target that the machine has back.
-func (m *Miner) fulfilled(order Order) {
+// recordSuccess forgets a power target that the machine has back.
+func (m *Miner) recordSuccess(order Order) {
 	m.rememberPasswords(order)
-	if order.Power == 0 && order.OwnPower && m.Recall(powerFact, &ownPower{}) {
+	if order.Power == 0 && order.OwnPower && m.Recall(powerFact, &savedPower{}) {
 		m.Remember(powerFact, nil)
 	}
 }
@@ -200,10 +200,10 @@ func (m *Miner) fulfilled(order Order) {
 // Release gives a machine back the pools, the power target and the mode that it had before Sluice
 // took it over. NotFound: nothing is known of that.
 func (m *Miner) Release(ctx context.Context, asleep bool, watch Watch) (Outcome, error) {
-	if err := m.name(ctx); err != nil {
+	if err := m.resolveUUID(ctx); err != nil {
 		return Outcome{}, err
 	}
-	var own ownPools
+	var own savedPools
 	if !m.Recall(poolsFact, &own) {
 		return Outcome{}, workload.Errorf(workload.NotFound, "%s: this agent has not taken it over", m.Host)
 	}
@@ -211,16 +211,16 @@ func (m *Miner) Release(ctx context.Context, asleep bool, watch Watch) (Outcome,
 	m.Remember(poolsFact, own) // first: a process that still steers it would set it back
 	m.Remember(SleptFact, nil)
 	// Awake and without pools of its own, it would go on for ours.
-	out, err := m.Apply(ctx, Order{Asleep: new(asleep || len(own.Pools) == 0), Pools: own.Pools, OwnPower: true, releases: true}, watch)
+	out, err := m.Apply(ctx, Order{Asleep: new(asleep || len(own.Pools) == 0), Pools: own.Pools, OwnPower: true, restoresPools: true}, watch)
 	if len(own.Pools) == 0 {
 		out.Warning = "it had no pools of its own, and sleeps"
 	}
 	return out, err
 }
 
-// holdsPlace is how long one device may keep a place from the others. One that takes longer is
+// maxSlotTime is how long one device may keep a place from the others. One that takes longer is
 // only waited for, which costs nothing.
-const holdsPlace = 2 * time.Second
+const maxSlotTime = 2 * time.Second
 
 // AcquireSlot waits for a place among those that are set at the same time, where Turns bounds
 // them; the function that it returns gives it up.
@@ -231,67 +231,67 @@ func (m *Miner) AcquireSlot(ctx context.Context) (done func()) {
 	select {
 	case m.Turns <- struct{}{}:
 		leave := sync.OnceFunc(func() { <-m.Turns })
-		late := time.AfterFunc(holdsPlace, leave)
+		late := time.AfterFunc(maxSlotTime, leave)
 		return func() { late.Stop(); leave() }
 	case <-ctx.Done():
 		return func() {}
 	}
 }
 
-// Tell writes what an order says and waits for nothing that follows from it: who reads the
+// Send writes what an order says and waits for nothing that follows from it: who reads the
 // device anyway sees whether it obeys. Errors are those of Apply.
-func (m *Miner) Tell(ctx context.Context, order Order) error {
-	l, err := m.lever()
+func (m *Miner) Send(ctx context.Context, order Order) error {
+	l, err := m.controller()
 	if err != nil {
 		return err
 	}
-	if ctx, err = m.begin(ctx, order.sleeps()); err != nil {
+	if ctx, err = m.beginOrder(ctx, order.sleeps()); err != nil {
 		return err
 	}
 	var from Settings
-	if _, whole := l.(antminer); whole || m.unsure || len(order.Pools) > 0 || order.Power > 0 {
+	if _, full := l.(antminer); full || m.answerLost || len(order.Pools) > 0 || order.Power > 0 {
 		if from, err = l.settings(ctx); err != nil {
 			return err
 		}
 	}
-	to, err := order.onto(ctx, l, from, m.Identity.Family)
+	to, err := order.targetSettings(ctx, l, from, m.Identity.Family)
 	if err != nil {
 		return err
 	}
-	if to, _ = m.reckon(order, from, to); alike(from, to) {
+	if to, _ = m.backUpSettings(order, from, to); sameSettings(from, to) {
 		return nil
 	}
-	return m.set(ctx, l, from, to)
+	return m.writeSettings(ctx, l, from, to)
 }
 
-// set writes settings. Where the answer is lost it reads them, before anything else is done.
-func (m *Miner) set(ctx context.Context, l lever, from, to Settings) error {
+// writeSettings writes settings. Where the answer is lost it reads them, before anything else is done.
+func (m *Miner) writeSettings(ctx context.Context, l controller, from, to Settings) error {
 	err := l.write(ctx, from, to)
 	if errors.Is(err, ErrAnother) {
 		return workload.Errorf(workload.Conflict, "%s: %w", m.Host, ErrAnother)
 	}
-	if m.unsure = lost(err); !m.unsure {
+	if m.answerLost = answerLost(err); !m.answerLost {
 		return err
 	}
-	if now, unread := l.settings(ctx); unread == nil && settled(now, changes(from, to)) && !differs(now.Asleep, to.Asleep) {
-		m.unsure = false
+	if now, unread := l.settings(ctx); unread == nil && settingsApplied(now, changedSettings(from, to)) && !differs(now.Asleep, to.Asleep) {
+		m.answerLost = false
 		return nil
 	}
 	return err
 }
 
-// lost reports whether an order may have been carried out though it ended in an error.
-func lost(err error) bool {
+// answerLost reports whether an order may have been carried out though it ended in an error.
+func answerLost(err error) bool {
 	return err != nil && workload.KindOf(err) == workload.Unavailable && !errors.Is(err, ErrAnother)
 }
 
-// alike reports whether nothing has to be written.
-func alike(from, to Settings) bool {
+// sameSettings reports whether nothing has to be written.
+func sameSettings(from, to Settings) bool {
 	return samePools(from.Pools, to.Pools) && !differs(from.Power, to.Power) && !differs(from.Asleep, to.Asleep)
 }
 
-// changes are the settings that have to read back: a device that sleeps may not tell the others.
-func changes(from, to Settings) Settings {
+// changedSettings are the settings that have to read back: a device that sleeps may not tell the others.
+func changedSettings(from, to Settings) Settings {
 	if samePools(from.Pools, to.Pools) {
 		to.Pools = nil
 	}
@@ -301,8 +301,8 @@ func changes(from, to Settings) Settings {
 	return to
 }
 
-// takeBack lowers a power target again that was raised in vain, and says so.
-func (m *Miner) takeBack(ctx context.Context, l lever, from, to Settings, out *Outcome, cause error) error {
+// rollBackPower lowers a power target again that was raised in vain, and says so.
+func (m *Miner) rollBackPower(ctx context.Context, l controller, from, to Settings, out *Outcome, cause error) error {
 	if !out.Changed || from.Power == nil || to.Power == nil || *from.Power == 0 || *to.Power <= *from.Power {
 		return cause
 	}
@@ -313,22 +313,22 @@ func (m *Miner) takeBack(ctx context.Context, l lever, from, to Settings, out *O
 	if err == nil {
 		lower := now
 		lower.Power = from.Power
-		err = m.set(ctx, l, now, lower)
+		err = m.writeSettings(ctx, l, now, lower)
 	}
 	if err != nil {
 		return workload.Errorf(workload.KindOf(cause), "%w; its power target could not be set back", cause)
 	}
-	var power ownPower
+	var power savedPower
 	if m.Recall(powerFact, &power) {
-		m.Remember(powerFact, ownPower{Own: power.Own, Set: *from.Power})
+		m.Remember(powerFact, savedPower{Own: power.Own, Set: *from.Power})
 	}
 	out.RolledBack = true
 	return workload.Errorf(workload.KindOf(cause), "%w; its power target is set back", cause)
 }
 
-// onto works out the settings that an order asks for. Invalid: the family
+// targetSettings works out the settings that an order asks for. Invalid: the family
 // cannot do that.
-func (o Order) onto(ctx context.Context, l lever, from Settings, family parse.Family) (Settings, error) {
+func (o Order) targetSettings(ctx context.Context, l controller, from Settings, family parse.Family) (Settings, error) {
 	to := from
 	if o.Asleep != nil {
 		to.Asleep = o.Asleep
@@ -338,7 +338,7 @@ func (o Order) onto(ctx context.Context, l lever, from Settings, family parse.Fa
 		if slots := protocols[family].poolSlots; len(to.Pools) > slots {
 			to.Pools = to.Pools[:slots]
 		}
-		if holds(from.Pools, to.Pools) {
+		if holdsExactly(from.Pools, to.Pools) {
 			to.Pools = from.Pools // some restart to write them
 		}
 	}
@@ -347,8 +347,8 @@ func (o Order) onto(ctx context.Context, l lever, from Settings, family parse.Fa
 			return to, workload.Errorf(workload.Invalid, "%s has no power target in watts", family)
 		}
 		to.Power = new(o.Power)
-		if s, ok := l.(stepper); ok {
-			watts, err := s.step(ctx, o.Power)
+		if s, ok := l.(presetChooser); ok {
+			watts, err := s.presetWithin(ctx, o.Power)
 			if err != nil {
 				return to, err
 			}
@@ -358,9 +358,9 @@ func (o Order) onto(ctx context.Context, l lever, from Settings, family parse.Fa
 	return to, nil
 }
 
-// settled reports whether settings are as wanted. Empty slots do not count,
+// settingsApplied reports whether settings are as wanted. Empty slots do not count,
 // nor does a sleep that the device does not tell: its effect is watched anyway.
-func settled(have, want Settings) bool {
+func settingsApplied(have, want Settings) bool {
 	if have.Asleep != nil && differs(have.Asleep, want.Asleep) || differs(have.Power, want.Power) {
 		return false
 	}
@@ -371,8 +371,8 @@ func settled(have, want Settings) bool {
 // wrongPool is the discrepancy of a miner that hashes for a pool that was not ordered.
 const wrongPool = "it works for another pool"
 
-// shown says what of an order a report does not show; "" is all of it.
-func (o Order) shown(before, now parse.Report) string {
+// discrepancy says what of an order a report does not show; "" is all of it.
+func (o Order) discrepancy(before, now parse.Report) string {
 	asleep := o.Asleep != nil && *o.Asleep
 	switch {
 	case asleep && now.Hashrate == nil && now.Power == nil:
@@ -413,22 +413,22 @@ type Result struct {
 // returns when each has shown it or the context ends. Results are in the order
 // of the devices. One that hangs holds up only its own place.
 func Curtail(ctx context.Context, miners []*Miner, order Order, watch Watch, parallel int) []Result {
-	return toAll(ctx, miners, watch.Apart, parallel, func(m *Miner) (Outcome, error) { return m.Apply(ctx, order, watch) })
+	return forEachMiner(ctx, miners, watch.Apart, parallel, func(m *Miner) (Outcome, error) { return m.Apply(ctx, order, watch) })
 }
 
 // Release hands many devices back as Curtail gives an order; see Miner.Release.
 func Release(ctx context.Context, miners []*Miner, asleep bool, watch Watch, parallel int) []Result {
-	return toAll(ctx, miners, watch.Apart, parallel, func(m *Miner) (Outcome, error) { return m.Release(ctx, asleep, watch) })
+	return forEachMiner(ctx, miners, watch.Apart, parallel, func(m *Miner) (Outcome, error) { return m.Release(ctx, asleep, watch) })
 }
 
-func toAll(ctx context.Context, miners []*Miner, apart time.Duration, parallel int, do func(*Miner) (Outcome, error)) []Result {
+func forEachMiner(ctx context.Context, miners []*Miner, apart time.Duration, parallel int, do func(*Miner) (Outcome, error)) []Result {
 	results := make([]Result, len(miners))
 	limit := make(chan struct{}, max(parallel, 1))
 	var wg sync.WaitGroup
 	for i, m := range miners {
 		results[i].Miner = m
 		if i > 0 && apart > 0 {
-			_ = until(ctx, apart) // the end of the context is told below
+			_ = sleepFor(ctx, apart) // the end of the context is told below
 		}
 		select {
 		case limit <- struct{}{}:

@@ -218,7 +218,7 @@ func TestSteerSetsBackAForeignPool(t *testing.T) {
 	defer cancel()
 	ours := control.PoolSetting{URL: "stratum+tcp://ours.example:3333", User: "w.1"}
 	steered := make(chan string, 64)
-	s := &control.Steer{Miner: m, Pools: []control.PoolSetting{ours}, Every: 10 * time.Millisecond, Watch: minertest.Quick, Grace: 5 * time.Second, Log: slog.New(slog.NewTextHandler(lines(steered), nil))}
+	s := &control.Session{Miner: m, Pools: []control.PoolSetting{ours}, Every: 10 * time.Millisecond, Watch: minertest.Quick, Grace: 5 * time.Second, Log: slog.New(slog.NewTextHandler(lines(steered), nil))}
 	done := make(chan error, 1)
 	go func() { done <- s.Run(ctx) }()
 	at := func(url string) func() bool {
@@ -242,7 +242,7 @@ func TestSteerSetsBackAForeignPool(t *testing.T) {
 func TestSteerGivesUpOnATugOfWar(t *testing.T) {
 	t.Parallel()
 	model, m := serve(t, parse.AxeOS, false, nil, emulate.Faults{})
-	s := &control.Steer{Miner: m, Pools: []control.PoolSetting{{URL: "stratum+tcp://ours.example:3333", User: "w.1"}}, Every: 5 * time.Millisecond, Watch: minertest.Quick, Grace: 5 * time.Second}
+	s := &control.Session{Miner: m, Pools: []control.PoolSetting{{URL: "stratum+tcp://ours.example:3333", User: "w.1"}}, Every: 5 * time.Millisecond, Watch: minertest.Quick, Grace: 5 * time.Second}
 	stop := make(chan struct{})
 	defer close(stop)
 	go func() {

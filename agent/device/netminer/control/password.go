@@ -15,12 +15,12 @@ func (m *Miner) withKnownPasswords(held Settings, order Order) Settings {
 	held.Pools = slices.Clone(held.Pools)
 	for i, p := range held.Pools {
 		same := func(other PoolSetting) bool { return SameEndpoint(p.URL, other.URL) && p.User == other.User }
-		if !hidden(p.Password) || !slices.ContainsFunc(order.Pools, same) {
+		if !isMasked(p.Password) || !slices.ContainsFunc(order.Pools, same) {
 			continue
 		}
-		held.Pools[i].Password = password(PoolSetting{})
+		held.Pools[i].Password = passwordOrDefault(PoolSetting{})
 		if at := slices.IndexFunc(written, same); at >= 0 {
-			held.Pools[i].Password = password(written[at])
+			held.Pools[i].Password = passwordOrDefault(written[at])
 		}
 	}
 	return held
@@ -36,4 +36,4 @@ func (m *Miner) rememberPasswords(order Order) {
 	}
 }
 
-func hasPassword(p PoolSetting) bool { return password(p) != password(PoolSetting{}) }
+func hasPassword(p PoolSetting) bool { return passwordOrDefault(p) != passwordOrDefault(PoolSetting{}) }

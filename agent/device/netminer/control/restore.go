@@ -3,14 +3,14 @@ package control
 import "context"
 
 // takenOver returns the machine's own pools, and reports whether ours have replaced them.
-func (m *Miner) takenOver() (own ownPools, taken bool) {
+func (m *Miner) takenOver() (own savedPools, taken bool) {
 	known := m.Recall(poolsFact, &own)
 	return own, known && !own.Released
 }
 
-// Altered reports whether Sluice has put the machine to sleep or has taken it over. The end of
+// ChangedBySluice reports whether Sluice has put the machine to sleep or has taken it over. The end of
 // each grant puts a machine to sleep, so a takeover needs no second record.
-func (m *Miner) Altered() bool {
+func (m *Miner) ChangedBySluice() bool {
 	_, taken := m.takenOver()
 	return taken || m.Recall(SleptFact, new(bool))
 }
@@ -21,7 +21,7 @@ func (m *Miner) Restore(ctx context.Context, watch Watch) error {
 	order := Wake()
 	own, taken := m.takenOver()
 	if taken {
-		order = Order{Asleep: new(len(own.Pools) == 0), Pools: own.Pools, OwnPower: true, releases: true}
+		order = Order{Asleep: new(len(own.Pools) == 0), Pools: own.Pools, OwnPower: true, restoresPools: true}
 	}
 	if _, err := m.Apply(ctx, order, watch); err != nil {
 		return err

@@ -19,7 +19,7 @@ func TestAnotherMachineAtTheAddressGetsNoOrder(t *testing.T) {
 		for _, f := range minertest.Families {
 			for _, after := range []time.Duration{0, 5 * time.Minute} { // stopped before it has noticed, and after
 				b.Plug(minertest.FirstAddr, b.Model)
-				end := b.StartSession(control.Steer{Pools: minertest.OurPools})
+				end := b.StartSession(control.Session{Pools: minertest.OurPools})
 				time.Sleep(time.Minute)
 				other := minertest.NewModel(b.T, f.Kind, f.V3, "second")
 				b.Plug(minertest.FirstAddr, other)
@@ -126,7 +126,7 @@ func TestAPowerTargetReturnsWithAnOrderThatNamesNone(t *testing.T) {
 		}
 		_, _, own, _ := b.Model.Seen()
 		for _, step := range []struct{ order, want int64 }{{2500, 2500}, {2000, 2000}, {0, own}} {
-			end := b.StartSession(control.Steer{Pools: minertest.OurPools, Power: step.order})
+			end := b.StartSession(control.Session{Pools: minertest.OurPools, Power: step.order})
 			time.Sleep(time.Minute)
 			_, _, watts, _ := b.Model.Seen()
 			if err := end(); err != nil || watts != step.want {
@@ -139,7 +139,7 @@ func TestAPowerTargetReturnsWithAnOrderThatNamesNone(t *testing.T) {
 
 func TestARelievedProcessLeavesItsMachineAwake(t *testing.T) {
 	minertest.EachFamily(t, func(b *minertest.Bench) {
-		end := b.StartSession(control.Steer{Pools: minertest.OurPools, Relieved: func() bool { return true }})
+		end := b.StartSession(control.Session{Pools: minertest.OurPools, Relieved: func() bool { return true }})
 		time.Sleep(time.Minute)
 		if _, pools, _, _ := b.Model.Seen(); len(pools) < 2 || !control.SameEndpoint(pools[1].URL, minertest.OurPools[1].URL) {
 			b.Errorf("its slots hold %v", pools)
@@ -164,14 +164,14 @@ func TestOldPoolsReturnOnlyWithARelease(t *testing.T) {
 			b.Errorf("before it was taken over: %v", err)
 		}
 		for _, pools := range [][]control.PoolSetting{minertest.OurPools, minertest.OurPools[1:]} {
-			end := b.StartSession(control.Steer{Pools: pools})
+			end := b.StartSession(control.Session{Pools: pools})
 			time.Sleep(time.Minute)
 			err := end()
 			if asleep, have, _, _ := b.Model.Seen(); err != nil || !asleep || have[0].User != "w.1" {
 				b.Fatalf("parked: asleep %v for %v: %v", asleep, have, err)
 			}
 		}
-		end := b.StartSession(control.Steer{Pools: minertest.OurPools}) // a pilot outlives its agent
+		end := b.StartSession(control.Session{Pools: minertest.OurPools}) // a pilot outlives its agent
 		time.Sleep(time.Minute)
 		if _, err := b.Miner().Release(b.Ctx, false, control.Watch{}); err != nil {
 			b.Fatal(err)

@@ -12,12 +12,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Steer is the workload of a grant on a miner that mines by itself: it sets
+// Session is the workload of a grant on a miner that mines by itself: it sets
 // pool and power and wakes the device, watches that it goes on working for
 // that pool, and puts it to sleep when it is told to end. It
 // steers one machine: when another answers at the address, it ends without a word. It runs in the agent's pilot,
 // or under a shim of its own, which enforce the lease though the agent be dead.
-type Steer struct {
+type Session struct {
 	Miner *Miner
 	Pools []PoolSetting
 	Power int64 // target in watts; 0 leaves it
@@ -35,23 +35,23 @@ type Steer struct {
 	Log      *slog.Logger
 }
 
-// strayLimit is how often the device may be found at another pool before this
+// maxPoolResets is how often the device may be found at another pool before this
 // process gives up: somebody else is at the levers. After strayMemory without one, the count
 // begins anew: a machine comes back from each repair with the workshop's pool.
-const strayLimit, strayMemory = 3, time.Hour
+const maxPoolResets, poolResetWindow = 3, time.Hour
 
 // A device that has done as ordered for calmLooks looks is looked at calmer times as seldom:
 // the agent reads it anyway, and a hall has a thousand.
-const calmLooks, calmer = 4, 4
+const steadyChecks, steadySlowdown = 4, 4
 
 // Run steers until the context ends, and returns after the device has been told
 // to sleep. An error means that the device does not do what was ordered; it has
 // been told to sleep then too, unless it refuses the login.
-func (s *Steer) Run(ctx context.Context) error { return s.Within(context.WithoutCancel(ctx), ctx) }
+func (s *Session) Run(ctx context.Context) error { return s.Within(context.WithoutCancel(ctx), ctx) }
 
 // Within is Run for a process that steers other devices as well: nothing more is asked
 // of this one once life has ended.
-func (s *Steer) Within(life, ctx context.Context) error {
+func (s *Session) Within(lifetime, ctx context.Context) error {
 	if s.Every <= 0 {
 		s.Every = 15 * time.Second
 	}
@@ -62,19 +62,19 @@ func (s *Steer) Within(life, ctx context.Context) error {
 		s.Log = slog.New(slog.DiscardHandler)
 	}
 	s.Miner.Log = s.Log
-	var figures figures
+	var stats statsCache
 	if s.API != "" {
 		api, err := minerapi.Listen(s.API, s.Token)
 		if err != nil {
 			return workload.Errorf(workload.Unavailable, "figures: %w", err)
 		}
-		serving, stop := context.WithCancel(life)
+		serving, stop := context.WithCancel(lifetime)
 		var wg sync.WaitGroup
 		defer wg.Wait()
 		defer stop()
-		wg.Go(func() { api.Serve(serving, s.Log, figures.summary) })
+		wg.Go(func() { api.Serve(serving, s.Log, stats.summary) })
 	}
-	err := MarkLoginError(s.steer(ctx, &figures))
+	err := MarkLoginError(s.supervise(ctx, &stats))
 	switch {
 	case errors.Is(err, ErrAnother):
 		s.Log.Info(ErrAnother.Error())
@@ -89,11 +89,11 @@ func (s *Steer) Within(life, ctx context.Context) error {
 		return err // the order to sleep would be refused as well, and some devices lock out who goes on
 	}
 	// The end of the grant, whatever brought it: a context of its own.
-	end, cancel := context.WithTimeout(life, s.Grace)
+	end, cancel := context.WithTimeout(lifetime, s.Grace)
 	defer cancel()
-	sleepErr := s.Miner.Tell(end, Sleep())
-	for lost(sleepErr) && until(end, time.Second) == nil {
-		sleepErr = s.Miner.Tell(end, Sleep()) // busy devices refuse now and then
+	sleepErr := s.Miner.Send(end, Sleep())
+	for answerLost(sleepErr) && sleepFor(end, time.Second) == nil {
+		sleepErr = s.Miner.Send(end, Sleep()) // busy devices refuse now and then
 	}
 	switch {
 	case sleepErr == nil:
@@ -101,7 +101,7 @@ func (s *Steer) Within(life, ctx context.Context) error {
 	case errors.Is(sleepErr, ErrAnother):
 		s.Log.Info(ErrAnother.Error())
 		return err
-	case s.Miner.unsure:
+	case s.Miner.answerLost:
 		s.Log.Info("told to sleep; its answer has not come")
 		return err
 	default:
@@ -112,9 +112,9 @@ func (s *Steer) Within(life, ctx context.Context) error {
 
 // apply gives the order. A machine that does not answer before anything was written gets as long
 // as the order may take: it restarts, or is on its way to another address.
-func (s *Steer) apply(ctx context.Context, figures *figures) error {
+func (s *Session) apply(ctx context.Context, stats *statsCache) error {
 	order := Order{Asleep: new(false), Pools: s.Pools, Power: s.Power, OwnPower: true}
-	for end := time.Now().Add(s.Watch.defaults().Within); ; {
+	for end := time.Now().Add(s.Watch.withDefaults().Within); ; {
 		out, err := s.Miner.Apply(ctx, order, s.Watch)
 		if out.Warning != "" {
 			s.Log.Warn(out.Warning)
@@ -124,43 +124,43 @@ func (s *Steer) apply(ctx context.Context, figures *figures) error {
 			return nil // told to end before it was up
 		case err == nil:
 			s.Log.Info("steered", "changed", out.Changed)
-			figures.take(out.Report)
+			stats.store(out.Report)
 			return nil
-		case !lost(err) || out.Changed || time.Now().After(end):
+		case !answerLost(err) || out.Changed || time.Now().After(end):
 			return err
 		}
-		if until(ctx, s.Every) != nil {
+		if sleepFor(ctx, s.Every) != nil {
 			return nil
 		}
 	}
 }
 
-func (s *Steer) steer(ctx context.Context, figures *figures) error {
-	if err := s.apply(ctx, figures); err != nil {
+func (s *Session) supervise(ctx context.Context, stats *statsCache) error {
+	if err := s.apply(ctx, stats); err != nil {
 		return err
 	}
-	strays, calm, strayed := 0, 0, time.Time{}
+	resets, steady, lastReset := 0, 0, time.Time{}
 	for {
 		pause := s.Every
-		if calm >= calmLooks {
-			pause *= calmer
+		if steady >= steadyChecks {
+			pause *= steadySlowdown
 		}
-		if until(ctx, pause) != nil {
+		if sleepFor(ctx, pause) != nil {
 			return nil
 		}
-		now, err := s.Miner.look(ctx)
+		now, err := s.Miner.readStatus(ctx)
 		if err != nil {
-			calm = 0
-			figures.forget()
+			steady = 0
+			stats.clear()
 			continue // unreachable is unknown, not failed; the lease bounds it
 		}
-		figures.take(now)
-		missing := (Order{Pools: s.Pools}).shown(now, now)
+		stats.store(now)
+		missing := (Order{Pools: s.Pools}).discrepancy(now, now)
 		if missing == "" {
-			calm++
+			steady++
 			continue
 		}
-		calm = 0
+		steady = 0
 		if s.Miner.released() {
 			return nil
 		}
@@ -170,41 +170,41 @@ func (s *Steer) steer(ctx context.Context, figures *figures) error {
 		if missing != wrongPool {
 			continue // the agent has one that sleeps woken at its turn
 		}
-		if time.Since(strayed) > strayMemory {
-			strays = 0
+		if time.Since(lastReset) > poolResetWindow {
+			resets = 0
 		}
-		if strays, strayed = strays+1, time.Now(); strays > strayLimit {
-			return workload.Errorf(workload.Conflict, "%s was set to another pool %d times: somebody else steers it", s.Miner.Host, strays)
+		if resets, lastReset = resets+1, time.Now(); resets > maxPoolResets {
+			return workload.Errorf(workload.Conflict, "%s was set to another pool %d times: somebody else steers it", s.Miner.Host, resets)
 		}
-		s.Log.Warn("the device works for another pool; it is set back", "times", strays)
-		if err := s.apply(ctx, figures); err != nil {
+		s.Log.Warn("the device works for another pool; it is set back", "times", resets)
+		if err := s.apply(ctx, stats); err != nil {
 			return err
 		}
 	}
 }
 
-// figures serves what the device says as the API of a miner.
-type figures struct {
+// statsCache serves what the device says as the API of a miner.
+type statsCache struct {
 	mu     sync.Mutex
 	report parse.Report
 	known  bool
 }
 
-func (f *figures) take(r parse.Report) {
+func (f *statsCache) store(r parse.Report) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.report, f.known = r, true
 }
 
-// forget drops figures that have grown old: the watchdog would take them for a miner that hangs.
-func (f *figures) forget() {
+// clear drops figures that have grown old: the watchdog would take them for a miner that hangs.
+func (f *statsCache) clear() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.report, f.known = parse.Report{}, false
 }
 
 // summary gives the device's own figures the shape of a miner's.
-func (f *figures) summary(time.Time) minerapi.Summary {
+func (f *statsCache) summary(time.Time) minerapi.Summary {
 	f.mu.Lock()
 	report, known := f.report, f.known
 	f.mu.Unlock()

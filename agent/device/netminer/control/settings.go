@@ -30,25 +30,25 @@ type Settings struct {
 // a password, and some leave out the scheme.
 func samePools(a, b []PoolSetting) bool {
 	return slices.EqualFunc(a, b, func(x, y PoolSetting) bool {
-		return SameEndpoint(x.URL, y.URL) && x.User == y.User && (hidden(x.Password) || hidden(y.Password) || x.Password == y.Password) &&
-			(!strings.Contains(x.URL, "://") || !strings.Contains(y.URL, "://") || secure(x.URL) == secure(y.URL))
+		return SameEndpoint(x.URL, y.URL) && x.User == y.User && (isMasked(x.Password) || isMasked(y.Password) || x.Password == y.Password) &&
+			(!strings.Contains(x.URL, "://") || !strings.Contains(y.URL, "://") || usesTLS(x.URL) == usesTLS(y.URL))
 	})
 }
 
-// holds reports whether a device has just these pools. Some fill a free slot with the first pool;
+// holdsExactly reports whether a device has just these pools. Some fill a free slot with the first pool;
 // any other pool there would be mined for as soon as ours are down.
-func holds(have, want []PoolSetting) bool {
+func holdsExactly(have, want []PoolSetting) bool {
 	if len(have) < len(want) || !samePools(have[:len(want)], want) {
 		return false
 	}
 	return !slices.ContainsFunc(have[len(want):], func(p PoolSetting) bool { return !samePools([]PoolSetting{p}, want[:1]) })
 }
 
-// hidden reports whether a device leaves a password out, or shows stars for it.
-func hidden(password string) bool { return strings.Trim(password, "*") == "" }
+// isMasked reports whether a device leaves a password out, or shows stars for it.
+func isMasked(password string) bool { return strings.Trim(password, "*") == "" }
 
-// secure reports whether an address asks for TLS, however it is spelled.
-func secure(url string) bool {
+// usesTLS reports whether an address asks for TLS, however it is spelled.
+func usesTLS(url string) bool {
 	scheme, _, _ := strings.Cut(strings.ToLower(url), "://")
 	return strings.Contains(scheme, "ssl") || strings.Contains(scheme, "tls")
 }
@@ -56,23 +56,23 @@ func secure(url string) bool {
 // SameEndpoint compares pool addresses without their scheme and path.
 func SameEndpoint(a, b string) bool { return parse.Endpoint(a) == parse.Endpoint(b) }
 
-// lever is how one family is steered. settings reads what is set; write brings
+// controller is how one family is steered. settings reads what is set; write brings
 // the device from one to another, touching only what differs.
-type lever interface {
+type controller interface {
 	settings(ctx context.Context) (Settings, error)
 	write(ctx context.Context, from, to Settings) error
 }
 
-// lever finds the way to steer a device. Denied: its family is read-only.
-func (m *Miner) lever() (lever, error) {
+// controller finds the way to steer a device. Denied: its family is read-only.
+func (m *Miner) controller() (controller, error) {
 	if open := protocols[m.Identity.Family].controller; open != nil {
 		return open(m), nil
 	}
 	return nil, workload.Errorf(workload.Denied, "%s is read-only: Sluice does not steer %s", m.Host, m.Identity.Family)
 }
 
-func password(p PoolSetting) string {
-	if hidden(p.Password) {
+func passwordOrDefault(p PoolSetting) string {
+	if isMasked(p.Password) {
 		return "x"
 	}
 	return p.Password
@@ -102,8 +102,8 @@ func (m *Miner) readSettings(ctx context.Context) (Settings, error) {
 // differs reports whether an order changes a value that may be unknown.
 func differs[T comparable](from, to *T) bool { return to != nil && (from == nil || *from != *to) }
 
-// plainFields refuses what a list with commas cannot carry, before anything is sent.
-func plainFields(pools []PoolSetting) error {
+// rejectCommas refuses what a list with commas cannot carry, before anything is sent.
+func rejectCommas(pools []PoolSetting) error {
 	for _, p := range pools {
 		if strings.Contains(p.URL+p.User+p.Password, ",") {
 			return workload.Errorf(workload.Invalid, "pool %s: a comma in its address, worker or password cannot be set on this miner", parse.Endpoint(p.URL))

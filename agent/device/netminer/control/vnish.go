@@ -20,7 +20,7 @@ func (v vnish) login(ctx context.Context) error {
 		return workload.Errorf(workload.Internal, "login: %w", err)
 	}
 	v.m.web.token = ""
-	reply, err := v.m.web.must(ctx, http.MethodPost, "/api/v1/unlock", body)
+	reply, err := v.m.web.request(ctx, http.MethodPost, "/api/v1/unlock", body)
 	if err != nil {
 		return err
 	}
@@ -36,8 +36,8 @@ func (v vnish) login(ctx context.Context) error {
 	return nil
 }
 
-// ask sends a request with a token, and logs in where there is none or it is over.
-func (v vnish) ask(ctx context.Context, method, path string, body any) (lenient.Value, error) {
+// request sends a request with a token, and logs in where there is none or it is over.
+func (v vnish) request(ctx context.Context, method, path string, body any) (lenient.Value, error) {
 	var text []byte
 	if body != nil {
 		var err error
@@ -53,12 +53,12 @@ func (v vnish) ask(ctx context.Context, method, path string, body any) (lenient.
 			return lenient.Value{}, err
 		}
 	}
-	reply, err := v.m.web.must(ctx, method, "/api/v1/"+path, text)
+	reply, err := v.m.web.request(ctx, method, "/api/v1/"+path, text)
 	if workload.KindOf(err) == workload.Denied && !fresh {
 		if err := v.login(ctx); err != nil {
 			return lenient.Value{}, err
 		}
-		reply, err = v.m.web.must(ctx, method, "/api/v1/"+path, text)
+		reply, err = v.m.web.request(ctx, method, "/api/v1/"+path, text)
 	}
 	if err != nil || len(reply) == 0 {
 		return lenient.Value{}, err
@@ -71,11 +71,11 @@ func (v vnish) ask(ctx context.Context, method, path string, body any) (lenient.
 }
 
 func (v vnish) settings(ctx context.Context) (Settings, error) {
-	conf, err := v.ask(ctx, http.MethodGet, "settings", nil)
+	conf, err := v.request(ctx, http.MethodGet, "settings", nil)
 	if err != nil {
 		return Settings{}, err
 	}
-	status, err := v.ask(ctx, http.MethodGet, "status", nil)
+	status, err := v.request(ctx, http.MethodGet, "status", nil)
 	if err != nil {
 		return Settings{}, err
 	}
@@ -96,27 +96,27 @@ func (v vnish) settings(ctx context.Context) (Settings, error) {
 	return s, nil
 }
 
-// step finds the preset of most watts within a target.
-func (v vnish) step(ctx context.Context, watts int64) (int64, error) {
-	list, err := v.ask(ctx, http.MethodGet, "autotune/presets", nil)
+// presetWithin finds the preset of most watts within a target.
+func (v vnish) presetWithin(ctx context.Context, watts int64) (int64, error) {
+	list, err := v.request(ctx, http.MethodGet, "autotune/presets", nil)
 	if err != nil {
 		return 0, err
 	}
-	best, least := int64(0), int64(0)
+	best, lowest := int64(0), int64(0)
 	for _, p := range list.List() {
 		n, ok := p.Get("name").Int()
 		if !ok || n <= 0 || p.Get("modded_psu_required").True() {
 			continue
 		}
-		if least == 0 || n < least {
-			least = n
+		if lowest == 0 || n < lowest {
+			lowest = n
 		}
 		if n <= watts {
 			best = max(best, n)
 		}
 	}
 	if best == 0 {
-		return 0, workload.Errorf(workload.Invalid, "%s has no preset within %d W; the least is %d W", v.m.Host, watts, least)
+		return 0, workload.Errorf(workload.Invalid, "%s has no preset within %d W; the least is %d W", v.m.Host, watts, lowest)
 	}
 	return best, nil
 }
@@ -128,7 +128,7 @@ func (v vnish) write(ctx context.Context, from, to Settings) error {
 		for i := range pools {
 			pools[i] = map[string]string{"url": "", "user": "", "pass": ""}
 			if i < len(to.Pools) {
-				pools[i] = map[string]string{"url": to.Pools[i].URL, "user": to.Pools[i].User, "pass": password(to.Pools[i])}
+				pools[i] = map[string]string{"url": to.Pools[i].URL, "user": to.Pools[i].User, "pass": passwordOrDefault(to.Pools[i])}
 			}
 		}
 		miner["pools"] = pools
@@ -142,7 +142,7 @@ func (v vnish) write(ctx context.Context, from, to Settings) error {
 	}
 	restart := false
 	if len(miner) > 0 {
-		saved, err := v.ask(ctx, http.MethodPost, "settings", map[string]any{"miner": miner})
+		saved, err := v.request(ctx, http.MethodPost, "settings", map[string]any{"miner": miner})
 		if err != nil {
 			return err
 		}
@@ -150,26 +150,26 @@ func (v vnish) write(ctx context.Context, from, to Settings) error {
 	}
 	switch {
 	case differs(from.Asleep, to.Asleep):
-		_, err := v.ask(ctx, http.MethodPost, map[bool]string{true: "mining/stop", false: "mining/start"}[*to.Asleep], nil)
+		_, err := v.request(ctx, http.MethodPost, map[bool]string{true: "mining/stop", false: "mining/start"}[*to.Asleep], nil)
 		return err
 	case restart:
-		_, err := v.ask(ctx, http.MethodPost, "mining/restart", nil)
+		_, err := v.request(ctx, http.MethodPost, "mining/restart", nil)
 		return err
 	}
 	return nil
 }
 
 func (v vnish) reboot(ctx context.Context) error {
-	_, err := v.ask(ctx, http.MethodPost, "system/reboot", nil)
-	return silent(err)
+	_, err := v.request(ctx, http.MethodPost, "system/reboot", nil)
+	return ignoreNoAnswer(err)
 }
 
 // locate turns the light over where it is not as wanted: the order only switches.
 func (v vnish) locate(ctx context.Context, on bool) error {
-	status, err := v.ask(ctx, http.MethodGet, "status", nil)
+	status, err := v.request(ctx, http.MethodGet, "status", nil)
 	if err != nil || status.Get("find_miner").True() == on {
 		return err
 	}
-	_, err = v.ask(ctx, http.MethodPost, "find-miner", map[string]bool{"on": on})
+	_, err = v.request(ctx, http.MethodPost, "find-miner", map[string]bool{"on": on})
 	return err
 }

@@ -16,7 +16,7 @@ func (w whatsminer2) write(ctx context.Context, from, to Settings) error {
 			n := strconv.Itoa(i + 1)
 			params["pool"+n], params["worker"+n], params["passwd"+n] = "", "", ""
 			if i < len(to.Pools) {
-				params["pool"+n], params["worker"+n], params["passwd"+n] = to.Pools[i].URL, to.Pools[i].User, password(to.Pools[i])
+				params["pool"+n], params["worker"+n], params["passwd"+n] = to.Pools[i].URL, to.Pools[i].User, passwordOrDefault(to.Pools[i])
 			}
 		}
 		if err := w.m.v2Order(ctx, "update_pools", params); err != nil {
@@ -45,7 +45,7 @@ func (w whatsminer3) write(ctx context.Context, from, to Settings) error {
 	if !samePools(from.Pools, to.Pools) {
 		var pools []map[string]string
 		for _, p := range to.Pools[:min(len(to.Pools), 3)] {
-			pools = append(pools, map[string]string{"pool": p.URL, "worker": p.User, "passwd": password(p)})
+			pools = append(pools, map[string]string{"pool": p.URL, "worker": p.User, "passwd": passwordOrDefault(p)})
 		}
 		if err := w.m.v3Order(ctx, "set.miner.pools", pools, true); err != nil {
 			return err
@@ -63,28 +63,28 @@ func (w whatsminer3) write(ctx context.Context, from, to Settings) error {
 }
 
 func (w whatsminer2) reboot(ctx context.Context) error {
-	return silent(w.m.v2Order(ctx, "reboot", nil))
+	return ignoreNoAnswer(w.m.v2Order(ctx, "reboot", nil))
 }
 
 func (w whatsminer2) locate(ctx context.Context, on bool) error {
 	if !on {
 		return w.m.v2Order(ctx, "set_led", map[string]any{"param": "auto"})
 	}
-	return w.m.v2Order(ctx, "set_led", light())
+	return w.m.v2Order(ctx, "set_led", blinkPattern())
 }
 
-// light blinks red, in milliseconds.
-func light() map[string]any {
+// blinkPattern blinks red, in milliseconds.
+func blinkPattern() map[string]any {
 	return map[string]any{"color": "red", "period": 200, "duration": 100, "start": 0}
 }
 
 func (w whatsminer3) reboot(ctx context.Context) error {
-	return silent(w.m.v3Order(ctx, "set.system.reboot", nil, false))
+	return ignoreNoAnswer(w.m.v3Order(ctx, "set.system.reboot", nil, false))
 }
 
 func (w whatsminer3) locate(ctx context.Context, on bool) error {
 	if !on {
 		return w.m.v3Order(ctx, "set.system.led", "auto", false)
 	}
-	return w.m.v3Order(ctx, "set.system.led", []any{light()}, false)
+	return w.m.v3Order(ctx, "set.system.led", []any{blinkPattern()}, false)
 }

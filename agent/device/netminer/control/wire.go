@@ -27,7 +27,7 @@ type Ports struct {
 	V3  int // btminer API 3, 4433
 }
 
-func (p Ports) defaults() Ports {
+func (p Ports) withDefaults() Ports {
 	for to, standard := range map[*int]int{&p.RPC: 4028, &p.Web: 80, &p.TLS: 443, &p.V3: 4433} {
 		if *to == 0 {
 			*to = standard
@@ -39,17 +39,17 @@ func (p Ports) defaults() Ports {
 // Limits of one exchange with a miner. A miner that is slow, silent or never
 // stops costs its own caller these and no more.
 const (
-	dialLimit  = 2 * time.Second
-	replyLimit = 3 * time.Second
-	idleLimit  = time.Second            // without a byte
-	idleRounds = 3                      // then what came must do
-	afterWhole = 120 * time.Millisecond // for the NUL or the close after a whole reply
+	dialTimeout    = 2 * time.Second
+	replyTimeout   = 3 * time.Second
+	idleTimeout    = time.Second            // without a byte
+	idleRounds     = 3                      // then what came must do
+	terminatorWait = 120 * time.Millisecond // for the NUL or the close after a whole reply
 )
 
-// command sends one request of the cgminer API and returns the reply's bytes.
+// exchange sends one request of the cgminer API and returns the reply's bytes.
 // Connections are for one request. Unavailable: no connection, or no byte.
-func command(ctx context.Context, host string, port int, request []byte) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit(ctx)+dialLimit)
+func exchange(ctx context.Context, host string, port int, request []byte) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout(ctx)+dialTimeout)
 	defer cancel()
 	conn, err := dial(ctx, host, port)
 	if err != nil {
@@ -58,7 +58,7 @@ func command(ctx context.Context, host string, port int, request []byte) ([]byte
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
-	conn.SetWriteDeadline(time.Now().Add(idleLimit))
+	conn.SetWriteDeadline(time.Now().Add(idleTimeout))
 	if _, err := conn.Write(request); err != nil {
 		return nil, workload.Errorf(workload.Unavailable, "%s does not take a request: %w", host, err)
 	}
@@ -84,14 +84,14 @@ func dial(ctx context.Context, host string, port int) (net.Conn, error) {
 // idle seconds, too many bytes, or the deadline; what came before is returned.
 func readReply(ctx context.Context, conn net.Conn) ([]byte, error) {
 	var body []byte
-	var scan balance
+	var scan replyScanner
 	buf := make([]byte, 16<<10)
 	for idle := 0; idle < idleRounds; {
-		wait := idleLimit
-		if scan.whole {
-			wait = afterWhole
+		wait := idleTimeout
+		if scan.balanced {
+			wait = terminatorWait
 		} else if len(body) == 0 {
-			wait = answerLimit(ctx) / idleRounds
+			wait = answerTimeout(ctx) / idleRounds
 		}
 		deadline := time.Now().Add(wait)
 		if end, ok := ctx.Deadline(); ok && end.Before(deadline) {
@@ -107,7 +107,7 @@ func readReply(ctx context.Context, conn net.Conn) ([]byte, error) {
 		case err == nil:
 			idle = 0
 		case errors.Is(err, os.ErrDeadlineExceeded) && ctx.Err() == nil:
-			if scan.whole {
+			if scan.balanced {
 				return body, nil
 			}
 			idle++
@@ -118,17 +118,17 @@ func readReply(ctx context.Context, conn net.Conn) ([]byte, error) {
 	return body, os.ErrDeadlineExceeded
 }
 
-// balance follows the brackets of a reply as it arrives, so that a peer that
+// replyScanner follows the brackets of a reply as it arrives, so that a peer that
 // neither ends with NUL nor closes is not waited for.
-type balance struct {
-	depth           int
-	inside, escaped bool // of a string
-	began           bool
-	whole           bool // as many brackets closed as opened
-	ended           bool // NUL seen after something
+type replyScanner struct {
+	depth             int
+	inString, escaped bool // of a string
+	began             bool
+	balanced          bool // as many brackets closed as opened
+	ended             bool // NUL seen after something
 }
 
-func (s *balance) add(data []byte) {
+func (s *replyScanner) add(data []byte) {
 	for _, c := range data {
 		switch {
 		case s.ended:
@@ -138,15 +138,15 @@ func (s *balance) add(data []byte) {
 			continue
 		case s.escaped:
 			s.escaped = false
-		case s.inside:
+		case s.inString:
 			switch c {
 			case '\\':
 				s.escaped = true
 			case '"':
-				s.inside = false
+				s.inString = false
 			}
 		case c == '"':
-			s.inside = true
+			s.inString = true
 		case c == '{' || c == '[':
 			s.depth++
 		case c == '}' || c == ']':
@@ -154,7 +154,7 @@ func (s *balance) add(data []byte) {
 		}
 		if c > ' ' {
 			s.began = true
-			s.whole = s.depth <= 0 && !s.inside
+			s.balanced = s.depth <= 0 && !s.inString
 		}
 	}
 }
@@ -162,9 +162,9 @@ func (s *balance) add(data []byte) {
 // retryBelow: a reply of this size is no accident of timing.
 const retryBelow = 256 << 10
 
-// ask sends a JSON command with an optional parameter. A reply that begins in
+// cgminerRequest sends a JSON command with an optional parameter. A reply that begins in
 // its middle, as btminer's does with many errors, is asked for once more.
-func ask(ctx context.Context, host string, port int, name, parameter string) ([]byte, error) {
+func cgminerRequest(ctx context.Context, host string, port int, name, parameter string) ([]byte, error) {
 	request := map[string]string{"command": name}
 	if parameter != "" {
 		request["parameter"] = parameter
@@ -173,17 +173,17 @@ func ask(ctx context.Context, host string, port int, name, parameter string) ([]
 	if err != nil {
 		return nil, workload.Errorf(workload.Internal, "request %s: %w", name, err)
 	}
-	body, err := command(ctx, host, port, text)
-	if err == nil && len(body) < retryBelow && !usable(body) && ctx.Err() == nil && parameter == "" { // an order is not given twice
-		if again, err := command(ctx, host, port, text); err == nil {
+	body, err := exchange(ctx, host, port, text)
+	if err == nil && len(body) < retryBelow && !isComplete(body) && ctx.Err() == nil && parameter == "" { // an order is not given twice
+		if again, err := exchange(ctx, host, port, text); err == nil {
 			return again, nil
 		}
 	}
 	return body, err
 }
 
-// usable reports whether a reply has its head and its end.
-func usable(body []byte) bool {
+// isComplete reports whether a reply has its head and its end.
+func isComplete(body []byte) bool {
 	if text := bytes.Trim(body, " \t\r\n\x00"); len(text) > 0 && text[0] == '{' && json.Valid(text) { // most are, and it costs little
 		return true
 	}
@@ -191,11 +191,11 @@ func usable(body []byte) bool {
 	return err == nil && !r.Truncated
 }
 
-// frame exchanges one length-prefixed message of btminer API 3.
-func frame(ctx context.Context, conn net.Conn, request []byte) ([]byte, error) {
+// exchangeFrame exchanges one length-prefixed message of btminer API 3.
+func exchangeFrame(ctx context.Context, conn net.Conn, request []byte) ([]byte, error) {
 	stop := context.AfterFunc(ctx, func() { conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
-	conn.SetDeadline(time.Now().Add(answerLimit(ctx)))
+	conn.SetDeadline(time.Now().Add(answerTimeout(ctx)))
 	head := binary.LittleEndian.AppendUint32(nil, uint32(len(request)))
 	if _, err := conn.Write(append(head, request...)); err != nil {
 		return nil, workload.Errorf(workload.Unavailable, "the miner does not take a request: %w", err)
@@ -215,10 +215,10 @@ func frame(ctx context.Context, conn net.Conn, request []byte) ([]byte, error) {
 	return body, nil
 }
 
-// order sends a command of the cgminer API with a parameter and says what the miner answered.
+// cgminerOrder sends a command of the cgminer API with a parameter and says what the miner answered.
 // Denied: it refuses. Unavailable: no answer, which some orders never get.
-func (m *Miner) order(ctx context.Context, name, parameter string) (lenient.Value, error) {
-	body, err := ask(ctx, m.Host, m.Ports.RPC, name, parameter)
+func (m *Miner) cgminerOrder(ctx context.Context, name, parameter string) (lenient.Value, error) {
+	body, err := cgminerRequest(ctx, m.Host, m.Ports.RPC, name, parameter)
 	if err != nil {
 		return lenient.Value{}, err
 	}

@@ -111,7 +111,7 @@ func TestRecordingsOverTheWire(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			want, err := parse.Parse(body)
+			want, err := parse.Replies(body)
 			if err != nil {
 				t.Fatal(err)
 			}

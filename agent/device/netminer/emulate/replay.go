@@ -55,7 +55,7 @@ func Load(dir string) (list []*Replay, skipped []string, err error) {
 
 // NewReplay makes a device of one recorded reply.
 func NewReplay(name string, body []byte) (*Replay, error) {
-	report, err := parse.Parse(body)
+	report, err := parse.Replies(body)
 	if err != nil {
 		return nil, err
 	}

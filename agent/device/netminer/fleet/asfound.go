@@ -10,15 +10,15 @@ import (
 
 // WorkAsFound implements device.Rester.
 func (d *Driver) WorkAsFound(uuid string, allowed bool) {
-	d.fleet.each(uuid, func(k *known, _ time.Time) {
-		r := &k.rest
+	d.fleet.each(uuid, func(k *entry, _ time.Time) {
+		r := &k.sleep
 		switch {
 		case allowed == r.asFound:
 			return
 		case allowed:
-			r.held, r.restored, r.restoreTried = false, false, time.Time{}
-			notify(d.fleet.stir)
-		case r.telling && r.restoring:
+			r.wasControlled, r.restored, r.restoreTried = false, false, time.Time{}
+			notify(d.fleet.wakeup)
+		case r.sending && r.restoring:
 			r.stop()
 		}
 		r.asFound = allowed
@@ -26,28 +26,28 @@ func (d *Driver) WorkAsFound(uuid string, allowed bool) {
 }
 
 // restoreDue reports whether the fleet should now undo what Sluice did to a machine.
-func (k *known) restoreDue(now time.Time) bool {
-	r, pause := k.rest, lullEvery
-	if r.denied {
-		pause = loginEvery
+func (k *entry) restoreDue(now time.Time) bool {
+	r, pause := k.sleep, retryInterval
+	if r.loginDenied {
+		pause = loginRetryInterval
 	}
 	wanted := r.asFound && !r.restored && r.ordered.IsZero() && r.mining.IsZero()
-	return wanted && !r.telling && now.Sub(r.restoreTried) > pause && k.err == nil && k.miner.Controllable()
+	return wanted && !r.sending && now.Sub(r.restoreTried) > pause && k.err == nil && k.miner.Controllable()
 }
 
 // restore returns one machine to the state in which it was found, in the background. The caller holds f.mu.
-func (f *Fleet) restore(ctx context.Context, k *known, now time.Time) {
+func (f *Fleet) restore(ctx context.Context, k *entry, now time.Time) {
 	ctx, stop := context.WithCancel(ctx)
-	k.rest.telling, k.rest.restoring, k.rest.stop, k.rest.restoreTried = true, true, stop, now
-	miner := f.machine(k)
-	miner.Turns = f.places.tell
-	slept := k.rest.slept
+	k.sleep.sending, k.sleep.restoring, k.sleep.stop, k.sleep.restoreTried = true, true, stop, now
+	miner := f.minerFor(k)
+	miner.Turns = f.slots.order
+	slept := k.sleep.slept
 	f.done.Go(func() {
 		defer stop()
-		owed := slept || miner.Altered()
+		needed := slept || miner.ChangedBySluice()
 		var err error
-		if owed {
-			f.waking(k)
+		if needed {
+			f.markWaking(k)
 			err = miner.Restore(ctx, control.Watch{Every: min(2*time.Second, f.config.PollEvery)})
 		}
 		f.mu.Lock()
@@ -55,28 +55,28 @@ func (f *Fleet) restore(ctx context.Context, k *known, now time.Time) {
 		if k.name() != miner.UUID {
 			return // Another machine has taken the address.
 		}
-		k.rest.telling, k.rest.restoring = false, false
+		k.sleep.sending, k.sleep.restoring = false, false
 		if err == nil {
-			k.rest.restored, k.rest.slept = true, false
+			k.sleep.restored, k.sleep.slept = true, false
 		} else if !errors.Is(ctx.Err(), context.Canceled) {
-			k.rest.denied = control.IsLoginError(control.MarkLoginError(err))
+			k.sleep.loginDenied = control.IsLoginError(control.MarkLoginError(err))
 			f.config.Log.Error("the miner does not return to its own work", "address", miner.Host, "error", err)
 		}
-		if owed {
-			k.next = f.config.Now()
+		if needed {
+			k.nextRead = f.config.Now()
 		}
 	})
 }
 
-// waking notes that a machine may hash from now on, whatever its last report says.
-func (f *Fleet) waking(k *known) {
+// markWaking notes that a machine may hash from now on, whatever its last report says.
+func (f *Fleet) markWaking(k *entry) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	k.rest.woken = f.config.Now()
+	k.sleep.woken = f.config.Now()
 }
 
 // WorkingWatts implements device.Rester.
 func (d *Driver) WorkingWatts(uuid string) (watts int64) {
-	d.fleet.each(uuid, func(k *known, _ time.Time) { watts = k.rest.watts })
+	d.fleet.each(uuid, func(k *entry, _ time.Time) { watts = k.sleep.watts })
 	return watts
 }

@@ -79,7 +79,7 @@ func TestAMachineThatWasTakenOverWakesForItsOwnPools(t *testing.T) {
 		t.Fatal(err)
 	}
 	ours := []control.PoolSetting{{URL: "stratum+tcp://ours.example:3333", User: "us"}}
-	if err := miner.Tell(t.Context(), control.Order{Asleep: new(true), Pools: ours}); err != nil {
+	if err := miner.Send(t.Context(), control.Order{Asleep: new(true), Pools: ours}); err != nil {
 		t.Fatal(err)
 	}
 	d.(device.Rester).WorkAsFound(m.UUID(), true)

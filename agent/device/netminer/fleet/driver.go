@@ -21,13 +21,13 @@ func (d *Driver) Joined() <-chan struct{} { return d.fleet.joined }
 // and of those it only observes. They are two so that a Miner document can name
 // the first alone: for the others there is nothing to decide.
 func (f *Fleet) Drivers() []device.Driver {
-	return []device.Driver{&Driver{fleet: f, steered: true}, &Driver{fleet: f}}
+	return []device.Driver{&Driver{fleet: f, controlled: true}, &Driver{fleet: f}}
 }
 
 // Driver is the device.Driver of one part of a fleet.
 type Driver struct {
-	fleet   *Fleet
-	steered bool
+	fleet      *Fleet
+	controlled bool
 }
 
 var (
@@ -44,21 +44,21 @@ var (
 
 // The names of the drivers.
 const (
-	Steered  = "netminer"
-	Observed = "netminer-observed"
+	ControlledDriver = "netminer"
+	ObservedDriver   = "netminer-observed"
 )
 
 // Name implements device.Driver.
 func (d *Driver) Name() string {
-	if d.steered {
-		return Steered
+	if d.controlled {
+		return ControlledDriver
 	}
-	return Observed
+	return ObservedDriver
 }
 
-// mine reports whether a miner belongs to this driver.
-func (d *Driver) mine(k known) bool {
-	return d.steered == k.miner.Controllable()
+// owns reports whether a miner belongs to this driver.
+func (d *Driver) owns(k entry) bool {
+	return d.controlled == k.miner.Controllable()
 }
 
 // Discover implements device.Driver. The first call waits for the first scan
@@ -72,12 +72,12 @@ func (d *Driver) Discover(ctx context.Context) ([]workload.Device, error) {
 	}
 	var late error
 	select {
-	case <-d.fleet.first:
+	case <-d.fleet.ready:
 	default:
 		timer := time.NewTimer(device.DefaultLimit * 2 / 3)
 		defer timer.Stop()
 		select {
-		case <-d.fleet.first:
+		case <-d.fleet.ready:
 		case <-timer.C:
 			late = workload.Errorf(workload.Unavailable, "the first scan for miners is still under way")
 		case <-ctx.Done():
@@ -88,16 +88,16 @@ func (d *Driver) Discover(ctx context.Context) ([]workload.Device, error) {
 	seen := map[string]bool{}
 	for _, k := range d.fleet.list() {
 		name := k.name()
-		if name == "" || seen[name] || !d.mine(k) {
+		if name == "" || seen[name] || !d.owns(k) {
 			continue
 		}
 		seen[name] = true
-		dev := d.fleet.told(&k)
-		if dev.UUID = name; k.twin != "" {
-			dev.Note = "answers with the same MAC as " + k.twin + "; it is known by its address"
+		dev := d.fleet.describe(&k)
+		if dev.UUID = name; k.duplicateOf != "" {
+			dev.Note = "answers with the same MAC as " + k.duplicateOf + "; it is known by its address"
 		}
 		dev.Driver, dev.Seat = d.Name(), d.fleet.config.Places.For(k.addr, k.report.MAC)
-		if k.err != nil && k.left.IsZero() && d.fleet.config.Now().Sub(k.at) > lostAfter {
+		if k.err != nil && k.displacedAt.IsZero() && d.fleet.config.Now().Sub(k.readAt) > failingAfter {
 			// Until then it is unknown, as its samples say: devices restart.
 			dev.Health, dev.Note = workload.Failing, k.err.Error()
 		}
@@ -109,7 +109,7 @@ func (d *Driver) Discover(ctx context.Context) ([]workload.Device, error) {
 	return out, nil
 }
 
-func observedNote(k known) string {
+func observedNote(k entry) string {
 	if !k.miner.Identity.Family.Controllable() {
 		return "mines by itself; Sluice only reads " + cmp.Or(k.report.Firmware, string(k.report.Family))
 	}
@@ -131,14 +131,14 @@ func (d *Driver) Sample(_ context.Context, uuid string) (workload.Sample, error)
 	unknown := workload.UnknownSample("", workload.Instant(now.UnixMilli()))
 	k, ok := d.fleet.find(uuid)
 	switch {
-	case !ok || !d.mine(k):
+	case !ok || !d.owns(k):
 		return unknown, workload.Errorf(workload.NotFound, "no miner %q", uuid)
 	case k.err != nil:
 		return unknown, k.err
-	case now.Sub(k.at) > d.fleet.stale():
-		return unknown, workload.Errorf(workload.Unavailable, "%s was last read %v ago", k.addr, now.Sub(k.at).Round(time.Second))
+	case now.Sub(k.readAt) > d.fleet.maxReadingAge():
+		return unknown, workload.Errorf(workload.Unavailable, "%s was last read %v ago", k.addr, now.Sub(k.readAt).Round(time.Second))
 	}
-	s := k.report.Sample(workload.Instant(k.at.UnixMilli()))
+	s := k.report.Sample(workload.Instant(k.readAt.UnixMilli()))
 	s.Arrived = workload.Instant(k.arrived.UnixMilli())
 	s.Setting, s.Rated = k.report.Setting()
 	return s, nil
@@ -147,18 +147,18 @@ func (d *Driver) Sample(_ context.Context, uuid string) (workload.Sample, error)
 // Equip implements device.Equipper: what a process needs to steer the miner.
 func (d *Driver) Equip(uuid string) ([]string, error) {
 	k, ok := d.fleet.find(uuid)
-	if !ok || !d.mine(k) {
+	if !ok || !d.owns(k) {
 		return nil, workload.Errorf(workload.NotFound, "no miner %q", uuid)
 	}
-	if !d.steered {
+	if !d.controlled {
 		return nil, workload.Errorf(workload.Denied, "%s: %s", k.addr, observedNote(k))
 	}
-	return d.fleet.machine(&k).Environment(), nil
+	return d.fleet.minerFor(&k).Environment(), nil
 }
 
 // Observed implements device.Observer.
 func (d *Driver) Observed(uuid string) string {
-	if k, ok := d.fleet.find(uuid); ok && !d.steered && d.mine(k) {
+	if k, ok := d.fleet.find(uuid); ok && !d.controlled && d.owns(k) {
 		return observedNote(k)
 	}
 	return ""
@@ -172,22 +172,22 @@ func (d *Driver) Close() error {
 
 // Identify implements device.Identifier.
 func (d *Driver) Identify(ctx context.Context, uuid string, on bool) error {
-	return d.byHand(uuid, func(m *control.Miner) error { return m.Locate(ctx, on) })
+	return d.withMiner(uuid, func(m *control.Miner) error { return m.Locate(ctx, on) })
 }
 
 // Restart implements device.Restarter.
 func (d *Driver) Restart(ctx context.Context, uuid string) error {
-	return d.byHand(uuid, func(m *control.Miner) error { return m.Reboot(ctx) })
+	return d.withMiner(uuid, func(m *control.Miner) error { return m.Reboot(ctx) })
 }
 
-// byHand does something to a device beside all that reads and steers it.
-func (d *Driver) byHand(uuid string, do func(*control.Miner) error) error {
+// withMiner does something to a device beside all that reads and steers it.
+func (d *Driver) withMiner(uuid string, do func(*control.Miner) error) error {
 	k, ok := d.fleet.find(uuid)
 	switch {
-	case !ok || !d.mine(k):
+	case !ok || !d.owns(k):
 		return workload.Errorf(workload.NotFound, "no miner %q", uuid)
-	case !d.steered:
+	case !d.controlled:
 		return workload.Errorf(workload.Denied, "%s: %s", k.addr, observedNote(k))
 	}
-	return do(d.fleet.machine(&k))
+	return do(d.fleet.minerFor(&k))
 }

@@ -78,7 +78,7 @@ func TestObservedDevicesAreNotEquipped(t *testing.T) {
 	set := device.NewSet("n1", drivers, nil, 0)
 	set.Discover(t.Context())
 	list := set.Devices()
-	if len(list) != 1 || list[0].Driver != fleet.Observed || list[0].Health != workload.Healthy || !strings.Contains(set.Observed(list[0].ID), "no login") || list[0].Model != "Antminer S19 Pro" {
+	if len(list) != 1 || list[0].Driver != fleet.ObservedDriver || list[0].Health != workload.Healthy || !strings.Contains(set.Observed(list[0].ID), "no login") || list[0].Model != "Antminer S19 Pro" {
 		t.Fatalf("%+v", list)
 	}
 	if _, own, err := set.Equip(list[0].ID); !own || workload.KindOf(err) != workload.Denied {
@@ -96,7 +96,7 @@ func TestEnvironmentCarriesAMiner(t *testing.T) {
 	set := device.NewSet("n1", f.Drivers(), nil, 0)
 	set.Discover(t.Context())
 	list := set.Devices()
-	if len(list) != 1 || list[0].Driver != fleet.Steered || list[0].Health != workload.Healthy {
+	if len(list) != 1 || list[0].Driver != fleet.ControlledDriver || list[0].Health != workload.Healthy {
 		t.Fatalf("%+v", list)
 	}
 	env, own, err := set.Equip(list[0].ID)

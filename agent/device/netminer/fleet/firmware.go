@@ -22,11 +22,11 @@ func (w firmware) update(r *parse.Report) firmware {
 	return firmware{cmp.Or(r.Version, w.Version), cmp.Or(r.Algorithm, w.Algorithm)}
 }
 
-// keepFirmware updates the firmware of a machine after a full reading. The memory holds it too,
+// saveFirmware updates the firmware of a machine after a full reading. The memory holds it too,
 // because the next agent may find the machine asleep.
-func (f *Fleet) keepFirmware(k *known, report *parse.Report) {
+func (f *Fleet) saveFirmware(k *entry, report *parse.Report) {
 	f.mu.Lock()
-	m, before, named := f.machine(k), k.firmware, k.uuid != ""
+	m, before, named := f.minerFor(k), k.firmware, k.uuid != ""
 	f.mu.Unlock()
 	if !named {
 		return

@@ -33,8 +33,8 @@ func TestFirmwareOutlivesTheAgent(t *testing.T) {
 	f := &Fleet{config: Config{Memory: control.Memory(t.TempDir()), Log: slog.New(slog.DiscardHandler)}}
 	want := firmware{"1.0", "scrypt"}
 	for _, report := range []parse.Report{{Version: "1.0", Algorithm: "scrypt", State: parse.StateMining}, {State: parse.StateAsleep}} {
-		k := &known{uuid: "asic-1", miner: control.NewMiner("127.0.0.1", control.Ports{}, control.Identity{Family: parse.Antminer}, control.Login{})}
-		f.keepFirmware(k, &report)
+		k := &entry{uuid: "asic-1", miner: control.NewMiner("127.0.0.1", control.Ports{}, control.Identity{Family: parse.Antminer}, control.Login{})}
+		f.saveFirmware(k, &report)
 		if k.firmware != want {
 			t.Errorf("%s: got %+v, want %+v", report.State, k.firmware, want)
 		}

@@ -39,56 +39,56 @@ type Fleet struct {
 	config          Config
 	cancel          context.CancelFunc
 	done            sync.WaitGroup
-	first           chan struct{} // closed after the first scan and reading
-	places          places
-	stir            chan struct{} // wakes the loop: some device's turn has come early
+	ready           chan struct{} // closed after the first scan and reading
+	slots           slots
+	wakeup          chan struct{} // wakes the loop: some device's turn has come early
 	settled, joined chan struct{} // see device.Herald
 
-	mu       sync.Mutex
-	closed   bool
-	known    map[netip.Addr]*known
-	named    map[string][]*known   // by UUID
-	away     map[string]*known     // by UUID: machines whose address another has taken
-	others   map[netip.Addr]string // addresses that give no device, with the reason
-	expected map[netip.Addr]bool
+	mu            sync.Mutex
+	closed        bool
+	entries       map[netip.Addr]*entry
+	byUUID        map[string][]*entry   // by UUID
+	displaced     map[string]*entry     // by UUID: machines whose address another has taken
+	unusableAddrs map[netip.Addr]string // addresses that give no device, with the reason
+	expected      map[netip.Addr]bool
 }
 
-// known is one miner and what it last said.
-type known struct {
+// entry is one miner and what it last said.
+type entry struct {
 	addr   netip.Addr
 	miner  *control.Miner
 	uuid   string // settled by the first report; hardware at an address may change
 	report parse.Report
-	at     time.Time // of the report
+	readAt time.Time // of the report
 	err    error     // of the newest reading
-	rest   rest
+	sleep  sleepState
 
 	firmware firmware
 
-	next    time.Time // when it is read again
-	reading bool
-	pulses  int // readings since it was last asked for all that it tells
-	looks   int
-	unnamed time.Time // of the first reading without its MAC, though it may have one
-	since   time.Time // when it was given its uuid
-	twin    string    // the address of another that answers with the same MAC
-	uneven  time.Time // since when its boards do not do alike
+	nextRead        time.Time // when it is read again
+	reading         bool
+	refreshes       int // readings since it was last asked for all that it tells
+	polls           int
+	noMACSince      time.Time // of the first reading without its MAC, though it may have one
+	namedAt         time.Time // when it was given its uuid
+	duplicateOf     string    // the address of another that answers with the same MAC
+	boardFaultSince time.Time // since when its boards do not do alike
 
-	arrived  time.Time // when it was given its uuid, or came back after a silence
-	proved   time.Time // when the newest reading began that told its MAC
-	doubted  bool      // its next reading has to tell who it is
-	refitted bool      // the address was found to be of another family since its last report
-	left     time.Time // when another machine took its address, which is then no longer its own
+	arrived       time.Time // when it was given its uuid, or came back after a silence
+	macSeenAt     time.Time // when the newest reading began that told its MAC
+	needsIdentity bool      // its next reading has to tell who it is
+	familyChanged bool      // the address was found to be of another family since its last report
+	displacedAt   time.Time // when another machine took its address, which is then no longer its own
 }
 
-// unevenFor is how many times PollEvery the boards of a device may differ before it is ill for it:
+// boardFaultPolls is how many times PollEvery the boards of a device may differ before it is ill for it:
 // those of one that was woken start one after the other.
-const unevenFor = 12
+const boardFaultPolls = 12
 
-// told is what a device is listed as; f.mu need not be held.
-func (f *Fleet) told(k *known) workload.Device {
+// describe is what a device is listed as; f.mu need not be held.
+func (f *Fleet) describe(k *entry) workload.Device {
 	report := k.report
-	if f.config.Now().Sub(k.uneven) < unevenFor*f.config.PollEvery {
+	if f.config.Now().Sub(k.boardFaultSince) < boardFaultPolls*f.config.PollEvery {
 		report.Errors = slices.DeleteFunc(slices.Clone(report.Errors), parse.IsBoardFault)
 	}
 	d := report.Device(k.addr.String())
@@ -107,10 +107,10 @@ func Start(config Config) *Fleet {
 	if config.Log == nil {
 		config.Log = slog.New(slog.DiscardHandler)
 	}
-	ctx, cancel := context.WithCancel(control.Through(context.Background(), config.Dial))
-	f := &Fleet{config: config, cancel: cancel, first: make(chan struct{}), places: newPlaces(), stir: make(chan struct{}, 1),
-		settled: make(chan struct{}, 1), joined: make(chan struct{}, 1), others: map[netip.Addr]string{}, known: map[netip.Addr]*known{}, named: map[string][]*known{},
-		away: map[string]*known{}, expected: map[netip.Addr]bool{}}
+	ctx, cancel := context.WithCancel(control.WithDialer(context.Background(), config.Dial))
+	f := &Fleet{config: config, cancel: cancel, ready: make(chan struct{}), slots: newSlots(), wakeup: make(chan struct{}, 1),
+		settled: make(chan struct{}, 1), joined: make(chan struct{}, 1), unusableAddrs: map[netip.Addr]string{}, entries: map[netip.Addr]*entry{}, byUUID: map[string][]*entry{},
+		displaced: map[string]*entry{}, expected: map[netip.Addr]bool{}}
 	for _, addr := range config.Expected {
 		f.expected[addr] = true
 	}
@@ -128,25 +128,25 @@ func Start(config Config) *Fleet {
 }
 
 func (f *Fleet) run(ctx context.Context) {
-	look := time.NewTicker(min(max(lookEvery, f.config.PollEvery/50), f.config.PollEvery))
-	defer look.Stop()
+	tick := time.NewTicker(min(max(tickInterval, f.config.PollEvery/50), f.config.PollEvery))
+	defer tick.Stop()
 	f.scan(ctx)
-	scan := time.NewTimer(f.scanAfter())
+	scan := time.NewTimer(f.scanInterval())
 	defer scan.Stop()
 	scanned := make(chan struct{}, 1)
-	patience := time.NewTimer(control.ReadTimeout)
-	defer patience.Stop()
+	timeout := time.NewTimer(control.ReadTimeout)
+	defer timeout.Stop()
 	ready := false // Discover waits no more
 	becomeReady := func() {
 		if !ready {
 			ready = true
-			patience.Stop()
-			close(f.first)
+			timeout.Stop()
+			close(f.ready)
 			notify(f.joined)
 		}
 	}
 	for {
-		f.lull(ctx)
+		f.sendDueOrders(ctx)
 		f.poll(ctx)
 		if !ready && f.allRead() {
 			becomeReady()
@@ -154,7 +154,7 @@ func (f *Fleet) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-patience.C: // one that never answers is not waited for
+		case <-timeout.C: // one that never answers is not waited for
 			becomeReady()
 		case <-scan.C: // beside the readings
 			f.done.Go(func() {
@@ -162,9 +162,9 @@ func (f *Fleet) run(ctx context.Context) {
 				scanned <- struct{}{}
 			})
 		case <-scanned:
-			scan.Reset(f.scanAfter())
-		case <-look.C:
-		case <-f.stir:
+			scan.Reset(f.scanInterval())
+		case <-tick.C:
+		case <-f.wakeup:
 		}
 	}
 }
@@ -172,36 +172,36 @@ func (f *Fleet) run(ctx context.Context) {
 // A miner that joins while a ban holds has to be found soon, and an address that nobody
 // answers at costs some packets each time.
 const (
-	scanSoonest = 30 * time.Second
-	scanLatest  = 10 * time.Minute
-	scanEach    = 50 * time.Millisecond
+	minScanInterval     = 30 * time.Second
+	maxScanInterval     = 10 * time.Minute
+	scanIntervalPerAddr = 50 * time.Millisecond
 )
 
-// scanAfter is how long after a scan the next one begins.
-func (f *Fleet) scanAfter() time.Duration {
+// scanInterval is how long after a scan the next one begins.
+func (f *Fleet) scanInterval() time.Duration {
 	if f.config.ScanEvery > 0 {
 		return f.config.ScanEvery
 	}
-	return min(max(time.Duration(len(f.open()))*scanEach, scanSoonest), scanLatest)
+	return min(max(time.Duration(len(f.addrsToScan()))*scanIntervalPerAddr, minScanInterval), maxScanInterval)
 }
 
-// open lists the addresses that hold no miner we can read.
-func (f *Fleet) open() []netip.Addr {
+// addrsToScan lists the addresses that hold no miner we can read.
+func (f *Fleet) addrsToScan() []netip.Addr {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var open []netip.Addr
 	for _, a := range f.config.Targets {
-		if k := f.known[a]; k == nil || k.err != nil {
+		if k := f.entries[a]; k == nil || k.err != nil {
 			open = append(open, a)
 		}
 	}
 	return open
 }
 
-// namedAfter is how long readings may miss a device's MAC before it is known by its
+// macTimeout is how long readings may miss a device's MAC before it is known by its
 // address: one that goes by its MAC already would be two from then on. A device that joins
 // under a ban has to rest within a minute.
-const namedAfter = 30 * time.Second
+const macTimeout = 30 * time.Second
 
 // notify sends without waiting: who has not read the last word yet will look anyway.
 func notify(to chan struct{}) {
@@ -215,8 +215,8 @@ func notify(to chan struct{}) {
 func (f *Fleet) allRead() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, k := range f.known {
-		if k.next.IsZero() || k.uuid == "" && k.err == nil {
+	for _, k := range f.entries {
+		if k.nextRead.IsZero() || k.uuid == "" && k.err == nil {
 			return false
 		}
 	}
@@ -225,24 +225,24 @@ func (f *Fleet) allRead() bool {
 
 // scan looks at every address that holds no miner we can read.
 func (f *Fleet) scan(ctx context.Context) {
-	open, answered := f.open(), map[netip.Addr]bool{}
+	open, answered := f.addrsToScan(), map[netip.Addr]bool{}
 	err := Scan(ctx, open, f.config.Ports, func(found Found) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		answered[found.Addr] = true
-		k := f.known[found.Addr]
+		k := f.entries[found.Addr]
 		if found.Err != nil {
 			if k == nil {
-				f.unusable(found.Addr, noMiner, nil)
+				f.markUnusable(found.Addr, noMiner, nil)
 			}
 			return
 		}
 		if k == nil {
-			k = &known{addr: found.Addr}
-			f.known[found.Addr] = k
+			k = &entry{addr: found.Addr}
+			f.entries[found.Addr] = k
 		}
-		if f.identified(k, found.Identity) {
-			k.next = time.Time{} // another make: the machine that is missed elsewhere, perhaps
+		if f.updateIdentity(k, found.Identity) {
+			k.nextRead = time.Time{} // another make: the machine that is missed elsewhere, perhaps
 		}
 	})
 	if err != nil {
@@ -254,92 +254,92 @@ func (f *Fleet) scan(ctx context.Context) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, addr := range open {
-		switch k := f.known[addr]; {
+		switch k := f.entries[addr]; {
 		case answered[addr], k != nil && k.uuid != "": // a device tells by itself that it is silent
 		case f.expected[addr]:
-			delete(f.known, addr)
-			f.unusable(addr, nothingAnswers, nil)
+			delete(f.entries, addr)
+			f.markUnusable(addr, nothingAnswers, nil)
 		default:
-			delete(f.known, addr)
-			delete(f.others, addr)
+			delete(f.entries, addr)
+			delete(f.unusableAddrs, addr)
 		}
 	}
 }
 
 // list copies what is known of each machine, in the order of addresses.
-func (f *Fleet) list() []known {
+func (f *Fleet) list() []entry {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.giveUp()
-	var out []known
-	for _, list := range f.named { // sorted below
+	f.expireDisplaced()
+	var out []entry
+	for _, list := range f.byUUID { // sorted below
 		for i, k := range list {
-			if k.twin != "" || !slices.ContainsFunc(list[i+1:], func(newer *known) bool { return newer.twin == "" }) {
+			if k.duplicateOf != "" || !slices.ContainsFunc(list[i+1:], func(newer *entry) bool { return newer.duplicateOf == "" }) {
 				out = append(out, *k)
 			}
 		}
 	}
-	slices.SortFunc(out, func(a, b known) int { return cmp.Or(a.addr.Compare(b.addr), cmp.Compare(a.uuid, b.uuid)) })
+	slices.SortFunc(out, func(a, b entry) int { return cmp.Or(a.addr.Compare(b.addr), cmp.Compare(a.uuid, b.uuid)) })
 	return out
 }
 
-// heard takes a reading of an address. began is when a reading began that asked for the MAC.
-func (f *Fleet) heard(k *known, report parse.Report, err error, began time.Time) {
+// recordReading takes a reading of an address. began is when a reading began that asked for the MAC.
+func (f *Fleet) recordReading(k *entry, report parse.Report, err error, began time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.known[k.addr] != k {
+	if f.entries[k.addr] != k {
 		return // its machine was found elsewhere meanwhile
 	}
 	silent := k.err != nil
 	if k.err = err; err != nil {
-		if f.fellSilent(k); k.uuid == "" {
-			f.unusable(k.addr, string(k.miner.Identity.Family)+" that cannot be read", err)
+		if f.forgetIfMoved(k); k.uuid == "" {
+			f.markUnusable(k.addr, string(k.miner.Identity.Family)+" that cannot be read", err)
 		}
 		return
 	}
-	delete(f.others, k.addr)
-	if k.uuid != "" && k.another(&report) {
-		f.vacate(k)
+	delete(f.unusableAddrs, k.addr)
+	if k.uuid != "" && k.isOtherMiner(&report) {
+		f.displace(k)
 	}
-	if k.refitted = false; report.MAC != "" && !began.IsZero() {
-		k.proved = began
+	if k.familyChanged = false; report.MAC != "" && !began.IsZero() {
+		k.macSeenAt = began
 	}
 	worked, slept := k.report.MayHash(), k.report.State == parse.StateAsleep
 	if report.MAC == "" && k.uuid != "" {
 		report.FillIdentity(&k.report)
 	}
-	if now := f.config.Now(); silent && now.Sub(k.at) > backAfter {
+	if now := f.config.Now(); silent && now.Sub(k.readAt) > rejoinAfter {
 		k.arrived = now
 	}
-	k.report, k.at = report, f.config.Now()
+	k.report, k.readAt = report, f.config.Now()
 	if !slices.ContainsFunc(report.Errors, parse.IsBoardFault) {
-		k.uneven = time.Time{}
-	} else if k.uneven.IsZero() {
-		k.uneven = k.at
+		k.boardFaultSince = time.Time{}
+	} else if k.boardFaultSince.IsZero() {
+		k.boardFaultSince = k.readAt
 	}
 	// One that left a question unanswered may have left out just its MAC.
 	if report.MAC == "" && report.Missed && k.uuid == "" {
-		if k.unnamed.IsZero() {
-			k.unnamed = k.at
+		if k.noMACSince.IsZero() {
+			k.noMACSince = k.readAt
 		}
-		if k.at.Sub(k.unnamed) < namedAfter {
+		if k.readAt.Sub(k.noMACSince) < macTimeout {
 			return
 		}
 	}
 	// A device that tells its MAC only at times keeps the name it has.
 	if uuid := report.UUID(k.addr.String()); k.uuid == "" || report.MAC != "" && uuid != k.uuid {
-		f.christen(k, uuid)
+		f.assignUUID(k, uuid)
 	}
-	f.tellTwins(k)
-	k.rest.seen(&report, k.at)
+	f.detectDuplicates(k)
+	k.sleep.observe(&report, k.readAt)
 	if worked != report.MayHash() || slept != (report.State == parse.StateAsleep) {
 		notify(f.settled)
 	}
 }
 
-// lostAfter is how long a device may be silent before it counts as failing:
+// failingAfter is how long a device may be silent before it counts as failing:
 // waking and restarting take minutes.
-const lostAfter = 5 * time.Minute
+const failingAfter = 5 * time.Minute
 
 // Close ends all reading; it waits for what is under way.
 func (f *Fleet) Close() {
@@ -351,11 +351,11 @@ func (f *Fleet) Close() {
 }
 
 // find returns a miner by its name.
-func (f *Fleet) find(uuid string) (known, bool) {
+func (f *Fleet) find(uuid string) (entry, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if list := f.called(uuid); len(list) > 0 {
+	if list := f.lookup(uuid); len(list) > 0 {
 		return *list[len(list)-1], true // where it was found last
 	}
-	return known{}, false
+	return entry{}, false
 }

@@ -16,124 +16,124 @@ import (
 // from the address that it has left to the one where it is found.
 
 const (
-	// awayFor is how many times PollEvery a machine stays listed after another has taken its address.
+	// displacedPolls is how many times PollEvery a machine stays listed after another has taken its address.
 	// Two that have swapped are not read at the same moment.
-	awayFor = 9
-	// backAfter is the silence after which a machine has come back, and has not merely restarted
+	displacedPolls = 9
+	// rejoinAfter is the silence after which a machine has come back, and has not merely restarted
 	// its mining software.
-	backAfter = 20 * time.Second
+	rejoinAfter = 20 * time.Second
 )
 
 var _ device.Roamer = (*Driver)(nil)
 
 // Whereabouts implements device.Roamer.
 func (d *Driver) Whereabouts(uuid string) (address string, asleep bool) {
-	d.fleet.each(uuid, func(k *known, _ time.Time) {
-		if address, asleep = "", false; k.left.IsZero() {
+	d.fleet.each(uuid, func(k *entry, _ time.Time) {
+		if address, asleep = "", false; k.displacedAt.IsZero() {
 			address, asleep = k.miner.Host, k.err == nil && k.report.State == parse.StateAsleep && !k.report.MayHash()
 		}
 	})
 	return address, asleep
 }
 
-// machine is the miner of a name, for a caller of its own.
-func (f *Fleet) machine(k *known) *control.Miner {
+// minerFor is the miner of a name, for a caller of its own.
+func (f *Fleet) minerFor(k *entry) *control.Miner {
 	m := k.miner.Clone()
 	m.UUID, m.Memory, m.Log = k.name(), f.config.Memory, f.config.Log
 	return m
 }
 
 // name is what a machine is listed as.
-func (k *known) name() string {
-	if k.twin != "" {
+func (k *entry) name() string {
+	if k.duplicateOf != "" {
 		return byAddress(k.addr)
 	}
 	return k.uuid
 }
 
-// another reports whether a report is of another machine than the one that is known at its address.
-func (k *known) another(r *parse.Report) bool {
+// isOtherMiner reports whether a report is of another machine than the one that is known at its address.
+func (k *entry) isOtherMiner(r *parse.Report) bool {
 	if r.MAC != "" && k.report.MAC != "" {
 		return r.MAC != k.report.MAC
 	}
-	return r.Serial != "" && k.report.Serial != "" && r.Serial != k.report.Serial || k.refitted && r.MAC == ""
+	return r.Serial != "" && k.report.Serial != "" && r.Serial != k.report.Serial || k.familyChanged && r.MAC == ""
 }
 
-// unname takes its name from an address; f.mu is held.
-func (f *Fleet) unname(k *known) {
-	if f.named[k.uuid] = slices.DeleteFunc(f.named[k.uuid], func(other *known) bool { return other == k }); len(f.named[k.uuid]) == 0 {
-		delete(f.named, k.uuid)
+// unindex takes its name from an address; f.mu is held.
+func (f *Fleet) unindex(k *entry) {
+	if f.byUUID[k.uuid] = slices.DeleteFunc(f.byUUID[k.uuid], func(other *entry) bool { return other == k }); len(f.byUUID[k.uuid]) == 0 {
+		delete(f.byUUID, k.uuid)
 	}
 }
 
-// vacate notes that the machine of an address has left it to another; f.mu is held.
-func (f *Fleet) vacate(k *known) {
+// displace notes that the machine of an address has left it to another; f.mu is held.
+func (f *Fleet) displace(k *entry) {
 	f.config.Log.Info("another machine answers at an address", "address", k.addr, "was", k.uuid)
-	f.unname(k)
-	if k.rest.telling {
-		k.rest.stop()
+	f.unindex(k)
+	if k.sleep.sending {
+		k.sleep.stop()
 	}
-	if len(f.named[k.uuid]) == 0 && k.twin == "" {
-		away := &known{addr: k.addr, miner: k.miner, uuid: k.uuid, report: k.report, at: k.at, rest: k.rest, firmware: k.firmware, left: f.config.Now(),
+	if len(f.byUUID[k.uuid]) == 0 && k.duplicateOf == "" {
+		away := &entry{addr: k.addr, miner: k.miner, uuid: k.uuid, report: k.report, readAt: k.readAt, sleep: k.sleep, firmware: k.firmware, displacedAt: f.config.Now(),
 			err: workload.Errorf(workload.Unavailable, "%s: %w", k.addr, control.ErrAnother)}
-		f.named[k.uuid], f.away[k.uuid] = []*known{away}, away
+		f.byUUID[k.uuid], f.displaced[k.uuid] = []*entry{away}, away
 	}
-	k.uuid, k.twin, k.report, k.rest, k.uneven, k.unnamed = "", "", parse.Report{}, rest{}, time.Time{}, time.Time{}
+	k.uuid, k.duplicateOf, k.report, k.sleep, k.boardFaultSince, k.noMACSince = "", "", parse.Report{}, sleepState{}, time.Time{}, time.Time{}
 	k.firmware = firmware{}
 	notify(f.settled)
 }
 
-// christen gives an address the name of the machine that answers there; f.mu is held.
-func (f *Fleet) christen(k *known, uuid string) {
-	f.unname(k)
-	k.uuid, k.since, k.arrived, k.twin = uuid, k.at, k.at, ""
-	for _, other := range slices.Clone(f.called(uuid)) {
-		k.rest, k.firmware = other.rest, other.firmware
-		k.rest.telling, k.rest.restoring = false, false
+// assignUUID gives an address the name of the machine that answers there; f.mu is held.
+func (f *Fleet) assignUUID(k *entry, uuid string) {
+	f.unindex(k)
+	k.uuid, k.namedAt, k.arrived, k.duplicateOf = uuid, k.readAt, k.readAt, ""
+	for _, other := range slices.Clone(f.lookup(uuid)) {
+		k.sleep, k.firmware = other.sleep, other.firmware
+		k.sleep.sending, k.sleep.restoring = false, false
 		if other.err != nil {
 			f.forget(other, k)
 			continue
 		}
 		// It has moved and nobody has noticed, or it has a twin: the names at both addresses tell.
-		other.doubted, other.next, k.doubted = true, k.at, true
+		other.needsIdentity, other.nextRead, k.needsIdentity = true, k.readAt, true
 	}
-	f.named[uuid] = append(f.named[uuid], k)
+	f.byUUID[uuid] = append(f.byUUID[uuid], k)
 	notify(f.joined)
 	notify(f.settled)
 }
 
 // forget drops the address that a machine has left for another; f.mu is held.
-func (f *Fleet) forget(old, now *known) {
+func (f *Fleet) forget(old, now *entry) {
 	if old.addr != now.addr {
 		f.config.Log.Info("a miner has moved", "uuid", old.uuid, "from", old.addr, "to", now.addr)
 	}
-	f.unname(old)
-	delete(f.away, old.uuid)
-	if f.known[old.addr] == old {
-		delete(f.known, old.addr)
+	f.unindex(old)
+	delete(f.displaced, old.uuid)
+	if f.entries[old.addr] == old {
+		delete(f.entries, old.addr)
 	}
 }
 
-// fellSilent forgets an address whose machine has been heard at another one since; f.mu is held.
-func (f *Fleet) fellSilent(k *known) {
-	if list := f.called(k.uuid); k.twin == "" && len(list) > 1 && list[len(list)-1] != k {
+// forgetIfMoved forgets an address whose machine has been heard at another one since; f.mu is held.
+func (f *Fleet) forgetIfMoved(k *entry) {
+	if list := f.lookup(k.uuid); k.duplicateOf == "" && len(list) > 1 && list[len(list)-1] != k {
 		f.forget(k, list[len(list)-1])
 	}
 }
 
-// giveUp drops the machines that have not turned up again; f.mu is held.
-func (f *Fleet) giveUp() {
-	for uuid, k := range f.away { // each by itself: order does not matter
-		if f.config.Now().Sub(k.left) > awayFor*f.config.PollEvery {
-			f.unname(k)
-			delete(f.away, uuid)
+// expireDisplaced drops the machines that have not turned up again; f.mu is held.
+func (f *Fleet) expireDisplaced() {
+	for uuid, k := range f.displaced { // each by itself: order does not matter
+		if f.config.Now().Sub(k.displacedAt) > displacedPolls*f.config.PollEvery {
+			f.unindex(k)
+			delete(f.displaced, uuid)
 		}
 	}
 }
 
-// reread reads all that a device tells. Where that is not who it was, the address is identified
+// readFully reads all that a device tells. Where that is not who it was, the address is identified
 // anew: one family answers many questions of another, and leaves out just its name.
-func (f *Fleet) reread(ctx context.Context, k *known, miner *control.Miner, before *parse.Report) (parse.Report, error) {
+func (f *Fleet) readFully(ctx context.Context, k *entry, miner *control.Miner, before *parse.Report) (parse.Report, error) {
 	report, err := miner.Read(ctx)
 	if err != nil || before.Family == "" || report.MAC == before.MAC && report.Family == before.Family {
 		return report, err
@@ -143,7 +143,7 @@ func (f *Fleet) reread(ctx context.Context, k *known, miner *control.Miner, befo
 		return report, nil
 	}
 	f.mu.Lock()
-	changed := f.identified(k, id)
+	changed := f.updateIdentity(k, id)
 	miner = k.miner
 	f.mu.Unlock()
 	if !changed {
@@ -152,25 +152,25 @@ func (f *Fleet) reread(ctx context.Context, k *known, miner *control.Miner, befo
 	return miner.Read(ctx)
 }
 
-// identified takes what an address was found to be, and reports whether that is news; f.mu is held.
-func (f *Fleet) identified(k *known, id control.Identity) bool {
+// updateIdentity takes what an address was found to be, and reports whether that is news; f.mu is held.
+func (f *Fleet) updateIdentity(k *entry, id control.Identity) bool {
 	if k.miner != nil && k.miner.Identity.Family == id.Family && k.miner.Identity.V3 == id.V3 {
 		return false
 	}
-	k.refitted = k.miner != nil && k.miner.Identity.Family != id.Family
+	k.familyChanged = k.miner != nil && k.miner.Identity.Family != id.Family
 	k.miner = control.NewMiner(k.addr.String(), f.config.Ports, id, f.config.Logins.For(k.addr, id.Family))
 	return true
 }
 
-// keepMode remembers the mode of a stock Antminer that is awake: anybody may put it to sleep.
-func (f *Fleet) keepMode(addr netip.Addr, report *parse.Report) {
+// saveMode remembers the mode of a stock Antminer that is awake: anybody may put it to sleep.
+func (f *Fleet) saveMode(addr netip.Addr, report *parse.Report) {
 	f.mu.Lock()
-	k := f.known[addr]
+	k := f.entries[addr]
 	if k == nil || k.uuid == "" || k.miner.Identity.Family != parse.Antminer || !control.IsAwakeMode(report.WorkMode) || f.config.Memory == "" {
 		f.mu.Unlock()
 		return
 	}
-	m := f.machine(k)
+	m := f.minerFor(k)
 	f.mu.Unlock()
 	m.Remember(control.ModeFact, report.WorkMode)
 }

@@ -26,10 +26,10 @@ func (p Places) With(more Places) Places {
 
 // For finds the place of a miner. Its MAC counts first: addresses change hands.
 func (p Places) For(addr netip.Addr, mac string) workload.Seat {
-	seat, known := p.ByMAC[mac]
+	location, known := p.ByMAC[mac]
 	if !known {
-		seat = p.ByAddress[addr]
+		location = p.ByAddress[addr]
 	}
-	seat.Address, seat.MAC = addr.String(), mac
-	return seat
+	location.Address, location.MAC = addr.String(), mac
+	return location
 }

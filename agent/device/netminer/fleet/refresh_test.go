@@ -64,7 +64,7 @@ func TestASteadyDeviceIsAskedForLittle(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := o.Tell(t.Context(), control.Sleep()); err != nil {
+	if err := o.Send(t.Context(), control.Sleep()); err != nil {
 		t.Fatal(err)
 	}
 	minertest.Eventually(t, func() bool {

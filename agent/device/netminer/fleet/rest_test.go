@@ -126,7 +126,7 @@ func alone(t *testing.T, asleep bool) (s *emulate.Server, d device.Driver, uuid 
 	}
 	t.Cleanup(func() { s.Close() })
 	if asleep {
-		if err := control.NewMiner(s.Host, s.Ports, control.Identity{Family: parse.Antminer}, m.Login).Tell(t.Context(), control.Sleep()); err != nil {
+		if err := control.NewMiner(s.Host, s.Ports, control.Identity{Family: parse.Antminer}, m.Login).Send(t.Context(), control.Sleep()); err != nil {
 			t.Fatal(err)
 		}
 	}

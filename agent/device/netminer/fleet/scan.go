@@ -18,7 +18,7 @@ import (
 const (
 	scanParallel = 256
 	scanRate     = 400 // addresses begun per second
-	scanMax      = 65_536
+	maxAddrs     = 65_536
 )
 
 // Targets reads addresses and ranges separated by commas, as an operator writes them: 10.0.1.17,
@@ -27,18 +27,18 @@ const (
 func Targets(list ...string) ([]netip.Addr, error) {
 	var out []netip.Addr
 	for _, word := range targetWords(list) {
-		addrs, err := span(word)
+		addrs, err := expandRange(word)
 		if err != nil {
 			return nil, err
 		}
-		if out = append(out, addrs...); len(out) > 2*scanMax {
-			if out = sorted(out); len(out) > scanMax {
+		if out = append(out, addrs...); len(out) > 2*maxAddrs {
+			if out = sorted(out); len(out) > maxAddrs {
 				break
 			}
 		}
 	}
-	if out = sorted(out); len(out) > scanMax {
-		return nil, workload.Errorf(workload.Invalid, "%d addresses are more than %d", len(out), scanMax)
+	if out = sorted(out); len(out) > maxAddrs {
+		return nil, workload.Errorf(workload.Invalid, "%d addresses are more than %d", len(out), maxAddrs)
 	}
 	return out, nil
 }
@@ -65,12 +65,12 @@ func targetWords(list []string) []string {
 	return strings.FieldsFunc(dash.Get().ReplaceAllString(strings.Join(list, ","), "-"), func(c rune) bool { return c == ',' || unicode.IsSpace(c) })
 }
 
-// span lists the addresses of one word.
-func span(word string) ([]netip.Addr, error) {
+// expandRange lists the addresses of one word.
+func expandRange(word string) ([]netip.Addr, error) {
 	if addr, err := netip.ParseAddr(word); err == nil {
 		return []netip.Addr{addr.Unmap()}, nil
 	}
-	tooMany := workload.Errorf(workload.Invalid, "%s has more than %d addresses", word, scanMax).Hint("name the ranges that contain miners")
+	tooMany := workload.Errorf(workload.Invalid, "%s has more than %d addresses", word, maxAddrs).Hint("name the ranges that contain miners")
 	if prefix, err := netip.ParsePrefix(word); err == nil {
 		if prefix.Addr().BitLen()-prefix.Bits() > 16 {
 			return nil, tooMany
@@ -86,7 +86,7 @@ func span(word string) ([]netip.Addr, error) {
 	}
 	out := []netip.Addr{from}
 	for from != to {
-		if from = from.Next(); len(out) == scanMax {
+		if from = from.Next(); len(out) == maxAddrs {
 			return nil, tooMany
 		}
 		out = append(out, from)

@@ -16,12 +16,12 @@ const (
 	noMiner        = "no miner that Sluice knows"
 )
 
-// unusable notes an address that gives no device, and logs it once; f.mu is held.
-func (f *Fleet) unusable(addr netip.Addr, why string, detail error) {
-	if f.others[addr] == why {
+// markUnusable notes an address that gives no device, and logs it once; f.mu is held.
+func (f *Fleet) markUnusable(addr netip.Addr, why string, detail error) {
+	if f.unusableAddrs[addr] == why {
 		return
 	}
-	f.others[addr] = why
+	f.unusableAddrs[addr] = why
 	args := []any{"address", addr, "why", why}
 	if detail != nil {
 		args = append(args, "error", detail)
@@ -29,26 +29,26 @@ func (f *Fleet) unusable(addr netip.Addr, why string, detail error) {
 	f.config.Log.Warn("an address of --miners is not used", args...)
 }
 
-// unusableText bounds the list, which travels in a driver's status.
-const unusableText = 400
+// maxUnusableText bounds the list, which travels in a driver's status.
+const maxUnusableText = 400
 
 var _ device.Complainer = (*Driver)(nil)
 
 // Unusable implements device.Complainer. A range holds routers and empty places, which is no fault.
 func (d *Driver) Unusable() (text string, fault bool) {
-	if !d.steered {
+	if !d.controlled {
 		return "", false
 	}
 	f := d.fleet
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	by := map[string][]netip.Addr{}
-	for addr, why := range f.others { // sorted below
+	for addr, why := range f.unusableAddrs { // sorted below
 		by[why] = append(by[why], addr)
 		fault = fault || why != noMiner || f.expected[addr]
 	}
 	var parts []string
-	room, more := unusableText, 0
+	room, more := maxUnusableText, 0
 	for _, why := range slices.Sorted(maps.Keys(by)) {
 		addrs := slices.SortedFunc(slices.Values(by[why]), netip.Addr.Compare)
 		var runs []string

@@ -43,7 +43,7 @@ func NewModel(t *testing.T, kind parse.Family, v3 bool, seat string) *emulate.Mo
 func OnBench(t *testing.T, kind parse.Family, v3 bool, test func(*Bench)) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &Bench{T: t, Model: NewModel(t, kind, v3, "first"), Memory: control.MemoryIn(t.TempDir())}
-		b.Ctx = control.Through(t.Context(), b.Dial)
+		b.Ctx = control.WithDialer(t.Context(), b.Dial)
 		b.Plug(FirstAddr, b.Model)
 		test(b)
 		time.Sleep(time.Hour) // slow machines finish their answers
@@ -74,7 +74,7 @@ func (b *Bench) Apply(order control.Order) control.Outcome {
 }
 
 // StartSession starts a process; the function ends it and returns its error.
-func (b *Bench) StartSession(s control.Steer) (end func() error) {
+func (b *Bench) StartSession(s control.Session) (end func() error) {
 	ctx, cancel := context.WithCancel(b.Ctx)
 	done := make(chan error, 1)
 	s.Miner = b.Miner()

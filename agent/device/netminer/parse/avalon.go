@@ -14,10 +14,10 @@ import (
 // bracket is one Key[value] of an Avalon string.
 type bracket struct{ key, value string }
 
-// brackets scans "Key[value] Key[value]": values hold spaces, colons and
+// scanBrackets scans "Key[value] Key[value]": values hold spaces, colons and
 // commas, keys may hold a space, and 'STATS':{ may stand around all of it. A
 // closing bracket that is missing ends the scan.
-func brackets(s string) (out []bracket, whole bool) {
+func scanBrackets(s string) (out []bracket, full bool) {
 	for len(out) < 4096 {
 		open := strings.IndexByte(s, '[')
 		if open < 0 {
@@ -40,7 +40,7 @@ func brackets(s string) (out []bracket, whole bool) {
 	return out, false
 }
 
-func field(list []bracket, key string) string {
+func bracketValue(list []bracket, key string) string {
 	for _, b := range slices.Backward(list) {
 		if strings.EqualFold(b.key, key) {
 			return b.value
@@ -49,53 +49,53 @@ func field(list []bracket, key string) string {
 	return ""
 }
 
-// avalonItem reports whether an item of STATS is an Avalon's.
-func avalonItem(v lenient.Value) bool {
-	return hasPrefix(v, "MM ID") || strings.HasPrefix(strings.ToUpper(v.Get("ID").Str()), "AVALON")
+// isAvalonItem reports whether an item of STATS is an Avalon's.
+func isAvalonItem(v lenient.Value) bool {
+	return hasKeyPrefix(v, "MM ID") || strings.HasPrefix(strings.ToUpper(v.Get("ID").Str()), "AVALON")
 }
 
-func (b *build) avalon(v lenient.Value) {
-	b.claim(Avalon)
+func (b *builder) readAvalon(v lenient.Value) {
+	b.suggestFamily(Avalon)
 	var modules [][]bracket
 	for _, m := range v.Members {
 		key := strings.ToUpper(m.Key)
 		if !strings.HasPrefix(key, "MM ID") || m.Value.Kind != lenient.String {
 			continue
 		}
-		list, whole := brackets(m.Value.Str())
-		if !whole {
+		list, full := scanBrackets(m.Value.Str())
+		if !full {
 			b.warn(m.Key, "", "a bracket is not closed; only the text before it is used")
 			b.Partial = true
 		}
-		if len(list) > 0 && len(modules) < listLimit {
+		if len(list) > 0 && len(modules) < maxListItems {
 			modules = append(modules, list)
 		}
 	}
 	if len(modules) == 1 {
-		b.avalonModule(modules[0])
+		b.readAvalonModule(modules[0])
 	} else {
-		b.avalonModules(modules)
+		b.readAvalonModules(modules)
 	}
-	b.elapsed("Elapsed", v.Get("Elapsed"))
+	b.setElapsed("Elapsed", v.Get("Elapsed"))
 	if info := v.Get("HBinfo"); info.Kind == lenient.String {
-		list, _ := brackets(info.Str())
-		b.avalonChips(list)
+		list, _ := scanBrackets(info.Str())
+		b.readAvalonChips(list)
 	}
 }
 
-// avalonModules adds up the modules that one controller of old has on its
+// readAvalonModules adds up the modules that one controller of old has on its
 // line: their figures are parts of one device.
-func (b *build) avalonModules(modules [][]bracket) {
-	sums, told := map[string]rate{}, map[string]int{}
+func (b *builder) readAvalonModules(modules [][]bracket) {
+	sums, reported := map[string]rateCandidate{}, map[string]int{}
 	nominal, watts := int64(0), int64(0)
 	for i, list := range modules {
 		name := "module " + strconv.Itoa(i+1)
-		one := &build{}
-		one.avalonModule(list)
-		set(&b.Model, one.Model)
-		set(&b.Version, one.Version)
-		b.serial(one.Serial)
-		set(&b.Mode, one.Mode)
+		one := &builder{}
+		one.readAvalonModule(list)
+		setIfEmpty(&b.Model, one.Model)
+		setIfEmpty(&b.Version, one.Version)
+		b.setSerial(one.Serial)
+		setIfEmpty(&b.Mode, one.Mode)
 		if one.Elapsed != nil {
 			b.Elapsed = one.Elapsed
 		}
@@ -103,11 +103,11 @@ func (b *build) avalonModules(modules [][]bracket) {
 			b.State = one.State
 		}
 		for _, c := range one.rates {
-			n, ok := scaled(c.text, c.prefix)
+			n, ok := parseRate(c.text, c.unit)
 			if ok && n >= 0 {
 				c.milli = sums[c.source].milli + n
 				sums[c.source] = c
-				told[c.source]++
+				reported[c.source]++
 			}
 		}
 		if one.scaleNominal(""); one.Nominal != nil {
@@ -119,7 +119,7 @@ func (b *build) avalonModules(modules [][]bracket) {
 			}
 			*b.HardwareErrors += *one.HardwareErrors
 		}
-		for _, p := range one.estimates[:min(len(one.estimates), 1)] {
+		for _, p := range one.powers[:min(len(one.powers), 1)] {
 			watts += p.Milliwatt
 		}
 		first := len(b.Boards)
@@ -139,51 +139,51 @@ func (b *build) avalonModules(modules [][]bracket) {
 			b.Fans = append(b.Fans, f)
 		}
 		for _, f := range one.Errors {
-			b.fault(f.Code, strings.TrimSpace(name+" "+f.Text), f.Source)
+			b.addFault(f.Code, strings.TrimSpace(name+" "+f.Text), f.Source)
 		}
 		b.Warnings = append(b.Warnings, one.Warnings...)
-		b.known = b.known || one.known
-		b.foreign = append(b.foreign, one.foreign...)
+		b.recognized = b.recognized || one.recognized
+		b.avalonFields = append(b.avalonFields, one.avalonFields...)
 	}
 	for _, source := range slices.Sorted(maps.Keys(sums)) {
-		if c := sums[source]; told[source] == len(modules) { // else a part only
-			b.candidate(c.group, c.span, "H", source, str(strconv.FormatInt(c.milli/1000, 10)))
+		if c := sums[source]; reported[source] == len(modules) { // else a part only
+			b.addRate(c.group, c.window, "H", source, textValue(strconv.FormatInt(c.milli/1000, 10)))
 		}
 	}
 	if nominal > 0 {
 		b.Nominal = &Rate{Source: "GHSmm", Text: strconv.FormatInt(nominal, 10), Unit: "H"}
 	}
 	if watts > 0 {
-		b.milliwatts("PS", strconv.FormatInt(watts, 10), watts, false)
+		b.addMilliwatts("PS", strconv.FormatInt(watts, 10), watts, false)
 	}
 }
 
-// avalonPower takes what a supply measures. The list has changed with releases, and what in it
+// readAvalonPower takes what a supply measures. The list has changed with releases, and what in it
 // is watts, the volts and amperes beside say. Last stand those from the wall, where they are
 // told: a twentieth more than the boards get.
-func (b *build) avalonPower(ps []string) {
+func (b *builder) readAvalonPower(ps []string) {
 	at := 4
 	switch {
-	case supplies(ps, 2, 3, 4):
+	case powerMatches(ps, 2, 3, 4):
 		if len(ps) == 7 {
 			drawn, ok := lenient.Fixed(ps[6], 0)
-			if given, _ := lenient.Fixed(ps[4], 0); ok && drawn >= given && drawn*4 <= given*5 {
+			if justAssigned, _ := lenient.Fixed(ps[4], 0); ok && drawn >= justAssigned && drawn*4 <= justAssigned*5 {
 				at = 6
 			}
 		}
-	case supplies(ps, 2, 3, 6): // an outside supply: volts in thousandths
+	case powerMatches(ps, 2, 3, 6): // an outside supply: volts in thousandths
 		at = 6
-	case supplies(ps, 4, 3, 5):
+	case powerMatches(ps, 4, 3, 5):
 		at = 5
 	case ps[3] == "0" && ps[4] != "0": // volts, or what it shall draw: nothing flows
 		return
 	}
-	b.power("PS["+strconv.Itoa(at)+"]", str(ps[at]), false)
+	b.addPower("PS["+strconv.Itoa(at)+"]", textValue(ps[at]), false)
 }
 
-// supplies reports whether three figures of a supply are volts, amperes and the watts that these
+// powerMatches reports whether three figures of a supply are volts, amperes and the watts that these
 // make, give or take a quarter.
-func supplies(ps []string, volts, amperes, watts int) bool {
+func powerMatches(ps []string, volts, amperes, watts int) bool {
 	if watts >= len(ps) {
 		return false
 	}
@@ -204,67 +204,67 @@ func supplies(ps []string, volts, amperes, watts int) bool {
 // with the variant of the board.
 var avalonRelease = pattern.New(`\b\d{8}(_.*)?$`)
 
-// avalonModule reads one module; a device has one, chains of old had several.
-func (b *build) avalonModule(list []bracket) {
-	get := func(key string) lenient.Value { return str(field(list, key)) }
-	b.known = true
-	b.foreign = append(b.foreign, list...)
-	if ver := field(list, "Ver"); ver != "" {
+// readAvalonModule reads one module; a device has one, chains of old had several.
+func (b *builder) readAvalonModule(list []bracket) {
+	get := func(key string) lenient.Value { return textValue(bracketValue(list, key)) }
+	b.recognized = true
+	b.avalonFields = append(b.avalonFields, list...)
+	if ver := bracketValue(list, "Ver"); ver != "" {
 		model, version, _ := strings.Cut(ver, "-")
-		set(&b.Model, avalonModel(model))
-		set(&b.Version, cmp.Or(avalonRelease.FindString(version), version, ver))
+		setIfEmpty(&b.Model, avalonModel(model))
+		setIfEmpty(&b.Version, cmp.Or(avalonRelease.FindString(version), version, ver))
 	}
-	b.serial(field(list, "DNA"))
-	b.elapsed("Elapsed", get("Elapsed"))
-	set(&b.Mode, workModes[field(list, "WORKMODE")])
-	b.candidate(0, spanNow, "GH", "GHSspd", get("GHSspd"))
-	b.candidate(0, spanAverage, "GH", "GHSavg", get("GHSavg"))
-	if field(list, "GHSspd") == "" && field(list, "GHSavg") == "" { // of old: shares of difficulty 1 a minute
-		b.workUtility("WU", get("WU"))
+	b.setSerial(bracketValue(list, "DNA"))
+	b.setElapsed("Elapsed", get("Elapsed"))
+	setIfEmpty(&b.Mode, avalonWorkModes[bracketValue(list, "WORKMODE")])
+	b.addRate(0, windowNow, "GH", "GHSspd", get("GHSspd"))
+	b.addRate(0, windowSinceStart, "GH", "GHSavg", get("GHSavg"))
+	if bracketValue(list, "GHSspd") == "" && bracketValue(list, "GHSavg") == "" { // of old: shares of difficulty 1 a minute
+		b.addWorkUtility("WU", get("WU"))
 	}
-	if text := field(list, "GHSmm"); text != "" && b.Nominal == nil {
+	if text := bracketValue(list, "GHSmm"); text != "" && b.Nominal == nil {
 		b.Nominal = &Rate{Source: "GHSmm", Text: text, Unit: "GH"}
 	}
-	b.count(&b.HardwareErrors, "HW", get("HW"))
-	b.limit("MPO", get("MPO"))
-	b.power("WALLPOWER", get("WALLPOWER"), false)
-	if ps := strings.Fields(field(list, "PS")); len(ps) >= 5 {
-		b.avalonPower(ps)
+	b.setCounter(&b.HardwareErrors, "HW", get("HW"))
+	b.setPowerLimit("MPO", get("MPO"))
+	b.addPower("WALLPOWER", get("WALLPOWER"), false)
+	if ps := strings.Fields(bracketValue(list, "PS")); len(ps) >= 5 {
+		b.readAvalonPower(ps)
 		if ps[0] != "0" {
-			b.fault(ps[0], "power supply error", "PS[0]")
+			b.addFault(ps[0], "power supply error", "PS[0]")
 		}
 	}
 	for _, t := range []struct{ place, key string }{{"inlet", "ITemp"}, {"inlet", "Temp"}, {"inlet", "HBITemp"}, {"outlet", "HBOTemp"}, {"outlet", "OTemp"}} {
-		b.scalarTemp(t.place, t.key, get(t.key))
+		b.addRequiredTemperature(t.place, t.key, get(t.key))
 	}
-	b.scalarTemp("chip", "TMax", get("TMax"))
-	for i, text := range strings.Fields(field(list, "MTmax")) {
-		b.temperature("chip", new(i), "MTmax", str(text))
+	b.addRequiredTemperature("chip", "TMax", get("TMax"))
+	for i, text := range strings.Fields(bracketValue(list, "MTmax")) {
+		b.addTemperature("chip", new(i), "MTmax", textValue(text))
 	}
-	b.avalonState(list)
+	b.readAvalonState(list)
 	resting := b.State == StateAsleep || b.State == StateIdle
 	total := int64(0)
-	for i, text := range strings.Fields(field(list, "MGHS")) {
+	for i, text := range strings.Fields(bracketValue(list, "MGHS")) {
 		// An average since start: no rate of a board that rests.
-		if milli, ok := scaled(text, "GH"); ok && milli >= 0 && milli <= maxRate && !resting {
+		if milli, ok := parseRate(text, "GH"); ok && milli >= 0 && milli <= maxRate && !resting {
 			b.board(i).Rate = milli / 1000
 			total += milli / 1000
 		}
 	}
 	if total > 0 {
-		b.candidate(1, spanAverage, "H", "MGHS", str(strconv.FormatInt(total, 10)))
+		b.addRate(1, windowSinceStart, "H", "MGHS", textValue(strconv.FormatInt(total, 10)))
 	}
-	b.avalonChips(list)
+	b.readAvalonChips(list)
 	for i := range 9 {
 		key := strings.TrimSuffix("Fan"+strconv.Itoa(i), "0") // of old the only one has no number
-		if v := field(list, key); v != "" {
-			b.fan(strconv.Itoa(max(i, 1)), key, str(v), get("FanR"))
+		if v := bracketValue(list, key); v != "" {
+			b.addFan(strconv.Itoa(max(i, 1)), key, textValue(v), get("FanR"))
 		}
 	}
-	b.avalonFaults(list)
+	b.readAvalonFaults(list)
 }
 
-var workModes = map[string]string{"0": "normal", "1": "high performance", "2": "super"}
+var avalonWorkModes = map[string]string{"0": "normal", "1": "high performance", "2": "super"}
 
 // avalonModel names a model by what stands before the dash of Ver, or by PROD.
 func avalonModel(s string) string {
@@ -286,17 +286,17 @@ func avalonModel(s string) string {
 	return "Avalon " + s
 }
 
-// avalonChips counts chips by their temperatures: PVT_T0 of board 0 and so on.
-func (b *build) avalonChips(list []bracket) {
+// readAvalonChips counts chips by their temperatures: PVT_T0 of board 0 and so on.
+func (b *builder) readAvalonChips(list []bracket) {
 	for _, item := range list {
 		index, ok := strings.CutPrefix(strings.ToUpper(item.key), "PVT_T")
 		n, err := strconv.Atoi(index)
-		if !ok || err != nil || n < 0 || n >= listLimit {
+		if !ok || err != nil || n < 0 || n >= maxListItems {
 			continue
 		}
 		var readings []lenient.Value
 		for _, text := range strings.Fields(item.value) {
-			readings = append(readings, str(text))
+			readings = append(readings, textValue(text))
 		}
 		if board := b.board(n); len(readings) < 10_000 {
 			board.Chips = int64(len(readings))
@@ -304,14 +304,14 @@ func (b *build) avalonChips(list []bracket) {
 		if b.State == StateAsleep || b.State == StateIdle || b.State == StateUnknown && b.Partial {
 			continue // what it holds is of before, or may be
 		}
-		b.temperature("chip", new(n), item.key, readings...)
+		b.addTemperature("chip", new(n), item.key, readings...)
 	}
 }
 
-// avalonFaults: each number that is not zero is an error of its part.
-func (b *build) avalonFaults(list []bracket) {
+// readAvalonFaults: each number that is not zero is an error of its part.
+func (b *builder) readAvalonFaults(list []bracket) {
 	for _, key := range []string{"ECHU", "ECMM", "FanErr", "PCOMM_E"} {
-		for i, code := range strings.Fields(field(list, key)) {
+		for i, code := range strings.Fields(bracketValue(list, key)) {
 			if code == "0" || code == "1" && strings.HasPrefix(key, "EC") { // nothing, or idle
 				continue
 			}
@@ -320,25 +320,25 @@ func (b *build) avalonFaults(list []bracket) {
 				text = "board " + strconv.Itoa(i)
 			}
 			if bits, err := strconv.Atoi(code); err == nil && strings.HasPrefix(key, "EC") {
-				for i, fault := range avalonBits {
+				for i, fault := range avalonErrorBits {
 					if bits>>i&1 == 1 && fault != "" {
 						text += ", " + fault
 					}
 				}
 			}
-			b.fault(code, strings.TrimPrefix(text, ", "), key)
+			b.addFault(code, strings.TrimPrefix(text, ", "), key)
 		}
 	}
 }
 
-// avalonBits are the errors of boards and their controller, from the lowest bit.
-var avalonBits = [...]string{"", "checksum error", "no fan", "locked", "queue overflow", "buffer overflow", "too hot", "was too hot", "chips do not load", "core test failed",
+// avalonErrorBits are the errors of boards and their controller, from the lowest bit.
+var avalonErrorBits = [...]string{"", "checksum error", "no fan", "locked", "queue overflow", "buffer overflow", "too hot", "was too hot", "chips do not load", "core test failed",
 	"wrong controller", "power not good", "temperature sensor error", "voltage error", "core voltage error", "power controller error", "wrong clock"}
 
-// avalonState reads "SYSTEMSTATU[Work: In Idle, Hash Board: 1]". A soft-off
+// readAvalonState reads "SYSTEMSTATU[Work: In Idle, Hash Board: 1]". A soft-off
 // is sleep by order; its sensors are off and what HBinfo holds is of before.
-func (b *build) avalonState(list []bracket) {
-	status := strings.ToLower(field(list, "SYSTEMSTATU"))
+func (b *builder) readAvalonState(list []bracket) {
+	status := strings.ToLower(bracketValue(list, "SYSTEMSTATU"))
 	_, work, _ := strings.Cut(status, "work:")
 	work, _, _ = strings.Cut(work, ",")
 	switch {
@@ -346,7 +346,7 @@ func (b *build) avalonState(list []bracket) {
 		b.State = StateMining
 	case strings.Contains(work, "idle"):
 		b.State = StateIdle
-		if off := field(list, "SoftOFF"); off != "" && off != "0" {
+		if off := bracketValue(list, "SoftOFF"); off != "" && off != "0" {
 			b.State = StateAsleep
 		}
 	case strings.Contains(work, "in init"), strings.Contains(work, "start"):

@@ -17,21 +17,21 @@ var bitaxes = []struct{ board, name string }{
 // bitaxeChips name the boards that came before such numbers.
 var bitaxeChips = map[string]string{"BM1397": "Max", "BM1366": "Ultra", "BM1368": "Supra", "BM1370": "Gamma"}
 
-// axeOS reads /api/system/info. Every field is optional: names and types have
+// readAxeOS reads /api/system/info. Every field is optional: names and types have
 // changed between releases.
-func (b *build) axeOS(v lenient.Value) {
-	b.claim(AxeOS)
-	b.known = true
-	set(&b.Version, cmp.Or(v.Get("axeOSVersion").Str(), v.Get("version").Str()))
-	set(&b.Hostname, v.Get("hostname").Str())
-	b.mac("macAddr", v.Get("macAddr").Str())
-	b.axeModel(cmp.Or(v.Get("deviceModel").Str(), v.Get("minerModel").Str()), v.Get("boardVersion").Str(), v.Get("ASICModel").Str())
-	b.elapsed("uptimeSeconds", v.Get("uptimeSeconds"))
-	b.blank = v.Has("hashRate") && v.Get("hashRate").Str() == ""
-	b.candidate(0, spanNow, "GH", "hashRate", v.Get("hashRate"))
-	b.candidate(0, spanMinute, "GH", "hashRate_1m", v.Get("hashRate_1m"))
-	b.candidate(0, 600, "GH", "hashRate_10m", v.Get("hashRate_10m"))
-	b.candidate(0, 3600, "GH", "hashRate_1h", v.Get("hashRate_1h"))
+func (b *builder) readAxeOS(v lenient.Value) {
+	b.suggestFamily(AxeOS)
+	b.recognized = true
+	setIfEmpty(&b.Version, cmp.Or(v.Get("axeOSVersion").Str(), v.Get("version").Str()))
+	setIfEmpty(&b.Hostname, v.Get("hostname").Str())
+	b.setMAC("macAddr", v.Get("macAddr").Str())
+	b.setAxeModel(cmp.Or(v.Get("deviceModel").Str(), v.Get("minerModel").Str()), v.Get("boardVersion").Str(), v.Get("ASICModel").Str())
+	b.setElapsed("uptimeSeconds", v.Get("uptimeSeconds"))
+	b.blankRate = v.Has("hashRate") && v.Get("hashRate").Str() == ""
+	b.addRate(0, windowNow, "GH", "hashRate", v.Get("hashRate"))
+	b.addRate(0, windowMinute, "GH", "hashRate_1m", v.Get("hashRate_1m"))
+	b.addRate(0, 600, "GH", "hashRate_10m", v.Get("hashRate_10m"))
+	b.addRate(0, 3600, "GH", "hashRate_1h", v.Get("hashRate_1h"))
 	chips, counted := v.Get("asicCount").Int()
 	counted = counted && chips >= 1 && chips <= 100
 	if text := v.Get("expectedHashrate").Str(); text != "" {
@@ -44,21 +44,21 @@ func (b *build) axeOS(v lenient.Value) {
 	if counted {
 		b.board(0).Chips = chips
 	}
-	b.axeMonitor(v.Path("hashrateMonitor", "asics"))
-	b.power("power", v.Get("power"), false)
-	b.limit("maxPower", v.Get("maxPower"))
-	b.scalarTemp("chip", "temp", axeTemp(v.Get("temp")))
-	b.temperature("chip", nil, "temp2", axeTemp(v.Get("temp2")))
-	b.temperature("chip", nil, "asicTemps", v.Get("asicTemps").List()...)
-	b.temperature("regulator", nil, "vrTemp", axeTemp(v.Get("vrTemp")))
-	b.fan("1", "fanrpm", v.Get("fanrpm"), v.Get("fanspeed"))
+	b.readAxeMonitor(v.Path("hashrateMonitor", "asics"))
+	b.addPower("power", v.Get("power"), false)
+	b.setPowerLimit("maxPower", v.Get("maxPower"))
+	b.addRequiredTemperature("chip", "temp", axeTemp(v.Get("temp")))
+	b.addTemperature("chip", nil, "temp2", axeTemp(v.Get("temp2")))
+	b.addTemperature("chip", nil, "asicTemps", v.Get("asicTemps").List()...)
+	b.addTemperature("regulator", nil, "vrTemp", axeTemp(v.Get("vrTemp")))
+	b.addFan("1", "fanrpm", v.Get("fanrpm"), v.Get("fanspeed"))
 	if n, ok := v.Get("fan2rpm").Int(); ok && n != 0 { // boards with one fan say 0
-		b.fan("2", "fan2rpm", v.Get("fan2rpm"), lenient.Value{})
+		b.addFan("2", "fan2rpm", v.Get("fan2rpm"), lenient.Value{})
 	}
-	b.count(&b.Accepted, "sharesAccepted", v.Get("sharesAccepted"))
-	b.count(&b.Rejected, "sharesRejected", v.Get("sharesRejected"))
-	b.axePools(v)
-	b.axeState(v)
+	b.setCounter(&b.Accepted, "sharesAccepted", v.Get("sharesAccepted"))
+	b.setCounter(&b.Rejected, "sharesRejected", v.Get("sharesRejected"))
+	b.readAxePools(v)
+	b.readAxeState(v)
 }
 
 // axeTemp is a temperature, -1 being a sensor that the board does not have.
@@ -69,12 +69,12 @@ func axeTemp(v lenient.Value) lenient.Value {
 	return v
 }
 
-// axeModel names a device by its own word or by its board. Others than Bitaxe
+// setAxeModel names a device by its own word or by its board. Others than Bitaxe
 // have taken the firmware over, and say so.
-func (b *build) axeModel(model, board, chip string) {
+func (b *builder) setAxeModel(model, board, chip string) {
 	for _, x := range bitaxes {
 		if model == "" && strings.HasPrefix(board, x.board) || strings.EqualFold(model, x.name) {
-			set(&b.Model, strings.TrimSpace("Bitaxe "+x.name+" "+board))
+			setIfEmpty(&b.Model, strings.TrimSpace("Bitaxe "+x.name+" "+board))
 			return
 		}
 	}
@@ -92,14 +92,14 @@ func (b *build) axeModel(model, board, chip string) {
 	case !strings.HasPrefix(low, "bitaxe"):
 		b.Make, _, _ = strings.Cut(name, " ")
 	}
-	set(&b.Model, name)
+	setIfEmpty(&b.Model, name)
 }
 
-// axeHistory reads the newest row of /api/system/statistics.
-func (b *build) axeHistory(labels, rows lenient.Value) {
-	b.claim(AxeOS)
+// readAxeHistory reads the newest row of /api/system/statistics.
+func (b *builder) readAxeHistory(labels, rows lenient.Value) {
+	b.suggestFamily(AxeOS)
 	if len(rows.Items) == 0 {
-		b.known = true
+		b.recognized = true
 		return
 	}
 	row := rows.Items[len(rows.Items)-1].Items
@@ -111,21 +111,21 @@ func (b *build) axeHistory(labels, rows lenient.Value) {
 		}
 		return lenient.Value{}
 	}
-	b.candidate(0, spanNow, "GH", "hashrate", get("hashrate"))
-	b.power("power", get("power"), false)
-	b.temperature("chip", nil, "asicTemp", axeTemp(get("asicTemp")))
-	b.temperature("regulator", nil, "vrTemp", axeTemp(get("vrTemp")))
-	b.fan("1", "fanRpm", get("fanRpm"), get("fanSpeed"))
+	b.addRate(0, windowNow, "GH", "hashrate", get("hashrate"))
+	b.addPower("power", get("power"), false)
+	b.addTemperature("chip", nil, "asicTemp", axeTemp(get("asicTemp")))
+	b.addTemperature("regulator", nil, "vrTemp", axeTemp(get("vrTemp")))
+	b.addFan("1", "fanRpm", get("fanRpm"), get("fanSpeed"))
 }
 
-// axeMonitor reads what each chip counts of its own work.
-func (b *build) axeMonitor(list lenient.Value) {
+// readAxeMonitor reads what each chip counts of its own work.
+func (b *builder) readAxeMonitor(list lenient.Value) {
 	errors, known := int64(0), false
 	for i, chip := range list.Items {
-		if i >= listLimit || chip.Kind != lenient.Object {
+		if i >= maxListItems || chip.Kind != lenient.Object {
 			break
 		}
-		if milli, ok := scaled(chip.Get("total").Str(), "GH"); ok && milli >= 0 && milli <= maxRate {
+		if milli, ok := parseRate(chip.Get("total").Str(), "GH"); ok && milli >= 0 && milli <= maxRate {
 			b.board(i).Rate = milli / 1000
 		}
 		if n, ok := chip.Get("errorCount").Int(); ok && n >= 0 && n < 1e12 {
@@ -137,12 +137,12 @@ func (b *build) axeMonitor(list lenient.Value) {
 	}
 }
 
-// axePools: the fallback is in use only while the first pool is down.
-func (b *build) axePools(v lenient.Value) {
+// readAxePools: the fallback is in use only while the first pool is down.
+func (b *builder) readAxePools(v lenient.Value) {
 	if list := v.Path("stratum", "pools").List(); len(list) > 0 { // forks for several pools at once
-		for i, p := range list[:min(len(list), listLimit)] {
+		for i, p := range list[:min(len(list), maxListItems)] {
 			b.Pools = append(b.Pools, Pool{URL: Sanitize(p.Get("host").Str()+":"+p.Get("port").Str(), 256), User: Sanitize(p.Get("user").Str(), 256), Active: p.Get("connected").True(), Priority: int64(i),
-				Accepted: counter(p.Get("accepted")), Rejected: counter(p.Get("rejected"))})
+				Accepted: shareCount(p.Get("accepted")), Rejected: shareCount(p.Get("rejected"))})
 		}
 		return
 	}
@@ -162,7 +162,7 @@ func (b *build) axePools(v lenient.Value) {
 	}
 }
 
-func (b *build) axeState(v lenient.Value) {
+func (b *builder) readAxeState(v lenient.Value) {
 	if v.Get("miningPaused").True() {
 		b.State = StateAsleep
 	}
@@ -175,6 +175,6 @@ func (b *build) axeState(v lenient.Value) {
 		if len(s) < 3 || s == "true" {
 			s = f.text // a flag; newer releases say in words what happened
 		}
-		b.fault(f.key, s, f.key)
+		b.addFault(f.key, s, f.key)
 	}
 }

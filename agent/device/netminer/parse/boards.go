@@ -9,28 +9,28 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// boardsFault is the source of faults that we find by comparing boards; the device itself may
+// boardFaultSource is the source of faults that we find by comparing boards; the device itself may
 // not complain.
-const boardsFault = "boards"
+const boardFaultSource = "boards"
 
-func IsBoardFault(f Fault) bool { return f.Source == boardsFault }
+func IsBoardFault(f Fault) bool { return f.Source == boardFaultSource }
 
-// boardsAfter is how many seconds after a start all boards of a device should hash: they are
+// boardStartSeconds is how many seconds after a start all boards of a device should hash: they are
 // switched on one after the other.
-const boardsAfter = 300
+const boardStartSeconds = 300
 
-// design is how a model is built.
-type design struct {
-	boards int
-	rate   int64 // hashes/s that the usual one is sold for; 0 is unknown
-	sure   bool  // told of this very model, and not of its kind
+// modelSpec is how a model is built.
+type modelSpec struct {
+	boards     int
+	rate       int64 // hashes/s that the usual one is sold for; 0 is unknown
+	exactModel bool  // told of this very model, and not of its kind
 }
 
 const tera = 1_000_000_000_000
 
-// antminerDesigns are models with their boards and terahashes, without spaces and dots. The
+// antminerSpecs are models with their boards and terahashes, without spaces and dots. The
 // slowest that is sold does four fifths of that or more.
-var antminerDesigns = map[string]design{
+var antminerSpecs = map[string]modelSpec{
 	"s9": {3, 13 * tera, true}, "s9i": {3, 13 * tera, true}, "s9j": {3, 14 * tera, true}, "s15": {4, 28 * tera, true},
 	"s17": {3, 53 * tera, true}, "s17pro": {3, 50 * tera, true}, "s17+": {3, 70 * tera, true}, "t17": {3, 40 * tera, true}, "t17+": {3, 58 * tera, true},
 	"s19": {3, 95 * tera, true}, "s19pro": {3, 110 * tera, true}, "s19j": {3, 90 * tera, true}, "s19jpro": {3, 100 * tera, true}, "s19jpro+": {3, 120 * tera, true},
@@ -42,29 +42,29 @@ var antminerDesigns = map[string]design{
 }
 
 var (
-	plainDesign = strings.NewReplacer(" ", "", ".", "", "-", "", "hydro", "hyd")
-	// threeBoards are kinds of which no model has fewer, cooled by air or water.
-	threeBoards = pattern.New(`^(Antminer [ST](17|19|2\d)|Whatsminer M[2-7]\d|Avalon 1[0-5]\d\d\b)`)
+	modelKey = strings.NewReplacer(" ", "", ".", "", "-", "", "hydro", "hyd")
+	// threeBoardModels are kinds of which no model has fewer, cooled by air or water.
+	threeBoardModels = pattern.New(`^(Antminer [ST](17|19|2\d)|Whatsminer M[2-7]\d|Avalon 1[0-5]\d\d\b)`)
 )
 
-// designed tells how a device is built: by its model, else by its kind.
-func (b *build) designed() design {
-	if d, ok := antminerDesigns[plainDesign.Replace(strings.ToLower(strings.TrimPrefix(b.Model, "Antminer ")))]; ok && strings.HasPrefix(b.Model, "Antminer ") {
+// modelSpec tells how a device is built: by its model, else by its kind.
+func (b *builder) modelSpec() modelSpec {
+	if d, ok := antminerSpecs[modelKey.Replace(strings.ToLower(strings.TrimPrefix(b.Model, "Antminer ")))]; ok && strings.HasPrefix(b.Model, "Antminer ") {
 		return d
 	}
-	if b.slots > 0 {
-		return design{boards: b.slots}
+	if b.expectedBoards > 0 {
+		return modelSpec{boards: b.expectedBoards}
 	}
-	if threeBoards.MatchString(b.Model) {
-		return design{boards: 3}
+	if threeBoardModels.MatchString(b.Model) {
+		return modelSpec{boards: 3}
 	}
-	return design{}
+	return modelSpec{}
 }
 
-// judgeBoards finds boards that are dead, missing or weak beside others that hash. A field that is
+// validateBoards finds boards that are dead, missing or weak beside others that hash. A field that is
 // not filled in, an empty slot and a board that was just switched on look like one of them, so that
 // no sign counts alone. While a device sleeps nobody counts its chips: none is not zero then.
-func (b *build) judgeBoards() {
+func (b *builder) validateBoards() {
 	if b.State == StateAsleep {
 		for i := range b.Boards {
 			if b.Boards[i].Chips == 0 {
@@ -81,46 +81,48 @@ func (b *build) judgeBoards() {
 	if b.State != StateMining || b.Elapsed != nil && !b.Settled || hashing == 0 {
 		return
 	}
-	w := whole{design: b.designed(), hashing: int64(hashing)}
+	w := boardTotals{modelSpec: b.modelSpec(), hashing: int64(hashing)}
 	if b.Hashrate != nil {
 		w.rate = b.Hashrate.PerSecond
 	}
-	if w.made = w.design.rate; b.Nominal != nil {
-		w.made = max(w.made, b.Nominal.PerSecond)
+	if w.nominal = w.modelSpec.rate; b.Nominal != nil {
+		w.nominal = max(w.nominal, b.Nominal.PerSecond)
 	}
-	b.vacate(w)
-	b.silentBoards(w)
-	if b.Partial || b.Elapsed != nil && *b.Elapsed < boardsAfter {
+	b.dropEmptySlots(w)
+	b.findDeadBoards(w)
+	if b.Partial || b.Elapsed != nil && *b.Elapsed < boardStartSeconds {
 		return
 	}
-	b.missingBoards(w)
-	b.weakBoards(w)
+	b.findMissingBoards(w)
+	b.findWeakBoards(w)
 }
 
-// whole is what a device does with all its boards, beside what it should.
-type whole struct {
-	design
-	hashing    int64 // boards
-	rate, made int64 // hashes/s
+// boardTotals is what a device does with all its boards, beside what it should.
+type boardTotals struct {
+	modelSpec
+	hashing       int64 // boards
+	rate, nominal int64 // hashes/s
 }
 
-// full reports whether a device does all that its model is sold for, whatever it says of its boards.
-func (w whole) full() bool { return w.design.rate > 0 && w.rate/19 >= w.design.rate/20 }
+// atRatedSpeed reports whether a device does all that its model is sold for, whatever it says of its boards.
+func (w boardTotals) atRatedSpeed() bool {
+	return w.modelSpec.rate > 0 && w.rate/19 >= w.modelSpec.rate/20
+}
 
-// short reports whether a device does no more of what it is made for than the boards that hash
+// belowNominal reports whether a device does no more of what it is made for than the boards that hash
 // would, of so many, and a third of one.
-func (w whole) short(boards int) bool {
-	return w.made > 0 && w.rate/(3*w.hashing+1) <= w.made/(3*int64(boards))
+func (w boardTotals) belowNominal(boards int) bool {
+	return w.nominal > 0 && w.rate/(3*w.hashing+1) <= w.nominal/(3*int64(boards))
 }
 
-// lacks reports whether fewer boards than a model has are a fault: its very model is known and
+// lacksBoards reports whether fewer boards than a model has are a fault: its very model is known and
 // does less than it should, or its rate says how many there are.
-func (w whole) lacks(boards int) bool {
-	return w.boards > boards && !w.full() && (w.sure || w.short(w.boards))
+func (w boardTotals) lacksBoards(boards int) bool {
+	return w.boards > boards && !w.atRatedSpeed() && (w.exactModel || w.belowNominal(w.boards))
 }
 
-// vacate leaves out slots that never held a board.
-func (b *build) vacate(w whole) {
+// dropEmptySlots leaves out slots that never held a board.
+func (b *builder) dropEmptySlots(w boardTotals) {
 	held := 0
 	for _, o := range b.Boards {
 		if !o.vacant {
@@ -131,71 +133,71 @@ func (b *build) vacate(w whole) {
 		if !o.vacant {
 			return false
 		}
-		if w.lacks(held) {
+		if w.lacksBoards(held) {
 			held++
 			return false
 		}
-		if w.boards == 0 && w.short(held+1) {
-			b.warn(boardsFault, strconv.Itoa(o.Index), "a slot without chips: empty, or its board is dead")
+		if w.boards == 0 && w.belowNominal(held+1) {
+			b.warn(boardFaultSource, strconv.Itoa(o.Index), "a slot without chips: empty, or its board is dead")
 		}
 		return true
 	})
 }
 
 var (
-	// unhurt are words of boards that stand still and are well: switched off by a person, or not up yet.
-	unhurt = pattern.New(`disabled|\boff\b|init|start|tun|warm`)
-	ailing = pattern.New(`fail|dead|sick|err`)
+	// harmlessStatus are words of boards that stand still and are well: switched off by a person, or not up yet.
+	harmlessStatus = pattern.New(`disabled|\boff\b|init|start|tun|warm`)
+	failedStatus   = pattern.New(`fail|dead|sick|err`)
 )
 
-func (b *build) silentBoards(w whole) {
+func (b *builder) findDeadBoards(w boardTotals) {
 	for _, o := range b.Boards {
-		blank := o.Rate < 0 && o.Chips >= 0 && !b.Partial && w.short(len(b.Boards)) // of its own rate it tells nothing
-		if o.Rate > 0 || o.Rate < 0 && !blank || unhurt.MatchString(o.Status) {
+		blank := o.Rate < 0 && o.Chips >= 0 && !b.Partial && w.belowNominal(len(b.Boards)) // of its own rate it tells nothing
+		if o.Rate > 0 || o.Rate < 0 && !blank || harmlessStatus.MatchString(o.Status) {
 			continue
 		}
-		if w.full() {
-			b.warn(boardsFault, strconv.Itoa(o.Index), "a board without a rate, though the device does all that it is made for")
+		if w.atRatedSpeed() {
+			b.warn(boardFaultSource, strconv.Itoa(o.Index), "a board without a rate, though the device does all that it is made for")
 			continue
 		}
 		name := "board " + strconv.Itoa(o.Index)
-		if !ailing.MatchString(o.Status) || !slices.ContainsFunc(b.Errors, func(f Fault) bool { return strings.HasPrefix(f.Text, name) }) { // else it says so itself
-			b.fault("", name+" does not hash", boardsFault)
+		if !failedStatus.MatchString(o.Status) || !slices.ContainsFunc(b.Errors, func(f Fault) bool { return strings.HasPrefix(f.Text, name) }) { // else it says so itself
+			b.addFault("", name+" does not hash", boardFaultSource)
 		}
 	}
 }
 
-// missingBoards finds boards of which nothing is told. Where one that is told of stands still, that
+// findMissingBoards finds boards of which nothing is told. Where one that is told of stands still, that
 // explains the rate, and brings a person to the device.
-func (b *build) missingBoards(w whole) {
-	told := len(b.Boards)
+func (b *builder) findMissingBoards(w boardTotals) {
+	reported := len(b.Boards)
 	if slices.ContainsFunc(b.Boards, func(o Board) bool { return o.Rate <= 0 }) {
 		return
 	}
 	var gaps []string // numbers that are left out
-	for i := 1; i < told; i++ {
-		for n := b.Boards[i-1].Index + 1; n < b.Boards[i].Index && len(gaps) < listLimit; n++ {
+	for i := 1; i < reported; i++ {
+		for n := b.Boards[i-1].Index + 1; n < b.Boards[i].Index && len(gaps) < maxListItems; n++ {
 			gaps = append(gaps, strconv.Itoa(n))
 		}
 	}
-	missing := w.boards - told
-	if w.boards == 0 && b.Family != CGMiner && len(gaps) > 0 && w.short(told+len(gaps)) {
+	missing := w.boards - reported
+	if w.boards == 0 && b.Family != CGMiner && len(gaps) > 0 && w.belowNominal(reported+len(gaps)) {
 		missing = len(gaps)
-	} else if !w.lacks(told) {
+	} else if !w.lacksBoards(reported) {
 		return
 	}
 	if len(gaps) == missing {
 		for _, n := range gaps {
-			b.fault("", "board "+n+" is missing", boardsFault)
+			b.addFault("", "board "+n+" is missing", boardFaultSource)
 		}
 		return
 	}
-	b.fault("", strconv.Itoa(missing)+" of "+strconv.Itoa(told+missing)+" boards missing", boardsFault)
+	b.addFault("", strconv.Itoa(missing)+" of "+strconv.Itoa(reported+missing)+" boards missing", boardFaultSource)
 }
 
-// weakBoards finds boards that do far less than those beside them: for want of chips, or by half
+// findWeakBoards finds boards that do far less than those beside them: for want of chips, or by half
 // where the whole device shows it.
-func (b *build) weakBoards(w whole) {
+func (b *builder) findWeakBoards(w boardTotals) {
 	if len(b.Boards) < 2 || b.Family == CGMiner || b.Family == Other { // whose parts need not be alike
 		return
 	}
@@ -206,24 +208,24 @@ func (b *build) weakBoards(w whole) {
 		chips = max(chips, o.Chips)
 	}
 	slices.Sort(rates)
-	usual := rates[len(rates)/2] // of two the better
+	median := rates[len(rates)/2] // of two the better
 	for _, o := range b.Boards {
 		n := strconv.Itoa(o.Index)
 		switch {
-		case o.Rate <= 0 || o.Rate >= usual:
-		case o.Chips > 0 && o.Chips*20 <= chips*19 && o.Rate/9 <= usual/10:
-			b.fault("", "board "+n+" works with "+strconv.FormatInt(o.Chips, 10)+" of "+strconv.FormatInt(chips, 10)+" chips", boardsFault)
-		case max(o.Rate, o.usual)/6 <= usual/10 && w.made > 0 && w.rate/9 <= w.made/10:
-			b.fault("", "board "+n+" does "+strconv.FormatInt(o.Rate*100/usual, 10)+" % of what the others do", boardsFault)
+		case o.Rate <= 0 || o.Rate >= median:
+		case o.Chips > 0 && o.Chips*20 <= chips*19 && o.Rate/9 <= median/10:
+			b.addFault("", "board "+n+" works with "+strconv.FormatInt(o.Chips, 10)+" of "+strconv.FormatInt(chips, 10)+" chips", boardFaultSource)
+		case max(o.Rate, o.longAverage)/6 <= median/10 && w.nominal > 0 && w.rate/9 <= w.nominal/10:
+			b.addFault("", "board "+n+" does "+strconv.FormatInt(o.Rate*100/median, 10)+" % of what the others do", boardFaultSource)
 		}
 	}
 }
 
-// traces are fields of a chain in STATS that hold something only where there is a board.
-var traces = []string{"chain_rateideal", "freq", "freq_avg", "chain_hw", "chain_vol", "chain_voltage", "temp_pcb", "temp_chip", "temp2_"}
+// boardEvidenceKeys are fields of a chain in STATS that hold something only where there is a board.
+var boardEvidenceKeys = []string{"chain_rateideal", "freq", "freq_avg", "chain_hw", "chain_vol", "chain_voltage", "temp_pcb", "temp_chip", "temp2_"}
 
-// counts reports whether some chain in STATS counts its chips: of a device that sleeps none does.
-func counts(v lenient.Value) bool {
+// anyChainHasChips reports whether some chain in STATS counts its chips: of a device that sleeps none does.
+func anyChainHasChips(v lenient.Value) bool {
 	for i := 1; i <= 16; i++ {
 		if chips, _ := v.Get("chain_acn" + strconv.Itoa(i)).Int(); chips > 0 {
 			return true
@@ -232,13 +234,13 @@ func counts(v lenient.Value) bool {
 	return false
 }
 
-// traced reports whether a chain that counts no chips has a board all the same.
-func traced(v lenient.Value, n string) bool {
-	return slices.ContainsFunc(traces, func(key string) bool { return strings.ContainsAny(v.Get(key+n).Str(), "123456789") })
+// chainHasBoard reports whether a chain that counts no chips has a board all the same.
+func chainHasBoard(v lenient.Value, n string) bool {
+	return slices.ContainsFunc(boardEvidenceKeys, func(key string) bool { return strings.ContainsAny(v.Get(key+n).Str(), "123456789") })
 }
 
-// vacantChain reports whether a chain of newer CGI tells of nothing but its slot.
-func vacantChain(c lenient.Value) bool {
+// isVacantChain reports whether a chain of newer CGI tells of nothing but its slot.
+func isVacantChain(c lenient.Value) bool {
 	chips, counted := chipCount(c.Get("asic_num"))
 	return counted && chips == 0 && !slices.ContainsFunc([]string{"rate_ideal", "rate_real", "freq_avg", "sn"}, func(key string) bool {
 		return strings.Trim(c.Get(key).Str(), "0. ") != ""

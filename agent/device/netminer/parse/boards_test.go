@@ -110,7 +110,7 @@ func TestDeadBoards(t *testing.T) {
 			for _, r := range c.replies {
 				replies = append(replies, []byte(r))
 			}
-			r, err := parse.Parse(replies...)
+			r, err := parse.Replies(replies...)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -24,21 +24,21 @@ func braiinsRate(v lenient.Value) (lenient.Value, string) {
 	return lenient.Value{}, ""
 }
 
-var braiinsSpans = []struct {
+var braiinsWindows = []struct {
 	key  string
 	span int64
-}{{"last_5s", spanNow}, {"last_15s", 15}, {"last_30s", 30}, {"last_1m", spanMinute}, {"last_5m", 300}, {"last_15m", 900}, {"last_30m", 1800}, {"last_1h", 3600}, {"last_24h", 86400}, {"since_restart", spanAverage}}
+}{{"last_5s", windowNow}, {"last_15s", 15}, {"last_30s", 30}, {"last_1m", windowMinute}, {"last_5m", 300}, {"last_15m", 900}, {"last_30m", 1800}, {"last_1h", 3600}, {"last_24h", 86400}, {"since_restart", windowSinceStart}}
 
-// braiinsREST reads miner/stats, miner/details, miner/hw/hashboards,
+// readBraiinsREST reads miner/stats, miner/details, miner/hw/hashboards,
 // cooling/state, performance/tuner-state and miner/errors; it reports false
 // where a reply is none of them.
-func (b *build) braiinsREST(v lenient.Value) bool {
-	if enveloped(v) {
+func (b *builder) readBraiinsREST(v lenient.Value) bool {
+	if isEnvelope(v) {
 		return false
 	}
-	v = snake(v)
+	v = snakeCaseKeys(v)
 	if groups := v.Get("pool_groups"); groups.Kind == lenient.Array {
-		return b.braiinsPools(groups)
+		return b.readBraiinsPools(groups)
 	}
 	ours := false
 	for _, key := range []string{"miner_stats", "power_stats", "pool_stats", "bos_version", "miner_identity", "sticker_hashrate", "mode_state", "overall_tuner_state", "highest_temperature", "tunermode", "tuner_constraints"} {
@@ -51,48 +51,48 @@ func (b *build) braiinsREST(v lenient.Value) bool {
 	if !ours && (list.Kind != lenient.Array || v.Has("STATUS")) {
 		return false
 	}
-	b.claim(Braiins)
-	b.known = true
-	b.braiinsStats(v)
-	b.braiinsDetails(v)
-	b.braiinsPhase(phase)
-	b.braiinsPhase(v.Path("detailed_status", "status")) // of details, where newer releases have it
-	b.braiinsBoards(v.Get("hashboards").List())
+	b.suggestFamily(Braiins)
+	b.recognized = true
+	b.readBraiinsStats(v)
+	b.readBraiinsDetails(v)
+	b.readBraiinsPhase(phase)
+	b.readBraiinsPhase(v.Path("detailed_status", "status")) // of details, where newer releases have it
+	b.readBraiinsBoards(v.Get("hashboards").List())
 	for i, f := range v.Get("fans").List() {
 		percent := lenient.Value{}
 		if r, ok := f.Get("target_speed_ratio").Milli(); ok && r >= 0 && r <= 1000 {
-			percent = str(strconv.FormatInt(r/10, 10))
+			percent = textValue(strconv.FormatInt(r/10, 10))
 		}
-		b.fan(cmp.Or(f.Get("position").Str(), strconv.Itoa(i)), "rpm", f.Get("rpm"), percent)
+		b.addFan(cmp.Or(f.Get("position").Str(), strconv.Itoa(i)), "rpm", f.Get("rpm"), percent)
 	}
-	b.temperature("chip", nil, "highest_temperature", v.Path("highest_temperature", "temperature", "degree_c"))
+	b.addTemperature("chip", nil, "highest_temperature", v.Path("highest_temperature", "temperature", "degree_c"))
 	mode := v.Get("power_target_mode_state") // gRPC
 	if mode.Kind != lenient.Object {
 		mode = v.Path("mode_state", "powertargetmodestate")
 	}
-	b.limit("power target", first2(mode.Path("current_target", "watt"), first2(v.Path("power_target", "watt"), v.Path("tunermode", "target", "powertarget", "power_target", "watt"))))
+	b.setPowerLimit("power target", firstNonEmpty(mode.Path("current_target", "watt"), firstNonEmpty(v.Path("power_target", "watt"), v.Path("tunermode", "target", "powertarget", "power_target", "watt"))))
 	for _, e := range list.List() {
 		code := e.Path("error_codes", "code").Str()
-		b.datedFault(code, cmp.Or(e.Get("message").Str(), e.Get("reason").Str()), "errors", e.Get("timestamp").Str())
+		b.addDatedFault(code, cmp.Or(e.Get("message").Str(), e.Get("reason").Str()), "errors", e.Get("timestamp").Str())
 	}
 	return true
 }
 
-// snake writes the keys of gRPC's JSON as REST does: realHashrate and last5s
+// snakeCaseKeys writes the keys of gRPC's JSON as REST does: realHashrate and last5s
 // become real_hashrate and last_5s. Values without such keys come back as they
 // are.
-func snake(v lenient.Value) lenient.Value {
+func snakeCaseKeys(v lenient.Value) lenient.Value {
 	switch v.Kind {
 	case lenient.Array:
 		items := make([]lenient.Value, len(v.Items))
 		for i, item := range v.Items {
-			items[i] = snake(item)
+			items[i] = snakeCaseKeys(item)
 		}
 		v.Items = items
 	case lenient.Object:
 		members := make([]lenient.Member, len(v.Members))
 		for i, m := range v.Members {
-			members[i] = lenient.Member{Key: snakeKey(m.Key), Value: snake(m.Value)}
+			members[i] = lenient.Member{Key: snakeKey(m.Key), Value: snakeCaseKeys(m.Value)}
 		}
 		v.Members = members
 	}
@@ -112,12 +112,12 @@ func snakeKey(key string) string {
 	return strings.ToLower(string(out))
 }
 
-// braiinsRests are reasons to stand still that somebody ordered; every other
+// braiinsPauseStates are reasons to stand still that somebody ordered; every other
 // is a complaint.
-var braiinsRests = map[string]State{"user_pause": StateAsleep, "dps_cooldown": StateAsleep, "unspecified": StateIdle}
+var braiinsPauseStates = map[string]State{"user_pause": StateAsleep, "dps_cooldown": StateAsleep, "unspecified": StateIdle}
 
-// braiinsPhase reads miner/status/detailed: {"stopped": {"reason": {"user_pause": {}}}}.
-func (b *build) braiinsPhase(phase lenient.Value) {
+// readBraiinsPhase reads miner/status/detailed: {"stopped": {"reason": {"user_pause": {}}}}.
+func (b *builder) readBraiinsPhase(phase lenient.Value) {
 	for _, m := range phase.Members {
 		switch m.Key {
 		case "running":
@@ -127,7 +127,7 @@ func (b *build) braiinsPhase(phase lenient.Value) {
 		case "stopped", "stopping":
 			b.State = StateIdle
 			for _, why := range m.Value.Get("reason").Members {
-				state, ordered := braiinsRests[why.Key]
+				state, ordered := braiinsPauseStates[why.Key]
 				if ordered {
 					b.State = state
 					continue
@@ -136,33 +136,33 @@ func (b *build) braiinsPhase(phase lenient.Value) {
 				for _, e := range why.Value.Get("errors").List() {
 					detail = append(detail, e.Str())
 				}
-				b.fault(why.Key, strings.Join(slices.DeleteFunc(detail, func(s string) bool { return s == "" }), "; "), "status")
+				b.addFault(why.Key, strings.Join(slices.DeleteFunc(detail, func(s string) bool { return s == "" }), "; "), "status")
 			}
 		}
 	}
 }
 
-func first2(a, b lenient.Value) lenient.Value {
+func firstNonEmpty(a, b lenient.Value) lenient.Value {
 	if a.Str() != "" {
 		return a
 	}
 	return b
 }
 
-func (b *build) braiinsStats(v lenient.Value) {
+func (b *builder) readBraiinsStats(v lenient.Value) {
 	stats := v.Get("miner_stats")
-	for _, s := range braiinsSpans {
+	for _, s := range braiinsWindows {
 		if f, unit := braiinsRate(stats.Get("real_hashrate").Get(s.key)); unit != "" {
-			b.candidate(0, s.span, unit, "real_hashrate."+s.key, f)
+			b.addRate(0, s.span, unit, "real_hashrate."+s.key, f)
 		}
 	}
 	if f, unit := braiinsRate(stats.Get("nominal_hashrate")); unit != "" {
 		b.Nominal = &Rate{Source: "nominal_hashrate", Text: f.Str(), Unit: unit}
 	}
-	b.power("approximated_consumption", v.Path("power_stats", "approximated_consumption", "watt"), true)
+	b.addPower("approximated_consumption", v.Path("power_stats", "approximated_consumption", "watt"), true)
 	shares := v.Get("pool_stats")
-	b.count(&b.Accepted, "accepted_shares", shares.Get("accepted_shares"))
-	b.count(&b.Rejected, "rejected_shares", shares.Get("rejected_shares"))
+	b.setCounter(&b.Accepted, "accepted_shares", shares.Get("accepted_shares"))
+	b.setCounter(&b.Rejected, "rejected_shares", shares.Get("rejected_shares"))
 }
 
 // braiinsStates of miner/details: numbers, or their names.
@@ -171,18 +171,18 @@ var braiinsStates = map[string]State{
 	"miner_status_not_started": StateIdle, "miner_status_normal": StateMining, "miner_status_paused": StateAsleep, "miner_status_suspended": StateAsleep, "miner_status_restricted": StateStarting,
 }
 
-func (b *build) braiinsDetails(v lenient.Value) {
+func (b *builder) readBraiinsDetails(v lenient.Value) {
 	// The release that a person knows, rather than the API's own number.
 	if text := Sanitize(cmp.Or(v.Path("bos_version", "current").Str(), StringValue(v.Get("bos_version"))), MaxTextBytes); text != "" {
 		b.Version = text
 	}
 	id := v.Get("miner_identity")
-	b.models(cmp.Or(id.Get("miner_model").Str(), id.Get("name").Str()))
-	b.serial(v.Get("serial_number").Str())
-	b.mac("mac_address", v.Get("mac_address").Str())
-	set(&b.Hostname, v.Get("hostname").Str())
+	b.setModel(cmp.Or(id.Get("miner_model").Str(), id.Get("name").Str()))
+	b.setSerial(v.Get("serial_number").Str())
+	b.setMAC("mac_address", v.Get("mac_address").Str())
+	setIfEmpty(&b.Hostname, v.Get("hostname").Str())
 	if age := v.Get("bosminer_uptime_s"); age.Str() != "0" { // zero: it does not run
-		b.elapsed("bosminer_uptime_s", age)
+		b.setElapsed("bosminer_uptime_s", age)
 	}
 	if f, unit := braiinsRate(v.Get("sticker_hashrate")); unit != "" && b.Nominal == nil {
 		b.Nominal = &Rate{Source: "sticker_hashrate", Text: f.Str(), Unit: unit}
@@ -194,20 +194,20 @@ func (b *build) braiinsDetails(v lenient.Value) {
 	}
 }
 
-// braiinsBoards reads the boards, whose rates add up to the device's.
-func (b *build) braiinsBoards(boards []lenient.Value) {
-	total, told := int64(0), 0
-	for i, h := range boards[:min(len(boards), listLimit)] {
-		if board := b.braiinsBoard(i, h); board.Rate >= 0 || board.Status == "disabled" {
-			total, told = total+max(board.Rate, 0), told+1
+// readBraiinsBoards reads the boards, whose rates add up to the device's.
+func (b *builder) readBraiinsBoards(boards []lenient.Value) {
+	total, reported := int64(0), 0
+	for i, h := range boards[:min(len(boards), maxListItems)] {
+		if board := b.readBraiinsBoard(i, h); board.Rate >= 0 || board.Status == "disabled" {
+			total, reported = total+max(board.Rate, 0), reported+1
 		}
 	}
-	if told > 0 && told == len(boards) {
-		b.candidate(1, spanNow, "H", "hashboards sum of last_5s", str(strconv.FormatInt(total, 10)))
+	if reported > 0 && reported == len(boards) {
+		b.addRate(1, windowNow, "H", "hashboards sum of last_5s", textValue(strconv.FormatInt(total, 10)))
 	}
 }
 
-func (b *build) braiinsBoard(i int, h lenient.Value) Board {
+func (b *builder) readBraiinsBoard(i int, h lenient.Value) Board {
 	index := i
 	if n, ok := h.Get("id").Int(); ok && n >= 0 && n < 100 {
 		index = int(n)
@@ -216,42 +216,42 @@ func (b *build) braiinsBoard(i int, h lenient.Value) Board {
 	if n, ok := chipCount(h.Get("chips_count")); ok {
 		board.Chips = n
 	}
-	for _, span := range []string{"last_5s", "last_1m", "last_15m"} {
-		f, unit := braiinsRate(h.Get("stats").Get("real_hashrate").Get(span))
-		milli, ok := scaled(f.Str(), unit)
+	for _, window := range []string{"last_5s", "last_1m", "last_15m"} {
+		f, unit := braiinsRate(h.Get("stats").Get("real_hashrate").Get(window))
+		milli, ok := parseRate(f.Str(), unit)
 		if unit == "" || !ok || milli < 0 || milli > maxRate {
 			continue
 		}
-		if board.usual = milli / 1000; span == "last_5s" || board.Rate == 0 && span == "last_1m" { // five seconds without a share are no stop
+		if board.longAverage = milli / 1000; window == "last_5s" || board.Rate == 0 && window == "last_1m" { // five seconds without a share are no stop
 			board.Rate = milli / 1000
 		}
 	}
 	if h.Has("enabled") && !h.Get("enabled").True() {
 		board.Status = "disabled"
 	}
-	b.temperature("board", new(index), "board_temp", h.Path("board_temp", "degree_c"))
-	b.temperature("inlet", new(index), "inlet", h.Path("lowest_inlet_temp", "degree_c"), h.Path("lowest_water_inlet_temp", "degree_c"))
-	b.temperature("outlet", new(index), "outlet", h.Path("highest_outlet_temp", "degree_c"), h.Path("highest_water_outlet_temp", "degree_c"))
-	b.temperature("chip", new(index), "highest_chip_temp", h.Path("highest_chip_temp", "temperature", "degree_c"))
+	b.addTemperature("board", new(index), "board_temp", h.Path("board_temp", "degree_c"))
+	b.addTemperature("inlet", new(index), "inlet", h.Path("lowest_inlet_temp", "degree_c"), h.Path("lowest_water_inlet_temp", "degree_c"))
+	b.addTemperature("outlet", new(index), "outlet", h.Path("highest_outlet_temp", "degree_c"), h.Path("highest_water_outlet_temp", "degree_c"))
+	b.addTemperature("chip", new(index), "highest_chip_temp", h.Path("highest_chip_temp", "temperature", "degree_c"))
 	return *board
 }
 
-// braiinsPools reads the list of pool groups.
-func (b *build) braiinsPools(v lenient.Value) bool {
+// readBraiinsPools reads the list of pool groups.
+func (b *builder) readBraiinsPools(v lenient.Value) bool {
 	found := false
 	for _, group := range v.Items {
 		pools := group.Get("pools")
-		if pools.Kind != lenient.Array || enveloped(group) {
+		if pools.Kind != lenient.Array || isEnvelope(group) {
 			continue
 		}
 		if !found {
 			b.Pools = nil // of the API, which tells less
 		}
 		found = true
-		b.claim(Braiins)
-		b.known = true
+		b.suggestFamily(Braiins)
+		b.recognized = true
 		for i, p := range pools.Items {
-			if i >= listLimit {
+			if i >= maxListItems {
 				break
 			}
 			status := ""
@@ -259,14 +259,14 @@ func (b *build) braiinsPools(v lenient.Value) bool {
 				status = map[bool]string{true: "alive", false: "dead"}[p.Get("alive").True()]
 			}
 			b.Pools = append(b.Pools, Pool{URL: Sanitize(p.Get("url").Str(), 256), User: Sanitize(p.Get("user").Str(), 256), Status: status, Active: p.Get("active").True(),
-				Priority: int64(len(b.Pools)), Accepted: counter(p.Path("stats", "accepted_shares")), Rejected: counter(p.Path("stats", "rejected_shares"))})
+				Priority: int64(len(b.Pools)), Accepted: shareCount(p.Path("stats", "accepted_shares")), Rejected: shareCount(p.Path("stats", "rejected_shares"))})
 		}
 	}
 	return found
 }
 
-// braiinsChild reads one board of a GraphQL answer.
-func (b *build) braiinsChild(i int, c lenient.Value) {
+// readBraiinsChild reads one board of a GraphQL answer.
+func (b *builder) readBraiinsChild(i int, c lenient.Value) {
 	if n, ok := c.Get("name").Int(); ok && n >= 0 && n < 100 {
 		i = int(n)
 	}
@@ -274,46 +274,46 @@ func (b *build) braiinsChild(i int, c lenient.Value) {
 	if n, ok := chipCount(c.Path("hwDetails", "chips")); ok {
 		board.Chips = n
 	}
-	if milli, ok := scaled(cmp.Or(c.Path("realHashrate", "mhs5S").Str(), c.Path("realHashrate", "mhs1M").Str()), "MH"); ok && milli >= 0 && milli <= maxRate {
+	if milli, ok := parseRate(cmp.Or(c.Path("realHashrate", "mhs5S").Str(), c.Path("realHashrate", "mhs1M").Str()), "MH"); ok && milli >= 0 && milli <= maxRate {
 		board.Rate = milli / 1000
 	}
 	for _, t := range c.Get("temperatures").List() {
-		place := "board"
+		location := "board"
 		if strings.Contains(strings.ToLower(t.Get("name").Str()), "chip") {
-			place = "chip"
+			location = "chip"
 		}
-		b.temperature(place, new(i), "temperatures", t.Get("degreesC"))
+		b.addTemperature(location, new(i), "temperatures", t.Get("degreesC"))
 	}
 }
 
-// braiinsGraph reads the GraphQL answers of releases before 25, however much
+// readBraiinsGraph reads the GraphQL answers of releases before 25, however much
 // of the tree was asked for.
-func (b *build) braiinsGraph(v lenient.Value) {
-	b.claim(Braiins)
-	b.known = true
+func (b *builder) readBraiinsGraph(v lenient.Value) {
+	b.suggestFamily(Braiins)
+	b.recognized = true
 	bos, info := v.Get("bos"), v.Path("bosminer", "info")
-	set(&b.Hostname, bos.Get("hostname").Str())
-	set(&b.Version, bos.Path("info", "version", "full").Str())
-	b.models(info.Get("modelName").Str())
+	setIfEmpty(&b.Hostname, bos.Get("hostname").Str())
+	setIfEmpty(&b.Version, bos.Path("info", "version", "full").Str())
+	b.setModel(info.Get("modelName").Str())
 	for i, f := range info.Get("fans").List() {
-		b.fan(cmp.Or(f.Get("name").Str(), strconv.Itoa(i)), "rpm", f.Get("rpm"), f.Get("speed"))
+		b.addFan(cmp.Or(f.Get("name").Str(), strconv.Itoa(i)), "rpm", f.Get("rpm"), f.Get("speed"))
 	}
-	b.power("approxConsumptionW", info.Path("summary", "power", "approxConsumptionW"), true)
-	b.limit("limitW", info.Path("summary", "power", "limitW"))
+	b.addPower("approxConsumptionW", info.Path("summary", "power", "approxConsumptionW"), true)
+	b.setPowerLimit("limitW", info.Path("summary", "power", "limitW"))
 	solver := info.Get("workSolver")
 	for _, s := range []struct {
 		key  string
 		span int64
-	}{{"mhs5S", spanNow}, {"mhs15S", 15}, {"mhs1M", spanMinute}, {"mhs5M", 300}, {"mhsAv", spanAverage}} {
-		b.candidate(0, s.span, "MH", "realHashrate."+s.key, solver.Path("realHashrate", s.key))
+	}{{"mhs5S", windowNow}, {"mhs15S", 15}, {"mhs1M", windowMinute}, {"mhs5M", 300}, {"mhsAv", windowSinceStart}} {
+		b.addRate(0, s.span, "MH", "realHashrate."+s.key, solver.Path("realHashrate", s.key))
 	}
 	if text := solver.Get("nominalMhs").Str(); text != "" {
 		b.Nominal = &Rate{Source: "nominalMhs", Text: text, Unit: "MH"}
 	}
 	for i, c := range solver.Get("childSolvers").List() {
-		if i < listLimit {
-			b.braiinsChild(i, c)
+		if i < maxListItems {
+			b.readBraiinsChild(i, c)
 		}
 	}
-	b.braiinsPools(v.Path("bosminer", "config", "groups"))
+	b.readBraiinsPools(v.Path("bosminer", "config", "groups"))
 }

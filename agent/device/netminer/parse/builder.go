@@ -15,64 +15,64 @@ import (
 // Plausible ranges: outside of them a figure says more about the firmware than
 // about the device, and is not believed.
 const (
-	coldest      = -40_000          // milli-degrees; a miner in a container in winter
-	hottest      = 150_000          // a chip above is no chip any more; 255 is a bus error
-	maxRPM       = 30_000           // small fans of power supplies reach 25,000
-	maxMilliW    = 30_000_000       // the largest hydro units draw 12 kW
-	maxRate      = 2e15 * 1000      // milli-hashes/s: the largest hydro units do 1.2 PH/s
-	maxElapsed   = 20 * 365 * 86400 // seconds
-	maxShares    = 100              // per second; pools aim at one in several seconds
-	spanNow      = 5                // seconds of the shortest average
-	spanReal     = 6                // what firmware calls real time
-	spanMinute   = 60               // what still tells the present
-	spanAverage  = int64(1) << 40   // since start
-	settleAfter  = 60               // seconds before rates mean anything
-	MaxTextBytes = 128              // bytes of any text taken over
-	listLimit    = 64               // boards, fans, pools, errors
-	chainAt      = 1000             // is added to the numbers of chains until all replies are read
+	minMilliC        = -40_000          // milli-degrees; a miner in a container in winter
+	maxMilliC        = 150_000          // a chip above is no chip any more; 255 is a bus error
+	maxRPM           = 30_000           // small fans of power supplies reach 25,000
+	maxMilliW        = 30_000_000       // the largest hydro units draw 12 kW
+	maxRate          = 2e15 * 1000      // milli-hashes/s: the largest hydro units do 1.2 PH/s
+	maxElapsed       = 20 * 365 * 86400 // seconds
+	maxShares        = 100              // per second; pools aim at one in several seconds
+	windowNow        = 5                // seconds of the shortest average
+	windowRealTime   = 6                // what firmware calls real time
+	windowMinute     = 60               // what still tells the present
+	windowSinceStart = int64(1) << 40   // since start
+	settleSeconds    = 60               // seconds before rates mean anything
+	MaxTextBytes     = 128              // bytes of any text taken over
+	maxListItems     = 64               // boards, fans, pools, errors
+	chainOffset      = 1000             // is added to the numbers of chains until all replies are read
 )
 
-// build collects what replies say; finish judges it.
-type build struct {
+// builder collects what replies say; finish judges it.
+type builder struct {
 	Report
-	rates     []rate
-	unit      string // rate_unit, where the device says how its rates are scaled
-	model     string // where it differs from the model told by better sources
-	contrary  bool   // work was counted
-	refused   []string
-	known     bool     // some part was recognised
-	said      string   // by a reply that was no error
-	strange   []string // keys that are nobody's
-	unread    []lenient.Value
-	heard     []lenient.Value // all replies
-	foreign   []bracket       // what an Avalon's texts hold
-	labels    bool            // the summary is labelled as bmminer labels it
-	blank     bool            // a rate has its field and no figure yet
-	cut       bool            // the reply that is read now ends in its middle: a sum of its parts is no whole
-	supplied  bool            // a power supply was read that agrees with itself
-	liquid    bool            // cooled without fans, by its own word
-	fitted    int64           // fans there should be
-	slots     int             // boards there should be, by its own word
-	estimates []Power
-	places    map[string]string // of temperatures, by the names of their fields
+	rates            []rateCandidate
+	unit             string // rate_unit, where the device says how its rates are scaled
+	fallbackModel    string // where it differs from the model told by better sources
+	sharesCounted    bool   // work was counted
+	refusals         []string
+	recognized       bool     // some part was recognised
+	statusText       string   // by a reply that was no error
+	unknownKeys      []string // keys that are nobody's
+	unrecognized     []lenient.Value
+	replies          []lenient.Value // all replies
+	avalonFields     []bracket       // what an Avalon's texts hold
+	bmminerLabels    bool            // the summary is labelled as bmminer labels it
+	blankRate        bool            // a rate has its field and no figure yet
+	truncated        bool            // the reply that is read now ends in its middle: a sum of its parts is no whole
+	supplyConsistent bool            // a power supply was read that agrees with itself
+	liquidCooled     bool            // cooled without fans, by its own word
+	expectedFans     int64           // fans there should be
+	expectedBoards   int             // boards there should be, by its own word
+	powers           []Power
+	sensorLocations  map[string]string // of temperatures, by the names of their fields
 	// difficulty is the sum over accepted shares, as told.
 	difficulty lenient.Value
 }
 
-// rate is one candidate of the hashrate.
-type rate struct {
-	group  int   // 0 whole device, 1 sum of its parts
-	span   int64 // seconds it averages over
-	text   string
-	prefix string // unit: H, KH, MH, GH, TH, PH, kSol
-	told   bool   // the device wrote the unit beside the figure; it is no label
-	source string
-	milli  int64
+// rateCandidate is one candidate of the hashrate.
+type rateCandidate struct {
+	group        int   // 0 whole device, 1 sum of its parts
+	window       int64 // seconds it averages over
+	text         string
+	unit         string // unit: H, KH, MH, GH, TH, PH, kSol
+	explicitUnit bool   // the device wrote the unit beside the figure; it is no label
+	source       string
+	milli        int64
 }
 
-func (b *build) warn(field, value, reason string, args ...any) {
+func (b *builder) warn(field, value, reason string, args ...any) {
 	w := Warning{Field: field, Value: Sanitize(value, 64), Reason: fmt.Sprintf(reason, args...)}
-	if len(b.Warnings) < listLimit && !slices.Contains(b.Warnings, w) {
+	if len(b.Warnings) < maxListItems && !slices.Contains(b.Warnings, w) {
 		b.Warnings = append(b.Warnings, w)
 	}
 }
@@ -91,19 +91,19 @@ func Sanitize(s string, n int) string {
 	return s
 }
 
-// set fills a text that is still unknown.
-func set(to *string, v string) {
+// setIfEmpty fills a text that is still unknown.
+func setIfEmpty(to *string, v string) {
 	if v = Sanitize(v, MaxTextBytes); *to == "" && v != "" && !strings.EqualFold(v, "unknown") && !strings.Contains(v, "<DELETED>") {
 		*to = v
 	}
 }
 
-// serial takes a serial number over; "no miner id now" and "0000" would make
+// setSerial takes a serial number over; "no miner id now" and "0000" would make
 // one device of many.
-func (b *build) serial(text string) {
+func (b *builder) setSerial(text string) {
 	text = Sanitize(text, MaxTextBytes)
 	if text != "" && strings.ContainsAny(text, "0123456789") && strings.Trim(text, text[:1]) != "" {
-		set(&b.Serial, text)
+		setIfEmpty(&b.Serial, text)
 	}
 }
 
@@ -115,14 +115,14 @@ func chipCount(v lenient.Value) (int64, bool) {
 
 // number reads a figure; missing is silent, and what is there but no number is
 // said.
-func (b *build) number(field string, v lenient.Value) (int64, bool) {
+func (b *builder) number(field string, v lenient.Value) (int64, bool) {
 	text := v.Str()
 	if text == "" || text == "-" || strings.EqualFold(text, "n/a") {
 		return 0, false
 	}
 	n, ok := v.Milli()
 	if !ok {
-		n, ok = withUnit(text)
+		n, ok = parseWithUnit(text)
 	}
 	if !ok {
 		if lenient.NotANumber(text) {
@@ -134,25 +134,25 @@ func (b *build) number(field string, v lenient.Value) (int64, bool) {
 	return n, ok
 }
 
-// units that may stand behind a figure, and what each multiplies it with.
-var units = map[string]int64{"": 1, "w": 1, "kw": 1000, "°c": 1, "℃": 1, "c": 1, "rpm": 1}
+// unitFactors that may stand behind a figure, and what each multiplies it with.
+var unitFactors = map[string]int64{"": 1, "w": 1, "kw": 1000, "°c": 1, "℃": 1, "c": 1, "rpm": 1}
 
-// grouped matches a number whose commas can only set thousands apart.
-var grouped = pattern.New(`^-?\d{1,3}(,\d{3})+\.\d+$`)
+// thousandsPattern matches a number whose commas can only set thousands apart.
+var thousandsPattern = pattern.New(`^-?\d{1,3}(,\d{3})+\.\d+$`)
 
-// ungrouped takes such commas out.
-func ungrouped(text string) string {
-	if strings.Contains(text, ",") && grouped.MatchString(text) {
+// stripThousands takes such commas out.
+func stripThousands(text string) string {
+	if strings.Contains(text, ",") && thousandsPattern.MatchString(text) {
 		return strings.ReplaceAll(text, ",", "")
 	}
 	return text
 }
 
-// withUnit reads "3250 W" and "3,250.5" in thousandths.
-func withUnit(text string) (int64, bool) {
+// parseWithUnit reads "3250 W" and "3,250.5" in thousandths.
+func parseWithUnit(text string) (int64, bool) {
 	figure, unit := splitUnit(text)
-	figure = ungrouped(figure)
-	factor, known := units[strings.ToLower(unit)]
+	figure = stripThousands(figure)
+	factor, known := unitFactors[strings.ToLower(unit)]
 	n, ok := lenient.Milli(figure)
 	if !known || !ok || n > 1<<50 || n < -1<<50 {
 		return 0, false
@@ -166,20 +166,20 @@ func splitUnit(text string) (figure, unit string) {
 	return text[:i], strings.TrimSpace(text[i:])
 }
 
-// temperature takes the readings of one field, and reports whether there was
+// addTemperature takes the readings of one field, and reports whether there was
 // any. Zero is how firmware says that a slot is empty or a sensor does not
 // answer; some counts in thousandths, as its kernel does.
-func (b *build) temperature(place string, board *int, source string, readings ...lenient.Value) bool {
-	t := Temperature{Place: place, Board: board, Source: source}
+func (b *builder) addTemperature(location string, board *int, source string, readings ...lenient.Value) bool {
+	t := Temperature{Location: location, Board: board, Source: source}
 	for _, v := range readings {
 		n, ok := b.number(source, v)
-		if thousandths := n / 1000; thousandths >= 10_000 && thousandths <= hottest && thousandths != 1<<15-1 && thousandths != 1<<16-1 {
+		if thousandths := n / 1000; thousandths >= 10_000 && thousandths <= maxMilliC && thousandths != 1<<15-1 && thousandths != 1<<16-1 {
 			n = thousandths
 		}
 		switch {
 		case !ok || n == 0:
-		case n < coldest || n > hottest:
-			b.warn(source, v.Str(), "outside %d to %d °C: the sensor does not answer", coldest/1000, hottest/1000)
+		case n < minMilliC || n > maxMilliC:
+			b.warn(source, v.Str(), "outside %d to %d °C: the sensor does not answer", minMilliC/1000, maxMilliC/1000)
 		default:
 			if t.Sensors == 0 {
 				t.MilliC, t.Low = n, n
@@ -191,29 +191,29 @@ func (b *build) temperature(place string, board *int, source string, readings ..
 	if t.Sensors == 0 {
 		return false
 	}
-	b.known = true
-	told := slices.IndexFunc(b.Temperatures, func(o Temperature) bool {
-		return o.Place == place && o.Source == source && (o.Board == nil) == (board == nil) && (board == nil || *o.Board == *board)
+	b.recognized = true
+	existing := slices.IndexFunc(b.Temperatures, func(o Temperature) bool {
+		return o.Location == location && o.Source == source && (o.Board == nil) == (board == nil) && (board == nil || *o.Board == *board)
 	})
 	switch {
-	case told >= 0:
-		b.Temperatures[told] = t
-	case len(b.Temperatures) < 4*listLimit:
+	case existing >= 0:
+		b.Temperatures[existing] = t
+	case len(b.Temperatures) < 4*maxListItems:
 		b.Temperatures = append(b.Temperatures, t)
 	}
 	return true
 }
 
-// scalarTemp is a temperature whose zero is worth a word.
-func (b *build) scalarTemp(place, source string, v lenient.Value) {
+// addRequiredTemperature is a temperature whose zero is worth a word.
+func (b *builder) addRequiredTemperature(location, source string, v lenient.Value) {
 	if n, ok := v.Milli(); ok && n == 0 {
 		b.warn(source, v.Str(), "the sensor gives no reading")
 		return
 	}
-	b.temperature(place, nil, source, v)
+	b.addTemperature(location, nil, source, v)
 }
 
-func (b *build) fan(name, source string, rpm, percent lenient.Value) {
+func (b *builder) addFan(name, source string, rpm, percent lenient.Value) {
 	f := Fan{Name: name, RPM: -1, Percent: -1}
 	if n, ok := b.number(source, rpm); ok {
 		if n < 0 || n/1000 > maxRPM {
@@ -232,45 +232,45 @@ func (b *build) fan(name, source string, rpm, percent lenient.Value) {
 	if f.RPM < 0 && f.Percent < 0 {
 		return
 	}
-	b.known = true
-	switch told := slices.IndexFunc(b.Fans, func(o Fan) bool { return o.Name == name }); {
-	case told >= 0: // what one reply leaves out another may have told
+	b.recognized = true
+	switch existing := slices.IndexFunc(b.Fans, func(o Fan) bool { return o.Name == name }); {
+	case existing >= 0: // what one reply leaves out another may have told
 		if f.Percent < 0 {
-			f.Percent = b.Fans[told].Percent
+			f.Percent = b.Fans[existing].Percent
 		}
 		if f.RPM < 0 {
-			f.RPM = b.Fans[told].RPM
+			f.RPM = b.Fans[existing].RPM
 		}
-		b.Fans[told] = f
-	case len(b.Fans) < listLimit:
+		b.Fans[existing] = f
+	case len(b.Fans) < maxListItems:
 		b.Fans = append(b.Fans, f)
 	}
 }
 
-// power takes a figure in watts; factor scales other units to milliwatts.
-func (b *build) power(source string, v lenient.Value, estimated bool) {
+// addPower takes a figure in watts; factor scales other units to milliwatts.
+func (b *builder) addPower(source string, v lenient.Value, estimated bool) {
 	n, ok := b.number(source, v)
 	if !ok {
 		return
 	}
-	b.milliwatts(source, v.Str(), n, estimated)
+	b.addMilliwatts(source, v.Str(), n, estimated)
 }
 
-func (b *build) milliwatts(source, text string, n int64, estimated bool) {
+func (b *builder) addMilliwatts(source, text string, n int64, estimated bool) {
 	if n < 0 || n > maxMilliW {
 		b.warn(source, text, "outside 0 to %d W: not measured", maxMilliW/1000)
 		return
 	}
-	b.known = true
+	b.recognized = true
 	p := Power{Watts: (n + 500) / 1000, Milliwatt: n, Source: source, Estimated: estimated}
-	if told := slices.IndexFunc(b.estimates, func(o Power) bool { return o.Source == source }); told >= 0 {
-		b.estimates[told] = p
+	if existing := slices.IndexFunc(b.powers, func(o Power) bool { return o.Source == source }); existing >= 0 {
+		b.powers[existing] = p
 		return
 	}
-	b.estimates = append(b.estimates, p)
+	b.powers = append(b.powers, p)
 }
 
-func (b *build) limit(source string, v lenient.Value) {
+func (b *builder) setPowerLimit(source string, v lenient.Value) {
 	n, ok := b.number(source, v)
 	if !ok || b.PowerLimit != nil {
 		return
@@ -282,8 +282,8 @@ func (b *build) limit(source string, v lenient.Value) {
 	b.PowerLimit = new(n / 1000)
 }
 
-// elapsed takes the newest: it goes with the newest rates.
-func (b *build) elapsed(source string, v lenient.Value) {
+// setElapsed takes the newest: it goes with the newest rates.
+func (b *builder) setElapsed(source string, v lenient.Value) {
 	n, ok := b.number(source, v)
 	switch {
 	case !ok:
@@ -292,13 +292,13 @@ func (b *build) elapsed(source string, v lenient.Value) {
 	case n == 0 && b.Elapsed != nil: // a section that does not fill it in
 	default:
 		b.Elapsed = new(n / 1000)
-		b.known = true
+		b.recognized = true
 	}
 }
 
-// count fills a counter; shares are judged later, when the time they took is
+// setCounter fills a counter; shares are judged later, when the time they took is
 // known.
-func (b *build) count(to **int64, source string, v lenient.Value) {
+func (b *builder) setCounter(to **int64, source string, v lenient.Value) {
 	if v.Str() == "" {
 		return
 	}
@@ -311,14 +311,14 @@ func (b *build) count(to **int64, source string, v lenient.Value) {
 		return
 	}
 	*to = new(n)
-	b.known = true
+	b.recognized = true
 	if n > 0 && to != &b.HardwareErrors {
-		b.contrary = true
+		b.sharesCounted = true
 	}
 }
 
-// exponents of what stands before H, or before Sol.
-var exponents = map[string]int{"": 0, "K": 3, "M": 6, "G": 9, "T": 12, "P": 15, "E": 18}
+// prefixExponents of what stands before H, or before Sol.
+var prefixExponents = map[string]int{"": 0, "K": 3, "M": 6, "G": 9, "T": 12, "P": 15, "E": 18}
 
 // unitName brings "GH/s", "GHS" and "ksol" into one form: GH, kSol.
 func unitName(unit string) string {
@@ -329,34 +329,34 @@ func unitName(unit string) string {
 	return unit
 }
 
-// scaled reads a rate in milli-hashes/s.
-func scaled(text, unit string) (int64, bool) {
+// parseRate reads a rate in milli-hashes/s.
+func parseRate(text, unit string) (int64, bool) {
 	prefix := strings.TrimSuffix(strings.TrimSuffix(unitName(unit), "Sol"), "H")
-	e, ok := exponents[strings.ToUpper(prefix)]
+	e, ok := prefixExponents[strings.ToUpper(prefix)]
 	if !ok {
 		return 0, false
 	}
 	return lenient.Fixed(text, e+3)
 }
 
-// candidate adds a possible hashrate. A unit with "/s" is the device's word;
+// addRate adds a possible hashrate. A unit with "/s" is the device's word;
 // one without is a label, which may be wrong. Of a field that is told twice
 // the last counts, as of repeated keys.
-func (b *build) candidate(group int, span int64, unit, source string, v lenient.Value) {
-	if group == 1 && b.cut {
+func (b *builder) addRate(group int, window int64, unit, source string, v lenient.Value) {
+	if group == 1 && b.truncated {
 		return
 	}
-	text := ungrouped(v.Str())
+	text := stripThousands(v.Str())
 	if figure, own := splitUnit(text); own != "" {
-		if _, ok := scaled(figure, own); ok { // "95.5 TH/s"
+		if _, ok := parseRate(figure, own); ok { // "95.5 TH/s"
 			text, unit = figure, unitName(own)+"/s"
 		}
 	}
-	if _, ok := b.number(source, str(text)); !ok {
+	if _, ok := b.number(source, textValue(text)); !ok {
 		return
 	}
-	b.known = true
-	c := rate{group: group, span: span, text: text, prefix: unitName(unit), told: strings.HasSuffix(unit, "/s"), source: source}
+	b.recognized = true
+	c := rateCandidate{group: group, window: window, text: text, unit: unitName(unit), explicitUnit: strings.HasSuffix(unit, "/s"), source: source}
 	for i := range b.rates {
 		if b.rates[i].source == source && b.rates[i].group == group {
 			b.rates[i] = c
@@ -366,8 +366,8 @@ func (b *build) candidate(group int, span int64, unit, source string, v lenient.
 	b.rates = append(b.rates, c)
 }
 
-// workUtility adds the rate that shares of difficulty 1 a minute stand for.
-func (b *build) workUtility(source string, v lenient.Value) {
+// addWorkUtility adds the rate that shares of difficulty 1 a minute stand for.
+func (b *builder) addWorkUtility(source string, v lenient.Value) {
 	n, ok := b.number(source, v)
 	if !ok || n <= 0 {
 		return
@@ -377,42 +377,42 @@ func (b *build) workUtility(source string, v lenient.Value) {
 		return
 	}
 	rate, _ := bits.Div64(hi, lo, 60_000)
-	b.candidate(0, spanAverage, "H", source, str(strconv.FormatUint(rate, 10)))
+	b.addRate(0, windowSinceStart, "H", source, textValue(strconv.FormatUint(rate, 10)))
 }
 
 // board finds or adds a board.
-func (b *build) board(index int) *Board {
+func (b *builder) board(index int) *Board {
 	for i := range b.Boards {
 		if b.Boards[i].Index == index {
 			return &b.Boards[i]
 		}
 	}
-	if len(b.Boards) >= listLimit {
+	if len(b.Boards) >= maxListItems {
 		return &Board{}
 	}
 	b.Boards = append(b.Boards, Board{Index: index, Chips: -1, Bad: -1, Rate: -1})
-	b.known = true
+	b.recognized = true
 	return &b.Boards[len(b.Boards)-1]
 }
 
-func (b *build) fault(code, text, source string) { b.datedFault(code, text, source, "") }
+func (b *builder) addFault(code, text, source string) { b.addDatedFault(code, text, source, "") }
 
-// datedFault is a fault with the time that the device gives for it: a date, or seconds since 1970.
-func (b *build) datedFault(code, text, source, at string) {
+// addDatedFault is a fault with the time that the device gives for it: a date, or seconds since 1970.
+func (b *builder) addDatedFault(code, text, source, at string) {
 	if seconds, err := strconv.ParseInt(at, 10, 64); err == nil && seconds > 1e9 && seconds < 1e10 {
 		at = time.Unix(seconds, 0).UTC().Format(time.RFC3339)
 	} else if !strings.ContainsAny(at, "-:/") {
 		at = ""
 	}
 	f := Fault{Code: Sanitize(code, 32), Text: Sanitize(text, MaxTextBytes), Source: source, At: Sanitize(at, 40)}
-	if len(b.Errors) < listLimit && !slices.Contains(b.Errors, f) {
+	if len(b.Errors) < maxListItems && !slices.Contains(b.Errors, f) {
 		b.Errors = append(b.Errors, f)
-		b.known = true
+		b.recognized = true
 	}
 }
 
-// mac takes a hardware address over if it is one.
-func (b *build) mac(source, text string) {
+// setMAC takes a hardware address over if it is one.
+func (b *builder) setMAC(source, text string) {
 	if text == "" || b.MAC != "" {
 		return
 	}
@@ -437,7 +437,7 @@ func MAC(text string) (string, bool) {
 	return strings.Join(parts, ":"), true
 }
 
-func str(s string) lenient.Value { return lenient.Value{Kind: lenient.String, Text: s} }
+func textValue(s string) lenient.Value { return lenient.Value{Kind: lenient.String, Text: s} }
 
 func StringValue(v lenient.Value) string {
 	if v.Kind == lenient.String {
@@ -446,8 +446,8 @@ func StringValue(v lenient.Value) string {
 	return ""
 }
 
-// counter is a count of shares, or -1.
-func counter(v lenient.Value) int64 {
+// shareCount is a count of shares, or -1.
+func shareCount(v lenient.Value) int64 {
 	if n, ok := v.Int(); ok && n >= 0 && n < 1e12 {
 		return n
 	}

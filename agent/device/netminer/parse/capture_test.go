@@ -124,7 +124,7 @@ func check(t *testing.T, w want, replies ...[]byte) {
 		}
 		again = append(again, []byte(minertest.Dump(rewritten(list[0].Value))))
 	}
-	other, err := parse.Parse(again...)
+	other, err := parse.Replies(again...)
 	if got, want := facts(other), facts(r); err != nil || !maps.Equal(got, want) {
 		t.Errorf("rewritten as %s: %v, %v, want %v", again, got, err, want)
 	}
@@ -132,7 +132,7 @@ func check(t *testing.T, w want, replies ...[]byte) {
 
 func checkOnce(t *testing.T, w want, replies ...[]byte) parse.Report {
 	t.Helper()
-	r, err := parse.Parse(replies...)
+	r, err := parse.Replies(replies...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -54,7 +54,7 @@ func (r *Report) FillFrom(before *Report) {
 		r.Pools = before.Pools
 	}
 	for _, e := range before.Errors { // until a whole reading no longer has them
-		if !slices.Contains(r.Errors, e) && (e.Source != boardsFault || len(now.Boards) == 0) {
+		if !slices.Contains(r.Errors, e) && (e.Source != boardFaultSource || len(now.Boards) == 0) {
 			r.Errors = append(slices.Clip(r.Errors), e)
 		}
 	}

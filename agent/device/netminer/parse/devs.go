@@ -10,15 +10,15 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
 )
 
-// devs are boards with rates of their own.
-func (b *build) devs(items []lenient.Value) {
+// readDevs are boards with rates of their own.
+func (b *builder) readDevs(items []lenient.Value) {
 	type sum struct {
 		milli int64
 		count int
 	}
 	sums := map[int64]sum{}
 	boards := 0
-	worded := sum{} // where the unit stands beside the figure
+	withUnit := sum{} // where the unit stands beside the figure
 	for i, v := range items {
 		index := i
 		for _, key := range []string{"ID", "Slot", "ASC", "PGA"} {
@@ -27,8 +27,8 @@ func (b *build) devs(items []lenient.Value) {
 				break
 			}
 		}
-		b.hardware(v.Get("Name").Str())
-		if placeholder(v) {
+		b.readDeviceName(v.Get("Name").Str())
+		if isPlaceholder(v) {
 			continue
 		}
 		board := b.board(index)
@@ -39,69 +39,69 @@ func (b *build) devs(items []lenient.Value) {
 		case s != "":
 			board.Status = strings.ToLower(Sanitize(s, 32))
 			if !strings.EqualFold(s, "Alive") {
-				b.fault("", "board "+strconv.Itoa(index)+" is "+board.Status, "DEVS")
+				b.addFault("", "board "+strconv.Itoa(index)+" is "+board.Status, "DEVS")
 			}
 		}
-		b.temperature("board", new(index), "Temperature", v.Get("Temperature"))
-		b.temperature("chip", new(index), "Chip Temp Max", v.Get("Chip Temp Max"))
+		b.addTemperature("board", new(index), "Temperature", v.Get("Temperature"))
+		b.addTemperature("chip", new(index), "Chip Temp Max", v.Get("Chip Temp Max"))
 		if v.Has("Fan Speed") || v.Has("Fan Percent") || v.Has("fanspeed") { // of a GPU, or a Goldshell
-			b.fan(strconv.Itoa(index), "Fan Speed", first2(v.Get("Fan Speed"), v.Get("fanspeed")), v.Get("Fan Percent"))
+			b.addFan(strconv.Itoa(index), "Fan Speed", firstNonEmpty(v.Get("Fan Speed"), v.Get("fanspeed")), v.Get("Fan Percent"))
 		}
 		switch { // which sign nothing here
 		case v.Has("Effective Chips") && v.Has("Chip Temp Max"):
-			b.claim(Whatsminer)
+			b.suggestFamily(Whatsminer)
 		case v.Has("VidOptimal"):
-			b.claim(Innosilicon)
+			b.suggestFamily(Innosilicon)
 		}
 		if n, ok := chipCount(v.Get("Effective Chips")); ok {
 			board.Chips = n
 		}
 		rates := map[int64]int64{} // of this board by their spans
 		for _, m := range v.Members {
-			unit, span, ok := rateKey(m.Key)
+			unit, window, ok := rateKey(m.Key)
 			if !ok {
-				if n, ok := wordedRate(m, v.Get("Unit").Str()); ok {
-					worded = sum{worded.milli + n, worded.count + 1}
+				if n, ok := rateWithUnit(m, v.Get("Unit").Str()); ok {
+					withUnit = sum{withUnit.milli + n, withUnit.count + 1}
 				}
 				continue
 			}
-			if unit == "H" && span == spanReal {
+			if unit == "H" && window == windowRealTime {
 				unit = "MH"
 			}
-			n, ok := scaled(m.Value.Str(), unit)
-			if _, twice := rates[span]; !ok || n < 0 || n > maxRate || twice { // LuxOS tells it in GHS and in MHS
+			n, ok := parseRate(m.Value.Str(), unit)
+			if _, twice := rates[window]; !ok || n < 0 || n > maxRate || twice { // LuxOS tells it in GHS and in MHS
 				continue
 			}
-			rates[span] = n / 1000
-			sums[span] = sum{sums[span].milli + n, sums[span].count + 1}
+			rates[window] = n / 1000
+			sums[window] = sum{sums[window].milli + n, sums[window].count + 1}
 		}
-		for _, span := range slices.Sorted(maps.Keys(rates)) {
-			board.usual = rates[span]
+		for _, window := range slices.Sorted(maps.Keys(rates)) {
+			board.longAverage = rates[window]
 		}
 		// Seconds without a share are no stop where a minute denies it.
-		for i, span := range slices.Sorted(maps.Keys(rates)) {
-			if i == 0 || board.Rate == 0 && span <= spanMinute {
-				board.Rate = rates[span]
+		for i, window := range slices.Sorted(maps.Keys(rates)) {
+			if i == 0 || board.Rate == 0 && window <= windowMinute {
+				board.Rate = rates[window]
 			}
 		}
 		if age := v.Get("Device Elapsed"); b.Elapsed == nil && age.Str() != "0" { // zero: it does not run
-			b.elapsed("Device Elapsed", age)
+			b.setElapsed("Device Elapsed", age)
 		}
 	}
-	if worded.count > 0 && worded.count == boards {
-		b.candidate(1, spanAverage-1, "H/s", "DEVS sum of Hash Rate", str(strconv.FormatInt(worded.milli/1000, 10)))
+	if withUnit.count > 0 && withUnit.count == boards {
+		b.addRate(1, windowSinceStart-1, "H/s", "DEVS sum of Hash Rate", textValue(strconv.FormatInt(withUnit.milli/1000, 10)))
 	}
-	for span, s := range sums {
-		if s.count == boards && !b.cut { // an average some board lacks would be a part only
-			b.rates = append(b.rates, rate{group: 1, span: span, text: strconv.FormatInt(s.milli/1000, 10), prefix: "H", source: "DEVS sum of " + spanName(span)})
+	for window, s := range sums {
+		if s.count == boards && !b.truncated { // an average some board lacks would be a part only
+			b.rates = append(b.rates, rateCandidate{group: 1, window: window, text: strconv.FormatInt(s.milli/1000, 10), unit: "H", source: "DEVS sum of " + windowName(window)})
 		}
 	}
-	slices.SortStableFunc(b.rates, func(x, y rate) int { return strings.Compare(x.source, y.source) })
+	slices.SortStableFunc(b.rates, func(x, y rateCandidate) int { return strings.Compare(x.source, y.source) })
 }
 
-// placeholder reports whether a device of DEVS stands for all boards together, and tells none
+// isPlaceholder reports whether a device of DEVS stands for all boards together, and tells none
 // of their rates: "BTM_SOC" of newer Antminers.
-func placeholder(v lenient.Value) bool {
+func isPlaceholder(v lenient.Value) bool {
 	if !strings.HasPrefix(v.Get("Name").Str(), "BTM_SOC") {
 		return false
 	}
@@ -116,30 +116,30 @@ func placeholder(v lenient.Value) bool {
 	return true
 }
 
-// wordedRate reads "Hash Rate" with its "Unit" beside it.
-func wordedRate(m lenient.Member, unit string) (milli int64, ok bool) {
-	if plainKey(m.Key) != "hashrate" || unit == "" {
+// rateWithUnit reads "Hash Rate" with its "Unit" beside it.
+func rateWithUnit(m lenient.Member, unit string) (milli int64, ok bool) {
+	if normalizeKey(m.Key) != "hashrate" || unit == "" {
 		return 0, false
 	}
-	n, ok := scaled(m.Value.Str(), unit)
+	n, ok := parseRate(m.Value.Str(), unit)
 	return n, ok && n >= 0 && n <= maxRate
 }
 
-func spanName(span int64) string {
+func windowName(window int64) string {
 	best := ""
-	for name, s := range spans {
-		if s == span && (best == "" || name < best) {
+	for name, s := range windows {
+		if s == window && (best == "" || name < best) {
 			best = name
 		}
 	}
 	return best
 }
 
-func (b *build) devDetails(items []lenient.Value) {
+func (b *builder) readDevDetails(items []lenient.Value) {
 	for i, v := range items {
-		b.models(v.Get("Model").Str())
-		b.claim(DetectFamily(v.Get("Driver").Str()))
-		b.hardware(v.Get("Name").Str())
+		b.setModel(v.Get("Model").Str())
+		b.suggestFamily(DetectFamily(v.Get("Driver").Str()))
+		b.readDeviceName(v.Get("Name").Str())
 		index := i
 		if n, ok := v.Get("ID").Int(); ok && n >= 0 && n < 1000 {
 			index = int(n)
@@ -160,13 +160,13 @@ var deviceNames = []struct {
 	{"BSD", CGMiner, "GekkoScience 2Pac"}, {"GSH", CGMiner, "GekkoScience NewPac"}, {"GSI", CGMiner, "GekkoScience R606"}, {"GSF", CGMiner, "GekkoScience CompacF"},
 }
 
-// hardware reads the name of a device in DEVS and DEVDETAILS.
-func (b *build) hardware(name string) {
-	b.claim(DetectFamily(name))
+// readDeviceName reads the name of a device in DEVS and DEVDETAILS.
+func (b *builder) readDeviceName(name string) {
+	b.suggestFamily(DetectFamily(name))
 	for _, n := range deviceNames {
 		if strings.HasPrefix(name, n.prefix) {
-			b.claim(n.family)
-			b.model = cmp.Or(b.model, n.model)
+			b.suggestFamily(n.family)
+			b.fallbackModel = cmp.Or(b.fallbackModel, n.model)
 		}
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
 )
 
-// epicPage reports whether a value is summary, capabilities or network of
+// isEPICPage reports whether a value is summary, capabilities or network of
 // ePIC's firmware.
-func epicPage(v lenient.Value) bool {
+func isEPICPage(v lenient.Value) bool {
 	return v.Get("Status").Has("Operating State") || v.Has("Max HBs") || v.Path("dhcp", "mac_address").Str() != "" || v.Path("static", "mac_address").Str() != ""
 }
 
@@ -22,18 +22,18 @@ var epicStates = []struct {
 
 // EPICState returns the state that an ePIC summary names.
 func EPICState(summary lenient.Value) State {
-	b := &build{}
-	b.epic(summary)
+	b := &builder{}
+	b.readEPIC(summary)
 	return b.State
 }
 
-func (b *build) epic(v lenient.Value) {
-	b.claim(EPIC)
-	b.known = true
-	b.models(v.Get("Model").Str())
-	set(&b.Hostname, v.Get("Hostname").Str())
-	set(&b.Version, strings.TrimPrefix(v.Get("Software").Str(), "PowerPlay-BM "))
-	b.mac("mac_address", cmp.Or(v.Path("dhcp", "mac_address").Str(), v.Path("static", "mac_address").Str()))
+func (b *builder) readEPIC(v lenient.Value) {
+	b.suggestFamily(EPIC)
+	b.recognized = true
+	b.setModel(v.Get("Model").Str())
+	setIfEmpty(&b.Hostname, v.Get("Hostname").Str())
+	setIfEmpty(&b.Version, strings.TrimPrefix(v.Get("Software").Str(), "PowerPlay-BM "))
+	b.setMAC("mac_address", cmp.Or(v.Path("dhcp", "mac_address").Str(), v.Path("static", "mac_address").Str()))
 	b.Algorithm = cmp.Or(b.Algorithm, algorithmName(v.Path("Mining", "Algorithm").Str()))
 	status := strings.ToLower(v.Path("Status", "Operating State").Str())
 	for _, s := range epicStates {
@@ -43,60 +43,60 @@ func (b *build) epic(v lenient.Value) {
 		}
 	}
 	if text := v.Path("Status", "Last Error").Str(); text != "" {
-		b.fault("", text, "Last Error")
+		b.addFault("", text, "Last Error")
 	}
 	session := v.Get("Session")
-	b.elapsed("Uptime", session.Get("Uptime"))
-	b.candidate(0, spanMinute, "MH", "LastAverageMHs", session.Path("LastAverageMHs", "Hashrate"))
-	b.candidate(0, spanAverage, "MH", "Average MHs", session.Get("Average MHs"))
-	b.count(&b.Accepted, "Accepted", session.Get("Accepted"))
-	b.count(&b.Rejected, "Rejected", session.Get("Rejected"))
+	b.setElapsed("Uptime", session.Get("Uptime"))
+	b.addRate(0, windowMinute, "MH", "LastAverageMHs", session.Path("LastAverageMHs", "Hashrate"))
+	b.addRate(0, windowSinceStart, "MH", "Average MHs", session.Get("Average MHs"))
+	b.setCounter(&b.Accepted, "Accepted", session.Get("Accepted"))
+	b.setCounter(&b.Rejected, "Rejected", session.Get("Rejected"))
 	if n, ok := v.Get("Max HBs").Int(); ok && n > 0 && n <= 16 {
-		b.slots = int(n)
+		b.expectedBoards = int(n)
 	}
-	b.epicBoards(v.Get("HBs").List())
-	b.epicOff(v)
-	b.power("Power Supply Stats", v.Path("Power Supply Stats", "Input Power"), false)
+	b.readEPICBoards(v.Get("HBs").List())
+	b.readEPICDisabledBoards(v)
+	b.addPower("Power Supply Stats", v.Path("Power Supply Stats", "Input Power"), false)
 	for _, m := range v.Get("Fans Rpm").Members {
 		if m.Value.Str() == "" { // no such fan
 			continue
 		}
-		b.fan(strings.TrimPrefix(m.Key, "Fans Speed "), m.Key, m.Value, v.Path("Fans", "Fans Speed"))
+		b.addFan(strings.TrimPrefix(m.Key, "Fans Speed "), m.Key, m.Value, v.Path("Fans", "Fans Speed"))
 	}
-	b.epicPools(v)
+	b.readEPICPools(v)
 }
 
-// epicBoards reads the boards, whose rates stand first in a list each.
-func (b *build) epicBoards(boards []lenient.Value) {
-	total, told := int64(0), 0
-	for i, h := range boards[:min(len(boards), listLimit)] {
+// readEPICBoards reads the boards, whose rates stand first in a list each.
+func (b *builder) readEPICBoards(boards []lenient.Value) {
+	total, reported := int64(0), 0
+	for i, h := range boards[:min(len(boards), maxListItems)] {
 		board := b.board(epicIndex(h, i))
-		b.temperature("board", new(board.Index), "Temperature", h.Get("Temperature"))
+		b.addTemperature("board", new(board.Index), "Temperature", h.Get("Temperature"))
 		rates := h.Get("Hashrate").List()
 		if len(rates) == 0 {
 			continue
 		}
-		if milli, ok := scaled(rates[0].Str(), "MH"); ok && milli >= 0 && milli <= maxRate {
+		if milli, ok := parseRate(rates[0].Str(), "MH"); ok && milli >= 0 && milli <= maxRate {
 			board.Rate = milli / 1000
-			total, told = total+board.Rate, told+1
+			total, reported = total+board.Rate, reported+1
 		}
 	}
-	if told > 0 && told == len(boards) && !b.cut {
-		b.candidate(0, spanNow, "H", "HBs", str(strconv.FormatInt(total, 10)))
+	if reported > 0 && reported == len(boards) && !b.truncated {
+		b.addRate(0, windowNow, "H", "HBs", textValue(strconv.FormatInt(total, 10)))
 	}
 }
 
-// epicOff reads which boards are there and switched off: by a person, or by the firmware, which
+// readEPICDisabledBoards reads which boards are there and switched off: by a person, or by the firmware, which
 // does so where one fails and that is allowed.
-func (b *build) epicOff(v lenient.Value) {
+func (b *builder) readEPICDisabledBoards(v lenient.Value) {
 	for i, h := range v.Get("HBStatus").List() {
-		if i >= listLimit || !h.Get("Detected").True() || !h.Has("Enabled") || h.Get("Enabled").True() {
+		if i >= maxListItems || !h.Get("Detected").True() || !h.Has("Enabled") || h.Get("Enabled").True() {
 			continue
 		}
 		board := b.board(epicIndex(h, i))
 		board.Rate, board.Status = 0, "disabled"
 		if v.Get("Disable Board On Failure").True() && b.State == StateMining {
-			b.fault("", "board "+strconv.Itoa(board.Index)+" is switched off, which is usual after a failure", "HBStatus")
+			b.addFault("", "board "+strconv.Itoa(board.Index)+" is switched off, which is usual after a failure", "HBStatus")
 		}
 	}
 }
@@ -108,10 +108,10 @@ func epicIndex(v lenient.Value, otherwise int) int {
 	return otherwise
 }
 
-func (b *build) epicPools(v lenient.Value) {
+func (b *builder) readEPICPools(v lenient.Value) {
 	current := v.Path("Stratum", "Current Pool").Str()
 	for i, p := range v.Get("StratumConfigs").List() {
-		if url := Sanitize(p.Get("pool").Str(), 256); url != "" && i < listLimit {
+		if url := Sanitize(p.Get("pool").Str(), 256); url != "" && i < maxListItems {
 			b.Pools = append(b.Pools, Pool{URL: url, User: Sanitize(p.Get("login").Str(), 256), Active: url == current, Priority: int64(i), Accepted: -1, Rejected: -1})
 		}
 	}
@@ -120,15 +120,15 @@ func (b *build) epicPools(v lenient.Value) {
 	}
 }
 
-// epicList reads what this firmware tells chip by chip, of which only their
+// readEPICChips reads what this firmware tells chip by chip, of which only their
 // number is of use.
-func (b *build) epicList(v lenient.Value) bool {
-	for i, item := range v.Items[:min(len(v.Items), listLimit)] {
+func (b *builder) readEPICChips(v lenient.Value) bool {
+	for i, item := range v.Items[:min(len(v.Items), maxListItems)] {
 		chips := item.Get("Data")
 		if !item.Has("Index") || chips.Kind != lenient.Array {
 			return false
 		}
-		b.claim(EPIC)
+		b.suggestFamily(EPIC)
 		b.board(epicIndex(item, i)).Chips = int64(min(len(chips.Items), 9999))
 	}
 	return len(v.Items) > 0

@@ -89,9 +89,9 @@ var controllable = func() map[Family]bool {
 	return out
 }()
 
-// signs in what a miner calls itself, the more specific first: firmware from
+// signatures in what a miner calls itself, the more specific first: firmware from
 // others often keeps the names of the maker beside its own.
-var signs = []struct {
+var signatures = []struct {
 	text   string
 	family Family
 }{
@@ -105,16 +105,16 @@ var signs = []struct {
 // DetectFamily finds the first sign in a text.
 func DetectFamily(text string) Family {
 	up := strings.ToUpper(text)
-	for _, s := range signs {
-		if named(up, s.text) {
+	for _, s := range signatures {
+		if startsWord(up, s.text) {
 			return s.family
 		}
 	}
 	return ""
 }
 
-// named reports whether a name begins a word of a text: "FLUXOS" names no LuxOS.
-func named(text, name string) bool {
+// startsWord reports whether a name begins a word of a text: "FLUXOS" names no LuxOS.
+func startsWord(text, name string) bool {
 	for at := 0; ; at++ {
 		i := strings.Index(text[at:], name)
 		if i < 0 {
@@ -142,8 +142,8 @@ func (f Family) Rank() int {
 	return 10
 }
 
-// claim notes that a reply shows a family's sign.
-func (b *build) claim(f Family) {
+// suggestFamily notes that a reply shows a family's sign.
+func (b *builder) suggestFamily(f Family) {
 	if f != "" && f.Rank() < b.Family.Rank() {
 		b.Family = f
 	}
@@ -182,11 +182,11 @@ var traits = map[Family]familyTraits{
 // Maker returns the maker of the hardware that the family runs on, or "" if there are several.
 func (f Family) Maker() string { return traits[f].maker }
 
-// name settles make, model and firmware from all that was said.
-func (b *build) name() {
+// resolveNames settles make, model and firmware from all that was said.
+func (b *builder) resolveNames() {
 	switch {
 	case b.Family != "":
-	case b.labels:
+	case b.bmminerLabels:
 		// cgminer labels its summary MHS; bmminer, which names itself
 		// "cgminer" there, GHS.
 		b.Family = Antminer
@@ -194,7 +194,7 @@ func (b *build) name() {
 	default:
 		b.Family = CGMiner
 	}
-	b.Model = modelName(cmp.Or(b.Model, b.model))
+	b.Model = modelName(cmp.Or(b.Model, b.fallbackModel))
 	for _, f := range []Family{Whatsminer, SealMiner} { // which leave out their maker
 		if b.Family == f && b.Model != "" && !strings.HasPrefix(b.Model, f.Maker()+" ") {
 			b.Model = f.Maker() + " " + b.Model
@@ -249,8 +249,8 @@ func modelName(s string) string {
 	return s
 }
 
-// described reads what the API calls itself.
-func (b *build) described(v lenient.Value) {
+// readDescription reads what the API calls itself.
+func (b *builder) readDescription(v lenient.Value) {
 	text := Sanitize(v.Str(), MaxTextBytes)
 	if text == "" {
 		return
@@ -258,31 +258,31 @@ func (b *build) described(v lenient.Value) {
 	if b.API == "" && strings.ContainsAny(text, "0123456789") || DetectFamily(text) != "" {
 		b.API = cmp.Or(b.API, text)
 	}
-	b.claim(DetectFamily(text))
+	b.suggestFamily(DetectFamily(text))
 	up := strings.ToUpper(text)
 	switch {
 	case strings.HasPrefix(up, "BOSMINER") || strings.HasPrefix(up, "BOSER "):
 		// "BOSminer bosminer-plus-am2-s17 0.8.0-feaec278", "BOSminer+ 0.2.0-d360818c"
 		words := strings.Fields(text)
 		if len(words) >= 2 {
-			set(&b.Version, words[len(words)-1])
+			setIfEmpty(&b.Version, words[len(words)-1])
 		}
 		if strings.HasSuffix(words[0], "+") {
-			set(&b.Firmware, "Braiins OS+")
+			setIfEmpty(&b.Firmware, "Braiins OS+")
 		}
 		for _, w := range words[1:] {
 			if i := strings.LastIndex(w, "-am"); i > 0 {
-				set(&b.model, w[i+1:])
+				setIfEmpty(&b.fallbackModel, w[i+1:])
 				if strings.Contains(w, "-plus-") {
-					set(&b.Firmware, "Braiins OS+")
+					setIfEmpty(&b.Firmware, "Braiins OS+")
 				}
 			}
 		}
 	case strings.HasPrefix(up, "INNOMINER "): // "innominer a11-1"
 		if model, _, ok := strings.Cut(up[len("INNOMINER "):], "-"); ok && model != "" {
-			set(&b.model, Innosilicon.Maker()+" "+model)
+			setIfEmpty(&b.fallbackModel, Innosilicon.Maker()+" "+model)
 		}
 	case strings.HasPrefix(up, "LUXMINER "):
-		set(&b.Version, strings.Fields(text)[1])
+		setIfEmpty(&b.Version, strings.Fields(text)[1])
 	}
 }

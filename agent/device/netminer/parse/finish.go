@@ -11,25 +11,25 @@ import (
 
 // finish judges what was collected, once all of it is there: which rate to
 // believe, what the counters can mean, and what the device is doing.
-func (b *build) finish() Report {
-	b.joinBoards()
-	b.name()
-	b.judgeShares()
+func (b *builder) finish() Report {
+	b.mergeBoards()
+	b.resolveNames()
+	b.validateShares()
 	b.chooseRate()
-	b.judgeWork()
-	b.settle()
-	b.state()
-	b.scalePower()
+	b.computeWork()
+	b.markSettled()
+	b.inferState()
+	b.fixPowerUnits()
 	b.choosePower()
-	b.explainRate()
-	b.judgeFans()
+	b.validateRateByPower()
+	b.validateFans()
 	slices.SortFunc(b.Boards, func(x, y Board) int { return x.Index - y.Index })
-	b.judgeBoards()
+	b.validateBoards()
 	return b.Report
 }
 
-// judgeShares drops counters that no time could have filled.
-func (b *build) judgeShares() {
+// validateShares drops counters that no time could have filled.
+func (b *builder) validateShares() {
 	for _, c := range []struct {
 		name string
 		at   **int64
@@ -53,9 +53,9 @@ func (b *build) judgeShares() {
 // hashesPerDifficulty of the shares of SHA-256d pools.
 const hashesPerDifficulty = 1 << 32
 
-// judgeWork turns accepted difficulty into hashes, where the algorithm is
+// computeWork turns accepted difficulty into hashes, where the algorithm is
 // certain: others count difficulty in other units.
-func (b *build) judgeWork() {
+func (b *builder) computeWork() {
 	milli, ok := b.difficulty.Milli()
 	if !ok || milli <= 0 || b.Accepted == nil || b.Algorithm != "sha256d" {
 		return
@@ -75,33 +75,33 @@ func (b *build) judgeWork() {
 
 // chooseRate takes the shortest average that means something. An average over
 // a long run is never shown for a device that has stopped: the zero is.
-func (b *build) chooseRate() {
+func (b *builder) chooseRate() {
 	unit, algorithm := unitOf(b.Model, b.unit)
 	b.Algorithm = cmp.Or(algorithm, b.Algorithm, traits[b.Family].algorithm)
 	switch b.Family { // whose models hash several
 	case Innosilicon:
-		b.Algorithm = cmp.Or(b.Algorithm, innosilicon(b.Model))
+		b.Algorithm = cmp.Or(b.Algorithm, innosiliconAlgorithm(b.Model))
 	case SealMiner:
 		if strings.HasPrefix(b.Model, "SealMiner A") {
 			b.Algorithm = "sha256d"
 		}
 	}
-	if b.Algorithm == "" && b.labels {
-		unit, b.Algorithm = b.byWork()
+	if b.Algorithm == "" && b.bmminerLabels {
+		unit, b.Algorithm = b.unitFromWork()
 	}
-	unit = b.possible(unit)
+	unit = b.plausibleUnit(unit)
 	note := ""
 	if unit != "" && unitName(unit) != "GH" {
 		note = "labelled GHS, but it counts in " + unitName(unit) + "/s"
 	}
 	b.scaleNominal(unit)
-	var list []rate
+	var list []rateCandidate
 	for _, c := range b.rates {
-		label := c.prefix
-		if unit != "" && c.prefix == "GH" && !c.told {
-			c.prefix = unitName(unit)
+		label := c.unit
+		if unit != "" && c.unit == "GH" && !c.explicitUnit {
+			c.unit = unitName(unit)
 		}
-		n, ok := scaled(c.text, c.prefix)
+		n, ok := parseRate(c.text, c.unit)
 		switch {
 		case !ok || n > maxRate:
 			b.warn(c.source, c.text, "no device of this kind is that fast")
@@ -110,30 +110,30 @@ func (b *build) chooseRate() {
 		default:
 			c.milli = n
 			list = append(list, c)
-			if note != "" && label != c.prefix {
+			if note != "" && label != c.unit {
 				b.warn(c.source, c.text, "%s", note)
 				note = ""
 			}
 		}
 	}
-	list = b.withinNominal(b.reachable(b.faint(b.counted(b.contradicted(list)))))
-	slices.SortStableFunc(list, func(x, y rate) int {
+	list = b.dropAboveNominal(b.dropImpossibleRates(b.fixTinyRates(b.fixUnitsByChipCount(b.fixContradictedUnits(list)))))
+	slices.SortStableFunc(list, func(x, y rateCandidate) int {
 		if x.group != y.group {
 			return x.group - y.group
 		}
-		return int(min(max(x.span-y.span, -1), 1))
+		return int(min(max(x.window-y.window, -1), 1))
 	})
-	if b.spike(list) {
+	if b.isSpike(list) {
 		list = list[1:]
 	}
-	if best, ok := b.pick(list); ok {
-		b.Hashrate = &Rate{PerSecond: best.milli / 1000, Milli: best.milli, Source: best.source, Text: best.text, Unit: best.prefix + "/s"}
+	if best, ok := b.pickRate(list); ok {
+		b.Hashrate = &Rate{PerSecond: best.milli / 1000, Milli: best.milli, Source: best.source, Text: best.text, Unit: best.unit + "/s"}
 	}
 }
 
-// withinNominal leaves out rates of more than twice what a device says it is made
+// dropAboveNominal leaves out rates of more than twice what a device says it is made
 // for. Where several are and none is less, that is wrong: it may be of one board.
-func (b *build) withinNominal(list []rate) []rate {
+func (b *builder) dropAboveNominal(list []rateCandidate) []rateCandidate {
 	if b.Nominal == nil {
 		return list
 	}
@@ -150,7 +150,7 @@ func (b *build) withinNominal(list []rate) []rate {
 		b.Nominal = nil
 		return list
 	}
-	return slices.DeleteFunc(list, func(c rate) bool {
+	return slices.DeleteFunc(list, func(c rateCandidate) bool {
 		if c.milli/2 <= b.Nominal.Milli {
 			return false
 		}
@@ -159,24 +159,24 @@ func (b *build) withinNominal(list []rate) []rate {
 	})
 }
 
-func (b *build) pick(list []rate) (rate, bool) {
+func (b *builder) pickRate(list []rateCandidate) (rateCandidate, bool) {
 	if len(list) == 0 {
-		return rate{}, false
+		return rateCandidate{}, false
 	}
 	shortest := list[0]
 	if shortest.milli > 0 {
 		// Whatsminers count five seconds by a handful of shares, 20 % off; what
 		// they call real time is what their own pages show.
-		if shortest.span == spanNow && len(list) > 1 && list[1].span == spanReal && list[1].group == shortest.group && list[1].milli > 0 {
+		if shortest.window == windowNow && len(list) > 1 && list[1].window == windowRealTime && list[1].group == shortest.group && list[1].milli > 0 {
 			return list[1], true
 		}
 		return shortest, true
 	}
 	// A blip of seconds is no stop; the other short averages and the boards
 	// tell.
-	var longer rate
+	var longer rateCandidate
 	for _, c := range list[1:] {
-		if c.milli > 0 && c.span <= spanMinute {
+		if c.milli > 0 && c.window <= windowMinute {
 			return c, true
 		}
 		if c.milli > 0 && longer.milli == 0 {
@@ -184,18 +184,18 @@ func (b *build) pick(list []rate) (rate, bool) {
 		}
 	}
 	switch {
-	case longer.milli > 0 && shortest.span == longer.span:
+	case longer.milli > 0 && shortest.window == longer.window:
 		return longer, true
 	case longer.milli > 0:
 		b.warn(shortest.source, shortest.text, "nothing now, though %s is %s: it has stopped hashing", longer.source, longer.text)
-	case b.State == StateUnknown && b.contrary && (b.Elapsed == nil || *b.Elapsed > settleAfter) && slices.ContainsFunc(list, func(c rate) bool { return c.span >= spanAverage }):
+	case b.State == StateUnknown && b.sharesCounted && (b.Elapsed == nil || *b.Elapsed > settleSeconds) && slices.ContainsFunc(list, func(c rateCandidate) bool { return c.window >= windowSinceStart }):
 		b.warn(shortest.source, shortest.text, "every rate is zero though shares were counted: the rates are not filled in")
-		return rate{}, false
+		return rateCandidate{}, false
 	}
 	return shortest, true
 }
 
-func (b *build) scaleNominal(unit string) {
+func (b *builder) scaleNominal(unit string) {
 	if b.Nominal == nil {
 		return
 	}
@@ -203,7 +203,7 @@ func (b *build) scaleNominal(unit string) {
 	if unit != "" && u == "GH" {
 		u = unit
 	}
-	n, ok := scaled(b.Nominal.Text, u)
+	n, ok := parseRate(b.Nominal.Text, u)
 	if !ok || n <= 0 || n > maxRate {
 		b.Nominal = nil
 		return
@@ -213,8 +213,8 @@ func (b *build) scaleNominal(unit string) {
 
 // choosePower prefers what was measured. Nothing at all while it hashes is a
 // field that is not filled in.
-func (b *build) choosePower() {
-	slices.SortStableFunc(b.estimates, func(x, y Power) int {
+func (b *builder) choosePower() {
+	slices.SortStableFunc(b.powers, func(x, y Power) int {
 		switch {
 		case x.Estimated == y.Estimated:
 			return 0
@@ -223,7 +223,7 @@ func (b *build) choosePower() {
 		}
 		return 1
 	})
-	for _, p := range b.estimates {
+	for _, p := range b.powers {
 		switch {
 		case p.Milliwatt > 0:
 		case b.State == StateStarting:
@@ -237,68 +237,68 @@ func (b *build) choosePower() {
 	}
 }
 
-// leastJoules is less than any miner needs for a terahash of SHA-256d: the best take about 10.
-const leastJoules = 5
+// minJoulesPerTerahash is less than any miner needs for a terahash of SHA-256d: the best take about 10.
+const minJoulesPerTerahash = 5
 
-// explainRate drops a rate that the draw cannot explain: firmware goes on telling the last one after
+// validateRateByPower drops a rate that the draw cannot explain: firmware goes on telling the last one after
 // its boards have stopped. Averages lag when a device falls asleep, so the fault counts as those
 // of boards do, once it has lasted.
-func (b *build) explainRate() {
-	if b.Algorithm != "sha256d" || !b.Settled || b.Hashrate == nil || b.Power == nil || b.Power.Milliwatt >= b.Hashrate.PerSecond/1e9*leastJoules {
+func (b *builder) validateRateByPower() {
+	if b.Algorithm != "sha256d" || !b.Settled || b.Hashrate == nil || b.Power == nil || b.Power.Milliwatt >= b.Hashrate.PerSecond/1e9*minJoulesPerTerahash {
 		return
 	}
 	b.warn(b.Hashrate.Source, b.Hashrate.Text, "no device does that with %d W: not believed", b.Power.Watts)
 	if b.Hashrate = nil; b.State == StateMining {
-		b.fault("", "it reports a rate that its draw cannot explain", boardsFault)
+		b.addFault("", "it reports a rate that its draw cannot explain", boardFaultSource)
 	}
 }
 
-func (b *build) settle() {
-	b.Settled = b.Elapsed != nil && *b.Elapsed >= settleAfter
+func (b *builder) markSettled() {
+	b.Settled = b.Elapsed != nil && *b.Elapsed >= settleSeconds
 	if b.Elapsed != nil && !b.Settled && b.Hashrate != nil {
-		b.warn("Elapsed", fmt.Sprint(*b.Elapsed), "rates of the first %d s are not reliable", settleAfter)
+		b.warn("Elapsed", fmt.Sprint(*b.Elapsed), "rates of the first %d s are not reliable", settleSeconds)
 	}
 }
 
-// judgeFans tells fans that stand from those that were never there: a device
+// validateFans tells fans that stand from those that were never there: a device
 // that hashes with none turning is cooled by liquid, or does not measure them.
-func (b *build) judgeFans() {
+func (b *builder) validateFans() {
 	turning := int64(0)
 	for _, f := range b.Fans {
 		if f.RPM != 0 {
 			turning++
 		}
 	}
-	still := func(f Fan) bool { return f.RPM == 0 && f.Percent > 0 }
+	stalled := func(f Fan) bool { return f.RPM == 0 && f.Percent > 0 }
 	if turning > 0 && int64(len(b.Fans))-turning >= 2 && b.State == StateMining { // no device hashes on with two that died
 		b.warn("fans", "0", "%d of %d slots are still though it hashes: no fans are fitted there", int64(len(b.Fans))-turning, len(b.Fans))
-		b.Fans = slices.DeleteFunc(b.Fans, still)
+		b.Fans = slices.DeleteFunc(b.Fans, stalled)
 	}
-	driven := slices.ContainsFunc(b.Fans, still)
+	driven := slices.ContainsFunc(b.Fans, stalled)
 	switch {
-	case b.liquid || hydro(b.Model):
-	case turning == 0 && !driven && b.State == StateMining && b.Settled && (len(b.Fans) > 0 || b.fitted > 0):
+	case b.liquidCooled || liquidCooledModel(b.Model):
+	case turning == 0 && !driven && b.State == StateMining && b.Settled && (len(b.Fans) > 0 || b.expectedFans > 0):
 		b.warn("fans", "0", "none turns though it hashes: cooled by liquid, or not measured")
 	default:
 		// Which of the numbered slots are fitted is told only by their turning.
-		for i := turning; i < b.fitted; i++ {
+		for i := turning; i < b.expectedFans; i++ {
 			b.Fans = append(b.Fans, Fan{Name: "stopped " + strconv.FormatInt(i-turning+1, 10), RPM: 0, Percent: -1})
 		}
-		if b.fitted > turning {
-			b.warn("fan_num", strconv.FormatInt(b.fitted, 10), "%d of %d fans turn", turning, b.fitted)
+		if b.expectedFans > turning {
+			b.warn("fan_num", strconv.FormatInt(b.expectedFans, 10), "%d of %d fans turn", turning, b.expectedFans)
 		}
 		return
 	}
 	b.Fans = slices.DeleteFunc(b.Fans, func(f Fan) bool { return f.RPM == 0 })
 }
 
-func (b *build) state() {
+func (b *builder) inferState() {
 	if b.State != StateUnknown {
 		return
 	}
 	switch {
 	case b.Hashrate == nil:
-		if b.blank && b.Elapsed != nil && !b.Settled {
+		if b.blankRate && b.Elapsed != nil && !b.Settled {
 			b.State = StateStarting
 		}
 	case b.Hashrate.Milli > 0:

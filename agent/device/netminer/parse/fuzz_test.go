@@ -16,7 +16,7 @@ func FuzzReply(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
-		r, err := parse.Parse(body)
+		r, err := parse.Replies(body)
 		if err != nil {
 			return
 		}

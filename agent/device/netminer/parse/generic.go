@@ -10,30 +10,30 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// spelled reads a reply of no kind we know as far as it says itself what a
+// readGeneric reads a reply of no kind we know as far as it says itself what a
 // figure is and in which unit, by key ("hashrate_ghs") or by text ("521 MH/s").
 // By itself it is a miner's where it names hashes, a pool, or a maker we know.
 // Beside replies that are known it adds what they leave out.
-func (b *build) spelled(v lenient.Value) {
-	part := &build{}
-	part.spell("", v, 0)
-	telling := len(part.rates) > 0 || len(part.Pools) > 0 || part.Family != "" || part.supplied
-	if !b.known && !telling {
+func (b *builder) readGeneric(v lenient.Value) {
+	part := &builder{}
+	part.genericObject("", v, 0)
+	identifying := len(part.rates) > 0 || len(part.Pools) > 0 || part.Family != "" || part.supplyConsistent
+	if !b.recognized && !identifying {
 		return
 	}
-	if !b.known {
+	if !b.recognized {
 		b.warn("reply", "", "of no kind we know: read by the words of its keys alone")
 	}
-	b.claim(part.Family)
+	b.suggestFamily(part.Family)
 	if len(part.rates) > 0 {
-		b.claim(Other)
+		b.suggestFamily(Other)
 	}
-	b.known = true
+	b.recognized = true
 	b.merge(part)
 }
 
 // merge takes over what nobody has told yet.
-func (b *build) merge(part *build) {
+func (b *builder) merge(part *builder) {
 	if len(b.rates) == 0 {
 		b.rates = part.rates
 	}
@@ -52,8 +52,8 @@ func (b *build) merge(part *build) {
 	if len(b.Temperatures) == 0 {
 		b.Temperatures = part.Temperatures
 	}
-	if len(b.estimates) == 0 {
-		b.estimates = part.estimates
+	if len(b.powers) == 0 {
+		b.powers = part.powers
 	}
 	if b.Elapsed == nil {
 		b.Elapsed = part.Elapsed
@@ -65,16 +65,16 @@ func (b *build) merge(part *build) {
 		to   *string
 		text string
 	}{{&b.Make, part.Make}, {&b.Model, part.Model}, {&b.Version, part.Version}, {&b.Serial, part.Serial}, {&b.MAC, part.MAC}, {&b.Hostname, part.Hostname}, {&b.Mode, part.Mode}} {
-		set(t.to, t.text)
+		setIfEmpty(t.to, t.text)
 	}
 	for _, w := range part.Warnings {
 		b.warn(w.Field, w.Value, "%s", w.Reason)
 	}
 }
 
-// written reports whether a reply writes units beside its figures:
+// hasUnitObjects reports whether a reply writes units beside its figures:
 // {"hashrate": {"unit": "TH/s", "value": 135.4}}.
-func written(v lenient.Value, depth int) bool {
+func hasUnitObjects(v lenient.Value, depth int) bool {
 	if v.Has("value") && v.Get("unit").Kind == lenient.String {
 		return true
 	}
@@ -82,44 +82,44 @@ func written(v lenient.Value, depth int) bool {
 		return false
 	}
 	for _, m := range v.Members {
-		if written(m.Value, depth+1) {
+		if hasUnitObjects(m.Value, depth+1) {
 			return true
 		}
 	}
-	return len(v.Items) > 0 && written(v.Items[0], depth+1)
+	return len(v.Items) > 0 && hasUnitObjects(v.Items[0], depth+1)
 }
 
-var keyWords = strings.NewReplacer(" ", "_", "-", "_", "H/s", "HS", "H/S", "HS", "h/s", "hs")
+var keyNormalizer = strings.NewReplacer(" ", "_", "-", "_", "H/s", "HS", "H/S", "HS", "h/s", "hs")
 
-// plainKey writes "hashRate", "Hash Rate" and "hash-rate" alike.
-func plainKey(key string) string {
-	return strings.ReplaceAll(snakeKey(keyWords.Replace(key)), "hash_rate", "hashrate")
+// normalizeKey writes "hashRate", "Hash Rate" and "hash-rate" alike.
+func normalizeKey(key string) string {
+	return strings.ReplaceAll(snakeKey(keyNormalizer.Replace(key)), "hash_rate", "hashrate")
 }
 
-func (b *build) spell(at string, v lenient.Value, depth int) {
+func (b *builder) genericObject(at string, v lenient.Value, depth int) {
 	if depth > 6 {
 		return
 	}
-	b.spellSupply(v)
+	b.genericSupply(v)
 	for _, m := range v.Members {
-		switch key := plainKey(m.Key); m.Value.Kind {
+		switch key := normalizeKey(m.Key); m.Value.Kind {
 		case lenient.Object:
 			if figure := m.Value.Get("value"); figure.Str() != "" && m.Value.Has("unit") {
-				b.spellOne(at+"_"+key, key, m.Value.Get("unit").Str(), figure)
+				b.genericValue(at+"_"+key, key, m.Value.Get("unit").Str(), figure)
 				continue
 			}
-			b.spell(key, m.Value, depth+1)
+			b.genericObject(key, m.Value, depth+1)
 		case lenient.Array:
-			b.spellList(key, m.Value.Items[:min(len(m.Value.Items), listLimit)], depth+1)
+			b.genericList(key, m.Value.Items[:min(len(m.Value.Items), maxListItems)], depth+1)
 		default:
-			b.spellOne(at+"_"+key, key, v.Get("unit").Str(), m.Value)
+			b.genericValue(at+"_"+key, key, v.Get("unit").Str(), m.Value)
 		}
 	}
 }
 
-// spellSupply reads a power supply that tells volts, amperes and watts without units, where
+// genericSupply reads a power supply that tells volts, amperes and watts without units, where
 // they agree.
-func (b *build) spellSupply(v lenient.Value) {
+func (b *builder) genericSupply(v lenient.Value) {
 	volts, okV := v.Get("Voltage").Milli()
 	amperes, okA := v.Get("Current").Milli()
 	watts, okW := v.Get("Power").Milli()
@@ -127,26 +127,26 @@ func (b *build) spellSupply(v lenient.Value) {
 		return
 	}
 	if product := volts * amperes / 1000; watts*10 > product*9 && watts*10 < product*13 { // what it takes in is more than what it gives
-		b.power("Power", v.Get("Power"), false)
-		b.supplied = true
+		b.addPower("Power", v.Get("Power"), false)
+		b.supplyConsistent = true
 	}
 }
 
 var (
 	// keyUnit is the unit of a rate at the end of its key.
 	keyUnit = pattern.New(`_([kmgtp]?h)(s|_s|_per_second)?$`)
-	// aims are figures that a device should reach, or must not.
-	aims = pattern.New(`(^|_)(ideal|nominal|expected|stock|rated|factory|target|limit|max|min|critical|threshold|shutdown)(_|$)`)
-	// shares are figures that only relate others to each other.
-	shares  = pattern.New(`percent|efficiency|ratio|error|network|pool|difficulty|jth`)
-	mean    = pattern.New(`(^|_)(average|avg|mean)(_|$)`)
-	degrees = pattern.New(`(^|_)temp(s|eratures?)?(_|\d|$)`)
-	ordinal = pattern.New(`(^|_)(id|index|slot|no|count|num)$`)
+	// targetKey are figures that a device should reach, or must not.
+	targetKey = pattern.New(`(^|_)(ideal|nominal|expected|stock|rated|factory|target|limit|max|min|critical|threshold|shutdown)(_|$)`)
+	// ratioKey are figures that only relate others to each other.
+	ratioKey       = pattern.New(`percent|efficiency|ratio|error|network|pool|difficulty|jth`)
+	averageKey     = pattern.New(`(^|_)(average|avg|mean)(_|$)`)
+	temperatureKey = pattern.New(`(^|_)temp(s|eratures?)?(_|\d|$)`)
+	indexKey       = pattern.New(`(^|_)(id|index|slot|no|count|num)$`)
 )
 
-// spellOne takes one figure or text; words are its key and that of the object
+// genericValue takes one figure or text; words are its key and that of the object
 // it stands in.
-func (b *build) spellOne(words, key, unit string, v lenient.Value) {
+func (b *builder) genericValue(words, key, unit string, v lenient.Value) {
 	figure, own := splitUnit(v.Peek())
 	_, numeric := lenient.Milli(figure)
 	if own == "" && !strings.HasSuffix(strings.ToUpper(unit), "H/S") { // a rate may carry its own in its key
@@ -154,45 +154,45 @@ func (b *build) spellOne(words, key, unit string, v lenient.Value) {
 	}
 	switch {
 	case !numeric:
-		b.spellText(key, v)
-	case ordinal.MatchString(key):
-	case shares.MatchString(words) || own == "%":
+		b.genericText(key, v)
+	case indexKey.MatchString(key):
+	case ratioKey.MatchString(words) || own == "%":
 	case strings.HasSuffix(strings.ToUpper(own), "H/S") || strings.Contains(words, "hashrate"):
 		if found := keyUnit.FindStringSubmatch(key); found != nil {
 			unit = found[1]
 		}
 		unit = cmp.Or(own, unit)
-		if _, ok := scaled(figure, unit); !ok || unit == "" {
+		if _, ok := parseRate(figure, unit); !ok || unit == "" {
 			return
 		}
 		v.Take()
-		if aims.MatchString(words) {
+		if targetKey.MatchString(words) {
 			b.Nominal = &Rate{Source: key, Text: figure, Unit: unitName(unit)}
 			return
 		}
-		span := int64(spanNow)
-		if mean.MatchString(words) {
-			span = spanAverage
+		window := int64(windowNow)
+		if averageKey.MatchString(words) {
+			window = windowSinceStart
 		}
-		b.candidate(0, span, unitName(unit)+"/s", key, str(figure))
+		b.addRate(0, window, unitName(unit)+"/s", key, textValue(figure))
 	case strings.Contains(words, "watt") || strings.EqualFold(own, "W") || strings.EqualFold(own, "kW"):
-		if !aims.MatchString(words) {
-			b.power(key, v, true)
+		if !targetKey.MatchString(words) {
+			b.addPower(key, v, true)
 		}
 	case strings.Contains(words, "rpm") || strings.EqualFold(own, "rpm"):
-		b.fan(words, key, v, lenient.Value{})
-	case degrees.MatchString(words) && !aims.MatchString(words):
-		b.temperature(spelledPlace(words), nil, key, v)
+		b.addFan(words, key, v, lenient.Value{})
+	case temperatureKey.MatchString(words) && !targetKey.MatchString(words):
+		b.addTemperature(sensorLocation(words), nil, key, v)
 	case strings.Contains(key, "uptime") || key == "elapsed":
 		// The mining software runs no longer than its machine.
 		if n, ok := v.Int(); ok && (b.Elapsed == nil || n < *b.Elapsed) {
-			b.elapsed(key, v)
+			b.setElapsed(key, v)
 		}
 	}
 }
 
-// spelledPlace tells where a temperature is taken.
-func spelledPlace(words string) string {
+// sensorLocation tells where a temperature is taken.
+func sensorLocation(words string) string {
 	for _, p := range []struct{ word, place string }{{"asic", "chip"}, {"chip", "chip"}, {"inlet", "inlet"}, {"outlet", "outlet"}, {"ambient", "ambient"}, {"env", "ambient"}, {"psu", "supply"}, {"supply", "supply"}} {
 		if strings.Contains(words, p.word) {
 			return p.place
@@ -201,25 +201,25 @@ func spelledPlace(words string) string {
 	return "board"
 }
 
-func (b *build) spellText(key string, v lenient.Value) {
+func (b *builder) genericText(key string, v lenient.Value) {
 	text := v.Peek()
 	switch key {
 	case "brand", "maker", "manufacturer":
-		b.claim(DetectFamily(text))
-		set(&b.Make, text)
+		b.suggestFamily(DetectFamily(text))
+		setIfEmpty(&b.Make, text)
 	case "model", "miner", "miner_type", "miner_model", "device_model", "product_name", "type":
-		b.claim(DetectFamily(text))
-		set(&b.Model, text)
+		b.suggestFamily(DetectFamily(text))
+		setIfEmpty(&b.Model, text)
 	case "hostname", "host_name":
-		set(&b.Hostname, text)
+		setIfEmpty(&b.Hostname, text)
 	case "mac", "macaddr", "mac_address", "ethaddr":
-		b.mac(key, text)
+		b.setMAC(key, text)
 	case "serial", "serial_no", "serial_number":
-		b.serial(text)
+		b.setSerial(text)
 	case "firmware", "firmware_version", "fw_version", "version", "miner_version":
-		set(&b.Version, text)
+		setIfEmpty(&b.Version, text)
 	case "mode":
-		set(&b.Mode, text)
+		setIfEmpty(&b.Mode, text)
 	case "sleep":
 		if strings.EqualFold(text, "on") {
 			b.State = StateAsleep
@@ -236,22 +236,22 @@ func (b *build) spellText(key string, v lenient.Value) {
 	v.Take()
 }
 
-// spellList reads parts of a device, whose rates add up where each tells one;
+// genericList reads parts of a device, whose rates add up where each tells one;
 // a list of one is about all of it.
-func (b *build) spellList(key string, items []lenient.Value, depth int) {
+func (b *builder) genericList(key string, items []lenient.Value, depth int) {
 	if len(items) == 1 {
-		b.spell(key, items[0], depth)
+		b.genericObject(key, items[0], depth)
 		return
 	}
 	if key == "pools" || slices.ContainsFunc(items, func(v lenient.Value) bool { return v.Has("url") }) {
-		b.pools(items)
+		b.readPools(items)
 		return
 	}
-	total, told := int64(0), 0
+	total, reported := int64(0), 0
 	for i, item := range items {
 		if item.Kind != lenient.Object {
-			if degrees.MatchString(key) {
-				b.temperature(spelledPlace(key), nil, key, items...)
+			if temperatureKey.MatchString(key) {
+				b.addTemperature(sensorLocation(key), nil, key, items...)
 			}
 			return
 		}
@@ -261,23 +261,23 @@ func (b *build) spellList(key string, items []lenient.Value, depth int) {
 				break
 			}
 		}
-		part := &build{}
-		part.spell(key, item, depth)
+		part := &builder{}
+		part.genericObject(key, item, depth)
 		for _, t := range part.Temperatures {
 			t.Board = new(i)
 			b.Temperatures = append(b.Temperatures, t)
 		}
 		for _, f := range part.Fans {
-			b.fan(strconv.Itoa(i), key, str(strconv.FormatInt(f.RPM, 10)), lenient.Value{})
+			b.addFan(strconv.Itoa(i), key, textValue(strconv.FormatInt(f.RPM, 10)), lenient.Value{})
 		}
 		if len(part.rates) > 0 {
-			if milli, ok := scaled(part.rates[0].text, part.rates[0].prefix); ok && milli >= 0 && milli <= maxRate {
+			if milli, ok := parseRate(part.rates[0].text, part.rates[0].unit); ok && milli >= 0 && milli <= maxRate {
 				b.board(i).Rate = milli / 1000
-				total, told = total+milli/1000, told+1
+				total, reported = total+milli/1000, reported+1
 			}
 		}
 	}
-	if told > 0 && told == len(items) {
-		b.candidate(1, spanNow, "H/s", key+" together", str(strconv.FormatInt(total, 10)))
+	if reported > 0 && reported == len(items) {
+		b.addRate(1, windowNow, "H/s", key+" together", textValue(strconv.FormatInt(total, 10)))
 	}
 }

@@ -12,27 +12,27 @@ import (
 // iceModel finds the model in the names of an IceRiver's software.
 var iceModel = pattern.New(`(?i)(?:^|_)((?:KS|AL|AE|RX)\d+[A-Z]*?)(?:_?miner)?(?:_|$)`)
 
-// iceRiver reads /user/userpanel, whose rates are written "12.10T".
-func (b *build) iceRiver(d lenient.Value) {
-	b.claim(IceRiver)
-	b.known = true
+// readIceRiver reads /user/userpanel, whose rates are written "12.10T".
+func (b *builder) readIceRiver(d lenient.Value) {
+	b.suggestFamily(IceRiver)
+	b.recognized = true
 	for _, key := range []string{"model", "firmver1", "firmver2", "softver1", "softver2"} {
 		if found := iceModel.FindStringSubmatch(d.Get(key).Str()); found != nil {
-			set(&b.Model, "IceRiver "+strings.ToUpper(found[1]))
+			setIfEmpty(&b.Model, "IceRiver "+strings.ToUpper(found[1]))
 		}
 	}
 	b.Algorithm = cmp.Or(b.Algorithm, map[bool]string{true: "kheavyhash"}[strings.Contains(b.Model, " KS")])
-	set(&b.Version, cmp.Or(d.Get("firmver2").Str(), d.Get("firmver1").Str()))
-	set(&b.Hostname, d.Get("host").Str())
-	b.mac("mac", d.Get("mac").Str())
-	b.iceRuntime(d.Get("runtime").Str())
-	b.candidate(0, spanNow, "GH/s", "rtpow", iceRate(d, "rtpow"))
-	b.candidate(0, spanAverage, "GH/s", "avgpow", iceRate(d, "avgpow"))
+	setIfEmpty(&b.Version, cmp.Or(d.Get("firmver2").Str(), d.Get("firmver1").Str()))
+	setIfEmpty(&b.Hostname, d.Get("host").Str())
+	b.setMAC("mac", d.Get("mac").Str())
+	b.readIceRuntime(d.Get("runtime").Str())
+	b.addRate(0, windowNow, "GH/s", "rtpow", iceRate(d, "rtpow"))
+	b.addRate(0, windowSinceStart, "GH/s", "avgpow", iceRate(d, "avgpow"))
 	for i, f := range d.Get("fans").List() {
-		b.fan(strconv.Itoa(i+1), "fans", f, lenient.Value{})
+		b.addFan(strconv.Itoa(i+1), "fans", f, lenient.Value{})
 	}
 	for i, c := range d.Get("boards").List() {
-		if i >= listLimit || c.Kind != lenient.Object {
+		if i >= maxListItems || c.Kind != lenient.Object {
 			break
 		}
 		if n, ok := c.Get("no").Int(); ok && n >= 0 && n < 100 {
@@ -46,22 +46,22 @@ func (b *build) iceRiver(d lenient.Value) {
 			}
 		}
 		if figure, unit := splitUnit(c.Get("rtpow").Str()); unit != "" {
-			if milli, ok := scaled(figure, unit); ok && milli >= 0 && milli <= maxRate {
+			if milli, ok := parseRate(figure, unit); ok && milli >= 0 && milli <= maxRate {
 				board.Rate = milli / 1000
 			}
 		}
-		b.temperature("inlet", new(i), "intmp", c.Get("intmp"))
-		b.temperature("outlet", new(i), "outtmp", c.Get("outtmp"))
-		b.temperature("board", new(i), "pcbtemp", dashed(c.Get("pcbtemp").Str())...)
+		b.addTemperature("inlet", new(i), "intmp", c.Get("intmp"))
+		b.addTemperature("outlet", new(i), "outtmp", c.Get("outtmp"))
+		b.addTemperature("board", new(i), "pcbtemp", splitDashes(c.Get("pcbtemp").Str())...)
 	}
 	for _, part := range []struct{ key, text string }{{"powstate", "power supply"}, {"netstate", "network"}, {"fanstate", "fans"}, {"tempstate", "temperature"}} {
 		if d.Get(part.key).Str() == "false" {
-			b.fault("", part.text+": not well", part.key)
+			b.addFault("", part.text+": not well", part.key)
 		}
 	}
 	for i, p := range d.Get("pools").List() {
-		if url := Sanitize(p.Get("addr").Str(), 256); url != "" && i < listLimit {
-			b.Pools = append(b.Pools, Pool{URL: url, User: Sanitize(p.Get("user").Str(), 256), Active: p.Get("connect").True(), Priority: int64(i), Accepted: counter(p.Get("accepted")), Rejected: counter(p.Get("rejected"))})
+		if url := Sanitize(p.Get("addr").Str(), 256); url != "" && i < maxListItems {
+			b.Pools = append(b.Pools, Pool{URL: url, User: Sanitize(p.Get("user").Str(), 256), Active: p.Get("connect").True(), Priority: int64(i), Accepted: shareCount(p.Get("accepted")), Rejected: shareCount(p.Get("rejected"))})
 		}
 	}
 }
@@ -72,11 +72,11 @@ func iceRate(d lenient.Value, key string) lenient.Value {
 	if figure == "" {
 		return lenient.Value{}
 	}
-	return str(figure + " " + cmp.Or(unit, d.Get("unit").Str(), "G") + "H/s")
+	return textValue(figure + " " + cmp.Or(unit, d.Get("unit").Str(), "G") + "H/s")
 }
 
-// iceRuntime reads days, hours, minutes and seconds with colons.
-func (b *build) iceRuntime(text string) {
+// readIceRuntime reads days, hours, minutes and seconds with colons.
+func (b *builder) readIceRuntime(text string) {
 	seconds := int64(0)
 	parts := strings.Split(text, ":")
 	if len(parts) != 4 {
@@ -89,35 +89,35 @@ func (b *build) iceRuntime(text string) {
 		}
 		seconds += n * size
 	}
-	b.elapsed("runtime", str(strconv.FormatInt(seconds, 10)))
+	b.setElapsed("runtime", textValue(strconv.FormatInt(seconds, 10)))
 }
 
-// innosilicon reads the item that each board has in STATS.
-func (b *build) innosilicon(v lenient.Value) {
-	b.claim(Innosilicon)
-	b.elapsed("Elapsed", v.Get("Elapsed"))
-	index, ok := first2(v.Get("ASC"), v.Get("STATS")).Int()
-	if !ok || index < 0 || index >= listLimit {
+// readInnosilicon reads the item that each board has in STATS.
+func (b *builder) readInnosilicon(v lenient.Value) {
+	b.suggestFamily(Innosilicon)
+	b.setElapsed("Elapsed", v.Get("Elapsed"))
+	index, ok := firstNonEmpty(v.Get("ASC"), v.Get("STATS")).Int()
+	if !ok || index < 0 || index >= maxListItems {
 		return
 	}
 	board := b.board(int(index))
 	if n, ok := chipCount(v.Get("Num active chips")); ok {
 		board.Chips = n
 	}
-	b.temperature("chip", new(int(index)), "Temp max", v.Get("Temp min"), v.Get("Temp max"))
+	b.addTemperature("chip", new(int(index)), "Temp max", v.Get("Temp min"), v.Get("Temp max"))
 }
 
-// marathon reads /kaonsu/v1/brief, which has the watts that its cgminer API
+// readMarathon reads /kaonsu/v1/brief, which has the watts that its cgminer API
 // leaves out.
-func (b *build) marathon(v lenient.Value) {
-	b.claim(Marathon)
-	b.elapsed("elapsed", v.Get("elapsed"))
-	b.candidate(0, spanNow, b.vnishUnit(v, "hashrate_realtime", v.Get("hashrate_realtime")), "hashrate_realtime", v.Get("hashrate_realtime"))
-	b.candidate(0, spanAverage, b.vnishUnit(v, "hashrate_average", v.Get("hashrate_average")), "hashrate_average", v.Get("hashrate_average"))
+func (b *builder) readMarathon(v lenient.Value) {
+	b.suggestFamily(Marathon)
+	b.setElapsed("elapsed", v.Get("elapsed"))
+	b.addRate(0, windowNow, b.vnishUnit(v, "hashrate_realtime", v.Get("hashrate_realtime")), "hashrate_realtime", v.Get("hashrate_realtime"))
+	b.addRate(0, windowSinceStart, b.vnishUnit(v, "hashrate_average", v.Get("hashrate_average")), "hashrate_average", v.Get("hashrate_average"))
 	if text := v.Get("hashrate_ideal").Str(); text != "" {
-		b.Nominal = &Rate{Source: "hashrate_ideal", Text: text, Unit: b.vnishUnit(v, "hashrate_ideal", str(text))}
+		b.Nominal = &Rate{Source: "hashrate_ideal", Text: text, Unit: b.vnishUnit(v, "hashrate_ideal", textValue(text))}
 	}
-	b.power("power_consumption_estimated", v.Get("power_consumption_estimated"), true)
+	b.addPower("power_consumption_estimated", v.Get("power_consumption_estimated"), true)
 	if strings.EqualFold(v.Get("status").Str(), "Mining") {
 		b.State = StateMining
 	}

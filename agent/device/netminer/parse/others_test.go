@@ -61,7 +61,7 @@ func TestOtherMakers(t *testing.T) {
 func TestWhatIsNoMiner(t *testing.T) {
 	for _, body := range []string{`{"temperature":20.5,"humidity":40}`, `{"name":"x","version":"1.0.0"}`, `{"data":{"Miner":{"stats":{"error":null}}}}`, `{"hashboards":[{"index":0,"hashrate_average":47000}]}`, `{"version":{"number":3}}`,
 		`{"STATUS":"S","When":1,"Code":131,"Msg":"API command OK","Description":"btminer"}`} {
-		if r, err := parse.Parse([]byte(body)); err == nil {
+		if r, err := parse.Replies([]byte(body)); err == nil {
 			t.Errorf("%s: %s", body, minertest.Dump(r))
 		}
 	}
@@ -70,7 +70,7 @@ func TestWhatIsNoMiner(t *testing.T) {
 // TestNames: what is no serial number would make one device of many.
 func TestNames(t *testing.T) {
 	for serial, want := range map[string]string{"80108d8c6880881c": "asic-80108d8c6880881c", "no miner id now": "asic-at-x", "00000000": "asic-at-x", "N/A": "asic-at-x"} {
-		r, err := parse.Parse([]byte(antminer("Antminer S19", "GH", "95000", `,"miner_id":"`+serial+`"`)))
+		r, err := parse.Replies([]byte(antminer("Antminer S19", "GH", "95000", `,"miner_id":"`+serial+`"`)))
 		if err != nil || r.UUID("x") != want {
 			t.Errorf("%q: %s, %v, want %s", serial, r.UUID("x"), err, want)
 		}
@@ -88,7 +88,7 @@ func TestHealthOfBoards(t *testing.T) {
 		body, note string
 		chips      int64
 	}{{chains("0", "100000"), "board 1 does not hash", 0}, {chains("1", "0"), "", -1}} {
-		r, err := parse.Parse([]byte(c.body))
+		r, err := parse.Replies([]byte(c.body))
 		if err != nil || r.Device("x").Note != c.note || r.Boards[1].Chips != c.chips {
 			t.Errorf("%s: %q, %+v, %v", c.body, r.Device("x").Note, r.Boards, err)
 		}
@@ -99,7 +99,7 @@ func TestHealthOfBoards(t *testing.T) {
 func TestABoardsBlip(t *testing.T) {
 	for minute, want := range map[string]string{"900": "", "0": "board 1 does not hash"} {
 		for _, rates := range []string{`"MHS av":900,"MHS 5s":0,"MHS 1m":` + minute, `"MHS 1m":` + minute + `,"MHS 5s":0,"MHS av":900`} {
-			r, err := parse.Parse([]byte(minertest.Envelope("cgminer 4.12", `"DEVS":[{"ID":0,"Status":"Alive","MHS 5s":900,"MHS 1m":900,"MHS av":900},{"ID":1,"Status":"Alive",`+rates+`}]`)))
+			r, err := parse.Replies([]byte(minertest.Envelope("cgminer 4.12", `"DEVS":[{"ID":0,"Status":"Alive","MHS 5s":900,"MHS 1m":900,"MHS av":900},{"ID":1,"Status":"Alive",`+rates+`}]`)))
 			if err != nil || r.Device("x").Note != want {
 				t.Errorf("%s: %q, %v, want %q", rates, r.Device("x").Note, err, want)
 			}
@@ -115,7 +115,7 @@ func TestPoolInUse(t *testing.T) {
 		`{"URL":"a","Status":"Alive","Priority":0,"Stratum Active":false},{"URL":"b","Status":"Alive","Priority":1,"Stratum Active":true}`:        "b",
 		`{"URL":"a","Status":"Alive","Priority":0,"Stratum Active":false},{"URL":"b","Status":"Rejecting","Priority":1,"Stratum Active":"false"}`: "",
 	} {
-		r, err := parse.Parse([]byte(minertest.Envelope("cgminer 4.9.0", `"POOLS":[`+body+`]`)))
+		r, err := parse.Replies([]byte(minertest.Envelope("cgminer 4.9.0", `"POOLS":[`+body+`]`)))
 		if p, _ := r.ActivePool(); err != nil || p.URL != want {
 			t.Errorf("%s: %q, %v, want %q", body, p.URL, err, want)
 		}

@@ -14,59 +14,59 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// Parse reads recorded or received replies of one miner, in any number and
+// Replies reads recorded or received replies of one miner, in any number and
 // order; what each is, it tells by its content. Invalid: no reply is of a kind
 // we know. Unavailable: the replies are of a service that is down. A reply
 // that is refused by itself costs a warning where another is of use.
-func Parse(replies ...[]byte) (Report, error) {
-	r, _, err := parse(false, replies)
+func Replies(replies ...[]byte) (Report, error) {
+	r, _, err := parseReplies(false, replies)
 	return r, err
 }
 
 // Examine reads as Parse does, and lists what of the replies was of no use.
-func Examine(replies ...[]byte) (Report, []Unused, error) { return parse(true, replies) }
+func Examine(replies ...[]byte) (Report, []Unused, error) { return parseReplies(true, replies) }
 
-func parse(list bool, replies [][]byte) (r Report, unused []Unused, err error) {
-	b := &build{}
+func parseReplies(list bool, replies [][]byte) (r Report, unused []Unused, err error) {
+	b := &builder{}
 	var failed error
 	for _, body := range replies {
-		if err := b.reply(body); err != nil {
+		if err := b.readReply(body); err != nil {
 			failed = err
 			b.warn("reply", "", "%s", err)
 		}
 	}
-	for _, v := range b.unread {
-		if b.known || len(b.refused) == 0 {
-			b.spelled(v)
+	for _, v := range b.unrecognized {
+		if b.recognized || len(b.refusals) == 0 {
+			b.readGeneric(v)
 		}
 	}
 	switch {
-	case b.known:
+	case b.recognized:
 	case failed != nil:
 		return Report{}, nil, failed
-	case len(b.refused) > 0:
-		return Report{}, nil, workload.Errorf(workload.Denied, "the miner refuses: %s", strings.Join(b.refused, "; "))
-	case b.said != "":
-		return Report{}, nil, workload.Errorf(workload.Invalid, "the miner says %q, which is no reading", b.said)
+	case len(b.refusals) > 0:
+		return Report{}, nil, workload.Errorf(workload.Denied, "the miner refuses: %s", strings.Join(b.refusals, "; "))
+	case b.statusText != "":
+		return Report{}, nil, workload.Errorf(workload.Invalid, "the miner says %q, which is no reading", b.statusText)
 	default:
-		return Report{}, nil, workload.Errorf(workload.Invalid, "the reply is of no kind we know; it has %s", cmp.Or(strings.Join(b.strange, ", "), "no keys"))
+		return Report{}, nil, workload.Errorf(workload.Invalid, "the reply is of no kind we know; it has %s", cmp.Or(strings.Join(b.unknownKeys, ", "), "no keys"))
 	}
-	for _, text := range b.refused {
+	for _, text := range b.refusals {
 		b.warn("reply", "", "the miner refuses: %s", text)
 	}
-	b.renamed()
+	b.readRenamedKeys()
 	if list {
-		unused = b.unused()
+		unused = b.unusedKeys()
 	}
 	return b.finish(), unused, nil
 }
 
-func (b *build) reply(body []byte) error {
+func (b *builder) readReply(body []byte) error {
 	// Newer Antminers answer /miner_power in plain text.
 	head := strings.TrimSpace(string(lenient.UTF8(body[:min(len(body), 64)])))
 	if text, ok := strings.CutPrefix(head, "miner power:"); ok {
-		b.claim(Antminer)
-		b.power("miner power", str(strings.TrimSpace(strings.TrimRight(text, "\x00Ww "))), false)
+		b.suggestFamily(Antminer)
+		b.addPower("miner power", textValue(strings.TrimSpace(strings.TrimRight(text, "\x00Ww "))), false)
 		return nil
 	}
 	list, err := lenient.Recording(body)
@@ -75,7 +75,7 @@ func (b *build) reply(body []byte) error {
 	}
 	for _, r := range list {
 		r.Value.Follow()
-		b.heard = append(b.heard, r.Value)
+		b.replies = append(b.replies, r.Value)
 		for _, f := range r.Fixes {
 			b.warn("reply", "", "%s", f)
 		}
@@ -83,157 +83,157 @@ func (b *build) reply(body []byte) error {
 			b.Partial = true
 			b.warn("reply", "", "the reply ends in its middle; its beginning is used")
 		}
-		b.cut = r.Truncated
-		known, refused := b.known, len(b.refused)
-		b.known = false
-		if b.root(r.Value, 0); !b.known && refused == len(b.refused) {
-			b.unread = append(b.unread, r.Value)
+		b.truncated = r.Truncated
+		known, refused := b.recognized, len(b.refusals)
+		b.recognized = false
+		if b.readValue(r.Value, 0); !b.recognized && refused == len(b.refusals) {
+			b.unrecognized = append(b.unrecognized, r.Value)
 		}
-		b.known = b.known || known
+		b.recognized = b.recognized || known
 	}
 	return nil
 }
 
-// root tells by its keys what a reply is.
-func (b *build) root(v lenient.Value, depth int) {
+// readValue tells by its keys what a reply is.
+func (b *builder) readValue(v lenient.Value, depth int) {
 	if depth > 2 {
 		return
 	}
 	switch {
 	case v.Kind == lenient.Array:
 		if slices.ContainsFunc(v.Items, func(p lenient.Value) bool { return p.Has("url") && p.Has("user") }) {
-			b.claim(Other)
-			b.pools(v.Items)
+			b.suggestFamily(Other)
+			b.readPools(v.Items)
 			return
 		}
-		if b.braiinsPools(v) || b.vnishChips(v) || b.epicList(v) {
+		if b.readBraiinsPools(v) || b.readVnishChips(v) || b.readEPICChips(v) {
 			return
 		}
 		for _, item := range v.Items {
-			b.root(item, depth+1)
+			b.readValue(item, depth+1)
 		}
 	case v.Has("ASICModel") || v.Has("hashRate") && v.Has("frequency"):
-		b.axeOS(v)
+		b.readAxeOS(v)
 	case v.Get("statistics").Kind == lenient.Array && v.Get("labels").Kind == lenient.Array:
-		b.axeHistory(v.Get("labels"), v.Get("statistics"))
-	case antminerPage(v):
-		b.antminerCGI(v)
+		b.readAxeHistory(v.Get("labels"), v.Get("statistics"))
+	case isAntminerPage(v):
+		b.readAntminerCGI(v)
 	case v.Get("summary").Has("ghs5s"):
-		b.antminerStatus(v)
+		b.readAntminerStatus(v)
 	case v.Get("data").Has("rtpow"):
-		b.iceRiver(v.Get("data"))
+		b.readIceRiver(v.Get("data"))
 	case v.Has("hashrate_realtime"):
-		b.marathon(v)
-	case epicPage(v):
-		b.epic(v)
+		b.readMarathon(v)
+	case isEPICPage(v):
+		b.readEPIC(v)
 	case v.Has("code") && (v.Has("msg") || v.Has("desc")) && !v.Has("STATUS"):
-		b.whatsminerV3(v)
-	case vnishMiner(v.Get("miner")) || v.Has("fw_name") || v.Has("full_name") && v.Has("algorithm") || v.Has("miner_state") || v.Get("current_preset").Kind == lenient.Object:
-		b.vnish(v)
+		b.readWhatsminerV3(v)
+	case isVnishMiner(v.Get("miner")) || v.Has("fw_name") || v.Has("full_name") && v.Has("algorithm") || v.Has("miner_state") || v.Get("current_preset").Kind == lenient.Object:
+		b.readVnish(v)
 	case v.Path("data", "bos").Kind == lenient.Object || v.Path("data", "bosminer").Kind == lenient.Object:
-		b.braiinsGraph(v.Get("data"))
-	case b.complains(v):
-	case b.braiinsREST(v):
-	case depth == 0 && written(v, 0): // its words are read with those of others
+		b.readBraiinsGraph(v.Get("data"))
+	case b.readErrorReply(v):
+	case b.readBraiinsREST(v):
+	case depth == 0 && hasUnitObjects(v, 0): // its words are read with those of others
 	default:
-		b.envelope(v, depth)
+		b.readEnvelope(v, depth)
 	}
 }
 
-// envelope reads a reply of the cgminer API, whose sections are lists beside
+// readEnvelope reads a reply of the cgminer API, whose sections are lists beside
 // STATUS; a joined command wraps each of them under the command's name.
-func (b *build) envelope(v lenient.Value, depth int) {
-	b.status(v.Get("STATUS"))
+func (b *builder) readEnvelope(v lenient.Value, depth int) {
+	b.readStatus(v.Get("STATUS"))
 	if s := v.Get("STATUS"); depth == 0 && s.Kind == lenient.String && len(s.Text) > 1 && len(v.Members) <= 2 { // {"STATUS":"RESTART"}
-		b.said = Sanitize(s.Str(), MaxTextBytes)
+		b.statusText = Sanitize(s.Str(), MaxTextBytes)
 	}
-	b.sensors(v.Get("METADATA"))
-	b.described(v.Get("Description"))
+	b.readSensors(v.Get("METADATA"))
+	b.readDescription(v.Get("Description"))
 	if info := v.Get("INFO"); info.Kind == lenient.Object { // newer Antminer CGI
-		b.claim(Antminer)
-		b.known = true
-		b.models(info.Get("type").Str())
-		set(&b.Version, info.Get("miner_version").Str())
-		set(&b.Built, info.Get("CompileTime").Str())
+		b.suggestFamily(Antminer)
+		b.recognized = true
+		b.setModel(info.Get("type").Str())
+		setIfEmpty(&b.Version, info.Get("miner_version").Str())
+		setIfEmpty(&b.Built, info.Get("CompileTime").Str())
 	}
 	for _, m := range v.Members {
 		section := strings.ToUpper(m.Key)
-		read, known := sections[section]
-		if m.Key != "STATUS" && len(b.strange) < 8 {
-			b.strange = append(b.strange, Sanitize(m.Key, 32))
+		read, known := sectionReaders[section]
+		if m.Key != "STATUS" && len(b.unknownKeys) < 8 {
+			b.unknownKeys = append(b.unknownKeys, Sanitize(m.Key, 32))
 		}
 		switch {
 		case section == "STATUS" || section == "ID" || section == "WHEN" || section == "INFO" || section == "CODE" || section == "DESCRIPTION":
 		case section == "MSG":
-			b.message(v, m.Value)
-		case wrapped(m.Value):
+			b.readMessage(v, m.Value)
+		case containsEnvelope(m.Value):
 			for _, inner := range m.Value.List() {
-				b.root(inner, depth+1)
+				b.readValue(inner, depth+1)
 			}
 		case known && m.Value.Kind >= lenient.Array:
 			if items := m.Value.List(); len(items) > 0 && items[0].Kind == lenient.Object {
-				b.known = b.known || enveloped(v)
+				b.recognized = b.recognized || isEnvelope(v)
 				read(b, items)
 			}
-		case m.Value.Kind >= lenient.Array && !enveloped(v): // several replies by the names of their pages
-			b.root(m.Value, depth+1)
+		case m.Value.Kind >= lenient.Array && !isEnvelope(v): // several replies by the names of their pages
+			b.readValue(m.Value, depth+1)
 		}
 	}
 }
 
-// wrapped reports whether a member of a joined command is a whole reply.
-func wrapped(v lenient.Value) bool {
-	return slices.ContainsFunc(v.List(), enveloped)
+// containsEnvelope reports whether a member of a joined command is a whole reply.
+func containsEnvelope(v lenient.Value) bool {
+	return slices.ContainsFunc(v.List(), isEnvelope)
 }
 
-// enveloped reports whether a value is a whole reply of the cgminer API. In
+// isEnvelope reports whether a value is a whole reply of the cgminer API. In
 // capitals: newer Antminers have a "status" in each section.
-func enveloped(v lenient.Value) bool {
+func isEnvelope(v lenient.Value) bool {
 	return slices.ContainsFunc(v.Members, func(m lenient.Member) bool { return m.Key == "STATUS" && m.Value.Kind >= lenient.Array })
 }
 
-// sections of the cgminer API; each gets the items of its list. It is set by
+// sectionReaders of the cgminer API; each gets the items of its list. It is set by
 // a function, as the readers refer to it themselves.
-var sections map[string]func(*build, []lenient.Value)
+var sectionReaders map[string]func(*builder, []lenient.Value)
 
 func init() {
-	sections = map[string]func(*build, []lenient.Value){
-		"STATS": (*build).stats, "SUMMARY": (*build).summary, "DEVS": (*build).devs, "EDEVS": (*build).devs, "POOLS": (*build).pools,
-		"VERSION": (*build).version, "DEVDETAILS": (*build).devDetails, "TEMPS": (*build).temps, "FANS": (*build).fans,
-		"POWER": (*build).luxPower, "TUNERSTATUS": (*build).tuner, "NOTIFY": (*build).notify, "CONFIG": (*build).config,
-		"EVENTS": (*build).events, "PSUMONITORING": (*build).supply, "PSU": (*build).supply, "FAN": (*build).fans, "PSUFLAGS": (*build).supplyFlags,
-		"ASC": (*build).devs, "PGA": (*build).devs, "GPU": (*build).devs, "LCD": (*build).lcd, "COIN": (*build).coin, "PROFILE": func(*build, []lenient.Value) {},
-		"IPREPORT": spellSection("report"), "TEMPERATURE": spellSection("temperature"), "MODE": spellSection("mode"), // of Auradine
+	sectionReaders = map[string]func(*builder, []lenient.Value){
+		"STATS": (*builder).readStats, "SUMMARY": (*builder).readSummary, "DEVS": (*builder).readDevs, "EDEVS": (*builder).readDevs, "POOLS": (*builder).readPools,
+		"VERSION": (*builder).readVersion, "DEVDETAILS": (*builder).readDevDetails, "TEMPS": (*builder).readTemps, "FANS": (*builder).readFans,
+		"POWER": (*builder).readLuxPower, "TUNERSTATUS": (*builder).readTuner, "NOTIFY": (*builder).readNotify, "CONFIG": (*builder).readConfig,
+		"EVENTS": (*builder).readEvents, "PSUMONITORING": (*builder).readSupply, "PSU": (*builder).readSupply, "FAN": (*builder).readFans, "PSUFLAGS": (*builder).readSupplyFlags,
+		"ASC": (*builder).readDevs, "PGA": (*builder).readDevs, "GPU": (*builder).readDevs, "LCD": (*builder).readLCD, "COIN": (*builder).readCoin, "PROFILE": func(*builder, []lenient.Value) {},
+		"IPREPORT": genericSection("report"), "TEMPERATURE": genericSection("temperature"), "MODE": genericSection("mode"), // of Auradine
 	}
 }
 
-// spellSection reads a section whose keys say what they mean.
-func spellSection(name string) func(*build, []lenient.Value) {
-	return func(b *build, items []lenient.Value) { b.spellList(name, items[:min(len(items), listLimit)], 0) }
+// genericSection reads a section whose keys say what they mean.
+func genericSection(name string) func(*builder, []lenient.Value) {
+	return func(b *builder, items []lenient.Value) { b.genericList(name, items[:min(len(items), maxListItems)], 0) }
 }
 
-// status reads the head of an envelope: who answers, and whether it refuses.
-func (b *build) status(v lenient.Value) {
+// readStatus reads the head of an envelope: who answers, and whether it refuses.
+func (b *builder) readStatus(v lenient.Value) {
 	for _, s := range v.List() {
-		b.described(s.Get("Description"))
+		b.readDescription(s.Get("Description"))
 		if s.Get("STATUS").Str() == "S" && DetectFamily(s.Get("Description").Str()) != "" {
-			b.known = true // who answers is something, though the rest be of no use
+			b.recognized = true // who answers is something, though the rest be of no use
 		}
-		b.claim(DetectFamily(s.Get("Msg").Str()))
+		b.suggestFamily(DetectFamily(s.Get("Msg").Str()))
 		switch code := s.Get("STATUS").Str(); code {
 		case "E", "F":
-			b.refused = append(b.refused, Sanitize(cmp.Or(s.Get("Msg").Str(), "STATUS "+code), MaxTextBytes))
+			b.refusals = append(b.refusals, Sanitize(cmp.Or(s.Get("Msg").Str(), "STATUS "+code), MaxTextBytes))
 		case "S", "I", "W":
-			b.said = Sanitize(s.Get("Msg").Str(), MaxTextBytes)
+			b.statusText = Sanitize(s.Get("Msg").Str(), MaxTextBytes)
 		}
 	}
 }
 
-// complains reads what is an error and nothing else: a login that was refused,
+// readErrorReply reads what is an error and nothing else: a login that was refused,
 // a page that is not there.
-func (b *build) complains(v lenient.Value) bool {
+func (b *builder) readErrorReply(v lenient.Value) bool {
 	if v.Has("enc") && len(v.Members) <= 3 {
-		b.refused = append(b.refused, "its reply is encrypted for the original caller")
+		b.refusals = append(b.refusals, "its reply is encrypted for the original caller")
 		return true
 	}
 	if v.Has("STATUS") || len(v.Members) > 5 {
@@ -252,7 +252,7 @@ func (b *build) complains(v lenient.Value) bool {
 	}
 	text := Sanitize(strings.Join(texts, "; "), MaxTextBytes)
 	if text != "" {
-		b.refused = append(b.refused, text)
+		b.refusals = append(b.refusals, text)
 	}
 	return text != ""
 }
@@ -260,26 +260,26 @@ func (b *build) complains(v lenient.Value) bool {
 var (
 	// bareAntminer matches what old firmware calls its models: "S7".
 	bareAntminer = pattern.New(`^[DLSTZ]\d`)
-	// elphapex matches models of a maker who took over the pages of Antminers
+	// elphapexModel matches models of a maker who took over the pages of Antminers
 	// with all their keys.
-	elphapex = pattern.New(`(?i)^DG[ \d-]`)
+	elphapexModel = pattern.New(`(?i)^DG[ \d-]`)
 )
 
-// models notes a model and the firmware that its text names.
-func (b *build) models(text string) {
+// setModel notes a model and the firmware that its text names.
+func (b *builder) setModel(text string) {
 	switch {
 	case text == "":
 		return
 	case bareAntminer.MatchString(text):
 		text = "Antminer " + text
-	case elphapex.MatchString(text):
-		b.claim(Elphapex)
+	case elphapexModel.MatchString(text):
+		b.suggestFamily(Elphapex)
 	case strings.HasPrefix(strings.ToLower(text), "braiins-"):
-		b.claim(Braiins)
+		b.suggestFamily(Braiins)
 	}
-	b.claim(DetectFamily(text))
+	b.suggestFamily(DetectFamily(text))
 	if i := strings.Index(strings.ToLower(text), "(vnish"); i >= 0 {
-		set(&b.Version, strings.Trim(text[i+len("(vnish"):], " )"))
+		setIfEmpty(&b.Version, strings.Trim(text[i+len("(vnish"):], " )"))
 	}
-	set(&b.Model, text)
+	setIfEmpty(&b.Model, text)
 }

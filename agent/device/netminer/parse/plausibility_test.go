@@ -79,7 +79,7 @@ func TestAnotherReplyTakesNothingAway(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for range 2 {
-				r, err := parse.Parse([]byte(c.replies[0]), []byte(c.replies[1]))
+				r, err := parse.Replies([]byte(c.replies[0]), []byte(c.replies[1]))
 				if err != nil || r.Hashrate == nil {
 					t.Fatalf("%+v, %v", r, err)
 				}
@@ -99,7 +99,7 @@ func TestFreeTexts(t *testing.T) {
 		"PSU OK": false, "ok": false, "Normal": false, "No error": false, "all good": false, "0": false, "0x0000": false, "2026-12-01 10:00:00": false, "APW12 1215e": false, "power on": false, "": false,
 		"PSU power lost": true, "not ok": true, "FAIL": true, "over temperature": true, "abnormal": true, "Error": true, "0x0004": true, "fan stopped": true, "input voltage low": true,
 	} {
-		r, err := parse.Parse([]byte(antminer("Antminer S19", "GH", "95000", `,"chain_acn1":76,"psu_status":"`+text+`"`)))
+		r, err := parse.Replies([]byte(antminer("Antminer S19", "GH", "95000", `,"chain_acn1":76,"psu_status":"`+text+`"`)))
 		if err != nil || (len(r.Errors) > 0) != fault {
 			t.Errorf("%q: %+v, %v", text, r.Errors, err)
 		}
@@ -149,7 +149,7 @@ func TestNoVariantIsMisread(t *testing.T) {
 	}
 	plays := 0
 	for name, body := range bodies {
-		whole, err := parse.Parse([]byte(body))
+		whole, err := parse.Replies([]byte(body))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -202,7 +202,7 @@ func TestNoVariantIsMisread(t *testing.T) {
 
 // misread compares what a variant says with what the answer said. Unknown is right.
 func misread(whole parse.Report, variant string) string {
-	r, err := parse.Parse([]byte(variant))
+	r, err := parse.Replies([]byte(variant))
 	if err != nil {
 		return ""
 	}
@@ -222,7 +222,7 @@ func misread(whole parse.Report, variant string) string {
 
 func TestARateThatTheDrawCannotExplain(t *testing.T) {
 	for watts, believed := range map[int]bool{3400: true, 1200: true, 70: false} {
-		r, err := parse.Parse(fmt.Appendf(nil, `{"SUMMARY":[{"Elapsed":9000,"HS RT":110000000,"MHS av":110000000,"Power":%d,"Power Mode":"Normal","Factory GHS":112000}]}`, watts))
+		r, err := parse.Replies(fmt.Appendf(nil, `{"SUMMARY":[{"Elapsed":9000,"HS RT":110000000,"MHS av":110000000,"Power":%d,"Power Mode":"Normal","Factory GHS":112000}]}`, watts))
 		if err != nil || (r.Hashrate != nil) != believed || (len(r.Errors) == 0) != believed {
 			t.Errorf("at %d W: %+v, %+v, %v", watts, r.Hashrate, r.Errors, err)
 		}

@@ -10,83 +10,83 @@ import (
 )
 
 var (
-	// steers are words of settings: what a device shall do at a temperature, not the one it has.
-	steers = pattern.New(`(^|_)(mode|ctrl|control|enabled?|type|count|num|offset|diff|delta|warn(ing)?|alarm|alert|hot|danger(ous)?|over(heat)?|protect(ion)?|set(ting|point)?|start|stop|range|status|` +
+	// settingKey are words of settings: what a device shall do at a temperature, not the one it has.
+	settingKey = pattern.New(`(^|_)(mode|ctrl|control|enabled?|type|count|num|offset|diff|delta|warn(ing)?|alarm|alert|hot|danger(ous)?|over(heat)?|protect(ion)?|set(ting|point)?|start|stop|range|status|` +
 		`interval|time|step|point|cutoff|trip|desired|optimal|fans?|speed|coefficient|comp(ensation)?|calibration|unit|level|high|low|resume|restart|recover(y)?|boot|last|previous|record|history)(_|\d|$)`)
-	// drawn are names of what a device draws, where no unit stands beside it.
-	drawn = pattern.New(`(^|_)(watts?|wattage)(_|$)|^((input|total|real|current|actual|miner|wall|ac|system)_)?power(_(consumption|input|usage|draw|in|total|now|rt|realtime))?$|^consumption$`)
+	// powerKey are names of what a device draws, where no unit stands beside it.
+	powerKey = pattern.New(`(^|_)(watts?|wattage)(_|$)|^((input|total|real|current|actual|miner|wall|ac|system)_)?power(_(consumption|input|usage|draw|in|total|now|rt|realtime))?$|^consumption$`)
 )
 
-// runs reports whether an object tells of a device at work, rather than of what it could do:
+// describesOperation reports whether an object tells of a device at work, rather than of what it could do:
 // presets and settings have rates and watts, too.
-func runs(v lenient.Value) bool {
+func describesOperation(v lenient.Value) bool {
 	return slices.ContainsFunc([]string{"Elapsed", "uptimeSeconds", "Uptime", "miner_status", "Accepted"}, v.Has)
 }
 
-// renamed takes figures of a known kind that stand under a name which is not: a release calls
+// readRenamedKeys takes figures of a known kind that stand under a name which is not: a release calls
 // its temperature otherwise. Only where nothing else tells of it, and with a word, as a name is
 // no proof.
-func (b *build) renamed() {
-	places := map[string]bool{}
+func (b *builder) readRenamedKeys() {
+	locations := map[string]bool{}
 	for _, t := range b.Temperatures {
-		places[t.Place] = true
+		locations[t.Location] = true
 	}
 	type sensor struct{ place, name string }
-	warm := map[sensor][]lenient.Value{}
+	readings := map[sensor][]lenient.Value{}
 	var order []sensor
-	rates, watts := len(b.rates) > 0, len(b.estimates) > 0
+	rates, watts := len(b.rates) > 0, len(b.powers) > 0
 	take := func(key string, v lenient.Value) {
 		b.warn(key, v.Str(), "under an unknown name: interpreted by the words of that name")
 	}
-	for _, heard := range b.heard {
-		heard.Unread(func(keys []string, v, in lenient.Value) {
+	for _, reply := range b.replies {
+		reply.Unread(func(keys []string, v, in lenient.Value) {
 			if len(keys) == 0 {
 				return
 			}
 			name := keys[len(keys)-1]
-			key := plainKey(name)
-			words := plainKey(strings.Join(keys[max(0, len(keys)-2):], "_"))
+			key := normalizeKey(name)
+			words := normalizeKey(strings.Join(keys[max(0, len(keys)-2):], "_"))
 			figure, unit := splitUnit(v.Peek())
 			n, ok := lenient.Milli(figure)
 			switch {
-			case !ok || n <= 0 || aims.MatchString(words) || shares.MatchString(words):
-			case degrees.MatchString(words):
-				at := sensor{spelledPlace(words), name}
-				if places[at.place] || n < 10_000 || n > 1000*hottest || steers.MatchString(key) {
+			case !ok || n <= 0 || targetKey.MatchString(words) || ratioKey.MatchString(words):
+			case temperatureKey.MatchString(words):
+				at := sensor{sensorLocation(words), name}
+				if locations[at.place] || n < 10_000 || n > 1000*maxMilliC || settingKey.MatchString(key) {
 					return
 				}
-				if warm[at] == nil {
+				if readings[at] == nil {
 					order = append(order, at)
 				}
-				warm[at] = append(warm[at], v)
-			case steers.MatchString(key) || !runs(in):
-			case !rates && namedRate(key, figure, unit):
-				b.candidate(0, spanReal, cmp.Or(unit, labelOf(key)), name, str(figure))
+				readings[at] = append(readings[at], v)
+			case settingKey.MatchString(key) || !describesOperation(in):
+			case !rates && looksLikeRate(key, figure, unit):
+				b.addRate(0, windowRealTime, cmp.Or(unit, unitInKey(key)), name, textValue(figure))
 				take(name, v)
-			case !watts && n >= 1000 && n <= maxMilliW && (drawn.MatchString(key) && unit == "" || strings.EqualFold(unit, "W") || strings.EqualFold(unit, "kW")):
-				b.power(name, v, true)
+			case !watts && n >= 1000 && n <= maxMilliW && (powerKey.MatchString(key) && unit == "" || strings.EqualFold(unit, "W") || strings.EqualFold(unit, "kW")):
+				b.addPower(name, v, true)
 				take(name, v)
 			}
 		})
 	}
 	for _, at := range order {
-		if b.temperature(at.place, nil, at.name, warm[at]...) {
-			take(at.name, warm[at][0])
+		if b.addTemperature(at.place, nil, at.name, readings[at]...) {
+			take(at.name, readings[at][0])
 		}
 	}
 }
 
-// namedRate reports whether a figure is a rate by its unit or the label in its name.
-func namedRate(key, figure, unit string) bool {
+// looksLikeRate reports whether a figure is a rate by its unit or the label in its name.
+func looksLikeRate(key, figure, unit string) bool {
 	if strings.HasSuffix(strings.ToUpper(unit), "H/S") {
-		_, ok := scaled(figure, unit)
+		_, ok := parseRate(figure, unit)
 		return ok
 	}
-	return unit == "" && labelOf(key) != ""
+	return unit == "" && unitInKey(key) != ""
 }
 
-// labelOf finds the unit in the name of a rate: "ghs_now", "hashrate_ths".
-func labelOf(key string) string {
+// unitInKey finds the unit in the name of a rate: "ghs_now", "hashrate_ths".
+func unitInKey(key string) string {
 	words := strings.Split(key, "_")
 	if i := slices.IndexFunc(words, func(w string) bool {
 		return len(w) == 3 && strings.HasSuffix(w, "hs") && strings.ContainsAny(w[:1], "kmgtp")

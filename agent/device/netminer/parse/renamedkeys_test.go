@@ -33,7 +33,7 @@ func TestRenamedKeysAreFoundByShape(t *testing.T) {
 		if c.from != "" && !strings.Contains(btminer, c.from) {
 			t.Fatal(c.from)
 		}
-		r, err := parse.Parse([]byte(minertest.Envelope("btminer", strings.Replace(btminer, c.from, c.to, 1))))
+		r, err := parse.Replies([]byte(minertest.Envelope("btminer", strings.Replace(btminer, c.from, c.to, 1))))
 		if err != nil {
 			t.Errorf("%s: %v", c.to, err)
 			continue

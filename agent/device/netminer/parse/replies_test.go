@@ -158,7 +158,7 @@ func TestTheNewestReadingCounts(t *testing.T) {
 		return minertest.Envelope("btminer", `"SUMMARY":[{"Elapsed":`+elapsed+`,"HS RT":`+rate+`,"Chip Temp Max":`+temp+`,"Power":`+watts+`,"Power Mode":"Normal","Fan Speed In":`+elapsed+`,"Accepted":`+accepted+`}]`) + "\x00" +
 			minertest.Envelope("btminer", `"POOLS":[{"POOL":0,"URL":"stratum+tcp://a:1","User":"u","Priority":0,"Accepted":`+accepted+`}]`) + "\n"
 	}
-	r, err := parse.Parse([]byte(look("900", "80000000", "80", "3000", "5") + look("1000", "90000000", "85", "3100", "7")))
+	r, err := parse.Replies([]byte(look("900", "80000000", "80", "3000", "5") + look("1000", "90000000", "85", "3100", "7")))
 	if err != nil || *r.Elapsed != 1000 || *r.Accepted != 7 || len(r.Pools) != 1 || r.Pools[0].Accepted != 7 || len(r.Fans) != 1 || r.Fans[0].RPM != 1000 {
 		t.Errorf("%+v, %v", r, err)
 	}
@@ -182,7 +182,7 @@ func TestAlgorithms(t *testing.T) {
 		{"L7", "GH", "9402.5", 9_402_500_000, "scrypt"}, {"D3", "", "18250.5", 18_250_500_000, "x11"}, {"E9", "GH", "2400", 2_400_000_000, "ethash"}, {"B3", "", "782.5", 782, "tensority"},
 		{"X5", "", "212", 212_000, "randomx"}, {"AL1 Pro", "GH", "16600", 16_600_000_000_000, "blake3"}, {"T21", "GH", "190000", 190_000_000_000_000, "sha256d"},
 	} {
-		r, err := parse.Parse([]byte(antminer("Antminer "+c.model, c.unit, c.rate, "")))
+		r, err := parse.Replies([]byte(antminer("Antminer "+c.model, c.unit, c.rate, "")))
 		if err != nil || r.Hashrate == nil || r.Hashrate.PerSecond != c.hash || r.Algorithm != c.algorithm {
 			t.Errorf("%s %s: %+v %s, %v", c.model, c.unit, r.Hashrate, r.Algorithm, err)
 		}
@@ -210,7 +210,7 @@ func TestReasons(t *testing.T) {
 		{`{"command":"summary"}`, "a request", workload.Invalid},
 		{`{"STATUS":"RESTART","id":1}`, `says "RESTART"`, workload.Invalid},
 	} {
-		r, err := parse.Parse([]byte(c.body))
+		r, err := parse.Replies([]byte(c.body))
 		if err == nil || workload.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: %+v, %v", c.body, r, err)
 		}
@@ -225,7 +225,7 @@ func TestPowerLimits(t *testing.T) {
 		minertest.Envelope("LUXminer 2024.5.1", `"CONFIG":[{"Model":"S21","IsPowerTargetEnabled":"true","PowerTarget":3000}]`):  3000,
 		minertest.Envelope("LUXminer 2024.5.1", `"CONFIG":[{"Model":"S21","IsPowerTargetEnabled":"false","PowerTarget":3000}]`): 0,
 	} {
-		r, err := parse.Parse([]byte(body))
+		r, err := parse.Replies([]byte(body))
 		if err != nil || (r.PowerLimit == nil) != (want == 0) || want != 0 && *r.PowerLimit != want {
 			t.Errorf("%s: %v, %v", body, r.PowerLimit, err)
 		}
@@ -238,7 +238,7 @@ func TestFaultTexts(t *testing.T) {
 		`{"STATUS":"S","Msg":{"error_code":["541","2310","999"]},"Description":"btminer"}`:                       "541 board 1 chip ids cannot be read; 2310 hashrate is too low; 999",
 		minertest.Envelope("cgminer", `"STATS":[{"MM ID0":"Ver[1246-N-90-21071301_4e] ECHU[1 0 576] ECMM[1]"}]`): "576 board 2, too hot, core test failed",
 	} {
-		r, err := parse.Parse([]byte(body))
+		r, err := parse.Replies([]byte(body))
 		if d := r.Device("x"); err != nil || d.Note != want {
 			t.Errorf("%s: %q, %v", body, d.Note, err)
 		}
@@ -259,7 +259,7 @@ func TestOneBrokenFieldCostsItselfAlone(t *testing.T) {
 			`"macAddr":"02:00:00:00:00:01","hostname":"b","uptimeSeconds":3600,"sharesAccepted":120,"frequency":600}`,
 		"braiins": `{"miner_stats":{"real_hashrate":{"last_5s":{"gigahash_per_second":104000.0},"last_1m":{"gigahash_per_second":104000.0}}},"power_stats":{"approximated_consumption":{"watt":3068}},"pool_stats":{"accepted_shares":5}}`,
 	} {
-		whole, err := parse.Parse([]byte(body))
+		whole, err := parse.Replies([]byte(body))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -267,7 +267,7 @@ func TestOneBrokenFieldCostsItselfAlone(t *testing.T) {
 		for _, at := range field.FindAllStringSubmatchIndex(body, -1) {
 			key := body[at[2]:at[3]]
 			for _, garbage := range []string{`"#"`, `null`, `-9.9e99`, `[]`, `{}`, `nan`, `""`} {
-				r, err := parse.Parse([]byte(body[:at[4]] + garbage + body[at[5]:]))
+				r, err := parse.Replies([]byte(body[:at[4]] + garbage + body[at[5]:]))
 				if err != nil {
 					t.Errorf("%s: %s is %s: %v", name, key, garbage, err)
 					continue
@@ -305,7 +305,7 @@ func TestErrorsKeepTheirDates(t *testing.T) {
 		`{"errors":[{"timestamp":"2026-03-04T05:06:07Z","message":"fan 2 is locked","error_codes":[{"code":"E12"}]}]}`:                          "2026-03-04T05:06:07Z",
 		`{"STATUS":[{"STATUS":"S","Description":"LUXminer 1"}],"EVENTS":[{"Code":"FAN","CreatedAt":"2026-03-04T05:06:07Z","Description":"x"}]}`: "2026-03-04T05:06:07Z",
 	} {
-		r, err := parse.Parse([]byte(reply))
+		r, err := parse.Replies([]byte(reply))
 		if err != nil || len(r.Errors) != 1 || r.Errors[0].At != want || !strings.Contains(r.Device("").Note, want) {
 			t.Errorf("%s: %+v, %v", reply, r.Errors, err)
 		}

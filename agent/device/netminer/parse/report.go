@@ -87,12 +87,12 @@ type Power struct {
 
 // Temperature is the hottest of the sensors behind one field.
 type Temperature struct {
-	Place   string `json:"place"`           // chip, board, controller, inlet, outlet, regulator, ambient
-	Board   *int   `json:"board,omitempty"` // as the device numbers them
-	MilliC  int64  `json:"milli_c"`
-	Low     int64  `json:"low_milli_c"` // the coldest of them
-	Sensors int    `json:"sensors"`
-	Source  string `json:"source"`
+	Location string `json:"place"`           // chip, board, controller, inlet, outlet, regulator, ambient
+	Board    *int   `json:"board,omitempty"` // as the device numbers them
+	MilliC   int64  `json:"milli_c"`
+	Low      int64  `json:"low_milli_c"` // the coldest of them
+	Sensors  int    `json:"sensors"`
+	Source   string `json:"source"`
 }
 
 // Fan of a device; negative is unknown.
@@ -110,8 +110,8 @@ type Board struct {
 	Rate   int64  `json:"rate"` // hashes/s
 	Status string `json:"status,omitempty"`
 
-	usual  int64 // the longest average of its rate, hashes/s; 0 is unknown
-	vacant bool  // only its slot is told of
+	longAverage int64 // the longest average of its rate, hashes/s; 0 is unknown
+	vacant      bool  // only its slot is told of
 }
 
 // Fault is an error the device reports.
@@ -165,10 +165,10 @@ func (r *Report) AllPoolsDead() bool {
 // Hottest is the highest temperature that matters for the device's life: of
 // its chips, else of its boards, else any.
 func (r *Report) Hottest() (int64, bool) {
-	for _, place := range []string{"chip", "board", ""} {
+	for _, location := range []string{"chip", "board", ""} {
 		best, found := int64(0), false
 		for _, t := range r.Temperatures {
-			if (place == "" || t.Place == place) && (!found || t.MilliC > best) {
+			if (location == "" || t.Location == location) && (!found || t.MilliC > best) {
 				best, found = t.MilliC, true
 			}
 		}
@@ -194,8 +194,8 @@ func (r *Report) Sample(at workload.Instant) workload.Sample {
 	}
 	s.NoPool = r.AllPoolsDead()
 	if s.Hashrate > 0 && len(r.Pools) > 0 {
-		p, told := r.ActivePool()
-		if !told {
+		p, reported := r.ActivePool()
+		if !reported {
 			p = r.Pools[0]
 		}
 		s.Pool, s.User = Endpoint(p.URL), p.User

@@ -9,68 +9,68 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
 )
 
-// spans of the averages that firmware offers.
-var spans = map[string]int64{"5s": spanNow, "rt": spanReal, "realtime": spanReal, "10s": 10, "15s": 15, "30s": 30, "1m": spanMinute, "5m": 300, "15m": 900, "30m": 1800, "1h": 3600, "24h": 86400,
-	"av": spanAverage, "avg": spanAverage, "20s": 20, "rolling": 60, "60s": 60, "60m": 3600, "sample": 10, "2m": 120, "2h": 7200}
+// windows of the averages that firmware offers.
+var windows = map[string]int64{"5s": windowNow, "rt": windowRealTime, "realtime": windowRealTime, "10s": 10, "15s": 15, "30s": 30, "1m": windowMinute, "5m": 300, "15m": 900, "30m": 1800, "1h": 3600, "24h": 86400,
+	"av": windowSinceStart, "avg": windowSinceStart, "20s": 20, "rolling": 60, "60s": 60, "60m": 3600, "sample": 10, "2m": 120, "2h": 7200}
 
-// rateWords brings "MHS(30s)" and "mhs_30s" into the form of "MHS 30s".
-var rateWords = strings.NewReplacer("(", " ", ")", "", "_", " ")
+// rateKeyNormalizer brings "MHS(30s)" and "mhs_30s" into the form of "MHS 30s".
+var rateKeyNormalizer = strings.NewReplacer("(", " ", ")", "", "_", " ")
 
 // rateKey splits "GHS 5s" into its unit and span.
 func rateKey(key string) (unit string, span int64, ok bool) {
-	label, window, found := strings.Cut(rateWords.Replace(strings.ToLower(key)), " ")
-	span, known := spans[window]
+	label, window, found := strings.Cut(rateKeyNormalizer.Replace(strings.ToLower(key)), " ")
+	span, known := windows[window]
 	if !found || !known || !strings.HasSuffix(label, "hs") {
 		return "", 0, false
 	}
 	unit = strings.ToUpper(strings.TrimSuffix(label, "s"))
-	_, scale := exponents[strings.TrimSuffix(unit, "H")]
+	_, scale := prefixExponents[strings.TrimSuffix(unit, "H")]
 	return unit, span, scale
 }
 
-// figures reads what SUMMARY and STATS name alike.
-func (b *build) figures(group int, v lenient.Value) {
+// readRatesAndUptime reads what SUMMARY and STATS name alike.
+func (b *builder) readRatesAndUptime(group int, v lenient.Value) {
 	for _, m := range v.Members {
-		if unit, span, ok := rateKey(m.Key); ok {
+		if unit, window, ok := rateKey(m.Key); ok {
 			// btminer labels its real-time rate in hashes and counts in
 			// mega-hashes like its other averages.
-			if unit == "H" && span == spanReal {
+			if unit == "H" && window == windowRealTime {
 				unit = "MH"
 			}
-			b.candidate(group, span, unit, m.Key, m.Value)
+			b.addRate(group, window, unit, m.Key, m.Value)
 		}
 	}
-	b.elapsed("Elapsed", v.Get("Elapsed"))
+	b.setElapsed("Elapsed", v.Get("Elapsed"))
 }
 
-func (b *build) summary(items []lenient.Value) {
+func (b *builder) readSummary(items []lenient.Value) {
 	for _, v := range items {
-		b.claim(DetectFamily(v.Get("Type").Str()))
-		b.figures(0, v)
-		b.cgiRates(v)
-		b.labels = b.labels || v.Has("GHS 5s") && v.Has("GHS av")
-		b.count(&b.Accepted, "Accepted", v.Get("Accepted"))
-		b.count(&b.Rejected, "Rejected", v.Get("Rejected"))
+		b.suggestFamily(DetectFamily(v.Get("Type").Str()))
+		b.readRatesAndUptime(0, v)
+		b.readCGIRates(v)
+		b.bmminerLabels = b.bmminerLabels || v.Has("GHS 5s") && v.Has("GHS av")
+		b.setCounter(&b.Accepted, "Accepted", v.Get("Accepted"))
+		b.setCounter(&b.Rejected, "Rejected", v.Get("Rejected"))
 		b.difficulty = v.Get("Difficulty Accepted")
 		if text := v.Get("Nominal MHS").Str(); text != "" && b.Nominal == nil { // bosminer
 			b.Nominal = &Rate{Source: "Nominal MHS", Text: text, Unit: "MH"}
 		}
-		b.count(&b.HardwareErrors, "Hardware Errors", v.Get("Hardware Errors"))
+		b.setCounter(&b.HardwareErrors, "Hardware Errors", v.Get("Hardware Errors"))
 		if v.Has("Power Mode") || v.Has("Factory GHS") || v.Has("HS RT") || v.Has("Hash Stable") || v.Has("Power_RT") || v.Has("Fan Speed In") {
-			b.btminerSummary(v)
+			b.readBtminerSummary(v)
 		}
-		b.numbered(v)
+		b.readNumberedFields(v)
 	}
 }
 
-// numbered reads the fields that controllers with a plain summary number:
+// readNumberedFields reads the fields that controllers with a plain summary number:
 // temper1, inputVolt1 and their like.
-func (b *build) numbered(v lenient.Value) {
+func (b *builder) readNumberedFields(v lenient.Value) {
 	var milliwatts int64
 	inputs := 0
 	for i := 1; i <= 16; i++ {
 		n := strconv.Itoa(i)
-		b.temperature("board", new(i), "temper"+n, v.Get("temper"+n))
+		b.addTemperature("board", new(i), "temper"+n, v.Get("temper"+n))
 		volt, okV := v.Get("inputVolt" + n).Milli()
 		amp, okA := v.Get("inputCurrent" + n).Milli()
 		if okV && okA && volt > 0 && amp > 0 && volt < 1_000_000 && amp < 1_000_000 {
@@ -78,18 +78,18 @@ func (b *build) numbered(v lenient.Value) {
 			inputs++
 		}
 	}
-	if inputs > 0 && !b.cut {
+	if inputs > 0 && !b.truncated {
 		if v.Has("outputVolt1") {
-			set(&b.Make, "BW")
+			setIfEmpty(&b.Make, "BW")
 		}
-		b.milliwatts("inputVolt x inputCurrent", strconv.FormatInt(milliwatts, 10), milliwatts, true)
+		b.addMilliwatts("inputVolt x inputCurrent", strconv.FormatInt(milliwatts, 10), milliwatts, true)
 	}
 }
 
-func (b *build) pools(items []lenient.Value) {
-	defer b.poolInUse(items)
+func (b *builder) readPools(items []lenient.Value) {
+	defer b.markActivePool(items)
 	for i, v := range items {
-		if len(b.Pools) >= listLimit || v.Kind != lenient.Object {
+		if len(b.Pools) >= maxListItems || v.Kind != lenient.Object {
 			return
 		}
 		p := Pool{URL: Sanitize(v.Get("URL").Str(), 256), User: Sanitize(v.Get("User").Str(), 256), Status: strings.ToLower(Sanitize(v.Get("Status").Str(), 32)),
@@ -106,18 +106,18 @@ func (b *build) pools(items []lenient.Value) {
 				*to = n
 			}
 		}
-		b.known = true
-		if told := slices.IndexFunc(b.Pools, func(o Pool) bool { return o.Priority == p.Priority && o.URL == p.URL && o.User == p.User }); told >= 0 {
-			b.Pools[told] = p
+		b.recognized = true
+		if existing := slices.IndexFunc(b.Pools, func(o Pool) bool { return o.Priority == p.Priority && o.URL == p.URL && o.User == p.User }); existing >= 0 {
+			b.Pools[existing] = p
 			continue
 		}
 		b.Pools = append(b.Pools, p)
 	}
 }
 
-// poolInUse marks the pool that cgminer works for where it does not say so: the
+// markActivePool marks the pool that cgminer works for where it does not say so: the
 // first in order of priority that is alive.
-func (b *build) poolInUse(items []lenient.Value) {
+func (b *builder) markActivePool(items []lenient.Value) {
 	best := -1
 	for i, p := range b.Pools {
 		if p.Active {
@@ -127,94 +127,94 @@ func (b *build) poolInUse(items []lenient.Value) {
 			best = i
 		}
 	}
-	told := slices.ContainsFunc(items, func(v lenient.Value) bool {
+	reported := slices.ContainsFunc(items, func(v lenient.Value) bool {
 		return v.Has("Stratum Active") || v.Has("stratum-active") || v.Has("active")
 	})
-	if best >= 0 && !told {
+	if best >= 0 && !reported {
 		b.Pools[best].Active = true
 	}
 }
 
-// lcd is what small displays show of the whole device.
-func (b *build) lcd(items []lenient.Value) {
+// readLCD is what small displays show of the whole device.
+func (b *builder) readLCD(items []lenient.Value) {
 	for _, v := range items {
-		b.figures(0, v)
-		b.temperature("board", nil, "Temperature", v.Get("Temperature"))
+		b.readRatesAndUptime(0, v)
+		b.addTemperature("board", nil, "Temperature", v.Get("Temperature"))
 		if url := Sanitize(v.Get("Pool").Str(), 256); url != "" && len(b.Pools) == 0 {
 			b.Pools = []Pool{{URL: url, User: Sanitize(v.Get("User").Str(), 256), Active: true, Accepted: -1, Rejected: -1}}
 		}
 	}
 }
 
-func (b *build) coin(items []lenient.Value) {
+func (b *builder) readCoin(items []lenient.Value) {
 	for _, v := range items {
 		b.Algorithm = cmp.Or(b.Algorithm, algorithmName(v.Get("Hash Method").Str()))
 	}
 }
 
-func (b *build) version(items []lenient.Value) {
+func (b *builder) readVersion(items []lenient.Value) {
 	for _, v := range items {
-		b.models(v.Get("Type").Str())
+		b.setModel(v.Get("Type").Str())
 		for _, m := range v.Members {
-			b.claim(DetectFamily(m.Key))
+			b.suggestFamily(DetectFamily(m.Key))
 		}
-		b.claim(DetectFamily(v.Get("BMMiner").Str() + " " + v.Get("LUXminer").Str() + " " + v.Get("Miner").Str()))
+		b.suggestFamily(DetectFamily(v.Get("BMMiner").Str() + " " + v.Get("LUXminer").Str() + " " + v.Get("Miner").Str()))
 		if prod := v.Get("PROD").Str(); prod != "" { // Avalon
-			b.claim(Avalon)
-			set(&b.Model, avalonModel(prod))
-			b.serial(v.Get("DNA").Str())
-			set(&b.Version, cmp.Or(v.Get("LVERSION").Str(), v.Get("VERSION").Str(), v.Get("SWTYPE").Str()))
+			b.suggestFamily(Avalon)
+			setIfEmpty(&b.Model, avalonModel(prod))
+			b.setSerial(v.Get("DNA").Str())
+			setIfEmpty(&b.Version, cmp.Or(v.Get("LVERSION").Str(), v.Get("VERSION").Str(), v.Get("SWTYPE").Str()))
 		}
-		b.mac("MAC", v.Get("MAC").Str())
-		set(&b.Version, cmp.Or(v.Get("Miner").Str(), v.Get("LUXminer").Str(), v.Get("fw_ver").Str()))
-		set(&b.Built, v.Get("CompileTime").Str())
+		b.setMAC("MAC", v.Get("MAC").Str())
+		setIfEmpty(&b.Version, cmp.Or(v.Get("Miner").Str(), v.Get("LUXminer").Str(), v.Get("fw_ver").Str()))
+		setIfEmpty(&b.Built, v.Get("CompileTime").Str())
 		for _, key := range []string{"BMMiner", "CGMiner", "BOSminer", "BOSer"} {
 			if text := v.Get(key).Str(); text != "" {
-				b.described(str(key + " " + text))
+				b.readDescription(textValue(key + " " + text))
 			}
 		}
 	}
-	b.known = b.known || b.Version != "" || b.Model != ""
+	b.recognized = b.recognized || b.Version != "" || b.Model != ""
 }
 
-// temps of bosminer and LuxOS: one item per board.
-func (b *build) temps(items []lenient.Value) {
+// readTemps of bosminer and LuxOS: one item per board.
+func (b *builder) readTemps(items []lenient.Value) {
 	for i, v := range items {
 		index := i
 		if n, ok := v.Get("ID").Int(); ok && n >= 0 && n < 1000 {
 			index = int(n)
 		}
-		b.temperature("board", new(index), "Board", v.Get("Board"))
-		b.temperature("chip", new(index), "Chip", v.Get("Chip"))
+		b.addTemperature("board", new(index), "Board", v.Get("Board"))
+		b.addTemperature("chip", new(index), "Chip", v.Get("Chip"))
 		corners := map[string][]lenient.Value{}
 		for _, key := range []string{"TopLeft", "TopRight", "BottomLeft", "BottomRight"} {
-			place := cmp.Or(b.places[key], "board")
-			corners[place] = append(corners[place], v.Get(key))
+			location := cmp.Or(b.sensorLocations[key], "board")
+			corners[location] = append(corners[location], v.Get(key))
 		}
-		for _, place := range []string{"board", "inlet", "outlet"} {
-			b.temperature(place, new(index), "corners", corners[place]...)
+		for _, location := range []string{"board", "inlet", "outlet"} {
+			b.addTemperature(location, new(index), "corners", corners[location]...)
 		}
 	}
 }
 
-// sensors notes where LuxOS has the sensors of a board that water cools.
-func (b *build) sensors(metadata lenient.Value) {
+// readSensors notes where LuxOS has the sensors of a board that water cools.
+func (b *builder) readSensors(metadata lenient.Value) {
 	for _, v := range metadata.List() {
 		for _, m := range v.Members {
-			for _, place := range []string{"inlet", "outlet"} {
-				if strings.Contains(strings.ToLower(m.Value.Get("Label").Str()), place) {
-					if b.places == nil {
-						b.places = map[string]string{}
+			for _, location := range []string{"inlet", "outlet"} {
+				if strings.Contains(strings.ToLower(m.Value.Get("Label").Str()), location) {
+					if b.sensorLocations == nil {
+						b.sensorLocations = map[string]string{}
 					}
-					b.places[m.Key] = place
+					b.sensorLocations[m.Key] = location
 				}
 			}
 		}
 	}
 }
 
-// events of LuxOS: what is wrong at present, and that it sleeps.
-func (b *build) events(items []lenient.Value) {
+// readEvents of LuxOS: what is wrong at present, and that it sleeps.
+func (b *builder) readEvents(items []lenient.Value) {
 	for _, v := range items {
 		code := v.Get("Code").Str()
 		switch code {
@@ -225,33 +225,33 @@ func (b *build) events(items []lenient.Value) {
 			b.State = StateIdle
 		case "REBOOT_SYSINIT", "REBOOT_USER", "SHUTDOWN_USER": // as ordered
 		default:
-			b.datedFault(code, v.Get("Description").Str(), "EVENTS", v.Get("CreatedAt").Str())
+			b.addDatedFault(code, v.Get("Description").Str(), "EVENTS", v.Get("CreatedAt").Str())
 		}
 	}
 }
 
-// supply reads what the power supply measures.
-func (b *build) supply(items []lenient.Value) {
+// readSupply reads what the power supply measures.
+func (b *builder) readSupply(items []lenient.Value) {
 	for _, v := range items {
-		b.power("InputPower", v.Get("InputPower"), false)
-		b.power("PowerIn", v.Get("PowerIn"), false) // of Auradine
+		b.addPower("InputPower", v.Get("InputPower"), false)
+		b.addPower("PowerIn", v.Get("PowerIn"), false) // of Auradine
 	}
 }
 
-func (b *build) supplyFlags(items []lenient.Value) {
+func (b *builder) readSupplyFlags(items []lenient.Value) {
 	for _, v := range items {
 		for _, m := range v.Members {
 			if strings.HasSuffix(m.Key, "Fault") && m.Value.True() {
-				b.fault("", "power supply: "+m.Key, "PSUFLAGS")
+				b.addFault("", "power supply: "+m.Key, "PSUFLAGS")
 			}
 		}
 	}
 }
 
-func (b *build) fans(items []lenient.Value) {
+func (b *builder) readFans(items []lenient.Value) {
 	for i, v := range items {
 		name := cmp.Or(v.Get("ID").Str(), v.Get("FAN").Str(), strconv.Itoa(i))
-		b.fan(name, "RPM", v.Get("RPM"), v.Get("Speed"))
+		b.addFan(name, "RPM", v.Get("RPM"), v.Get("Speed"))
 	}
 	for _, f := range b.Fans {
 		if f.RPM == 0 && f.Percent > 0 {
@@ -260,44 +260,44 @@ func (b *build) fans(items []lenient.Value) {
 	}
 }
 
-// config of LuxOS tells what the device is, and whether it was told to sleep;
+// readConfig of LuxOS tells what the device is, and whether it was told to sleep;
 // others list their drivers there.
-func (b *build) config(items []lenient.Value) {
+func (b *builder) readConfig(items []lenient.Value) {
 	for _, v := range items {
-		b.models(v.Get("Model").Str())
-		b.hardware(v.Get("Device Code").Str())
-		b.liquid = b.liquid || v.Get("ImmersionMode").True()
+		b.setModel(v.Get("Model").Str())
+		b.readDeviceName(v.Get("Device Code").Str())
+		b.liquidCooled = b.liquidCooled || v.Get("ImmersionMode").True()
 		if v.Get("IsPowerTargetEnabled").True() {
-			b.limit("PowerTarget", v.Get("PowerTarget"))
+			b.setPowerLimit("PowerTarget", v.Get("PowerTarget"))
 		}
-		b.mac("MACAddr", v.Get("MACAddr").Str())
-		set(&b.Hostname, v.Get("Hostname").Str())
-		b.serial(v.Get("SerialNumber").Str())
+		b.setMAC("MACAddr", v.Get("MACAddr").Str())
+		setIfEmpty(&b.Hostname, v.Get("Hostname").Str())
+		b.setSerial(v.Get("SerialNumber").Str())
 		if strings.EqualFold(v.Get("CurtailMode").Str(), "Sleep") {
 			b.State = StateAsleep
 		}
 	}
 }
 
-func (b *build) luxPower(items []lenient.Value) {
+func (b *builder) readLuxPower(items []lenient.Value) {
 	for _, v := range items {
 		// Without a supply that can be asked, the firmware reckons.
-		b.power("Watts", v.Get("Watts"), !v.Get("PSU").True())
+		b.addPower("Watts", v.Get("Watts"), !v.Get("PSU").True())
 	}
 }
 
-func (b *build) tuner(items []lenient.Value) {
+func (b *builder) readTuner(items []lenient.Value) {
 	for _, v := range items {
-		b.power("ApproximateMinerPowerConsumption", v.Get("ApproximateMinerPowerConsumption"), true)
-		b.limit("PowerLimit", v.Get("PowerLimit"))
+		b.addPower("ApproximateMinerPowerConsumption", v.Get("ApproximateMinerPowerConsumption"), true)
+		b.setPowerLimit("PowerLimit", v.Get("PowerLimit"))
 	}
 }
 
-// notify tells when a board last failed to start, and why.
-func (b *build) notify(items []lenient.Value) {
+// readNotify tells when a board last failed to start, and why.
+func (b *builder) readNotify(items []lenient.Value) {
 	for _, v := range items {
-		if why := v.Get("Reason Not Well").Str(); why != "" && !wellWords(why) {
-			b.fault("", cmp.Or(v.Get("Name").Str(), "board")+" "+v.Get("ID").Str()+": "+why, "NOTIFY")
+		if why := v.Get("Reason Not Well").Str(); why != "" && !soundsHealthy(why) {
+			b.addFault("", cmp.Or(v.Get("Name").Str(), "board")+" "+v.Get("ID").Str()+": "+why, "NOTIFY")
 		}
 	}
 }

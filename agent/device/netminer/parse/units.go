@@ -13,7 +13,7 @@ import (
 // unitOf tells in which unit the device really counts where it labels rates
 // "GHS": as it says itself, or as its model is known to. unit is "" where the
 // label holds.
-func unitOf(model, told string) (unit, algorithm string) {
+func unitOf(model, reported string) (unit, algorithm string) {
 	name, antminer := strings.CutPrefix(model, "Antminer ")
 	if antminer {
 		for _, m := range antminerUnits {
@@ -23,8 +23,8 @@ func unitOf(model, told string) (unit, algorithm string) {
 			}
 		}
 	}
-	if _, ok := scaled("1", told); ok && told != "" {
-		unit = told // newer firmware says it itself
+	if _, ok := parseRate("1", reported); ok && reported != "" {
+		unit = reported // newer firmware says it itself
 	}
 	return unit, algorithm
 }
@@ -63,12 +63,12 @@ func algorithmName(s string) string {
 	return s
 }
 
-// byWork tells unit and algorithm of a summary, which names no model: a share of
+// unitFromWork tells unit and algorithm of a summary, which names no model: a share of
 // difficulty 1 stands for 2^32 hashes of SHA-256d, and for 2^16 of scrypt, whose
 // devices count mega-hashes under the same label.
-func (b *build) byWork() (unit, algorithm string) {
+func (b *builder) unitFromWork() (unit, algorithm string) {
 	difficulty, ok := b.difficulty.Milli()
-	average := b.average()
+	average := b.typicalRate()
 	if !ok || difficulty <= 0 || difficulty > 1<<43*1000 || average <= 0 || b.Elapsed == nil || *b.Elapsed < 3600 {
 		return "", ""
 	}
@@ -82,41 +82,41 @@ func (b *build) byWork() (unit, algorithm string) {
 	return "", ""
 }
 
-// average tells best, in thousandths, what a device does in the unit labelled
+// typicalRate tells best, in thousandths, what a device does in the unit labelled
 // GHS: what it is made for, else its longest average.
-func (b *build) average() int64 {
+func (b *builder) typicalRate() int64 {
 	if b.Nominal != nil && b.Nominal.Unit == "GH" {
 		if n, ok := lenient.Milli(b.Nominal.Text); ok && n > 0 {
 			return n
 		}
 	}
-	best, span := int64(0), int64(-1)
+	best, window := int64(0), int64(-1)
 	for _, c := range b.rates {
-		if n, ok := lenient.Milli(c.text); ok && n > 0 && c.prefix == "GH" && !c.told && c.span > span {
-			best, span = n, c.span
+		if n, ok := lenient.Milli(c.text); ok && n > 0 && c.unit == "GH" && !c.explicitUnit && c.window > window {
+			best, window = n, c.window
 		}
 	}
 	return best
 }
 
-// fastest devices of each algorithm in hashes/s, with room for the next.
-var fastest = map[string]int64{
+// maxRateByAlgorithm devices of each algorithm in hashes/s, with room for the next.
+var maxRateByAlgorithm = map[string]int64{
 	"scrypt": 200e9, "x11": 5e12, "ethash": 100e9, "equihash": 5e6, "eaglesong": 500e12, "kheavyhash": 200e12, "blake2s": 1e15, "blake2b": 200e12,
 	"blake256r14": 500e12, "blake3": 500e12, "handshake": 200e12, "cryptonight": 2e6, "randomx": 10e6, "tensority": 150e3,
 }
 
-// possible is the largest unit, up to the one given, in which a device is no
+// plausibleUnit is the largest unit, up to the one given, in which a device is no
 // faster than any there is: the label GHS has outlived what it counted.
-func (b *build) possible(unit string) string {
+func (b *builder) plausibleUnit(unit string) string {
 	ladder := []string{"TH", "GH", "MH", "KH", "H"}
 	at := slices.Index(ladder, unitName(cmp.Or(unit, "GH")))
-	limit, known := fastest[b.Algorithm]
+	limit, known := maxRateByAlgorithm[b.Algorithm]
 	if at < 0 || !known {
 		return unit
 	}
-	average, divisor := strconv.FormatInt(b.average(), 10), int64(1)
+	average, divisor := strconv.FormatInt(b.typicalRate(), 10), int64(1)
 	for ; at < len(ladder); at++ {
-		if n, ok := lenient.Fixed(average, exponents[strings.TrimSuffix(ladder[at], "H")]-3); ok && n <= limit {
+		if n, ok := lenient.Fixed(average, prefixExponents[strings.TrimSuffix(ladder[at], "H")]-3); ok && n <= limit {
 			break
 		}
 		divisor *= 1000
@@ -132,13 +132,13 @@ func (b *build) possible(unit string) string {
 	return ladder[at]
 }
 
-// innosilicons for other algorithms than SHA-256d, by their models; "T" are for that.
-var innosilicons = map[string]string{"A4": "scrypt", "A6": "scrypt", "A5": "x11", "A8": "cryptonight", "A9": "equihash", "A10": "ethash", "A11": "ethash"}
+// innosiliconAlgorithms for other algorithms than SHA-256d, by their models; "T" are for that.
+var innosiliconAlgorithms = map[string]string{"A4": "scrypt", "A6": "scrypt", "A5": "x11", "A8": "cryptonight", "A9": "equihash", "A10": "ethash", "A11": "ethash"}
 
 // innoModel finds the number of such a model: "A11MX", "A10X", "T3H".
 var innoModel = pattern.New(`(?i)\b([AT]\d{1,2})`)
 
-func innosilicon(model string) string {
+func innosiliconAlgorithm(model string) string {
 	found := innoModel.FindStringSubmatch(model)
 	if found == nil {
 		return ""
@@ -147,5 +147,5 @@ func innosilicon(model string) string {
 	if name[0] == 'T' {
 		return "sha256d"
 	}
-	return innosilicons[name]
+	return innosiliconAlgorithms[name]
 }

@@ -18,8 +18,8 @@ type Unused struct {
 }
 
 const (
-	unusedLimit = 200
-	unusedText  = 48 // bytes of a value
+	maxUnusedKeys       = 200
+	maxUnusedValueBytes = 48 // bytes of a value
 )
 
 // The names of keys that firmware is known to have, without their numbers, as plainKey writes
@@ -30,11 +30,11 @@ var (
 	//go:embed names_avalon.txt
 	avalonText string
 
-	names       = sync.OnceValue(func() map[string]bool { return words(namesText) })
-	avalonNames = sync.OnceValue(func() map[string]bool { return words(avalonText) })
+	knownKeys       = sync.OnceValue(func() map[string]bool { return wordSet(namesText) })
+	knownAvalonKeys = sync.OnceValue(func() map[string]bool { return wordSet(avalonText) })
 )
 
-func words(text string) map[string]bool {
+func wordSet(text string) map[string]bool {
 	out := map[string]bool{}
 	for _, w := range strings.Fields(text) {
 		out[w] = true
@@ -42,14 +42,14 @@ func words(text string) map[string]bool {
 	return out
 }
 
-// private are keys whose values are nobody's affair: people send this list to others.
-var private = pattern.New(`pass|pwd|psk|secret|token|salt|api_?key|ssid`)
+// secretKey are keys whose values are nobody's affair: people send this list to others.
+var secretKey = pattern.New(`pass|pwd|psk|secret|token|salt|api_?key|ssid`)
 
 var digits = pattern.New(`\d+`)
 
-// unused lists what no reader took, each kind of key once. What says nothing, and what is
+// unusedKeys lists what no reader took, each kind of key once. What says nothing, and what is
 // known to be of no use, is left out.
-func (b *build) unused() (out []Unused) {
+func (b *builder) unusedKeys() (out []Unused) {
 	at := map[string]int{}
 	add := func(key, value string) {
 		kind := digits.ReplaceAllString(strings.ToLower(key), "#")
@@ -57,25 +57,25 @@ func (b *build) unused() (out []Unused) {
 			out[i].More++
 			return
 		}
-		if len(out) < unusedLimit {
+		if len(out) < maxUnusedKeys {
 			at[kind] = len(out)
 			out = append(out, Unused{Key: key, Value: value})
 		}
 	}
-	for _, heard := range b.heard {
-		heard.Unread(func(keys []string, v, _ lenient.Value) {
+	for _, reply := range b.replies {
+		reply.Unread(func(keys []string, v, _ lenient.Value) {
 			text := Sanitize(v.Peek(), 1<<10)
 			if len(keys) == 0 || strings.Trim(text, "0. -") == "" {
 				return
 			}
-			if name := knownName(keys[len(keys)-1]); names()[name] || private.MatchString(name) {
+			if name := keyWithoutDigits(keys[len(keys)-1]); knownKeys()[name] || secretKey.MatchString(name) {
 				return
 			}
 			add(Sanitize(strings.Join(keys, "."), MaxTextBytes), shorten(text))
 		})
 	}
-	for _, x := range b.foreign {
-		if strings.Trim(x.value, "0. -") != "" && !avalonNames()[knownName(x.key)] {
+	for _, x := range b.avalonFields {
+		if strings.Trim(x.value, "0. -") != "" && !knownAvalonKeys()[keyWithoutDigits(x.key)] {
 			add(Sanitize(x.key, MaxTextBytes), shorten(Sanitize(x.value, 1<<10)))
 		}
 	}
@@ -84,10 +84,10 @@ func (b *build) unused() (out []Unused) {
 
 // shorten cuts a text where a person has seen enough of it.
 func shorten(text string) string {
-	if len(text) <= unusedText {
+	if len(text) <= maxUnusedValueBytes {
 		return text
 	}
-	return strings.ToValidUTF8(text[:unusedText], "") + "..."
+	return strings.ToValidUTF8(text[:maxUnusedValueBytes], "") + "..."
 }
 
-func knownName(key string) string { return digits.ReplaceAllString(plainKey(key), "") }
+func keyWithoutDigits(key string) string { return digits.ReplaceAllString(normalizeKey(key), "") }

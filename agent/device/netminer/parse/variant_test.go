@@ -66,7 +66,7 @@ func TestFaultsOfTheAPI(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if c.name == "dead chips" {
-				r, err := parse.Parse([]byte(c.body))
+				r, err := parse.Replies([]byte(c.body))
 				if err != nil || len(r.Errors) != 1 || r.Boards[0].Bad != 1 {
 					t.Errorf("%+v, %v", r.Errors, err)
 				}
@@ -91,7 +91,7 @@ func TestRefusedReplies(t *testing.T) {
 		`{"code":-1,"when":1,"msg":"","desc":"fail"}`:                                                                              workload.Denied,
 		`{"code":-4,"when":1,"msg":"no permission","desc":""}`:                                                                     workload.Denied,
 	} {
-		if r, err := parse.Parse([]byte(body)); err == nil || workload.KindOf(err) != kind {
+		if r, err := parse.Replies([]byte(body)); err == nil || workload.KindOf(err) != kind {
 			t.Errorf("%q: %+v, %v, want %v", body, r, err, kind)
 		}
 	}
@@ -240,7 +240,7 @@ func TestFamilies(t *testing.T) {
 
 // Passwords in a configuration never reach a report.
 func TestNoPasswordInAReport(t *testing.T) {
-	r, err := parse.Parse([]byte(`{"pools":[{"url":"stratum+tcp://a:1","user":"u","pass":"hunter2"}],"bitmain-work-mode":"0"}`))
+	r, err := parse.Replies([]byte(`{"pools":[{"url":"stratum+tcp://a:1","user":"u","pass":"hunter2"}],"bitmain-work-mode":"0"}`))
 	if err != nil || strings.Contains(strings.ToLower(minertest.Dump(r)), "hunter2") {
 		t.Errorf("%s, %v", minertest.Dump(r), err)
 	}
@@ -251,7 +251,7 @@ func TestNoPasswordInAReport(t *testing.T) {
 func TestAcceptedWork(t *testing.T) {
 	head := `{"STATUS":[{"STATUS":"S","Description":"cgminer 4.9.0"}],"SUMMARY":[{"Elapsed":1000,"Accepted":10,"Power Mode":"Normal","HS RT":100000000,"Difficulty Accepted":`
 	for told, want := range map[string]int64{`1000000.0`: 4_294_967_296_000, `"  12.5"`: 53_687_091, `0`: -1, `-3`: -1, `1e30`: -1, `"nan"`: -1, `3e16`: -1} {
-		r, err := parse.Parse([]byte(head + told + `}],"id":1}`))
+		r, err := parse.Replies([]byte(head + told + `}],"id":1}`))
 		got := int64(-1)
 		if err == nil && r.Work != nil {
 			got = *r.Work
@@ -261,7 +261,7 @@ func TestAcceptedWork(t *testing.T) {
 		}
 	}
 	other := strings.Replace(head, `"Power Mode":"Normal","HS RT"`, `"MHS 5s"`, 1)
-	if r, err := parse.Parse([]byte(other + `5}],"id":1}`)); err != nil || r.Work != nil {
+	if r, err := parse.Replies([]byte(other + `5}],"id":1}`)); err != nil || r.Work != nil {
 		t.Errorf("of an unknown algorithm: %v, %v", r.Work, err)
 	}
 }

@@ -9,87 +9,87 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
 )
 
-// vnishMiner reports whether a value is the miner of a summary.
-func vnishMiner(v lenient.Value) bool {
+// isVnishMiner reports whether a value is the miner of a summary.
+func isVnishMiner(v lenient.Value) bool {
 	return slices.ContainsFunc([]string{"miner_type", "miner_status", "hr_realtime", "instant_hashrate", "chains", "cooling"}, v.Has)
 }
 
-// vnish reads /api/v1/summary, /info and /status.
-func (b *build) vnish(v lenient.Value) {
-	b.claim(Vnish)
-	b.known = true
-	b.models(cmp.Or(StringValue(v.Get("miner")), v.Get("full_name").Str(), v.Get("model").Str()))
-	set(&b.Version, v.Get("fw_version").Str())
-	b.serial(v.Get("serial").Str())
+// readVnish reads /api/v1/summary, /info and /status.
+func (b *builder) readVnish(v lenient.Value) {
+	b.suggestFamily(Vnish)
+	b.recognized = true
+	b.setModel(cmp.Or(StringValue(v.Get("miner")), v.Get("full_name").Str(), v.Get("model").Str()))
+	setIfEmpty(&b.Version, v.Get("fw_version").Str())
+	b.setSerial(v.Get("serial").Str())
 	net := v.Path("system", "network_status")
-	b.mac("mac", net.Get("mac").Str())
-	set(&b.Hostname, net.Get("hostname").Str())
+	b.setMAC("mac", net.Get("mac").Str())
+	setIfEmpty(&b.Hostname, net.Get("hostname").Str())
 	b.Algorithm = cmp.Or(b.Algorithm, algorithmName(v.Get("algorithm").Str()))
-	set(&b.Mode, v.Path("current_preset", "pretty").Str())
+	setIfEmpty(&b.Mode, v.Path("current_preset", "pretty").Str())
 	m := v.Get("miner")
 	if m.Kind != lenient.Object {
-		b.vnishState(v.Get("miner_state").Str())
+		b.readVnishState(v.Get("miner_state").Str())
 		return
 	}
-	b.models(m.Get("miner_type").Str())
+	b.setModel(m.Get("miner_type").Str())
 	for _, r := range []struct {
 		key  string
 		span int64
-	}{{"hr_realtime", spanNow}, {"instant_hashrate", 10}, {"average_hashrate", spanAverage}, {"hr_average", spanAverage}} {
-		b.candidate(0, r.span, b.vnishUnit(m, r.key, m.Get(r.key)), r.key, m.Get(r.key))
+	}{{"hr_realtime", windowNow}, {"instant_hashrate", 10}, {"average_hashrate", windowSinceStart}, {"hr_average", windowSinceStart}} {
+		b.addRate(0, r.span, b.vnishUnit(m, r.key, m.Get(r.key)), r.key, m.Get(r.key))
 	}
 	if text := cmp.Or(m.Get("hr_nominal").Str(), m.Get("hr_stock").Str()); text != "" && text != "0" {
-		b.Nominal = &Rate{Source: "hr_nominal", Text: text, Unit: b.vnishUnit(m, "hr_nominal", str(text))}
+		b.Nominal = &Rate{Source: "hr_nominal", Text: text, Unit: b.vnishUnit(m, "hr_nominal", textValue(text))}
 	}
-	b.vnishPower(m)
-	b.limit("preset", str(strings.TrimSuffix(v.Path("miner", "overclock", "preset").Str(), "disabled")))
-	b.count(&b.HardwareErrors, "hw_errors", m.Get("hw_errors"))
-	b.temperature("board", nil, "pcb_temp", m.Path("pcb_temp", "min"), m.Path("pcb_temp", "max"))
-	b.temperature("chip", nil, "chip_temp", m.Path("chip_temp", "min"), m.Path("chip_temp", "max"))
+	b.readVnishPower(m)
+	b.setPowerLimit("preset", textValue(strings.TrimSuffix(v.Path("miner", "overclock", "preset").Str(), "disabled")))
+	b.setCounter(&b.HardwareErrors, "hw_errors", m.Get("hw_errors"))
+	b.addTemperature("board", nil, "pcb_temp", m.Path("pcb_temp", "min"), m.Path("pcb_temp", "max"))
+	b.addTemperature("chip", nil, "chip_temp", m.Path("chip_temp", "min"), m.Path("chip_temp", "max"))
 	for i, f := range m.Path("cooling", "fans").List() {
-		b.fan(cmp.Or(f.Get("id").Str(), strconv.Itoa(i)), "rpm", f.Get("rpm"), lenient.Value{})
-		if s := f.Get("status").Str(); !wellWords(s) {
-			b.fault("", "fan "+f.Get("id").Str()+" "+s, "cooling")
+		b.addFan(cmp.Or(f.Get("id").Str(), strconv.Itoa(i)), "rpm", f.Get("rpm"), lenient.Value{})
+		if s := f.Get("status").Str(); !soundsHealthy(s) {
+			b.addFault("", "fan "+f.Get("id").Str()+" "+s, "cooling")
 		}
 	}
 	for i, c := range m.Get("chains").List() {
-		b.vnishChain(i, c)
+		b.readVnishChain(i, c)
 	}
 	for i, p := range m.Get("pools").List() {
 		status := strings.ToLower(p.Get("status").Str())
 		active := (status == "active" || status == "working") && !strings.EqualFold(p.Get("pool_type").Str(), "DevFee")
 		b.Pools = append(b.Pools, Pool{URL: Sanitize(p.Get("url").Str(), 256), User: Sanitize(p.Get("user").Str(), 256), Status: Sanitize(status, 32), Active: active, Priority: int64(i),
-			Accepted: counter(p.Get("accepted")), Rejected: counter(p.Get("rejected"))})
-		if i >= listLimit {
+			Accepted: shareCount(p.Get("accepted")), Rejected: shareCount(p.Get("rejected"))})
+		if i >= maxListItems {
 			break
 		}
 	}
-	b.vnishState(m.Path("miner_status", "miner_state").Str())
+	b.readVnishState(m.Path("miner_status", "miner_state").Str())
 }
 
-// vnishPower reads what the firmware reckons. Of old power_usage were watts; since 1.2.6 it
+// readVnishPower reads what the firmware reckons. Of old power_usage were watts; since 1.2.6 it
 // is what its documents call the efficiency, joules for a terahash, and the watts have another
 // name.
-func (b *build) vnishPower(m lenient.Value) {
+func (b *builder) readVnishPower(m lenient.Value) {
 	usage := m.Get("power_usage")
 	switch n, ok := usage.Milli(); {
 	case m.Has("power_consumption"):
-		b.power("power_consumption", m.Get("power_consumption"), true)
-	case ok && n > 0 && n < leastWatts && (m.Has("power_efficiency") || m.Path("miner_status", "miner_state").Str() == "mining"):
+		b.addPower("power_consumption", m.Get("power_consumption"), true)
+	case ok && n > 0 && n < minVnishMilliwatts && (m.Has("power_efficiency") || m.Path("miner_status", "miner_state").Str() == "mining"):
 		b.warn("power_usage", usage.Str(), "less than any such device draws: joules for a terahash")
 	default:
-		b.power("power_usage", usage, true)
+		b.addPower("power_usage", usage, true)
 	}
 }
 
-// leastWatts is less, in thousandths, than any device with this firmware draws as it hashes.
-const leastWatts = 250_000
+// minVnishMilliwatts is less, in thousandths, than any device with this firmware draws as it hashes.
+const minVnishMilliwatts = 250_000
 
 // vnishUnit: older firmware counts in GH/s and newer in TH/s; where no unit
 // stands beside a rate its size tells, as no device for SHA-256d with this
 // firmware does less than 2 TH/s or more than 2 PH/s. Others count as their
 // model does.
-func (b *build) vnishUnit(m lenient.Value, key string, v lenient.Value) string {
+func (b *builder) vnishUnit(m lenient.Value, key string, v lenient.Value) string {
 	if u := cmp.Or(m.Get("hashrate_unit").Str(), m.Get("hr_unit").Str(), m.Get("hr_measure").Str()); u != "" {
 		return unitName(u) + "/s"
 	}
@@ -103,45 +103,45 @@ func (b *build) vnishUnit(m lenient.Value, key string, v lenient.Value) string {
 	return "GH"
 }
 
-func (b *build) vnishChain(i int, c lenient.Value) {
-	if i >= listLimit || c.Kind != lenient.Object {
+func (b *builder) readVnishChain(i int, c lenient.Value) {
+	if i >= maxListItems || c.Kind != lenient.Object {
 		return
 	}
 	index := vnishIndex(i, c)
 	board := b.board(index)
 	state := c.Path("status", "state").Str()
 	board.Status = Sanitize(state, 32)
-	if n, ok := scaled(c.Get("hashrate_rt").Str(), b.vnishUnit(c, "hashrate_rt", c.Get("hashrate_rt"))); ok && n >= 0 && n <= maxRate {
+	if n, ok := parseRate(c.Get("hashrate_rt").Str(), b.vnishUnit(c, "hashrate_rt", c.Get("hashrate_rt"))); ok && n >= 0 && n <= maxRate {
 		board.Rate = n / 1000
 	}
 	if red, ok := chipCount(c.Path("chip_statuses", "red")); ok {
 		board.Bad = red
 	}
-	b.temperature("chip", new(index), "chip_temp", c.Path("chip_temp", "min"), c.Path("chip_temp", "max"))
-	b.temperature("board", new(index), "pcb_temp", c.Path("pcb_temp", "min"), c.Path("pcb_temp", "max"))
-	b.temperature("inlet", new(index), "inlet_water_temp", c.Get("inlet_water_temp"))
-	b.temperature("outlet", new(index), "outlet_water_temp", c.Get("outlet_water_temp"))
+	b.addTemperature("chip", new(index), "chip_temp", c.Path("chip_temp", "min"), c.Path("chip_temp", "max"))
+	b.addTemperature("board", new(index), "pcb_temp", c.Path("pcb_temp", "min"), c.Path("pcb_temp", "max"))
+	b.addTemperature("inlet", new(index), "inlet_water_temp", c.Get("inlet_water_temp"))
+	b.addTemperature("outlet", new(index), "outlet_water_temp", c.Get("outlet_water_temp"))
 	if state == "failure" {
-		b.fault("", "board "+strconv.Itoa(index)+": "+c.Path("status", "description").Str(), "chains")
+		b.addFault("", "board "+strconv.Itoa(index)+": "+c.Path("status", "description").Str(), "chains")
 	}
 }
 
-// vnishChips reads what this firmware tells chip by chip.
-func (b *build) vnishChips(v lenient.Value) bool {
-	for i, c := range v.Items[:min(len(v.Items), listLimit)] {
+// readVnishChips reads what this firmware tells chip by chip.
+func (b *builder) readVnishChips(v lenient.Value) bool {
+	for i, c := range v.Items[:min(len(v.Items), maxListItems)] {
 		chips := c.Get("chips")
-		if chips.Kind != lenient.Array || enveloped(c) {
+		if chips.Kind != lenient.Array || isEnvelope(c) {
 			return false
 		}
-		b.claim(Vnish)
-		b.vnishChain(i, c)
+		b.suggestFamily(Vnish)
+		b.readVnishChain(i, c)
 		board := b.board(vnishIndex(i, c))
 		board.Chips = int64(min(len(chips.Items), 9999))
 		var readings []lenient.Value
 		for _, chip := range chips.Items {
 			readings = append(readings, chip.Get("temp"))
 		}
-		b.temperature("chip", new(board.Index), "chips", readings...)
+		b.addTemperature("chip", new(board.Index), "chips", readings...)
 	}
 	return len(v.Items) > 0
 }
@@ -155,12 +155,12 @@ func vnishIndex(i int, c lenient.Value) int {
 
 // VnishState returns the state that Vnish's field miner_state names.
 func VnishState(text string) State {
-	b := &build{}
-	b.vnishState(text)
+	b := &builder{}
+	b.readVnishState(text)
 	return b.State
 }
 
-func (b *build) vnishState(text string) {
+func (b *builder) readVnishState(text string) {
 	switch strings.ToLower(text) {
 	case "mining", "auto-tuning":
 		b.State = StateMining

@@ -8,39 +8,39 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
 )
 
-// btminerSummary reads what Whatsminers add to SUMMARY, or send as the object
+// readBtminerSummary reads what Whatsminers add to SUMMARY, or send as the object
 // Msg.
-func (b *build) btminerSummary(v lenient.Value) {
-	b.claim(Whatsminer)
-	set(&b.Version, v.Get("Firmware Version").Str())
-	set(&b.Mode, v.Get("Power Mode").Str())
-	b.mac("MAC", v.Get("MAC").Str())
+func (b *builder) readBtminerSummary(v lenient.Value) {
+	b.suggestFamily(Whatsminer)
+	setIfEmpty(&b.Version, v.Get("Firmware Version").Str())
+	setIfEmpty(&b.Mode, v.Get("Power Mode").Str())
+	b.setMAC("MAC", v.Get("MAC").Str())
 	if text := v.Get("Factory GHS").Str(); text != "" && text != "0" {
 		b.Nominal = &Rate{Source: "Factory GHS", Text: text, Unit: "GH"}
 	}
-	b.liquid = b.liquid || v.Get("Liquid Cooling").True()
-	b.power("Power", v.Get("Power"), false)
-	b.power("Power_RT", v.Get("Power_RT"), false)
-	b.limit("Power Limit", v.Get("Power Limit"))
-	b.scalarTemp("board", "Temperature", v.Get("Temperature"))
-	b.scalarTemp("chip", "Chip Temp Max", v.Get("Chip Temp Max"))
-	b.temperature("ambient", nil, "Env Temp", v.Get("Env Temp"))
-	b.fan("in", "Fan Speed In", v.Get("Fan Speed In"), lenient.Value{})
-	b.fan("out", "Fan Speed Out", v.Get("Fan Speed Out"), lenient.Value{})
-	b.fan("supply", "Power Fanspeed", v.Get("Power Fanspeed"), lenient.Value{})
-	b.errorCodes(v)
+	b.liquidCooled = b.liquidCooled || v.Get("Liquid Cooling").True()
+	b.addPower("Power", v.Get("Power"), false)
+	b.addPower("Power_RT", v.Get("Power_RT"), false)
+	b.setPowerLimit("Power Limit", v.Get("Power Limit"))
+	b.addRequiredTemperature("board", "Temperature", v.Get("Temperature"))
+	b.addRequiredTemperature("chip", "Chip Temp Max", v.Get("Chip Temp Max"))
+	b.addTemperature("ambient", nil, "Env Temp", v.Get("Env Temp"))
+	b.addFan("in", "Fan Speed In", v.Get("Fan Speed In"), lenient.Value{})
+	b.addFan("out", "Fan Speed Out", v.Get("Fan Speed Out"), lenient.Value{})
+	b.addFan("supply", "Power Fanspeed", v.Get("Power Fanspeed"), lenient.Value{})
+	b.readErrorCodes(v)
 }
 
-// errorCodes of a summary are numbered fields beside their number.
-func (b *build) errorCodes(v lenient.Value) {
+// readErrorCodes of a summary are numbered fields beside their number.
+func (b *builder) readErrorCodes(v lenient.Value) {
 	found := int64(0)
-	for i := range listLimit {
+	for i := range maxListItems {
 		code := v.Get("Error Code " + strconv.Itoa(i)).Str()
 		if code == "" {
 			break
 		}
 		if code != "0" {
-			b.btminerFault(code, "Error Code "+strconv.Itoa(i))
+			b.addBtminerFault(code, "Error Code "+strconv.Itoa(i))
 		}
 		found++
 	}
@@ -60,8 +60,8 @@ var btminerTexts = map[string]string{
 	"2022": "pool 2 connection failed", "2030": "high rejection rate", "2310": "hashrate is too low", "2320": "hashrate is too low", "2340": "hashrate loss is too high",
 }
 
-// btminerBoards are codes without their last digit, which is the board's.
-var btminerBoards = map[string]string{
+// btminerBoardTexts are codes without their last digit, which is the board's.
+var btminerBoardTexts = map[string]string{
 	"30": "temperature sensor error", "32": "temperature reading error", "35": "too hot", "36": "overheats", "41": "EEPROM not found", "42": "EEPROM cannot be read", "43": "chip bin error",
 	"51": "of a wrong type", "53": "not found", "54": "chip ids cannot be read", "55": "bad chips", "56": "out of balance",
 }
@@ -70,125 +70,125 @@ func btminerText(code string) string {
 	if text, ok := btminerTexts[code]; ok || len(code) != 3 || code[2] > '3' {
 		return text
 	}
-	if text := btminerBoards[code[:2]]; text != "" {
+	if text := btminerBoardTexts[code[:2]]; text != "" {
 		return "board " + code[2:] + " " + text
 	}
 	return ""
 }
 
-func (b *build) btminerFault(code, source string) { b.fault(code, btminerText(code), source) }
+func (b *builder) addBtminerFault(code, source string) { b.addFault(code, btminerText(code), source) }
 
-// errorList reads error codes however they are written: as strings, as
+// readErrorList reads error codes however they are written: as strings, as
 // numbers, or as keys of objects whose values say when.
-func (b *build) errorList(v lenient.Value, source string) {
+func (b *builder) readErrorList(v lenient.Value, source string) {
 	for _, item := range v.List() {
 		switch item.Kind {
 		case lenient.Object:
 			for _, m := range item.Members {
 				if m.Key != "reason" && m.Key != "time" {
-					b.datedFault(m.Key, cmp.Or(btminerText(m.Key), item.Get("reason").Str()), source, cmp.Or(item.Get("time").Str(), m.Value.Str()))
+					b.addDatedFault(m.Key, cmp.Or(btminerText(m.Key), item.Get("reason").Str()), source, cmp.Or(item.Get("time").Str(), m.Value.Str()))
 				}
 			}
 		case lenient.String, lenient.Number:
 			if code := item.Str(); code != "" && code != "0" {
-				b.btminerFault(code, source)
+				b.addBtminerFault(code, source)
 			}
 		}
 	}
 }
 
-// message reads the object Msg of btminer's other commands: get_psu,
+// readMessage reads the object Msg of btminer's other commands: get_psu,
 // get_version, get_miner_info, status, get_error_code, and SUMMARY of API 2.
-func (b *build) message(envelope, v lenient.Value) {
+func (b *builder) readMessage(envelope, v lenient.Value) {
 	if v.Kind != lenient.Object {
 		switch envelope.Get("STATUS").Str() {
 		case "S":
-			b.said = Sanitize(v.Str(), MaxTextBytes)
+			b.statusText = Sanitize(v.Str(), MaxTextBytes)
 		case "E", "F":
-			b.refused = append(b.refused, Sanitize(v.Str(), MaxTextBytes))
+			b.refusals = append(b.refusals, Sanitize(v.Str(), MaxTextBytes))
 			if envelope.Get("Code").Str() == "14" || envelope.Get("Code").Str() == "45" {
-				b.claim(Whatsminer)
+				b.suggestFamily(Whatsminer)
 			}
 		}
 		return
 	}
-	b.claim(Whatsminer)
-	b.known = true
-	set(&b.Version, cmp.Or(v.Get("fw_ver").Str(), v.Get("FirmwareVersion").Str(), strings.Trim(v.Get("Firmware Version").Str(), "'")))
-	b.mac("mac", v.Get("mac").Str())
-	set(&b.Hostname, v.Get("hostname").Str())
-	b.serial(v.Get("minersn").Str())
+	b.suggestFamily(Whatsminer)
+	b.recognized = true
+	setIfEmpty(&b.Version, cmp.Or(v.Get("fw_ver").Str(), v.Get("FirmwareVersion").Str(), strings.Trim(v.Get("Firmware Version").Str(), "'")))
+	b.setMAC("mac", v.Get("mac").Str())
+	setIfEmpty(&b.Hostname, v.Get("hostname").Str())
+	b.setSerial(v.Get("minersn").Str())
 	if kind := v.Get("minertype").Str(); kind != "" {
-		set(&b.Model, kind)
+		setIfEmpty(&b.Model, kind)
 	}
 	if v.Has("fan_speed") { // get_psu; its model is the supply's, not the miner's
-		b.fan("supply", "fan_speed", v.Get("fan_speed"), lenient.Value{})
-		b.power("pin", v.Get("pin"), false)
+		b.addFan("supply", "fan_speed", v.Get("fan_speed"), lenient.Value{})
+		b.addPower("pin", v.Get("pin"), false)
 	}
 	if v.Get("btmineroff").Str() == "true" || v.Get("mineroff").Str() == "true" {
 		b.State = StateAsleep
 	}
 	if mode := v.Get("power_mode").Str(); mode != "" {
-		set(&b.Mode, mode)
+		setIfEmpty(&b.Mode, mode)
 	}
-	b.limit("power_limit_set", v.Get("power_limit_set"))
-	b.errorList(v.Get("error_code"), "error_code")
+	b.setPowerLimit("power_limit_set", v.Get("power_limit_set"))
+	b.readErrorList(v.Get("error_code"), "error_code")
 	if v.Has("Elapsed") || v.Has("HS RT") || v.Has("Power") {
-		b.summary([]lenient.Value{v})
+		b.readSummary([]lenient.Value{v})
 	}
-	for section, read := range sections {
+	for section, read := range sectionReaders {
 		if inner := v.Get(section); inner.Kind == lenient.Array {
 			read(b, inner.List())
 		}
 	}
 }
 
-// whatsminerV3 reads the replies of API 3; its rates are in TH/s.
-func (b *build) whatsminerV3(v lenient.Value) {
-	b.claim(Whatsminer)
+// readWhatsminerV3 reads the replies of API 3; its rates are in TH/s.
+func (b *builder) readWhatsminerV3(v lenient.Value) {
+	b.suggestFamily(Whatsminer)
 	if code, ok := v.Get("code").Int(); ok && code != 0 {
-		b.refused = append(b.refused, Sanitize(cmp.Or(v.Get("msg").Str(), v.Get("desc").Str(), "code "+v.Get("code").Str()), MaxTextBytes))
+		b.refusals = append(b.refusals, Sanitize(cmp.Or(v.Get("msg").Str(), v.Get("desc").Str(), "code "+v.Get("code").Str()), MaxTextBytes))
 		return
 	}
 	m := v.Get("msg")
 	if m.Kind == lenient.Object {
-		b.known = true
+		b.recognized = true
 	}
-	b.v3Summary(m.Get("summary"))
-	b.v3Boards(m.Get("edevs").List())
-	b.limit("power-limit", m.Get("power-limit")) // get.miner.setting
-	set(&b.Mode, m.Get("power-mode").Str())
+	b.readV3Summary(m.Get("summary"))
+	b.readV3Boards(m.Get("edevs").List())
+	b.setPowerLimit("power-limit", m.Get("power-limit")) // get.miner.setting
+	setIfEmpty(&b.Mode, m.Get("power-mode").Str())
 	var pools []lenient.Value
 	for _, p := range m.Get("pools").List() {
 		user := cmp.Or(p.Get("account").Str(), p.Get("user").Str())
-		pools = append(pools, lenient.Value{Kind: lenient.Object, Members: []lenient.Member{{Key: "URL", Value: p.Get("url")}, {Key: "User", Value: str(user)},
+		pools = append(pools, lenient.Value{Kind: lenient.Object, Members: []lenient.Member{{Key: "URL", Value: p.Get("url")}, {Key: "User", Value: textValue(user)},
 			{Key: "Status", Value: p.Get("status")}, {Key: "Stratum Active", Value: p.Get("stratum-active")}}})
 	}
-	b.pools(pools)
+	b.readPools(pools)
 	miner, system, network, supply := m.Get("miner"), m.Get("system"), m.Get("network"), m.Get("power")
 	if kind := miner.Get("type").Str(); kind != "" {
-		set(&b.Model, kind)
+		setIfEmpty(&b.Model, kind)
 	}
-	b.limit("power-limit-set", miner.Get("power-limit-set"))
-	set(&b.Mode, supply.Get("mode").Str())
-	b.serial(miner.Get("miner-sn").Str())
+	b.setPowerLimit("power-limit-set", miner.Get("power-limit-set"))
+	setIfEmpty(&b.Mode, supply.Get("mode").Str())
+	b.setSerial(miner.Get("miner-sn").Str())
 	if miner.Get("working").Str() == "false" {
 		b.State = StateAsleep
 	}
-	set(&b.Version, system.Get("fwversion").Str())
+	setIfEmpty(&b.Version, system.Get("fwversion").Str())
 	if api := system.Get("api").Str(); api != "" {
-		set(&b.API, "btminer API "+api)
+		setIfEmpty(&b.API, "btminer API "+api)
 	}
-	set(&b.Hostname, network.Get("hostname").Str())
-	b.mac("mac", network.Get("mac").Str())
-	b.fan("supply", "fanspeed", supply.Get("fanspeed"), lenient.Value{})
-	b.power("pin", supply.Get("pin"), false)
-	b.errorList(m.Get("error-code"), "error-code")
+	setIfEmpty(&b.Hostname, network.Get("hostname").Str())
+	b.setMAC("mac", network.Get("mac").Str())
+	b.addFan("supply", "fanspeed", supply.Get("fanspeed"), lenient.Value{})
+	b.addPower("pin", supply.Get("pin"), false)
+	b.readErrorList(m.Get("error-code"), "error-code")
 }
 
-// v3Boards reads the boards, whose rates add up to the device's.
-func (b *build) v3Boards(boards []lenient.Value) {
-	total, told := int64(0), 0
+// readV3Boards reads the boards, whose rates add up to the device's.
+func (b *builder) readV3Boards(boards []lenient.Value) {
+	total, reported := int64(0), 0
 	for i, d := range boards {
 		index := i
 		if n, ok := d.Get("slot").Int(); ok && n >= 0 && n < 100 {
@@ -198,42 +198,42 @@ func (b *build) v3Boards(boards []lenient.Value) {
 		if n, ok := chipCount(d.Get("effective-chips")); ok {
 			board.Chips = n
 		}
-		if milli, ok := scaled(d.Get("hash-average").Str(), "TH"); ok && milli >= 0 && milli <= maxRate {
+		if milli, ok := parseRate(d.Get("hash-average").Str(), "TH"); ok && milli >= 0 && milli <= maxRate {
 			board.Rate = milli / 1000
-			total, told = total+board.Rate, told+1
-			board.usual = board.Rate
+			total, reported = total+board.Rate, reported+1
+			board.longAverage = board.Rate
 		}
-		if milli, ok := scaled(d.Get("hash-realtime").Str(), "TH"); ok && milli >= 0 && milli <= maxRate { // an average outlives its board
+		if milli, ok := parseRate(d.Get("hash-realtime").Str(), "TH"); ok && milli >= 0 && milli <= maxRate { // an average outlives its board
 			board.Rate = milli / 1000
 		}
 		board.Status = strings.ToLower(Sanitize(d.Get("status").Str(), 32))
-		b.temperature("chip", new(index), "chip-temp-max", d.Get("chip-temp-max"))
+		b.addTemperature("chip", new(index), "chip-temp-max", d.Get("chip-temp-max"))
 	}
-	if told > 0 && told == len(boards) {
-		b.candidate(1, spanAverage, "H", "edevs sum of hash-average", str(strconv.FormatInt(total, 10)))
+	if reported > 0 && reported == len(boards) {
+		b.addRate(1, windowSinceStart, "H", "edevs sum of hash-average", textValue(strconv.FormatInt(total, 10)))
 	}
 }
 
-func (b *build) v3Summary(s lenient.Value) {
+func (b *builder) readV3Summary(s lenient.Value) {
 	if s.Kind != lenient.Object {
 		return
 	}
-	b.elapsed("elapsed", s.Get("elapsed"))
+	b.setElapsed("elapsed", s.Get("elapsed"))
 	for _, r := range []struct {
 		key  string
 		span int64
-	}{{"hash-realtime", spanReal}, {"hash-1min", spanMinute}, {"hash-15min", 900}, {"hash-average", spanAverage}} {
-		b.candidate(0, r.span, "TH", r.key, s.Get(r.key))
+	}{{"hash-realtime", windowRealTime}, {"hash-1min", windowMinute}, {"hash-15min", 900}, {"hash-average", windowSinceStart}} {
+		b.addRate(0, r.span, "TH", r.key, s.Get(r.key))
 	}
 	if text := s.Get("factory-hash").Str(); text != "" && text != "0" {
 		b.Nominal = &Rate{Source: "factory-hash", Text: text, Unit: "TH"}
 	}
-	b.power("power-realtime", s.Get("power-realtime"), false)
-	b.power("power-5min", s.Get("power-5min"), false)
-	b.limit("power-limit", s.Get("power-limit"))
-	b.temperature("ambient", nil, "environment-temperature", s.Get("environment-temperature"))
-	b.temperature("chip", nil, "chip-temp-max", s.Get("chip-temp-max"))
-	b.temperature("board", nil, "board-temperature", s.Get("board-temperature").List()...)
-	b.fan("in", "fan-speed-in", s.Get("fan-speed-in"), lenient.Value{})
-	b.fan("out", "fan-speed-out", s.Get("fan-speed-out"), lenient.Value{})
+	b.addPower("power-realtime", s.Get("power-realtime"), false)
+	b.addPower("power-5min", s.Get("power-5min"), false)
+	b.setPowerLimit("power-limit", s.Get("power-limit"))
+	b.addTemperature("ambient", nil, "environment-temperature", s.Get("environment-temperature"))
+	b.addTemperature("chip", nil, "chip-temp-max", s.Get("chip-temp-max"))
+	b.addTemperature("board", nil, "board-temperature", s.Get("board-temperature").List()...)
+	b.addFan("in", "fan-speed-in", s.Get("fan-speed-in"), lenient.Value{})
+	b.addFan("out", "fan-speed-out", s.Get("fan-speed-out"), lenient.Value{})
 }
