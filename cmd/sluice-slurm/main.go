@@ -22,10 +22,6 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// version is set by the release build; a plain `go build` reads what the
-// toolchain stamped instead.
-var version string
-
 func main() {
 	// A tool asks one question, and a shim waits for one process. With more processors the
 	// runtime wakes a thread for each goroutine that could run.
@@ -42,7 +38,7 @@ func main() {
 	name := filepath.Base(args[0])
 	if slurmtools.Has(name) {
 		debug.SetGCPercent(400) // most tools end before there is garbage worth collecting
-		os.Exit(slurmtools.Process(release.Version(version), pin, name, args[1:]))
+		os.Exit(slurmtools.Process(release.Version(), pin, name, args[1:]))
 	}
 	err := whole(name, args)
 	fmt.Fprintf(os.Stderr, "%s: error: %v\n", name, err)

@@ -9,23 +9,26 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
 )
 
 // common are the flags that many verbs share, by where the page tells of them.
 var common = []struct {
 	title, text, link string
-	add               func(a *app, cmd *cobra.Command)
+	add               func(a *command.App, cmd *cobra.Command)
 }{
-	{"Servers", "Verbs that contact a server take these flags.", "servers", (*app).addRemoteFlags},
-	{"Output", "Verbs with output take these flags.", "output", (*app).addViewFlags},
-	{"Lists", "Verbs that print a list take these flags.", "lists", (*app).addListFlags},
+	{"Servers", "Verbs that contact a server take these flags.", "servers", (*command.App).AddRemoteFlags},
+	{"Output", "Verbs with output take these flags.", "output", (*command.App).AddViewFlags},
+	{"Lists", "Verbs that print a list take these flags.", "lists", (*command.App).AddListFlags},
 }
 
 // TestCommandsPage holds docs/commands.md, which has every verb and flag.
 // UPDATE=1 writes it anew.
 func TestCommandsPage(t *testing.T) {
 	const file = "../../docs/commands.md"
-	a := &app{in: strings.NewReader(""), out: io.Discard, err: io.Discard, env: func(string) string { return "" }}
+	a := &command.App{In: strings.NewReader(""), Printer: output.Printer{Out: io.Discard, Err: io.Discard, Env: func(string) string { return "" }}}
 	root := newRoot(a)
 	var out strings.Builder
 	out.WriteString("# Commands\n\nThis page lists every verb of `sluice` with its flags. `sluice VERB --help` has the details, and `sluice completion --help` sets up shell completion.\n\n" +

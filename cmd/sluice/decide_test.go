@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/decide/solve"
 )
@@ -112,8 +114,8 @@ func TestVerifyRefusesEachChangedLeaf(t *testing.T) {
 	problem, result := filepath.Join(dir, "problem.json"), filepath.Join(dir, "result.json")
 	quietly := func(args ...string) (int, string) {
 		var errs bytes.Buffer
-		a := &app{in: strings.NewReader(""), out: io.Discard, err: &errs, env: func(string) string { return "" }, now: time.Now}
-		return a.run(context.Background(), append([]string{"decide"}, args...)), errs.String()
+		a := &command.App{In: strings.NewReader(""), Now: time.Now, Printer: output.Printer{Out: io.Discard, Err: &errs, Env: func(string) string { return "" }}}
+		return execute(context.Background(), a, append([]string{"decide"}, args...)), errs.String()
 	}
 	write := func(file string, v any) {
 		b, err := json.Marshal(v)

@@ -10,6 +10,10 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/minercmd"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
 	"github.com/sluice-project/sluice/scheduler/config"
 )
 
@@ -19,8 +23,8 @@ const examplesDir = "../../examples"
 // says of each file what it is.
 func TestExamplesAreTheShippedFiles(t *testing.T) {
 	var list bytes.Buffer
-	a := &app{in: strings.NewReader(""), out: &list, err: io.Discard, env: func(string) string { return "" }}
-	if code := a.run(t.Context(), []string{"example"}); code != 0 {
+	a := &command.App{In: strings.NewReader(""), Printer: output.Printer{Out: &list, Err: io.Discard, Env: func(string) string { return "" }}}
+	if code := execute(t.Context(), a, []string{"example"}); code != 0 {
 		t.Fatalf("exit code %d", code)
 	}
 	shipped := 0
@@ -33,10 +37,10 @@ func TestExamplesAreTheShippedFiles(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		if got, err := exampleText(file); err != nil || !bytes.Equal(got, want) {
+		if got, err := policycmd.ExampleText(file); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("sluice example %s prints something else: %v", file, err)
 		}
-		if what := about(string(want)); what == "" || utf8.RuneCountInString(what) > 100 || !strings.Contains(list.String(), what) {
+		if what := policycmd.About(string(want)); what == "" || utf8.RuneCountInString(what) > 100 || !strings.Contains(list.String(), what) {
 			t.Errorf("the list says of %s: %q", file, what)
 		}
 		return nil
@@ -53,18 +57,18 @@ func TestExampleNames(t *testing.T) {
 	for name, begins := range map[string]string{
 		"jobs/train.yaml": "# Four devices", "jobs/train": "# Four devices", "train": "# Four devices", "toyminer": "#!/usr/bin/env python3", "toyminer.yaml": "# The entry of toyminer",
 		"policy/": "# A promise to the grid", "policy/miners": "# The mining programs"} {
-		if text, err := exampleText(name); err != nil || !strings.HasPrefix(string(text), begins) {
+		if text, err := policycmd.ExampleText(name); err != nil || !strings.HasPrefix(string(text), begins) {
 			t.Errorf("%s: %v %.60q", name, err, text)
 		}
 	}
 	for name, next := range map[string]string{"trian": "sluice example train", "checkpoint": "checkpoint/job.sh", "nothing-like-it": "sluice example lists them", ".": "sluice example lists them"} {
 		var said bytes.Buffer
-		a := &app{in: strings.NewReader(""), out: io.Discard, err: &said, env: func(string) string { return "" }}
-		if code := a.run(t.Context(), []string{"example", name}); code == 0 || !strings.Contains(said.String(), next) {
+		a := &command.App{In: strings.NewReader(""), Printer: output.Printer{Out: io.Discard, Err: &said, Env: func(string) string { return "" }}}
+		if code := execute(t.Context(), a, []string{"example", name}); code == 0 || !strings.Contains(said.String(), next) {
 			t.Errorf("%s: exit code %d, %s", name, code, &said)
 		}
 	}
-	all, err := exampleText("policy")
+	all, err := policycmd.ExampleText("policy")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,22 +82,22 @@ func TestExampleNames(t *testing.T) {
 func TestShippedCommandsExist(t *testing.T) {
 	blanks := strings.NewReplacer("{data}", "/data", "{pool}", "127.0.0.1:3333") // of the demo's policy
 	tried := 0
-	try := func(file, name string, command []string) {
-		if len(command) == 0 || command[0] != "sluice" {
+	try := func(file, name string, argv []string) {
+		if len(argv) == 0 || argv[0] != "sluice" {
 			return
 		}
 		tried++
-		a := &app{out: io.Discard, err: io.Discard, env: func(string) string { return "" }}
-		cmd, rest, err := newRoot(a).Find(command[1:])
+		a := &command.App{Printer: output.Printer{Out: io.Discard, Err: io.Discard, Env: func(string) string { return "" }}}
+		cmd, rest, err := newRoot(a).Find(argv[1:])
 		if err == nil {
 			err = cmd.ParseFlags(rest)
 		}
 		if err != nil || cmd.HasSubCommands() || cmd.Flags().NArg() > 0 {
-			t.Errorf("%s: %s calls %v: %v", file, name, command, err)
+			t.Errorf("%s: %s calls %v: %v", file, name, argv, err)
 		}
 	}
-	for _, file := range exampleFiles() {
-		text, err := exampleText(file)
+	for _, file := range policycmd.ExampleFiles() {
+		text, err := policycmd.ExampleText(file)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -111,7 +115,7 @@ func TestShippedCommandsExist(t *testing.T) {
 			for _, d := range docs {
 				if d.Miner != nil {
 					// {power.cap} and the like stand for numbers.
-					try(file, d.Name, strings.Split(strings.ReplaceAll(strings.Join(commandOf(d), "\x00"), "{power.cap}", "200"), "\x00"))
+					try(file, d.Name, strings.Split(strings.ReplaceAll(strings.Join(minercmd.CommandOf(d), "\x00"), "{power.cap}", "200"), "\x00"))
 				}
 			}
 		}

@@ -1,6 +1,6 @@
 // Command sluice is the whole product in one binary: the scheduler's server,
-// the agent on every node, and the verbs that people type. Each verb
-// is a file; root.go lists them.
+// the agent on every node, and the verbs that people type. Each noun
+// is a package; root.go lists their commands.
 package main
 
 import (
@@ -9,12 +9,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-project/sluice/cmd/sluice/agentcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/jobproc"
+	"github.com/sluice-project/sluice/cmd/sluice/slurmcmd"
 )
 
 // early verbs run before main builds anything: the flags of what they are given are
 // not ours to parse.
-var early = map[string]func(args []string) int{"nvml-helper": runNVMLHelper, "shim": runStep}
+var early = map[string]func(args []string) int{"nvml-helper": agentcmd.RunNVMLHelper, "shim": slurmcmd.RunStep}
 
 func main() {
 	if code, ran := jobproc.Run(os.Args); ran {

@@ -12,6 +12,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/cobra/doc"
 	"github.com/spf13/pflag"
+
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
 )
 
 var manualDir = flag.String("manual", "", "folder in which TestManualPages leaves the manual pages")
@@ -25,7 +28,7 @@ func TestManualPages(t *testing.T) {
 		dir = t.TempDir()
 	}
 	tree := func() *cobra.Command {
-		return newRoot(&app{in: strings.NewReader(""), out: io.Discard, err: io.Discard, env: func(string) string { return "" }})
+		return newRoot(&command.App{In: strings.NewReader(""), Printer: output.Printer{Out: io.Discard, Err: io.Discard, Env: func(string) string { return "" }}})
 	}
 	root := tree()
 	root.Long += "\n\nThe guides and references are Markdown files. Their index is\n/usr/share/doc/sluice/docs/README.md."

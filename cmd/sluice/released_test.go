@@ -13,6 +13,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/test/released"
 )
@@ -20,7 +22,7 @@ import (
 // TestReleasedCommandLine keeps verbs, flags and exit codes for the scripts that use them.
 func TestReleasedCommandLine(t *testing.T) {
 	now := released.Surface{}
-	a := &app{in: strings.NewReader(""), out: io.Discard, err: io.Discard, env: func(string) string { return "" }}
+	a := &command.App{In: strings.NewReader(""), Printer: output.Printer{Out: io.Discard, Err: io.Discard, Env: func(string) string { return "" }}}
 	var walk func(cmd *cobra.Command)
 	walk = func(cmd *cobra.Command) {
 		now.Add(cmd.CommandPath())

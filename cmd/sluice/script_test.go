@@ -12,6 +12,9 @@ import (
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
 )
 
 func TestMain(m *testing.M) {
@@ -19,8 +22,8 @@ func TestMain(m *testing.M) {
 		"sluice": main,
 		// The same program as it behaves where all streams are terminals.
 		"sluice-tty": func() {
-			a := &app{in: os.Stdin, out: os.Stdout, err: os.Stderr, inTTY: true, outTTY: true, errTTY: true, env: os.Getenv, now: time.Now}
-			os.Exit(a.run(context.Background(), os.Args[1:]))
+			a := &command.App{In: os.Stdin, InTTY: true, Now: time.Now, Printer: output.Printer{Out: os.Stdout, Err: os.Stderr, OutTTY: true, ErrTTY: true, Env: os.Getenv}}
+			os.Exit(execute(context.Background(), a, os.Args[1:]))
 		},
 	})
 }

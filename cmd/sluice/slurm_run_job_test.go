@@ -1,30 +1,12 @@
 package main
 
 import (
-	"os"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/sluice-project/sluice/cmd/sluice/slurmcmd"
 	"github.com/sluice-project/sluice/scheduler/config"
 )
-
-// ssh leaves a pipe open that never gives anything: srun may not wait for its end.
-func TestAnOpenPipeKeepsNobodyWaiting(t *testing.T) {
-	t.Parallel()
-	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Close()
-	if readable(r, 10*time.Millisecond) {
-		t.Error("a silent pipe counts as one with input")
-	}
-	w.Close()
-	if !readable(r, time.Minute) {
-		t.Error("a pipe that has ended counts as silent")
-	}
-}
 
 // A step in another job runs there or nowhere: a job of its own would show other devices.
 func TestStepsGoToTheJobThatIsNamed(t *testing.T) {
@@ -43,7 +25,7 @@ func TestStepsGoToTheJobThatIsNamed(t *testing.T) {
 			t.Errorf("%q: %d %q %q", args, code, out, errs)
 		}
 	}
-	f.env["SLURM_JOB_ID"], f.env[allocationVar] = "105", "105"
+	f.env["SLURM_JOB_ID"], f.env[slurmcmd.AllocationVar] = "105", "105"
 	if out, errs, code := f.run("srun", "prog"); code != 3 || !strings.HasPrefix(out, "105  sh -c ") {
 		t.Errorf("srun in an allocation: %d %q %q", code, out, errs)
 	}

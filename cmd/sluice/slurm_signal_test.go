@@ -10,6 +10,9 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/slurmcmd"
 )
 
 // A signal is sent to whom Slurm's manual names, and the job goes on.
@@ -54,13 +57,13 @@ func TestSrunPassesSignalsOn(t *testing.T) {
 	t.Parallel()
 	f := newFake(t, "slurm")
 	env := frontOf(t, f).env
-	a := &app{in: strings.NewReader(""), out: io.Discard, err: io.Discard, env: func(k string) string { return env[k] }, now: time.Now}
-	a.remote.Timeout = cli.DefaultTimeout
-	c, err := a.connect()
+	a := &command.App{In: strings.NewReader(""), Now: time.Now, Printer: output.Printer{Out: io.Discard, Err: io.Discard, Env: func(k string) string { return env[k] }}}
+	a.Remote.Timeout = cli.DefaultTimeout
+	c, err := a.Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer a.passSignals(t.Context(), c, "105")()
+	defer slurmcmd.PassSignals(t.Context(), a, c, "105")()
 	if err := syscall.Kill(os.Getpid(), syscall.SIGUSR2); err != nil {
 		t.Fatal(err)
 	}

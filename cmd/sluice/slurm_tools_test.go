@@ -10,6 +10,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
 )
 
 // slurmFront runs the tools as links do, against a cluster of its own.
@@ -47,8 +50,8 @@ func frontOf(t *testing.T, f *fakeServer) *slurmFront {
 func (f *slurmFront) run(args ...string) (out, errOut string, code int) {
 	f.t.Helper()
 	var o, e bytes.Buffer
-	a := &app{in: strings.NewReader(""), out: &o, err: &e, env: func(k string) string { return f.env[k] }, now: func() time.Time { return time.UnixMilli(slurmNow) }}
-	code = a.run(f.t.Context(), append([]string{"slurm"}, args...))
+	a := &command.App{In: strings.NewReader(""), Now: func() time.Time { return time.UnixMilli(slurmNow) }, Printer: output.Printer{Out: &o, Err: &e, Env: func(k string) string { return f.env[k] }}}
+	code = execute(f.t.Context(), a, append([]string{"slurm"}, args...))
 	return o.String(), e.String(), code
 }
 
@@ -324,11 +327,11 @@ func TestParsableIsTheIDAlone(t *testing.T) {
 			t.Fatal(err)
 		}
 		var apart bytes.Buffer
-		a := &app{in: strings.NewReader(""), out: w, err: &apart, env: func(k string) string { return front.env[k] }, now: time.Now}
+		a := &command.App{In: strings.NewReader(""), Now: time.Now, Printer: output.Printer{Out: w, Err: &apart, Env: func(k string) string { return front.env[k] }}}
 		if together {
-			a.err = w
+			a.Err = w
 		}
-		code := a.run(t.Context(), []string{"slurm", "sbatch", "--parsable", "--partition=long", "--wrap", "true"})
+		code := execute(t.Context(), a, []string{"slurm", "sbatch", "--parsable", "--partition=long", "--wrap", "true"})
 		if err := w.Close(); err != nil {
 			t.Fatal(err)
 		}

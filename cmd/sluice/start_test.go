@@ -20,7 +20,7 @@ func TestNothingLargeIsMadeAtStart(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	packages := regexp.MustCompile(`(?m)^init (`+regexp.QuoteMeta(module)+`\S+) .* (\d+) bytes`).FindAllStringSubmatch(string(out), -1)
+	packages := regexp.MustCompile(`(?m)^init (`+regexp.QuoteMeta("github.com/sluice-project/sluice/")+`\S+) .* (\d+) bytes`).FindAllStringSubmatch(string(out), -1)
 	if len(packages) < 10 {
 		t.Fatalf("%d packages in\n%s", len(packages), out)
 	}

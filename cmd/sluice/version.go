@@ -8,14 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/release"
 	"github.com/sluice-project/sluice/scheduler/state"
 )
-
-// version is set by the release build. Package release knows what any other build is.
-var version string
-
-func buildVersion() string { return release.Version(version) }
 
 // stamped is what the toolchain wrote into the program: a setting such as vcs.revision.
 func stamped(key string) string {
@@ -23,30 +20,21 @@ func stamped(key string) string {
 	if !ok {
 		return ""
 	}
-	return buildSetting(info, key)
+	return command.BuildSetting(info, key)
 }
 
-func buildSetting(info *debug.BuildInfo, key string) string {
-	for _, s := range info.Settings {
-		if s.Key == key {
-			return s.Value
-		}
-	}
-	return ""
-}
-
-func versionVerb(a *app) *cobra.Command {
+func versionVerb(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "version",
 		Short: "Print the version of this program",
-		Args:  arguments(),
+		Args:  command.Arguments(),
 		RunE: func(*cobra.Command, []string) error {
-			if a.forPeople() {
-				fmt.Fprintf(a.out, "sluice %s %s %s/%s\n", buildVersion(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+			if a.ForPeople() {
+				fmt.Fprintf(a.Out, "sluice %s %s %s/%s\n", release.Version(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 				return nil
 			}
-			if a.view.format == "name" || a.view.format == "csv" {
-				return usagef("-o %s is for lists", a.view.format)
+			if a.View.Format == "name" || a.View.Format == "csv" {
+				return cli.Usagef("-o %s is for lists", a.View.Format)
 			}
 			raw, err := json.Marshal(struct {
 				Version string `json:"version"`
@@ -58,14 +46,14 @@ func versionVerb(a *app) *cobra.Command {
 				Commit   string `json:"commit,omitempty"`
 				Time     string `json:"time,omitempty"` // of the commit
 				Modified bool   `json:"modified,omitempty"`
-			}{buildVersion(), runtime.Version(), runtime.GOOS, runtime.GOARCH, state.SchemaVersion, stamped("vcs.revision"), stamped("vcs.time"), stamped("vcs.modified") == "true"})
+			}{release.Version(), runtime.Version(), runtime.GOOS, runtime.GOARCH, state.SchemaVersion, stamped("vcs.revision"), stamped("vcs.time"), stamped("vcs.modified") == "true"})
 			if err != nil {
 				return err
 			}
-			return a.showJSON(raw)
+			return a.ShowJSON(raw)
 		},
 	}
-	a.addViewFlags(cmd)
-	cmd.PersistentPreRunE = func(*cobra.Command, []string) error { return a.checkView() }
+	a.AddViewFlags(cmd)
+	cmd.PersistentPreRunE = func(*cobra.Command, []string) error { return a.CheckView() }
 	return cmd
 }

@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"pgregory.net/rapid"
-
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
 )
 
 func fakeEnv(t *testing.T, mode string) (*fakeServer, func(string) string) {
@@ -43,8 +43,8 @@ func TestWatchJSONLines(t *testing.T) {
 	defer cancel()
 	code := make(chan int, 1)
 	go func() {
-		a := &app{in: strings.NewReader(""), out: w, err: io.Discard, env: env, now: time.Now}
-		code <- a.run(ctx, []string{"job", "list", "--watch", "-o", "json"})
+		a := &command.App{In: strings.NewReader(""), Now: time.Now, Printer: output.Printer{Out: w, Err: io.Discard, Env: env}}
+		code <- execute(ctx, a, []string{"job", "list", "--watch", "-o", "json"})
 		w.Close()
 	}()
 	lines := bufio.NewScanner(r)
@@ -111,8 +111,8 @@ func TestFailover(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out, errOut strings.Builder
-	a := &app{in: strings.NewReader(""), out: &out, err: &errOut, env: env, now: time.Now}
-	code := a.run(t.Context(), []string{"node", "list", "-o", "name", "--addr", lost.addr + "," + good.addr, "--cacert", ca})
+	a := &command.App{In: strings.NewReader(""), Now: time.Now, Printer: output.Printer{Out: &out, Err: &errOut, Env: env}}
+	code := execute(t.Context(), a, []string{"node", "list", "-o", "name", "--addr", lost.addr + "," + good.addr, "--cacert", ca})
 	if code != 0 || out.String() != "n07\nedge-1\n" {
 		t.Errorf("code %d, out %q, err %q", code, out.String(), errOut.String())
 	}
@@ -124,42 +124,6 @@ func TestEarlyVerbsSkipEverything(t *testing.T) {
 	if got := run([]string{"sluice", "test-shim", "--not", "-our-flags"}, nil, nil, nil); got != 42 {
 		t.Errorf("got %d, want 42", got)
 	}
-}
-
-func TestNearest(t *testing.T) {
-	known := []string{"list", "logs", "show", "submit", "wait"}
-	for word, want := range map[string]string{"lst": "list", "lsit": "list", "LIST": "list", "log": "logs", "sumbit": "submit", "x": "", "frobnicate": ""} {
-		if got := nearest(word, known); got != want {
-			t.Errorf("%s: %q, want %q", word, got, want)
-		}
-	}
-}
-
-func TestQuoteArg(t *testing.T) {
-	for in, want := range map[string]string{"a/b.yaml": "a/b.yaml", "": "''", "my file": "'my file'", "a'b;rm": `'a'\''b;rm'`} {
-		if got := quoteArg(in); got != want {
-			t.Errorf("%q: %s, want %s", in, got, want)
-		}
-	}
-}
-
-// TestNaturalOrder: numbers in names count as numbers, and it is an order.
-func TestNaturalOrder(t *testing.T) {
-	for _, pair := range [][2]string{{"n/9", "n/10"}, {"n2", "n10"}, {"a", "b"}, {"a", "a1"}, {"n1/5", "n02/1"}} {
-		if natural(pair[0], pair[1]) >= 0 || natural(pair[1], pair[0]) <= 0 {
-			t.Errorf("%s is not before %s", pair[0], pair[1])
-		}
-	}
-	word := rapid.StringMatching(`[ab0129/]{0,6}`)
-	rapid.Check(t, func(t *rapid.T) {
-		a, b, c := word.Draw(t, "a"), word.Draw(t, "b"), word.Draw(t, "c")
-		if natural(a, b) != -natural(b, a) {
-			t.Fatalf("%q and %q disagree", a, b)
-		}
-		if natural(a, b) <= 0 && natural(b, c) <= 0 && natural(a, c) > 0 {
-			t.Fatalf("%q, %q, %q are in no order", a, b, c)
-		}
-	})
 }
 
 // TestWatchOutlivesAServer: a watch goes on when its server stops and another
@@ -177,8 +141,8 @@ func TestWatchOutlivesAServer(t *testing.T) {
 	defer cancel()
 	code := make(chan int, 1)
 	go func() {
-		a := &app{in: strings.NewReader(""), out: w, err: io.Discard, env: env, now: time.Now}
-		code <- a.run(ctx, []string{"job", "list", "-w", "-o", "jsonl", "--addr", first.addr + "," + second.addr, "--cacert", ca})
+		a := &command.App{In: strings.NewReader(""), Now: time.Now, Printer: output.Printer{Out: w, Err: io.Discard, Env: env}}
+		code <- execute(ctx, a, []string{"job", "list", "-w", "-o", "jsonl", "--addr", first.addr + "," + second.addr, "--cacert", ca})
 		w.Close()
 	}()
 	lines := bufio.NewScanner(r)

@@ -10,13 +10,16 @@ import (
 // preview of it. It rises in the commit after a release.
 const Next = "1.0.0"
 
-// Version is that of the running program. set is what a release build was given.
-func Version(set string) string {
+// version is set by the linker in a release build, and is empty in any other.
+var version string
+
+// Version returns the version of the running program.
+func Version() string {
 	stamped := ""
 	if info, ok := debug.ReadBuildInfo(); ok {
 		stamped = info.Main.Version
 	}
-	return Of(set, stamped)
+	return Of(version, stamped)
 }
 
 // Of says which version a build is. set is what a release build was given; main is what

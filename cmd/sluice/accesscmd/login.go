@@ -1,0 +1,109 @@
+// Package accesscmd implements `sluice login`, `logout`, `token` and `secret`, which manage
+// credentials.
+package accesscmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// loginTimeout is longer than a server waits for a person at the provider.
+const loginTimeout = 90 * time.Second
+
+func LoginCommand(a *command.App) *cobra.Command {
+	return a.Operator(&cobra.Command{
+		Use:   "login",
+		Short: "Log in at the company's login provider, from any terminal",
+		Long: "Log in at the company's login provider, from any terminal. Open the printed\n" +
+			"address in a browser on any machine, and type the code. The login applies to these\n" +
+			"servers until it expires or you run `sluice logout`. SLUICE_TOKEN and token files\n" +
+			"take precedence.",
+		Args: command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			file, err := loginFile(a)
+			if err != nil {
+				return err
+			}
+			a.Remote.Anonymous = true
+			a.Allow(cmd, loginTimeout)
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			began, err := c.BeginLogin(cmd.Context(), &sluicev1.BeginLoginRequest{})
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(a.Err, "open %s\nand type %s\n", cli.Clean(began.GetVerificationUri()), cli.Clean(began.GetUserCode()))
+			if all := began.GetVerificationUriComplete(); all != "" {
+				fmt.Fprintf(a.Err, "or open %s\n", cli.Clean(all))
+			}
+			for {
+				done, err := c.FinishLogin(cmd.Context(), &sluicev1.FinishLoginRequest{DeviceCode: began.GetDeviceCode(), IntervalMs: began.GetIntervalMs()})
+				if err != nil {
+					return err
+				}
+				if done.GetPending() {
+					if ends := began.GetExpiresMs(); ends != 0 && time.Now().UnixMilli() >= ends {
+						return &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Denied, "the code was not entered in time").Hint("sluice login")}
+					}
+					continue
+				}
+				if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(done.GetToken()+"\n"), 0o600)); err != nil {
+					return err
+				}
+				fmt.Fprintf(a.Out, "logged in as %s until %s: %s\n", cli.Clean(done.GetName()), a.At(done.GetExpiresMs()), strings.Join(done.GetRoles(), ", "))
+				return nil
+			}
+		},
+	})
+}
+
+func LogoutCommand(a *command.App) *cobra.Command {
+	return a.Operator(&cobra.Command{
+		Use:   "logout",
+		Short: "End the login of this terminal, on every server",
+		Args:  command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			file, err := loginFile(a)
+			if err != nil {
+				return err
+			}
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			m, err := c.EndLogin(cmd.Context(), &sluicev1.EndLoginRequest{})
+			if kind := workload.KindOf(err); err != nil && kind != workload.Denied { // it was over already
+				return err
+			}
+			if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return err
+			}
+			fmt.Fprintf(a.Out, "%s is logged out\n", cli.Clean(cmp.Or(m.GetName(), "who was here")))
+			return nil
+		},
+	})
+}
+
+// loginFile is where the login at these servers is kept.
+func loginFile(a *command.App) (string, error) {
+	file, err := a.Remote.LoginFile(a.Env)
+	if err != nil {
+		return "", cli.Misconfigured(err)
+	}
+	return file, nil
+}

@@ -1,0 +1,278 @@
+package accesscmd
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func SecretCommand(a *command.App) *cobra.Command {
+	cmd := command.Noun("secret", "Keep keys and passwords that jobs get by name", secretSetVerb(a), secretListVerb(a), secretDeleteVerb(a), secretRotateVerb(a))
+	cmd.Long = "Keep keys and passwords that jobs get by name.\n\n" +
+		"A secret is for the jobs that you submit, or with --tenant for all jobs of a tenant; of\n" +
+		"two with one name a job gets its submitter's. A job names it, and its processes alone\n" +
+		"find the value:\n\n" +
+		"  run:\n" +
+		"    secrets: [hf-token, WANDB_API_KEY=wandb]   # in the variables HF_TOKEN and WANDB_API_KEY\n" +
+		"    secretFiles: [deploy-key]                  # in the file $SLUICE_SECRETS/deploy-key\n\n" +
+		"No command and no answer shows a value again."
+	return a.Operator(cmd)
+}
+
+// from is where a value comes from: never the command line, which everybody on the machine
+// can read.
+type from struct {
+	file, tenant string
+	policy       bool
+}
+
+func (f *from) add(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.file, "file", "-", "file with the value; - is standard input")
+	cmd.Flags().StringVar(&f.tenant, "tenant", "", "for all jobs of this tenant, instead of yours")
+	cmd.Flags().BoolVar(&f.policy, "policy", false, "for documents, such as the key of a Feed; no job gets it")
+}
+
+func secretSetVerb(a *command.App) *cobra.Command {
+	var f from
+	cmd := &cobra.Command{
+		Use:   "set NAME",
+		Short: "Set a secret to a value from standard input or a file",
+		Long: "Set a secret to a value from standard input or a file. The command drops the line\n" +
+			"end of a one-line value. Running jobs keep their old value.",
+		Example: "  sluice secret set hf-token < ~/.cache/huggingface/token\n  sluice secret set deploy-key --file ~/.ssh/deploy --tenant research",
+		Args:    secretName,
+		RunE:    func(cmd *cobra.Command, args []string) error { return setSecret(cmd.Context(), a, args[0], f, "") },
+	}
+	f.add(cmd)
+	return cmd
+}
+
+// secretName refuses a value on the command line without repeating it.
+func secretName(cmd *cobra.Command, args []string) error {
+	switch {
+	case len(args) == 0:
+		return cli.Usagef("%s: NAME is missing", cmd.CommandPath()).Hint("%s", cmd.UseLine())
+	case len(args) > 1:
+		return cli.Usagef("%s takes the name alone: a value on the command line can be read by everybody on this machine", cmd.CommandPath()).
+			Hint("give it on standard input or with --file, and replace it where it was a real one")
+	case !workload.ValidName(args[0]):
+		return cli.Usagef("the name of a secret has 1 to 63 of a-z, 0-9 and -").Hint("such as hf-token, which jobs find in HF_TOKEN")
+	}
+	return nil
+}
+
+func setSecret(ctx context.Context, a *command.App, name string, f from, verb string) error {
+	value, err := readSecret(a, name, f.file)
+	if err != nil {
+		return err
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	if verb == "rotate" {
+		if err := knowsSecret(ctx, a, c, name, f); err != nil {
+			return err
+		}
+	}
+	s, err := c.SetSecret(ctx, &sluicev1.SetSecretRequest{Name: name, Tenant: f.tenant, Policy: f.policy, Value: value})
+	if err != nil {
+		return err
+	}
+	return output.ShowOne(&a.Printer, s, (*sluicev1.Secret).GetName, func(s *sluicev1.Secret) {
+		if s.GetPolicy() {
+			fmt.Fprintf(a.Out, "secret %s has %s; a source of a Feed names it: secret: %s\n", s.GetName(), display.Count(int64(len(value)), "byte"), s.GetName())
+			return
+		}
+		fmt.Fprintf(a.Out, "secret %s has %s, for %s; a job that names it finds it in %s\n", s.GetName(), display.Count(int64(len(value)), "byte"), whose(s), s.GetVariable())
+	})
+}
+
+func whose(s *sluicev1.Secret) string {
+	if s.GetTenant() != "" {
+		return "all jobs of tenant " + s.GetTenant()
+	}
+	return "the jobs of " + cli.Clean(s.GetPerson())
+}
+
+// readSecret never has a value in its errors.
+func readSecret(a *command.App, name, file string) ([]byte, error) {
+	in := a.In
+	if file != "-" {
+		f, err := os.Open(file)
+		if err != nil {
+			return nil, &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "the value of %s: %w", name, err)}
+		}
+		defer f.Close()
+		in = f
+	} else if f, ok := in.(*os.File); ok && a.InTTY {
+		fmt.Fprintf(a.Err, "value of %s, which is not shown; end with Enter: ", name)
+		defer command.Hush(f)()
+		line, err := readLine(f)
+		fmt.Fprintln(a.Err)
+		return line, err
+	}
+	value, err := io.ReadAll(io.LimitReader(in, workload.MaxSecret+3))
+	if err != nil {
+		return nil, &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "the value of %s cannot be read", name)}
+	}
+	// An editor and echo end a line; a key of many lines needs its last end.
+	if line := bytes.TrimSuffix(bytes.TrimSuffix(value, []byte("\n")), []byte("\r")); !bytes.ContainsAny(line, "\n") {
+		value = line
+	}
+	switch {
+	case len(value) == 0:
+		return nil, cli.Usagef("the value of %s is empty", name).Hint("sluice secret set %s < FILE", name)
+	case len(value) > workload.MaxSecret:
+		return nil, cli.Usagef("the value of %s is longer than %d bytes", name, workload.MaxSecret).Hint("keep large files on the nodes, and the key to them in a secret")
+	}
+	return value, nil
+}
+
+// readLine reads from a terminal, a byte at a time: what follows is not ours.
+func readLine(f *os.File) (line []byte, err error) {
+	for b := make([]byte, 1); len(line) <= workload.MaxSecret; {
+		if n, err := f.Read(b); n == 0 || b[0] == '\n' {
+			if len(line) == 0 {
+				return nil, cli.Usagef("the value is empty")
+			}
+			return line, err
+		}
+		line = append(line, b[0])
+	}
+	return nil, cli.Usagef("the value is too long")
+}
+
+func secretListVerb(a *command.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "list",
+		Aliases: []string{"ls"},
+		Short:   "List the secrets that your jobs can name; never their values",
+		Args:    command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			r, err := c.ListSecrets(cmd.Context(), &sluicev1.ListSecretsRequest{})
+			if err != nil {
+				return err
+			}
+			return secretList().Show(&a.Printer, r.GetSecrets())
+		},
+	}
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+func secretList() output.List[*sluicev1.Secret] {
+	type secret = *sluicev1.Secret
+	return output.List[secret]{
+		Noun: "secrets",
+		Name: secret.GetName,
+		Columns: []output.Column[secret]{
+			{Name: "name", Head: "NAME", Cell: secret.GetName},
+			{Name: "tenant", Head: "TENANT", Cell: func(s secret) string { return display.Dash(s.GetTenant()) }, Raw: secret.GetTenant},
+			{Name: "person", Head: "PERSON", Cell: func(s secret) string { return display.Dash(s.GetPerson()) }, Raw: secret.GetPerson},
+			{Name: "variable", Head: "VARIABLE", Cell: secret.GetVariable},
+			{Name: "version", Head: "VERSION", Num: secret.GetVersion},
+			{Name: "set", Head: "SET", Cell: func(s secret) string { return display.Stamp(s.GetSetMs()) }},
+			{Name: "by", Head: "BY", Cell: secret.GetSetBy},
+		},
+	}
+}
+
+// knowsSecret refuses to change what is not there, as a name with a typing error is not.
+func knowsSecret(ctx context.Context, a *command.App, c *client.Client, name string, f from) error {
+	r, err := c.ListSecrets(ctx, &sluicev1.ListSecretsRequest{})
+	if err != nil {
+		return err
+	}
+	var known []string
+	for _, s := range r.GetSecrets() {
+		if s.GetName() == name && s.GetTenant() == f.tenant && s.GetPolicy() == f.policy {
+			return nil
+		}
+		known = append(known, s.GetName())
+	}
+	e := workload.Errorf(workload.NotFound, "there is no such secret %s", name)
+	if near := output.Nearest(name, known); near != "" && near != name {
+		return e.Hint("did you mean %q?", near)
+	}
+	return e.Hint("sluice secret list")
+}
+
+func secretDeleteVerb(a *command.App) *cobra.Command {
+	var tenant, person string
+	var policy bool
+	cmd := &cobra.Command{
+		Use:     "delete NAME",
+		Aliases: []string{"rm"},
+		Short:   "Delete a secret; jobs that name it do not start any more",
+		Args:    secretName,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			s, err := c.DeleteSecret(cmd.Context(), &sluicev1.DeleteSecretRequest{Name: args[0], Tenant: tenant, Person: person, Policy: policy})
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, s, (*sluicev1.Secret).GetName, func(s *sluicev1.Secret) { fmt.Fprintf(a.Out, "secret %s is deleted\n", s.GetName()) })
+		},
+	}
+	cmd.Flags().StringVar(&tenant, "tenant", "", "a tenant's secret, instead of yours")
+	cmd.Flags().StringVar(&person, "person", "", "another person's secret, for operators")
+	cmd.Flags().BoolVar(&policy, "policy", false, "a secret of policy documents")
+	return cmd
+}
+
+func secretRotateVerb(a *command.App) *cobra.Command {
+	var f from
+	cmd := &cobra.Command{
+		Use:   "rotate [NAME]",
+		Short: "Replace the value of a secret, or seal all secrets under new keys",
+		Long: "Replace the value of an existing secret, from standard input or a file. Jobs that\n" +
+			"start afterwards get the new value.\n\n" +
+			"Without a name, the servers encrypt every secret with a new key, and the values\n" +
+			"stay. That needs the role admin.",
+		Example: "  sluice secret rotate hf-token < new-token",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return nil
+			}
+			return secretName(cmd, args)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return setSecret(cmd.Context(), a, args[0], f, "rotate")
+			}
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			r, err := c.RotateSecrets(cmd.Context(), &sluicev1.RotateSecretsRequest{})
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, r, func(r *sluicev1.RotateSecretsResponse) string { return fmt.Sprint(r.GetSecrets()) }, func(r *sluicev1.RotateSecretsResponse) {
+				fmt.Fprintf(a.Out, "%s sealed anew\n", display.Count(r.GetSecrets(), "secret"))
+			})
+		},
+	}
+	f.add(cmd)
+	return cmd
+}

@@ -1,0 +1,65 @@
+package accesscmd
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+)
+
+// TokenCommand makes join tokens and people's tokens, and looks after them.
+func TokenCommand(a *command.App) *cobra.Command {
+	var roles []string
+	var life time.Duration
+	var tenant, site, hall string
+	var bind bool
+	cmd := &cobra.Command{
+		Use:     "token KIND [NAME]",
+		Short:   "Make a join token (node, server) or a person's token; list and revoke them",
+		Example: "  sluice token node n07 --site bratsk-1 --hall air\n  sluice token person alice --role submitter --tenant research --bind --life 2160h\n  sluice token person prometheus --role metrics",
+		Args:    cobra.RangeArgs(1, 2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			req := &sluicev1.IssueTokenRequest{Kind: args[0], Roles: roles, LifeMs: life.Milliseconds(), Tenant: tenant, Site: site, Hall: hall}
+			if req.Kind == "person" && !cmd.Flags().Changed("life") {
+				req.LifeMs = 0 // a person's token is good until it is revoked
+			}
+			if len(args) > 1 {
+				req.Name = args[1]
+			}
+			if req.Kind == "person" && len(roles) == 0 {
+				return cli.Usagef("a person's token needs --role")
+			}
+			if bind && req.Kind != "person" || site+hall != "" && (req.Kind != "node" || req.Name == "" || site == "") {
+				return cli.Usagef("--bind goes with a person, --site with a node's name, and --hall with --site")
+			}
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			r, err := c.IssueToken(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			fmt.Fprintln(a.Out, r.Token)
+			if bind {
+				return bindPerson(cmd.Context(), a, c, req)
+			}
+			if r.GetNote() != "" {
+				fmt.Fprintf(a.Err, "note: %s; --bind applies one with the token\n", cli.Clean(r.GetNote()))
+			}
+			return nil
+		},
+	}
+	cmd.Flags().StringSliceVar(&roles, "role", nil, "role of a person: admin, operator, finance, submitter, viewer or metrics (reads /metrics alone)")
+	cmd.Flags().StringVar(&tenant, "tenant", "", "the only tenant in which a person's token is good")
+	cmd.Flags().BoolVar(&bind, "bind", false, "also apply a RoleBinding that gives the person this role, in the tenant if one is named")
+	cmd.Flags().StringVar(&site, "site", "", "the only site at which the node may register")
+	cmd.Flags().StringVar(&hall, "hall", "", "the only hall of that site")
+	command.SpanVar(cmd.Flags(), &life, "life", time.Hour, "how long the token is good for; a person's without it until it is revoked")
+	cmd.AddCommand(tokenListVerb(a), tokenRevokeVerb(a))
+	return a.Operator(cmd)
+}

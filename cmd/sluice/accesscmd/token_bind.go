@@ -1,0 +1,53 @@
+package accesscmd
+
+import (
+	"context"
+	"fmt"
+	"hash/crc32"
+	"strings"
+
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// bindPerson applies a RoleBinding for each role of a person's token, in its tenant where it has one.
+func bindPerson(ctx context.Context, a *command.App, c *client.Client, req *sluicev1.IssueTokenRequest) error {
+	var docs, names []string
+	for _, role := range req.GetRoles() {
+		if role == "admin" || role == "metrics" {
+			continue // they need none
+		}
+		d := config.Document{Kind: config.KindRoleBinding, Name: bindingName(req.GetName(), req.GetTenant(), role), RoleBinding: &config.RoleBinding{Role: role, Subjects: []string{req.GetName()}}}
+		if req.GetTenant() != "" {
+			d.RoleBinding.Scope = &config.Scope{Tenant: workload.TenantName(req.GetTenant())}
+		}
+		docs, names = append(docs, string(config.Render(d))), append(names, d.Key().String())
+	}
+	if docs == nil {
+		return nil
+	}
+	r, err := c.ApplyPolicy(ctx, &sluicev1.ApplyPolicyRequest{File: "--bind", Document: strings.Join(docs, "---\n"), Comment: "with a token for " + req.GetName()})
+	switch {
+	case err != nil:
+		return err
+	case r.GetProposal() != nil:
+		fmt.Fprintf(a.Err, "%s waits for a second person: sluice policy approve %s\n", strings.Join(names, ", "), r.GetProposal().GetId())
+	default:
+		fmt.Fprintf(a.Err, "%s is in force\n", strings.Join(names, ", "))
+	}
+	return nil
+}
+
+// bindingName joins words to the name of a document. A checksum keeps apart what only differs in
+// the letters that such a name cannot have.
+func bindingName(words ...string) string {
+	plain := strings.Join(strings.Fields(strings.Join(words, " ")), "-")
+	if workload.ValidName(plain) && !strings.Contains(words[0]+words[1], "-") {
+		return plain
+	}
+	letters := strings.FieldsFunc(strings.ToLower(plain), func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
+	return fmt.Sprintf("%.50s-%08x", strings.Join(letters, "-"), crc32.ChecksumIEEE([]byte(strings.Join(words, "\n"))))
+}

@@ -1,0 +1,99 @@
+package accesscmd
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func tokenListVerb(a *command.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "list",
+		Aliases: []string{"ls"},
+		Short:   "List the tokens of people, and valid join tokens",
+		Args:    command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			r, err := c.ListTokens(cmd.Context(), &sluicev1.ListTokensRequest{})
+			if err != nil {
+				return err
+			}
+			return tokenList(a).Show(&a.Printer, r.GetTokens())
+		},
+	}
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+func tokenList(a *command.App) output.List[*sluicev1.Token] {
+	type token = *sluicev1.Token
+	return output.List[token]{
+		Noun: "tokens",
+		Name: token.GetId,
+		Columns: []output.Column[token]{
+			{Name: "id", Head: "ID", Cell: token.GetId},
+			{Name: "kind", Head: "KIND", Cell: token.GetKind},
+			{Name: "name", Head: "NAME", Cell: func(t token) string { return display.Dash(t.GetName()) }, Raw: token.GetName},
+			{Name: "roles", Head: "ROLES", Cell: func(t token) string { return display.Dash(strings.Join(t.GetRoles(), ", ")) }, Raw: func(t token) string { return strings.Join(t.GetRoles(), ",") }},
+			{Name: "tenant", Head: "TENANT", Cell: func(t token) string { return display.Dash(t.GetTenant()) }, Raw: token.GetTenant},
+			{Name: "state", Head: "STATE", Cell: token.GetState},
+			{Name: "expires", Head: "EXPIRES", Cell: func(t token) string { return expiry(a, t.GetExpiresMs()) }, Raw: func(t token) string { return display.Stamp(t.GetExpiresMs()) }},
+			{Name: "created", Head: "CREATED", Wide: true, Cell: func(t token) string { return display.Dash(display.Stamp(t.GetCreatedMs())) }, Raw: func(t token) string { return display.Stamp(t.GetCreatedMs()) }},
+			{Name: "by", Head: "BY", Wide: true, Cell: func(t token) string { return display.Dash(t.GetIssuedBy()) }, Raw: token.GetIssuedBy},
+		},
+	}
+}
+
+// expiry says when something ends, as seen from now.
+func expiry(a *command.App, ms int64) string {
+	left := ms - a.Now().UnixMilli()
+	switch {
+	case ms == 0:
+		return "never"
+	case left <= 0:
+		return display.Span(-left) + " ago"
+	}
+	return "in " + display.Span(left)
+}
+
+func tokenRevokeVerb(a *command.App) *cobra.Command {
+	var yes bool
+	cmd := &cobra.Command{
+		Use:   "revoke NAME|ID",
+		Short: "End a token at once, or all tokens of a person",
+		Long: "Revoke a token, or all tokens of a person. Within two seconds every server refuses\n" +
+			"them and ends their open calls. The person's jobs stay.",
+		Example: "  sluice token revoke bob",
+		Args:    command.Arguments("NAME"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.Agreed(cmd.Context(), yes, fmt.Sprintf("Revoke %s?", cli.Clean(args[0])))
+			if err != nil {
+				return err
+			}
+			defer c.Close()
+			r, err := c.RevokeToken(cmd.Context(), &sluicev1.RevokeTokenRequest{Name: args[0]})
+			if err != nil {
+				return err
+			}
+			if !a.ForPeople() {
+				return tokenList(a).Show(&a.Printer, r.GetTokens())
+			}
+			for _, t := range r.GetTokens() {
+				fmt.Fprintf(a.Out, "token %s of %s is good no more\n", t.GetId(), cli.Clean(display.Dash(t.GetName())))
+			}
+			return nil
+		},
+	}
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	return cmd
+}

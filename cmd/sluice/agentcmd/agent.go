@@ -1,0 +1,174 @@
+// Package agentcmd implements `sluice agent`, which runs a node's agent and probes its devices.
+package agentcmd
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/sluice-project/sluice/agent"
+	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/nvml"
+	"github.com/sluice-project/sluice/agent/device/serial"
+	"github.com/sluice-project/sluice/agent/device/sim"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/release"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/identity/enroll"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/payout"
+)
+
+func Command(a *command.App) *cobra.Command {
+	var conf agent.Config
+	var node, site, hall, rack, token, places string
+	var logs command.LogFlags
+	var simulate, miners, serialPorts, shares []string
+	var reach MinerFlags
+	var hotGPU, hotASIC int64
+	host, _ := os.Hostname()
+	cmd := &cobra.Command{
+		Use: "agent", Short: "Run the agent of one node", Args: cobra.NoArgs,
+		Long: "Run the agent of one node. It reports the node's devices and carries out the\n" +
+			"leader's plan. Workloads outlive the agent, and a new agent takes them over." + command.EnvironmentHelp,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := command.FlagsFromEnvironment(a, cmd); err != nil {
+				return err
+			}
+			log, err := logs.Logger(a.Err)
+			if err != nil {
+				return err
+			}
+			conf.Node, conf.Site, conf.Hall, conf.Rack = workload.NodeID(node), workload.SiteName(site), workload.HallName(hall), workload.RackName(rack)
+			conf.Log, conf.Version = log, release.Version()
+			if hotGPU < 0 || hotASIC < 0 {
+				return cli.Usagef("--hot-gpu and --hot-asic are degrees above freezing, or 0")
+			}
+			conf.HotGPU, conf.HotASIC = limitOf(hotGPU), limitOf(hotASIC)
+			if conf.PayoutKey != "" && conf.PayoutKey != agent.NoPayoutKey {
+				if err := payout.CheckKey(conf.PayoutKey); err != nil {
+					return &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "--payout-key: %w", err).Hint("%s", workload.NextOf(err))}
+				}
+			}
+			if conf.Shares, err = device.ParseCut(shares); err != nil {
+				return cli.Usagef("--gpu-shares: %v", err)
+			}
+			ports, err := ParsePorts(serialPorts)
+			if err != nil {
+				return err
+			}
+			conf.Drivers = RealDrivers(ports...)
+			if len(simulate) > 0 {
+				models, err := parseModels(simulate)
+				if err != nil {
+					return err
+				}
+				conf.Drivers = append(conf.Drivers, sim.New(sim.Config{Name: node, Models: models}))
+			}
+			where, err := readPlaces(places)
+			if err != nil {
+				return err
+			}
+			network, err := minerDrivers(miners, reach, netminer.Config{Log: log, Places: where, Memory: minerMemory(conf.DataDir)})
+			if err != nil {
+				return err
+			}
+			conf.Drivers = append(conf.Drivers, network...)
+			return RunAgent(cmd.Context(), conf, token)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&node, "node", host, "name of this node")
+	f.StringVar(&site, "site", "", "site of this node")
+	f.StringVar(&hall, "hall", "", "hall of the site")
+	f.StringVar(&rack, "rack", "", "rack of the hall")
+	f.StringVar(&conf.Address, "address", host, "host by which other nodes reach this one")
+	// Manual pages must not name the machine that generated them.
+	f.Lookup("node").DefValue, f.Lookup("address").DefValue = "this machine", "this machine"
+	agentDataDir(cmd, &conf.DataDir)
+	f.StringSliceVar(&conf.Servers, "servers", []string{"127.0.0.1:7070"}, "gRPC addresses of the scheduler's servers")
+	f.StringVar(&token, "join-token", "", "join token for the first start")
+	f.StringArrayVar(&simulate, "sim", nil, "simulated devices, as COUNTxMODEL, such as '4xRTX 3080'; repeat for more")
+	f.StringSliceVar(&shares, "gpu-shares", nil, "divide each GPU into this many shares for small jobs, or one GPU as UUID=NUMBER; 1 leaves it whole")
+	f.StringSliceVar(&miners, "miners", nil, "ASIC miners of this node, as addresses, ranges (10.0.1.0/24, 10.0.1.10-10.0.1.99) and CSV files; nothing else is looked at")
+	f.StringVar(&places, "miner-places", "", "CSV file of addresses or MACs with the hall, rack and place of each miner; without it they share this node's place")
+	reach.Add(cmd)
+	f.StringArrayVar(&serialPorts, "serial", nil, "port with hashing chips, as PATH[,model=bm1370][,chips=4]; repeat for more. USB miners are found without")
+	f.Int64Var(&hotGPU, "hot-gpu", 95, "degrees Celsius at which the agent stops all work of a GPU, jobs included, even without a leader; 0 = never. DeviceProfile.hottest stops only mining")
+	f.Int64Var(&hotASIC, "hot-asic", 105, "the same of an ASIC")
+	f.StringVar(&conf.PayoutKey, "payout-key", "", "public key that signs the miners' wallets; empty = the first key that a plan names, none = no signatures")
+	f.BoolVar(&conf.OwnAccounts, "own-accounts", true, "as root, run miners and jobs that name no user under accounts of their own")
+	careFlags(f, &conf.Care)
+	logs.Add(f)
+	cmd.AddCommand(agentDevices(a), agentImage(a), agentClear(a), agentProbe(a), agentCurtail(a), agentRelease(a), agentLocate(a), agentReboot(a), agentEmulate(a), agentSteer(a), agentPilot(a))
+	return cmd
+}
+
+// limitOf turns a flag's degrees into what the agent takes.
+func limitOf(celsius int64) int64 {
+	if celsius == 0 {
+		return -1
+	}
+	return celsius * 1000
+}
+
+// RunAgent enrols the node where it has no certificate, and runs its agent.
+func RunAgent(ctx context.Context, conf agent.Config, token string) error {
+	dir, err := filepath.Abs(conf.DataDir) // shims and workloads have other working directories
+	if err != nil {
+		return err
+	}
+	conf.DataDir = dir
+	home := filepath.Join(conf.DataDir, "identity")
+	cred, err := enroll.Node(ctx, conf.Servers, token, string(conf.Node), home)
+	if err != nil {
+		return err
+	}
+	if conf.SelfPath == "" {
+		if conf.SelfPath, err = os.Executable(); err != nil {
+			return err
+		}
+	}
+	conf.StartPath = starter(conf.SelfPath, conf.Log)
+	conf.Cluster = cred.Trust().Cluster
+	conf.VerifyPlan = identity.NewPlanVerifier(cred.Trust()).Verify
+	conf.TLS = func() (*tls.Config, error) { return identity.AgentTLS(cred), nil }
+	early := make(chan struct{}, 1)
+	conf.Trusts = func(wanted []byte) []byte {
+		own := cred.Digest()
+		if !bytes.Equal(own, wanted) {
+			select {
+			case early <- struct{}{}:
+			default:
+			}
+		}
+		return own
+	}
+	ag, err := agent.New(conf)
+	if err != nil {
+		return err
+	}
+	command.TellReady()
+	parts, ctx := errgroup.WithContext(ctx)
+	parts.Go(func() error { return ag.Run(ctx) })
+	parts.Go(func() error { return enroll.Renew(ctx, cred, early, conf.Servers, string(conf.Node), home, conf.Log) })
+	err = parts.Wait()
+	if errors.Is(err, context.Canceled) {
+		err = nil
+	}
+	return errors.Join(err, ag.Close())
+}
+
+// RealDrivers lists the drivers for hardware. What this program can drive can
+// be read here.
+func RealDrivers(ports ...serial.PortSpec) []device.Driver {
+	return []device.Driver{nvml.New(nvml.Config{}), serial.New(serial.Config{Ports: ports})}
+}

@@ -1,0 +1,88 @@
+package agentcmd
+
+import (
+	"context"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/places"
+	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// namedMiners are the addresses that a person has given.
+type namedMiners struct {
+	all      []netip.Addr
+	expected []netip.Addr // written out one by one
+	places   netminer.Places
+}
+
+// readMiners reads addresses, ranges, and files with a line for each machine.
+func readMiners(args []string) (n namedMiners, err error) {
+	var words []string
+	for _, arg := range args {
+		if !IsTable(arg) {
+			words = append(words, arg)
+			continue
+		}
+		list, err := readPlaces(arg)
+		if err != nil {
+			return n, err
+		}
+		if len(list.ByAddress) == 0 {
+			return n, workload.Errorf(workload.Invalid, "%s names no address", arg).Hint("add a column of addresses; a list of MACs goes to --miner-places, beside a range")
+		}
+		for addr := range list.ByAddress { // Targets sorts them
+			words = append(words, addr.String())
+		}
+		n.places = n.places.With(list)
+	}
+	n.expected = netminer.Expected(words...)
+	n.all, err = netminer.Targets(words...)
+	return n, err
+}
+
+// IsTable reports whether an argument names a file of machines.
+func IsTable(arg string) bool {
+	return slices.Contains([]string{".csv", ".tsv", ".txt", ".xlsx"}, strings.ToLower(filepath.Ext(arg)))
+}
+
+// scan identifies the addresses, in their order. One that is expected and silent is found with an
+// error; silence within a range is no news.
+func (n namedMiners) scan(ctx context.Context, ports netminer.Ports) (found []netminer.Found, err error) {
+	answered := map[netip.Addr]bool{}
+	err = netminer.Scan(ctx, n.all, ports, func(f netminer.Found) { found, answered[f.Addr] = append(found, f), true })
+	for _, addr := range n.expected {
+		if !answered[addr] {
+			found = append(found, netminer.Found{Addr: addr, Err: workload.Errorf(workload.Unavailable, "nothing answers")})
+		}
+	}
+	slices.SortFunc(found, func(x, y netminer.Found) int { return x.Addr.Compare(y.Addr) })
+	return found, err
+}
+
+func (n namedMiners) expects(addr netip.Addr) bool {
+	_, is := slices.BinarySearchFunc(n.expected, addr, netip.Addr.Compare)
+	return is
+}
+
+// readPlaces reads which miner stands where, from a table with a line for each.
+func readPlaces(file string) (p netminer.Places, err error) {
+	if file == "" {
+		return p, nil
+	}
+	data, err := os.ReadFile(file)
+	if err != nil {
+		return p, workload.Errorf(workload.Invalid, "places: %w", err)
+	}
+	name := filepath.Base(file)
+	rows, lines, err := feed.Rows(name, data)
+	if err != nil {
+		return p, err
+	}
+	return places.Parse(name, rows, lines)
+}

@@ -1,0 +1,35 @@
+package agentcmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+)
+
+// agentProbe looks at hardware without a scheduler.
+func agentProbe(a *command.App) *cobra.Command {
+	var miners probeFlags
+	var port string
+	cmd := &cobra.Command{
+		Use: "probe [ADDRESS|RANGE|FILE...]", Short: "Identify miners on the network, or read recorded replies",
+		Long: "Identify miners on the network and show their figures. The command changes\n" +
+			"nothing, and asks only the given addresses. With --replay it reads recorded\n" +
+			"replies of any kind instead. With --serial it starts and describes a chain of\n" +
+			"hashing chips.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if port != "" {
+				if len(args) > 0 {
+					return cli.Usagef("--serial looks at one port; give it alone")
+				}
+				return probeSerial(cmd.Context(), a, port, a.View.Format)
+			}
+			return probeMiners(cmd.Context(), a, args, miners)
+		},
+	}
+	miners.add(cmd)
+	cmd.Flags().StringVar(&port, "serial", "", "port with hashing chips, as PATH[,model=bm1370][,chips=4]")
+	a.AddViewFlags(cmd)
+	cmd.PersistentPreRunE = func(*cobra.Command, []string) error { return a.CheckView() }
+	return cmd
+}

@@ -1,0 +1,301 @@
+package agentcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Probed is the answer about one device: what it said, and what the agent
+// would make of it.
+type Probed struct {
+	Address string             `json:"address,omitempty"`
+	File    string             `json:"file,omitempty"`
+	Found   *netminer.Identity `json:"found,omitempty"`
+	Device  *workload.Device   `json:"device,omitempty"`
+	Sample  *workload.Sample   `json:"sample,omitempty"`
+	Report  *netminer.Report   `json:"report,omitempty"`
+	Control bool               `json:"control"` // Sluice can steer this family
+	Error   string             `json:"error,omitempty"`
+	// Unused is what of its replies nobody here knows, as newer firmware tells more.
+	Unused []netminer.Unused `json:"unused,omitempty"`
+
+	Silent bool `json:"-"` // it was named, and nothing answers
+}
+
+// MinerFlags are how miners are reached.
+type MinerFlags struct{ Ports, Logins string }
+
+func (m *MinerFlags) Add(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&m.Ports, "miner-ports", "", "ports of the cgminer API, HTTP, HTTPS and btminer API 3; default 4028,80,443,4433")
+	f.StringVar(&m.Logins, "miner-logins", "", "file of lines \"FAMILY|ADDRESS|RANGE USER PASSWORD\"; without it miners are only read")
+}
+
+func (m *MinerFlags) Parse() (netminer.Ports, netminer.Logins, error) {
+	ports, err := netminer.ParsePorts(m.Ports)
+	if err != nil || m.Logins == "" {
+		return ports, nil, err
+	}
+	info, err := os.Stat(m.Logins)
+	if err != nil {
+		return ports, nil, workload.Errorf(workload.Invalid, "logins: %w", err)
+	}
+	if info.Mode().Perm()&0o077 != 0 {
+		return ports, nil, workload.Errorf(workload.Denied, "%s can be read by others", m.Logins).Hint("chmod 600 %s", m.Logins)
+	}
+	text, err := os.ReadFile(m.Logins)
+	if err != nil {
+		return ports, nil, workload.Errorf(workload.Invalid, "logins: %w", err)
+	}
+	logins, err := netminer.ParseLogins(string(text))
+	if err != nil {
+		return ports, nil, workload.Errorf(workload.Invalid, "%s: %w", m.Logins, err)
+	}
+	return ports, logins, nil
+}
+
+// probeFlags are what is asked of miners.
+type probeFlags struct {
+	MinerFlags
+	replay      []string
+	one, models bool
+}
+
+func (p *probeFlags) add(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringArrayVar(&p.replay, "replay", nil, "recorded reply to read instead, - for standard input; repeat for more")
+	f.BoolVar(&p.one, "one", false, "all recorded replies are of one device")
+	f.BoolVar(&p.models, "models", false, "list the families of miners, with their readings and controls")
+	p.MinerFlags.Add(cmd)
+}
+
+func probeMiners(ctx context.Context, a *command.App, args []string, p probeFlags) error {
+	switch {
+	case p.models:
+		return showAbilities(a)
+	case len(p.replay) > 0 && len(args) > 0:
+		return cli.Usagef("give addresses or --replay, not both")
+	case len(p.replay) > 0:
+		return showProbed(a, probeFiles(a, p.replay, p.one))
+	case len(args) == 0:
+		return cli.Usagef("nothing to probe").Hint("give an address, a CIDR range or --replay FILE")
+	}
+	ports, logins, err := p.Parse()
+	if err != nil {
+		return err
+	}
+	list, err := ProbeAddresses(ctx, args, ports, logins)
+	if err != nil {
+		return err
+	}
+	return showProbed(a, list)
+}
+
+func readRecording(a *command.App, file string) ([]byte, error) {
+	if file == "-" {
+		return io.ReadAll(io.LimitReader(a.In, lenient.MaxBytes+1))
+	}
+	return os.ReadFile(file)
+}
+
+func probeFiles(a *command.App, files []string, one bool) []Probed {
+	var list []Probed
+	var bodies [][]byte
+	for _, file := range files {
+		body, err := readRecording(a, file)
+		if err != nil {
+			list = append(list, Probed{File: file, Error: err.Error()})
+			continue
+		}
+		if bodies = append(bodies, body); !one {
+			list = append(list, probedReport(Probed{File: file}, "", body))
+		}
+	}
+	if one && len(bodies) > 0 {
+		list = append(list, probedReport(Probed{File: strings.Join(files, " ")}, "", bodies...))
+	}
+	return list
+}
+
+func probedReport(p Probed, address string, bodies ...[]byte) Probed {
+	r, unused, err := netminer.Examine(bodies...)
+	if err != nil {
+		p.Error = err.Error()
+		return p
+	}
+	p.Unused = unused
+	return p.tell(r, address, 0)
+}
+
+func (p Probed) tell(r netminer.Report, address string, at workload.Instant) Probed {
+	device, sample := r.Device(address), r.Sample(at)
+	p.Report, p.Device, p.Sample, p.Control = &r, &device, &sample, r.Family.Controllable()
+	return p
+}
+
+func ProbeAddresses(ctx context.Context, args []string, ports netminer.Ports, logins netminer.Logins) ([]Probed, error) {
+	named, err := readMiners(args)
+	if err != nil {
+		return nil, err
+	}
+	found, err := named.scan(ctx, ports)
+	if err != nil {
+		return nil, err
+	}
+	silent := 0
+	list := make([]Probed, len(found))
+	for i, f := range found {
+		list[i] = Probed{Address: f.Addr.String()}
+		if f.Err != nil {
+			if list[i].Error, list[i].Silent = f.Err.Error(), workload.KindOf(f.Err) == workload.Unavailable; list[i].Silent {
+				silent++
+			}
+			continue
+		}
+		list[i].Found = &f.Identity
+		r, unused, err := netminer.NewMiner(f.Addr.String(), ports, f.Identity, logins.For(f.Addr, f.Family)).Examine(ctx)
+		if err != nil {
+			list[i].Error = err.Error()
+			continue
+		}
+		list[i].Unused = unused
+		list[i] = list[i].tell(r, f.Addr.String(), workload.Instant(time.Now().UnixMilli()))
+	}
+	if len(list) == silent {
+		return nil, workload.Errorf(workload.NotFound, "nothing answers at %s", strings.Join(args, ", "))
+	}
+	return list, nil
+}
+
+func showProbed(a *command.App, list []Probed) error {
+	var err error
+	if !a.ForPeople() {
+		err = showRecords(a, list, len(list) == 1, probedColumns)
+	} else {
+		err = probedTable(a, list)
+	}
+	silent := 0
+	for _, p := range list {
+		if p.Silent {
+			silent++
+		}
+		if err == nil && p.Error != "" && len(list) == 1 {
+			return workload.Errorf(workload.Invalid, "%s: %s", cmp.Or(p.Address, p.File), p.Error)
+		}
+	}
+	if err == nil && silent > 0 {
+		return workload.Errorf(workload.Unavailable, "%d of %d addresses do not answer", silent, len(list))
+	}
+	return err
+}
+
+func probedTable(a *command.App, list []Probed) error {
+	w := tabwriter.NewWriter(a.Out, 0, 8, 2, ' ', 0)
+	fmt.Fprintln(w, "WHERE\tFAMILY\tMODEL\tFIRMWARE\tSTATE\tHASHRATE\tWATTS\tTEMP\tERRORS\tCONTROL")
+	for _, p := range list {
+		where := cmp.Or(p.Address, p.File)
+		if p.Report == nil {
+			fmt.Fprintf(w, "%s\t%s\n", where, p.Error)
+			continue
+		}
+		r := p.Report
+		hash, watts, temp, control := "-", "-", "-", "no"
+		if r.Hashrate != nil {
+			if hash = workload.FormatHashrate(r.Hashrate.Milli); strings.Contains(r.Hashrate.Unit, "Sol") {
+				hash = strings.Replace(hash, "H/s", "Sol/s", 1)
+			}
+		}
+		if r.Power != nil {
+			watts = fmt.Sprint(r.Power.Watts)
+			if r.Power.Estimated {
+				watts = "~" + watts
+			}
+		}
+		if t, ok := r.Hottest(); ok {
+			temp = fmt.Sprintf("%d.%d", t/1000, t%1000/100)
+		}
+		if p.Control {
+			control = "yes"
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%d\t%s\n", where, r.Family, cmp.Or(r.Model, "-"), strings.TrimSpace(r.Firmware+" "+r.Version), cmp.Or(string(r.State), "-"), hash, watts, temp, len(r.Errors), control)
+	}
+	if err := w.Flush(); err != nil {
+		return err
+	}
+	for _, p := range list {
+		if p.Report == nil {
+			continue
+		}
+		for _, x := range p.Report.Warnings {
+			fmt.Fprintf(a.Err, "%s: %s %s: %s\n", cmp.Or(p.Address, p.File), x.Field, x.Value, x.Reason)
+		}
+	}
+	return unusedTable(a, list)
+}
+
+// unusedTable lists what was not used of the replies, once for all that tell it: what an
+// operator sends who has newer firmware than Sluice knows.
+func unusedTable(a *command.App, list []Probed) error {
+	type told struct {
+		netminer.Unused
+		where  string
+		others int
+	}
+	var all []told
+	at := map[string]int{}
+	for _, p := range list {
+		for _, u := range p.Unused {
+			where := string(p.Report.Family) + " " + u.Key
+			if i, known := at[where]; known {
+				all[i].others++
+				continue
+			}
+			at[where] = len(all)
+			all = append(all, told{u, cmp.Or(p.Address, p.File), 0})
+		}
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	fmt.Fprintln(a.Out)
+	w := tabwriter.NewWriter(a.Out, 0, 8, 2, ' ', 0)
+	fmt.Fprintln(w, "NOT USED\tVALUE\tWHERE")
+	for _, t := range all {
+		key, where := t.Key, t.where
+		if t.More > 0 {
+			key += fmt.Sprintf(" (and %d alike)", t.More)
+		}
+		if t.others > 0 {
+			where += fmt.Sprintf(" and %d more", t.others)
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\n", key, t.Value, where)
+	}
+	return w.Flush()
+}
+
+func showAbilities(a *command.App) error {
+	if !a.ForPeople() {
+		return showRecords(a, netminer.Abilities(), false, abilityColumns)
+	}
+	w := tabwriter.NewWriter(a.Out, 0, 8, 2, ' ', 0)
+	fmt.Fprintln(w, "FAMILY\tMAKE\tFIRMWARE\tREAD\tSLEEP\tPOWER\tPOOLS\tBY HAND\tLOGIN")
+	dash := func(s string) string { return cmp.Or(s, "-") }
+	for _, x := range netminer.Abilities() {
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", x.Family, x.Make, x.Firmware, x.Read, dash(x.Sleep), dash(x.Power), dash(x.Pools), dash(x.Actions), dash(x.Login))
+	}
+	return w.Flush()
+}

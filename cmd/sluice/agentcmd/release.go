@@ -1,0 +1,38 @@
+package agentcmd
+
+import (
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+)
+
+// agentRelease hands miners back to whoever had them before.
+func agentRelease(a *command.App) *cobra.Command {
+	var dir string
+	var asleep bool
+	var flags waitFlags
+	cmd := &cobra.Command{
+		Use: "release ADDRESS|RANGE|FILE...", Short: "Give miners back the pools and settings that they had before Sluice",
+		Long: "Wake every miner at the given addresses, and restore its original pools, power\n" +
+			"target and mode. This machine's agent saved them when it took the miner over.\n" +
+			"Those pools may pay somebody else. Stop the agent first, or take the miners out of\n" +
+			"its --miners.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			memory := minerMemory(dir)
+			return orderMiners(cmd.Context(), a, args, flags, memory, func(ctx context.Context, list []*netminer.Miner, watch netminer.Watch) ([]netminer.Result, error) {
+				if err := memory.Unwatched(list); err != nil {
+					return nil, err
+				}
+				return netminer.Release(ctx, list, asleep, watch, flags.parallel), nil
+			})
+		},
+	}
+	agentDataDir(cmd, &dir)
+	cmd.Flags().BoolVar(&asleep, "asleep", false, "leave them asleep")
+	flags.add(cmd, 10*time.Minute)
+	return cmd
+}

@@ -1,0 +1,103 @@
+package agentcmd
+
+import (
+	"cmp"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/minerapi"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// agentSteer is the workload of a grant on an ASIC that mines by itself. A
+// Miner document for `devices: [netminer]` names it as its program. Agents have
+// their pilot do the same for many devices at once.
+func agentSteer(a *command.App) *cobra.Command {
+	var o steerFlags
+	cmd := &cobra.Command{
+		Use: "steer", Short: "Have an ASIC mine for a pool, and sleep at the end", Args: cobra.NoArgs, Hidden: true,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			s, err := o.steer(a)
+			if err != nil {
+				return err
+			}
+			return s.Run(cmd.Context())
+		},
+	}
+	o.add(cmd.Flags())
+	return cmd
+}
+
+// steerFlags are the order of one device, as a Miner document makes it.
+type steerFlags struct {
+	pools                   []string
+	worker, password, level string
+	with                    netminer.Steer
+}
+
+func (o *steerFlags) add(f *pflag.FlagSet) {
+	f.StringArrayVar(&o.pools, "pool", nil, "pool to mine for; repeat for more, in order of preference")
+	f.StringVar(&o.worker, "worker", "", "user at the pool")
+	f.StringVar(&o.password, "password", "x", "password at the pool")
+	f.Int64Var(&o.with.Power, "power", 0, "power target in watts; 0 leaves it")
+	f.StringVar(&o.with.API, "api", "", "loopback address of the statistics API; its token comes from "+minerapi.TokenEnv)
+	f.DurationVar(&o.with.Every, "every", 15*time.Second, "how often the device is looked at")
+	f.DurationVar(&o.with.Watch.Within, "settle", 10*time.Minute, "how long the device may take to obey")
+	f.StringVar(&o.level, "log-level", "info", "debug, info, warn or error")
+}
+
+// steer makes of the flags what steers the device that the environment names.
+func (o *steerFlags) steer(a *command.App) (*netminer.Steer, error) {
+	s := &o.with
+	var err error
+	if s.Log, err = command.Logger(a.Err, o.level); err != nil {
+		return nil, err
+	}
+	if s.Miner, err = netminer.FromEnvironment(a.Env); err != nil {
+		return nil, err
+	}
+	if len(o.pools) == 0 || o.worker == "" {
+		return nil, workload.Errorf(workload.Invalid, "a miner without pool and worker would keep mining for its previous pool").Hint("give --pool and --worker")
+	}
+	for url := range strings.SplitSeq(strings.Join(o.pools, ","), ",") {
+		_, address, _ := strings.Cut(url, "://")
+		address, _, _ = strings.Cut(cmp.Or(address, url), "/")
+		if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" || strings.ContainsAny(url, " \t") {
+			return nil, workload.Errorf(workload.Invalid, "--pool %q is no address of a pool", url).Hint("write stratum+tcp://HOST:PORT")
+		}
+		if p := (netminer.PoolSetting{URL: url, User: o.worker, Password: o.password}); !slices.Contains(s.Pools, p) {
+			s.Pools = append(s.Pools, p)
+		}
+	}
+	if file := a.Env(device.EnvRelief); file != "" {
+		s.Relieved = func() bool { _, err := os.Stat(file); return err == nil }
+	}
+	s.Token = a.Env(minerapi.TokenEnv)
+	return s, nil
+}
+
+// minerDrivers are the drivers of the miners that an agent shall look after.
+func minerDrivers(targets []string, flags MinerFlags, config netminer.Config) ([]device.Driver, error) {
+	if len(targets) == 0 {
+		return nil, nil
+	}
+	named, err := readMiners(targets)
+	if err != nil {
+		return nil, err
+	}
+	config.Targets, config.Expected = named.all, named.expected
+	config.Places = named.places.With(config.Places)
+	if config.Ports, config.Logins, err = flags.Parse(); err != nil {
+		return nil, err
+	}
+	return netminer.Start(config).Drivers(), nil
+}

@@ -1,0 +1,165 @@
+package clustercmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+)
+
+func authorityVerb(a *command.App) *cobra.Command {
+	var pem bool
+	cmd := &cobra.Command{
+		Use:   "authority",
+		Short: "Show the cluster's certificate authority, or replace it without stopping anything",
+		Long: "Show the authority that certifies servers, nodes and the keys that sign plans. To\n" +
+			"replace it, first run `replace`: all machines then trust the next authority beside\n" +
+			"the old one. Give every client the file that --pem prints. Then run `switch`: the\n" +
+			"next authority renews all certificates. The old authority is dropped once nobody\n" +
+			"needs it.\n\n" +
+			"Every server has the authority's key, until `keep` limits it to some servers.",
+		Args: command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			r, err := c.GetAuthority(cmd.Context(), &sluicev1.GetAuthorityRequest{})
+			if err != nil {
+				return err
+			}
+			if pem {
+				_, err := fmt.Fprint(a.Out, r.GetCertificates())
+				return err
+			}
+			return showAuthority(a, r)
+		},
+	}
+	cmd.Flags().BoolVar(&pem, "pem", false, "print the certificates, as --cacert takes them, and nothing else")
+	cmd.AddCommand(authorityStepVerb(a, false), authorityStepVerb(a, true), authorityKeepVerb(a))
+	return cmd
+}
+
+func authorityKeepVerb(a *command.App) *cobra.Command {
+	var yes, everywhere bool
+	cmd := &cobra.Command{
+		Use:   "keep SERVER...",
+		Short: "Choose the servers that keep the authority's key; the others delete it",
+		Long: "Choose the servers that keep the authority's key. The other servers delete their\n" +
+			"copies once the chosen servers have it, and then ask those to sign. Machines can\n" +
+			"join and renew certificates while one chosen server runs. Existing certificates\n" +
+			"last for days without one. Choose two servers, and keep a copy of ca/ca.key in a\n" +
+			"safe place.",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if everywhere == (len(args) > 0) {
+				return cli.Usagef("%s: name servers, or give --everywhere", cmd.CommandPath()).Hint("sluice cluster members")
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			question := "Take the authority's key off all servers but " + cli.Clean(strings.Join(args, ", ")) + "?"
+			if everywhere {
+				question = "Give the authority's key to every server?"
+			}
+			c, err := a.Agreed(cmd.Context(), yes, question)
+			if err != nil {
+				return err
+			}
+			defer c.Close()
+			r, err := c.KeepAuthority(cmd.Context(), &sluicev1.KeepAuthorityRequest{Servers: args})
+			if err != nil {
+				return err
+			}
+			return showAuthority(a, r)
+		},
+	}
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().BoolVar(&everywhere, "everywhere", false, "every server keeps the key, including servers that join later")
+	return cmd
+}
+
+// authorityStepVerb is replace, or switch.
+func authorityStepVerb(a *command.App, change bool) *cobra.Command {
+	var yes, force bool
+	cmd := &cobra.Command{
+		Use:   "replace",
+		Short: "Create the next authority, which all machines trust beside the current one",
+		Args:  command.Arguments(),
+	}
+	question := "Make another authority for this cluster?"
+	if change {
+		cmd.Use, cmd.Short = "switch", "Switch to the next authority, and drop the old one once no machine needs it"
+		question = "Renew all certificates by the next authority? Every client needs the new file: sluice cluster authority --pem"
+		cmd.Flags().BoolVar(&force, "force", false, "switch even if some machines do not know the next authority; they must enrol again")
+	}
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		c, err := a.Agreed(cmd.Context(), yes, question)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		r, err := c.ReplaceAuthority(cmd.Context(), &sluicev1.ReplaceAuthorityRequest{Switch: change, Force: force})
+		if err != nil {
+			return err
+		}
+		return showAuthority(a, r)
+	}
+	return cmd
+}
+
+// authorityWords say what became of the next authority.
+var authorityWords = map[string]string{
+	"none":    "the first one; it was never replaced",
+	"trusted": "another one is trusted beside it, and issues after: sluice cluster authority switch",
+	"used":    "a new one issues; the old one is dropped when nobody needs it",
+	"dropped": "a new one; the old one is trusted no more",
+}
+
+func showAuthority(a *command.App, r *sluicev1.Authority) error {
+	return output.ShowOne(&a.Printer, r, (*sluicev1.Authority).GetStep, func(r *sluicev1.Authority) {
+		l := &output.Lines{Printer: &a.Printer}
+		l.Add("authority", "%s", authorityWords[r.GetStep()])
+		if r.GetSinceMs() != 0 {
+			l.Add("since", "%s", a.At(r.GetSinceMs()))
+		}
+		l.Add("good until", "%s", a.At(r.GetUntilMs()))
+		if holders := r.GetHolders(); len(holders) > 0 {
+			l.Add("its key", "on %s%s", cli.Clean(strings.Join(holders, ", ")), keyOnItsWay(r))
+		}
+		if waits := r.GetWaits(); len(waits) > 0 {
+			l.Add("not there yet", "%s", cli.Clean(strings.Join(waits, ", ")))
+		}
+		l.Print()
+	})
+}
+
+// keyOnItsWay tells what has yet to happen with the key.
+func keyOnItsWay(r *sluicev1.Authority) string {
+	var lack, drop []string
+	for _, id := range r.GetKeepers() {
+		if !slices.Contains(r.GetHolders(), id) {
+			lack = append(lack, id)
+		}
+	}
+	for _, id := range r.GetHolders() {
+		if len(r.GetKeepers()) > 0 && !slices.Contains(r.GetKeepers(), id) {
+			drop = append(drop, id)
+		}
+	}
+	switch {
+	case len(lack) > 0 && len(drop) > 0:
+		return cli.Clean(fmt.Sprintf("; taken off %s once %s has it", strings.Join(drop, ", "), strings.Join(lack, " and ")))
+	case len(lack) > 0:
+		return cli.Clean("; not heard from " + strings.Join(lack, ", "))
+	case len(drop) > 0:
+		return cli.Clean("; being taken off " + strings.Join(drop, ", "))
+	}
+	return ""
+}

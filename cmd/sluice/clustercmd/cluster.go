@@ -1,0 +1,245 @@
+// Package clustercmd implements `sluice cluster`, which sets up, backs up and repairs the servers.
+package clustercmd
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/doctor"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func Command(a *command.App) *cobra.Command {
+	return a.Operator(command.Noun("cluster", "Set up servers and look after them: members, leadership, freeze, backups",
+		clusterInitVerb(a), clusterJoinVerb(a), clusterStatusVerb(a), clusterMembersVerb(a), clusterTransferVerb(a), clusterRemoveVerb(a), clusterMoveVerb(a), clusterRecoverVerb(a), clusterRaiseVerb(a), clusterFreezeVerb(a), clusterThawVerb(a), snapshotVerb(a), authorityVerb(a)))
+}
+
+func clusterStatusVerb(a *command.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "status",
+		Short: "Show the leader, each server's progress and whether decisions are frozen",
+		Long:  "Show the leader, each server's progress and whether decisions are frozen.\n\nExits 6 if no server leads.",
+		Args:  command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			m, err := a.Members(cmd.Context())
+			if err != nil {
+				return err
+			}
+			err = output.ShowOne(&a.Printer, m, func(m *sluicev1.GetMembersResponse) string { return m.GetCluster() }, func(m *sluicev1.GetMembersResponse) {
+				l := &output.Lines{Printer: &a.Printer}
+				l.Add("cluster", "%s  log %d", m.GetCluster(), m.GetCommitIndex())
+				if m.GetLeader() == "" {
+					l.Add("leader", "none, as %s knows", m.GetSelf())
+				} else {
+					l.Add("leader", "%s in term %d", m.GetLeader(), m.GetTerm())
+				}
+				up, voters := doctor.Quorum(m)
+				l.Add("voters", "%d of %d can be reached, %d must agree", up, voters, voters/2+1)
+				if m.GetFrozen() {
+					l.Add("frozen", "by Override/%s: %s", m.GetFrozenBy(), m.GetFrozenBecause())
+				}
+				if text, next := doctor.Unraised(m); text != "" {
+					l.Add("commands", "%s; next: %s", text, next)
+				}
+				if on := keyHolders(m); on != "" {
+					l.Add("authority", "its key is on %s alone", on)
+				}
+				for _, s := range m.GetMembers() {
+					if s.GetTrouble() != "" {
+						l.Add(s.GetId(), "%s", s.GetTrouble())
+					}
+				}
+				l.Print()
+				fmt.Fprintln(a.Out)
+				_ = memberList(a).Show(&a.Printer, m.GetMembers())
+			})
+			if err == nil && m.GetLeader() == "" {
+				return &cli.Exit{Code: cli.ExitUnreachable}
+			}
+			return err
+		},
+	}
+}
+
+// keyHolders names the servers with the authority's key; empty where all that answer have it.
+func keyHolders(m *sluicev1.GetMembersResponse) string {
+	var on []string
+	without := false
+	for _, s := range m.GetMembers() {
+		switch {
+		case s.GetKeyless():
+			without = true
+		case doctor.Answers(s):
+			on = append(on, s.GetId())
+		}
+	}
+	if !without {
+		return ""
+	}
+	return cmp.Or(strings.Join(on, ", "), "servers that do not answer")
+}
+
+func clusterMembersVerb(a *command.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "members",
+		Aliases: []string{"ls", "list"},
+		Short:   "List servers: state, vote, version, lag",
+		Args:    command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			m, err := a.Members(cmd.Context())
+			if err != nil {
+				return err
+			}
+			return memberList(a).Show(&a.Printer, m.GetMembers())
+		},
+	}
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+func memberList(a *command.App) output.List[*sluicev1.Member] {
+	type member = *sluicev1.Member
+	heard := func(text func(member) string) func(member) string { // what only an answer tells
+		return func(m member) string {
+			if m.GetState() == "unreachable" {
+				return display.Unknown
+			}
+			return text(m)
+		}
+	}
+	return output.List[member]{
+		Noun: "servers",
+		Name: member.GetId,
+		Columns: []output.Column[member]{
+			{Name: "id", Head: "ID", Cell: member.GetId},
+			{Name: "state", Head: "STATE", Cell: member.GetState, Colour: func(m member) output.Colour { return output.UseColour(m.GetState()) }},
+			{Name: "voter", Head: "VOTES", Cell: func(m member) string { return yesNo(m.GetVoter()) }, Raw: func(m member) string { return strconv.FormatBool(m.GetVoter()) }},
+			{Name: "address", Head: "ADDRESS", Cell: func(m member) string { return display.Dash(m.GetGrpcAddress()) }, Raw: member.GetGrpcAddress},
+			{Name: "version", Head: "VERSION", Cell: func(m member) string { return display.Dash(m.GetVersion()) }, Raw: member.GetVersion},
+			{Name: "commands", Head: "COMMANDS", Wide: true, Num: func(m member) int64 { return int64(m.GetCommands()) }, Cell: heard(func(m member) string { return strconv.Itoa(int(m.GetCommands())) })},
+			{Name: "behind", Head: "BEHIND", Num: func(m member) int64 { return int64(m.GetBehind()) }, Cell: heard(func(m member) string { return strconv.FormatUint(m.GetBehind(), 10) })},
+			{Name: "applied", Head: "APPLIED", Wide: true, Num: func(m member) int64 { return int64(m.GetAppliedIndex()) }, Cell: heard(func(m member) string { return strconv.FormatUint(m.GetAppliedIndex(), 10) })},
+			{Name: "last", Head: "LAST", Wide: true, Num: func(m member) int64 { return int64(m.GetLastIndex()) }, Cell: heard(func(m member) string { return strconv.FormatUint(m.GetLastIndex(), 10) })},
+			{Name: "term", Head: "TERM", Wide: true, Num: func(m member) int64 { return int64(m.GetTerm()) }, Cell: heard(func(m member) string { return strconv.FormatUint(m.GetTerm(), 10) })},
+			{Name: "raft", Head: "RAFT", Wide: true, Cell: member.GetRaftAddress},
+			{Name: "clock", Head: "CLOCK ms", Wide: true, Num: member.GetClockMs, Cell: heard(func(m member) string { return fmt.Sprintf("%+d", m.GetClockMs()) })},
+			{Name: "disk", Head: "DISK FREE", CSV: "disk_free_bytes", Wide: true, Num: member.GetDiskFree, Cell: func(m member) string { return display.BytesWords(m.GetDiskFree()) }},
+		},
+	}
+}
+
+func yesNo(is bool) string {
+	if is {
+		return "yes"
+	}
+	return "no"
+}
+
+func clusterTransferVerb(a *command.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "transfer [SERVER]",
+		Short: "Hand leadership to a server, by default the most current",
+		Args: func(cmd *cobra.Command, args []string) error {
+			return command.Arguments([]string{"SERVER"}[:min(len(args), 1)]...)(cmd, args)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			r, err := c.TransferLeadership(cmd.Context(), &sluicev1.TransferLeadershipRequest{Server: strings.Join(args, "")})
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, r, (*sluicev1.TransferLeadershipResponse).GetLeader, func(r *sluicev1.TransferLeadershipResponse) {
+				if r.GetFrom() == r.GetLeader() {
+					fmt.Fprintf(a.Out, "%s leads already\n", r.GetLeader())
+					return
+				}
+				fmt.Fprintf(a.Out, "%s leads in term %d, handed over by %s in %s\n", r.GetLeader(), r.GetTerm(), r.GetFrom(), display.Span(r.GetMilliseconds()))
+			})
+		},
+	}
+}
+
+func clusterRemoveVerb(a *command.App) *cobra.Command {
+	var yes, force bool
+	cmd := &cobra.Command{
+		Use:   "remove SERVER",
+		Short: "Take a server out of the group for good",
+		Long: "Remove a server for good, because it is lost or has lost its disk. A removed\n" +
+			"server ends, and can return only with an empty data directory. It also leaves the\n" +
+			"cluster's own etcd. To remove the leader, transfer leadership first. The command\n" +
+			"is refused unless a majority of the remaining servers is reachable.",
+		Args: command.Arguments("SERVER"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.Agreed(cmd.Context(), yes, fmt.Sprintf("Remove server %s from the group?", cli.Clean(args[0])))
+			if err != nil {
+				return err
+			}
+			defer c.Close()
+			r, err := c.RemoveServer(cmd.Context(), &sluicev1.RemoveServerRequest{Server: args[0], Force: force})
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, r, (*sluicev1.RemoveServerResponse).GetServer, func(r *sluicev1.RemoveServerResponse) {
+				fmt.Fprintf(a.Out, "removed %s; the group is %s\n", r.GetServer(), strings.Join(r.GetMembers(), ", "))
+			})
+		},
+	}
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().BoolVar(&force, "force", false, "remove it even if too few other servers are reachable")
+	return cmd
+}
+
+// freezeName is the Override that freeze writes and thaw takes away.
+const freezeName = "cluster-freeze"
+
+func clusterFreezeVerb(a *command.App) *cobra.Command {
+	var o policycmd.OrderFlags
+	cmd := &cobra.Command{
+		Use:   "freeze --reason TEXT",
+		Short: "Stop new decisions: running work continues, and nothing moves or starts",
+		Long: "Stop new decisions: running work goes on, nothing is moved, stopped or started.\n" +
+			"Agents keep bans, caps and thermal limits by themselves. It is a policy document,\n" +
+			"Override/" + freezeName + "; without --for it lasts until thaw.",
+		Args: command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if o.Reason == "" {
+				return cli.Usagef("%s: --reason is missing", cmd.CommandPath()).Hint("later readers need the reason")
+			}
+			o.Yes = true
+			return policycmd.Order(cmd.Context(), a, "freeze", []policycmd.Override{{Name: freezeName, Rule: "freeze: true\n"}}, o, "")
+		},
+	}
+	o.Add(cmd, "thaw")
+	return cmd
+}
+
+func clusterThawVerb(a *command.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "thaw",
+		Short: "Resume decisions after a freeze",
+		Args:  command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			m, err := a.Members(cmd.Context())
+			if err != nil {
+				return err
+			}
+			if !m.GetFrozen() {
+				return workload.Errorf(workload.NotFound, "the cluster is not frozen").Hint("sluice cluster status")
+			}
+			return policycmd.TakeBack(cmd.Context(), a, []string{m.GetFrozenBy()}, policycmd.ApplyOptions{Yes: true, Comment: "thaw"}, "")
+		},
+	}
+}

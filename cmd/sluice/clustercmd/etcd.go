@@ -1,0 +1,61 @@
+package clustercmd
+
+import (
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/setup"
+)
+
+// ownEtcd is the word for an etcd that is set up beside the servers.
+const ownEtcd = "own"
+
+// etcdFlags say which etcd keeps the policy.
+type etcdFlags struct {
+	at, cacert, cert, key string
+}
+
+func (e *etcdFlags) add(f *pflag.FlagSet) {
+	f.StringVar(&e.cacert, "etcd-cacert", "", "CA certificate of an etcd that is there already")
+	f.StringVar(&e.cert, "etcd-cert", "", "client certificate for it")
+	f.StringVar(&e.key, "etcd-key", "", "key of that certificate")
+}
+
+func (e *etcdFlags) check() error {
+	if e.at == ownEtcd {
+		if e.cacert+e.cert+e.key != "" {
+			return cli.Usagef("certificates are for an etcd that is there already: name it with --etcd https://HOST:2379")
+		}
+		return nil
+	}
+	for url := range strings.SplitSeq(e.at, ",") {
+		if !strings.HasPrefix(url, "https://") && !strings.HasPrefix(url, "http://") {
+			return cli.Usagef("--etcd %q is neither %s nor an address like https://HOST:2379", cli.Clean(url), ownEtcd)
+		}
+	}
+	return nil
+}
+
+// String repeats the flags for another machine.
+func (e etcdFlags) String() string {
+	text := ""
+	for _, f := range []struct{ key, value string }{{"etcd", e.at}, {"etcd-cacert", e.cacert}, {"etcd-cert", e.cert}, {"etcd-key", e.key}} {
+		if f.value != "" && f.value != ownEtcd {
+			text += " --" + f.key + " " + output.QuoteArg(f.value)
+		}
+	}
+	return text
+}
+
+// named is the etcd that the flags name.
+func (e etcdFlags) named(a *command.App) setup.Etcd {
+	if e.at == ownEtcd {
+		return setup.Etcd{}
+	}
+	return setup.Etcd{Endpoints: e.at, CACert: e.cacert, Cert: e.cert, Key: e.key,
+		Read: func(name string) ([]byte, error) { return a.ReadUpTo(name, 1<<20) }}
+}

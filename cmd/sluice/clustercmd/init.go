@@ -1,0 +1,342 @@
+package clustercmd
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/goccy/go-yaml"
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/setup"
+	"github.com/sluice-project/sluice/scheduler"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// newCluster is what somebody says who sets up a cluster.
+type newCluster struct {
+	name, servers, nodes, site, zone, cap, currency, admin string
+
+	etcd etcdFlags
+	life time.Duration
+	file string
+	rig  newRig
+
+	machine setup.Machine
+	seats   []setup.Server
+}
+
+func (n *newCluster) questions(a *command.App) []question {
+	host, _ := os.Hostname()
+	named := func(value *string) func() error {
+		return func() error {
+			if !workload.ValidName(*value) {
+				return cli.Usagef("%q must be 1 to 63 of a-z, 0-9 and hyphen", cli.Clean(*value))
+			}
+			return nil
+		}
+	}
+	return []question{
+		{"name", "Name of the cluster", "sluice", &n.name, named(&n.name)},
+		{"servers", "Servers, by name or address, this one first (three survive the loss of one)", cmp.Or(host, "127.0.0.1"), &n.servers, func() (err error) {
+			n.seats, err = serversOf(n.servers)
+			return err
+		}},
+		{"etcd", "etcd that keeps the policy: own sets one up here, or https://HOST:2379 of yours", ownEtcd, &n.etcd.at, n.etcd.check},
+		{"site", "Site of the devices", "main", &n.site, named(&n.site)},
+		{"zone", "Its time zone", localZone(a), &n.zone, func() error { return holds(firstPolicy("main", n.zone, "0W", "USD")) }},
+		{"cap", "Its power cap, such as 120kW (0W: no limit)", "0W", &n.cap, func() error { return holds(firstPolicy("main", "UTC", n.cap, "USD")) }},
+		{"currency", "Currency of prices and accounts", "USD", &n.currency, func() error { return holds(firstPolicy("main", "UTC", "0W", n.currency)) }},
+		{"nodes", "First nodes, by name (more can join at any time)", "", &n.nodes, func() error {
+			for _, node := range n.nodeNames() {
+				if !workload.ValidName(node) {
+					return cli.Usagef("%q is not a node name: use 1 to 63 of a-z, 0-9 and -", cli.Clean(node))
+				}
+			}
+			return nil
+		}},
+		{"admin", "Name of the first admin", cmp.Or(a.Env("SUDO_USER"), "admin"), &n.admin, func() error {
+			if n.admin == "" || len(n.admin) > 128 {
+				return cli.Usagef("a person has a name of at most 128 bytes")
+			}
+			return nil
+		}},
+	}
+}
+
+func clusterInitVerb(a *command.App) *cobra.Command {
+	return clusterInitWith(a, &newCluster{rig: newRig{gpus: localGPUs}})
+}
+
+func clusterInitWith(a *command.App, n *newCluster) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "init",
+		Short: "Set up a new cluster: this machine's server, and the commands for the other machines",
+		Long: "Set up a new cluster. The command asks a few questions, each with a default. It\n" +
+			"writes the cluster's authority, a first policy, and the settings of this machine's\n" +
+			"server and etcd. It starts nothing. It then prints the commands to run here, on\n" +
+			"the other servers and on the nodes.\n\n" +
+			"With --rig the machine also becomes a node. The command then looks at its GPUs,\n" +
+			"its installed miners and the ASICs that you name. It asks for the price of power,\n" +
+			"the pools and the wallets, and writes the policy to " + setup.PolicyFile + ".\n\n" +
+			"Flags, or a file of `flag: value` lines, answer the questions in advance. Without\n" +
+			"a terminal the command asks nothing. A lone server embeds its own etcd.",
+		Example: "  sluice cluster init\n  sluice cluster init --rig\n  sluice cluster init --servers s1.example.org,s2.example.org,s3.example.org --cap 120kW --nodes n1,n2",
+		Args:    command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := n.machine.Writable(); err != nil {
+				return err
+			}
+			if err := n.answer(a, cmd); err != nil {
+				return err
+			}
+			return n.write(a)
+		},
+	}
+	f := cmd.Flags()
+	for _, q := range n.questions(a) {
+		f.StringVar(q.value, q.name, q.usual, strings.ToLower(q.ask[:1])+q.ask[1:])
+	}
+	// Manual pages and the reference must not name the machine that generated them.
+	f.Lookup("servers").DefValue, f.Lookup("zone").DefValue = "this machine", "this machine's"
+	n.etcd.add(f)
+	n.rig.add(cmd)
+	command.SpanVar(f, &n.life, "life", 24*time.Hour, "lifetime of the join tokens")
+	f.StringVarP(&n.file, "file", "f", "", "`FILE` with answers, - for standard input")
+	return cmd
+}
+
+// answer takes what flags and file say, and asks for the rest where somebody is there.
+func (n *newCluster) answer(a *command.App, cmd *cobra.Command) error {
+	told := map[string]bool{}
+	if n.file != "" {
+		if err := n.read(a, cmd, told); err != nil {
+			return err
+		}
+	}
+	v := interview{a: a, ctx: cmd.Context(), in: bufio.NewReader(a.In), asks: a.InTTY && a.ErrTTY && n.file != "-",
+		given: func(name string) bool { return cmd.Flags().Changed(name) || told[name] }}
+	if n.rig.wanted {
+		if err := n.machine.CanBeRig(); err != nil {
+			return err
+		}
+	} else if i := slices.IndexFunc(rigFlags, v.given); i >= 0 {
+		return cli.Usagef("--%s describes a rig", rigFlags[i]).Hint("add --rig")
+	}
+	for _, q := range n.questions(a) {
+		settle := v.settle
+		if n.rig.wanted && !slices.Contains(askedOfRig, q.name) {
+			settle = question.verify
+		}
+		if err := settle(q); err != nil {
+			return err
+		}
+	}
+	if n.rig.wanted {
+		return n.rig.answer(v, n)
+	}
+	return nil
+}
+
+// read takes answers from a file; flags go before it.
+func (n *newCluster) read(a *command.App, cmd *cobra.Command, told map[string]bool) error {
+	data, err := a.ReadDocument(n.file)
+	if err != nil {
+		return err
+	}
+	answers := map[string]any{}
+	if err := yaml.Unmarshal(data, &answers); err != nil {
+		return cli.Usagef("%s: %s", n.file, display.FirstLine(err.Error())).Hint("write lines such as cap: 120kW")
+	}
+	var known []string
+	for _, q := range n.questions(a) {
+		known = append(known, q.name)
+	}
+	known = slices.Concat(known, []string{"life", "etcd-cacert", "etcd-cert", "etcd-key", "rig"}, rigFlags)
+	for key, value := range answers {
+		if !slices.Contains(known, key) {
+			e := cli.Usagef("%s: there is no answer %q", n.file, cli.Clean(key))
+			if near := output.Nearest(key, known); near != "" {
+				return e.Hint("did you mean %s?", near)
+			}
+			return e.Hint("there are: %s", strings.Join(known, ", "))
+		}
+		if value == nil || cmd.Flags().Changed(key) {
+			continue
+		}
+		flag := cmd.Flags().Lookup(key).Value
+		texts := []string{fmt.Sprint(value)}
+		if list, is := value.([]any); is {
+			texts = nil
+			for _, item := range list {
+				texts = append(texts, fmt.Sprint(item))
+			}
+		}
+		if flag.Type() != "stringArray" {
+			texts = []string{strings.Join(texts, ",")}
+		}
+		for _, text := range texts {
+			if err := flag.Set(text); err != nil {
+				return cli.Usagef("%s: %s: %v", n.file, key, err)
+			}
+		}
+		told[key] = true
+	}
+	return nil
+}
+
+func (n *newCluster) nodeNames() []string {
+	return strings.FieldsFunc(n.nodes, func(r rune) bool { return r == ',' || r == ' ' })
+}
+
+// firstPolicy is what the cluster begins with.
+func firstPolicy(site, zone, most, currency string) string {
+	return fmt.Sprintf("kind: Cluster\nname: default\ncurrency: %s\n---\nkind: Site\nname: %s\nzone: %s\npower: {cap: %s, cooling: {pue: 1}}\n---\nkind: Tenant\nname: default\n", currency, site, zone, most)
+}
+
+// holds checks a policy that is ours but for one answer.
+func holds(policy string) error {
+	docs, err := config.Parse("", []byte(policy))
+	if faults, ok := errors.AsType[*config.Errors](err); ok { // Their lines are of a text that nobody has seen.
+		e := cli.Usagef("%s", faults.List[0].Text)
+		if near := faults.List[0].Suggestion; near != "" {
+			return e.Hint("did you mean %s?", near)
+		}
+		return e
+	}
+	if err != nil {
+		return err
+	}
+	for _, i := range config.Validate(config.NewSet(docs...)) {
+		return cli.Usagef("%s", i)
+	}
+	return nil
+}
+
+// localZone is the machine's time zone by its name.
+func localZone(a *command.App) string {
+	if tz := a.Env("TZ"); tz != "" {
+		if _, err := time.LoadLocation(tz); err == nil {
+			return tz
+		}
+	}
+	if to, err := os.Readlink("/etc/localtime"); err == nil {
+		if _, name, ok := strings.Cut(to, "/zoneinfo/"); ok {
+			return name
+		}
+	}
+	return "UTC"
+}
+
+// write sets up this machine, and tells what comes next.
+func (n *newCluster) write(a *command.App) error {
+	c := setup.Cluster{Name: n.name, Admin: n.admin, Servers: n.seats, Nodes: n.nodeNames(), Etcd: n.etcd.named(a),
+		Policy: firstPolicy(n.site, n.zone, n.cap, n.currency), TokenLife: n.life}
+	if n.rig.wanted {
+		if err := n.rig.describe(&c, n.site); err != nil {
+			return err
+		}
+	}
+	tokens, err := n.machine.Init(c, time.Now())
+	if err != nil {
+		return err
+	}
+	n.tell(a, c.RunsEtcd(), tokens)
+	return nil
+}
+
+// tell prints what comes next, to be copied line by line.
+func (n *newCluster) tell(a *command.App, own bool, tokens setup.Tokens) {
+	hosts := make([]string, len(n.seats))
+	for i, s := range n.seats {
+		hosts[i] = s.Host
+	}
+	if strings.Contains(n.servers, "=") {
+		hosts = strings.Split(strings.ReplaceAll(n.servers, " ", ""), ",")
+	}
+	servers := strings.Join(hosts, ",")
+	start := "  systemctl enable --now sluice-server\n"
+	if own {
+		start = "  systemctl restart etcd\n" + start
+	}
+	if n.rig.wanted {
+		fmt.Fprintf(a.Out, "The rig is set up, and its policy is in %s. Start it:\n%s sluice-agent\n", setup.PolicyFile, strings.TrimSuffix(start, "\n"))
+	} else {
+		fmt.Fprintf(a.Out, "Cluster %s is set up, and server %s on this machine. Start it:\n%s", n.name, n.seats[0].ID, start)
+	}
+	for _, s := range n.seats[1:] {
+		fmt.Fprintf(a.Out, "\nThen on %s:\n  sluice cluster join %s %s --servers %s%s\n%s", s.Host, s.ID, tokens.Servers[s.ID], servers, n.etcd, start)
+	}
+	for _, node := range n.nodeNames() {
+		if tokens.Nodes[node] == "" { // It is the rig itself.
+			continue
+		}
+		fmt.Fprintf(a.Out, "\nThen on node %s:\n  sluice node join %s %s --servers %s --site %s\n  systemctl enable --now sluice-agent\n", node, node, tokens.Nodes[node], servers, n.site)
+	}
+	if len(tokens.Servers)+len(tokens.Nodes) > 0 {
+		fmt.Fprintf(a.Out, "\nEach token lets one machine in, until %s.", a.At(tokens.Until.UnixMilli()))
+	}
+	fmt.Fprintf(a.Out, "\nThe page is at https://%s:7080/. %s\n", n.seats[0].Host, n.context(a))
+	fmt.Fprintf(a.Out, "Only this machine gets the admin's token. Keep a secret copy of %s elsewhere: you need it to replace this server.\n", filepath.Join(setup.ServerData, scheduler.AdminToken))
+}
+
+// context says how root calls the cluster.
+func (n *newCluster) context(a *command.App) string {
+	addr, ca, token := setup.Addresses(n.seats), filepath.Join(setup.ServerData, "ca"), filepath.Join(setup.ServerData, scheduler.AdminToken)
+	if exports := keepContext(a, n.name, addr, ca, token); exports != "" {
+		return n.admin + " is admin; here:\n  " + exports
+	}
+	return n.admin + " is admin; here `sluice status` works as soon as the server runs."
+}
+
+// contextPath is root's context file; "" without a home.
+func contextPath(a *command.App) string {
+	dir := a.Env("XDG_CONFIG_HOME")
+	if dir == "" && a.Env("HOME") != "" {
+		dir = filepath.Join(a.Env("HOME"), ".config")
+	}
+	if dir == "" {
+		return ""
+	}
+	return filepath.Join(dir, "sluice", "config.yaml")
+}
+
+// keepContext lets root call the cluster of this machine's server without settings. Where root has
+// a context file of another origin, it returns the settings as a command.
+func keepContext(a *command.App, name, addr, caDir, token string) (exports string) {
+	path, cacert := contextPath(a), filepath.Join(caDir, "ca.pem")
+	text := fmt.Sprintf("current: %s\ncontexts:\n  %s: {addr: %q, cacert: %s, tokenFile: %s}\n", name, name, addr, cacert, token)
+	if path != "" && os.MkdirAll(filepath.Dir(path), 0o700) == nil && writeNew(path, text) == nil || moveContext(a, addr, caDir) {
+		return ""
+	}
+	return fmt.Sprintf("export SLUICE_ADDR=%s SLUICE_CACERT=%s SLUICE_TOKEN_FILE=%s", addr, cacert, token)
+}
+
+// moveContext gives the context that keepContext wrote other addresses, and reports whether it did.
+func moveContext(a *command.App, addr, caDir string) bool {
+	old, err := os.ReadFile(contextPath(a))
+	own := regexp.MustCompile(`\{addr: "[^"]*"(, cacert: ` + regexp.QuoteMeta(filepath.Join(caDir, "ca.pem")) + `,)`)
+	return err == nil && own.Match(old) && os.WriteFile(contextPath(a), own.ReplaceAll(old, fmt.Appendf(nil, "{addr: %q$1", addr)), 0o600) == nil
+}
+
+// writeNew writes a file that is not there yet.
+func writeNew(path, text string) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString(text)
+	return errors.Join(err, f.Close())
+}

@@ -1,0 +1,332 @@
+package clustercmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/nvml"
+	"github.com/sluice-project/sluice/cmd/sluice/agentcmd"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/setup"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+const (
+	// asicMiner is the catalogue's entry that controls ASICs on the network.
+	asicMiner = "asic-remote"
+	// restingLoad is the utilisation up to which a GPU without processes counts as resting.
+	restingLoad = 5 * workload.One / 100
+	// idleDivisor estimates a resting card's draw from its limit, when all cards of a model are busy.
+	idleDivisor = 20
+)
+
+// localGPUs reads this machine's GPUs once.
+func localGPUs(ctx context.Context) (agentcmd.Machine, error) {
+	return agentcmd.Look(ctx, []device.Driver{nvml.New(nvml.Config{})})
+}
+
+// findGPUs adds the machine's GPU models and their installed miners to the rig.
+func (r *newRig) findGPUs(v interview, m setup.Machine) error {
+	found, err := r.gpus(v.ctx)
+	if err != nil {
+		return err
+	}
+	for _, s := range found.Drivers {
+		if s.Driver == "nvml" && s.State != workload.DriverOK && s.State != workload.DriverAbsent {
+			v.say("The NVIDIA driver is %s: %s; %s", s.State, s.Text, s.Next)
+		}
+	}
+	for _, cards := range display.GroupBy(found.Devices, func(d agentcmd.SeenDevice) workload.ModelName { return d.Model }) {
+		gpu, estimated := gpuFigures(cards)
+		switch {
+		case gpu.Limit <= 0:
+			v.say("Found %d x %s. Its driver reports no power limit: add it to gpus in the policy, or it takes no jobs.", len(cards), gpu.Model)
+			continue
+		case estimated:
+			v.say("Found %d x %s, in use. Its draw at rest is estimated as %d W.", len(cards), gpu.Model, gpu.Idle)
+		default:
+			v.say("Found %d x %s.", len(cards), gpu.Model)
+		}
+		r.doc.GPUs = append(r.doc.GPUs, gpu)
+	}
+	if len(found.Devices) == 0 {
+		v.say("Found no NVIDIA GPU.")
+		return nil
+	}
+	return r.findMiners(v, m)
+}
+
+// gpuFigures returns the highest limit and the lowest resting draw among cards of one model.
+func gpuFigures(cards []agentcmd.SeenDevice) (gpu config.RigGPU, estimated bool) {
+	gpu.Model = string(cards[0].Model)
+	var resting []int64
+	for _, card := range cards {
+		s := card.Sample
+		if s.Vitals != nil {
+			gpu.Limit = max(gpu.Limit, s.Vitals.LimitMW/1000)
+		}
+		if len(card.Processes) == 0 && s.Utilisation <= restingLoad && s.Watts >= 0 {
+			resting = append(resting, s.Watts)
+		}
+	}
+	if len(resting) == 0 {
+		gpu.Idle = gpu.Limit / idleDivisor
+		return gpu, true
+	}
+	gpu.Idle = slices.Min(resting)
+	return gpu, false
+}
+
+// findMiners adds the catalogue's GPU miners that are installed.
+func (r *newRig) findMiners(v interview, m setup.Machine) error {
+	dir, err := filepath.Abs(r.minerDir)
+	if err != nil {
+		return err
+	}
+	dirs := []string{dir}
+	for _, path := range filepath.SplitList(v.a.Env("PATH")) {
+		if filepath.IsAbs(path) {
+			dirs = append(dirs, path)
+		}
+	}
+	miners, err := m.InstalledMiners("cuda", dirs)
+	if err != nil {
+		return err
+	}
+	for _, d := range miners {
+		miner := config.RigMiner{Name: d.Name, Program: d.Miner.Program}
+		if strings.ContainsAny(miner.Program, " \t") {
+			v.say("Skipped the miner %q: a policy takes no path with spaces.", miner.Program)
+			continue
+		}
+		v.say("Found the miner %s at %s.", miner.Name, miner.Program)
+		r.doc.Miners = append(r.doc.Miners, miner)
+		r.algorithms = append(r.algorithms, d.Miner.Algorithms...)
+	}
+	if len(r.doc.Miners) == 0 {
+		v.say("Found no GPU miner of the catalogue in %s or on the PATH, so the GPUs cannot mine.", dir)
+	}
+	return nil
+}
+
+// findASICs asks where the ASICs are, how to log in, and for the figures that they do not report.
+func (r *newRig) findASICs(v interview) error {
+	_, _, err := r.reach.Parse()
+	if err != nil {
+		return command.AsUsage(err)
+	}
+	if r.reach.Logins != "" {
+		text, err := os.ReadFile(r.reach.Logins)
+		if err != nil {
+			return err
+		}
+		r.logins = string(text)
+	}
+	where := question{"miners", "ASICs on the network, as addresses or ranges such as 10.0.1.10-13 (Enter: none)", "", &r.miners, func() error { return r.probe(v.ctx) }}
+	if err := v.settle(where); err != nil {
+		return err
+	}
+	if err := r.askLogins(v); err != nil {
+		return err
+	}
+	models := display.GroupBy(r.asics, func(p agentcmd.Probed) workload.ModelName { return p.Device.Model })
+	draws, err := r.givenDraws(models)
+	if err != nil {
+		return ofAnswer("asic-power", err)
+	}
+	for _, machines := range models {
+		if err := r.describeASIC(v, machines, draws); err != nil {
+			return err
+		}
+	}
+	if len(r.asics) > 0 {
+		r.doc.Miners = append(r.doc.Miners, config.RigMiner{Name: asicMiner})
+	}
+	return nil
+}
+
+// probe reads the ASICs at the named addresses, and at no others.
+func (r *newRig) probe(ctx context.Context) error {
+	r.asics = nil
+	targets, err := r.targets()
+	if err != nil || len(targets) == 0 {
+		return err
+	}
+	ports, err := netminer.ParsePorts(r.reach.Ports)
+	if err != nil {
+		return err
+	}
+	logins, err := netminer.ParseLogins(r.logins)
+	if err != nil {
+		return err
+	}
+	list, err := agentcmd.ProbeAddresses(ctx, targets, ports, logins)
+	if err != nil {
+		return err
+	}
+	for _, p := range list {
+		if p.Silent {
+			return workload.Errorf(workload.Unavailable, "nothing answers at %s", p.Address).Hint("correct the address, or name a range, in which addresses may be silent")
+		}
+		if p.Found != nil && p.Report == nil {
+			return workload.Errorf(workload.Unavailable, "the %s at %s cannot be read: %s", p.Found.Family, p.Address, p.Error).Hint("give its login with --miner-logins, or leave it out")
+		}
+		if p.Report != nil {
+			r.asics = append(r.asics, p)
+		}
+	}
+	if len(r.asics) == 0 {
+		return workload.Errorf(workload.NotFound, "no ASIC answers at %s", cli.Clean(r.miners)).Hint("sluice agent probe shows what does")
+	}
+	return nil
+}
+
+// targets splits the answer about ASICs. A file gets its absolute path, as the agent runs elsewhere.
+func (r *newRig) targets() ([]string, error) {
+	var targets []string
+	for part := range strings.SplitSeq(r.miners, ",") {
+		part = strings.TrimSpace(part)
+		if !agentcmd.IsTable(part) {
+			targets = append(targets, strings.Fields(part)...)
+			continue
+		}
+		path, err := filepath.Abs(part)
+		if err != nil {
+			return nil, err
+		}
+		targets = append(targets, path)
+	}
+	return targets, nil
+}
+
+// askLogins asks for one login for each firmware that needs one, and reads the ASICs again with it.
+func (r *newRig) askLogins(v interview) error {
+	if !v.open("miner-logins") {
+		return nil
+	}
+	for _, machines := range display.GroupBy(r.asics, func(p agentcmd.Probed) netminer.Family { return p.Found.Family }) {
+		family := machines[0].Found.Family
+		if !family.Controllable() || family.Obeys(netminer.Login{}) {
+			continue
+		}
+		var user, password string
+		err := v.settle(question{"miner-logins", fmt.Sprintf("User of the %s machines", family), "root", &user, func() error { return checkLoginWord(user) }})
+		if err != nil {
+			return err
+		}
+		err = v.settleHidden(question{"miner-logins", "Their password (Enter: only watch them)", "", &password, func() error { return checkLoginWord(password) }})
+		if err != nil {
+			return err
+		}
+		if password != "" {
+			r.logins += fmt.Sprintf("%s %s %s\n", family, user, password)
+		}
+	}
+	if r.logins == "" {
+		return nil
+	}
+	return r.probe(v.ctx)
+}
+
+func checkLoginWord(word string) error {
+	if strings.ContainsAny(word, " \t#") {
+		return cli.Usagef("a login cannot contain spaces or #")
+	}
+	return nil
+}
+
+// givenDraws reads the flags --asic-power.
+func (r *newRig) givenDraws(models [][]agentcmd.Probed) (map[workload.ModelName]string, error) {
+	var names []string
+	for _, machines := range models {
+		names = append(names, string(machines[0].Device.Model))
+	}
+	draws := map[workload.ModelName]string{}
+	for _, text := range r.draws {
+		model, watts, ok := strings.Cut(text, "=")
+		if !ok {
+			return nil, cli.Usagef("%q is not of the form MODEL=3250W", cli.Clean(text))
+		}
+		model = strings.TrimSpace(model)
+		if !slices.Contains(names, model) {
+			return nil, cli.Usagef("no ASIC is a %q", cli.Clean(model)).Hint("found: %s", cmp.Or(strings.Join(names, ", "), "none"))
+		}
+		draws[workload.ModelName(model)] = strings.TrimSpace(watts)
+	}
+	return draws, nil
+}
+
+// describeASIC reports the machines of one model. It asks for their draw if one of them reports none.
+func (r *newRig) describeASIC(v interview, machines []agentcmd.Probed, draws map[workload.ModelName]string) error {
+	model := machines[0].Device.Model
+	asic := config.RigASIC{Model: string(model)}
+	logins, err := netminer.ParseLogins(r.logins)
+	if err != nil {
+		return err
+	}
+	metered, watched := true, 0
+	for _, p := range machines {
+		asic.Algorithm = cmp.Or(asic.Algorithm, p.Report.Algorithm)
+		asic.Hashrate = max(asic.Hashrate, p.Sample.Hashrate)
+		if p.Report.Nominal != nil {
+			asic.Hashrate = max(asic.Hashrate, p.Report.Nominal.Milli)
+		}
+		metered = metered && p.Sample.Watts >= 0
+		addr, err := netip.ParseAddr(p.Address)
+		if err != nil {
+			return err
+		}
+		if family := p.Found.Family; !family.Obeys(logins.For(addr, family)) {
+			watched++
+		}
+	}
+	v.say("Found %d x %s (%s).", len(machines), model, cmp.Or(asic.Algorithm, "unknown algorithm"))
+	if watched > 0 {
+		v.say("Sluice will only watch %d of them: a login is missing, or their firmware takes no orders.", watched)
+	}
+	draw, given := draws[model]
+	if metered && !given && asic.Algorithm != "" {
+		return nil
+	}
+	if asic.Algorithm == "" || asic.Hashrate <= 0 {
+		v.say("They report too little for a profile: add them to asics in the policy.")
+		return nil
+	}
+	ask := fmt.Sprintf("They report no draw. Watts of one %s, such as 3250W (Enter: unknown)", cli.Clean(string(model)))
+	err = v.settle(question{"asic-power", ask, "", &draw, func() (err error) {
+		asic.Power, err = parseDraw(draw)
+		return err
+	}})
+	if err != nil {
+		return err
+	}
+	if asic.Power == 0 {
+		v.say("Their draw is unknown, so they mine at any price of power until you add them to asics in the policy.")
+		return nil
+	}
+	r.doc.ASICs = append(r.doc.ASICs, asic)
+	return nil
+}
+
+// parseDraw reads a positive draw. It returns 0 for an empty answer.
+func parseDraw(text string) (int64, error) {
+	if text == "" {
+		return 0, nil
+	}
+	watts, err := workload.ParseWatts(text)
+	if err == nil && watts <= 0 {
+		return 0, cli.Usagef("%q is no draw of a mining machine", cli.Clean(text))
+	}
+	return watts, err
+}

@@ -1,0 +1,189 @@
+package clustercmd
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/setup"
+	"github.com/sluice-project/sluice/scheduler"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// setUp runs `cluster init` on a machine below root.
+func setUp(t *testing.T, root, typed string, tty bool, args ...string) (out, errOut string, err error) {
+	t.Helper()
+	return setUpWith(t, &newCluster{machine: setup.Machine{Root: root}}, typed, tty, args...)
+}
+
+func setUpWith(t *testing.T, n *newCluster, typed string, tty bool, args ...string) (out, errOut string, err error) {
+	t.Helper()
+	var o, e bytes.Buffer
+	home := t.TempDir()
+	a := &command.App{In: strings.NewReader(typed), InTTY: tty, Now: time.Now, Printer: output.Printer{Out: &o, Err: &e, ErrTTY: tty, Env: func(name string) string { return map[string]string{"HOME": home, "TZ": "Europe/Berlin"}[name] }}}
+	a.View.Format = "table"
+	cmd := clusterInitWith(a, n)
+	cmd.SetArgs(args)
+	cmd.SilenceErrors, cmd.SilenceUsage = true, true
+	err = cmd.ExecuteContext(context.Background())
+	return o.String(), e.String(), err
+}
+
+func read(t *testing.T, root, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(root, path))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func TestInitWritesWhatTheUnitsRead(t *testing.T) {
+	root := t.TempDir()
+	out, _, err := setUp(t, root, "", false, "--name", "hall", "--servers", "s1.example.org,s2.example.org,s3.example.org", "--nodes", "n1,n2", "--cap", "120kW", "--admin", "ann")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server, member := read(t, root, setup.ServerSettings), read(t, root, setup.EtcdSettings)
+	for _, want := range []string{"SLUICE_ID=s1\n", "SLUICE_BOOTSTRAP=true\n", "SLUICE_GRPC=:7070\n", "SLUICE_ADVERTISE=s1.example.org\n",
+		"SLUICE_ETCD_ENDPOINTS=https://s1.example.org:2379,https://s2.example.org:2379,https://s3.example.org:2379\n", "SLUICE_ETCD_KEY=/etc/sluice/etcd.key\n"} {
+		if !strings.Contains(server, want) {
+			t.Errorf("the server's settings lack %s%s", want, server)
+		}
+	}
+	for _, want := range []string{"ETCD_INITIAL_CLUSTER=s1=https://s1.example.org:2380\n", "ETCD_CLIENT_CERT_AUTH=true\n", "ETCD_PEER_CLIENT_CERT_AUTH=true\n"} {
+		if !strings.Contains(member, want) {
+			t.Errorf("etcd's settings lack %s%s", want, member)
+		}
+	}
+	first, err := scheduler.LoadFirst(filepath.Join(root, setup.ServerData))
+	if err != nil || first.Admin != "ann" || len(first.Tokens) != 4 || !strings.Contains(first.Policy, "cap: 120kW") || !strings.Contains(first.Policy, "Europe/Berlin") {
+		t.Errorf("%+v, %v", first, err)
+	}
+	for i, m := range regexp.MustCompile(`(?m)^  sluice (?:cluster|node) join (\S+) (\S+) `).FindAllStringSubmatch(out, -1) {
+		token, err := identity.ParseJoinToken(m[2])
+		if rec := first.Tokens[i]; err != nil || rec.Name != m[1] || rec.ID != token.ID || rec.Hash != token.Proof().Hash {
+			t.Errorf("%s is told a token that the cluster does not know: %v", m[1], err)
+		}
+	}
+	for _, secret := range []string{"/etc/sluice/etcd.key", "/etc/etcd/etcd.key", setup.ServerData + "/first.json", setup.ServerData + "/ca/ca.key"} {
+		if info, err := os.Stat(filepath.Join(root, secret)); err != nil || info.Mode().Perm() != 0o600 {
+			t.Errorf("%s: %v, %v", secret, info, err)
+		}
+	}
+	before := read(t, root, setup.ServerSettings)
+	if _, _, err := setUp(t, root, "", false); cli.CodeOf(err) != cli.ExitConflict || read(t, root, setup.ServerSettings) != before {
+		t.Errorf("a second time: %v", err)
+	}
+}
+
+// What is asked has an answer to fall back on, and a wrong one is asked again.
+func TestInitAsks(t *testing.T) {
+	root := t.TempDir()
+	out, asked, err := setUp(t, root, "My Hall\nhall\n\n\n\n\n120 horses\n120kW\n\n\n\n", true)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, asked)
+	}
+	if first, err := scheduler.LoadFirst(filepath.Join(root, setup.ServerData)); err != nil || !strings.Contains(first.Policy, "cap: 120kW") || first.Admin != "admin" {
+		t.Errorf("%+v, %v", first, err)
+	}
+	if strings.Count(asked, "Name of the cluster") != 2 || strings.Count(asked, "power cap") != 2 || !strings.Contains(out, "Cluster hall is set up") {
+		t.Errorf("%s\n%s", asked, out)
+	}
+	if strings.Contains(out, "restart etcd") || strings.Contains(read(t, root, setup.ServerSettings), "ETCD") {
+		t.Errorf("a lone server has its etcd inside:\n%s", out)
+	}
+}
+
+func TestInitTakesAFile(t *testing.T) {
+	dir := t.TempDir()
+	for text, says := range map[string]string{
+		"name: hall\nservers: [10.0.0.1, 10.0.0.2]\ncap: 1MW\netcd: https://10.0.0.9:2379\n": "",
+		"nmae: hall\n":               "did you mean name?",
+		"cap: lots\n":                "--cap",
+		"zone: Mars/Olympus\n":       "--zone",
+		"servers: s1:7070\n":         "has a port",
+		"servers: \"a\\eb\"\n":       "\"a\uFFFDb\" is neither a name",
+		"servers: [s1, s1]\n":        "named twice",
+		"etcd: 10.0.0.9\n":           "neither own nor an address",
+		"nodes: [N1]\n":              "not a node name",
+		"name: [\n":                  "",
+		"currency: bitcoin pieces\n": "--currency",
+	} {
+		file := filepath.Join(dir, "answers.yaml")
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		root := t.TempDir()
+		out, _, err := setUp(t, root, "", false, "-f", file)
+		left, _ := os.ReadDir(root)
+		switch {
+		case strings.HasPrefix(text, "name: hall"):
+			if err != nil || !strings.Contains(out, "sluice cluster join s2 ") || !strings.Contains(out, " --etcd https://10.0.0.9:2379") {
+				t.Errorf("%v\n%s", err, out)
+			}
+		case cli.CodeOf(err) != cli.ExitUsage || !strings.Contains(err.Error()+workload.NextOf(err), says):
+			t.Errorf("%q: %v (%s)", text, err, workload.NextOf(err))
+		case len(left) > 0:
+			t.Errorf("%q leaves %v", text, left)
+		}
+	}
+}
+
+// A machine that has settings of its own keeps them, and is not half set up.
+func TestInitKeepsWhatIsThere(t *testing.T) {
+	root := t.TempDir()
+	files := map[string]string{setup.ServerSettings: "#SLUICE_ID=x\nSLUICE_METRICS=:7090", setup.EtcdSettings: "ETCD_NAME=other\n"}
+	for path, text := range files {
+		if err := os.MkdirAll(filepath.Dir(filepath.Join(root, path)), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(filepath.Join(root, path), []byte(text), 0o640); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, _, err := setUp(t, root, "", false, "--servers", "a,b,c"); cli.CodeOf(err) != cli.ExitConflict || !strings.Contains(err.Error(), "ETCD_NAME") {
+		t.Errorf("an etcd that is used: %v", err)
+	}
+	if _, err := os.Stat(filepath.Join(root, setup.ServerData, "ca")); err == nil || read(t, root, setup.ServerSettings) != files[setup.ServerSettings] {
+		t.Error("it is half set up")
+	}
+	if _, _, err := setUp(t, root, "", false, "--servers", "a"); err != nil || !strings.HasPrefix(read(t, root, setup.ServerSettings), files[setup.ServerSettings]+"\nSLUICE_ID=a\n") {
+		t.Errorf("%v\n%s", err, read(t, root, setup.ServerSettings))
+	}
+}
+
+func TestNodeJoin(t *testing.T) {
+	root := t.TempDir()
+	ca, err := identity.CreateCA(t.TempDir(), "hall", time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	token, _, err := identity.NewJoinToken(ca.Trust, identity.Agent, "n1", "ann", 1, 2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := &command.App{Printer: output.Printer{Out: &bytes.Buffer{}, Err: &bytes.Buffer{}, Env: func(string) string { return "" }}}
+	j := &joining{id: "n1", token: token.Text(), servers: "s1.example.org,10.0.0.2", site: "main", machine: setup.Machine{Root: root}}
+	if err := j.node(a); err != nil {
+		t.Fatal(err)
+	}
+	got := strings.Split(strings.TrimSpace(read(t, root, setup.AgentSettings)), "\n")
+	if want := []string{"SLUICE_NODE=n1", "SLUICE_SERVERS=s1.example.org:7070,10.0.0.2:7070", "SLUICE_SITE=main", "SLUICE_JOIN_TOKEN=" + token.Text()}; !slices.Equal(got, want) {
+		t.Errorf("%q", got)
+	}
+	j.site = "other"
+	if err := j.node(a); cli.CodeOf(err) != cli.ExitConflict {
+		t.Errorf("another site: %v", err)
+	}
+}

@@ -1,0 +1,140 @@
+package clustercmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/setup"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// joining is a machine that is to become part of a cluster.
+type joining struct {
+	id, token, servers string
+	etcd               etcdFlags
+	site, hall, rack   string
+	machine            setup.Machine
+}
+
+// args takes the machine's name and its token.
+func (j *joining) args(cmd *cobra.Command, args []string) error {
+	if err := command.Arguments("NAME", "TOKEN")(cmd, args); err != nil {
+		return err
+	}
+	j.id, j.token = args[0], args[1]
+	if _, err := identity.ParseJoinToken(j.token); err != nil {
+		return err
+	}
+	if !workload.ValidName(j.id) {
+		return cli.Usagef("%q must be 1 to 63 of a-z, 0-9 and hyphen", cli.Clean(j.id))
+	}
+	if j.servers == "" {
+		return cli.Usagef("%s: --servers is missing", cmd.CommandPath()).Hint("`sluice cluster init` printed the whole command")
+	}
+	return nil
+}
+
+func clusterJoinVerb(a *command.App) *cobra.Command {
+	j := &joining{}
+	cmd := &cobra.Command{
+		Use:   "join NAME TOKEN --servers HOST,HOST...",
+		Short: "Set up this machine as one more server of a cluster",
+		Long: "Set up this machine as one more server of a cluster. It gets an etcd member too,\n" +
+			"if the other servers have one. The command starts nothing.\n\n" +
+			"`sluice cluster init` prints the whole command for the first servers. For a later\n" +
+			"server, make a token with `sluice token server NAME` and add its host to the list.\n" +
+			"The list must include a running server.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := j.args(cmd, args); err != nil {
+				return err
+			}
+			if err := errors.Join(j.etcd.check(), j.machine.Writable()); err != nil {
+				return err
+			}
+			return j.server(cmd.Context(), a)
+		},
+	}
+	cmd.Flags().StringVar(&j.servers, "servers", "", "all servers in the order given to sluice cluster init, by name or address, or each as NAME=HOST")
+	cmd.Flags().StringVar(&j.etcd.at, "etcd", ownEtcd, "etcd that keeps the policy: own, or https://HOST:2379")
+	j.etcd.add(cmd.Flags())
+	return cmd
+}
+
+// server sets up one more server.
+func (j *joining) server(ctx context.Context, a *command.App) error {
+	all, err := serversOf(j.servers)
+	if err != nil {
+		return err
+	}
+	at := slices.IndexFunc(all, func(s setup.Server) bool { return s.ID == j.id })
+	if at < 0 || len(all) < 2 {
+		return cli.Usagef("--servers names no host for %s, but for %s", j.id, strings.Join(setup.IDs(all), ", ")).Hint("add this machine's host to the list; its name is the first part of it, or write %s=HOST", j.id)
+	}
+	cluster, err := j.machine.JoinServer(ctx, all, at, j.token, j.etcd.named(a))
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(a.Out, "Server %s of cluster %s is set up. Start it now:\n", j.id, cluster)
+	if j.etcd.at == ownEtcd {
+		fmt.Fprintln(a.Out, "  systemctl restart etcd")
+	}
+	fmt.Fprintln(a.Out, "  systemctl enable --now sluice-server")
+	return nil
+}
+
+// serversOf reads the list of --servers.
+func serversOf(list string) ([]setup.Server, error) {
+	all, err := setup.Servers(strings.Split(list, ","))
+	if err == nil {
+		return all, nil
+	}
+	if bad, ok := errors.AsType[*setup.HostError](err); ok {
+		return nil, cli.Usagef("%v", &setup.HostError{Text: cli.Clean(bad.Text)})
+	}
+	return nil, command.AsUsage(err)
+}
+
+func NodeJoinCommand(a *command.App) *cobra.Command {
+	j := &joining{}
+	cmd := &cobra.Command{
+		Use:   "join NAME TOKEN --servers HOST,HOST...",
+		Short: "Set up this machine as a node of a cluster",
+		Long: "Set up this machine as a node of a cluster. `sluice cluster init` prints the whole command\n" +
+			"for the first nodes; for others `sluice token node NAME` makes the token. Nothing is started.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := j.args(cmd, args); err != nil {
+				return err
+			}
+			if err := j.machine.Writable(); err != nil {
+				return err
+			}
+			return j.node(a)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&j.servers, "servers", "", "the cluster's servers, by name or address")
+	f.StringVar(&j.site, "site", "", "site of the node")
+	f.StringVar(&j.hall, "hall", "", "hall of the site")
+	f.StringVar(&j.rack, "rack", "", "rack of the hall")
+	return cmd
+}
+
+func (j *joining) node(a *command.App) error {
+	all, err := serversOf(j.servers)
+	if err != nil {
+		return err
+	}
+	if err := j.machine.JoinNode(setup.Node{Name: j.id, Token: j.token, Servers: all, Site: j.site, Hall: j.hall, Rack: j.rack}); err != nil {
+		return err
+	}
+	fmt.Fprintf(a.Out, "Node %s is set up. Start it:\n  systemctl enable --now sluice-agent\n", j.id)
+	return nil
+}

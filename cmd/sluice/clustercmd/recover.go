@@ -1,0 +1,99 @@
+package clustercmd
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/release"
+	"github.com/sluice-project/sluice/cmd/sluice/setup"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func clusterRecoverVerb(a *command.App) *cobra.Command {
+	var machine setup.Machine
+	var force bool
+	disk := scheduler.Disk{Version: release.Version()}
+	cmd := &cobra.Command{
+		Use:   "recover",
+		Short: "Rebuild the cluster from the disk of this stopped server",
+		Long: "Rebuild the cluster from the disk of this stopped server, when most servers are\n" +
+			"gone for good. Jobs, policy, accounts, tokens and history are kept. The former log\n" +
+			"stays below the data directory. The cluster's own etcd is recreated. The command\n" +
+			"starts nothing.\n\n" +
+			"The cluster starts frozen, with this server alone. Running jobs are stopped and\n" +
+			"queued again. A former server that comes back ends when it meets this one.",
+		Args: command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			in, installed := installedAt(machine, disk.Dir)
+			disk.Dir, disk.CADir = cmp.Or(disk.Dir, in.Dir, setup.ServerData), cmp.Or(disk.CADir, in.CADir)
+			self, r, err := disk.Recover(cmd.Context(), force)
+			if err != nil {
+				return err
+			}
+			o := scheduler.Restore{ID: self.ID, Dir: disk.Dir, CADir: disk.CADir}
+			return restored(a, o, r, machine, in, installed, func(m *sluicev1.SnapshotRestored) {
+				fmt.Fprintf(a.Out, "recovered server %s up to entry %d, the last on its disk; its last change is of %s\n", m.GetServer(), m.GetFrom(), a.At(m.GetLastMs()))
+				fmt.Fprintf(a.Out, "changes that only the lost servers had are missing; the former log is in %s\n", m.GetKept())
+			})
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&disk.Dir, "data-dir", "", "data directory of the stopped server; default from this machine's settings")
+	f.StringVar(&disk.CADir, "ca-dir", "", "directory of the cluster's authority; default the stopped server's")
+	f.BoolVar(&force, "force", false, "recover even if enough other servers seem to run")
+	return cmd
+}
+
+// installedAt is this machine's server, where a directory is its own or none is named.
+func installedAt(machine setup.Machine, dir string) (setup.Installed, bool) {
+	in, ok, _ := machine.Installed() // who may not read the settings may not write its directory either
+	if own, err := filepath.Abs(dir); !ok || dir != "" && (err != nil || own != filepath.Clean(in.Dir)) {
+		return setup.Installed{}, false
+	}
+	return in, true
+}
+
+// restored sets up the machine of a restored server, and tells what was made and what comes next.
+func restored(a *command.App, o scheduler.Restore, r scheduler.Restored, machine setup.Machine, in setup.Installed, installed bool, head func(*sluicev1.SnapshotRestored)) error {
+	caDir, token := cmp.Or(o.CADir, filepath.Join(o.Dir, "ca")), filepath.Join(o.Dir, scheduler.AdminToken)
+	ca, noCA := identity.LoadCA(caDir)
+	next := "sluice server --id " + o.ID + " --data-dir " + o.Dir + "   (with its addresses and without --join; the server fills an empty etcd)"
+	if noCA != nil {
+		next = "sluice server --id " + o.ID + " --data-dir " + o.Dir + " --bootstrap   (makes a new authority: enrol every node again; or copy the old one to " + caDir + ")"
+	} else if installed {
+		units, err := machine.Alone(in, time.Now())
+		if err != nil {
+			return workload.Errorf(workload.KindOf(err), "the cluster is restored, but the machine's settings are as before: %w", err).Hint("fix that, then: sluice cluster recover")
+		}
+		next = "systemctl restart " + strings.Join(units, " ")
+		if exports := keepContext(a, ca.Cluster, in.Addresses[0], caDir, token); exports != "" {
+			next += "; " + exports
+		}
+	}
+	m := &sluicev1.SnapshotRestored{Directory: o.Dir, Server: o.ID, From: r.From, Index: r.Index, Documents: int64(r.Documents), History: r.History,
+		TokenFile: token, Revoked: r.Revoked, Kept: r.Kept, LastMs: int64(r.Last)}
+	return output.ShowOne(&a.Printer, m, (*sluicev1.SnapshotRestored).GetDirectory, func(m *sluicev1.SnapshotRestored) {
+		head(m)
+		if !m.GetHistory() {
+			fmt.Fprintln(a.Out, "the history did not come with it: sluice ledger verify cannot prove the accounts")
+		}
+		if len(m.GetRevoked()) > 0 {
+			fmt.Fprintf(a.Out, "revoked since, and still so: %s\n", cli.Clean(strings.Join(m.GetRevoked(), ", ")))
+		}
+		if noCA == nil && !ca.Holds() {
+			fmt.Fprintf(a.Out, "this server lacks the authority's key: put a copy of ca.key into %s, or all certificates end within a week\n", caDir)
+		}
+		fmt.Fprintf(a.Out, "an admin's token is in %s\nnext: %s\nthen: sluice cluster thaw, when the nodes are back\n", token, next)
+	})
+}

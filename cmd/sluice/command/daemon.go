@@ -1,0 +1,60 @@
+package command
+
+import (
+	"net"
+	"os"
+	"runtime/debug"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+)
+
+// FlagsFromEnvironment gives each flag of a daemon that the command line leaves
+// out the value of SLUICE_<FLAG>, so that a service is configured by a file of
+// settings and its unit stays as it was packaged. The values of a flag that is
+// repeated are parted by semicolons.
+func FlagsFromEnvironment(a *App, cmd *cobra.Command) error {
+	var err error
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		name := "SLUICE_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
+		value := a.Env(name)
+		if f.Changed || value == "" || err != nil {
+			return
+		}
+		set := []string{value}
+		if f.Value.Type() == "stringArray" {
+			set = strings.Split(value, ";")
+		}
+		for _, v := range set {
+			if bad := cmd.Flags().Set(f.Name, strings.TrimSpace(v)); bad != nil {
+				err = cli.Usagef("%s: %v", name, bad)
+			}
+		}
+	})
+	return err
+}
+
+const EnvironmentHelp = "\n\nEvery flag can also be given in the environment, --data-dir as SLUICE_DATA_DIR and\n" +
+	"so on; the command line goes before it."
+
+// TellReady tells the service manager, if there is one, that the service works.
+func TellReady() {
+	if path := os.Getenv("NOTIFY_SOCKET"); path != "" {
+		if c, err := net.Dial("unixgram", path); err == nil {
+			c.Write([]byte("READY=1"))
+			c.Close()
+		}
+	}
+}
+
+func BuildSetting(info *debug.BuildInfo, key string) string {
+	for _, s := range info.Settings {
+		if s.Key == key {
+			return s.Value
+		}
+	}
+	return ""
+}

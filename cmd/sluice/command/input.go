@@ -1,0 +1,72 @@
+package command
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Confirm asks on a terminal. A script has decided already by running us.
+func (a *App) Confirm(ctx context.Context, question string) error {
+	if !a.InTTY || !a.ErrTTY {
+		return nil
+	}
+	fmt.Fprintf(a.Err, "%s [y/N] ", question)
+	answer := make(chan string, 1)
+	go func() {
+		line, _ := bufio.NewReader(a.In).ReadString('\n')
+		answer <- strings.ToLower(strings.TrimSpace(line))
+	}()
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case got := <-answer:
+		if got == "y" || got == "yes" {
+			return nil
+		}
+		return &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "nothing was changed")}
+	}
+}
+
+// Agreed asks a person who has not said yes, and connects.
+func (a *App) Agreed(ctx context.Context, yes bool, question string) (*client.Client, error) {
+	if !yes {
+		if err := a.Confirm(ctx, question); err != nil {
+			return nil, err
+		}
+	}
+	return a.Connect()
+}
+
+// ReadDocument reads a file, or standard input for "-".
+func (a *App) ReadDocument(file string) ([]byte, error) { return a.ReadUpTo(file, cli.MaxDocument) }
+
+// UnixLines ends the lines of a document as Unix does, so that faults are told with
+// their line: the YAML library counts a comment's line twice that Windows ended.
+func UnixLines(data []byte) []byte { return bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")) }
+
+func (a *App) ReadUpTo(file string, limit int64) ([]byte, error) {
+	return cli.Read(cli.Stdin{In: a.In, TTY: a.InTTY, Prompt: a.Err}, file, limit)
+}
+
+// Hush stops a terminal from showing what is typed, until the function is called that it
+// returns.
+func Hush(f *os.File) (undo func()) {
+	old, err := unix.IoctlGetTermios(int(f.Fd()), unix.TCGETS)
+	if err != nil {
+		return func() {}
+	}
+	quiet := *old
+	quiet.Lflag &^= unix.ECHO
+	_ = unix.IoctlSetTermios(int(f.Fd()), unix.TCSETS, &quiet)
+	return func() { _ = unix.IoctlSetTermios(int(f.Fd()), unix.TCSETS, old) }
+}

@@ -1,0 +1,39 @@
+package command
+
+import (
+	"io"
+	"log/slog"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+)
+
+// LogFlags say what a daemon writes down, and how.
+type LogFlags struct{ level, format string }
+
+func (l *LogFlags) Add(f *pflag.FlagSet) {
+	f.StringVar(&l.level, "log-level", "info", "debug, info, warn or error")
+	f.StringVar(&l.format, "log-format", "text", "text: key=value lines; json: an object a line")
+}
+
+func (l *LogFlags) Logger(w io.Writer) (*slog.Logger, error) {
+	var level slog.Level
+	if err := level.UnmarshalText([]byte(strings.ToUpper(l.level))); err != nil {
+		return nil, cli.Usagef("--log-level %q is not one of debug, info, warn, error", l.level)
+	}
+	options := &slog.HandlerOptions{Level: level}
+	switch l.format {
+	case "json":
+		return slog.New(slog.NewJSONHandler(w, options)), nil
+	case "text", "":
+		return slog.New(slog.NewTextHandler(w, options)), nil
+	}
+	return nil, cli.Usagef("--log-format %q is not one of text, json", l.format)
+}
+
+// Logger writes key=value lines to w.
+func Logger(w io.Writer, level string) (*slog.Logger, error) {
+	return (&LogFlags{level: level}).Logger(w)
+}

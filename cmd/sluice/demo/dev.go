@@ -1,0 +1,464 @@
+// Package demo implements `sluice dev`, which runs a server and simulated nodes in one process.
+package demo
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/sluice-project/sluice/agent/stratum/practice"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/minercmd"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/release"
+	"github.com/sluice-project/sluice/examples"
+	"github.com/sluice-project/sluice/scheduler"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/scheduler/sessions"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// devOptions are the flags of `sluice dev`.
+type devOptions struct {
+	dir, http, grpc, ready string
+	nodes, gpus, asics     int
+	noSim, noJobs          bool
+	hashprice, power       string
+	region, fx             string
+	speed                  int64
+	level                  string
+	origins                []string
+}
+
+func Command(a *command.App) *cobra.Command {
+	var o devOptions
+	cmd := &cobra.Command{
+		Use: "dev", Short: "Run a whole small cluster in this terminal, to try Sluice out", Args: cobra.NoArgs,
+		Long: "Run a whole small cluster in this terminal: etcd, a server, agents with simulated\n" +
+			"devices and this machine's real GPUs, a practice pool, and example jobs that run\n" +
+			"as real processes. Ctrl-C ends it and leaves nothing behind.",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := o.check(cmd.Flags().Changed); err != nil {
+				return err
+			}
+			if set := a.Env("SLUICE_ORIGINS"); set != "" && !cmd.Flags().Changed("origins") { // as for a server
+				o.origins = strings.Split(set, ",")
+			}
+			return runDemo(cmd.Context(), a, o)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&o.dir, "data-dir", "", "keep data here; default a temporary directory that goes at the end")
+	f.StringVar(&o.http, "http", "127.0.0.1:7080", "address of the dashboard and REST; port 0 takes a free one")
+	f.StringVar(&o.grpc, "grpc", "127.0.0.1:7070", "address for the command line and agents; port 0 takes a free one")
+	f.IntVar(&o.nodes, "nodes", 4, "simulated GPU nodes")
+	f.IntVar(&o.gpus, "gpus-per-node", 4, "simulated GPUs on each")
+	f.IntVar(&o.asics, "asics", 0, "simulated ASICs, on a node of their own; default 4 unless --nodes is given")
+	f.StringVar(&o.ready, "ready-file", "", "write JSON with addresses and environment here once ready")
+	f.BoolVar(&o.noSim, "no-sim", false, "no simulated devices")
+	f.BoolVar(&o.noJobs, "no-jobs", false, "do not submit the example jobs")
+	f.StringVar(&o.hashprice, "hashprice", "", "recorded BTC hashprice series, CSV or JSON, as FILE or FILE:COLUMN; in USD/TH/day unless it says its unit")
+	f.StringVar(&o.power, "power", "", "recorded power price series, CSV or JSON; in USD/MWh unless it says its unit")
+	f.StringVar(&o.region, "region", "", "column of --power, or a part of its name")
+	f.StringVar(&o.fx, "fx", "", "exchange rate: USD for one unit of a recorded series' currency, such as 1.08")
+	f.Int64Var(&o.speed, "speed", 240, "market clock: how many times as fast as real time")
+	f.StringSliceVar(&o.origins, "origins", nil, "origins whose pages may call REST with a token, such as http://localhost:5173; * for all")
+	f.StringVar(&o.level, "log-level", "warn", "debug, info, warn or error")
+	return cmd
+}
+
+func (o *devOptions) check(given func(string) bool) error {
+	switch {
+	case o.nodes < 0 || o.gpus < 0 || o.asics < 0:
+		return cli.Usagef("--nodes, --gpus-per-node and --asics must not be negative")
+	case o.nodes*o.gpus+o.asics > 512:
+		return cli.Usagef("%d simulated devices are too many for one machine: each mining one has a process; at most 512", o.nodes*o.gpus+o.asics)
+	case o.speed < 1 || o.speed > 100_000:
+		return cli.Usagef("--speed %d is not between 1 and 100000", o.speed)
+	}
+	if !given("asics") && (!given("nodes") || o.hashprice != "") {
+		o.asics = 4
+	}
+	if o.noSim {
+		o.nodes, o.gpus, o.asics = 0, 0, 0
+	}
+	return nil
+}
+
+// dev is one running demo: each part registers how it ends as it is made.
+type dev struct {
+	a      *command.App
+	o      devOptions
+	log    *slog.Logger
+	dir    string
+	market workload.Instant
+	server *scheduler.Server
+	pool   *practice.Pool
+	token  string
+	undo   []func() error
+}
+
+func runDemo(ctx context.Context, a *command.App, o devOptions) (err error) {
+	started := time.Now()
+	log, err := command.Logger(a.Err, o.level)
+	if err != nil {
+		return err
+	}
+	d := &dev{a: a, o: o, log: log, market: morning(workload.InstantOf(time.Now()))}
+	defer func() { err = errors.Join(err, d.close()) }()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	if err := d.prepare(cancel); err != nil {
+		return err
+	}
+	parts, ctx := errgroup.WithContext(ctx)
+	run := func(f func(context.Context) error) { parts.Go(func() error { return f(ctx) }) }
+	run(d.pool.Run)
+	run(d.server.Run)
+	run(d.keepClock)
+	fleet, err := d.populate(ctx, run)
+	if err == nil {
+		err = d.announce(ctx, time.Since(started), fleet)
+	}
+	if err == nil {
+		<-ctx.Done()
+	}
+	cancel(nil)
+	if ended := parts.Wait(); err == nil && ended != nil && !errors.Is(ended, context.Canceled) {
+		err = ended
+	}
+	if cause := context.Cause(ctx); err == nil && cause != nil && !errors.Is(cause, context.Canceled) {
+		err = cause
+	}
+	return err
+}
+
+func (d *dev) onClose(f func() error) { d.undo = append(d.undo, f) }
+
+func (d *dev) close() error {
+	var errs []error
+	for _, f := range slices.Backward(d.undo) {
+		errs = append(errs, f())
+	}
+	return errors.Join(errs...)
+}
+
+// prepare makes the directory, the series, the pool and the server.
+func (d *dev) prepare(fatal func(error)) error {
+	d.dir = d.o.dir
+	if d.dir == "" {
+		dir, err := os.MkdirTemp("", "sluice-dev-")
+		if err != nil {
+			return err
+		}
+		d.dir = dir
+		d.onClose(func() error { return os.RemoveAll(dir) })
+	}
+	dir, err := filepath.Abs(d.dir)
+	if err != nil {
+		return err
+	}
+	d.dir = dir
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return workload.Errorf(workload.Invalid, "data directory: %w", err)
+	}
+	if err := d.writeSeries(); err != nil {
+		return err
+	}
+	if d.pool, err = demoPool(); err != nil {
+		return err
+	}
+	d.onClose(func() error { d.pool.Close(); return nil })
+	base, err := d.marketBase()
+	if err != nil {
+		return err
+	}
+	d.server, err = scheduler.New(scheduler.Config{
+		ID: "dev", Dir: filepath.Join(dir, "server"), GRPC: d.o.grpc, HTTP: d.o.http, Raft: "127.0.0.1:0", Bootstrap: true,
+		Volatile: d.o.dir == "", Clock: part.NewClock(base, d.o.speed), Replay: true, Held: true, Demo: true, Timers: replica.LoneTimers(),
+		Origins: d.o.origins, Version: release.Version(), Fatal: fatal, Log: d.log})
+	if err != nil {
+		return err
+	}
+	d.onClose(d.server.Close)
+	return nil
+}
+
+// demoPool listens where `sluice practice pool` does, so that the example policy,
+// which names that pool, can be applied to a demo; elsewhere if the port is taken.
+func demoPool() (*practice.Pool, error) {
+	conf := practice.PoolConfig{Listen: minercmd.PracticePoolAddr, ShareEvery: 5 * time.Second, Seed: 1}
+	pool, err := practice.NewPool(conf)
+	if errors.Is(err, syscall.EADDRINUSE) {
+		conf.Listen = ""
+		return practice.NewPool(conf)
+	}
+	return pool, err
+}
+
+// morning is ten o'clock of that day: the demo begins at the same hour of its
+// market, whatever the hour outside, when everything pays. In the evening peak of
+// its power price a newcomer would find every miner parked.
+func morning(at workload.Instant) workload.Instant {
+	return at - at%(24*workload.HourMillis) + 10*workload.HourMillis
+}
+
+// writeSeries puts the demo's recorded series into the data directory.
+func (d *dev) writeSeries() error {
+	for name, write := range map[string]func(io.Writer, workload.Instant) error{
+		"power.csv": feed.WriteDemoPower, "hashprice.csv": feed.WriteDemoHashprice} {
+		var b bytes.Buffer
+		if err := write(&b, d.market); err != nil {
+			return err
+		}
+		if err := os.WriteFile(filepath.Join(d.dir, name), b.Bytes(), 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// policy is the demo's policy with its blanks filled in and the given series in
+// place of the made-up ones.
+func (d *dev) policy() ([]config.Document, error) {
+	text, err := examples.Files.ReadFile("demo/policy.yaml")
+	if err != nil {
+		return nil, err
+	}
+	filled := strings.NewReplacer("{data}", d.dir, "{pool}", d.pool.Addr()).Replace(string(text))
+	docs, err := config.Parse("demo/policy.yaml", []byte(filled))
+	if err != nil {
+		return nil, err
+	}
+	if d.o.power != "" {
+		if docs, err = d.replay(docs, "demo-power", d.o.power, d.o.region); err != nil {
+			return nil, err
+		}
+	}
+	if d.o.hashprice != "" {
+		file, column, _ := strings.Cut(d.o.hashprice, ":")
+		if docs, err = d.replay(docs, "btc-hashprice", file, column); err != nil {
+			return nil, err
+		}
+	}
+	return docs, nil
+}
+
+// replay points a feed at a recorded series. One in another currency is converted at
+// the rate that is given: none is known here.
+func (d *dev) replay(docs []config.Document, name, file, column string) ([]config.Document, error) {
+	file, err := filepath.Abs(file)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(docs, func(doc config.Document) bool { return doc.Kind == config.KindFeed && doc.Name == name })
+	f := *docs[i].Feed
+	ask := feed.AskOf(config.NewSet(docs...), docs[i], config.FeedSource{File: file, Column: column})
+	ask.AnyCurrency = true
+	s, err := feed.ReadFile(file, ask)
+	if err != nil {
+		return nil, err
+	}
+	for _, note := range s.Notes {
+		fmt.Fprintf(d.a.Err, "note: %s: %s\n", file, cli.Clean(note))
+	}
+	if s.Currency == "BTC" { // not even nearly a dollar
+		return nil, workload.Errorf(workload.Invalid, "%s:1: column %q is in BTC, not in %s", file, s.Column, f.Currency).Hint("name another column, as --hashprice FILE:COLUMN does")
+	}
+	if s.Currency != "" && s.Currency != f.Currency {
+		if d.o.fx == "" {
+			return nil, workload.Errorf(workload.Invalid, "%s: column %q is in %s, and the demo counts in %s", file, s.Column, s.Currency, f.Currency).
+				Hint("give the price of 1 %s in %s, for example --fx 1.08", s.Currency, f.Currency)
+		}
+		rate := config.Feed{Sources: []config.FeedSource{{Value: d.o.fx}}, Currency: f.Currency}
+		f.FX = "demo-" + strings.ToLower(s.Currency)
+		f.Currency, f.Unit = s.Currency, strings.Replace(f.Unit, f.Currency, s.Currency, 1)
+		if !slices.ContainsFunc(docs, func(doc config.Document) bool { return doc.Kind == config.KindFeed && doc.Name == f.FX }) {
+			docs = append(docs, config.Document{Kind: config.KindFeed, Name: f.FX, Feed: &rate})
+		}
+	}
+	f.Sources = []config.FeedSource{{File: file, Column: column}}
+	f.Gate.Stale = 72 * time.Hour
+	docs[i].Feed = &f
+	return docs, nil
+}
+
+// applyPolicy stores the demo's policy. A kept directory keeps what a person
+// changed; only what names this run's ports is renewed.
+func (d *dev) applyPolicy(ctx context.Context) error {
+	docs, err := d.policy()
+	if err != nil {
+		return err
+	}
+	have, err := d.server.PolicySource().Load(ctx)
+	if err != nil {
+		return err
+	}
+	var edits []config.Edit
+	stored := config.NewSet(have.Documents...)
+	for i := range docs {
+		if kept := stored.Pool(workload.PoolName(docs[i].Name)); kept != nil && docs[i].Pool != nil {
+			docs[i].Pool.LastResort = kept.LastResort // The cluster of an earlier release refuses the key.
+		}
+		if len(have.Documents) == 0 || docs[i].Kind == config.KindPool || docs[i].Kind == config.KindFeed {
+			edits = append(edits, config.Edit{Put: &docs[i]})
+		}
+	}
+	revision, err := d.server.PolicySource().Apply(ctx, config.Batch{Edits: edits, Actor: "dev", At: workload.InstantOf(time.Now())}, config.AnyRevision)
+	if err != nil {
+		return err
+	}
+	// The first devices should meet prices, or they would be parked for want of
+	// them for a moment.
+	return d.server.WaitFor(ctx, func(v *state.View) bool {
+		_, priced := v.EnergyPrice("demo")
+		return v.Revision >= revision && (priced || len(have.Documents) > 0)
+	})
+}
+
+// populate brings policy, people, nodes and jobs in, and waits for the first
+// plan.
+func (d *dev) populate(ctx context.Context, run func(func(context.Context) error)) (fleet, error) {
+	if err := d.server.Ready(ctx); err != nil {
+		return fleet{}, err
+	}
+	var err error
+	if d.token, err = d.server.IssueToken(ctx, "person", "dev", []string{"admin"}, 0, "dev"); err != nil {
+		return fleet{}, err
+	}
+	if err := d.applyPolicy(ctx); err != nil {
+		return fleet{}, err
+	}
+	fl, err := d.startAgents(ctx, run)
+	if err != nil {
+		return fl, err
+	}
+	if err := d.server.WaitFor(ctx, func(v *state.View) bool { return v.Devices.Len() >= fl.devices }); err != nil {
+		return fl, err
+	}
+	if !d.o.noJobs && d.o.nodes > 0 {
+		if err := d.submitExamples(ctx); err != nil {
+			return fl, err
+		}
+	}
+	// Only now may be decided. A fleet that had begun to mine would keep the
+	// example jobs waiting until its minimum dwell is over.
+	d.server.Begin()
+	return fl, d.server.WaitFor(ctx, func(v *state.View) bool { return fl.devices == 0 || v.Plan.ID > 0 })
+}
+
+func (d *dev) submitExamples(ctx context.Context) error {
+	if d.server.HasJobs() {
+		return nil // a kept directory has its own
+	}
+	for _, name := range []string{"jobs/pair.yaml", "jobs/small.yaml", "jobs/background.yaml"} {
+		text, err := examples.Files.ReadFile(name)
+		if err != nil {
+			return err
+		}
+		spec, err := config.ParseJob(name, text)
+		if err != nil {
+			return err
+		}
+		if _, _, err := d.server.Propose(ctx, state.Command{Actor: "dev", Submit: &state.JobSubmitted{Spec: spec, YAML: string(text)}}); err != nil && workload.KindOf(err) != workload.Invalid {
+			return err // a fleet of a few devices has no room for every example
+		}
+	}
+	return nil
+}
+
+// readyFile is what --ready-file receives.
+type readyFile struct {
+	HTTP    string            `json:"http"`
+	Env     map[string]string `json:"env"`
+	Pid     int               `json:"pid"`
+	Seconds float64           `json:"seconds"`
+	DataDir string            `json:"data_dir"`
+}
+
+// announce writes the CA file, prints the banner and writes the ready file.
+func (d *dev) announce(_ context.Context, took time.Duration, fl fleet) error {
+	ca := filepath.Join(d.dir, "ca.pem")
+	if err := os.WriteFile(ca, d.server.CAPEM(), 0o600); err != nil {
+		return err
+	}
+	// Batch scripts that call squeue or sbatch are given the file's name: a token
+	// itself has no place in a job's document.
+	token := filepath.Join(d.dir, "token")
+	if err := os.WriteFile(token, []byte(d.token+"\n"), 0o600); err != nil {
+		return err
+	}
+	url := d.server.PageURL()
+	env := map[string]string{"SLUICE_ADDR": d.server.GRPCAddr(), "SLUICE_TOKEN": d.token, "SLUICE_TOKEN_FILE": token, "SLUICE_CACERT": ca}
+	d.banner(took, url, env, fl) // before the file: whoever waits for that reads this next
+	if d.o.ready != "" {
+		data, err := json.Marshal(readyFile{HTTP: url, Env: env, Pid: os.Getpid(), Seconds: took.Seconds(), DataDir: d.dir})
+		if err != nil {
+			return err
+		}
+		// Whoever waits for the file must never read half of it.
+		if err := os.WriteFile(d.o.ready+".new", append(data, '\n'), 0o600); err != nil {
+			return err
+		}
+		if err := os.Rename(d.o.ready+".new", d.o.ready); err != nil {
+			return err
+		}
+		d.onClose(func() error { return os.Remove(d.o.ready) })
+	}
+	sessions.CollectSeldom() // not before, as a start makes much garbage
+	return nil
+}
+
+func (d *dev) banner(took time.Duration, url string, env map[string]string, fl fleet) {
+	out := d.a.Out
+	fmt.Fprintf(out, "sluice dev is ready after %.1f s.  Ctrl-C ends it and leaves nothing behind.\n\n", took.Seconds())
+	fmt.Fprintf(out, "  page    %s/#token=%s\n", url, d.token)
+	fmt.Fprintf(out, "  fleet   %s\n", fl.describe())
+	if fl.real != "" {
+		fmt.Fprintf(out, "  GPUs    %s\n", fl.real)
+	}
+	fmt.Fprintf(out, "  pool    stratum+tcp://%s\n", d.pool.Addr())
+	fmt.Fprintf(out, "  market  %d x real time; prices and money of simulated devices are modelled, shares and jobs are real\n", d.o.speed)
+	fmt.Fprintf(out, "  data    %s\n\nIn another terminal:\n\n", d.dir)
+	fmt.Fprintf(out, "  export SLUICE_ADDR=%s SLUICE_CACERT=%s SLUICE_TOKEN_FILE=%s\n  export SLUICE_TOKEN=%s\n",
+		env["SLUICE_ADDR"], output.QuoteArg(env["SLUICE_CACERT"]), output.QuoteArg(env["SLUICE_TOKEN_FILE"]), env["SLUICE_TOKEN"])
+	if dir := ownDir(); dir != "" {
+		fmt.Fprintf(out, "  export PATH=%s:\"$PATH\"\n", output.QuoteArg(dir))
+	}
+	fmt.Fprintf(out, "\n  sluice gpu list\n  sluice example train | sluice job submit -\n  sluice explain gpu %s\n\n", fl.example)
+}
+
+// ownDir is where this program lies, or "" if a shell finds it as `sluice` already.
+func ownDir() string {
+	self, err := os.Executable()
+	if err != nil {
+		return ""
+	}
+	if found, err := exec.LookPath("sluice"); err == nil {
+		ours, err1 := os.Stat(self)
+		theirs, err2 := os.Stat(found)
+		if err1 == nil && err2 == nil && os.SameFile(ours, theirs) {
+			return ""
+		}
+	}
+	return filepath.Dir(self)
+}

@@ -1,0 +1,72 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// The market clock of a kept data directory is saved ahead of itself. After a kill it goes on
+// from there, so that it neither repeats an instant nor waits for the log to catch up.
+const (
+	clockEvery = 250 * time.Millisecond
+	clockAhead = time.Second
+)
+
+func (d *dev) clockFile() string { return filepath.Join(d.dir, "market-clock") }
+
+// marketBase is where the market clock starts: in the morning, or where a kept data
+// directory left off, so that it never runs backwards.
+func (d *dev) marketBase() (workload.Instant, error) {
+	d.onClose(func() error {
+		if d.server == nil || d.o.dir == "" {
+			return nil
+		}
+		return d.saveClock(d.server.MarketNow())
+	})
+	data, err := os.ReadFile(d.clockFile())
+	if errors.Is(err, os.ErrNotExist) {
+		return d.market, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	var at workload.Instant
+	if _, err := fmt.Sscan(string(data), &at); err != nil {
+		return 0, workload.Errorf(workload.Invalid, "%s does not contain an instant", d.clockFile()).Hint("remove it to start the market clock at the present")
+	}
+	return max(at, d.market), nil
+}
+
+// keepClock saves the market clock until ctx ends.
+func (d *dev) keepClock(ctx context.Context) error {
+	if d.o.dir == "" {
+		return nil
+	}
+	tick := time.NewTicker(clockEvery)
+	defer tick.Stop()
+	for {
+		if err := d.saveClock(d.server.MarketNow() + workload.Instant(clockAhead.Milliseconds()*d.o.speed)); err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-tick.C:
+		}
+	}
+}
+
+// saveClock replaces the file in one step: a kill must not leave it empty.
+func (d *dev) saveClock(at workload.Instant) error {
+	fresh := d.clockFile() + ".new"
+	if err := os.WriteFile(fresh, fmt.Appendf(nil, "%d\n", at), 0o600); err != nil {
+		return err
+	}
+	return os.Rename(fresh, d.clockFile())
+}

@@ -1,0 +1,174 @@
+// Package doctorcmd implements `sluice doctor`: it checks this machine, and runs package doctor's
+// checks of the cluster.
+package doctorcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/agent"
+	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/setup"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/doctor"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func Command(a *command.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "doctor",
+		Short: "Check this machine and the cluster, one line a check, with the next step",
+		Long: "Check this machine and the cluster, one line a check, with the next step.\n" +
+			"Root on a server or a node needs no token: the machine shows its certificate. Anywhere\n" +
+			"else, the servers' own checks need an admin's token.\n\n" +
+			"Exits 0 when nothing fails (warnings do not count), else 1.",
+		Args: command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error { return runDoctor(cmd.Context(), a) },
+	}
+	return a.Operator(cmd)
+}
+
+func runDoctor(ctx context.Context, a *command.App) error {
+	c := doctor.Checkup{Checkup: &sluicev1.Checkup{}}
+	isolation(c)
+	settings(c, setup.ServerSettings, setup.ServerAccount)
+	node(c, agentIdentity, time.Now())
+	if err := examine(ctx, a, c); err != nil {
+		return err
+	}
+	bad := slices.ContainsFunc(c.Findings, func(f *sluicev1.Finding) bool { return f.Verdict == "fail" })
+	err := output.ShowOne(&a.Printer, c.Checkup, func(m *sluicev1.Checkup) string { return "" }, func(m *sluicev1.Checkup) { showCheckup(a, m) })
+	if err == nil && bad {
+		return &cli.Exit{Code: cli.ExitFailed}
+	}
+	return err
+}
+
+func showCheckup(a *command.App, m *sluicev1.Checkup) {
+	p := a.Painter(a.OutTTY)
+	width := 0
+	for _, f := range m.GetFindings() {
+		width = max(width, len(f.GetCheck()))
+	}
+	hues := map[string]output.Colour{"ok": output.Green, "warn": output.Yellow, "fail": output.Red}
+	for _, f := range m.GetFindings() {
+		next := ""
+		if f.GetNext() != "" {
+			next = "; next: " + f.GetNext()
+		}
+		fmt.Fprintf(a.Out, "%s  %-*s  %s\n", p.Paint(hues[f.GetVerdict()], fmt.Sprintf("%-4s", f.GetVerdict())), width, cli.Clean(f.GetCheck()), cli.Clean(f.GetText()+next))
+	}
+}
+
+// examine asks the cluster. A part that cannot be asked is a finding, not the end.
+func examine(ctx context.Context, a *command.App, c doctor.Checkup) error {
+	if cred, servers := ownMachine(a, setup.Machine{}); cred != nil {
+		asMachine(ctx, c, cred, servers, a.Remote.Timeout)
+		return nil
+	}
+	cl, err := a.Connect() // also says what is wrong with flags and files
+	if err != nil {
+		return err
+	}
+	given := cl.Addresses()
+	m, err := settledMembers(ctx, a)
+	// The leader knows most: of the policy store, of feeds, of who was heard.
+	if l := doctor.Leading(m); l != nil && l.GetGrpcAddress() != "" {
+		if cl, err = a.Dial(l.GetGrpcAddress()); err != nil {
+			return err
+		}
+		defer cl.Close()
+		if its, err := cl.GetMembers(ctx, &sluicev1.GetMembersRequest{}); err == nil && doctor.Leading(its) != nil {
+			m = its
+		}
+	}
+	if err != nil {
+		c.Failed("servers", err)
+	} else {
+		c.Group(m)
+	}
+	reach(ctx, a, c, given, m)
+	c.Fleet(ctx, remoteOperator{cl: cl}, false)
+	return nil
+}
+
+// electionWait outlasts an election: that none leads for a moment is no illness.
+const electionWait = 4 * time.Second
+
+func settledMembers(ctx context.Context, a *command.App) (*sluicev1.GetMembersResponse, error) {
+	for giveUp := time.Now().Add(electionWait); ; {
+		m, err := a.Members(ctx)
+		if err != nil || doctor.Leading(m) != nil || time.Now().After(giveUp) {
+			return m, err
+		}
+		select {
+		case <-ctx.Done():
+			return m, ctx.Err()
+		case <-time.After(electionWait / 20):
+		}
+	}
+}
+
+// isolation tells what an agent of this account could set workloads apart by.
+func isolation(c doctor.Checkup) {
+	self, err := os.Executable()
+	if err != nil {
+		c.Failed("isolation", err)
+		return
+	}
+	a := shim.Survey([]string{self, "shim"})
+	containment(c, a.Contain)
+	if s := agent.IsolationStatus(a, true); s.State == workload.DriverOK {
+		c.OK("isolation", "%s", s.Text)
+	} else {
+		c.Warn("isolation", s.Next, "%s", s.Text)
+	}
+}
+
+func containment(c doctor.Checkup, kind string) {
+	switch kind {
+	case shim.ContainCgroup2:
+		c.OK("this machine", "workloads run in a cgroup, so the agent can end all their processes")
+	case shim.ContainFreezer:
+		c.Warn("this machine", "boot with the unified cgroup hierarchy", "only the older cgroup freezer can be used for workloads")
+	default:
+		c.Warn("this machine", "run the agent where it may make cgroups, as the packaged units do: docs/install.md", "this user cannot create cgroups, so only its process group contains a workload")
+	}
+}
+
+// reach tries each server from here, those given and those the group names.
+func reach(ctx context.Context, a *command.App, c doctor.Checkup, addrs []string, m *sluicev1.GetMembersResponse) {
+	for _, s := range m.GetMembers() {
+		if s.GetGrpcAddress() != "" && !slices.Contains(addrs, s.GetGrpcAddress()) {
+			addrs = append(addrs, s.GetGrpcAddress())
+		}
+	}
+	for _, addr := range addrs {
+		cl, err := a.Dial(addr)
+		if err != nil {
+			c.Failed("server "+addr, err)
+			continue
+		}
+		began := time.Now()
+		_, err = cl.GetStatus(ctx, &sluicev1.GetStatusRequest{})
+		cl.Close()
+		switch {
+		case err == nil:
+			c.OK("server "+addr, "answers in %s", display.Span(time.Since(began).Milliseconds()))
+		case errors.Is(err, context.Canceled):
+			return
+		default:
+			c.Failed("server "+addr, err)
+		}
+	}
+}

@@ -1,0 +1,175 @@
+package doctorcmd
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/sluice-project/sluice/scheduler/doctor"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// The packaged server runs under an account of its own, and those who set it up are root:
+// what they put down is often theirs alone. The server then ends at its start, and says no
+// more than "permission denied".
+
+// fileSettings are the settings of a server that name what it reads, and those that name
+// what it writes.
+var (
+	readSettings  = []string{"SLUICE_CA_DIR", "SLUICE_ETCD_CACERT", "SLUICE_ETCD_CERT", "SLUICE_ETCD_KEY", "SLUICE_HTTP_CERT", "SLUICE_HTTP_KEY"}
+	writeSettings = []string{"SLUICE_DATA_DIR"}
+)
+
+// who is an account, as permissions see it.
+type who struct {
+	uid    uint32
+	groups []uint32
+}
+
+func accountNamed(name string) (who, error) {
+	u, err := user.Lookup(name)
+	if err != nil {
+		return who{}, err
+	}
+	ids, err := u.GroupIds()
+	if err != nil {
+		return who{}, err
+	}
+	w := who{}
+	for i, id := range append([]string{u.Uid}, ids...) {
+		n, err := strconv.ParseUint(id, 10, 32)
+		if err != nil {
+			return who{}, err
+		}
+		if i == 0 {
+			w.uid = uint32(n)
+		} else {
+			w.groups = append(w.groups, uint32(n))
+		}
+	}
+	return w, nil
+}
+
+// may tells whether the account has rights, of rwx, to a file.
+func (w who) may(info fs.FileInfo, rights fs.FileMode) bool {
+	st, ok := info.Sys().(*syscall.Stat_t)
+	switch mode := info.Mode().Perm(); {
+	case !ok || w.uid == 0:
+		return true
+	case st.Uid == w.uid:
+		return mode>>6&rights == rights
+	case slices.Contains(w.groups, st.Gid):
+		return mode>>3&rights == rights
+	default:
+		return mode&rights == rights
+	}
+}
+
+// barred names the first part of a path that keeps the account from using it; empty: none.
+func (w who) barred(path string, rights fs.FileMode) (at string, err error) {
+	path = filepath.Clean(path)
+	for i := 1; i <= len(path); i++ {
+		if i < len(path) && path[i] != '/' {
+			continue
+		}
+		part, want := path[:i], fs.FileMode(1)
+		if i == len(path) {
+			want = rights
+		}
+		info, err := os.Stat(part)
+		if err != nil {
+			return "", err
+		}
+		if info.IsDir() {
+			want |= 1
+		}
+		if !w.may(info, want) {
+			return part, nil
+		}
+	}
+	return "", nil
+}
+
+// settings looks at the files that the settings of this machine's server name.
+func settings(c doctor.Checkup, file, name string) {
+	f, err := os.Open(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return // no packaged server here
+	}
+	if err != nil {
+		c.Warn("settings", "run it as root", "cannot be looked at: %s", err)
+		return
+	}
+	defer f.Close()
+	w, err := accountNamed(name)
+	if err != nil {
+		c.Warn("settings", "systemd-sysusers sluice.conf: docs/cluster.md#the-programs", "there is no account %s, under which the unit runs", name)
+		return
+	}
+	seen, bad := 0, 0
+	lines := bufio.NewScanner(f)
+	for lines.Scan() {
+		key, value, ok := strings.Cut(strings.TrimSpace(lines.Text()), "=")
+		value = strings.Trim(value, `"'`)
+		write := slices.Contains(writeSettings, key)
+		if !ok || value == "" || !write && !slices.Contains(readSettings, key) {
+			continue
+		}
+		seen++
+		rights, word := fs.FileMode(4), "read"
+		if write {
+			rights, word = 6, "write"
+		}
+		at, err := w.barred(value, rights)
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			bad++
+			c.Fail("settings", "put it there, or correct "+file, "%s names %s, which is not there", key, value)
+		case err != nil:
+			bad++
+			c.Warn("settings", "run it as root", "%s: %s", key, err)
+		case at != "":
+			bad++
+			c.Fail("settings", rightsTo(at, filepath.Clean(value), name, write), "the account %s cannot %s %s, which %s names, because of the rights of %s", name, word, value, key, at)
+		}
+	}
+	if err := lines.Err(); err != nil {
+		c.Warn("settings", "write it again", "%s cannot be read to its end: %s", file, err)
+	} else if bad == 0 && seen > 0 {
+		c.OK("settings", "the account %s can use the %s that %s names", name, display.Count(int64(seen), "file"), file)
+	}
+}
+
+// rightsTo is the command that lets an account at a path. Owners and rights change in Sluice's own
+// folders alone: a key elsewhere may be another service's too, and a folder above it may be /root.
+func rightsTo(at, path, name string, write bool) string {
+	own := func(path string) bool {
+		return strings.HasPrefix(path, "/etc/sluice/") || strings.HasPrefix(path, "/var/lib/sluice/")
+	}
+	switch info, err := os.Stat(path); {
+	case at == path && own(path):
+		return fmt.Sprintf("chown -R %s: %s", name, quoted(path))
+	case at != path && own(at+"/"):
+		return "chmod o+x " + quoted(at)
+	case write || err != nil || info.IsDir():
+		return fmt.Sprintf("name a folder that belongs to %s, such as one below /var/lib/sluice", name)
+	}
+	return fmt.Sprintf("install -o %s -m 400 %s /etc/sluice/, and name that copy", name, quoted(path))
+}
+
+func quoted(path string) string {
+	if strings.ContainsFunc(path, func(r rune) bool {
+		return !strings.ContainsRune("/._-+:@%,", r) && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
+	}) {
+		return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
+	}
+	return path
+}

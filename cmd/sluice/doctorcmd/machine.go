@@ -1,0 +1,147 @@
+package doctorcmd
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/status"
+
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/setup"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/doctor"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// remoteOperator is a client without its options for each call.
+type remoteOperator struct{ cl *client.Client }
+
+func (r remoteOperator) GetStatus(ctx context.Context, q *sluicev1.GetStatusRequest) (*sluicev1.Status, error) {
+	return r.cl.GetStatus(ctx, q)
+}
+
+func (r remoteOperator) ListNodes(ctx context.Context, q *sluicev1.ListNodesRequest) (*sluicev1.ListNodesResponse, error) {
+	return r.cl.ListNodes(ctx, q)
+}
+
+func (r remoteOperator) ListGpus(ctx context.Context, q *sluicev1.ListGpusRequest) (*sluicev1.ListGpusResponse, error) {
+	return r.cl.ListGpus(ctx, q)
+}
+
+func (r remoteOperator) ListPolicies(ctx context.Context, q *sluicev1.ListPoliciesRequest) (*sluicev1.ListPoliciesResponse, error) {
+	return r.cl.ListPolicies(ctx, q)
+}
+
+func (r remoteOperator) ListJobs(ctx context.Context, q *sluicev1.ListJobsRequest) (*sluicev1.ListJobsResponse, error) {
+	return r.cl.ListJobs(ctx, q)
+}
+
+func (r remoteOperator) ListTokens(ctx context.Context, q *sluicev1.ListTokensRequest) (*sluicev1.ListTokensResponse, error) {
+	return r.cl.ListTokens(ctx, q)
+}
+
+func (r remoteOperator) ListIncidents(ctx context.Context, q *sluicev1.ListIncidentsRequest) (*sluicev1.ListIncidentsResponse, error) {
+	return r.cl.ListIncidents(ctx, q)
+}
+
+// ownMachine returns this machine's certificate and its servers, where the caller has no token and
+// may read them. Else the certificate is nil.
+func ownMachine(a *command.App, machine setup.Machine) (*identity.Credential, []string) {
+	given, err := a.Remote.Resolve(a.Env)
+	if err != nil && a.Remote.TokenFile+a.Remote.Addr+a.Remote.Context != "" || given.Token != "" {
+		return nil, nil
+	}
+	dirs, servers := machine.Identity()
+	if len(given.Addresses) > 0 {
+		servers = given.Addresses
+	}
+	for _, dir := range dirs {
+		if cred, err := identity.LoadCredential(dir); err == nil {
+			return cred, servers
+		}
+	}
+	return nil, nil
+}
+
+// asMachine has a server make the checks, and tries each server from here.
+func asMachine(ctx context.Context, c doctor.Checkup, cred *identity.Credential, servers []string, timeout time.Duration) {
+	conf, reached := identity.AgentTLS(cred), map[string]*sluicev1.Finding{}
+	conf.NextProtos = []string{"h2"}
+	try := func(addrs []string) {
+		addrs = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(addrs))), func(addr string) bool { return reached[addr] != nil })
+		found := make([]*sluicev1.Finding, len(addrs))
+		var all sync.WaitGroup
+		for i, addr := range addrs {
+			all.Go(func() { found[i] = shakeHands(ctx, conf, addr, timeout) })
+		}
+		all.Wait()
+		for i, addr := range addrs {
+			reached[addr] = found[i]
+		}
+	}
+	try(servers)
+	var answer *sluicev1.ExamineResponse
+	var err error = workload.Errorf(workload.Unavailable, "no server can be reached from this machine").Hint("see the lines below; after a change of addresses: sluice cluster move")
+	for _, addr := range servers {
+		if reached[addr].GetVerdict() == "ok" && answer == nil {
+			answer, err = examineAt(ctx, conf, addr, timeout)
+		}
+	}
+	if err != nil {
+		c.Failed("servers", err)
+	}
+	try(answer.GetServers())
+	var ways []*sluicev1.Finding
+	for _, addr := range slices.Sorted(maps.Keys(reached)) {
+		f := reached[addr]
+		if f.Verdict != "ok" && answer != nil && !slices.Contains(answer.Servers, addr) {
+			f.Verdict, f.Text, f.Next = "warn", "is in this machine's settings, but is not a server of the cluster", "sluice cluster move --servers HOST,HOST..."
+		}
+		ways = append(ways, f)
+	}
+	c.Findings = slices.Concat(c.Findings, answer.GetCheckup().GetFindings(), ways)
+}
+
+func shakeHands(ctx context.Context, conf *tls.Config, addr string, timeout time.Duration) *sluicev1.Finding {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	began := time.Now()
+	conn, err := (&tls.Dialer{Config: conf}).DialContext(ctx, "tcp", addr)
+	if err == nil {
+		_ = conn.Close() // nothing was said
+		return &sluicev1.Finding{Check: "server " + addr, Verdict: "ok", Text: "answers in " + display.Span(time.Since(began).Milliseconds())}
+	}
+	next := "check that it runs, and that this machine reaches it"
+	if bad, ok := errors.AsType[x509.CertificateInvalidError](err); ok && bad.Reason == x509.Expired {
+		next = "compare this machine's clock with that server's, and make NTP work"
+	}
+	return &sluicev1.Finding{Check: "server " + addr, Verdict: "fail", Text: display.FirstLine(err.Error()), Next: next}
+}
+
+func examineAt(ctx context.Context, conf *tls.Config, addr string, timeout time.Duration) (*sluicev1.ExamineResponse, error) {
+	conn, err := grpc.NewClient("passthrough:///"+addr, grpc.WithTransportCredentials(credentials.NewTLS(conf)))
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	ctx, cancel := context.WithTimeout(ctx, timeout+electionWait)
+	defer cancel()
+	answer, err := sluicev1.NewPeerClient(conn).Examine(ctx, &sluicev1.ExamineRequest{})
+	if status.Code(err) == codes.Unimplemented {
+		return nil, workload.Errorf(workload.Unavailable, "the server at %s is too old to answer a machine", addr).Hint("show an admin's token: SLUICE_TOKEN")
+	}
+	return answer, wire.FromStatus(err)
+}

@@ -1,0 +1,33 @@
+package doctorcmd
+
+import (
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/doctor"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// agentIdentity is where the packaged agent of this machine keeps its certificate.
+const agentIdentity = "/var/lib/sluice/agent/identity"
+
+// node looks at the certificate of this machine's agent: of one that ran out the servers hear
+// nothing, and who stands before the node sees it busy.
+func node(c doctor.Checkup, dir string, now time.Time) {
+	cred, err := identity.LoadCredential(dir)
+	if err != nil {
+		return // no agent here, or not ours to read
+	}
+	name := "this node"
+	if id, err := cred.Identity(); err == nil {
+		name = id.Name
+	}
+	switch left := cred.Leaf().NotAfter.Sub(now); {
+	case left <= 0:
+		c.Fail("certificate", "check that it reaches a server, which renews it: journalctl -u sluice-agent; if it was shut out: sluice token node "+name, "that of %s ran out %s ago", name, display.Span(-left.Milliseconds()))
+	case left < doctor.CertificateWarn:
+		c.Warn("certificate", "check that it reaches a server, which renews it: journalctl -u sluice-agent", "that of %s ends in %s", name, display.Span(left.Milliseconds()))
+	default:
+		c.OK("certificate", "that of %s is good for %s", name, display.Span(left.Milliseconds()))
+	}
+}

@@ -1,0 +1,154 @@
+package feedcmd
+
+import (
+	"context"
+	"encoding/json"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// feedView is what sluice feed check prints as JSON.
+type feedView struct {
+	Zone     string      `json:"zone"`
+	Unit     string      `json:"unit"`
+	Currency string      `json:"currency"`
+	Notes    []string    `json:"notes"`
+	Points   []feedPoint `json:"points"`
+}
+
+type feedPoint struct {
+	At    string      `json:"at"`
+	Value json.Number `json:"value"`
+}
+
+func feedCheck(a *command.App) *cobra.Command {
+	var ask feed.Ask
+	var where []string
+	var least, most string
+	cmd := &cobra.Command{
+		Use:   "check FILE|NAME",
+		Short: "Show how the servers read a file or a Feed",
+		Long: "Show a series as the servers read it: its zone, unit, currency, span, gaps, and\n" +
+			"first and last values. -o json prints all values.\n\n" +
+			"A FILE is read locally, without a server. If a fact is missing, the error names\n" +
+			"the flag that gives it. The flags have the names of the keys in a Feed's source.\n" +
+			"Any other NAME is a Feed, which the leader reads now.",
+		Example: "  sluice feed check prices.csv --zone Europe/Berlin\n" +
+			"  sluice feed check ercot.csv --where SettlementPoint=HB_NORTH -o json",
+		Args: command.Arguments("FILE or NAME"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			var err error
+			if ask.Where, err = RowsAskedFor(where); err != nil {
+				return err
+			}
+			ask.Bounded = least != "" || most != ""
+			s, err := readFeed(cmd.Context(), a, cmd.Flags(), args[0], ask)
+			if err != nil {
+				return err
+			}
+			return showSeries(a, s)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&ask.Column, "column", "", "the column with the values, or a part of its name")
+	f.StringArrayVar(&where, "where", nil, "COLUMN=VALUE: the rows that count; may be given again")
+	f.StringVar(&ask.Zone, "zone", "", "the zone of times that name none, such as Europe/Berlin")
+	f.StringVar(&ask.Unit, "unit", "", "unit of the values, such as EUR/MWh")
+	f.StringVar(&ask.Times, "times", "", "start|end: whether times begin or end their interval")
+	f.StringVar(&ask.Hours, "hours", "", "clock|counted: how hours are numbered when the clocks change")
+	f.StringVar(&ask.Dates, "dates", "", "day-first|month-first: the order in 01/02/2026")
+	f.StringVar(&ask.Decimal, "decimal", "", "comma|point: the decimal mark")
+	f.StringVar(&least, "min", "", "the lowest plausible value")
+	f.StringVar(&most, "max", "", "the highest plausible value")
+	return a.Operator(cmd)
+}
+
+// RowsAskedFor reads --where.
+func RowsAskedFor(where []string) (map[string]string, error) {
+	out := map[string]string{}
+	for _, w := range where {
+		column, value, found := strings.Cut(w, "=")
+		if !found {
+			return nil, cli.Usagef("--where %s is not of the form COLUMN=VALUE", w)
+		}
+		out[column] = value
+	}
+	return out, nil
+}
+
+// readFeed reads a file, or has the leader read a Feed.
+func readFeed(ctx context.Context, a *command.App, flags *pflag.FlagSet, name string, ask feed.Ask) (feed.Series, error) {
+	if _, err := os.Stat(name); err == nil || !workload.ValidName(name) {
+		return feed.ReadFile(name, ask)
+	}
+	for _, flag := range []string{"column", "where", "zone", "unit", "times", "hours", "dates", "decimal", "min", "max"} {
+		if flags.Changed(flag) {
+			return feed.Series{}, cli.Usagef("--%s is for files, and there is no file %s", flag, name).Hint("a Feed says it in its document: sluice policy get Feed/%s", name)
+		}
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return feed.Series{}, err
+	}
+	m, err := c.CheckFeed(ctx, &sluicev1.CheckFeedRequest{Name: name})
+	if err != nil {
+		return feed.Series{}, err
+	}
+	s := feed.Series{Column: m.GetColumn(), Zone: m.GetZone(), Unit: m.GetUnit(), Currency: m.GetCurrency(), Notes: m.GetNotes()}
+	for _, p := range m.GetPoints() {
+		s.Points = append(s.Points, feed.Point{At: workload.Instant(p.GetAtMs()), Value: p.GetValue()})
+	}
+	return s, nil
+}
+
+// showSeries prints a series: in full for programs, its span and ends for people.
+func showSeries(a *command.App, s feed.Series) error {
+	if !a.ForPeople() {
+		v := feedView{Zone: s.Zone, Unit: s.Unit, Currency: s.Currency, Notes: append([]string{}, s.Notes...), Points: make([]feedPoint, 0, len(s.Points))}
+		for _, p := range s.Points {
+			v.Points = append(v.Points, feedPoint{p.At.Time().UTC().Format(time.RFC3339), json.Number(p.Value)})
+		}
+		raw, err := json.Marshal(v)
+		if err != nil {
+			return err
+		}
+		return a.ShowJSON(raw)
+	}
+	l := output.Lines{Printer: &a.Printer}
+	l.Add("column", "%s", s.Column)
+	l.Add("zone", "%s", s.Zone)
+	l.Add("unit", "%s", display.Dash(s.Unit))
+	l.Add("currency", "%s", display.Dash(s.Currency))
+	first, last := s.Points[0], s.Points[len(s.Points)-1]
+	l.Add("span", "%s to %s, %d values", a.At(int64(first.At)), a.At(int64(last.At)), len(s.Points))
+	gaps := s.Gaps()
+	for i, g := range gaps {
+		if i == 3 {
+			l.Add("gap", "and %d more", len(gaps)-i)
+			break
+		}
+		l.Add("gap", "%s to %s", a.At(int64(g.From)), a.At(int64(g.To)))
+	}
+	for i, p := range s.Points {
+		if i < 3 || i >= len(s.Points)-3 {
+			l.Add(a.At(int64(p.At)), "%s", p.Value)
+		}
+	}
+	for _, n := range s.Notes {
+		l.Add("note", "%s", n)
+	}
+	l.Print()
+	return nil
+}

@@ -1,0 +1,56 @@
+package gpucmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// TellEnds warns of the jobs that an order for some devices ends, with the run time that no
+// checkpoint holds. It reports whether there are any. The order itself meets any error again.
+func TellEnds(ctx context.Context, a *command.App, c *client.Client, covered func(*sluicev1.Gpu) bool) bool {
+	gpus, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{})
+	if err != nil {
+		return false
+	}
+	var jobs []string
+	for _, g := range gpus.GetGpus() {
+		if g.GetJob() != "" && covered(g) && !slices.Contains(jobs, g.GetJob()) {
+			jobs = append(jobs, g.GetJob())
+		}
+	}
+	if len(jobs) == 0 {
+		return false
+	}
+	const few = 20
+	status, _ := a.ClusterStatus(ctx)
+	for _, id := range jobs[:min(len(jobs), few)] {
+		j, _ := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
+		fmt.Fprintf(a.Err, "job %s has to leave: %s\n", id, unsavedWords(j, status.GetMarketMs()))
+	}
+	if len(jobs) > few {
+		fmt.Fprintf(a.Err, "and so have %d more jobs\n", len(jobs)-few)
+	}
+	return true
+}
+
+// unsavedWords say what a running job loses unless it saves when it is asked to.
+func unsavedWords(j *sluicev1.Job, now int64) string {
+	attempts := j.GetAttempts()
+	if len(attempts) == 0 || now == 0 {
+		return "it is asked to save first"
+	}
+	last := attempts[len(attempts)-1]
+	if last.GetStartedMs() == 0 {
+		return "it has not started yet"
+	}
+	if saved := last.GetCheckpoint(); saved != nil {
+		return fmt.Sprintf("%s of its work are not saved; it gets %s to save", display.Span(max(now-saved.GetAtMs(), 0)), display.Span(j.GetGraceMs()))
+	}
+	return fmt.Sprintf("it has reported no checkpoint in %s of work; it gets %s to save", display.Span(max(now-last.GetStartedMs(), 0)), display.Span(j.GetGraceMs()))
+}

@@ -1,0 +1,49 @@
+package gpucmd
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+)
+
+func gpuForget(a *command.App) *cobra.Command {
+	req := &sluicev1.ForgetDevicesRequest{}
+	var yes bool
+	cmd := &cobra.Command{
+		Use:   "forget DEVICE...",
+		Short: "Remove missing devices from the lists",
+		Long: "Remove sold, moved or scrapped devices from the lists. Their past stays in the\n" +
+			"books. The command is refused while a node still has the device. A device that is\n" +
+			"put back is listed again.",
+		Args: devicesOrNodes,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			for _, arg := range args {
+				if scopeOf(arg) == "node" {
+					return cli.Usagef("%s is a node", arg).Hint("name its devices, such as %s/3, or: sluice node remove %s", arg, arg)
+				}
+			}
+			c, err := a.Agreed(cmd.Context(), yes, "Forget "+strings.Join(args, ", ")+"?")
+			if err != nil {
+				return err
+			}
+			defer c.Close()
+			req.Devices = args
+			r, err := c.ForgetDevices(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, r, func(r *sluicev1.ForgetDevicesResponse) string { return strings.Join(r.GetDevices(), "\n") }, func(r *sluicev1.ForgetDevicesResponse) {
+				fmt.Fprintf(a.Out, "forgot %s\n", strings.Join(r.GetDevices(), ", "))
+			})
+		},
+	}
+	cmd.Flags().StringVar(&req.Because, "because", "", "reason, for the record")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	return cmd
+}

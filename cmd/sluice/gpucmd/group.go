@@ -1,0 +1,99 @@
+package gpucmd
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/agent/device/netminer/places"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// group names devices by where they stand and what they are, instead of one by one.
+type group struct{ site, hall, model string }
+
+func (g *group) addFlags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&g.site, "site", "", "all devices of this site")
+	f.StringVar(&g.hall, "hall", "", "all devices of this hall; goes with --site")
+	f.StringVar(&g.model, "model", "", "all devices of this model")
+}
+
+// args checks that a command names devices, in one of the two ways.
+func (g *group) args(cmd *cobra.Command, args []string) error {
+	switch {
+	case *g == group{}:
+		return devicesOrNodes(cmd, args)
+	case len(args) > 0:
+		return cli.Usagef("give devices and nodes, or --site, --hall and --model")
+	case g.hall != "" && g.site == "":
+		return cli.Usagef("--hall needs --site: halls of two sites may have one name")
+	}
+	return nil
+}
+
+// String is what a person reads of it.
+func (g group) String() string {
+	var parts []string
+	for _, p := range []struct{ what, name string }{{"model", g.model}, {"hall", g.hall}, {"site", g.site}} {
+		if p.name != "" {
+			parts = append(parts, p.what+" "+p.name)
+		}
+	}
+	return "all of " + strings.Join(parts, ", ")
+}
+
+// scope is the same in a document.
+func (g group) scope() string {
+	var parts []string
+	for _, p := range []struct{ key, value string }{{"site", g.site}, {"hall", g.hall}, {"model", g.model}} {
+		if p.value != "" {
+			parts = append(parts, p.key+": "+strconv.Quote(p.value))
+		}
+	}
+	return "scope: {" + strings.Join(parts, ", ") + "}"
+}
+
+// orderName is the name of the Override by which a person decides on the group: each has
+// one, which the next order replaces.
+func (g group) orderName() string {
+	parts := []string{"group"}
+	for _, p := range []string{g.site, g.hall, g.model} {
+		if name := places.Name([]string{strings.ReplaceAll(p, "+", "-plus")}); name != "" {
+			parts = append(parts, name)
+		}
+	}
+	name := strings.Join(parts, "-")
+	return strings.Trim(name[:min(len(name), 63)], "-")
+}
+
+func (g group) has(d *sluicev1.Gpu) bool {
+	return (g.site == "" || d.GetSite() == g.site) && (g.hall == "" || d.GetHall() == g.hall) && (g.model == "" || d.GetModel() == g.model)
+}
+
+// names reports whether arguments, or without them the group, name a device.
+func (g group) names(args []string, d *sluicev1.Gpu) bool {
+	return slices.Contains(args, d.GetId()) || slices.Contains(args, d.GetNode()) || len(args) == 0 && g.has(d)
+}
+
+// members lists the devices that arguments or a group name.
+func members(list []*sluicev1.Gpu, args []string, g group) (out []string, err error) {
+	left := slices.Clone(args)
+	for _, d := range list {
+		if g.names(args, d) {
+			out = append(out, d.GetId())
+			left = slices.DeleteFunc(left, func(a string) bool { return a == d.GetId() || a == d.GetNode() })
+		}
+	}
+	switch {
+	case len(left) > 0:
+		return nil, workload.Errorf(workload.NotFound, "there is no device or node %s", cli.Clean(strings.Join(left, ", "))).Hint("sluice gpu list")
+	case len(out) == 0:
+		return nil, workload.Errorf(workload.NotFound, "there is no device in %s", cli.Clean(g.String())).Hint("sluice gpu list -o wide")
+	}
+	return out, nil
+}

@@ -1,0 +1,112 @@
+package gpucmd
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// gpuOrders are the verbs by which a person decides what devices do.
+func gpuOrders(a *command.App) []*cobra.Command {
+	return []*cobra.Command{
+		gpuOrder(a, "park", "use: "+string(config.OverridePark), "Park devices, even if they would earn money"),
+		gpuOrder(a, "mine", "use: "+string(config.OverrideMine), "End the jobs on devices and start no others; the devices mine, or rest if mining does not pay"),
+		gpuOrder(a, "train", "use: "+string(config.OverrideTrain), "Keep mining off devices: they train, or rest until a job fits"),
+		gpuOrder(a, "pin", "freeze: true", "Keep devices at their present use; a job runs to its end, and nothing follows it"),
+		gpuResume(a), gpuLocate(a), gpuReboot(a),
+	}
+}
+
+func gpuOrder(a *command.App, verb, rule, short string) *cobra.Command {
+	var o policycmd.OrderFlags
+	var g group
+	cmd := &cobra.Command{
+		Use:   verb + " [DEVICE|NODE...]",
+		Short: short,
+		Long:  short + ".\n\nThe order lasts until --for has passed or \"sluice gpu resume\"; a later order for the same\ndevice or node replaces it. \"sluice explain gpu\" names it with its reason.",
+		Args:  g.args,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if verb == "park" || verb == "mine" {
+				c, err := a.Connect()
+				if err != nil {
+					return err
+				}
+				if TellEnds(cmd.Context(), a, c, func(d *sluicev1.Gpu) bool { return g.names(args, d) }) {
+					fmt.Fprintln(a.Err, "note: sluice node drain lets jobs run to their end instead")
+				}
+			}
+			if len(args) == 0 {
+				return policycmd.Order(cmd.Context(), a, verb, []policycmd.Override{{Name: g.orderName(), Rule: g.scope() + "\n" + rule + "\n"}}, o, strings.ToUpper(verb[:1])+verb[1:]+" "+g.String()+"?")
+			}
+			var orders []policycmd.Override
+			for _, arg := range args {
+				orders = append(orders, policycmd.Override{Name: orderName(arg), Rule: fmt.Sprintf("scope: {%s: %s}\n%s\n", scopeOf(arg), arg, rule)})
+			}
+			return policycmd.Order(cmd.Context(), a, verb, orders, o, strings.ToUpper(verb[:1])+verb[1:]+" "+strings.Join(args, ", ")+"?")
+		},
+	}
+	o.Add(cmd, "resume")
+	o.AddFlags(cmd)
+	g.addFlags(cmd)
+	return cmd
+}
+
+func gpuResume(a *command.App) *cobra.Command {
+	var o policycmd.ApplyOptions
+	var g group
+	cmd := &cobra.Command{
+		Use:   "resume [DEVICE|NODE...]",
+		Short: "Return devices to Sluice's control after park, mine, train or pin",
+		Args:  g.args,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return policycmd.TakeBack(cmd.Context(), a, []string{g.orderName()}, o, "Resume "+g.String()+"?")
+			}
+			var names []string
+			for _, arg := range args {
+				names = append(names, orderName(arg))
+			}
+			return policycmd.TakeBack(cmd.Context(), a, names, o, "Resume "+strings.Join(args, ", ")+"?")
+		},
+	}
+	o.AddFlags(cmd)
+	g.addFlags(cmd)
+	return cmd
+}
+
+// devicesOrNodes checks arguments such as n07/3 and n07 before they become part
+// of a document.
+func devicesOrNodes(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return cli.Usagef("%s: DEVICE|NODE is missing", cmd.CommandPath()).Hint("%s; such as n07/3, or n07 for all its devices", cmd.UseLine())
+	}
+	for _, arg := range args {
+		node, slot := arg, 0
+		if scopeOf(arg) == "device" {
+			node, slot = string(workload.DeviceID(arg).Node()), workload.DeviceID(arg).Slot()
+		}
+		if !workload.ValidName(node) || slot < 0 {
+			return cli.Usagef("%q is neither a device such as n07/3 nor a node such as n07", arg).Hint("sluice gpu list")
+		}
+	}
+	return nil
+}
+
+func scopeOf(arg string) string {
+	if strings.Contains(arg, "/") {
+		return "device"
+	}
+	return "node"
+}
+
+// orderName is the name of the Override by which a person decides on a device
+// or node.
+func orderName(arg string) string { return scopeOf(arg) + "-" + strings.ReplaceAll(arg, "/", "-") }

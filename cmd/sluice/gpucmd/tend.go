@@ -1,0 +1,97 @@
+package gpucmd
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// gpuLocate has devices show where they stand.
+func gpuLocate(a *command.App) *cobra.Command {
+	var g group
+	var off bool
+	cmd := &cobra.Command{
+		Use: "locate [DEVICE|NODE...]", Short: "Blink the lights of devices, to find them",
+		Long: "Switch the locator light of network miners on, or off with --off. Sluice cannot\n" +
+			"control a light on GPUs.",
+		Example: "  sluice gpu locate --site bratsk-1 --hall tank --model \"Antminer S21\"",
+		Args:    g.args,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			action := "locate"
+			if off {
+				action = "dark"
+			}
+			return tendDevices(cmd.Context(), a, args, g, &sluicev1.TendDevicesRequest{Action: action}, true)
+		},
+	}
+	cmd.Flags().BoolVar(&off, "off", false, "switch the light off")
+	g.addFlags(cmd)
+	return cmd
+}
+
+// gpuReboot restarts devices that run by themselves.
+func gpuReboot(a *command.App) *cobra.Command {
+	var g group
+	var because string
+	var yes bool
+	cmd := &cobra.Command{
+		Use: "reboot [DEVICE|NODE...]", Short: "Restart miners on the network",
+		Long: "Restart miners on the network. They keep their settings, and mine again within\n" +
+			"minutes. The audit records the author and the reason.",
+		Args: g.args,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return tendDevices(cmd.Context(), a, args, g, &sluicev1.TendDevicesRequest{Action: "reboot", Because: because}, yes)
+		},
+	}
+	cmd.Flags().StringVar(&because, "because", "", "why, for the record")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	g.addFlags(cmd)
+	return cmd
+}
+
+// tendDevices does something by hand to many devices, and tells of each that failed.
+func tendDevices(ctx context.Context, a *command.App, args []string, g group, req *sluicev1.TendDevicesRequest, yes bool) error {
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	all, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{})
+	if err != nil {
+		return err
+	}
+	if req.Devices, err = members(all.GetGpus(), args, g); err != nil {
+		return err
+	}
+	if !yes {
+		if err := a.Confirm(ctx, fmt.Sprintf("Restart %s?", display.Count(int64(len(req.Devices)), "device"))); err != nil {
+			return err
+		}
+	}
+	m, err := c.TendDevices(ctx, req)
+	if err != nil {
+		return err
+	}
+	failed := 0
+	for _, d := range m.GetDevices() {
+		if d.GetError() != "" {
+			failed++
+			fmt.Fprintf(a.Err, "%s: %s\n", cli.Clean(d.GetId()), cli.Clean(d.GetError()))
+		}
+	}
+	if a.ForPeople() {
+		fmt.Fprintf(a.Out, "%d of %s did it\n", len(m.GetDevices())-failed, display.Count(int64(len(m.GetDevices())), "device"))
+	} else if err := a.Encode(m.GetDevices(), false); err != nil {
+		return err
+	}
+	if failed > 0 {
+		return workload.Errorf(workload.Unavailable, "%d of %d devices did not do it", failed, len(m.GetDevices()))
+	}
+	return nil
+}

@@ -1,0 +1,205 @@
+package jobcmd
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"os/signal"
+	"sync"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sys/unix"
+	"google.golang.org/grpc"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func execVerb(a *command.App) *cobra.Command {
+	c := &sluicev1.JobCommand{}
+	var terminal bool
+	cmd := &cobra.Command{
+		Use:   "exec JOB [--node NODE] [-t] [-- COMMAND [ARGUMENT...]]",
+		Short: "Run a command or a shell inside a running job",
+		Long: "Run a command inside a running job, with the job's account, limits, GPUs and\n" +
+			"environment. Without a command, this opens a shell. The command ends when the\n" +
+			"connection or the job ends, and its exit code is passed on.",
+		Args: func(cmd *cobra.Command, args []string) error {
+			return command.Arguments("JOB")(cmd, args[:min(len(args), 1)])
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c.Id, c.Argv = args[0], args[1:]
+			if len(c.Argv) == 0 {
+				c.Argv, terminal = shell, terminal || a.InTTY
+			}
+			code, err := Visit(cmd.Context(), a, c, terminal)
+			if err == nil && code != 0 {
+				return &cli.Exit{Code: code}
+			}
+			return err
+		},
+	}
+	cmd.Flags().StringVar(&c.Node, "node", "", "one of the job's nodes; default its first")
+	cmd.Flags().BoolVarP(&terminal, "terminal", "t", false, "give it a terminal")
+	return cmd
+}
+
+// shell is what a visitor without a command gets: bash where the node has it.
+var shell = []string{"sh", "-c", `exec "$(command -v bash || echo sh)"`}
+
+// visitor is a command in a job as its caller sees it.
+type visitor struct {
+	stream grpc.BidiStreamingClient[sluicev1.Visit, sluicev1.VisitReply]
+	mu     sync.Mutex // of sending
+}
+
+func (v *visitor) send(m *sluicev1.Visit) error {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.stream.Send(m)
+}
+
+// Visit runs a command in a job, with the standard files of this process, and returns its
+// exit code.
+func Visit(ctx context.Context, a *command.App, command *sluicev1.JobCommand, terminal bool) (int, error) {
+	c, err := a.Connect()
+	if err != nil {
+		return 0, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if terminal {
+		command.Terminal = terminalSize(a)
+		if name := a.Env("TERM"); name != "" {
+			command.Env = append(command.Env, "TERM="+name)
+		}
+	}
+	v, reply, err := openVisit(ctx, c, command)
+	if err != nil {
+		return 0, err
+	}
+	if reply.GetEnd() == nil {
+		if terminal && a.InTTY {
+			defer rawTerminal(a)()
+			defer followSize(a, v)()
+		}
+		go v.passInput(a.In)
+	}
+	return shown(a, v, reply)
+}
+
+// openVisit begins a command in a job, and returns the first answer.
+func openVisit(ctx context.Context, c *client.Client, command *sluicev1.JobCommand) (*visitor, *sluicev1.VisitReply, error) {
+	v := &visitor{}
+	var reply *sluicev1.VisitReply
+	err := c.Try(ctx, func(s client.Services) error {
+		stream, err := s.ExecJob(ctx)
+		if err == nil {
+			v.stream = stream
+			err = ended(stream, stream.Send(&sluicev1.Visit{Body: &sluicev1.Visit_Command{Command: command}}))
+		}
+		if err == nil {
+			reply, err = stream.Recv()
+		}
+		return err
+	})
+	return v, reply, err
+}
+
+// ended is why a stream takes nothing more: what the server said.
+func ended(stream grpc.ClientStream, err error) error {
+	if errors.Is(err, io.EOF) {
+		return stream.RecvMsg(&sluicev1.VisitReply{})
+	}
+	return err
+}
+
+// shown writes what a command writes until it ends.
+func shown(a *command.App, v *visitor, m *sluicev1.VisitReply) (int, error) {
+	for {
+		var err error
+		switch body := m.GetBody().(type) {
+		case *sluicev1.VisitReply_Output:
+			_, err = a.Out.Write(body.Output)
+		case *sluicev1.VisitReply_ErrorOutput:
+			_, err = a.Err.Write(body.ErrorOutput)
+		case *sluicev1.VisitReply_End:
+			if text := body.End.GetError(); text != "" {
+				return 0, workload.Errorf(workload.Conflict, "%s", text)
+			}
+			return int(body.End.GetCode()), nil
+		}
+		if err != nil {
+			return 0, err
+		}
+		if m, err = v.stream.Recv(); err != nil {
+			return 0, wire.FromStatus(err)
+		}
+	}
+}
+
+func (v *visitor) passInput(in io.Reader) {
+	buf := make([]byte, 32<<10)
+	for {
+		n, err := in.Read(buf)
+		if n > 0 && v.send(&sluicev1.Visit{Body: &sluicev1.Visit_Input{Input: buf[:n]}}) != nil {
+			return
+		}
+		if err != nil {
+			v.send(&sluicev1.Visit{Body: &sluicev1.Visit_InputEnded{InputEnded: true}})
+			return
+		}
+	}
+}
+
+// terminalSize is that of the caller's terminal, or what programs expect where there is none.
+func terminalSize(a *command.App) *sluicev1.TerminalSize {
+	for _, f := range []any{a.In, a.Out, a.Err} {
+		if file, ok := f.(*os.File); ok {
+			if s, err := unix.IoctlGetWinsize(int(file.Fd()), unix.TIOCGWINSZ); err == nil && s.Row > 0 && s.Col > 0 {
+				return &sluicev1.TerminalSize{Rows: int32(s.Row), Columns: int32(s.Col)}
+			}
+		}
+	}
+	return &sluicev1.TerminalSize{Rows: 24, Columns: 80}
+}
+
+// followSize tells the command when the terminal is given another size.
+func followSize(a *command.App, v *visitor) (stop func()) {
+	changed := make(chan os.Signal, 1)
+	signal.Notify(changed, unix.SIGWINCH)
+	go func() {
+		for range changed {
+			v.send(&sluicev1.Visit{Body: &sluicev1.Visit_Size{Size: terminalSize(a)}})
+		}
+	}()
+	return func() { signal.Stop(changed); close(changed) }
+}
+
+// rawTerminal gives every key to the command, until the function that it returns is called.
+func rawTerminal(a *command.App) (restore func()) {
+	file, ok := a.In.(*os.File)
+	if !ok {
+		return func() {}
+	}
+	fd := int(file.Fd())
+	before, err := unix.IoctlGetTermios(fd, unix.TCGETS)
+	if err != nil {
+		return func() {}
+	}
+	raw := *before
+	raw.Iflag &^= unix.IGNBRK | unix.BRKINT | unix.PARMRK | unix.ISTRIP | unix.INLCR | unix.IGNCR | unix.ICRNL | unix.IXON
+	raw.Oflag &^= unix.OPOST
+	raw.Lflag &^= unix.ECHO | unix.ECHONL | unix.ICANON | unix.ISIG | unix.IEXTEN
+	raw.Cflag = raw.Cflag&^(unix.CSIZE|unix.PARENB) | unix.CS8
+	raw.Cc[unix.VMIN], raw.Cc[unix.VTIME] = 1, 0
+	if unix.IoctlSetTermios(fd, unix.TCSETS, &raw) != nil {
+		return func() {}
+	}
+	return func() { unix.IoctlSetTermios(fd, unix.TCSETS, before) }
+}

@@ -1,0 +1,146 @@
+package jobcmd
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func forwardVerb(a *command.App) *cobra.Command {
+	var node string
+	cmd := &cobra.Command{
+		Use:   "forward JOB [LOCAL:]PORT",
+		Short: "Open a port of a running job, such as a notebook's, on this machine",
+		Long: "Listen on 127.0.0.1 and pass each connection to a port of localhost in the job, through the\n" +
+			"servers. LOCAL is the port here: by default the same, and with 0 any free one. It runs until\n" +
+			"Ctrl-C or the job's end.",
+		Args: command.Arguments("JOB", "PORT"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			local, port, err := forwardPorts(args[1])
+			if err != nil {
+				return err
+			}
+			return forward(cmd.Context(), a, args[0], node, local, port)
+		},
+	}
+	cmd.Flags().StringVar(&node, "node", "", "one of the job's nodes; default its first")
+	return cmd
+}
+
+// forwardPorts reads 8888 and 9000:8888.
+func forwardPorts(text string) (local, port int, err error) {
+	here, there, two := strings.Cut(text, ":")
+	if !two {
+		there = here
+	}
+	l, err1 := strconv.ParseUint(here, 10, 16)
+	p, err2 := strconv.ParseUint(there, 10, 16)
+	if err1 != nil || err2 != nil || p == 0 {
+		return 0, 0, workload.Errorf(workload.Invalid, "%q is no port from 1 to 65535", text).Hint("write 8888, or 9000:8888 for another port on this machine")
+	}
+	return int(l), int(p), nil
+}
+
+// forward serves a local port until the job ends.
+func forward(ctx context.Context, a *command.App, job, node string, local, port int) error {
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	j, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: job})
+	switch {
+	case err != nil:
+		return err
+	case j.GetWithheld():
+		return workload.Errorf(workload.Denied, "job %s belongs to %s", j.GetId(), j.GetActor())
+	case workload.Phase(j.GetPhase()).Final():
+		return workload.Errorf(workload.Conflict, "job %s has ended: %s", j.GetId(), j.GetPhase())
+	}
+	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(local)))
+	if err != nil {
+		return workload.Errorf(workload.Conflict, "%w", err).Hint("take any free port: sluice job forward %s 0:%d", j.GetId(), port)
+	}
+	fmt.Fprintf(a.Out, "%s leads to port %d of job %s\n", l.Addr(), port, j.GetId())
+	var open sync.WaitGroup
+	defer open.Wait()
+	serving, stop := context.WithCancel(ctx)
+	defer stop()
+	context.AfterFunc(serving, func() { l.Close() })
+	open.Go(func() {
+		defer stop()
+		awaitEnd(serving, c, j.GetId())
+	})
+	var telling sync.Mutex
+	for {
+		conn, err := l.Accept()
+		if serving.Err() != nil {
+			if ctx.Err() == nil {
+				fmt.Fprintf(a.Out, "job %s has ended\n", j.GetId())
+			}
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		open.Go(func() {
+			if err := tunnel(serving, c, &sluicev1.JobCommand{Id: j.GetId(), Node: node, Argv: shim.Forward(port)}, conn); err != nil && serving.Err() == nil {
+				telling.Lock()
+				defer telling.Unlock()
+				fmt.Fprintf(a.Err, "warning: %s\n", cli.Clean(err.Error()))
+			}
+		})
+	}
+}
+
+// awaitEnd returns once a job has ended. A server that does not answer says nothing of that.
+func awaitEnd(ctx context.Context, c *client.Client, id string) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(2 * time.Second):
+		}
+		if j, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id}); err == nil && workload.Phase(j.GetPhase()).Final() {
+			return
+		}
+	}
+}
+
+// tunnel passes one connection to a command in a job, until the job's side closes.
+func tunnel(ctx context.Context, c *client.Client, command *sluicev1.JobCommand, conn net.Conn) error {
+	defer conn.Close()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	context.AfterFunc(ctx, func() { conn.Close() })
+	v, m, err := openVisit(ctx, c, command)
+	if err != nil {
+		return err
+	}
+	go v.passInput(conn)
+	for m.GetEnd() == nil {
+		if _, err := conn.Write(m.GetOutput()); err != nil {
+			return nil //nolint:nilerr // a browser that leaves is no fault
+		}
+		if m, err = v.stream.Recv(); err != nil {
+			return wire.FromStatus(err)
+		}
+	}
+	if text := m.GetEnd().GetError(); text != "" {
+		return workload.Errorf(workload.Conflict, "%s", text)
+	}
+	return nil
+}

@@ -1,0 +1,181 @@
+// Package jobcmd implements `sluice job`, which submits, inspects and controls jobs.
+package jobcmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func Command(a *command.App) *cobra.Command {
+	var all, mine bool
+	req := &sluicev1.ListJobsRequest{}
+	ls := &cobra.Command{
+		Use:     "list",
+		Aliases: []string{"ls", "ps"},
+		Short:   "List jobs with their phase and its reason",
+		Args:    command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			if req.All = all; mine {
+				me, err := c.GetCaller(cmd.Context(), &sluicev1.GetCallerRequest{})
+				if err != nil {
+					return err
+				}
+				req.Users = []string{me.GetName()}
+			}
+			req.Rows = !slices.Contains([]string{"json", "jsonl", "yaml"}, a.View.Format) // the others show no document
+			var currency string
+			l := jobList(a, &currency)
+			submitted := &l.Columns[slices.IndexFunc(l.Columns, func(c output.Column[*sluicev1.Job]) bool { return c.Name == "submitted" })]
+			return output.WatchList(cmd.Context(), &a.Printer, c, l, func() ([]*sluicev1.Job, error) {
+				resp, err := c.ListJobs(cmd.Context(), req)
+				currency = resp.GetCurrency()
+				if resp.GetMarketSpeed() > 1 {
+					submitted.Head = "SUBMITTED (MARKET CLOCK)"
+				}
+				return resp.GetJobs(), err
+			})
+		},
+	}
+	ls.Flags().BoolVarP(&all, "all", "a", false, "finished jobs too")
+	ls.Flags().BoolVar(&mine, "mine", false, "only your own jobs")
+	ls.Flags().StringSliceVar(&req.Tenants, "tenant", nil, "those of this tenant")
+	ls.Flags().StringSliceVar(&req.Phases, "phase", nil, "those in this phase: queued, waiting, held, active, succeeded, failed, cancelled")
+	ls.Flags().StringVar(&req.Search, "search", "", "those with this in their name, or with this number")
+	a.AddListFlags(ls)
+	a.AddWatchFlag(ls)
+	show := &cobra.Command{
+		Use:   "show JOB",
+		Short: "Show one job, its attempts and its document",
+		Args:  command.Arguments("JOB"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			j, err := c.GetJob(cmd.Context(), &sluicev1.GetJobRequest{Id: args[0], Spent: true})
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, j, (*sluicev1.Job).GetId, func(j *sluicev1.Job) { showJob(a, j) })
+		},
+	}
+	return a.Operator(command.Noun("job", "Submit, watch and cancel jobs", submitVerb(a), ls, show, logsVerb(a), execVerb(a), forwardVerb(a), signalVerb(a), cancelVerb(a), holdVerb(a), releaseVerb(a), requeueVerb(a), waitVerb(a)))
+}
+
+func jobList(a *command.App, currency *string) output.List[*sluicev1.Job] {
+	type job = *sluicev1.Job
+	return output.List[job]{
+		Noun:     "jobs",
+		Currency: currency,
+		Name:     func(j job) string { return j.GetId() },
+		Columns: []output.Column[job]{
+			{Name: "id", Head: "ID", Cell: job.GetId},
+			{Name: "name", Head: "NAME", Cell: job.GetName},
+			{Name: "tenant", Head: "TENANT", Cell: job.GetTenant},
+			{Name: "phase", Head: "PHASE", Cell: job.GetPhase, Colour: func(j job) output.Colour { return output.UseColour(j.GetPhase()) }},
+			{Name: "gpus", Head: "GPUS", Num: job.GetGpus},
+			{Name: "width", Head: "HOLDS", Num: job.GetWidth},
+			{Name: "bid", Head: "BID CUR/GPU-h", CSV: "bid_micro_per_hour", Num: job.GetBidMicroPerHour, Cell: func(j job) string { return workload.Decimal(j.GetBidMicroPerHour(), 4) }},
+			{Name: "submitted", Head: "SUBMITTED", Cell: func(j job) string { return a.At(j.GetSubmittedMs()) }, Raw: func(j job) string { return display.Stamp(j.GetSubmittedMs()) }},
+			{Name: "reason", Head: "REASON", Cell: func(j job) string { return display.Dash(j.GetReason().GetCode()) }, Raw: func(j job) string { return j.GetReason().GetCode() }},
+			{Name: "started", Head: "STARTED", Wide: true, Cell: func(j job) string { return a.At(j.GetStartedMs()) }, Raw: func(j job) string { return display.Stamp(j.GetStartedMs()) }},
+			{Name: "ended", Head: "ENDED", Wide: true, Cell: func(j job) string { return a.At(j.GetEndedMs()) }, Raw: func(j job) string { return display.Stamp(j.GetEndedMs()) }},
+			{Name: "exit", Head: "EXIT", Wide: true, Num: func(j job) int64 { return int64(j.GetExitCode()) }},
+			{Name: "attempts", Head: "ATTEMPTS", Wide: true, Num: func(j job) int64 { return int64(len(j.GetAttempts())) }},
+			{Name: "progress", Head: "PROGRESS", Wide: true, Cell: func(j job) string { return display.Dash(progressWords(j.GetProgress())) }, Raw: func(j job) string { return progressWords(j.GetProgress()) }},
+			{Name: "models", Head: "MODELS", Wide: true, Cell: func(j job) string { return display.Dash(strings.Join(j.GetModels(), ",")) }, Raw: func(j job) string { return strings.Join(j.GetModels(), ",") }},
+			{Name: "actor", Head: "ACTOR", Cell: job.GetActor},
+			{Name: "why", Head: "WHY", Wide: true, Cell: func(j job) string { return output.Sentence(j.GetReason(), *currency) }},
+		},
+	}
+}
+
+func progressWords(p *sluicev1.Progress) string {
+	var parts []string
+	switch {
+	case p.GetSteps() > 0:
+		parts = append(parts, fmt.Sprintf("step %d of %d", p.GetStep(), p.GetSteps()))
+	case p.GetStep() > 0:
+		parts = append(parts, fmt.Sprintf("step %d", p.GetStep()))
+	}
+	if p != nil && p.Loss != nil {
+		parts = append(parts, fmt.Sprintf("loss %.4g", p.GetLoss()))
+	}
+	return strings.Join(parts, ", ")
+}
+
+func showJob(a *command.App, j *sluicev1.Job) {
+	l := &output.Lines{Printer: &a.Printer}
+	why := output.ReasonWords(j.GetReason())
+	if r := j.GetReason(); r.GetCode() == string(workload.CodeJob) && len(r.GetFigures()) > 0 {
+		why += " (at its start)" // explain has the present figures
+	}
+	l.Add("job", "%s %s  %s  %s", j.GetId(), j.GetName(), strings.ToUpper(j.GetPhase()), why)
+	l.Add("tenant", "%s, submitted by %s at %s", j.GetTenant(), display.Dash(j.GetActor()), a.At(j.GetSubmittedMs()))
+	models := "any model"
+	if len(j.GetModels()) > 0 {
+		models = strings.Join(j.GetModels(), " or ")
+	}
+	l.Add("gang", "%s of %s, holds %d, bids %s per GPU-h", display.Count(j.GetGpus(), "GPU"), models, j.GetWidth(), workload.Decimal(j.GetBidMicroPerHour(), 4))
+	if p := progressWords(j.GetProgress()); p != "" {
+		l.Add("progress", "%s", p)
+	}
+	for _, p := range j.GetPulls() {
+		l.Add("image", "%s  %s", p.GetNode(), p.GetText())
+	}
+	addUse(a, l, j)
+	addSaves(a, l, j)
+	if j.GetStartedMs() != 0 {
+		l.Add("started", "%s", a.At(j.GetStartedMs()))
+	}
+	if j.GetEndedMs() != 0 {
+		l.Add("ended", "%s, exit code %d", a.At(j.GetEndedMs()), j.GetExitCode())
+	}
+	for _, at := range j.GetAttempts() {
+		text := fmt.Sprintf("%d  %s  %s  %s", at.GetNumber(), at.GetPhase(), a.At(first2(at.GetStartedMs(), at.GetCreatedMs())), strings.Join(at.GetDevices(), " "))
+		if at.GetEndedMs() != 0 {
+			text += "  ended " + a.At(at.GetEndedMs())
+			if at.GetPhase() != string(workload.Lost) { // nobody was there to see it end
+				text += fmt.Sprintf(", exit code %d", at.GetExitCode())
+			}
+		}
+		if r := output.ReasonWords(at.GetReason()); r != "" {
+			text += "  " + r
+		}
+		if c := at.GetCheckpoint(); c != nil {
+			text += fmt.Sprintf("  saved step %d", c.GetStep())
+		}
+		if lost := at.GetLost(); lost != nil {
+			text += "  lost " + lostWords(lost)
+		}
+		l.Add("attempt", "%s", text)
+	}
+	l.Print()
+	if j.GetSpecYaml() != "" {
+		fmt.Fprintln(a.Out)
+		for line := range strings.Lines(j.GetSpecYaml()) {
+			fmt.Fprintf(a.Out, "  %s\n", cli.Clean(strings.TrimRight(line, "\r\n")))
+		}
+	}
+}
+
+func first2(a, b int64) int64 {
+	if a != 0 {
+		return a
+	}
+	return b
+}

@@ -1,0 +1,59 @@
+package jobcmd
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func signalVerb(a *command.App) *cobra.Command {
+	req := &sluicev1.SignalJobRequest{}
+	cmd := &cobra.Command{
+		Use:   "signal JOB SIGNAL",
+		Short: "Send a signal to the processes of a running job",
+		Long: "Send a signal, such as TERM or USR1, to the processes of a running job. Sluice\n" +
+			"does not end the job. In a batch script, the signal goes to the tasks that srun\n" +
+			"has started (steps), to the shell alone (script), or to every process (all). In\n" +
+			"other jobs it goes to the program.",
+		Args: command.Arguments("JOB", "SIGNAL"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			req.Id, req.Signal = args[0], args[1]
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			resp, err := sendSignal(cmd.Context(), c, req)
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, resp, (*sluicev1.SignalJobResponse).GetId, func(r *sluicev1.SignalJobResponse) {
+				processes := "processes"
+				if r.GetReached() == 1 {
+					processes = "process"
+				}
+				fmt.Fprintf(a.Out, "signal %d reached %d %s of job %s on %s\n", r.GetSignal(), r.GetReached(), processes, r.GetId(), strings.Join(r.GetNodes(), ", "))
+			})
+		},
+	}
+	cmd.Flags().StringVar(&req.Scope, "to", "steps", "steps, script or all")
+	return cmd
+}
+
+// sendSignal has a signal sent, once however often the servers are asked. One that nothing
+// in the job can get is an error.
+func sendSignal(ctx context.Context, c *client.Client, req *sluicev1.SignalJobRequest) (*sluicev1.SignalJobResponse, error) {
+	resp, err := c.SignalJob(ctx, req)
+	if err == nil && resp.GetReached() == 0 {
+		return resp, workload.Errorf(workload.Conflict, "job %s runs no step of srun that could get the signal", resp.GetId()).
+			Hint("its script gets it by --to script, and all that it runs by --to all")
+	}
+	return resp, err
+}

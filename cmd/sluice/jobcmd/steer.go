@@ -1,0 +1,120 @@
+package jobcmd
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func holdVerb(a *command.App) *cobra.Command {
+	return steerVerb(a, "hold", "Keep jobs from starting; running jobs continue", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+		return holdJob(ctx, a, c, id)
+	})
+}
+
+func releaseVerb(a *command.App) *cobra.Command {
+	return steerVerb(a, "release", "Let held jobs start again", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+		return releaseJob(ctx, a, c, id)
+	})
+}
+
+func requeueVerb(a *command.App) *cobra.Command {
+	var hold bool
+	cmd := steerVerb(a, "requeue", "Make running jobs save and stop, and queue them again", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+		return requeueJob(ctx, a, c, id, hold)
+	})
+	cmd.Flags().BoolVar(&hold, "hold", false, "also put them on hold")
+	return cmd
+}
+
+// steerVerb is a verb about the place of jobs in the queue.
+func steerVerb(a *command.App, verb, short string, steer func(context.Context, *client.Client, string) (*sluicev1.Job, error)) *cobra.Command {
+	return &cobra.Command{
+		Use:   verb + " JOB...",
+		Short: short,
+		Args: func(cmd *cobra.Command, args []string) error {
+			return command.Arguments("JOB")(cmd, args[:min(len(args), 1)])
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			for _, id := range args {
+				j, err := steer(cmd.Context(), c, id)
+				if err != nil {
+					return err
+				}
+				if err := output.ShowOne(&a.Printer, j, (*sluicev1.Job).GetId, func(j *sluicev1.Job) {
+					fmt.Fprintf(a.Out, "job %s %s\n", j.GetId(), steered(j))
+				}); err != nil {
+					return err
+				}
+			}
+			return nil
+		},
+	}
+}
+
+// steered says where a job stands now.
+func steered(j *sluicev1.Job) string {
+	if phase := workload.Phase(j.GetPhase()); phase != workload.Active || !j.GetHeld() {
+		return string(phase)
+	}
+	return "active, and held once this attempt ends"
+}
+
+func holdJob(ctx context.Context, a *command.App, c *client.Client, id string) (*sluicev1.Job, error) {
+	return c.HoldJob(ctx, &sluicev1.HoldJobRequest{Id: id})
+}
+
+func releaseJob(ctx context.Context, a *command.App, c *client.Client, id string) (*sluicev1.Job, error) {
+	return c.ReleaseJob(ctx, &sluicev1.ReleaseJobRequest{Id: id})
+}
+
+func requeueJob(ctx context.Context, a *command.App, c *client.Client, id string, hold bool) (*sluicev1.Job, error) {
+	return c.RequeueJob(ctx, &sluicev1.RequeueJobRequest{Id: id, Hold: hold})
+}
+
+// addSaves shows what of a job's work is safe and what was lost.
+func addSaves(a *command.App, l *output.Lines, j *sluicev1.Job) {
+	if c := j.GetCheckpoint(); c != nil {
+		text := fmt.Sprintf("step %d of attempt %d, acknowledged %s", c.GetStep(), c.GetAttempt(), a.At(c.GetAtMs()))
+		if c.GetBytes() > 0 {
+			text += ", " + workload.FormatBytes(c.GetBytes())
+		}
+		if c.GetPath() != "" {
+			text += ", " + c.GetPath()
+		}
+		text += " (" + proofs[c.GetProof()] + ")"
+		if c.GetSaveMs() > 0 {
+			text += ", saved in " + workload.Decimal(c.GetSaveMs()*1000, 2) + " s"
+		}
+		l.Add("saved", "%s", text)
+	}
+	if p := j.GetProgress(); p.GetRefused() > 0 {
+		l.Add("refused", "%s, the newest because %s", display.Count(int64(p.GetRefused()), "checkpoint"), p.GetRefusedWhy())
+	}
+	if lost := j.GetLost(); lost.GetAttempts() > 0 {
+		l.Add("lost", "%s in %s", lostWords(lost), display.Count(int64(lost.GetAttempts()), "attempt"))
+	}
+}
+
+var proofs = map[string]string{"digest": "every byte compared", "size": "its length compared", "word": "by the job's word"}
+
+func lostWords(l *sluicev1.LostWork) string {
+	if l.GetDeviceMs() == 0 {
+		return "nothing"
+	}
+	return strings.Join([]string{workload.FormatSpan(time.Duration(l.GetDeviceMs()) * time.Millisecond), "of one GPU, worth", workload.Decimal(l.GetMicro(), 4)}, " ")
+}

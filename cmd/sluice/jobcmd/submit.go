@@ -1,0 +1,167 @@
+package jobcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/agent/runner/oci"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+	"github.com/sluice-project/sluice/workload/slurm"
+)
+
+func submitVerb(a *command.App) *cobra.Command {
+	var o submitOptions
+	cmd := &cobra.Command{
+		Use:   "submit FILE [-- ARGUMENT...]",
+		Short: "Submit a job; prints its id. FILE - is standard input",
+		Long: "Submit a job and print its id. The command checks the document before it sends it.\n" +
+			"On a terminal it follows the job until it runs, unless you give --detach.\n\n" +
+			"FILE may also be a batch script with #SBATCH lines. Further arguments go to the\n" +
+			"script. For a script, --dry-run -o json prints its requests and any warnings,\n" +
+			"without a server.",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if o.file != "" {
+				return nil
+			}
+			return command.Arguments("FILE")(cmd, args[:min(len(args), 1)])
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if o.file != "" {
+				return submit(cmd.Context(), a, o.file, args, o)
+			}
+			return submit(cmd.Context(), a, args[0], args[1:], o)
+		},
+	}
+	cmd.Flags().VarP((*command.Once)(&o.file), "file", "f", "the same as the argument FILE")
+	cmd.Flags().BoolVarP(&o.detach, "detach", "d", false, "return at once, also on a terminal")
+	cmd.Flags().BoolVar(&o.waitPlaced, "wait-placed", false, "wait for the decision; exit 8 if the job cannot be placed now")
+	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "let the server check the job, submit nothing")
+	return cmd
+}
+
+type submitOptions struct {
+	file                       string
+	detach, waitPlaced, dryRun bool
+}
+
+func submit(ctx context.Context, a *command.App, file string, args []string, o submitOptions) error {
+	data, err := a.ReadDocument(file)
+	if err != nil {
+		return err
+	}
+	if slurm.IsScript(data) {
+		return submitScript(ctx, a, file, data, args, o)
+	}
+	if len(args) > 0 {
+		return cli.Usagef("sluice job submit: %q is one argument too many: a document takes none", args[0]).Hint("sluice job submit FILE")
+	}
+	if data, err = config.PinImage(file, command.UnixLines(data), func(image string) (string, error) { return pinImage(ctx, a, image) }); err != nil {
+		return err
+	}
+	// Checked before it is sent, so that a slip is shown with its line also where
+	// no server can be reached.
+	if _, err := config.ParseJob(file, data); err != nil {
+		return err
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	resp, err := c.SubmitJob(ctx, cli.FromHere(a.Env, &sluicev1.SubmitJobRequest{
+		Document: string(data), File: file, DryRun: o.dryRun,
+	}))
+	if err != nil {
+		return err
+	}
+	for _, text := range resp.GetWarnings() {
+		fmt.Fprintf(a.Err, "warning: %s\n", cli.Clean(text))
+	}
+	if err := output.ShowOne(&a.Printer, resp, (*sluicev1.SubmitJobResponse).GetId, func(r *sluicev1.SubmitJobResponse) {
+		if o.dryRun {
+			fmt.Fprintln(a.Out, "valid; nothing was submitted")
+		} else {
+			fmt.Fprintln(a.Out, r.GetId())
+		}
+	}); err != nil || o.dryRun {
+		return err
+	}
+	if o.waitPlaced || a.ForPeople() && a.OutTTY && a.ErrTTY && !o.detach {
+		return followPlacement(ctx, a, c, resp.GetId(), o.waitPlaced)
+	}
+	return nil
+}
+
+// pinImage asks the registry what a tag names now: every attempt of the job is to
+// run the same.
+func pinImage(ctx context.Context, a *command.App, image string) (string, error) {
+	pinned, err := oci.Login{}.Resolve(ctx, image)
+	if err != nil {
+		return "", workload.Errorf(workload.KindOf(err), "run.image names no digest, and none was found for it: %w", err).
+			Hint("%s; or write the digest, NAME@sha256:..., as docker buildx imagetools inspect %s shows it", workload.NextOf(err), image)
+	}
+	_, digest, _ := strings.Cut(pinned, "@")
+	fmt.Fprintf(a.Err, "image %s is %s now, which the job keeps to\n", image, digest)
+	return pinned, nil
+}
+
+// followPlacement shows the phases of a job until it runs or has ended. With
+// strict it ends as soon as the decision has said why the job must wait, or
+// when --timeout has passed without one.
+func followPlacement(ctx context.Context, a *command.App, c *client.Client, id string, strict bool) error {
+	if strict {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, a.Remote.Timeout)
+		defer cancel()
+	}
+	unplaced := func(why string) error {
+		return &cli.Exit{Code: cli.ExitUnplaced, Err: workload.Errorf(workload.Exhausted, "job %s was accepted but is not placed: %s", id, why).Hint("sluice explain job %s", id)}
+	}
+	last, moving := "", false // last line, and whether it is one that only counts on
+	err := c.Repeat(ctx, func() error {
+		j, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
+		if err != nil {
+			return err
+		}
+		phase, attempt := workload.Phase(j.GetPhase()), workload.AttemptPhase("")
+		if n := len(j.GetAttempts()); n > 0 && phase == workload.Active {
+			attempt = workload.AttemptPhase(j.GetAttempts()[n-1].GetPhase())
+		}
+		line := fmt.Sprintf("job %s %s %s", id, display.Dash(cmp.Or(string(attempt), string(phase))), output.ReasonWords(j.GetReason()))
+		pulls := len(j.GetPulls()) > 0
+		if line != last && a.ErrTTY {
+			if moving && pulls {
+				fmt.Fprint(a.Err, "\x1b[1A\x1b[2K") // over the line before
+			}
+			fmt.Fprintln(a.Err, cli.Clean(line))
+			last, moving = line, pulls
+		}
+		switch {
+		case phase.Final(), attempt == workload.Running, strict && phase == workload.Active:
+			return command.ErrEnough
+		case strict && j.GetReason().GetCode() != "" && workload.Code(j.GetReason().GetCode()) != workload.CodeNew:
+			return unplaced(output.ReasonWords(j.GetReason()))
+		}
+		return nil
+	})
+	switch {
+	case errors.Is(err, command.ErrEnough):
+		return nil
+	case strict && errors.Is(err, context.DeadlineExceeded):
+		return unplaced(fmt.Sprintf("no decision within %s", a.Remote.Timeout))
+	case errors.Is(err, context.Canceled):
+		fmt.Fprintf(a.Err, "job %s goes on; sluice job wait %s, sluice job cancel %s\n", id, id, id)
+	}
+	return err
+}

@@ -1,0 +1,56 @@
+package jobcmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// usageOf is what the newest attempt of a job used of which that is known, and that attempt.
+func usageOf(j *sluicev1.Job) (*sluicev1.Usage, *sluicev1.Attempt) {
+	for _, a := range slices.Backward(j.GetAttempts()) {
+		if a.GetUsage() != nil {
+			return a.GetUsage(), a
+		}
+	}
+	return nil, nil
+}
+
+// addUse says what a job used, and what the books have of it.
+func addUse(a *command.App, l *output.Lines, j *sluicev1.Job) {
+	if u, at := usageOf(j); u != nil {
+		text := []string{display.Span(u.GetUserMs()+u.GetSystemMs()) + " of processor time"}
+		if u.GetPeakMemory() > 0 {
+			memory := "at most " + workload.FormatBytes(u.GetPeakMemory()) + " of memory"
+			if u.GetNodes() > 1 {
+				memory += " on a node"
+			}
+			if u.GetMemory() > 0 {
+				memory += ", now " + workload.FormatBytes(u.GetMemory())
+			}
+			text = append(text, memory)
+		}
+		if u.GetGpuWatchedMs() > 0 {
+			busy := workload.MulDiv(1_000_000, u.GetGpuBusyMs(), u.GetGpuWatchedMs(), workload.Down)
+			text = append(text, fmt.Sprintf("GPUs busy for %s of the time, with at most %s in theirs", display.Share(busy), workload.FormatBytes(u.GetGpuPeakMemory())))
+		}
+		if len(j.GetAttempts()) > 1 {
+			text = append(text, fmt.Sprintf("attempt %d", at.GetNumber()))
+		}
+		l.Add("used", "%s", strings.Join(text, "; "))
+	}
+	if s := j.GetSpent(); s.GetDeviceMs() > 0 {
+		text := fmt.Sprintf("%s GPU-h for %s %s by its bid; %s kWh of energy cost %s %s", workload.Decimal(s.GetDeviceMs()*10/36, 2), workload.Decimal(s.GetBidMicro(), 4), s.GetCurrency(),
+			workload.Decimal(s.GetWh()*1000, 3), workload.Decimal(s.GetEnergyMicro(), 4), s.GetCurrency())
+		if s.GetUnpricedWh() > 0 {
+			text += fmt.Sprintf(", without %s kWh whose price is not known", workload.Decimal(s.GetUnpricedWh()*1000, 3))
+		}
+		l.Add("spent", "%s", text)
+	}
+}

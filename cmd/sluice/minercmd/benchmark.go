@@ -1,0 +1,266 @@
+package minercmd
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/agent"
+	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/device/rate"
+	"github.com/sluice-project/sluice/agent/stratum/practice"
+	"github.com/sluice-project/sluice/cmd/sluice/agentcmd"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// benchmarkFlags are what a benchmark is told.
+type benchmarkFlags struct {
+	file, name, algorithm, uuid, wallet, precision, dir string
+	pools, serials                                      []string
+	cap                                                 int64
+	warmUp, limit                                       time.Duration
+	byShares                                            bool
+}
+
+func minerBenchmark(a *command.App) *cobra.Command {
+	var b benchmarkFlags
+	cmd := &cobra.Command{
+		Use: "benchmark", Short: "Measure a device's hashrate with a miner and an algorithm", Args: command.Arguments(),
+		Long: "Measure a device's hashrate and draw with a miner and an algorithm, and print them as\n" +
+			"a mode for its DeviceProfile. After the warm-up, the miner's own rate and the driver's\n" +
+			"watts are averaged for a minute. Accepted shares check the rate, if the miner reports\n" +
+			"their work or difficulty.\n\n" +
+			"With --precision, such a miner is measured by its shares instead, until their 95 %\n" +
+			"interval is that narrow or --limit is over. n shares give a precision of about\n" +
+			"2/sqrt(n), so 3 % needs about 4,300.\n\n" +
+			"Without --pool, the miner uses the built-in practice pool (sha256d only). Without\n" +
+			"-f, the practice miner runs on the processor. The count of shares is saved for this\n" +
+			"machine's agent, which must be stopped. A running agent measures by itself: see\n" +
+			"`sluice agent devices`.",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := a.CheckView(); err != nil {
+				return err
+			}
+			b.byShares = cmd.Flags().Changed("precision")
+			return benchmark(cmd.Context(), a, b)
+		},
+	}
+	f := cmd.Flags()
+	f.VarP((*command.Once)(&b.file), "file", "f", "file with the Miner document; - for standard input")
+	f.StringVar(&b.name, "miner", "", "which Miner of the file; default the only one")
+	f.StringVar(&b.algorithm, "algorithm", "sha256d", "algorithm to mine")
+	f.StringVar(&b.uuid, "device", "", "UUID of the device, as sluice agent devices lists it; default the first free GPU for a CUDA miner, else the processor")
+	f.StringArrayVar(&b.serials, "serial", nil, "port with hashing chips, as PATH[,model=bm1370][,chips=4]")
+	f.StringArrayVar(&b.pools, "pool", nil, "pool endpoint; repeat for more, in order of preference")
+	f.StringVar(&b.wallet, "wallet", "benchmark", "wallet or account at the pool")
+	f.Int64Var(&b.cap, "power-cap", 0, "limit of the device's draw in watts; 0 = none")
+	f.StringVar(&b.precision, "precision", "3%", "measure by accepted shares, until the 95 % interval is within this much of the rate")
+	f.DurationVar(&b.warmUp, "warm-up", 30*time.Second, "time left out at the beginning")
+	f.DurationVar(&b.limit, "limit", 30*time.Minute, "longest time to measure")
+	f.StringVar(&b.dir, "data-dir", "/var/lib/sluice/agent", "data directory of this machine's agent")
+	a.AddViewFlags(cmd)
+	return cmd
+}
+
+func benchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
+	precision, err := workload.ParseShare(b.precision)
+	if err != nil || precision <= 0 {
+		return cli.Usagef("--precision %q is not a share above nothing, such as 3%%", b.precision)
+	}
+	if b.limit <= 0 || b.warmUp < 0 {
+		return cli.Usagef("--limit must be above zero, and --warm-up not below it")
+	}
+	if agent.AgentRuns(b.dir) {
+		return workload.Errorf(workload.Conflict, "the agent of %s runs, and may want the device", b.dir).
+			Hint("a running agent measures by itself: `sluice agent devices`; or stop it first")
+	}
+	order, cuda, err := benchmarkOrder(a, b)
+	if err != nil {
+		return err
+	}
+	m := agent.Measurement{Order: order, WarmUp: b.warmUp, Limit: b.limit, ByShares: b.byShares, Precision: precision, Out: io.Discard}
+	if m.Self, err = os.Executable(); err != nil {
+		return err
+	}
+	if cuda && b.uuid == "" && len(b.serials) == 0 {
+		b.uuid = firstFreeGPU(ctx)
+	}
+	if b.uuid != "" || len(b.serials) > 0 {
+		if m.Devices, m.Device, err = benchmarkDevice(ctx, b); err != nil {
+			return err
+		}
+		defer m.Devices.Close()
+	} else {
+		m.Device = workload.Device{UUID: "cpu", Driver: "cpu"}
+	}
+	if len(b.pools) == 0 {
+		if b.algorithm != "sha256d" {
+			return cli.Usagef("the practice pool only knows sha256d").Hint("give --pool")
+		}
+		// Eight shares a second: precise soon, and no burden to anybody.
+		pool, err := practice.NewPool(practice.PoolConfig{Listen: "127.0.0.1:0", ShareEvery: 125 * time.Millisecond})
+		if err != nil {
+			return err
+		}
+		ctx, stop := context.WithCancel(ctx)
+		done := make(chan error, 1)
+		go func() { done <- pool.Run(ctx) }()
+		defer func() { stop(); <-done }()
+		m.Order.Endpoints = []string{"stratum+tcp://" + pool.Addr()}
+	}
+	if cli.IsTerminal(a.Err) && a.ForPeople() {
+		m.Progress = func(now workload.Benchmark) {
+			fmt.Fprintf(a.Err, "\r%s +- %s %% by %d shares in %d s   ", workload.FormatHashrate(now.Hashrate), workload.Decimal(int64(now.HalfWidth())*100, 1), now.Shares, now.Seconds)
+		}
+		defer fmt.Fprintln(a.Err)
+	}
+	trial, end, err := agent.Measure(ctx, m)
+	if err != nil {
+		return err
+	}
+	if err := agent.KeepMeasured(b.dir, trial.Shares); err != nil {
+		fmt.Fprintf(a.Err, "not kept for the agent: %v\n", err)
+	}
+	result, _ := trial.Result(b.byShares)
+	return showBenchmark(a, result, m.Device.Model, end)
+}
+
+// benchmarkOrder is what the catalogue entry says of the miner, and whether it mines on NVIDIA's GPUs.
+func benchmarkOrder(a *command.App, b benchmarkFlags) (order workload.MineOrder, cuda bool, err error) {
+	order = workload.MineOrder{Coin: "benchmark", Algorithm: b.algorithm, Pool: "benchmark", Wallet: b.wallet, Endpoints: b.pools, PowerCap: b.cap, Miner: "practice",
+		Command: []string{"sluice", "practice", "miner", "--pool", "{pool.endpoint}", "--worker", "{wallet.address}", "--api", "127.0.0.1:{api.port}", "--duty-ppm", "900000"}}
+	if b.file == "" {
+		return order, false, nil
+	}
+	d, err := minerOf(a, b.file, b.name)
+	if err != nil {
+		return order, false, err
+	}
+	if !slices.Contains(d.Miner.Algorithms, b.algorithm) {
+		return order, false, workload.Errorf(workload.Invalid, "miner %s does not know %s", d.Name, b.algorithm).Hint("it knows %s", strings.Join(d.Miner.Algorithms, ", "))
+	}
+	order.Miner, order.Version, order.Command = d.Name, d.Miner.Version, CommandOf(d)
+	order.API = d.Miner.API.Order()
+	return order, slices.Contains(d.Miner.Devices, "cuda"), nil
+}
+
+// firstFreeGPU returns the UUID of a usable GPU without processes. If all are busy it returns one
+// of them, which the benchmark then refuses. It returns "" on a machine without a GPU.
+func firstFreeGPU(ctx context.Context) (uuid string) {
+	set := device.NewSet("benchmark", agentcmd.RealDrivers(), nil, 0)
+	defer set.Close()
+	set.Discover(ctx)
+	for _, d := range set.Devices() {
+		if d.Kind != workload.GPU {
+			continue
+		}
+		uuid = d.UUID
+		if pids, _ := set.Processes(ctx, d.ID); len(pids) == 0 && d.Health.Usable() {
+			break
+		}
+	}
+	return uuid
+}
+
+// benchmarkDevice finds the device, and refuses one that is at work.
+func benchmarkDevice(ctx context.Context, b benchmarkFlags) (*device.Set, workload.Device, error) {
+	ports, err := agentcmd.ParsePorts(b.serials)
+	if err != nil {
+		return nil, workload.Device{}, err
+	}
+	set := device.NewSet("benchmark", agentcmd.RealDrivers(ports...), nil, 0)
+	status := set.Discover(ctx)
+	for _, d := range set.Devices() {
+		if d.UUID != b.uuid && !(b.uuid == "" && d.Driver == "serial") {
+			continue
+		}
+		pids, _ := set.Processes(ctx, d.ID)
+		if len(pids) > 0 {
+			err = workload.Errorf(workload.Conflict, "device %s is used by %d processes", d.UUID, len(pids))
+		} else if !d.Health.Usable() {
+			err = workload.Errorf(workload.Unavailable, "device %s is %s: %s", d.UUID, d.Health, d.Note)
+		}
+		if err != nil {
+			set.Close()
+		}
+		return set, d, err
+	}
+	set.Close()
+	for _, s := range status {
+		if r := s.Report(); r.State != workload.DriverOK && r.State != workload.DriverAbsent {
+			return nil, workload.Device{}, workload.Errorf(workload.NotFound, "no device %s; driver %s is %s: %s", b.uuid, r.Driver, r.State, r.Text)
+		}
+	}
+	return nil, workload.Device{}, workload.Errorf(workload.NotFound, "no device %s on this machine", b.uuid).Hint("sluice agent devices")
+}
+
+// profileMode writes a measurement as an entry of a DeviceProfile's modes. An unknown draw is left out.
+func profileMode(b workload.Benchmark) string {
+	mode := fmt.Sprintf("algorithm: %s, hashrate: %s", b.Algorithm, strings.ReplaceAll(workload.FormatHashrate(b.Hashrate), " ", ""))
+	if b.Watts >= 0 {
+		mode += fmt.Sprintf(", power: %dW", b.Watts)
+	}
+	if b.PowerCap > 0 {
+		mode += fmt.Sprintf(", powerCap: %dW", b.PowerCap)
+	}
+	return "{" + mode + "}"
+}
+
+func showBenchmark(a *command.App, r rate.Result, model workload.ModelName, end string) error {
+	if !a.ForPeople() {
+		raw, err := json.Marshal(struct {
+			rate.Result
+			HalfWidth workload.PPM       `json:"half_width_ppm"`
+			End       string             `json:"end"`
+			Model     workload.ModelName `json:"model,omitempty"`
+			Mode      string             `json:"mode"`
+		}{r, r.HalfWidth(), end, model, profileMode(r.Benchmark)})
+		if err != nil {
+			return err
+		}
+		return a.ShowJSON(raw)
+	}
+	l := output.Lines{Printer: &a.Printer}
+	l.Add("device", "%s", cli.Clean(r.UUID))
+	if model != "" {
+		l.Add("model", "%s", cli.Clean(string(model)))
+	}
+	l.Add("miner", "%s, %s", cli.Clean(strings.TrimSpace(r.Miner+" "+r.Version)), r.Algorithm)
+	if r.Source == rate.FromShares {
+		l.Add("hashrate", "%s", output.BenchmarkWords(r.Benchmark))
+	} else {
+		l.Add("hashrate", "%s by the miner, readings from %s to %s in %d s", workload.FormatHashrate(r.Hashrate), workload.FormatHashrate(r.Low), workload.FormatHashrate(r.High), r.Seconds)
+		l.Add("shares", "%s", describeCheck(r))
+	}
+	if r.Watts >= 0 {
+		l.Add("power", "%d W by the %s, %s per joule", r.Watts, r.PowerSource, strings.TrimSuffix(workload.FormatHashrate(r.PerJoule), "/s"))
+	} else {
+		l.Add("power", "not known: add the draw to the mode")
+	}
+	l.Add("ended by", "%s", end)
+	l.Add("mode", "%s", profileMode(r.Benchmark))
+	l.Print()
+	return nil
+}
+
+// describeCheck says what the accepted shares make of the miner's own rate.
+func describeCheck(r rate.Result) string {
+	if r.Check == nil {
+		return fmt.Sprintf("%d accepted; the rate is not checked, as no work behind them is known", r.Shares)
+	}
+	verdict := "which confirms the rate"
+	if !r.Check.Agrees {
+		verdict = "which CONTRADICTS the rate; pools pay for shares, so measure with --precision"
+	}
+	return fmt.Sprintf("%d accepted, worth %s to %s, %s", r.Shares, workload.FormatHashrate(r.Check.Low), workload.FormatHashrate(r.Check.High), verdict)
+}

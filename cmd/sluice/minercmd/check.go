@@ -1,0 +1,141 @@
+package minercmd
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/mining"
+)
+
+func minerCheck(a *command.App) *cobra.Command {
+	var file, name, reply string
+	cmd := &cobra.Command{
+		Use: "check", Short: "Show the command line of a Miner document, and how it reads an answer", Args: command.Arguments(),
+		Long: "Read a Miner document, show the command line that a node would start, and, with\n" +
+			"--reply, the figures that its mapping finds in an answer of the miner's API.\n" +
+			"Nothing is started, and no server is asked.",
+		RunE: func(*cobra.Command, []string) error {
+			if err := a.CheckView(); err != nil {
+				return err
+			}
+			return checkMiner(a, file, name, reply)
+		},
+	}
+	f := cmd.Flags()
+	f.VarP((*command.Once)(&file), "file", "f", "file with the Miner document; - for standard input")
+	f.StringVar(&name, "miner", "", "which Miner of the file; default the only one")
+	f.StringVar(&reply, "reply", "", "file with an answer of the miner's API")
+	a.AddViewFlags(cmd)
+	return cmd
+}
+
+func checkMiner(a *command.App, file, name, reply string) error {
+	if file == "" {
+		return cli.Usagef("no file").Hint("give -f FILE with the Miner document")
+	}
+	d, err := minerOf(a, file, name)
+	if err != nil {
+		return err
+	}
+	order := workload.MineOrder{Coin: "COIN", Algorithm: d.Miner.Algorithms[0], Pool: "pool", Endpoints: []string{"stratum+ssl://pool.example:3333"}, Wallet: "WALLET", Miner: d.Name,
+		Command: CommandOf(d), API: d.Miner.API.Order()}
+	argv, err := mining.Command(order, mining.Local{Node: "n1", DeviceUUID: "GPU-0", APIPort: 4001, APIToken: "TOKEN", Site: "site-1",
+		Seat: workload.Seat{Address: "192.0.2.17", MAC: "02:00:00:00:00:11", Hall: "hall-1", Rack: "r04", Place: "3 / 1"}})
+	if err != nil {
+		return err
+	}
+	out := struct {
+		Command []string      `json:"command"`
+		Stats   *mining.Stats `json:"stats,omitempty"`
+		// NotKnown says of each mapped figure that the answer does not tell why.
+		NotKnown map[string]string `json:"not_known,omitempty"`
+	}{Command: argv}
+	if reply != "" {
+		body, err := os.ReadFile(reply)
+		if err != nil {
+			return err
+		}
+		reader, err := mining.NewReader(order.API)
+		if err != nil {
+			return err
+		}
+		stats, err := reader.Parse(body)
+		if err != nil {
+			return err
+		}
+		out.Stats, out.NotKnown = &stats, reader.Why(body)
+	}
+	if !a.ForPeople() {
+		raw, err := json.Marshal(out)
+		if err != nil {
+			return err
+		}
+		return a.ShowJSON(raw)
+	}
+	l := output.Lines{Printer: &a.Printer}
+	l.Add("command", "%s", strings.Join(argv, " "))
+	if d.Miner.SHA256 == "" && argv[0] != "sluice" {
+		l.Add("program", "not pinned: any file at that path is started")
+	}
+	if s := out.Stats; s != nil {
+		known := func(name string, v int64, text string) string {
+			switch why := out.NotKnown[name]; {
+			case v >= 0:
+				return text
+			case why != "":
+				return "not known: " + why
+			}
+			return "not known"
+		}
+		l.Add("hashrate", "%s", known("hashrate", s.Hashrate, workload.FormatHashrate(s.Hashrate)))
+		for _, c := range []struct {
+			label string
+			v     int64
+		}{{"accepted", s.Accepted}, {"rejected", s.Rejected}, {"stale", s.Stale}} {
+			l.Add(c.label, "%s", known(c.label, c.v, fmt.Sprint(c.v)))
+		}
+		l.Add("work", "%s", known("work", s.Work, fmt.Sprintf("%d thousand hashes", s.Work)))
+		l.Add("power", "%s", known("power", s.Power, workload.Decimal(s.Power*1000, 1)+" W"))
+		l.Add("uptime", "%s", known("uptime", s.Uptime, fmt.Sprintf("%d s", s.Uptime)))
+		if s.Idle {
+			l.Add("pool", "none")
+		}
+	}
+	l.Print()
+	return nil
+}
+
+// minerOf reads the Miner of a file.
+func minerOf(a *command.App, file, name string) (config.Document, error) {
+	data, err := a.ReadDocument(file)
+	if err != nil {
+		return config.Document{}, err
+	}
+	docs, err := config.Parse(file, command.UnixLines(data))
+	if err != nil {
+		return config.Document{}, err
+	}
+	found := slices.DeleteFunc(docs, func(d config.Document) bool { return d.Miner == nil || name != "" && d.Name != name })
+	if len(found) != 1 {
+		return config.Document{}, cli.Usagef("%s has %d Miner documents that could be meant", file, len(found)).Hint("name one with --miner")
+	}
+	return found[0], nil
+}
+
+func CommandOf(d config.Document) []string {
+	program := d.Miner.Program
+	if program == "" {
+		program = d.Name
+	}
+	return append([]string{program}, d.Miner.Args...)
+}

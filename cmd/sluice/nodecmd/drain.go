@@ -1,0 +1,207 @@
+package nodecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/gpucmd"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/slurm"
+)
+
+func nodeDrainVerb(a *command.App) *cobra.Command {
+	req := &sluicev1.DrainNodesRequest{}
+	var within time.Duration
+	var wait, yes bool
+	cmd := &cobra.Command{
+		Use:   "drain NODE...",
+		Short: "Empty nodes for maintenance, and have them update, reboot and test themselves",
+		Long: "Empty nodes for maintenance. They take no new job, and their jobs run to their\n" +
+			"end. With --within, jobs save and move in time, without losing an attempt. Miners\n" +
+			"stop with the last job. A NODE may be a list such as n[01-10].\n\n" +
+			"With --update or --reboot, the empty node runs its agent's commands, tests its\n" +
+			"GPUs and returns to work. If that fails, the node stays drained, and the nodes\n" +
+			"that wait for their turn keep working. Without these flags, a node stays drained\n" +
+			"until \"sluice node resume\".",
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if req.Nodes, err = nodeNames(cmd, args); err != nil {
+				return err
+			}
+			if cmd.Flags().Changed("within") {
+				req.WithinMs = new(within.Milliseconds())
+			}
+			return drain(cmd.Context(), a, req, wait, yes)
+		},
+	}
+	f := cmd.Flags()
+	command.SpanVar(f, &within, "within", 0, "jobs save and move so that a node is empty after this time, by the real clock; 0s = at once")
+	f.BoolVar(&req.Update, "update", false, "run the agent's --update-command on the empty node")
+	f.BoolVar(&req.Reboot, "reboot", false, "run the agent's --reboot-command on the empty node, after the update")
+	f.BoolVar(&req.Stay, "stay", false, "stay drained after the test")
+	f.Int32Var(&req.AtOnce, "at-once", 0, "nodes that leave work together; 0 = all")
+	f.StringVarP(&req.Reason, "reason", "r", "", "reason, shown to everybody")
+	f.BoolVar(&wait, "wait", false, "show the progress until the end, as \"sluice node wait\" does")
+	f.BoolVarP(&yes, "yes", "y", false, "do not ask")
+	return cmd
+}
+
+// nodeNames reads names of nodes, and lists of them as Slurm writes them.
+func nodeNames(cmd *cobra.Command, args []string) (nodes []string, err error) {
+	for _, arg := range args {
+		names, err := slurm.Expand(arg)
+		if err != nil || len(names) == 0 || slices.ContainsFunc(names, func(n string) bool { return !workload.ValidName(n) }) {
+			return nil, cli.Usagef("%q is neither a node such as n07 nor a list such as n[01-10]", arg).Hint("sluice node list")
+		}
+		nodes = append(nodes, names...)
+	}
+	if len(nodes) == 0 {
+		return nil, cli.Usagef("%s: NODE is missing", cmd.CommandPath()).Hint("%s", cmd.UseLine())
+	}
+	return nodes, nil
+}
+
+func drain(ctx context.Context, a *command.App, req *sluicev1.DrainNodesRequest, wait, yes bool) error {
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	if req.WithinMs != nil {
+		gpucmd.TellEnds(ctx, a, c, func(g *sluicev1.Gpu) bool { return slices.Contains(req.Nodes, g.GetNode()) })
+	}
+	if !yes && a.OutTTY && a.ErrTTY && (req.WithinMs != nil || req.Update || req.Reboot) {
+		if err := a.Confirm(ctx, "Drain "+slurm.Compress(req.Nodes)+"?"); err != nil {
+			return err
+		}
+	}
+	r, err := c.DrainNodes(ctx, req)
+	if err != nil {
+		return err
+	}
+	err = output.ShowOne(&a.Printer, r, func(*sluicev1.DrainNodesResponse) string { return strings.Join(req.Nodes, "\n") }, func(r *sluicev1.DrainNodesResponse) {
+		if wait {
+			return
+		}
+		for _, m := range r.GetNodes() {
+			fmt.Fprintf(a.Out, "%s %s\n", m.GetNode(), maintenanceWords(a, m))
+		}
+		fmt.Fprintf(a.Err, "next: sluice node wait '%s' shows the progress\n", slurm.Compress(req.Nodes))
+	})
+	if err != nil || !wait {
+		return err
+	}
+	return awaitNodes(ctx, a, c, req.Nodes)
+}
+
+// maintenanceWords say how far a node is, after its name.
+func maintenanceWords(a *command.App, m *sluicev1.NodeMaintenance) string {
+	if m == nil {
+		return "is at work"
+	}
+	words := m.GetState() + ": " + cli.Clean(m.GetText())
+	if m.GetState() == string(workload.StepDraining) && len(m.GetJobs()) > 0 && m.GetDeadlineMs() != 0 {
+		words += ", to be gone by " + a.Clock(m.GetDeadlineMs(), a.Now().UnixMilli())
+	}
+	return words
+}
+
+func nodeWaitVerb(a *command.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "wait NODE...",
+		Short: "Show the progress of a drain until its end",
+		Long: "Show the progress of a drain until each node is empty, or back at work after its\n" +
+			"update and reboot. The command fails as soon as the maintenance of a node fails.\n" +
+			"Interrupting it does not stop the drain.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			nodes, err := nodeNames(cmd, args)
+			if err != nil {
+				return err
+			}
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			return awaitNodes(cmd.Context(), a, c, nodes)
+		},
+	}
+}
+
+func awaitNodes(ctx context.Context, a *command.App, c *client.Client, names []string) error {
+	over, told := errors.New("over"), map[string]string{}
+	progress := a.Out
+	if !a.ForPeople() {
+		progress = a.Err
+	}
+	err := c.Repeat(ctx, func() error {
+		resp, err := c.ListNodes(ctx, &sluicev1.ListNodesRequest{})
+		if err != nil {
+			return err
+		}
+		nodes := map[string]*sluicev1.Node{}
+		for _, n := range resp.GetNodes() {
+			nodes[n.GetId()] = n
+		}
+		result := over
+		for _, name := range names {
+			if nodes[name] == nil {
+				return workload.Errorf(workload.NotFound, "there is no node %q", name).Hint("sluice node list")
+			}
+			m := nodes[name].GetMaintenance()
+			if m.GetState() == string(workload.StepFailed) {
+				return workload.Errorf(workload.Conflict, "the maintenance of %s failed: %s", name, cli.Clean(m.GetText())).
+					Hint("repair it, then drain it again or resume it; the waiting nodes then continue")
+			}
+			if words := maintenanceWords(a, m); told[name] != words {
+				told[name] = words
+				fmt.Fprintf(progress, "%s %s\n", name, words)
+			}
+			if m.GetBy() != "" && (m.GetState() != string(workload.StepDrained) || m.GetUpdate() || m.GetReboot()) {
+				result = nil
+			}
+		}
+		return result
+	})
+	if errors.Is(err, over) {
+		return nil
+	}
+	if err == nil {
+		return ctx.Err()
+	}
+	return err
+}
+
+func nodeResumeVerb(a *command.App) *cobra.Command {
+	req := &sluicev1.ResumeNodesRequest{}
+	cmd := &cobra.Command{
+		Use:   "resume NODE...",
+		Short: "Return nodes to work after a drain, or after quick failures of jobs",
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if req.Nodes, err = nodeNames(cmd, args); err != nil {
+				return err
+			}
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			r, err := c.ResumeNodes(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, r, func(r *sluicev1.ResumeNodesResponse) string { return strings.Join(r.GetNodes(), "\n") }, func(r *sluicev1.ResumeNodesResponse) {
+				fmt.Fprintf(a.Out, "resumed %s\n", slurm.Compress(r.GetNodes()))
+			})
+		},
+	}
+	cmd.Flags().StringVarP(&req.Reason, "reason", "r", "", "the repair, for the record")
+	return cmd
+}

@@ -1,0 +1,156 @@
+// Package nodecmd implements `sluice node`, which lists, drains, fences and removes nodes.
+package nodecmd
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/agent"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/clustercmd"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/gpucmd"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/incident"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func Command(a *command.App) *cobra.Command {
+	ls := &cobra.Command{
+		Use:     "list",
+		Aliases: []string{"ls"},
+		Short:   "List nodes: state, devices by use, power",
+		Args:    command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			return output.WatchList(cmd.Context(), &a.Printer, c, nodeList(a), func() ([]*sluicev1.Node, error) {
+				resp, err := c.ListNodes(cmd.Context(), &sluicev1.ListNodesRequest{})
+				return resp.GetNodes(), err
+			})
+		},
+	}
+	a.AddListFlags(ls)
+	a.AddWatchFlag(ls)
+	show := &cobra.Command{
+		Use:   "show NODE",
+		Short: "Show one node and its devices",
+		Args:  command.Arguments("NODE"),
+		RunE:  func(cmd *cobra.Command, args []string) error { return nodeShow(cmd.Context(), a, args[0]) },
+	}
+	return a.Operator(command.Noun("node", "Set up, list, drain, fence and remove nodes", ls, show, clustercmd.NodeJoinCommand(a),
+		nodeDrainVerb(a), nodeWaitVerb(a), nodeResumeVerb(a), nodeMoveVerb(a), nodeFenceVerb(a), nodeRemoveVerb(a)))
+}
+
+func nodeList(a *command.App) output.List[*sluicev1.Node] {
+	type node = *sluicev1.Node
+	return output.List[node]{
+		Noun: "nodes",
+		Name: func(n node) string { return n.GetId() },
+		Columns: []output.Column[node]{
+			{Name: "id", Head: "ID", Cell: node.GetId},
+			{Name: "site", Head: "SITE", Cell: node.GetSite},
+			{Name: "hall", Head: "HALL", Cell: node.GetHall},
+			{Name: "state", Head: "STATE", Cell: nodeState, Raw: node.GetState, Colour: func(n node) output.Colour { return output.UseColour(nodeState(n)) }},
+			{Name: "devices", Head: "DEVICES", Num: func(n node) int64 { return n.GetDevices().GetTotal() }},
+			{Name: "training", Head: "TRAINING", Num: func(n node) int64 { return n.GetDevices().GetTraining() }},
+			{Name: "mining", Head: "MINING", Num: func(n node) int64 { return n.GetDevices().GetMining() }},
+			{Name: "parked", Head: "PARKED", Num: func(n node) int64 { return n.GetDevices().GetParked() }},
+			{Name: "watts", Head: "POWER W", Num: node.GetWatts, Cell: func(n node) string { return display.Drawn(n.GetWatts(), n.GetWattsEstimated()) }},
+			{Name: "seen", Head: "HEARD", Cell: func(n node) string { return ago(a, n.GetLastSeenMs()) }, Raw: func(n node) string { return display.Stamp(n.GetLastSeenMs()) }},
+			{Name: "sim", Head: "SIM", Cell: func(n node) string { return output.SimMark(n.GetSim()) }, Raw: func(n node) string { return strconv.FormatBool(n.GetSim()) }},
+			{Name: "rack", Head: "RACK", Wide: true, Cell: node.GetRack},
+			{Name: "version", Head: "VERSION", Wide: true, Cell: node.GetVersion},
+			{Name: "address", Head: "ADDRESS", Wide: true, Cell: node.GetAddress},
+		},
+	}
+}
+
+// nodeState is for people: a node that is heard shows what keeps it from work, and one that
+// reboots shows why it is not heard.
+func nodeState(n *sluicev1.Node) string {
+	if m := n.GetMaintenance(); m != nil && (n.GetState() == "ready" || m.GetState() == string(workload.StepRebooting)) {
+		return m.GetState()
+	}
+	return n.GetState()
+}
+
+// ago shows how long ago an instant of the real clock was. A server's clock may
+// be a little ahead of ours.
+func ago(a *command.App, ms int64) string {
+	if ms == 0 {
+		return "not yet"
+	}
+	return display.Span(max(0, a.Now().UnixMilli()-ms)) + " ago"
+}
+
+func nodeShow(ctx context.Context, a *command.App, id string) error {
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	nodes, err := c.ListNodes(ctx, &sluicev1.ListNodesRequest{})
+	if err != nil {
+		return err
+	}
+	var node *sluicev1.Node
+	var known []string
+	for _, n := range nodes.GetNodes() {
+		known = append(known, n.GetId())
+		if n.GetId() == id {
+			node = n
+		}
+	}
+	if node == nil {
+		e := workload.Errorf(workload.NotFound, "there is no node %q", id)
+		if near := output.Nearest(id, known); near != "" {
+			return e.Hint("did you mean %q?", near)
+		}
+		return e.Hint("sluice node list")
+	}
+	if !a.ForPeople() {
+		return output.ShowOne(&a.Printer, node, (*sluicev1.Node).GetId, nil)
+	}
+	gpus, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{Node: id})
+	if err != nil {
+		return err
+	}
+	l := &output.Lines{Printer: &a.Printer}
+	l.Add("node", "%s  %s%s", node.GetId(), node.GetState(), output.SimWords(node.GetSim()))
+	if m := node.GetMaintenance(); m != nil {
+		l.Add("work", "%s", maintenanceWords(a, m))
+		if m.GetBy() != "" {
+			l.Add("drain", "%s, ordered by %s", cli.Clean(m.GetReason()), cli.Clean(m.GetBy()))
+		}
+	}
+	l.Add("place", "%s / %s / %s", display.Dash(node.GetSite()), display.Dash(node.GetHall()), display.Dash(node.GetRack()))
+	l.Add("agent", "%s at %s, heard %s", display.Dash(node.GetVersion()), display.Dash(node.GetAddress()), ago(a, node.GetLastSeenMs()))
+	if m, err := c.ListIncidents(ctx, &sluicev1.ListIncidentsRequest{Node: id, Kind: string(incident.NodeClock)}); err == nil { // older servers know no such kind
+		for _, i := range m.GetIncidents() {
+			if i.GetKind() == string(incident.NodeClock) {
+				l.Add("clock", "%s; %s", i.GetText(), i.GetNext())
+			}
+		}
+	}
+	d := node.GetDevices()
+	l.Add("devices", "%d: %d training, %d mining, %d parked, %d other", d.GetTotal(), d.GetTraining(), d.GetMining(), d.GetParked(), d.GetOther())
+	l.Add("power", "%s", display.Watts(node.GetWatts()))
+	for _, s := range node.GetDrivers() {
+		if s.GetDriver() == agent.IsolationDriver {
+			l.Add("isolation", "%s", cli.Clean(s.GetText()))
+			continue
+		}
+		l.Add("driver", "%s", display.DriverWords(s.GetDriver(), s.GetState(), s.GetDevices(), s.GetText(), s.GetNext()))
+	}
+	l.Print()
+	fmt.Fprintln(a.Out)
+	currency := gpus.GetCurrency()
+	return gpucmd.DeviceList(a, &currency).Show(&a.Printer, gpus.GetGpus())
+}

@@ -1,0 +1,364 @@
+package output
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/books/sheet"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// Column is one property of the items of a list.
+type Column[T any] struct {
+	Name   string // of --columns and --sort
+	Head   string // of tables, with the unit; CUR stands for the currency
+	CSV    string // head in CSV where it is not name: with the unit of the bare number
+	Wide   bool   // only in -o wide and CSV
+	Cell   func(T) string
+	Num    func(T) int64  // makes the column a number: right-aligned, sorted and given to CSV as such
+	Raw    func(T) string // CSV, where neither cell nor num will do
+	Colour func(T) Colour
+	Down   bool // --sort puts the greatest first, and -NAME the least
+}
+
+// List says how items are shown; name is their id.
+type List[T proto.Message] struct {
+	Noun     string
+	Currency *string // known once the items are; nil = none
+	Columns  []Column[T]
+	Name     func(T) string
+	Foot     T // the last row of tables, however they are sorted; nil = none
+}
+
+// Show prints items in the format asked for.
+func (l List[T]) Show(a *Printer, items []T) error {
+	cols, err := l.choose(a)
+	if err != nil {
+		return err
+	}
+	items = slices.Clone(items)
+	if err := l.sort(a, items); err != nil {
+		return err
+	}
+	switch a.View.Format {
+	case "name": // in one go: head -n 1 ends well behind it
+		var b []byte
+		for _, it := range items {
+			b = append(append(b, cli.Clean(l.Name(it))...), '\n')
+		}
+		_, err := a.Out.Write(b)
+		return err
+	case "csv":
+		return writeRows(a.Out, cols, items, Heads(a))
+	case "xlsx":
+		return sheet.WriteWorkbook(a.Out, cellsOf(cols, items, Heads(a)), Heads(a))
+	case "jsonl":
+		for _, it := range items {
+			if _, err := a.Out.Write(append(wire.JSON(it), '\n')); err != nil {
+				return err
+			}
+		}
+		return nil
+	case "json":
+		return writeArray(a.Out, items)
+	case "yaml":
+		b := []byte{'['}
+		for i, it := range items {
+			if i > 0 {
+				b = append(b, ',')
+			}
+			b = wire.AppendJSON(b, it)
+		}
+		return a.ShowJSON(append(b, ']'))
+	}
+	if len(items) == 0 {
+		fmt.Fprintf(a.Err, "no %s\n", l.Noun)
+		return nil
+	}
+	rows := make([][]Cell, 0, len(items)+1)
+	if !a.View.noHeaders {
+		head := make([]Cell, len(cols))
+		for i, c := range cols {
+			head[i] = Cell{Text: strings.ReplaceAll(c.Head, "CUR", l.cur()), Right: c.Num != nil, Colour: Bold}
+		}
+		rows = append(rows, head)
+	}
+	if any(l.Foot) != any(*new(T)) {
+		items = append(items, l.Foot)
+	}
+	for _, it := range items {
+		row := make([]Cell, len(cols))
+		for i, c := range cols {
+			row[i] = Cell{Text: cli.Clean(c.text(it)), Right: c.Num != nil}
+			if c.Colour != nil {
+				row[i].Colour = c.Colour(it)
+			}
+		}
+		rows = append(rows, row)
+	}
+	a.Table(rows)
+	return nil
+}
+
+func (l List[T]) cur() string {
+	if l.Currency == nil {
+		return ""
+	}
+	return cli.Clean(*l.Currency)
+}
+
+func (c Column[T]) text(it T) string {
+	if c.Cell != nil {
+		return c.Cell(it)
+	}
+	return strconv.FormatInt(c.Num(it), 10)
+}
+
+// choose picks the columns: those named, or those of the format.
+func (l List[T]) choose(a *Printer) ([]Column[T], error) {
+	if len(a.View.columns) == 0 {
+		var cols []Column[T]
+		for _, c := range l.Columns {
+			if !c.Wide || a.View.Format != "table" {
+				cols = append(cols, c)
+			}
+		}
+		return cols, nil
+	}
+	if !a.ForPeople() && a.View.Format != "csv" && a.View.Format != "xlsx" {
+		return nil, cli.Usagef("--columns is for tables and CSV, not -o %s", a.View.Format)
+	}
+	var cols []Column[T]
+	for _, name := range a.View.columns {
+		c, err := l.column(name)
+		if err != nil {
+			return nil, err
+		}
+		cols = append(cols, c)
+	}
+	return cols, nil
+}
+
+func (l List[T]) column(name string) (Column[T], error) {
+	var names []string
+	for _, c := range l.Columns {
+		if strings.EqualFold(c.Name, name) || c.CSV != "" && strings.EqualFold(c.CSV, name) {
+			return c, nil
+		}
+		names = append(names, c.Name)
+	}
+	e := cli.Usagef("there is no column %q", name)
+	if near := Nearest(name, names); near != "" {
+		return Column[T]{}, e.Hint("did you mean %q?", near)
+	}
+	return Column[T]{}, e.Hint("columns: %s", strings.Join(names, ", "))
+}
+
+func (l List[T]) sort(a *Printer, items []T) error {
+	type key struct {
+		Column[T]
+		sign int
+	}
+	var keys []key
+	for _, name := range a.View.Sort {
+		bare, down := strings.CutPrefix(name, "-")
+		c, err := l.column(bare)
+		if err != nil {
+			return err
+		}
+		k := key{c, 1}
+		if down != c.Down {
+			k.sign = -1
+		}
+		keys = append(keys, k)
+	}
+	slices.SortStableFunc(items, func(x, y T) int {
+		for _, k := range keys {
+			var order int
+			if k.Num != nil {
+				order = cmp.Compare(k.Num(x), k.Num(y))
+			} else {
+				order = natural(k.text(x), k.text(y))
+			}
+			if order != 0 {
+				return order * k.sign
+			}
+		}
+		return 0
+	})
+	return nil
+}
+
+// natural orders text with the numbers in it as numbers: n/9 before n/10.
+func natural(a, b string) int {
+	for a != "" && b != "" {
+		x, restA := leadingDigits(a)
+		y, restB := leadingDigits(b)
+		if x != "" && y != "" {
+			if order := cmp.Or(cmp.Compare(len(x), len(y)), cmp.Compare(x, y)); order != 0 {
+				return order
+			}
+			a, b = restA, restB
+			continue
+		}
+		if a[0] != b[0] {
+			return cmp.Compare(a[0], b[0])
+		}
+		a, b = a[1:], b[1:]
+	}
+	return cmp.Compare(len(a), len(b))
+}
+
+// leadingDigits returns the digits at the start without leading zeros (but "0"
+// for only zeros), and the rest.
+func leadingDigits(s string) (string, string) {
+	end := 0
+	for end < len(s) && s[end] >= '0' && s[end] <= '9' {
+		end++
+	}
+	if end == 0 {
+		return "", s
+	}
+	digits := strings.TrimLeft(s[:end], "0")
+	if digits == "" {
+		digits = "0"
+	}
+	return digits, s[end:]
+}
+
+// writeArray writes an indented JSON array, and holds the text of one item at a time.
+func writeArray[T proto.Message](out io.Writer, items []T) error {
+	w := bufio.NewWriterSize(out, 64<<10) // it keeps its first error for Flush
+	var raw []byte
+	var text bytes.Buffer
+	before, end := "[\n  ", "[]\n"
+	for _, it := range items {
+		raw = wire.AppendJSON(raw[:0], it)
+		text.WriteString(before)
+		if err := json.Indent(&text, raw, "  ", "  "); err != nil {
+			return err
+		}
+		if _, err := text.WriteTo(w); err != nil {
+			return err
+		}
+		before, end = ",\n  ", "\n]\n"
+	}
+	_, _ = w.WriteString(end)
+	return w.Flush()
+}
+
+// csvRows is how many rows of CSV are held at a time.
+const csvRows = 1000
+
+func writeRows[T any](out io.Writer, cols []Column[T], items []T, heads int) error {
+	if err := sheet.WriteCSV(out, cellsOf(cols, nil, heads)); err != nil {
+		return err
+	}
+	for some := range slices.Chunk(items, csvRows) {
+		if err := sheet.WriteCSV(out, cellsOf(cols, some, 0)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// cellsOf lists the cells of a file: bare numbers with their unit in the head.
+func cellsOf[T any](cols []Column[T], items []T, heads int) [][]sheet.Cell {
+	rows := make([][]sheet.Cell, 0, len(items)+1)
+	if heads > 0 {
+		row := make([]sheet.Cell, len(cols))
+		for i, c := range cols {
+			row[i].Text = cmp.Or(c.CSV, c.Name)
+		}
+		rows = append(rows, row)
+	}
+	for _, it := range items {
+		row := make([]sheet.Cell, len(cols))
+		for i, c := range cols {
+			switch {
+			case c.Raw != nil:
+				row[i] = sheet.Cell{Text: c.Raw(it), Number: c.Num != nil}
+				row[i].Number = row[i].Number && sheet.IsNumber(row[i].Text)
+			case c.Num != nil && c.text(it) == display.Unknown: // what is not known is no number
+			case c.Num != nil:
+				row[i] = sheet.Cell{Text: strconv.FormatInt(c.Num(it), 10), Number: true}
+			default:
+				row[i].Text = c.Cell(it)
+			}
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// Heads is how many rows of a file are heads.
+func Heads(a *Printer) int {
+	if a.View.noHeaders {
+		return 0
+	}
+	return 1
+}
+
+type Cell struct {
+	Text   string
+	Right  bool
+	Colour Colour
+}
+
+// Table prints rows in aligned columns, two spaces apart.
+func (a *Printer) Table(rows [][]Cell) {
+	var widths []int
+	for _, row := range rows {
+		for i, c := range row {
+			if i == len(widths) {
+				widths = append(widths, 0)
+			}
+			widths[i] = max(widths[i], utf8.RuneCountInString(c.Text))
+		}
+	}
+	p := a.Painter(a.OutTTY)
+	var b strings.Builder
+	for _, row := range rows {
+		line := len(row)
+		for line > 0 && row[line-1].Text == "" {
+			line-- // no blanks at the end
+		}
+		for i, c := range row[:line] {
+			pad := strings.Repeat(" ", widths[i]-utf8.RuneCountInString(c.Text))
+			switch {
+			case c.Right:
+				b.WriteString(pad + p.Paint(c.Colour, c.Text))
+			case i == line-1:
+				b.WriteString(p.Paint(c.Colour, c.Text))
+			default:
+				b.WriteString(p.Paint(c.Colour, c.Text) + pad)
+			}
+			if i < line-1 {
+				b.WriteString("  ")
+			}
+		}
+		b.WriteByte('\n')
+	}
+	fmt.Fprint(a.Out, b.String())
+}
+
+// Figures is a row of a table: a name, and numbers to its right.
+func Figures(colour Colour, name string, numbers ...string) []Cell {
+	row := []Cell{{Text: cli.Clean(name), Colour: colour}}
+	for _, n := range numbers {
+		row = append(row, Cell{Text: cli.Clean(n), Right: true, Colour: colour})
+	}
+	return row
+}

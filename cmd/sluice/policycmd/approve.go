@@ -1,0 +1,171 @@
+package policycmd
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func policyProposalsVerb(a *command.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "proposals [ID]",
+		Short: "List changes that wait for another person, or preview one of them",
+		Args:  cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			if len(args) == 0 {
+				m, err := c.ListProposals(cmd.Context(), &sluicev1.ListProposalsRequest{})
+				if err != nil {
+					return err
+				}
+				return proposalList(a).Show(&a.Printer, m.GetProposals())
+			}
+			p, err := proposal(cmd.Context(), a, c, args[0])
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, p, (*sluicev1.Proposal).GetId, func(p *sluicev1.Proposal) { showProposal(a, p) })
+		},
+	}
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+func proposal(ctx context.Context, a *command.App, c *client.Client, id string) (*sluicev1.Proposal, error) {
+	m, err := c.ListProposals(ctx, &sluicev1.ListProposalsRequest{Id: id})
+	if err != nil {
+		return nil, err
+	}
+	return m.GetProposals()[0], nil
+}
+
+func proposalList(a *command.App) output.List[*sluicev1.Proposal] {
+	type proposal = *sluicev1.Proposal
+	return output.List[proposal]{Noun: "changes wait for another person", Name: proposal.GetId, Columns: []output.Column[proposal]{
+		{Name: "id", Head: "ID", Cell: proposal.GetId},
+		{Name: "by", Head: "BY", Cell: proposal.GetBy},
+		{Name: "at", Head: "AT", Cell: func(p proposal) string { return a.At(p.GetAtMs()) }, Raw: func(p proposal) string { return display.Stamp(p.GetAtMs()) }},
+		{Name: "changes", Head: "CHANGES", Cell: func(p proposal) string { return strings.ReplaceAll(changedNames(p.GetChanges()), "\n", ", ") }},
+		{Name: "until", Head: "UNTIL", Cell: func(p proposal) string { return a.At(p.GetExpiresMs()) }, Raw: func(p proposal) string { return display.Stamp(p.GetExpiresMs()) }},
+		{Name: "state", Head: "STATE", Cell: func(p proposal) string {
+			switch {
+			case p.GetOutdated() != "":
+				return "outdated"
+			case p.GetApprovedBy() != "":
+				return "approved, not stored"
+			case p.GetMayApprove():
+				return "waits for you"
+			}
+			return "waits"
+		}},
+		{Name: "comment", Head: "COMMENT", Cell: func(p proposal) string { return display.Dash(p.GetComment()) }, Raw: proposal.GetComment},
+		{Name: "digest", Head: "DIGEST", Wide: true, Cell: proposal.GetDigest},
+	}}
+}
+
+// showProposal prints what was proposed as a plan is printed.
+func showProposal(a *command.App, p *sluicev1.Proposal) {
+	fmt.Fprintf(a.Out, "change %s by %s, %s, until %s\n", cli.Clean(p.GetId()), cli.Clean(p.GetBy()), a.At(p.GetAtMs()), a.At(p.GetExpiresMs()))
+	if p.GetComment() != "" {
+		fmt.Fprintf(a.Out, "  %s\n", cli.Clean(p.GetComment()))
+	}
+	if p.GetPlan() != nil {
+		showPlan(a, Edit{}, p.GetPlan(), false)
+	} else {
+		showChanges(a, p.GetChanges())
+	}
+	if p.GetOutdated() != "" {
+		fmt.Fprintf(a.Out, "it can no longer be approved: %s\n", cli.Clean(p.GetOutdated()))
+	}
+}
+
+func policyApproveVerb(a *command.App) *cobra.Command {
+	var yes bool
+	req := &sluicev1.JudgeProposalRequest{}
+	cmd := &cobra.Command{
+		Use:   "approve ID",
+		Short: "Put another person's proposal in force; asks first on a terminal",
+		Long: "Put another person's proposal in force, exactly as it was previewed. The command\n" +
+			"is refused if the policy has changed since. On a terminal it shows the proposal\n" +
+			"and asks first.",
+		Args: command.Arguments("ID"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			req.Id = args[0]
+			if a.InTTY && a.ErrTTY {
+				p, err := proposal(cmd.Context(), a, c, args[0])
+				if err != nil {
+					return err
+				}
+				out := a.Out
+				a.Out = a.Err // this is for the person; the answer for the pipe
+				showProposal(a, p)
+				a.Out = out
+				if !yes && p.GetOutdated() == "" {
+					if err := a.Confirm(cmd.Context(), "Approve?"); err != nil {
+						return err
+					}
+				}
+				if req.Digest == "" {
+					req.Digest = p.GetDigest()
+				}
+			}
+			return judge(cmd.Context(), a, c, req, "is in force")
+		},
+	}
+	f := cmd.Flags()
+	f.BoolVarP(&yes, "yes", "y", false, "do not ask")
+	f.StringVar(&req.Digest, "digest", "", "refuse if the change has another digest than this, as proposals -o wide showed it")
+	f.StringVarP(&req.Why, "comment", "m", "", "why, for the record")
+	return cmd
+}
+
+func policyRejectVerb(a *command.App) *cobra.Command {
+	req := &sluicev1.JudgeProposalRequest{Reject: true}
+	cmd := &cobra.Command{
+		Use:   "reject ID",
+		Short: "Reject another person's proposal, or withdraw your own",
+		Args:  command.Arguments("ID"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			req.Id = args[0]
+			return judge(cmd.Context(), a, c, req, "is dropped")
+		},
+	}
+	cmd.Flags().StringVarP(&req.Why, "comment", "m", "", "why, for the record")
+	return cmd
+}
+
+func judge(ctx context.Context, a *command.App, c *client.Client, req *sluicev1.JudgeProposalRequest, done string) error {
+	m, err := c.JudgeProposal(ctx, req)
+	if err != nil {
+		return err
+	}
+	return output.ShowOne(&a.Printer, m, func(*sluicev1.ApplyPolicyResponse) string { return req.GetId() }, func(m *sluicev1.ApplyPolicyResponse) {
+		if len(m.GetChanges()) > 0 {
+			showChanges(a, m.GetChanges())
+		}
+		fmt.Fprintf(a.Out, "change %s %s\n", cli.Clean(req.GetId()), done)
+		for _, n := range m.GetNotes() {
+			fmt.Fprintf(a.Out, "note: %s\n", cli.Clean(n))
+		}
+	})
+}

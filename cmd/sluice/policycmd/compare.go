@@ -1,0 +1,162 @@
+package policycmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/books/sheet"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// variantFlags turn a plan into a comparison over days.
+type variantFlags struct {
+	days     int64
+	from     string
+	coins    string
+	variants []string
+}
+
+func (p *variantFlags) add(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.Int64Var(&p.days, "days", 0, "simulate this many days hour by hour, with and without the change; 30 if another flag needs days")
+	f.StringVar(&p.from, "from", "", "the first of those days; default: tomorrow, or the first day of a Tariff of the change")
+	f.StringVar(&p.coins, "coin-price", "", "include a change in coin income, such as -20%")
+	f.StringArrayVar(&p.variants, "variant", nil, "`FILE` or folder with another change to compare; may be repeated")
+}
+
+func (p variantFlags) given(cmd *cobra.Command) bool {
+	f := cmd.Flags()
+	return f.Changed("days") || f.Changed("from") || f.Changed("coin-price") || f.Changed("variant")
+}
+
+func comparePolicies(a *command.App, cmd *cobra.Command, files FileFlags, p variantFlags) error {
+	if cmd.Flags().Changed("days") && p.days <= 0 {
+		return cli.Usagef("--days must be at least 1")
+	}
+	if cmd.Flags().Changed("exit-code") {
+		return cli.Usagef("--exit-code is for a plan without days")
+	}
+	req := &sluicev1.ComparePoliciesRequest{Days: p.days, From: p.from}
+	if p.coins != "" {
+		number, percent := strings.CutSuffix(strings.TrimPrefix(p.coins, "+"), "%")
+		micro, err := workload.ParseMicro(number)
+		if !percent || err != nil || micro <= -100_000_000 || number == p.coins[:len(p.coins)-1] && micro > 0 {
+			return cli.Usagef("--coin-price %q is not a change with its sign, above -100%%", p.coins).Hint("--coin-price -20%% or --coin-price +20%%")
+		}
+		req.CoinFactor = 1 + float64(micro)/1e8
+	}
+	var changes []FileFlags
+	if len(files.Names) > 0 || len(p.variants) == 0 && p.coins == "" {
+		changes = append(changes, files)
+	}
+	for _, name := range p.variants {
+		changes = append(changes, FileFlags{Names: []string{name}, recursive: files.recursive})
+	}
+	var edits []Edit
+	for _, f := range changes {
+		e, err := ReadEdit(a, cmd, f)
+		if err != nil {
+			return err
+		}
+		edits, req.Variants = append(edits, e), append(req.Variants, &sluicev1.PolicyVariant{Name: e.File, File: e.File, Document: e.Document})
+	}
+	if len(changes) == 0 {
+		req.Variants = []*sluicev1.PolicyVariant{{Name: "coins " + p.coins}}
+	}
+	return compare(a, cmd, req, edits)
+}
+
+// compare asks for a comparison and prints it. edits are the files behind its variants.
+func compare(a *command.App, cmd *cobra.Command, req *sluicev1.ComparePoliciesRequest, edits []Edit) error {
+	a.Allow(cmd, command.PlayTimeout)
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	m, err := c.ComparePolicies(cmd.Context(), req)
+	if err != nil {
+		for _, e := range edits {
+			err = e.Told(err)
+		}
+		return err
+	}
+	if a.View.Format == "csv" {
+		return sheet.WriteCSV(a.Out, comparisonCells(m))
+	}
+	return output.ShowOne(&a.Printer, m, (*sluicev1.PolicyComparison).GetZone, func(m *sluicev1.PolicyComparison) { showComparison(a, m) })
+}
+
+func comparisonCells(m *sluicev1.PolicyComparison) [][]sheet.Cell {
+	var head []sheet.Cell
+	for name := range strings.FieldsSeq("variant date revenue_micro energy_micro net_micro cost_micro watt_hours published limit") {
+		head = append(head, sheet.Cell{Text: name})
+	}
+	rows := [][]sheet.Cell{head}
+	for _, v := range m.GetVariants() {
+		for _, d := range v.GetDays() {
+			row := []sheet.Cell{{Text: v.GetName()}, {Text: d.GetDate()}}
+			for _, n := range []int64{d.GetRevenue(), d.GetEnergy(), d.GetNet(), d.GetCost(), d.GetWattHours()} {
+				row = append(row, sheet.Cell{Text: fmt.Sprint(n), Number: true})
+			}
+			rows = append(rows, append(row, sheet.Cell{Text: fmt.Sprint(d.GetPublished())}, sheet.Cell{Text: d.GetLimit()}))
+		}
+	}
+	return rows
+}
+
+// showComparison prints the days, each variant's cost beside the net of the policy in force,
+// and then the sums.
+func showComparison(a *command.App, m *sluicev1.PolicyComparison) {
+	cur, all := m.GetCurrency(), m.GetVariants()
+	if len(all) < 2 || len(all[0].GetDays()) == 0 {
+		return
+	}
+	money := func(v *sluicev1.VariantOutcome, micro int64) string {
+		if v.GetUnpricedHours()+all[0].GetUnpricedHours() > 0 {
+			return display.Unknown
+		}
+		return display.Cents(micro)
+	}
+	head := []string{"NET IN FORCE " + cur}
+	for _, v := range all[1:] {
+		head = append(head, "COST OF "+v.GetName())
+	}
+	rows := [][]output.Cell{output.Figures(output.Bold, "DAY", head...)}
+	for i, d := range all[0].GetDays() {
+		numbers := []string{display.Estimated(money(all[0], d.GetNet()), d.GetPublished())}
+		for _, v := range all[1:] {
+			numbers = append(numbers, display.Estimated(money(v, v.GetDays()[i].GetCost()), v.GetDays()[i].GetPublished()))
+		}
+		rows = append(rows, output.Figures(output.Plain, d.GetDate(), numbers...))
+	}
+	a.Table(rows)
+	fmt.Fprintln(a.Out)
+	rows = [][]output.Cell{append(output.Figures(output.Bold, "POLICY", "NET "+cur, "COST", "SPREAD", "COST A DAY", "LEAST", "MOST", "MWh"), output.Cell{Text: "BINDS", Colour: output.Bold})}
+	for _, v := range all {
+		var limits []string
+		for _, l := range v.GetLimits() {
+			limits = append(limits, fmt.Sprintf("%s (%d h)", l.GetName(), l.GetHours()))
+		}
+		spread := display.Unknown
+		if v.GetCostLow() != v.GetCostHigh() {
+			spread = money(v, v.GetCostLow()) + " to " + money(v, v.GetCostHigh())
+		}
+		var costs []int64
+		for _, d := range v.GetDays() {
+			costs = append(costs, d.GetCost())
+		}
+		row := output.Figures(output.Plain, v.GetName(), money(v, v.GetNet()), money(v, v.GetCost()), spread, money(v, v.GetCost()/int64(len(costs))),
+			money(v, slices.Min(costs)), money(v, slices.Max(costs)), workload.Decimal(v.GetWattHours(), 2))
+		rows = append(rows, append(row, output.Cell{Text: cli.Clean(display.Dash(strings.Join(limits, ", ")))}))
+	}
+	a.Table(rows)
+	a.ShowNotes(m.GetNotes())
+}

@@ -1,0 +1,79 @@
+package policycmd
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/config/ical"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func policyDaysVerb(a *command.App) *cobra.Command {
+	var zone, from, until string
+	cmd := &cobra.Command{
+		Use:   "days FILE.ics | holidays/REGION",
+		Short: "List the days of an iCalendar file or a region's holidays, for dates and except",
+		Long: "List the events of an iCalendar file, or the holidays that Sluice knows of a region, as lines\n" +
+			"for dates or except of a Calendar. The command needs no cluster.",
+		Example: "  sluice policy days holidays/DE-BB\n  sluice policy days windows.ics --zone Europe/Berlin",
+		Args:    command.Arguments("FILE.ics"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			begin, err := time.Parse(time.DateOnly, cmp.Or(from, a.Now().Format(time.DateOnly)))
+			if err != nil {
+				return cli.Usagef("--from %q is not a date such as 2026-12-01", from)
+			}
+			end, err := time.Parse(time.DateOnly, cmp.Or(until, fmt.Sprintf("%d-12-31", begin.Year()+1)))
+			if err != nil || end.Before(begin) || end.Year() > begin.Year()+30 {
+				return cli.Usagef("--until %q is not a date in the 30 years from %s", until, begin.Format(time.DateOnly))
+			}
+			entries, err := daysOf(a, args[0], zone, begin, end)
+			if err == nil && len(entries) == 0 {
+				return workload.Errorf(workload.NotFound, "%s has no day from %s to %s", args[0], begin.Format(time.DateOnly), end.Format(time.DateOnly)).Hint("give --from and --until")
+			}
+			for _, e := range entries {
+				fmt.Fprintln(a.Out, strings.TrimSuffix(fmt.Sprintf("  - %q  # %s", e.Day, cli.Clean(strings.Join(strings.Fields(e.Summary), " "))), "  # "))
+			}
+			return err
+		},
+	}
+	cmd.Flags().StringVar(&zone, "zone", "", "the site's time zone; needed where events have hours")
+	cmd.Flags().StringVar(&from, "from", "", "the first day; default today")
+	cmd.Flags().StringVar(&until, "until", "", "the last day; default the end of the year after")
+	return cmd
+}
+
+func daysOf(a *command.App, source, zone string, begin, end time.Time) (entries []ical.Entry, err error) {
+	if strings.HasPrefix(source, "holidays/") && !strings.Contains(source, ".") {
+		region, err := config.ParseDay(source)
+		for day := begin; err == nil && !day.After(end); day = day.AddDate(0, 0, 1) {
+			if (&config.Calendar{Dates: config.Days{region}}).ActiveAt(workload.InstantOf(day), time.UTC) {
+				entries = append(entries, ical.Entry{Day: config.Day(day.Format(time.DateOnly)), Summary: day.Weekday().String()})
+			}
+		}
+		return entries, err
+	}
+	if zone != "" && config.Zone(zone).String() != zone {
+		return nil, cli.Usagef("--zone %q is not a time zone such as Europe/Berlin", zone)
+	}
+	data, err := a.ReadDocument(source)
+	if err != nil {
+		return nil, err
+	}
+	if entries, err = ical.Days(data, config.Zone(zone), config.Date(begin.Format(time.DateOnly)), config.Date(end.Format(time.DateOnly))); err != nil {
+		return nil, workload.Errorf(workload.Invalid, "%s: %w", output.Named(source), err)
+	}
+	for _, e := range entries {
+		if zone == "" && strings.Contains(string(e.Day), " ") {
+			return nil, cli.Usagef("%s has events with hours: --zone is missing", output.Named(source)).Hint("give the site's time zone, such as --zone Europe/Berlin")
+		}
+	}
+	return entries, nil
+}

@@ -1,0 +1,156 @@
+package policycmd
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const filesHelp = `All files of -f form one change, which comes into force whole or not at all. FILE may
+contain several documents, separated by lines of ---. A folder gives its *.yaml, *.yml
+and *.json files in the order of their names. Hidden files and files with only comments
+are skipped, and so are subfolders without -R. A document may appear in two
+files if both copies are equal.
+
+The command lists the documents in force that a folder lacks, and keeps them. With --prune they are removed
+in the same change, except orders (Override).`
+
+// FileFlags are the files of one change of policy.
+type FileFlags struct {
+	Names     []string
+	recursive bool
+	prune     bool
+}
+
+func (f *FileFlags) Add(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVarP(&f.Names, "file", "f", nil, "`FILE` or folder with the documents, - for standard input; may be repeated")
+	cmd.Flags().BoolVarP(&f.recursive, "recursive", "R", false, "take the folders inside a folder too")
+}
+
+// addWithPrune is add for the verbs that compare files with the policy in force.
+func (f *FileFlags) addWithPrune(cmd *cobra.Command) {
+	f.Add(cmd)
+	cmd.Flags().BoolVar(&f.prune, "prune", false, "remove the documents in force that the files lack, except orders")
+}
+
+// hasFolder reports whether the flags name a folder, which may be meant as the whole policy.
+func (f FileFlags) hasFolder() bool {
+	return slices.ContainsFunc(f.Names, func(name string) bool {
+		info, err := os.Stat(name)
+		return name != "-" && err == nil && info.IsDir()
+	})
+}
+
+// String repeats the flags, safe to paste into a shell.
+func (f FileFlags) String() string {
+	var b strings.Builder
+	for i, name := range f.Names {
+		if i > 0 {
+			b.WriteByte(' ')
+		}
+		b.WriteString("-f " + output.QuoteArg(name))
+	}
+	if f.recursive {
+		b.WriteString(" -R")
+	}
+	if f.prune {
+		b.WriteString(" --prune")
+	}
+	return b.String()
+}
+
+// Source is a file that was read.
+type Source struct {
+	File  string
+	Text  string
+	found bool // in a folder, not named
+}
+
+// Read returns the files that the flags name, in their order.
+func (f FileFlags) Read(a *command.App, cmd *cobra.Command) ([]Source, error) {
+	if len(f.Names) == 0 || slices.Contains(f.Names, "") {
+		return nil, cli.Usagef("%s: -f FILE is missing", cmd.CommandPath()).Hint("%s -f FILE", cmd.CommandPath())
+	}
+	if first := slices.Index(f.Names, "-"); first >= 0 && slices.Contains(f.Names[first+1:], "-") {
+		return nil, cli.Usagef("%s: standard input can be read once, not twice", cmd.CommandPath())
+	}
+	var sources []Source
+	for _, name := range f.Names {
+		if info, err := os.Stat(name); name == "-" || err != nil || !info.IsDir() {
+			sources = append(sources, Source{File: name}) // what cannot be read is said when it is read
+			continue
+		}
+		inside, folders, err := f.folder(name)
+		if err != nil {
+			return nil, err
+		}
+		if len(inside) == 0 {
+			e := workload.Errorf(workload.NotFound, "%s: the folder has no *.yaml, *.yml or *.json", name)
+			if folders && !f.recursive {
+				e.Hint("-R takes the folders inside it too")
+			}
+			return nil, e
+		}
+		if f.prune && !f.recursive {
+			if all, _, err := (FileFlags{recursive: true}).folder(name); err == nil {
+				if at := slices.IndexFunc(all, func(file string) bool { return !slices.Contains(inside, file) && !f.covers(file) }); at >= 0 {
+					return nil, cli.Usagef("--prune would remove the documents of %s, which is not read", all[at]).Hint("-R takes the folders inside %s too", name)
+				}
+			}
+		}
+		for _, file := range inside {
+			sources = append(sources, Source{File: file, found: true})
+		}
+	}
+	for i := range sources {
+		data, err := a.ReadDocument(sources[i].File)
+		if err != nil {
+			return nil, err
+		}
+		sources[i].Text = strings.TrimPrefix(string(command.UnixLines(data)), "\ufeff")
+	}
+	return sources, nil
+}
+
+// covers reports whether the flags name a file, or its folder.
+func (f FileFlags) covers(file string) bool {
+	return slices.ContainsFunc(f.Names, func(name string) bool {
+		return filepath.Clean(name) == file || filepath.Clean(name) == filepath.Dir(file)
+	})
+}
+
+// folder lists the documents of a folder and tells whether it has folders.
+func (f FileFlags) folder(dir string) (files []string, folders bool, err error) {
+	entries, err := os.ReadDir(dir) // in order of name
+	if err != nil {
+		return nil, false, workload.Errorf(workload.Invalid, "%w", err)
+	}
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), ".") {
+			continue // left by editors and file managers
+		}
+		path := filepath.Join(dir, e.Name())
+		switch {
+		case e.IsDir():
+			folders = true
+			if f.recursive {
+				more, _, err := f.folder(path)
+				if err != nil {
+					return nil, false, err
+				}
+				files = append(files, more...)
+			}
+		case slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(path))):
+			files = append(files, path)
+		}
+	}
+	return files, folders, nil
+}

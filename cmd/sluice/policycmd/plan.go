@@ -1,0 +1,333 @@
+package policycmd
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func PlanCommand(a *command.App) *cobra.Command {
+	return a.Operator(command.Noun("plan", "Look ahead: the next hours, a second policy, the price of a job or of a GPU", planShowVerb(a), planShadowVerb(a), planJobVerb(a), planRentVerb(a)))
+}
+
+// local shows an instant by the clock of the site, or of --utc.
+func local(a *command.App, ms int64, zone string) string {
+	if a.View.UTC {
+		zone = "UTC"
+	}
+	return time.UnixMilli(ms).In(config.Zone(zone)).Format("Mon 15:04 MST")
+}
+
+func planShowVerb(a *command.App) *cobra.Command {
+	var hours int64
+	cmd := &cobra.Command{
+		Use:   "show",
+		Short: "Show the expected power, use and money of the next hours, with the reason for each change",
+		Args:  command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			a.Allow(cmd, command.PlayTimeout)
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			p, err := c.GetPlanAhead(cmd.Context(), &sluicev1.GetPlanAheadRequest{Hours: hours})
+			if err != nil {
+				return err
+			}
+			if !a.ForPeople() && a.View.Format != "csv" {
+				return output.ShowOne(&a.Printer, p, (*sluicev1.PlanAhead).GetZone, nil)
+			}
+			if err := plannedHours(a, p).Show(&a.Printer, p.GetHours()); err != nil || !a.ForPeople() {
+				return err
+			}
+			fmt.Fprintf(a.Out, "\n%s: %s kWh, net %s %s\n", display.Count(int64(len(p.GetHours())), "hour"), workload.Decimal(p.GetWattHours()*1000, 1), display.Cents(p.GetNet()), cli.Clean(p.GetCurrency()))
+			a.ShowNotes(p.GetNotes())
+			return nil
+		},
+	}
+	cmd.Flags().Int64Var(&hours, "hours", 24, "how many, from the next full hour on; at most 168")
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+func plannedHours(a *command.App, p *sluicev1.PlanAhead) output.List[*sluicev1.PlannedHour] {
+	type hour = *sluicev1.PlannedHour
+	priced := func(h hour, micro int64) string {
+		if !h.GetPriced() {
+			return display.Unknown
+		}
+		return display.Estimated(workload.Decimal(micro, 4), h.GetPublished())
+	}
+	return output.List[hour]{
+		Noun:     "hours",
+		Currency: &p.Currency,
+		Name:     func(h hour) string { return display.Stamp(h.GetAtMs()) },
+		Columns: []output.Column[hour]{
+			{Name: "hour", Head: "HOUR", Cell: func(h hour) string { return local(a, h.GetAtMs(), p.GetZone()) }, Raw: func(h hour) string { return display.Stamp(h.GetAtMs()) }},
+			{Name: "price", Head: "CUR/kWh", CSV: "micro_per_kwh", Num: hour.GetMicroPerKwh, Cell: func(h hour) string { return priced(h, h.GetMicroPerKwh()) }},
+			{Name: "watts", Head: "POWER W", Num: hour.GetWatts},
+			{Name: "mining", Head: "MINING", Num: hour.GetMining},
+			{Name: "training", Head: "TRAINING", Num: hour.GetTraining},
+			{Name: "parked", Head: "PARKED", Num: hour.GetParked},
+			{Name: "net", Head: "NET CUR", CSV: "net_micro", Num: hour.GetNet, Cell: func(h hour) string { return priced(h, h.GetNet()) }},
+			{Name: "turns", Head: "TURNS", Cell: func(h hour) string {
+				var turns []string
+				for _, t := range h.GetTurns() {
+					why := t.GetWhy()
+					if a.View.Format == "table" { // its figures would fill the line
+						why, _, _ = strings.Cut(why, ": ")
+					}
+					turns = append(turns, fmt.Sprintf("%d %s %s -> %s (%s)", t.GetDevices(), t.GetModel(), t.GetFrom(), t.GetTo(), why))
+				}
+				return strings.Join(turns, "; ")
+			}},
+		},
+	}
+}
+
+func planShadowVerb(a *command.App) *cobra.Command {
+	var days int64
+	cmd := &cobra.Command{
+		Use:   "shadow",
+		Short: "Show the money that the second policy would have earned",
+		Long: "While a Shadow document is in force, the leader decides every hour under its policy too, and\n" +
+			"changes nothing. This shows both policies day by day. sluice policy apply starts a Shadow, and\n" +
+			"sluice policy delete ends it.",
+		Args: command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if days <= 0 {
+				return cli.Usagef("--days must be at least 1")
+			}
+			return compare(a, cmd, &sluicev1.ComparePoliciesRequest{Shadow: true, Days: days}, nil)
+		},
+	}
+	cmd.Flags().Int64Var(&days, "days", 30, "how many of the newest; at most 366")
+	return cmd
+}
+
+var termWords = map[string]string{"first": "at the first chance", "cheapest": "in the cheapest hours", "pausing": "if it may pause", "reserved": "for its reserved window"}
+
+func planJobVerb(a *command.App) *cobra.Command {
+	var file string
+	cmd := &cobra.Command{
+		Use:   "job -f FILE",
+		Short: "Show a job's start and cost before you submit it",
+		Long: "Show when a job would start at its bid, and its minimum price: the cost of its\n" +
+			"energy and of the mining that it displaces. The job needs limits.time. The command\n" +
+			"considers starts up to the job's deadline, or for a day. A job with reserve gets\n" +
+			"the price of its window.",
+		Args: command.OnlyFiles,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := command.Needed(cmd, "file", file); err != nil {
+				return err
+			}
+			text, err := a.ReadDocument(file)
+			if err != nil {
+				return err
+			}
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			p, err := c.PriceJob(cmd.Context(), &sluicev1.PriceJobRequest{Document: string(text), File: output.Named(file)})
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, p, (*sluicev1.JobPrice).GetModel, func(p *sluicev1.JobPrice) { showJobPrice(a, p) })
+		},
+	}
+	cmd.Flags().StringVarP(&file, "file", "f", "", "`FILE` with the job, - for standard input")
+	return cmd
+}
+
+func showJobPrice(a *command.App, p *sluicev1.JobPrice) {
+	l := &output.Lines{Printer: &a.Printer}
+	l.Add("runs", "%s on %d %s", display.Span(p.GetRunMs()), p.GetDevices(), p.GetModel())
+	switch {
+	case len(p.GetOffers()) > 0 && p.GetOffers()[0].GetTerms() == "reserved":
+		l.Add("starts", "at %s; the GPUs can be reserved", a.At(p.GetStartsByMs()))
+	case p.GetWaits() == "":
+		l.Add("starts", "at once")
+	case p.GetStartsByMs() != 0:
+		l.Add("starts", "by %s; %s", a.At(p.GetStartsByMs()), p.GetWaits())
+	default:
+		l.Add("starts", "at no known time; %s", p.GetWaits())
+	}
+	l.Add("pays", "%s %s at its bid", display.Cents(p.GetPays()), p.GetCurrency())
+	for _, o := range p.GetOffers() {
+		l.Add("least price", "%s %s %s: from %s to %s", display.Estimated(display.Cents(o.GetPrice()), o.GetPublished()), p.GetCurrency(), cmp.Or(termWords[o.GetTerms()], o.GetTerms()), a.At(o.GetStartMs()), a.At(o.GetEndMs()))
+	}
+	l.Print()
+}
+
+func planRentVerb(a *command.App) *cobra.Command {
+	var hours int64
+	cmd := &cobra.Command{
+		Use:   "rent",
+		Short: "List the hourly price above which renting out a GPU beats its best use here",
+		Args:  command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			r, err := c.PriceRent(cmd.Context(), &sluicev1.PriceRentRequest{Hours: hours})
+			if err != nil {
+				return err
+			}
+			type price = *sluicev1.RentPrice
+			return output.List[price]{Noun: "GPUs that could run a job at a known price of energy", Currency: &r.Currency, Name: price.GetModel, Columns: []output.Column[price]{
+				{Name: "site", Head: "SITE", Cell: price.GetSite},
+				{Name: "hall", Head: "HALL", Cell: func(p price) string { return display.Dash(p.GetHall()) }, Raw: price.GetHall},
+				{Name: "model", Head: "MODEL", Cell: price.GetModel},
+				{Name: "devices", Head: "DEVICES", Num: price.GetDevices},
+				{Name: "price", Head: "AT LEAST CUR/h", CSV: "micro_per_hour", Num: price.GetMicroPerHour, Cell: func(p price) string {
+					return display.Estimated(workload.Decimal(p.GetMicroPerHour(), 4), p.GetPublished())
+				}},
+				{Name: "energy", Head: "OF IT ENERGY", CSV: "energy_micro_per_hour", Num: price.GetEnergyMicroPerHour, Cell: func(p price) string { return workload.Decimal(p.GetEnergyMicroPerHour(), 4) }},
+				{Name: "instead", Head: "INSTEAD OF", Cell: price.GetInstead},
+			}}.Show(&a.Printer, r.GetPrices())
+		},
+	}
+	cmd.Flags().Int64Var(&hours, "hours", 24, "for how long from now; at most 168")
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+var changeSigns = map[string]struct {
+	sign   string
+	colour output.Colour
+}{"added": {"+", output.Green}, "changed": {"~", output.Yellow}, "removed": {"-", output.Red}}
+
+// showChanges prints one line for each document that changes, with its fields.
+func showChanges(a *command.App, changes []*sluicev1.PolicyChange) {
+	if len(changes) == 0 {
+		fmt.Fprintln(a.Out, "no changes")
+		return
+	}
+	p := a.Painter(a.OutTTY)
+	for _, ch := range changes {
+		s, ok := changeSigns[ch.GetWhat()]
+		if !ok {
+			s.sign = "?"
+		}
+		line := fmt.Sprintf("%s %s/%s", p.Paint(s.colour, s.sign), cli.Clean(ch.GetKind()), cli.Clean(ch.GetName()))
+		if len(ch.GetFields()) > 0 {
+			line += "  " + cli.Clean(strings.Join(ch.GetFields(), ", "))
+		}
+		fmt.Fprintln(a.Out, line)
+	}
+}
+
+// showPlan prints what an edit would do, best known first: moves, cost, who
+// loses work, whether targets can be met, and how to apply exactly this.
+func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, advise bool) {
+	showChanges(a, p.GetChanges())
+	if len(p.GetChanges()) == 0 {
+		return
+	}
+	cur := p.GetCurrency()
+	l := &output.Lines{Printer: &a.Printer, Indent: "  "}
+	if len(p.GetMoves()) == 0 {
+		l.Add("moves", "no device%s", today(p))
+	}
+	for _, m := range p.GetMoves() {
+		model := ""
+		if m.GetModel() != "" {
+			model = " (" + m.GetModel() + ")"
+		}
+		l.Add("moves", "%s %s -> %s%s", display.Count(m.GetDevices(), "device"), m.GetFrom(), m.GetTo(), model)
+	}
+	if n := p.GetAnywayDevices(); n > 0 {
+		l.Add("anyway", "%s to something else, with this change or without it", display.Count(n, "device")+map[bool]string{true: " goes", false: " go"}[n == 1])
+	}
+	l.Add("costs", "%s", costWords(p, cur))
+	if p.GetBefore() != nil && p.GetAfter() != nil {
+		l.Add("net", "%s -> %s%s", display.PerHour(p.GetBefore().GetNet(), cur), display.PerHour(p.GetAfter().GetNet(), cur), today(p))
+	}
+	for _, d := range p.GetDates() {
+		l.Add("from "+d.GetDate(), "%s", dateWords(d))
+	}
+	for _, d := range p.GetFirstDays() {
+		l.Add("on "+d.GetDate(), "%s holds; the change costs %s", d.GetDocument(), dayWords(d, cur, "that day"))
+	}
+	displaced := "no job"
+	if len(p.GetDisplaced()) > 0 {
+		displaced = "job " + strings.Join(p.GetDisplaced(), ", job ")
+	}
+	l.Add("displaced", "%s", displaced)
+	for _, t := range p.GetTargets() {
+		l.Add("target", "%s", TargetWords(t, cur))
+	}
+	for _, n := range p.GetNotes() {
+		l.Add("note", "%s", n)
+	}
+	if advise {
+		l.Add("apply with:", "sluice policy apply %s --check-index %d", e.from, p.GetCheckIndex())
+	}
+	l.Print()
+}
+
+// today marks what is said of now where the change goes on later.
+func today(p *sluicev1.PolicyPlan) string {
+	switch {
+	case len(p.GetFirstDays()) > 0:
+		return " in this hour"
+	case len(p.GetDates()) > 0:
+		return " today"
+	}
+	return ""
+}
+
+// costWords says what the change takes from the net.
+func costWords(p *sluicev1.PolicyPlan, cur string) string {
+	cost, day := p.GetCostMicroPerHour(), p.GetDay()
+	now := display.PerHour(cost, cur) + " in this hour"
+	switch {
+	case len(p.GetUnpriced()) > 0:
+		return "not known: energy has no price at " + strings.Join(p.GetUnpriced(), ", ")
+	case p.GetBelowResolution():
+		now = "below resolution in this hour (the plans differ by " + display.PerHour(cost, cur) + ")"
+	case cost == 0:
+		now = "nothing in this hour"
+	case cost < 0:
+		now = "a gain of " + display.PerHour(-cost, cur) + " in this hour"
+	}
+	if day == nil {
+		return now
+	}
+	return dayWords(day, cur, "over the next 24 hours") + "; " + now
+}
+
+// dayWords shows the cost of a day whose hours were decided one by one.
+func dayWords(d *sluicev1.DayCost, cur, when string) string {
+	switch {
+	case !d.GetKnown():
+		return "an unknown amount " + when + ", as energy has no price in some hour"
+	case d.GetCost() == 0:
+		return "nothing " + when + ", at " + d.GetPrices()
+	case d.GetCost() < 0:
+		return "nothing: it gains " + display.Cents(-d.GetCost()) + " " + cur + "/day " + when + ", at " + d.GetPrices()
+	}
+	return display.Cents(d.GetCost()) + " " + cur + "/day " + when + ", at " + d.GetPrices()
+}
+
+// dateWords says what a target comes to on a day ahead.
+func dateWords(d *sluicev1.TargetDate) string {
+	text := d.GetTarget() + "  " + d.GetText()
+	if n := d.GetMovedDevices(); n > 0 {
+		text += "; decides for " + display.Count(n, "device")
+	}
+	return text
+}

@@ -1,0 +1,376 @@
+// Package policycmd implements `sluice policy`, `plan`, `target` and `example`, and writes
+// overrides for other commands.
+package policycmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/doctor"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func Command(a *command.App) *cobra.Command {
+	return a.Operator(command.Noun("policy", "Read, plan and change policy documents", policyApplyVerb(a), policyPlanVerb(a), policyDiffVerb(a), policyGetVerb(a), policyDeleteVerb(a), policyProposalsVerb(a), policyApproveVerb(a), policyRejectVerb(a), policyRevertVerb(a), policyRestoreVerb(a), policyFieldsVerb(a), policyDaysVerb(a)))
+}
+
+func policyGetVerb(a *command.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "get [KIND[/NAME]]",
+		Short: "List policy documents, or print one as written",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 1 {
+				return cli.Usagef("%s: %q is one argument too many", cmd.CommandPath(), args[1]).Hint("%s", cmd.UseLine())
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return policyGet(cmd.Context(), a, strings.Join(args, ""), cmd.Flags().Changed("output"))
+		},
+	}
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+func policyGet(ctx context.Context, a *command.App, what string, formatGiven bool) error {
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	kind, name, one := strings.Cut(canonical(what), "/")
+	resp, err := c.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{Kind: kind, Name: name})
+	if err != nil {
+		return err
+	}
+	for _, problem := range resp.GetInvalid() {
+		fmt.Fprintf(a.Err, "warning: %s\n", cli.Clean(problem))
+	}
+	if one && len(resp.GetPolicies()) == 0 {
+		return workload.Errorf(workload.NotFound, "there is no policy %s", what).Hint("sluice policy get")
+	}
+	// Documents are printed as they were written, so that what get prints is
+	// what apply takes.
+	if a.View.Format == "yaml" || one && !formatGiven && a.ForPeople() {
+		for i, p := range resp.GetPolicies() {
+			if i > 0 {
+				fmt.Fprintln(a.Out, "---")
+			}
+			fmt.Fprintln(a.Out, strings.TrimRight(p.GetYaml(), "\n"))
+		}
+		return nil
+	}
+	if one && a.View.Format != "csv" {
+		return output.ShowOne(&a.Printer, resp.GetPolicies()[0], doctor.PolicyKey, func(p *sluicev1.Policy) { _ = policyList(a).Show(&a.Printer, []*sluicev1.Policy{p}) })
+	}
+	return policyList(a).Show(&a.Printer, resp.GetPolicies())
+}
+
+// canonical gives a kind its capitals. A kind that this program does not know
+// is left to the server, which may be newer.
+func canonical(what string) string {
+	kind, name, one := strings.Cut(what, "/")
+	for _, k := range config.Kinds {
+		if strings.EqualFold(kind, string(k)) {
+			kind = string(k)
+		}
+	}
+	if one {
+		return kind + "/" + name
+	}
+	return kind
+}
+
+func policyList(a *command.App) output.List[*sluicev1.Policy] {
+	type policy = *sluicev1.Policy
+	return output.List[policy]{
+		Noun: "policy documents",
+		Name: doctor.PolicyKey,
+		Columns: []output.Column[policy]{
+			{Name: "kind", Head: "KIND", Cell: policy.GetKind},
+			{Name: "name", Head: "NAME", Cell: policy.GetName},
+			{Name: "revision", Head: "REVISION", Num: policy.GetRevision, Cell: func(p policy) string { return strconv.FormatInt(p.GetRevision(), 10) }},
+			{Name: "when", Head: "WHEN", Cell: func(p policy) string {
+				switch {
+				case p.GetEndedMs() != 0:
+					return "ended " + a.At(p.GetEndedMs())
+				case p.GetBeginsMs() != 0:
+					return "next " + a.At(p.GetBeginsMs())
+				}
+				return ""
+			}},
+		},
+	}
+}
+
+// Edit is a change of policy before it is made.
+type Edit struct {
+	File     string // by which the server calls the document
+	Document string
+	delete   []string
+
+	from  FileFlags
+	joint *joint // where the document was made of several files
+}
+
+func ReadEdit(a *command.App, cmd *cobra.Command, f FileFlags) (Edit, error) {
+	sources, err := f.Read(a, cmd)
+	if err != nil {
+		return Edit{}, err
+	}
+	if len(sources) == 1 {
+		return Edit{File: sources[0].File, Document: sources[0].Text, from: f}, nil
+	}
+	name := "policy"
+	if len(f.Names) == 1 {
+		name = f.Names[0]
+	}
+	j, err := joinSources(name, sources)
+	if err != nil {
+		return Edit{}, err
+	}
+	return Edit{File: name, Document: j.text.String(), from: f, joint: j}, nil
+}
+
+// Told names the places of a server's answer as the person knows them.
+func (e Edit) Told(err error) error {
+	if err == nil || e.joint == nil {
+		return err
+	}
+	return e.joint.told(err)
+}
+
+func policyPlanVerb(a *command.App) *cobra.Command {
+	var files FileFlags
+	var exitCode bool
+	var period variantFlags
+	cmd := &cobra.Command{
+		Use:   "plan -f FILE",
+		Short: "Preview a change of policy: moves, cost, displaced work",
+		Long:  "Preview a change of policy: moves, cost, displaced work.\n\n" + filesHelp,
+		Args:  command.OnlyFiles,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if period.given(cmd) {
+				return comparePolicies(a, cmd, files, period)
+			}
+			return policyPlan(a, cmd, files, exitCode, func(e Edit, p *sluicev1.PolicyPlan) { showPlan(a, e, p, true) })
+		},
+	}
+	files.addWithPrune(cmd)
+	period.add(cmd)
+	cmd.Flags().BoolVar(&exitCode, "exit-code", false, "exit 9 if anything would change")
+	return cmd
+}
+
+func policyDiffVerb(a *command.App) *cobra.Command {
+	var files FileFlags
+	var exitCode bool
+	cmd := &cobra.Command{
+		Use:   "diff -f FILE",
+		Short: "Show which documents and fields differ from the policy in force",
+		Long:  "Show which documents and fields differ from the policy in force, and what that costs.\n\n" + filesHelp,
+		Args:  command.OnlyFiles,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return policyPlan(a, cmd, files, exitCode, func(_ Edit, p *sluicev1.PolicyPlan) {
+				showChanges(a, p.GetChanges())
+				if len(p.GetChanges()) > 0 {
+					fmt.Fprintln(a.Out, "costs "+cli.Clean(costWords(p, p.GetCurrency())))
+				}
+			})
+		},
+	}
+	files.addWithPrune(cmd)
+	cmd.Flags().BoolVar(&exitCode, "exit-code", false, "exit 9 if anything differs")
+	return cmd
+}
+
+func policyPlan(a *command.App, cmd *cobra.Command, files FileFlags, exitCode bool, show func(Edit, *sluicev1.PolicyPlan)) error {
+	e, err := ReadEdit(a, cmd, files)
+	if err != nil {
+		return err
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	p, err := plan(cmd.Context(), a, c, e)
+	if err != nil {
+		return err
+	}
+	name := func(p *sluicev1.PolicyPlan) string { return changedNames(p.GetChanges()) }
+	if err := output.ShowOne(&a.Printer, p, name, func(p *sluicev1.PolicyPlan) {
+		show(e, p)
+		ShowAbsent(a, e, p.GetAbsent())
+	}); err != nil {
+		return err
+	}
+	if exitCode && len(p.GetChanges()) > 0 {
+		return &cli.Exit{Code: cli.ExitChanges}
+	}
+	return nil
+}
+
+func changedNames(changes []*sluicev1.PolicyChange) string {
+	names := make([]string, len(changes))
+	for i, ch := range changes {
+		names[i] = ch.GetKind() + "/" + ch.GetName()
+	}
+	return strings.Join(names, "\n")
+}
+
+func plan(ctx context.Context, a *command.App, c *client.Client, e Edit) (*sluicev1.PolicyPlan, error) {
+	p, err := c.PlanPolicy(ctx, &sluicev1.PlanPolicyRequest{Document: e.Document, File: e.File, Delete: e.delete, Prune: e.from.prune})
+	if err == nil && e.from.prune && !p.GetPruned() {
+		return nil, workload.Errorf(workload.Conflict, "the server is older than this program, and cannot prune").Hint("upgrade it, or use sluice policy delete")
+	}
+	return p, e.Told(err)
+}
+
+// ShowAbsent names the documents that stay in force although the files lack them. A single
+// file is rarely meant as the whole policy, unless it has a Rig: a pool whose line was deleted
+// there would otherwise stay in force unnoticed.
+func ShowAbsent(a *command.App, e Edit, absent []string) {
+	if !e.from.prune && !e.from.hasFolder() && !config.HasRig([]byte(e.Document)) {
+		return
+	}
+	var documents, orders []string
+	for _, key := range absent {
+		if strings.HasPrefix(key, string(config.KindOverride)+"/") {
+			orders = append(orders, key)
+		} else {
+			documents = append(documents, key)
+		}
+	}
+	if len(documents) > 0 {
+		fmt.Fprintf(a.Err, "in force, but not in the files (--prune removes them): %s\n", cli.Clean(strings.Join(documents, ", ")))
+	}
+	if len(orders) > 0 {
+		fmt.Fprintf(a.Err, "orders in force, but not in the files (--prune leaves them): %s\n", cli.Clean(strings.Join(orders, ", ")))
+	}
+}
+
+type ApplyOptions struct {
+	Yes        bool
+	CheckIndex int64
+	Comment    string
+}
+
+func (o *ApplyOptions) AddFlags(cmd *cobra.Command) {
+	cmd.Flags().BoolVarP(&o.Yes, "yes", "y", false, "do not ask")
+	cmd.Flags().Int64Var(&o.CheckIndex, "check-index", 0, "refuse if the policy is not at this revision, as plan printed it")
+	cmd.Flags().StringVarP(&o.Comment, "comment", "m", "", "why, for the record")
+}
+
+func policyApplyVerb(a *command.App) *cobra.Command {
+	var files FileFlags
+	var o ApplyOptions
+	cmd := &cobra.Command{
+		Use:   "apply -f FILE",
+		Short: "Put documents in force; on a terminal shows the plan and asks",
+		Long:  "Put documents in force. On a terminal the plan is shown first, and you are asked.\n\n" + filesHelp,
+		Args:  command.OnlyFiles,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			e, err := ReadEdit(a, cmd, files)
+			if err != nil {
+				return err
+			}
+			return Apply(cmd.Context(), a, e, o, "Apply?")
+		},
+	}
+	files.addWithPrune(cmd)
+	o.AddFlags(cmd)
+	return cmd
+}
+
+func policyDeleteVerb(a *command.App) *cobra.Command {
+	var o ApplyOptions
+	cmd := &cobra.Command{
+		Use:     "delete KIND/NAME",
+		Aliases: []string{"rm"},
+		Short:   "Take a document out of force; on a terminal shows the plan and asks",
+		Args:    command.Arguments("KIND/NAME"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if kind, name, ok := strings.Cut(args[0], "/"); !ok || kind == "" || name == "" {
+				return cli.Usagef("%q is not of the form KIND/NAME", args[0]).Hint("sluice policy get lists the documents")
+			}
+			return Apply(cmd.Context(), a, Edit{delete: []string{canonical(args[0])}}, o, "Delete?")
+		},
+	}
+	o.AddFlags(cmd)
+	return cmd
+}
+
+// Apply makes an edit. A person sees the plan first and is asked, and then
+// exactly what was shown is applied: the plan's revision is checked.
+func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, question string) error {
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	if a.OutTTY && a.ErrTTY {
+		p, err := plan(ctx, a, c, e)
+		if err != nil {
+			return err
+		}
+		out := a.Out
+		a.Out = a.Err // the plan is for the person; the answer for the pipe
+		showPlan(a, e, p, false)
+		ShowAbsent(a, e, p.GetAbsent())
+		a.Out = out
+		if len(p.GetChanges()) == 0 {
+			return nil
+		}
+		if !o.Yes && !slices.Contains(e.from.Names, "-") {
+			if err := a.Confirm(ctx, question); err != nil {
+				return err
+			}
+		}
+		if o.CheckIndex == 0 {
+			o.CheckIndex = p.GetCheckIndex()
+		}
+	} else if e.from.prune { // an older server would apply the files and prune nothing
+		if _, err := plan(ctx, a, c, e); err != nil {
+			return err
+		}
+	}
+	resp, err := c.ApplyPolicy(ctx, &sluicev1.ApplyPolicyRequest{
+		Document: e.Document, File: e.File, Delete: e.delete, Prune: e.from.prune, CheckIndex: o.CheckIndex, Comment: o.Comment,
+	})
+	if err != nil {
+		return e.Told(err)
+	}
+	name := func(r *sluicev1.ApplyPolicyResponse) string { return changedNames(r.GetChanges()) }
+	return output.ShowOne[*sluicev1.ApplyPolicyResponse](&a.Printer, resp, name, func(r *sluicev1.ApplyPolicyResponse) {
+		showChanges(a, r.GetChanges())
+		for _, t := range r.GetTargets() {
+			fmt.Fprintf(a.Out, "target %s: %s\n", cli.Clean(t.GetName()), cli.Clean(t.GetText()))
+		}
+		for _, d := range r.GetDates() {
+			fmt.Fprintf(a.Out, "target %s from %s: %s\n", cli.Clean(d.GetTarget()), cli.Clean(d.GetDate()), cli.Clean(d.GetText()))
+		}
+		switch {
+		case r.GetProposal() != nil: // the note says how it goes on
+			fmt.Fprintf(a.Out, "proposed as change %s\n", cli.Clean(r.GetProposal().GetId()))
+		case r.GetRevision() == 0:
+			fmt.Fprintln(a.Out, "applied") // the notes say the rest
+		case len(r.GetChanges()) > 0:
+			fmt.Fprintf(a.Out, "applied as revision %d\n", r.GetRevision())
+		}
+		for _, n := range r.GetNotes() {
+			fmt.Fprintf(a.Out, "note: %s\n", cli.Clean(n))
+		}
+		if !a.OutTTY || !a.ErrTTY { // else the plan has named them
+			ShowAbsent(a, e, r.GetAbsent())
+		}
+	})
+}

@@ -1,0 +1,54 @@
+package policycmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/doctor"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func policyRestoreVerb(a *command.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "restore",
+		Short: "Put the policy in force back into an etcd that has an older copy",
+		Long: "Put the policy in force back into etcd, after etcd was restored from an older copy.\n" +
+			"Nothing changes for the fleet. Any other change of policy does the same first.",
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return policyRestore(cmd.Context(), a) },
+	}
+}
+
+// policyRestore writes one document as it is: whatever is written into an older copy is
+// preceded by all that it lacks.
+func policyRestore(ctx context.Context, a *command.App) error {
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	all, err := c.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{})
+	if err != nil {
+		return err
+	}
+	stored := slices.DeleteFunc(all.GetPolicies(), func(p *sluicev1.Policy) bool { return p.GetKind() == string(config.KindOverride) }) // the log holds those
+	if len(stored) == 0 {
+		return workload.Errorf(workload.NotFound, "no policy is in force").Hint("sluice policy apply -f FILE")
+	}
+	first := stored[0]
+	resp, err := c.ApplyPolicy(ctx, &sluicev1.ApplyPolicyRequest{Document: first.GetYaml(), File: doctor.PolicyKey(first), Comment: "put back into etcd"})
+	if err != nil {
+		return err
+	}
+	name := func(*sluicev1.ApplyPolicyResponse) string { return "" }
+	return output.ShowOne(&a.Printer, resp, name, func(r *sluicev1.ApplyPolicyResponse) {
+		fmt.Fprintf(a.Out, "etcd holds the policy in force, %s, as revision %d\n", display.Count(int64(len(stored)), "document"), r.GetRevision())
+	})
+}

@@ -1,0 +1,194 @@
+package policycmd
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// TargetWords shows one target: what is, what was asked, and why not.
+func TargetWords(t *sluicev1.TargetStatus, currency string) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s  %s %s", t.GetName(), t.GetUse(), display.Share(t.GetActualPpm()))
+	if t.GetMinPpm() >= 0 {
+		fmt.Fprintf(&b, ", min %s", display.Share(t.GetMinPpm()))
+	}
+	if t.GetMaxPpm() >= 0 {
+		fmt.Fprintf(&b, ", max %s", display.Share(t.GetMaxPpm()))
+	}
+	if text := output.Sentence(&sluicev1.Reason{Code: t.GetCode(), Text: t.GetText()}, currency); text != "" {
+		fmt.Fprintf(&b, "  %s", text)
+	}
+	if t.GetCode() != "" {
+		fmt.Fprintf(&b, "  %s", t.GetCode())
+	}
+	return b.String()
+}
+
+func TargetCommand(a *command.App) *cobra.Command {
+	ls := &cobra.Command{
+		Use:     "list",
+		Aliases: []string{"ls"},
+		Short:   "List targets with their goal, progress and cost",
+		Args:    command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			var currency string
+			return output.WatchList(cmd.Context(), &a.Printer, c, targetList(&currency), func() ([]*sluicev1.TargetStatus, error) {
+				resp, err := c.ListTargets(cmd.Context(), &sluicev1.ListTargetsRequest{})
+				currency = resp.GetCurrency()
+				return resp.GetTargets(), err
+			})
+		},
+	}
+	a.AddListFlags(ls)
+	a.AddWatchFlag(ls)
+	return a.Operator(command.Noun("target", "Show whether targets are met, and their cost", ls, targetHistoryVerb(a)))
+}
+
+func targetHistoryVerb(a *command.App) *cobra.Command {
+	var days int64
+	cmd := &cobra.Command{
+		Use:   "history TARGET",
+		Short: "Show a target's goal, result and cost by day",
+		Args:  command.Arguments("TARGET"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			h, err := c.GetTargetHistory(cmd.Context(), &sluicev1.GetTargetHistoryRequest{Name: args[0], Days: days})
+			if err != nil {
+				return err
+			}
+			return TargetDays(h.GetCurrency()).Show(&a.Printer, h.GetDays())
+		},
+	}
+	cmd.Flags().Int64Var(&days, "days", 0, "how many, up to today; 30 if not given")
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+// bound shows a share that a target wants; -1 is none.
+func bound(ppm int64) string {
+	if ppm < 0 {
+		return display.Unknown
+	}
+	return display.Share(ppm)
+}
+
+func targetList(currency *string) output.List[*sluicev1.TargetStatus] {
+	type target = *sluicev1.TargetStatus
+	return output.List[target]{
+		Noun:     "targets",
+		Currency: currency,
+		Name:     target.GetName,
+		Columns: []output.Column[target]{
+			{Name: "name", Head: "NAME", Cell: target.GetName},
+			{Name: "use", Head: "USE", Cell: target.GetUse},
+			{Name: "measure", Head: "OF", Cell: target.GetMeasure},
+			{Name: "scope", Head: "SCOPE", Wide: true, Cell: func(t target) string { return display.Dash(t.GetScope()) }, Raw: target.GetScope},
+			{Name: "min", Head: "MIN", CSV: "min_ppm", Num: target.GetMinPpm, Cell: func(t target) string { return bound(t.GetMinPpm()) }},
+			{Name: "max", Head: "MAX", CSV: "max_ppm", Num: target.GetMaxPpm, Cell: func(t target) string { return bound(t.GetMaxPpm()) }},
+			{Name: "reached", Head: "REACHED", CSV: "reached_ppm", Num: target.GetActualPpm, Cell: func(t target) string {
+				if t.GetMinPpm() < 0 && t.GetMaxPpm() < 0 {
+					return display.Unknown // it does not count now
+				}
+				return display.Share(t.GetActualPpm())
+			}},
+			{Name: "cost", Head: "COST NOW CUR/h", CSV: "cost_micro_per_hour", Num: target.GetCostMicroPerHour, Cell: func(t target) string {
+				if !t.GetCostKnown() {
+					return display.Unknown
+				}
+				return workload.Decimal(t.GetCostMicroPerHour(), 4)
+			}},
+			{Name: "code", Head: "STATE", Cell: target.GetCode},
+			{Name: "tier", Head: "TIER", Wide: true, Num: func(t target) int64 { return int64(t.GetTier()) }},
+			{Name: "why", Head: "WHY", Wide: true, Cell: target.GetText},
+		},
+	}
+}
+
+func TargetDays(currency string) output.List[*sluicev1.TargetDay] {
+	type day = *sluicev1.TargetDay
+	return output.List[day]{
+		Noun:     "days on record",
+		Currency: &currency,
+		Name:     day.GetDate,
+		Columns: []output.Column[day]{
+			{Name: "date", Head: "DAY", Cell: day.GetDate},
+			{Name: "min", Head: "MIN", CSV: "min_ppm", Num: day.GetMinPpm, Cell: func(d day) string { return bound(d.GetMinPpm()) }},
+			{Name: "max", Head: "MAX", CSV: "max_ppm", Num: day.GetMaxPpm, Cell: func(d day) string { return bound(d.GetMaxPpm()) }},
+			{Name: "reached", Head: "REACHED", CSV: "reached_ppm", Num: day.GetReachedPpm, Cell: func(d day) string { return display.Share(d.GetReachedPpm()) }},
+			{Name: "cost", Head: "COST CUR", CSV: "cost_micro", Num: day.GetCost, Cell: func(d day) string {
+				if d.GetCostMillis() == 0 {
+					return display.Unknown
+				}
+				return workload.Decimal(d.GetCost(), 2)
+			}},
+			{Name: "recorded", Head: "RECORDED", CSV: "recorded_ms", Num: day.GetMillis, Cell: func(d day) string { return display.Span(d.GetMillis()) }},
+			{Name: "priced", Head: "PRICED", CSV: "priced_ms", Wide: true, Num: day.GetCostMillis, Cell: func(d day) string { return display.Span(d.GetCostMillis()) }},
+			{Name: "why", Head: "WHY MISSED", Cell: func(d day) string { return display.Dash(d.GetText()) }, Raw: day.GetText},
+		},
+	}
+}
+
+func ExplainTargetCommand(a *command.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "target TARGET",
+		Short: "Explain a target's effect on each place, and its cost",
+		Args:  command.Arguments("TARGET"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			e, err := c.ExplainTarget(cmd.Context(), &sluicev1.ExplainTargetRequest{Name: args[0]})
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, e, func(e *sluicev1.TargetExplanation) string { return e.GetTarget().GetName() }, func(e *sluicev1.TargetExplanation) { showTargetExplanation(a, e) })
+		},
+	}
+}
+
+func showTargetExplanation(a *command.App, e *sluicev1.TargetExplanation) {
+	t := e.GetTarget()
+	fmt.Fprintf(a.Out, "%s  %s of %s  %s\n", cli.Clean(t.GetName()), cli.Clean(t.GetUse()), cli.Clean(t.GetMeasure()), cli.Clean(t.GetCode()))
+	l := &output.Lines{Printer: &a.Printer, Indent: "  "}
+	l.Add("why", "%s", e.GetVerdict())
+	for _, s := range e.GetStakes() {
+		l.Add("decides", "%s", StakeWords(s, e.GetCurrency()))
+	}
+	for _, d := range e.GetDates() {
+		l.Add("from "+d.GetDate(), "%s", d.GetText())
+	}
+	for _, way := range e.GetWays() {
+		l.Add("or", "%s", way)
+	}
+	l.Print()
+}
+
+// StakeWords says what a target has devices do, and at what price.
+func StakeWords(s *sluicev1.TargetStake, cur string) string {
+	model := ""
+	if s.GetModel() != "" {
+		model = " (" + s.GetModel() + ")"
+	}
+	verb, cost := "costs", s.GetCostMicroPerHour()
+	if cost < 0 {
+		verb, cost = "gains", -cost
+	}
+	return fmt.Sprintf("%s  %s%s: %s instead of %s, which %s %s", s.GetTarget(), display.Count(s.GetDevices(), "device"), model, s.GetUse(), s.GetInstead(), verb, display.PerHour(cost, cur))
+}

@@ -1,0 +1,260 @@
+package reportcmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/encoding/protojson"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func AuditCommand(a *command.App) *cobra.Command {
+	cmd := command.Noun("audit", "List and verify changes, with their author, origin and reason", auditListVerb(a), auditHeadVerb(a), auditVerifyVerb(a))
+	cmd.Long = "List and verify changes, with their author, origin and reason.\n\n" +
+		"Every change of policy, jobs, devices, nodes, tokens and secrets has one entry. The list is\n" +
+		"read from the history, which every server has and whose entries are chained by hashes."
+	return a.Operator(cmd)
+}
+
+func auditListVerb(a *command.App) *cobra.Command {
+	req := &sluicev1.ListAuditRequest{}
+	var from, to string
+	cmd := &cobra.Command{
+		Use:     "list [OBJECT]",
+		Aliases: []string{"ls"},
+		Short:   "List people's changes, the newest first",
+		Long: "List people's changes, the newest first.\n\n" +
+			"OBJECT is a name such as job/31, node/n07, token/bob, secret/hf-token or Target/ai-share, or\n" +
+			"a kind alone, such as job. --from and --to take a day, an instant or how long ago: 2026-11-03,\n" +
+			"2026-11-03T14:00:00Z or 24h.",
+		Example: "  sluice audit list --from 24h\n  sluice audit list Wallet --person alice -o csv",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				req.Object = args[0]
+			}
+			var err error
+			if req.FromMs, err = when(a, "from", from, 0); err != nil {
+				return err
+			}
+			if req.ToMs, err = when(a, "to", to, 1); err != nil {
+				return err
+			}
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			m, err := c.ListAudit(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			if err := changeList(a).Show(&a.Printer, m.GetChanges()); err != nil {
+				return err
+			}
+			if m.GetNext() != "" {
+				fmt.Fprintf(a.Err, "there are more: --limit %d\n", max(2*len(m.GetChanges()), 1))
+			}
+			if m.GetPartial() {
+				fmt.Fprintln(a.Err, "older changes are still being read from the history, or were lost with it in a restore")
+			}
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&req.Actor, "person", "", "author of the change: a person, node/NAME or server/NAME")
+	f.StringVar(&from, "from", "", "changes since then")
+	f.StringVar(&to, "to", "", "changes until then; a day is included")
+	f.Int64Var(&req.Limit, "limit", 100, "maximum number of entries")
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+// when reads a day, in the zone in which times are shown, an instant, or how long ago; of a
+// day, whole days later.
+func when(a *command.App, flag, text string, days int) (int64, error) {
+	if text == "" {
+		return 0, nil
+	}
+	if d, err := workload.ParseSpan(text); err == nil && d >= 0 {
+		return a.Now().Add(-d).UnixMilli(), nil
+	}
+	if t, err := time.Parse(time.RFC3339, text); err == nil {
+		return t.UnixMilli(), nil
+	}
+	zone := time.Local
+	if a.View.UTC {
+		zone = time.UTC
+	}
+	t, err := time.ParseInLocation(time.DateOnly, text, zone)
+	if err != nil {
+		return 0, cli.Usagef("--%s: %q is no day, instant or length of time", flag, text).Hint("such as 2026-11-03, 2026-11-03T14:00:00Z or 24h")
+	}
+	return t.AddDate(0, 0, days).UnixMilli(), nil
+}
+
+func changeList(a *command.App) output.List[*sluicev1.Change] {
+	type change = *sluicev1.Change
+	return output.List[change]{
+		Noun: "changes",
+		Name: change.GetId,
+		Columns: []output.Column[change]{
+			{Name: "time", Head: "TIME", Cell: func(c change) string { return a.At(c.GetAtMs()) }, Raw: func(c change) string { return display.Stamp(c.GetAtMs()) }},
+			{Name: "person", Head: "PERSON", Cell: func(c change) string { return display.Dash(c.GetActor()) }, Raw: change.GetActor},
+			{Name: "what", Head: "WHAT", Cell: change.GetWhat},
+			{Name: "object", Head: "OBJECT", Cell: change.GetObject},
+			{Name: "change", Head: "CHANGE", Cell: func(c change) string { return display.Dash(short(changeWords(c))) }, Raw: changeWords},
+			{Name: "why", Head: "WHY", Cell: func(c change) string { return display.Dash(c.GetWhy()) }, Raw: change.GetWhy},
+			{Name: "address", Head: "FROM", Wide: true, Cell: func(c change) string { return display.Dash(c.GetFrom()) }, Raw: change.GetFrom},
+			{Name: "client", Head: "WITH", Wide: true, Cell: func(c change) string { return display.Dash(c.GetClient()) }, Raw: change.GetClient},
+			{Name: "id", Head: "ID", Wide: true, Cell: change.GetId},
+			{Name: "earned", Head: "EARNED /h", Wide: true, Cell: func(c change) string { return display.Dash(earnedWords(c.GetOutcome())) }, Raw: func(c change) string { return earnedWords(c.GetOutcome()) }},
+		},
+	}
+}
+
+// changeWords are the values before and after, as people write them.
+func changeWords(c *sluicev1.Change) string {
+	var parts []string
+	for _, f := range c.GetFields() {
+		switch {
+		case f.GetBefore() == "":
+			parts = append(parts, strings.TrimSpace(f.GetName()+" "+f.GetAfter()))
+		case f.GetAfter() == "" && c.GetWhat() != "changed":
+			parts = append(parts, f.GetName()+" "+f.GetBefore())
+		default:
+			parts = append(parts, f.GetName()+" "+f.GetBefore()+" -> "+cmp.Or(f.GetAfter(), "none"))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// earnedWords are what the fleet earned an hour before a change of policy, and after it.
+func earnedWords(o *sluicev1.Outcome) string {
+	if o.GetHours() == 0 {
+		return ""
+	}
+	return workload.Decimal(o.GetBeforeMicroPerHour(), 2) + " -> " + workload.Decimal(o.GetAfterMicroPerHour(), 2) + " " + o.GetCurrency()
+}
+
+// short is what a table has room for.
+func short(s string) string {
+	const room = 72
+	if r := []rune(s); len(r) > room {
+		return string(r[:room-3]) + "..."
+	}
+	return s
+}
+
+func auditHeadVerb(a *command.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "head",
+		Short: "Print the signed head of the history, to be kept elsewhere",
+		Long: "Print the signed head of the history, which names the newest entry by its hash.\n" +
+			"Keep it outside the cluster. `sluice audit verify --head FILE` later proves that\n" +
+			"no earlier entry was altered or removed, even by the servers' administrators.",
+		Example: "  sluice audit head > head-$(date +%F).json",
+		Args:    command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			m, err := c.GetAuditHead(cmd.Context(), &sluicev1.GetAuditHeadRequest{})
+			if err != nil {
+				return err
+			}
+			_, err = a.Out.Write(append(wire.JSON(m), '\n'))
+			return err
+		},
+	}
+}
+
+func auditVerifyVerb(a *command.App) *cobra.Command {
+	var file string
+	cmd := &cobra.Command{
+		Use:   "verify",
+		Short: "Recompute all changes from the history, and check its chain of hashes",
+		Long: "Recompute all changes from the history, and check its chain of hashes. With --head the history\n" +
+			"must also contain the entry that was signed then.",
+		Example: "  sluice audit verify --head head-2026-11-03.json",
+		Args:    command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			req := &sluicev1.VerifyAuditRequest{}
+			if file != "" {
+				var err error
+				if req.Head, err = readHead(file); err != nil {
+					return err
+				}
+			}
+			a.Allow(cmd, verifyTimeout)
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			v, err := c.VerifyAudit(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			if err := output.ShowOne(&a.Printer, v, func(v *sluicev1.AuditVerification) string { return v.GetHead().GetHash() }, func(v *sluicev1.AuditVerification) { showAudit(a, v, req.GetHead()) }); err != nil {
+				return err
+			}
+			if !v.GetOk() {
+				return &cli.Exit{Code: cli.ExitFailed, Err: errors.New("the history was altered: " + v.GetText())}
+			}
+			return nil
+		},
+	}
+	cmd.Flags().StringVar(&file, "head", "", "file with a head saved by sluice audit head")
+	return cmd
+}
+
+// maxHead is far above what a signed head takes.
+const maxHead = 64 << 10
+
+func readHead(file string) (*sluicev1.AuditHead, error) {
+	f, err := os.Open(file)
+	if err != nil {
+		return nil, &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "--head: %w", err)}
+	}
+	defer f.Close()
+	data, err := io.ReadAll(io.LimitReader(f, maxHead))
+	if err != nil {
+		return nil, err
+	}
+	m := &sluicev1.AuditHead{}
+	if err := protojson.Unmarshal(data, m); err != nil || m.GetSignature() == "" {
+		return nil, cli.Usagef("--head: %s contains no signed head", file).Hint("sluice audit head > %s", file)
+	}
+	return m, nil
+}
+
+func showAudit(a *command.App, v *sluicev1.AuditVerification, kept *sluicev1.AuditHead) {
+	l := &output.Lines{Printer: &a.Printer}
+	if !v.GetOk() {
+		l.Add("history", "%s", "IS NOT WHAT IT WAS")
+		l.Add("note", "%s", v.GetText())
+		l.Print()
+		return
+	}
+	l.Add("history", "%s", "whole and unaltered")
+	l.Add("entries", "%d, up to log index %d", v.GetEntries(), v.GetHead().GetLogIndex())
+	l.Add("changes", "%d of people", v.GetChanges())
+	if kept != nil {
+		l.Add("holds", "entry %d, signed %s by %s", kept.GetLogIndex(), a.At(kept.GetAtMs()), kept.GetServer())
+	}
+	l.Add("head", "%s", v.GetHead().GetHash())
+	l.Print()
+}

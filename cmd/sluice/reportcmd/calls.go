@@ -1,0 +1,178 @@
+package reportcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/sitecmd"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+const partialRecord = "the older record is still being read from the history, or was lost with it in a restore"
+
+func reportCalls(a *command.App) *cobra.Command {
+	req := &sluicev1.ListCallsRequest{}
+	cmd := &cobra.Command{
+		Use:   "calls",
+		Short: "List the calls, bans, least draws, shares, caps, ramps and quotas that held on some days",
+		Long: "List the calls, bans, least draws, shares, caps, ramps and quotas that held on some days, the oldest first.\n" +
+			"A cap, ramp or share has a row for each month, a quota one for each period. \"sluice report call ID\"\n" +
+			"proves one of them.",
+		Example: "  sluice report calls --from 2026-11 --site north",
+		Args:    command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			m, err := c.ListCalls(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			if m.GetPartial() {
+				fmt.Fprintln(a.Err, partialRecord)
+			}
+			return callList(a).Show(&a.Printer, m.GetCalls())
+		},
+	}
+	periodFlags(cmd.Flags(), &req.From, &req.To)
+	cmd.Flags().StringVar(&req.Site, "site", "", "those of one site alone")
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+func callList(a *command.App) output.List[*sluicev1.GridCall] {
+	type call = *sluicev1.GridCall
+	instant := func(name string, of func(call) int64) output.Column[call] {
+		shown := func(c call, as func(int64) string) string {
+			if of(c) == 0 {
+				return ""
+			}
+			return as(of(c))
+		}
+		return output.Column[call]{Name: name, Head: strings.ToUpper(name), Cell: func(c call) string { return display.Dash(shown(c, a.At)) }, Raw: func(c call) string { return shown(c, display.Stamp) }}
+	}
+	return output.List[call]{Noun: "calls on these days", Name: call.GetId, Columns: []output.Column[call]{
+		{Name: "id", Head: "ID", Cell: call.GetId},
+		{Name: "kind", Head: "KIND", Cell: call.GetKind},
+		{Name: "place", Head: "PLACE", Cell: func(c call) string { return sitecmd.Place{Site: c.GetSite(), Hall: c.GetHall()}.String() }},
+		{Name: "document", Head: "DOCUMENT", Cell: call.GetDocument},
+		instant("from", call.GetFromMs),
+		instant("until", call.GetUntilMs),
+		thousands("bound_kw", "BOUND kW", call.GetBoundW),
+		thousands("quota_kwh", "QUOTA kWh", call.GetBoundWh),
+		{Name: "by", Head: "BY", Cell: func(c call) string { return display.Dash(c.GetActor()) }, Raw: call.GetActor},
+		{Name: "reason", Head: "REASON", Cell: func(c call) string { return display.Dash(short(c.GetReason())) }, Raw: call.GetReason},
+	}}
+}
+
+// thousands is a column of watts as kW, or of ms as seconds. A negative figure is none.
+func thousands[T any](name, head string, of func(T) int64) output.Column[T] {
+	raw := func(row T) string {
+		if of(row) < 0 {
+			return ""
+		}
+		return workload.Decimal(of(row)*1000, 3)
+	}
+	return output.Column[T]{Name: name, Head: head, Num: of, Raw: raw, Cell: func(row T) string { return display.Dash(raw(row)) }}
+}
+
+func reportCall(a *command.App) *cobra.Command {
+	var every time.Duration
+	cmd := &cobra.Command{
+		Use:   "call ID",
+		Short: "Write the signed proof of a call, ban, least draw, share, cap, ramp or quota",
+		Long: "Write the signed proof of a call, ban, least draw, share, cap, ramp or quota: the order and its source, the\n" +
+			"baseline, the draw against the bound, the time until the draw was down, the energy left undrawn\n" +
+			"and the pay. The file is CSV, and openssl checks its signature: see grid.md.\n\n" +
+			"ID is one of \"sluice report calls\", or the name of a document for its newest call.",
+		Example: "  sluice report call curtail-north --every 5m > proof.csv",
+		Args:    command.Arguments("ID"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if every%time.Minute != 0 || !slices.Contains([]time.Duration{1, 5, 15, 30, 60}, every/time.Minute) {
+				return cli.Usagef("--every: a row lasts 1m, 5m, 15m, 30m or 1h")
+			}
+			if a.View.Format == "xlsx" {
+				return cli.Usagef("a proof is CSV, since its signature is over these bytes").Hint("leave -o out; spreadsheets open the file")
+			}
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			m, err := c.GetProof(cmd.Context(), &sluicev1.GetProofRequest{Id: args[0], Minutes: int64(every / time.Minute)})
+			if err != nil {
+				return err
+			}
+			if a.View.Format == "json" || a.View.Format == "yaml" {
+				return output.ShowOne(&a.Printer, m, (*sluicev1.Proof).GetName, nil)
+			}
+			if _, err := a.Out.Write(m.GetData()); err != nil {
+				return err
+			}
+			fmt.Fprintln(a.Err, cli.Clean(m.GetVerdict()))
+			return nil
+		},
+	}
+	command.SpanVar(cmd.Flags(), &every, "every", 15*time.Minute, "the length of a row: 1m, 5m, 15m, 30m or 1h")
+	return cmd
+}
+
+// showQuarters answers "report energy --by quarter". The books go by the hour, so it reads the
+// record of power, which knows sites and halls and no money.
+func showQuarters(ctx context.Context, a *command.App, asked *sluicev1.GetBooksRequest) error {
+	const hint = "the books have all other keys, and the money, by the hour"
+	req := &sluicev1.GetQuartersRequest{From: asked.GetFrom(), To: asked.GetTo(), Halls: slices.Contains(asked.GetBy(), "hall")}
+	for _, key := range asked.GetBy() {
+		if !slices.Contains([]string{"quarter", "site", "hall"}, key) {
+			return cli.Usagef("--by: quarters are kept by site and hall, not by %.40q", key).Hint(hint)
+		}
+	}
+	for _, where := range asked.GetWhere() {
+		key, value, _ := strings.Cut(where, "=")
+		field := map[string]*string{"site": &req.Site, "hall": &req.Hall}[key]
+		if field == nil || value == "" || *field != "" {
+			return cli.Usagef("--where: quarters are chosen by one site=NAME and one hall=NAME, not by %.80q", where).Hint(hint)
+		}
+		*field = value
+	}
+	if a.View.Format == "focus" {
+		return cli.Usagef("-o focus needs money, which quarters do not have").Hint(hint)
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	m, err := c.GetQuarters(ctx, req)
+	if err != nil {
+		return err
+	}
+	if m.GetPartial() {
+		fmt.Fprintln(a.Err, partialRecord)
+	}
+	type quarter = *sluicev1.Quarter
+	l := output.List[quarter]{Noun: "quarters on record for these days", Name: func(q quarter) string {
+		return sitecmd.Place{Site: q.GetSite(), Hall: q.GetHall()}.String() + "/" + q.GetLocal()
+	},
+		Columns: []output.Column[quarter]{
+			{Name: "site", Head: "SITE", Cell: quarter.GetSite},
+			{Name: "hall", Head: "HALL", Wide: !req.Halls, Cell: func(q quarter) string { return display.Dash(q.GetHall()) }, Raw: quarter.GetHall},
+			{Name: "quarter", Head: "QUARTER", Cell: quarter.GetLocal},
+			{Name: "utc", Head: "UTC", Wide: true, Cell: func(q quarter) string { return display.Stamp(q.GetFromMs()) }},
+			thousands("kwh", "kWh", quarter.GetWh),
+			thousands("highest_kw", "HIGHEST kW", quarter.GetHighestW),
+			thousands("bound_kw", "BOUND kW", quarter.GetBoundW),
+			thousands("estimated_kwh", "ESTIMATED kWh", quarter.GetEstimatedWh),
+			thousands("unknown_s", "UNKNOWN s", quarter.GetUnknownMs),
+		}}
+	return l.Show(&a.Printer, m.GetQuarters())
+}

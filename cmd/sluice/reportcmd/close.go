@@ -1,0 +1,108 @@
+package reportcmd
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func reportMonths(a *command.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "months",
+		Short: "List the months, and which are closed",
+		Args:  command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			m, err := c.ListMonths(cmd.Context(), &sluicev1.ListMonthsRequest{})
+			if err != nil {
+				return err
+			}
+			if err := monthList(a, m.GetCurrency()).Show(&a.Printer, m.GetMonths()); err != nil {
+				return err
+			}
+			for _, month := range m.GetMonths() {
+				if month.GetClosed() && !month.GetAgrees() {
+					return &cli.Exit{Code: cli.ExitFailed, Err: fmt.Errorf("the books of %s differ from the signed books", month.GetMonth())}
+				}
+			}
+			return nil
+		},
+	}
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+func monthList(a *command.App, currency string) output.List[*sluicev1.Month] {
+	type month = *sluicev1.Month
+	amount := func(name, head string, of func(booksRow) int64) output.Column[month] {
+		return output.Column[month]{Name: name, Head: head, CSV: name + "_micro", Num: func(m month) int64 { return of(m.GetTotal()) },
+			Cell: func(m month) string { return workload.Decimal(of(m.GetTotal()), 2) }}
+	}
+	return output.List[month]{Noun: "months in the books", Currency: &currency, Name: month.GetMonth, Columns: []output.Column[month]{
+		{Name: "month", Head: "MONTH", Cell: month.GetMonth},
+		amount("revenue", "REVENUE CUR", booksRow.GetRevenue),
+		amount("energy", "ENERGY CUR", booksRow.GetEnergy),
+		amount("net", "NET CUR", booksRow.GetNet),
+		{Name: "state", Head: "STATE", Cell: func(m month) string {
+			switch {
+			case m.GetProposedBy() != "":
+				return "waits for another person"
+			case !m.GetClosed():
+				return "open"
+			case !m.GetAgrees():
+				return "CHANGED"
+			}
+			return "closed"
+		}},
+		{Name: "by", Head: "BY", Cell: func(m month) string { return display.Dash(cmp.Or(m.GetBy(), m.GetProposedBy())) }, Raw: func(m month) string { return cmp.Or(m.GetBy(), m.GetProposedBy()) }},
+		{Name: "at", Head: "AT", Cell: func(m month) string { return a.At(m.GetAtMs()) }, Raw: func(m month) string { return display.Stamp(m.GetAtMs()) }},
+		{Name: "note", Head: "NOTE", Wide: true, Cell: func(m month) string { return display.Dash(m.GetNote()) }, Raw: month.GetNote},
+		{Name: "digest", Head: "DIGEST", Wide: true, Cell: func(m month) string { return display.Dash(m.GetDigest()) }, Raw: month.GetDigest},
+		{Name: "known", Head: "KNOWN NOW CUR", CSV: "net_known_micro", Wide: true, Num: func(m month) int64 { return m.GetKnown().GetNet() },
+			Cell: func(m month) string { return workload.Decimal(m.GetKnown().GetNet(), 2) }},
+	}}
+}
+
+func reportClose(a *command.App) *cobra.Command {
+	req := &sluicev1.CloseMonthRequest{}
+	cmd := &cobra.Command{
+		Use:   "close MONTH",
+		Short: "Close a month: its books become final, and later facts are booked as corrections",
+		Long: "Close a month. Its books never change again, and the log records their digest. A\n" +
+			"fact that arrives later, such as a price, is booked as a correction on the day of\n" +
+			"its arrival: sluice report pnl --by month,corrects.",
+		Args: command.Arguments("MONTH"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			req.Month = args[0]
+			m, err := c.CloseMonth(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, m, (*sluicev1.Month).GetMonth, func(m *sluicev1.Month) {
+				if !m.GetClosed() {
+					fmt.Fprintf(a.Out, "%s waits for another person, who runs the same command: net %s, digest %s\n", cli.Clean(m.GetMonth()), workload.Decimal(m.GetTotal().GetNet(), 2), cli.Clean(m.GetDigest()))
+					return
+				}
+				fmt.Fprintf(a.Out, "%s is closed: net %s, digest %s\n", cli.Clean(m.GetMonth()), workload.Decimal(m.GetTotal().GetNet(), 2), cli.Clean(m.GetDigest()))
+			})
+		},
+	}
+	cmd.Flags().StringVar(&req.Note, "note", "", "note for the record")
+	cmd.Flags().BoolVar(&req.Unpriced, "unpriced", false, "close it though a price is missing")
+	return cmd
+}

@@ -1,0 +1,35 @@
+package reportcmd
+
+import (
+	"context"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/books/export"
+	"github.com/sluice-project/sluice/scheduler/books/sheet"
+)
+
+// showFocus writes the charges of months, one line for each account. What corrects a month
+// that was closed is a Correction of that month, billed in its own.
+func showFocus(ctx context.Context, a *command.App, c *client.Client, r report, req *sluicev1.GetBooksRequest) error {
+	f, has := export.Focuses[r.name]
+	if !has {
+		return cli.Usagef("-o focus is for the reports tenants and energy, which have charges")
+	}
+	req.By = f.By()
+	req.Where = export.RealUnless(req.Where)
+	m, err := c.GetBooks(ctx, req)
+	if err != nil {
+		return err
+	}
+	if err := priced(m); err != nil {
+		return err
+	}
+	rows, err := f.Rows(m)
+	if err != nil {
+		return err
+	}
+	return sheet.WriteCSV(a.Out, rows)
+}

@@ -1,0 +1,176 @@
+package reportcmd
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/feedcmd"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/books/invoice"
+	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// invoiced is what a supplier says of a period.
+type invoiced struct {
+	kwh, amount string
+	readings    string // file of the meter that the supplier reads
+	unit        string
+	columns     []string
+	where       []string
+	ask         feed.Ask
+}
+
+func reportInvoice(a *command.App) *cobra.Command {
+	var in invoiced
+	var site string
+	req := &sluicev1.GetBooksRequest{}
+	cmd := &cobra.Command{
+		Use:   "invoice",
+		Short: "Compare a supplier's electricity invoice with the energy that the site's devices drew",
+		Long: "Compare a supplier's electricity invoice with the energy that the site's devices\n" +
+			"drew, and with its cost under the tariff. --readings takes the file of the\n" +
+			"supplier's meter, by the hour or finer, and compares day by day. Several meters in\n" +
+			"the file add up. Energy that was fed in does not count. Estimated energy is shown\n" +
+			"separately.",
+		Example: "  sluice report invoice --site bratsk-1 --from 2026-11 --kwh 412300 --amount 21500.50\n" +
+			"  sluice report invoice --site bratsk-1 --from 2026-11 --readings profile.csv --zone Asia/Irkutsk",
+		Args: command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if site == "" {
+				return cli.Usagef("--site NAME says whose invoice it is").Hint("sluice site list")
+			}
+			if (in.kwh == "") == (in.readings == "") {
+				return cli.Usagef("give the invoice's energy with --kwh, or --readings FILE")
+			}
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			req.Where = []string{"site=" + site}
+			if req.By = []string{"day"}; in.readings != "" {
+				req.By = []string{"day", "hour"}
+			}
+			m, err := c.GetBooks(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			out, notes, err := in.compare(m)
+			if err != nil {
+				return err
+			}
+			out.Site = site
+			return showInvoice(a, out, notes)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&site, "site", "", "the site that it is for")
+	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default this month")
+	f.StringVar(&req.To, "to", "", "last day, month or year; default the period that --from names")
+	f.StringVar(&in.kwh, "kwh", "", "energy on the invoice")
+	f.StringVar(&in.amount, "amount", "", "money on the invoice, without taxes that the tariff omits")
+	f.StringVar(&in.readings, "readings", "", "file with the supplier's readings: CSV, JSON, Excel, NEM12 or Green Button")
+	f.StringVar(&in.unit, "unit", "", "Wh|kWh|MWh|kW|MW: unit of the readings, if their column does not name it")
+	f.StringArrayVar(&in.columns, "column", nil, "the column with the readings, or a part of its name; repeat it to add meters up")
+	f.StringArrayVar(&in.where, "where", nil, "COLUMN=VALUE: the rows that count; may be given again")
+	f.StringVar(&in.ask.Hours, "hours", "", "clock|counted: how hours are numbered when the clocks change")
+	f.StringVar(&in.ask.Dates, "dates", "", "day-first|month-first: the order in 01/02/2026")
+	f.StringVar(&in.ask.Decimal, "decimal", "", "comma|point: the decimal mark")
+	f.StringVar(&in.ask.Zone, "zone", "", "the zone of times that name none, such as Europe/Berlin")
+	f.StringVar(&in.ask.Times, "times", "", "start|end: whether times begin or end their interval")
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+// compare puts the invoice beside the books.
+func (in *invoiced) compare(m *sluicev1.Books) (*sluicev1.InvoiceComparison, []string, error) {
+	var amount int64
+	if in.amount != "" {
+		var err error
+		if amount, err = workload.ParseMicro(in.amount); err != nil {
+			return nil, nil, cli.Usagef("--amount: %v", err)
+		}
+	}
+	if in.readings == "" {
+		micro, err := workload.ParseMicro(in.kwh)
+		if err != nil {
+			return nil, nil, cli.Usagef("--kwh: %v", err)
+		}
+		return invoice.CompareTotal(m, amount, micro/1000), nil, nil
+	}
+	var err error
+	if in.ask.Where, err = feedcmd.RowsAskedFor(in.where); err != nil {
+		return nil, nil, err
+	}
+	meters, notes, err := feed.ReadMeters(in.readings, in.columns, in.ask)
+	if err != nil {
+		return nil, nil, err
+	}
+	out, left, err := invoice.CompareReadings(m, amount, invoice.Readings{Meters: meters, File: in.readings, Unit: in.unit})
+	if err != nil {
+		return nil, nil, command.AsUsage(err)
+	}
+	if left.Readings > 0 {
+		notes = append(notes, fmt.Sprintf("%d readings are of other days, or of hours that the books have nothing of", left.Readings))
+	}
+	if left.Hours > 0 {
+		notes = append(notes, fmt.Sprintf("the own meter is without %s that the readings lack", display.Count(int64(left.Hours), "hour")))
+	}
+	var names []string
+	for _, meter := range meters {
+		names = append(names, cmp.Or(meter.Name, meter.Column))
+		if gaps := meter.Gaps(); len(gaps) > 0 {
+			notes = append(notes, fmt.Sprintf("the readings of %s have %s, the first from %s UTC", cmp.Or(meter.Name, meter.Column), display.Count(int64(len(gaps)), "gap"), gaps[0].From.Time().UTC().Format("2006-01-02 15:04")))
+		}
+	}
+	if len(meters) > 1 {
+		notes = append(notes, fmt.Sprintf("%d meters are added up: %s", len(meters), display.Some(names)))
+	}
+	return out, notes, nil
+}
+
+func showInvoice(a *command.App, m *sluicev1.InvoiceComparison, notes []string) error {
+	if a.View.Format == "json" || a.View.Format == "yaml" {
+		return output.ShowOne(&a.Printer, m, (*sluicev1.InvoiceComparison).GetFrom, nil)
+	}
+	type row = *sluicev1.InvoiceRow
+	rows, foot := m.GetRows(), m.GetTotal()
+	if len(rows) == 0 {
+		rows, foot = []row{m.GetTotal()}, nil
+	}
+	whole := m.GetFrom() + " to " + m.GetTo()
+	energy := func(name, head string, of func(row) int64) output.Column[row] {
+		show := func(r row) string { return workload.Decimal(of(r)*1000, 3) }
+		return output.Column[row]{Name: name, Head: head, Num: of, Cell: show, Raw: show}
+	}
+	l := output.List[row]{Noun: "readings of these days", Currency: &m.Currency, Foot: foot, Name: row.GetDay, Columns: []output.Column[row]{
+		{Name: "day", Head: "DAY", Cell: func(r row) string { return cmp.Or(r.GetDay(), whole) }},
+		energy("invoiced_kwh", "INVOICED kWh", row.GetInvoicedWh),
+		energy("metered_kwh", "OWN METER kWh", row.GetMeteredWh),
+		energy("difference_kwh", "DIFFERENCE kWh", func(r row) int64 { return r.GetInvoicedWh() - r.GetMeteredWh() }),
+		{Name: "difference_percent", Head: "DIFFERENCE", Cell: func(r row) string { return display.Dash(invoice.OffBy(r)) + " %" }, Raw: invoice.OffBy},
+		energy("estimated_kwh", "ESTIMATED kWh", row.GetEstimatedWh),
+	}}
+	if foot == nil || m.GetTotal().GetInvoicedAmount() != 0 {
+		money := func(name, head string, of func(row) int64) output.Column[row] {
+			show := func(r row) string { return workload.Decimal(of(r), 2) }
+			return output.Column[row]{Name: name, Head: head, CSV: name + "_" + strings.ToLower(m.GetCurrency()), Num: of, Cell: show, Raw: func(r row) string { return workload.Decimal(of(r), 6) }}
+		}
+		l.Columns = append(l.Columns, money("invoiced", "INVOICED CUR", row.GetInvoicedAmount), money("booked", "BOOKED CUR", row.GetBookedAmount))
+	}
+	if err := l.Show(&a.Printer, rows); err != nil || !a.ForPeople() {
+		return err
+	}
+	for _, n := range slices.Compact(notes) {
+		fmt.Fprintf(a.Err, "note: %s\n", cli.Clean(n))
+	}
+	return nil
+}

@@ -1,0 +1,114 @@
+package reportcmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/books/export"
+	"github.com/sluice-project/sluice/scheduler/books/sheet"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func reportJournal(a *command.App) *cobra.Command {
+	req := &sluicev1.GetBooksRequest{By: export.JournalBy()}
+	var form string
+	names, datev := export.Names{}, &sluicev1.Datev{}
+	cmd := &cobra.Command{
+		Use:   "journal",
+		Short: "Write the months as a journal that accounting programs import",
+		Long: "Write the months as a journal that accounting programs import: one entry for each month\n" +
+			"and site, whose debits and credits are equal, and one for each closed month that it corrects.\n" +
+			"Simulated devices are left out, unless --where kind=simulated asks for them alone, to try it.\n\n" +
+			"--account KEY=ACCOUNT says where amounts go. Keys: " + strings.Join(export.AccountKeys(), ", ") + ".\n" +
+			"Xero and DATEV want the codes of your accounts, so there each that has an amount has to be named.\n" +
+			"Xero also needs your name for the rate without tax, and a tracking category with an option for each site.",
+		Example: "  sluice report journal --from 2026-11 --for xero --tax-rate 'No VAT' --account mining=260,energy=445,clearing=877\n" +
+			"  sluice report journal --from 2026-11 --for datev --consultant 29098 --client 55003 --account mining=8200,energy=4240,clearing=1590",
+		Args: command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			f, known := export.Journals[form]
+			if !known && form != "datev" {
+				return cli.Usagef("--for %q is not one of quickbooks, xero, datev", form)
+			}
+			for _, only := range [][2]string{{"tax-rate", "xero"}, {"tracking", "xero"}, {"consultant", "datev"}, {"client", "datev"}, {"first-month", "datev"}, {"rate", "datev"}} {
+				if cmd.Flags().Changed(only[0]) && form != only[1] {
+					return cli.Usagef("--%s is for --for %s", only[0], only[1])
+				}
+			}
+			for key := range names.Accounts {
+				if !slices.Contains(export.AccountKeys(), key) {
+					return cli.Usagef("--account %s is not one of %s", key, strings.Join(export.AccountKeys(), ", "))
+				}
+			}
+			if datev.Accounts = names.Accounts; form == "datev" {
+				return exportReport(cmd.Context(), a, &sluicev1.ExportBooksRequest{Form: form, From: req.From, To: req.To, Where: req.Where, Datev: datev})
+			}
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			req.Where = export.RealUnless(req.Where)
+			m, err := c.GetBooks(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			if err := priced(m); err != nil {
+				return err
+			}
+			rows, err := f.Rows(m, names)
+			if err != nil {
+				return command.AsUsage(err)
+			}
+			if err := sheet.WriteCSV(a.Out, rows); err != nil {
+				return err
+			}
+			aboutJournal(a, m, len(rows)-1)
+			if form == "xero" && !cmd.Flags().Changed("tax-rate") {
+				fmt.Fprintln(a.Err, "the tax rate is 'Tax Exempt'; --tax-rate names another: 'No VAT' in the United Kingdom, 'BAS Excluded' in Australia, 'No GST' in New Zealand")
+			}
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&form, "for", "quickbooks", "the program that imports it: quickbooks, xero or datev")
+	f.StringVar(&req.From, "from", "", "first month or year: 2026-11 or 2026; default this month")
+	f.StringVar(&req.To, "to", "", "last month or year; default the period that --from names")
+	f.StringArrayVar(&req.Where, "where", nil, "only rows with this value, such as entity=NAME; repeat for more")
+	f.StringToStringVar(&names.Accounts, "account", nil, "account of an amount, such as energy=6100; repeat for more")
+	f.StringVar(&names.TaxRate, "tax-rate", "Tax Exempt", "Xero: the rate without tax, as your tax settings call it")
+	f.StringVar(&names.Tracking, "tracking", "Site", "Xero: your tracking category for sites; '' for none")
+	f.Int64Var(&datev.Consultant, "consultant", 0, "DATEV: the Beraternummer")
+	f.Int64Var(&datev.Client, "client", 0, "DATEV: the Mandantennummer")
+	f.Int64Var(&datev.FirstMonth, "first-month", 1, "DATEV: the month in which the fiscal year begins")
+	f.StringVar(&datev.Rate, "rate", "", "DATEV: the price of 1 EUR, if the books are in another currency")
+	return cmd
+}
+
+// priced refuses to write books that are not complete yet: a journal is typed in once.
+func priced(m *sluicev1.Books) error {
+	t := m.GetTotal()
+	if t.GetUnpricedWh() == 0 && t.GetUnpricedMiningMs() == 0 {
+		return nil
+	}
+	return workload.Errorf(workload.Conflict, "a price is still missing for %s", strings.TrimPrefix(output.WithoutWords(t.GetUnpricedWh(), unearned(t.GetUnpricedMiningMs(), m.GetUnpricedCoins())), ", without ")).
+		Hint("`sluice doctor` names the feed; take other months meanwhile")
+}
+
+// aboutJournal says on standard error what would surprise who imports the file.
+func aboutJournal(a *command.App, m *sluicev1.Books, entries int) {
+	if entries == 0 {
+		fmt.Fprintln(a.Err, "no amounts in these months; simulated devices are left out")
+		return
+	}
+	if until := time.UnixMilli(m.GetUntilMs()).UTC(); m.GetTo() >= until.Format(time.DateOnly) {
+		fmt.Fprintf(a.Err, "the last month is not over: booked until %s UTC; write it again then, in place of this one\n", until.Format("2006-01-02 15:04"))
+	}
+}

@@ -1,0 +1,206 @@
+package reportcmd
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/books/export"
+	"github.com/sluice-project/sluice/scheduler/books/sheet"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+type lot = *sluicev1.Payment
+
+// longestExport bounds a file that is imported: more than a server takes at once.
+const longestExport = 3 << 20
+
+func PaymentCommand(a *command.App) *cobra.Command {
+	cmd := a.Operator(command.Noun("payment", "Keep account of the coins that come in", paymentImport(a), paymentImports(a), paymentUndo(a), paymentList(a)))
+	cmd.PersistentFlags().Lookup("output").Usage = strings.Join(append(output.Formats, "xlsx", "koinly", "cointracking"), "|") + " (SLUICE_FORMAT)"
+	cmd.PersistentPreRunE = func(*cobra.Command, []string) error {
+		if a.View.Format != "xlsx" && export.CoinTaxes[a.View.Format] == nil {
+			return a.CheckView()
+		}
+		return nil
+	}
+	return cmd
+}
+
+func paymentImport(a *command.App) *cobra.Command {
+	req := &sluicev1.ImportPaymentsRequest{}
+	cmd := &cobra.Command{
+		Use:   "import FILE",
+		Short: "Import a pool's credits or a wallet's receipts into the books",
+		Long: "Import a pool's credits or a wallet's receipts into the books, from its CSV, JSON\n" +
+			"or Excel export. If neither the file nor the policy gives a needed fact, the error\n" +
+			"asks for it.\n\n" +
+			"Only mined coins count. Withdrawals, trades, transfers and bank money are left\n" +
+			"out. Files may overlap, because known payments are skipped. A payment that both a\n" +
+			"wallet and its pool list is recognised by its transaction.\n\n" +
+			"sluice payment undo takes an import back. --replace undoes and repeats it in one\n" +
+			"step.",
+		Example: "  sluice payment import payouts.csv --pool example-btc --check",
+		Args:    command.Arguments("FILE"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if export.CoinTaxes[a.View.Format] != nil {
+				return cli.Usagef("-o %s is for sluice payment list", a.View.Format)
+			}
+			data, err := os.ReadFile(args[0])
+			if err != nil {
+				return cli.Usagef("%v", err)
+			}
+			if len(data) > longestExport {
+				return cli.Usagef("%s is longer than %d MiB", args[0], longestExport>>20).Hint("export fewer months at once")
+			}
+			req.File, req.Data = filepath.Base(args[0]), data
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			m, err := c.ImportPayments(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			if err := lotList(false, nil).Show(&a.Printer, m.GetPayments()); err != nil {
+				return err
+			}
+			if !a.ForPeople() {
+				return nil
+			}
+			did := "booked"
+			switch {
+			case req.GetCheck():
+				did = "would be booked"
+			case m.GetImportId() != "":
+				did += " as import " + cli.Clean(m.GetImportId())
+			case m.GetKnown() == int64(len(m.GetPayments())):
+				did = "nothing to book"
+			}
+			fmt.Fprintf(a.Err, "%s, %d of them new: %s\n", display.Count(int64(len(m.GetPayments())), "payment"), int64(len(m.GetPayments()))-m.GetKnown(), did)
+			for _, n := range m.GetNotes() {
+				fmt.Fprintf(a.Err, "note: %s\n", cli.Clean(n))
+			}
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&req.Pool, "pool", "", "the Pool that paid, where the coin has several")
+	f.StringVar(&req.Wallet, "wallet", "", "the Wallet that they arrived in, where the file has no address")
+	f.StringVar(&req.Coin, "coin", "", "the coin, if neither the file nor the pool names it")
+	f.StringVar(&req.Zone, "zone", "", "the zone of times that name none, such as Europe/Berlin")
+	f.StringVar(&req.Amount, "amount", "", "the column of the amounts, where several may be meant")
+	f.StringVar(&req.Dates, "dates", "", "day-first, month-first or year-first, if the rows are ambiguous")
+	f.StringVar(&req.Encoding, "encoding", "", "the file's code page, such as gb18030, if it cannot be detected")
+	f.StringArrayVar(&req.Where, "where", nil, "COLUMN=VALUE: the rows that count; may be given again")
+	f.StringVar(&req.Entity, "entity", "", "the legal entity that owns the coins, if the sites have several")
+	f.StringArrayVar(&req.Income, "income", nil, "a word that marks mined coins in the file, or all for a pool's list of withdrawals; may be given again")
+	f.StringArrayVar(&req.NoIncome, "no-income", nil, "a word that marks rows without income; may be given again")
+	f.StringVar(&req.Alike, "alike", "", "same|separate: whether payments that resemble booked ones are duplicates")
+	f.StringVar(&req.Replace, "replace", "", "the import that this file replaces")
+	f.BoolVar(&req.Large, "large", false, "book an implausibly large amount")
+	f.BoolVar(&req.Check, "check", false, "show the payments, and book nothing")
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+func paymentList(a *command.App) *cobra.Command {
+	req := &sluicev1.ListPaymentsRequest{}
+	cmd := &cobra.Command{
+		Use:   "list",
+		Short: "List received coins as lots, next to the mined amounts",
+		Long: "List received coins as lots: time, units, fair value and its source, transaction,\n" +
+			"wallet and legal entity. The mined amount of each coin is shown next to them.\n\n" +
+			"-o koinly and -o cointracking write the files that these programs import. The\n" +
+			"files contain the payouts. For a coin without known payouts, they contain the\n" +
+			"pool's credits.",
+		Args: command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			m, err := c.ListPayments(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			return showLots(a, m)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default this month")
+	f.StringVar(&req.To, "to", "", "last day, month or year; default the period that --from names")
+	f.StringVar(&req.Coin, "coin", "", "only this coin")
+	f.StringVar(&req.ImportId, "import", "", "list this import's payments instead of a period, even after an undo")
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+func showLots(a *command.App, m *sluicev1.ListPaymentsResponse) error {
+	if form := export.CoinTaxes[a.View.Format]; form != nil {
+		return sheet.WriteCSV(a.Out, form.Rows(m.GetPayments()))
+	}
+	if a.View.Format == "json" || a.View.Format == "yaml" {
+		return output.ShowOne(&a.Printer, m, (*sluicev1.ListPaymentsResponse).GetFrom, nil)
+	}
+	if err := lotList(true, &m.Currency).Show(&a.Printer, m.GetPayments()); err != nil || !a.ForPeople() {
+		return err
+	}
+	if i := slices.IndexFunc(m.GetPayments(), func(l lot) bool { return !l.GetPriced() }); i >= 0 {
+		fmt.Fprintf(a.Err, "note: some lots have no value: they get it within a minute once the price of Coin/%s comes from a file with their days\n", cli.Clean(m.GetPayments()[i].GetCoin()))
+	}
+	for _, s := range m.GetCoins() {
+		fmt.Fprintf(a.Err, "%s: mined %s, credited %s, paid %s: %s\n", cli.Clean(s.GetCoin()), export.Coins(s.GetExpectedNano()), export.Coins(s.GetCreditedNano()), export.Coins(s.GetPaidNano()), cli.Clean(s.GetText()))
+		for _, w := range s.GetWorkers() {
+			fmt.Fprintf(a.Err, "  %s at %s: %d of %s refused, brings %s of %s\n", cli.Clean(w.GetWorker()), cli.Clean(w.GetPool()), w.GetRejected(), display.Count(w.GetAccepted()+w.GetRejected(), "share"),
+				export.Coins(w.GetExpectedNano()-w.GetRefusedNano()-w.GetSlowNano()), export.Coins(w.GetExpectedNano()))
+		}
+	}
+	return nil
+}
+
+func lotList(valued bool, currency *string) output.List[lot] {
+	text := func(of func(lot) string) (cell, raw func(lot) string) {
+		return func(l lot) string { return display.Dash(of(l)) }, of
+	}
+	l := output.List[lot]{Noun: "payments", Currency: currency, Name: lot.GetTx, Columns: []output.Column[lot]{
+		{Name: "time", Head: "TIME (UTC)", Cell: func(l lot) string { return workload.Instant(l.GetAtMs()).Time().UTC().Format("2006-01-02 15:04") }, Raw: func(l lot) string { return display.Stamp(l.GetAtMs()) }},
+		{Name: "coin", Head: "COIN", Cell: lot.GetCoin},
+		{Name: "units", Head: "UNITS", Num: lot.GetNano, Cell: func(l lot) string { return export.Coins(l.GetNano()) }, Raw: func(l lot) string { return export.Coins(l.GetNano()) }},
+		{Name: "kind", Head: "KIND", Cell: lot.GetKind},
+	}}
+	if valued {
+		money := func(of func(lot) int64, digits int) func(lot) string {
+			return func(l lot) string {
+				if !l.GetPriced() {
+					return ""
+				}
+				return workload.Decimal(of(l), digits)
+			}
+		}
+		l.Columns = append(l.Columns,
+			output.Column[lot]{Name: "value", Head: "VALUE CUR", Num: lot.GetValue, Cell: func(l lot) string { return display.Dash(money(lot.GetValue, 2)(l)) }, Raw: money(lot.GetValue, 6)},
+			output.Column[lot]{Name: "price", Head: "PRICE CUR", Wide: true, Num: lot.GetPrice, Cell: output.LotPrice,
+				Raw: func(l lot) string { return cmp.Or(l.GetPriceExact(), money(lot.GetPrice, 6)(l)) }},
+			output.Column[lot]{Name: "source", Head: "PRICE FROM", Wide: true, Cell: func(l lot) string { return display.Dash(l.GetSource()) }, Raw: lot.GetSource})
+	}
+	for _, c := range []struct {
+		name string
+		of   func(lot) string
+		wide bool
+	}{{"pool", lot.GetPool, false}, {"wallet", lot.GetWallet, false}, {"entity", lot.GetEntity, true}, {"worker", lot.GetWorker, true}, {"address", lot.GetAddress, true}, {"file", lot.GetFile, true}, {"transaction", lot.GetTx, false}} {
+		cell, raw := text(c.of)
+		l.Columns = append(l.Columns, output.Column[lot]{Name: c.name, Head: strings.ToUpper(c.name), Wide: c.wide, Cell: cell, Raw: raw})
+	}
+	return l
+}

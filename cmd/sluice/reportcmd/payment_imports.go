@@ -1,0 +1,101 @@
+package reportcmd
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/books/export"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+type imported = *sluicev1.PaymentImport
+
+func paymentImports(a *command.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "imports",
+		Short: "List the imported files of payments, including undone imports",
+		Args:  command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			m, err := c.ListImports(cmd.Context(), &sluicev1.ListImportsRequest{})
+			if err != nil {
+				return err
+			}
+			return importList(a).Show(&a.Printer, m.GetImports())
+		},
+	}
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+func importedCoins(i imported) string {
+	var all []string
+	for _, c := range i.GetCoins() {
+		all = append(all, export.Coins(c.GetNano())+" "+c.GetCoin())
+	}
+	return strings.Join(all, ", ")
+}
+
+func importList(a *command.App) output.List[imported] {
+	text := func(name string, of func(imported) string, wide bool) output.Column[imported] {
+		return output.Column[imported]{Name: name, Head: strings.ToUpper(name), Wide: wide, Cell: func(i imported) string { return display.Dash(of(i)) }, Raw: of}
+	}
+	when := func(name string, of func(imported) int64, wide bool) output.Column[imported] {
+		return output.Column[imported]{Name: name, Head: strings.ToUpper(name), Wide: wide, Cell: func(i imported) string { return a.At(of(i)) }, Raw: func(i imported) string { return display.Stamp(of(i)) }}
+	}
+	return output.List[imported]{Noun: "imports", Name: imported.GetId, Columns: []output.Column[imported]{
+		text("id", imported.GetId, false), text("file", imported.GetFile, false),
+		{Name: "payments", Head: "PAYMENTS", Num: imported.GetPayments},
+		text("coins", importedCoins, false),
+		when("first", imported.GetFirstMs, true), when("last", imported.GetLastMs, true),
+		text("by", imported.GetBy, false), when("at", imported.GetAtMs, false),
+		text("state", func(i imported) string {
+			if i.GetUndone() {
+				return "taken back"
+			}
+			return "booked"
+		}, false),
+		text("undone_by", imported.GetUndoneBy, true), when("undone_at", imported.GetUndoneAtMs, true), text("because", imported.GetBecause, false),
+	}}
+}
+
+func paymentUndo(a *command.App) *cobra.Command {
+	req := &sluicev1.UndoImportRequest{}
+	cmd := &cobra.Command{
+		Use:   "undo IMPORT",
+		Short: "Take an import back: its payments leave the lists, the values and the exports",
+		Long: "Undo an import: its payments leave the lists, the values and the exports. A\n" +
+			"payment stays if another import contains it too. sluice payment imports still\n" +
+			"lists the import, and you can import its file again.",
+		Example: "  sluice payment undo 3f9a1c07d2 --because 'amounts were satoshis'",
+		Args:    command.Arguments("IMPORT"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			req.Id = args[0]
+			m, err := c.UndoImport(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, m, imported.GetId, func(m imported) {
+				fmt.Fprintf(a.Out, "import %s of %s is taken back: %s, %s\n", cli.Clean(m.GetId()), cli.Clean(m.GetFile()), display.Count(m.GetPayments(), "payment"), cli.Clean(importedCoins(m)))
+				if m.GetStaying() > 0 {
+					fmt.Fprintf(a.Err, "note: other imports contain %d of them too, and still count\n", m.GetStaying())
+				}
+			})
+		},
+	}
+	cmd.Flags().StringVar(&req.Because, "because", "", "why, for the record")
+	return cmd
+}

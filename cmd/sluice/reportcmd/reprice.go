@@ -1,0 +1,49 @@
+package reportcmd
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+)
+
+func reportReprice(a *command.App) *cobra.Command {
+	req := &sluicev1.RepriceRequest{}
+	cmd := &cobra.Command{
+		Use:   "reprice",
+		Short: "Apply a corrected tariff, feed or exchange rate to past days too",
+		Long: "Apply a corrected tariff, feed or exchange rate to past days too. Without this\n" +
+			"command, a change of policy affects only the future. A corrected price file needs\n" +
+			"no command.\n\n" +
+			"The leader prices these days again and books the differences as corrections. In an\n" +
+			"open month they go to their own days; for a closed month they go to today. Hours\n" +
+			"without a price in the files stay unchanged.",
+		Example: "  sluice report reprice --from 2026-11 --site bratsk-1 --because 'network fee had a zero too many'",
+		Args:    command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			m, err := c.Reprice(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, m, (*sluicev1.RepriceResponse).GetFrom, func(m *sluicev1.RepriceResponse) {
+				fmt.Fprintf(a.Out, "today's prices apply from %s to %s; the corrections follow within a minute: sluice report corrections --from %[1]s --to 9999\n", cli.Clean(m.GetFrom()), cli.Clean(m.GetTo()))
+			})
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026")
+	f.StringVar(&req.To, "to", "", "last day, month or year; default up to now")
+	f.StringArrayVar(&req.Sites, "site", nil, "a site whose energy is repriced; repeat for more")
+	f.StringArrayVar(&req.Coins, "coin", nil, "a coin whose mining and payments are repriced; repeat for more")
+	f.StringVar(&req.Tariff, "tariff", "", "the Tariff of these days, if the sites now use another")
+	f.StringVar(&req.Because, "because", "", "why, for the record")
+	return cmd
+}

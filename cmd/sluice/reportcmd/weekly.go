@@ -1,0 +1,196 @@
+package reportcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/books/export"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func periodFlags(f *pflag.FlagSet, from, to *string) {
+	f.StringVar(from, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default this month")
+	f.StringVar(to, "to", "", "last day, month or year; default the period that --from names")
+}
+
+// moneyColumn shows hundredths, and gives files millionths.
+func moneyColumn[T any](name, head, currency string, of func(T) int64) output.Column[T] {
+	return output.Column[T]{Name: name, Head: head + " CUR", CSV: name + "_" + strings.ToLower(currency), Num: of,
+		Cell: func(r T) string { return workload.Decimal(of(r), 2) }, Raw: func(r T) string { return workload.Decimal(of(r), 6) }}
+}
+
+// breakEvenColumns set what a kWh of mining earned beside what it cost. Either is not known while
+// a price of the row is missing.
+func breakEvenColumns(currency string) []output.Column[booksRow] {
+	perKWh := func(name, head string, of func(booksRow) (amount int64, known bool)) output.Column[booksRow] {
+		price := func(r booksRow) int64 {
+			amount, _ := of(r)
+			return workload.MulDiv(amount, kiloWatt, r.GetWh(), workload.Down)
+		}
+		show := func(r booksRow, digits int) string {
+			if _, known := of(r); !known || r.GetWh() == 0 {
+				return ""
+			}
+			return workload.Decimal(price(r), digits)
+		}
+		return output.Column[booksRow]{Name: name, Head: head + " CUR/kWh", CSV: name + "_" + strings.ToLower(currency) + "_per_kwh", Num: price,
+			Cell: func(r booksRow) string { return display.Dash(show(r, 4)) }, Raw: func(r booksRow) string { return show(r, 6) }}
+	}
+	return []output.Column[booksRow]{
+		perKWh("break_even", "BREAK-EVEN", func(r booksRow) (int64, bool) { return r.GetMiningRevenue(), r.GetUnpricedMiningMs() == 0 }),
+		perKWh("paid", "PAID", func(r booksRow) (int64, bool) { return r.GetEnergy(), r.GetUnpricedWh() == 0 }),
+		perKWh("margin", "MARGIN", func(r booksRow) (int64, bool) {
+			return r.GetMiningRevenue() - r.GetEnergy(), r.GetUnpricedWh()+r.GetUnpricedMiningMs() == 0
+		}),
+	}
+}
+
+func reportBridge(a *command.App) *cobra.Command {
+	req := &sluicev1.GetBridgeRequest{}
+	cmd := &cobra.Command{
+		Use:   "bridge",
+		Short: "Explain the change in net income since the previous period",
+		Long: "Explain the change in net income since the previous period: jobs, coin and power\n" +
+			"prices, and machines that were down. The steps add up to the difference.\n\n" +
+			"A month is compared with the same days of the previous month. Any other period is\n" +
+			"compared with as many days before it.",
+		Example: "  sluice report bridge --from 2026-11-09 --to 2026-11-15\n  sluice report bridge --from 2026-11 --against 2025-11",
+		Args:    command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			m, err := c.GetBridge(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			return showBridge(a, m)
+		},
+	}
+	f := cmd.Flags()
+	periodFlags(f, &req.From, &req.To)
+	f.StringVar(&req.AgainstFrom, "against", "", "first day, month or year of the period to compare with")
+	f.StringVar(&req.AgainstTo, "against-to", "", "its last day, month or year")
+	f.StringArrayVar(&req.Where, "where", nil, "only rows with this value, such as site=bratsk-1; repeat for more")
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+func showBridge(a *command.App, m *sluicev1.Bridge) error {
+	if a.View.Format == "json" || a.View.Format == "yaml" {
+		return output.ShowOne(&a.Printer, m, (*sluicev1.Bridge).GetFrom, nil)
+	}
+	type step = *sluicev1.BridgeStep
+	rows := append([]step{{Cause: "before", Text: "net of " + m.GetAgainstFrom() + " to " + m.GetAgainstTo(), Amount: m.GetBefore().GetNet()}}, m.GetSteps()...)
+	rows = append(rows, &sluicev1.BridgeStep{Cause: "after", Text: "net of " + m.GetFrom() + " to " + m.GetTo(), Amount: m.GetAfter().GetNet()})
+	amount := moneyColumn("amount", "NET", m.GetCurrency(), step.GetAmount)
+	shown := map[step]string{}
+	var sum export.Rounder // so that the cents add up too
+	for _, s := range rows[:len(rows)-1] {
+		shown[s] = workload.Decimal(sum.Next(s.GetAmount(), microUnits, 100)*10_000, 2)
+	}
+	shown[rows[len(rows)-1]] = workload.Decimal(sum.Total()*10_000, 2)
+	amount.Cell = func(s step) string { return shown[s] }
+	l := output.List[step]{Noun: "steps", Currency: &m.Currency, Name: step.GetCause, Columns: []output.Column[step]{
+		{Name: "cause", Head: "CAUSE", Wide: true, Cell: step.GetCause}, {Name: "step", Head: "STEP", Cell: step.GetText}, amount}}
+	if err := l.Show(&a.Printer, rows); err != nil || !a.ForPeople() {
+		return err
+	}
+	if b, n := m.GetBefore(), m.GetAfter(); b.GetUnpricedWh()+n.GetUnpricedWh()+b.GetUnpricedMiningMs()+n.GetUnpricedMiningMs() > 0 {
+		fmt.Fprintln(a.Err, "a price of these days is still missing: until it comes, it looks like a low one")
+	}
+	return nil
+}
+
+func reportCosts(a *command.App) *cobra.Command {
+	req := &sluicev1.GetTenantCostsRequest{}
+	cmd := &cobra.Command{
+		Use:   "costs",
+		Short: "Each tenant's full cost, with its share of idle power and peak charges",
+		Long: "Each tenant's full cost, with its share of idle power and peak charges.\n\n" +
+			"The tenants that used a model at a site share the energy of its idle devices by\n" +
+			"device-hours. They share the site's peak charges by kWh. Mining pays its share\n" +
+			"like a tenant, so the rows add up to the whole cost of power.",
+		Args: command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			m, err := c.GetTenantCosts(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			return showCosts(a, m)
+		},
+	}
+	periodFlags(cmd.Flags(), &req.From, &req.To)
+	cmd.Flags().StringVar(&req.Site, "site", "", "only this site")
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+func showCosts(a *command.App, m *sluicev1.TenantCosts) error {
+	if a.View.Format == "json" || a.View.Format == "yaml" {
+		return output.ShowOne(&a.Printer, m, (*sluicev1.TenantCosts).GetFrom, nil)
+	}
+	type row = *sluicev1.TenantCost
+	in := m.GetCurrency()
+	l := output.List[row]{Noun: "books of these days", Currency: &in, Foot: m.GetTotal(), Name: func(r row) string { return cmp.Or(r.GetTenant(), r.GetUse()) }, Columns: []output.Column[row]{
+		{Name: "use", Head: "USE", Cell: func(r row) string { return cmp.Or(r.GetUse(), "all") }},
+		{Name: "tenant", Head: "TENANT", Cell: func(r row) string { return display.Dash(r.GetTenant()) }, Raw: row.GetTenant},
+		{Name: "device_hours", Head: "DEVICE-HOURS", Num: row.GetDeviceMs, Raw: func(r row) string { return export.Hours(r.GetDeviceMs()) },
+			Cell: func(r row) string {
+				return workload.Decimal(workload.MulDiv(r.GetDeviceMs(), microUnits, milliHours, workload.Down), 2)
+			}},
+		moneyColumn("energy", "ENERGY", in, row.GetEnergy), moneyColumn("idle", "IDLE", in, row.GetIdle), moneyColumn("peak_charges", "DEMAND CHARGES", in, row.GetPeakCharges),
+		moneyColumn("cost", "FULL COST", in, row.GetCost), moneyColumn("revenue", "REVENUE", in, row.GetRevenue), moneyColumn("margin", "MARGIN", in, row.GetMargin),
+	}}
+	if err := l.Show(&a.Printer, m.GetRows()); err != nil || !a.ForPeople() || m.GetUnpricedWh() == 0 {
+		return err
+	}
+	fmt.Fprintln(a.Err, strings.TrimPrefix(output.WithoutWords(m.GetUnpricedWh(), ""), ", "))
+	return nil
+}
+
+func reportWorkbook(a *command.App) *cobra.Command {
+	req := &sluicev1.ExportBooksRequest{Form: "workbook"}
+	cmd := &cobra.Command{
+		Use:     "workbook",
+		Short:   "Write a month as an Excel workbook: sites, days, tenants, payments and corrections",
+		Example: "  sluice report workbook --from 2026-11 > 2026-11.xlsx",
+		Args:    command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if a.OutTTY {
+				return cli.Usagef("a workbook is nothing for a terminal").Hint("write it to a file: > report.xlsx")
+			}
+			return exportReport(cmd.Context(), a, req)
+		},
+	}
+	periodFlags(cmd.Flags(), &req.From, &req.To)
+	return cmd
+}
+
+// exportReport writes a file that a server makes of the books.
+func exportReport(ctx context.Context, a *command.App, req *sluicev1.ExportBooksRequest) error {
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	m, err := c.ExportBooks(ctx, req)
+	if err == nil {
+		_, err = a.Out.Write(m.GetData())
+	}
+	return err
+}

@@ -1,0 +1,44 @@
+package servercmd
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/scheduler/notify"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func NotifyCommand(a *command.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "notify FILE",
+		Short: "Send a test message to every receiver in a file of notifications",
+		Long: "Read the file that \"sluice server --notify\" takes, and send each webhook and\n" +
+			"address in it one message from here. No server is asked.",
+		Args: command.Arguments("FILE"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := notify.Read(args[0])
+			if err != nil {
+				return err
+			}
+			failed, routes, now := 0, c.Trials(), time.Now().UnixMilli()
+			for _, r := range routes {
+				test := notify.Notice{ID: fmt.Sprint("test@", now), Key: "test", About: r.About[0], Title: "a test of notifications", At: now,
+					Text: fmt.Sprintf("Nothing happened. You are notified of: %v", r.About)}
+				if err := (notify.Sender{Cluster: "test", Page: c.Page}).Send(cmd.Context(), r, notify.Message{Notices: []notify.Notice{test}}); err != nil {
+					failed++
+					a.Report(err)
+					continue
+				}
+				fmt.Fprintf(a.Out, "%s: sent\n", cli.Clean(r.Name()))
+			}
+			if failed > 0 {
+				return &cli.Exit{Code: cli.ExitUnreachable, Err: workload.Errorf(workload.Unavailable, "%d of %d could not be notified", failed, len(routes))}
+			}
+			return nil
+		},
+	}
+}

@@ -1,0 +1,191 @@
+// Package servercmd implements `sluice server`, which runs a scheduler, and `sluice notify`.
+package servercmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/release"
+	"github.com/sluice-project/sluice/scheduler"
+	backupplace "github.com/sluice-project/sluice/scheduler/backup/place"
+	"github.com/sluice-project/sluice/scheduler/doctor"
+	"github.com/sluice-project/sluice/scheduler/notify"
+	"github.com/sluice-project/sluice/scheduler/record"
+	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/scheduler/sessions"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func Command(a *command.App) *cobra.Command {
+	var conf scheduler.Config
+	var logs command.LogFlags
+	var notices, backups string
+	var election time.Duration
+	cmd := &cobra.Command{
+		Use: "server", Short: "Run a scheduler server", Args: cobra.NoArgs,
+		Long: "Run a scheduler server.\n\nThe first server of a cluster starts with --bootstrap and makes the authority (CA).\n" +
+			"Others --join it with a token from `sluice token server NAME`. All servers of a\n" +
+			"cluster use one etcd, named with --etcd-endpoints. A lone server\n" +
+			"embeds etcd. The first start writes an admin's token to <data-dir>/admin-token." + command.EnvironmentHelp,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := command.FlagsFromEnvironment(a, cmd); err != nil {
+				return err
+			}
+			log, err := logs.Logger(a.Err)
+			if err != nil {
+				return err
+			}
+			if election < shortestElection || election > longestElection {
+				return cli.Usagef("--election-timeout must be from %s to %s, not %s", shortestElection, longestElection, election)
+			}
+			if notices != "" {
+				if conf.Notify, err = notify.Read(notices); err != nil {
+					return err
+				}
+			}
+			if conf.Backup.To, err = backupPlace(a, backups, conf.Backup); err != nil {
+				return err
+			}
+			conf.Log, conf.Version, conf.Timers = log, release.Version(), replica.TimersFor(election)
+			return runServer(cmd.Context(), conf)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&conf.ID, "id", "s1", "name of this server")
+	f.StringVar(&conf.Dir, "data-dir", "/var/lib/sluice/server", "data directory")
+	f.StringVar(&conf.GRPC, "grpc", "127.0.0.1:7070", "address for agents, people and other servers")
+	f.StringVar(&conf.HTTP, "http", "127.0.0.1:7080", "address of the dashboard and REST; over TLS unless it is on loopback only")
+	f.StringVar(&conf.HTTPCert, "http-cert", "", "certificate chain for --http that browsers trust; by default the cluster's authority issues one")
+	f.StringVar(&conf.HTTPKey, "http-key", "", "key of that certificate")
+	f.StringVar(&conf.Raft, "raft", "127.0.0.1:7071", "address for the other servers' Raft")
+	f.StringVar(&conf.Path, "base-path", "", "path below which a proxy offers the dashboard, such as /sluice/")
+	f.StringSliceVar(&conf.Origins, "origins", nil, "origins whose pages may call REST with a token, such as https://dash.example.org; * for all")
+	f.StringVar(&notices, "notify", "", "file with the receivers of notifications about incidents, orders and jobs; the same on all servers")
+	f.StringVar(&backups, "backup-to", "", "folder or s3:https://HOST/BUCKET/PREFIX for automatic backups; the same on all servers")
+	command.SpanVar(f, &conf.Backup.Every, "backup-every", 24*time.Hour, "interval between automatic backups")
+	f.IntVar(&conf.Backup.Keep, "backup-keep", 14, "number of automatic backups to keep")
+	f.StringVar(&conf.Metrics, "metrics", "", "one more address for metrics and health, over TLS, such as 0.0.0.0:7090")
+	f.StringVar(&conf.Traces, "traces", "", "OpenTelemetry collector that gets traces by OTLP over gRPC, such as http://127.0.0.1:4317")
+	f.StringVar(&conf.Advertise, "advertise", "", "host by which others reach this server")
+	f.StringVar(&conf.CADir, "ca-dir", "", "directory of the cluster's authority; default <data-dir>/ca")
+	f.BoolVar(&conf.Bootstrap, "bootstrap", false, "make a new cluster if the data directory has none")
+	f.StringSliceVar(&conf.Join, "join", nil, "gRPC address of a server to join; repeat for more")
+	f.StringVar(&conf.JoinToken, "join-token", "", "token for the first start of a server that joins; better in SLUICE_JOIN_TOKEN")
+	f.StringSliceVar(&conf.Etcd.Endpoints, "etcd-endpoints", nil, "etcd to keep the policy in; required for a server with peers")
+	f.StringVar(&conf.Etcd.CACert, "etcd-cacert", "", "CA certificate of etcd")
+	f.StringVar(&conf.Etcd.Cert, "etcd-cert", "", "client certificate for etcd")
+	f.StringVar(&conf.Etcd.Key, "etcd-key", "", "key of the client certificate for etcd")
+	f.StringVar(&conf.Etcd.Username, "etcd-username", "", "user of etcd; the password comes from SLUICE_ETCD_PASSWORD")
+	f.StringVar(&conf.Login.Issuer, "oidc-issuer", "", "OpenID Connect provider at which people log in; put a client secret into SLUICE_OIDC_SECRET")
+	f.StringVar(&conf.Login.Client, "oidc-client", "", "id of this cluster at the provider")
+	f.StringVar(&conf.Login.CA, "oidc-cacert", "", "CA certificate of the provider; default the system's")
+	f.StringVar(&conf.Login.Name, "oidc-name", "email", "claim with a person's name")
+	f.StringVar(&conf.Login.Groups, "oidc-groups", "groups", "claim with a person's groups")
+	f.StringSliceVar(&conf.Login.Scopes, "oidc-scopes", nil, "scopes to ask for beside openid; default profile and email, and groups where the provider lists it")
+	f.BoolVar(&conf.Login.Unverified, "oidc-unverified", false, "take addresses that the provider calls unverified; only where people cannot set their own")
+	command.SpanVar(f, &conf.Login.Life, "oidc-life", 8*time.Hour, "lifetime of a login")
+	f.StringVar(&conf.Login.URL, "public-url", "", "address of the dashboard as browsers reach it, behind a proxy with TLS")
+	f.StringVar(&conf.Postgres, "postgres", "", "PostgreSQL database that gets a copy of the books, such as postgres://sluice@db.example/finance; the password comes from SLUICE_POSTGRES_PASSWORD")
+	f.DurationVar(&election, "election-timeout", replica.ShippedElection, "how long a leader may be silent; the same on all servers")
+	logs.Add(f)
+	return cmd
+}
+
+// backupPlace reads where backups go. The key of a bucket comes from the environment, under
+// the names that Amazon's own tools know.
+func backupPlace(a *command.App, address string, plan record.BackupPlan) (backupplace.Place, error) {
+	switch {
+	case address == "":
+		return nil, nil
+	case plan.Every < time.Minute:
+		return nil, cli.Usagef("--backup-every %s is less than a minute", plan.Every)
+	case plan.Keep < 1:
+		return nil, cli.Usagef("--backup-keep %d would keep none", plan.Keep)
+	}
+	return backupplace.Open(address, backupplace.Access{Key: a.Env("AWS_ACCESS_KEY_ID"), Secret: a.Env("AWS_SECRET_ACCESS_KEY"), Token: a.Env("AWS_SESSION_TOKEN"),
+		File: a.Env("AWS_SHARED_CREDENTIALS_FILE"), Profile: a.Env("AWS_PROFILE"), Region: a.Env("AWS_REGION")})
+}
+
+// Below the shortest, servers replace leaders that live; beyond the longest, nodes
+// stop waiting for a new one.
+const (
+	shortestElection = 200 * time.Millisecond
+	longestElection  = 5 * time.Second
+)
+
+func runServer(ctx context.Context, conf scheduler.Config) error {
+	conf.Etcd.Password, conf.Login.Secret, conf.PostgresPassword = os.Getenv("SLUICE_ETCD_PASSWORD"), os.Getenv("SLUICE_OIDC_SECRET"), os.Getenv("SLUICE_POSTGRES_PASSWORD")
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	conf.Fatal, conf.Doctor = func(err error) { cancel(err) }, doctor.ExamineHere
+	sessions.CollectSeldom()
+	s, err := scheduler.New(conf)
+	if err != nil {
+		return ofAccount(err)
+	}
+	first, err := scheduler.LoadFirst(conf.Dir)
+	if err != nil {
+		conf.Log.Error("the cluster's first policy cannot be read", "err", err)
+	}
+	// The agent of a rig starts as soon as its server is ready, and fails if its token is not known
+	// yet. Only a server with its own etcd may wait for that: others depend on further machines.
+	readyLater := first.Admin != "" && len(conf.Etcd.Endpoints) == 0
+	go func() {
+		if readyLater {
+			defer command.TellReady()
+		}
+		if err := firstToken(ctx, s, conf.Dir, cmp.Or(first.Admin, "admin")); err != nil && ctx.Err() == nil {
+			conf.Log.Error("no admin token could be made", "err", err)
+		}
+		if first.Admin == "" {
+			return
+		}
+		if err := s.TakeFirst(ctx, first); err != nil && ctx.Err() == nil {
+			conf.Log.Error("the first policy is not in force", "err", err, "next", workload.NextOf(err))
+		}
+	}()
+	if !readyLater {
+		command.TellReady() // whether a majority is up is not this server's own matter
+	}
+	conf.Log.Info("listening", "grpc", s.GRPCAddr(), "http", s.HTTPAddr(), "data", conf.Dir)
+	err = s.Run(ctx)
+	if cause := context.Cause(ctx); cause != nil && !errors.Is(cause, context.Canceled) {
+		err = errors.Join(cause, err)
+	}
+	return errors.Join(err, s.Close())
+}
+
+// firstToken gives a new cluster its first admin. Later starts change nothing.
+func firstToken(ctx context.Context, s *scheduler.Server, dir, name string) error {
+	file := filepath.Join(dir, scheduler.AdminToken)
+	if _, err := os.Stat(file); err == nil {
+		return nil
+	}
+	if err := s.Ready(ctx); err != nil {
+		return err
+	}
+	if s.HasPeople() {
+		return nil
+	}
+	token, err := s.IssueToken(ctx, "person", name, []string{"admin"}, 0, "bootstrap")
+	for k := workload.KindOf(err); k == workload.Unavailable || k == workload.NotLeader; k = workload.KindOf(err) {
+		select { // without it nobody could get in
+		case <-ctx.Done():
+			return err
+		case <-time.After(200 * time.Millisecond):
+		}
+		token, err = s.IssueToken(ctx, "person", name, []string{"admin"}, 0, "bootstrap")
+	}
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, []byte(token+"\n"), 0o600)
+}

@@ -1,0 +1,113 @@
+package simcmd
+
+import (
+	"bufio"
+	"encoding/json"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/scheduler/decide"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// DecideCommand asks the decision from files, without a cluster.
+func DecideCommand(a *command.App) *cobra.Command {
+	return command.Noun("decide", "Solve, prove and export allocation problems from files", decideSolve(a), decideVerify(a), decideExport(a), decideGenerate(a))
+}
+
+// Most defects of a problem that one message lists.
+const maxIssues = 10
+
+const fieldsPage = "scheduler/decide/FILES.md"
+
+// problemFlag adds --in, which every verb but generate needs.
+func problemFlag(cmd *cobra.Command, in *string) {
+	cmd.Flags().StringVar(in, "in", "", "the problem, JSON; - for standard input")
+}
+
+// readProblem reads and validates a problem; the error names every defect up to
+// maxIssues.
+func readProblem(a *command.App, file string) (*decide.Problem, error) {
+	p, err := readDecision(a, file, decide.ReadProblem, fieldsPage+" lists every field with its unit")
+	if err != nil {
+		return nil, err
+	}
+	issues := decide.Validate(p)
+	if len(issues) == 0 {
+		return p, nil
+	}
+	var lines []string
+	for _, i := range issues[:min(len(issues), maxIssues)] {
+		lines = append(lines, output.Named(file)+": "+i.Path+": "+i.Problem)
+	}
+	e := workload.Errorf(workload.Invalid, "%s", strings.Join(lines, "\n"))
+	if more := len(issues) - maxIssues; more > 0 {
+		return nil, e.Hint("correct these and try again; %d more follow", more)
+	}
+	return nil, e.Hint("%s lists every field with its range", fieldsPage)
+}
+
+func readResult(a *command.App, file string) (*decide.Result, error) {
+	return readDecision(a, file, decide.ReadResult, "sluice decide solve --in PROBLEM --out FILE writes a result")
+}
+
+// readDecision reads a problem or a result; next is the hint for a malformed file.
+func readDecision[T any](a *command.App, file string, read func(io.Reader) (T, error), next string) (*T, error) {
+	var v T
+	err := cli.Stream(cli.Stdin{In: a.In, TTY: a.InTTY, Prompt: a.Err}, file, decide.MaxFile, func(r io.Reader) (err error) {
+		if v, err = read(r); err != nil {
+			return workload.Errorf(workload.Invalid, "%s: %w", output.Named(file), err).Hint("%s", next)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &v, nil
+}
+
+// writeTo gives fill a buffered file, or standard output for "-". A file
+// appears under its name only when it is complete.
+func writeTo(a *command.App, file string, fill func(io.Writer) error) error {
+	if file == "-" {
+		w := bufio.NewWriter(a.Out)
+		if err := fill(w); err != nil {
+			return err
+		}
+		return w.Flush()
+	}
+	f, err := os.CreateTemp(filepath.Dir(file), ".sluice-*")
+	if err != nil {
+		return &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "%w", err)}
+	}
+	defer os.Remove(f.Name())
+	w := bufio.NewWriter(f)
+	err = fill(w)
+	if err == nil {
+		err = w.Flush()
+	}
+	if err == nil {
+		err = f.Chmod(0o644)
+	}
+	if closed := f.Close(); err == nil {
+		err = closed
+	}
+	if err == nil {
+		err = os.Rename(f.Name(), file)
+	}
+	if err != nil {
+		return &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "%s: %w", file, err)}
+	}
+	return nil
+}
+
+func writeJSON(v any) func(io.Writer) error {
+	return func(w io.Writer) error { return json.NewEncoder(w).Encode(v) }
+}

@@ -1,0 +1,258 @@
+// Package simcmd implements `sluice sim` and `sluice decide`, which replay scenarios and solve
+// problems without a cluster.
+package simcmd
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"runtime"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/replay"
+	"github.com/sluice-project/sluice/scheduler/replay/scenario"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+const simHelp = `Play a fleet through recorded prices and jobs, with the leader's own planner, solver and
+accounts, and compare the net with that of simpler rules. No cluster is needed.
+
+--fleet is the output of sluice gpu list -o csv, or a CSV file with the columns model and
+count. Its other columns are node, kind, site, hall, rack, hashrate (100TH/s) and power
+(3050W). --jobs is a CSV file with submit_s, duration_s and gpus, and where needed bid,
+deadline_s and tenant. --power and --hashprice are series in any form that a Feed reads.
+A series that lacks the first day is played from its own start. The report lists
+every assumption.`
+
+func Command(a *command.App) *cobra.Command {
+	var in scenario.Inputs
+	var policy policycmd.FileFlags
+	var plots string
+	var alone bool
+	run := &cobra.Command{
+		Use:   "run",
+		Short: "Replay a fleet on recorded prices and jobs, against simpler rules",
+		Long:  simHelp,
+		Example: "  sluice sim run --fleet fleet.csv --power power.csv --hashprice hashprice.csv --quota 70%\n" +
+			"  sluice sim run --history /var/lib/sluice --policy new-contract.yaml",
+		Args: command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if err := a.CheckView(); err != nil {
+				return err
+			}
+			if f := a.View.Format; f == "csv" || f == "name" {
+				return cli.Usagef("-o %s is for lists", f).Hint("-o json has every figure")
+			}
+			if in.Fleet == "" && in.History == "" {
+				return cli.Usagef("%s: --fleet is missing", cmd.CommandPath()).Hint("sluice gpu list -o csv > fleet.csv; --history DIR takes a cluster's own")
+			}
+			if in.Slack < 0 {
+				return cli.Usagef("--slack must not be negative")
+			}
+			if in.Policy, err = simPolicy(a, cmd, policy); err != nil {
+				return err
+			}
+			in.Power, in.PowerColumn = withColumn(in.Power, in.PowerColumn)
+			in.Hashprice, in.HashpriceColumn = withColumn(in.Hashprice, "")
+			s, err := scenario.Load(in)
+			if err != nil {
+				return err
+			}
+			strategies := []replay.Strategy{replay.Sluice}
+			if !alone {
+				strategies = append(strategies, replay.Baselines...)
+			}
+			return simRun(cmd.Context(), a, s, strategies, plots)
+		},
+	}
+	f := run.Flags()
+	f.StringVar(&in.Fleet, "fleet", "", "`FILE` with the devices")
+	f.StringVar(&in.Jobs, "jobs", "", "`FILE` with a trace of jobs")
+	f.StringVar(&in.Hashprice, "hashprice", "", "`FILE` or FILE:COLUMN with the hashprice of SHA-256; for a TH/s and a day unless it says its unit")
+	f.StringVar(&in.Power, "power", "", "`FILE` or FILE:COLUMN with the price of energy; for a MWh unless it says its unit")
+	f.StringVar(&in.PowerColumn, "region", "", "column of --power, or a part of its name")
+	f.StringArrayVar(&policy.Names, "policy", nil, "`FILE` or folder with documents of policy; may be repeated")
+	f.StringVar(&in.History, "history", "", "data `FOLDER` of a server: its fleet, policy, prices and jobs, as far as no other flag gives them")
+	f.StringVar(&in.From, "from", "", "the first day, such as 2024-01-01; default: the start of the prices")
+	f.StringVar(&in.To, "to", "", "the last day; default: the end of the shortest series")
+	f.StringVar(&in.Zone, "zone", "", "time zone of sites that no document describes; default UTC")
+	f.StringVar(&in.Quota, "quota", "", "energy a month: 70% of the fleet's full draw, or 500MWh")
+	f.StringVar(&in.DemandCharge, "demand-charge", "", "price of a month's highest draw, such as '10 USD/kW'")
+	f.StringVar(&in.Bid, "bid", "", "price for jobs without a bid, such as '1.20 USD/GPU-h'; default: their tenant's price, or 0.30")
+	f.DurationVar(&in.Slack, "slack", 0, "how long jobs without a deadline may wait")
+	f.DurationVar(&in.Step, "step", 0, "how soon a round follows a job's arrival or end; default 1h")
+	f.StringVar(&plots, "plots", "sim-plots", "`FOLDER` for the plots of power, use and money; '' writes none")
+	f.BoolVar(&alone, "no-baselines", false, "play Sluice alone, in a sixth of the time")
+	a.AddViewFlags(run)
+	return command.Noun("sim", "Replay a hall on recorded prices and jobs, without a cluster", run)
+}
+
+// withColumn takes FILE:COLUMN apart, unless a file has that name.
+func withColumn(text, column string) (string, string) {
+	i := strings.LastIndexByte(text, ':')
+	if _, err := os.Stat(text); err == nil || i < 0 {
+		return text, column
+	}
+	return text[:i], cmp.Or(column, text[i+1:])
+}
+
+func simPolicy(a *command.App, cmd *cobra.Command, files policycmd.FileFlags) ([]config.Document, error) {
+	if len(files.Names) == 0 {
+		return nil, nil
+	}
+	e, err := policycmd.ReadEdit(a, cmd, files)
+	if err != nil {
+		return nil, err
+	}
+	docs, err := config.Parse(e.File, []byte(e.Document))
+	return docs, e.Told(err)
+}
+
+func simRun(ctx context.Context, a *command.App, s *scenario.Scenario, strategies []replay.Strategy, plots string) error {
+	if err := plotFolder(plots); err != nil { // before the wait
+		return err
+	}
+	bar := &progressBar{a: a, all: int64(s.Until-s.From) / workload.HourMillis * int64(len(strategies))}
+	outcomes := make([]*replay.Outcome, len(strategies))
+	plays, ctx := errgroup.WithContext(ctx)
+	plays.SetLimit(runtime.GOMAXPROCS(0))
+	for i, strategy := range strategies {
+		plays.Go(func() (err error) {
+			outcomes[i], err = replay.Play(s.Scene, strategy, func() error { bar.step(); return ctx.Err() })
+			return err
+		})
+	}
+	err := plays.Wait()
+	if bar.end(); err != nil {
+		return err
+	}
+	report := simReport{simResult: resultOf(outcomes[0]), Baselines: map[replay.Strategy]simResult{}, Currency: s.Policy.Cluster().Currency,
+		FromMs: s.From, ToMs: s.Until, Devices: s.Start.Devices.Len(), RecordedNet: s.Recorded, Notes: s.Notes}
+	for i, o := range outcomes[1:] {
+		report.Baselines[strategies[i+1]] = resultOf(o)
+	}
+	if n := report.Jobs.Refused; n > 0 {
+		report.Notes = append(report.Notes, display.Count(n, "job")+" asked for more than the fleet has, and did not run")
+	}
+	if n := replay.Total(outcomes[0].Hours).Unpriced; n > 0 {
+		report.Notes = append(report.Notes, "energy had no price in "+display.Count(n, "hour")+", and the net is without it")
+	}
+	if report.Plots, err = writePlots(a, plots, s, strategies, outcomes); err != nil {
+		return err
+	}
+	if a.ForPeople() {
+		showSim(a, report, strategies[1:])
+		return nil
+	}
+	raw, err := json.Marshal(report)
+	if err != nil {
+		return err
+	}
+	return a.ShowJSON(raw)
+}
+
+// simResult is one strategy's figures. Money is in micro-units.
+type simResult struct {
+	Net         workload.Money   `json:"net"`
+	Violations  int64            `json:"violations"`
+	Moves       int64            `json:"moves"`
+	Preemptions int64            `json:"preemptions"`
+	Revenue     workload.Money   `json:"revenue"` // less warm-ups
+	Energy      workload.Money   `json:"energy"`
+	Charges     workload.Money   `json:"charges"`
+	WattHours   int64            `json:"watt_hours"`
+	Jobs        replay.JobCounts `json:"jobs"`
+	Broken      replay.Broken    `json:"broken"`
+}
+
+type simReport struct {
+	simResult
+	Baselines   map[replay.Strategy]simResult `json:"baselines"`
+	RecordedNet *workload.Money               `json:"recorded_net,omitempty"`
+	Currency    string                        `json:"currency"`
+	FromMs      workload.Instant              `json:"from_ms"`
+	ToMs        workload.Instant              `json:"to_ms"`
+	Devices     int                           `json:"devices"`
+	Notes       []string                      `json:"notes"`
+	Plots       []string                      `json:"plots"`
+}
+
+func resultOf(o *replay.Outcome) simResult {
+	t := replay.Total(o.Hours)
+	return simResult{Net: t.Net(), Violations: o.Broken.Sum(), Moves: o.Moves, Preemptions: o.Preemptions, Revenue: t.Revenue(),
+		Energy: t.Energy, Charges: t.Peaks, WattHours: t.WattHours, Jobs: o.Jobs, Broken: o.Broken}
+}
+
+func strategyWords(s replay.Strategy) string {
+	return strings.NewReplacer("all_ai", "all AI", "_", " ", "threshold", "5 % threshold", "sluice", "Sluice").Replace(string(s))
+}
+
+func showSim(a *command.App, r simReport, baselines []replay.Strategy) {
+	const form = "2006-01-02 15:04"
+	fmt.Fprintf(a.Out, "%s and %s from %s to %s UTC\n\n", display.Count(int64(r.Devices), "device"), display.Count(r.Jobs.Submitted, "job"), r.FromMs.Time().Format(form), r.ToMs.Time().Format(form))
+	gain := func(net workload.Money) string {
+		if net <= 0 {
+			return display.Unknown
+		}
+		return fmt.Sprintf("%+.2f %%", 100*float64(r.Net-net)/float64(net))
+	}
+	rows := [][]output.Cell{output.Figures(output.Bold, "RULE", "NET "+r.Currency, "SLUICE GAINS", "REVENUE", "ENERGY", "CHARGES", "MWh", "JOBS DONE", "MOVES", "PREEMPTIONS", "VIOLATIONS")}
+	add := func(s replay.Strategy, o simResult, gain string) {
+		rows = append(rows, output.Figures(output.Plain, strategyWords(s), display.Cents(o.Net), gain, display.Cents(o.Revenue), display.Cents(o.Energy), display.Cents(o.Charges), workload.Decimal(o.WattHours, 1),
+			fmt.Sprint(o.Jobs.Done), fmt.Sprint(o.Moves), fmt.Sprint(o.Preemptions), fmt.Sprint(o.Violations)))
+	}
+	add(replay.Sluice, r.simResult, "")
+	for _, s := range baselines {
+		add(s, r.Baselines[s], gain(r.Baselines[s].Net))
+	}
+	if r.RecordedNet != nil {
+		rows = append(rows, output.Figures(output.Plain, "as recorded", display.Cents(*r.RecordedNet), gain(*r.RecordedNet)))
+	}
+	a.Table(rows)
+	fmt.Fprintln(a.Out)
+	l := &output.Lines{Printer: &a.Printer}
+	if b := r.Broken; r.Violations > 0 {
+		l.Add("broken", "caps %d, quotas %d, bans %d, dwell times %d, deadlines %d", b.Caps, b.Quotas, b.Bans, b.Dwells, b.Deadlines)
+	}
+	for _, n := range r.Notes {
+		l.Add("note", "%s", n)
+	}
+	if len(r.Plots) > 0 {
+		l.Add("plots", "%s", strings.Join(r.Plots, " "))
+	}
+	l.Print()
+}
+
+// progressBar draws on a terminal alone, so that scripts get nothing but the answer.
+type progressBar struct {
+	a         *command.App
+	mu        sync.Mutex
+	done, all int64
+}
+
+func (b *progressBar) step() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.done++
+	if percent := b.done * 100 / b.all; b.a.ErrTTY && (b.done == 1 || percent != (b.done-1)*100/b.all) {
+		fmt.Fprintf(b.a.Err, "\r[%-25s] %3d %%", strings.Repeat("#", int(percent/4)), percent)
+	}
+}
+
+func (b *progressBar) end() {
+	if b.a.ErrTTY {
+		fmt.Fprintf(b.a.Err, "\r%34s\r", "")
+	}
+}

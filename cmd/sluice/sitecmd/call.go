@@ -1,0 +1,99 @@
+package sitecmd
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func siteCall(a *command.App) *cobra.Command {
+	var o policycmd.ApplyOptions
+	var hours string
+	var cancel bool
+	cmd := &cobra.Command{
+		Use:   "call CALENDAR DAY",
+		Short: "Enter a day that the grid has called under a contract",
+		Long: "Add a call to the dates of a Calendar that has calls. DAY is today, tomorrow or a\n" +
+			"date, by the site's clock. Without --hours, the call covers the calendar's window.",
+		Example: "  sluice site call ejp tomorrow\n  sluice site call rate-cb 2027-01-12 --hours 06:00-09:00",
+		Args:    command.Arguments("CALENDAR", "DAY"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			name := strings.TrimPrefix(args[0], "Calendar/")
+			found, err := c.ListPolicies(cmd.Context(), &sluicev1.ListPoliciesRequest{Kind: string(config.KindCalendar), Name: name})
+			if err != nil {
+				return err
+			}
+			if len(found.GetPolicies()) != 1 {
+				return workload.Errorf(workload.NotFound, "there is no Calendar named %q", name).Hint("sluice policy get calendar")
+			}
+			docs, err := config.Parse("Calendar/"+name, []byte(found.GetPolicies()[0].GetYaml()))
+			if err != nil {
+				return err
+			}
+			week, err := c.GetObligations(cmd.Context(), &sluicev1.GetObligationsRequest{Days: 1, WithoutCost: true})
+			if err != nil {
+				return err
+			}
+			day, err := calledDay(week, docs[0].Key().String(), args[1], hours)
+			if err != nil {
+				return err
+			}
+			cal := docs[0].Calendar
+			switch known := slices.Contains(cal.Dates, day); {
+			case cancel && !known:
+				return workload.Errorf(workload.NotFound, "Calendar/%s has no call %s", name, day).Hint("sluice policy get Calendar/%s", name)
+			case cancel:
+				cal.Dates = slices.DeleteFunc(cal.Dates, func(d config.Day) bool { return d == day })
+			case !known:
+				cal.Dates = append(cal.Dates, day)
+				slices.Sort(cal.Dates)
+			}
+			o.CheckIndex = cmp.Or(o.CheckIndex, found.GetRevision()) // a call that a colleague enters meanwhile must not be lost
+			return policycmd.Apply(cmd.Context(), a, policycmd.Edit{File: "Calendar/" + name, Document: string(config.Render(docs[0]))}, o, "Apply?")
+		},
+	}
+	cmd.Flags().StringVar(&hours, "hours", "", "the hours of this call, such as 17:00-19:00")
+	cmd.Flags().BoolVar(&cancel, "cancel", false, "take the call back")
+	o.AddFlags(cmd)
+	return cmd
+}
+
+// calledDay is the entry of a call. Today and tomorrow go by the market clock at the contract's sites.
+func calledDay(week *sluicev1.Obligations, document, day, hours string) (config.Day, error) {
+	var dates []string
+	for _, n := range week.GetAllowances() {
+		if n.GetDocument() != document {
+			continue
+		}
+		date := day
+		if ahead := slices.Index([]string{"today", "tomorrow"}, day); ahead >= 0 {
+			y, m, d := time.UnixMilli(week.GetFromMs()).In(config.Zone(n.GetZone())).Date()
+			date = time.Date(y, m, d+ahead, 0, 0, 0, 0, time.UTC).Format(time.DateOnly)
+		}
+		dates = append(dates, date)
+	}
+	switch dates = slices.Compact(dates); {
+	case len(dates) == 0:
+		return "", workload.Errorf(workload.Invalid, "%s takes no calls: it lacks the key calls, has ended, or holds at no site", document).Hint("sluice site curtail bounds a site without a contract")
+	case len(dates) > 1:
+		return "", cli.Usagef("%s is another day at some sites of %s", day, document).Hint("give the date, such as %s", dates[0])
+	}
+	if _, err := time.Parse(time.DateOnly, dates[0]); err != nil {
+		return "", cli.Usagef("%q is not today, tomorrow or a date such as 2026-12-23", day)
+	}
+	return config.ParseDay(strings.TrimSpace(dates[0] + " " + hours))
+}

@@ -1,0 +1,47 @@
+package sitecmd
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// whyOver says why a site draws more than it may, and what would help.
+func whyOver(ctx context.Context, c *client.Client, site string) string {
+	resp, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{})
+	if text := defiantWords(resp.GetGpus(), site); err == nil && text != "" {
+		return text
+	}
+	broken, err := c.ListIncidents(ctx, &sluicev1.ListIncidentsRequest{})
+	for _, i := range broken.GetIncidents() {
+		if err == nil && i.GetCode() == "OVER_CAP" && i.GetWhat() == site {
+			return i.GetText() + "; " + i.GetNext() + ": " + i.GetCommand()
+		}
+	}
+	return "sluice node list shows each node's draw; silent nodes keep to their share by themselves"
+}
+
+// defiantWords names the devices of a site that do not obey, each with its remedy.
+func defiantWords(gpus []*sluicev1.Gpu, site string) string {
+	var parts []string
+	more := 0
+	for _, g := range gpus {
+		d := g.GetDefies()
+		switch {
+		case d == nil || g.GetSite() != site:
+		case len(parts) == output.DefiantNamed:
+			more++
+		default:
+			parts = append(parts, fmt.Sprintf("%s draws %s W and does not obey, as %s: %s", g.GetId(), display.Drawn(g.GetWatts(), g.GetWattsEstimated()), d.GetText(), d.GetNext()))
+		}
+	}
+	if more > 0 {
+		parts = append(parts, fmt.Sprintf("%d more do not obey: sluice gpu list -o wide", more))
+	}
+	return strings.Join(parts, "; ")
+}

@@ -1,0 +1,230 @@
+// Package sitecmd implements `sluice site`, which shows and limits the power of sites.
+package sitecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func Command(a *command.App) *cobra.Command {
+	return a.Operator(command.Noun("site", "See the sites' power and obligations, and bound their draw", siteList(a), siteWeek(a), siteCall(a), siteCurtail(a), siteResume(a)))
+}
+
+func siteList(a *command.App) *cobra.Command {
+	type site = *sluicev1.SiteStatus
+	cmd := &cobra.Command{
+		Use:     "list",
+		Aliases: []string{"ls"},
+		Short:   "List sites with their draw, cap and energy price",
+		Args:    command.Arguments(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			var currency string
+			l := output.List[site]{Noun: "sites", Currency: &currency, Name: site.GetName, Columns: []output.Column[site]{
+				{Name: "name", Head: "NAME", Cell: site.GetName},
+				{Name: "zone", Head: "ZONE", Cell: site.GetZone},
+				{Name: "watts", Head: "POWER W", Num: site.GetNowW, Cell: func(s site) string { return display.Drawn(s.GetNowW(), s.GetWattsEstimated()) }},
+				{Name: "cap_watts", Head: "CAP W", Num: site.GetCapW, Cell: func(s site) string {
+					if s.GetCapW() < 0 {
+						return display.Dash("")
+					}
+					return display.Known(s.GetCapW())
+				}},
+				{Name: "energy", Head: "CUR/kWh", CSV: "energy_micro_per_kwh", Num: site.GetEnergyMicroPerKwh, Cell: func(s site) string {
+					if !s.GetEnergyKnown() {
+						return display.Unknown
+					}
+					return workload.Decimal(s.GetEnergyMicroPerKwh(), 4)
+				}},
+			}}
+			return output.WatchList(cmd.Context(), &a.Printer, c, l, func() ([]site, error) {
+				s, err := c.GetStatus(cmd.Context(), &sluicev1.GetStatusRequest{})
+				currency = s.GetCurrency()
+				return s.GetSites(), err
+			})
+		},
+	}
+	a.AddListFlags(cmd)
+	a.AddWatchFlag(cmd)
+	return cmd
+}
+
+// Place is a site, or one of its halls.
+type Place struct{ Site, Hall string }
+
+func (p Place) String() string { return strings.TrimSuffix(p.Site+"/"+p.Hall, "/") }
+
+// curtailment is the name of the Override that bounds the place.
+func (p Place) curtailment() string { return "curtail-" + strings.TrimSuffix(p.Site+"-"+p.Hall, "-") }
+
+// placeFlags name a place: the site may be left out where there is just one.
+type placeFlags struct{ hall string }
+
+func (f *placeFlags) add(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.hall, "hall", "", "one hall of the site alone")
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		return command.Arguments([]string{"SITE"}[:min(len(args), 1)]...)(cmd, args)
+	}
+}
+
+func place(ctx context.Context, a *command.App, args []string, f placeFlags) (Place, error) {
+	s, err := a.ClusterStatus(ctx)
+	if err != nil {
+		return Place{}, err
+	}
+	var names []string
+	for _, site := range s.GetSites() {
+		names = append(names, site.GetName())
+		if len(args) == 1 && site.GetName() == args[0] || len(args) == 0 && len(s.GetSites()) == 1 {
+			return Place{site.GetName(), f.hall}, nil
+		}
+	}
+	if len(args) == 0 {
+		return Place{}, cli.Usagef("there are %d sites: say which", len(names)).Hint("%s", strings.Join(names, ", "))
+	}
+	return Place{}, workload.Errorf(workload.NotFound, "there is no site %s", cli.Clean(args[0])).Hint("%s", strings.Join(names, ", "))
+}
+
+func siteCurtail(a *command.App) *cobra.Command {
+	var o policycmd.OrderFlags
+	var f placeFlags
+	var to string
+	var within time.Duration
+	cmd := &cobra.Command{
+		Use:   "curtail [SITE] --to POWER",
+		Short: "Limit the draw of a site or hall now: miners yield first, then jobs",
+		Long: "Limit the draw of a site or hall at the meter, now. The work that pays least for a\n" +
+			"kilowatt yields first. Jobs that must stop save a checkpoint. Unreachable nodes\n" +
+			"keep to their share by themselves. The limit applies in addition to the site's cap\n" +
+			"and calendars. It is stored as Override/curtail-SITE, and lasts until --for has\n" +
+			"passed or you run `sluice site resume`.\n\n" +
+			"With --within, the command ends once the measured draw is below the limit, and\n" +
+			"fails if that takes longer.",
+		Example: "  sluice site curtail --to 1MW --for 1h --within 10m --reason \"call from the grid operator\"",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if to == "" {
+				return cli.Usagef("%s: --to is missing", cmd.CommandPath()).Hint("such as --to 1.2MW; 0W parks all")
+			}
+			p, err := place(cmd.Context(), a, args, f)
+			if err != nil {
+				return err
+			}
+			if within > 0 && p.Hall != "" {
+				return cli.Usagef("--within can be measured for whole sites only").Hint("sluice node list shows each node's draw")
+			}
+			rule := fmt.Sprintf("scope: {site: %s}\npower: {to: %q}\n", p.Site, to)
+			if p.Hall != "" {
+				rule = fmt.Sprintf("scope: {site: %s, hall: %q}\npower: {to: %q}\n", p.Site, p.Hall, to)
+			}
+			if err := policycmd.Order(cmd.Context(), a, "curtail", []policycmd.Override{{Name: p.curtailment(), Rule: rule}}, o, "Curtail "+p.String()+"?"); err != nil || within == 0 {
+				return err
+			}
+			bound, err := boundOf(rule)
+			if err != nil {
+				return err
+			}
+			return awaitDraw(cmd.Context(), a, p.Site, bound, within)
+		},
+	}
+	f.add(cmd)
+	cmd.Flags().StringVar(&to, "to", "", "the most that may be drawn at the meter, such as 1.2MW")
+	command.SpanVar(cmd.Flags(), &within, "within", 0, "wait until the draw is below it, at most this long")
+	o.Add(cmd, "resume")
+	o.AddFlags(cmd)
+	return cmd
+}
+
+// boundOf reads the bound back from the rule that asks for it.
+func boundOf(rule string) (int64, error) {
+	docs, err := config.Parse("curtail", []byte("kind: Override\nname: bound\nreason: bound\n"+rule))
+	if err != nil {
+		return 0, err
+	}
+	return docs[0].Override.Power.To, nil
+}
+
+// steady is how long a draw has to stay below its bound to count: single devices
+// are not heard of while they change their use.
+const steady = 3 * time.Second
+
+// awaitDraw waits until a site draws no more than a bound that was asked for. The
+// cap that the site's status names may still be the one before it, so it counts only
+// where it is lower.
+func awaitDraw(ctx context.Context, a *command.App, name string, bound int64, within time.Duration) error {
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	began := a.Now()
+	var since time.Time // below the bound without a break
+	err = c.Repeat(ctx, func() error {
+		s, err := c.GetStatus(ctx, &sluicev1.GetStatusRequest{})
+		if err != nil {
+			return err
+		}
+		i := slices.IndexFunc(s.GetSites(), func(site *sluicev1.SiteStatus) bool { return site.GetName() == name })
+		if i < 0 {
+			return workload.Errorf(workload.NotFound, "there is no site %s any more", name)
+		}
+		site, now := s.GetSites()[i], a.Now()
+		limit := bound
+		if site.GetCapW() >= 0 {
+			limit = min(limit, site.GetCapW())
+		}
+		draw := display.OfCap(site.GetNowW(), limit)
+		switch below := site.GetNowW() >= 0 && site.GetNowW() <= limit; {
+		case below && since.IsZero():
+			since = now
+		case below && now.Sub(since) >= steady:
+			fmt.Fprintf(a.Err, "%s draws %s after %s\n", name, draw, display.Span(since.Sub(began).Milliseconds()))
+			return command.ErrEnough
+		case !below && now.Sub(began) > within:
+			return workload.Errorf(workload.Exhausted, "%s still draws %s after %s", name, draw, display.Span(now.Sub(began).Milliseconds())).
+				Hint("%s", whyOver(ctx, c, name))
+		case !below:
+			since = time.Time{}
+		}
+		return nil
+	})
+	if errors.Is(err, command.ErrEnough) {
+		return nil
+	}
+	return err
+}
+
+func siteResume(a *command.App) *cobra.Command {
+	var o policycmd.ApplyOptions
+	var f placeFlags
+	cmd := &cobra.Command{
+		Use:   "resume [SITE]",
+		Short: "End a curtailment: the site's own cap and calendars apply again",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			p, err := place(cmd.Context(), a, args, f)
+			if err != nil {
+				return err
+			}
+			return policycmd.TakeBack(cmd.Context(), a, []string{p.curtailment()}, o, "Resume "+p.String()+"?")
+		},
+	}
+	f.add(cmd)
+	o.AddFlags(cmd)
+	return cmd
+}

@@ -1,0 +1,345 @@
+package slurmcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/sluice-project/sluice/agent/batch"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/jobcmd"
+	"github.com/sluice-project/sluice/cmd/sluice/slurmtools"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/slurm"
+)
+
+// placeScript is a job that keeps its place for a command from outside, and ends with it and
+// with its exit code. The command holds the pipe open for as long as it lives; one that
+// never comes ends the job after a while. That of salloc stays until it is told to end.
+const placeScript = `#!/bin/bash
+cd "$SLURM_TMPDIR" && mkfifo -m 600 end place || exit 1
+if [ -n "$SLUICE_PLACE_STAYS" ]; then
+  trap 'exit 143' TERM
+  read -r code <> place
+  exit "${code:-1}"
+fi
+(sleep 120; : > place) &
+trap 'echo 1<> end' TERM
+exec 3< place
+until read -r code <&3; do
+  [ $? -gt 128 ] || exit 1
+done
+exit "$code"
+`
+
+// placeStays has a place wait for its end without a limit.
+const placeStays = "SLUICE_PLACE_STAYS"
+
+// inPlaceOf runs a command that ends the job whose place it takes, and is told when the job
+// is told to end.
+const inPlaceOf = `until [ -p "$SLURM_TMPDIR/place" ]; do sleep 0.05; done
+exec 9> "$SLURM_TMPDIR/place"
+(read -r _ < "$SLURM_TMPDIR/end"; kill -TERM 0) 9>&- < /dev/null > /dev/null 2>&1 &
+trap : TERM
+"$@" 9>&-
+code=$?
+echo $code >&9
+exit $code`
+
+// fromHere goes to the caller's directory where the node has it, as Slurm does.
+const fromHere = `cd "$0" 2> /dev/null || echo "srun: warning: couldn't chdir to $0: No such file or directory: going to $PWD instead" >&2; exec "$@"`
+
+// stepIn runs a step of srun in a job that runs, from outside it.
+func stepIn(ctx context.Context, a *command.App, s slurm.Step) error {
+	id, err := slurmtools.Confirm(ctx, jobcmd.World(a), s.Job)
+	if err != nil {
+		return err
+	}
+	// Here, where the caller's credentials are.
+	for i, o := range s.Options {
+		if image, ok := strings.CutPrefix(o, "--container-image="); ok {
+			box, _, err := slurm.Container{}.With([]slurm.ContainerOption{{Name: "container-image", Value: image}}, "/")
+			if err != nil {
+				return err
+			}
+			if image, err = jobcmd.PinContainer(ctx, a, box.Image); err != nil {
+				return err
+			}
+			s.Options[i] = "--container-image=" + image
+		}
+	}
+	return attach(ctx, a, id, s, nil)
+}
+
+// attach has the srun of a job's first node, or of the one where a terminal is wanted, run a
+// step there, behind a command of ours if any.
+func attach(ctx context.Context, a *command.App, id string, s slurm.Step, behind []string) error {
+	c := &sluicev1.JobCommand{Id: id, Argv: slices.Concat(behind, innerStep(a, s)), Env: []string{visitVar + "=" + slurmtools.Umask()}}
+	if behind == nil && s.Job == a.Env("SLURM_JOB_ID") {
+		c.Env = append(c.Env, batch.AllocationVar+"=1")
+	}
+	if s.PTY && len(s.Nodes) > 0 {
+		c.Node = s.Nodes[0]
+	}
+	in := a.In
+	defer func() { a.In = in }()
+	if !s.PTY && a.InTTY || s.Input == "none" {
+		a.In, a.InTTY = strings.NewReader(""), false
+	} else if file := s.Input; file != "" && file != "all" {
+		f, err := os.Open(file)
+		if err != nil {
+			return workload.Errorf(workload.Invalid, "srun: --input: %w", err).Hint("a file, none or all")
+		}
+		defer f.Close()
+		a.In, a.InTTY = f, false
+	}
+	code, err := jobcmd.Visit(ctx, a, c, s.PTY)
+	if err == nil && code != 0 {
+		return &cli.Exit{Code: code}
+	}
+	return err
+}
+
+// innerStep is the srun that runs a step inside the job.
+func innerStep(a *command.App, s slurm.Step) []string {
+	here, err := os.Getwd()
+	if err != nil {
+		here = "/"
+	}
+	argv := []string{"sh", "-c", fromHere, here, "srun"}
+	if s.PTY {
+		argv = append(argv, "--pty")
+	}
+	s.Own = slices.Concat(ofStep(s.Options), s.Own)
+	s.More = slices.Clone(s.More)
+	for i, m := range s.More {
+		s.More[i].Own = slices.Concat(ofStep(m.Options), m.Own)
+	}
+	return append(argv, s.Inner()...)
+}
+
+func ofStep(options []string) []string {
+	return slices.DeleteFunc(slices.Clone(options), func(option string) bool {
+		name, _, _ := strings.Cut(option, "=")
+		return slices.Contains(ofAllocation, name)
+	})
+}
+
+// ofAllocation are options that mean nothing to a step in a job that is there.
+var ofAllocation = []string{"--partition", "--account", "--qos", "--job-name", "--dependency", "--begin", "--hold", "--constraint", "--mail-type", "--mail-user", "--comment", "--reservation"}
+
+// visitVar tells an srun in a job that its caller is outside, and which umask that has.
+const visitVar = "SLUICE_VISIT"
+
+// interactiveStep is the number that Slurm gives the step of a person's shell.
+const interactiveStep = "4294967290"
+
+// stepHere becomes the program of a step that has one task, in this very place: so it has the
+// terminal, or all of standard input as it comes. It returns only on failure.
+func stepHere(a *command.App, s slurm.Step, box slurm.Container) error {
+	env := map[string]string{}
+	for _, kv := range batch.InContainer(stepEnv(os.Environ(), s.Export), box) {
+		name, v, _ := strings.Cut(kv, "=")
+		env[name] = v
+	}
+	delete(env, visitVar)
+	node := env["SLURMD_NODENAME"]
+	maps.Copy(env, map[string]string{"SLURM_PROCID": "0", "SLURM_LOCALID": "0", "SLURM_GTIDS": "0", "SLURM_NODEID": "0", "SLURM_STEP_ID": interactiveStep, "SLURM_STEPID": interactiveStep,
+		"SLURM_STEP_NUM_TASKS": "1", "SLURM_NTASKS": "1", "SLURM_NPROCS": "1", "SLURM_STEP_NODELIST": node, "SLURM_STEP_NUM_NODES": "1", "SLURM_NNODES": "1",
+		"SLURM_STEP_TASKS_PER_NODE": "1", "SLURM_TASKS_PER_NODE": "1"})
+	if s.Dir != "" {
+		if err := os.Chdir(s.Dir); err != nil {
+			return workload.Errorf(workload.Invalid, "srun: --chdir: %w", err)
+		}
+	}
+	if self, err := os.Executable(); err == nil {
+		s.Argv = batch.Within(self, env, s.Argv)
+	}
+	path, err := exec.LookPath(s.Argv[0])
+	if err != nil && !errors.Is(err, exec.ErrDot) {
+		words, _ := batch.NotStarted(s.Argv[0], err)
+		fmt.Fprintln(a.Err, words)
+		return &cli.Exit{Code: 127}
+	}
+	if mask, err := strconv.ParseUint(umask(a), 8, 9); err == nil {
+		syscall.Umask(int(mask))
+	}
+	var flat []string
+	for name, v := range env { // of an environment the order says nothing
+		flat = append(flat, name+"="+v)
+	}
+	return workload.Errorf(workload.Invalid, "srun: %s: %w", s.Argv[0], syscall.Exec(path, s.Argv, flat))
+}
+
+// alone reports whether a step is one task on this node that needs nothing of srun while it
+// runs: one with a terminal, or one that was asked for from outside.
+func alone(a *command.App, s slurm.Step) bool {
+	if len(s.More)+len(s.Groups) > 0 {
+		return s.PTY && a.InTTY
+	}
+	if s.PTY || a.Env(visitVar) == "" {
+		return s.PTY && a.InTTY
+	}
+	if s.NoGPUs || a.Env(batch.AllocationVar) != "" && a.Env("SLURM_GPUS_PER_TASK") != "" && !s.Overlap { // the keeper shares the GPUs out
+		return false
+	}
+	tasks := cmp.Or(s.Tasks, s.PerNode)
+	if tasks == 0 && s.NodeCount <= 1 && a.Env("SLURM_JOB_NUM_NODES") == "1" && (a.Env("SLURM_NTASKS") == "" || a.Env("SLURM_NTASKS") == "1") {
+		tasks = 1
+	}
+	return tasks == 1 && s.NodeCount <= 1 && s.Output == "" && s.Error == "" && !s.Label && !s.MPI && s.From == 0 && s.GPUs+s.NodeGPUs+s.AllGPUs == 0 &&
+		(len(s.Nodes) == 0 || slices.Equal(s.Nodes, []string{a.Env("SLURMD_NODENAME")}))
+}
+
+// runAttached is an srun outside a job that needs a terminal, or its standard input as it
+// comes: a job that keeps its place, and a step in it.
+func runAttached(ctx context.Context, a *command.App, s slurm.Step) error {
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	id, err := keepPlace(ctx, a, slurm.Srun, s.Name, s.JobOptions())
+	if err != nil {
+		return err
+	}
+	if !s.Quiet {
+		fmt.Fprintf(a.Err, "srun: job %s queued and waiting for resources\n", id)
+	}
+	defer PassSignals(ctx, a, c, id)()
+	end := func() { giveUp(ctx, a, c, id) }
+	j, err := placed(ctx, a, c, id, s.Patience)
+	if err != nil {
+		end()
+		return err
+	}
+	if !s.Quiet {
+		fmt.Fprintf(a.Err, "srun: job %s has been allocated resources\n", j.GetId())
+	}
+	// What the job has been given is the step's, all of it.
+	given := func(o string) bool {
+		name, _, _ := strings.Cut(o, "=")
+		return slices.Contains([]string{"--gpus", "--gres", "--gpus-per-node", "--exclusive", "--nodelist", "--time"}, name) || strings.HasPrefix(name, "--container-")
+	}
+	s.Options, s.More = slices.DeleteFunc(slices.Clone(s.Options), given), slices.Clone(s.More)
+	for i, m := range s.More {
+		s.More[i].Options = slices.DeleteFunc(slices.Clone(m.Options), given)
+	}
+	err = attach(ctx, a, id, s, []string{"bash", "-c", inPlaceOf, "srun"})
+	if coded, ok := errors.AsType[*cli.Exit](err); err != nil && (!ok || coded.Err != nil) || ctx.Err() != nil {
+		end()
+	}
+	return err
+}
+
+// keepPlace submits a job that keeps its place: for a command of srun, or until salloc gives
+// it back.
+func keepPlace(ctx context.Context, a *command.App, tool, name string, options []string) (string, error) {
+	in, err := jobcmd.SlurmInput(a, name, []byte(placeScript), options, nil)
+	if err != nil {
+		return "", err
+	}
+	in.Tool = tool
+	j, err := slurm.Compile(in)
+	if err != nil {
+		return "", err
+	}
+	if j.Array != nil {
+		return "", workload.Errorf(workload.Invalid, "%s: --array: is for sbatch", name)
+	}
+	j.Spec.Run.Env[slurm.VarOutput] = os.DevNull // what is written goes to the caller
+	j.Spec.Run.Env[slurm.VarOutside] = "1"
+	if tool == slurm.Salloc {
+		j.Spec.Run.Env[placeStays] = "1"
+	}
+	ids, err := jobcmd.SubmitSlurm(ctx, a, j)
+	if err != nil {
+		return "", err
+	}
+	return ids[0], nil
+}
+
+// atLeast is how long --immediate waits whatever it says: devices that mine are free a moment
+// after they are wanted.
+const atLeast = 5 * time.Second
+
+// placed waits until a job runs, where patience is given no longer than that.
+func placed(ctx context.Context, a *command.App, c *client.Client, id string, patience time.Duration) (*sluicev1.Job, error) {
+	var at *sluicev1.Job
+	waiting, cancel := ctx, func() {}
+	if patience > 0 {
+		waiting, cancel = context.WithTimeout(ctx, max(patience, atLeast))
+	}
+	defer cancel()
+	err := c.Repeat(waiting, func() error {
+		j, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
+		if err != nil {
+			return err
+		}
+		if n := len(j.GetAttempts()); cli.Gone(j) || n > 0 && j.GetAttempts()[n-1].GetStartedMs() > 0 {
+			at = j
+			return command.ErrEnough
+		}
+		return nil
+	})
+	switch {
+	case at == nil && waiting.Err() != nil && ctx.Err() == nil:
+		return nil, workload.Errorf(workload.Conflict, "Unable to allocate resources: Requested nodes are busy").Hint("without --immediate the job waits for them")
+	case at == nil:
+		return nil, err
+	case cli.Gone(at):
+		return nil, workload.Errorf(workload.Conflict, "job %s has ended before it ran: %s", id, at.GetPhase()).Hint("sluice explain job %s", id)
+	}
+	return at, nil
+}
+
+// inAllocation reports whether the caller's environment is that of an salloc, whose job the
+// steps of srun are for.
+func inAllocation(a *command.App) bool {
+	return a.Env(AllocationVar) != "" && a.Env("SLURM_JOB_ID") != ""
+}
+
+// streams reports whether standard input has to be passed on as it comes: it is a pipe or a
+// file that has something. The first bytes are given back in front of the rest.
+func streams(a *command.App, file string) (bool, error) {
+	switch file {
+	case "none", "/dev/null":
+		return false, nil
+	case "", "all":
+	default:
+		return true, nil
+	}
+	info, err := os.Stdin.Stat()
+	if err != nil || info.Mode()&os.ModeCharDevice != 0 || a.In != io.Reader(os.Stdin) {
+		return false, nil
+	}
+	if !readable(os.Stdin, inputPatience) {
+		fmt.Fprintf(a.Err, "srun: warning: standard input is open and gave nothing for %d s: the program gets none (srun ... < /dev/null says so at once)\n", int(inputPatience.Seconds()))
+		return false, nil
+	}
+	first := make([]byte, 1)
+	if n, err := os.Stdin.Read(first); n == 0 {
+		return false, ignoreEOF(err)
+	}
+	a.In = io.MultiReader(strings.NewReader(string(first)), os.Stdin)
+	return true, nil
+}
+
+func ignoreEOF(err error) error {
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
+}

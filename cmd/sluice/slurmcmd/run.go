@@ -1,0 +1,298 @@
+package slurmcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/sluice-project/sluice/agent/batch"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/slurmtools"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/slurm"
+)
+
+// srun runs a step on the job's own allocation when it is called inside a job.
+// Elsewhere it runs one in the job that it is given, or submits a job of that one
+// step, and ends with its exit code.
+func srun(ctx context.Context, a *command.App, args []string) error {
+	inside := batch.Inside(a.Env)
+	s, err := slurm.ParseStep(append(stepDefaults(a), args...))
+	if errors.Is(err, slurm.ErrAsksMPI) {
+		fmt.Fprint(a.Err, "MPI plugin types are...\n\tnone\n\tpmi2\n")
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if err := s.ReadPrograms(os.ReadFile); err != nil { // from here, as the nodes may not see the file
+		return err
+	}
+	if file := a.Env("SLURM_HOSTFILE"); file != "" && len(s.Nodes) == 0 {
+		if err := s.OnHosts(os.ReadFile(file)); err != nil {
+			return err
+		}
+	}
+	if s.Job != "" && (!inside || s.Job != a.Env("SLURM_JOB_ID") && s.Job != a.Env("SLURM_ARRAY_JOB_ID")+"_"+a.Env("SLURM_ARRAY_TASK_ID")) {
+		return stepIn(ctx, a, s)
+	}
+	if !inside {
+		return runOutside(ctx, a, s)
+	}
+	for i, one := range s.Programs() {
+		if len(one.Plain) > 0 {
+			fmt.Fprintf(a.Err, "srun: warning: %s: no container is started, the program runs on the node itself\n", strings.Join(one.Plain, ", "))
+		}
+		for _, note := range one.Notes {
+			fmt.Fprintf(a.Err, "srun: warning: %s\n", note)
+		}
+		if err := expandStep(a, &one, i); err != nil {
+			return err
+		}
+		if i == 0 {
+			s = one
+			continue
+		}
+		if err := ofWhole(one); err != nil {
+			return err
+		}
+		s.More[i-1] = one
+	}
+	if s.PTY && (len(s.More) > 0 || len(s.Groups) > 0 && !slices.Equal(s.Groups, []int{0})) {
+		return workload.Errorf(workload.Invalid, "srun: --pty: a terminal is for one program, in the first part of a job").Hint("sluice job exec --node NODE JOB opens one elsewhere")
+	}
+	here, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	box, err := stepContainer(ctx, a, s, here)
+	if err != nil {
+		return err
+	}
+	if box.Image != "" && s.MPI {
+		fmt.Fprintln(a.Err, "srun: warning: --mpi: ranks in a container are given no PMI; its own mpirun starts them")
+		s.MPI = false
+	}
+	if alone(a, s) {
+		return stepHere(a, s, box)
+	}
+	l := batch.NewLaunch(s, a.Env)
+	if l.Input, l.Rest, err = stepInput(s.Input); err != nil {
+		return err
+	}
+	l.Open, l.Umask = l.Rest != nil, umask(a)
+	if a.Env(visitVar) == "" {
+		l.Ulimits = batch.CallersUlimits()
+	}
+	files := make([]*stepFiles, 1+len(s.More))
+	for i, one := range s.Programs() {
+		if i > 0 { // as under Slurm a program takes over what the one before it was told
+			before := files[i-1].step
+			one.Export, one.Dir, one.Output, one.Error = cmp.Or(one.Export, before.Export), cmp.Or(one.Dir, before.Dir), cmp.Or(one.Output, before.Output), cmp.Or(one.Error, before.Error)
+		}
+		files[i] = stepOutputs(a, one, here)
+		files[i].open = files[0].open // two programs may write to one file
+		defer files[i].close()
+	}
+	l.Of(func(one *batch.Launch) {
+		step := files[one.Section].step
+		one.Env = batch.InContainer(stepEnv(os.Environ(), step.Export), box)
+		if one.Dir = cmp.Or(step.Dir, here); !filepath.IsAbs(one.Dir) {
+			one.Dir = filepath.Join(here, one.Dir)
+		}
+		one.Input, one.Open, one.Umask, one.Ulimits = l.Input, l.Open, l.Umask, l.Ulimits
+	})
+	to := func(from batch.Source) io.Writer { return files[from.Section].to(from) }
+	kill := make(chan os.Signal, 8)
+	signal.Notify(kill, syscall.SIGINT, syscall.SIGTERM, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGHUP)
+	defer signal.Stop(kill)
+	code, err := batch.Step(a.Env, l, s.Label, to, a.Err, kill)
+	if err != nil {
+		return workload.Errorf(workload.Unavailable, "srun: %w", err)
+	}
+	if code != 0 {
+		return &cli.Exit{Code: code}
+	}
+	return nil
+}
+
+// umask is that of who calls srun, who may be outside the job.
+func umask(a *command.App) string {
+	if mask := a.Env(visitVar); mask != "1" && mask != "" { // an older srun says 1
+		return mask
+	}
+	return slurmtools.Umask()
+}
+
+// stepDefaults are the options that the environment gives a step.
+func stepDefaults(a *command.App) (args []string) {
+	for _, name := range slices.Sorted(maps.Keys(slurm.StepEnv)) {
+		if v := a.Env(name); v != "" {
+			args = append(args, "--"+slurm.StepEnv[name]+"="+v)
+		}
+	}
+	return args
+}
+
+// stepEnv applies --export of srun: ALL is the default, NONE leaves what Slurm
+// and the job's keeper set.
+func stepEnv(env []string, export string) []string {
+	if export == "" {
+		return env
+	}
+	var out, more []string
+	all, named := false, map[string]bool{}
+	for _, item := range slurm.Exports(export) {
+		switch {
+		case item == "ALL":
+			all = true
+		case strings.Contains(item, "="):
+			more = append(more, item)
+		default:
+			named[item] = true
+		}
+	}
+	for _, kv := range env {
+		name, _, _ := strings.Cut(kv, "=")
+		if all || named[name] || strings.HasPrefix(name, "SLURM") || strings.HasPrefix(name, "SLUICE_") || strings.HasPrefix(name, "MASTER_") ||
+			name == "PATH" || name == "HOME" || name == "CUDA_DEVICE_ORDER" {
+			out = append(out, kv)
+		}
+	}
+	return append(out, more...)
+}
+
+// ofWhole refuses what only all programs of a step can have together.
+func ofWhole(s slurm.Step) error {
+	for option, given := range map[string]bool{"input": s.Input != "", "container-image": len(s.Container) > 0, "pty": s.PTY, "jobid": s.Job != ""} { // at most one is usual
+		if given {
+			return workload.Errorf(workload.Invalid, "srun: --%s: is for the whole step: write it in front of the first colon", option)
+		}
+	}
+	return nil
+}
+
+// expandStep puts the nodes of --relative in their place. The part is that of the job which the step is for unless it says another.
+func expandStep(a *command.App, s *slurm.Step, part int) error {
+	if s.From > 0 {
+		if len(s.Groups) > 0 {
+			part = s.Groups[0]
+		}
+		nodes, err := slurm.Expand(cmp.Or(a.Env("SLURM_JOB_NODELIST"+slurm.OfPart+strconv.Itoa(part)), a.Env("SLURM_JOB_NODELIST")))
+		n := max(s.NodeCount, 1)
+		if err != nil || s.From+n > len(nodes) {
+			return workload.Errorf(workload.Invalid, "srun: --relative: the job has %d nodes, not %d behind the first %d", len(nodes), n, s.From)
+		}
+		s.Nodes = nodes[s.From : s.From+n]
+	}
+	return nil
+}
+
+// stepInput is what every task of a step reads: a file, or what srun itself was given. What
+// has not come yet comes from rest while the step runs.
+func stepInput(file string) (data []byte, rest io.Reader, err error) {
+	in := os.Stdin
+	switch file {
+	case "none", "/dev/null":
+		return nil, nil, nil
+	case "", "all":
+		info, err := in.Stat()
+		if err != nil || info.Mode()&os.ModeCharDevice != 0 {
+			return nil, nil, nil
+		}
+	default:
+		if in, err = os.Open(file); err != nil {
+			return nil, nil, workload.Errorf(workload.Invalid, "srun: --input: %w", err).Hint("a file, none or all")
+		}
+		defer in.Close() // a file is always read to its end
+	}
+	return readReady(in)
+}
+
+// readReady reads a file as far as that can be done without waiting for its writer.
+func readReady(in *os.File) (data []byte, rest io.Reader, err error) {
+	buf := make([]byte, 64<<10)
+	for readable(in, atOnce) {
+		n, err := in.Read(buf)
+		data = append(data, buf[:n]...)
+		switch {
+		case errors.Is(err, io.EOF):
+			return data, nil, nil
+		case err == nil && len(data) > batch.MaxInput:
+			err = fmt.Errorf("is longer than %d MiB", batch.MaxInput>>20)
+		}
+		if err != nil {
+			return nil, nil, workload.Errorf(workload.Invalid, "srun: standard input %w", err).Hint("let the program read its file")
+		}
+	}
+	return data, in, nil
+}
+
+// atOnce is how long the writer of a pipe may take for its next words, that they still
+// begin the step.
+const atOnce = 20 * time.Millisecond
+
+// stepFiles are the files of --output and --error, one for each name that their
+// patterns come to.
+type stepFiles struct {
+	a     *command.App
+	step  slurm.Step
+	dir   string
+	names slurm.Names
+	open  map[string]io.Writer
+	files []*os.File
+}
+
+func stepOutputs(a *command.App, s slurm.Step, dir string) *stepFiles {
+	s.Append = s.Append || strings.HasPrefix(a.Env("SLURM_OPEN_MODE"), "a")
+	return &stepFiles{a: a, step: s, dir: dir, open: map[string]io.Writer{}, names: slurm.Names{Job: a.Env("SLURM_JOB_ID"), Name: a.Env("SLURM_JOB_NAME"),
+		User: a.Env("SLURM_JOB_USER"), ArrayJob: a.Env("SLURM_ARRAY_JOB_ID"), ArrayTask: a.Env("SLURM_ARRAY_TASK_ID")}}
+}
+
+// to is where the output of a task goes. A file that cannot be written is told
+// once, and srun's own output takes its place: no work is lost for a log.
+func (f *stepFiles) to(from batch.Source) io.Writer {
+	own, pattern := f.a.Out, f.step.Output
+	if from.Stream == 2 {
+		own, pattern = f.a.Err, cmp.Or(f.step.Error, f.step.Output)
+	}
+	switch task, err := strconv.Atoi(pattern); {
+	case pattern == "", strings.EqualFold(pattern, "all"), err == nil && task == from.Task:
+		return own
+	case err == nil, strings.EqualFold(pattern, "none"): // a number names the only task that is heard
+		return io.Discard
+	}
+	n := f.names
+	n.Node, n.NodeRank, n.Task, n.Step = from.Node, strconv.Itoa(from.NodeID), strconv.Itoa(from.Task), strconv.Itoa(from.Step)
+	name := n.File(pattern, f.dir)
+	if w, ok := f.open[name]; ok {
+		return w
+	}
+	file, err := batch.OpenOutput(name, f.step.Append)
+	if err != nil {
+		fmt.Fprintf(f.a.Err, "srun: error: %v\n", err)
+		f.open[name] = own
+		return own
+	}
+	f.files = append(f.files, file)
+	f.open[name] = file
+	return file
+}
+
+func (f *stepFiles) close() {
+	for _, file := range f.files {
+		file.Close()
+	}
+}

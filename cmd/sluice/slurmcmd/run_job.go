@@ -1,0 +1,144 @@
+package slurmcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/jobcmd"
+	"github.com/sluice-project/sluice/cmd/sluice/slurmtools"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload/slurm"
+)
+
+// inputPatience is how long a pipe may keep srun waiting for its first byte. Those of ssh
+// and of many programs stay open and never give one.
+const inputPatience = 3 * time.Second
+
+// jobScript runs the step of an srun that is a job and reads nothing.
+const jobScript = "#!/bin/sh\nexec srun --quiet \"$@\"\n"
+
+// readable waits until a file has something to read or has ended.
+func readable(f *os.File, patience time.Duration) bool {
+	for end := time.Now().Add(patience); ; {
+		left := time.Until(end)
+		n, err := unix.Poll([]unix.PollFd{{Fd: int32(f.Fd()), Events: unix.POLLIN}}, int(max(left, 0).Milliseconds()))
+		if n > 0 || err != nil && !errors.Is(err, unix.EINTR) {
+			return true
+		}
+		if left <= 0 {
+			return false
+		}
+	}
+}
+
+// runOutside is srun outside a job. What needs a terminal or reads standard input is run
+// from here, in a job that waits for it. All else is a job of its own, which goes on while a
+// server is away and whose output stays to be read.
+func runOutside(ctx context.Context, a *command.App, s slurm.Step) error {
+	if inAllocation(a) {
+		s.Job = a.Env("SLURM_JOB_ID")
+		return stepIn(ctx, a, s)
+	}
+	reads, err := streams(a, s.Input)
+	if err != nil {
+		return err
+	}
+	if (s.PTY || reads) && !s.TestOnly {
+		return runAttached(ctx, a, s)
+	}
+	return runJob(ctx, a, s)
+}
+
+// runJob submits a job of one step.
+func runJob(ctx context.Context, a *command.App, s slurm.Step) error {
+	options := s.JobOptions()
+	if s.TestOnly {
+		options = append([]string{"--test-only"}, options...)
+	}
+	in, err := jobcmd.SlurmInput(a, s.Name, []byte(jobScript), options, s.Inner())
+	if err != nil {
+		return err
+	}
+	in.Tool = slurm.Srun
+	j, err := slurm.Compile(in)
+	if err != nil {
+		return err
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	if j.Spec.Run.Env[slurm.VarOutput] == "" {
+		j.Spec.Run.Env[slurm.VarOutput] = os.DevNull // what it prints is shown here
+	}
+	j.Spec.Run.Env[slurm.VarOutside] = "1"
+	if s.TestOnly {
+		return slurmtools.Test(ctx, jobcmd.World(a), j)
+	}
+	ids, err := jobcmd.SubmitSlurm(ctx, a, j)
+	if err != nil {
+		return err
+	}
+	if !s.Quiet {
+		fmt.Fprintf(a.Err, "srun: job %s queued and waiting for resources\n", ids[0])
+	}
+	defer PassSignals(ctx, a, c, ids[0])()
+	if s.Patience > 0 {
+		if _, err := placed(ctx, a, c, ids[0], s.Patience); err != nil && ctx.Err() == nil {
+			giveUp(ctx, a, c, ids[0])
+			return err
+		}
+	}
+	var ended *sluicev1.Job
+	if err = followLogs(ctx, a, c, ids[0]); err == nil {
+		ended, err = cli.Await(ctx, c, ids[0])
+	}
+	switch {
+	case err == nil && cli.JobExitCode(ended) != 0:
+		return &cli.Exit{Code: cli.JobExitCode(ended)}
+	case err == nil || ctx.Err() == nil:
+		return err
+	}
+	giveUp(ctx, a, c, ids[0]) // Ctrl-C at an srun ends its job
+	return ctx.Err()
+}
+
+// giveUp cancels the job of a caller who waits no longer.
+func giveUp(ctx context.Context, a *command.App, c *client.Client, id string) {
+	c.CancelJob(context.WithoutCancel(ctx), &sluicev1.CancelJobRequest{Id: id})
+}
+
+// followLogs waits until a job has been started and shows what it writes until
+// it ends. A job that ends before has written nothing.
+func followLogs(ctx context.Context, a *command.App, c *client.Client, id string) error {
+	started := false
+	err := c.Repeat(ctx, func() error {
+		j, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
+		if err != nil {
+			return err
+		}
+		if n := len(j.GetAttempts()); n > 0 && j.GetAttempts()[n-1].GetStartedMs() > 0 {
+			started = true
+			return command.ErrEnough
+		}
+		if cli.Gone(j) {
+			return command.ErrEnough
+		}
+		return nil
+	})
+	if !errors.Is(err, command.ErrEnough) || !started {
+		if errors.Is(err, command.ErrEnough) {
+			err = nil
+		}
+		return err
+	}
+	return jobcmd.Logs(ctx, a, &sluicev1.JobLogsRequest{Id: id, Follow: true})
+}

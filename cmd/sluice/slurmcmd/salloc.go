@@ -1,0 +1,169 @@
+package slurmcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/jobcmd"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/slurm"
+)
+
+// AllocationVar marks the environment of an salloc.
+const AllocationVar = "SLUICE_ALLOCATION"
+
+// salloc waits for an allocation, runs a command on this machine whose steps of srun run in
+// it, and gives it back.
+func salloc(ctx context.Context, a *command.App, args []string) error {
+	var keep bool
+	args = slices.DeleteFunc(slices.Clone(args), func(arg string) bool {
+		keep = keep || arg == "--no-shell"
+		kill := arg == "-K" || strings.HasPrefix(arg, "--kill-command")
+		if kill {
+			fmt.Fprintf(a.Err, "salloc: warning: %s: the command is not ended with its allocation\n", arg)
+		}
+		return kill || arg == "--no-shell" || arg == "--bell" || arg == "--no-bell"
+	})
+	shell := []string{"--", cmp.Or(a.Env("SHELL"), "/bin/sh")}
+	s, err := slurm.ParseStep(append(args, shell...))
+	if err != nil {
+		return salloced(err)
+	}
+	if n := len(s.Argv) - len(shell); n > 0 { // the command line had a command, and ours is behind it
+		s.Argv = s.Argv[:n]
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	id, err := keepPlace(ctx, a, slurm.Salloc, "interactive", s.JobOptions())
+	if err != nil {
+		return err
+	}
+	say := func(format string, args ...any) {
+		if !s.Quiet {
+			fmt.Fprintf(a.Err, "salloc: "+format+"\n", args...)
+		}
+	}
+	say("Pending job allocation %s", id)
+	say("job %s queued and waiting for resources", id)
+	j, err := placed(ctx, a, c, id, s.Patience)
+	if err != nil {
+		giveUp(ctx, a, c, id)
+		say("Job allocation %s has been revoked.", id)
+		return err
+	}
+	say("job %s has been allocated resources", id)
+	say("Granted job allocation %s", id)
+	if keep {
+		return nil
+	}
+	defer func() {
+		say("Relinquishing job allocation %s", id)
+		relinquish(context.WithoutCancel(ctx), a, c, id)
+	}()
+	return inShell(a, s.Argv, allocation(j))
+}
+
+// salloced puts the tool's name into what is said of the options that it shares with srun.
+func salloced(err error) error {
+	if e, ok := errors.AsType[*workload.Error](err); ok {
+		e.Text = strings.Replace(e.Text, "srun: ", "salloc: ", 1)
+	}
+	return err
+}
+
+// relinquish ends an allocation well, or else by force.
+func relinquish(ctx context.Context, a *command.App, c *client.Client, id string) {
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	quiet := *a
+	quiet.In, quiet.InTTY = strings.NewReader(""), false
+	code, err := jobcmd.Visit(ctx, &quiet, &sluicev1.JobCommand{Id: id, Argv: []string{"sh", "-c", `echo 0 > "$SLURM_TMPDIR/place"`}}, false)
+	if err != nil || code != 0 {
+		c.CancelJob(ctx, &sluicev1.CancelJobRequest{Id: id})
+	}
+}
+
+// allocation is what the environment of an salloc tells of its job.
+func allocation(j *sluicev1.Job) []string {
+	var nodes []string
+	gpus := map[string]int{}
+	for _, d := range j.GetAttempts()[len(j.GetAttempts())-1].GetDevices() {
+		node := string(workload.DeviceID(d).Node())
+		if gpus[node]++; gpus[node] == 1 {
+			nodes = append(nodes, node)
+		}
+	}
+	vars := map[string]string{"SLURM_CLUSTER_NAME": "sluice", "SLURM_JOB_PARTITION": "sluice"}
+	spec, err := config.ParseJob("job", []byte(j.GetSpecYaml()))
+	for name, v := range spec.Run.Env { // of an environment the order says nothing
+		if strings.HasPrefix(name, "SLURM_") {
+			vars[name] = v
+		}
+	}
+	maps.Copy(vars, slurm.NodeVars(nodes))
+	if err == nil {
+		if parts, err := slurm.Parts(spec.Run.Env[slurm.VarParts], len(nodes), spec.Gang.PerNode); err == nil && len(parts) > 0 {
+			maps.Copy(vars, slurm.PartNodes(parts, j.GetId(), nodes))
+		}
+	}
+	vars["SLURM_JOB_ID"], vars["SLURM_JOBID"] = j.GetId(), j.GetId()
+	env := []string{AllocationVar + "=" + j.GetId()}
+	for name, v := range vars {
+		env = append(env, name+"="+v) // of an environment the order says nothing
+	}
+	return env
+}
+
+// inShell runs a command on this machine, with its terminal, to its end. Ctrl-C is for the
+// command; a hang-up ends it, and the allocation is still given back.
+func inShell(a *command.App, argv, env []string) error {
+	ignored := make(chan os.Signal, 4)
+	signal.Notify(ignored, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGTERM, syscall.SIGHUP)
+	defer signal.Stop(ignored)
+	cmd := exec.Command(argv[0], argv[1:]...)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = a.In, a.Out, a.Err
+	cmd.Env = append(os.Environ(), env...)
+	if err := cmd.Start(); err != nil {
+		return workload.Errorf(workload.Invalid, "Unable to exec command %q: %w", argv[0], err)
+	}
+	ended := make(chan struct{})
+	defer close(ended)
+	go func() {
+		for {
+			select {
+			case s := <-ignored:
+				if s == syscall.SIGTERM || s == syscall.SIGHUP {
+					cmd.Process.Signal(s)
+				}
+			case <-ended:
+				return
+			}
+		}
+	}()
+	err := cmd.Wait()
+	if s := cmd.ProcessState; s != nil && !s.Success() {
+		code := s.ExitCode()
+		if ws, ok := s.Sys().(syscall.WaitStatus); ok && ws.Signaled() {
+			code = 128 + int(ws.Signal())
+		}
+		return &cli.Exit{Code: code}
+	}
+	return err
+}

@@ -1,0 +1,69 @@
+// Package slurmcmd implements `sluice slurm`, and those of Slurm's tools that need the whole
+// program.
+package slurmcmd
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/jobcmd"
+	"github.com/sluice-project/sluice/cmd/sluice/slurmtools"
+	"github.com/sluice-project/sluice/workload/slurm"
+)
+
+// interactiveTools are those of Slurm's commands that need more than package slurmtools has.
+// The others are there, where they start quickly.
+var interactiveTools = map[string]func(context.Context, *command.App, []string) error{"srun": srun, "salloc": salloc}
+
+// SlurmTool is the tool as which this program was called, or "".
+func SlurmTool(argv0 string) string {
+	if name := filepath.Base(argv0); slurmtools.Has(name) || interactiveTools[name] != nil || SlurmMissing[name] != nil {
+		return name
+	}
+	return ""
+}
+
+func Command(a *command.App) *cobra.Command {
+	cmd := command.Noun("slurm", "Slurm's commands: "+strings.Join(slurm.Tools, ", "))
+	cmd.Long = "Slurm's commands, for scripts and habits: sluice slurm sbatch job.sh. A symbolic\n" +
+		"link of the command's name to this program does the same. Servers are found by\n" +
+		"SLUICE_ADDR, SLUICE_CACERT and SLUICE_TOKEN or the context file."
+	for _, name := range slurm.Tools {
+		cmd.AddCommand(&cobra.Command{Use: name, Short: "As Slurm's " + name, DisableFlagParsing: true,
+			RunE: func(cmd *cobra.Command, args []string) error { return Slurm(cmd.Context(), a, name, args) }})
+	}
+	cmd.AddCommand(&cobra.Command{Use: "image IMAGE", Hidden: true, Args: command.Arguments("IMAGE"), RunE: func(cmd *cobra.Command, args []string) error { // for sluice-slurm
+		pinned, err := jobcmd.PinContainer(cmd.Context(), a, args[0])
+		if err == nil {
+			fmt.Fprintln(a.Out, pinned)
+		}
+		return err
+	}})
+	for _, name := range slices.Sorted(maps.Keys(SlurmMissing)) {
+		cmd.AddCommand(&cobra.Command{Use: name, Hidden: true, DisableFlagParsing: true,
+			RunE: func(cmd *cobra.Command, args []string) error { return SlurmMissing[name](cmd.Context(), a, args) }})
+	}
+	return cmd
+}
+
+// Slurm runs one tool.
+func Slurm(ctx context.Context, a *command.App, name string, args []string) error {
+	a.Remote.Timeout = cli.DefaultTimeout
+	a.View.Format, a.View.Color = "table", "auto"
+	w := jobcmd.World(a)
+	if run := interactiveTools[name]; run != nil {
+		w.Other = func(ctx context.Context, args []string) error { return run(ctx, a, args) }
+	}
+	if code := slurmtools.Run(ctx, w, name, args); code != 0 {
+		return &cli.Exit{Code: code}
+	}
+	return nil
+}

@@ -1,0 +1,30 @@
+package statuscmd
+
+import (
+	"time"
+
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// addFailure says what keeps a device from mining, before anything else is said of it.
+func addFailure(a *command.App, l *output.Lines, f *sluicev1.MiningFailure) {
+	if f == nil {
+		return
+	}
+	l.Add("failed", "%s  %s", f.GetText(), f.GetCode())
+	now := time.Now().UnixMilli()
+	switch wait := f.GetNextMs() - now; {
+	case f.GetAgainMs() != 0:
+		l.Add("again", "runs since %s (%s)", a.Clock(f.GetAgainMs(), now), display.Span(max(now-f.GetAgainMs(), 0)))
+	case f.GetNextMs() == 0:
+		l.Add("again", "once a plan has it mine")
+	case wait > 0:
+		l.Add("again", "at %s (in %s)", a.Clock(f.GetNextMs(), now), display.Span(wait))
+	default:
+		l.Add("again", "at any moment")
+	}
+	l.Add("do", "%s", f.GetNext())
+}

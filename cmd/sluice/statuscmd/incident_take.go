@@ -1,0 +1,66 @@
+package statuscmd
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+)
+
+func incidentTake(a *command.App) *cobra.Command {
+	var note string
+	cmd := &cobra.Command{
+		Use:   "take KEY",
+		Short: "Become the owner of an incident",
+		Long: "Become the owner of an incident. Everybody sees your name until the incident ends\n" +
+			"or you drop it. You cannot take another person's incident. Taking your own again\n" +
+			"changes the note.",
+		Example: "  sluice incident take crash-loop/n07/xmrig --note \"new arguments at noon\"",
+		Args:    command.Arguments("KEY"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return ownIncident(cmd.Context(), a, func(ctx context.Context, c *client.Client) (*sluicev1.Incident, error) {
+				return c.TakeIncident(ctx, &sluicev1.TakeIncidentRequest{Key: args[0], Note: note})
+			})
+		},
+	}
+	cmd.Flags().StringVar(&note, "note", "", "note for your colleagues")
+	return cmd
+}
+
+func incidentDrop(a *command.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "drop KEY",
+		Short: "Remove the owner of an incident",
+		Args:  command.Arguments("KEY"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return ownIncident(cmd.Context(), a, func(ctx context.Context, c *client.Client) (*sluicev1.Incident, error) {
+				return c.DropIncident(ctx, &sluicev1.DropIncidentRequest{Key: args[0]})
+			})
+		},
+	}
+}
+
+// ownIncident changes who sees to an incident, and says who does.
+func ownIncident(ctx context.Context, a *command.App, change func(context.Context, *client.Client) (*sluicev1.Incident, error)) error {
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	i, err := change(ctx, c)
+	if err != nil {
+		return err
+	}
+	return output.ShowOne(&a.Printer, i, (*sluicev1.Incident).GetKey, func(i *sluicev1.Incident) {
+		who := i.GetOwner()
+		if who == "" {
+			who = "nobody"
+		}
+		fmt.Fprintf(a.Out, "%s sees to %s: %s\n", cli.Clean(who), cli.Clean(i.GetKey()), cli.Clean(i.GetText()))
+	})
+}

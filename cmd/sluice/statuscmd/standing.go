@@ -1,0 +1,40 @@
+package statuscmd
+
+import (
+	"fmt"
+
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/sitecmd"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// addStanding shows what a site owes for its highest draw, has left of its quota, has to draw and earns from the grid.
+func addStanding(a *command.App, l *output.Lines, site *sluicev1.SiteStatus, cur string) {
+	if p := site.GetHighest(); p != nil {
+		l.Add("highest", "%s  %s so far, which costs %s %s; above it a kWh costs %s more until %s", site.GetName(), display.Watts(p.GetWatts()),
+			workload.Decimal(p.GetCost(), 2), cur, display.PerKWh(p.GetAboveMicroPerKwh(), cur), a.At(p.GetUntilMs()))
+	}
+	for _, p := range site.GetPromises() {
+		next := ""
+		if p.GetFromMs() != 0 {
+			next = fmt.Sprintf("; from %s to %s", a.At(p.GetFromMs()), a.At(p.GetUntilMs()))
+		}
+		l.Add("promised", "%s  %s less when called (%s), for %s%s", site.GetName(), display.Watts(p.GetWatts()), p.GetCalendar(), display.PerHour(p.GetEarnsMicroPerHour(), cur), next)
+	}
+	if pay := site.GetGridMicroPerHour(); pay > 0 {
+		l.Add("grid", "%s  pays %s, which is part of the revenue", site.GetName(), display.PerHour(pay, cur))
+	}
+	for _, f := range site.GetFloors() {
+		kept := "kept"
+		if f.GetNowW() < f.GetLeastW() {
+			kept = "NOT kept"
+		}
+		l.Add("floor", "%s  %s of at least %s (%s): %s", sitecmd.Place{Site: site.GetName(), Hall: f.GetHall()}, display.Watts(f.GetNowW()), display.Watts(f.GetLeastW()), f.GetCalendar(), kept)
+	}
+	if q := site.GetQuota(); q != nil {
+		l.Add("quota", "%s", sitecmd.QuotaWords(a, q, cur))
+	}
+}

@@ -1,0 +1,55 @@
+package doctor
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// backupOld is how old the newest backup may be where nobody said how often one is taken.
+const backupOld = 48 * time.Hour
+
+// backups judges the newest backup of all servers, and why the next one fails.
+func (c Checkup) backups(m *sluicev1.GetMembersResponse, now time.Time) {
+	var newest, every int64
+	var to string
+	told := false // older servers, and demos, say nothing
+	for _, s := range m.GetMembers() {
+		b := s.GetBackups()
+		if b == nil {
+			continue
+		}
+		told = true
+		newest = max(newest, b.GetNewestMs())
+		if b.GetTo() != "" {
+			to, every = b.GetTo(), b.GetEveryMs()
+		}
+		if b.GetTrouble() != "" {
+			text, next, _ := strings.Cut(b.GetTrouble(), "; next: ")
+			c.Warn("backups", cmp.Or(next, "check "+b.GetTo()), "%s has failed to take one for %s: %s", s.GetId(), display.Span(now.UnixMilli()-b.GetTroubleSinceMs()), text)
+			return
+		}
+	}
+	old := backupOld
+	if every > 0 {
+		old = 2 * time.Duration(every) * time.Millisecond
+	}
+	age := now.Sub(time.UnixMilli(newest))
+	const take = "sluice cluster snapshot save FILE; --backup-to has the servers take them: docs/operations.md#backups"
+	switch {
+	case !told:
+	case newest == 0 && to == "":
+		c.Warn("backups", take, "none was taken yet")
+	case newest == 0:
+		c.OK("backups", "the first goes to %s", to)
+	case age > old:
+		c.Warn("backups", take, "the newest is %s old", display.Span(age.Milliseconds()))
+	case to == "":
+		c.OK("backups", "the newest is %s old; no automatic backups are set up", display.Span(age.Milliseconds()))
+	default:
+		c.OK("backups", "the newest is %s old; they go to %s", display.Span(age.Milliseconds()), to)
+	}
+}

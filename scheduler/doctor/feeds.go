@@ -1,0 +1,47 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func (c Checkup) quotes(st *sluicev1.Status) {
+	var stale []string
+	for _, q := range st.GetQuotes() {
+		if q.GetStale() {
+			stale = append(stale, q.GetFeed()+" ("+display.Span(q.GetAgeMs())+" old)")
+		}
+	}
+	for _, f := range SharedFaults(st.GetFeedsFailing()) {
+		c.Warn("feeds", cmp.Or(f[0].GetNext(), "sluice feed check "+f[0].GetFeed()), "%s", FaultWords(f...))
+	}
+	if len(stale) > 0 {
+		c.Warn("feeds", "check their sources; a coin is mined by its last figures only for Cluster.priceHold", "stale: %s", strings.Join(stale, ", "))
+	} else if len(st.GetFeedsFailing()) == 0 {
+		c.OK("feeds", "%d read, none stale", len(st.GetQuotes()))
+	}
+	for _, s := range st.GetSites() {
+		if assumed := s.GetEnergyAssumedMicroPerKwh(); !s.GetEnergyKnown() && assumed > 0 {
+			c.Warn("energy at "+s.GetName(), "check the feed of its tariff; its hours are priced when the price comes", "price not known: work starts only if it pays at %s, the highest price of the last day",
+				display.PerKWh(assumed, st.GetCurrency()))
+		}
+	}
+}
+
+// SharedFaults groups the feeds that fail alike, as all feeds of one public source do.
+func SharedFaults(faults []*sluicev1.FeedFault) [][]*sluicev1.FeedFault {
+	return display.GroupBy(faults, (*sluicev1.FeedFault).GetText)
+}
+
+// FaultWords say why feeds that fail alike cannot be read, and for how long.
+func FaultWords(alike ...*sluicev1.FeedFault) string {
+	f, names := alike[0], alike[0].GetFeed()
+	if len(alike) > 1 {
+		names += " and " + display.Count(int64(len(alike)-1), "other feed")
+	}
+	return fmt.Sprintf("%s cannot be read for %s: %s", names, display.Span(f.GetAgeMs()), display.FirstLine(f.GetText()))
+}

@@ -1,0 +1,57 @@
+package doctor
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// mining warns of devices that do not mine as they are ordered to. One failure may be a
+// pool's or a cable's, and the next try mends it. Devices with the same cause share a
+// line: a wrong flag stops a whole fleet.
+func (c Checkup) mining(gpus []*sluicev1.Gpu) {
+	type cause struct{ text, next string }
+	var order []cause
+	devices := map[cause][]string{}
+	for _, g := range gpus {
+		f := g.GetFailure()
+		if f == nil || f.GetInARow() < 2 && f.GetCode() != string(workload.CodeLoginRefused) && f.GetCode() != string(workload.CodeOrderRefused) {
+			continue
+		}
+		k := cause{causeWords(f), f.GetNext()}
+		if devices[k] == nil {
+			order = append(order, k)
+		}
+		devices[k] = append(devices[k], g.GetId())
+	}
+	const few = 5
+	for i, k := range order {
+		if i == few {
+			c.Warn("devices", "sluice gpu list", "fails for %d more causes", len(order)-few)
+			break
+		}
+		c.Warn("devices", k.next, "%s: %s", display.Some(devices[k]), k.text)
+	}
+}
+
+// causeWords are those of a failure that devices have in common: how often it was and how
+// long each ran is not.
+func causeWords(f *sluicev1.MiningFailure) string {
+	words := []string{f.GetCode()}
+	if f.GetMiner() != "" {
+		words = append(words, "miner "+f.GetMiner())
+	}
+	switch {
+	case f.GetSignal() != "":
+		words = append(words, "killed by "+f.GetSignal())
+	case f.GetCode() != string(workload.CodeStartFailed):
+		words = append(words, "exit code "+strconv.Itoa(int(f.GetExitCode())))
+	}
+	if f.GetSaid() != "" {
+		words = append(words, f.GetSaid())
+	}
+	return strings.Join(words, ", ")
+}

@@ -1,0 +1,74 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/planner"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func (c Checkup) policyStore(st *sluicev1.Status) {
+	age := time.Duration(st.GetConfigAgeMs()) * time.Millisecond
+	switch state := st.GetConfigState(); {
+	case state == "followed by the leader":
+		c.Warn("policy store", "sluice doctor again when a server leads", "the server that answered does not follow it")
+	case strings.HasPrefix(state, "ok") && state != "ok":
+		c.Warn("policy store", "sluice policy get shows which; apply it again", "%s", state)
+	case state != "ok":
+		text, next, told := strings.Cut(state, "; next: ")
+		if !told {
+			next = "check etcd; until then the last good policy stays in force"
+		}
+		c.Fail("policy store", next, "%s", text)
+	case age > policyOldWarn:
+		c.Warn("policy store", "check etcd", "revision %d, read %s ago", st.GetConfigRevision(), display.Span(age.Milliseconds()))
+	default:
+		c.OK("policy store", "revision %d, read %s ago", st.GetConfigRevision(), display.Span(age.Milliseconds()))
+	}
+}
+
+// documents names what is stored though this version does not act on it.
+func (c Checkup) documents(docs *sluicev1.ListPoliciesResponse) {
+	var idle []string
+	var all []config.Document
+	for _, p := range docs.GetPolicies() {
+		parsed, err := config.Parse(PolicyKey(p), []byte(p.GetYaml()))
+		if err != nil {
+			continue // written by a newer program; the server has judged it
+		}
+		all = append(all, parsed...)
+		for _, d := range parsed {
+			if keys := planner.NotActedOn(d); len(keys) > 0 {
+				idle = append(idle, PolicyKey(p)+" "+strings.Join(keys, ", "))
+			}
+		}
+	}
+	c.algorithms(all)
+	if len(docs.GetInvalid()) > 0 {
+		c.Fail("policy", "apply them again", "cannot be used: %s", display.Some(docs.GetInvalid()))
+	}
+	if len(idle) > 0 {
+		c.Warn("policy", "do not rely on them", "stored, but not acted on: %s", display.Some(idle))
+	}
+	if len(docs.GetInvalid())+len(idle) == 0 {
+		c.OK("policy", "%s, every field acted on", display.Count(int64(len(docs.GetPolicies())), "document"))
+	}
+}
+
+// algorithms names those that are probably misspelt. A profile that no coin fits may be meant so.
+func (c Checkup) algorithms(docs []config.Document) {
+	var notes []string
+	set := config.NewSet(docs...)
+	for _, d := range docs {
+		notes = append(notes, slices.DeleteFunc(d.Unmatched(set), func(note string) bool { return !strings.HasSuffix(note, "?") })...)
+	}
+	if len(notes) > 0 {
+		c.Warn("algorithms", "spell them alike in Coin, Miner and DeviceProfile", "%s", display.Some(notes))
+	}
+}
+
+func PolicyKey(p *sluicev1.Policy) string { return p.GetKind() + "/" + p.GetName() }

@@ -1,0 +1,148 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// Quorum counts the voters that answer and all of them.
+func Quorum(m *sluicev1.GetMembersResponse) (up, voters int) {
+	for _, s := range m.GetMembers() {
+		if s.GetVoter() {
+			voters++
+			if Answers(s) {
+				up++
+			}
+		}
+	}
+	return up, voters
+}
+
+func Answers(m *sluicev1.Member) bool {
+	return m.GetState() != "unreachable" && m.GetState() != "stopped" && m.GetState() != "lost"
+}
+
+// Unraised says that an upgrade is not ended, and what ends it; empty where it is.
+func Unraised(m *sluicev1.GetMembersResponse) (text, next string) {
+	newest := int32(0)
+	for _, s := range m.GetMembers() {
+		newest = max(newest, s.GetCommands())
+	}
+	switch {
+	case m.GetCommands() == 0 || newest <= m.GetCommands(): // 0: an older server answers
+		return "", ""
+	case m.GetCommandsReady() > m.GetCommands():
+		return fmt.Sprintf("at version %d, though all servers read %d: new features wait, and the old version can come back", m.GetCommands(), m.GetCommandsReady()),
+			"sluice cluster snapshot save FILE, then sluice cluster raise"
+	}
+	return fmt.Sprintf("at version %d, and some servers read %d", m.GetCommands(), newest), "upgrade the others: sluice cluster members -o wide"
+}
+
+// Leading is the server that leads, or nil. The others name one that died until
+// they have elected the next.
+func Leading(m *sluicev1.GetMembersResponse) *sluicev1.Member {
+	for _, s := range m.GetMembers() {
+		if s.GetId() == m.GetLeader() && Answers(s) {
+			return s
+		}
+	}
+	return nil
+}
+
+// Group judges what the servers tell of themselves.
+func (c Checkup) Group(m *sluicev1.GetMembersResponse) {
+	up, voters := Quorum(m)
+	switch {
+	case Leading(m) == nil:
+		c.Fail("leader", fmt.Sprintf("start servers until %d of the %d voters reach one another; if that many are not left: docs/rescue.md", voters/2+1, voters), "none; %d of %d voters can be reached", up, voters)
+	case up < voters:
+		c.Warn("leader", "start the others, or sluice cluster remove those that are gone for good", "%s in term %d; %d of %d voters can be reached, %d must be", m.GetLeader(), m.GetTerm(), up, voters, voters/2+1)
+	default:
+		c.OK("leader", "%s in term %d; all %d voters can be reached", m.GetLeader(), m.GetTerm(), voters)
+	}
+	if voters == 2 {
+		c.Warn("voters", "add a third server", "two voters stop when either does")
+	}
+	if m.GetFrozen() {
+		next := "sluice cluster thaw, once its reason has passed"
+		if m.GetFrozenBy() == state.RestoreFreeze {
+			next = "sluice cluster thaw, once sluice node list shows the nodes ready: no device gets work until then"
+		}
+		c.Warn("decisions", next, "frozen by Override/%s: %s", m.GetFrozenBy(), m.GetFrozenBecause())
+	} else {
+		c.OK("decisions", "not frozen")
+	}
+	versions := map[string]bool{}
+	for _, s := range m.GetMembers() {
+		if !Answers(s) {
+			next := "check that it runs and is reachable at " + cmp.Or(s.GetGrpcAddress(), s.GetRaftAddress())
+			if Leading(m) != nil { // else nothing can be removed
+				next += "; sluice cluster remove " + s.GetId() + " only if it, or its disk, is gone for good"
+			}
+			c.Fail(s.GetId(), next, "is %s", s.GetState())
+			continue
+		}
+		versions[s.GetVersion()] = true
+		c.member(s)
+	}
+	if len(versions) > 1 {
+		c.Warn("versions", "finish the upgrade", "the servers run %d versions", len(versions))
+	}
+	if text, next := Unraised(m); text != "" {
+		c.Warn("commands", next, "%s", text)
+	}
+	c.backups(m, time.Now())
+	c.store(m.GetSelf(), m.GetStore())
+}
+
+func (c Checkup) member(s *sluicev1.Member) {
+	before := len(c.Findings)
+	if s.GetTrouble() != "" {
+		c.Fail(s.GetId(), "see its checks below; docs/operations.md", "%s", s.GetTrouble())
+	}
+	clock := time.Duration(s.GetClockMs()) * time.Millisecond
+	unsure := time.Duration(s.GetClockErrorMs()) * time.Millisecond
+	switch off := clock.Abs() - unsure; {
+	case off > clockFail:
+		c.Fail(s.GetId()+" clock", "repair NTP there", "is off by %s", clock)
+	case off > clockWarn:
+		c.Warn(s.GetId()+" clock", "repair NTP there", "is off by %s", clock)
+	}
+	switch left := time.Until(time.UnixMilli(s.GetCertificateUntilMs())); {
+	case left <= 0:
+		c.Fail(s.GetId()+" certificate", "its log says why it cannot renew it: journalctl -u sluice-server", "has ended")
+	case left < CertificateWarn:
+		c.Warn(s.GetId()+" certificate", "its log says why it cannot renew it: journalctl -u sluice-server", "ends in %s", display.Span(left.Milliseconds()))
+	}
+	if free, size := s.GetDiskFree(), s.GetDiskSize(); free >= 0 && size > 0 {
+		switch {
+		case free < diskFailBytes:
+			c.Fail(s.GetId()+" disk", "make room below its data directory", "has %s left", display.BytesWords(free))
+		case free < size/100*diskWarnPercent:
+			c.Warn(s.GetId()+" disk", "make room below its data directory", "has %s left of %s", display.BytesWords(free), display.BytesWords(size))
+		}
+	}
+	if text, _, _ := strings.Cut(s.GetStoreTrouble(), "; next: "); text != "" {
+		c.Warn(s.GetId()+" etcd", "check that etcd runs, and that "+s.GetId()+" reaches it", "%s", text)
+	}
+	if s.GetBehind() > lagWarn {
+		c.Warn(s.GetId()+" log", "look at its disk and network", "is %d entries behind", s.GetBehind())
+	}
+	if !s.GetHistoryComplete() {
+		c.Warn(s.GetId()+" history", "the server fetches it from the others; after a restore from a backup no server has it", "has a gap: the ledger cannot be verified there")
+	}
+	if copied := s.GetBooksCopy(); copied != "" && copied != "ok" {
+		text, next, _ := strings.Cut(copied, "; next: ")
+		c.Warn(s.GetId()+" books", next, "are not copied: %s", text)
+	}
+	if len(c.Findings) == before {
+		c.OK(s.GetId(), "%s, clock %+d ms, certificate for %s, %s free, %d entries behind", s.GetState(), s.GetClockMs(),
+			display.Span(time.Until(time.UnixMilli(s.GetCertificateUntilMs())).Milliseconds()), display.BytesWords(s.GetDiskFree()), s.GetBehind())
+	}
+}

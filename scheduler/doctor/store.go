@@ -1,0 +1,38 @@
+package doctor
+
+import (
+	"strings"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// store judges the etcds by which the servers keep their policy. What goes wrong once too
+// few are left is told by the check of the policy store.
+func (c Checkup) store(from string, members []*sluicev1.StoreMember) {
+	if len(members) == 0 {
+		return
+	}
+	var down, ill []string
+	for _, m := range members {
+		switch name := strings.TrimPrefix(strings.TrimPrefix(m.GetEndpoint(), "https://"), "http://"); {
+		case m.GetVersion() == "":
+			down = append(down, name+": "+m.GetTrouble())
+		case m.GetTrouble() != "":
+			ill = append(ill, name+": "+m.GetTrouble())
+		}
+	}
+	if len(down) > 0 {
+		c.Warn("etcd", "check that they run, and that "+from+" reaches them: with fewer than a majority no policy can be changed", "%d of %d cannot be used: %s", len(down), len(members), display.Some(down))
+	}
+	for _, text := range ill {
+		next := "see its log"
+		if strings.Contains(text, "NOSPACE") {
+			next = "etcdctl compact, defrag and alarm disarm; give it more by --quota-backend-bytes"
+		}
+		c.Fail("etcd", next, "%s", text)
+	}
+	if len(down)+len(ill) == 0 {
+		c.OK("etcd", "all %d answer, version %s", len(members), members[0].GetVersion())
+	}
+}

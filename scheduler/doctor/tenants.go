@@ -1,0 +1,104 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// isolationDriver is the driver name under which an agent reports how it isolates workloads.
+const isolationDriver = "isolation"
+
+const tenantsPage = "docs/tenants.md"
+
+// tenants checks the settings that keep tenants apart, in a cluster that has several.
+func (c Checkup) tenants(docs *sluicev1.ListPoliciesResponse, nodes []*sluicev1.Node) {
+	var all []config.Document
+	for _, p := range docs.GetPolicies() {
+		parsed, _ := config.Parse(PolicyKey(p), []byte(p.GetYaml())) // a newer program may have written it
+		all = append(all, parsed...)
+	}
+	set, before := config.NewSet(all...), len(c.Findings)
+	c.signedMiners(set)
+	tenants := slices.Collect(set.OfKind(config.KindTenant))
+	if len(tenants) < 2 {
+		return
+	}
+	if !docs.GetBindingsRequired() {
+		c.Warn("tenants", "bind every person, then set bindings: required in the Cluster document; "+tenantsPage, "a token without a binding has rights")
+	}
+	var open, unlisted []string
+	for _, d := range tenants {
+		if d.Tenant.Isolation == workload.ProfileOpen || slices.ContainsFunc(d.Tenant.Users, func(u config.User) bool { return u.Root }) {
+			open = append(open, d.Name)
+		}
+		if len(d.Tenant.Mounts) == 0 {
+			unlisted = append(unlisted, d.Name)
+		}
+	}
+	for _, f := range []struct {
+		names      []string
+		text, next string
+	}{
+		{open, "jobs run without isolation or as root", "take isolation: open and root: true out of the Tenant"},
+		{unlisted, "containers may mount every folder that their account can reach", "list the folders under mounts of the Tenant, or write mounts: [none]"},
+		{sharedAccounts(tenants), "tenants share an account of the nodes", "give each its own users, or rename a tenant"},
+		{weakNodes(nodes), "nodes cannot keep tenants apart", "run this version of the agent as root, with cgroups of version 2, on Linux 5.10 or later"},
+	} {
+		if len(f.names) > 0 {
+			c.Warn("tenants", f.next+"; "+tenantsPage, "%s: %s", f.text, display.Some(f.names))
+		}
+	}
+	if len(c.Findings) == before {
+		c.OK("tenants", "%d are kept apart", len(tenants))
+	}
+}
+
+// signedMiners warns of signatures that leave the miners' command lines open.
+func (c Checkup) signedMiners(set *config.Set) {
+	var older []string
+	for d := range set.OfKind(config.KindWallet) {
+		if d.Wallet.Signature != "" && len(d.Wallet.Miners) == 0 && len(set.MinersOf(d.Wallet)) > 0 {
+			older = append(older, d.Name)
+		}
+	}
+	if len(older) > 0 {
+		c.Warn("payout", "upgrade every agent, then sluice wallet sign", "the signature does not cover the miners of wallet %s", display.Some(older))
+	}
+}
+
+func sharedAccounts(tenants []config.Document) (shared []string) {
+	holders := map[string]string{}
+	for _, d := range tenants {
+		accounts := []string{fmt.Sprint(workload.TenantName(d.Name).Account())}
+		for _, u := range d.Tenant.Users {
+			accounts = append(accounts, u.Account)
+		}
+		for _, account := range accounts {
+			if other, held := holders[account]; held && other != d.Name {
+				shared = append(shared, fmt.Sprintf("%s and %s (%s)", other, d.Name, account))
+			}
+			holders[account] = d.Name
+		}
+	}
+	return shared
+}
+
+// weakNodes lack a part of isolation that the border between tenants rests on.
+func weakNodes(nodes []*sluicev1.Node) (weak []string) {
+	for _, n := range nodes {
+		for _, d := range n.GetDrivers() {
+			works, _, _ := strings.Cut(d.GetText(), "; not: ")
+			lacks := slices.DeleteFunc([]string{"own accounts", "pid namespace", "mount namespace", "tenant network"}, func(part string) bool { return strings.Contains(works, part) })
+			if d.GetDriver() == isolationDriver && len(lacks) > 0 {
+				weak = append(weak, fmt.Sprintf("%s (no %s)", n.GetId(), strings.Join(lacks, ", no ")))
+			}
+		}
+	}
+	return weak
+}
