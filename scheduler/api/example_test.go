@@ -10,7 +10,7 @@ import (
 
 // What the page of jobs offers to begin with is a job that every server takes.
 func TestTheExampleOfThePageIsAJob(t *testing.T) {
-	source, err := os.ReadFile("web/src/parts/SubmitJob.tsx")
+	source, err := os.ReadFile("../web/src/parts/SubmitJob.tsx")
 	if err != nil {
 		t.Fatal(err)
 	}
