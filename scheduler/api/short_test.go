@@ -92,3 +92,39 @@ func TestChangesSinceTheLastAnswer(t *testing.T) {
 }
 
 func first2[A, B any](a A, _ B) A { return a }
+
+// A stream reaches its reader line by line, so it is never compressed.
+func TestStreamsAreNotCompressed(t *testing.T) {
+	s := serve(t)
+	logs := "/api/v1/jobs/" + s.submit(4) + "/logs"
+	s.work()
+	for _, path := range []string{logs, logs + "?plain=true"} {
+		for _, deltas := range []string{"", "sluice-changes"} {
+			res, body := s.ask(path, identity.Admin, "Accept-Encoding", "gzip", "A-IM", deltas)
+			if res.Header.Get("Content-Encoding") != "" || res.Header.Get("No-Gzip-Compression") != "" || len(body) < 100<<10 {
+				t.Errorf("%s with A-IM %q: got %d bytes with %v, want the whole log uncompressed", path, deltas, len(body), res.Header)
+			}
+		}
+	}
+}
+
+// A browser asks for compression and for deltas in the same request.
+func TestCompressedAnswersKeepTheirETag(t *testing.T) {
+	s := serve(t)
+	first, _ := s.ask("/api/v1/gpus", identity.Viewer, "Accept-Encoding", "gzip, zstd", "A-IM", "sluice-changes")
+	if got := first.Header.Get("Content-Encoding"); got != "gzip" {
+		t.Errorf("got the encoding %q, want gzip", got)
+	}
+	again, body := s.ask("/api/v1/gpus", identity.Viewer, "Accept-Encoding", "gzip, zstd", "A-IM", "sluice-changes", "If-None-Match", first.Header.Get("ETag"))
+	if again.StatusCode != http.StatusIMUsed || !json.Valid([]byte(body)) {
+		t.Errorf("got %d %s, want 226 with a delta", again.StatusCode, body)
+	}
+}
+
+// The dashboard paces its polling by Content-Length, which net/http sets only for short bodies.
+func TestLongCompressedAnswersHaveALength(t *testing.T) {
+	res, body := serve(t).ask("/api/openapi.json", identity.Viewer, "Accept-Encoding", "gzip")
+	if res.ContentLength < 4<<10 || res.ContentLength > int64(len(body)/2) {
+		t.Errorf("got the length %d for %d bytes, want that of the compressed body", res.ContentLength, len(body))
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
+	"github.com/klauspost/compress/gzhttp"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
@@ -94,6 +95,10 @@ func NewHandler(o Options) (*Handler, error) {
 	if err != nil {
 		return nil, err
 	}
+	compress, err := gzhttp.NewWrapper(gzhttp.EnableZstd(false), gzhttp.ExceptContentTypes([]string{gateway.StreamType}))
+	if err != nil {
+		return nil, err
+	}
 	l, err := newLoop(o.Operator, o.Cluster, o.Guard, o.Interceptors, o.Server)
 	if err != nil {
 		return nil, err
@@ -130,17 +135,17 @@ func NewHandler(o Options) (*Handler, error) {
 	}
 	on("GET /healthz", http.HandlerFunc(h.healthy))
 	on("GET /readyz", http.HandlerFunc(h.ready))
-	on("/api/", h.people(h.sent.short(rest)))
+	on("/api/", h.people(compressed(compress, h.sent.short(rest))))
 	description := &openAPI{core: o.Core, path: o.Path}
-	on("GET /api/openapi.json", h.counted(strict(description.serve(&description.v3))))
-	on("GET /api/swagger.json", h.counted(strict(description.serve(&description.v2))))
+	on("GET /api/openapi.json", h.counted(compressed(compress, strict(description.serve(&description.v3)))))
+	on("GET /api/swagger.json", h.counted(compressed(compress, strict(description.serve(&description.v2)))))
 	on("GET /api/v1/events", h.people(strict(h.events)))
 	on("GET /api/v1/cluster/snapshot", h.people(strict(h.snapshot)))
 	on("GET /allocation", h.people(strict(h.allocation)))
 	on("GET /allocation/compute", h.people(strict(h.allocation)))
 	if o.Metrics != nil {
 		on("GET /metrics", h.people(h.fleetWide(o.Metrics)))
-		on("GET /metrics/devices", h.people(h.fleetWide(o.DeviceMetrics)))
+		on("GET /metrics/devices", h.people(h.fleetWide(compress(o.DeviceMetrics))))
 	}
 	on("GET /api/login", http.HandlerFunc(h.provider))
 	on("GET /login", h.counted(h.login))

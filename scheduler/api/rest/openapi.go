@@ -39,8 +39,7 @@ func (o *openAPI) serve(form *[]byte) http.HandlerFunc {
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
-		w.Header().Add("Vary", "Accept-Encoding")
-		send(w, r, http.StatusOK, *form)
+		_, _ = w.Write(*form)
 	}
 }
 

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/klauspost/compress/gzhttp"
+
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -84,7 +86,7 @@ func (p *pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", f.kind)
 	w.Header().Set("Cache-Control", "no-cache")
 	w.Header().Set("Vary", "Accept-Encoding")
-	if len(f.data) >= leastShort && accepts(r, "Accept-Encoding", "gzip") {
+	if len(f.data) >= gzhttp.DefaultMinSize && accepts(r, "Accept-Encoding", "gzip") {
 		w.Header().Set("Content-Encoding", "gzip")
 		w.Header().Set("ETag", strings.TrimSuffix(f.tag, `"`)+`-gzip"`)
 		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(f.zip()))

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/klauspost/compress/gzhttp"
+
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
@@ -34,6 +36,7 @@ func (h *Handler) servePlainLog(w http.ResponseWriter, r *http.Request, e endpoi
 	}
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("X-Accel-Buffering", "no") // proxies shall not collect lines
+	w.Header().Set(gzhttp.HeaderNoCompression, "true")
 	out := http.NewResponseController(w)
 	for next := req.GetOffset(); err == nil; m, err = stream.Recv() {
 		if m.GetEnd() {

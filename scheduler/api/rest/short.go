@@ -2,7 +2,6 @@ package rest
 
 import (
 	"bytes"
-	"compress/gzip"
 	"crypto/sha256"
 	"encoding/hex"
 	"net/http"
@@ -21,7 +20,6 @@ const (
 	keepSent    = time.Minute
 	mostSent    = 32 << 20 // bytes that are kept of all
 	mostOfOne   = 4 << 20
-	leastShort  = 1 << 10 // below that there is nothing to win
 )
 
 // sent keeps answers for a while after somebody last asked, so that the next one can be told
@@ -76,21 +74,24 @@ func (s *sent) forget(key string) {
 // short makes answers short.
 func (s *sent) short(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodGet {
+		if r.Method == http.MethodGet {
+			w.Header().Add("Vary", "A-IM")
+		}
+		if r.Method != http.MethodGet || !accepts(r, "A-IM", onlyChanges) {
 			next.ServeHTTP(w, r)
 			return
 		}
-		w.Header().Add("Vary", "Accept-Encoding, A-IM")
 		h := &heldBack{ResponseWriter: w, code: http.StatusOK}
 		next.ServeHTTP(h, r)
 		if h.streams {
 			return
 		}
 		body, code := h.body.Bytes(), h.code
-		if code == http.StatusOK && accepts(r, "A-IM", onlyChanges) && w.Header().Get("Content-Type") == "application/json" {
+		if code == http.StatusOK && w.Header().Get("Content-Type") == "application/json" {
 			code, body = s.changed(w.Header(), r, body)
 		}
-		send(w, r, code, body)
+		w.WriteHeader(code)
+		_, _ = w.Write(body) // the reader has gone
 	})
 }
 
@@ -127,28 +128,26 @@ func accepts(r *http.Request, header, name string) bool {
 	return false
 }
 
-var zippers = sync.Pool{New: func() any {
-	z, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // that level exists
-	return z
-}}
-
-// send writes a whole answer, compressed where that is asked for and worth it.
-func send(w http.ResponseWriter, r *http.Request, code int, body []byte) {
-	if len(body) >= leastShort && w.Header().Get("Content-Encoding") == "" && accepts(r, "Accept-Encoding", "gzip") {
-		z := zippers.Get().(*gzip.Writer)
-		defer zippers.Put(z)
-		var out bytes.Buffer
-		z.Reset(&out)
-		_, _ = z.Write(body) // a buffer takes all
-		_ = z.Close()
-		w.Header().Set("Content-Encoding", "gzip")
-		body = out.Bytes()
+// compressed applies the compress middleware to GET requests, and adds the Content-Length of
+// the result. The dashboard needs that header: it slows its polling as responses grow.
+func compressed(compress func(http.Handler) http.HandlerFunc, next http.Handler) http.HandlerFunc {
+	compressing := compress(next)
+	return func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodGet {
+			next.ServeHTTP(w, r)
+			return
+		}
+		h := &heldBack{ResponseWriter: w, code: http.StatusOK}
+		compressing(h, r)
+		if h.streams {
+			return
+		}
+		if w.Header().Get("Transfer-Encoding") == "" { // An empty stream has this header and never flushes.
+			w.Header().Set("Content-Length", strconv.Itoa(h.body.Len()))
+		}
+		w.WriteHeader(h.code)
+		_, _ = w.Write(h.body.Bytes())
 	}
-	if w.Header().Get("Transfer-Encoding") == "" { // a stream that had nothing to say
-		w.Header().Set("Content-Length", strconv.Itoa(len(body)))
-	}
-	w.WriteHeader(code)
-	_, _ = w.Write(body) // the reader has gone
 }
 
 // heldBack keeps an answer until it is whole, unless it is a stream: that flushes.
