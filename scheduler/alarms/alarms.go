@@ -7,9 +7,11 @@ import (
 	"sync/atomic"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/incident"
 	"github.com/sluice-project/sluice/scheduler/notify"
 	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // Group is what the alarms need of the cluster.
@@ -29,7 +31,7 @@ type Service struct {
 	owners *notify.Route                                             // nil where owners get no mail
 	send   func(context.Context, notify.Route, notify.Message) error // from this server
 
-	trouble atomic.Pointer[string] // why a route is not told, while this server leads
+	trouble atomic.Pointer[workload.Condition] // why a route is not told, while this server leads
 }
 
 // New makes the part. find lists what is wrong now; conf is nil where nobody is told.
@@ -46,7 +48,7 @@ func (s *Service) Lead(ctx context.Context) error { return part.Run(ctx, s.noteI
 
 // Tell adds to a server's description.
 func (s *Service) Tell(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
-	if text := s.trouble.Load(); text != nil {
-		d.NoticesTrouble = *text
+	if c := s.trouble.Load(); c != nil {
+		d.NoticesTrouble, d.NoticesCondition = c.String(), wire.ConditionToProto(*c)
 	}
 }

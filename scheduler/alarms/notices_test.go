@@ -86,7 +86,7 @@ func TestOutbox(t *testing.T) {
 	// While nobody can be told, a warning that passes is dropped. Something critical is not.
 	o.down, o.standing = true, append(o.standing, matter("d", notify.Warning), matter("e", notify.Critical))
 	o.pass(2 * time.Minute)
-	if text := o.box.trouble(o.wall); text != "refused" {
+	if text := o.box.trouble(o.wall).Text; text != "refused" {
 		t.Errorf("the trouble is %q", text)
 	}
 	o.standing = nil

@@ -281,18 +281,14 @@ func (o *outbox) sent(l letter, err error, wall workload.Instant) {
 	}
 }
 
-// trouble says why a route has not been told for a minute; "" where all are.
-func (o *outbox) trouble(wall workload.Instant) string {
+// trouble returns the failure of a route that has been failing for a minute, if there is one.
+func (o *outbox) trouble(wall workload.Instant) workload.Condition {
 	for _, d := range o.desks {
-		if d.tries == 0 || wall.Sub(d.failed) < time.Minute {
-			continue
+		if d.tries > 0 && wall.Sub(d.failed) >= time.Minute {
+			return workload.Failure(d.err)
 		}
-		if next := workload.NextOf(d.err); next != "" {
-			return d.err.Error() + "; next: " + next
-		}
-		return d.err.Error()
 	}
-	return ""
+	return workload.Condition{}
 }
 
 // changes are the commands that make the log's outbox this one.

@@ -52,9 +52,5 @@ func (o *operator) unread(ctx context.Context, edits []config.Edit) []string {
 
 // unreadable says why a feed cannot be read, and what to write instead.
 func unreadable(name string, err error) string {
-	note := fmt.Sprintf("Feed/%s cannot be read: %s", name, err)
-	if next := workload.NextOf(err); next != "" {
-		note += "; next: " + next
-	}
-	return note
+	return fmt.Sprintf("Feed/%s cannot be read: %s", name, workload.Failure(err))
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/replica"
@@ -49,6 +50,7 @@ func (s *Service) member(ctx context.Context, m replica.Server, grpc string) (ou
 	out.CertificateUntilMs, out.DiskFree, out.DiskSize, out.HistoryComplete = d.CertificateUntilMs, d.DiskFree, d.DiskSize, d.HistoryComplete
 	out.Trouble, out.BooksCopy, out.Commands, out.Backups = d.Trouble, d.BooksCopy, max(d.Schema, 1), d.Backups
 	out.Keyless, out.StoreTrouble = d.Keyless, d.StoreTrouble
+	out.BooksCondition, out.StoreCondition = d.BooksCondition, d.StoreCondition
 	return out, d.CommitIndex
 }
 
@@ -154,7 +156,9 @@ func (s *Service) Remove(ctx context.Context, req *sluicev1.RemoveServerRequest,
 func (s *Service) Group(ctx context.Context) part.Group {
 	st, v, own := s.replica.Stats(), s.View(), s.describe(ctx, nil)
 	g := part.Group{Cluster: s.Cluster, Version: s.Version, Self: s.Self, Leader: st.Leader.ID, Term: st.Term, LogIndex: st.LastIndex,
-		Backup: own.GetBackups().GetTrouble(), Notices: own.NoticesTrouble, Servers: make([]part.GroupServer, len(st.Servers))}
+		Backup:  wire.ConditionFromProto(own.GetBackups().GetCondition(), own.GetBackups().GetTrouble()),
+		Notices: wire.ConditionFromProto(own.NoticesCondition, own.NoticesTrouble),
+		Servers: make([]part.GroupServer, len(st.Servers))}
 	if nodes := s.wall.nodes.Load(); nodes != nil && s.Leads() {
 		g.Clocks = *nodes
 	}
@@ -168,7 +172,7 @@ func (s *Service) Group(ctx context.Context) part.Group {
 				d = s.Ask(ctx, m)
 			}
 			one := part.GroupServer{ID: m.ID, Address: v.Servers[m.ID].GRPC, Voter: m.Voter, State: "follower",
-				Trouble: d.GetTrouble(), DiskLow: d.GetDiskLow(), Store: d.GetStoreTrouble()}
+				Trouble: d.GetTrouble(), DiskLow: d.GetDiskLow(), Store: wire.ConditionFromProto(d.GetStoreCondition(), d.GetStoreTrouble())}
 			switch {
 			case d == nil:
 				one.State = "unreachable"

@@ -146,7 +146,7 @@ func (l *list) fault(d state.Device) fault {
 		return l.loop(d, f)
 	case d.Health == workload.InQuarantine:
 		f.kind, f.next, f.command = Quarantined, "repair it, then release it", "sluice gpu release "+string(d.ID)
-	case d.Code == "mig" && strings.HasPrefix(d.Note, "cut into"): // its instances work in its place
+	case d.Code == "mig" && d.HasInstances(): // its instances work in its place
 		return fault{}
 	case d.Health == workload.Failing:
 		f.kind, f.next = Failing, "check the device and its node"

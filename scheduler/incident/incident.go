@@ -133,13 +133,13 @@ type Facts struct {
 
 	Draws    []Draw
 	Missed   []Target
-	Feeds    map[string]string // that cannot be read, with the reason
-	Store    string            // how the policy store fares: "ok", or why not
-	Invalid  []config.Issue    // of stored documents
-	Leader   string            // empty: none leads
-	Lost     []string          // servers that are not reached
-	Backup   string            // why the backup that is due cannot be taken; empty: it can
-	Notices  string            // why people cannot be told; empty: they can
+	Feeds    map[string]string  // that cannot be read, with the reason
+	Store    string             // how the policy store fares: "ok", or why not
+	Invalid  []config.Issue     // of stored documents
+	Leader   string             // empty: none leads
+	Lost     []string           // servers that are not reached
+	Backup   workload.Condition // It fails while the backup that is due cannot be taken.
+	Notices  workload.Condition // It fails while notifications cannot be delivered.
 	Servers  []Server
 	Clocks   map[workload.NodeID]time.Duration // of nodes, where they are off: ahead of the leader's by so much
 	Spending Spending
@@ -148,9 +148,9 @@ type Facts struct {
 // Server is what a server says of itself. Empty texts mean that all is well.
 type Server struct {
 	ID      string
-	Trouble string // why it takes no commands
-	DiskLow bool   // that is its disk
-	Store   string // why it cannot read the policy store
+	Trouble string             // why it takes no commands
+	DiskLow bool               // that is its disk
+	Store   workload.Condition // It fails while the server cannot read the policy store.
 }
 
 // Draw is what a place draws beyond its cap.

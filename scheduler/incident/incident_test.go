@@ -208,10 +208,10 @@ func TestWhatIsBroken(t *testing.T) {
 			f.View.Orders = []state.Order{{Name: "new", At: now - 1000, Actor: "ann"}, {Name: "old", At: now - hour, Actor: "ann"}}
 		}, "policy-invalid/Override/x -1 Override/x|not in force: Override/x: unknown field|policy get Override/x, policy-store -1 policy store|revision 0 stays in force: etcd does not answer|doctor, " +
 			"target-missed/ai 70 ai|Target ai is missed: 1 %|policy get Target/ai"},
-		"backups": {func(f *Facts) { f.Backup = "there is no folder /backup; next: mount it" }, "backup-failing 0 backups|backup fails: there is no folder /backup|doctor"},
+		"backups": {func(f *Facts) { f.Backup = failing("there is no folder /backup", "mount it") }, "backup-failing 0 backups|backup fails: there is no folder /backup|doctor"},
 		"machines": {func(f *Facts) {
-			f.Store, f.Notices = "ok", "webhook at chat: refused"
-			f.Servers = []Server{{ID: "s1"}, {ID: "s2", Trouble: "20 MiB left", DiskLow: true}, {ID: "s3", Trouble: "its clock leads", Store: "no answer; next: start it"}}
+			f.Store, f.Notices = "ok", failing("webhook at chat: refused", "")
+			f.Servers = []Server{{ID: "s1"}, {ID: "s2", Trouble: "20 MiB left", DiskLow: true}, {ID: "s3", Trouble: "its clock leads", Store: failing("no answer", "start it")}}
 			f.Clocks = map[workload.NodeID]time.Duration{f.View.NodeIDs()[0]: -2 * time.Hour, "removed": time.Hour}
 		}, "disk-full/s2 -1 s2|20 MiB left|doctor, node-clock/" + string(world(t).View.NodeIDs()[0]) + " 0 " + string(world(t).View.NodeIDs()[0]) + "|is 2h0m0s behind|node show, notify-failing 0 notifications|refused|doctor, " +
 			"server-refuses/s3 0 s3|its clock leads|doctor, store-unreached/s3 0 s3|cannot read the policy store|doctor"},
@@ -337,4 +337,8 @@ func TestEnds(t *testing.T) {
 	if all, late, none := Ends(crashes, 0), Ends(crashes, 20), Ends(ordered, 0); all != 3 || late != 2 || none != 0 {
 		t.Errorf("%d, %d, %d", all, late, none)
 	}
+}
+
+func failing(text, next string) workload.Condition {
+	return workload.Condition{State: workload.ConditionFailing, Text: text, Next: next}
 }

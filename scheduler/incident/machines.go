@@ -20,10 +20,9 @@ func (l *list) machines() {
 			l.add(Incident{Key: key(ServerRefuses, s.ID), Kind: ServerRefuses, Code: "SERVER_REFUSES", What: s.ID,
 				Text: "Server " + s.ID + " cannot lead: " + s.Trouble, Next: "its log names the next step", Command: "sluice doctor"})
 		}
-		if s.Store != "" && strings.HasPrefix(l.Store, "ok") { // else the store itself is the incident
-			text, _, _ := strings.Cut(s.Store, "; next: ")
+		if s.Store.Fails() && strings.HasPrefix(l.Store, "ok") { // else the store itself is the incident
 			l.add(Incident{Key: key(StoreUnreached, s.ID), Kind: StoreUnreached, Code: "STORE_UNREACHED", What: s.ID,
-				Text: "Server " + s.ID + " cannot read the policy store, which the leader can: " + text, Next: "repair that server's connection to etcd", Command: "sluice doctor"})
+				Text: "Server " + s.ID + " cannot read the policy store, which the leader can: " + s.Store.Text, Next: "repair that server's connection to etcd", Command: "sluice doctor"})
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(l.Clocks)) {
@@ -38,9 +37,8 @@ func (l *list) machines() {
 		l.add(Incident{Key: key(NodeClock, string(id)), Kind: NodeClock, Code: "NODE_CLOCK", Place: Place{n.Site, n.Hall, n.Rack}, Node: id, What: string(id),
 			Text: fmt.Sprintf("The clock of node %s is %s %s the leader's", id, off.Abs().Round(time.Second), way), Next: "repair NTP there", Command: "sluice node show " + string(id)})
 	}
-	if l.Notices != "" {
-		text, next, _ := strings.Cut(l.Notices, "; next: ")
-		l.add(Incident{Key: key(NotifyFailing), Kind: NotifyFailing, Code: "NOTIFY_FAILING", What: "notifications", Text: "A message cannot be delivered: " + text,
-			Next: cmp.Or(next, "sluice notify FILE on a server tries each receiver"), Command: "sluice doctor"})
+	if l.Notices.Fails() {
+		l.add(Incident{Key: key(NotifyFailing), Kind: NotifyFailing, Code: "NOTIFY_FAILING", What: "notifications", Text: "A message cannot be delivered: " + l.Notices.Text,
+			Next: cmp.Or(l.Notices.Next, "sluice notify FILE on a server tries each receiver"), Command: "sluice doctor"})
 	}
 }

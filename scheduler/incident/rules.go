@@ -24,10 +24,9 @@ func (l *list) servers() {
 		l.add(Incident{Key: key(ServerLost, id), Kind: ServerLost, Code: "SERVER_LOST", What: id, Text: "Server " + id + " is unreachable",
 			Next: "start it, or remove it if it is gone for good", Command: "sluice cluster members"})
 	}
-	if l.Backup != "" {
-		text, next, _ := strings.Cut(l.Backup, "; next: ")
-		l.add(Incident{Key: key(BackupFailing), Kind: BackupFailing, Code: "BACKUP_FAILING", What: "backups", Text: "The scheduled backup fails: " + text,
-			Next: cmp.Or(next, "check the destination of the backups"), Command: "sluice doctor"})
+	if l.Backup.Fails() {
+		l.add(Incident{Key: key(BackupFailing), Kind: BackupFailing, Code: "BACKUP_FAILING", What: "backups", Text: "The scheduled backup fails: " + l.Backup.Text,
+			Next: cmp.Or(l.Backup.Next, "check the destination of the backups"), Command: "sluice doctor"})
 	}
 }
 

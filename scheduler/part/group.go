@@ -14,8 +14,8 @@ type Group struct {
 	Leader   string
 	Term     uint64
 	LogIndex uint64
-	Backup   string // why the backup that is due cannot be taken by this server; empty: it can
-	Notices  string // why this server cannot tell people; empty: it can
+	Backup   workload.Condition // It fails while this server cannot take the backup that is due.
+	Notices  workload.Condition // It fails while this server cannot deliver notifications.
 	Servers  []GroupServer
 	// Clocks are those of nodes that are off, less this server's. Only the leader knows them.
 	Clocks map[workload.NodeID]time.Duration
@@ -26,9 +26,9 @@ type GroupServer struct {
 	ID, Address, State string
 	Voter              bool
 
-	Trouble string // why it takes no commands
-	DiskLow bool   // that is its disk
-	Store   string // why it cannot read the policy store
+	Trouble string             // why it takes no commands
+	DiskLow bool               // that is its disk
+	Store   workload.Condition // It fails while the server cannot read the policy store.
 }
 
 // Host is what a server knows of itself and its machine.

@@ -14,10 +14,10 @@ import (
 
 // policyStatus is what is known of the policy store.
 type policyStatus struct {
-	text    string
-	heard   time.Time
-	failing time.Time // since when it cannot be read; zero while it can
-	invalid []config.Issue
+	condition workload.Condition
+	heard     time.Time
+	failing   time.Time // since when it cannot be read; zero while it can
+	invalid   []config.Issue
 }
 
 func (s *Service) setState(snap config.Snapshot, err error) {
@@ -25,10 +25,7 @@ func (s *Service) setState(snap config.Snapshot, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err != nil {
-		s.status.text = err.Error()
-		if next := workload.NextOf(err); next != "" {
-			s.status.text += "; next: " + next
-		}
+		s.status.condition = workload.Failure(err)
 		if s.status.failing.IsZero() {
 			s.status.failing = time.Now()
 		}
@@ -39,12 +36,15 @@ func (s *Service) setState(snap config.Snapshot, err error) {
 	switch {
 	case snap.Regressed:
 		s.status.invalid = nil // of documents that nobody obeys
-		s.status.text = fmt.Sprintf("etcd holds an older copy of the policy, as if it was restored; revision %d stays in force"+
-			"; next: sluice policy restore puts that back into etcd, or accept the older copy: docs/operations.md", v.Edition().Number())
+		s.status.condition = workload.Condition{
+			State: workload.ConditionFailing,
+			Text:  fmt.Sprintf("etcd holds an older copy of the policy, as if it was restored; revision %d stays in force", v.Edition().Number()),
+			Next:  "sluice policy restore puts that back into etcd, or accept the older copy: docs/operations.md",
+		}
 	case len(snap.Invalid) > 0:
-		s.status.text = "ok, but " + snap.Invalid[0].String()
+		s.status.condition = workload.Condition{State: workload.ConditionWarning, Text: snap.Invalid[0].String()}
 	default:
-		s.status.text = "ok"
+		s.status.condition = workload.Condition{State: workload.ConditionOK}
 	}
 }
 
@@ -52,7 +52,7 @@ func (s *Service) setState(snap config.Snapshot, err error) {
 func (s *Service) PolicyState() (string, time.Duration, []config.Issue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.status.text, time.Since(s.status.heard), s.status.invalid
+	return s.status.condition.String(), time.Since(s.status.heard), s.status.invalid
 }
 
 // fails reports whether the store could not be read for longer than etcd takes to elect.

@@ -9,10 +9,12 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/policy/orders"
 	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/workload"
 
 	"google.golang.org/grpc"
 )
@@ -40,7 +42,8 @@ type Service struct {
 
 // New makes the part.
 func New(env part.Env, group Group, store *Store) *Service {
-	return &Service{Env: env, group: group, source: store, orders: orders.New(group, store.Source, env.Logger), status: policyStatus{text: "not read yet", heard: time.Now()}}
+	unread := workload.Condition{State: workload.ConditionFailing, Text: "not read yet"}
+	return &Service{Env: env, group: group, source: store, orders: orders.New(group, store.Source, env.Logger), status: policyStatus{condition: unread, heard: time.Now()}}
 }
 
 // Policy is where documents are stored.
@@ -52,7 +55,7 @@ func (s *Service) Tell(ctx context.Context, r *sluicev1.DescribeRequest, d *slui
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if since := s.status.failing; !since.IsZero() && time.Since(since) >= storeLost {
-		d.StoreTrouble = s.status.text
+		d.StoreTrouble, d.StoreCondition = s.status.condition.String(), wire.ConditionToProto(s.status.condition)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/backup"
 	"github.com/sluice-project/sluice/scheduler/backup/place"
 	"github.com/sluice-project/sluice/scheduler/part"
@@ -205,10 +206,8 @@ func (s *Service) backups() *sluicev1.Backups {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if f := s.backupFault; f.err != nil {
-		m.Trouble, m.TroubleSinceMs = f.err.Error(), int64(f.since)
-		if next := workload.NextOf(f.err); next != "" {
-			m.Trouble += "; next: " + next
-		}
+		failure := workload.Failure(f.err)
+		m.Trouble, m.Condition, m.TroubleSinceMs = failure.String(), wire.ConditionToProto(failure), int64(f.since)
 	}
 	return m
 }

@@ -16,17 +16,20 @@ import (
 // copied once it is over, so that nothing is gained by more haste.
 const copyEvery = 20 * time.Second
 
+// notBegun is the condition of the copy before the first attempt.
+var notBegun = workload.Condition{State: workload.ConditionFailing, Text: "not begun yet"}
+
 // copier keeps the copy of the books in a database that the company names.
 type copier struct {
 	to      *postgres.Copier // nil: there is none
 	waiting map[int]bool     // days
 
 	mu    sync.Mutex
-	state string
+	state workload.Condition
 }
 
-// says is how the copy fares: "ok", or why not; empty where there is none.
-func (c *copier) says() string {
+// condition reports how the copy fares. It is the zero value where there is no copy.
+func (c *copier) condition() workload.Condition {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.state
@@ -41,21 +44,21 @@ func (s *Service) copyBooks(ctx context.Context) error {
 	}
 	defer c.to.Close()
 	for {
-		state := "ok"
+		state := workload.Condition{State: workload.ConditionOK}
 		switch err := s.copyNews(ctx); {
 		case errors.Is(err, postgres.ErrOther): // which tells how it fares
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case err != nil:
-			state = err.Error() + "; next: " + workload.NextOf(err)
+			state = workload.Failure(err)
 			c.to.Close()
 		}
 		c.mu.Lock()
 		news := c.state != state
 		c.state = state
 		c.mu.Unlock()
-		if news && state != "ok" { // a fault that lasts is told once
-			s.Logger.Error("the books are not copied; trying again", "err", state)
+		if news && state.Fails() { // a fault that lasts is told once
+			s.Logger.Error("the books are not copied; trying again", "err", state.String())
 		}
 		select {
 		case <-ctx.Done():

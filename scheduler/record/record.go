@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/books"
 	"github.com/sluice-project/sluice/scheduler/books/postgres"
 	"github.com/sluice-project/sluice/scheduler/identity"
@@ -56,7 +57,7 @@ type Service struct {
 func New(env part.Env, conf Config, group Group, machine *Machine, signer Signer) *Service {
 	s := &Service{Env: env, conf: conf, group: group, machine: machine, signer: signer}
 	if conf.Postgres != nil {
-		s.copier = copier{to: conf.Postgres, waiting: map[int]bool{}, state: "not begun yet"}
+		s.copier = copier{to: conf.Postgres, waiting: map[int]bool{}, state: notBegun}
 	}
 	var err error
 	if s.backupMark, err = readBackupMark(env.Dir); err != nil {
@@ -72,7 +73,9 @@ func (s *Service) Run(ctx context.Context) error {
 
 // Tell adds to a server's description.
 func (s *Service) Tell(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
-	d.HistoryComplete, d.BooksCopy, d.Backups = s.historyComplete(), s.copier.says(), s.backups()
+	copied := s.copier.condition()
+	d.BooksCopy, d.BooksCondition = copied.String(), wire.ConditionToProto(copied)
+	d.HistoryComplete, d.Backups = s.historyComplete(), s.backups()
 }
 
 // Book shows the accounts as they stand now. The log's own book ends at its last entry; the
