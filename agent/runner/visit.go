@@ -3,7 +3,6 @@ package runner
 import (
 	"errors"
 	"os"
-	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -40,11 +39,14 @@ func (r *Runner) Visit(id string, c shim.Command, own bool, in, out, errOut *os.
 
 // visitError tells what a shim refuses by whose fault it is.
 func visitError(err error) error {
-	text := strings.TrimPrefix(err.Error(), "shim: ")
-	if strings.HasPrefix(text, "operation ") {
+	refusal, ok := errors.AsType[*shim.ReplyError](err)
+	if !ok {
+		return workload.Errorf(workload.Invalid, "%s", err)
+	}
+	if refusal.UnknownOp {
 		return workload.Errorf(workload.Conflict, "the job was started by an agent that knew no visits").Hint("it takes them once it is started again: sluice job requeue JOB")
 	}
-	return workload.Errorf(workload.Invalid, "%s", text)
+	return workload.Errorf(workload.Invalid, "%s", refusal.Text)
 }
 
 // RunsScript reports whether a command is the keeper of a batch script.
@@ -84,7 +86,7 @@ func (r *Runner) Signal(id string, sig unix.Signal, step bool) (Signalled, error
 	}
 	state, err := r.ask(id, shim.Request{Op: "signal", Signal: int(sig)})
 	if err != nil {
-		return Signalled{}, visitError(errors.New(strings.TrimPrefix(err.Error(), "run "+id+": ")))
+		return Signalled{}, visitError(errors.Unwrap(err))
 	}
 	return Signalled{Reached: state.Reached}, nil
 }

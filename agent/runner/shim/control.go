@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -33,8 +34,22 @@ type Request struct {
 // Reply is one line back.
 type Reply struct {
 	Error string `json:"error,omitempty"`
-	State *State `json:"state,omitempty"`
+	// UnknownOp is set beside Error if the shim does not know the operation.
+	UnknownOp bool   `json:"unknown_op,omitempty"`
+	State     *State `json:"state,omitempty"`
 }
+
+// ReplyError is the error of a request that a shim has answered without carrying it out.
+type ReplyError struct {
+	Text string
+	// UnknownOp is set if the shim does not know the operation.
+	UnknownOp bool
+}
+
+func (r *ReplyError) Error() string { return "shim: " + r.Text }
+
+// releasedUnknownOp reads the wording of older shims, which do not set Reply.UnknownOp.
+func releasedUnknownOp(text string) bool { return strings.HasPrefix(text, "operation ") }
 
 // Path of a socket may be at most 107 bytes long, and data directories are
 // often deeper. Naming the directory by descriptor keeps it short whatever its
@@ -107,10 +122,10 @@ func (c *Client) answer() (State, error) {
 		return State{}, err
 	}
 	if reply.Error != "" {
-		return State{}, fmt.Errorf("shim: %s", reply.Error)
+		return State{}, &ReplyError{Text: reply.Error, UnknownOp: reply.UnknownOp || releasedUnknownOp(reply.Error)}
 	}
 	if reply.State == nil {
-		return State{}, fmt.Errorf("shim: empty reply")
+		return State{}, &ReplyError{Text: "empty reply"}
 	}
 	return *reply.State, nil
 }
@@ -165,7 +180,7 @@ func answer(conn net.Conn, handle func(Request) (State, error)) {
 		if err := json.Unmarshal(line, &r); err != nil {
 			reply.Error = "request is not readable"
 		} else if s, err := handle(r); err != nil {
-			reply.Error = err.Error()
+			reply.Error, reply.UnknownOp = err.Error(), errors.Is(err, errUnknownOp)
 		} else {
 			reply.State = &s
 		}
@@ -188,8 +203,10 @@ func (s *State) extend(r Request) (moved bool, err error) {
 	return true, nil
 }
 
+var errUnknownOp = errors.New("is not one of status, extend, stop, dismiss")
+
 func unknownOp(op string) error {
-	return fmt.Errorf("operation %q is not one of status, extend, stop, dismiss", op)
+	return fmt.Errorf("operation %q %w", op, errUnknownOp)
 }
 
 func (k *keeper) handle(r Request) (State, error) {

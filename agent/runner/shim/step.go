@@ -14,7 +14,6 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -282,7 +281,10 @@ func Within(argv []string) (int, error) {
 	v, err := client.begin(Step{Container: box, Argv: argv, Environ: os.Environ(), Terminal: ioctl == nil}, os.Stdin, os.Stdout, os.Stderr)
 	if err != nil {
 		client.Close()
-		return 0, errors.New(strings.TrimPrefix(err.Error(), "shim: "))
+		if refusal, ok := errors.AsType[*ReplyError](err); ok {
+			return 0, errors.New(refusal.Text)
+		}
+		return 0, err
 	}
 	defer v.Close()
 	go func() {
