@@ -73,6 +73,7 @@ const IsolationDriver = "isolation"
 func IsolationStatus(a shim.Available, accounts bool) workload.DriverStatus {
 	a.OwnUID = a.OwnUID && accounts
 	s := workload.DriverStatus{Driver: IsolationDriver, State: workload.DriverOK, Text: a.String()}
+	s.Isolation = workload.Isolation{OwnAccounts: a.OwnUID, PIDNamespace: a.PIDs, MountNamespace: a.Mounts, TenantNetwork: a.TenantNetwork}
 	if !a.PIDs || !a.Mounts || !a.Seccomp || a.Contain == shim.ContainGroup && !a.PIDs {
 		s.State = workload.DriverPartial
 		s.Next = "run the agent as root, or where user namespaces and cgroups may be made, as the packaged unit does"

@@ -229,12 +229,12 @@ func (o *operator) checkJob(ctx context.Context, v *state.View, spec workload.Sp
 		return withTenants(ctx, v, spec.Default().Tenant, err)
 	}
 	if c, ours := spec.Value.Currency, v.Policy.Cluster().Currency; c != "" && c != ours {
-		return workload.Errorf(workload.Invalid, "value.bid: is in %s but the cluster accounts in %s", c, ours)
+		return workload.FieldErrorf(workload.Invalid, "value.bid", "is in %s but the cluster accounts in %s", c, ours)
 	}
 	if name := spec.Run.User; name != "" {
 		tenant := spec.Default().Tenant
 		if _, ok := v.Policy.Tenant(tenant).User(name); !ok {
-			return workload.Errorf(workload.Denied, "run.user: tenant %s has no user %q", tenant, name).
+			return workload.FieldErrorf(workload.Denied, "run.user", "tenant %s has no user %q", tenant, name).
 				Hint("leave it out to run under the tenant's own account, or have an admin list it under users of the Tenant")
 		}
 	}
@@ -250,7 +250,7 @@ func (o *operator) checkJob(ctx context.Context, v *state.View, spec workload.Sp
 	for i, after := range spec.After {
 		j, err := permitted(ctx, v, identity.See, after.Job)
 		if err != nil {
-			return workload.Errorf(workload.KindOf(err), "after[%d].job: %s", i, err).Hint("%s", workload.NextOf(err))
+			return workload.FieldErrorf(workload.KindOf(err), fmt.Sprintf("after[%d].job", i), "%s", err).Hint("%s", workload.NextOf(err))
 		}
 		if identity.CallerFrom(ctx).Confined() { // another tenant may have a newer job of that name
 			spec.After[i].Job = j.ID.String()
@@ -265,7 +265,7 @@ func checkMounts(v *state.View, spec workload.Spec) error {
 	for i, text := range spec.Run.Mounts {
 		if m, err := workload.ParseMount(text); err == nil && t != nil {
 			if err := workload.Mountable(t.Mounts).Permits(m, nil); err != nil {
-				return workload.Errorf(workload.Denied, "run.mounts[%d]: %s", i, err).Hint("%s", workload.NextOf(err))
+				return workload.FieldErrorf(workload.Denied, fmt.Sprintf("run.mounts[%d]", i), "%s", err).Hint("%s", workload.NextOf(err))
 			}
 		}
 	}

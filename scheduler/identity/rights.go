@@ -226,7 +226,7 @@ func (r Rights) Check(do Deed, j Job) error {
 
 // Submits says whether the caller may submit a job of a tenant that runs as one of
 // the tenant's users; an empty user is the tenant's own account. The error is of kind
-// Denied and begins with the key of the job's document that it is about.
+// Denied and names the field of the job's document that it is about.
 func (r Rights) Submits(tenant workload.TenantName, user string) error {
 	if r.operates() || !r.named && !r.taken[tenant] {
 		return nil
@@ -235,12 +235,12 @@ func (r Rights) Submits(tenant workload.TenantName, user string) error {
 	everywhere, all := r.places[""]
 	switch {
 	case !some && !all:
-		return workload.Errorf(workload.Denied, "tenant: %s may not submit jobs of tenant %s", r.Actor(), tenant).
+		return workload.FieldErrorf(workload.Denied, "tenant", "%s may not submit jobs of tenant %s", r.Actor(), tenant).
 			Hint("an admin lets people in by a RoleBinding: role: submitter, subjects: [%s], scope: {tenant: %s}", r.Actor(), tenant)
 	case user == "" || user == r.Name || here.leads || slices.Contains(here.users, user) || slices.Contains(everywhere.users, user):
 		return nil
 	}
-	return workload.Errorf(workload.Denied, "run.user: %s may not run jobs as %s", r.Actor(), user).
+	return workload.FieldErrorf(workload.Denied, "run.user", "%s may not run jobs as %s", r.Actor(), user).
 		Hint("leave it out, or have an admin list %s under users of a RoleBinding of %s", user, r.Actor())
 }
 

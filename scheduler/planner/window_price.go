@@ -16,9 +16,9 @@ func priceWindow(v *state.View, spec workload.Spec, now, wall workload.Instant) 
 	from, until := spec.Window()
 	switch {
 	case from <= wall:
-		return JobPrice{}, workload.Errorf(workload.Invalid, "notBefore: %s has passed", from.Time().UTC().Format(windowTime)).Hint("name a later start")
+		return JobPrice{}, workload.FieldErrorf(workload.Invalid, "notBefore", "%s has passed", from.Time().UTC().Format(windowTime)).Hint("name a later start")
 	case until-wall > market.CurveAhead:
-		return JobPrice{}, workload.Errorf(workload.Invalid, "reserve: the window ends in more than %d days, for which no price is known", market.CurveAhead/dayMillis).
+		return JobPrice{}, workload.FieldErrorf(workload.Invalid, "reserve", "the window ends in more than %d days, for which no price is known", market.CurveAhead/dayMillis).
 			Hint("reserve it later, or for a shorter time")
 	}
 	b := Compose(v, v.Policy, now, wall)
@@ -32,7 +32,7 @@ func priceWindow(v *state.View, spec workload.Spec, now, wall workload.Instant) 
 	}
 	if u, has := b.budgets.byTenant[spec.Tenant]; has {
 		if cost := windowDues(&j, money.Gross, now, u.Until, wall); !cost.fits(u.left()) {
-			return JobPrice{}, workload.Errorf(workload.Conflict, "reserve: %s", b.budgets.whyBudget(&j, cost, u.left()).Sentence(b.Cluster.Currency)).
+			return JobPrice{}, workload.FieldErrorf(workload.Conflict, "reserve", "%s", b.budgets.whyBudget(&j, cost, u.left()).Sentence(b.Cluster.Currency)).
 				Hint("reserve less, or have an admin raise the budget: sluice policy get tenant/%s", spec.Tenant)
 		}
 	}
@@ -80,7 +80,7 @@ func (b *Board) seatWindow(j state.Job) (window, market.Money, error) {
 			most = max(most, len(own.devices))
 		}
 	}
-	err := workload.Errorf(workload.Conflict, "reserve: %d GPUs of one model are not free from %s to %s: other reservations, or jobs that may not be stopped, need them",
+	err := workload.FieldErrorf(workload.Conflict, "reserve", "%d GPUs of one model are not free from %s to %s: other reservations, or jobs that may not be stopped, need them",
 		j.Spec.Gang.GPUs, from.Time().UTC().Format(windowTime), until.Time().UTC().Format(windowTime))
 	if most > 0 {
 		return window{}, market.Money{}, err.Hint("ask for at most %d GPUs, or for another time", most)
@@ -120,7 +120,7 @@ func (b *Board) leavesGuarantees(spec workload.Spec) error {
 			sum += n
 		}
 		if at < until && sum > gpus {
-			return workload.Errorf(workload.Conflict, "reserve: reservations and the guarantees of tenants would add up to %d GPUs, and the fleet has %d", sum, gpus).
+			return workload.FieldErrorf(workload.Conflict, "reserve", "reservations and the guarantees of tenants would add up to %d GPUs, and the fleet has %d", sum, gpus).
 				Hint("ask for fewer GPUs; sluice policy get tenant shows the guarantees")
 		}
 	}

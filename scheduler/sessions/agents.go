@@ -62,6 +62,7 @@ func (s *Service) serveAgent(stream sluicev1.AgentService_SessionServer) error {
 	}
 	reported := told.Complete(cmd)
 	cmd.Devices = told.Tellable(reported)
+	cmd.Drivers = told.LoggableDrivers(cmd.Drivers)
 	ses.withheld.update(ses.node, reported, cmd.Devices)
 	if !told.AtVersion4() {
 		cmd.Paces = hello.PacesJobs
@@ -234,7 +235,7 @@ func (s *Service) proposeDevices(ctx context.Context, ses *session, devices []wo
 		return
 	}
 	changed := leader.Changed(v, v.Tellable(devices))
-	drivers := wire.DriversFromProto(r.Drivers)
+	drivers := v.LoggableDrivers(wire.DriversFromProto(r.Drivers))
 	if slices.Equal(drivers, v.Nodes.At(ses.node).Drivers) {
 		drivers = nil
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// withheld holds the newest description of each device whose version or algorithm the log
+// withheld holds the newest description of each device with fields that the log
 // cannot take yet. An agent reports only changes, so the session proposes these descriptions
 // itself once the cluster is raised. Only the goroutine that receives from the agent uses it.
 type withheld map[workload.DeviceID]workload.Device
@@ -15,7 +15,7 @@ type withheld map[workload.DeviceID]workload.Device
 // update compares the devices that a node reported with those that may enter the log.
 func (w withheld) update(node workload.NodeID, reported, logged []workload.Device) {
 	for i, d := range reported {
-		stripped := d.Version != logged[i].Version || d.Algorithm != logged[i].Algorithm
+		stripped := d.Version != logged[i].Version || d.Algorithm != logged[i].Algorithm || d.Partitioned != logged[i].Partitioned
 		if stripped && d.ID.Node() == node {
 			w[d.ID] = d
 		} else {

@@ -27,6 +27,9 @@ func (s *State) Apply(index uint64, c Command) Result {
 		}
 	}
 	r := s.dispatch(c)
+	if !s.Measures() { // Older servers remember the result without these fields.
+		r.Field, r.Detail = "", ""
+	}
 	s.letGo()
 	if c.Request != "" {
 		s.remember(c, r)

@@ -182,17 +182,17 @@ func (s *State) advanceEnd(id workload.JobID, a Attempt, node workload.NodeID, e
 	why := workload.Why(workload.CodeExit, workload.Count("exit code", int64(a.Code)))
 	switch {
 	case e.lost && e.cause == causeFence:
-		why = workload.Why(workload.CodeFenced, workload.Name("node", string(node)))
+		why = workload.Why(workload.CodeFenced, s.nodeFigure(node))
 	case e.lost && e.cause == causeReboot:
-		why = workload.Why(workload.CodeRebooted, workload.Name("node", string(node)))
+		why = workload.Why(workload.CodeRebooted, s.nodeFigure(node))
 	case e.lost && e.cause == workload.CauseForgotten && s.steersCourses():
-		why = workload.Why(workload.CodeForgotten, workload.Name("node", string(node)))
+		why = workload.Why(workload.CodeForgotten, s.nodeFigure(node))
 	case e.lost && e.cause == causeOrder: // nobody here gave one
-		why = workload.Why(workload.CodeCut, workload.Name("node", string(node)), because(e.note))
+		why = workload.Why(workload.CodeCut, s.nodeFigure(node), because(e.note))
 	case e.lost:
-		why = workload.Why(workload.CodeLost, workload.Name("cause", e.cause), workload.Name("node", string(node)))
+		why = workload.Why(workload.CodeLost, workload.Name("cause", e.cause), s.nodeFigure(node))
 	case e.code != 0:
-		why = workload.Why(workload.CodeExit, workload.Count("exit code", int64(e.code)), workload.Name("node", string(node)))
+		why = workload.Why(workload.CodeExit, workload.Count("exit code", int64(e.code)), s.nodeFigure(node))
 		switch e.cause {
 		case "", causeSelf:
 		case causeOOM:

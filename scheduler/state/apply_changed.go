@@ -32,7 +32,7 @@ func (s *State) applyChanged(c JobChanged) Result {
 	runs := live && (a.Phase != workload.Stopping || !s.steersCourses() || spec.Limits.Lease != j.Spec.Limits.Lease)
 	if runs {
 		if path := fixed(j.Spec, spec); path != "" {
-			return refuse(workload.Errorf(workload.Conflict, "%s: job %d is running, and this cannot be changed until it has left its devices", path, c.Job).
+			return refuse(workload.FieldErrorf(workload.Conflict, path, "job %d is running, and this cannot be changed until it has left its devices", c.Job).
 				Hint("sluice job requeue --hold %d lets it save and leave; change it then, and release it", c.Job))
 		}
 	} else if err := s.Fits(spec); err != nil {

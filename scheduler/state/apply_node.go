@@ -186,7 +186,7 @@ func (s *State) applySilent(c NodesSilent) Result {
 		for _, job := range s.jobsOn(node) {
 			a, ok := s.Jobs.At(job).Current()
 			if ok && a.Phase == workload.Reserved {
-				s.finish(job, workload.Lost, workload.Why(workload.CodeSilent, workload.Name("node", string(id))))
+				s.finish(job, workload.Lost, workload.Why(workload.CodeSilent, s.nodeFigure(id)))
 			}
 		}
 	}

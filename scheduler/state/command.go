@@ -474,6 +474,9 @@ type Result struct {
 	// memory of its request.
 	Error string `json:"error,omitempty"`
 	Next  string `json:"next,omitempty"`
+	// Field and Detail are those of the workload.Error that refused the command.
+	Field  string `json:"field,omitempty" since:"12"`
+	Detail string `json:"detail,omitempty" since:"12"`
 	// Refused lists the parts of a plan that no longer applied.
 	Refused []Refusal `json:"refused,omitempty"`
 	Role    string    `json:"role,omitempty"` // of a consumed token
@@ -486,9 +489,9 @@ func (r Result) Err() error {
 	if r.Error == "" {
 		return nil
 	}
-	return &workload.Error{Kind: r.Kind, Text: r.Error, Next: r.Next}
+	return &workload.Error{Kind: r.Kind, Text: r.Error, Next: r.Next, Field: r.Field, Detail: r.Detail}
 }
 
 func refuse(err *workload.Error) Result {
-	return Result{Kind: err.Kind, Error: err.Text, Next: err.Next}
+	return Result{Kind: err.Kind, Error: err.Text, Next: err.Next, Field: err.Field, Detail: err.Detail}
 }

@@ -31,13 +31,25 @@ func (s *State) Tellable(devices []workload.Device) []workload.Device {
 	}
 	out := slices.Clone(devices)
 	for i := range out {
-		out[i].Version, out[i].Algorithm = "", ""
+		out[i].Version, out[i].Algorithm, out[i].Partitioned = "", "", false
 		if s.Agreed() < Version11 {
 			out[i].Pace = 0
 		}
 		if s.AtVersion4() {
 			out[i].Seat, out[i].Defies = workload.Seat{}, workload.Defiance{}
 		}
+	}
+	return out
+}
+
+// LoggableDrivers returns the drivers of a node without the fields that older servers cannot read.
+func (s *State) LoggableDrivers(drivers []workload.DriverStatus) []workload.DriverStatus {
+	if s.Measures() {
+		return drivers
+	}
+	out := slices.Clone(drivers)
+	for i := range out {
+		out[i].Isolation = workload.Isolation{}
 	}
 	return out
 }

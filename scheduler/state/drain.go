@@ -98,13 +98,13 @@ func (s *State) StepOf(n Node) workload.ServiceStep {
 // NodeClosed says why a node takes no new job.
 func (s *State) NodeClosed(n Node, wall workload.Instant) (workload.Reason, bool) {
 	if n.Drained() {
-		return workload.Why(workload.CodeDrain, workload.Name("node", string(n.ID)), workload.Name("reason", n.Drain.Reason)), true
+		return workload.Why(workload.CodeDrain, s.nodeFigure(n.ID), workload.Name("reason", n.Drain.Reason)), true
 	}
 	if i := slices.IndexFunc(n.Drivers, workload.DriverStatus.Stops); i >= 0 {
-		return workload.Why(workload.CodeNodeFault, workload.Name("node", string(n.ID)), workload.Name("failed", n.Drivers[i].Driver)), true
+		return workload.Why(workload.CodeNodeFault, s.nodeFigure(n.ID), workload.Name("failed", n.Drivers[i].Driver)), true
 	}
 	if v := s.Verdict(n, wall); v.Closed {
-		return workload.Why(workload.CodeNodeFault, workload.Name("node", string(n.ID)), workload.Count("quick failures", int64(v.Strikes))), true
+		return workload.Why(workload.CodeNodeFault, s.nodeFigure(n.ID), workload.Count("quick failures", int64(v.Strikes))), true
 	}
 	return workload.Reason{}, false
 }

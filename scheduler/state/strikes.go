@@ -108,11 +108,21 @@ func (a Attempt) struck() bool {
 
 // FailedOn is the node on which an attempt came to a bad end; empty where it did not.
 func (a Attempt) FailedOn() workload.NodeID {
-	failed := a.Phase == workload.Exited && a.Code != 0 || a.Phase == workload.Lost && (a.Reason.Code == workload.CodeNodeFault || a.Reason.Code == workload.CodeImage)
-	if i := slices.IndexFunc(a.Reason.Figures, func(f workload.Figure) bool { return f.Name == "node" }); failed && i >= 0 {
-		return workload.NodeID(a.Reason.Figures[i].Text)
+	exited := a.Phase == workload.Exited && a.Code != 0
+	lost := a.Phase == workload.Lost && (a.Reason.Code == workload.CodeNodeFault || a.Reason.Code == workload.CodeImage)
+	if !exited && !lost {
+		return ""
 	}
-	return ""
+	return a.Reason.Node()
+}
+
+// nodeFigure names the node that a reason is about. Servers before version 12 know no roles.
+func (s *State) nodeFigure(node workload.NodeID) workload.Figure {
+	f := workload.Name("node", string(node))
+	if s.Measures() {
+		f.Role = workload.RoleNode
+	}
+	return f
 }
 
 // SavedOn lists the nodes that may hold a job's checkpoints. A node on which the job only
@@ -149,7 +159,7 @@ func (s *State) excuse(e WorkloadEvent) {
 		}
 		again++
 	}
-	why := workload.Why(workload.CodeNodeFault, workload.Name("node", string(e.Device.Node())), because(e.Note))
+	why := workload.Why(workload.CodeNodeFault, s.nodeFigure(e.Device.Node()), because(e.Note))
 	wait := workload.Instant(0) // another node may take it at once
 	if again > 0 || e.Cause == workload.CauseImage {
 		wait = max(backoff(again), min(e.Wait, 24*workload.HourMillis))
@@ -203,7 +213,7 @@ func (s *State) blame(id workload.JobID, a Attempt, phase workload.AttemptPhase,
 	if a.FailedOn() != "" && phase == workload.Exited {
 		for _, dev := range a.Devices {
 			if d := s.Devices.At(dev); d.Health == workload.InQuarantine {
-				return workload.Lost, workload.Why(workload.CodeNodeFault, workload.Name("node", string(d.Node)), because(string(dev)+": "+d.Note))
+				return workload.Lost, workload.Why(workload.CodeNodeFault, s.nodeFigure(d.Node), because(string(dev)+": "+d.Note))
 			}
 		}
 	}
