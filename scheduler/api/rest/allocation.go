@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/gateway"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/books/sheet"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -269,4 +270,17 @@ func shareIdle(set map[string]*allocation) {
 		a.GPUCost += rest.TotalCost * a.GPUCost / sum
 		a.TotalCost = a.GPUCost
 	}
+}
+
+// allocationRows lays out the sets of /allocation, which is no call of gRPC.
+func allocationRows(sets []map[string]*allocation, currency string) [][]sheet.Cell {
+	rows := [][]sheet.Cell{sheet.Row("start", "end", "name", "gpu_hours", "cost_"+strings.ToLower(currency))}
+	number := func(x float64) sheet.Cell { return sheet.Cell{Text: strconv.FormatFloat(x, 'f', 6, 64), Number: true} }
+	for _, set := range sets {
+		for _, name := range slices.Sorted(maps.Keys(set)) {
+			a := set[name]
+			rows = append(rows, append(sheet.Row(a.Start, a.End, name), number(a.GPUHours), number(a.TotalCost)))
+		}
+	}
+	return rows
 }

@@ -267,16 +267,3 @@ func powerRows(p *sluicev1.Power) [][]sheet.Cell {
 	}
 	return rows
 }
-
-// allocationRows lays out the sets of /allocation, which is no call of gRPC.
-func allocationRows(sets []map[string]*allocation, currency string) [][]sheet.Cell {
-	rows := [][]sheet.Cell{sheet.Row("start", "end", "name", "gpu_hours", "cost_"+strings.ToLower(currency))}
-	number := func(x float64) sheet.Cell { return sheet.Cell{Text: strconv.FormatFloat(x, 'f', 6, 64), Number: true} }
-	for _, set := range sets {
-		for _, name := range slices.Sorted(maps.Keys(set)) {
-			a := set[name]
-			rows = append(rows, append(sheet.Row(a.Start, a.End, name), number(a.GPUHours), number(a.TotalCost)))
-		}
-	}
-	return rows
-}

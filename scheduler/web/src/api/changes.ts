@@ -1,5 +1,5 @@
 /**
- * What changed between two answers, as the server tells it (scheduler/api/rest/changes.go):
+ * What changed between two answers, as the server tells it (scheduler/api/rest/delta.go):
  * the value itself, the members of an object that changed or are gone, or the parts that
  * a list is made of now. A part is [i, n], elements of the former list, [i, change], or a value.
  */
