@@ -16,9 +16,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// allocation answers what jobs cost in the form of OpenCost's API, so that its clients can
-// ask Sluice: tenants stand for namespaces, jobs for controllers and pods, sites for clusters.
-// A job costs what its tenant pays for it.
+// allocation is one cost entry in the format of OpenCost's API, so that OpenCost's clients can query
+// Sluice. Tenants stand for namespaces, jobs for controllers and pods, and sites for clusters. A job costs
+// what its tenant pays for it.
 type allocation struct {
 	Name       string           `json:"name"`
 	Properties map[string]any   `json:"properties"`
@@ -26,16 +26,16 @@ type allocation struct {
 	Start      string           `json:"start"`
 	End        string           `json:"end"`
 	Minutes    float64          `json:"minutes"`
-	GPUCount   float64          `json:"gpuCount"` // on average
+	GPUCount   float64          `json:"gpuCount"` // This is the average over the window.
 	GPUHours   float64          `json:"gpuHours"`
 	GPUCost    float64          `json:"gpuCost"`
 	TotalCost  float64          `json:"totalCost"`
-	unsold
+	unusedCosts
 }
 
-// unsold are costs that clients of OpenCost add up, and efficiencies that they show. Sluice
-// sells devices by the hour with all that belongs to them.
-type unsold struct {
+// unusedCosts are fields that OpenCost's clients expect. They stay zero or null, because the hourly price
+// of a device includes everything else.
+type unusedCosts struct {
 	CPUCost          float64  `json:"cpuCost"`
 	RAMCost          float64  `json:"ramCost"`
 	PVCost           float64  `json:"pvCost"`
@@ -53,37 +53,37 @@ type allocationWindow struct {
 	End   string `json:"end"`
 }
 
-// idle is what OpenCost calls the cost of what nobody used.
+// idle is OpenCost's name for the cost of unused devices.
 const idle = "__idle__"
 
-// allocationKeys are the keys of the books for what OpenCost aggregates by.
+// allocationKeys maps OpenCost's aggregations to the grouping keys of the books.
 var allocationKeys = map[string]string{"cluster": "site", "namespace": "tenant", "controller": "job", "pod": "job", "container": "job", "label:user": "person", "label:model": "model"}
 
-// allocationQuery is a request as OpenCost documents it.
+// allocationQuery is a parsed request to /allocation.
 type allocationQuery struct {
 	from, to   time.Time
 	step       time.Duration
 	aggregate  []string
 	accumulate bool
 	idle       bool
-	share      bool // idle cost among the others
-	daily      bool // jobs are booked by the day
+	share      bool // The idle cost is spread over the other entries.
+	daily      bool // The books record jobs by the day.
 }
 
-func (h *Handler) allocation(w http.ResponseWriter, r *http.Request) {
-	until := h.o.Core.View().At.Time().UTC()
-	q, err := readAllocation(r.URL.Query(), until)
+func (h *Handler) serveAllocation(w http.ResponseWriter, r *http.Request) {
+	until := h.opts.Core.View().At.Time().UTC()
+	q, err := parseAllocationQuery(r.URL.Query(), until)
 	if err != nil {
 		writeError(w, gateway.HTTPStatus(err), err)
 		return
 	}
-	req := &sluicev1.GetBooksRequest{From: q.from.AddDate(0, 0, -1).Format(time.DateOnly), To: q.to.AddDate(0, 0, 1).Format(time.DateOnly), By: []string{"use", q.clock()}}
+	req := &sluicev1.GetBooksRequest{From: q.from.AddDate(0, 0, -1).Format(time.DateOnly), To: q.to.AddDate(0, 0, 1).Format(time.DateOnly), By: []string{"use", q.timeKey()}}
 	for _, a := range q.aggregate {
 		if key := allocationKeys[a]; !slices.Contains(req.By, key) {
 			req.By = append(req.By, key)
 		}
 	}
-	books, err := h.client.GetBooks(behind(r), req)
+	books, err := h.client.GetBooks(callContext(r), req)
 	if err != nil {
 		writeError(w, gateway.HTTPStatus(err), err)
 		return
@@ -99,18 +99,19 @@ func (h *Handler) allocation(w http.ResponseWriter, r *http.Request) {
 	}{http.StatusOK, q.sets(books.GetRows())})
 }
 
-func (q *allocationQuery) clock() string {
+// timeKey returns the key by which the books group time for this query.
+func (q *allocationQuery) timeKey() string {
 	if q.daily {
 		return "day"
 	}
 	return "hour"
 }
 
-// readAllocation reads the parameters. A value that would change the figures and is not known is
-// refused; resolution only says how closely OpenCost looks at its own source.
-func readAllocation(v url.Values, now time.Time) (*allocationQuery, error) {
+// parseAllocationQuery parses the parameters. It refuses unsupported values that would change the result.
+// It ignores resolution, which only sets how finely OpenCost samples its own source.
+func parseAllocationQuery(v url.Values, now time.Time) (*allocationQuery, error) {
 	q := &allocationQuery{aggregate: []string{"namespace"}}
-	wrong := func(name, next string) error {
+	invalid := func(name, next string) error {
 		return workload.Errorf(workload.Invalid, "%s: %q cannot be answered", name, v.Get(name)).Hint("%s", next)
 	}
 	if a := v.Get("aggregate"); a != "" {
@@ -119,38 +120,38 @@ func readAllocation(v url.Values, now time.Time) (*allocationQuery, error) {
 	for _, a := range q.aggregate {
 		key := allocationKeys[a]
 		if key == "" {
-			return nil, wrong("aggregate", "by "+strings.Join(slices.Sorted(maps.Keys(allocationKeys)), ", "))
+			return nil, invalid("aggregate", "by "+strings.Join(slices.Sorted(maps.Keys(allocationKeys)), ", "))
 		}
 		q.daily = q.daily || key == "job"
 	}
-	for name, to := range map[string]*bool{"accumulate": &q.accumulate, "includeIdle": &q.idle, "shareIdle": &q.share, "idleByNode": new(bool)} { // each alone: order does not matter
+	for name, to := range map[string]*bool{"accumulate": &q.accumulate, "includeIdle": &q.idle, "shareIdle": &q.share, "idleByNode": new(bool)} { // Each parameter is independent, so the order does not matter.
 		text := v.Get(name)
-		is, err := strconv.ParseBool(text)
-		if text != "" && err != nil || name == "idleByNode" && is {
-			return nil, wrong(name, "true or false; idleByNode is not supported separately")
+		value, err := strconv.ParseBool(text)
+		if (text != "" && err != nil) || (name == "idleByNode" && value) {
+			return nil, invalid(name, "true or false; idleByNode is not supported separately")
 		}
-		*to = is
+		*to = value
 	}
 	var ok bool
-	if q.from, q.to, ok = allocationSpan(v.Get("window"), now); !ok || !q.from.Before(q.to) || q.to.Sub(q.from) > 10*366*24*time.Hour {
-		return nil, wrong("window", "today, yesterday, week, lastweek, month, lastmonth, 12h, 7d, or two times with a comma between")
+	if q.from, q.to, ok = parseWindow(v.Get("window"), now); !ok || !q.from.Before(q.to) || q.to.Sub(q.from) > 10*366*24*time.Hour {
+		return nil, invalid("window", "today, yesterday, week, lastweek, month, lastmonth, 12h, 7d, or two times with a comma between")
 	}
-	least := time.Hour
-	if q.daily { // jobs are booked by the day
-		least = 24 * time.Hour
-		q.from = q.from.Truncate(least)
+	minStep := time.Hour
+	if q.daily { // The books record jobs by the day.
+		minStep = 24 * time.Hour
+		q.from = q.from.Truncate(minStep)
 	}
 	q.step = q.to.Sub(q.from)
 	if s := v.Get("step"); s != "" && !q.accumulate {
-		if q.step, ok = allocationTime(s); !ok || q.step%least != 0 || q.to.Sub(q.from)/q.step > 10_000 {
-			return nil, wrong("step", "whole hours, and of jobs whole days, such as 1d")
+		if q.step, ok = parseDuration(s); !ok || q.step%minStep != 0 || q.to.Sub(q.from)/q.step > 10_000 {
+			return nil, invalid("step", "whole hours, and of jobs whole days, such as 1d")
 		}
 	}
 	return q, nil
 }
 
-// allocationTime reads 30m, 12h, 7d and 2w.
-func allocationTime(s string) (time.Duration, bool) {
+// parseDuration parses durations such as 30m, 12h, 7d and 2w.
+func parseDuration(s string) (time.Duration, bool) {
 	if s == "" {
 		return 0, false
 	}
@@ -159,8 +160,8 @@ func allocationTime(s string) (time.Duration, bool) {
 	return time.Duration(n) * unit, err == nil && n > 0 && n < 1_000_000 && unit > 0
 }
 
-// allocationSpan reads a window.
-func allocationSpan(s string, now time.Time) (from, to time.Time, ok bool) {
+// parseWindow parses a named period, a duration up to now, or two instants.
+func parseWindow(s string, now time.Time) (from, to time.Time, ok bool) {
 	today := now.Truncate(24 * time.Hour)
 	week := today.AddDate(0, 0, -int(today.Weekday()))
 	month := today.AddDate(0, 0, 1-today.Day())
@@ -178,7 +179,7 @@ func allocationSpan(s string, now time.Time) (from, to time.Time, ok bool) {
 	case "lastmonth":
 		return month.AddDate(0, -1, 0), month, true
 	}
-	if d, ok := allocationTime(s); ok {
+	if d, ok := parseDuration(s); ok {
 		return now.Add(-d), now, true
 	}
 	a, b, two := strings.Cut(s, ",")
@@ -196,15 +197,15 @@ func allocationSpan(s string, now time.Time) (from, to time.Time, ok bool) {
 	return both[0], both[1], two
 }
 
-// sets adds rows up, one set for each step.
+// sets sums the rows of the books into one set of allocations for each step.
 func (q *allocationQuery) sets(rows []*sluicev1.BooksRow) []map[string]*allocation {
 	var sets []map[string]*allocation
 	for at := q.from; at.Before(q.to); at = at.Add(q.step) {
 		sets = append(sets, map[string]*allocation{})
 	}
 	for _, r := range rows {
-		layout := map[string]string{"day": time.DateOnly, "hour": time.RFC3339}[q.clock()]
-		at, err := time.Parse(layout, r.GetKeys()[q.clock()])
+		layout := map[string]string{"day": time.DateOnly, "hour": time.RFC3339}[q.timeKey()]
+		at, err := time.Parse(layout, r.GetKeys()[q.timeKey()])
 		if err != nil || at.Before(q.from) || !at.Before(q.to) {
 			continue
 		}
@@ -217,7 +218,7 @@ func (q *allocationQuery) sets(rows []*sluicev1.BooksRow) []map[string]*allocati
 			var names []string
 			for _, a := range q.aggregate {
 				property, label := strings.CutPrefix(a, "label:")
-				properties[property] = r.GetKeys()[allocationKeys[a]] // of a label: where earlier releases had it
+				properties[property] = r.GetKeys()[allocationKeys[a]] // Released versions also list a label among the properties.
 				if label {
 					labels[property], properties["labels"] = r.GetKeys()[allocationKeys[a]], labels
 				}
@@ -229,7 +230,7 @@ func (q *allocationQuery) sets(rows []*sluicev1.BooksRow) []map[string]*allocati
 				continue
 			}
 		default:
-			continue // it mined
+			continue // OpenCost has no place for mining and the other uses.
 		}
 		a := sets[n][name]
 		if a == nil {
@@ -254,25 +255,25 @@ func (q *allocationQuery) sets(rows []*sluicev1.BooksRow) []map[string]*allocati
 	return sets
 }
 
-// shareIdle spreads the cost of what nobody used over the others, by what they cost.
+// shareIdle spreads the idle cost over the other entries in proportion to their cost.
 func shareIdle(set map[string]*allocation) {
-	rest, sum := set[idle], 0.0
-	for name, a := range set { // a sum for people: the last digit may differ
+	unused, sum := set[idle], 0.0
+	for name, a := range set { // Map order can change the last digit, which is harmless in a report.
 		if name != idle {
 			sum += a.GPUCost
 		}
 	}
-	if rest == nil || sum == 0 {
+	if unused == nil || sum == 0 {
 		return
 	}
 	delete(set, idle)
-	for _, a := range set { // each alone
-		a.GPUCost += rest.TotalCost * a.GPUCost / sum
+	for _, a := range set { // Each entry is independent, so the order does not matter.
+		a.GPUCost += unused.TotalCost * a.GPUCost / sum
 		a.TotalCost = a.GPUCost
 	}
 }
 
-// allocationRows lays out the sets of /allocation, which is no call of gRPC.
+// allocationRows converts the sets of /allocation into CSV rows.
 func allocationRows(sets []map[string]*allocation, currency string) [][]sheet.Cell {
 	rows := [][]sheet.Cell{sheet.Row("start", "end", "name", "gpu_hours", "cost_"+strings.ToLower(currency))}
 	number := func(x float64) sheet.Cell { return sheet.Cell{Text: strconv.FormatFloat(x, 'f', 6, 64), Number: true} }

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-var asked = time.Date(2026, 11, 11, 15, 0, 0, 0, time.UTC) // a Wednesday
+var queryTime = time.Date(2026, 11, 11, 15, 0, 0, 0, time.UTC) // This is a Wednesday.
 
 func TestAllocationWindows(t *testing.T) {
 	for text, want := range map[string]string{
@@ -25,7 +25,7 @@ func TestAllocationWindows(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := "asks"
-		if q, err := readAllocation(v, asked); err == nil {
+		if q, err := parseAllocationQuery(v, queryTime); err == nil {
 			got = q.from.Format("01-02T15") + " " + q.to.Format("01-02T15")
 		} else if workload.NextOf(err) == "" {
 			t.Errorf("%s: %v says no next step", text, err)
@@ -38,7 +38,7 @@ func TestAllocationWindows(t *testing.T) {
 
 func TestAllocationSets(t *testing.T) {
 	v, _ := url.ParseQuery("window=2d&step=1d&aggregate=namespace&includeIdle=true")
-	q, err := readAllocation(v, asked)
+	q, err := parseAllocationQuery(v, queryTime)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +76,7 @@ func TestAllocationSets(t *testing.T) {
 }
 
 func TestAllocationHasLabelsWhereOpenCostHas(t *testing.T) {
-	q, err := readAllocation(url.Values{"window": {"1d"}, "aggregate": {"namespace,label:user"}}, asked)
+	q, err := parseAllocationQuery(url.Values{"window": {"1d"}, "aggregate": {"namespace,label:user"}}, queryTime)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,24 +18,26 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// pages are the files of the dashboard, held in memory under tags of their
-// content, so that a browser asks again and is told "as before".
-type pages struct {
-	files map[string]page // by path with a leading slash
+// assets holds the dashboard's files in memory. Their ETags are content hashes, so browsers can revalidate
+// them.
+type assets struct {
+	files map[string]asset // Each key is a path with a leading slash.
 }
 
-type page struct {
-	data []byte
-	kind string
-	tag  string
-	zip  func() []byte // the same compressed, once somebody asks for it
+type asset struct {
+	data        []byte
+	contentType string
+	etag        string
+	gzipped     func() []byte // This returns the compressed data.
 }
 
-func zipped(data []byte) func() []byte {
+// gzipOnce returns a function that compresses data at its first call and keeps the result. Anybody may
+// fetch the files without a token, so a request must not cost a compression.
+func gzipOnce(data []byte) func() []byte {
 	return sync.OnceValue(func() []byte {
 		var out bytes.Buffer
-		z, _ := gzip.NewWriterLevel(&out, gzip.BestCompression) // that level exists
-		_, _ = z.Write(data)                                    // a buffer takes all
+		z, _ := gzip.NewWriterLevel(&out, gzip.BestCompression) // The level is valid.
+		_, _ = z.Write(data)                                    // Writing to a buffer cannot fail.
 		_ = z.Close()
 		return out.Bytes()
 	})
@@ -43,10 +45,10 @@ func zipped(data []byte) func() []byte {
 
 const indexPage = "/index.html"
 
-func readPages(dist fs.FS) (*pages, error) {
-	p := &pages{files: map[string]page{}}
+func readAssets(dist fs.FS) (*assets, error) {
+	a := &assets{files: map[string]asset{}}
 	if dist == nil {
-		return p, nil
+		return a, nil
 	}
 	err := fs.WalkDir(dist, ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
@@ -56,26 +58,26 @@ func readPages(dist fs.FS) (*pages, error) {
 		if err != nil {
 			return err
 		}
-		kind := mime.TypeByExtension(path.Ext(name))
-		if kind == "" {
-			kind = "application/octet-stream"
+		contentType := mime.TypeByExtension(path.Ext(name))
+		if contentType == "" {
+			contentType = "application/octet-stream"
 		}
 		sum := sha256.Sum256(data)
-		p.files["/"+name] = page{data: data, kind: kind, tag: `"` + hex.EncodeToString(sum[:16]) + `"`, zip: zipped(data)}
+		a.files["/"+name] = asset{data: data, contentType: contentType, etag: `"` + hex.EncodeToString(sum[:16]) + `"`, gzipped: gzipOnce(data)}
 		return nil
 	})
-	return p, err
+	return a, err
 }
 
-func (p *pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (a *assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		w.Header().Set("Allow", "GET, HEAD")
 		writeError(w, http.StatusMethodNotAllowed, workload.Errorf(workload.Invalid, "%.20q is not a method of a page", r.Method))
 		return
 	}
-	f, ok := p.files[r.URL.Path]
-	if !ok && !strings.HasPrefix(r.URL.Path, "/assets/") { // the page itself knows its paths
-		f, ok = p.files[indexPage]
+	f, ok := a.files[r.URL.Path]
+	if !ok && !strings.HasPrefix(r.URL.Path, "/assets/") { // The dashboard routes all other paths in the browser.
+		f, ok = a.files[indexPage]
 	}
 	if !ok {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
@@ -83,15 +85,15 @@ func (p *pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_, _ = w.Write([]byte("There is no such page here. The API is below /api/v1/.\n"))
 		return
 	}
-	w.Header().Set("Content-Type", f.kind)
+	w.Header().Set("Content-Type", f.contentType)
 	w.Header().Set("Cache-Control", "no-cache")
 	w.Header().Set("Vary", "Accept-Encoding")
 	if len(f.data) >= gzhttp.DefaultMinSize && accepts(r, "Accept-Encoding", "gzip") {
 		w.Header().Set("Content-Encoding", "gzip")
-		w.Header().Set("ETag", strings.TrimSuffix(f.tag, `"`)+`-gzip"`)
-		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(f.zip()))
+		w.Header().Set("ETag", strings.TrimSuffix(f.etag, `"`)+`-gzip"`)
+		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(f.gzipped()))
 		return
 	}
-	w.Header().Set("ETag", f.tag)
+	w.Header().Set("ETag", f.etag)
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(f.data))
 }

@@ -1,7 +1,6 @@
 package rest
 
 import (
-	"cmp"
 	"context"
 	"net"
 	"net/http"
@@ -14,29 +13,30 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// people lets those pass who show a good token. What they may do is decided
-// behind it, by the same guard as for gRPC.
-func (h *Handler) people(next http.Handler) http.Handler {
+// requireToken applies the rate limit and passes on requests with a valid token. The gRPC guard checks the
+// caller's rights later.
+func (h *Handler) requireToken(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		bySession(r)
-		if shown := r.Header["Authorization"]; len(shown) == 1 && strings.HasPrefix(shown[0], "Bearer Bearer ") {
-			// Swagger 2 has callers write the scheme, and a client generated from OpenAPI 3 adds it again.
-			shown[0] = strings.TrimPrefix(shown[0], "Bearer ")
+		useSessionCookie(r)
+		if values := r.Header["Authorization"]; len(values) == 1 && strings.HasPrefix(values[0], "Bearer Bearer ") {
+			// Under Swagger 2 callers write the scheme themselves, and a client generated from OpenAPI 3
+			// adds it again.
+			values[0] = strings.TrimPrefix(values[0], "Bearer ")
 		}
-		release, err := h.o.Guard.Take(tokenOf(r), addressOf(r))
+		release, err := h.opts.Guard.Take(tokenOf(r), clientAddress(r))
 		if err != nil {
 			writeError(w, gateway.HTTPStatus(err), err)
 			return
 		}
 		defer release()
 		if r.Body != nil && r.Body != http.NoBody {
-			body, answered := h.o.Guard.Held.Body(addressOf(r), r.Body)
-			defer answered()
+			body, done := h.opts.Guard.Held.Body(clientAddress(r), r.Body)
+			defer done()
 			r.Body = body
 		}
-		if _, err := h.person(r); err != nil {
+		if _, err := h.authenticate(r); err != nil {
 			if code := gateway.HTTPStatus(err); code == http.StatusServiceUnavailable {
-				writeError(w, code, err) // nothing is wrong with the token: who asks again will be let in
+				writeError(w, code, err) // The token may be valid, so the client should retry.
 				return
 			}
 			w.Header().Set("WWW-Authenticate", `Bearer realm="sluice"`)
@@ -47,11 +47,15 @@ func (h *Handler) people(next http.Handler) http.Handler {
 	})
 }
 
-// fleetWide keeps figures of the whole fleet from a tenant's people, and from tokens without a role.
-func (h *Handler) fleetWide(next http.Handler) http.Handler {
+// requireFleetAccess refuses callers who may not see the whole fleet, such as members of a tenant and
+// tokens without a role.
+func (h *Handler) requireFleetAccess(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		caller, err := h.person(r)
-		if err = cmp.Or(err, caller.SeesFleet()); err != nil {
+		caller, err := h.authenticate(r)
+		if err == nil {
+			err = caller.SeesFleet()
+		}
+		if err != nil {
 			writeError(w, http.StatusForbidden, err)
 			return
 		}
@@ -59,10 +63,10 @@ func (h *Handler) fleetWide(next http.Handler) http.Handler {
 	})
 }
 
-// counted bounds what strangers may ask.
-func (h *Handler) counted(next http.HandlerFunc) http.Handler {
+// limitByAddress applies the rate limit to a route that needs no token.
+func (h *Handler) limitByAddress(next http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		release, err := h.o.Guard.Take("", addressOf(r))
+		release, err := h.opts.Guard.Take("", clientAddress(r))
 		if err != nil {
 			writeError(w, gateway.HTTPStatus(err), err)
 			return
@@ -72,17 +76,18 @@ func (h *Handler) counted(next http.HandlerFunc) http.Handler {
 	})
 }
 
-func (h *Handler) person(r *http.Request) (identity.Caller, error) {
-	shown := r.Header.Values("Authorization")
-	if len(shown) == 0 {
+// authenticate returns the person whose bearer token the request carries.
+func (h *Handler) authenticate(r *http.Request) (identity.Caller, error) {
+	values := r.Header.Values("Authorization")
+	if len(values) == 0 {
 		return identity.Caller{}, workload.Errorf(workload.Denied, "this needs a token").
 			Hint("set SLUICE_TOKEN, or use the page's link with its token")
 	}
-	scheme, token, _ := strings.Cut(shown[0], " ")
-	if len(shown) != 1 || !strings.EqualFold(scheme, "bearer") {
+	scheme, token, _ := strings.Cut(values[0], " ")
+	if len(values) != 1 || !strings.EqualFold(scheme, "bearer") {
 		return identity.Caller{}, workload.Errorf(workload.Denied, "authorization must be one bearer token")
 	}
-	return h.o.Guard.Person(strings.TrimSpace(token))
+	return h.opts.Guard.Person(strings.TrimSpace(token))
 }
 
 func tokenOf(r *http.Request) string {
@@ -90,23 +95,24 @@ func tokenOf(r *http.Request) string {
 	return strings.TrimSpace(token)
 }
 
-// addressOf is whom a request counts for. A proxy on this machine says for whom it asks:
-// what it adds stands last.
-func addressOf(r *http.Request) string {
-	at, err := net.ResolveTCPAddr("tcp", r.RemoteAddr) // no name is looked up: it is an address
+// clientAddress returns the address that the rate limit charges. It trusts X-Forwarded-For only from a
+// proxy on this machine, and uses the last entry, which that proxy added.
+func clientAddress(r *http.Request) string {
+	addr, err := net.ResolveTCPAddr("tcp", r.RemoteAddr) // RemoteAddr is numeric, so this needs no DNS.
 	if err != nil {
 		return r.RemoteAddr
 	}
-	if told := r.Header.Get("X-Forwarded-For"); told != "" && at.IP.IsLoopback() {
-		if ip := net.ParseIP(strings.TrimSpace(told[strings.LastIndexByte(told, ',')+1:])); ip != nil {
-			at.IP = ip
+	if forwarded := r.Header.Get("X-Forwarded-For"); forwarded != "" && addr.IP.IsLoopback() {
+		if ip := net.ParseIP(strings.TrimSpace(forwarded[strings.LastIndexByte(forwarded, ',')+1:])); ip != nil {
+			addr.IP = ip
 		}
 	}
-	return identity.AddressOf(at)
+	return identity.AddressOf(addr)
 }
 
-// program is with what a request was made: browsers say so of each of a page's.
-func program(r *http.Request) string {
+// clientKind names the program that made a request, for the audit trail. Only browsers send
+// Sec-Fetch-Site.
+func clientKind(r *http.Request) string {
 	switch {
 	case r.Header.Get("Sec-Fetch-Site") != "":
 		return "page"
@@ -116,7 +122,7 @@ func program(r *http.Request) string {
 	return "rest"
 }
 
-// behind is the context of a call to the services behind this face, for who made the request.
-func behind(r *http.Request) context.Context {
-	return metadata.AppendToOutgoingContext(r.Context(), "authorization", r.Header.Get("Authorization"), identity.ClientKey, program(r))
+// callContext returns the context for a gRPC call on behalf of the request's sender.
+func callContext(r *http.Request) context.Context {
+	return metadata.AppendToOutgoingContext(r.Context(), "authorization", r.Header.Get("Authorization"), identity.ClientKey, clientKind(r))
 }

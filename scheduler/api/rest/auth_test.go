@@ -14,38 +14,38 @@ type tokens struct{}
 
 func (*tokens) Bearer(string) (identity.BearerRecord, bool) { return identity.BearerRecord{}, false }
 
-// starting is a server's memory of tokens before it has caught up.
+// starting is the token store of a server that has not caught up yet.
 type starting struct{ tokens }
 
 func (s *starting) Waiting() error {
 	return workload.Errorf(workload.Unavailable, "this server has just started").Hint("try again")
 }
 
-// A page stops for good at 401. What passes by itself is 503, and the page goes on.
-func TestAPassingStateIsNoRefusal(t *testing.T) {
+// The dashboard stops for good at 401, so a temporary failure must be 503.
+func TestTemporaryFailureIsNotUnauthorized(t *testing.T) {
 	text, _, err := identity.NewBearer("someone", []identity.Role{identity.Viewer}, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct {
-		store identity.TokenStore
-		shown string
-		code  int
+		store         identity.TokenStore
+		authorization string
+		code          int
 	}{
 		"it has just started":     {&starting{}, "Bearer " + text, http.StatusServiceUnavailable},
 		"the token is not known":  {&tokens{}, "Bearer " + text, http.StatusUnauthorized},
 		"none is shown":           {&starting{}, "", http.StatusUnauthorized},
 		"what is shown is no one": {&starting{}, "Bearer x", http.StatusUnauthorized},
 	} {
-		h := &Handler{o: Options{Guard: &identity.Guard{Tokens: c.store}}}
+		h := &Handler{opts: Options{Guard: &identity.Guard{Tokens: c.store}}}
 		r := httptest.NewRequest("GET", "/api/v1/events", nil)
-		if c.shown != "" {
-			r.Header.Set("Authorization", c.shown)
+		if c.authorization != "" {
+			r.Header.Set("Authorization", c.authorization)
 		}
 		w := httptest.NewRecorder()
-		h.people(http.NotFoundHandler()).ServeHTTP(w, r)
+		h.requireToken(http.NotFoundHandler()).ServeHTTP(w, r)
 		if w.Code != c.code || (w.Header().Get("WWW-Authenticate") != "") != (c.code == http.StatusUnauthorized) {
-			t.Errorf("%s: %d %v", name, w.Code, w.Header())
+			t.Errorf("%s: got %d with %v, want %d", name, w.Code, w.Header(), c.code)
 		}
 	}
 }

@@ -15,57 +15,58 @@ func compressed(compress func(http.Handler) http.HandlerFunc, next http.Handler)
 			next.ServeHTTP(w, r)
 			return
 		}
-		h := &heldBack{ResponseWriter: w, code: http.StatusOK}
-		compressing(h, r)
-		if h.streams {
+		buf := &bufferedWriter{ResponseWriter: w, code: http.StatusOK}
+		compressing(buf, r)
+		if buf.streaming {
 			return
 		}
 		if w.Header().Get("Transfer-Encoding") == "" { // An empty stream has this header and never flushes.
-			w.Header().Set("Content-Length", strconv.Itoa(h.body.Len()))
+			w.Header().Set("Content-Length", strconv.Itoa(buf.body.Len()))
 		}
-		w.WriteHeader(h.code)
-		_, _ = w.Write(h.body.Bytes())
+		w.WriteHeader(buf.code)
+		_, _ = w.Write(buf.body.Bytes())
 	}
 }
 
-// heldBack keeps an answer until it is whole, unless it is a stream: that flushes.
-type heldBack struct {
+// bufferedWriter holds a response back until it is complete. The first flush marks a stream, which then
+// passes straight through.
+type bufferedWriter struct {
 	http.ResponseWriter
-	code    int
-	body    bytes.Buffer
-	streams bool
+	code      int
+	body      bytes.Buffer
+	streaming bool
 }
 
-func (h *heldBack) WriteHeader(code int) {
-	if h.streams {
-		h.ResponseWriter.WriteHeader(code)
+func (buf *bufferedWriter) WriteHeader(code int) {
+	if buf.streaming {
+		buf.ResponseWriter.WriteHeader(code)
 		return
 	}
-	h.code = code
+	buf.code = code
 }
 
-func (h *heldBack) Write(data []byte) (int, error) {
-	if h.streams {
-		return h.ResponseWriter.Write(data)
+func (buf *bufferedWriter) Write(data []byte) (int, error) {
+	if buf.streaming {
+		return buf.ResponseWriter.Write(data)
 	}
-	return h.body.Write(data)
+	return buf.body.Write(data)
 }
 
-// Flush lets go of what was kept, and of all that comes.
-func (h *heldBack) Flush() { _ = h.FlushError() }
+// Flush sends the buffered data and stops buffering.
+func (buf *bufferedWriter) Flush() { _ = buf.FlushError() }
 
-// FlushError is Flush as http.ResponseController asks for it.
-func (h *heldBack) FlushError() error {
-	if !h.streams {
-		h.streams = true
-		h.ResponseWriter.WriteHeader(h.code)
-		if _, err := h.ResponseWriter.Write(h.body.Bytes()); err != nil {
+// FlushError is the form of Flush that http.ResponseController calls.
+func (buf *bufferedWriter) FlushError() error {
+	if !buf.streaming {
+		buf.streaming = true
+		buf.ResponseWriter.WriteHeader(buf.code)
+		if _, err := buf.ResponseWriter.Write(buf.body.Bytes()); err != nil {
 			return err
 		}
-		h.body = bytes.Buffer{}
+		buf.body = bytes.Buffer{}
 	}
-	return http.NewResponseController(h.ResponseWriter).Flush()
+	return http.NewResponseController(buf.ResponseWriter).Flush()
 }
 
-// Unwrap lets deadlines be set.
-func (h *heldBack) Unwrap() http.ResponseWriter { return h.ResponseWriter }
+// Unwrap lets http.ResponseController set deadlines on the underlying writer.
+func (buf *bufferedWriter) Unwrap() http.ResponseWriter { return buf.ResponseWriter }

@@ -9,22 +9,23 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// origins are the sites whose pages may call the API from a browser (CORS). Such a page shows
-// a token of its own: the dashboard's session never counts for it.
+// origins are the sites whose pages may call the API from a browser (CORS). Such a page must send its own
+// token, because the dashboard's session cookie is ignored for it.
 type origins []string
 
 const anyOrigin = "*"
 
-// readOrigins spells origins as browsers send them.
-func readOrigins(given []string) (origins, error) {
+// parseOrigins validates origins and normalises them to the form that browsers send.
+func parseOrigins(given []string) (origins, error) {
 	var all origins
 	for _, text := range given {
-		if text = strings.TrimSpace(text); text == anyOrigin {
+		text = strings.TrimSpace(text)
+		if text == anyOrigin {
 			all = append(all, text)
 			continue
 		}
 		u, err := url.Parse(strings.ToLower(strings.TrimSuffix(text, "/")))
-		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || strings.Contains(u.Host, "*") || u.String() != u.Scheme+"://"+u.Host {
+		if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "" || strings.Contains(u.Host, "*") || u.String() != u.Scheme+"://"+u.Host {
 			return nil, workload.Errorf(workload.Invalid, "--origins: %.200q is no origin", text).Hint("give scheme and host without a path, such as https://dash.example.org, or * for all")
 		}
 		all = append(all, strings.TrimSuffix(u.String(), map[string]string{"http": ":80", "https": ":443"}[u.Scheme]))
@@ -32,20 +33,20 @@ func readOrigins(given []string) (origins, error) {
 	return all, nil
 }
 
-// admit answers preflights and lets the allowed origins reach the API. All other requests go
-// through the protection against forged ones.
-func (o origins) admit(next http.Handler) http.Handler {
+// withCORS answers preflight requests and lets the allowed origins reach the API. All other requests pass
+// the protection against cross-site request forgery.
+func (o origins) withCORS(next http.Handler) http.Handler {
 	protection := http.NewCrossOriginProtection()
 	protection.SetDenyHandler(http.HandlerFunc(refuseOrigin))
 	protected := protection.Handler(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		origin, head := r.Header.Get("Origin"), w.Header()
+		origin, header := r.Header.Get("Origin"), w.Header()
 		preflight := r.Method == http.MethodOptions && r.Header.Get("Access-Control-Request-Method") != ""
-		if !forPrograms(r.URL.Path) || origin == "" || !preflight && ownPage(r) {
+		if !isAPIPath(r.URL.Path) || origin == "" || (!preflight && isSameOrigin(r)) {
 			protected.ServeHTTP(w, r)
 			return
 		}
-		head.Add("Vary", "Origin")
+		header.Add("Vary", "Origin")
 		if !slices.Contains(o, origin) && !slices.Contains(o, anyOrigin) {
 			if preflight {
 				refuseOrigin(w, r)
@@ -54,27 +55,29 @@ func (o origins) admit(next http.Handler) http.Handler {
 			protected.ServeHTTP(w, r)
 			return
 		}
-		head.Set("Access-Control-Allow-Origin", origin)
+		header.Set("Access-Control-Allow-Origin", origin)
 		if preflight {
-			head.Set("Access-Control-Allow-Methods", "GET, POST")
-			// The star lets the headers of tracers and generated clients pass; it never covers Authorization.
-			head.Set("Access-Control-Allow-Headers", "Authorization, Content-Type, Last-Event-ID, A-IM, If-None-Match, *")
-			head.Set("Access-Control-Max-Age", "600")
+			header.Set("Access-Control-Allow-Methods", "GET, POST")
+			// The wildcard admits the headers of tracers and generated clients. It never covers
+			// Authorization.
+			header.Set("Access-Control-Allow-Headers", "Authorization, Content-Type, Last-Event-ID, A-IM, If-None-Match, *")
+			header.Set("Access-Control-Max-Age", "600")
 			w.WriteHeader(http.StatusNoContent)
 			return
 		}
-		head.Set("Access-Control-Expose-Headers", "Retry-After, ETag, IM, Link, Content-Disposition")
+		header.Set("Access-Control-Expose-Headers", "Retry-After, ETag, IM, Link, Content-Disposition")
 		r.Header.Del("Cookie")
 		next.ServeHTTP(w, r)
 	})
 }
 
-func forPrograms(path string) bool {
+func isAPIPath(path string) bool {
 	return strings.HasPrefix(path, "/api/") || strings.HasPrefix(path, "/allocation") || strings.HasPrefix(path, "/metrics")
 }
 
-// ownPage reports a request of the dashboard itself, which keeps its session.
-func ownPage(r *http.Request) bool {
+// isSameOrigin reports whether the request comes from the dashboard itself, which may use its session
+// cookie.
+func isSameOrigin(r *http.Request) bool {
 	if site := r.Header.Get("Sec-Fetch-Site"); site != "" {
 		return site == "same-origin"
 	}
@@ -84,7 +87,7 @@ func ownPage(r *http.Request) bool {
 
 func refuseOrigin(w http.ResponseWriter, r *http.Request) {
 	err := workload.Errorf(workload.Denied, "a page of another origin may not send this request")
-	if origin := r.Header.Get("Origin"); origin != "" && forPrograms(r.URL.Path) {
+	if origin := r.Header.Get("Origin"); origin != "" && isAPIPath(r.URL.Path) {
 		err.Hint("an admin allows it by starting the servers with --origins %.200q", origin)
 	}
 	writeError(w, http.StatusForbidden, err)

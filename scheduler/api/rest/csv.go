@@ -22,17 +22,17 @@ import (
 const (
 	formatParameter = "format"
 	tableParameter  = "table"
-	// summaryTable is the answer itself as one row, without its lists.
+	// summaryTable is the response itself as one row, without its lists.
 	summaryTable = "summary"
-	// powerHistory lays the series of a Power, which run side by side, out as rows.
+	// powerHistory is the table that shows the parallel time series of a Power message as rows.
 	powerHistory = "history"
 )
 
-// mainTables are the default tables of answers whose first list is not their subject.
-var mainTables = map[protoreflect.Name]string{"Status": summaryTable, "Job": summaryTable, "Timeline": "devices.intervals", "FleetPast": "lanes"}
+// defaultTables names the default table of those responses whose first list is not their main content.
+var defaultTables = map[protoreflect.Name]string{"Status": summaryTable, "Job": summaryTable, "Timeline": "devices.intervals", "FleetPast": "lanes"}
 
-// tablesOf names the tables of an answer, the default first: each list of messages, and each
-// such list within these.
+// tablesOf names the tables of a response, with the default first. Each list of messages is a table, and
+// so is each such list one level further down.
 func tablesOf(d protoreflect.MessageDescriptor) []string {
 	var names []string
 	for _, list := range listsOf(d) {
@@ -45,7 +45,7 @@ func tablesOf(d protoreflect.MessageDescriptor) []string {
 		names = append(names, powerHistory)
 	}
 	names = append(names, summaryTable)
-	if at := slices.Index(names, mainTables[d.Name()]); at > 0 {
+	if at := slices.Index(names, defaultTables[d.Name()]); at > 0 {
 		names = slices.Concat(names[at:at+1], names[:at], names[at+1:])
 	}
 	return names
@@ -61,10 +61,10 @@ func listsOf(d protoreflect.MessageDescriptor) (lists []protoreflect.FieldDescri
 }
 
 // serveCSV answers a call with one of its tables.
-func (h *Handler) serveCSV(w http.ResponseWriter, r *http.Request, e endpoint, inPath map[string]string) error {
+func (h *Handler) serveCSV(w http.ResponseWriter, r *http.Request, e endpoint, pathParams map[string]string) error {
 	q := r.URL.Query()
 	table := cmp.Or(q.Get(tableParameter), tablesOf(e.method.Output())[0])
-	req, err := e.request(r, inPath)
+	req, err := e.request(r, pathParams)
 	if err != nil {
 		return err
 	}
@@ -72,12 +72,12 @@ func (h *Handler) serveCSV(w http.ResponseWriter, r *http.Request, e endpoint, i
 	if err != nil {
 		return err
 	}
-	if err := h.loop.conn.Invoke(behind(r), fmt.Sprintf("/%s/%s", e.method.Parent().FullName(), e.method.Name()), req, m); err != nil {
+	if err := h.loopback.conn.Invoke(callContext(r), fmt.Sprintf("/%s/%s", e.method.Parent().FullName(), e.method.Name()), req, m); err != nil {
 		return err
 	}
-	currency := h.o.Core.View().Policy.Cluster().Currency
-	if told, ok := m.(interface{ GetCurrency() string }); ok {
-		currency = cmp.Or(told.GetCurrency(), currency)
+	currency := h.opts.Core.View().Policy.Cluster().Currency
+	if priced, ok := m.(interface{ GetCurrency() string }); ok {
+		currency = cmp.Or(priced.GetCurrency(), currency)
 	}
 	if paged, ok := m.(interface{ GetNext() string }); ok && paged.GetNext() != "" {
 		for _, name := range []string{"after", "page"} {
@@ -94,16 +94,17 @@ func (h *Handler) serveCSV(w http.ResponseWriter, r *http.Request, e endpoint, i
 func writeCSV(w http.ResponseWriter, table string, rows [][]sheet.Cell) {
 	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
 	w.Header().Set("Content-Disposition", `inline; filename="sluice-`+table+`.csv"`)
-	_ = sheet.WriteCSV(w, rows) // the reader has gone
+	_ = sheet.WriteCSV(w, rows) // A write fails only if the client has disconnected.
 }
 
-// tabulate lays a table of an answer out in cells, the heads first.
-func tabulate(answer proto.Message, table, currency string) [][]sheet.Cell {
-	if power, ok := answer.(*sluicev1.Power); ok && table == powerHistory {
+// tabulate converts one table of a response into rows of cells. The first row is the header.
+func tabulate(response proto.Message, table, currency string) [][]sheet.Cell {
+	if power, ok := response.(*sluicev1.Power); ok && table == powerHistory {
 		return powerRows(power)
 	}
-	// A line holds a message for each part of the table's name: a device, and an interval of it.
-	m := answer.ProtoReflect()
+	// A line holds one message for each part of the table's name. For devices.intervals, these are a
+	// device and one of its intervals.
+	m := response.ProtoReflect()
 	lines, levels := [][]protoreflect.Message{{m}}, []protoreflect.MessageDescriptor{m.Descriptor()}
 	var prefixes []string
 	if table == summaryTable {
@@ -111,12 +112,12 @@ func tabulate(answer proto.Message, table, currency string) [][]sheet.Cell {
 	} else {
 		for name := range strings.SplitSeq(table, ".") {
 			f := levels[len(levels)-1].Fields().ByName(protoreflect.Name(name))
-			lines, levels, prefixes = descend(lines, f), append(levels, f.Message()), append(prefixes, name+".")
+			lines, levels, prefixes = expand(lines, f), append(levels, f.Message()), append(prefixes, name+".")
 		}
 		prefixes[len(prefixes)-1] = ""
 	}
 	l := layout{currency: strings.ToLower(currency)}
-	if by, ok := answer.(interface{ GetBy() []string }); ok {
+	if by, ok := response.(interface{ GetBy() []string }); ok {
 		l.keys = by.GetBy()
 	}
 	rows := make([][]sheet.Cell, len(lines)+1)
@@ -131,33 +132,33 @@ func tabulate(answer proto.Message, table, currency string) [][]sheet.Cell {
 	return rows
 }
 
-// descend replaces each line by one for every element of a list of its last message.
-func descend(lines [][]protoreflect.Message, f protoreflect.FieldDescriptor) (longer [][]protoreflect.Message) {
+// expand replaces each line by one line for every element of the list f in its last message.
+func expand(lines [][]protoreflect.Message, f protoreflect.FieldDescriptor) (expanded [][]protoreflect.Message) {
 	for _, line := range lines {
 		list := line[len(line)-1].Get(f).List()
 		for i := range list.Len() {
-			longer = append(longer, append(slices.Clip(line), list.Get(i).Message()))
+			expanded = append(expanded, append(slices.Clip(line), list.Get(i).Message()))
 		}
 	}
-	return longer
+	return expanded
 }
 
 // layout turns fields into columns.
 type layout struct {
 	currency string
-	keys     []string                // of the books' rows, in the order that was asked for
-	within   []protoreflect.FullName // messages on the way here
+	keys     []string                // These are the books' grouping keys, in the requested order.
+	parents  []protoreflect.FullName // These enclosing messages stop recursive types.
 }
 
-// addColumns appends the fields of messages to rows, whose first holds the heads. A message
-// within gives columns of its own, which are empty where it is null.
+// addColumns appends the fields of messages to rows, whose first row is the header. A nested message gets
+// columns of its own, which stay empty where it is null.
 func (l layout) addColumns(rows [][]sheet.Cell, prefix string, d protoreflect.MessageDescriptor, messages []protoreflect.Message) {
-	if slices.Contains(l.within, d.FullName()) {
+	if slices.Contains(l.parents, d.FullName()) {
 		return
 	}
-	l.within = append(slices.Clip(l.within), d.FullName())
-	column := func(head string, cell func(protoreflect.Message) sheet.Cell) {
-		rows[0] = append(rows[0], sheet.Cell{Text: head})
+	l.parents = append(slices.Clip(l.parents), d.FullName())
+	column := func(header string, cell func(protoreflect.Message) sheet.Cell) {
+		rows[0] = append(rows[0], sheet.Cell{Text: header})
 		for i, m := range messages {
 			var c sheet.Cell
 			if m.IsValid() {
@@ -171,19 +172,19 @@ func (l layout) addColumns(rows [][]sheet.Cell, prefix string, d protoreflect.Me
 		name, u := string(f.Name()), unitOf(f)
 		switch {
 		case f.IsMap() && f.MapKey().Kind() == protoreflect.StringKind && f.MapValue().Message() == nil:
-			keys, head := l.keysOf(f, messages), prefix+name+"."
+			keys, header := l.keysOf(f, messages), prefix+name+"."
 			if name == "keys" {
-				head = prefix
+				header = prefix
 			}
 			for _, key := range keys {
-				column(head+key, func(m protoreflect.Message) sheet.Cell {
+				column(header+key, func(m protoreflect.Message) sheet.Cell {
 					if v := m.Get(f).Map().Get(protoreflect.ValueOfString(key).MapKey()); v.IsValid() {
 						return u.cell(v)
 					}
 					return sheet.Cell{}
 				})
 			}
-		case f.Message() != nil && f.Cardinality() == protoreflect.Repeated: // a table of its own
+		case f.Message() != nil && f.Cardinality() == protoreflect.Repeated: // Such a list is a table of its own.
 		case f.Message() != nil:
 			inner := make([]protoreflect.Message, len(messages))
 			for n, m := range messages {
@@ -191,7 +192,7 @@ func (l layout) addColumns(rows [][]sheet.Cell, prefix string, d protoreflect.Me
 			}
 			l.addColumns(rows, prefix+name+".", f.Message(), inner)
 		default:
-			column(prefix+strings.Replace(u.head, "CUR", l.currency, 1), func(m protoreflect.Message) sheet.Cell { return u.field(m, f) })
+			column(prefix+strings.Replace(u.header, "CUR", l.currency, 1), func(m protoreflect.Message) sheet.Cell { return u.field(m, f) })
 		}
 	}
 }
@@ -211,7 +212,7 @@ func (l layout) keysOf(f protoreflect.FieldDescriptor, messages []protoreflect.M
 	return slices.Sorted(maps.Keys(seen))
 }
 
-// field is the cell of a field; the values of a list share one.
+// field returns the cell for a field. The values of a list share one cell.
 func (u unit) field(m protoreflect.Message, f protoreflect.FieldDescriptor) sheet.Cell {
 	if f.HasPresence() && !m.Has(f) {
 		return sheet.Cell{}
@@ -227,7 +228,7 @@ func (u unit) field(m protoreflect.Message, f protoreflect.FieldDescriptor) shee
 	return sheet.Cell{Text: strings.Join(values, "; ")}
 }
 
-// cell shows a value. A figure that nobody knows is an empty cell, which sums leave out.
+// cell formats a value. An unknown number becomes an empty cell, which a spreadsheet's sums skip.
 func (u unit) cell(v protoreflect.Value) sheet.Cell {
 	switch x := v.Interface().(type) {
 	case string:
@@ -236,11 +237,11 @@ func (u unit) cell(v protoreflect.Value) sheet.Cell {
 		return sheet.Cell{Text: base64.StdEncoding.EncodeToString(x)}
 	case int64:
 		switch {
-		case x == -1 && !u.signed, x == 0 && u.kind == inInstants:
+		case x == -1 && !u.signed, x == 0 && u.kind == unitInstant:
 			return sheet.Cell{}
-		case u.kind == inMoney:
+		case u.kind == unitMoney:
 			return sheet.Cell{Text: workload.Decimal(x, 6), Number: true}
-		case u.kind == inInstants:
+		case u.kind == unitInstant:
 			return sheet.Cell{Text: time.UnixMilli(x).UTC().Format(time.DateTime)}
 		}
 		return sheet.Cell{Text: strconv.FormatInt(x, 10), Number: true}
@@ -248,9 +249,10 @@ func (u unit) cell(v protoreflect.Value) sheet.Cell {
 	return sheet.Cell{Text: v.String(), Number: true}
 }
 
-// isDecimal reports text such as a feed's -0.012, which is no formula.
+// isDecimal reports whether text is a plain number such as -0.012, which needs no escaping as a formula.
 func isDecimal(text string) bool { return sheet.IsNumber(text) && !strings.ContainsAny(text, "+eE") }
 
+// powerRows returns one row for each instant and zone.
 func powerRows(p *sluicev1.Power) [][]sheet.Cell {
 	rows := [][]sheet.Cell{sheet.Row("at_utc", "site", "hall", "rack", "watts", "cap_w")}
 	watts := func(series []int64, i int) sheet.Cell {

@@ -6,66 +6,67 @@ import (
 	"strconv"
 )
 
-// What changed between two answers, itself as JSON. A change is one of
+// A delta describes in JSON how one JSON value differs from another. It has one of three forms:
 //
-//	{"v": value}                  it is this now
-//	{"o": {name: change}, "d": [name]}   an object of which these members changed, or are gone
-//	{"l": [part]}                 a list, made of these parts one after the other
+//	{"v": value}                        replaces the value.
+//	{"o": {name: delta}, "d": [name]}   changes and deletes members of an object.
+//	{"l": [part]}                       builds a list from parts.
 //
-// and a part of a list is [i, n], n elements of the former list from i on, [i, change],
-// element i with a change, or {"v": value}, a new one.
+// The part [i, n] copies n elements of the old list, starting at index i. The part [i, delta] is
+// the old element i with a change, and {"v": value} is a new element.
 
-// identities name the members by which elements of a list are known again.
-var identities = []string{"id", "key", "name", "site", "hall", "rack", "node", "model", "use", "coin", "defies", "feed", "target", "date", "at_ms", "from_ms", "step", "number"}
+// identityFields are the fields that identify a list element across two responses.
+var identityFields = []string{"id", "key", "name", "site", "hall", "rack", "node", "model", "use", "coin", "defies", "feed", "target", "date", "at_ms", "from_ms", "step", "number"}
 
 const (
-	mostSlide   = 8   // by how many places a series may have moved on
-	worthwhile  = 0.8 // a change longer than this part of the whole is the whole
-	smallEnough = 64  // bytes, below which nothing is compared
+	maxShift      = 8   // A time series may have shifted by fewer places than this.
+	maxDeltaShare = 0.8 // A delta above this share of the value's size is replaced by the value.
+	minDeltaBytes = 64  // Values of up to this many bytes are sent without a comparison.
 )
 
-// Delta says how to make the newer of two JSON texts out of the older.
+// Delta returns the delta that turns the JSON text from into the JSON text to.
 func Delta(from, to json.RawMessage) json.RawMessage {
-	if len(to) > smallEnough && len(from) > 0 && from[0] == to[0] {
+	if len(to) > minDeltaBytes && len(from) > 0 && from[0] == to[0] {
 		var out json.RawMessage
 		switch to[0] {
 		case '{':
-			out = changesOfObject(from, to)
+			out = objectDelta(from, to)
 		case '[':
-			out = changesOfList(from, to)
+			out = listDelta(from, to)
 		}
-		if out != nil && float64(len(out)) < worthwhile*float64(len(to)) {
+		if out != nil && float64(len(out)) < maxDeltaShare*float64(len(to)) {
 			return out
 		}
 	}
-	return whole(to)
+	return replacement(to)
 }
 
-func whole(v json.RawMessage) json.RawMessage {
+// replacement returns the delta that replaces any value by v.
+func replacement(v json.RawMessage) json.RawMessage {
 	return append(append(json.RawMessage(`{"v":`), v...), '}')
 }
 
-func changesOfObject(from, to json.RawMessage) json.RawMessage {
+func objectDelta(from, to json.RawMessage) json.RawMessage {
 	var a, b map[string]json.RawMessage
 	if json.Unmarshal(from, &a) != nil || json.Unmarshal(to, &b) != nil {
 		return nil
 	}
-	changed, gone := map[string]json.RawMessage{}, []string{}
-	for k, v := range b { // json.Marshal sorts
-		if was, ok := a[k]; !ok {
-			changed[k] = whole(v)
-		} else if !bytes.Equal(was, v) {
-			changed[k] = Delta(was, v)
+	changed, deleted := map[string]json.RawMessage{}, []string{}
+	for k, v := range b { // The order does not matter, because json.Marshal sorts the keys.
+		if old, ok := a[k]; !ok {
+			changed[k] = replacement(v)
+		} else if !bytes.Equal(old, v) {
+			changed[k] = Delta(old, v)
 		}
 	}
 	for k := range a {
 		if _, ok := b[k]; !ok {
-			gone = append(gone, k)
+			deleted = append(deleted, k)
 		}
 	}
 	out := map[string]any{"o": changed}
-	if len(gone) > 0 {
-		out["d"] = gone
+	if len(deleted) > 0 {
+		out["d"] = deleted
 	}
 	text, err := json.Marshal(out)
 	if err != nil {
@@ -74,13 +75,13 @@ func changesOfObject(from, to json.RawMessage) json.RawMessage {
 	return text
 }
 
-// parts writes a list's parts. Neighbours that are copied are one part.
-type parts struct {
+// listBuilder writes the parts of a list's delta. It merges copies of adjacent elements into one part.
+type listBuilder struct {
 	text    []byte
 	from, n int
 }
 
-func (p *parts) copy(i int) {
+func (p *listBuilder) copy(i int) {
 	if p.n > 0 && p.from+p.n == i {
 		p.n++
 		return
@@ -89,89 +90,90 @@ func (p *parts) copy(i int) {
 	p.from, p.n = i, 1
 }
 
-func (p *parts) flush() {
+func (p *listBuilder) flush() {
 	if p.n > 0 {
 		p.add(append(strconv.AppendInt(append(strconv.AppendInt([]byte{'['}, int64(p.from), 10), ','), int64(p.n), 10), ']'))
 	}
 	p.n = 0
 }
 
-func (p *parts) add(part []byte) {
+func (p *listBuilder) add(part []byte) {
 	if len(p.text) > 0 {
 		p.text = append(p.text, ',')
 	}
 	p.text = append(p.text, part...)
 }
 
-func (p *parts) fresh(v json.RawMessage) {
+func (p *listBuilder) insert(v json.RawMessage) {
 	p.flush()
-	p.add(whole(v))
+	p.add(replacement(v))
 }
 
-func (p *parts) change(i int, c json.RawMessage) {
+func (p *listBuilder) change(i int, c json.RawMessage) {
 	p.flush()
 	p.add(append(append(append(strconv.AppendInt([]byte{'['}, int64(i), 10), ','), c...), ']'))
 }
 
-func (p *parts) done() json.RawMessage {
+func (p *listBuilder) done() json.RawMessage {
 	p.flush()
 	return append(append(json.RawMessage(`{"l":[`), p.text...), "]}"...)
 }
 
-func changesOfList(from, to json.RawMessage) json.RawMessage {
+func listDelta(from, to json.RawMessage) json.RawMessage {
 	var a, b []json.RawMessage
 	if json.Unmarshal(from, &a) != nil || json.Unmarshal(to, &b) != nil || len(a) == 0 || len(b) == 0 {
 		return nil
 	}
 	if c := b[0][0]; c != '{' && c != '[' {
-		return slide(a, b)
+		return seriesDelta(a, b)
 	}
-	same, known := make(map[string]int, len(a)), map[string]int(nil)
+	byContent, byIdentity := make(map[string]int, len(a)), map[string]int(nil)
 	for i, v := range a {
-		same[string(v)] = i
+		byContent[string(v)] = i
 	}
-	var p parts
+	var p listBuilder
 	for i, v := range b {
 		if i < len(a) && bytes.Equal(a[i], v) {
 			p.copy(i)
 			continue
 		}
-		if at, ok := same[string(v)]; ok {
+		if at, ok := byContent[string(v)]; ok {
 			p.copy(at)
 			continue
 		}
-		if known == nil {
-			known = make(map[string]int, len(a))
-			for at, was := range a {
-				known[knownBy(was)] = at
+		if byIdentity == nil {
+			byIdentity = make(map[string]int, len(a))
+			for at, old := range a {
+				byIdentity[identityOf(old)] = at
 			}
 		}
-		if at, ok := known[knownBy(v)]; ok {
+		if at, ok := byIdentity[identityOf(v)]; ok {
 			p.change(at, Delta(a[at], v))
 			continue
 		}
-		p.fresh(v)
+		p.insert(v)
 	}
 	return p.done()
 }
 
-// knownBy is what an element is known by; elements without any are all alike.
-func knownBy(v json.RawMessage) string {
+// identityOf returns the identifying fields of an element as one string. Elements without such fields all
+// get the same string.
+func identityOf(v json.RawMessage) string {
 	var members map[string]json.RawMessage
 	if json.Unmarshal(v, &members) != nil {
 		return ""
 	}
 	var out []byte
-	for _, name := range identities {
+	for _, name := range identityFields {
 		out = append(append(out, members[name]...), 0)
 	}
 	return string(out)
 }
 
-// slide compares series of figures, which lose their first as they get new ones.
-func slide(a, b []json.RawMessage) json.RawMessage {
+// seriesDelta compares two time series, which drop old values at the front as they gain new ones.
+func seriesDelta(a, b []json.RawMessage) json.RawMessage {
 	shift, begin := 0, 0
-	for s := range min(mostSlide, len(a)) {
+	for s := range min(maxShift, len(a)) {
 		n := 0
 		for s+n < len(a) && n < len(b) && bytes.Equal(a[s+n], b[n]) {
 			n++
@@ -184,12 +186,12 @@ func slide(a, b []json.RawMessage) json.RawMessage {
 	for end < len(a)-shift-begin && end < len(b)-begin && bytes.Equal(a[len(a)-1-end], b[len(b)-1-end]) {
 		end++
 	}
-	var p parts
+	var p listBuilder
 	for i := range begin {
 		p.copy(shift + i)
 	}
 	for _, v := range b[begin : len(b)-end] {
-		p.fresh(v)
+		p.insert(v)
 	}
 	for i := range end {
 		p.copy(len(a) - end + i)

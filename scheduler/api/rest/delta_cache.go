@@ -10,115 +10,116 @@ import (
 	"time"
 )
 
-// Answers to GET are compressed for those who say that they can read that, and those who
-// name the answer that they have are sent what has changed since (RFC 3229): a page asks
-// the same again and again. Everybody else gets what they always got.
+// The dashboard repeats the same GET requests. A client that names the response it already has therefore
+// receives only a delta (RFC 3229). Other clients receive the whole response.
 
 const (
-	onlyChanges = "sluice-changes"
-	keepSent    = time.Minute
-	mostSent    = 32 << 20 // bytes that are kept of all
-	mostOfOne   = 4 << 20
+	deltaEncoding    = "sluice-changes"
+	cacheTTL         = time.Minute
+	maxCacheBytes    = 32 << 20
+	maxResponseBytes = 4 << 20
 )
 
-// sent keeps answers for a while after somebody last asked, so that the next one can be told
-// as a change. Each is known by who asked for what, and by its own digest.
-type sent struct {
-	mu   sync.Mutex
-	size int
-	by   map[string]sentAnswer
+// deltaCache keeps recent responses as bases for deltas. A key combines the caller, the URL and the
+// response's digest.
+type deltaCache struct {
+	mu      sync.Mutex
+	size    int
+	entries map[string]cachedResponse
 }
 
-type sentAnswer struct {
-	body []byte
-	end  *time.Timer
+type cachedResponse struct {
+	body   []byte
+	expiry *time.Timer
 }
 
-// get returns an answer that is kept, and keeps it on; nil where there is none.
-func (s *sent) get(key string) []byte {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	a, ok := s.by[key]
+// get returns a cached response and renews its TTL. It returns nil if there is none.
+func (c *deltaCache) get(key string) []byte {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	a, ok := c.entries[key]
 	if ok {
-		a.end.Reset(keepSent)
+		a.expiry.Reset(cacheTTL)
 	}
 	return a.body
 }
 
-// keep reports whether there was room.
-func (s *sent) keep(key string, body []byte) bool {
-	if s.get(key) != nil {
+// put caches a response and reports whether there was room for it.
+func (c *deltaCache) put(key string, body []byte) bool {
+	if c.get(key) != nil {
 		return true
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(body) > mostOfOne || s.size+len(body) > mostSent {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(body) > maxResponseBytes || c.size+len(body) > maxCacheBytes {
 		return false
 	}
-	if s.by == nil {
-		s.by = map[string]sentAnswer{}
+	if c.entries == nil {
+		c.entries = map[string]cachedResponse{}
 	}
-	s.size += len(body)
-	s.by[key] = sentAnswer{body, time.AfterFunc(keepSent, func() { s.forget(key) })}
+	c.size += len(body)
+	c.entries[key] = cachedResponse{body, time.AfterFunc(cacheTTL, func() { c.evict(key) })}
 	return true
 }
 
-func (s *sent) forget(key string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.size -= len(s.by[key].body)
-	delete(s.by, key)
+func (c *deltaCache) evict(key string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.size -= len(c.entries[key].body)
+	delete(c.entries, key)
 }
 
-// short makes answers short.
-func (s *sent) short(next http.Handler) http.Handler {
+// withDeltas replaces a JSON response by a delta if the client asks for one.
+func (c *deltaCache) withDeltas(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet {
 			w.Header().Add("Vary", "A-IM")
 		}
-		if r.Method != http.MethodGet || !accepts(r, "A-IM", onlyChanges) {
+		if r.Method != http.MethodGet || !accepts(r, "A-IM", deltaEncoding) {
 			next.ServeHTTP(w, r)
 			return
 		}
-		h := &heldBack{ResponseWriter: w, code: http.StatusOK}
-		next.ServeHTTP(h, r)
-		if h.streams {
+		buf := &bufferedWriter{ResponseWriter: w, code: http.StatusOK}
+		next.ServeHTTP(buf, r)
+		if buf.streaming {
 			return
 		}
-		body, code := h.body.Bytes(), h.code
+		body, code := buf.body.Bytes(), buf.code
 		if code == http.StatusOK && w.Header().Get("Content-Type") == "application/json" {
-			code, body = s.changed(w.Header(), r, body)
+			code, body = c.encode(w.Header(), r, body)
 		}
 		w.WriteHeader(code)
-		_, _ = w.Write(body) // the reader has gone
+		_, _ = w.Write(body) // A write fails only if the client has disconnected.
 	})
 }
 
-// changed returns what to send to one who has an earlier answer, or may have this one later.
-func (s *sent) changed(head http.Header, r *http.Request, body []byte) (int, []byte) {
-	who := sha256.Sum256([]byte(r.Header.Get("Authorization") + "\x00" + r.URL.RequestURI() + "\x00"))
-	key := func(tag string) string { return string(who[:]) + tag }
+// encode caches the response and returns the status and body to send. The body is a delta if the client's
+// previous response is still cached.
+func (c *deltaCache) encode(header http.Header, r *http.Request, body []byte) (int, []byte) {
+	scope := sha256.Sum256([]byte(r.Header.Get("Authorization") + "\x00" + r.URL.RequestURI() + "\x00"))
+	key := func(tag string) string { return string(scope[:]) + tag }
 	sum := sha256.Sum256(body)
 	tag := `"` + hex.EncodeToString(sum[:12]) + `"`
-	if !s.keep(key(tag), body) {
+	if !c.put(key(tag), body) {
 		return http.StatusOK, body
 	}
-	head.Set("ETag", tag)
-	had := r.Header.Get("If-None-Match")
-	before := s.get(key(had))
-	if before == nil {
+	header.Set("ETag", tag)
+	baseTag := r.Header.Get("If-None-Match")
+	base := c.get(key(baseTag))
+	if base == nil {
 		return http.StatusOK, body
 	}
-	head.Set("IM", onlyChanges)
-	head.Set("Delta-Base", had)
-	return http.StatusIMUsed, Delta(bytes.TrimSpace(before), bytes.TrimSpace(body))
+	header.Set("IM", deltaEncoding)
+	header.Set("Delta-Base", baseTag)
+	return http.StatusIMUsed, Delta(bytes.TrimSpace(base), bytes.TrimSpace(body))
 }
 
-// accepts reports whether a header names one of several.
+// accepts reports whether a list header, such as Accept-Encoding, contains name and does not refuse it
+// with q=0.
 func accepts(r *http.Request, header, name string) bool {
 	for _, line := range r.Header.Values(header) {
-		for one := range strings.SplitSeq(line, ",") {
-			word, quality, _ := strings.Cut(strings.TrimSpace(one), ";")
+		for item := range strings.SplitSeq(line, ",") {
+			word, quality, _ := strings.Cut(strings.TrimSpace(item), ";")
 			if strings.EqualFold(strings.TrimSpace(word), name) && strings.ReplaceAll(quality, " ", "") != "q=0" {
 				return true
 			}

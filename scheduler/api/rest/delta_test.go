@@ -12,8 +12,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// applied is what the page's apply makes of an answer and a change.
-func applied(t rapid.TB, from any, change any) any {
+// applyDelta applies a delta to a value, as the dashboard does.
+func applyDelta(t rapid.TB, from any, change any) any {
 	c, ok := change.(map[string]any)
 	if !ok {
 		t.Fatalf("%v is no change", change)
@@ -32,7 +32,7 @@ func applied(t rapid.TB, from any, change any) any {
 			}
 		}
 		for k, v := range o {
-			out[k] = applied(t, out[k], v)
+			out[k] = applyDelta(t, out[k], v)
 		}
 		return out
 	}
@@ -46,23 +46,22 @@ func applied(t rapid.TB, from any, change any) any {
 			if n, ok := part[1].(float64); ok {
 				out = append(out, was[i:i+int(n)]...)
 			} else {
-				out = append(out, applied(t, was[i], part[1]))
+				out = append(out, applyDelta(t, was[i], part[1]))
 			}
 		}
 	}
 	return out
 }
 
-func read(t rapid.TB, text []byte) (v any) {
+func decode(t rapid.TB, text []byte) (v any) {
 	if err := json.Unmarshal(text, &v); err != nil {
 		t.Fatalf("%v in %s", err, text)
 	}
 	return v
 }
 
-// TestChangesMakeTheNewerAnswer draws answers as they are, lists of things with names, and
-// what may become of them.
-func TestChangesMakeTheNewerAnswer(t *testing.T) {
+// A delta turns the older of two random responses into the newer.
+func TestDeltaRoundTrip(t *testing.T) {
 	text := func(v any) json.RawMessage {
 		out, err := json.Marshal(v)
 		if err != nil {
@@ -84,15 +83,15 @@ func TestChangesMakeTheNewerAnswer(t *testing.T) {
 		})
 		a, b := text(answer.Draw(t, "from")), text(answer.Draw(t, "to"))
 		change := Delta(a, b)
-		if got := applied(t, read(t, a), read(t, change)); !reflect.DeepEqual(got, read(t, b)) {
+		if got := applyDelta(t, decode(t, a), decode(t, change)); !reflect.DeepEqual(got, decode(t, b)) {
 			t.Fatalf("%s\nand %s\nmake %v, want %s", a, change, got, b)
 		}
 	})
 }
 
-// TestChangesAreSmall holds the cases that pages meet, and writes them for the page's own
-// test (UPDATE=1).
-func TestChangesAreSmall(t *testing.T) {
+// Deltas stay small in the cases that the dashboard meets. UPDATE=1 writes these cases for the dashboard's
+// own test.
+func TestDeltasAreSmall(t *testing.T) {
 	rack := func(n int, watts, more int) (out []any) {
 		for i := range n {
 			out = append(out, map[string]any{"site": "north", "hall": "h1", "rack": fmt.Sprintf("r%02d", i), "model": "RTX 3080", "use": "mining", "coin": "KAS", "devices": 32, "watts": watts})
@@ -106,18 +105,18 @@ func TestChangesAreSmall(t *testing.T) {
 		}
 		return out
 	}
-	type one struct {
-		Name   string          `json:"name"`
-		From   json.RawMessage `json:"from"`
-		To     json.RawMessage `json:"to"`
-		Change json.RawMessage `json:"change"`
-		most   int
+	type testCase struct {
+		Name     string          `json:"name"`
+		From     json.RawMessage `json:"from"`
+		To       json.RawMessage `json:"to"`
+		Change   json.RawMessage `json:"change"`
+		maxBytes int
 	}
-	var cases []one
+	var cases []testCase
 	for _, c := range []struct {
 		name     string
 		from, to any
-		most     int
+		maxBytes int
 	}{
 		{"nothing changed", map[string]any{"rows": rack(20, 9000, 0)}, map[string]any{"rows": rack(20, 9000, 0)}, 10},
 		{"one of many changed", map[string]any{"rows": rack(20, 9000, 0)}, map[string]any{"rows": rack(20, 9000, 12)}, 90},
@@ -128,15 +127,15 @@ func TestChangesAreSmall(t *testing.T) {
 		{"it is another thing", map[string]any{"rows": rack(4, 1, 0)}, []any{"now a list of words that have nothing to do with what was there before"}, 200},
 		{"a member came and one left", map[string]any{"currency": "USD", "old": "a text of some length", "market_ms": 1, "plan": "the same as before"}, map[string]any{"currency": "USD", "new": 5, "market_ms": 1, "plan": "the same as before"}, 60},
 	} {
-		o := one{Name: c.name, most: c.most}
-		o.From, _ = json.Marshal(c.from) // it is made of maps and lists
+		o := testCase{Name: c.name, maxBytes: c.maxBytes}
+		o.From, _ = json.Marshal(c.from) // Maps and lists always marshal.
 		o.To, _ = json.Marshal(c.to)
 		o.Change = Delta(o.From, o.To)
-		if got := applied(t, read(t, o.From), read(t, o.Change)); !reflect.DeepEqual(got, read(t, o.To)) {
+		if got := applyDelta(t, decode(t, o.From), decode(t, o.Change)); !reflect.DeepEqual(got, decode(t, o.To)) {
 			t.Errorf("%s: %s makes %v", c.name, o.Change, got)
 		}
-		if len(o.Change) > c.most {
-			t.Errorf("%s: %d bytes, want at most %d: %s", c.name, len(o.Change), c.most, o.Change)
+		if len(o.Change) > c.maxBytes {
+			t.Errorf("%s: %d bytes, want at most %d: %s", c.name, len(o.Change), c.maxBytes, o.Change)
 		}
 		cases = append(cases, o)
 	}

@@ -18,13 +18,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// endpoint is a call as the description has it. Requests are checked against the description, so
-// the two cannot disagree, and a new call needs no line here.
+// endpoint is one operation of the OpenAPI document. Requests are checked against that document, so the
+// two cannot disagree, and a new call needs no code here.
 type endpoint struct {
 	OperationID string
 	Parameters  []parameter
 
-	method protoreflect.MethodDescriptor // nil: it is no call of gRPC
+	method protoreflect.MethodDescriptor // This is nil for a route that is not a gRPC call.
 }
 
 type parameter struct {
@@ -32,9 +32,9 @@ type parameter struct {
 	Enum           []string
 }
 
-// endpoints has every endpoint by "METHOD /path".
+// endpoints returns all endpoints, with keys such as "GET /api/v1/jobs".
 var endpoints = sync.OnceValues(func() (map[string]endpoint, error) {
-	text, err := describeREST(sluicev1.OpenAPI, "", "/")
+	text, err := buildSwagger(sluicev1.OpenAPI, "", "/")
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ var endpoints = sync.OnceValues(func() (map[string]endpoint, error) {
 		return nil, err
 	}
 	table := map[string]endpoint{}
-	for path, methods := range doc.Paths { // into a map: order does not matter
+	for path, methods := range doc.Paths { // The result is a map, so the order does not matter.
 		for verb, r := range methods {
 			r.method = methodOf(r.OperationID)
 			table[strings.ToUpper(verb)+" "+path] = r
@@ -54,34 +54,35 @@ var endpoints = sync.OnceValues(func() (map[string]endpoint, error) {
 	return table, nil
 })
 
-// methodOf finds the call of gRPC behind an operation, such as Operator_ListJobs; nil where there is none.
+// methodOf returns the gRPC method of an operation such as Operator_ListJobs, or nil if it has none.
 func methodOf(operationID string) protoreflect.MethodDescriptor {
 	d, _ := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName("sluice.v1." + strings.Replace(operationID, "_", ".", 1)))
 	method, _ := d.(protoreflect.MethodDescriptor)
 	return method
 }
 
-// wildcards turns the gateway's patterns into the description's paths: {id=*} into {id}.
+// wildcards turns the gateway's patterns into OpenAPI paths, for example {id=*} into {id}.
 var wildcards = strings.NewReplacer("=**}", "}", "=*}", "}")
 
-// understood checks a request to the gateway, and answers those for CSV and plain text.
-func (h *Handler) understood(next runtime.HandlerFunc) runtime.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request, inPath map[string]string) {
+// gatewayMiddleware validates a request's parameters. It answers requests for CSV and plain logs itself,
+// and passes the others to the gateway.
+func (h *Handler) gatewayMiddleware(next runtime.HandlerFunc) runtime.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request, pathParams map[string]string) {
 		pattern, _ := runtime.HTTPPattern(r.Context())
-		e, ok := checked(w, r, r.Method+" "+wildcards.Replace(pattern.String()))
+		e, ok := validateRequest(w, r, r.Method+" "+wildcards.Replace(pattern.String()))
 		if !ok {
 			return
 		}
 		var err error
 		switch q := r.URL.Query(); {
-		case e.tabular() && q.Get(formatParameter) == "csv":
-			err = h.serveCSV(w, r, e, inPath)
-		case e.tabular() && q.Has(tableParameter):
+		case e.hasCSV() && q.Get(formatParameter) == "csv":
+			err = h.serveCSV(w, r, e, pathParams)
+		case e.hasCSV() && q.Has(tableParameter):
 			err = workload.Errorf(workload.Invalid, "table: only CSV has tables").Hint("ask with format=csv")
 		case e.OperationID == logsOperation && q.Get(plainParameter) == "true":
-			err = h.servePlainLog(w, r, e, inPath)
+			err = h.servePlainLog(w, r, e, pathParams)
 		default:
-			next(w, r, inPath)
+			next(w, r, pathParams)
 		}
 		if err != nil {
 			writeError(w, gateway.HTTPStatus(err), err)
@@ -89,24 +90,25 @@ func (h *Handler) understood(next runtime.HandlerFunc) runtime.HandlerFunc {
 	}
 }
 
-// strict checks the parameters of a path that the HTTP face answers by itself.
-func strict(next http.HandlerFunc) http.HandlerFunc {
+// withValidation validates the parameters of a route that bypasses the gateway.
+func withValidation(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if _, ok := checked(w, r, r.Pattern); ok {
+		if _, ok := validateRequest(w, r, r.Pattern); ok {
 			next(w, r)
 		}
 	}
 }
 
-// checked gives a request's parameters their described spelling, or answers with an error.
-func checked(w http.ResponseWriter, r *http.Request, key string) (endpoint, bool) {
+// validateRequest finds the request's endpoint and normalises its query. If that fails, it sends the error
+// and returns false.
+func validateRequest(w http.ResponseWriter, r *http.Request, key string) (endpoint, bool) {
 	table, err := endpoints()
 	e, found := table[key]
 	if err == nil && !found {
 		err = workload.Errorf(workload.Internal, "%s is served and not described", key)
 	}
 	if err == nil {
-		err = e.respell(r)
+		err = e.normalizeQuery(r)
 	}
 	if err != nil {
 		writeError(w, gateway.HTTPStatus(err), err)
@@ -114,23 +116,23 @@ func checked(w http.ResponseWriter, r *http.Request, key string) (endpoint, bool
 	return e, err == nil
 }
 
-// tabular reports a call whose answer can be had as CSV.
-func (e endpoint) tabular() bool {
+// hasCSV reports whether the endpoint can respond with CSV.
+func (e endpoint) hasCSV() bool {
 	return slices.ContainsFunc(e.Parameters, func(p parameter) bool { return p.Name == tableParameter && p.Enum != nil })
 }
 
-// request builds the message of a call from its address, as the gateway does.
-func (e endpoint) request(r *http.Request, inPath map[string]string) (proto.Message, error) {
+// request builds the gRPC request from the URL's path and query, as the gateway does.
+func (e endpoint) request(r *http.Request, pathParams map[string]string) (proto.Message, error) {
 	req, err := newMessage(e.method.Input())
 	if err != nil {
 		return nil, err
 	}
 	values := r.URL.Query()
-	for name, value := range inPath { // into a map: order does not matter
+	for name, value := range pathParams { // The result is a map, so the order does not matter.
 		values.Set(name, value)
 	}
 	if err := runtime.PopulateQueryParameters(req, values, utilities.NewDoubleArray(nil)); err != nil {
-		return nil, plainer(workload.Errorf(workload.Invalid, "%v", err))
+		return nil, explainParseError(workload.Errorf(workload.Invalid, "%v", err))
 	}
 	return req, nil
 }

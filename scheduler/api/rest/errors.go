@@ -16,13 +16,14 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-var unreadField = pattern.New(`^parsing field "(\w+)": strconv\.Parse(\w+): parsing (".*"): (.*)$`)
+// gatewayParseError matches the gateway's message about a parameter of the wrong type.
+var gatewayParseError = pattern.New(`^parsing field "(\w+)": strconv\.Parse(\w+): parsing (".*"): (.*)$`)
 
-// plainer puts into words what the gateway says of a request that it cannot read; other
-// errors are as they were.
-func plainer(err error) error {
+// explainParseError rewrites the gateway's errors about unreadable requests for people. It returns other
+// errors unchanged.
+func explainParseError(err error) error {
 	text := status.Convert(err).Message()
-	if m := unreadField.FindStringSubmatch(text); m != nil {
+	if m := gatewayParseError.FindStringSubmatch(text); m != nil {
 		want := "a whole number"
 		switch {
 		case m[2] == "Bool":
@@ -38,6 +39,7 @@ func plainer(err error) error {
 	return err
 }
 
+// routingError answers a request that matches no route of the gateway.
 func routingError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, r *http.Request, code int) {
 	switch code {
 	case http.StatusNotFound:
@@ -49,6 +51,7 @@ func routingError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w
 	}
 }
 
+// writeError sends an error as JSON, with WWW-Authenticate or Retry-After where they apply.
 func writeError(w http.ResponseWriter, code int, err error) {
 	if code == http.StatusUnauthorized && w.Header().Get("WWW-Authenticate") == "" {
 		w.Header().Set("WWW-Authenticate", `Bearer realm="sluice"`)

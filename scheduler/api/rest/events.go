@@ -12,15 +12,14 @@ import (
 )
 
 const (
-	heartbeat    = 15 * time.Second // shorter than what proxies take for idle
+	heartbeat    = 15 * time.Second // This is shorter than the idle timeout of common proxies.
 	writeTimeout = 30 * time.Second
 )
 
-// events is Watch as server-sent events. The id of an event is its log index; a
-// reader who comes back with the last one is told to list anew. An event
-// named end says why the stream ends.
-func (h *Handler) events(w http.ResponseWriter, r *http.Request) {
-	ctx, cancel := context.WithCancel(behind(r))
+// serveEvents sends the Watch stream as server-sent events. An event's id is its log index. A client that
+// reconnects is told to list everything again. An event named "end" says why the stream ends.
+func (h *Handler) serveEvents(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithCancel(callContext(r))
 	defer cancel()
 	stream, err := h.client.Watch(ctx, &sluicev1.WatchRequest{})
 	if err != nil {
@@ -33,16 +32,16 @@ func (h *Handler) events(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
-	w.Header().Set("X-Accel-Buffering", "no") // proxies shall not collect events
+	w.Header().Set("X-Accel-Buffering", "no") // Proxies must not buffer the events.
 	out := http.NewResponseController(w)
 	send := func(format string, args ...any) bool {
-		_ = out.SetWriteDeadline(time.Now().Add(writeTimeout)) // not all writers can
+		_ = out.SetWriteDeadline(time.Now().Add(writeTimeout)) // Some writers do not support deadlines.
 		_, err := fmt.Fprintf(w, format, args...)
 		return err == nil && out.Flush() == nil
 	}
 	brief := r.URL.Query().Get("brief") == "true"
 	event := func(m *sluicev1.WatchResponse) bool {
-		if brief { // the lists of a busy fleet are half a megabyte a minute
+		if brief { // The lists of a busy fleet take half a megabyte a minute.
 			m = &sluicev1.WatchResponse{LogIndex: m.GetLogIndex(), Plan: m.GetPlan(), MarketMs: m.GetMarketMs(), Resync: true}
 		}
 		return send("id: %d\ndata: %s\n\n", m.GetLogIndex(), wire.JSON(m))
@@ -51,7 +50,7 @@ func (h *Handler) events(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	messages := make(chan *sluicev1.WatchResponse)
-	var ended error // read once messages is closed
+	var ended error // Read this only after messages is closed.
 	go func() {
 		defer close(messages)
 		for {

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
@@ -66,29 +67,29 @@ type Options struct {
 	Origins []string
 }
 
-// Handler serves REST, events, metrics and the dashboard. Close it after the
-// server that uses it.
+// Handler serves REST, events, metrics and the dashboard. Close it after the HTTP server that uses it.
 type Handler struct {
 	http.Handler
-	o      Options
-	loop   *loop
-	client sluicev1.OperatorClient
-	pages  *pages
-	alive  liveness
-	sent   sent
-	served []string // patterns of all that is answered, of the gateway its root alone
+	opts     Options
+	loopback *loopback
+	client   sluicev1.OperatorClient
+	assets   *assets
+	probing  atomic.Bool // This is true while a health check waits for the state.
+	deltas   deltaCache
+	patterns []string // These are the patterns of all routes.
 }
 
-// Limits of one HTTP request.
+// These timeouts limit one HTTP request.
 const (
 	bodyTimeout  = time.Minute
 	readyTimeout = 2 * time.Second
 )
 
-// NewHandler returns the HTTP face. Everything below /api/ and /metrics needs a
-// person's token; /healthz, /readyz, the description and the pages, which hold no data, do not.
+// NewHandler builds the routes and starts the in-memory gRPC server. The API and the metrics need a
+// person's token. Health checks, the OpenAPI documents and the dashboard's files hold no cluster data and
+// need none.
 func NewHandler(o Options) (*Handler, error) {
-	allowed, err := readOrigins(o.Origins)
+	allowed, err := parseOrigins(o.Origins)
 	if err != nil {
 		return nil, err
 	}
@@ -96,101 +97,101 @@ func NewHandler(o Options) (*Handler, error) {
 	if err != nil {
 		return nil, err
 	}
-	l, err := newLoop(o.Operator, o.Cluster, o.Guard, o.Interceptors, o.Server)
+	l, err := newLoopback(o.Operator, o.Cluster, o.Guard, o.Interceptors, o.Server)
 	if err != nil {
 		return nil, err
 	}
 	o.Path = cmp.Or(o.Path, "/")
-	h := &Handler{o: o, loop: l, client: sluicev1.NewOperatorClient(l.conn)}
-	if h.pages, err = readPages(o.Dist); err != nil {
+	h := &Handler{opts: o, loopback: l, client: sluicev1.NewOperatorClient(l.conn)}
+	if h.assets, err = readAssets(o.Dist); err != nil {
 		return nil, err
 	}
-	h.pages.below(o.Path)
-	rest := runtime.NewServeMux(
+	h.assets.setBase(o.Path)
+	gatewayMux := runtime.NewServeMux(
 		runtime.WithMarshalerOption(runtime.MIMEWildcard, gateway.Marshaler{}),
-		// Authorization is passed on by the gateway itself; nothing else of a
-		// request may become metadata.
+		// The gateway forwards Authorization by itself. No other header may become gRPC metadata.
 		runtime.WithIncomingHeaderMatcher(func(string) (string, bool) { return "", false }),
 		runtime.WithMetadata(func(_ context.Context, r *http.Request) metadata.MD {
-			return metadata.Pairs(identity.ClientKey, program(r))
+			return metadata.Pairs(identity.ClientKey, clientKind(r))
 		}),
 		runtime.WithOutgoingHeaderMatcher(func(string) (string, bool) { return "", false }),
 		runtime.WithErrorHandler(func(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, _ *http.Request, err error) {
-			writeError(w, gateway.HTTPStatus(err), plainer(err))
+			writeError(w, gateway.HTTPStatus(err), explainParseError(err))
 		}),
 		runtime.WithRoutingErrorHandler(routingError),
 		runtime.WithDisablePathLengthFallback(),
-		runtime.WithMiddlewares(h.understood),
+		runtime.WithMiddlewares(h.gatewayMiddleware),
 	)
-	if err := errors.Join(gateway.RegisterOperatorHandler(context.Background(), rest, l.conn), gateway.RegisterClusterHandler(context.Background(), rest, l.conn)); err != nil {
+	if err := errors.Join(gateway.RegisterOperatorHandler(context.Background(), gatewayMux, l.conn), gateway.RegisterClusterHandler(context.Background(), gatewayMux, l.conn)); err != nil {
 		return nil, err
 	}
 	mux := http.NewServeMux()
-	on := func(pattern string, next http.Handler) {
+	route := func(pattern string, next http.Handler) {
 		mux.Handle(pattern, next)
-		h.served = append(h.served, pattern)
+		h.patterns = append(h.patterns, pattern)
 	}
-	on("GET /healthz", http.HandlerFunc(h.healthy))
-	on("GET /readyz", http.HandlerFunc(h.ready))
-	on("/api/", h.people(compressed(compress, h.sent.short(rest))))
-	description := &openAPI{core: o.Core, path: o.Path}
-	on("GET /api/openapi.json", h.counted(compressed(compress, strict(description.serve(&description.v3)))))
-	on("GET /api/swagger.json", h.counted(compressed(compress, strict(description.serve(&description.v2)))))
-	on("GET /api/v1/events", h.people(strict(h.events)))
-	on("GET /api/v1/cluster/snapshot", h.people(strict(h.snapshot)))
-	on("GET /allocation", h.people(strict(h.allocation)))
-	on("GET /allocation/compute", h.people(strict(h.allocation)))
+	route("GET /healthz", http.HandlerFunc(h.serveHealth))
+	route("GET /readyz", http.HandlerFunc(h.serveReady))
+	route("/api/", h.requireToken(compressed(compress, h.deltas.withDeltas(gatewayMux))))
+	docs := &openAPI{core: o.Core, path: o.Path}
+	route("GET /api/openapi.json", h.limitByAddress(compressed(compress, withValidation(docs.serve(&docs.v3)))))
+	route("GET /api/swagger.json", h.limitByAddress(compressed(compress, withValidation(docs.serve(&docs.v2)))))
+	route("GET /api/v1/events", h.requireToken(withValidation(h.serveEvents)))
+	route("GET /api/v1/cluster/snapshot", h.requireToken(withValidation(h.serveSnapshot)))
+	route("GET /allocation", h.requireToken(withValidation(h.serveAllocation)))
+	route("GET /allocation/compute", h.requireToken(withValidation(h.serveAllocation)))
 	if o.Metrics != nil {
-		on("GET /metrics", h.people(h.fleetWide(o.Metrics)))
-		on("GET /metrics/devices", h.people(h.fleetWide(compress(o.DeviceMetrics))))
+		route("GET /metrics", h.requireToken(h.requireFleetAccess(o.Metrics)))
+		route("GET /metrics/devices", h.requireToken(h.requireFleetAccess(compress(o.DeviceMetrics))))
 	}
-	on("GET /api/login", http.HandlerFunc(h.provider))
-	on("GET /login", h.counted(h.login))
-	on("GET "+callbackPath, h.counted(h.loggedIn))
-	on("POST /session", h.people(http.HandlerFunc(h.session)))
-	on("POST /logout", h.counted(h.logout))
-	on("/", h.pages)
-	h.Handler = guarded(belowPath(o.Path, allowed.admit(mux)))
+	route("GET /api/login", http.HandlerFunc(h.serveProvider))
+	route("GET /login", h.limitByAddress(h.serveLogin))
+	route("GET "+callbackPath, h.limitByAddress(h.serveCallback))
+	route("POST /session", h.requireToken(http.HandlerFunc(h.serveSession)))
+	route("POST /logout", h.limitByAddress(h.serveLogout))
+	route("/", h.assets)
+	h.Handler = harden(withPrefix(o.Path, allowed.withCORS(mux)))
 	return h, nil
 }
 
 // Patterns lists the routes of the handler. The single pattern "/api/" stands for all gRPC calls.
-func (h *Handler) Patterns() []string { return h.served }
+func (h *Handler) Patterns() []string { return h.patterns }
 
 // Conn returns the in-memory gRPC connection through which the handler calls the services.
-func (h *Handler) Conn() grpc.ClientConnInterface { return h.loop.conn }
+func (h *Handler) Conn() grpc.ClientConnInterface { return h.loopback.conn }
 
 // Close ends the in-memory connection and every stream on it.
-func (h *Handler) Close() error { return h.loop.close() }
+func (h *Handler) Close() error { return h.loopback.close() }
 
-// guarded sets the headers of every answer and bounds every body.
-func guarded(next http.Handler) http.Handler {
+// harden sets the security headers of every response, and limits the size and read time of every request
+// body.
+func harden(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		head := w.Header()
-		head.Set("X-Content-Type-Options", "nosniff")
-		head.Set("X-Frame-Options", "DENY")
-		head.Set("Referrer-Policy", "no-referrer")
-		head.Set("Cross-Origin-Opener-Policy", "same-origin")
-		head.Set("Cross-Origin-Resource-Policy", "same-origin")
-		// The page's component library writes styles at run time; scripts come
-		// from our own files alone.
-		head.Set("Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; "+
+		header := w.Header()
+		header.Set("X-Content-Type-Options", "nosniff")
+		header.Set("X-Frame-Options", "DENY")
+		header.Set("Referrer-Policy", "no-referrer")
+		header.Set("Cross-Origin-Opener-Policy", "same-origin")
+		header.Set("Cross-Origin-Resource-Policy", "same-origin")
+		// The dashboard's component library writes styles at run time. Scripts come only from our own
+		// files.
+		header.Set("Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; "+
 			"font-src 'self'; connect-src 'self'; base-uri 'self'; form-action 'none'; frame-ancestors 'none'")
-		head.Set("Cache-Control", "no-store")
+		header.Set("Cache-Control", "no-store")
 		if r.ProtoMajor == 1 && len(r.TransferEncoding) > 0 {
-			// A proxy may have gone by another length: what follows such a body is not taken
-			// for a request.
-			head.Set("Connection", "close")
+			// A proxy may have used a different length for this body. Closing the connection prevents
+			// request smuggling.
+			header.Set("Connection", "close")
 		}
-		if packed := r.Header.Get("Content-Encoding"); packed != "" && !strings.EqualFold(packed, "identity") {
-			// Before a byte of it is read, as it costs whoever packed it next to nothing.
-			head.Set("Accept-Encoding", "identity")
-			writeError(w, http.StatusUnsupportedMediaType, workload.Errorf(workload.Invalid, "a body packed by %.40q is not read", packed).Hint("send it as it is"))
+		if encoding := r.Header.Get("Content-Encoding"); encoding != "" && !strings.EqualFold(encoding, "identity") {
+			// A compressed body is refused unread, because it costs the sender far less than the server.
+			header.Set("Accept-Encoding", "identity")
+			writeError(w, http.StatusUnsupportedMediaType, workload.Errorf(workload.Invalid, "a body packed by %.40q is not read", encoding).Hint("send it as it is"))
 			return
 		}
 		if r.Body != nil && r.Body != http.NoBody {
 			r.Body = http.MaxBytesReader(w, r.Body, gateway.MaxBody)
-			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout)) // not all writers can
+			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout)) // Some writers do not support deadlines.
 		}
 		next.ServeHTTP(w, r)
 	})

@@ -15,27 +15,27 @@ import (
 	"github.com/sluice-project/sluice/scheduler/identity"
 )
 
-const maxMemoryAnswer = 256 << 20 // the list of a large fleet
+const maxLoopbackResponse = 256 << 20 // This fits the device list of a large fleet.
 
-// loop is the Operator service on an in-memory listener. REST goes through it so
-// that one guard decides for both faces.
-type loop struct {
+// loopback serves the gRPC services on an in-memory listener. REST calls go through it, so one guard
+// checks both protocols.
+type loopback struct {
 	server *grpc.Server
 	conn   *grpc.ClientConn
 	done   chan struct{}
 }
 
-func newLoop(op sluicev1.OperatorServer, cluster sluicev1.ClusterServer, g *identity.Guard, after []grpc.UnaryServerInterceptor, more []grpc.ServerOption) (*loop, error) {
+func newLoopback(op sluicev1.OperatorServer, cluster sluicev1.ClusterServer, g *identity.Guard, after []grpc.UnaryServerInterceptor, options []grpc.ServerOption) (*loopback, error) {
 	guard := g.Behind(func(a net.Addr) bool { return a.Network() == bufconn.Listen(1).Addr().Network() })
 	listener := bufconn.Listen(1 << 20)
 	conn, err := grpc.NewClient("passthrough:///memory", grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return listener.DialContext(ctx) }),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxMemoryAnswer)))
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxLoopbackResponse)))
 	if err != nil {
 		return nil, err
 	}
-	// No bound on streams here: all pages share the one connection.
-	l := &loop{server: grpc.NewServer(append(slices.Clip(more), grpc.ChainUnaryInterceptor(guard.Unary), grpc.ChainUnaryInterceptor(after...), grpc.ChainStreamInterceptor(guard.Stream))...),
+	// The number of streams is unlimited, because all HTTP clients share this connection.
+	l := &loopback{server: grpc.NewServer(append(slices.Clip(options), grpc.ChainUnaryInterceptor(guard.Unary), grpc.ChainUnaryInterceptor(after...), grpc.ChainStreamInterceptor(guard.Stream))...),
 		conn: conn, done: make(chan struct{})}
 	sluicev1.RegisterOperatorServer(l.server, op)
 	if cluster == nil {
@@ -44,12 +44,12 @@ func newLoop(op sluicev1.OperatorServer, cluster sluicev1.ClusterServer, g *iden
 	sluicev1.RegisterClusterServer(l.server, cluster)
 	go func() {
 		defer close(l.done)
-		_ = l.server.Serve(listener) // ends with close
+		_ = l.server.Serve(listener) // Serve returns when close stops the server.
 	}()
 	return l, nil
 }
 
-func (l *loop) close() error {
+func (l *loopback) close() error {
 	err := l.conn.Close()
 	l.server.Stop()
 	<-l.done

@@ -11,26 +11,25 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 )
 
-// object is a part of the document.
+// object is a JSON object in an OpenAPI document.
 type object = map[string]any
 
-// openAPI serves the description of the REST face. What is generated from the protos knows
-// calls and messages; that errors have a form of their own, that a token is needed, and what
-// is not a call of gRPC, it does not.
+// openAPI serves the API's description as Swagger 2 and as OpenAPI 3. It builds both at the first request.
 type openAPI struct {
 	core Core
-	path string // below which the page is reached; ends in a slash
+	path string // This is the path prefix, which ends in a slash.
 	once sync.Once
-	v2   []byte // Swagger 2
+	v2   []byte
 	v3   []byte
 	err  error
 }
 
-// serve answers with one of the two forms. Neither holds anything of the cluster.
-func (o *openAPI) serve(form *[]byte) http.HandlerFunc {
+// serve returns a handler for one of the two documents. Neither contains cluster data.
+func (o *openAPI) serve(document *[]byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		o.once.Do(func() {
-			if o.v2, o.err = describeREST(sluicev1.OpenAPI, o.core.Group(r.Context()).Version, o.path); o.err == nil {
+			o.v2, o.err = buildSwagger(sluicev1.OpenAPI, o.core.Group(r.Context()).Version, o.path)
+			if o.err == nil {
 				o.v3, o.err = openAPI3(o.v2)
 			}
 		})
@@ -39,12 +38,13 @@ func (o *openAPI) serve(form *[]byte) http.HandlerFunc {
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write(*form)
+		_, _ = w.Write(*document)
 	}
 }
 
-// describeREST completes the generated description, in Swagger 2.
-func describeREST(generated []byte, version, path string) ([]byte, error) {
+// buildSwagger completes the Swagger 2 document that is generated from the protos. It adds the error
+// format, the token and the routes that are not gRPC calls.
+func buildSwagger(generated []byte, version, path string) ([]byte, error) {
 	var doc struct {
 		Swagger     string            `json:"swagger"`
 		Info        object            `json:"info"`
@@ -57,18 +57,18 @@ func describeREST(generated []byte, version, path string) ([]byte, error) {
 		Paths       map[string]object `json:"paths"`
 		Definitions object            `json:"definitions"`
 	}
-	generated = bytes.ReplaceAll(generated, []byte("#/definitions/googleRpcStatus"), []byte("#/definitions/Failure")) // of streams, too
+	generated = bytes.ReplaceAll(generated, []byte("#/definitions/googleRpcStatus"), []byte("#/definitions/Failure")) // This also covers the errors in streams.
 	if err := json.Unmarshal(generated, &doc); err != nil {
 		return nil, err
 	}
 	doc.Info = object{"title": "Sluice", "version": version, "license": object{"name": "Apache-2.0"},
-		"description": aboutREST}
+		"description": apiOverview}
 	if path != "/" {
 		doc.BasePath = path[:len(path)-1]
 	}
 	doc.Schemes = object{"token": object{"type": "apiKey", "in": "header", "name": "Authorization", "description": "Bearer, a space, and the token"}}
 	doc.Security = []object{{"token": []string{}}}
-	doc.Tags = slices.DeleteFunc(doc.Tags, func(tag any) bool { // services without a REST form
+	doc.Tags = slices.DeleteFunc(doc.Tags, func(tag any) bool { // These services have no REST routes.
 		name := tag.(object)["name"]
 		return name == "AgentService" || name == "Peer"
 	})
@@ -79,19 +79,19 @@ func describeREST(generated []byte, version, path string) ([]byte, error) {
 		"properties": object{"kind": object{"type": "string", "enum": wire.ErrorKinds()}, "text": text, "next": object{"type": "string", "description": "the next step for a person; may be empty"}}}
 	doc.Definitions["Error"] = object{"type": "object", "required": []string{"error"}, "properties": object{"error": object{"$ref": "#/definitions/Failure"}}}
 	failed := object{"description": "It failed, and nothing was changed.", "schema": object{"$ref": "#/definitions/Error"}}
-	asSent(doc.Definitions)
+	fixInt64Types(doc.Definitions)
 	for _, methods := range doc.Paths {
 		for verb, call := range methods {
-			if c, ok := call.(object); ok {
-				describeCall(c)
-				describeAnswer(verb, c, doc.Definitions)
-				if answers, ok := c["responses"].(object); ok {
-					answers["default"] = failed
+			if op, ok := call.(object); ok {
+				describeCall(op)
+				describeResponse(verb, op, doc.Definitions)
+				if responses, ok := op["responses"].(object); ok {
+					responses["default"] = failed
 				}
 			}
 		}
 	}
-	for path, r := range besides {
+	for path, r := range httpRoutes {
 		doc.Paths[path] = r.describe(failed)
 	}
 	return json.MarshalIndent(doc, "", " ")

@@ -11,21 +11,21 @@ import (
 	"github.com/sluice-project/sluice/proto/gateway"
 )
 
-// openAPI3 translates the Swagger 2 description into OpenAPI 3.0, which more generators read
-// than 3.1. It knows only the parts that describeREST writes; the libraries for this would
-// bring a validator and a YAML parser into every server.
+// openAPI3 translates the Swagger 2 document into OpenAPI 3.0, which more generators read than 3.1. It
+// handles only what buildSwagger writes. A library would add a validator and a YAML parser to every
+// server.
 func openAPI3(swagger []byte) ([]byte, error) {
 	var old object
 	if err := json.Unmarshal(swagger, &old); err != nil {
 		return nil, err
 	}
 	schemas, paths := dig(old, "definitions"), dig(old, "paths")
-	for name := range schemas { // each alone: order does not matter, here and below
-		schemas[name] = schema3(dig(schemas, name))
+	for name := range schemas { // Each entry is translated independently, here and below, so the order does not matter.
+		schemas[name] = convertSchema(dig(schemas, name))
 	}
 	for path := range paths {
 		for verb := range dig(paths, path) {
-			operation3(dig(paths, path, verb))
+			convertOperation(dig(paths, path, verb))
 		}
 	}
 	doc := object{"openapi": "3.0.3", "info": old["info"], "tags": old["tags"], "security": old["security"], "paths": paths,
@@ -35,19 +35,19 @@ func openAPI3(swagger []byte) ([]byte, error) {
 	return json.MarshalIndent(doc, "", " ")
 }
 
-// operation3 moves body, types of parameters and media types to where version 3 has them.
-func operation3(c object) {
-	list, _ := c["parameters"].([]any)
-	delete(c, "parameters")
+// convertOperation moves the body, the parameter types and the media types to their places in OpenAPI 3.
+func convertOperation(op object) {
+	list, _ := op["parameters"].([]any)
+	delete(op, "parameters")
 	var kept []object
 	for _, p := range list {
 		p := p.(object)
 		if p["in"] == "body" {
-			c["requestBody"] = object{"description": p["description"], "required": p["required"] == true, "content": object{"application/json": object{"schema": schema3(dig(p, "schema"))}}}
+			op["requestBody"] = object{"description": p["description"], "required": p["required"] == true, "content": object{"application/json": object{"schema": convertSchema(dig(p, "schema"))}}}
 			continue
 		}
 		if (p["name"] == formatParameter || p["name"] == tableParameter) && p["enum"] != nil {
-			continue // see csvInWords
+			continue // csvDescription covers these two parameters.
 		}
 		schema := object{}
 		for _, key := range []string{"type", "format", "items", "enum", "pattern"} {
@@ -55,54 +55,55 @@ func operation3(c object) {
 				schema[key] = p[key]
 			}
 		}
-		now := object{"name": p["name"], "in": p["in"], "description": p["description"], "required": p["required"] == true, "schema": schema}
-		if p["name"] == "server" { // the functions of oapi-codegen have an argument of that name
-			now["x-go-name"] = "ServerName"
+		converted := object{"name": p["name"], "in": p["in"], "description": p["description"], "required": p["required"] == true, "schema": schema}
+		if p["name"] == "server" { // The functions that oapi-codegen generates already have an argument of this name.
+			converted["x-go-name"] = "ServerName"
 		}
-		kept = append(kept, now)
+		kept = append(kept, converted)
 	}
 	if kept != nil {
-		c["parameters"] = kept
+		op["parameters"] = kept
 	}
-	produces, _ := c["produces"].([]any)
-	delete(c, "produces")
+	produces, _ := op["produces"].([]any)
+	delete(op, "produces")
 	if produces == nil {
 		produces = []any{"application/json"}
 	}
 	if slices.Contains(produces, any("text/csv")) {
 		produces = produces[:1]
-		c["description"] = strings.TrimSpace(comment(c) + "\n\n" + csvInWords(list))
+		op["description"] = strings.TrimSpace(comment(op) + "\n\n" + csvDescription(list))
 	}
-	answers := dig(c, "responses")
-	for code := range answers {
-		answer := dig(answers, code)
-		schema := dig(answer, "schema")
+	responses := dig(op, "responses")
+	for code := range responses {
+		response := dig(responses, code)
+		schema := dig(response, "schema")
 		if schema == nil {
 			continue
 		}
-		delete(answer, "schema")
+		delete(response, "schema")
 		content := object{}
-		for i, kind := range produces { // the schema is of the first type; the others are text
+		for i, kind := range produces { // The schema describes the first media type. The others are text.
 			content[kind.(string)] = object{"schema": object{"type": "string"}}
 			if i == 0 {
-				content[kind.(string)] = object{"schema": schema3(schema)}
+				content[kind.(string)] = object{"schema": convertSchema(schema)}
 			}
 		}
 		if code == "default" {
-			content = object{"application/json": object{"schema": schema3(schema)}}
+			content = object{"application/json": object{"schema": convertSchema(schema)}}
 		}
-		answer["content"] = content
+		response["content"] = content
 	}
 	if slices.Contains(produces, any(gateway.StreamType)) {
-		// A generated client would try the default on a stream, as its type has "json" in it.
-		answers["4XX"], answers["5XX"] = answers["default"], answers["default"]
-		delete(answers, "default")
+		// A generated client would parse a stream as the default error, because its media type contains
+		// "json".
+		responses["4XX"], responses["5XX"] = responses["default"], responses["default"]
+		delete(responses, "default")
 	}
 }
 
-// csvInWords describes the CSV form of a call. As a second media type it would make every answer
-// of a typed client "this message, or a string", which each program would have to tell apart.
-func csvInWords(parameters []any) string {
+// csvDescription describes a call's CSV form in prose. As a second media type, CSV would make generated
+// clients return either a message or a string, and every program would have to check which.
+func csvDescription(parameters []any) string {
 	text := "For spreadsheets, the address with `format=csv` answers text/csv, with units in the header."
 	for _, p := range parameters {
 		if tables, ok := p.(object)["enum"].([]any); ok && p.(object)["name"] == tableParameter {
@@ -112,17 +113,18 @@ func csvInWords(parameters []any) string {
 	return text
 }
 
-// schema3 translates a schema. Titles become descriptions, as generators name types by them.
-func schema3(old object) object {
+// convertSchema translates a schema to OpenAPI 3. Titles become descriptions, because generators would use
+// them as type names.
+func convertSchema(old object) object {
 	s := maps.Clone(old)
 	text, nullable := comment(old), old["x-nullable"] == true
 	delete(s, "title")
 	delete(s, "x-nullable")
 	if ref, ok := old["$ref"].(string); ok {
-		return object{"$ref": "#/components/schemas/" + strings.TrimPrefix(ref, definitionsAt)}
+		return object{"$ref": "#/components/schemas/" + strings.TrimPrefix(ref, definitionsPrefix)}
 	}
-	if all, ok := old["allOf"].([]any); ok { // of one message that may be null
-		s["allOf"] = []object{schema3(all[0].(object))}
+	if all, ok := old["allOf"].([]any); ok { // This wraps a single nullable message.
+		s["allOf"] = []object{convertSchema(all[0].(object))}
 	}
 	if text != "" {
 		s["description"] = text
@@ -135,13 +137,13 @@ func schema3(old object) object {
 	}
 	for _, key := range []string{"items", "additionalProperties"} {
 		if inner := dig(s, key); inner != nil {
-			s[key] = schema3(inner)
+			s[key] = convertSchema(inner)
 		}
 	}
 	if old := dig(s, "properties"); old != nil {
 		properties := object{}
 		for name := range old {
-			properties[name] = schema3(dig(old, name))
+			properties[name] = convertSchema(dig(old, name))
 		}
 		s["properties"] = properties
 	}

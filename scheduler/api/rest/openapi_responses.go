@@ -10,9 +10,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-const definitionsAt = "#/definitions/"
+const definitionsPrefix = "#/definitions/"
 
-// enumerations are the words of fields that the protos have as plain strings.
+// enumerations lists the allowed values of fields that are plain strings in the protos.
 var enumerations = map[protoreflect.FullName]any{
 	"sluice.v1.Job.phase": workload.JobPhases, "sluice.v1.JobEvent.phase": workload.JobPhases, "sluice.v1.Attempt.phase": workload.AttemptPhases,
 }
@@ -20,56 +20,56 @@ var enumerations = map[protoreflect.FullName]any{
 var formatQuery = object{"name": formatParameter, "in": "query", "type": "string", "enum": []string{"json", "csv"},
 	"description": "json by default; csv gives one table, with units in its header"}
 
-// describeAnswer says of a call of gRPC what package wire and this face make of its answer:
-// which fields are there or null, how a stream is framed, and which other forms there are.
-func describeAnswer(verb string, c, definitions object) {
-	id, _ := c["operationId"].(string)
+// describeResponse documents how a gRPC call responds over REST: which fields are required or nullable,
+// how a stream is framed, and which other formats exist.
+func describeResponse(verb string, op, definitions object) {
+	id, _ := op["operationId"].(string)
 	method := methodOf(id)
-	good := dig(c, "responses", "200")
-	if method == nil || good == nil {
+	success := dig(op, "responses", "200")
+	if method == nil || success == nil {
 		return
 	}
-	list, _ := c["parameters"].([]any)
+	list, _ := op["parameters"].([]any)
 	for _, p := range list {
 		switch p := p.(object); {
 		case p["name"] == "phases":
 			dig(p, "items")["enum"] = workload.JobPhases
 		case p["in"] == "body" && p["name"] != "body" && dig(p, "schema")["$ref"] != nil:
-			p["required"] = false // a message within the request, which may be unset
+			p["required"] = false // The body is a nested message of the request, which may be unset.
 		}
 	}
-	schema := dig(good, "schema")
+	schema := dig(success, "schema")
 	switch {
 	case method.IsStreamingServer():
 		result := dig(schema, "properties", "result")
-		asAnswered(result, method.Output(), definitions)
-		line := strings.TrimPrefix(result["$ref"].(string), definitionsAt) + "Line"
+		markResponseFields(result, method.Output(), definitions)
+		line := strings.TrimPrefix(result["$ref"].(string), definitionsPrefix) + "Line"
 		definitions[line] = object{"type": "object", "description": "One line of the stream. It has a result, or the error that ends the stream.", "properties": schema["properties"]}
-		good["schema"], good["description"] = object{"$ref": definitionsAt + line}, "A stream with one JSON object a line."
-		c["produces"] = []string{gateway.StreamType}
+		success["schema"], success["description"] = object{"$ref": definitionsPrefix + line}, "A stream with one JSON object a line."
+		op["produces"] = []string{gateway.StreamType}
 		if id == logsOperation {
-			c["produces"] = []string{gateway.StreamType, "text/plain"}
+			op["produces"] = []string{gateway.StreamType, "text/plain"}
 			list = append(list, object{"name": plainParameter, "in": "query", "type": "boolean", "description": "the text as the job wrote it; a log that breaks off aborts the connection"})
 		}
 	case verb == "get":
-		asAnswered(schema, method.Output(), definitions)
-		c["produces"] = []string{"application/json", "text/csv"}
-		table := query(tableParameter, "the table of format=csv; the first is the default")
+		markResponseFields(schema, method.Output(), definitions)
+		op["produces"] = []string{"application/json", "text/csv"}
+		table := queryParameter(tableParameter, "the table of format=csv; the first is the default")
 		table["enum"] = tablesOf(method.Output())
 		list = append(list, formatQuery, table)
 	default:
-		asAnswered(schema, method.Output(), definitions)
+		markResponseFields(schema, method.Output(), definitions)
 	}
 	if len(list) > 0 {
-		c["parameters"] = list
+		op["parameters"] = list
 	}
 }
 
-// asAnswered marks every field of a message that a schema refers to as required, those that
-// may be unset as nullable, and adds the units.
-func asAnswered(schema object, d protoreflect.MessageDescriptor, definitions object) {
+// markResponseFields marks all fields of the message behind a schema as required, and those that may be
+// unset as nullable. It also adds their units.
+func markResponseFields(schema object, d protoreflect.MessageDescriptor, definitions object) {
 	ref, _ := schema["$ref"].(string)
-	definition := dig(definitions, strings.TrimPrefix(ref, definitionsAt))
+	definition := dig(definitions, strings.TrimPrefix(ref, definitionsPrefix))
 	if definition == nil || definition["required"] != nil || d.Fields().Len() == 0 {
 		return
 	}
@@ -79,33 +79,34 @@ func asAnswered(schema object, d protoreflect.MessageDescriptor, definitions obj
 		f := d.Fields().Get(i)
 		names[i] = string(f.Name())
 		property := dig(definition, "properties", names[i])
-		value, of := property, f
+		value, element := property, f
 		if f.IsMap() {
-			value, of = dig(property, "additionalProperties"), f.MapValue()
+			value, element = dig(property, "additionalProperties"), f.MapValue()
 		} else if f.IsList() {
 			value = dig(property, "items")
 		}
-		if f.HasPresence() || of.Kind() == protoreflect.DoubleKind || of.Kind() == protoreflect.FloatKind { // JSON has no infinity
+		if f.HasPresence() || element.Kind() == protoreflect.DoubleKind || element.Kind() == protoreflect.FloatKind { // JSON has no infinity, so a float may be null.
 			value["x-nullable"] = true
 		}
-		if words := enumerations[f.FullName()]; words != nil {
-			value["enum"] = words
+		if values := enumerations[f.FullName()]; values != nil {
+			value["enum"] = values
 		}
-		if sentence := unitOf(f).sentence(); sentence != "" {
-			property["description"] = strings.TrimSpace(sentence + " " + comment(property))
+		if description := unitOf(f).description(); description != "" {
+			property["description"] = strings.TrimSpace(description + " " + comment(property))
 			delete(property, "title")
 		}
-		if of.Message() != nil {
-			asAnswered(value, of.Message(), definitions)
+		if element.Message() != nil {
+			markResponseFields(value, element.Message(), definitions)
 		}
-		if ref := value["$ref"]; ref != nil && value["x-nullable"] == true { // nothing counts beside a $ref
+		if ref := value["$ref"]; ref != nil && value["x-nullable"] == true { // OpenAPI ignores all keys beside a $ref.
 			value["allOf"] = []any{object{"$ref": ref}}
 			delete(value, "$ref")
 		}
 	}
 }
 
-// comment is the comment of a schema. The generator calls one without a full stop a title.
+// comment returns a schema's title and description. The generator turns a comment without a full stop into
+// a title.
 func comment(schema object) string {
 	title, _ := schema["title"].(string)
 	text, _ := schema["description"].(string)
@@ -115,7 +116,7 @@ func comment(schema object) string {
 	return cmp.Or(title, text)
 }
 
-// dig follows names into a document; nil where they lead nowhere.
+// dig follows a path of names into a document. It returns nil if the path does not exist.
 func dig(o object, names ...string) object {
 	for _, name := range names {
 		o, _ = o[name].(object)

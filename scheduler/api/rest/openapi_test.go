@@ -13,41 +13,41 @@ import (
 	"github.com/sluice-project/sluice/scheduler/identity"
 )
 
-// described is the document as clients read it.
-type described struct {
+// swaggerDocument is the Swagger document as clients read it.
+type swaggerDocument struct {
 	Swagger     string
 	Info        struct{ Description string }
-	Paths       map[string]map[string]describedCall
-	Definitions map[string]describedType
+	Paths       map[string]map[string]swaggerOperation
+	Definitions map[string]swaggerSchema
 }
 
-type describedCall struct {
+type swaggerOperation struct {
 	OperationID string
 	Summary     string
 	Parameters  []struct {
 		Name, In, Description string
 		Required              bool
-		describedType
-		Schema *describedType
+		swaggerSchema
+		Schema *swaggerSchema
 	}
 	Responses map[string]struct {
 		Description string
-		Schema      *describedType
+		Schema      *swaggerSchema
 	}
 	Security *[]any
 }
 
-type describedType struct {
+type swaggerSchema struct {
 	Type, Format string
 	Ref          string `json:"$ref"`
-	Items        *describedType
-	AllOf        []describedType
-	Properties   map[string]describedType
-	Additional   *describedType `json:"additionalProperties"`
+	Items        *swaggerSchema
+	AllOf        []swaggerSchema
+	Properties   map[string]swaggerSchema
+	Additional   *swaggerSchema `json:"additionalProperties"`
 }
 
-// refs are the definitions that a type is made of.
-func (d *describedType) refs() (out []string) {
+// refs returns the definitions that a type refers to.
+func (d *swaggerSchema) refs() (out []string) {
 	if d == nil {
 		return nil
 	}
@@ -60,8 +60,8 @@ func (d *describedType) refs() (out []string) {
 	return append(append(out, d.Items.refs()...), d.Additional.refs()...)
 }
 
-func describeNow(t *testing.T) (doc described) {
-	text, err := describeREST(sluicev1.OpenAPI, "v0", "/")
+func readSwagger(t *testing.T) (doc swaggerDocument) {
+	text, err := buildSwagger(sluicev1.OpenAPI, "v0", "/")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,12 +73,12 @@ func describeNow(t *testing.T) (doc described) {
 
 var inPath = regexp.MustCompile(`\{(\w+)`)
 
-// TestOpenAPIIsWhole reads the document as a linter does: everything that is served is in
-// it, has words and types, and what it refers to is there.
+// TestOpenAPIIsWhole lints the document. Every served route must have a description and types, and every
+// reference must resolve.
 func TestOpenAPIIsWhole(t *testing.T) {
-	doc := describeNow(t)
+	doc := readSwagger(t)
 	used, ids := map[string]bool{"v1WatchResponse": true}, map[string]string{}
-	use := func(where string, d *describedType) {
+	use := func(where string, d *swaggerSchema) {
 		for _, name := range d.refs() {
 			used[name] = true
 			if _, ok := doc.Definitions[name]; !ok {
@@ -99,7 +99,7 @@ func TestOpenAPIIsWhole(t *testing.T) {
 			var named []string
 			for _, p := range c.Parameters {
 				if p.Description == "" {
-					t.Errorf("%s: say what %s means, in operator.proto or in parameters", at, p.Name)
+					t.Errorf("%s: say what %s means, in operator.proto or in parameterDescriptions", at, p.Name)
 				}
 				if (p.Type == "") == (p.Schema == nil) {
 					t.Errorf("%s: %s has no type", at, p.Name)
@@ -107,7 +107,7 @@ func TestOpenAPIIsWhole(t *testing.T) {
 				if p.In == "path" {
 					named = append(named, p.Name)
 				}
-				use(at, &p.describedType)
+				use(at, &p.swaggerSchema)
 				use(at, p.Schema)
 			}
 			var want []string
@@ -120,7 +120,8 @@ func TestOpenAPIIsWhole(t *testing.T) {
 			good := false
 			for code, r := range c.Responses {
 				good = good || code < "400"
-				if r.Description == "" || r.Schema == nil && (code < "300" && code != "204" || code >= "400") {
+				needsSchema := (code < "300" && code != "204") || code >= "400"
+				if r.Description == "" || (r.Schema == nil && needsSchema) {
 					t.Errorf("%s: an answer with status %s is not described", at, code)
 				}
 				use(at, r.Schema)
@@ -141,27 +142,27 @@ func TestOpenAPIIsWhole(t *testing.T) {
 			t.Errorf("nothing refers to %s", name)
 		}
 	}
-	if text, err := describeREST(sluicev1.OpenAPI, "v0", "/"); err != nil || regexp.MustCompile(`"format": "u?int64",\s*"type": "string"`).Match(text) {
+	if text, err := buildSwagger(sluicev1.OpenAPI, "v0", "/"); err != nil || regexp.MustCompile(`"format": "u?int64",\s*"type": "string"`).Match(text) {
 		t.Errorf("figures are described as text: %v", err)
 	}
 
-	// What the server answers, below the gateway and beside it.
+	// The routes outside the gateway must match the document too.
 	h, err := NewHandler(Options{Operator: sluicev1.UnimplementedOperatorServer{}, Guard: &identity.Guard{}, Metrics: http.NotFoundHandler(), DeviceMetrics: http.NotFoundHandler()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer h.Close()
-	for _, pattern := range h.served {
+	for _, pattern := range h.patterns {
 		method, path, ok := strings.Cut(pattern, " ")
-		if !ok { // the gateway, and the pages
+		if !ok { // The patterns of the gateway and the dashboard have no method.
 			continue
 		}
 		if _, ok := doc.Paths[path][strings.ToLower(method)]; !ok {
-			t.Errorf("%s is served and not described: say it in besides", pattern)
+			t.Errorf("%s is served and not described: say it in httpRoutes", pattern)
 		}
 	}
-	for path := range besides {
-		if !slices.ContainsFunc(h.served, func(p string) bool { return strings.HasSuffix(p, " "+path) }) {
+	for path := range httpRoutes {
+		if !slices.ContainsFunc(h.patterns, func(p string) bool { return strings.HasSuffix(p, " "+path) }) {
 			t.Errorf("%s is described and not served", path)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-const aboutREST = "Every request but those for health, login and this description carries a person's token. An error has a kind for programs, a text for people, and the next step. " +
+const apiOverview = "Every request but those for health, login and this description carries a person's token. An error has a kind for programs, a text for people, and the next step. " +
 	"Money is in millionths of `currency`, rates are per hour, power is in watts at the meter, shares are in millionths, instants in milliseconds since 1970. " +
 	"Every field is there: a message that is not known is null, and a number that is not known is -1. " +
 	"An unknown parameter is an error. A list is a repeated parameter, or has commas between its values.\n\n" +
@@ -16,7 +16,7 @@ const aboutREST = "Every request but those for health, login and this descriptio
 	"an object's members that changed and that are gone, `{\"l\": [parts]}` a list made of parts of the former one: `[i, n]` are n elements from i on, `[i, change]` " +
 	"is element i with a change, and `{\"v\": value}` a new one."
 
-// summaries say what a call does where its comment in operator.proto does not.
+// summaries replace the comments of these calls in operator.proto.
 var summaries = map[string]string{
 	"GetAuditHead":     "The newest entry of the history, signed, to be kept elsewhere and checked later.",
 	"CloseMonth":       "Closes a month of the books, or agrees to its closing.",
@@ -52,9 +52,9 @@ var summaries = map[string]string{
 	"ListMonths":       "The months of the books, with the people who closed them.",
 }
 
-// parameters say what a parameter means where its comment in operator.proto does not. A
-// name means the same in all calls.
-var parameters = map[string]string{
+// parameterDescriptions describe the parameters that have no comment in operator.proto. A name means the
+// same in every call.
+var parameterDescriptions = map[string]string{
 	"actor": "only this person's changes", "from": "first day, such as 2026-10-01", "to": "last day", "id": "id, or a name that only one has",
 	"name": "of the document", "node": "only of this node", "site": "only of this site", "kind": "only of this kind", "phases": "only in these phases",
 	"tenants": "only of these tenants", "dry_run": "check it, and change nothing", "request_id": "a repeat within a day does nothing again; other content under the same id is refused with 409",
@@ -63,12 +63,12 @@ var parameters = map[string]string{
 	"comment": "kept with the change", "body": "what is asked for",
 }
 
-// describeCall puts a call's comment into the words of who reads the document, and says
-// of figures that they are sent as numbers.
-func describeCall(c object) {
-	id, _ := c["operationId"].(string)
-	_, method, _ := strings.Cut(id, "_") // behind its service
-	text, _ := c["summary"].(string)
+// describeCall turns a call's proto comment into a summary, and fills in the descriptions and types of its
+// parameters.
+func describeCall(op object) {
+	id, _ := op["operationId"].(string)
+	_, method, _ := strings.Cut(id, "_") // The id has the form Service_Method.
+	text, _ := op["summary"].(string)
 	if rest, ok := strings.CutPrefix(text, method+" "); ok {
 		first, size := utf8.DecodeRuneInString(rest)
 		text = string(unicode.ToUpper(first)) + rest[size:]
@@ -77,116 +77,118 @@ func describeCall(c object) {
 		text = known
 	}
 	if text != "" {
-		c["summary"] = strings.ReplaceAll(text, "\n", " ")
+		op["summary"] = strings.ReplaceAll(text, "\n", " ")
 	}
-	list, _ := c["parameters"].([]any)
+	list, _ := op["parameters"].([]any)
 	for _, p := range list {
 		if p, ok := p.(object); ok {
-			if name, _ := p["name"].(string); p["description"] == nil && parameters[name] != "" {
-				p["description"] = parameters[name]
+			if name, _ := p["name"].(string); p["description"] == nil && parameterDescriptions[name] != "" {
+				p["description"] = parameterDescriptions[name]
 			}
 		}
 	}
-	asSent(c)
+	fixInt64Types(op)
 }
 
-// asSent corrects what the generator takes for granted: our 64-bit integers are numbers,
-// as in everything but protojson.
-func asSent(v any) {
+// fixInt64Types declares 64-bit integers as numbers. The generator assumes protojson, which sends them as
+// strings.
+func fixInt64Types(v any) {
 	switch v := v.(type) {
 	case object:
 		if format, _ := v["format"].(string); v["type"] == "string" && strings.HasSuffix(format, "int64") {
 			v["type"] = "integer"
 		}
 		for _, inner := range v {
-			asSent(inner)
+			fixInt64Types(inner)
 		}
 	case []any:
 		for _, inner := range v {
-			asSent(inner)
+			fixInt64Types(inner)
 		}
 	}
 }
 
-// beside is a path that is no call of gRPC.
-type beside struct {
-	id, summary, kind string
-	open              bool   // no token is needed
-	answer            object // nil: text
-	parameters        []object
-	post              bool
-	codes             map[string]string // further answers, by status
+// httpRoute describes a route that is not a gRPC call.
+type httpRoute struct {
+	id, summary, contentType string
+	public                   bool   // The route needs no token.
+	schema                   object // A nil schema means plain text.
+	parameters               []object
+	post                     bool
+	statuses                 map[string]string // These describe further responses by their status.
 }
 
-func query(name, text string) object {
+// queryParameter describes a query parameter of type string.
+func queryParameter(name, text string) object {
 	return object{"name": name, "in": "query", "type": "string", "description": text}
 }
 
-// costs are the parameters of OpenCost's API.
-var costs = []object{
-	query("window", "today, yesterday, week, month, lastweek, lastmonth, 7d or 24h, or two instants with a comma between them"),
-	query("aggregate", "cluster, namespace, controller, pod, container, label:user or label:model, with commas between several"),
-	query("step", "length of each part, such as 1d"), query("resolution", "is taken and changes nothing"), query("accumulate", "true: all parts as one"),
-	query("includeIdle", "true: with the cost of unused devices"), query("shareIdle", "true: that cost among the others"), query("idleByNode", "is taken and changes nothing"),
+// allocationParameters are the parameters of OpenCost's API.
+var allocationParameters = []object{
+	queryParameter("window", "today, yesterday, week, month, lastweek, lastmonth, 7d or 24h, or two instants with a comma between them"),
+	queryParameter("aggregate", "cluster, namespace, controller, pod, container, label:user or label:model, with commas between several"),
+	queryParameter("step", "length of each part, such as 1d"), queryParameter("resolution", "is taken and changes nothing"), queryParameter("accumulate", "true: all parts as one"),
+	queryParameter("includeIdle", "true: with the cost of unused devices"), queryParameter("shareIdle", "true: that cost among the others"), queryParameter("idleByNode", "is taken and changes nothing"),
 	formatQuery,
 }
 
-var health = map[string]string{"503": "It is not; the text says why."}
+var healthStatuses = map[string]string{"503": "It is not; the text says why."}
 
-// besides are all of them.
-var besides = map[string]beside{
+// httpRoutes holds all routes that are not gRPC calls, by path.
+var httpRoutes = map[string]httpRoute{
 	"/api/v1/events": {id: "Events", summary: "Server-sent events: one at once and one after each change, at most four a second. Each lists the jobs, devices and documents that changed; its id is the log index. An event named `end` carries the error that ends the stream.",
-		kind: "text/event-stream", answer: object{"$ref": "#/definitions/v1WatchResponse"},
+		contentType: "text/event-stream", schema: object{"$ref": "#/definitions/v1WatchResponse"},
 		parameters: []object{{"name": "Last-Event-ID", "in": "header", "type": "string", "description": "accepted and ignored: every connection begins with resync"},
 			{"name": "brief", "in": "query", "type": "boolean", "description": "true: each event has resync in place of the lists"}}},
-	"/api/v1/cluster/snapshot": {id: "Snapshot", summary: "A backup of the cluster, as the file that sluice cluster snapshot save writes.", kind: "application/octet-stream", answer: object{"type": "file"},
+	"/api/v1/cluster/snapshot": {id: "Snapshot", summary: "A backup of the cluster, as the file that sluice cluster snapshot save writes.", contentType: "application/octet-stream", schema: object{"type": "file"},
 		parameters: []object{{"name": "history", "in": "query", "type": "boolean", "description": "include the whole history"}}},
-	"/api/openapi.json":   {id: "Describe", summary: "This description, as OpenAPI 3.", kind: "application/json", answer: object{"type": "object"}, open: true},
-	"/api/swagger.json":   {id: "DescribeSwagger", summary: "This description, as Swagger 2.", kind: "application/json", answer: object{"type": "object"}, open: true},
-	"/metrics":            {id: "Metrics", summary: "Metrics of the fleet and of this server, for Prometheus.", kind: "text/plain"},
-	"/metrics/devices":    {id: "DeviceMetrics", summary: "Metrics of each device and node, for Prometheus.", kind: "text/plain"},
-	"/healthz":            {id: "Healthy", summary: "Whether this server works; where it does not, a restart helps.", kind: "text/plain", open: true, codes: health},
-	"/readyz":             {id: "Ready", summary: "Whether this server can answer requests now.", kind: "text/plain", open: true, codes: health},
-	"/allocation":         {id: "Allocation", summary: "The cost of jobs, in the form of OpenCost's API: tenants are its namespaces, jobs its controllers, sites its clusters.", kind: "application/json", answer: object{"type": "object"}, parameters: costs},
-	"/allocation/compute": {id: "ComputeAllocation", summary: "The same as /allocation.", kind: "application/json", answer: object{"type": "object"}, parameters: costs},
-	"/api/login": {id: "Provider", summary: "Whether people can log in at a provider.", kind: "application/json", open: true,
-		answer: object{"type": "object", "required": []string{"provider"}, "properties": object{"provider": object{"type": "boolean"}}}},
-	"/login": {id: "Login", summary: "Sends a browser to the login provider.", kind: "text/html", open: true, codes: map[string]string{"302": "To the provider."},
-		parameters: []object{query("to", "path of the page to come back to")}},
-	callbackPath: {id: "LoggedIn", summary: "Where the login provider sends the browser back to.", kind: "text/html", open: true, codes: map[string]string{"303": "To the page."},
-		parameters: []object{query("code", "from the provider"), query("state", "from the provider")}},
-	"/session": {id: "Session", summary: "Keeps the token of the call in a cookie of the browser, for 12 hours at most.", kind: "text/plain", post: true, codes: map[string]string{"204": "It is kept."}},
-	"/logout":  {id: "Logout", summary: "Ends the login of a browser.", kind: "text/plain", open: true, post: true, codes: map[string]string{"204": "It has ended."}},
+	"/api/openapi.json":   {id: "Describe", summary: "This description, as OpenAPI 3.", contentType: "application/json", schema: object{"type": "object"}, public: true},
+	"/api/swagger.json":   {id: "DescribeSwagger", summary: "This description, as Swagger 2.", contentType: "application/json", schema: object{"type": "object"}, public: true},
+	"/metrics":            {id: "Metrics", summary: "Metrics of the fleet and of this server, for Prometheus.", contentType: "text/plain"},
+	"/metrics/devices":    {id: "DeviceMetrics", summary: "Metrics of each device and node, for Prometheus.", contentType: "text/plain"},
+	"/healthz":            {id: "Healthy", summary: "Whether this server works; where it does not, a restart helps.", contentType: "text/plain", public: true, statuses: healthStatuses},
+	"/readyz":             {id: "Ready", summary: "Whether this server can answer requests now.", contentType: "text/plain", public: true, statuses: healthStatuses},
+	"/allocation":         {id: "Allocation", summary: "The cost of jobs, in the form of OpenCost's API: tenants are its namespaces, jobs its controllers, sites its clusters.", contentType: "application/json", schema: object{"type": "object"}, parameters: allocationParameters},
+	"/allocation/compute": {id: "ComputeAllocation", summary: "The same as /allocation.", contentType: "application/json", schema: object{"type": "object"}, parameters: allocationParameters},
+	"/api/login": {id: "Provider", summary: "Whether people can log in at a provider.", contentType: "application/json", public: true,
+		schema: object{"type": "object", "required": []string{"provider"}, "properties": object{"provider": object{"type": "boolean"}}}},
+	"/login": {id: "Login", summary: "Sends a browser to the login provider.", contentType: "text/html", public: true, statuses: map[string]string{"302": "To the provider."},
+		parameters: []object{queryParameter("to", "path of the page to come back to")}},
+	callbackPath: {id: "LoggedIn", summary: "Where the login provider sends the browser back to.", contentType: "text/html", public: true, statuses: map[string]string{"303": "To the page."},
+		parameters: []object{queryParameter("code", "from the provider"), queryParameter("state", "from the provider")}},
+	"/session": {id: "Session", summary: "Keeps the token of the call in a cookie of the browser, for 12 hours at most.", contentType: "text/plain", post: true, statuses: map[string]string{"204": "It is kept."}},
+	"/logout":  {id: "Logout", summary: "Ends the login of a browser.", contentType: "text/plain", public: true, post: true, statuses: map[string]string{"204": "It has ended."}},
 }
 
-func (b beside) describe(failed object) object {
-	answer := b.answer
-	if answer == nil {
-		answer = object{"type": "string"}
+// describe returns the route's Swagger path item. The argument is the common error response.
+func (route httpRoute) describe(failed object) object {
+	schema := route.schema
+	if schema == nil {
+		schema = object{"type": "string"}
 	}
-	answers := object{"200": object{"description": "A successful response.", "schema": answer}}
-	if !b.open {
-		answers["default"] = failed
+	responses := object{"200": object{"description": "A successful response.", "schema": schema}}
+	if !route.public {
+		responses["default"] = failed
 	}
-	for code, text := range b.codes {
-		if code < "400" { // in place of an answer
-			delete(answers, "200")
-			answers[code] = object{"description": text}
+	for code, text := range route.statuses {
+		if code < "400" { // This status replaces 200.
+			delete(responses, "200")
+			responses[code] = object{"description": text}
 			continue
 		}
-		answers[code] = object{"description": text, "schema": object{"type": "string"}}
+		responses[code] = object{"description": text, "schema": object{"type": "string"}}
 	}
-	call := object{"operationId": b.id, "summary": b.summary, "produces": []string{b.kind}, "tags": []string{"Operator"}, "responses": answers}
-	if slices.ContainsFunc(b.parameters, func(p object) bool { return p["name"] == formatParameter }) {
-		call["produces"] = []string{b.kind, "text/csv"}
+	call := object{"operationId": route.id, "summary": route.summary, "produces": []string{route.contentType}, "tags": []string{"Operator"}, "responses": responses}
+	if slices.ContainsFunc(route.parameters, func(p object) bool { return p["name"] == formatParameter }) {
+		call["produces"] = []string{route.contentType, "text/csv"}
 	}
-	if len(b.parameters) > 0 {
-		call["parameters"] = b.parameters
+	if len(route.parameters) > 0 {
+		call["parameters"] = route.parameters
 	}
-	if b.open {
+	if route.public {
 		call["security"] = []object{}
 	}
-	if b.post {
+	if route.post {
 		return object{"post": call}
 	}
 	return object{"get": call}

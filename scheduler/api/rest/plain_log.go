@@ -16,15 +16,15 @@ const (
 	plainParameter = "plain"
 )
 
-// servePlainLog sends a log as the job wrote it. Text has no room for an end mark, so a log
-// that breaks off takes its connection with it, and curl ends with an error.
-func (h *Handler) servePlainLog(w http.ResponseWriter, r *http.Request, e endpoint, inPath map[string]string) error {
-	asked, err := e.request(r, inPath)
+// servePlainLog sends a log as the job wrote it. Plain text has no end marker, so the handler aborts the
+// connection if the log breaks off. Clients such as curl then report an error.
+func (h *Handler) servePlainLog(w http.ResponseWriter, r *http.Request, e endpoint, pathParams map[string]string) error {
+	msg, err := e.request(r, pathParams)
 	if err != nil {
 		return err
 	}
-	req := asked.(*sluicev1.JobLogsRequest)
-	ctx, cancel := context.WithCancel(behind(r))
+	req := msg.(*sluicev1.JobLogsRequest)
+	ctx, cancel := context.WithCancel(callContext(r))
 	defer cancel()
 	stream, err := h.client.JobLogs(ctx, req)
 	if err != nil {
@@ -35,21 +35,21 @@ func (h *Handler) servePlainLog(w http.ResponseWriter, r *http.Request, e endpoi
 		return err
 	}
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	w.Header().Set("X-Accel-Buffering", "no") // proxies shall not collect lines
+	w.Header().Set("X-Accel-Buffering", "no") // Proxies must not buffer the lines.
 	w.Header().Set(gzhttp.HeaderNoCompression, "true")
 	out := http.NewResponseController(w)
 	for next := req.GetOffset(); err == nil; m, err = stream.Recv() {
 		if m.GetEnd() {
 			return nil
 		}
-		_ = out.SetWriteDeadline(time.Now().Add(writeTimeout)) // not all writers can
+		_ = out.SetWriteDeadline(time.Now().Add(writeTimeout)) // Some writers do not support deadlines.
 		if gap := m.GetOffset() - next; gap > 0 {
 			fmt.Fprintf(w, "[%d bytes of the log were not kept]\n", gap)
 		}
 		if _, err := w.Write(m.GetData()); err != nil || out.Flush() != nil {
-			return nil // the reader has gone
+			return nil // The client has disconnected.
 		}
-		_ = out.SetWriteDeadline(time.Time{}) // a job may be silent for hours
+		_ = out.SetWriteDeadline(time.Time{}) // A job may be silent for hours.
 		next = m.GetOffset() + int64(len(m.GetData()))
 	}
 	panic(http.ErrAbortHandler)

@@ -11,10 +11,10 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-var pathBelow = pattern.New(`^/([A-Za-z0-9._~-]+/)*$`)
+var validPrefix = pattern.New(`^/([A-Za-z0-9._~-]+/)*$`)
 
-// CleanPath reads the path below which a proxy offers the page: /sluice/. It becomes part of
-// the page, so that nothing else is taken.
+// CleanPath normalises the prefix under which a proxy offers the server, such as /sluice/. It accepts only
+// plain path characters, because the prefix is written into index.html.
 func CleanPath(path string) (string, error) {
 	clean := path
 	if !strings.HasPrefix(clean, "/") {
@@ -23,26 +23,26 @@ func CleanPath(path string) (string, error) {
 	if !strings.HasSuffix(clean, "/") {
 		clean += "/"
 	}
-	if !pathBelow.MatchString(clean) || strings.Contains(clean, "/./") || strings.Contains(clean, "/../") {
+	if !validPrefix.MatchString(clean) || strings.Contains(clean, "/./") || strings.Contains(clean, "/../") {
 		return "", workload.Errorf(workload.Invalid, "%q is not a path such as /sluice/", path).Hint("give the part of the address between host and page")
 	}
 	return clean, nil
 }
 
-// below has the page ask for its files and for the API where the proxy has them.
-func (p *pages) below(path string) {
-	f, ok := p.files[indexPage]
+// setBase makes the dashboard request its files and the API under the prefix.
+func (a *assets) setBase(path string) {
+	f, ok := a.files[indexPage]
 	if !ok || path == "/" {
 		return
 	}
 	f.data = bytes.Replace(f.data, []byte(`<base href="/" />`), []byte(`<base href="`+path+`" />`), 1)
 	sum := sha256.Sum256(f.data)
-	f.tag, f.zip = `"`+hex.EncodeToString(sum[:16])+`"`, zipped(f.data)
-	p.files[indexPage] = f
+	f.etag, f.gzipped = `"`+hex.EncodeToString(sum[:16])+`"`, gzipOnce(f.data)
+	a.files[indexPage] = f
 }
 
-// belowPath serves the same with and without the path, as some proxies take it off.
-func belowPath(path string, next http.Handler) http.Handler {
+// withPrefix serves every route with and without the prefix, because some proxies strip it.
+func withPrefix(path string, next http.Handler) http.Handler {
 	if path == "/" {
 		return next
 	}

@@ -24,15 +24,16 @@ import (
 
 const (
 	callbackPath = "/login/callback"
-	// A browser keeps the prefix's promise: such a cookie came from this host, over TLS.
-	secureSession, plainSession = "__Host-sluice", "sluice-session"
-	ticketCookie                = "sluice-login"
-	ticketLife                  = 10 * time.Minute
+	// Browsers accept a cookie with the prefix __Host- only from this host and over TLS.
+	secureSession = "__Host-sluice"
+	plainSession  = "sluice-session"
+	ticketCookie  = "sluice-login"
+	ticketTTL     = 10 * time.Minute
 )
 
-// bySession puts the token of a page's session where others show theirs. Scripts cannot
-// read it, and no request of another origin that changes anything gets here.
-func bySession(r *http.Request) {
+// useSessionCookie copies the session cookie's token into an empty Authorization header. This is safe
+// because scripts cannot read the cookie, and withCORS refuses writing requests from other origins.
+func useSessionCookie(r *http.Request) {
 	if r.Header.Get("Authorization") != "" {
 		return
 	}
@@ -44,8 +45,8 @@ func bySession(r *http.Request) {
 	}
 }
 
-// sessionName tells two clusters apart that a browser reaches at ports of one host: cookies
-// know hosts alone.
+// sessionName returns the name of the session cookie. It includes the port, because browsers share cookies
+// between all ports of a host, and two clusters may run there.
 func sessionName(r *http.Request, secure bool) string {
 	name := plainSession
 	if secure {
@@ -57,19 +58,19 @@ func sessionName(r *http.Request, secure bool) string {
 	return name
 }
 
-// provider tells the page whether there is somewhere to log in.
-func (h *Handler) provider(w http.ResponseWriter, _ *http.Request) {
+// serveProvider tells the dashboard whether the cluster has a login provider.
+func (h *Handler) serveProvider(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(map[string]bool{"provider": h.o.Core.Login() != nil}) // who has gone needs no answer
+	_ = json.NewEncoder(w).Encode(map[string]bool{"provider": h.opts.Core.Login() != nil}) // A write fails only if the client has disconnected.
 }
 
-// ticket is what the browser keeps while its person is at the provider.
+// ticket is the state that the browser keeps in a cookie while the person logs in at the provider.
 type ticket struct {
 	login.Ticket
-	To string // path of the page to come back to
+	To string // The browser returns to this path of the dashboard.
 }
 
-// pageURL is the page as the browser reaches it.
+// pageURL returns the dashboard's URL as the browser sees it.
 func (h *Handler) pageURL(p *login.Provider, r *http.Request) (string, error) {
 	if p.URL != "" {
 		return p.URL, nil
@@ -77,11 +78,12 @@ func (h *Handler) pageURL(p *login.Provider, r *http.Request) (string, error) {
 	if !login.Loopback(r.Host) {
 		return "", workload.Errorf(workload.Invalid, "this server does not know its own address").Hint("start it with --public-url https://...")
 	}
-	return "http://" + r.Host + strings.TrimSuffix(h.o.Path, "/"), nil
+	return "http://" + r.Host + strings.TrimSuffix(h.opts.Path, "/"), nil
 }
 
-func (h *Handler) login(w http.ResponseWriter, r *http.Request) {
-	p := h.o.Core.Login()
+// serveLogin redirects the browser to the login provider.
+func (h *Handler) serveLogin(w http.ResponseWriter, r *http.Request) {
+	p := h.opts.Core.Login()
 	if p == nil {
 		h.loginError(w, workload.Errorf(workload.NotFound, "this cluster has no login provider").Hint("sign in with a token"))
 		return
@@ -91,7 +93,7 @@ func (h *Handler) login(w http.ResponseWriter, r *http.Request) {
 		h.loginError(w, err)
 		return
 	}
-	t := ticket{login.Ticket{State: rand.Text(), Nonce: rand.Text(), Verifier: rand.Text() + rand.Text()}, ownPath(r.URL.Query().Get("to"))}
+	t := ticket{login.Ticket{State: rand.Text(), Nonce: rand.Text(), Verifier: rand.Text() + rand.Text()}, localPath(r.URL.Query().Get("to"))}
 	to, err := p.Begin(r.Context(), base+callbackPath, t.Ticket)
 	if err != nil {
 		h.loginError(w, err)
@@ -102,13 +104,13 @@ func (h *Handler) login(w http.ResponseWriter, r *http.Request) {
 		h.loginError(w, err)
 		return
 	}
-	// Lax: the provider sends the browser back from its own site.
-	http.SetCookie(w, &http.Cookie{Name: ticketCookie, Value: base64.RawURLEncoding.EncodeToString(text), Path: "/", MaxAge: int(ticketLife.Seconds()), HttpOnly: true, Secure: strings.HasPrefix(base, "https:"), SameSite: http.SameSiteLaxMode})
+	// SameSite must be Lax, because the provider redirects the browser back from its own site.
+	http.SetCookie(w, &http.Cookie{Name: ticketCookie, Value: base64.RawURLEncoding.EncodeToString(text), Path: "/", MaxAge: int(ticketTTL.Seconds()), HttpOnly: true, Secure: strings.HasPrefix(base, "https:"), SameSite: http.SameSiteLaxMode})
 	http.Redirect(w, r, to, http.StatusFound)
 }
 
-// ownPath is a path of the page, never an address elsewhere.
-func ownPath(to string) string {
+// localPath returns to if it is a path on this site, and "/" otherwise. This prevents open redirects.
+func localPath(to string) string {
 	u, err := url.Parse(to)
 	if err != nil || u.IsAbs() || u.Host != "" || !strings.HasPrefix(to, "/") || strings.HasPrefix(to, "//") || strings.ContainsAny(to, "\\\r\n\t") {
 		return "/"
@@ -116,8 +118,9 @@ func ownPath(to string) string {
 	return to
 }
 
-func (h *Handler) loggedIn(w http.ResponseWriter, r *http.Request) {
-	token, expires, to, err := h.finish(w, r)
+// serveCallback starts a session for a browser that returns from the provider.
+func (h *Handler) serveCallback(w http.ResponseWriter, r *http.Request) {
+	token, expires, to, err := h.finishLogin(w, r)
 	if err != nil {
 		h.loginError(w, err)
 		return
@@ -126,12 +129,14 @@ func (h *Handler) loggedIn(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }
 
-func (h *Handler) finish(w http.ResponseWriter, r *http.Request) (token string, expires time.Time, to string, err error) {
-	p := h.o.Core.Login()
+// finishLogin checks the provider's reply against the ticket. It returns a new token and the URL to
+// continue at.
+func (h *Handler) finishLogin(w http.ResponseWriter, r *http.Request) (token string, expires time.Time, to string, err error) {
+	p := h.opts.Core.Login()
 	var t ticket
 	if c, e := r.Cookie(ticketCookie); e == nil {
 		if text, e := base64.RawURLEncoding.DecodeString(c.Value); e == nil {
-			_ = json.Unmarshal(text, &t) // without a state it is refused below
+			_ = json.Unmarshal(text, &t) // An unreadable ticket has no state, and is refused below.
 		}
 	}
 	http.SetCookie(w, &http.Cookie{Name: ticketCookie, Path: "/", MaxAge: -1, HttpOnly: true})
@@ -139,22 +144,23 @@ func (h *Handler) finish(w http.ResponseWriter, r *http.Request) (token string, 
 	if p == nil || t.State == "" || subtle.ConstantTimeCompare([]byte(t.State), []byte(q.Get("state"))) != 1 {
 		return "", expires, "", workload.Errorf(workload.Denied, "this browser did not begin this login, or too long ago").Hint("log in again")
 	}
-	if says := q.Get("error"); says != "" {
-		return "", expires, "", login.Refusal(says, q.Get("error_description"))
+	if reason := q.Get("error"); reason != "" {
+		return "", expires, "", login.Refusal(reason, q.Get("error_description"))
 	}
 	base, err := h.pageURL(p, r)
 	if err != nil {
 		return "", expires, "", err
 	}
-	who, err := p.Finish(r.Context(), base+callbackPath, q.Get("code"), t.Ticket)
+	person, err := p.Finish(r.Context(), base+callbackPath, q.Get("code"), t.Ticket)
 	if err != nil {
 		return "", expires, "", err
 	}
 	from, _, _ := net.SplitHostPort(r.RemoteAddr)
-	token, until, err := h.o.Core.IssueLogin(identity.WithCaller(r.Context(), identity.Caller{From: from, Client: "page"}), who)
-	return token, until.Time(), base + ownPath(t.To), err
+	token, until, err := h.opts.Core.IssueLogin(identity.WithCaller(r.Context(), identity.Caller{From: from, Client: "page"}), person)
+	return token, until.Time(), base + localPath(t.To), err
 }
 
+// setSession sets the session cookie. An empty token deletes it.
 func setSession(w http.ResponseWriter, r *http.Request, secure bool, token string, expires time.Time) {
 	c := &http.Cookie{Name: sessionName(r, secure), Value: token, Path: "/", Expires: expires, HttpOnly: true, Secure: secure, SameSite: http.SameSiteStrictMode}
 	if token == "" {
@@ -163,30 +169,29 @@ func setSession(w http.ResponseWriter, r *http.Request, secure bool, token strin
 	http.SetCookie(w, c)
 }
 
-// sessionLife is how long a browser keeps a token that was typed or came with a link.
-const sessionLife = 12 * time.Hour
+// sessionTTL is how long a browser keeps a token that was typed in or came with a link.
+const sessionTTL = 12 * time.Hour
 
-// session keeps the token that a page was opened with out of reach of its scripts, and lets
-// other tabs in.
-func (h *Handler) session(w http.ResponseWriter, r *http.Request) {
-	setSession(w, r, overTLS(r), tokenOf(r), time.Now().Add(sessionLife))
+// serveSession moves the request's token into a cookie, which scripts cannot read and other tabs share.
+func (h *Handler) serveSession(w http.ResponseWriter, r *http.Request) {
+	setSession(w, r, overTLS(r), tokenOf(r), time.Now().Add(sessionTTL))
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// overTLS reports whether the browser speaks TLS, to us or to the proxy before us. Who says
-// so falsely keeps their own cookie from coming back, and no more.
+// overTLS reports whether the browser uses TLS to reach this server or its proxy. A client that forges the
+// header only breaks its own cookie.
 func overTLS(r *http.Request) bool {
 	return r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https"
 }
 
-func (h *Handler) logout(w http.ResponseWriter, r *http.Request) {
-	bySession(r)
+func (h *Handler) serveLogout(w http.ResponseWriter, r *http.Request) {
+	useSessionCookie(r)
 	ctx := metadata.AppendToOutgoingContext(r.Context(), "authorization", r.Header.Get("Authorization"), identity.ClientKey, "page")
 	setSession(w, r, false, "", time.Time{})
 	setSession(w, r, true, "", time.Time{})
 	if _, err := h.client.EndLogin(ctx, &sluicev1.EndLoginRequest{}); err != nil {
 		err = wire.FromStatus(err)
-		if kind := workload.KindOf(err); kind != workload.Denied && kind != workload.Invalid { // else it was over already
+		if kind := workload.KindOf(err); kind != workload.Denied && kind != workload.Invalid { // These two kinds mean that the login had already ended.
 			writeError(w, gateway.HTTPStatus(err), err)
 			return
 		}
@@ -203,5 +208,5 @@ var loginPage = template.Must(template.New("login").Parse(`<!doctype html>
 func (h *Handler) loginError(w http.ResponseWriter, err error) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(gateway.HTTPStatus(err))
-	_ = loginPage.Execute(w, struct{ Text, Next, Page string }{err.Error(), workload.NextOf(err), h.o.Path}) // who has gone needs no answer
+	_ = loginPage.Execute(w, struct{ Text, Next, Page string }{err.Error(), workload.NextOf(err), h.opts.Path}) // A write fails only if the client has disconnected.
 }

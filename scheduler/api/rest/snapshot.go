@@ -11,9 +11,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// snapshot sends a backup as the file that it is. One that breaks off ends its connection, so
-// that nobody takes a part for the whole.
-func (h *Handler) snapshot(w http.ResponseWriter, r *http.Request) {
+// serveSnapshot sends a backup as a file. If the backup breaks off, it aborts the connection, so that no
+// client mistakes a part for the whole.
+func (h *Handler) serveSnapshot(w http.ResponseWriter, r *http.Request) {
 	history := false
 	if text := r.URL.Query().Get("history"); text != "" {
 		var err error
@@ -22,7 +22,7 @@ func (h *Handler) snapshot(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	stream, err := sluicev1.NewClusterClient(h.loop.conn).SaveSnapshot(behind(r), &sluicev1.SaveSnapshotRequest{History: history})
+	stream, err := sluicev1.NewClusterClient(h.loopback.conn).SaveSnapshot(callContext(r), &sluicev1.SaveSnapshotRequest{History: history})
 	var m *sluicev1.SaveSnapshotResponse
 	if err == nil {
 		m, err = stream.Recv()
@@ -35,7 +35,7 @@ func (h *Handler) snapshot(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Disposition", `attachment; filename="sluice.snapshot"`)
 	for ; err == nil; m, err = stream.Recv() {
 		if _, err := w.Write(m.GetData()); err != nil {
-			return // who asked has gone
+			return // The client has disconnected.
 		}
 	}
 	if !errors.Is(err, io.EOF) {

@@ -7,70 +7,72 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// unit is what a figure of an answer counts. It follows from the field's name, so that CSV and
-// the description cover a new field that is named like the others. A figure of no known unit
-// keeps its name and its value.
+// unit is the unit of a number in a response. It follows from the field's name, so CSV and the OpenAPI
+// document cover a new field that is named like the others. A number of unknown unit keeps its name and
+// value.
 type unit struct {
-	kind unitKind
-	head string // of its column; CUR stands for the currency
-	per  string // of money: "hour", "kwh", "kw" or nothing
-	// signed: -1 is an amount here, and not the mark of a figure that nobody knows.
+	kind   unitKind
+	header string // This is the CSV column's header. CUR stands for the currency.
+	per    string // Money may be per "hour", "kwh" or "kw".
+	// signed is true if -1 is a real value, and false if it means unknown.
 	signed bool
 }
 
 type unitKind int
 
 const (
-	asNamed unitKind = iota
-	inMoney
-	inInstants
+	unitPlain unitKind = iota
+	unitMoney
+	unitInstant
 )
 
 var (
-	// moneyWords end the names of amounts that do not say micro.
-	moneyWords = []string{"revenue", "energy", "net", "cost", "charges", "amount", "spent", "committed", "gross", "risk", "price", "value", "lost", "bid"}
-	moneyNames = []string{"all_mining", "all_parked", "vs_now"}
-	// hourlyMessages hold rates under the names of amounts.
+	// moneySuffixes are the last words of money fields whose names lack "micro".
+	moneySuffixes = []string{"revenue", "energy", "net", "cost", "charges", "amount", "spent", "committed", "gross", "risk", "price", "value", "lost", "bid"}
+	moneyNames    = []string{"all_mining", "all_parked", "vs_now"}
+	// hourlyMessages are the messages whose money fields are rates per hour.
 	hourlyMessages = []protoreflect.Name{"MoneyPerHour", "Breakdown", "Alternative", "FleetRow", "FleetStretch", "JobExplanation"}
-	// instantWords end the names of instants, before _ms. Other milliseconds are durations.
-	instantWords = []string{"at", "from", "to", "until", "since", "submitted", "started", "ended", "start", "end", "created", "expires", "set", "seen",
+	// instantSuffixes precede _ms in the names of instants. Other _ms fields are durations.
+	instantSuffixes = []string{"at", "from", "to", "until", "since", "submitted", "started", "ended", "start", "end", "created", "expires", "set", "seen",
 		"before", "deadline", "market", "wall", "taken", "next", "again", "newest", "begins"}
-	unnamedUnits = map[string]string{"hashrate": "_millihashes_per_s", "memory": "_bytes", "free": "_bytes", "size": "_bytes"}
+	impliedUnits = map[string]string{"hashrate": "_millihashes_per_s", "memory": "_bytes", "free": "_bytes", "size": "_bytes"}
 )
 
+// unitOf derives a field's unit from its name.
 func unitOf(f protoreflect.FieldDescriptor) unit {
 	name := string(f.Name())
 	if f.Kind() != protoreflect.Int64Kind {
-		return unit{head: name, signed: true}
+		return unit{header: name, signed: true}
 	}
 	words := strings.Split(name, "_")
 	last, message := words[len(words)-1], f.ContainingMessage()
 	if at := slices.Index(words, "micro"); at >= 0 {
 		words[at] = "CUR"
 		_, per, _ := strings.Cut(name, "micro_per_")
-		return unit{kind: inMoney, head: strings.Join(words, "_"), per: per}
+		return unit{kind: unitMoney, header: strings.Join(words, "_"), per: per}
 	}
 	ownUnit := last == "value" && (message.Fields().ByName("unit") != nil || message.Fields().ByName("scale") != nil)
 	switch {
 	case ownUnit:
-		return unit{head: name, signed: true}
-	case slices.Contains(moneyWords, last) || slices.Contains(moneyNames, name):
+		return unit{header: name, signed: true}
+	case slices.Contains(moneySuffixes, last) || slices.Contains(moneyNames, name):
 		if slices.Contains(hourlyMessages, message.Name()) {
-			return unit{kind: inMoney, head: name + "_CUR_per_hour", per: "hour", signed: last != "bid"}
+			return unit{kind: unitMoney, header: name + "_CUR_per_hour", per: "hour", signed: last != "bid"}
 		}
-		return unit{kind: inMoney, head: name + "_CUR", signed: true}
-	case last == "ms" && len(words) > 1 && slices.Contains(instantWords, words[len(words)-2]):
-		return unit{kind: inInstants, head: strings.TrimSuffix(name, "ms") + "utc"}
+		return unit{kind: unitMoney, header: name + "_CUR", signed: true}
+	case last == "ms" && len(words) > 1 && slices.Contains(instantSuffixes, words[len(words)-2]):
+		return unit{kind: unitInstant, header: strings.TrimSuffix(name, "ms") + "utc"}
 	}
-	return unit{head: name + unnamedUnits[last]}
+	return unit{header: name + impliedUnits[last]}
 }
 
-// sentence says the unit in the description; empty where the name says all.
-func (u unit) sentence() string {
+// description returns the unit as a sentence for the OpenAPI document, or "" if the field's name is
+// enough.
+func (u unit) description() string {
 	switch {
-	case u.kind == inInstants:
+	case u.kind == unitInstant:
 		return "Milliseconds since 1970."
-	case u.kind != inMoney:
+	case u.kind != unitMoney:
 		return ""
 	case u.per == "":
 		return "Millionths of the currency."
