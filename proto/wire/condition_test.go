@@ -3,6 +3,7 @@ package wire
 import (
 	"testing"
 
+	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -39,6 +40,19 @@ func TestTheFieldOfAnErrorTravels(t *testing.T) {
 	} {
 		if field, detail := RemoteFieldOf(FromStatus(ToStatus(c.err))); field != c.field || detail != c.detail {
 			t.Errorf("%s: got %q and %q, want %q and %q", name, field, detail, c.field, c.detail)
+		}
+	}
+}
+
+func TestResponsesOfNewAndOlderServers(t *testing.T) {
+	for name, m := range map[string]*pb.SubmitJobResponse{"typed": {WholeGpu: true}, "older server": {Warnings: []string{"gang.part: no part fits"}}} {
+		if !GetsWholeGPU(m) {
+			t.Errorf("%s: got a part of a GPU, want a whole one", name)
+		}
+	}
+	for name, m := range map[string]*pb.PlannedTurn{"typed": {Verdict: "pays best", Why: "pays best (net 3)"}, "older server": {Why: "pays best: net 3"}} {
+		if got, want := VerdictOf(m), "pays best"; got != want {
+			t.Errorf("%s: got the verdict %q, want %q", name, got, want)
 		}
 	}
 }

@@ -1,8 +1,10 @@
 package wire
 
 import (
+	"slices"
 	"strings"
 
+	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -33,4 +35,20 @@ func releasedField(text string) (field, detail string) {
 		return "", ""
 	}
 	return field, detail
+}
+
+// GetsWholeGPU reports whether a job that asked for a part of a GPU gets a whole one.
+// An older server says so only in a warning.
+func GetsWholeGPU(m *pb.SubmitJobResponse) bool {
+	return m.GetWholeGpu() || slices.ContainsFunc(m.GetWarnings(), func(text string) bool { return strings.HasPrefix(text, "gang.part: ") })
+}
+
+// VerdictOf returns the reason for a turn without its figures. An older server sends only
+// the whole sentence.
+func VerdictOf(m *pb.PlannedTurn) string {
+	if m.GetVerdict() != "" {
+		return m.GetVerdict()
+	}
+	verdict, _, _ := strings.Cut(m.GetWhy(), ": ")
+	return verdict
 }
