@@ -9,37 +9,37 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// What the columns of meters' files are called, and what they say of energy that was not drawn.
+// These patterns match the column names of meter files, and the words for each direction of energy.
 var (
-	meterName = pattern.New(`^(esi ?id|mpan|mprn|nmi|cups|pod|ean|prm|malo|melo|icp|(meter|metering point|service point|usage point|device|serial)( (id|no\.?|number|name|serial|serial number))?|z\x{e4}hl(er|punkt)\w*|m(arkt|ess)lokation\w*)$`)
-	flowName  = pattern.New(`flow|direction|richtung|consumption|generation|channel|register|type|obis`)
-	notDrawn  = pattern.New(`(?i)surplus|generat|export|feed.?in|einspeis|erzeug|produc|reactive|blind|varh?\b|\b[2-8]\.(8|29)\.\d`)
-	drawn     = pattern.New(`(?i)consum|import|bezug|verbrauch|usage`)
+	meterName           = pattern.New(`^(esi ?id|mpan|mprn|nmi|cups|pod|ean|prm|malo|melo|icp|(meter|metering point|service point|usage point|device|serial)( (id|no\.?|number|name|serial|serial number))?|z\x{e4}hl(er|punkt)\w*|m(arkt|ess)lokation\w*)$`)
+	flowName            = pattern.New(`flow|direction|richtung|consumption|generation|channel|register|type|obis`)
+	notConsumptionWords = pattern.New(`(?i)surplus|generat|export|feed.?in|einspeis|erzeug|produc|reactive|blind|varh?\b|\b[2-8]\.(8|29)\.\d`)
+	consumptionWords    = pattern.New(`(?i)consum|import|bezug|verbrauch|usage`)
 )
 
-// Meter is the readings of one. Unit is what the file says of them beside their column.
+// Meter holds the readings of one meter. Unit is set if the file states a unit outside the column's name.
 type Meter struct {
 	Name, Unit string
 	Series
 }
 
-// ReadMeters reads the energy that each meter of a supplier's file counted, of one column or of
-// several. Energy that was fed into the grid is left out, as is reactive energy.
-func ReadMeters(path string, columns []string, ask Options) (meters []Meter, notes []string, err error) {
+// ReadMeters reads the consumption of each meter in a supplier's file, from one column or several. It leaves
+// out exported and reactive energy.
+func ReadMeters(path string, columns []string, opts Options) (meters []Meter, notes []string, err error) {
 	in, err := DecodeFile(path)
 	if err != nil {
 		return nil, nil, err
 	}
-	ask.Bounded, ask.AnyCurrency = true, true // consumption may leap
+	opts.Bounded, opts.AnyCurrency = true, true // Consumption may jump by any factor.
 	if len(columns) == 0 {
 		columns = []string{""}
 	}
-	for _, ask.Column = range columns {
-		t, err := tableOf(path, in, &ask)
+	for _, opts.Column = range columns {
+		t, err := parseTable(path, in, &opts)
 		if err != nil {
 			return nil, nil, WithFlagHint(err)
 		}
-		some, err := t.meters(ask)
+		some, err := t.meters(opts)
 		if err != nil {
 			return nil, nil, WithFlagHint(err)
 		}
@@ -52,28 +52,29 @@ func ReadMeters(path string, columns []string, ask Options) (meters []Meter, not
 	return meters, slices.Compact(notes), nil
 }
 
-func (t *Table) meters(ask Options) ([]Meter, error) {
-	if err := t.Filter(ask.Where); err != nil {
+func (t *Table) meters(opts Options) ([]Meter, error) {
+	if err := t.Filter(opts.Where); err != nil {
 		return nil, err
 	}
 	var ids []int
 	for c, name := range t.Columns {
 		if meterName.MatchString(NormalizeWords(name)) {
 			ids = append(ids, c)
-		} else if _, picked := ask.Where[name]; !picked && (flowName.MatchString(NormalizeWords(name)) || factOf(name) == "unit") {
-			t.onlyDrawn(c)
+		} else if _, picked := opts.Where[name]; !picked && (flowName.MatchString(NormalizeWords(name)) || metadataKind(name) == "unit") {
+			t.keepConsumption(c)
 		}
 	}
-	ask.Where = nil
+	opts.Where = nil
 	of := map[string]*Table{}
 	var names []string
 	for i, row := range t.Rows {
 		var words []string
 		for _, c := range ids {
-			words = append(words, bareWord(Cell(row, c)))
+			words = append(words, trimCell(Cell(row, c)))
 		}
 		name := strings.Join(words, " ")
-		if i > 0 && len(ids) > 0 && !slices.ContainsFunc(row, func(c string) bool { return IsTime(c) || isNumberedTime(c) }) { // a sum below the rows
+		// A row without a time is a total.
+		if i > 0 && len(ids) > 0 && !slices.ContainsFunc(row, func(c string) bool { return IsTime(c) || isNumericTime(c) }) {
 			continue
 		}
 		if of[name] == nil {
@@ -81,7 +82,8 @@ func (t *Table) meters(ask Options) ([]Meter, error) {
 			own.Rows, own.Lines, own.Notes = nil, nil, nil
 			of[name], names = &own, append(names, name)
 		}
-		if of[name].Rows = append(of[name].Rows, row); t.Lines != nil {
+		of[name].Rows = append(of[name].Rows, row)
+		if t.Lines != nil {
 			of[name].Lines = append(of[name].Lines, t.Lines[i])
 		}
 	}
@@ -92,31 +94,32 @@ func (t *Table) meters(ask Options) ([]Meter, error) {
 	for _, name := range names {
 		own := of[name]
 		for _, c := range ids {
-			own.drop(c)
+			own.clearColumn(c)
 		}
-		s, err := own.series(ask)
+		s, err := own.series(opts)
 		if err == nil {
-			err = s.perInterval(t.Name)
+			err = s.checkNotCumulative(t.Name)
 		}
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, Meter{name, own.fact("unit"), s})
+		out = append(out, Meter{name, own.metadataValue("unit"), s})
 	}
 	return out, nil
 }
 
-// onlyDrawn leaves out the rows that a column marks as another energy.
-func (t *Table) onlyDrawn(column int) {
+// keepConsumption drops the rows that a column marks as exported or reactive energy.
+func (t *Table) keepConsumption(column int) {
 	var rows [][]string
 	var lines []int
 	word := ""
 	for i, row := range t.Rows {
-		if c := Cell(row, column); notDrawn.MatchString(c) && (!drawn.MatchString(c) || strings.Contains(strings.ToLower(c), "reactive")) {
+		if c := Cell(row, column); notConsumptionWords.MatchString(c) && (!consumptionWords.MatchString(c) || strings.Contains(strings.ToLower(c), "reactive")) {
 			word = strings.TrimSpace(c)
 			continue
 		}
-		if rows = append(rows, row); t.Lines != nil {
+		rows = append(rows, row)
+		if t.Lines != nil {
 			lines = append(lines, t.Lines[i])
 		}
 	}
@@ -126,16 +129,17 @@ func (t *Table) onlyDrawn(column int) {
 	}
 }
 
-// perInterval refuses the running total of a meter, which only ever grows, and slowly.
-func (s Series) perInterval(file string) error {
-	const telling = 8
+// checkNotCumulative refuses a meter's running total, which it recognises by values that only rise.
+func (s Series) checkNotCumulative(file string) error {
+	const minPoints = 8
 	var first, last *big.Rat
 	for _, p := range s.Points {
 		v, ok := new(big.Rat).SetString(p.Value)
-		if !ok || len(s.Points) < telling || last != nil && v.Cmp(last) <= 0 {
+		if !ok || len(s.Points) < minPoints || (last != nil && v.Cmp(last) <= 0) {
 			return nil
 		}
-		if last = v; first == nil {
+		last = v
+		if first == nil {
 			first = v
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// missing reports what publishers write where they have no value.
+// IsMissing reports whether a cell is empty or has a placeholder such as "n/a".
 func IsMissing(v string) bool {
 	if len(v) > 8 {
 		return false
@@ -21,7 +21,7 @@ func IsMissing(v string) bool {
 	return false
 }
 
-// number reports a plain decimal: 12.5, -1e-3.
+// IsDecimal reports whether s is a plain decimal number, such as 12.5 or -1e-3.
 func IsDecimal(s string) bool {
 	if len(s) == 0 || len(s) > 40 {
 		return false
@@ -47,16 +47,16 @@ func IsDecimal(s string) bool {
 	return digits > 0
 }
 
-// spaces part groups of digits; a minus may be a typographer's.
-var spaces = strings.NewReplacer(" ", "", "\u00a0", "", "\u202f", "", "'", "", "\u2019", "", "\u2212", "-")
+// digitCleaner removes the blanks and apostrophes between groups of digits, and replaces a typographic minus.
+var digitCleaner = strings.NewReplacer(" ", "", "\u00a0", "", "\u202f", "", "'", "", "\u2019", "", "\u2212", "-")
 
-// amount parts a cell into its number and what stands around it, such as the sign
-// of a currency. Accountants write (12.50) for -12.50, and some programs 12.50-.
+// SplitAmount splits a cell into its number and the text around it, such as a currency sign. It reads both
+// (12.50) and 12.50- as -12.50.
 func SplitAmount(cell string) (digits, sign string) {
 	if IsDecimal(cell) {
 		return cell, ""
 	}
-	s := spaces.Replace(strings.TrimSpace(cell))
+	s := digitCleaner.Replace(strings.TrimSpace(cell))
 	first := strings.IndexAny(s, "0123456789")
 	if first < 0 {
 		return s, ""
@@ -64,10 +64,10 @@ func SplitAmount(cell string) (digits, sign string) {
 	last := strings.LastIndexAny(s, "0123456789")
 	before, after := s[:first], s[last+1:]
 	digits = s[first : last+1]
-	if strings.HasSuffix(before, ".") || strings.HasSuffix(before, ",") { // .5
+	if strings.HasSuffix(before, ".") || strings.HasSuffix(before, ",") { // The number lacks its leading zero, as in .5.
 		before, digits = before[:len(before)-1], "0"+before[len(before)-1:]+digits
 	}
-	negative := strings.HasPrefix(before, "(") && strings.HasSuffix(after, ")") || after == "-"
+	negative := (strings.HasPrefix(before, "(") && strings.HasSuffix(after, ")")) || after == "-"
 	if negative {
 		before, after = strings.TrimPrefix(before, "("), strings.TrimRight(after, ")-")
 	}
@@ -80,31 +80,30 @@ func SplitAmount(cell string) (digits, sign string) {
 	return digits, strings.TrimPrefix(before, "+") + after
 }
 
-// isAmount reports a number, with the sign of a currency or without.
+// isAmount reports whether a cell is a number, with or without a currency sign.
 func isAmount(cell string) bool {
 	digits, sign := SplitAmount(cell)
-	if !IsDecimal(StripSeparators(digits)) || strings.HasPrefix(sign, "#") { // #DIV/0!
+	if !IsDecimal(StripSeparators(digits)) || strings.HasPrefix(sign, "#") { // Spreadsheets write errors such as #DIV/0!.
 		return false
 	}
 	word := strings.ToLower(strings.Trim(sign, ". "))
-	_, known := moneyOf(word)
-	return strings.IndexFunc(word, unicode.IsLetter) < 0 || known && len(word) > 1 || strings.Contains(word, "/")
+	_, known := lookupCurrency(word)
+	return strings.IndexFunc(word, unicode.IsLetter) < 0 || (known && len(word) > 1) || strings.Contains(word, "/")
 }
 
-var noMarks = strings.NewReplacer(",", "", ".", "")
+var separatorRemover = strings.NewReplacer(",", "", ".", "")
 
-// marks are how the numbers of a column are written.
+// NumberFormat holds the decimal separator and the group separator of a column.
 type NumberFormat struct{ decimal, group byte }
 
 var (
-	english = NumberFormat{'.', ','}
-	german  = NumberFormat{',', '.'}
-	grouped = pattern.New(`^-?[0-9]{1,3}([.,][0-9]{3})+([.,][0-9]*)?$`)
+	decimalPoint = NumberFormat{'.', ','}
+	decimalComma = NumberFormat{',', '.'}
+	digitGroups  = pattern.New(`^-?[0-9]{1,3}([.,][0-9]{3})+([.,][0-9]*)?$`)
 )
 
-// marksOf finds the marks of a column, which one cell may not tell: 1.234 is more
-// than a thousand where another says 47,50. open is a cell that can be read both
-// ways, where none tells.
+// DetectNumberFormat finds the separators of a column. One cell may not show them: 1.234 is above a thousand
+// if another cell is 47,50. If no cell decides, the second result is a cell that can be read both ways.
 func DetectNumberFormat(cells iter.Seq[string]) (m NumberFormat, open string) {
 	for cell := range cells {
 		if !strings.ContainsAny(cell, ".,") {
@@ -117,37 +116,38 @@ func DetectNumberFormat(cells iter.Seq[string]) (m NumberFormat, open string) {
 		case points+commas == 0:
 		case points > 0 && commas > 0:
 			if strings.LastIndexByte(v, ',') > strings.LastIndexByte(v, '.') {
-				return german, ""
+				return decimalComma, ""
 			}
-			return english, ""
+			return decimalPoint, ""
 		case points+commas == 1 && HasDigitGroups(v) && v[0] != '0':
 			open = cell
 		case commas == 1, points > 1:
-			return german, ""
+			return decimalComma, ""
 		default:
-			return english, ""
+			return decimalPoint, ""
 		}
 	}
-	return english, open
+	return decimalPoint, open
 }
 
-// plain writes a number with a point and without groups.
+// Normalize rewrites a number with a decimal point and without group separators.
 func (m NumberFormat) Normalize(digits string) (string, error) {
 	n := digits
-	if strings.IndexByte(n, m.group) >= 0 && HasDigitGroups(n) { // else 12.5 among numbers such as 47,50 would be 125
+	// Without this check, 12.5 among numbers such as 47,50 would become 125.
+	if strings.IndexByte(n, m.group) >= 0 && HasDigitGroups(n) {
 		n = strings.ReplaceAll(n, string(m.group), "")
 	}
 	if m.decimal != '.' && !strings.Contains(n, ".") {
 		n = strings.Replace(n, ",", ".", 1)
 	}
-	if !IsDecimal(n) || m.decimal != '.' && strings.Contains(digits, ".") && n == digits {
+	if !IsDecimal(n) || (m.decimal != '.' && strings.Contains(digits, ".") && n == digits) {
 		return "", fmt.Errorf("%q is not a number: leave the field empty where there is none", digits)
 	}
 	return n, nil
 }
 
-// stripSeparators removes all points and commas from a number.
-func StripSeparators(digits string) string { return noMarks.Replace(digits) }
+// StripSeparators removes all points and commas from a number.
+func StripSeparators(digits string) string { return separatorRemover.Replace(digits) }
 
-// hasDigitGroups reports whether a number may be written in groups of three digits, as 1,234 is.
-func HasDigitGroups(digits string) bool { return grouped.MatchString(digits) }
+// HasDigitGroups reports whether a number may be written in groups of three digits, as 1,234 is.
+func HasDigitGroups(digits string) bool { return digitGroups.MatchString(digits) }

@@ -8,19 +8,18 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// publisher is what the makers of a table say of it elsewhere, in their documents,
-// and not in the table: in which zone its times are, whether they end an interval,
-// and what its prices count.
+// Publisher holds what a publisher's documentation says and its files do not: the zone of the times, whether
+// they end an interval, and the units of the prices.
 type Publisher struct {
-	Name string
-	// has is by which columns a table is known, in lower case and any order: whole
-	// names between bars, or parts of names.
+	Name string // Notes call the publisher by this name.
+	// Signature identifies the publisher's tables. Each entry must occur in the lower-case column names,
+	// joined by bars.
 	Signature []string
-	Zone      string
-	times     string            // end; short end: where an interval is shorter than an hour
-	dates     string            // as in a source
-	units     map[string]string // of columns, in lower case and without blanks; *: of all others
-	base      string            // of a central bank: the currency of which 1 costs what its columns say
+	Zone      string            // Times without a zone are in this one.
+	times     string            // It is "end" if times end intervals, and "short end" if only those below an hour do.
+	dates     string            // It is "day-first" or "month-first".
+	units     map[string]string // Keys are column names in lower case without blanks, or * for all others.
+	base      string            // A central bank's columns give the price of one unit of this currency.
 }
 
 var publishers = []Publisher{
@@ -44,18 +43,18 @@ var publishers = []Publisher{
 	{Name: "GME", Signature: []string{"|data|", "|mercato|", "|pun|"}, Zone: "Europe/Rome", times: "end", units: map[string]string{"*": "EUR/MWh"}},
 	{Name: "ComEd", Signature: []string{"|millisutc|", "|price|"}, units: map[string]string{"price": "\u00a2/kWh"}},
 	{Name: "the ECB", Signature: []string{"|date|", "|usd|", "|jpy|", "|czk|", "|dkk|"}, Zone: "Europe/Berlin", base: "EUR"},
-	// Also in Siberia the market counts its hours by the clocks of Moscow.
+	// This market uses Moscow time, even in Siberia.
 	{Name: "ATS", Signature: []string{"|час|", "равновесн"}, Zone: "Europe/Moscow", dates: "day-first"},
 	{Name: "Octopus Energy", Signature: []string{"|value_exc_vat|"}, units: map[string]string{"value_exc_vat": "pence/kWh", "value_inc_vat": "pence/kWh"}},
 	{Name: "Nord Pool", Signature: []string{"|deliverystart|", "|entryperarea."}, units: map[string]string{"entryperarea": "/MWh"}},
 	{Name: "Tibber", Signature: []string{"|startsat|", "|total|"}, units: map[string]string{"total": "/kWh", "energy": "/kWh", "tax": "/kWh"}},
 }
 
-// publisherOf knows a table by its columns; nil where it does not.
+// publisherOf recognises a table's publisher by its columns. It returns nil if it knows none.
 func publisherOf(columns []string) *Publisher {
 	joined := strings.ToLower("|" + strings.Join(columns, "|") + "|")
 	i := slices.IndexFunc(publishers, func(p Publisher) bool {
-		own := p.base != "" && strings.Contains(joined, "|"+strings.ToLower(p.base)+"|") // no bank lists its own currency
+		own := p.base != "" && strings.Contains(joined, "|"+strings.ToLower(p.base)+"|") // No bank lists its own currency.
 		return !own && !slices.ContainsFunc(p.Signature, func(part string) bool { return !strings.Contains(joined, part) })
 	})
 	if i < 0 {
@@ -64,17 +63,17 @@ func publisherOf(columns []string) *Publisher {
 	return &publishers[i]
 }
 
-// unit is what a column counts by its publisher's documents. One that begins with a
-// slash lacks the currency, which then stands beside the rows.
+// unit returns the documented unit of a column. A unit that begins with a slash lacks its currency, which the
+// file then states.
 func (p *Publisher) unit(column string) string {
 	if p == nil {
 		return ""
 	}
-	return cmp.Or(p.named(column), p.units["*"])
+	return cmp.Or(p.namedUnit(column), p.units["*"])
 }
 
-// named is the unit of a column that its publisher's documents name.
-func (p *Publisher) named(column string) string {
+// namedUnit returns the unit that is documented for this very column, without the fallback for all others.
+func (p *Publisher) namedUnit(column string) string {
 	if p == nil {
 		return ""
 	}
@@ -83,8 +82,8 @@ func (p *Publisher) named(column string) string {
 	return cmp.Or(p.units[name], p.units[strings.TrimRight(first, "$-")])
 }
 
-// rateOf refuses a central bank's rate for a pair that it is not of.
-func (t *Table) rateOf(column string, converts [][2]string) error {
+// checkExchangeRate refuses a central bank's rate if it is used to convert another pair of currencies.
+func (t *Table) checkExchangeRate(column string, converts [][2]string) error {
 	bank := publisherOf(t.Columns)
 	if bank == nil || bank.base == "" {
 		return nil

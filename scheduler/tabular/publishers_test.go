@@ -9,8 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Series as exchanges, grid operators and data sites publish them: each is read
-// for what it says, or refused with its place and a way on.
+// Each published form is either read correctly, or refused with its location and a hint.
 func TestFormsOfPublishers(t *testing.T) {
 	for name, tt := range map[string]struct{ text, column, want, unit string }{
 		"ENTSO-E, clocks go back": {"\"MTU (CET/CEST)\",\"Day-ahead Price [EUR/MWh]\",\"Currency\",\"BZN|DE-LU\"\n" +

@@ -11,19 +11,20 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// ReadFile reads a series from a file; see Read.
-func ReadSeriesFile(path string, ask Options) (Series, error) {
+// ReadSeriesFile reads a series from a file, as ReadSeries does.
+func ReadSeriesFile(path string, opts Options) (Series, error) {
 	text, err := DecodeFile(path)
 	if err != nil {
 		return Series{}, err
 	}
-	s, err := ParseSeries(path, text, ask)
+	s, err := ParseSeries(path, text, opts)
 	if info, statErr := os.Stat(path); statErr == nil {
 		s = s.WrittenAt(workload.InstantOf(info.ModTime()))
 	}
 	return s, err
 }
 
+// DecodeFile reads a file from disk and decodes it as Decode does.
 func DecodeFile(path string) (Text, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -37,46 +38,45 @@ func DecodeFile(path string) (Text, error) {
 	return Decode(path, data)
 }
 
-// Read reads a series in any of the forms in which publishers and spreadsheets write
-// them: a table, a workbook, or rows in JSON, YAML or XML. name
-// stands for the file in errors, which name the line too. What neither the text nor
-// ask tells is an error that says how to answer it. Rows without a value are left
-// out: the one before holds on.
-func ReadSeries(name string, data []byte, ask Options) (Series, error) {
+// ReadSeries reads a series from CSV, a workbook, JSON, YAML or XML. Errors begin with name and the line. If
+// neither the data nor opts settles a question, the error's hint says how to answer it. Rows without a value
+// are left out, so the value before them stays in force.
+func ReadSeries(name string, data []byte, opts Options) (Series, error) {
 	text, err := Decode(name, data)
 	if err != nil {
 		return Series{}, err
 	}
-	return ParseSeries(name, text, ask)
+	return ParseSeries(name, text, opts)
 }
 
 var yamlStart = pattern.New(`^(---\s|- |[A-Za-z_][\w-]*:(\s|$))`)
 
-func ParseSeries(name string, in Text, ask Options) (Series, error) {
-	if ask.Unit != "" {
-		if _, err := ParseUnit(ask.Unit, ""); err != nil {
+// ParseSeries is like ReadSeries, for a text that is already decoded.
+func ParseSeries(name string, in Text, opts Options) (Series, error) {
+	if opts.Unit != "" {
+		if _, err := ParseUnit(opts.Unit, ""); err != nil {
 			return Series{}, err
 		}
 	}
-	t, err := tableOf(name, in, &ask)
+	t, err := parseTable(name, in, &opts)
 	if err != nil {
 		return Series{}, err
 	}
-	return t.series(ask)
+	return t.series(opts)
 }
 
-// tableOf makes a table of a file of any form.
-func tableOf(name string, in Text, ask *Options) (t *Table, err error) {
+// parseTable detects the format of a file and reads it as a table.
+func parseTable(name string, in Text, opts *Options) (t *Table, err error) {
 	text := in.Body
 	head := strings.TrimLeft(text[:min(len(text), 4096)], " \t\r\n")
-	for strings.HasPrefix(head, "#") { // a remark of YAML, or of a table
+	for strings.HasPrefix(head, "#") { // Both YAML and CSV may begin with comments.
 		_, head, _ = strings.Cut(head, "\n")
 	}
 	switch {
 	case in.IsWorkbook():
-		t, err = ReadWorkbook(name, text, ask)
+		t, err = ReadWorkbook(name, text, opts)
 	case strings.HasPrefix(head, "<"):
-		t, err = readXML(name, text, ask.Column)
+		t, err = readXML(name, text, opts.Column)
 	case nem12Start.MatchString(head):
 		t, err = readNEM12(name, text)
 	case strings.HasPrefix(head, "{"), strings.HasPrefix(head, "["), yamlStart.MatchString(head):
@@ -86,11 +86,11 @@ func tableOf(name string, in Text, ask *Options) (t *Table, err error) {
 			}
 		}
 		var lists []*Table
-		if lists, err = ReadJSON(name, text, ask.Where); err == nil {
-			t, err = ChooseList(lists, ask.Column)
+		if lists, err = ReadJSON(name, text, opts.Where); err == nil {
+			t, err = ChooseList(lists, opts.Column)
 		}
 	default:
-		if in.Growing { // "4" may be the beginning of "47.5"
+		if in.Growing { // An unfinished "4" may be the beginning of "47.5".
 			text = text[:strings.LastIndexByte(text, '\n')+1]
 		}
 		t, err = ReadCSV(name, text)
@@ -101,81 +101,82 @@ func tableOf(name string, in Text, ask *Options) (t *Table, err error) {
 	return t, err
 }
 
-// series makes a series of the rows that are asked for.
-func (t *Table) series(ask Options) (Series, error) {
+// series converts the rows and the column that opts selects into a series.
+func (t *Table) series(opts Options) (Series, error) {
 	if len(t.Rows) == 0 {
 		return Series{}, workload.Errorf(workload.Invalid, "%s: the series is empty: there is no row below the header", t.HeaderLocation())
 	}
-	t.unfold()
-	if err := t.Filter(ask.Where); err != nil {
+	t.unpivotHours()
+	if err := t.Filter(opts.Where); err != nil {
 		return Series{}, err
 	}
 	r, ends := t.TimeRoles()
-	present := r.Time < 0 && len(ask.Where) > 0
+	present := r.Time < 0 && len(opts.Where) > 0
 	if r.Time < 0 && !present {
 		return Series{}, workload.Errorf(workload.Invalid, "%s: %q is not a time: use 2026-11-20, 2026-11-20T15 or RFC 3339", t.RowLocation(0), Cell(t.Rows[0], 0)).
 			Hint("one column has to give the time; these were found: %s", JoinNames(t.Columns))
 	}
-	if !present && t.zoned(r.Time) && slices.ContainsFunc(t.TimeColumns(), func(c int) bool { return !t.zoned(c) && !lateName.MatchString(t.Columns[c]) }) {
-		ask.Zone = "" // it is that of the other column
+	if !present && t.hasZone(r.Time) && slices.ContainsFunc(t.TimeColumns(), func(c int) bool { return !t.hasZone(c) && !publishedName.MatchString(t.Columns[c]) }) {
+		opts.Zone = "" // The given zone describes the other column of times.
 	}
-	if ask.Currency == "" && strings.HasPrefix(ask.Unit, "ct/") { // somebody looks at cents, of whatever currency
-		ask.AnyCurrency = true
+	if opts.Currency == "" && strings.HasPrefix(opts.Unit, "ct/") { // Without a currency, cents of any currency are accepted.
+		opts.AnyCurrency = true
 	}
-	want, _ := ParseUnit(ask.Unit, "")
-	if _, _, pair := config.Pair(ask.Unit); want.money == "" || pair && ask.Currency != "" { // the order of a pair says nothing
-		want.money = ask.Currency
+	want, _ := ParseUnit(opts.Unit, "")
+	// The order of a pair does not tell its currency.
+	if _, _, pair := config.Pair(opts.Unit); want.currency == "" || (pair && opts.Currency != "") {
+		want.currency = opts.Currency
 	}
 	if present {
-		return t.presentValue(r, ask, want)
+		return t.currentValue(r, opts, want)
 	}
-	if err := t.choose(&r, ask, want); err != nil {
+	if err := t.chooseValueColumn(&r, opts, want); err != nil {
 		return Series{}, err
 	}
-	if err := t.rateOf(t.Columns[r.Value], ask.Converts); err != nil {
+	if err := t.checkExchangeRate(t.Columns[r.Value], opts.Converts); err != nil {
 		return Series{}, err
 	}
 	t.DropFooter(r)
-	rows := make([]row, 0, len(t.Rows))
+	rows := make([]parsedRow, 0, len(t.Rows))
 	for i := range t.Rows {
 		if n := len(t.Rows[i]); t.Lines != nil && n <= r.Value {
 			return Series{}, t.RowError(i, fmt.Errorf("has %d fields, and the header %d", n, len(t.Columns)))
 		}
 		if !IsMissing(Cell(t.Rows[i], r.Value)) {
-			rows = append(rows, row{index: i})
+			rows = append(rows, parsedRow{index: i})
 		}
 	}
 	if len(rows) == 0 {
 		return Series{}, workload.Errorf(workload.Invalid, "%s: the series is empty: column %q has no value here or below", t.RowLocation(0), t.Columns[r.Value]).
 			Hint("columns: %s", JoinNames(t.ColumnNames(t.NumberColumns(r))))
 	}
-	if err := t.apart(r, rows); err != nil {
+	if err := t.checkOneSeries(r, rows); err != nil {
 		return Series{}, err
 	}
-	c := clocks{Table: t, Roles: r, rows: rows, ask: ask, who: publisherOf(t.Columns), ends: ends}
-	if err := c.settle(); err != nil {
+	c := timeResolver{Table: t, Roles: r, rows: rows, opts: opts, publisher: publisherOf(t.Columns), ends: ends}
+	if err := c.resolve(); err != nil {
 		return Series{}, err
 	}
-	if err := c.sorted(); err != nil {
+	if err := c.sortByInstant(); err != nil {
 		return Series{}, err
 	}
 	s := Series{Column: t.Columns[r.Value], Zone: c.loc.String()}
-	if err := t.fill(&s, c.rows, r, ask, want); err != nil {
+	if err := t.fillPoints(&s, c.rows, r, opts, want); err != nil {
 		return Series{}, err
 	}
-	if err := s.leap(t.Name, ask); err != nil {
+	if err := s.checkJumps(t.Name, opts); err != nil {
 		return Series{}, err
 	}
 	s.Notes = t.Notes
 	return s, nil
 }
 
-// dropNotes leaves out sums and remarks below the rows: lines without a time at the end.
+// DropFooter removes totals and remarks, which are the rows without a time at the end of a table.
 func (t *Table) DropFooter(r Roles) {
 	n := len(t.Rows)
 	for n > 1 {
 		at := Cell(t.Rows[n-1], r.Time)
-		if _, ok := t.moment(at); ok || strings.ContainsAny(at, "0123456789") && !IsMissing(Cell(t.Rows[n-1], r.Value)) {
+		if _, ok := t.parseTime(at); ok || (strings.ContainsAny(at, "0123456789") && !IsMissing(Cell(t.Rows[n-1], r.Value))) {
 			break
 		}
 		n--
@@ -186,16 +187,16 @@ func (t *Table) DropFooter(r Roles) {
 	t.Rows = t.Rows[:n]
 }
 
-// apart refuses rows of several series: the same time again, and another word beside.
-func (t *Table) apart(r Roles, rows []row) error {
+// checkOneSeries refuses a table that mixes several series. In such a table a time repeats with another label.
+func (t *Table) checkOneSeries(r Roles, rows []parsedRow) error {
 	var labels []int
 	numbers := append(t.TimeColumns(), t.NumberColumns(r)...)
 	for c, name := range t.Columns {
-		if c == r.hour || c == r.quarter || c == r.zone || c == r.again || factOf(name) != "" || slices.Contains(numbers, c) {
+		if c == r.hour || c == r.quarter || c == r.zone || c == r.repeated || metadataKind(name) != "" || slices.Contains(numbers, c) {
 			continue
 		}
 		first := Cell(t.Rows[rows[0].index], c)
-		if slices.ContainsFunc(rows, func(r row) bool { return Cell(t.Rows[r.index], c) != first }) {
+		if slices.ContainsFunc(rows, func(r parsedRow) bool { return Cell(t.Rows[r.index], c) != first }) {
 			labels = append(labels, c)
 		}
 	}
@@ -203,14 +204,14 @@ func (t *Table) apart(r Roles, rows []row) error {
 		return nil
 	}
 	type when struct {
-		moment
+		at                   timestamp
 		hour, quarter, again string
 	}
 	seen := make(map[when]int, len(rows))
 	for _, row := range rows {
 		cells := t.Rows[row.index]
-		key := when{hour: Cell(cells, r.hour), quarter: Cell(cells, r.quarter), again: Cell(cells, r.again)}
-		key.moment, _ = t.moment(Cell(cells, r.Time)) // without the end of its interval
+		key := when{hour: Cell(cells, r.hour), quarter: Cell(cells, r.quarter), again: Cell(cells, r.repeated)}
+		key.at, _ = t.parseTime(Cell(cells, r.Time)) // Parsing drops the end of an interval.
 		other, again := seen[key]
 		if !again {
 			seen[key] = row.index
@@ -218,16 +219,16 @@ func (t *Table) apart(r Roles, rows []row) error {
 		}
 		for _, c := range labels {
 			if Cell(cells, c) != Cell(t.Rows[other], c) {
-				return t.askWhere(row.index, r, c)
+				return t.ambiguousRowsError(row.index, r, c)
 			}
 		}
 	}
 	return nil
 }
 
-// askWhere asks which of several series is meant.
-func (t *Table) askWhere(row int, r Roles, column int) error {
-	name, values := t.Columns[column], t.values(column)
+// ambiguousRowsError asks which of several series in a table is meant.
+func (t *Table) ambiguousRowsError(row int, r Roles, column int) error {
+	name, values := t.Columns[column], t.distinctValues(column)
 	return workload.Errorf(workload.Invalid, "%s: there are several rows for %s, which differ in %q", t.RowLocation(row), strings.TrimSpace(Cell(t.Rows[row], r.Time)), name).
 		Hint("write where: {%s: %s} in the source (sluice feed check: --where %s); there are %s", name, values[0], ShellQuote(name+"="+values[0]), JoinNames(values))
 }

@@ -21,8 +21,8 @@ func instant(text string) workload.Instant {
 	return workload.InstantOf(t)
 }
 
-// asked is about a column, at a site whose clocks show UTC.
-func asked(column string) Options {
+// columnOptions selects a column, at a site in UTC.
+func columnOptions(column string) Options {
 	return Options{FeedSource: config.FeedSource{Column: column}, SiteZone: "UTC"}
 }
 
@@ -56,8 +56,8 @@ func TestReadCSV(t *testing.T) {
 		"empty":            {"time,a\n", "", "", "empty"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, err := ReadSeries("f.csv", []byte(tt.text), asked(tt.column))
-			check(t, s, err, tt.want, tt.err)
+			s, err := ReadSeries("f.csv", []byte(tt.text), columnOptions(tt.column))
+			checkPoints(t, s, err, tt.want, tt.err)
 		})
 	}
 }
@@ -74,13 +74,13 @@ func TestReadJSON(t *testing.T) {
 		"cut":       {"[{\"time\":\"2026-01-01\",\n\"a\":1}", "", "", "f.json:2: not JSON"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, err := ReadSeries("f.json", []byte(tt.text), asked(tt.column))
-			check(t, s, err, tt.want, tt.err)
+			s, err := ReadSeries("f.json", []byte(tt.text), columnOptions(tt.column))
+			checkPoints(t, s, err, tt.want, tt.err)
 		})
 	}
 }
 
-func check(t *testing.T, s Series, err error, want, wantErr string) {
+func checkPoints(t *testing.T, s Series, err error, want, wantErr string) {
 	t.Helper()
 	if wantErr != "" {
 		if err == nil || !strings.Contains(err.Error(), wantErr) {
@@ -109,12 +109,12 @@ func FuzzRead(f *testing.F) {
 	f.Add(bookOf(f, true, "x", sheetOf("A2:A3", []string{"time", "EUR/MWh"}, []string{"44756~1", "1.5"}, []string{"", "2"})), "", "UTC")
 	f.Fuzz(func(t *testing.T, data []byte, column, zone string) {
 		s, err := ReadSeries("f", data, Options{FeedSource: config.FeedSource{Column: column, Zone: zone}, Unit: "EUR/MWh"})
-		sane(t, s, err)
+		checkSeries(t, s, err)
 	})
 }
 
-// sane: a series that is read ascends and can be asked at any time.
-func sane(t *testing.T, s Series, err error) {
+// checkSeries checks that a series ascends, and that its replay has a value at any time.
+func checkSeries(t *testing.T, s Series, err error) {
 	if err != nil {
 		return
 	}
@@ -139,13 +139,13 @@ func FuzzPart(f *testing.F) {
 	f.Add([]byte(`[[1]]`), "$[0][0]")
 	f.Add([]byte(`{"":1}`), "$.")
 	f.Fuzz(func(t *testing.T, data []byte, path string) {
-		_, _ = SelectJSON(string(data), path) // returns, and does not panic
+		_, _ = SelectJSON(string(data), path) // It must return without a panic.
 	})
 }
 
 func selected(doc, path string) (string, error) {
 	text, err := SelectJSON(doc, path)
-	if value := scalar(text); err == nil && value == "" {
+	if value := scalarText(text); err == nil && value == "" {
 		return "", errors.New("no number")
 	} else {
 		return value, err
@@ -211,7 +211,7 @@ func TestLongFileIsRefused(t *testing.T) {
 	}
 }
 
-// Ten years of quarter hours, as CSV with local times and as JSON.
+// BenchmarkRead reads ten years of quarter hours, as CSV with local times and as JSON.
 func BenchmarkRead(b *testing.B) {
 	const n = 10 * 365 * 96
 	begin := instant("2016-01-01T00:00:00Z").Time()

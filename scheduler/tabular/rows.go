@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Rows reads a table that people keep, whatever program saved it, as rows of cells with the
-// lines that they stand in. What the cells mean is the caller's affair.
+// ReadRows reads a CSV file in any encoding and with any separator. It returns the rows with their line
+// numbers, and does not interpret the cells.
 func ReadRows(name string, data []byte) (rows [][]string, lines []int, err error) {
 	in, err := Decode(name, data)
 	if err != nil {
@@ -20,7 +20,7 @@ func ReadRows(name string, data []byte) (rows [][]string, lines []int, err error
 		return nil, nil, workload.Errorf(workload.Invalid, "%s is a workbook", name).Hint("save the sheet as CSV (UTF-8)")
 	}
 	r := csv.NewReader(strings.NewReader(in.Body))
-	r.Comma, r.Comment, r.FieldsPerRecord = separator(in.Body), '#', -1
+	r.Comma, r.Comment, r.FieldsPerRecord = detectSeparator(in.Body), '#', -1
 	for {
 		row, err := r.Read()
 		var broken *csv.ParseError
@@ -31,7 +31,7 @@ func ReadRows(name string, data []byte) (rows [][]string, lines []int, err error
 			return nil, nil, workload.Errorf(workload.Invalid, "%s:%d: %w", name, broken.Line, broken.Err)
 		case err != nil:
 			return nil, nil, workload.Errorf(workload.Invalid, "%s: %w", name, err)
-		case empty(row) || strings.HasPrefix(row[0], "sep="):
+		case allBlank(row) || strings.HasPrefix(row[0], "sep="):
 			continue
 		}
 		line, _ := r.FieldPos(0)

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Small tables in the documented shape of their publishers, with figures of our own.
-// want is zone, unit and the points; or the error and, behind >, a part of its next step.
+// The samples have the documented shape of their publishers, with made-up figures. Each case wants the zone,
+// the unit and the points. A refusal wants a part of the error, and after ">" a part of its hint.
 func TestSamplesOfPublishers(t *testing.T) {
 	type source = config.FeedSource
 	entsoe := "\"MTU (CET/CEST)\",\"Area\",\"Sequence\",\"Day-ahead Price (EUR/MWh)\",\"Intraday Period (CET/CEST)\",\"Intraday Price (EUR/MWh)\"\n"

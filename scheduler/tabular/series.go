@@ -13,32 +13,30 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Point is one value as written, from an instant on.
+// Point is a decimal value and the instant from which it applies.
 type Point struct {
 	At    workload.Instant
 	Value string
 }
 
-// Series is a recorded series, ascending by instant. A value holds until the
-// next one.
+// Series is a list of points in ascending order of time. A value holds until the next one.
 type Series struct {
 	Points []Point
-	Column string // that was read
-	// Unit is what the values count and Currency their money, as the table states
-	// them; both may be empty. Zone is that of times without one of their own.
+	Column string // The values come from this column.
+	// Unit and Currency describe the values, and both may be empty. Zone was used for times that state none.
 	Unit, Currency, Zone string
-	// Notes tell what was not in the table and how it was read.
+	// Notes tell what the reader assumed or left out.
 	Notes    []string
-	Timeless bool // one value without a time
+	Timeless bool // The series is a single value whose source gave no time.
 }
 
-// Gap is a time without a value of its own.
+// Gap is a period in which a series lacks values.
 type Gap struct{ From, To workload.Instant }
 
-// Gaps lists where values are missing.
+// Gaps returns the periods in which points lie further apart than the series' usual step.
 func (s Series) Gaps() []Gap {
 	var out []Gap
-	step := stepOf(s.Points, func(p Point) int64 { return int64(p.At) })
+	step := commonStep(s.Points, func(p Point) int64 { return int64(p.At) })
 	for i := 1; i < len(s.Points); i++ {
 		if from, to := s.Points[i-1].At+workload.Instant(step), s.Points[i].At; from < to {
 			out = append(out, Gap{from, to})
@@ -47,28 +45,28 @@ func (s Series) Gaps() []Gap {
 	return out
 }
 
-// CSV writes the series in the plainest form that is read.
+// CSV returns the series with the columns time and value, in a form that ReadSeries accepts.
 func (s Series) CSV() []byte {
 	b := []byte("time,value\n")
 	for _, p := range s.Points {
-		b = fmt.Appendf(b, "%s,%s\n", clock(p.At), p.Value)
+		b = fmt.Appendf(b, "%s,%s\n", formatInstant(p.At), p.Value)
 	}
 	return b
 }
 
-func clock(at workload.Instant) string { return at.Time().UTC().Format(time.RFC3339) }
+func formatInstant(at workload.Instant) string { return at.Time().UTC().Format(time.RFC3339) }
 
 const day = 24 * workload.HourMillis
 
-// At returns the value in force at an instant. A series that is replayed is
-// shifted by whole days, so that hours of the day stay what they were, and
-// begins anew when it has ended.
+// At returns the value in force at an instant. With replay the series repeats without end, shifted by whole
+// days so that each value keeps its hour of the day.
 func (s Series) At(now workload.Instant, replay bool) (Point, bool) {
 	if len(s.Points) == 0 {
 		return Point{}, false
 	}
 	var shift workload.Instant
-	if first, span := s.Points[0].At, s.Span(); replay {
+	if replay {
+		first, span := s.Points[0].At, s.Span()
 		shift = ((now - first) / span) * span
 		if (now-first)%span < 0 {
 			shift -= span
@@ -83,8 +81,8 @@ func (s Series) At(now workload.Instant, replay bool) (Point, bool) {
 	return p, true
 }
 
-// span is the length of the series in whole days, the last value's own step
-// included.
+// Span returns the length of the series with its last step, rounded up to whole days. The series must not be
+// empty.
 func (s Series) Span() workload.Instant {
 	first, last := s.Points[0].At, s.Points[len(s.Points)-1].At
 	step := workload.Instant(workload.HourMillis)
@@ -95,7 +93,7 @@ func (s Series) Span() workload.Instant {
 	return max(days, 1) * day
 }
 
-// Until is the end of the last value's own step.
+// Until returns the end of the last value's step, or 0 for an empty series.
 func (s Series) Until() workload.Instant {
 	n := len(s.Points)
 	if n == 0 {

@@ -11,31 +11,31 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// table is what a publisher wrote: rows of cells under named columns, whatever the
-// form of the file.
+// Table holds rows of cells under named columns, whatever the format of the file.
 type Table struct {
-	Name    string // of the file, in messages
-	list    string // the path to it in a document
-	Columns []string
-	Rows    [][]string // a short row is empty at its end
-	Lines   []int      // of the rows in the file
-	top     int        // the line of the header
-	// typed cells were written by a program for programs: 1.234 is little more than 1.
-	typed bool
-	// spelled are the columns of a workbook that have numbers as text, with the first
-	// of them, and counted those with real ones.
-	spelled map[int]string
-	counted map[int]bool
-	later   bool // it counts days from 1904 on
-	// mixed rows are in no order of time: they were put together from several lists.
+	Name       string     // Messages call the file by this name.
+	path       string     // This is the path of the list in a document, or the name of the sheet.
+	Columns    []string   // These are the names of the columns.
+	Rows       [][]string // A short row lacks its last cells.
+	Lines      []int      // It has the line number of each row, or is nil for a format without lines.
+	headerLine int        // It is 0 if no line holds a header.
+	// machineWritten is set if a program wrote the cells for other programs, so that 1.234 has a decimal
+	// point.
+	machineWritten bool
+	// textNumbers has the first number that each column of a workbook stores as text. realNumbers marks the
+	// columns that store decimals as numbers.
+	textNumbers map[int]string
+	realNumbers map[int]bool
+	epoch1904   bool // The workbook counts days from 1904.
+	// Unordered is set if the rows need not be in order of time, because they were filtered or joined.
 	Unordered bool
-	// beside is what stands beside the rows: "unit", "currency" and "zone".
-	beside     map[string]string
-	Notes      []string
-	Headerless bool // it has no header: the names of its columns are made up
+	// metadata holds the "unit", "currency" and "zone" that the file states outside the rows.
+	metadata   map[string]string
+	Notes      []string // They tell the user what was assumed or left out.
+	Headerless bool     // The file has no header, so the column names are made up.
 }
 
-// cell is the text of a row under a column; nothing where there is no such column.
+// Cell returns the text of a row in a column, or "" if the row has no such column.
 func Cell(row []string, column int) string {
 	if column >= 0 && column < len(row) {
 		return row[column]
@@ -43,7 +43,7 @@ func Cell(row []string, column int) string {
 	return ""
 }
 
-// place names a row in messages.
+// RowLocation returns the file and line of a row, for messages.
 func (t *Table) RowLocation(row int) string {
 	if t.Lines == nil {
 		return fmt.Sprintf("%s: row %d", t.Name, row+1)
@@ -51,38 +51,38 @@ func (t *Table) RowLocation(row int) string {
 	return fmt.Sprintf("%s:%d", t.Name, t.Lines[row])
 }
 
-// head names the header in messages.
+// HeaderLocation returns the file and line of the header, for messages.
 func (t *Table) HeaderLocation() string {
-	if t.top == 0 {
+	if t.headerLine == 0 {
 		return t.Name
 	}
-	return fmt.Sprintf("%s:%d", t.Name, t.top)
+	return fmt.Sprintf("%s:%d", t.Name, t.headerLine)
 }
 
+// RowError returns err as an error of kind Invalid, with the row's location.
 func (t *Table) RowError(row int, err error) error {
 	return workload.Errorf(workload.Invalid, "%s: %w", t.RowLocation(row), err)
 }
 
-// readTable reads the CSV form. Fields are parted by whichever of ; tab | and , parts
-// most lines alike. Lines that begin with # are remarks, as are titles above the
-// header and sums below the rows.
+// ReadCSV reads a table whose fields are separated by semicolons, tabs, bars or commas. It skips lines that
+// begin with #, and titles above the header.
 func ReadCSV(name, text string) (*Table, error) {
 	t := &Table{Name: name}
-	sep := separator(text)
-	t.typed = sep == ','
-	r := csv.NewReader(strings.NewReader(unremarked(text, sep)))
+	sep := detectSeparator(text)
+	t.machineWritten = sep == ','
+	r := csv.NewReader(strings.NewReader(uncommentHeader(text, sep)))
 	r.Comma, r.Comment, r.FieldsPerRecord = sep, '#', -1
 	for {
 		rec, err := r.Read()
 		var broken *csv.ParseError
 		switch {
 		case errors.Is(err, io.EOF):
-			return t, t.heading()
+			return t, t.splitHeader()
 		case errors.As(err, &broken):
 			return nil, workload.Errorf(workload.Invalid, "%s:%d: %w", name, broken.Line, broken.Err)
 		case err != nil:
 			return nil, workload.Errorf(workload.Invalid, "%s: %w", name, err)
-		case empty(rec):
+		case allBlank(rec):
 			continue
 		}
 		line, _ := r.FieldPos(0)
@@ -90,15 +90,15 @@ func ReadCSV(name, text string) (*Table, error) {
 	}
 }
 
-// unremarked keeps a header that begins with #, as where a first column numbers the rows. It is
-// the last line of remarks above rows of as many fields.
-func unremarked(text string, sep rune) string {
+// uncommentHeader keeps a header that begins with # from being read as a comment. Such a header is the last
+// comment line, and has as many fields as the row below it.
+func uncommentHeader(text string, sep rune) string {
 	at, last := 0, -1
 	for line := range strings.Lines(text) {
 		if !strings.HasPrefix(line, "#") && strings.Trim(line, string(sep)+" \r\n") != "" {
 			fields := strings.Split(line, string(sep))
 			if last >= 0 && len(fields) > 1 && slices.ContainsFunc(fields, IsTime) {
-				if head, _, _ := strings.Cut(text[last:], "\n"); strings.Count(head, string(sep)) == len(fields)-1 && !slices.ContainsFunc(strings.Split(head[1:], string(sep)), IsTime) ||
+				if head, _, _ := strings.Cut(text[last:], "\n"); (strings.Count(head, string(sep)) == len(fields)-1 && !slices.ContainsFunc(strings.Split(head[1:], string(sep)), IsTime)) ||
 					strings.HasPrefix(head, "#"+string(sep)) {
 					return text[:last] + " " + text[last:]
 				}
@@ -114,25 +114,26 @@ func unremarked(text string, sep rune) string {
 	return text
 }
 
-// empty reports fields that say nothing.
-func empty(fields []string) bool {
+// allBlank reports whether all fields are empty or white space.
+func allBlank(fields []string) bool {
 	return !slices.ContainsFunc(fields, func(f string) bool { return strings.TrimSpace(f) != "" })
 }
 
-// separator is the mark that parts the most of the first lines into equally many
-// fields. Decimal commas do that as well as semicolons, which therefore go first.
-func separator(text string) rune {
+// detectSeparator returns the character that splits most of the first 100 lines into equally many fields. The
+// comma loses a tie, because decimal commas split lines just as evenly.
+func detectSeparator(text string) rune {
 	if mark, found := strings.CutPrefix(text[:min(len(text), 5)], "sep="); found && mark != "" {
 		return rune(mark[0])
 	}
 	const marks = ";\t|,"
-	var alike [len(marks)]map[int]int // of each mark: lines by the number of marks
+	var alike [len(marks)]map[int]int // For each separator, it counts the lines by how often they contain it.
 	lines := 0
 	for line := range strings.Lines(text) {
 		if strings.HasPrefix(line, "#") {
 			continue
 		}
-		if lines++; lines > 100 {
+		lines++
+		if lines > 100 {
 			break
 		}
 		var n [len(marks)]int
@@ -153,47 +154,46 @@ func separator(text string) rune {
 			}
 		}
 	}
-	best, most := rune(','), 0
+	best, highest := rune(','), 0
 	for m, counts := range alike {
-		for _, lines := range counts { // the greatest, whatever the order
-			if lines > most {
-				best, most = rune(marks[m]), lines
+		for _, lines := range counts { // The maximum does not depend on the map's order.
+			if lines > highest {
+				best, highest = rune(marks[m]), lines
 			}
 		}
 	}
 	return best
 }
 
-// heading parts the names of columns from the rows. They stand in the line above the
-// first row with a time and a value, or in several lines, of which the upper ones
-// span columns.
-func (t *Table) heading() error {
+// splitHeader separates the column names from the rows. The header is the line above the first row with a time
+// and a value. Lines above it may add the names of groups of columns.
+func (t *Table) splitHeader() error {
 	all, lines := t.Rows, t.Lines
 	if len(all) == 0 || !slices.ContainsFunc(all, func(r []string) bool { return len(r) > 1 }) {
 		return workload.Errorf(workload.Invalid, "%s: no line has two columns", t.Name).Hint("the first line names the columns, such as time,price")
 	}
-	t.titleUnit()
-	if t.unturn() {
+	t.readTitleUnit()
+	if t.unpivotDays() {
 		return nil
 	}
-	joinDays(all)
-	if dated, err := t.dayOfTitle(); dated || err != nil {
+	joinDateColumns(all)
+	if dated, err := t.applyTitleDate(); dated || err != nil {
 		return err
 	}
-	first := firstRow(all)
-	if first < len(all) { // rows with a flaw are rows too
+	first := firstDataRow(all)
+	if first < len(all) { // Earlier rows with a flaw belong to the data too.
 		at := slices.IndexFunc(all[first], IsTime)
-		for first > 1 && len(all[first-1]) == len(all[first]) && (IsTime(Cell(all[first-1], at)) && !isTitle(all[first-1]) || IsUnconfirmed(Cell(all[first-1], at))) {
+		for first > 1 && len(all[first-1]) == len(all[first]) && ((IsTime(Cell(all[first-1], at)) && !isTitle(all[first-1])) || IsUnconfirmed(Cell(all[first-1], at))) {
 			first--
 		}
 	}
-	if first == 0 || first < len(all) && isTitle(all[first-1]) && !isTitle(all[first]) {
+	if first == 0 || (first < len(all) && isTitle(all[first-1]) && !isTitle(all[first])) {
 		t.nameColumns(first)
 		return nil
 	}
 	header := slices.Clone(all[first-1])
-	t.top = lines[first-1]
-	for above := first - 2; above >= 0 && lines[above] == lines[above+1]-1 && spans(all[above], header); above-- {
+	t.headerLine = lines[first-1]
+	for above := first - 2; above >= 0 && lines[above] == lines[above+1]-1 && extendsHeader(all[above], header); above-- {
 		group := ""
 		for i := range header {
 			if g := strings.TrimSpace(Cell(all[above], i)); g != "" {
@@ -203,31 +203,31 @@ func (t *Table) heading() error {
 				header[i] = strings.TrimSpace(group + " " + strings.TrimSpace(header[i]))
 			}
 		}
-		t.top = lines[above]
+		t.headerLine = lines[above]
 	}
 	for _, h := range header {
 		t.Columns = append(t.Columns, strings.Join(strings.Fields(h), " "))
 	}
 	t.Rows, t.Lines = all[first:], lines[first:]
 	for i, row := range t.Rows {
-		if len(row) > len(header) && !empty(row[len(header):]) {
+		if len(row) > len(header) && !allBlank(row[len(header):]) {
 			return workload.Errorf(workload.Invalid, "%s has %d fields, and the header %d", t.RowLocation(i), len(row), len(header)).
-				Hint("line %d is read as the header (%s); where numbers have decimal commas, part the fields with semicolons, or put the numbers in quotes", t.top, JoinNames(t.Columns))
+				Hint("line %d is read as the header (%s); where numbers have decimal commas, part the fields with semicolons, or put the numbers in quotes", t.headerLine, JoinNames(t.Columns))
 		}
 	}
 	return nil
 }
 
-// spans reports whether a line completes the one below it: it has names where that
-// has none, or tells apart what is called the same.
-func spans(above, below []string) bool {
-	if len(above) != len(below) || empty(above[1:]) {
+// extendsHeader reports whether a line completes the header below it, by naming its blank columns or telling
+// equal names apart.
+func extendsHeader(above, below []string) bool {
+	if len(above) != len(below) || allBlank(above[1:]) {
 		return false
 	}
 	seen := map[string]bool{}
 	for i, b := range below {
 		b = strings.TrimSpace(b)
-		if b == "" && strings.TrimSpace(above[i]) != "" || seen[b] {
+		if (b == "" && strings.TrimSpace(above[i]) != "") || seen[b] {
 			return true
 		}
 		seen[b] = true
@@ -235,14 +235,14 @@ func spans(above, below []string) bool {
 	return false
 }
 
-// firstRow finds where the rows begin: with a time and a value, and the same below.
-// Above them a title may have a day and a number too.
-func firstRow(all [][]string) int {
-	for _, timed := range []func(string) bool{IsTime, isNumberedTime} {
+// firstDataRow returns the index of the first row with a time and a value. It prefers a row whose successor
+// has the same shape, because a title may also have a date and a number.
+func firstDataRow(all [][]string) int {
+	for _, timed := range []func(string) bool{IsTime, isNumericTime} {
 		alone := -1
 		for i, row := range all {
-			at := timeIn(row, timed)
-			if at >= 0 && (i+1 == len(all) || timeIn(all[i+1], timed) == at) {
+			at := timeColumnIn(row, timed)
+			if at >= 0 && (i+1 == len(all) || timeColumnIn(all[i+1], timed) == at) {
 				return i
 			}
 			if at >= 0 && alone < 0 {
@@ -253,12 +253,12 @@ func firstRow(all [][]string) int {
 			return alone
 		}
 	}
-	return 1 // a header without rows, or without times
+	return 1 // The table has a header, and no rows or no times.
 }
 
-// timeIn is the column of a row that has a time, where another has a value, or the
-// mark of a missing one.
-func timeIn(row []string, timed func(string) bool) int {
+// timeColumnIn returns the column of a row's time, if another column has a value or a placeholder. Otherwise
+// it returns -1.
+func timeColumnIn(row []string, timed func(string) bool) int {
 	at := slices.IndexFunc(row, timed)
 	for i, c := range row {
 		if at >= 0 && i != at && (IsMissing(c) || isAmount(c)) {
@@ -268,7 +268,7 @@ func timeIn(row []string, timed func(string) bool) int {
 	return -1
 }
 
-func isNumberedTime(s string) bool {
-	_, ok := readNumber(s)
+func isNumericTime(s string) bool {
+	_, ok := parseNumericTime(s)
 	return ok
 }

@@ -16,12 +16,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// MaxFile bounds what is read of a file or an answer, in bytes, also unpacked.
+// MaxFileBytes bounds the size of a file, both packed and unpacked.
 const MaxFileBytes = 64 << 20
 
+// ErrTooLong reports input beyond a limit. Its text follows a file's name in messages.
 var ErrTooLong = fmt.Errorf("is longer than %d MiB: take a shorter span, or fewer columns", MaxFileBytes>>20)
 
-// readAll reads to the end, and fails where io.LimitReader would quietly cut.
+// ReadLimited reads r to its end. It returns ErrTooLong if there are more than limit bytes.
 func ReadLimited(r io.Reader, limit int64) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if err == nil && int64(len(data)) > limit {
@@ -30,34 +31,34 @@ func ReadLimited(r io.Reader, limit int64) ([]byte, error) {
 	return data, err
 }
 
-// text is what a file says, in UTF-8 and with plain ends of lines; a workbook stays as
-// it is.
+// Text is the content of a file, unpacked and in UTF-8. A workbook stays as it is.
 type Text struct {
-	Body              string
-	Note              string // a choice that the file left open
-	PossibleEncodings string // the code pages that its letters may be in, where it may be several
-	Growing           bool   // somebody may be writing its last line
+	Body              string // This is the content.
+	Note              string // It tells which encoding was assumed, if any.
+	PossibleEncodings string // It names the candidates if several code pages fit.
+	Growing           bool   // Another program may still be writing the last line.
 }
 
-// isWorkbook reports whether the text is an Excel file.
+// IsWorkbook reports whether the text is an Excel file.
 func (t Text) IsWorkbook() bool { return strings.HasPrefix(t.Body, zipStart) }
 
-// textOf reads a file, whatever program saved or packed it.
+// Decode unpacks a file and converts it to UTF-8 from the encoding that it detects.
 func Decode(name string, data []byte) (Text, error) { return DecodeAs(name, data, "") }
 
-// textInPage reads a file whose letters are in a code page; nil: as it looks.
+// DecodeAs is like Decode, but reads a file that is not Unicode in the named code page. An empty name means
+// detection.
 func DecodeAs(name string, data []byte, encoding string) (Text, error) {
-	letters := pageOf(encoding)
-	if encoding != "" && letters == nil {
-		return Text{}, workload.Errorf(workload.Invalid, "encoding: %q is not known", encoding).Hint("one of %s", strings.Join(pageNames(), ", "))
+	page := codePageNamed(encoding)
+	if encoding != "" && page == nil {
+		return Text{}, workload.Errorf(workload.Invalid, "encoding: %q is not known", encoding).Hint("one of %s", strings.Join(codePageNames(), ", "))
 	}
 	data, err := unpack(data)
-	note, doubt := "", ""
+	note, candidates := "", ""
 	if err == nil && isWorkbook(data) {
 		return Text{Body: string(data)}, nil
 	}
 	if err == nil {
-		data, note, doubt, err = inUTF8(data, letters)
+		data, note, candidates, err = toUTF8(data, page)
 	}
 	if err != nil {
 		return Text{}, workload.Errorf(workload.Invalid, "%s %w", name, err)
@@ -65,10 +66,11 @@ func DecodeAs(name string, data []byte, encoding string) (Text, error) {
 	if !bytes.ContainsRune(data, '\n') && bytes.ContainsRune(data, '\r') {
 		data = bytes.ReplaceAll(data, []byte("\r"), []byte("\n"))
 	}
-	return Text{Body: string(data), Note: note, PossibleEncodings: doubt}, nil
+	return Text{Body: string(data), Note: note, PossibleEncodings: candidates}, nil
 }
 
-// unpack takes the one file out of an archive: some publishers send nothing else.
+// unpack returns the single file in a gzip or zip archive, as some publishers send nothing else. It refuses
+// formats that cannot be read.
 func unpack(data []byte) ([]byte, error) {
 	switch {
 	case bytes.HasPrefix(data, []byte("\x1f\x8b")):
@@ -107,11 +109,11 @@ func unpack(data []byte) ([]byte, error) {
 	return data, nil
 }
 
-// inUTF8 reads the encodings that spreadsheets save. Prices and times are in ASCII, so that
-// a wrong guess cannot change them; names can be wrong, and doubt says so.
-func inUTF8(data []byte, letters *codePage) (out []byte, note, doubt string, err error) {
+// toUTF8 converts from the encodings that spreadsheets save. A wrong guess cannot change prices and times,
+// which are ASCII. It can change names, so candidates lists the code pages if several fit.
+func toUTF8(data []byte, page *codePage) (out []byte, note, candidates string, err error) {
 	var from encoding.Encoding
-	switch even, odd := zeros(data); {
+	switch even, odd := countZeroBytes(data); {
 	case bytes.HasPrefix(data, []byte("\xff\xfe")), bytes.HasPrefix(data, []byte("\xfe\xff")):
 		from = unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM)
 	case odd > 0 && even == 0:
@@ -123,20 +125,20 @@ func inUTF8(data []byte, letters *codePage) (out []byte, note, doubt string, err
 	case utf8.Valid(data):
 		return bytes.TrimPrefix(data, []byte("\xef\xbb\xbf")), "", "", nil
 	default:
-		if letters == nil {
-			if mended, is := strayBytes(data); is {
-				return mended, "single letters are read as Windows-1252", "", nil
+		if page == nil {
+			if repaired, is := repairStrayBytes(data); is {
+				return repaired, "single letters are read as Windows-1252", "", nil
 			}
-			letters, doubt = lettersOf(data)
+			page, candidates = detectCodePage(data)
 		}
-		from, note = letters.of, "letters are read as "+letters.title()
+		from, note = page.encoding, "letters are read as "+page.title()
 	}
 	out, err = from.NewDecoder().Bytes(data)
-	return bytes.TrimPrefix(out, []byte("\xef\xbb\xbf")), note, doubt, err
+	return bytes.TrimPrefix(out, []byte("\xef\xbb\xbf")), note, candidates, err
 }
 
-// zeros counts the bytes of value 0 at the beginning, by their place.
-func zeros(data []byte) (even, odd int) {
+// countZeroBytes counts the zero bytes at even and at odd offsets of the first kilobyte.
+func countZeroBytes(data []byte) (even, odd int) {
 	for i, b := range data[:min(len(data), 1024)] {
 		switch {
 		case b != 0:

@@ -9,33 +9,33 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// unit is what a price counts: money for energy, or for hashes and hours.
+// Unit is the unit of a price: money for an amount of energy, or money for a hashrate over time.
 type Unit struct {
-	money string // code of the currency
-	of    string // energy or hashes; empty: what it is for is not said
-	Size  *big.Rat
-	name  string // as a Feed's unit is written, in whole money
-	// assumed is a sign that is read as the most usual of several currencies.
-	assumed string
+	currency string   // This is the currency's code.
+	quantity string   // It is "energy", "hashes", or empty if the text does not say.
+	Size     *big.Rat // It converts a price in this unit to one for a Wh, or for an hour of 1 H/s.
+	name     string   // This is the unit as a Feed writes it, never in cents.
+	// assumedSign is a sign such as $ that was read as the most usual of its currencies.
+	assumedSign string
 }
 
-type money struct {
-	codes    []string // several: only a Feed can tell which
-	decimals int
-	usual    bool // the first is meant where no Feed says otherwise
+// currencyWord is what a sign or a name of money may mean. A subunit has decimals above 0.
+type currencyWord struct {
+	codes      []string // If there are several, the Feed decides.
+	decimals   int
+	hasDefault bool // The first code applies unless the Feed names another.
 }
 
-// currencies may stand alone in a name; another word of three letters may be max
+// commonCurrencies are recognised anywhere in a name. Other words of three letters are not, as they may be max
 // or avg.
-const currencies = " aud bgn brl btc cad chf cny czk dkk eur gbp huf inr jpy krw kzt mxn nok nzd pln ron rub sek sgd try uah usd "
+const commonCurrencies = " aud bgn brl btc cad chf cny czk dkk eur gbp huf inr jpy krw kzt mxn nok nzd pln ron rub sek sgd try uah usd "
 
-// codes are the other currencies in use. They count where energy follows, as in
-// THB/MWh.
-const codes = " aed afn all amd ang aoa ars awg azn bam bbd bdt bhd bif bmd bnd bob bsd btn bwp byn bzd cdf clp cop crc cup cve djf dop dzd egp ern etb fjd fkp gel ghs gip gmd gnf gtq gyd hkd hnl htg idr ils iqd irr isk jmd jod kes kgs khr kmf kpw kwd kyd lak lbp lkr lrd lsl lyd mad mdl mga mkd mmk mnt mop mru mur mvr mwk myr mzn nad ngn nio npr omr pab pen pgk php pkr pyg qar rsd rwf sar sbd scr sdg shp sle sos srd ssp stn svc syp szl thb tjs tmt tnd top ttd twd tzs ugx uyu uzs ves vnd vuv wst xaf xcd xof xpf yer zar zmw zwg usdt usdc eth "
+// otherCurrencies are recognised only before a unit of energy, as in THB/MWh.
+const otherCurrencies = " aed afn all amd ang aoa ars awg azn bam bbd bdt bhd bif bmd bnd bob bsd btn bwp byn bzd cdf clp cop crc cup cve djf dop dzd egp ern etb fjd fkp gel ghs gip gmd gnf gtq gyd hkd hnl htg idr ils iqd irr isk jmd jod kes kgs khr kmf kpw kwd kyd lak lbp lkr lrd lsl lyd mad mdl mga mkd mmk mnt mop mru mur mvr mwk myr mzn nad ngn nio npr omr pab pen pgk php pkr pyg qar rsd rwf sar sbd scr sdg shp sle sos srd ssp stn svc syp szl thb tjs tmt tnd top ttd twd tzs ugx uyu uzs ves vnd vuv wst xaf xcd xof xpf yer zar zmw zwg usdt usdc eth "
 
-// moneys are other words for currencies, and for their parts.
-var moneys = func() map[string]money {
-	all := map[string]money{}
+// currencyWords maps signs and names to currencies and to their subunits.
+var currencyWords = func() map[string]currencyWord {
+	all := map[string]currencyWord{}
 	for _, m := range []struct {
 		words, codes string
 		decimals     int
@@ -48,43 +48,44 @@ var moneys = func() map[string]money {
 		{"mbtc", "BTC", 3}, {"microbtc", "BTC", 6}, {"sat sats satoshi", "BTC", 8},
 	} {
 		for _, w := range strings.Fields(m.words) {
-			all[w] = money{codes: strings.Fields(m.codes), decimals: m.decimals}
+			all[w] = currencyWord{codes: strings.Fields(m.codes), decimals: m.decimals}
 		}
 	}
-	all["$"] = money{codes: strings.Fields("USD AUD CAD NZD SGD HKD MXN"), usual: true}
+	all["$"] = currencyWord{codes: strings.Fields("USD AUD CAD NZD SGD HKD MXN"), hasDefault: true}
 	return all
 }()
 
-func moneyOf(word string) (m money, known bool) {
-	if m, known = moneys[word]; known {
+func lookupCurrency(word string) (m currencyWord, known bool) {
+	m, known = currencyWords[word]
+	if known {
 		return m, true
 	}
-	return money{codes: []string{strings.ToUpper(word)}}, strings.Contains(currencies, " "+word+" ")
+	return currencyWord{codes: []string{strings.ToUpper(word)}}, strings.Contains(commonCurrencies, " "+word+" ")
 }
 
-// powers are the zeros of what a price is for.
-var powers = map[string]int{"wh": 0, "kwh": 3, "mwh": 6, "gwh": 9, "h": 0, "kh": 3, "mh": 6, "gh": 9, "th": 12, "ph": 15, "eh": 18}
+// powersOfTen maps each unit of energy or hashrate to its exponent.
+var powersOfTen = map[string]int{"wh": 0, "kwh": 3, "mwh": 6, "gwh": 9, "h": 0, "kh": 3, "mh": 6, "gh": 9, "th": 12, "ph": 15, "eh": 18}
 
-var hours = map[string]int64{"day": 24, "d": 24, "24h": 24, "hour": 1, "h": 1}
+var hoursPerPeriod = map[string]int64{"day": 24, "d": 24, "24h": 24, "hour": 1, "h": 1}
 
-// signs are those of moneys that are no letters.
-const signs = "$€£¢¥₽₺₹₴₸₩₪฿₱"
+// currencySigns are the symbols of currencies that are not letters.
+const currencySigns = "$€£¢¥₽₺₹₴₸₩₪฿₱"
 
 var (
-	words = pattern.New(`24h|[\p{L}]+|[` + signs + `]`)
-	// camel parts eurPerMwh, and leaves kWh alone.
-	camel   = pattern.New(`([a-z]{2})([A-Z])`)
-	dollars = strings.NewReplacer("us$", "usd ", "a$", "aud ", "c$", "cad ", "s$", "sgd ", "nz$", "nzd ", "r$", "brl ", "hk$", "hkd ", "nt$", "twd ", "mx$", "mxn ",
+	unitWords = pattern.New(`24h|[\p{L}]+|[` + currencySigns + `]`)
+	// camelCase finds the word breaks in eurPerMwh, and none in kWh.
+	camelCase     = pattern.New(`([a-z]{2})([A-Z])`)
+	unitSpellings = strings.NewReplacer("us$", "usd ", "a$", "aud ", "c$", "cad ", "s$", "sgd ", "nz$", "nzd ", "r$", "brl ", "hk$", "hkd ", "nt$", "twd ", "mx$", "mxn ",
 		"k wh", "kwh", "m wh", "mwh", "mwhr", "mwh", "kwhr", "kwh")
-	// russian writes megawatt-hours in many ways.
-	russian = pattern.New(`(к|м)вт ?[^\p{L}]? ?ч`)
-	// priced is a word before energy that can only be money.
-	priced = pattern.New(`([\p{L}` + signs + `]+)\.? ?(?:/|_?\bper\b_?| je | pro ) ?(?:1 ?)?([kmg]wh|gj|mmbtu|therm|toe)\b`)
+	// russianWattHours matches the many Russian spellings of kWh and MWh.
+	russianWattHours = pattern.New(`(к|м)вт ?[^\p{L}]? ?ч`)
+	// pricePerEnergy matches a word before "per MWh" and the like, which can only be a currency.
+	pricePerEnergy = pattern.New(`([\p{L}` + currencySigns + `]+)\.? ?(?:/|_?\bper\b_?| je | pro ) ?(?:1 ?)?([kmg]wh|gj|mmbtu|therm|toe)\b`)
 )
 
-func lower(text string) string {
-	text = dollars.Replace(strings.ToLower(camel.ReplaceAllString(text, "$1 $2")))
-	return russian.Get().ReplaceAllStringFunc(text, func(s string) string {
+func normalizeUnit(text string) string {
+	text = unitSpellings.Replace(strings.ToLower(camelCase.ReplaceAllString(text, "$1 $2")))
+	return russianWattHours.Get().ReplaceAllStringFunc(text, func(s string) string {
 		if strings.HasPrefix(s, "к") {
 			return "kwh"
 		}
@@ -92,68 +93,68 @@ func lower(text string) string {
 	})
 }
 
-// unitOf finds the unit of a price in what a column, a document or a policy says
-// of it: "Day-ahead Price [EUR/MWh]", usd_per_ph_day, "$/TH/s/Day". money decides
-// between currencies with one sign; an error names what is not known.
+// ParseUnit finds the unit of a price in a text such as "Day-ahead Price [EUR/MWh]", usd_per_ph_day or
+// "$/TH/s/Day". money decides between currencies that share a sign. A text without a unit gives the zero Unit,
+// and an unknown currency gives an error.
 func ParseUnit(text, money string) (Unit, error) {
-	text = lower(text)
+	text = normalizeUnit(text)
 	var w []string
-	for _, x := range words.FindAllString(text, -1) {
+	for _, x := range unitWords.FindAllString(text, -1) {
 		if x != "per" && x != "s" && x != "je" && x != "pro" {
 			w = append(w, x)
 		}
 	}
 	for i, x := range w[:max(len(w)-1, 0)] {
-		m, known := moneyOf(x)
-		zeros, per := powers[w[i+1]]
+		m, known := lookupCurrency(x)
+		zeros, per := powersOfTen[w[i+1]]
 		energy := strings.HasSuffix(w[i+1], "wh")
-		if !known && energy && strings.Contains(codes, " "+x+" ") {
-			known = true // m has the word as its code
+		if !known && energy && strings.Contains(otherCurrencies, " "+x+" ") {
+			known = true // The lookup has already made the word m's code.
 		}
 		if !known || !per {
 			continue
 		}
-		if i > 0 && m.decimals == 2 && strings.Contains(currencies, " "+w[i-1]+" ") {
-			m.codes = []string{strings.ToUpper(w[i-1])} // EUR cent
+		if i > 0 && m.decimals == 2 && strings.Contains(commonCurrencies, " "+w[i-1]+" ") {
+			m.codes = []string{strings.ToUpper(w[i-1])} // A currency precedes the subunit, as in "EUR cent".
 		}
 		code, err := m.code(x, money, energyNames[w[i+1]])
 		if err != nil {
 			return Unit{}, err
 		}
-		u := Unit{money: code, Size: new(big.Rat).SetFrac(big.NewInt(1), tenTo(zeros+m.decimals))}
-		if m.usual && money == "" {
-			u.assumed = x
+		u := Unit{currency: code, Size: new(big.Rat).SetFrac(big.NewInt(1), tenTo(zeros+m.decimals))}
+		if m.hasDefault && money == "" {
+			u.assumedSign = x
 		}
 		if energy {
-			u.of, u.name = "energy", code+"/"+energyNames[w[i+1]]
+			u.quantity, u.name = "energy", code+"/"+energyNames[w[i+1]]
 			return u, nil
 		}
-		if i+2 < len(w) && hours[w[i+2]] > 0 {
-			u.of, u.name = "hashes", code+"/"+hashNames[w[i+1]]+"/day"
-			u.Size.Quo(u.Size, big.NewRat(hours[w[i+2]], 1))
+		if i+2 < len(w) && hoursPerPeriod[w[i+2]] > 0 {
+			u.quantity, u.name = "hashes", code+"/"+hashNames[w[i+1]]+"/day"
+			u.Size.Quo(u.Size, big.NewRat(hoursPerPeriod[w[i+2]], 1))
 			return u, nil
 		}
 	}
-	if m := priced.FindString(text); m != "" {
+	if m := pricePerEnergy.FindString(text); m != "" {
 		return Unit{}, workload.Errorf(workload.Invalid, "%q is no price that is known", m).
 			Hint("write the unit in the Feed, such as unit: EUR/MWh (sluice feed check: --unit EUR/MWh), and name the column")
 	}
 	for _, x := range w {
-		if m, known := moneyOf(x); known && m.decimals == 0 && standsAlone(text, x) {
+		if m, known := lookupCurrency(x); known && m.decimals == 0 && standsAlone(text, x) {
 			code, err := m.code(x, money, "")
-			return Unit{money: code, name: code}, err
+			return Unit{currency: code, name: code}, err
 		}
 	}
 	return Unit{}, nil
 }
 
-// standsAlone reports whether a word is a currency without anything behind it, as
-// in SpotPriceEUR or "price (zł)". btc alone is the coin that a price is for.
+// standsAlone reports whether a word names a currency even without a quantity after it, as in SpotPriceEUR or
+// "price (zł)". The word btc alone names the coin that is priced.
 func standsAlone(text, word string) bool {
-	if strings.Contains(currencies, " "+word+" ") {
+	if strings.Contains(commonCurrencies, " "+word+" ") {
 		return word != "try" && word != "btc"
 	}
-	return strings.Contains(signs, word) || strings.Contains(text, "("+word+")") || strings.Contains(text, "["+word+"]")
+	return strings.Contains(currencySigns, word) || strings.Contains(text, "("+word+")") || strings.Contains(text, "["+word+"]")
 }
 
 var (
@@ -161,12 +162,12 @@ var (
 	hashNames   = map[string]string{"h": "H", "kh": "kH", "mh": "MH", "gh": "GH", "th": "TH", "ph": "PH", "eh": "EH"}
 )
 
-// code is the currency that a word stands for here, where a feed is in want.
-func (m money) code(word, want, per string) (string, error) {
+// code returns the currency that a word stands for. It prefers want, which is the feed's currency.
+func (m currencyWord) code(word, want, per string) (string, error) {
 	switch {
 	case slices.Contains(m.codes, want):
 		return want, nil
-	case len(m.codes) == 1 || m.usual:
+	case len(m.codes) == 1 || m.hasDefault:
 		return m.codes[0], nil
 	}
 	name := m.codes[0]
@@ -179,15 +180,14 @@ func (m money) code(word, want, per string) (string, error) {
 
 func tenTo(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }
 
-// into returns what writes numbers of this unit as those of another, which
-// measures the same.
-func (u Unit) into(to Unit) func(string) string {
-	if u.of == "" || to.of == "" || u.Size.Cmp(to.Size) == 0 {
+// converterTo returns a function that converts numbers from u to another unit of the same quantity.
+func (u Unit) converterTo(to Unit) func(string) string {
+	if u.quantity == "" || to.quantity == "" || u.Size.Cmp(to.Size) == 0 {
 		return func(number string) string { return number }
 	}
 	factor := new(big.Rat).Quo(u.Size, to.Size)
-	if n, power := zerosOf(factor); power {
-		return func(number string) string { return shift(number, n) }
+	if n, power := log10(factor); power {
+		return func(number string) string { return shiftDecimal(number, n) }
 	}
 	return func(number string) string {
 		r, ok := new(big.Rat).SetString(number)
@@ -198,8 +198,8 @@ func (u Unit) into(to Unit) func(string) string {
 	}
 }
 
-// zerosOf is n where r is 10^n.
-func zerosOf(r *big.Rat) (n int, power bool) {
+// log10 returns n if r is exactly 10^n.
+func log10(r *big.Rat) (n int, power bool) {
 	text := r.Num().String()
 	if r.Num().Cmp(big.NewInt(1)) == 0 {
 		text = r.Denom().String()
@@ -216,8 +216,8 @@ func zerosOf(r *big.Rat) (n int, power bool) {
 	return n, true
 }
 
-// shift moves the decimal point by n places to the right.
-func shift(number string, n int) string {
+// shiftDecimal moves the decimal point n places to the right.
+func shiftDecimal(number string, n int) string {
 	if strings.ContainsAny(number, "eE") {
 		r, ok := new(big.Rat).SetString(number)
 		if !ok {
@@ -241,10 +241,10 @@ func shift(number string, n int) string {
 	if whole == "" {
 		whole = "0"
 	}
-	return sign + trimmed(whole+"."+part)
+	return sign + trimZeros(whole+"."+part)
 }
 
-func trimmed(number string) string {
+func trimZeros(number string) string {
 	if !strings.Contains(number, ".") {
 		return number
 	}

@@ -9,30 +9,30 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// unit finds what a column counts: its name tells, or a column or a word beside, or
-// its publisher's documents.
-func (t *Table) unit(column int, money string) (Unit, error) {
+// columnUnit finds the unit of a column in its name, in another column, in the metadata or in the publisher's
+// documentation.
+func (t *Table) columnUnit(column int, money string) (Unit, error) {
 	u, err := ParseUnit(t.Columns[column], money)
-	if err != nil || u.of != "" {
+	if err != nil || u.quantity != "" {
 		return u, err
 	}
-	currency := t.fact("currency")
+	currency := t.metadataValue("currency")
 	if code := t.statedCurrency(column); code != "" {
-		u, currency = Unit{money: code, name: code}, code
+		u, currency = Unit{currency: code, name: code}, code
 	}
-	for _, text := range []string{t.companion(column, "unit"), t.fact("unit"), publisherOf(t.Columns).unit(t.Columns[column])} {
+	for _, text := range []string{t.companion(column, "unit"), t.metadataValue("unit"), publisherOf(t.Columns).unit(t.Columns[column])} {
 		if strings.HasPrefix(text, "/") {
-			if u.money != "" {
-				currency = u.money
+			if u.currency != "" {
+				currency = u.currency
 			}
 			text = currency + text
 		}
-		if beside, err := ParseUnit(text, money); err != nil || beside.of != "" {
-			return beside, err
+		if stated, err := ParseUnit(text, money); err != nil || stated.quantity != "" {
+			return stated, err
 		}
 	}
-	if u.money == "" && currency != "" {
-		if u, err = ParseUnit(currency, money); err == nil && u.money == "" && money != "" && !strings.EqualFold(currency, money) {
+	if u.currency == "" && currency != "" {
+		if u, err = ParseUnit(currency, money); err == nil && u.currency == "" && money != "" && !strings.EqualFold(currency, money) {
 			err = workload.Errorf(workload.Invalid, "its currency %.20q is not known", currency).Hint("correct it in the file to a code such as %s", money)
 		}
 		return u, err
@@ -40,59 +40,59 @@ func (t *Table) unit(column int, money string) (Unit, error) {
 	return u, nil
 }
 
-// fact is what stands beside the numbers, in a column of its own or around the rows.
-func (t *Table) fact(kind string) string {
+// metadataValue returns the unit, currency or zone that a column states for all rows, or else the one stated
+// outside the rows.
+func (t *Table) metadataValue(kind string) string {
 	for c, name := range t.Columns {
-		if factOf(name) != kind {
+		if metadataKind(name) != kind {
 			continue
 		}
-		if all := t.values(c); len(all) > 0 && !slices.ContainsFunc(all, func(v string) bool { return !strings.EqualFold(v, all[0]) }) {
+		if all := t.distinctValues(c); len(all) > 0 && !slices.ContainsFunc(all, func(v string) bool { return !strings.EqualFold(v, all[0]) }) {
 			return all[0]
 		}
 	}
-	return t.beside[kind]
+	return t.metadata[kind]
 }
 
-// fill writes the values of a series, in the unit that is asked for, or else in the
-// one that the table states.
-func (t *Table) fill(s *Series, rows []row, r Roles, ask Options, want Unit) error {
-	stated, err := t.unit(r.Value, want.money)
+// fillPoints sets the points of a series, in the requested unit or else in the table's own.
+func (t *Table) fillPoints(s *Series, rows []parsedRow, r Roles, opts Options, want Unit) error {
+	stated, err := t.columnUnit(r.Value, want.currency)
 	if err != nil {
 		return workload.Errorf(workload.Invalid, "%s: column %q: %w", t.HeaderLocation(), s.Column, err)
 	}
-	if stated, err = t.signed(stated, rows, r, want.money); err != nil {
+	if stated, err = t.applyCurrencySigns(stated, rows, r, want.currency); err != nil {
 		return err
 	}
-	if stated, err = counted(stated, ask, want); err != nil {
+	if stated, err = applySourceUnit(stated, opts, want); err != nil {
 		return workload.Errorf(workload.Invalid, "%s: column %q: %w", t.HeaderLocation(), s.Column, err)
 	}
-	if err := t.fits(s.Column, stated, ask, want); err != nil {
+	if err := t.checkUnit(s.Column, stated, opts, want); err != nil {
 		return err
 	}
-	if stated.assumed != "" {
-		t.AddNote("%q is read as %s", stated.assumed, stated.money)
+	if stated.assumedSign != "" {
+		t.AddNote("%q is read as %s", stated.assumedSign, stated.currency)
 	}
-	s.Unit, s.Currency = stated.name, stated.money
+	s.Unit, s.Currency = stated.name, stated.currency
 	target := want
-	if ask.Unit != "" {
-		s.Unit = ask.Unit
-	} else if target, err = ParseUnit(stated.name, stated.money); err != nil {
+	if opts.Unit != "" {
+		s.Unit = opts.Unit
+	} else if target, err = ParseUnit(stated.name, stated.currency); err != nil {
 		return err
 	}
 	if s.Unit == "" && strings.Contains(strings.ToLower(s.Column), "difficulty") {
 		s.Unit = "difficulty"
 	}
-	marks, err := t.marks(rows, r, ask)
+	marks, err := t.numberFormat(rows, r, opts)
 	if err != nil {
 		return err
 	}
-	into := stated.into(target)
+	into := stated.converterTo(target)
 	s.Points = make([]Point, 0, len(rows))
 	for _, row := range rows {
 		text := Cell(t.Rows[row.index], r.Value)
 		digits, _ := SplitAmount(text)
 		value, err := marks.Normalize(digits)
-		if err != nil || len(digits) < len(text) && !isAmount(text) {
+		if err != nil || (len(digits) < len(text) && !isAmount(text)) {
 			return t.RowError(row.index, fmt.Errorf("%q is not a number: leave the field empty where there is none", text))
 		}
 		p := Point{At: workload.Instant(row.at * 1000), Value: into(value)}
@@ -101,106 +101,108 @@ func (t *Table) fill(s *Series, rows []row, r Roles, ask Options, want Unit) err
 				return workload.Errorf(workload.Invalid, "%s: times do not ascend at %s: it has two values", t.RowLocation(row.index), strings.TrimSpace(Cell(t.Rows[row.index], r.Time))).
 					Hint("one row for each time; which rows count is for where to say, and zone for local times: zone: Europe/Berlin")
 			}
-			continue // said twice
+			continue // The row repeats the one before.
 		}
 		s.Points = append(s.Points, p)
 	}
 	return nil
 }
 
-// counted is what numbers count by the word of their source, where they do not state it.
-func counted(stated Unit, ask Options, want Unit) (Unit, error) {
-	if ask.Counts == "" {
+// applySourceUnit returns the unit that the source's configuration gives its numbers. It refuses one that
+// contradicts the table or the Feed.
+func applySourceUnit(stated Unit, opts Options, want Unit) (Unit, error) {
+	if opts.Counts == "" {
 		return stated, nil
 	}
-	text := ask.Counts
-	if rest, cents := strings.CutPrefix(text, "ct/"); cents { // of the feed's currency, not only of the euro
+	text := opts.Counts
+	// Here ct means cents of the feed's currency, whichever that is.
+	if rest, cents := strings.CutPrefix(text, "ct/"); cents {
 		text = "cent/" + rest
 	}
-	u, err := ParseUnit(text, want.money)
+	u, err := ParseUnit(text, want.currency)
 	switch {
 	case err != nil:
 		return u, err
-	case u.of == "" || u.of != want.of || u.money != want.money:
-		return u, workload.Errorf(workload.Invalid, "the source's unit %q is no part or multiple of the Feed's unit %q", ask.Counts, ask.Unit).Hint("such as cent/kWh for USD/kWh")
-	case stated.of != "" && stated.Size.Cmp(u.Size) != 0:
-		return u, workload.Errorf(workload.Invalid, "the series states another unit than %q", ask.Counts).Hint("leave unit out of the source")
-	case stated.money != "":
-		u.money = stated.money // which is compared with the feed's
+	case u.quantity == "" || u.quantity != want.quantity || u.currency != want.currency:
+		return u, workload.Errorf(workload.Invalid, "the source's unit %q is no part or multiple of the Feed's unit %q", opts.Counts, opts.Unit).Hint("such as cent/kWh for USD/kWh")
+	case stated.quantity != "" && stated.Size.Cmp(u.Size) != 0:
+		return u, workload.Errorf(workload.Invalid, "the series states another unit than %q", opts.Counts).Hint("leave unit out of the source")
+	case stated.currency != "":
+		u.currency = stated.currency // The caller compares it with the feed's currency.
 	}
 	return u, nil
 }
 
-// single is the series of a value that states neither time nor unit.
-func SingleValue(p Point, ask Options) (Series, error) {
-	if ask.Counts != "" {
-		want, _ := ParseUnit(ask.Unit, "")
-		u, err := counted(Unit{}, ask, want)
+// SingleValue returns a timeless series of one value, converted from the source's unit to the requested one.
+func SingleValue(p Point, opts Options) (Series, error) {
+	if opts.Counts != "" {
+		want, _ := ParseUnit(opts.Unit, "")
+		u, err := applySourceUnit(Unit{}, opts, want)
 		if err != nil {
 			return Series{}, err
 		}
 		if IsDecimal(p.Value) {
-			p.Value = u.into(want)(p.Value)
+			p.Value = u.converterTo(want)(p.Value)
 		}
 	}
-	return Series{Points: []Point{p}, Unit: ask.Unit, Currency: ask.Currency, Timeless: true}, nil
+	return Series{Points: []Point{p}, Unit: opts.Unit, Currency: opts.Currency, Timeless: true}, nil
 }
 
-// signed takes the currency from the cells, where they have its sign.
-func (t *Table) signed(u Unit, rows []row, r Roles, money string) (Unit, error) {
+// applyCurrencySigns takes the currency from signs in the cells, and refuses signs that contradict the column.
+func (t *Table) applyCurrencySigns(u Unit, rows []parsedRow, r Roles, money string) (Unit, error) {
 	for _, row := range rows {
 		text := Cell(t.Rows[row.index], r.Value)
 		_, sign := SplitAmount(text)
-		if sign == "" || !isAmount(text) { // no number at all is refused with the others
+		if sign == "" || !isAmount(text) { // A cell that is no number is refused later.
 			continue
 		}
 		of, err := ParseUnit("("+sign+")", money)
 		switch {
 		case err != nil:
 			return u, t.RowError(row.index, err)
-		case of.money == "" && money == "":
-			return u, choice(workload.Errorf(workload.Invalid, "%s: %q has the sign of no currency that is known", t.RowLocation(row.index), text), "unit", "EUR/MWh", ", or the right unit")
-		case u.money == "":
+		case of.currency == "" && money == "":
+			return u, withChoiceHint(workload.Errorf(workload.Invalid, "%s: %q has the sign of no currency that is known", t.RowLocation(row.index), text), "unit", "EUR/MWh", ", or the right unit")
+		case u.currency == "":
 			u = of
-		case of.money != "" && of.money != u.money:
-			return u, t.RowError(row.index, fmt.Errorf("%q is not in %s, as the column says", text, u.money))
+		case of.currency != "" && of.currency != u.currency:
+			return u, t.RowError(row.index, fmt.Errorf("%q is not in %s, as the column says", text, u.currency))
 		}
 	}
 	return u, nil
 }
 
-// fits refuses a column that counts something else than the feed.
-func (t *Table) fits(column string, stated Unit, ask Options, want Unit) error {
+// checkUnit refuses a column whose quantity or currency differs from the feed's.
+func (t *Table) checkUnit(column string, stated Unit, opts Options, want Unit) error {
 	bad := func(format string, args ...any) *workload.Error {
 		return workload.Errorf(workload.Invalid, "%s: column %q %s", t.HeaderLocation(), column, fmt.Sprintf(format, args...))
 	}
 	switch {
-	case ask.Unit == "" && ask.Currency != "" && stated.of != "":
-		return bad("is a price of %s, and the feed has no unit", stated.of).Hint("write unit: %s in the Feed", stated.name)
-	case want.of != "" && stated.of != "" && stated.of != want.of:
-		return bad("is a price of %s, not of %s", stated.of, want.of).Hint("name another column")
-	case !ask.AnyCurrency && want.money != "" && stated.money != "" && stated.money != want.money:
-		return bad("is in %s, the feed in %s", stated.money, want.money).Hint("name a column in %s, or write currency: %s in the Feed and the exchange rate's feed in fx", want.money, stated.money)
+	case opts.Unit == "" && opts.Currency != "" && stated.quantity != "":
+		return bad("is a price of %s, and the feed has no unit", stated.quantity).Hint("write unit: %s in the Feed", stated.name)
+	case want.quantity != "" && stated.quantity != "" && stated.quantity != want.quantity:
+		return bad("is a price of %s, not of %s", stated.quantity, want.quantity).Hint("name another column")
+	case !opts.AnyCurrency && want.currency != "" && stated.currency != "" && stated.currency != want.currency:
+		return bad("is in %s, the feed in %s", stated.currency, want.currency).Hint("name a column in %s, or write currency: %s in the Feed and the exchange rate's feed in fx", want.currency, stated.currency)
 	}
 	return nil
 }
 
-// marks finds how numbers are written: the column tells, or the others do.
-func (t *Table) marks(rows []row, r Roles, ask Options) (NumberFormat, error) {
-	typed := t.typed
-	if text := t.spelled[r.Value]; text != "" {
-		if t.counted[r.Value] {
-			return english, workload.Errorf(workload.Invalid, "%s: %q is text among numbers", t.HeaderLocation(), text).Hint("let the spreadsheet make numbers of the whole column")
+// numberFormat finds the separators of the value column. If its cells are ambiguous, the other columns decide.
+func (t *Table) numberFormat(rows []parsedRow, r Roles, opts Options) (NumberFormat, error) {
+	typed := t.machineWritten
+	if text := t.textNumbers[r.Value]; text != "" {
+		if t.realNumbers[r.Value] {
+			return decimalPoint, workload.Errorf(workload.Invalid, "%s: %q is text among numbers", t.HeaderLocation(), text).Hint("let the spreadsheet make numbers of the whole column")
 		}
 		typed = false
-	} else if t.counted != nil {
-		return english, nil
+	} else if t.realNumbers != nil {
+		return decimalPoint, nil
 	}
-	switch ask.Decimal {
+	switch opts.Decimal {
 	case "comma":
-		return german, nil
+		return decimalComma, nil
 	case "point":
-		return english, nil
+		return decimalPoint, nil
 	}
 	cells := func(column int) iter.Seq[string] {
 		return func(yield func(string) bool) {
@@ -212,23 +214,26 @@ func (t *Table) marks(rows []row, r Roles, ask Options) (NumberFormat, error) {
 		}
 	}
 	m, open := DetectNumberFormat(cells(r.Value))
-	if open == "" || typed && t.HasDecimalPoint(open) {
+	if open == "" || (typed && t.HasDecimalPoint(open)) {
 		return m, nil
 	}
 	for _, c := range t.NumberColumns(r) {
-		if other, unclear := DetectNumberFormat(cells(c)); unclear == "" && c != r.Value && t.marked(cells(c)) {
+		if other, unclear := DetectNumberFormat(cells(c)); unclear == "" && c != r.Value && t.hasSeparators(cells(c)) {
 			return other, nil
 		}
 	}
-	return m, choice(workload.Errorf(workload.Invalid, "%s: %q may be more than a thousand, or a small number with three decimals: no cell shows which", t.HeaderLocation(), open), "decimal", "comma", ", or decimal: point")
+	return m, withChoiceHint(workload.Errorf(workload.Invalid, "%s: %q may be more than a thousand, or a small number with three decimals: no cell shows which", t.HeaderLocation(), open), "decimal", "comma", ", or decimal: point")
 }
 
-// told reports that the file tells how an amount such as 1.234 is meant: a program wrote it. Of
-// "1,234" in quotes it does not, as spreadsheets of half of the world have a decimal comma there.
-func (t *Table) HasDecimalPoint(open string) bool { return t.typed && !strings.Contains(open, ",") }
+// HasDecimalPoint reports whether an ambiguous number such as 1.234 surely has a decimal point, because a
+// program wrote the file. A quoted "1,234" stays ambiguous, as many spreadsheets write a decimal comma that
+// way.
+func (t *Table) HasDecimalPoint(open string) bool {
+	return t.machineWritten && !strings.Contains(open, ",")
+}
 
-// marked reports cells with any mark.
-func (t *Table) marked(cells iter.Seq[string]) bool {
+// hasSeparators reports whether any cell has a point or a comma.
+func (t *Table) hasSeparators(cells iter.Seq[string]) bool {
 	for c := range cells {
 		if strings.ContainsAny(c, ".,") {
 			return true

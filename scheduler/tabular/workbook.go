@@ -19,8 +19,7 @@ import (
 // sheetFile is the part of a workbook that lists its sheets.
 const sheetFile = "xl/workbook.xml"
 
-// A sheet of a spreadsheet has at most so many columns; its cells are bounded as
-// well, since a few bytes can name one far away.
+// These constants bound a sheet's columns and a workbook's cells, since a few bytes can name a cell far away.
 const (
 	maxSheetColumns = 16384
 	maxCells        = 8 << 20
@@ -28,19 +27,19 @@ const (
 
 // workbook is an Excel file: a zip archive of XML parts.
 type workbook struct {
-	name   string
-	parts  map[string]*zip.File
-	left   int64    // bytes that may still be unpacked
-	cells  int      // that may still be read
-	words  []string // shared strings
-	styles []format
-	later  bool // days are counted from 1904 on
+	name          string
+	parts         map[string]*zip.File
+	bytesLeft     int64    // This many bytes may still be unpacked.
+	cellsLeft     int      // This many cells may still be read.
+	sharedStrings []string // Cells refer to these texts by index.
+	styles        []cellFormat
+	epoch1904     bool // The workbook counts days from 1904.
 }
 
-// zipStart is how an archive begins.
+// zipStart is the magic number of a zip archive.
 const zipStart = "PK\x03\x04"
 
-// isWorkbook tells a workbook from other archives.
+// isWorkbook reports whether data is a zip archive that holds an Excel workbook.
 func isWorkbook(data []byte) bool {
 	if !bytes.HasPrefix(data, []byte(zipStart)) {
 		return false
@@ -49,20 +48,21 @@ func isWorkbook(data []byte) bool {
 	return err == nil && slices.ContainsFunc(r.File, func(f *zip.File) bool { return f.Name == sheetFile })
 }
 
-// readWorkbook reads the sheet that is asked for, or the only one with a series.
-func ReadWorkbook(name, text string, ask *Options) (*Table, error) {
+// ReadWorkbook reads the sheet that opts.Where names, or the only sheet with a series. It removes the key
+// "sheet" from opts.Where.
+func ReadWorkbook(name, text string, opts *Options) (*Table, error) {
 	r, err := zip.NewReader(strings.NewReader(text), int64(len(text)))
 	if err != nil {
 		return nil, workload.Errorf(workload.Invalid, "%s is a broken workbook: %w", name, err)
 	}
-	b := &workbook{name: name, parts: map[string]*zip.File{}, left: MaxFileBytes, cells: maxCells}
+	b := &workbook{name: name, parts: map[string]*zip.File{}, bytesLeft: MaxFileBytes, cellsLeft: maxCells}
 	for _, f := range r.File {
 		b.parts[strings.TrimPrefix(f.Name, "/")] = f
 	}
-	want := strings.TrimSpace(ask.Where["sheet"])
-	if want != "" { // the other conditions are about columns
-		ask.Where = maps.Clone(ask.Where)
-		delete(ask.Where, "sheet")
+	want := strings.TrimSpace(opts.Where["sheet"])
+	if want != "" { // The remaining conditions are about columns.
+		opts.Where = maps.Clone(opts.Where)
+		delete(opts.Where, "sheet")
 	}
 	found, err := b.tables(want)
 	if err != nil {
@@ -70,35 +70,35 @@ func ReadWorkbook(name, text string, ask *Options) (*Table, error) {
 	}
 	var names []string
 	fit := slices.DeleteFunc(slices.Clone(found), func(t *Table) bool {
-		names = append(names, t.list)
+		names = append(names, t.path)
 		r, _ := t.TimeRoles()
-		return len(t.matching(ask.Column, t.NumberColumns(r))) == 0
+		return len(t.matchingColumns(opts.Column, t.NumberColumns(r))) == 0
 	})
 	switch {
 	case len(found) == 1 || len(fit) == 0:
-		return found[0], nil // which says what it has
+		return found[0], nil // A later error then lists this sheet's columns.
 	case len(fit) == 1:
 		return fit[0], nil
 	}
 	return nil, workload.Errorf(workload.Invalid, "%s: %d sheets have a series", name, len(fit)).
-		Hint("write where: {sheet: %s} in the source (sluice feed check: --where %s); there are %s", fit[0].list, ShellQuote("sheet="+fit[0].list), JoinNames(names))
+		Hint("write where: {sheet: %s} in the source (sluice feed check: --where %s); there are %s", fit[0].path, ShellQuote("sheet="+fit[0].path), JoinNames(names))
 }
 
-func (b *workbook) bad(err error) error {
+func (b *workbook) wrapError(err error) error {
 	return workload.Errorf(workload.Invalid, "%s %w", b.name, err)
 }
 
-// each calls f with the elements of a part. What the archive says of its size is
-// checked first, so that a small file which unpacks to a huge one costs nothing.
-func (b *workbook) each(part string, f func(*xml.Decoder, xml.StartElement) error) error {
+// eachElement calls f with the XML elements of a part. It checks the declared size first, so that a zip bomb
+// costs nothing.
+func (b *workbook) eachElement(part string, f func(*xml.Decoder, xml.StartElement) error) error {
 	file := b.parts[part]
 	if file == nil {
 		return fmt.Errorf("is a broken workbook: it has no %s", part)
 	}
-	if file.UncompressedSize64 > uint64(b.left) {
+	if file.UncompressedSize64 > uint64(b.bytesLeft) {
 		return ErrTooLong
 	}
-	b.left -= int64(file.UncompressedSize64)
+	b.bytesLeft -= int64(file.UncompressedSize64)
 	r, err := file.Open()
 	if err != nil {
 		return fmt.Errorf("is a broken workbook: %w", err)
@@ -129,32 +129,32 @@ func attr(e xml.StartElement, name string) string {
 	return ""
 }
 
-// sheet is a sheet by its name and its part.
+// sheet is an entry in a workbook's list of sheets. Its id is the path of its part.
 type sheet struct {
 	name, id string
 	hidden   bool
 }
 
-// tables reads the sheets that hold a series: those that are seen, or the one that is
-// asked for.
+// tables reads the sheets that hold a series. It reads the sheet named want, or all visible sheets if want is
+// empty.
 func (b *workbook) tables(want string) ([]*Table, error) {
 	sheets, err := b.sheets()
 	if err != nil {
-		return nil, b.bad(err)
+		return nil, b.wrapError(err)
 	}
-	if err := b.shared(); err != nil {
-		return nil, b.bad(err)
+	if err := b.readSharedParts(); err != nil {
+		return nil, b.wrapError(err)
 	}
 	var found []*Table
 	var names []string
 	var first error
 	for _, s := range sheets {
-		if s.hidden && want == "" || want != "" && !strings.EqualFold(strings.TrimSpace(s.name), want) {
+		if (s.hidden && want == "") || (want != "" && !strings.EqualFold(strings.TrimSpace(s.name), want)) {
 			names = append(names, s.name)
 			continue
 		}
-		t, err := b.table(s)
-		if err == nil && len(t.Rows) > 0 && t.timed() {
+		t, err := b.readSheet(s)
+		if err == nil && len(t.Rows) > 0 && t.hasTimes() {
 			found = append(found, t)
 		} else if err != nil && (first == nil || errors.Is(err, ErrTooLong)) {
 			first = err
@@ -177,9 +177,10 @@ func (b *workbook) tables(want string) ([]*Table, error) {
 
 // sheets lists the sheets in their order.
 func (b *workbook) sheets() ([]sheet, error) {
-	parts := map[string]string{} // by their id in the list
-	err := b.each("xl/_rels/workbook.xml.rels", func(_ *xml.Decoder, e xml.StartElement) error {
-		if target := attr(e, "Target"); e.Name.Local == "Relationship" {
+	parts := map[string]string{} // The key is the id by which the list of sheets refers to a part.
+	err := b.eachElement("xl/_rels/workbook.xml.rels", func(_ *xml.Decoder, e xml.StartElement) error {
+		if e.Name.Local == "Relationship" {
+			target := attr(e, "Target")
 			if !strings.HasPrefix(target, "/") {
 				target = path.Join("xl", target)
 			}
@@ -191,12 +192,12 @@ func (b *workbook) sheets() ([]sheet, error) {
 		return nil, err
 	}
 	var out []sheet
-	return out, b.each(sheetFile, func(_ *xml.Decoder, e xml.StartElement) error {
+	return out, b.eachElement(sheetFile, func(_ *xml.Decoder, e xml.StartElement) error {
 		switch e.Name.Local {
 		case "workbookPr":
-			b.later = truth(attr(e, "date1904"))
+			b.epoch1904 = isTrue(attr(e, "date1904"))
 		case "sheet":
-			if part := parts[attr(e, "id")]; strings.Contains(part, "worksheets/") { // not a chart
+			if part := parts[attr(e, "id")]; strings.Contains(part, "worksheets/") { // Other parts are charts.
 				out = append(out, sheet{attr(e, "name"), part, attr(e, "state") != "" && attr(e, "state") != "visible"})
 			}
 		}
@@ -204,17 +205,17 @@ func (b *workbook) sheets() ([]sheet, error) {
 	})
 }
 
-func truth(s string) bool { return s == "1" || s == "true" }
+func isTrue(s string) bool { return s == "1" || s == "true" }
 
-// shared reads what all sheets use: words and the formats of cells.
-func (b *workbook) shared() error {
+// readSharedParts reads the strings and cell formats that all sheets use.
+func (b *workbook) readSharedParts() error {
 	if b.parts["xl/sharedStrings.xml"] != nil {
-		err := b.each("xl/sharedStrings.xml", func(d *xml.Decoder, e xml.StartElement) error {
+		err := b.eachElement("xl/sharedStrings.xml", func(d *xml.Decoder, e xml.StartElement) error {
 			if e.Name.Local != "si" {
 				return nil
 			}
 			word, err := textIn(d)
-			b.words = append(b.words, word)
+			b.sharedStrings = append(b.sharedStrings, word)
 			return err
 		})
 		if err != nil {
@@ -225,8 +226,8 @@ func (b *workbook) shared() error {
 		return nil
 	}
 	codes := map[string]string{}
-	inside := false // of the formats that cells name by their place
-	return b.each("xl/styles.xml", func(_ *xml.Decoder, e xml.StartElement) error {
+	inside := false // It is true inside cellXfs, to whose entries cells refer by index.
+	return b.eachElement("xl/styles.xml", func(_ *xml.Decoder, e xml.StartElement) error {
 		switch e.Name.Local {
 		case "numFmt":
 			codes[attr(e, "numFmtId")] = attr(e, "formatCode")
@@ -235,14 +236,14 @@ func (b *workbook) shared() error {
 		case "xf":
 			if inside {
 				id := attr(e, "numFmtId")
-				b.styles = append(b.styles, formatOf(id, codes[id]))
+				b.styles = append(b.styles, parseCellFormat(id, codes[id]))
 			}
 		}
 		return nil
 	})
 }
 
-// textIn joins the words of an element, without what says how to pronounce them.
+// textIn joins the text runs of an element, without their phonetic guides.
 func textIn(d *xml.Decoder) (string, error) {
 	var b strings.Builder
 	for depth, within := 1, false; depth > 0; {
@@ -272,15 +273,16 @@ func textIn(d *xml.Decoder) (string, error) {
 	return b.String(), nil
 }
 
-// table reads a sheet as the lines of a table.
-func (b *workbook) table(s sheet) (*Table, error) {
-	t := &Table{Name: b.name, list: s.name, typed: true, later: b.later, spelled: map[int]string{}, counted: map[int]bool{}}
-	at := 0 // the line
+// readSheet reads a sheet as a table.
+func (b *workbook) readSheet(s sheet) (*Table, error) {
+	t := &Table{Name: b.name, path: s.name, machineWritten: true, epoch1904: b.epoch1904, textNumbers: map[int]string{}, realNumbers: map[int]bool{}}
+	at := 0 // This is the number of the current line.
 	var merged [][4]int
-	err := b.each(s.id, func(d *xml.Decoder, e xml.StartElement) error {
+	err := b.eachElement(s.id, func(d *xml.Decoder, e xml.StartElement) error {
 		switch e.Name.Local {
 		case "row":
-			if at++; attr(e, "r") != "" {
+			at++
+			if attr(e, "r") != "" {
 				at, _ = strconv.Atoi(attr(e, "r"))
 			}
 			t.Rows, t.Lines = append(t.Rows, nil), append(t.Lines, at)
@@ -290,54 +292,54 @@ func (b *workbook) table(s sheet) (*Table, error) {
 			}
 			row := &t.Rows[len(t.Rows)-1]
 			column := len(*row)
-			if c, _ := place(attr(e, "r")); c >= 0 {
+			if c, _ := parseCellRef(attr(e, "r")); c >= 0 {
 				column = c
 			}
-			if b.cells -= column + 1 - len(*row); column >= maxSheetColumns || b.cells < 0 {
+			b.cellsLeft -= column + 1 - len(*row)
+			if column >= maxSheetColumns || b.cellsLeft < 0 {
 				return ErrTooLong
 			}
-			text, number, err := b.cell(d, e)
+			text, number, err := b.readCell(d, e)
 			if err != nil {
 				return err
 			}
-			t.tell(column, text, number)
+			t.recordNumberStyle(column, text, number)
 			for len(*row) <= column {
 				*row = append(*row, "")
 			}
 			(*row)[column] = text
 		case "mergeCell":
 			from, to, _ := strings.Cut(attr(e, "ref"), ":")
-			left, top := place(from)
-			right, bottom := place(to)
+			left, top := parseCellRef(from)
+			right, bottom := parseCellRef(to)
 			merged = append(merged, [4]int{left, top, right, bottom})
 		}
 		return nil
 	})
 	if err != nil {
-		return nil, b.bad(err)
+		return nil, b.wrapError(err)
 	}
 	t.unmerge(merged)
 	t.dropEmpty()
 	if len(t.Rows) == 0 {
 		return t, nil
 	}
-	return t, t.heading()
+	return t, t.splitHeader()
 }
 
-// tell keeps in mind how a column writes its numbers: in a workbook they have no marks,
-// but for those that somebody typed or pasted as text.
-func (t *Table) tell(column int, text string, number bool) {
+// recordNumberStyle records whether a column stores its decimals as numbers or as text. Only text can have
+// another decimal separator.
+func (t *Table) recordNumberStyle(column int, text string, number bool) {
 	switch {
 	case !strings.ContainsAny(text, ".,"):
 	case number:
-		t.counted[column] = true
-	case t.spelled[column] == "" && isAmount(text) && !IsTime(text):
-		t.spelled[column] = text
+		t.realNumbers[column] = true
+	case t.textNumbers[column] == "" && isAmount(text) && !IsTime(text):
+		t.textNumbers[column] = text
 	}
 }
 
-// unmerge repeats what is written once for several lines, such as the day beside its
-// hours.
+// unmerge copies the value of a merged cell to each of its rows, such as a date beside its hours.
 func (t *Table) unmerge(merged [][4]int) {
 	index := map[int]int{}
 	for i, line := range t.Lines {
@@ -357,11 +359,11 @@ func (t *Table) unmerge(merged [][4]int) {
 	}
 }
 
-// dropEmpty leaves out lines without a word, and makes the others equally long.
+// dropEmpty removes blank rows, and pads the first 100 rows to the same length.
 func (t *Table) dropEmpty() {
 	n, widest := 0, 0
 	for i, row := range t.Rows {
-		if !empty(row) {
+		if !allBlank(row) {
 			t.Rows[n], t.Lines[n] = row, t.Lines[i]
 			n++
 		}
@@ -374,7 +376,7 @@ func (t *Table) dropEmpty() {
 			}
 		}
 	}
-	for i, row := range t.Rows[:min(n, 100)] { // among them is the header
+	for i, row := range t.Rows[:min(n, 100)] { // The header is among these rows.
 		for len(row) < widest {
 			row = append(row, "")
 		}
@@ -382,9 +384,8 @@ func (t *Table) dropEmpty() {
 	}
 }
 
-// place reads the name of a cell, such as B7: its column from 0 on, and its line. A
-// column of -1 is none.
-func place(ref string) (column, line int) {
+// parseCellRef reads a reference such as B7. Columns count from 0, and -1 means that the reference has none.
+func parseCellRef(ref string) (column, line int) {
 	i := 0
 	for ; i < len(ref) && i < 4 && ref[i] >= 'A' && ref[i] <= 'Z'; i++ {
 		column = column*26 + int(ref[i]-'A') + 1
@@ -393,9 +394,9 @@ func place(ref string) (column, line int) {
 	return column - 1, line
 }
 
-// cell reads what a cell says, as a table has it.
-func (b *workbook) cell(d *xml.Decoder, e xml.StartElement) (text string, number bool, err error) {
-	kind, style := attr(e, "t"), format{}
+// readCell returns a cell's text, and whether the workbook stores it as a number.
+func (b *workbook) readCell(d *xml.Decoder, e xml.StartElement) (text string, number bool, err error) {
+	kind, style := attr(e, "t"), cellFormat{}
 	if i, err := strconv.Atoi(attr(e, "s")); err == nil && i >= 0 && i < len(b.styles) {
 		style = b.styles[i]
 	}
@@ -410,16 +411,16 @@ func (b *workbook) cell(d *xml.Decoder, e xml.StartElement) (text string, number
 			switch {
 			case t.Name.Local != "c":
 				continue
-			case value == "" && formula: // written by a program that does not calculate
+			case value == "" && formula: // The program that wrote the file does not calculate.
 				return "a formula without its result", false, nil
 			case kind == "s":
 				i, err := strconv.Atoi(value)
-				if err != nil || i < 0 || i >= len(b.words) {
+				if err != nil || i < 0 || i >= len(b.sharedStrings) {
 					return "", false, fmt.Errorf("is a broken workbook: %s is no shared string", value)
 				}
-				return b.words[i], false, nil
+				return b.sharedStrings[i], false, nil
 			case kind == "" || kind == "n":
-				return style.text(value, b.later), true, nil
+				return style.render(value, b.epoch1904), true, nil
 			}
 			return value, false, nil
 		case xml.StartElement:

@@ -47,12 +47,11 @@ func sheetOf(merged string, rows ...[]string) string {
 	return b.String()
 }
 
-// Styles of the workbooks below: day and time, day, time of day, euro, a day as a
-// person wrote its form.
+// bookStyles has these formats: date and time, date, time of day, euro, and a custom date.
 const bookStyles = `<styleSheet><numFmts><numFmt numFmtId="164" formatCode="#,##0.00\ [$€-407]"/><numFmt numFmtId="165" formatCode="dd/mm/yyyy\ hh:mm"/></numFmts>` +
 	`<cellStyleXfs><xf numFmtId="0"/></cellStyleXfs><cellXfs><xf numFmtId="0"/><xf numFmtId="22"/><xf numFmtId="14"/><xf numFmtId="20"/><xf numFmtId="164"/><xf numFmtId="165"/></cellXfs></styleSheet>`
 
-func bookOf(t testing.TB, later bool, sheets ...string) []byte {
+func bookOf(t testing.TB, epoch1904 bool, sheets ...string) []byte {
 	t.Helper()
 	var list, links strings.Builder
 	parts := map[string]string{"xl/styles.xml": bookStyles}
@@ -62,7 +61,7 @@ func bookOf(t testing.TB, later bool, sheets ...string) []byte {
 		fmt.Fprintf(&links, `<Relationship Id="rId%d" Target="worksheets/sheet%d.xml"/>`, n, n)
 		parts[fmt.Sprintf("xl/worksheets/sheet%d.xml", n)] = sheets[i+1]
 	}
-	parts["xl/workbook.xml"] = fmt.Sprintf(`<workbook xmlns:r="r"><workbookPr date1904="%v"/><sheets>%s</sheets></workbook>`, later, list.String())
+	parts["xl/workbook.xml"] = fmt.Sprintf(`<workbook xmlns:r="r"><workbookPr date1904="%v"/><sheets>%s</sheets></workbook>`, epoch1904, list.String())
 	parts["xl/_rels/workbook.xml.rels"] = `<Relationships>` + links.String() + `</Relationships>`
 	return zipOf(t, parts)
 }
@@ -86,7 +85,7 @@ func zipOf(t testing.TB, parts map[string]string) []byte {
 	return b.Bytes()
 }
 
-// pointsOf writes what was read, or why nothing was, with the way on.
+// pointsOf formats the points that were read, or the error with its hint.
 func pointsOf(s Series, err error) string {
 	if err != nil {
 		return err.Error() + " > " + workload.NextOf(err)
@@ -208,7 +207,8 @@ func TestHoursSideBySide(t *testing.T) {
 				t.Fatal(err, workload.NextOf(err))
 			}
 			got := strings.Fields(pointsOf(s, nil))
-			if got = got[:len(s.Points)]; got[0] != tt.first || got[len(got)-1] != tt.last || len(got) != tt.n || len(s.Gaps()) > 0 {
+			got = got[:len(s.Points)]
+			if got[0] != tt.first || got[len(got)-1] != tt.last || len(got) != tt.n || len(s.Gaps()) > 0 {
 				t.Fatalf("%d: %v, gaps %v", len(got), got, s.Gaps())
 			}
 		})

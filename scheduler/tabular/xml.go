@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// marketDocument is what ENTSO-E answers for prices, in the parts that count.
+// marketDocument holds the needed parts of ENTSO-E's response with prices.
 type marketDocument struct {
 	XMLName xml.Name
 	Series  []struct {
@@ -36,11 +36,11 @@ type marketDocument struct {
 	} `xml:"Reason"`
 }
 
-// mostPoints bounds what the periods of one document may span.
-const mostPoints = 4_000_000
+// maxPoints bounds the points that the periods of one document may span.
+const maxPoints = 4_000_000
 
-// readXML makes a table of a document: of ENTSO-E's and of a Green Button by their own rules, of
-// any other by the element that it repeats.
+// readXML reads a document as a table. ENTSO-E and Green Button have their own rules. In any other document,
+// the repeated elements are the rows.
 func readXML(name, text, column string) (*Table, error) {
 	root, err := parseXML(text)
 	if err != nil {
@@ -49,17 +49,17 @@ func readXML(name, text, column string) (*Table, error) {
 	switch {
 	case strings.HasSuffix(root.name, "_MarketDocument"):
 		return readMarketDocument(name, text)
-	case root.first("IntervalReading") != nil:
+	case root.findFirst("IntervalReading") != nil:
 		return readGreenButton(name, root)
 	}
-	return readRecords(name, root, column)
+	return readXMLRecords(name, root, column)
 }
 
 // readMarketDocument reads a Publication_MarketDocument. Under curve type A03 a position that is
 // not there repeats the price before it.
 func readMarketDocument(name, text string) (*Table, error) {
 	var doc marketDocument
-	if err := decoder(text).Decode(&doc); err != nil {
+	if err := newXMLDecoder(text).Decode(&doc); err != nil {
 		return nil, workload.Errorf(workload.Invalid, "%s: not XML: %w", name, err).Hint("ask its publisher for CSV or JSON")
 	}
 	if len(doc.Reason) > 0 {
@@ -68,14 +68,14 @@ func readMarketDocument(name, text string) (*Table, error) {
 	if doc.XMLName.Local != "Publication_MarketDocument" {
 		return nil, workload.Errorf(workload.Invalid, "%s: XML with the root %q is not read", name, doc.XMLName.Local).Hint("ask its publisher for CSV or JSON; of ENTSO-E take prices, document type A44")
 	}
-	t := &Table{Name: name, Columns: []string{"time", "price", "sequence", "contract", "auction", "area", "resolution", "unit"}, typed: true, Unordered: true}
+	t := &Table{Name: name, Columns: []string{"time", "price", "sequence", "contract", "auction", "area", "resolution", "unit"}, machineWritten: true, Unordered: true}
 	for _, s := range doc.Series {
 		for _, p := range s.Periods {
-			start, end, step, err := period(p.Start, p.End, p.Resolution)
+			start, end, step, err := parsePeriod(p.Start, p.End, p.Resolution)
 			if err != nil {
 				return nil, workload.Errorf(workload.Invalid, "%s: %w", name, err)
 			}
-			if len(t.Rows)+int(end.Sub(start)/step) > mostPoints {
+			if len(t.Rows)+int(end.Sub(start)/step) > maxPoints {
 				return nil, workload.Errorf(workload.Invalid, "%s %w", name, ErrTooLong)
 			}
 			next, price := 1, ""
@@ -102,8 +102,8 @@ func readMarketDocument(name, text string) (*Table, error) {
 	return t, nil
 }
 
-// period reads the span of a period and the step between its positions.
-func period(from, to, resolution string) (start, end time.Time, step time.Duration, err error) {
+// parsePeriod reads the start and end of a period, and the step between its positions.
+func parsePeriod(from, to, resolution string) (start, end time.Time, step time.Duration, err error) {
 	for _, t := range []struct {
 		text string
 		into *time.Time

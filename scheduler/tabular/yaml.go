@@ -7,8 +7,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// yamlAsJSON writes a YAML document as JSON, of which the rest is read. What could
-// take the library hours is refused first.
+// yamlAsJSON converts a YAML document to JSON. It first refuses documents that could take the library hours.
 func yamlAsJSON(name, text string) (string, error) {
 	if err := config.PlainYAML(name, []byte(text)); err != nil {
 		return "", err

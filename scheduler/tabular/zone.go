@@ -11,11 +11,11 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// abbreviations of one meaning. EST, CST, IST and BST have several, and are asked
-// about.
+// abbreviations lists the zone abbreviations that have one meaning. EST, CST, IST and BST have several, so the
+// reader asks about them.
 var abbreviations = map[string]struct {
-	zone   string // of a column with such times: with its summer time
-	offset int    // of a single time, in hours
+	zone   string // A column with this abbreviation is in this zone, summer time included.
+	offset int    // A single time with it is this many hours ahead of UTC.
 }{
 	"cet": {"Europe/Brussels", 1}, "cest": {"Europe/Brussels", 2}, "mez": {"Europe/Berlin", 1}, "mesz": {"Europe/Berlin", 2},
 	"wet": {"Europe/Lisbon", 0}, "west": {"Europe/Lisbon", 1}, "eet": {"Europe/Helsinki", 2}, "eest": {"Europe/Helsinki", 3}, "msk": {"Europe/Moscow", 3},
@@ -23,56 +23,54 @@ var abbreviations = map[string]struct {
 	"aest": {"Australia/Brisbane", 10}, "aedt": {"Australia/Sydney", 11}, "nzst": {"Pacific/Auckland", 12}, "nzdt": {"Pacific/Auckland", 13}, "jst": {"Asia/Tokyo", 9}, "sgt": {"Asia/Singapore", 8},
 }
 
-// prevailing are names of a column's zone that no single time has: with summer
-// time, as American operators write them.
-var prevailing = map[string]string{"ept": "America/New_York", "cpt": "America/Chicago", "mpt": "America/Denver", "ppt": "America/Los_Angeles"}
+// prevailingZones maps the abbreviations by which American grid operators mean local time, summer time
+// included.
+var prevailingZones = map[string]string{"ept": "America/New_York", "cpt": "America/Chicago", "mpt": "America/Denver", "ppt": "America/Los_Angeles"}
 
 var (
 	zoneName   = pattern.New(`[A-Za-z_]+/[A-Za-z_-]+(/[A-Za-z_-]+)?`)
 	zoneOffset = pattern.New(`(?:(?i:UTC|GMT) ?|^|[ (\[])([-+][0-9]{1,2})(?::?([0-9]{2}))?(?:[ )\]]|$)`)
 	zoneWords  = pattern.New(`[\p{L}]+`)
-	capitals   = pattern.New(`(?i)\b(gmt|utc)(interval|time|date|start|end|hour)`) // GMTIntervalEnd
-	// zonePlace is where a column's name tells its zone; what else stands there is
-	// often the form of its dates.
-	zonePlace = pattern.New(`[(\[]([^()\[\]]+)[)\]]`)
-	dateForm  = pattern.New(`(?i)^[ymdhst0-9 .:/_-]*$`)
+	gmtPrefix  = pattern.New(`(?i)\b(gmt|utc)(interval|time|date|start|end|hour)`) // It matches names such as GMTIntervalEnd.
+	// bracketedText matches the part of a column's name that holds its zone, or often its date format.
+	bracketedText = pattern.New(`[(\[]([^()\[\]]+)[)\]]`)
+	dateForm      = pattern.New(`(?i)^[ymdhst0-9 .:/_-]*$`)
 )
 
-// zoneOf reads the zone that the name of a column, or a member beside the rows,
-// tells: "MTU (CET/CEST)", hour_utc, "time (Europe/Berlin)", "Date (GMT+1)". Nil: it
-// tells none.
-func zoneOf(text string) (*time.Location, error) {
+// zoneInName reads the zone in a name such as "MTU (CET/CEST)", hour_utc, "time (Europe/Berlin)" or "Date
+// (GMT+1)". It returns nil if the name states none.
+func zoneInName(text string) (*time.Location, error) {
 	if m := zoneOffset.FindStringSubmatch(text); m != nil {
 		return fixedZone(m[1], m[2]), nil
 	}
 	for _, name := range zoneName.FindAllString(text, -1) {
-		if zone, err := time.LoadLocation(inTitle(name)); err == nil {
+		if zone, err := time.LoadLocation(titleCase(name)); err == nil {
 			return zone, nil
 		}
 	}
-	for _, word := range zoneWords.FindAllString(SplitWords(capitals.ReplaceAllString(text, "$1 $2")), -1) {
+	for _, word := range zoneWords.FindAllString(SplitWords(gmtPrefix.ReplaceAllString(text, "$1 $2")), -1) {
 		switch w, a := strings.ToLower(word), abbreviations[strings.ToLower(word)]; {
 		case w == "utc" || w == "gmt" || w == "zulu":
 			return time.UTC, nil
 		case a.zone != "":
 			return time.LoadLocation(a.zone)
-		case prevailing[w] != "":
-			return time.LoadLocation(prevailing[w])
+		case prevailingZones[w] != "":
+			return time.LoadLocation(prevailingZones[w])
 		case strings.Contains(" EST CST MST PST IST BST AST HST ET CT MT PT ", " "+word+" "):
 			return nil, fmt.Errorf("%q may be more than one zone", word)
 		}
 	}
-	for _, m := range zonePlace.FindAllStringSubmatch(text, -1) {
+	for _, m := range bracketedText.FindAllStringSubmatch(text, -1) {
 		word := strings.TrimSpace(m[1])
-		if !dateForm.MatchString(word) && !endHour.MatchString(word) && (strings.Contains(word, "/") || word == strings.ToUpper(word) && len(word) <= 5) {
+		if !dateForm.MatchString(word) && !hourEndingName.MatchString(word) && (strings.Contains(word, "/") || (word == strings.ToUpper(word) && len(word) <= 5)) {
 			return nil, fmt.Errorf("%q is no zone that is known", word)
 		}
 	}
 	return nil, nil
 }
 
-// inTitle writes europe/berlin as Europe/Berlin.
-func inTitle(name string) string {
+// titleCase turns europe/berlin into Europe/Berlin.
+func titleCase(name string) string {
 	b := []byte(strings.ToLower(name))
 	for i := range b {
 		if (i == 0 || strings.IndexByte("/_-", b[i-1]) >= 0) && b[i] >= 'a' && b[i] <= 'z' {
@@ -94,44 +92,44 @@ func fixedZone(hours, minutes string) *time.Location {
 	return time.FixedZone(fmt.Sprintf("%s%02d:%02d", hours[:1], max(h, -h), max(m, -m)), h*3600+m*60)
 }
 
-// zones are those that were read, as feeds are asked all the time.
-var zones sync.Map
+// zoneCache keeps loaded zones, because every poll needs them.
+var zoneCache sync.Map
 
-// namedZone is a zone that a person named.
+// LoadZone returns the IANA zone with a name, and tolerates wrong capitalisation.
 func LoadZone(name string) (*time.Location, error) {
-	kept, _ := zones.Load(name)
+	kept, _ := zoneCache.Load(name)
 	if zone, ok := kept.(*time.Location); ok {
 		return zone, nil
 	}
 	if name != "Local" && name != "" {
 		if zone, err := time.LoadLocation(name); err == nil {
-			zones.Store(name, zone)
+			zoneCache.Store(name, zone)
 			return zone, nil
 		}
-		if zone, err := time.LoadLocation(inTitle(name)); err == nil {
+		if zone, err := time.LoadLocation(titleCase(name)); err == nil {
 			return zone, nil
 		}
 	}
 	return nil, workload.Errorf(workload.Invalid, "zone %q is not known", name).Hint("use a name of the IANA database, such as Europe/Berlin, America/Chicago or UTC")
 }
 
-// offsets finds the instants of clocks in a zone. It remembers the last day: most
-// have one offset.
-type offsets struct {
+// zoneOffsets converts wall-clock times of a zone to instants. It caches the offsets around the last day that
+// it saw.
+type zoneOffsets struct {
 	loc           *time.Location
 	day           int64
 	before, after int64
 	known         bool
 }
 
-func (o *offsets) at(instant int64) int64 {
+func (o *zoneOffsets) at(instant int64) int64 {
 	_, off := time.Unix(instant, 0).In(o.loc).Zone()
 	return int64(off)
 }
 
-// instants are those at which the clocks of the zone show a time: one, two where
-// they go back, none where they go forward.
-func (o *offsets) instants(wall int64) (found [2]int64, n int) {
+// instants returns the n instants at which the zone's clocks show a time. There are two when the clocks go
+// back, and none when they skip it.
+func (o *zoneOffsets) instants(wall int64) (found [2]int64, n int) {
 	if day := wall / 86400; !o.known || day != o.day {
 		o.day, o.known = day, true
 		o.before, o.after = o.at((day-1)*86400), o.at((day+2)*86400)
@@ -140,7 +138,8 @@ func (o *offsets) instants(wall int64) (found [2]int64, n int) {
 		found[0] = wall - o.before
 		return found, 1
 	}
-	for _, off := range [2]int64{max(o.before, o.after), min(o.before, o.after)} { // the earlier instant first
+	// The larger offset gives the earlier instant.
+	for _, off := range [2]int64{max(o.before, o.after), min(o.before, o.after)} {
 		if at := wall - off; o.at(at) == off {
 			found[n] = at
 			n++
@@ -149,8 +148,8 @@ func (o *offsets) instants(wall int64) (found [2]int64, n int) {
 	return found, n
 }
 
-// abbreviated is the instant of a time with a name of its zone behind: CET.
-func (o *offsets) abbreviated(wall int64, name string) (int64, bool) {
+// abbreviated returns the instant of a time with an abbreviation such as CET, and whether that is known.
+func (o *zoneOffsets) abbreviated(wall int64, name string) (int64, bool) {
 	if o.loc != nil {
 		found, n := o.instants(wall)
 		for _, at := range found[:n] {

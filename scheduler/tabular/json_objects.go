@@ -8,23 +8,23 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// object is a JSON object, reduced to its single values.
+// Object is a JSON object, reduced to its scalar members.
 type Object struct {
-	Key    string // The key under which its parent holds it.
-	Fields map[string]string
+	Key    string            // The parent holds the object under this key.
+	Fields map[string]string // It holds the text of each scalar member.
 }
 
-// objectsOf lists the objects of a JSON document that hold single values, at any depth. It returns
-// nothing for other text.
+// JSONObjects returns the objects of a JSON document that have scalar members, nested ones included. It
+// returns nil if the text is not JSON.
 func JSONObjects(text string) []Object {
 	if !json.Valid([]byte(text)) {
 		return nil
 	}
 	var found []Object
-	var walk func(name string, n node, depth int)
-	walk = func(name string, n node, depth int) {
+	var walk func(name string, n jsonValue, depth int)
+	walk = func(name string, n jsonValue, depth int) {
 		own := Object{Key: name, Fields: map[string]string{}}
-		n.each(func(key string, v node) bool {
+		n.each(func(key string, v jsonValue) bool {
 			nested := v.is('{') || v.is('[')
 			if nested && depth < maxDepth {
 				walk(key, v, depth+1)
@@ -37,14 +37,14 @@ func JSONObjects(text string) []Object {
 			found = append(found, own)
 		}
 	}
-	walk("", node(strings.TrimSpace(text)), 0)
+	walk("", jsonValue(strings.TrimSpace(text)), 0)
 	return found
 }
 
-// is reports whether a field has a value, in any case.
+// FieldIs reports whether a field has the given value, ignoring case.
 func (o Object) FieldIs(field, value string) bool { return strings.EqualFold(o.Fields[field], value) }
 
-// positive reads a field that must be above 0. Sources write 0, -1 or null for a figure that they lack.
+// Positive reads a field that must be above 0. Sources write 0, -1 or null for a figure that they lack.
 func (o Object) Positive(field string) (*big.Rat, error) {
 	text := o.Fields[field]
 	if text == "" {

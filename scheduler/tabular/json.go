@@ -11,14 +11,14 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// node is a value of a JSON document, as it stands in the text. The document is
-// well-formed, which makes walking it as easy as skipping what is not wanted.
-type node string
+// jsonValue is the source text of one value in a valid JSON document. Scanning the text builds no tree, so
+// unwanted values cost little.
+type jsonValue string
 
-func (n node) is(kind byte) bool { return n != "" && n[0] == kind }
+func (n jsonValue) is(kind byte) bool { return n != "" && n[0] == kind }
 
-// text is what a scalar says; nothing for null and for what is no scalar.
-func (n node) text() string {
+// text returns the content of a scalar. It returns "" for null, objects and arrays.
+func (n jsonValue) text() string {
 	switch {
 	case n == "" || n[0] == '{' || n[0] == '[' || n == "null":
 		return ""
@@ -28,42 +28,43 @@ func (n node) text() string {
 		return string(n[1 : len(n)-1])
 	}
 	var s string
-	_ = json.Unmarshal([]byte(n), &s) // it was valid
+	_ = json.Unmarshal([]byte(n), &s) // The document was validated.
 	return s
 }
 
 // each calls f with the members of an object, or the elements of an array, until it
 // returns false.
-func (n node) each(f func(key string, v node) bool) {
+func (n jsonValue) each(f func(key string, v jsonValue) bool) {
 	if !n.is('{') && !n.is('[') {
 		return
 	}
-	for i := blanks(n, 1); n[i] != '}' && n[i] != ']'; {
+	for i := skipSpace(n, 1); n[i] != '}' && n[i] != ']'; {
 		key := ""
 		if n[0] == '{' {
-			end := after(n, i)
+			end := valueEnd(n, i)
 			key = n[i:end].text()
-			i = blanks(n, blanks(n, end)+1) // the colon
+			i = skipSpace(n, skipSpace(n, end)+1) // This skips the colon.
 		}
-		end := after(n, i)
+		end := valueEnd(n, i)
 		if !f(key, n[i:end]) {
 			return
 		}
-		if i = blanks(n, end); n[i] == ',' {
-			i = blanks(n, i+1)
+		i = skipSpace(n, end)
+		if n[i] == ',' {
+			i = skipSpace(n, i+1)
 		}
 	}
 }
 
-func blanks(n node, i int) int {
+func skipSpace(n jsonValue, i int) int {
 	for n[i] == ' ' || n[i] == '\n' || n[i] == '\t' || n[i] == '\r' {
 		i++
 	}
 	return i
 }
 
-// after is where the value that begins at i ends.
-func after(n node, i int) int {
+// valueEnd returns the offset just after the value that begins at i.
+func valueEnd(n jsonValue, i int) int {
 	depth := 0
 	for ; i < len(n); i++ {
 		switch n[i] {
@@ -79,8 +80,9 @@ func after(n node, i int) int {
 		case '{', '[':
 			depth++
 		case '}', ']':
-			if depth--; depth <= 0 {
-				return i + 1 + min(depth, 0) // the end of what the value stands in
+			depth--
+			if depth <= 0 {
+				return i + 1 + min(depth, 0) // A negative depth is the end of the enclosing object or array.
 			}
 		case ',', ' ', '\n', '\t', '\r':
 			if depth == 0 {
@@ -91,8 +93,8 @@ func after(n node, i int) int {
 	return i
 }
 
-// readDocument finds the lists of times and values of a JSON document. Where it has none, a
-// filter may still name the columns of a list of present values.
+// ReadJSON returns the lists with times and values in a JSON document. If it has none, it returns the lists
+// that have the columns of the filter where, or else a single object with a time.
 func ReadJSON(name, text string, where map[string]string) ([]*Table, error) {
 	if !json.Valid([]byte(text)) {
 		err := json.Unmarshal([]byte(text), new(json.RawMessage))
@@ -103,15 +105,15 @@ func ReadJSON(name, text string, where map[string]string) ([]*Table, error) {
 		return nil, workload.Errorf(workload.Invalid, "%s:%d: not JSON: %w", name, strings.Count(text[:at], "\n")+1, err).
 			Hint(`write an array of objects, such as [{"time": "2026-11-20T15:00:00Z", "price": 47.5}]`)
 	}
-	f := finder{name: name, wanted: (*Table).timed}
-	root := node(strings.TrimSpace(text))
+	f := listFinder{name: name, wanted: (*Table).hasTimes}
+	root := jsonValue(strings.TrimSpace(text))
 	f.walk(root, "", nil, 0)
 	if len(f.found) == 0 && len(where) > 0 {
 		f.wanted = func(t *Table) bool { return t.hasColumns(where) }
 		f.walk(root, "", nil, 0)
 	}
 	if len(f.found) == 0 {
-		f.single(root, nil, 0)
+		f.findSingleRow(root, nil, 0)
 	}
 	if len(f.found) == 0 {
 		return nil, workload.Errorf(workload.Invalid, "%s: has no array of objects with a time and a value", name).
@@ -120,58 +122,58 @@ func ReadJSON(name, text string, where map[string]string) ([]*Table, error) {
 	return f.found, nil
 }
 
-// finder collects the lists of a document.
-type finder struct {
+// listFinder collects the lists of a JSON document as tables.
+type listFinder struct {
 	name   string
 	found  []*Table
 	wanted func(*Table) bool
 }
 
-// maxDepth is how deep a list may lie.
+// maxDepth is the deepest nesting at which a list is found.
 const maxDepth = 10
 
-// walk looks for lists below a value. path leads to it, beside is what was said on
-// the way about units and zones.
-func (f *finder) walk(n node, path string, beside map[string]string, depth int) {
+// walk looks for lists below the value at path. metadata has the units and zones that the enclosing objects
+// state.
+func (f *listFinder) walk(n jsonValue, path string, metadata map[string]string, depth int) {
 	if depth > maxDepth {
 		return
 	}
 	if n.is('[') {
 		before := len(f.found)
-		n.each(func(_ string, v node) bool {
-			if v.is('{') && strings.Contains(string(v), "[") { // what lies deeper are the lists
-				f.walk(v, path, beside, depth+1)
+		n.each(func(_ string, v jsonValue) bool {
+			if v.is('{') && strings.Contains(string(v), "[") { // The lists may lie inside the elements.
+				f.walk(v, path, metadata, depth+1)
 				return true
 			}
 			return false
 		})
-		if t := rowsOf(n, path); len(f.found) == before && f.wanted(t) {
-			f.add(t, path, beside)
+		if t := tableOfRows(n, path); len(f.found) == before && f.wanted(t) {
+			f.add(t, path, metadata)
 		}
 		return
 	}
 	if !n.is('{') {
 		return
 	}
-	beside = besideIn(n, beside)
-	if t := columnsOf(n); f.wanted(t) {
-		f.add(t, path, beside)
+	metadata = metadataIn(n, metadata)
+	if t := tableOfColumns(n); f.wanted(t) {
+		f.add(t, path, metadata)
 		return
 	}
-	if t := keyed(n); f.wanted(t) {
-		f.add(t, path, beside)
+	if t := tableOfMembers(n); f.wanted(t) {
+		f.add(t, path, metadata)
 		return
 	}
-	var names []string // of the columns of a list of lists
-	n.each(func(_ string, v node) bool {
-		if list := namesIn(v); list != nil {
+	var names []string // These name the columns of an array of arrays.
+	n.each(func(_ string, v jsonValue) bool {
+		if list := columnNamesIn(v); list != nil {
 			names = list
 		}
 		return true
 	})
-	n.each(func(key string, v node) bool {
+	n.each(func(key string, v jsonValue) bool {
 		before := len(f.found)
-		f.walk(v, strings.TrimPrefix(path+"."+key, "."), beside, depth+1)
+		f.walk(v, strings.TrimPrefix(path+"."+key, "."), metadata, depth+1)
 		if len(f.found) == before+1 && len(f.found[before].Columns) == len(names) && f.found[before].Columns[0] == "0" {
 			f.found[before].Columns = names
 		}
@@ -179,29 +181,29 @@ func (f *finder) walk(n node, path string, beside map[string]string, depth int) 
 	})
 }
 
-func (f *finder) add(t *Table, path string, beside map[string]string) {
-	t.Name, t.list, t.typed, t.beside = f.name, path, true, beside
+func (f *listFinder) add(t *Table, path string, metadata map[string]string) {
+	t.Name, t.path, t.machineWritten, t.metadata = f.name, path, true, metadata
 	f.found = append(f.found, t)
 }
 
-// timed reports a list in which some column has times.
-func (t *Table) timed() bool {
+// hasTimes reports whether a table has rows, a column of times and another column.
+func (t *Table) hasTimes() bool {
 	return t != nil && len(t.Rows) > 0 && len(t.Columns) > 1 && len(t.TimeColumns()) > 0
 }
 
-// besideIn adds what an object says of all lists below it.
-func besideIn(n node, beside map[string]string) map[string]string {
+// metadataIn returns the given metadata, overridden by what an object states for the lists below it.
+func metadataIn(n jsonValue, metadata map[string]string) map[string]string {
 	own := map[string]string{}
-	n.each(func(key string, v node) bool {
-		if fact := factOf(key); fact != "" && v.text() != "" {
+	n.each(func(key string, v jsonValue) bool {
+		if fact := metadataKind(key); fact != "" && v.text() != "" {
 			own[fact] = v.text()
 		}
 		return true
 	})
 	if len(own) == 0 {
-		return beside
+		return metadata
 	}
-	for k, v := range beside {
+	for k, v := range metadata {
 		if own[k] == "" {
 			own[k] = v
 		}
@@ -209,11 +211,12 @@ func besideIn(n node, beside map[string]string) map[string]string {
 	return own
 }
 
-var facts = pattern.New(`(?i)^(?:(units?|uom|einheit)|(currency(?:_?code)?|vs_currency|w\x{e4}hrung)|(time_?zone|tz|zeitzone|time zone))$`)
+var metadataNames = pattern.New(`(?i)^(?:(units?|uom|einheit)|(currency(?:_?code)?|vs_currency|w\x{e4}hrung)|(time_?zone|tz|zeitzone|time zone))$`)
 
-// factOf says what a member or a column tells about the numbers beside it.
-func factOf(name string) string {
-	m := facts.FindStringSubmatch(name)
+// metadataKind returns "unit", "currency" or "zone" if a member or a column of that name states one, and ""
+// otherwise.
+func metadataKind(name string) string {
+	m := metadataNames.FindStringSubmatch(name)
 	for i, fact := range []string{"unit", "currency", "zone"} {
 		if m != nil && m[i+1] != "" {
 			return fact
@@ -222,16 +225,16 @@ func factOf(name string) string {
 	return ""
 }
 
-// rowsOf reads an array of objects, or of lists.
-func rowsOf(n node, path string) *Table {
+// tableOfRows reads an array of objects or of arrays.
+func tableOfRows(n jsonValue, path string) *Table {
 	t := &Table{}
-	n.each(func(_ string, v node) bool {
+	n.each(func(_ string, v jsonValue) bool {
 		switch {
 		case v.is('{'):
-			t.Rows = append(t.Rows, t.record(v, "", nil, 0))
+			t.Rows = append(t.Rows, t.appendObject(v, "", nil, 0))
 		case v.is('['):
 			row := make([]string, 0, len(t.Columns))
-			v.each(func(_ string, c node) bool {
+			v.each(func(_ string, c jsonValue) bool {
 				row = append(row, c.text())
 				return true
 			})
@@ -246,31 +249,32 @@ func rowsOf(n node, path string) *Table {
 		return true
 	})
 	if len(t.Rows) > 0 && t.Columns != nil && t.Columns[0] == "0" {
-		t.nameLists(path)
+		t.nameArrayColumns(path)
 	}
 	return t
 }
 
-// record reads an object into a row. What lies in objects of it has names such as
+// appendObject reads an object's members into a row. Nested members get dotted names, such as
 // entryPerArea.SE3.
-func (t *Table) record(n node, path string, row []string, depth int) []string {
+func (t *Table) appendObject(n jsonValue, path string, row []string, depth int) []string {
 	if row == nil {
 		row = make([]string, 0, len(t.Columns)+1)
 	}
-	n.each(func(key string, v node) bool {
+	n.each(func(key string, v jsonValue) bool {
 		if path != "" {
 			key = path + "." + key
 		}
 		if v.is('{') && depth < 3 {
-			row = t.record(v, key, row, depth+1)
+			row = t.appendObject(v, key, row, depth+1)
 			return true
 		}
 		if v.is('[') || v.is('{') {
 			return true
 		}
 		at := len(row)
-		if at >= len(t.Columns) || t.Columns[at] != key { // not in the order of the rows before
-			if at = slices.Index(t.Columns, key); at < 0 {
+		if at >= len(t.Columns) || t.Columns[at] != key { // The member is not where earlier rows had it.
+			at = slices.Index(t.Columns, key)
+			if at < 0 {
 				if len(t.Columns) >= maxColumns {
 					return false
 				}
@@ -287,12 +291,12 @@ func (t *Table) record(n node, path string, row []string, depth int) []string {
 	return row
 }
 
-// maxColumns bounds the members of rows: beyond it they are data, not names.
+// maxColumns bounds the width of a table. An object with more members uses its keys as data.
 const maxColumns = 1000
 
-// nameLists names the columns of a list of lists: by its first row, by what the
-// values can only be, or by their place.
-func (t *Table) nameLists(path string) {
+// nameArrayColumns names the columns of an array of arrays. It uses the first row if that is a header, and it
+// recognises pairs and candles. Other columns keep their index as their name.
+func (t *Table) nameArrayColumns(path string) {
 	first := t.Rows[0]
 	if len(t.Rows) > 1 && !slices.ContainsFunc(first, func(c string) bool { return c == "" || IsDecimal(c) || IsTime(c) }) {
 		t.Columns, t.Rows = first, t.Rows[1:]
@@ -305,17 +309,17 @@ func (t *Table) nameLists(path string) {
 		}
 		return
 	}
-	if names := candles(t.Rows); names != nil {
+	if names := candleColumns(t.Rows); names != nil {
 		copy(t.Columns[1:], names)
 	}
 }
 
-// candles names the prices of an exchange's candles. Exchanges order them in
-// several ways, of which at most one has the lowest and the highest in place.
-func candles(rows [][]string) []string {
+// candleColumns returns the names of the prices in an exchange's candles, or nil. Exchanges use several
+// orders, so it takes the only one in which low and high enclose the other prices.
+func candleColumns(rows [][]string) []string {
 	var fit [][]string
 	for _, names := range [][]string{{"open", "high", "low", "close"}, {"low", "high", "open", "close"}, {"open", "close", "high", "low"}} {
-		if !slices.ContainsFunc(rows, func(row []string) bool { return !candle(row, names) }) {
+		if !slices.ContainsFunc(rows, func(row []string) bool { return !isCandle(row, names) }) {
 			fit = append(fit, names)
 		}
 	}
@@ -328,7 +332,7 @@ func candles(rows [][]string) []string {
 	return fit[0]
 }
 
-func candle(row, names []string) bool {
+func isCandle(row, names []string) bool {
 	if len(row) < 5 {
 		return false
 	}
@@ -343,17 +347,17 @@ func candle(row, names []string) bool {
 	return price["low"] > 0 && price["low"] <= min(price["open"], price["close"]) && max(price["open"], price["close"]) <= price["high"]
 }
 
-// namesIn reads the names of columns that stand beside a list of lists: strings, or
-// objects with a name.
-func namesIn(n node) []string {
+// columnNamesIn reads an array of column names, which are strings or objects with a name. It returns nil for
+// any other value.
+func columnNamesIn(n jsonValue) []string {
 	var names []string
 	if !n.is('[') {
 		return nil
 	}
-	n.each(func(_ string, v node) bool {
+	n.each(func(_ string, v jsonValue) bool {
 		name := v.text()
 		if v.is('{') {
-			v.each(func(key string, m node) bool {
+			v.each(func(key string, m jsonValue) bool {
 				if key == "name" {
 					name = m.text()
 				}
@@ -370,20 +374,20 @@ func namesIn(n node) []string {
 	return names
 }
 
-// columnsOf reads an object with an array for each column. Shorter arrays tell
-// something else.
-func columnsOf(n node) *Table {
+// tableOfColumns reads an object with an array for each column. It ignores arrays that are shorter than the
+// longest.
+func tableOfColumns(n jsonValue) *Table {
 	t := &Table{}
 	var all [][]string
-	n.each(func(key string, v node) bool {
+	n.each(func(key string, v jsonValue) bool {
 		var column []string
 		flat := v.is('[')
-		v.each(func(_ string, c node) bool {
+		v.each(func(_ string, c jsonValue) bool {
 			flat = flat && !c.is('{') && !c.is('[')
 			column = append(column, c.text())
 			return flat
 		})
-		if !flat || len(column) == 0 || len(all) > 0 && len(column) < len(all[0]) {
+		if !flat || len(column) == 0 || (len(all) > 0 && len(column) < len(all[0])) {
 			return len(all) < maxColumns
 		}
 		if len(all) > 0 && len(column) > len(all[0]) {
@@ -405,13 +409,13 @@ func columnsOf(n node) *Table {
 	return t
 }
 
-// keyed reads an object whose members are the rows: its keys are times, or the names
-// of what each member has a time and values for.
-func keyed(n node) *Table {
+// tableOfMembers reads an object whose members are the rows. Their keys are either times or names, such as
+// those of coins.
+func tableOfMembers(n jsonValue) *Table {
 	t := &Table{Columns: []string{"time"}, Unordered: true}
 	times, objects := true, true
-	n.each(func(key string, v node) bool {
-		times = times && (IsTime(key) || isNumberedTime(key)) && !v.is('[')
+	n.each(func(key string, v jsonValue) bool {
+		times = times && (IsTime(key) || isNumericTime(key)) && !v.is('[')
 		objects = objects && v.is('{')
 		if !times && !objects {
 			t.Rows = nil
@@ -419,7 +423,7 @@ func keyed(n node) *Table {
 		}
 		row := []string{key}
 		if v.is('{') {
-			row = t.record(v, "", row, 3)
+			row = t.appendObject(v, "", row, 3)
 		} else {
 			row = append(row, v.text())
 		}
@@ -437,26 +441,26 @@ func keyed(n node) *Table {
 	return t
 }
 
-// single reads a document without any list: one object with a time and values.
-func (f *finder) single(n node, beside map[string]string, depth int) {
+// findSingleRow looks for one object with a time and values, in a document without any list.
+func (f *listFinder) findSingleRow(n jsonValue, metadata map[string]string, depth int) {
 	if !n.is('{') || depth > maxDepth {
 		return
 	}
-	beside = besideIn(n, beside)
+	metadata = metadataIn(n, metadata)
 	t := &Table{}
-	n.each(func(key string, v node) bool {
+	n.each(func(key string, v jsonValue) bool {
 		if !v.is('{') && !v.is('[') && len(t.Columns) < maxColumns {
 			t.Columns = append(t.Columns, key)
 			t.Rows = [][]string{append(slices.Concat(t.Rows...), v.text())}
 		}
 		return true
 	})
-	if t.timed() {
-		f.add(t, "", beside)
+	if t.hasTimes() {
+		f.add(t, "", metadata)
 		return
 	}
-	n.each(func(_ string, v node) bool {
-		f.single(v, beside, depth+1)
+	n.each(func(_ string, v jsonValue) bool {
+		f.findSingleRow(v, metadata, depth+1)
 		return len(f.found) == 0
 	})
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// each joins a text for each hour of a day, counted from 1.
-func each(format string) (out string) {
+// forEachHour repeats a text 24 times, with the hours 1 to 24 in place of #.
+func forEachHour(format string) (out string) {
 	for h := 1; h <= 24; h++ {
 		out += strings.ReplaceAll(format, "#", fmt.Sprint(h))
 	}
@@ -26,7 +26,8 @@ const (
 	sppText = "Interval,GMTIntervalEnd,Settlement Location,Pnode,LMP,MLC\n07/02/2026 01:00:00,07/02/2026 06:00:00,HUB,HUB,11.25,-0.1\n07/02/2026 02:00:00,07/02/2026 07:00:00,HUB,HUB,12.25,-0.1\n"
 )
 
-// want is the unit, the number of points, the first and the last; or a part of the error or its next step.
+// Each case wants the unit, the number of points, and the first and last point. A refusal wants a part of the
+// error or its hint.
 func TestTablesWithoutTheUsualHeader(t *testing.T) {
 	type source = config.FeedSource
 	berlin := source{Zone: "Europe/Berlin"}
@@ -36,16 +37,16 @@ func TestTablesWithoutTheUsualHeader(t *testing.T) {
 		ask  Options
 		want string
 	}{
-		"OMIE":               {"MARGINALPDBC;\n" + each("2026;11;13;#;#.5;#.25;\n") + "*\n", Options{FeedSource: source{Column: "spain"}}, "EUR/MWh 24 1.25@11-12T23:00 24.25@11-13T22:00"},
-		"days and hours":     {each("13.11.2026;#;#,5\n"), Options{FeedSource: berlin}, " 24 1.5@11-12T23:00 24.5@11-13T22:00"},
-		"a day of 3 columns": {"Day,Month,Year,Hour,EUR/MWh\n" + each("13,11,2026,#,#.5\n"), Options{FeedSource: berlin}, "EUR/MWh 24 1.5@11-12T23:00 24.5@11-13T22:00"},
+		"OMIE":               {"MARGINALPDBC;\n" + forEachHour("2026;11;13;#;#.5;#.25;\n") + "*\n", Options{FeedSource: source{Column: "spain"}}, "EUR/MWh 24 1.25@11-12T23:00 24.25@11-13T22:00"},
+		"days and hours":     {forEachHour("13.11.2026;#;#,5\n"), Options{FeedSource: berlin}, " 24 1.5@11-12T23:00 24.5@11-13T22:00"},
+		"a day of 3 columns": {"Day,Month,Year,Hour,EUR/MWh\n" + forEachHour("13,11,2026,#,#.5\n"), Options{FeedSource: berlin}, "EUR/MWh 24 1.5@11-12T23:00 24.5@11-13T22:00"},
 		"a header as remark": {"# time,price\n2026-11-13T00:00Z,1\n", Options{}, " 1 1@11-13T00:00 1@11-13T00:00"},
-		"the day in the title": {"Prices for 13.11.2026 in ct/kWh\nCreated 12.11.2026 13:00\nHour;Price\n" + each("#;#,5\n") + "Average;12\n", Options{FeedSource: berlin, Unit: "EUR/MWh"},
+		"the day in the title": {"Prices for 13.11.2026 in ct/kWh\nCreated 12.11.2026 13:00\nHour;Price\n" + forEachHour("#;#,5\n") + "Average;12\n", Options{FeedSource: berlin, Unit: "EUR/MWh"},
 			"EUR/MWh 24 15@11-12T23:00 245@11-13T22:00"},
-		"a title for each day": {"2026-11-13\nHour;EUR/MWh\n" + each("#;#\n") + "2026-11-14\nHour;EUR/MWh\n" + each("#;#.5\n"), Options{FeedSource: berlin}, "EUR/MWh 48 1@11-12T23:00 24.5@11-14T22:00"},
-		"two days in a title":  {"From 2026-11-13 to 2026-11-14\nHour;EUR/MWh\n" + each("#;#\n"), Options{FeedSource: berlin}, "it names 2026-11-13, 2026-11-14"},
-		"no day at all":        {"Hour;EUR/MWh\n" + each("#;#\n"), Options{FeedSource: berlin}, "it names none"},
-		"MISO": {"Day Ahead Market LMPs\n07/02/2026\n\n,,,All Hours-Ending are Eastern Standard Time (EST)\nNode,Type,Value" + each(",HE #") + "\nA,Hub,LMP" + each(",#.5") + "\nA,Hub,MCC" + each(",0") + "\n",
+		"a title for each day": {"2026-11-13\nHour;EUR/MWh\n" + forEachHour("#;#\n") + "2026-11-14\nHour;EUR/MWh\n" + forEachHour("#;#.5\n"), Options{FeedSource: berlin}, "EUR/MWh 48 1@11-12T23:00 24.5@11-14T22:00"},
+		"two days in a title":  {"From 2026-11-13 to 2026-11-14\nHour;EUR/MWh\n" + forEachHour("#;#\n"), Options{FeedSource: berlin}, "it names 2026-11-13, 2026-11-14"},
+		"no day at all":        {"Hour;EUR/MWh\n" + forEachHour("#;#\n"), Options{FeedSource: berlin}, "it names none"},
+		"MISO": {"Day Ahead Market LMPs\n07/02/2026\n\n,,,All Hours-Ending are Eastern Standard Time (EST)\nNode,Type,Value" + forEachHour(",HE #") + "\nA,Hub,LMP" + forEachHour(",#.5") + "\nA,Hub,MCC" + forEachHour(",0") + "\n",
 			Options{FeedSource: source{Where: map[string]string{"Value": "LMP"}}}, "USD/MWh 24 1.5@07-02T05:00 24.5@07-03T04:00"},
 		"SPP":              {sppText, Options{}, "USD/MWh 2 11.25@07-02T05:00 12.25@07-02T06:00"},
 		"SPP, with a zone": {sppText, Options{FeedSource: source{Zone: "America/Chicago"}}, "USD/MWh 2 11.25@07-02T05:00 12.25@07-02T06:00"},
@@ -53,7 +54,7 @@ func TestTablesWithoutTheUsualHeader(t *testing.T) {
 		"ComEd":            {`[{"millisUTC":"1794528000000","price":"2.5"}]`, Options{Unit: "USD/MWh"}, "USD/MWh 1 25@11-13T00:00 25@11-13T00:00"},
 		"cents, as told":   {"time,price\n2026-11-13T00:00Z,2.5\n", Options{FeedSource: source{Counts: "ct/kWh"}, Unit: "USD/MWh"}, "USD/MWh 1 25@11-13T00:00 25@11-13T00:00"},
 		"cents, denied":    {"time,USD/MWh\n2026-11-13T00:00Z,2.5\n", Options{FeedSource: source{Counts: "cent/kWh"}, Unit: "USD/MWh"}, "states another unit"},
-		"GME": {`<NewDataSet><xs:schema xmlns:xs="x"><xs:element name="a"/><xs:element name="b"/></xs:schema>` + each("<Prezzi><Data>20261113</Data><Mercato>MGP</Mercato><Ora>#</Ora><PUN>#,123456</PUN><NORD>9,5</NORD></Prezzi>") + "</NewDataSet>",
+		"GME": {`<NewDataSet><xs:schema xmlns:xs="x"><xs:element name="a"/><xs:element name="b"/></xs:schema>` + forEachHour("<Prezzi><Data>20261113</Data><Mercato>MGP</Mercato><Ora>#</Ora><PUN>#,123456</PUN><NORD>9,5</NORD></Prezzi>") + "</NewDataSet>",
 			Options{FeedSource: source{Column: "PUN"}}, "EUR/MWh 24 1.123456@11-12T23:00 24.123456@11-13T22:00"},
 		"ECB":               {ecb, Options{FeedSource: source{Column: "GBP"}}, "GBP 2 0.875@11-11T23:00 0.876@11-12T23:00"},
 		"ECB, one day":      {fmt.Sprintf(ecbXML, ""), Options{FeedSource: source{Column: "USD"}, Converts: [][2]string{{"EUR", "USD"}}}, "USD 1 1.178@11-12T23:00 1.178@11-12T23:00"},
@@ -74,7 +75,7 @@ func TestTablesWithoutTheUsualHeader(t *testing.T) {
 			continue
 		}
 		first, last := s.Points[0], s.Points[len(s.Points)-1]
-		if got := fmt.Sprintf("%s %d %s@%s %s@%s", s.Unit, len(s.Points), first.Value, clock(first.At)[5:16], last.Value, clock(last.At)[5:16]); got != c.want {
+		if got := fmt.Sprintf("%s %d %s@%s %s@%s", s.Unit, len(s.Points), first.Value, formatInstant(first.At)[5:16], last.Value, formatInstant(last.At)[5:16]); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
 	}
@@ -104,7 +105,7 @@ func nem12() string {
 		"200,6001234567,E1B1Q1,3,Q1,N1,9,kVArh,30,\n" + day("7") + "200,6001234568,E1,1,E1,N1,8,Wh,30,\n" + day("250") + "900\n"
 }
 
-// want has name, first time and sum of each meter.
+// Each case wants the name, the first time and the sum of every meter.
 func TestMetersOfOneFile(t *testing.T) {
 	texas := "ESIID,USAGE_DATE,REVISION_DATE,USAGE_START_TIME,USAGE_END_TIME,USAGE_KWH,ESTIMATED_ACTUAL,CONSUMPTION_SURPLUSGENERATION\n"
 	for _, span := range []string{" 12:00, 12:15", " 12:15, 12:30"} {
@@ -122,7 +123,7 @@ func TestMetersOfOneFile(t *testing.T) {
 		"NEM12":             {nem12(), nil, "6001234567 E1 11-12T14:00 24.000, 6001234568 E1 11-12T14:00 12.000"},
 		"NEM12, cut":        {strings.Replace(nem12(), ",9,9,", ",9,", 1), nil, "expected 48 values for intervals of 30 minutes, and found 47"},
 		"Green Button":      {greenButton(), nil, "point 7 11-13T00:00 0.500"},
-		"a running total":   {"Date,Hour,kWh\n" + each("2026-11-13,#,5000#.5\n")[strings.Index(each("2026-11-13,#,5000#.5\n"), "2026-11-13,10"):], nil, "found a running total"},
+		"a running total":   {"Date,Hour,kWh\n" + forEachHour("2026-11-13,#,5000#.5\n")[strings.Index(forEachHour("2026-11-13,#,5000#.5\n"), "2026-11-13,10"):], nil, "found a running total"},
 		"another series":    {"time,tariff,kWh\n2026-11-13 00:00,a,1\n2026-11-13 00:00,b,2\n", nil, "give --where tariff=a"},
 	} {
 		path := filepath.Join(t.TempDir(), "f")
@@ -137,9 +138,9 @@ func TestMetersOfOneFile(t *testing.T) {
 				v, _ := new(big.Rat).SetString(p.Value)
 				sum.Add(sum, v)
 			}
-			got = append(got, m.Name+" "+clock(m.Points[0].At)[5:16]+" "+sum.FloatString(3))
+			got = append(got, m.Name+" "+formatInstant(m.Points[0].At)[5:16]+" "+sum.FloatString(3))
 		}
-		if err == nil && strings.Join(got, ", ") != c.want || err != nil && !strings.Contains(err.Error()+workload.NextOf(err), c.want) {
+		if (err == nil && strings.Join(got, ", ") != c.want) || (err != nil && !strings.Contains(err.Error()+workload.NextOf(err), c.want)) {
 			t.Errorf("%s: %q, %v (%s), want %s", name, got, err, workload.NextOf(err), c.want)
 		}
 	}
@@ -150,12 +151,12 @@ func FuzzOtherForms(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, body string) {
-		ask := Options{SiteZone: "UTC"}
-		table, err := tableOf("f", Text{Body: body}, &ask)
+		opts := Options{SiteZone: "UTC"}
+		table, err := parseTable("f", Text{Body: body}, &opts)
 		if err != nil {
 			return
 		}
-		meters, _ := table.meters(ask)
+		meters, _ := table.meters(opts)
 		for _, m := range meters {
 			for i, p := range m.Points {
 				if i > 0 && p.At <= m.Points[i-1].At {

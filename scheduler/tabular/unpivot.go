@@ -7,26 +7,25 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// Some tables have a column for each hour of a day, or a line for each hour and a
-// column for each day. Both become rows with a day and an hour, which the rules of
-// hours then settle: a twenty-fifth, a missing one, and where counting begins.
+// Some tables have a column for each hour, or a column for each day. Both become rows with a date and an hour,
+// so that one set of rules handles days of 23 or 25 hours.
 
-// hourColumn parts the name of such a column: "Price EUR/MWh Hour 3B", "HE 05",
-// "02:00 - 03:00", "13h".
+// hourColumn splits the name of an hour's column, such as "Price EUR/MWh Hour 3B", "HE 05", "02:00 - 03:00" or
+// "13h".
 var hourColumn = pattern.New(`(?i)^(.*?)[ _(]*(?:(?:hour|stunde|heure|hora|godzina|godz\.?|hodina|uur|timme|saat|час|hr|he|h|period|interval|quarter|von)(?: ?(ending|beginning))?[ _-]*)?` +
 	`([0-9]{1,3}(?:[:h][0-9]{2})?(?:(?: ?- ?| ?\x{2013} ?| bis | to )[0-9]{1,2}(?::[0-9]{2})?)? ?[AB]?)\)? ?(?:h|uhr|час|ч)?\.?$`)
 
-// ofDay is a column that says something of the whole day.
-var ofDay = pattern.New(`(?i)^(min|max|avg|mean|average|total|sum|base|peak|off-?peak|mittel|durchschnitt|summe|среднее|итого)`)
+// dailyAggregateName matches a column that sums up the whole day.
+var dailyAggregateName = pattern.New(`(?i)^(min|max|avg|mean|average|total|sum|base|peak|off-?peak|mittel|durchschnitt|summe|среднее|итого)`)
 
-// unfold makes a row of each hour where a table has a column for each. Several
-// series side by side stay so.
-func (t *Table) unfold() {
+// unpivotHours turns a table with a column for each hour into one with a row for each hour. Each series keeps
+// a column of its own.
+func (t *Table) unpivotHours() {
 	type hour struct {
 		column int
 		text   string
 	}
-	hours := map[string][]hour{} // by the name of the series
+	hours := map[string][]hour{} // The key is the name of the series.
 	var order []string
 	name := "Hour"
 	for c, column := range t.Columns {
@@ -53,14 +52,14 @@ func (t *Table) unfold() {
 			folded[h.column] = true
 		}
 	}
-	var beside []int
+	var kept []int
 	for c, column := range t.Columns {
-		if !folded[c] && !ofDay.MatchString(column) {
-			beside = append(beside, c)
+		if !folded[c] && !dailyAggregateName.MatchString(column) {
+			kept = append(kept, c)
 		}
 	}
 	out := *t
-	out.Columns, out.Rows, out.Lines = append(t.ColumnNames(beside), name), nil, nil
+	out.Columns, out.Rows, out.Lines = append(t.ColumnNames(kept), name), nil, nil
 	for _, series := range order {
 		if series == "" {
 			series = "value"
@@ -70,7 +69,7 @@ func (t *Table) unfold() {
 	for i, row := range t.Rows {
 		for n, h := range hours[order[0]] {
 			cells := make([]string, 0, len(out.Columns))
-			for _, c := range beside {
+			for _, c := range kept {
 				cells = append(cells, Cell(row, c))
 			}
 			cells = append(cells, h.text)
@@ -83,32 +82,32 @@ func (t *Table) unfold() {
 			}
 		}
 	}
-	if t.counted != nil {
-		out.spelled, out.counted = map[int]string{}, map[int]bool{}
+	if t.realNumbers != nil {
+		out.textNumbers, out.realNumbers = map[int]string{}, map[int]bool{}
 		for i, series := range order {
-			at := len(beside) + 1 + i
+			at := len(kept) + 1 + i
 			for _, h := range hours[series] {
-				if out.spelled[at] == "" && t.spelled[h.column] != "" {
-					out.spelled[at] = t.spelled[h.column]
+				if out.textNumbers[at] == "" && t.textNumbers[h.column] != "" {
+					out.textNumbers[at] = t.textNumbers[h.column]
 				}
-				out.counted[at] = out.counted[at] || t.counted[h.column]
+				out.realNumbers[at] = out.realNumbers[at] || t.realNumbers[h.column]
 			}
 		}
 	}
 	*t = out
 }
 
-// unturn makes rows of a table that has its days side by side and its hours below each
-// other.
-func (t *Table) unturn() bool {
+// unpivotDays turns a table with a column for each day into one with a row for each day and hour. It reports
+// whether the table had that shape.
+func (t *Table) unpivotDays() bool {
 	all, lines := t.Rows, t.Lines
 	isDay := func(c string) bool {
-		m, ok := readMoment(c)
-		return ok && !m.clock
+		m, ok := parseTimestamp(c)
+		return ok && !m.hasClock
 	}
 	isHour := func(row []string) bool {
-		_, clock := readClock(Cell(row, 0))
-		_, _, number := hourNumber(Cell(row, 0))
+		_, clock := parseTimeOfDay(Cell(row, 0))
+		_, _, number := parseHourNumber(Cell(row, 0))
 		return (clock || number) && len(row) > 1 && slices.ContainsFunc(row[1:], isAmount)
 	}
 	for i, row := range all[:min(len(all), 30)] {
@@ -119,17 +118,17 @@ func (t *Table) unturn() bool {
 		if !hourName.MatchString(name) {
 			name = "Hour"
 		}
-		t.Columns, t.top, t.Rows, t.Lines = []string{"Date", name, "value"}, lines[i], nil, nil
+		t.Columns, t.headerLine, t.Rows, t.Lines = []string{"Date", name, "value"}, lines[i], nil, nil
 		for c := 1; c < len(row); c++ {
 			for k := i + 1; k < len(all) && isDay(row[c]); k++ {
 				if isHour(all[k]) {
 					t.Rows, t.Lines = append(t.Rows, []string{row[c], all[k][0], Cell(all[k], c)}), append(t.Lines, lines[k])
 				}
 			}
-			if t.counted != nil {
-				t.counted[2] = t.counted[2] || t.counted[c]
-				if t.spelled[2] == "" {
-					t.spelled[2] = t.spelled[c]
+			if t.realNumbers != nil {
+				t.realNumbers[2] = t.realNumbers[2] || t.realNumbers[c]
+				if t.textNumbers[2] == "" {
+					t.textNumbers[2] = t.textNumbers[c]
 				}
 			}
 		}

@@ -8,9 +8,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// part takes the part of a JSON document to which a path leads: $.data[0].usd,
-// $[-1][4] for the last row, $["a.b"] for a name with marks. An empty path takes it
-// whole.
+// SelectJSON returns the part of a JSON document to which a path leads. Examples are $.data[0].usd, $[-1][4]
+// for the last row, and $["a.b"] for a name with a dot. An empty path selects the whole text.
 func SelectJSON(text, path string) (string, error) {
 	if path == "" || path == "$" {
 		return text, nil
@@ -18,9 +17,9 @@ func SelectJSON(text, path string) (string, error) {
 	if !json.Valid([]byte(text)) {
 		return "", workload.Errorf(workload.Invalid, "the answer is not JSON, and path %s leads into none", path).Hint("leave path out for a table")
 	}
-	n := node(strings.TrimSpace(text))
+	n := jsonValue(strings.TrimSpace(text))
 	for rest := strings.TrimPrefix(path, "$"); rest != ""; {
-		key, next, ok := step(rest)
+		key, next, ok := nextPathStep(rest)
 		if !ok {
 			return "", workload.Errorf(workload.Invalid, `path %s is not of the form $.a.b[0] or $["a"][-1]`, path).
 				Hint("to pick a row by its content, write column and where in the source, such as where: {algorithm: KAWPOW}")
@@ -34,8 +33,8 @@ func SelectJSON(text, path string) (string, error) {
 	return string(n), nil
 }
 
-// step reads the first step of a path: a name, or the place of an element.
-func step(path string) (key any, rest string, ok bool) {
+// nextPathStep splits off the first step of a path, which is a member's name or an element's index.
+func nextPathStep(path string) (key any, rest string, ok bool) {
 	if name, found := strings.CutPrefix(path, "."); found {
 		end := strings.IndexAny(name, ".[")
 		if end < 0 {
@@ -56,21 +55,21 @@ func step(path string) (key any, rest string, ok bool) {
 	return at, rest, closed && err == nil
 }
 
-// member is a member by its name, or an element by its place; -1 is the last.
-func (n node) member(key any) (found node, has bool) {
+// member returns a member by its name, or an element by its index. The index -1 is the last element.
+func (n jsonValue) member(key any) (found jsonValue, has bool) {
 	at, placed := key.(int)
 	if placed != n.is('[') {
 		return "", false
 	}
 	if placed && at < 0 {
-		n.each(func(string, node) bool { at++; return true })
+		n.each(func(string, jsonValue) bool { at++; return true })
 		if at < 0 {
 			return "", false
 		}
 	}
 	i := 0
-	n.each(func(name string, v node) bool {
-		if placed && i == at || !placed && name == key {
+	n.each(func(name string, v jsonValue) bool {
+		if (placed && i == at) || (!placed && name == key) {
 			found, has = v, true
 			return false
 		}
@@ -80,11 +79,11 @@ func (n node) member(key any) (found node, has bool) {
 	return found, has
 }
 
-// scalar is a document that is a single value.
-func scalar(text string) string {
+// scalarText returns the content of a document that is a single scalar, and "" for any other.
+func scalarText(text string) string {
 	text = strings.TrimSpace(text)
 	if text == "" || text[0] == '{' || text[0] == '[' || !json.Valid([]byte(text)) {
 		return ""
 	}
-	return node(text).text()
+	return jsonValue(text).text()
 }

@@ -10,11 +10,11 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// Some tables have no header, or tell their day or their unit in a title. They get the columns
-// that others have, before any rule looks at them.
+// Some tables have no header, or state their date or unit in a title. This file gives them the usual columns
+// before any other rule sees them.
 
-// isTitle reports a line with nothing but its first field.
-func isTitle(row []string) bool { return len(row) > 0 && empty(row[1:]) }
+// isTitle reports whether all fields of a line but the first are blank.
+func isTitle(row []string) bool { return len(row) > 0 && allBlank(row[1:]) }
 
 // nameColumns names the columns of a table without a header, whose rows begin at first.
 func (t *Table) nameColumns(first int) {
@@ -30,7 +30,7 @@ func (t *Table) nameColumns(first int) {
 	for c := range width {
 		t.Columns = append(t.Columns, fmt.Sprint("column ", c+1))
 	}
-	if strings.HasPrefix(title, "MARGINALP") && width >= 6 { // OMIE's marginal prices
+	if strings.HasPrefix(title, "MARGINALP") && width >= 6 { // OMIE publishes its marginal prices in this form.
 		copy(t.Columns, []string{"Date", "month", "day", "Period", "Portugal [EUR/MWh]", "Spain [EUR/MWh]"})
 		return
 	}
@@ -40,10 +40,10 @@ func (t *Table) nameColumns(first int) {
 		return
 	}
 	t.Columns[at] = "time"
-	days, again := t.days(at)
+	days, again := t.holdsDates(at)
 	for c := at + 1; c < width && days && again; c++ {
-		if t.filled(c) {
-			if t.MostCells(c, func(c string) bool { _, _, ok := hourNumber(c); return ok }) {
+		if t.hasValues(c) {
+			if t.MostCells(c, func(c string) bool { _, _, ok := parseHourNumber(c); return ok }) {
 				t.Columns[c] = "Period"
 			}
 			return
@@ -51,19 +51,19 @@ func (t *Table) nameColumns(first int) {
 	}
 }
 
-var dayParts = [3]*pattern.Pattern{
+var datePartNames = [3]*pattern.Pattern{
 	pattern.New(`(?i)^\s*(year|yyyy|jahr|a\x{f1}o|ano|anno|ann\x{e9}e|rok|год)\s*$`),
 	pattern.New(`(?i)^\s*(month|mm|monat|mes|m\x{ea}s|mese|mois|месяц)\s*$`),
 	pattern.New(`(?i)^\s*(day|dd|tag|d[i\x{ed}]a|giorno|jour|день)\s*$`),
 }
 
-// joinDays writes a day that has three columns into that of its year, and empties the others.
-// Without a header they are the first three, the year first.
-func joinDays(all [][]string) {
+// joinDateColumns merges columns for year, month and day into the first of them, and clears the other two.
+// Without a header it tries the first three columns in that order.
+func joinDateColumns(all [][]string) {
 	at, from := [3]int{0, 1, 2}, 0
 	for i, row := range all[:min(len(all), 30)] {
 		var named [3]int
-		for n, part := range dayParts {
+		for n, part := range datePartNames {
 			named[n] = slices.IndexFunc(row, part.MatchString)
 		}
 		if !slices.Contains(named[:], -1) {
@@ -94,15 +94,15 @@ func joinDays(all [][]string) {
 	}
 }
 
-// titleUnit notes the price of energy that a title names.
-func (t *Table) titleUnit() {
+// readTitleUnit records the unit of an energy price that a title states.
+func (t *Table) readTitleUnit() {
 	for _, row := range t.Rows[:min(len(t.Rows), 10)] {
 		text := strings.Join(row, " ")
-		if len(text) > 400 || !isTitle(row) && (len(daysIn(row)) == 0 || slices.ContainsFunc(row, isAmount)) {
+		if len(text) > 400 || (!isTitle(row) && (len(daysIn(row)) == 0 || slices.ContainsFunc(row, isAmount))) {
 			continue
 		}
-		if u, err := ParseUnit(text, "EUR"); err == nil && u.of == "energy" && strings.Count(lower(text), "wh") == 1 {
-			t.beside = map[string]string{"unit": text}
+		if u, err := ParseUnit(text, "EUR"); err == nil && u.quantity == "energy" && strings.Count(normalizeUnit(text), "wh") == 1 {
+			t.metadata = map[string]string{"unit": text}
 			return
 		}
 	}
@@ -110,12 +110,12 @@ func (t *Table) titleUnit() {
 
 var (
 	dayText = pattern.New(`\b(\d{4}[-/.]\d\d?[-/.]\d\d?|\d\d?[-/.]\d\d?[-/.]\d{4}|\d\d?\.?[ -]\p{L}{3,9}\.?[ -]\d{4}|\p{L}{3,9}\.? \d\d?,? \d{4})\b`)
-	// issued stands before the day on which a file was written.
-	issued  = pattern.New(`(?i)updat|creat|publi|generat|issu|export|download|print|as of|emisi|erstellt|\bstand\b`)
-	dayName = pattern.New(`(?i)date|datum|fecha|\bdata\b|\bday$|\btag\b|дата`)
+	// issueWords precede the date on which a file was written.
+	issueWords = pattern.New(`(?i)updat|creat|publi|generat|issu|export|download|print|as of|emisi|erstellt|\bstand\b`)
+	dayName    = pattern.New(`(?i)date|datum|fecha|\bdata\b|\bday$|\btag\b|дата`)
 )
 
-// daysIn lists the days that a title names, without that of its issue.
+// daysIn returns the dates in a title, except for the date of issue.
 func daysIn(row []string) (days []string) {
 	for i, c := range row {
 		end := 0
@@ -124,7 +124,7 @@ func daysIn(row []string) (days []string) {
 			if at[0] == 0 && !strings.ContainsAny(Cell(row, i-1), "0123456789") {
 				before = Cell(row, i-1)
 			}
-			if day := c[at[0]:at[1]]; IsTime(day) && !issued.MatchString(before) && !slices.Contains(days, day) {
+			if day := c[at[0]:at[1]]; IsTime(day) && !issueWords.MatchString(before) && !slices.Contains(days, day) {
 				days = append(days, day)
 			}
 			end = at[1]
@@ -134,14 +134,14 @@ func daysIn(row []string) (days []string) {
 }
 
 func isHourCell(c string) bool {
-	_, clock := readClock(c)
-	_, _, number := hourNumber(c)
+	_, clock := parseTimeOfDay(c)
+	_, _, number := parseHourNumber(c)
 	return clock || number
 }
 
-// hoursHeader finds the header of a table of hours without days: with a row for each hour, or a
-// column.
-func hoursHeader(all [][]string) (header int, found bool) {
+// findHoursHeader finds the header of a table that has hours and no dates. The hours may be its rows or its
+// columns.
+func findHoursHeader(all [][]string) (header int, found bool) {
 	for i, row := range all[:min(len(all)-1, 30)] {
 		below, hours := all[i+1], 0
 		if slices.ContainsFunc(below, IsTime) || !slices.ContainsFunc(below, isAmount) || slices.ContainsFunc(row, dayName.MatchString) {
@@ -150,26 +150,27 @@ func hoursHeader(all [][]string) (header int, found bool) {
 		for c, name := range row {
 			if hourColumn.MatchString(strings.TrimSpace(name)) {
 				hours++
-			} else if len(row) > 1 && hourName.MatchString(name) && isHourCell(Cell(below, c)) && !slices.ContainsFunc(row, IsTime) && !isTitle(row) && !isNumberedTime(below[0]) {
+			} else if len(row) > 1 && hourName.MatchString(name) && isHourCell(Cell(below, c)) && !slices.ContainsFunc(row, IsTime) && !isTitle(row) && !isNumericTime(below[0]) {
 				return i, true
 			}
 		}
-		if hours >= 23 && !slices.ContainsFunc(row, IsTime) && !isNumberedTime(row[0]) && !isNumberedTime(below[0]) {
+		if hours >= 23 && !slices.ContainsFunc(row, IsTime) && !isNumericTime(row[0]) && !isNumericTime(below[0]) {
 			return i, true
 		}
 	}
 	return 0, false
 }
 
-// dayOfTitle gives each row of a table of hours the day of the title above it.
-func (t *Table) dayOfTitle() (dated bool, err error) {
+// applyTitleDate gives each row of a table of hours the date of the title above it. It reports whether the
+// table is of that kind.
+func (t *Table) applyTitleDate() (dated bool, err error) {
 	all, lines := t.Rows, t.Lines
-	header, found := hoursHeader(all)
+	header, found := findHoursHeader(all)
 	if !found {
 		return false, nil
 	}
 	var days []string
-	t.Rows, t.Lines, t.top = nil, nil, lines[header]
+	t.Rows, t.Lines, t.headerLine = nil, nil, lines[header]
 	for _, name := range all[header] {
 		t.Columns = append(t.Columns, strings.Join(strings.Fields(name), " "))
 	}
@@ -187,11 +188,12 @@ func (t *Table) dayOfTitle() (dated bool, err error) {
 				days, below = nil, false
 			}
 			days = slices.Compact(append(days, named...))
-		case isTitle(row) && !isHourCell(row[0]) || ofDay.MatchString(strings.TrimSpace(row[0])): // a remark, a sum
+		case (isTitle(row) && !isHourCell(row[0])) || dailyAggregateName.MatchString(strings.TrimSpace(row[0])):
+			// The line is a remark or a total.
 		case len(days) != 1:
 			return true, workload.Errorf(workload.Invalid, "%s:%d: the rows have hours and no day, so the title has to name one day; it names %s", t.Name, lines[i], JoinNames(append(days, "none")[:max(len(days), 1)])).
 				Hint("write the day into a line above the header, such as 2026-11-20")
-		case len(row) > width && !empty(row[width:]):
+		case len(row) > width && !allBlank(row[width:]):
 			return true, workload.Errorf(workload.Invalid, "%s:%d has %d fields, and the header %d", t.Name, lines[i], len(row), width).
 				Hint("where numbers have decimal commas, part the fields with semicolons, or put the numbers in quotes")
 		default:

@@ -1,0 +1,402 @@
+package tabular
+
+import (
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pattern"
+)
+
+// Roles holds the index of the column that has each role in a table. An index of -1 means that no column has
+// it.
+type Roles struct {
+	Time     int // This column has the times or the dates.
+	hour     int // This column has the time of day or the hour's number, beside a date.
+	quarter  int // This column numbers the parts of an hour.
+	zone     int // This column has the zone of each row.
+	repeated int // This column marks the hour that repeats when the clocks go back.
+	Value    int // This column has the values.
+}
+
+var (
+	timeName = pattern.New(`(?i)time|date|datum|zeit|stamp|start|begin|from|unix|epoch|_at$|_ts$|At$|tid|fecha|data|dzie|den\b|tarih|дата|^(at|x|t|ts|0)$`)
+	endName  = pattern.New(`(?i)\b(end|ending|ends|to|until|bis|ende|fin|slut)\b|(^|_)(end|to)(_|$)|(?-i:[a-z](End|Ending|To)$)|valid_to|interval ?end`)
+	// hourEndingName matches HE, which is short for "hour ending".
+	hourEndingName = pattern.New(`(?i)\bhe\b`)
+	// publishedName matches a column that tells when a row was written, and not when it applies.
+	publishedName = pattern.New(`(?i)updat|creat|publish|modif|fetched|version|deadline|revis`)
+	hourName      = pattern.New(`(?i)hour|\bhe\b|_hr\b|stunde|uhrzeit|\bvon\b|anfang|\bstart|begin|heure|hora|\bora\b|godz|hodin|\buur\b|\btime\b|timme|\btime|saat|час|interval|p[eé]riod|quarter|viertel|block|\bmtu\b|\bisp\b`)
+	// explicitHourName matches names that mean the hour even if no date appears twice.
+	explicitHourName = pattern.New(`(?i)\bhours?\b|hour ?(ending|beginning)|delivery ?hour|(^|_)(hour|hr)(_|$)|\bhe\b|stunde|uhrzeit|heure|\bhora\b|godz|hodin|\buur\b|timme|\bsaat\b|\bчас\b|^час$`)
+	exactHourName    = pattern.New(`(?i)^(hour|hour ?(ending|beginning)|delivery ?hour|he|stunde|heure|hora|ora|час)$`)
+	hourPartName     = pattern.New(`(?i)interval|quarter|viertel`)
+	repeatedHourName = pattern.New(`(?i)dst|repeated|sommerzeit`)
+	idName           = pattern.New(`(?i)(^|_)(id|nr|#|position|sequence|height)$|^ptid$|^#$|_id(_|$)|^(esi ?id|mpan|mprn|nmi|ean|meter[ _]?(id|no\.?|number))$`)
+	sumName          = pattern.New(`(?i)aggregat|average|summary|statistic`)
+)
+
+// Sample yields about 40 cells from all over a column. It skips those without a value.
+func (t *Table) Sample(column int) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for i := 0; i < len(t.Rows); i += max(1, len(t.Rows)/40) {
+			if c := Cell(t.Rows[i], column); !IsMissing(c) && !IsUnconfirmed(c) && !yield(c) {
+				return
+			}
+		}
+	}
+}
+
+// MostCells reports whether more than half of a column's sample passes a test.
+func (t *Table) MostCells(column int, test func(string) bool) bool {
+	yes, all := 0, 0
+	for c := range t.Sample(column) {
+		all++
+		if test(c) {
+			yes++
+		}
+	}
+	return yes*2 > all
+}
+
+// TimeColumns returns the columns that hold times. Numeric times count only in the first column, and under a
+// name that suggests a time.
+func (t *Table) TimeColumns() []int {
+	var out []int
+	for i, name := range t.Columns {
+		if t.MostCells(i, IsTime) || ((i == 0 || timeName.MatchString(name)) && t.MostCells(i, isNumericTime)) {
+			out = append(out, i)
+		}
+	}
+	return out
+}
+
+// NumberColumns returns the data columns that hold numbers, except for ids.
+func (t *Table) NumberColumns(r Roles) []int {
+	return slices.DeleteFunc(t.DataColumns(r), func(c int) bool { return idName.MatchString(t.Columns[c]) || !t.MostCells(c, isAmount) })
+}
+
+// DataColumns returns the columns that hold neither times nor a unit, a currency or a zone.
+func (t *Table) DataColumns(r Roles) []int {
+	var out []int
+	times := t.TimeColumns()
+	for i, name := range t.Columns {
+		if i != r.hour && i != r.quarter && i != r.zone && i != r.repeated && !slices.Contains(times, i) && metadataKind(name) == "" {
+			out = append(out, i)
+		}
+	}
+	return out
+}
+
+// TimeRoles finds the columns that tell when a row applies. ends is true if the times are the ends of
+// intervals.
+func (t *Table) TimeRoles() (r Roles, ends bool) {
+	r = Roles{-1, -1, -1, -1, -1, -1}
+	best := -1
+	for _, c := range t.TimeColumns() {
+		name, score := t.Columns[c], 8
+		switch {
+		case publishedName.MatchString(name):
+			score = 0
+		case endName.MatchString(name):
+			score = 4
+		}
+		if zone, err := zoneInName(name); err == nil && zone != nil {
+			score++ // A column with a known zone wins a tie.
+		}
+		if score > best {
+			r.Time, best = c, score
+		}
+	}
+	if r.Time < 0 {
+		return r, false
+	}
+	ends = (best >= 4 && best < 8) || hourEndingName.MatchString(t.Columns[r.Time])
+	if c := t.endColumn(r.Time); c >= 0 && !ends {
+		r.Time, ends = c, true
+	}
+	for i, name := range t.Columns {
+		switch {
+		case metadataKind(name) == "zone":
+			r.zone = i
+		case repeatedHourName.MatchString(name):
+			r.repeated = i
+		}
+	}
+	days, again := t.holdsDates(r.Time)
+	if !days {
+		return r, ends
+	}
+	best = -1
+	for i, name := range t.Columns {
+		score := 0
+		switch {
+		case i == r.Time || i == r.repeated || (endName.MatchString(name) && !strings.Contains(strings.ToLower(name), "hour")):
+			continue
+		case t.MostCells(i, func(c string) bool { _, ok := parseTimeOfDay(c); return ok }):
+			score = 3
+		case !again && !explicitHourName.MatchString(name):
+			continue
+		case hourName.MatchString(name) && t.MostCells(i, func(c string) bool { _, _, ok := parseHourNumber(c); return ok }):
+			score = 2
+			if hourPartName.MatchString(name) {
+				score = 1
+			}
+		case exactHourName.MatchString(name) && t.hasValues(i): // An unreadable hour is refused later.
+		default:
+			continue
+		}
+		if score > best {
+			r.hour, best = i, score
+		}
+	}
+	for i, name := range t.Columns {
+		if r.hour >= 0 && i != r.hour && hourPartName.MatchString(name) && t.MostCells(i, func(c string) bool { _, ok := parseHourPart(c); return ok }) {
+			r.quarter = i
+		}
+	}
+	return r, ends && r.hour < 0
+}
+
+var startName = pattern.New(`(?i)start|begin|from|\bvon\b|anfang|d[e\x{e9}]but|inici|inizio|\bfra\b|\bvan\b`)
+
+// endColumn returns a column of interval ends that is more reliable than column at, or -1. That is so if at is
+// not named as a start, and the ends have the only zone or repeat its times.
+func (t *Table) endColumn(at int) int {
+	if days, _ := t.holdsDates(at); startName.MatchString(t.Columns[at]) || (days && len(t.Rows) < 3) {
+		return -1
+	}
+	for _, c := range t.TimeColumns() {
+		if c == at || !endName.MatchString(t.Columns[c]) || publishedName.MatchString(t.Columns[c]) {
+			continue
+		}
+		end, _ := t.parseTime(Cell(t.Rows[0], c))
+		other, _ := t.parseTime(Cell(t.Rows[0], at))
+		if end.hasClock && ((t.hasZone(c) && !t.hasZone(at)) || end == other) {
+			return c
+		}
+	}
+	return -1
+}
+
+// hasZone reports whether a column's name or most of its cells state a zone.
+func (t *Table) hasZone(column int) bool {
+	zone, _ := zoneInName(t.Columns[column])
+	return zone != nil || t.MostCells(column, func(c string) bool { m, _ := t.parseTime(c); return m.zone != "" })
+}
+
+// holdsDates reports whether all times of a column are dates or midnights, and whether any date repeats.
+func (t *Table) holdsDates(column int) (days, again bool) {
+	seen := map[int32]bool{}
+	rows := 0
+	for _, row := range t.Rows[:min(len(t.Rows), 200)] {
+		if m, ok := t.parseTime(Cell(row, column)); ok {
+			if m.secs != 0 {
+				return false, false
+			}
+			seen[max(m.day[0], m.day[1])] = true
+			rows++
+		}
+	}
+	return true, len(seen) < rows
+}
+
+// matchingColumns returns the columns that a word names. It tries the exact name, then the name without case
+// and separators, then the parts of a dotted path, and then any substring.
+func (t *Table) matchingColumns(word string, among []int) []int {
+	_, found := t.matchColumns(word, among)
+	return found
+}
+
+// matchColumns is like matchingColumns, and also returns the rank of the match. A lower level is closer.
+func (t *Table) matchColumns(word string, among []int) (level int, found []int) {
+	want := foldName(word)
+	for level, fits := range []func(name string) bool{
+		func(name string) bool { return name == word },
+		func(name string) bool { return foldName(name) == want },
+		func(name string) bool { return foldName(name[strings.LastIndexByte(name, '.')+1:]) == want },
+		func(name string) bool {
+			return slices.ContainsFunc(strings.Split(name, "."), func(part string) bool { return foldName(part) == want })
+		},
+		func(name string) bool { return strings.Contains(foldName(name), want) },
+	} {
+		for _, c := range among {
+			if fits(t.Columns[c]) {
+				found = append(found, c)
+			}
+		}
+		if len(found) > 0 {
+			return level, found
+		}
+	}
+	return 9, nil
+}
+
+// foldName returns a column's name in lower case and without separators.
+func foldName(name string) string {
+	return strings.NewReplacer(" ", "", "_", "", "-", "").Replace(strings.ToLower(name))
+}
+
+// ColumnNames returns the names of the given columns.
+func (t *Table) ColumnNames(columns []int) []string {
+	var out []string
+	for _, c := range columns {
+		out = append(out, t.Columns[c])
+	}
+	return out
+}
+
+// Filter keeps the rows that have the given value in each named column. It fails if no row is left.
+func (t *Table) Filter(where map[string]string) error {
+	all := t.allColumns()
+	for _, key := range slices.Sorted(maps.Keys(where)) {
+		found := t.matchingColumns(key, all)
+		if len(found) != 1 {
+			return workload.Errorf(workload.Invalid, "%s: where names %q, which is no column, or several", t.HeaderLocation(), key).Hint("columns: %s", JoinNames(t.Columns))
+		}
+		c, want := found[0], trimCell(where[key])
+		var rows [][]string
+		var lines []int
+		for i, row := range t.Rows {
+			if strings.EqualFold(trimCell(Cell(row, c)), want) {
+				rows = append(rows, row)
+				if t.Lines != nil {
+					lines = append(lines, t.Lines[i])
+				}
+			}
+		}
+		if len(rows) == 0 {
+			return workload.Errorf(workload.Invalid, "%s: no row has %q under %q", t.HeaderLocation(), want, t.Columns[c]).Hint("there are %s", JoinNames(t.distinctValues(c)))
+		}
+		t.Rows, t.Lines, t.Unordered = rows, lines, true
+	}
+	return nil
+}
+
+// trimCell removes blanks, and the leading apostrophe by which spreadsheets mark a number as text.
+func trimCell(cell string) string { return strings.TrimPrefix(strings.TrimSpace(cell), "'") }
+
+// distinctValues returns the first 21 different values of a column, sorted.
+func (t *Table) distinctValues(column int) []string {
+	var out []string
+	seen := map[string]bool{}
+	for _, row := range t.Rows {
+		if v := trimCell(Cell(row, column)); v != "" && !seen[v] {
+			seen[v] = true
+			out = append(out, v)
+			if len(out) > 20 {
+				break
+			}
+		}
+	}
+	slices.Sort(out)
+	return out
+}
+
+// ChooseList returns the list of a document that has the given column. If several lists have the same columns,
+// as today's and tomorrow's prices do, it joins them.
+func ChooseList(lists []*Table, column string) (*Table, error) {
+	best := 9
+	var fit []*Table
+	for _, t := range lists {
+		r, _ := t.TimeRoles()
+		level, found := t.matchColumns(column, t.NumberColumns(r))
+		if sumName.MatchString(t.path) || slices.ContainsFunc(found, func(c int) bool { return sumName.MatchString(t.Columns[c]) }) {
+			level = max(level, 5) // A summary ranks below the series itself.
+		}
+		if len(found) == 0 || level > best {
+			continue
+		}
+		if level < best {
+			best, fit = level, nil
+		}
+		fit = append(fit, t)
+	}
+	// Without a match, the first list explains the error. A summary never replaces a series.
+	if len(fit) == 0 || (best >= 5 && column == "" && !sumName.MatchString(lists[0].path)) {
+		return lists[0], nil
+	}
+	if len(fit) == 1 {
+		return fit[0], nil
+	}
+	var names []string
+	alike := true
+	for _, t := range fit {
+		r, _ := t.TimeRoles()
+		names = append(names, t.ColumnNames(t.matchingColumns(column, t.NumberColumns(r)))...)
+		alike = alike && slices.Equal(t.Columns, fit[0].Columns)
+	}
+	if !alike {
+		return nil, fit[0].ambiguousColumnError(names)
+	}
+	joined := *fit[0]
+	joined.Columns, joined.Rows, joined.Unordered = append(slices.Clone(joined.Columns), "list"), nil, true
+	for _, t := range fit {
+		name := t.path[strings.LastIndexByte(t.path, '.')+1:]
+		for _, row := range t.Rows {
+			row = append(slices.Clip(row), make([]string, len(t.Columns)-len(row))...)
+			joined.Rows = append(joined.Rows, append(row, name))
+		}
+	}
+	return &joined, nil
+}
+
+// ambiguousColumnError asks which of several columns holds the value.
+func (t *Table) ambiguousColumnError(names []string) error {
+	return withChoiceHint(workload.Errorf(workload.Invalid, "%s: the value may be one of %d columns", t.HeaderLocation(), len(names)), "column", names[0], "; columns: "+JoinNames(names))
+}
+
+// chooseValueColumn finds the column of the value, and stores it in r.
+func (t *Table) chooseValueColumn(r *Roles, opts Options, want Unit) error {
+	numbers := t.NumberColumns(*r)
+	found := t.matchingColumns(opts.Column, numbers)
+	if len(found) == 0 { // A column without numbers is refused later, at its first bad cell.
+		found = t.matchingColumns(opts.Column, t.DataColumns(*r))
+	}
+	if len(found) == 0 || (len(numbers) > 0 && !slices.Contains(numbers, found[0]) && opts.Column == "") {
+		return workload.Errorf(workload.Invalid, "%s: there is no column %q ", t.HeaderLocation(), opts.Column).Hint("columns: %s", JoinNames(t.Columns))
+	}
+	for _, c := range t.DataColumns(*r) { // An unreadable price must not lose to another column of numbers.
+		u, _ := ParseUnit(t.Columns[c]+" "+publisherOf(t.Columns).namedUnit(t.Columns[c]), want.currency)
+		if opts.Column == "" && u.quantity != "" && !slices.Contains(found, c) && !slices.Contains(numbers, c) && slices.ContainsFunc(t.Rows, func(row []string) bool { return isAmount(Cell(row, c)) }) {
+			found = append(found, c)
+		}
+	}
+	// Each test narrows the candidates: to columns with values, in the wanted quantity, in the wanted
+	// currency, and with any unit of a price.
+	for _, good := range []func(column int, u Unit) bool{
+		func(c int, _ Unit) bool { return t.hasValues(c) },
+		func(_ int, u Unit) bool { return want.quantity != "" && u.quantity == want.quantity },
+		func(_ int, u Unit) bool { return want.currency != "" && u.currency == want.currency },
+		func(_ int, u Unit) bool { return want.quantity == "" && u.quantity != "" },
+	} {
+		if len(found) == 1 {
+			break
+		}
+		left := slices.DeleteFunc(slices.Clone(found), func(c int) bool {
+			u, _ := t.columnUnit(c, want.currency)
+			return !good(c, u)
+		})
+		if len(left) > 0 {
+			found = left
+		}
+	}
+	if len(found) != 1 {
+		return t.ambiguousColumnError(t.ColumnNames(found))
+	}
+	r.Value = found[0]
+	return nil
+}
+
+// hasValues reports whether any cell of a column has a value.
+func (t *Table) hasValues(column int) bool {
+	return slices.ContainsFunc(t.Rows, func(row []string) bool { return !IsMissing(Cell(row, column)) })
+}
+
+// MayBeStart reports whether a time column may hold the start of each row, to judge by its name. Other names
+// stand for the row's end, or for the time at which it was written.
+func MayBeStart(name string) bool {
+	return !publishedName.MatchString(name) && !endName.MatchString(name)
+}

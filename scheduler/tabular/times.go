@@ -1,0 +1,398 @@
+package tabular
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// parseTime reads a cell that has a time as text or as a number.
+func (t *Table) parseTime(text string) (timestamp, bool) {
+	if m, ok := parseTimestamp(text); ok {
+		return m, true
+	}
+	m, ok := parseNumericTime(text)
+	if ok && t.epoch1904 && m.zone == "" && !strings.ContainsAny(text[:min(len(text), 5)], ".,") && (len(text) == 5 || strings.IndexByte(".,", text[5]) >= 0) {
+		m.day[0], m.day[1] = m.day[0]+epoch1904Days, m.day[1]+epoch1904Days
+	}
+	return m, ok
+}
+
+// parsedRow is a row of a table while its instant is being worked out.
+type parsedRow struct {
+	index int // This is the row's index in the table.
+	timestamp
+	number     int  // This is the number of the hour or period.
+	part       int  // This is the number of the part of that hour.
+	secondPass bool // The row is in the repeated hour after the clocks went back.
+	at         int64
+}
+
+// timeResolver turns the times of a table into instants.
+type timeResolver struct {
+	*Table
+	Roles
+	rows      []parsedRow
+	opts      Options
+	publisher *Publisher
+	ends      bool // The times are the ends of intervals.
+	order     int  // It is dayFirst or monthFirst.
+	zoneOffsets
+	step int64 // Most rows are this many seconds apart.
+}
+
+// resolve gives every row its instant.
+func (c *timeResolver) resolve() error {
+	if err := c.parseCells(); err != nil {
+		return err
+	}
+	if err := c.setDateOrder(); err != nil {
+		return err
+	}
+	if err := c.setZone(); err != nil {
+		return err
+	}
+	if c.hour >= 0 {
+		return c.resolveHours()
+	}
+	c.oldestFirst(func(r parsedRow) int64 { return r.wall(c.order) })
+	if err := c.setEnds(); err != nil {
+		return err
+	}
+	return c.setInstants(func(r *parsedRow) int64 { return r.wall(c.order) })
+}
+
+// parseCells reads the time and the zone of each row.
+func (c *timeResolver) parseCells() error {
+	zones := map[string]bool{}
+	for i := range c.rows {
+		r := &c.rows[i]
+		cells := c.Table.Rows[r.index]
+		text := Cell(cells, c.Roles.Time)
+		m, ok := c.parseTime(text)
+		if !ok {
+			return c.RowError(r.index, fmt.Errorf("%q is not a time: use 2026-11-20, 2026-11-20T15 or RFC 3339", text))
+		}
+		if c.zone >= 0 && m.zone == "" {
+			m.zone = strings.TrimSpace(Cell(cells, c.zone))
+		}
+		r.timestamp = m
+		r.secondPass = m.repeated || (c.repeated >= 0 && strings.Contains(" y yes true 1 ", " "+strings.ToLower(strings.TrimSpace(Cell(cells, c.repeated)))+" "))
+		if len(zones) < 4 {
+			zones[m.zone] = true
+		}
+	}
+	if len(zones) > 3 { // So many offsets are really the ends of intervals, as in 00:00-01:00.
+		for i := range c.rows {
+			if z := c.rows[i].timestamp.zone; z != "" && z[0] == '-' {
+				c.rows[i].timestamp.zone = ""
+			}
+		}
+	}
+	return nil
+}
+
+// setDateOrder decides whether 01/02/2026 has the day or the month first. A single row may decide, and so may
+// hours that continue from one day to the next.
+func (c *timeResolver) setDateOrder() error {
+	possible := [2]bool{true, true}
+	open := -1
+	for i, r := range c.rows {
+		for order := range possible {
+			possible[order] = possible[order] && r.day[order] != noDay
+		}
+		if !possible[0] && !possible[1] {
+			return c.RowError(r.index, fmt.Errorf("%q has the month where others have the day", Cell(c.Table.Rows[r.index], c.Roles.Time)))
+		}
+		if open < 0 && r.ambiguous() {
+			open = i
+		}
+	}
+	switch {
+	case c.opts.Dates == "month-first":
+		c.order = monthFirst
+	case c.opts.Dates == "" && !possible[dayFirst]:
+		c.order = monthFirst
+	case c.opts.Dates != "" || open < 0 || !possible[monthFirst]:
+	case c.publisher != nil && c.publisher.dates != "":
+		if c.publisher.dates == "month-first" {
+			c.order = monthFirst
+		}
+	default:
+		days, months := c.widestStep(dayFirst), c.widestStep(monthFirst)
+		if min(days, months) > 7200 || days == months {
+			return withChoiceHint(workload.Errorf(workload.Invalid, "%s: %q has the day or the month first: no row shows which", c.RowLocation(c.rows[open].index), Cell(c.Table.Rows[c.rows[open].index], c.Roles.Time)),
+				"dates", "day-first", ", or dates: month-first")
+		}
+		if months < days {
+			c.order = monthFirst
+		}
+	}
+	if !possible[c.order] {
+		i := slices.IndexFunc(c.rows, func(r parsedRow) bool { return r.day[c.order] == noDay })
+		return c.RowError(c.rows[i].index, fmt.Errorf("%q does not have the %s", Cell(c.Table.Rows[c.rows[i].index], c.Roles.Time), strings.Replace(c.opts.Dates, "-", " ", 1)))
+	}
+	return nil
+}
+
+// widestStep returns the largest step between rows, in seconds, under one order of day and month.
+func (c *timeResolver) widestStep(order int) int64 {
+	var widest int64
+	for i := 1; i < len(c.rows); i++ {
+		step := c.rows[i].wall(order) - c.rows[i-1].wall(order)
+		if c.hour >= 0 { // The column has only dates, so a day counts as an hour.
+			step = max(step, -step) / 24
+		}
+		widest = max(widest, step, -step)
+	}
+	return widest
+}
+
+// setZone finds the zone of times that do not name their own.
+func (c *timeResolver) setZone() error {
+	name := c.Columns[c.Roles.Time]
+	column, err := zoneInName(name)
+	if column == nil && err == nil && c.metadata["zone"] != "" {
+		if column, err = LoadZone(c.metadata["zone"]); err != nil {
+			column, err = zoneInName(c.metadata["zone"])
+		}
+	}
+	open := slices.IndexFunc(c.rows, func(r parsedRow) bool { return r.timestamp.zone == "" })
+	switch {
+	case c.opts.Zone != "":
+		if c.loc, err = LoadZone(c.opts.Zone); err != nil {
+			return err
+		}
+		if column != nil && open >= 0 && !c.sameOffsets(column) {
+			return withChoiceHint(workload.Errorf(workload.Invalid, "%s: column %q is in %s, not in %s", c.HeaderLocation(), name, column, c.opts.Zone), "zone", column.String(), ", or none")
+		}
+	case open < 0 && column == nil:
+		c.loc = time.UTC
+	case err != nil:
+		return withChoiceHint(workload.Errorf(workload.Invalid, "%s: column %q: %w", c.HeaderLocation(), name, err), "zone", "Europe/Berlin", ", or the zone that is meant")
+	case column != nil:
+		c.loc = column
+	case c.publisher != nil && c.publisher.Zone != "":
+		c.AddNote("times are those of %s, as %s writes them", c.publisher.Zone, c.publisher.Name)
+		c.loc, err = LoadZone(c.publisher.Zone)
+		return err
+	case c.opts.SiteZone != "":
+		c.AddNote("times name no zone: they are read in the site's zone, %s", c.opts.SiteZone)
+		c.loc, err = LoadZone(c.opts.SiteZone)
+		return err
+	default:
+		return withChoiceHint(workload.Errorf(workload.Invalid, "%s: %q names no zone", c.RowLocation(c.rows[open].index), Cell(c.Table.Rows[c.rows[open].index], c.Roles.Time)), "zone", "Europe/Berlin", ", or the zone that is meant")
+	}
+	return nil
+}
+
+// sameOffsets reports whether the chosen zone and the column's zone agree on the first and the last row.
+func (c *timeResolver) sameOffsets(column *time.Location) bool {
+	other := zoneOffsets{loc: column}
+	for _, r := range []parsedRow{c.rows[0], c.rows[len(c.rows)-1]} {
+		a, _ := c.zoneOffsets.instants(r.wall(c.order))
+		b, _ := other.instants(r.wall(c.order))
+		if a != b {
+			return false
+		}
+	}
+	return true
+}
+
+// AddNote records a remark for the user about how the table was read.
+func (t *Table) AddNote(format string, args ...any) {
+	t.Notes = append(t.Notes, fmt.Sprintf(format, args...))
+}
+
+// oldestFirst reverses rows that begin with the newest, and sorts those of an unordered table.
+func (c *timeResolver) oldestFirst(wall func(parsedRow) int64) {
+	n := len(c.rows)
+	if n > 1 && wall(c.rows[0]) > wall(c.rows[n-1]) {
+		slices.Reverse(c.rows)
+	}
+	for i := range c.rows[:n-1] {
+		if c.Unordered && wall(c.rows[i+1]) < wall(c.rows[i])-3600 { // No clock goes back by more than an hour.
+			slices.SortStableFunc(c.rows, func(a, b parsedRow) int { return cmp.Compare(wall(a), wall(b)) })
+			return
+		}
+	}
+}
+
+// setEnds finds the length of an interval, and decides whether the times are the ends of intervals.
+func (c *timeResolver) setEnds() error {
+	c.step = commonStep(c.rows, func(r parsedRow) int64 { return r.wall(c.order) })
+	switch {
+	case c.opts.Times != "":
+		c.ends = c.opts.Times == "end"
+	case c.publisher != nil && c.publisher.times != "":
+		c.ends = c.publisher.times == "end" || (c.publisher.times == "short end" && c.step > 0 && c.step < 3600)
+	case slices.ContainsFunc(c.rows, func(r parsedRow) bool { return r.secs == 86400 }): // Nothing begins at 24:00.
+		c.ends = true
+	}
+	if c.ends && c.step == 0 {
+		return workload.Errorf(workload.Invalid, "%s: a single end time does not give the length of its interval", c.HeaderLocation()).Hint("take a file with more rows")
+	}
+	return nil
+}
+
+// commonStep returns the most frequent step between rows. The shortest step wins a tie.
+func commonStep[T any](rows []T, at func(T) int64) int64 {
+	count := map[int64]int{}
+	for i := 1; i < len(rows); i++ {
+		if step := at(rows[i]) - at(rows[i-1]); step > 0 {
+			count[step]++
+		}
+	}
+	var best int64
+	for step, n := range count { // The result does not depend on the map's order.
+		if n > count[best] || (n == count[best] && step < best) {
+			best = step
+		}
+	}
+	return best
+}
+
+// setInstants converts each row's wall-clock time to an instant. If the clocks show a time twice, it takes the
+// first that lies after the row before.
+func (c *timeResolver) setInstants(wall func(*parsedRow) int64) error {
+	last := int64(-1 << 62)
+	for i := range c.rows {
+		r := &c.rows[i]
+		w := wall(r)
+		switch {
+		case r.timestamp.zone != "":
+			at, err := c.zonedInstant(r, w)
+			if err != nil {
+				return err
+			}
+			r.at = at
+			if c.ends {
+				r.at -= c.step
+			}
+		case c.ends:
+			found, n := c.zoneOffsets.instants(w - c.step)
+			if n == 0 { // The clocks skipped the start of this interval.
+				found, n = c.zoneOffsets.instants(w)
+				found[0] -= c.step
+			}
+			r.at = pickInstant(found, n, last, r.secondPass)
+		default:
+			found, n := c.zoneOffsets.instants(w)
+			if n == 0 {
+				return c.RowError(r.index, errors.New(time.Unix(w, 0).UTC().Format("2006-01-02 15:04")+" is left out by the clocks of "+c.loc.String()))
+			}
+			r.at = pickInstant(found, n, last, r.secondPass)
+		}
+		last = r.at
+	}
+	return nil
+}
+
+func pickInstant(found [2]int64, n int, last int64, second bool) int64 {
+	if n == 2 && (second || found[0] <= last) {
+		return found[1]
+	}
+	return found[0]
+}
+
+// zonedInstant returns the instant of a time that has its own offset or zone name.
+func (c *timeResolver) zonedInstant(r *parsedRow, wall int64) (int64, error) {
+	name := r.timestamp.zone
+	switch {
+	case name == "Z" || name == "z" || strings.EqualFold(name, "UTC") || strings.EqualFold(name, "GMT"):
+		return wall, nil
+	case name[0] == '+' || name[0] == '-':
+		digits := strings.ReplaceAll(name[1:], ":", "")
+		n, err := strconv.Atoi(digits)
+		if err == nil && len(digits) <= 2 {
+			n *= 100
+		}
+		if err != nil || len(digits) > 4 || n/100 > 14 || n%100 > 59 {
+			return 0, c.RowError(r.index, fmt.Errorf("%q is no offset of a zone", name))
+		}
+		off := int64(n/100*3600 + n%100*60)
+		if name[0] == '-' {
+			off = -off
+		}
+		return wall - off, nil
+	case strings.Contains(name, "/"):
+		zone, err := LoadZone(name)
+		if err != nil {
+			return 0, c.RowError(r.index, err)
+		}
+		found, _ := (&zoneOffsets{loc: zone}).instants(wall)
+		return found[0], nil
+	}
+	if at, known := c.abbreviated(wall, name); known {
+		return at, nil
+	}
+	return 0, withChoiceHint(workload.Errorf(workload.Invalid, "%s: %q may be more than one zone", c.RowLocation(r.index), name), "zone", "America/New_York", ", or the zone that is meant")
+}
+
+// sortByInstant sorts the rows of an unordered table. In any other table, a row out of order is an error.
+func (c *timeResolver) sortByInstant() error {
+	if !slices.IsSortedFunc(c.rows, func(a, b parsedRow) int { return cmp.Compare(a.at, b.at) }) {
+		if !c.Unordered {
+			for i := range c.rows[1:] {
+				if r := c.rows[i+1]; r.at < c.rows[i].at {
+					return workload.Errorf(workload.Invalid, "%s: times do not ascend at %s", c.RowLocation(r.index), strings.TrimSpace(Cell(c.Table.Rows[r.index], c.Roles.Time))).
+						Hint("put the rows in the order of their times")
+				}
+			}
+		}
+		slices.SortStableFunc(c.rows, func(a, b parsedRow) int { return cmp.Compare(a.at, b.at) })
+	}
+	return nil
+}
+
+// JoinTimeOfDay appends a separate column's times of day to the dates in column at.
+func (t *Table) JoinTimeOfDay(at int) {
+	if !t.MostCells(at, func(c string) bool { m, ok := t.parseTime(c); return ok && !m.hasClock }) {
+		return
+	}
+	for clock := range t.Columns {
+		if clock == at || !t.MostCells(clock, func(c string) bool { return strings.Contains(c, ":") && IsTime("2026-01-01 "+c) }) {
+			continue
+		}
+		for i, row := range t.Rows {
+			if timeOfDay := Cell(row, clock); timeOfDay != "" && at < len(row) {
+				t.Rows[i] = slices.Clone(row)
+				if m, ok := t.parseTime(row[at]); ok && !IsTime(row[at]) { // The date is a spreadsheet's serial number.
+					t.Rows[i][at] = time.Unix(m.wall(dayFirst), 0).UTC().Format(time.DateOnly)
+				}
+				t.Rows[i][at] += " " + timeOfDay
+			}
+		}
+		return
+	}
+}
+
+// TimedRow is the index of a table's row, with the instant of that row.
+type TimedRow struct {
+	Index int
+	At    workload.Instant
+}
+
+// SortByTime reads the times of some rows from one column, and returns the rows with the oldest
+// first. The publisher may be nil.
+func (t *Table) SortByTime(column int, indexes []int, opts Options, publisher *Publisher) ([]TimedRow, error) {
+	c := timeResolver{Table: t, Roles: Roles{column, -1, -1, -1, -1, -1}, opts: opts, publisher: publisher}
+	for _, i := range indexes {
+		c.rows = append(c.rows, parsedRow{index: i})
+	}
+	if err := c.resolve(); err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(c.rows, func(a, b parsedRow) int { return cmp.Compare(a.at, b.at) })
+	timed := make([]TimedRow, len(c.rows))
+	for i, r := range c.rows {
+		timed[i] = TimedRow{Index: r.index, At: workload.InstantOf(time.Unix(r.at, 0))}
+	}
+	return timed, nil
+}
