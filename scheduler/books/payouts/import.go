@@ -140,11 +140,11 @@ func (in *importer) read() ([]ledger.Payment, []string, error) {
 	if len(payments) > MaxPayments {
 		return nil, nil, workload.Errorf(workload.Invalid, "%s has %d payments, and one import takes %d", in.File, len(payments), MaxPayments).Hint("export fewer months at once")
 	}
-	if in.Entity, err = in.entityOf(); err != nil {
+	if in.Entity, err = in.legalEntity(); err != nil {
 		return nil, nil, err
 	}
 	for i := range payments {
-		if err := in.place(&payments[i]); err != nil {
+		if err := in.assignOwner(&payments[i]); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -154,8 +154,8 @@ func (in *importer) read() ([]ledger.Payment, []string, error) {
 	return payments, notes, nil
 }
 
-// entityOf is the legal entity whose coins they are: that of all sites, where nobody says.
-func (in *importer) entityOf() (string, error) {
+// legalEntity returns the owner of the coins. Unless the request names one, all sites must share it.
+func (in *importer) legalEntity() (string, error) {
 	if in.Entity != "" {
 		return in.Entity, nil
 	}
@@ -173,8 +173,8 @@ func (in *importer) entityOf() (string, error) {
 	return "", workload.Errorf(workload.Invalid, "whose coins are they? The sites have several legal entities").Hint("--entity NAME, of %q", all)
 }
 
-// place finds pool and wallet of a payment.
-func (in *importer) place(p *ledger.Payment) error {
+// assignOwner sets the file, entity, pool and wallet of a payment.
+func (in *importer) assignOwner(p *ledger.Payment) error {
 	p.File, p.Entity, p.Wallet, p.Pool = in.File, in.Entity, in.Wallet, in.Pool
 	var pools []string
 	for d := range in.policy.OfKind(config.KindPool) {

@@ -14,22 +14,22 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// What the difference between mined and paid coins is made of.
+// These are the causes of a difference between mined and paid coins.
 const (
-	partRefused = "refused shares"
-	partSlow    = "miners slower than counted"
-	partFast    = "miners faster than counted"
-	partFee     = "fee"
-	partLuck    = "luck"
-	partUnknown = "not known"
+	causeRefused = "refused shares"
+	causeSlow    = "miners slower than counted"
+	causeFast    = "miners faster than counted"
+	causeFee     = "fee"
+	causeLuck    = "luck"
+	causeUnknown = "not known"
 )
 
 const (
-	// asMined is the share of what was mined within which nothing needs a word, and
-	// standsOut that from which on a worker is named.
-	asMined   = workload.PPM(1000)
-	standsOut = workload.PPM(20_000)
-	mostNamed = 20
+	// A difference below negligibleShare of the mined coins is not explained. A worker is named if it loses at
+	// least minWorkerLoss, and at most maxWorkers are named.
+	negligibleShare = workload.PPM(1000)
+	minWorkerLoss   = workload.PPM(20_000)
+	maxWorkers      = 20
 )
 
 // Reconciliation compares what was mined of one coin with what came in. All amounts are billionths
@@ -53,8 +53,8 @@ type Reconciliation struct {
 
 // Cause is a part of the difference between mined and paid coins.
 type Cause struct {
-	Name string
-	Nano int64 // It is negative where less came in.
+	Name string // It is a phrase such as "refused shares".
+	Nano int64  // It is negative where less came in.
 }
 
 // Reconcile compares the lots of a period with what the books say was mined in it, for each coin.
@@ -91,16 +91,15 @@ func Reconcile(ctx context.Context, b *books.Books, policy *config.Set, from, to
 	}
 	var all []Reconciliation
 	for _, name := range slices.Sorted(maps.Keys(byCoin)) {
-		explainStanding(policy, byCoin[name], pools, workers)
+		explainDifference(policy, byCoin[name], pools, workers)
 		all = append(all, *byCoin[name])
 	}
 	return all, nil
 }
 
-// explainStanding says what the difference between mined and paid is made of: what was
-// measured, and what the pool tells. All else is not known. Fees that policy has are out of
-// what is expected already.
-func explainStanding(policy *config.Set, s *Reconciliation, pools, workers []ledger.Handed) {
+// explainDifference splits the difference between mined and paid coins into measured losses, the pool's
+// reported fee and an unknown rest. The expected amount is already net of the policy's fee.
+func explainDifference(policy *config.Set, s *Reconciliation, pools, workers []ledger.Handed) {
 	var scheme config.Scheme
 	for d := range policy.OfKind(config.KindPool) {
 		if string(d.Pool.Coin) == s.Coin {
@@ -114,7 +113,7 @@ func explainStanding(policy *config.Set, s *Reconciliation, pools, workers []led
 			all.Add(h.Figures)
 		}
 	}
-	s.Measured, s.Workers = min(all.Expected, s.Expected), outstanding(s.Coin, workers)
+	s.Measured, s.Workers = min(all.Expected, s.Expected), worstWorkers(s.Coin, workers)
 	got := cmp.Or(s.Credited, s.Paid)
 	switch {
 	case s.Expected == 0:
@@ -125,35 +124,35 @@ func explainStanding(policy *config.Set, s *Reconciliation, pools, workers []led
 		return
 	}
 	rest := got - s.Expected
-	part := func(what string, nano int64) {
+	addCause := func(what string, nano int64) {
 		if nano != 0 {
 			s.Causes = append(s.Causes, Cause{Name: what, Nano: nano})
 			rest -= nano
 		}
 	}
-	part(partRefused, -all.Refused)
+	addCause(causeRefused, -all.Refused)
 	if all.Slow > 0 {
-		part(partSlow, -all.Slow)
+		addCause(causeSlow, -all.Slow)
 	} else {
-		part(partFast, -all.Slow)
+		addCause(causeFast, -all.Slow)
 	}
 	if s.PoolFee > 0 {
-		part(partFee, s.PolicyFee-s.PoolFee)
+		addCause(causeFee, s.PolicyFee-s.PoolFee)
 	}
-	if scheme == config.SchemeSOLO { // who finds a block gets it: nothing else is left
-		part(partLuck, rest)
+	if scheme == config.SchemeSOLO { // A solo miner gets whole blocks, so the rest is luck.
+		addCause(causeLuck, rest)
 	} else {
-		part(partUnknown, rest)
+		addCause(causeUnknown, rest)
 	}
-	s.Summary = coinDifference(s, got, scheme)
+	s.Summary = summarize(s, got, scheme)
 }
 
-// coinDifference tells the parts in a line.
-func coinDifference(s *Reconciliation, got int64, scheme config.Scheme) string {
+// summarize describes the difference and its causes in one line.
+func summarize(s *Reconciliation, got int64, scheme config.Scheme) string {
 	diff := got - s.Expected
 	share := workload.PPM(workload.MulDiv(max(diff, -diff), int64(workload.One), s.Expected, workload.Down))
 	text := "as mined"
-	if share >= asMined {
+	if share >= negligibleShare {
 		text = workload.Share("", share).Show("") + " more than mined"
 		if diff < 0 {
 			text = workload.Share("", share).Show("") + " less than mined"
@@ -161,12 +160,12 @@ func coinDifference(s *Reconciliation, got int64, scheme config.Scheme) string {
 	}
 	var parts []string
 	for _, p := range s.Causes {
-		if size := max(p.Nano, -p.Nano); share < asMined || workload.MulDiv(size, int64(workload.One), s.Expected, workload.Down) < int64(asMined) {
+		if size := max(p.Nano, -p.Nano); share < negligibleShare || workload.MulDiv(size, int64(workload.One), s.Expected, workload.Down) < int64(negligibleShare) {
 			continue
 		}
-		line := signed(p.Nano) + " " + p.Name
-		if p.Name == partUnknown {
-			line += " (" + mayBe(p.Nano, scheme, s.Measured < s.Expected/2) + ")"
+		line := formatSigned(p.Nano) + " " + p.Name
+		if p.Name == causeUnknown {
+			line += " (" + likelyCauses(p.Nano, scheme, s.Measured < s.Expected/2) + ")"
 		}
 		parts = append(parts, line)
 	}
@@ -179,8 +178,8 @@ func coinDifference(s *Reconciliation, got int64, scheme config.Scheme) string {
 	return text
 }
 
-// mayBe names what commonly stands behind a difference that nobody measured.
-func mayBe(nano int64, scheme config.Scheme, unwatched bool) string {
+// likelyCauses names the usual reasons for a difference that nobody measured.
+func likelyCauses(nano int64, scheme config.Scheme, unmeasured bool) string {
 	var out []string
 	if scheme == config.SchemePPLNS {
 		out = append(out, "the luck of the pool")
@@ -190,35 +189,35 @@ func mayBe(nano int64, scheme config.Scheme, unwatched bool) string {
 	} else {
 		out = append(out, "its unpaid balance")
 	}
-	if unwatched {
+	if unmeasured {
 		out = append(out, "shares that nobody counted")
 	}
 	return "it may be " + strings.Join(out, ", ")
 }
 
-func signed(nano int64) string {
+func formatSigned(nano int64) string {
 	if nano < 0 {
 		return "-" + FormatCoins(-nano)
 	}
 	return "+" + FormatCoins(nano)
 }
 
-// outstanding lists the workers of a coin that bring clearly less than is counted, those
-// that cost most first.
-func outstanding(coin string, workers []ledger.Handed) []ledger.Handed {
+// worstWorkers returns the workers of a coin that deliver clearly less than the books count, with the largest
+// loss first.
+func worstWorkers(coin string, workers []ledger.Handed) []ledger.Handed {
 	var out []ledger.Handed
 	for _, h := range workers {
-		if string(h.Coin) == coin && h.Refused+h.Slow > 0 && h.Refused+h.Slow >= standsOut.Of(h.Expected, workload.Up) {
+		if string(h.Coin) == coin && h.Refused+h.Slow > 0 && h.Refused+h.Slow >= minWorkerLoss.Of(h.Expected, workload.Up) {
 			out = append(out, h)
 		}
 	}
 	slices.SortStableFunc(out, func(a, b ledger.Handed) int {
 		return cmp.Compare(b.Refused+b.Slow, a.Refused+a.Slow)
 	})
-	return out[:min(len(out), mostNamed)]
+	return out[:min(len(out), maxWorkers)]
 }
 
-// FormatCoins shows billionths of a coin as coins.
+// FormatCoins formats billionths of a coin as a decimal number of coins. The amount must not be negative.
 func FormatCoins(nano int64) string {
 	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%d.%09d", nano/1_000_000_000, nano%1_000_000_000), "0"), ".")
 }

@@ -19,8 +19,7 @@ fee: 2%
 wallet: w
 `
 
-// The difference is made of what was measured and told, to the last unit; the rest is not
-// known, and said so.
+// The measured and reported causes, with the unknown rest, add up to the difference exactly.
 func TestWhyPaidIsNotMined(t *testing.T) {
 	docs, err := config.Parse("p.yaml", []byte(poolPolicy))
 	if err != nil {
@@ -47,7 +46,8 @@ func TestWhyPaidIsNotMined(t *testing.T) {
 		{docs, nil, 1_000_000_000, 1_000_000_000, 400_000_000, 0, "as mined; the pool holds 0.6", ""},
 	} {
 		s := &Reconciliation{Coin: "BTC", Expected: c.mined, Credited: c.credited, Paid: c.paid, PoolFee: c.fee}
-		if explainStanding(config.NewSet(c.policy...), s, c.handed, nil); !strings.Contains(s.Summary, c.want) {
+		explainDifference(config.NewSet(c.policy...), s, c.handed, nil)
+		if !strings.Contains(s.Summary, c.want) {
 			t.Errorf("%+v: %s", c, s.Summary)
 		}
 		var parts []string
@@ -56,18 +56,18 @@ func TestWhyPaidIsNotMined(t *testing.T) {
 			parts = append(parts, fmt.Sprint(p.Name, " ", p.Nano))
 			sum += p.Nano
 		}
-		if got := strings.Join(parts, ", "); got != c.parts || len(parts) > 0 && sum != cmp.Or(c.credited, c.paid)-c.mined {
+		if got := strings.Join(parts, ", "); got != c.parts || (len(parts) > 0 && sum != cmp.Or(c.credited, c.paid)-c.mined) {
 			t.Errorf("parts %q, want %q", got, c.parts)
 		}
 	}
 }
 
-// Workers are named that bring clearly less than is counted, the worst first.
+// Workers that deliver clearly less than the books count are named, the worst first.
 func TestWorkersThatStandOut(t *testing.T) {
 	h := func(worker string, refused, slow int64) ledger.Handed {
 		return ledger.Handed{Coin: "BTC", Pool: "p", Worker: worker, Figures: ledger.Figures{Expected: 1000, Refused: refused, Slow: slow}}
 	}
-	got := outstanding("BTC", []ledger.Handed{h("well", 5, 5), h("fast", 30, -50), h("refused", 30, 0), h("slow", 1, 400), {Coin: "KAS", Worker: "other", Figures: ledger.Figures{Expected: 1, Refused: 1}}})
+	got := worstWorkers("BTC", []ledger.Handed{h("well", 5, 5), h("fast", 30, -50), h("refused", 30, 0), h("slow", 1, 400), {Coin: "KAS", Worker: "other", Figures: ledger.Figures{Expected: 1, Refused: 1}}})
 	if len(got) != 2 || got[0].Worker != "slow" || got[1].Worker != "refused" {
 		t.Errorf("%v", got)
 	}

@@ -10,10 +10,10 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// told are payments as time, coin, billionths and kind, with what else is known.
-func told(t *testing.T, text string, ask ReadOptions) string {
+// describeFile reads a file and formats its payments, one a line, or the question that it raises.
+func describeFile(t *testing.T, text string, opts ReadOptions) string {
 	t.Helper()
-	list, _, err := Read("export.csv", []byte(text), ask)
+	list, _, err := Read("export.csv", []byte(text), opts)
 	if err != nil {
 		return "asks: " + errors.Join(err, errors.New(workload.NextOf(err))).Error()
 	}
@@ -31,7 +31,7 @@ func told(t *testing.T, text string, ask ReadOptions) string {
 	return strings.Join(out, "\n")
 }
 
-// What pools and wallets export, in the columns that their documents name.
+// The cases are exports of pools and wallets, with the columns that their documentation names.
 func TestPaymentsAsPoolsExportThem(t *testing.T) {
 	for name, c := range map[string]struct {
 		text string
@@ -89,13 +89,13 @@ func TestPaymentsAsPoolsExportThem(t *testing.T) {
 		"a first row that cannot be read": {"Date,Amount,Address,Status,TXID\n2026-11-06,inf,bc1qa,Paid,tx6\n2026-11-05,1,bc1qa,Paid,tx5\n", ReadOptions{Coin: "BTC"}, "asks: export.csv:2: \"inf\" is not a number: leave the field empty where there is none\n"},
 		"an unknown state":                {"date,amount,status\n2026-11-01Z,2,frozen\n", ReadOptions{Coin: "BTC", Zone: "UTC"}, "asks: export.csv:2: status is \"frozen\": did it arrive?\npick the rows that did: --where status=VALUE"},
 	} {
-		if got := told(t, c.text, c.ask); got != c.want {
+		if got := describeFile(t, c.text, c.ask); got != c.want {
 			t.Errorf("%s:\n%s\nwant\n%s", name, got, c.want)
 		}
 	}
 }
 
-// Payments that are alike in all are told apart, whatever else the file has.
+// Payments that are equal in every field get different numbers.
 func TestEqualPaymentsAreNumbered(t *testing.T) {
 	list, _, err := Read("x.csv", []byte("time,amount\n2026-11-01T00:00Z,1\n2026-11-01T00:00Z,1\n2026-11-01T00:00Z,2\n"), ReadOptions{Coin: "BTC"})
 	if err != nil || len(list) != 3 || list[0].Nth != 0 || list[1].Nth != 1 || list[2].Nth != 0 {
@@ -120,8 +120,7 @@ func FuzzReadPayments(f *testing.F) {
 	})
 }
 
-// What wallets and exchanges export, in the columns that programs which import them know, and
-// amounts as people copy them from pages of pools.
+// The cases are exports of wallets and exchanges, and amounts as people copy them from a pool's web page.
 func TestPaymentsAsWalletsExportThem(t *testing.T) {
 	const one = "2026-11-03T12:33 BTC 2000000 paid  d948cb"
 	for name, c := range map[string]struct {
@@ -153,7 +152,7 @@ func TestPaymentsAsWalletsExportThem(t *testing.T) {
 		"a comma that may be either": {"Date,Amount,Currency,TxID\n2026-11-03 12:33,\"1,523\",KAS,d948cb\n", ReadOptions{Zone: "UTC", Amount: "Amount (coins)"},
 			"asks: export.csv:1: \"1,523\" can be read in two ways\nwrite the numbers with a decimal point, and without marks of thousands"},
 	} {
-		if got := told(t, c.text, c.ask); got != c.want {
+		if got := describeFile(t, c.text, c.ask); got != c.want {
 			t.Errorf("%s:\n%s\nwant\n%s", name, got, c.want)
 		}
 	}

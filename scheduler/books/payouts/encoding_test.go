@@ -39,7 +39,7 @@ func TestPaymentsInCodePages(t *testing.T) {
 	}
 }
 
-// One letter of another page in a file in UTF-8 leaves the others as they are.
+// One byte of another code page in a UTF-8 file leaves the other letters as they are.
 func TestAStrayLetter(t *testing.T) {
 	list, _, err := Read("x.csv", []byte("date,amount,miner\n2026-11-01,0.5,\"K\xf6ln Süd, größte Halle\"\n"), ReadOptions{Coin: "BTC", Zone: "UTC"})
 	if err != nil || len(list) != 1 || list[0].Worker != "Köln Süd, größte Halle" {
@@ -47,7 +47,7 @@ func TestAStrayLetter(t *testing.T) {
 	}
 }
 
-// Two syllables may be Korean or Chinese: the answer names the page.
+// A few syllables may be Korean or Chinese, so the person must name the code page.
 func TestLettersThatMayBeSeveral(t *testing.T) {
 	const text = "date,amount,miner\n2026-11-01,0.5,\xb0\xa1\xb3\xaa\xb4\xd9\n"
 	_, _, err := Read("x.csv", []byte(text), ReadOptions{Coin: "BTC", Zone: "UTC"})

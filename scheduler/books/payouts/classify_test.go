@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/ledger"
 )
 
-// Exports of exchanges, custodians and wallets, in the columns that programs which import them know.
+// The cases are exports of exchanges, custodians and wallets, with the columns that other importers expect.
 func TestOnlyMinedCoinsAreIncome(t *testing.T) {
 	const one = "2026-11-13T08:00 BTC 31000000 paid"
 	hash := strings.Repeat("ab", 32)
@@ -17,7 +17,7 @@ func TestOnlyMinedCoinsAreIncome(t *testing.T) {
 	for name, c := range map[string]struct {
 		text string
 		ask  ReadOptions
-		want string // all payments, or a part of the question
+		want string // It holds all payments, or a part of the question.
 	}{
 		"Binance": {"User_ID,UTC_Time,Account,Operation,Coin,Change,Remark\n1,2026-11-13 08:00:00,Spot,Deposit,BTC,0.031,\n1,2026-11-14 08:00:00,Spot,Transaction Revenue,USDT,90,\n" +
 			"1,2026-11-14 08:00:00,Spot,Transaction Buy,BTC,0.5,\n1,2026-11-15 08:00:00,Pool,Pool Distribution,BTC,0.002,\n1,2026-11-16 08:00:00,Spot,Transfer Between Main Account And Mining Account,BTC,0.002,\n" +
@@ -54,7 +54,7 @@ func TestOnlyMinedCoinsAreIncome(t *testing.T) {
 		"a day as a number":       {"date,time,amount (BTC),tx\n46339,08:00:00,0.031,t1\n", utc, one + "  t1"},
 		"no header":               {"2026-11-13 08:00,0.031\n", utc, "the first line has values"},
 	} {
-		if got := told(t, c.text, c.ask); got != c.want && (!strings.HasPrefix(got, "asks") || !strings.Contains(got, c.want)) {
+		if got := describeFile(t, c.text, c.ask); got != c.want && (!strings.HasPrefix(got, "asks") || !strings.Contains(got, c.want)) {
 			t.Errorf("%s:\n%s\nwant\n%s", name, got, c.want)
 		}
 	}
