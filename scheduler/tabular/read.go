@@ -229,6 +229,6 @@ func (t *Table) checkOneSeries(r Roles, rows []parsedRow) error {
 // ambiguousRowsError asks which of several series in a table is meant.
 func (t *Table) ambiguousRowsError(row int, r Roles, column int) error {
 	name, values := t.Columns[column], t.distinctValues(column)
-	return workload.Errorf(workload.Invalid, "%s: there are several rows for %s, which differ in %q", t.RowLocation(row), strings.TrimSpace(Cell(t.Rows[row], r.Time)), name).
-		Hint("write where: {%s: %s} in the source (sluice feed check: --where %s); there are %s", name, values[0], ShellQuote(name+"="+values[0]), JoinNames(values))
+	return withHints(workload.Errorf(workload.Invalid, "%s: there are several rows for %s, which differ in %q", t.RowLocation(row), strings.TrimSpace(Cell(t.Rows[row], r.Time)), name),
+		fmt.Sprintf("write where: {%s: %s} in the source", name, values[0]), "--where "+ShellQuote(name+"="+values[0]), "; there are "+JoinNames(values))
 }

@@ -127,8 +127,8 @@ func (c *timeResolver) setDateOrder() error {
 	default:
 		days, months := c.widestStep(dayFirst), c.widestStep(monthFirst)
 		if min(days, months) > 7200 || days == months {
-			return withChoiceHint(workload.Errorf(workload.Invalid, "%s: %q has the day or the month first: no row shows which", c.RowLocation(c.rows[open].index), Cell(c.Table.Rows[c.rows[open].index], c.Roles.Time)),
-				"dates", "day-first", ", or dates: month-first")
+			return withEitherHint(workload.Errorf(workload.Invalid, "%s: %q has the day or the month first: no row shows which", c.RowLocation(c.rows[open].index), Cell(c.Table.Rows[c.rows[open].index], c.Roles.Time)),
+				"dates", "day-first", "", "month-first")
 		}
 		if months < days {
 			c.order = monthFirst

@@ -136,8 +136,8 @@ func ParseUnit(text, money string) (Unit, error) {
 		}
 	}
 	if m := pricePerEnergy.FindString(text); m != "" {
-		return Unit{}, workload.Errorf(workload.Invalid, "%q is no price that is known", m).
-			Hint("write the unit in the Feed, such as unit: EUR/MWh (sluice feed check: --unit EUR/MWh), and name the column")
+		return Unit{}, withHints(workload.Errorf(workload.Invalid, "%q is no price that is known", m),
+			"write the unit in the Feed, such as unit: EUR/MWh", "--unit EUR/MWh", ", and name the column")
 	}
 	for _, x := range w {
 		if m, known := lookupCurrency(x); known && m.decimals == 0 && standsAlone(text, x) {
@@ -174,8 +174,8 @@ func (m currencyWord) code(word, want, per string) (string, error) {
 	if per != "" {
 		name += "/" + per
 	}
-	return "", workload.Errorf(workload.Invalid, "%q may be %s", word, strings.Join(m.codes, ", ")).
-		Hint("write unit: %s, or which it is, in the Feed (sluice feed check: --unit %s)", name, name)
+	return "", withHints(workload.Errorf(workload.Invalid, "%q may be %s", word, strings.Join(m.codes, ", ")),
+		"write unit: "+name+", or which it is, in the Feed", "--unit "+name, "")
 }
 
 func tenTo(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }

@@ -222,7 +222,7 @@ func (t *Table) numberFormat(rows []parsedRow, r Roles, opts Options) (NumberFor
 			return other, nil
 		}
 	}
-	return m, withChoiceHint(workload.Errorf(workload.Invalid, "%s: %q may be more than a thousand, or a small number with three decimals: no cell shows which", t.HeaderLocation(), open), "decimal", "comma", ", or decimal: point")
+	return m, withEitherHint(workload.Errorf(workload.Invalid, "%s: %q may be more than a thousand, or a small number with three decimals: no cell shows which", t.HeaderLocation(), open), "decimal", "comma", "", "point")
 }
 
 // HasDecimalPoint reports whether an ambiguous number such as 1.234 surely has a decimal point, because a

@@ -80,8 +80,8 @@ func ReadWorkbook(name, text string, opts *Options) (*Table, error) {
 	case len(fit) == 1:
 		return fit[0], nil
 	}
-	return nil, workload.Errorf(workload.Invalid, "%s: %d sheets have a series", name, len(fit)).
-		Hint("write where: {sheet: %s} in the source (sluice feed check: --where %s); there are %s", fit[0].path, ShellQuote("sheet="+fit[0].path), JoinNames(names))
+	return nil, withHints(workload.Errorf(workload.Invalid, "%s: %d sheets have a series", name, len(fit)),
+		fmt.Sprintf("write where: {sheet: %s} in the source", fit[0].path), "--where "+ShellQuote("sheet="+fit[0].path), "; there are "+JoinNames(names))
 }
 
 func (b *workbook) wrapError(err error) error {
