@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/audit"
 	"github.com/sluice-project/sluice/scheduler/books/trail"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -99,7 +100,7 @@ func changeOf(e audit.Entry) *sluicev1.Change {
 }
 
 func (o *operator) GetAuditHead(ctx context.Context, _ *sluicev1.GetAuditHeadRequest) (*sluicev1.AuditHead, error) {
-	if _, err := o.newest(ctx); err != nil {
+	if _, err := part.Newest(ctx, o.core); err != nil {
 		return answer[*sluicev1.AuditHead](o, "GetAuditHead", nil, err)
 	}
 	return o.core.SignHead(), nil
@@ -111,7 +112,7 @@ func (o *operator) VerifyAudit(ctx context.Context, req *sluicev1.VerifyAuditReq
 }
 
 func (o *operator) verifyAudit(ctx context.Context, head *sluicev1.AuditHead) (*sluicev1.AuditVerification, error) {
-	if _, err := o.newest(ctx); err != nil { // this server may not have what another one signed
+	if _, err := part.Newest(ctx, o.core); err != nil { // this server may not have what another one signed
 		return nil, err
 	}
 	m := &sluicev1.AuditVerification{}

@@ -10,7 +10,9 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/policy/change"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -42,18 +44,18 @@ func (o *operator) comparePolicies(ctx context.Context, req *sluicev1.ComparePol
 	v := o.core.View()
 	zone := v.Policy.Zone()
 	m := &sluicev1.PolicyComparison{Currency: v.Policy.Cluster().Currency, Zone: zone.String()}
-	changes := []change{{after: v.Policy}}
+	changes := []change.Change{{After: v.Policy}}
 	for _, variant := range req.GetVariants() {
 		c, err := changes[0], error(nil)
 		if variant.GetDocument() != "" || len(variant.GetDelete()) > 0 || factor == 1 {
-			if c, err = readChange(v, variant.GetFile(), variant.GetDocument(), variant.GetDelete()); err == nil {
-				err = o.oneCurrency(v, c.after)
+			if c, err = change.Parse(v, variant.GetFile(), variant.GetDocument(), variant.GetDelete()); err == nil {
+				err = c.CheckCurrency(v, o.core.Book)
 			}
 		}
 		if err != nil {
 			return nil, err
 		}
-		changes, m.Notes = append(changes, c), append(m.Notes, c.notes...)
+		changes, m.Notes = append(changes, c), append(m.Notes, c.Notes...)
 	}
 	from, until, err := o.periodOf(v, req, changes)
 	if err != nil {
@@ -70,8 +72,8 @@ func (o *operator) comparePolicies(ctx context.Context, req *sluicev1.ComparePol
 		if i > 0 {
 			name, scale = cmp.Or(workload.OneLine(req.GetVariants()[i-1].GetName(), 200), fmt.Sprint("variant ", i)), workload.PPM(factor*float64(workload.One))
 		}
-		readable, _, notes := c.readableFeeds(ctx, v)
-		p, err := s.play(ctx, c.after, readable, scale)
+		readable, _, notes := c.ReadableFeeds(v, identity.CallerFrom(ctx))
+		p, err := s.play(ctx, c.After, readable, scale)
 		if err != nil {
 			return nil, err
 		}
@@ -99,7 +101,7 @@ func daysOf(req *sluicev1.ComparePoliciesRequest) (int64, error) {
 }
 
 // periodOf is the hours that a comparison asks about.
-func (o *operator) periodOf(v *state.View, req *sluicev1.ComparePoliciesRequest, changes []change) (from, until workload.Instant, err error) {
+func (o *operator) periodOf(v *state.View, req *sluicev1.ComparePoliciesRequest, changes []change.Change) (from, until workload.Instant, err error) {
 	now, _ := o.clock(v)
 	zone := v.Policy.Zone()
 	days, err := daysOf(req)
@@ -109,7 +111,7 @@ func (o *operator) periodOf(v *state.View, req *sluicev1.ComparePoliciesRequest,
 	_, tomorrow := config.PeriodOf("day", now, zone)
 	from = tomorrow
 	for _, c := range changes {
-		for _, e := range c.edits {
+		for _, e := range c.Edits {
 			if e.Put != nil && e.Put.Tariff != nil {
 				if begins, dated := e.Put.Tariff.From.Begins(zone); dated && begins <= now+furthest {
 					from = max(from, begins)

@@ -22,7 +22,6 @@ import (
 	"github.com/sluice-project/sluice/scheduler/rounds"
 	"github.com/sluice-project/sluice/scheduler/seal"
 	"github.com/sluice-project/sluice/scheduler/sessions"
-	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
@@ -40,20 +39,7 @@ type Core struct {
 }
 
 // Log is the replicated state.
-type Log interface {
-	// View is a consistent copy of the state; it must not be changed.
-	View() *state.View
-	// Changed returns a channel that is closed at the next change.
-	Changed() <-chan struct{}
-	// Propose commits a command, through the leader where another server is.
-	// A command that was refused is an error of the refusal's kind.
-	Propose(ctx context.Context, c state.Command) (index uint64, r state.Result, err error)
-	// WaitApplied returns once this server has applied an index.
-	WaitApplied(ctx context.Context, index uint64) error
-	// CaughtUp returns once View holds all that was committed before the call.
-	// Unavailable: no leader is known or heard.
-	CaughtUp(ctx context.Context) error
-}
+type Log = part.SyncedLog
 
 // Members are the servers.
 type Members interface {

@@ -7,7 +7,9 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/planner"
+	"github.com/sluice-project/sluice/scheduler/policy/change"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -16,36 +18,15 @@ import (
 // maxFirstDays bounds the later days that one plan prices.
 const maxFirstDays = 4
 
-// keepContracts keeps a tariff in force until the first day of the one that takes its name.
-func (c *change) keepContracts(v *state.View) {
-	today := config.DateOf(v.At, v.Policy.Zone())
-	for i, e := range c.edits {
-		if e.Put == nil || e.Put.Tariff == nil {
-			continue
-		}
-		next, kept := v.Policy.Succeed(*e.Put, today)
-		c.edits[i].Put = &next
-		switch t := next.Tariff; {
-		case kept != nil:
-			c.edits = append(c.edits, config.Edit{Put: kept})
-			c.notes = append(c.notes, next.Key().String()+": today's terms hold until "+string(t.From)+" begins, as "+kept.Key().String())
-		case t.Otherwise == "" && t.From > today:
-			c.notes = append(c.notes, next.Key().String()+" gives no price before "+string(t.From)+": name the tariff that holds until then in otherwise")
-		case t.Otherwise == "" && t.Until != "":
-			c.notes = append(c.notes, next.Key().String()+" gives no price after "+string(t.Until)+": name the tariff that holds then in otherwise")
-		}
-	}
-}
-
 // priceDays adds to a plan the cost of the next 24 hours, and of the first days on which its
 // documents hold.
-func (o *operator) priceDays(ctx context.Context, v *state.View, c change, m *sluicev1.PolicyPlan) error {
-	if len(c.diff) == 0 || v.Devices.Len() == 0 {
+func (o *operator) priceDays(ctx context.Context, v *state.View, c change.Change, m *sluicev1.PolicyPlan) error {
+	if len(c.Diff) == 0 || v.Devices.Len() == 0 {
 		return nil
 	}
 	now, _ := o.clock(v)
 	zone, quick := v.Policy.Zone(), v.Devices.Len() <= planner.QuickFleet
-	readable, _, _ := c.readableFeeds(ctx, v)
+	readable, _, _ := c.ReadableFeeds(v, identity.CallerFrom(ctx))
 	price := func(from, until workload.Instant) (*sluicev1.DayCost, error) {
 		s, err := o.stage(v, nextHour(from), nextHour(until), 2)
 		if err != nil {
@@ -55,7 +36,7 @@ func (o *operator) priceDays(ctx context.Context, v *state.View, c change, m *sl
 		if err != nil {
 			return nil, err
 		}
-		with, err := s.play(ctx, c.after, readable, workload.One)
+		with, err := s.play(ctx, c.After, readable, workload.One)
 		a, b := replay.Total(without.hours), replay.Total(with.hours)
 		return &sluicev1.DayCost{FromMs: int64(s.from), Cost: int64(a.Net() - b.Net()), Known: a.Unpriced+b.Unpriced == 0, Prices: pricesOf(s.until, without, with)}, err
 	}
@@ -66,9 +47,9 @@ func (o *operator) priceDays(ctx context.Context, v *state.View, c change, m *sl
 		}
 	}
 	_, tomorrow := config.PeriodOf("day", now, zone)
-	for _, changed := range c.diff {
-		d, _ := c.after.Get(changed.Key)
-		at, timed := firstDay(c.after, d, tomorrow)
+	for _, changed := range c.Diff {
+		d, _ := c.After.Get(changed.Key)
+		at, timed := firstDay(c.After, d, tomorrow)
 		switch {
 		case !timed:
 		case at == 0 || at > now+furthest:

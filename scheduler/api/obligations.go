@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -188,27 +189,16 @@ func duty(c *config.Calendar, site *config.Site) (what string, watts int64, text
 	return what, watts, strings.Join(parts, "; ")
 }
 
-// concerned yields the sites of a calendar; with only, that site alone.
-func concerned(policy *config.Set, c *config.Calendar, only workload.SiteName) []config.Document {
-	var out []config.Document
-	for s := range policy.OfKind(config.KindSite) {
-		if name := workload.SiteName(s.Name); c != nil && (only == "" || name == only) && c.Applies(name, s.Site) {
-			out = append(out, s)
-		}
-	}
-	return out
-}
-
 // earnsCredit reports whether a document pays for standing by, called or not.
 func earnsCredit(policy *config.Set, d config.Document, only workload.SiteName, now workload.Instant) bool {
-	return slices.ContainsFunc(concerned(policy, d.Calendar, only), func(s config.Document) bool {
+	return slices.ContainsFunc(policy.SitesUnder(d.Calendar, only), func(s config.Document) bool {
 		return d.Calendar.Credit != nil && d.Calendar.InForce(now, s.Site.Location())
 	})
 }
 
 func allowances(policy *config.Set, d config.Document, only workload.SiteName, now workload.Instant) []*sluicev1.CallAllowance {
 	var out []*sluicev1.CallAllowance
-	for _, s := range concerned(policy, d.Calendar, only) {
+	for _, s := range policy.SitesUnder(d.Calendar, only) {
 		if c := d.Calendar; c.Calls != nil && c.Ended(now, s.Site.Location()) == 0 {
 			n := c.CalledIn(now, s.Site.Location())
 			out = append(out, &sluicev1.CallAllowance{Site: s.Name, Zone: s.Site.Zone, Document: d.Key().String(), FromMs: int64(n.From), UntilMs: int64(n.Until),
@@ -216,27 +206,6 @@ func allowances(policy *config.Set, d config.Document, only workload.SiteName, n
 		}
 	}
 	return out
-}
-
-// noteCalls tells how much of its year a change of a contract leaves.
-func (c *change) noteCalls(now workload.Instant) {
-	for _, e := range c.edits {
-		if e.Put == nil || e.Put.Calendar == nil || e.Put.Calendar.Calls == nil {
-			continue
-		}
-		cal, sites := e.Put.Calendar, concerned(c.after, e.Put.Calendar, "")
-		if len(sites) == 0 || cal.Calls.Count == 0 && cal.Calls.Hours == 0 {
-			continue
-		}
-		zone := sites[0].Site.Location()
-		this := cal.CalledIn(now, zone)
-		for _, n := range []config.Called{this, cal.CalledIn(this.Until+dayMillis, zone)} {
-			if n.Exceeds(cal.Calls) {
-				c.notes = append(c.notes, fmt.Sprintf("%s: the year from %s has %d calls of %.4g h, more than the contract allows; all are obeyed",
-					e.Key(), config.DateOf(n.From+dayMillis/2, zone), n.Count, n.Time.Hours()))
-			}
-		}
-	}
 }
 
 // term tells when an order or a calendar ended for good, or when it holds next where it does not now.
@@ -247,7 +216,7 @@ func term(policy *config.Set, d config.Document, now workload.Instant) (ended, b
 		return 0, x.From
 	}
 	over := true
-	for _, s := range concerned(policy, d.Calendar, "") {
+	for _, s := range policy.SitesUnder(d.Calendar, "") {
 		zone := s.Site.Location()
 		if d.Calendar.ActiveAt(now, zone) {
 			return 0, 0

@@ -11,10 +11,10 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/decide"
-	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/incident"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
+	"github.com/sluice-project/sluice/scheduler/policy/change"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -24,6 +24,8 @@ type operator struct {
 	sluicev1.UnimplementedOperatorServer
 	core Core
 	log  *slog.Logger
+
+	policies change.Store
 
 	// turn lets one question at a time solve the fleet anew: readers must not
 	// take the processors from the leader's own decisions.
@@ -70,7 +72,7 @@ type Operator interface {
 // NewOperator returns the service. Its errors are gRPC statuses that carry kind,
 // text and next step.
 func NewOperator(core Core, log *slog.Logger) Operator {
-	return &operator{core: core, log: log, turn: make(chan struct{}, 1), pasts: lately[*fleetPast]{late: pastLate},
+	return &operator{core: core, log: log, policies: change.Store{Cluster: core, Logger: log}, turn: make(chan struct{}, 1), pasts: lately[*fleetPast]{late: pastLate},
 		sums: lately[*sluicev1.Status]{most: summaryLife}, rows: lately[*sluicev1.Fleet]{most: summaryLife}}
 }
 
@@ -99,26 +101,6 @@ func answer[T any](o *operator, name string, m T, err error) (T, error) {
 	return none, sent
 }
 
-// clock returns the market clock, never behind the log's, and the real one.
-func (o *operator) clock(v *state.View) (market, wall workload.Instant) {
-	now, _ := o.core.Market()
-	return max(now, v.At), workload.InstantOf(time.Now())
-}
-
-// commit proposes a command on behalf of the caller and waits until this server
-// has applied it, so that the next answer shows it.
-func (o *operator) commit(ctx context.Context, c state.Command) (uint64, state.Result, error) {
-	c.Actor, c.Via = identity.CallerFrom(ctx).Actor(), part.Via(ctx)
-	if c.Request != "" {
-		c.Content = part.Content(ctx, o.core.View())
-	}
-	index, r, err := o.core.Propose(ctx, c)
-	if err != nil {
-		return index, r, err
-	}
-	return index, r, o.core.WaitApplied(ctx, index)
-}
-
 const maxRequestID = 128
 
 // request is RequestID for ids that may be of any length.
@@ -144,4 +126,10 @@ func (o *operator) roundFor(v *state.View, usable func(decided *state.View) bool
 		o.fresh = cachedRound{index: v.Index, at: time.Now(), round: r}
 	}
 	return o.fresh.round
+}
+
+func (o *operator) clock(v *state.View) (market, wall workload.Instant) { return part.Now(o.core, v) }
+
+func (o *operator) commit(ctx context.Context, c state.Command) (uint64, state.Result, error) {
+	return part.Commit(ctx, o.core, c)
 }

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
+	"github.com/sluice-project/sluice/scheduler/policy/change"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -60,114 +60,11 @@ func keyPrefix(kind string) string {
 	return kind + "/"
 }
 
-// change is an edit that has been found possible on a view.
-type change struct {
-	edits []config.Edit
-	kinds []string
-	after *config.Set
-	diff  []config.Change
-	notes []string // what is stored though nothing acts on it
-}
-
-// readChange parses an edit and checks the policy that it would make. Nothing is
-// stored.
-func readChange(v *state.View, file, document string, remove []string) (change, error) {
-	if file == "" {
-		file = "policy"
-	}
-	var c change
-	if strings.TrimSpace(document) != "" || len(remove) == 0 {
-		docs, err := config.Parse(file, []byte(document))
-		if err != nil {
-			return c, err
-		}
-		for i, d := range docs {
-			if text := planner.Unsupported(d); text != "" {
-				at := config.Locate(file, []byte(document), d.Key(), "", text)
-				return c, workload.Errorf(workload.Invalid, "%s", cmp.Or(at, error(workload.Errorf(workload.Invalid, "%s: %s: %s", file, d.Key(), text))))
-			}
-			if keys := planner.NotActedOn(d); len(keys) > 0 {
-				c.notes = append(c.notes, d.Key().String()+": stored, but this version does not act on "+strings.Join(keys, ", "))
-			}
-			if _, keys := d.ForVersion4(); v.AtVersion4() && len(keys) > 0 {
-				c.notes = append(c.notes, d.Key().String()+": "+strings.Join(keys, ", ")+" will count after sluice cluster raise")
-			}
-			c.edits = append(c.edits, config.Edit{Put: &docs[i]})
-			c.kinds = append(c.kinds, string(d.Kind))
-		}
-	}
-	for _, text := range remove {
-		key, err := config.ParseKey(text)
-		if err != nil {
-			return c, err
-		}
-		if d, _ := v.Policy.Lookup(key); d.ImpliedBy != "" {
-			return c, workload.Errorf(workload.Invalid, "%s is not written: Prices/%s implies it", key, d.ImpliedBy).Hint("take its coin out of that document")
-		}
-		if _, ok := v.Policy.Get(key); !ok {
-			return c, workload.Errorf(workload.NotFound, "there is no policy document %s", key).Hint("sluice policy get")
-		}
-		c.edits = append(c.edits, config.Edit{Delete: &key})
-		c.kinds = append(c.kinds, string(key.Kind))
-	}
-	c.keepContracts(v)
-	c.after = v.Policy.With(c.edits...)
-	c.diff = config.Diff(v.Policy, c.after)
-	c.notes = append(c.notes, config.Unmatched(c.after, c.edits)...)
-	if err := c.check(v.Policy, file, document); err != nil {
-		return c, err
-	}
-	if err := c.checkShadow(v, file, document); err != nil {
-		return c, err
-	}
-	c.noteCalls(v.At)
-	return c, c.checkTargets(v, file, document)
-}
-
-// readable refuses documents that would wait in the policy store until then.
-func (c change) readable(v *state.View) error {
-	if needs := (state.Command{Policy: &state.PolicyChanged{Documents: c.after}}).Needs(); needs > v.Agreed() {
-		return part.Unraised(needs, v.Agreed())
-	}
-	return nil
-}
-
-// check reports what the edit would break: faults of the documents it touches,
-// and those that others would only then have.
-func (c change) check(before *config.Set, file, document string) error {
-	touched := map[config.Key]bool{}
-	for _, e := range c.edits {
-		touched[e.Key()] = true
-	}
-	old := map[config.Issue]bool{}
-	for _, i := range config.Validate(before) {
-		old[i] = true
-	}
-	var texts []string
-	next := ""
-	for _, i := range config.Validate(c.after) {
-		if touched[i.Document] || !old[i] {
-			text := file + ": " + i.String()
-			if at := config.Locate(file, []byte(document), i.Document, i.Path, i.Text); at != nil {
-				text = at.Error()
-			}
-			texts = append(texts, text)
-			if next == "" {
-				next = i.Next
-			}
-		}
-	}
-	if len(texts) == 0 {
-		return nil
-	}
-	return workload.Errorf(workload.Invalid, "%s", strings.Join(texts, "\n")).Hint("%s", next)
-}
-
 var changeWords = map[config.Op]string{config.Added: "added", config.Changed: "changed", config.Removed: "removed"}
 
-func (c change) messages() []*sluicev1.PolicyChange {
-	out := make([]*sluicev1.PolicyChange, len(c.diff))
-	for i, d := range c.diff {
+func changeMessages(diff []config.Change) []*sluicev1.PolicyChange {
+	out := make([]*sluicev1.PolicyChange, len(diff))
+	for i, d := range diff {
 		out[i] = &sluicev1.PolicyChange{Kind: string(d.Key.Kind), Name: d.Key.Name, What: changeWords[d.Op]}
 		if d.Op == config.Removed {
 			continue // that it is gone says all
@@ -198,7 +95,7 @@ func (o *operator) planPolicy(ctx context.Context, req *sluicev1.PlanPolicyReque
 	v := o.core.View()
 	c, _, err := readEdit(v, req)
 	if err == nil {
-		err = o.oneCurrency(v, c.after)
+		err = c.CheckCurrency(v, o.core.Book)
 	}
 	if err != nil {
 		return nil, err
@@ -207,23 +104,23 @@ func (o *operator) planPolicy(ctx context.Context, req *sluicev1.PlanPolicyReque
 	if err != nil {
 		return nil, err
 	}
-	m.Absent, m.Pruned = c.absent(), req.GetPrune()
+	m.Absent, m.Pruned = c.Absent(), req.GetPrune()
 	return m, o.priceDays(ctx, v, c, m)
 }
 
 // preview decides with a change and without.
-func (o *operator) preview(ctx context.Context, v *state.View, c change) (*sluicev1.PolicyPlan, error) {
+func (o *operator) preview(ctx context.Context, v *state.View, c change.Change) (*sluicev1.PolicyPlan, error) {
 	done, err := o.solve(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	c.notes = append(slices.Clip(c.notes), c.rightsNotes(v, identity.CallerFrom(ctx))...)
+	c.Notes = append(slices.Clip(c.Notes), c.RightsNotes(v, identity.CallerFrom(ctx))...)
 	now, wall := o.clock(v)
 	ahead, notes := o.readAhead(ctx, v, c, now)
-	p := planner.PlanChange(v, c.after, ahead, now, wall)
-	m := &sluicev1.PolicyPlan{CheckIndex: v.Edition().Number(), Changes: c.messages(), Notes: slices.Concat(c.notes, o.priceNotes(ctx, v, c, now), notes), CostMicroPerHour: int64(p.Cost.Rate), PlanCostMicroPerHour: int64(p.Cost.Rate),
-		BelowResolution: p.Cost.Unclear, Targets: targets(p.Targets, c.after), Dates: targetDates(p.Dates, c.after), Currency: c.after.Cluster().Currency,
+	p := planner.PlanChange(v, c.After, ahead, now, wall)
+	m := &sluicev1.PolicyPlan{CheckIndex: v.Edition().Number(), Changes: changeMessages(c.Diff), Notes: slices.Concat(c.Notes, c.PriceNotes(v, identity.CallerFrom(ctx), o.core, now), notes), CostMicroPerHour: int64(p.Cost.Rate), PlanCostMicroPerHour: int64(p.Cost.Rate),
+		BelowResolution: p.Cost.Unclear, Targets: targets(p.Targets, c.After), Dates: targetDates(p.Dates, c.After), Currency: c.After.Cluster().Currency,
 		MovedDevices: int64(p.MovedDevices), AnywayDevices: int64(p.AnywayDevices), Before: perHour(p.Before.Money()), After: perHour(p.After.Money())}
 	for _, site := range p.Cost.Unpriced {
 		m.Unpriced = append(m.Unpriced, string(site))
@@ -234,49 +131,8 @@ func (o *operator) preview(ctx context.Context, v *state.View, c change) (*sluic
 	for _, id := range p.Displaced {
 		m.Displaced = append(m.Displaced, id.String())
 	}
-	o.previews.note(c.digest(v.Policy), m)
+	o.previews.note(c.Digest(v.Policy), m)
 	return m, nil
-}
-
-// may says whether a caller may make the change: operators of a site may change that site
-// and what is ordered there.
-func (c change) may(v *state.View, caller identity.Caller) error {
-	err := identity.MayApply(caller, c.kinds)
-	if err == nil || len(caller.Sites) == 0 {
-		return err
-	}
-	for _, e := range c.edits {
-		before, was := v.Policy.Get(e.Key())
-		after, is := c.after.Get(e.Key())
-		for _, d := range []struct {
-			config.Document
-			there bool
-		}{{before, was}, {after, is}} {
-			if d.there && !caller.Operates(siteOf(v, d.Document)) {
-				return workload.Errorf(workload.Denied, "%s may not change %s: it is not of site %s alone", caller.Actor(), e.Key(), caller.Sites[0]).
-					Hint("operators of a site change its Site document and orders (Override) whose scope names the site, or a node or device of it")
-			}
-		}
-	}
-	return nil
-}
-
-// siteOf is the site that a document is about alone; empty: there is none.
-func siteOf(v *state.View, d config.Document) workload.SiteName {
-	switch {
-	case d.Site != nil:
-		return workload.SiteName(d.Name)
-	case d.Override == nil || d.Override.Scope == nil:
-		return ""
-	}
-	switch s := d.Override.Scope; {
-	case s.Site != "":
-		return s.Site
-	case s.Node != "":
-		return v.Nodes.At(s.Node).Site
-	default:
-		return v.Devices.At(s.Device).Site
-	}
 }
 
 func (o *operator) ApplyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyRequest) (*sluicev1.ApplyPolicyResponse, error) {
@@ -285,29 +141,29 @@ func (o *operator) ApplyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyReq
 }
 
 func (o *operator) applyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyRequest) (*sluicev1.ApplyPolicyResponse, error) {
-	v, err := o.newest(ctx)
+	v, err := part.Newest(ctx, o.core)
 	if err != nil {
 		return nil, err
 	}
 	c, remove, err := readEdit(v, req)
 	if err == nil {
-		err = o.oneCurrency(v, c.after)
+		err = c.CheckCurrency(v, o.core.Book)
 	}
 	if err != nil {
 		return nil, err
 	}
 	caller := identity.CallerFrom(ctx)
-	if err := c.may(v, caller); err != nil {
+	if err := c.Authorize(v, caller); err != nil {
 		return nil, err
 	}
-	if err := c.readable(v); err != nil {
+	if err := c.CheckVersion(v); err != nil {
 		return nil, err
 	}
-	if c.rebinds(v) {
-		if err := identity.MayBind(caller, v.Ruling(c.after)); err != nil {
+	if c.ChangesRights(v) {
+		if err := identity.MayBind(caller, v.Ruling(c.After)); err != nil {
 			return nil, err
 		}
-		c.notes = append(c.notes, c.rightsNotes(v, caller)...)
+		c.Notes = append(c.Notes, c.RightsNotes(v, caller)...)
 	}
 	check := req.GetCheckIndex()
 	switch {
@@ -317,18 +173,18 @@ func (o *operator) applyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyReq
 		return nil, state.Overtaken(check)
 	}
 	now, _ := o.clock(v)
-	m := &sluicev1.ApplyPolicyResponse{Changes: c.messages(), Notes: append(c.notes, o.priceNotes(ctx, v, c, now)...), Absent: c.absent()}
-	if c.guarded(v.Policy) {
+	m := &sluicev1.ApplyPolicyResponse{Changes: changeMessages(c.Diff), Notes: append(c.Notes, c.PriceNotes(v, identity.CallerFrom(ctx), o.core, now)...), Absent: c.Absent()}
+	if c.NeedsApproval(v.Policy) {
 		req.Delete = remove // the second person approves these removals, and none that come later
 		return m, o.propose(ctx, v, c, req, m)
 	}
 	if err := o.priceTargets(ctx, v, c, m); err != nil {
 		return nil, err
 	}
-	b := config.Batch{Edits: c.edits, Actor: caller.Actor(), From: caller.From, Client: caller.Client, Comment: req.GetComment(), Foreseen: o.previews.of(c.digest(v.Policy))}
-	if m.Revision, err = o.putInForce(ctx, v, b, check != 0); err != nil {
+	b := config.Batch{Edits: c.Edits, Actor: caller.Actor(), From: caller.From, Client: caller.Client, Comment: req.GetComment(), Foreseen: o.previews.of(c.Digest(v.Policy))}
+	if m.Revision, err = o.policies.Apply(ctx, v, b, check != 0); err != nil {
 		return nil, err
 	}
-	m.Notes = append(m.Notes, o.unread(ctx, c.edits)...)
+	m.Notes = append(m.Notes, o.unread(ctx, c.Edits)...)
 	return m, nil
 }

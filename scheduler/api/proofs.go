@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/books/power"
 	"github.com/sluice-project/sluice/scheduler/books/trail"
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/proof"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -29,7 +30,7 @@ const (
 
 // powerRecord is that of this server, with all that was committed.
 func (o *operator) powerRecord(ctx context.Context) (*state.View, *power.Record, error) {
-	v, err := o.newest(ctx)
+	v, err := part.Newest(ctx, o.core)
 	switch kept := o.core.Power(); {
 	case err != nil:
 		return nil, nil, err

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -112,7 +113,7 @@ func (o *operator) RotateSecrets(ctx context.Context, _ *sluicev1.RotateSecretsR
 }
 
 func (o *operator) rotateSecrets(ctx context.Context) (*sluicev1.RotateSecretsResponse, error) {
-	v, err := o.newest(ctx)
+	v, err := part.Newest(ctx, o.core)
 	if err != nil {
 		return nil, err
 	}

@@ -1,18 +1,17 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/policy/change"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -23,51 +22,6 @@ const (
 	// shadowRest keeps the second policy to a twentieth of the time.
 	shadowRest = 20
 )
-
-// shadowKinds are the documents that a second policy may hold. They name no file, address or secret.
-var shadowKinds = []config.Kind{config.KindCluster, config.KindSite, config.KindTariff, config.KindCalendar, config.KindTarget,
-	config.KindCoin, config.KindDeviceProfile, config.KindTenant}
-
-// secondPolicy lays the documents of a Shadow over the policy of a view.
-func secondPolicy(v *state.View, d config.Document) (*config.Set, error) {
-	file := d.Key().String() + " policy"
-	docs, err := config.Parse(file, []byte(d.Shadow.Policy))
-	if err != nil {
-		return nil, err
-	}
-	for _, doc := range docs {
-		if !slices.Contains(shadowKinds, doc.Kind) {
-			return nil, workload.Errorf(workload.Invalid, "%s: a second policy cannot hold %s", file, doc.Key()).Hint("it may hold %s", shadowKinds)
-		}
-	}
-	c, err := readChange(v, file, d.Shadow.Policy, nil)
-	if err == nil && c.after.Cluster().Currency != v.Policy.Cluster().Currency {
-		err = workload.Errorf(workload.Invalid, "%s: both policies need the currency %s", file, v.Policy.Cluster().Currency)
-	}
-	return c.after, err
-}
-
-// checkShadow refuses a Shadow that could not be decided, and a second one.
-func (c change) checkShadow(v *state.View, file, document string) error {
-	for _, e := range c.edits {
-		if e.Put == nil || e.Put.Shadow == nil {
-			continue
-		}
-		for other := range c.after.OfKind(config.KindShadow) {
-			if other.Name != e.Put.Name {
-				const text = "a cluster has one second policy at most"
-				return workload.Errorf(workload.Invalid, "%s", cmp.Or(config.Locate(file, []byte(document), e.Key(), "name", text), fmt.Errorf("%s: %s", file, text))).
-					Hint("sluice policy delete %s", other.Key())
-			}
-		}
-		under := *v
-		under.Policy = c.after
-		if _, err := secondPolicy(&under, *e.Put); err != nil {
-			return workload.Errorf(workload.Invalid, "%s: %s", file, err).Hint("%s", workload.NextOf(err))
-		}
-	}
-	return nil
-}
 
 // recordOf is the record of a Shadow document; it has no hours where the leader has not seen the document yet.
 func recordOf(v *state.View, d config.Document) state.Shadow {
@@ -132,7 +86,7 @@ func (o *operator) shadowNews(ctx context.Context) (news state.Shadow, some bool
 }
 
 func (o *operator) shadowDays(ctx context.Context, v *state.View, d config.Document, from, until workload.Instant) (days []state.ShadowDay, err error) {
-	second, err := secondPolicy(v, d)
+	second, err := change.ShadowPolicy(v, d)
 	if err != nil {
 		return nil, err
 	}

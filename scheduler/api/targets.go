@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/planner"
+	"github.com/sluice-project/sluice/scheduler/policy/change"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -331,9 +332,9 @@ func (o *operator) targetHistory(name string, days int64) (*sluicev1.TargetHisto
 
 // priceTargets tells with a change what the targets cost that it adds or edits, where
 // that is decided at once.
-func (o *operator) priceTargets(ctx context.Context, v *state.View, c change, m *sluicev1.ApplyPolicyResponse) error {
+func (o *operator) priceTargets(ctx context.Context, v *state.View, c change.Change, m *sluicev1.ApplyPolicyResponse) error {
 	edited := map[string]bool{}
-	for _, d := range c.diff {
+	for _, d := range c.Diff {
 		if d.Key.Kind == config.KindTarget && d.Op != config.Removed {
 			edited[d.Key.Name] = true
 		}
@@ -348,43 +349,4 @@ func (o *operator) priceTargets(ctx context.Context, v *state.View, c change, m 
 	m.Targets = slices.DeleteFunc(p.Targets, func(t *sluicev1.TargetStatus) bool { return !edited[t.GetName()] })
 	m.Dates = p.Dates
 	return nil
-}
-
-// checkTargets refuses targets that cannot hold together where nothing says which
-// of them yields. What one yields to is noted, and so is what stands in the policy
-// already.
-func (c *change) checkTargets(v *state.View, file, document string) error {
-	var about []config.Key
-	for _, e := range c.edits {
-		if e.Put != nil && slices.Contains([]config.Kind{config.KindTarget, config.KindSite, config.KindTenant, config.KindCoin}, e.Put.Kind) {
-			about = append(about, e.Key())
-		}
-	}
-	if len(about) == 0 {
-		return nil
-	}
-	found := planner.Conflicts(v, c.after, about, v.At)
-	if len(found) == 0 {
-		return nil
-	}
-	before := planner.Conflicts(v, v.Policy, about, v.At)
-	var texts []string
-	next := ""
-	for _, f := range found {
-		text := f.Text
-		if f.From != "" {
-			text += ", from " + string(f.From) + " on"
-		}
-		stands := slices.ContainsFunc(before, func(b planner.Conflict) bool { return slices.Equal(b.Documents, f.Documents) })
-		if f.Settled || stands {
-			c.notes = append(c.notes, text+": "+f.Next)
-			continue
-		}
-		texts = append(texts, file+": "+text)
-		next = f.Next + "; or give the less important target a higher tier"
-	}
-	if len(texts) == 0 {
-		return nil
-	}
-	return workload.Errorf(workload.Invalid, "%s", strings.Join(texts, "\n")).Hint("%s", next)
 }

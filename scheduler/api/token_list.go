@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -80,7 +81,7 @@ func (o *operator) revokeToken(ctx context.Context, req *sluicev1.RevokeTokenReq
 	if err != nil {
 		return nil, err
 	}
-	v, err := o.newest(ctx)
+	v, err := part.Newest(ctx, o.core)
 	if err != nil {
 		return nil, err
 	}

@@ -44,3 +44,14 @@ func (c *Clock) Steady() time.Duration { return time.Since(c.since) }
 func (c *Clock) Read(v *state.View) leader.Now {
 	return leader.Now{Steady: c.Steady(), Real: Wall(), Market: c.At(v), Speed: c.speed}
 }
+
+// Market is a source of the market clock and its speed.
+type Market interface {
+	Market() (now workload.Instant, speed int64)
+}
+
+// Now returns the market time, never behind that of the log, and the real time.
+func Now(m Market, v *state.View) (market, wall workload.Instant) {
+	now, _ := m.Market()
+	return max(now, v.At), Wall()
+}

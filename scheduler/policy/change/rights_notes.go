@@ -1,4 +1,4 @@
-package api
+package change
 
 import (
 	"cmp"
@@ -16,18 +16,18 @@ import (
 // maxRightsNotes bounds the people that one change names.
 const maxRightsNotes = 200
 
-// rebinds reports whether a change touches the rights of people.
-func (c change) rebinds(v *state.View) bool {
-	return v.Rules().RequiresBindings() != v.Ruling(c.after).RequiresBindings() ||
-		slices.ContainsFunc(c.diff, func(d config.Change) bool { return d.Key.Kind == config.KindRoleBinding })
+// ChangesRights reports whether a change touches the rights of people.
+func (c Change) ChangesRights(v *state.View) bool {
+	return v.Rules().RequiresBindings() != v.Ruling(c.After).RequiresBindings() ||
+		slices.ContainsFunc(c.Diff, func(d config.Change) bool { return d.Key.Kind == config.KindRoleBinding })
 }
 
-// rightsNotes tell an admin which person gains and loses which right by a change.
-func (c change) rightsNotes(v *state.View, caller identity.Caller) (notes []string) {
-	if !c.rebinds(v) || !caller.Has(identity.Admin) {
+// RightsNotes tell an admin which person gains and loses which right by a change.
+func (c Change) RightsNotes(v *state.View, caller identity.Caller) (notes []string) {
+	if !c.ChangesRights(v) || !caller.Has(identity.Admin) {
 		return nil
 	}
-	before, after := v.Rules(), v.Ruling(c.after)
+	before, after := v.Rules(), v.Ruling(c.After)
 	tenants := []workload.TenantName{workload.Spec{}.Default().Tenant}
 	for d := range after.OfKind(config.KindTenant) {
 		tenants = append(tenants, workload.TenantName(d.Name))

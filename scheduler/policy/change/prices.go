@@ -1,36 +1,40 @@
-package api
+package change
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/feed"
 	"github.com/sluice-project/sluice/scheduler/identity"
-	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// priceNotes tell what a change means for exchange rates, and for the prices of the past.
-func (o *operator) priceNotes(ctx context.Context, v *state.View, c change, now workload.Instant) []string {
-	return slices.Concat(c.rateNotes(o.rates(ctx, v, c, now), now), c.sourceNotes(v), c.pastNotes(v))
+// FeedReader reads what the constants and files of a policy's feeds say at an instant.
+type FeedReader interface {
+	ReadAhead(set *config.Set, at workload.Instant) []feed.Reading
+}
+
+// PriceNotes tell what a change means for exchange rates, and for the prices of the past.
+func (c Change) PriceNotes(v *state.View, caller identity.Caller, feeds FeedReader, now workload.Instant) []string {
+	return slices.Concat(c.rateNotes(c.rates(v, caller, feeds, now), now), c.sourceNotes(v), c.pastNotes(v))
 }
 
 // sourceNotes name what keeps a changed Prices document from pricing its coins.
-func (c *change) sourceNotes(v *state.View) []string {
+func (c *Change) sourceNotes(v *state.View) []string {
 	var notes []string
-	for _, edit := range c.diff {
-		d, _ := c.after.Get(edit.Key)
+	for _, edit := range c.Diff {
+		d, _ := c.After.Get(edit.Key)
 		if d.Prices == nil {
 			continue
 		}
 		if _, set := v.Secrets[state.Secret{Name: d.Prices.Secret}.Key()]; d.Prices.Secret != "" && !set {
 			notes = append(notes, unsetSecret(d.Key(), d.Prices.Secret))
 		}
-		for _, key := range c.after.Replacing(d) {
+		for _, key := range c.After.Replacing(d) {
 			notes = append(notes, fmt.Sprintf("%s is written, so it counts instead of the one that %s implies; to use the source: sluice policy delete %[1]s", key, d.Key()))
 		}
 	}
@@ -43,10 +47,10 @@ func unsetSecret(key config.Key, secret string) string {
 }
 
 // rates are the quotes in force, with what the exchange rates of a change say in their place.
-func (o *operator) rates(ctx context.Context, v *state.View, c change, now workload.Instant) market.Quotes {
+func (c Change) rates(v *state.View, caller identity.Caller, feeds FeedReader, now workload.Instant) market.Quotes {
 	quotes, changed, files := market.Quotes{}, c.feeds(), map[string]bool{}
 	for _, leg := range c.legs() {
-		f := c.after.Feed(leg.Feed)
+		f := c.After.Feed(leg.Feed)
 		if q, seen := v.Quotes[leg.Feed]; seen && !changed[leg.Feed] {
 			quotes[leg.Feed] = q
 		} else if len(f.Sources) > 0 && f.Sources[0].File != "" {
@@ -57,10 +61,10 @@ func (o *operator) rates(ctx context.Context, v *state.View, c change, now workl
 			}
 		}
 	}
-	if len(files) == 0 || c.may(v, identity.CallerFrom(ctx)) != nil { // a server's file is read for those alone who could have it read anyway
+	if len(files) == 0 || c.Authorize(v, caller) != nil { // a server's file is read for those alone who could have it read anyway
 		return quotes
 	}
-	for _, r := range o.core.ReadAhead(c.after, now) {
+	for _, r := range feeds.ReadAhead(c.After, now) {
 		if files[r.Feed] && r.Err == nil {
 			quotes[r.Feed] = market.Quote{Observation: r.Observation}
 		}
@@ -69,19 +73,19 @@ func (o *operator) rates(ctx context.Context, v *state.View, c change, now workl
 }
 
 // legs are the steps of the conversions that a change is about.
-func (c *change) legs() (all []config.Leg) {
+func (c *Change) legs() (all []config.Leg) {
 	for _, d := range c.converted() {
-		legs, _ := c.after.Legs(d.Feed.FX, c.after.Foreign(d.Feed)) // the change is valid
+		legs, _ := c.After.Legs(d.Feed.FX, c.After.Foreign(d.Feed)) // the change is valid
 		all = append(all, legs...)
 	}
 	return all
 }
 
 // converted are the feeds in another currency that a change edits, or whose rate it edits.
-func (c *change) converted() (out []config.Document) {
+func (c *Change) converted() (out []config.Document) {
 	changed := c.feeds()
-	for d := range c.after.OfKind(config.KindFeed) {
-		if rate := c.after.Feed(d.Feed.FX); rate != nil && c.after.Foreign(d.Feed) != "" && (changed[d.Name] || changed[d.Feed.FX] || changed[rate.Via]) {
+	for d := range c.After.OfKind(config.KindFeed) {
+		if rate := c.After.Feed(d.Feed.FX); rate != nil && c.After.Foreign(d.Feed) != "" && (changed[d.Name] || changed[d.Feed.FX] || changed[rate.Via]) {
 			out = append(out, d)
 		}
 	}
@@ -90,19 +94,19 @@ func (c *change) converted() (out []config.Document) {
 
 // rateNotes tell what one unit of a currency costs in another, for every feed whose
 // conversion a change is about: whoever has it upside down sees it before it counts.
-func (c *change) rateNotes(quotes market.Quotes, now workload.Instant) []string {
-	ours := c.after.Cluster().Currency
+func (c *Change) rateNotes(quotes market.Quotes, now workload.Instant) []string {
+	ours := c.After.Cluster().Currency
 	var out []string
 	for _, d := range c.converted() {
-		money, by := c.after.Foreign(d.Feed), "Feed/"+d.Feed.FX
-		if via := c.after.Feed(d.Feed.FX).Via; via != "" {
+		money, by := c.After.Foreign(d.Feed), "Feed/"+d.Feed.FX
+		if via := c.After.Feed(d.Feed.FX).Via; via != "" {
 			by += " via Feed/" + via
 		}
 		rate := fmt.Sprintf("1 %s is as many %s as %s says", money, ours, by)
-		if inverse, _ := c.after.Feed(d.Feed.FX).Exchange(money, ours); inverse {
+		if inverse, _ := c.After.Feed(d.Feed.FX).Exchange(money, ours); inverse {
 			rate = fmt.Sprintf("1 %s is as many %s as %s says", ours, money, by)
 		}
-		if known, err := market.RateOf(c.after, quotes, d.Feed, now); err == nil {
+		if known, err := market.RateOf(c.After, quotes, d.Feed, now); err == nil {
 			rate = fmt.Sprintf("%s (%s)", known.Words(ours), by)
 		} else if workload.KindOf(err) == workload.Invalid {
 			rate = err.Error()
@@ -114,16 +118,16 @@ func (c *change) rateNotes(quotes market.Quotes, now workload.Instant) []string 
 
 // pastNotes say how a change of prices reaches the past, which by itself it does not: nobody can
 // tell a new tariff from a mended one.
-func (c *change) pastNotes(v *state.View) []string {
-	if v.Agreed() < state.Version11 || !slices.ContainsFunc(c.diff, func(d config.Change) bool {
+func (c *Change) pastNotes(v *state.View) []string {
+	if v.Agreed() < state.Version11 || !slices.ContainsFunc(c.Diff, func(d config.Change) bool {
 		return (d.Key.Kind == config.KindTariff || d.Key.Kind == config.KindFeed) && d.Op != config.Added && d.Op != config.Removed
 	}) {
 		return nil
 	}
 	var flags []string
 	for _, kind := range []config.Kind{config.KindSite, config.KindCoin} {
-		for d := range c.after.OfKind(kind) {
-			if before := v.Policy.Prices(d.Key(), ""); before != nil && !slices.EqualFunc(before, c.after.Prices(d.Key(), ""), config.Document.Equal) {
+		for d := range c.After.OfKind(kind) {
+			if before := v.Policy.Prices(d.Key(), ""); before != nil && !slices.EqualFunc(before, c.After.Prices(d.Key(), ""), config.Document.Equal) {
 				flags = append(flags, "--"+strings.ToLower(string(kind))+" "+d.Name)
 			}
 		}
@@ -134,35 +138,42 @@ func (c *change) pastNotes(v *state.View) []string {
 	return []string{"the new prices apply from now on; if they fix a mistake, correct the past with: sluice report reprice --from DAY " + strings.Join(flags, " ")}
 }
 
-// oneCurrency refuses another accounting currency once money was booked or bid in the
-// present one: all of it would then count one for one.
-func (o *operator) oneCurrency(v *state.View, after *config.Set) error {
-	ours, other := v.Policy.Cluster().Currency, after.Cluster().Currency
-	if ours == other {
-		return nil
-	}
-	counted := false
-	o.core.Book(func(b *ledger.Book) {
-		t := b.Totals()
-		counted = t.Revenue != 0 || t.Energy != 0
-	})
-	for _, j := range v.Jobs.All() { // any of them: order does not matter
-		counted = counted || j.Spec.Value.Bid != 0
-	}
-	if !counted {
-		return nil
-	}
-	return workload.Errorf(workload.Invalid, "Cluster/%s: currency: cannot become %s, as the books and bids of this cluster are in %s", config.ClusterName, other, ours).
-		Hint("keep %s and let feeds in %s name an exchange rate in fx; a cluster that accounts in %s has to be a new cluster", ours, other, other)
-}
-
 // feeds are those that a change adds or edits.
-func (c *change) feeds() map[string]bool {
+func (c *Change) feeds() map[string]bool {
 	out := map[string]bool{}
-	for _, d := range c.diff {
+	for _, d := range c.Diff {
 		if d.Key.Kind == config.KindFeed && d.Op != config.Removed {
 			out[d.Key.Name] = true
 		}
 	}
 	return out
+}
+
+// ReadableFeeds is the changed policy without the feeds that a plan may not read, which the notes
+// name. files are those of the change that it may.
+func (c Change) ReadableFeeds(v *state.View, caller identity.Caller) (readable *config.Set, files map[string]bool, notes []string) {
+	readable, files = c.After, map[string]bool{}
+	// A file of the server is read for those alone who could have it read anyway.
+	may := c.Authorize(v, caller) == nil
+	for _, d := range c.Diff {
+		feed := c.After.Feed(d.Key.Name)
+		if d.Key.Kind != config.KindFeed || feed == nil || len(feed.Sources) == 0 {
+			continue
+		}
+		for _, src := range feed.Sources {
+			if _, set := v.Secrets[state.Secret{Name: src.Secret}.Key()]; src.Secret != "" && !set {
+				notes = append(notes, unsetSecret(d.Key, src.Secret))
+			}
+		}
+		if feed.Sources[0].Value != "" {
+			continue
+		}
+		if feed.Sources[0].File != "" && may {
+			files[d.Key.Name] = true
+			continue
+		}
+		readable = readable.With(config.Edit{Delete: &d.Key})
+		notes = append(notes, d.Key.String()+" is read once it is in force: until then its price is the last one known, if any")
+	}
+	return readable, files, notes
 }

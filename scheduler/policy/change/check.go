@@ -1,0 +1,90 @@
+package change
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/planner"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// check reports what the edit would break: faults of the documents it touches,
+// and those that others would only then have.
+func (c Change) check(before *config.Set, file, document string) error {
+	touched := map[config.Key]bool{}
+	for _, e := range c.Edits {
+		touched[e.Key()] = true
+	}
+	old := map[config.Issue]bool{}
+	for _, i := range config.Validate(before) {
+		old[i] = true
+	}
+	var texts []string
+	next := ""
+	for _, i := range config.Validate(c.After) {
+		if touched[i.Document] || !old[i] {
+			text := file + ": " + i.String()
+			if at := config.Locate(file, []byte(document), i.Document, i.Path, i.Text); at != nil {
+				text = at.Error()
+			}
+			texts = append(texts, text)
+			if next == "" {
+				next = i.Next
+			}
+		}
+	}
+	if len(texts) == 0 {
+		return nil
+	}
+	return workload.Errorf(workload.Invalid, "%s", strings.Join(texts, "\n")).Hint("%s", next)
+}
+
+// CheckVersion refuses documents that would wait in the policy store until then.
+func (c Change) CheckVersion(v *state.View) error {
+	if needs := (state.Command{Policy: &state.PolicyChanged{Documents: c.After}}).Needs(); needs > v.Agreed() {
+		return part.Unraised(needs, v.Agreed())
+	}
+	return nil
+}
+
+// checkTargets refuses targets that cannot hold together where nothing says which
+// of them yields. What one yields to is noted, and so is what stands in the policy
+// already.
+func (c *Change) checkTargets(v *state.View, file, document string) error {
+	var about []config.Key
+	for _, e := range c.Edits {
+		if e.Put != nil && slices.Contains([]config.Kind{config.KindTarget, config.KindSite, config.KindTenant, config.KindCoin}, e.Put.Kind) {
+			about = append(about, e.Key())
+		}
+	}
+	if len(about) == 0 {
+		return nil
+	}
+	found := planner.Conflicts(v, c.After, about, v.At)
+	if len(found) == 0 {
+		return nil
+	}
+	before := planner.Conflicts(v, v.Policy, about, v.At)
+	var texts []string
+	next := ""
+	for _, f := range found {
+		text := f.Text
+		if f.From != "" {
+			text += ", from " + string(f.From) + " on"
+		}
+		stands := slices.ContainsFunc(before, func(b planner.Conflict) bool { return slices.Equal(b.Documents, f.Documents) })
+		if f.Settled || stands {
+			c.Notes = append(c.Notes, text+": "+f.Next)
+			continue
+		}
+		texts = append(texts, file+": "+text)
+		next = f.Next + "; or give the less important target a higher tier"
+	}
+	if len(texts) == 0 {
+		return nil
+	}
+	return workload.Errorf(workload.Invalid, "%s", strings.Join(texts, "\n")).Hint("%s", next)
+}

@@ -1,0 +1,30 @@
+package change
+
+import (
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// CheckCurrency refuses another accounting currency once money was booked or bid in the
+// present one: all of it would then count one for one.
+func (c Change) CheckCurrency(v *state.View, book func(func(*ledger.Book))) error {
+	ours, other := v.Policy.Cluster().Currency, c.After.Cluster().Currency
+	if ours == other {
+		return nil
+	}
+	counted := false
+	book(func(b *ledger.Book) {
+		t := b.Totals()
+		counted = t.Revenue != 0 || t.Energy != 0
+	})
+	for _, j := range v.Jobs.All() { // any of them: order does not matter
+		counted = counted || j.Spec.Value.Bid != 0
+	}
+	if !counted {
+		return nil
+	}
+	return workload.Errorf(workload.Invalid, "Cluster/%s: currency: cannot become %s, as the books and bids of this cluster are in %s", config.ClusterName, other, ours).
+		Hint("keep %s and let feeds in %s name an exchange rate in fx; a cluster that accounts in %s has to be a new cluster", ours, other, other)
+}

@@ -1,0 +1,69 @@
+package change
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// NeedsApproval says whether a change waits for a second person: the policy in force names its
+// kinds, and what it names them by is guarded with them.
+func (c Change) NeedsApproval(before *config.Set) bool {
+	was, now := before.Cluster(), c.After.Cluster()
+	if len(was.SecondApprover) == 0 {
+		return false
+	}
+	if !slices.Equal(was.SecondApprover, now.SecondApprover) || !reflect.DeepEqual(was.Payout, now.Payout) {
+		return true
+	}
+	guards := func(kind config.Kind) bool { return slices.Contains(was.SecondApprover, string(kind)) }
+	return slices.ContainsFunc(c.Diff, func(d config.Change) bool {
+		if d.Key.Kind == config.KindPrices { // It implies documents of both kinds.
+			return guards(config.KindCoin) || guards(config.KindFeed)
+		}
+		return guards(d.Key.Kind)
+	})
+}
+
+// Digest stands for the documents that a change touches, before and after.
+func (c Change) Digest(before *config.Set) string {
+	sum := sha256.New()
+	for _, d := range c.Diff {
+		fmt.Fprintf(sum, "%s %q\n", d.Op, d.Key)
+		for _, set := range []*config.Set{before, c.After} {
+			if doc, there := set.Get(d.Key); there {
+				fmt.Fprintf(sum, "%q\n", config.Render(doc))
+			}
+		}
+	}
+	return hex.EncodeToString(sum.Sum(nil)[:16])
+}
+
+// FromProposal works out what a proposal changes now, and refuses where that is not what was
+// previewed.
+func FromProposal(v *state.View, p state.Proposal) (Change, error) {
+	c, err := Parse(v, p.File, p.Document, p.Delete)
+	if err != nil {
+		return c, workload.Errorf(workload.Conflict, "it does not fit the policy of now: %w", err).Hint("propose it again")
+	}
+	if c.Digest(v.Policy) == p.Digest {
+		return c, nil
+	}
+	var moved []string
+	for _, was := range p.Changes {
+		if !slices.ContainsFunc(c.Diff, func(d config.Change) bool { return reflect.DeepEqual(d, was) }) {
+			moved = append(moved, was.Key.String())
+		}
+	}
+	if len(moved) == 0 {
+		moved = append(moved, "a document of it")
+	}
+	return c, workload.Errorf(workload.Conflict, "%s changed since it was proposed", strings.Join(moved, ", ")).Hint("propose it again: sluice policy plan shows its effect now")
+}

@@ -1,0 +1,78 @@
+package change
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Authorize says whether a caller may make the change: operators of a site may change that site
+// and what is ordered there.
+func (c Change) Authorize(v *state.View, caller identity.Caller) error {
+	err := identity.MayApply(caller, c.kinds)
+	if err == nil || len(caller.Sites) == 0 {
+		return err
+	}
+	for _, e := range c.Edits {
+		before, was := v.Policy.Get(e.Key())
+		after, is := c.After.Get(e.Key())
+		for _, d := range []struct {
+			config.Document
+			there bool
+		}{{before, was}, {after, is}} {
+			if d.there && !caller.Operates(siteOf(v, d.Document)) {
+				return workload.Errorf(workload.Denied, "%s may not change %s: it is not of site %s alone", caller.Actor(), e.Key(), caller.Sites[0]).
+					Hint("operators of a site change its Site document and orders (Override) whose scope names the site, or a node or device of it")
+			}
+		}
+	}
+	return nil
+}
+
+// siteOf is the site that a document is about alone; empty: there is none.
+func siteOf(v *state.View, d config.Document) workload.SiteName {
+	switch {
+	case d.Site != nil:
+		return workload.SiteName(d.Name)
+	case d.Override == nil || d.Override.Scope == nil:
+		return ""
+	}
+	switch s := d.Override.Scope; {
+	case s.Site != "":
+		return s.Site
+	case s.Node != "":
+		return v.Nodes.At(s.Node).Site
+	default:
+		return v.Devices.At(s.Device).Site
+	}
+}
+
+// AuthorizeApproval says whether a caller may put somebody's change in force.
+func (c Change) AuthorizeApproval(v *state.View, caller identity.Caller, by string) error {
+	if caller.Actor() == by {
+		return workload.Errorf(workload.Denied, "%s has proposed it, and it takes a second person", by).Hint("somebody else approves it; sluice policy reject takes it back")
+	}
+	if c.ChangesRights(v) {
+		return identity.MayBind(caller, v.Ruling(c.After))
+	}
+	return identity.MayApprove(caller, kindsOf(c.Diff))
+}
+
+// kindsOf are the kinds of document that changes touch. The key that signs wallets, and who
+// has to approve them, are judged like a wallet.
+func kindsOf(changes []config.Change) (kinds []string) {
+	for _, d := range changes {
+		kind := d.Key.Kind
+		if kind == config.KindCluster && !slices.ContainsFunc(d.Fields, func(f config.FieldChange) bool {
+			return !strings.HasPrefix(f.Path, "payout") && !strings.HasPrefix(f.Path, "secondApprover")
+		}) {
+			kind = config.KindWallet
+		}
+		kinds = append(kinds, string(kind))
+	}
+	return kinds
+}
