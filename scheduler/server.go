@@ -31,6 +31,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/sessions"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/scheduler/tracing"
+	"github.com/sluice-project/sluice/scheduler/whatif"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -118,6 +119,7 @@ type Server struct {
 	rounds    *rounds.Service
 	sessions  *sessions.Service
 	authority *authority.Service
+	whatIf    *whatif.Service
 	grid      *grid.Service
 	metrics   *api.Metrics
 	operator  api.Operator
@@ -187,6 +189,7 @@ func (s *Server) make() error {
 	s.rounds = rounds.New(s.env, s.cluster, observe)
 	s.sessions = sessions.New(s.env, sessions.Config{Keys: s.keys, Touched: s.machine.Touched, Count: count}, s.cluster)
 	s.authority = authority.New(s.env, s.cluster, s.sessions, s.keys, provider)
+	s.whatIf = whatif.New(s.core(), conf.Log)
 	s.grid = grid.New(s.env, s.cluster, s.keys, api.Looks(s.core()))
 	s.prices.AlsoTell(s.grid.Faults)
 	s.metrics = api.NewMetrics(s.core(), s.sessions.Connected)
@@ -200,7 +203,7 @@ func (s *Server) make() error {
 	s.cluster.Attach(cluster.Parts{
 		GRPC: s.listeners.GRPCAdvertised(), HTTP: s.listeners.HTTPAddr(), Nodes: s.sessions,
 		Tellers: []cluster.Teller{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms},
-		Duties:  []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.alarms.Lead, s.record.Lead, s.grid.Lead, s.operator.Shadow},
+		Duties:  []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.alarms.Lead, s.record.Lead, s.grid.Lead, s.whatIf.RunShadow},
 	})
 	return nil
 }
@@ -289,7 +292,8 @@ func (s *Server) Close() error {
 
 // core gives the API each part that it reads.
 func (s *Server) core() api.Core {
-	return api.Core{Log: s.cluster, Members: s.cluster, Records: s.record, Policies: s.policy, Prices: s.prices, Rounds: s.rounds, Sessions: s.sessions, Keys: s.authority}
+	return api.Core{Log: s.cluster, Members: s.cluster, Records: s.record, Policies: s.policy, Prices: s.prices, Rounds: s.rounds, Sessions: s.sessions, Keys: s.authority,
+		WhatIf: s.whatIf}
 }
 
 // host is what this server tells of itself and its machine, as series and for its health.

@@ -10,10 +10,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/identity"
-	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/policy/change"
-	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -21,8 +18,6 @@ import (
 const (
 	maxVariants = 8
 	maxDays     = 366
-	// furthest is how far ahead a period may begin.
-	furthest = 5 * 366 * dayMillis
 )
 
 func (o *operator) ComparePolicies(ctx context.Context, req *sluicev1.ComparePoliciesRequest) (*sluicev1.PolicyComparison, error) {
@@ -57,33 +52,27 @@ func (o *operator) comparePolicies(ctx context.Context, req *sluicev1.ComparePol
 		}
 		changes, m.Notes = append(changes, c), append(m.Notes, c.Notes...)
 	}
-	from, until, err := o.periodOf(v, req, changes)
+	days, err := daysOf(req)
 	if err != nil {
 		return nil, err
 	}
-	s, err := o.stage(v, from, until, len(changes))
+	result, err := o.core.WhatIf.Compare(ctx, v, changes, config.Date(req.GetFrom()), days, workload.PPM(factor*float64(workload.One)))
 	if err != nil {
 		return nil, err
 	}
-	var plays []played
-	m.FromMs, m.ToMs, m.PublishedUntilMs = int64(from), int64(until), int64(until)
-	for i, c := range changes {
-		name, scale := "in force", workload.One
+	m.FromMs, m.ToMs, m.PublishedUntilMs = int64(result.From), int64(result.Until), int64(result.Published)
+	for i, variant := range result.Variants {
+		name := "in force"
 		if i > 0 {
-			name, scale = cmp.Or(workload.OneLine(req.GetVariants()[i-1].GetName(), 200), fmt.Sprint("variant ", i)), workload.PPM(factor*float64(workload.One))
+			name = cmp.Or(workload.OneLine(req.GetVariants()[i-1].GetName(), 200), fmt.Sprint("variant ", i))
 		}
-		readable, _, notes := c.ReadableFeeds(v, identity.CallerFrom(ctx))
-		p, err := s.play(ctx, c.After, readable, scale)
-		if err != nil {
-			return nil, err
-		}
-		plays, m.PublishedUntilMs = append(plays, p), min(m.PublishedUntilMs, int64(p.published))
-		m.Variants, m.Notes = append(m.Variants, outcomeOf(name, p.days(zone), plays[0].days(zone), p.coins, zone)), append(m.Notes, notes...)
+		m.Variants = append(m.Variants, outcomeOf(name, variant.Days, result.Variants[0].Days, variant.CoinsKnown, zone))
+		m.Notes = append(m.Notes, variant.Notes...)
 		if n := m.Variants[i].GetUnpricedHours(); n > 0 {
 			m.Notes = append(m.Notes, fmt.Sprintf("%s: energy has no price in %d hours, so that net and cost are not known", name, n))
 		}
 	}
-	m.Notes = append(m.Notes, "each hour is decided at "+pricesOf(until, plays...))
+	m.Notes = append(m.Notes, "each hour is decided at "+result.Prices)
 	if m.PublishedUntilMs < m.ToMs {
 		m.Notes = append(m.Notes, "energy prices are published until "+time.UnixMilli(m.PublishedUntilMs).In(zone).Format("2006-01-02 15:04")+"; later hours (~) repeat the week before")
 	}
@@ -98,56 +87,6 @@ func daysOf(req *sluicev1.ComparePoliciesRequest) (int64, error) {
 		return 0, workload.Errorf(workload.Invalid, "days: %d is not between 1 and %d", days, maxDays).Hint("sluice sim run plays longer periods")
 	}
 	return days, nil
-}
-
-// periodOf is the hours that a comparison asks about.
-func (o *operator) periodOf(v *state.View, req *sluicev1.ComparePoliciesRequest, changes []change.Change) (from, until workload.Instant, err error) {
-	now, _ := o.clock(v)
-	zone := v.Policy.Zone()
-	days, err := daysOf(req)
-	if err != nil {
-		return 0, 0, err
-	}
-	_, tomorrow := config.PeriodOf("day", now, zone)
-	from = tomorrow
-	for _, c := range changes {
-		for _, e := range c.Edits {
-			if e.Put != nil && e.Put.Tariff != nil {
-				if begins, dated := e.Put.Tariff.From.Begins(zone); dated && begins <= now+furthest {
-					from = max(from, begins)
-				}
-			}
-		}
-	}
-	if req.GetFrom() != "" {
-		var dated bool
-		if from, dated = config.Date(req.GetFrom()).Begins(zone); !dated || from < tomorrow || from > now+furthest {
-			return 0, 0, workload.Errorf(workload.Invalid, "from: %.40q is not a day from %s on, within five years", req.GetFrom(), config.DateOf(tomorrow, zone)).
-				Hint("sluice plan shadow looks back")
-		}
-	}
-	return nextHour(from), nextHour(workload.InstantOf(from.Time().In(zone).AddDate(0, 0, int(days)))), nil
-}
-
-// nextHour is the first full hour from an instant on.
-func nextHour(at workload.Instant) workload.Instant {
-	return market.HourOf(at + workload.HourMillis - 1)
-}
-
-// days adds a play up by the day.
-func (p played) days(zone *time.Location) (out []state.PlayedDay) {
-	for _, hours := range replay.Days(p.hours, zone) {
-		t := replay.Total(hours)
-		day := state.PlayedDay{At: hours[0].At, Revenue: t.Revenue(), Cost: t.Cost(), WattHours: t.WattHours, Unpriced: t.Unpriced,
-			Estimated: hours[len(hours)-1].At >= p.published, Binds: map[string]int64{}}
-		for _, h := range hours {
-			for _, name := range h.Binds {
-				day.Binds[name]++
-			}
-		}
-		out = append(out, day)
-	}
-	return out
 }
 
 // outcomeOf sets the days of a policy beside those of the policy in force. coins says that coins had

@@ -22,6 +22,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/rounds"
 	"github.com/sluice-project/sluice/scheduler/seal"
 	"github.com/sluice-project/sluice/scheduler/sessions"
+	"github.com/sluice-project/sluice/scheduler/whatif"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
@@ -36,6 +37,7 @@ type Core struct {
 	Rounds
 	Sessions
 	Keys
+	WhatIf *whatif.Service
 }
 
 // Log is the replicated state.

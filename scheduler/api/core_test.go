@@ -27,6 +27,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/seal"
 	"github.com/sluice-project/sluice/scheduler/sessions"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/whatif"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
@@ -492,6 +493,8 @@ func working(t *testing.T) (*fake, sluicev1.OperatorServer) {
 }
 
 // core has the fake stand in for every part.
-func (f *fake) core() Core { return Core{f, f, f, f, f, f, f, f} }
+func (f *fake) core() Core {
+	return Core{f, f, f, f, f, f, f, f, whatif.New(f, quiet())}
+}
 
 type Host = part.Host

@@ -43,12 +43,12 @@ func (o *operator) explainGpu(ctx context.Context, text string) (*sluicev1.GpuEx
 	if err != nil {
 		return nil, err
 	}
-	done, err := o.solve(ctx)
+	done, err := o.core.WhatIf.Acquire(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	r := o.roundFor(v, func(decided *state.View) bool {
+	r := o.core.WhatIf.Round(v, func(decided *state.View) bool {
 		was, ok := decided.Devices.Get(d.ID)
 		return ok && was.Epoch == d.Epoch && was.Use == d.Use
 	})
@@ -57,7 +57,7 @@ func (o *operator) explainGpu(ctx context.Context, text string) (*sluicev1.GpuEx
 		return nil, err
 	}
 	d.Reason = r.WhyDevice(d) // the log has the figures of the hour in which the reason began
-	stakes := o.trial(r).OfDevice(d.ID)
+	stakes := o.core.WhatIf.Trial(r).OfDevice(d.ID)
 	x.DecidedBy(stakes)
 	f := o.fleet(v)
 	now, _ := o.clock(v)

@@ -83,16 +83,16 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 // explainDecided asks the decision what a job waits on and what bid would start
 // it, or why it goes on; and which targets have to do with it.
 func (o *operator) explainDecided(ctx context.Context, v *state.View, j state.Job) (planner.JobExplanation, []planner.Stake, error) {
-	done, err := o.solve(ctx)
+	done, err := o.core.WhatIf.Acquire(ctx)
 	if err != nil {
 		return planner.JobExplanation{}, nil, err
 	}
 	defer done()
-	r := o.roundFor(v, func(decided *state.View) bool {
+	r := o.core.WhatIf.Round(v, func(decided *state.View) bool {
 		was, ok := decided.Jobs.Get(j.ID)
 		return ok && was.Phase == j.Phase && len(was.Attempts) == len(j.Attempts)
 	})
-	return r.ExplainJob(j.ID), o.trial(r).OfJob(j.ID), nil
+	return r.ExplainJob(j.ID), o.core.WhatIf.Trial(r).OfJob(j.ID), nil
 }
 
 // jobVerdict says in one or two sentences where a job stands and why.

@@ -13,12 +13,12 @@ import (
 
 // expect tells of jobs when they start and end at the latest, as far as time limits say.
 func (o *operator) expect(ctx context.Context, v *state.View, jobs []*sluicev1.Job) error {
-	done, err := o.solve(ctx)
+	done, err := o.core.WhatIf.Acquire(ctx)
 	if err != nil {
 		return err
 	}
 	defer done()
-	r := o.roundFor(v, func(decided *state.View) bool { return decided.Jobs.Len() == v.Jobs.Len() })
+	r := o.core.WhatIf.Round(v, func(decided *state.View) bool { return decided.Jobs.Len() == v.Jobs.Len() })
 	all := r.Forecast()
 	for _, m := range jobs {
 		if id, err := v.FindJob(m.GetId()); err == nil {

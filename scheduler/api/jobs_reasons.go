@@ -9,10 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-const (
-	mostRenewed = 100 // waiting jobs of one list whose reason is worked out anew
-	fewJobs     = 500 // a server without the leader's round decides anew for a list up to so many
-)
+// mostRenewed is the number of waiting jobs in one list whose reason is worked out anew.
+const mostRenewed = 100
 
 // renewReasons gives the waiting jobs of a list their reasons at present prices. A list never waits
 // for a decision: while another question solves, the jobs keep the log's reason without its old price.
@@ -29,11 +27,9 @@ func (o *operator) renewReasons(v *state.View, jobs []*sluicev1.Job) {
 			continue
 		}
 		if asked++; asked == 1 {
-			select {
-			case o.turn <- struct{}{}:
-				defer func() { <-o.turn }()
-				waiting = o.waitingNow(v)
-			default:
+			if release, ok := o.core.WhatIf.TryAcquire(); ok {
+				defer release()
+				waiting = o.core.WhatIf.Waiting(v)
 			}
 		}
 		why, renewed := workload.Reason{}, false
@@ -50,19 +46,4 @@ func (o *operator) renewReasons(v *state.View, jobs []*sluicev1.Job) {
 		}
 		m.Reason = reason(why, v.Policy.Cluster().Currency)
 	}
-}
-
-// waitingNow is nil where no round is at hand. The caller has the turn.
-func (o *operator) waitingNow(v *state.View) *planner.Waiting {
-	r := o.core.Round().Round
-	if r == nil && v.Devices.Len() <= planner.QuickFleet && v.Jobs.Len() <= fewJobs {
-		r = o.roundFor(v, func(*state.View) bool { return true })
-	}
-	if r == nil {
-		return nil
-	}
-	if o.waiting.Round != r {
-		o.waiting = planner.Waiting{Round: r}
-	}
-	return &o.waiting
 }

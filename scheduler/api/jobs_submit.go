@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -83,31 +82,22 @@ func (o *operator) expectNew(ctx context.Context, v *state.View, spec workload.S
 		m.Reason = reason(workload.Why(workload.CodeWaitsOn), "")
 		return nil
 	}
-	done, err := o.solve(ctx)
+	p, err := o.core.WhatIf.TryJob(ctx, v, spec)
 	if err != nil {
 		return err
 	}
-	defer done()
-	now, wall := o.clock(v)
-	j := state.Job{ID: v.NextJob, Spec: spec.Default(), Phase: workload.Queued, Reason: workload.Why(workload.CodeNew), Submitted: now}
-	with := v.View()
-	with.Jobs.Put(j.ID, j)
-	r, _ := planner.Compose(with, with.Policy, now, wall).Decide(nil, decide.Budget{})
-	p, _ := r.Plan()
-	m.SubmittedMs = int64(now)
-	if i := slices.IndexFunc(p.Starts, func(s state.Start) bool { return s.Job == j.ID }); i >= 0 {
+	m.SubmittedMs = int64(p.Job.Submitted)
+	if len(p.Devices) > 0 {
 		at := &sluicev1.Attempt{}
-		for _, seat := range p.Starts[i].Devices {
-			at.Devices = append(at.Devices, string(seat.Device))
+		for _, id := range p.Devices {
+			at.Devices = append(at.Devices, string(id))
 		}
-		m.Attempts, m.ExpectedStartMs, m.ExpectedBy = []*sluicev1.Attempt{at}, int64(now), "the devices that it could have now"
+		m.Attempts, m.ExpectedStartMs, m.ExpectedBy = []*sluicev1.Attempt{at}, m.SubmittedMs, "the devices that it could have now"
 		return nil
 	}
-	if i := slices.IndexFunc(p.Waits, func(w state.Wait) bool { return w.Job == j.ID }); i >= 0 {
-		j.Reason = p.Waits[i].Reason
-		with.Jobs.Put(j.ID, j) // the forecast leaves out jobs that wait for something without a date
-		m.Reason = reason(j.Reason, v.Policy.Cluster().Currency)
+	if p.Waits {
+		m.Reason = reason(p.Job.Reason, v.Policy.Cluster().Currency)
 	}
-	addExpected(m, j, r.Forecast())
+	addExpected(m, p.Job, p.Forecast)
 	return nil
 }

@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -11,16 +10,10 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
-	"github.com/sluice-project/sluice/scheduler/replay"
-	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-const (
-	mostDaysAhead = 31
-	// mostDaysPlayed bounds the days that one answer decides, for all documents together.
-	mostDaysPlayed = 250
-)
+const mostDaysAhead = 31
 
 func (o *operator) GetObligations(ctx context.Context, req *sluicev1.GetObligationsRequest) (*sluicev1.Obligations, error) {
 	m, err := o.obligations(ctx, req)
@@ -57,32 +50,12 @@ func (o *operator) obligations(ctx context.Context, req *sluicev1.GetObligations
 	if req.GetWithoutCost() || len(binding) == 0 || v.Devices.Len() == 0 {
 		return m, nil
 	}
-	return m, o.priceObligations(ctx, v, m, binding, days)
-}
-
-// priceObligations decides the days under the policy in force, and without each document.
-func (o *operator) priceObligations(ctx context.Context, v *state.View, m *sluicev1.Obligations, keys []config.Key, days int64) error {
-	from := nextHour(workload.Instant(m.FromMs))
-	s, err := o.stage(v, from, from+workload.Instant(days*dayMillis), len(keys)+1)
-	if err != nil || days*int64(len(keys)+1) > mostDaysPlayed {
-		m.Notes = append(m.Notes, fmt.Sprintf("the costs of %d documents over %d days take too long to decide: ask for fewer days, or for one site", len(keys), days))
-		return nil
+	costs, note, err := o.core.WhatIf.PriceDocuments(ctx, v, now, binding, days)
+	for _, c := range costs {
+		m.Costs = append(m.Costs, &sluicev1.ContractCost{Document: c.Document.String(), Cost: int64(c.Amount), Known: c.Known})
 	}
-	with, err := s.play(ctx, v.Policy, v.Policy, workload.One)
-	if err != nil {
-		return err
-	}
-	for _, key := range keys {
-		others := v.Policy.With(config.Edit{Delete: &key})
-		without, err := s.play(ctx, others, others, workload.One)
-		if err != nil {
-			return err
-		}
-		a, b := replay.Total(without.hours), replay.Total(with.hours)
-		m.Costs = append(m.Costs, &sluicev1.ContractCost{Document: key.String(), Cost: int64(a.Net() - b.Net()), Known: a.Unpriced+b.Unpriced == 0})
-	}
-	m.Notes = append(m.Notes, "costs count from the next full hour, at "+pricesOf(s.until, with)+"; each document is left out alone")
-	return nil
+	m.Notes = append(m.Notes, note)
+	return m, err
 }
 
 // obligationsOf lists the windows of a document between two instants.

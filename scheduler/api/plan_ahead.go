@@ -9,12 +9,13 @@ import (
 	"github.com/sluice-project/sluice/scheduler/lookahead"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/whatif"
 	"github.com/sluice-project/sluice/workload"
 )
 
 func hoursAhead(hours int64) (int64, error) {
-	if hours < 0 || hours > weekHours {
-		return 0, workload.Errorf(workload.Invalid, "hours: %d is not between 1 and %d", hours, weekHours).Hint("sluice policy plan --days looks further")
+	if hours < 0 || hours > whatif.WeekHours {
+		return 0, workload.Errorf(workload.Invalid, "hours: %d is not between 1 and %d", hours, whatif.WeekHours).Hint("sluice policy plan --days looks further")
 	}
 	return cmp.Or(hours, 24), nil
 }
@@ -30,26 +31,20 @@ func (o *operator) planAhead(ctx context.Context, hours int64) (*sluicev1.PlanAh
 		return nil, err
 	}
 	v := o.core.View()
-	now, _ := o.clock(v)
-	s, err := o.stage(v, nextHour(now), nextHour(now)+workload.Instant(hours)*workload.HourMillis, 1)
+	p, err := o.core.WhatIf.Forecast(ctx, v, hours)
 	if err != nil {
 		return nil, err
 	}
-	s.scene.Again, s.scene.Turns = false, true
-	p, err := s.play(ctx, v.Policy, v.Policy, workload.One)
-	if err != nil {
-		return nil, err
-	}
-	all := replay.Total(p.hours)
+	all := replay.Total(p.Hours)
 	m := &sluicev1.PlanAhead{Currency: v.Policy.Cluster().Currency, Zone: v.Policy.Zone().String(), Net: int64(all.Net()), WattHours: all.WattHours,
-		Notes: []string{"each hour is decided at " + pricesOf(s.until, p), "jobs run to their time limits, and no new job comes"}}
+		Notes: []string{"each hour is decided at " + p.Prices, "jobs run to their time limits, and no new job comes"}}
 	if all.Unpriced > 0 {
 		m.Notes = append(m.Notes, "energy has no price in some hours, and the net is without it")
 	}
 	devices := func(millis int64) int64 { return (millis + workload.HourMillis/2) / workload.HourMillis }
-	for _, h := range p.hours {
+	for _, h := range p.Hours {
 		hour := &sluicev1.PlannedHour{AtMs: int64(h.At), Watts: h.WattHours, Mining: devices(h.Mining), Training: devices(h.Training), Parked: devices(h.Resting),
-			Revenue: int64(h.Revenue()), Energy: int64(h.Cost()), Net: int64(h.Net()), Priced: h.Unpriced == 0, Published: h.At < p.published,
+			Revenue: int64(h.Revenue()), Energy: int64(h.Cost()), Net: int64(h.Net()), Priced: h.Unpriced == 0, Published: h.At < p.Published,
 			MicroPerKwh: workload.MulDiv(int64(h.Energy), 1000, max(h.WattHours, 1), workload.Down)}
 		for _, t := range h.Turns {
 			why := t.Reason.Open()
@@ -87,7 +82,7 @@ func (o *operator) priceJob(ctx context.Context, file, document string) (*sluice
 		return nil, placed(file, document, err)
 	}
 	now, wall := o.clock(v)
-	p, err := o.quote(ctx, v, spec, now, wall)
+	p, err := o.core.WhatIf.QuoteJob(ctx, v, spec, now, wall)
 	if err != nil {
 		return nil, placed(file, document, err)
 	}
@@ -119,14 +114,14 @@ func (o *operator) priceRent(ctx context.Context, hours int64) (*sluicev1.RentPr
 	if err != nil {
 		return nil, err
 	}
-	done, err := o.solve(ctx)
+	done, err := o.core.WhatIf.Acquire(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
 	v := o.core.View()
 	m := &sluicev1.RentPrices{Currency: v.Policy.Cluster().Currency, Hours: hours}
-	for _, r := range o.roundFor(v, func(decided *state.View) bool { return decided.Index == v.Index }).Rents(hours) {
+	for _, r := range o.core.WhatIf.Round(v, func(decided *state.View) bool { return decided.Index == v.Index }).Rents(hours) {
 		m.Prices = append(m.Prices, &sluicev1.RentPrice{Site: string(r.Site), Hall: string(r.Hall), Model: string(r.Model), Devices: int64(r.Devices),
 			MicroPerHour: int64(r.Price), EnergyMicroPerHour: int64(r.Energy), Instead: r.Instead, Published: !r.Guessed})
 	}

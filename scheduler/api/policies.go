@@ -9,9 +9,9 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/part"
-	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/policy/change"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/whatif"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -105,20 +105,31 @@ func (o *operator) planPolicy(ctx context.Context, req *sluicev1.PlanPolicyReque
 		return nil, err
 	}
 	m.Absent, m.Pruned = c.Absent(), req.GetPrune()
-	return m, o.priceDays(ctx, v, c, m)
+	costs, err := o.core.WhatIf.PriceChange(ctx, v, c)
+	if costs.Day != nil {
+		m.Day = dayCost(*costs.Day)
+	}
+	for _, cost := range costs.FirstDays {
+		day := dayCost(cost)
+		day.Document, day.Date = cost.Document.String(), string(cost.Date)
+		m.FirstDays = append(m.FirstDays, day)
+	}
+	m.Notes = append(m.Notes, costs.Notes...)
+	return m, err
+}
+
+func dayCost(c whatif.Cost) *sluicev1.DayCost {
+	return &sluicev1.DayCost{FromMs: int64(c.From), Cost: int64(c.Amount), Known: c.Known, Prices: c.Prices}
 }
 
 // preview decides with a change and without.
 func (o *operator) preview(ctx context.Context, v *state.View, c change.Change) (*sluicev1.PolicyPlan, error) {
-	done, err := o.solve(ctx)
+	p, notes, err := o.core.WhatIf.Preview(ctx, v, c)
 	if err != nil {
 		return nil, err
 	}
-	defer done()
 	c.Notes = append(slices.Clip(c.Notes), c.RightsNotes(v, identity.CallerFrom(ctx))...)
-	now, wall := o.clock(v)
-	ahead, notes := o.readAhead(ctx, v, c, now)
-	p := planner.PlanChange(v, c.After, ahead, now, wall)
+	now, _ := o.clock(v)
 	m := &sluicev1.PolicyPlan{CheckIndex: v.Edition().Number(), Changes: changeMessages(c.Diff), Notes: slices.Concat(c.Notes, c.PriceNotes(v, identity.CallerFrom(ctx), o.core, now), notes), CostMicroPerHour: int64(p.Cost.Rate), PlanCostMicroPerHour: int64(p.Cost.Rate),
 		BelowResolution: p.Cost.Unclear, Targets: targets(p.Targets, c.After), Dates: targetDates(p.Dates, c.After), Currency: c.After.Cluster().Currency,
 		MovedDevices: int64(p.MovedDevices), AnywayDevices: int64(p.AnywayDevices), Before: perHour(p.Before.Money()), After: perHour(p.After.Money())}

@@ -1,113 +1,14 @@
 package api
 
 import (
-	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
-	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
-	"github.com/sluice-project/sluice/scheduler/market"
-	"github.com/sluice-project/sluice/scheduler/policy/change"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/whatif"
 	"github.com/sluice-project/sluice/workload"
 )
-
-const (
-	// shadowLook is how often the leader looks for a new hour.
-	shadowLook = time.Second
-	// shadowRest keeps the second policy to a twentieth of the time.
-	shadowRest = 20
-)
-
-// recordOf is the record of a Shadow document; it has no hours where the leader has not seen the document yet.
-func recordOf(v *state.View, d config.Document) state.Shadow {
-	sum := sha256.Sum256([]byte(d.Name + "\n" + string(d.Shadow.From) + "\n" + d.Shadow.Policy))
-	of := hex.EncodeToString(sum[:8])
-	if v.Shadow != nil && v.Shadow.Of == of {
-		return *v.Shadow
-	}
-	return state.Shadow{Of: of}
-}
-
-// Shadow keeps the record of the second policy up to the last full hour.
-func (o *operator) Shadow(ctx context.Context) error {
-	for {
-		begun := time.Now()
-		if news, some := o.shadowNews(ctx); some && ctx.Err() == nil {
-			if _, _, err := o.core.Propose(ctx, state.Command{Actor: "scheduler", Shadow: &news}); err != nil && ctx.Err() == nil {
-				o.log.Warn("the hours of the second policy were not recorded", "err", err)
-			}
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(max(shadowLook, shadowRest*time.Since(begun))):
-		}
-	}
-}
-
-// shadowNews decides the hours that the record lacks, a month at most. It begins with the first day
-// of the month, as quotas, highest draws and budgets reach back to it.
-func (o *operator) shadowNews(ctx context.Context) (news state.Shadow, some bool) {
-	v := o.core.View()
-	d, is := v.Policy.Shadow()
-	if !is || v.Agreed() < state.Version11 {
-		return news, false
-	}
-	now, _ := o.clock(v)
-	was, zone := recordOf(v, d), v.Policy.Zone()
-	if was.From == 0 {
-		from, dated := d.Shadow.From.Begins(zone)
-		booked := now
-		o.core.Book(func(b *ledger.Book) {
-			if dated && b != nil && len(b.Hours) > 0 {
-				booked = b.Hours[0].At
-			}
-		})
-		from = max(nextHour(from), nextHour(booked+1)) // the first hour of the books is not whole
-		return state.Shadow{Of: was.Of, From: from, Until: from}, true
-	}
-	// The accounts note an hour's prices once the log has passed its end.
-	first, next := v.Policy.Month(was.Until)
-	news = state.Shadow{Of: was.Of, From: was.From, Until: min(market.HourOf(v.At), nextHour(next))}
-	if news.Until <= was.Until {
-		return news, false
-	}
-	var err error
-	if news.Days, err = o.shadowDays(ctx, v, d, max(was.From, nextHour(first)), news.Until); err != nil {
-		news.Until, news.Problem = was.Until, workload.OneLine(err.Error(), 500)
-		return news, news.Problem != was.Problem
-	}
-	return news, true
-}
-
-func (o *operator) shadowDays(ctx context.Context, v *state.View, d config.Document, from, until workload.Instant) (days []state.ShadowDay, err error) {
-	second, err := change.ShadowPolicy(v, d)
-	if err != nil {
-		return nil, err
-	}
-	s, err := o.stage(v, from, until, 0) // nobody waits for it
-	if err != nil {
-		return nil, err
-	}
-	inForce, err := s.play(ctx, v.Policy, v.Policy, workload.One)
-	if err != nil {
-		return nil, err
-	}
-	other, err := s.play(ctx, second, second, workload.One)
-	if err != nil {
-		return nil, err
-	}
-	others := other.days(v.Policy.Zone())
-	for i, day := range inForce.days(v.Policy.Zone()) {
-		days = append(days, state.ShadowDay{InForce: day, Second: others[i]})
-	}
-	return days, nil
-}
 
 // shadowReport answers from the record.
 func (o *operator) shadowReport(req *sluicev1.ComparePoliciesRequest) (*sluicev1.PolicyComparison, error) {
@@ -123,7 +24,7 @@ func (o *operator) shadowReport(req *sluicev1.ComparePoliciesRequest) (*sluicev1
 	if !is {
 		return nil, workload.Errorf(workload.NotFound, "the cluster has no second policy").Hint("apply a document of kind Shadow; sluice policy fields shadow shows one")
 	}
-	record, zone := recordOf(v, d), v.Policy.Zone()
+	record, zone := whatif.ShadowRecord(v, d), v.Policy.Zone()
 	when := func(at workload.Instant) string { return at.Time().In(zone).Format("2006-01-02 15:04") }
 	switch {
 	case len(record.Days) > 0:

@@ -17,7 +17,7 @@ func shadowText(name, policy string) string {
 // shadowed does the leader's duty until the record is up to date, and reads it.
 func shadowed(t *testing.T, f *fake, op sluicev1.OperatorServer, days int64) *sluicev1.PolicyComparison {
 	t.Helper()
-	for news, some := op.(*operator).shadowNews(t.Context()); some; news, some = op.(*operator).shadowNews(t.Context()) {
+	for news, some := op.(*operator).core.WhatIf.NextShadow(t.Context()); some; news, some = op.(*operator).core.WhatIf.NextShadow(t.Context()) {
 		f.must(state.Command{Shadow: &news})
 	}
 	m, _ := op.ComparePolicies(t.Context(), &sluicev1.ComparePoliciesRequest{Shadow: true, Days: days})

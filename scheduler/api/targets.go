@@ -195,21 +195,6 @@ func pricesText(b planner.Basis) string {
 	return "today's prices"
 }
 
-// cachedTrial is what the targets of a round cost, as long as questions are about
-// that round.
-type cachedTrial struct {
-	of    *planner.Round
-	trial *planner.Trial
-}
-
-// trial prices the targets of a round. The caller has the turn.
-func (o *operator) trial(r *planner.Round) *planner.Trial {
-	if o.tried.of != r {
-		o.tried = cachedTrial{r, r.Trial()}
-	}
-	return o.tried.trial
-}
-
 func stakesOf(list []planner.Stake) []*sluicev1.TargetStake {
 	out := make([]*sluicev1.TargetStake, len(list))
 	for i, s := range list {
@@ -260,23 +245,21 @@ func (o *operator) explainTarget(ctx context.Context, name string) (*sluicev1.Ta
 	if _, ok := v.Policy.Get(config.Key{Kind: config.KindTarget, Name: name}); !ok {
 		return nil, workload.Errorf(workload.NotFound, "there is no target %.100q", name).Hint("sluice target list; sluice site week shows quotas and calendars")
 	}
-	done, err := o.solve(ctx)
+	done, err := o.core.WhatIf.Acquire(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	now, wall := o.clock(v)
+	now, _ := o.clock(v)
 	currency := v.Policy.Cluster().Currency
-	r := o.roundFor(v, func(*state.View) bool { return true })
-	trial := o.trial(r)
+	r := o.core.WhatIf.Round(v, func(*state.View) bool { return true })
+	trial := o.core.WhatIf.Trial(r)
 	m := &sluicev1.TargetExplanation{Currency: currency}
 	list := o.allTargets(v, now)
 	m.Target = list[slices.IndexFunc(list, func(t *sluicev1.TargetStatus) bool { return t.GetName() == name })]
 	m.Verdict = capital(m.Target.GetText()) + "."
 	m.Stakes = stakesOf(slices.DeleteFunc(trial.Stakes(nil), func(s planner.Stake) bool { return s.Target != name }))
-	ahead := planner.Ahead{}
-	o.readDays(ahead, v.Policy, planner.HoursAhead(v, v.Policy, name, now))
-	m.Dates = targetDates(ahead.Price(v, v.Policy, name, now, wall), v.Policy)
+	m.Dates = targetDates(o.core.WhatIf.TargetDates(v, name), v.Policy)
 	m.Ways = []string{
 		"see its days: sluice target history " + name,
 		"price another share: sluice policy get Target/" + name + " > target.yaml, change it, sluice policy plan -f target.yaml",

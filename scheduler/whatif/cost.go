@@ -1,13 +1,14 @@
-package api
+package whatif
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
-	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/policy/change"
 	"github.com/sluice-project/sluice/scheduler/replay"
@@ -15,20 +16,47 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
+// Cost is what one policy nets less than another over some hours.
+type Cost struct {
+	From   workload.Instant
+	Amount workload.Money
+	// Known is false if energy has no price in some of the hours.
+	Known bool
+	// Prices says in words which prices the amount rests on.
+	Prices string
+	// Document and Date are set for the first day on which a changed document holds.
+	Document config.Key
+	Date     config.Date
+}
+
+// costOf compares the hours of a policy with those of a baseline.
+func (s *stage) costOf(with, baseline played) Cost {
+	a, b := replay.Total(baseline.hours), replay.Total(with.hours)
+	return Cost{From: s.from, Amount: a.Net() - b.Net(), Known: a.Unpriced+b.Unpriced == 0, Prices: pricesOf(s.until, baseline, with)}
+}
+
+// ChangeCosts is what a change of the policy costs on single days.
+type ChangeCosts struct {
+	// Day covers the next 24 hours. It is nil in a large fleet.
+	Day       *Cost
+	FirstDays []Cost
+	Notes     []string
+}
+
 // maxFirstDays bounds the later days that one plan prices.
 const maxFirstDays = 4
 
-// priceDays adds to a plan the cost of the next 24 hours, and of the first days on which its
+// PriceChange returns the cost of the next 24 hours, and of the first days on which its
 // documents hold.
-func (o *operator) priceDays(ctx context.Context, v *state.View, c change.Change, m *sluicev1.PolicyPlan) error {
+func (w *Service) PriceChange(ctx context.Context, v *state.View, c change.Change) (m ChangeCosts, err error) {
 	if len(c.Diff) == 0 || v.Devices.Len() == 0 {
-		return nil
+		return m, nil
 	}
-	now, _ := o.clock(v)
+	now, _ := part.Now(w.source, v)
 	zone, quick := v.Policy.Zone(), v.Devices.Len() <= planner.QuickFleet
 	readable, _, _ := c.ReadableFeeds(v, identity.CallerFrom(ctx))
-	price := func(from, until workload.Instant) (*sluicev1.DayCost, error) {
-		s, err := o.stage(v, nextHour(from), nextHour(until), 2)
+	price := func(from, until workload.Instant) (*Cost, error) {
+		s, err := w.stage(v, nextHour(from), nextHour(until), 2)
 		if err != nil {
 			return nil, err
 		}
@@ -37,13 +65,12 @@ func (o *operator) priceDays(ctx context.Context, v *state.View, c change.Change
 			return nil, err
 		}
 		with, err := s.play(ctx, c.After, readable, workload.One)
-		a, b := replay.Total(without.hours), replay.Total(with.hours)
-		return &sluicev1.DayCost{FromMs: int64(s.from), Cost: int64(a.Net() - b.Net()), Known: a.Unpriced+b.Unpriced == 0, Prices: pricesOf(s.until, without, with)}, err
+		cost := s.costOf(with, without)
+		return &cost, err
 	}
-	var err error
 	if quick {
 		if m.Day, err = price(now, now+dayMillis); err != nil {
-			return err
+			return m, err
 		}
 	}
 	_, tomorrow := config.PeriodOf("day", now, zone)
@@ -60,13 +87,13 @@ func (o *operator) priceDays(ctx context.Context, v *state.View, c change.Change
 		default:
 			day, err := price(config.PeriodOf("day", at, zone))
 			if err != nil {
-				return err
+				return m, err
 			}
-			day.Document, day.Date = changed.Key.String(), string(config.DateOf(at, zone))
-			m.FirstDays = append(m.FirstDays, day)
+			day.Document, day.Date = changed.Key, config.DateOf(at, zone)
+			m.FirstDays = append(m.FirstDays, *day)
 		}
 	}
-	return nil
+	return m, nil
 }
 
 // firstDay is the first instant from one on at which a document holds, or a tariff's next season;
@@ -107,3 +134,30 @@ func firstDay(policy *config.Set, d config.Document, from workload.Instant) (at 
 	}
 	return 0, false
 }
+
+// PriceDocuments decides the days under the policy in force, and without each document.
+func (w *Service) PriceDocuments(ctx context.Context, v *state.View, now workload.Instant, keys []config.Key, days int64) (costs []Cost, note string, err error) {
+	from := nextHour(now)
+	s, err := w.stage(v, from, from+workload.Instant(days*dayMillis), len(keys)+1)
+	if err != nil || days*int64(len(keys)+1) > mostDaysPlayed {
+		return nil, fmt.Sprintf("the costs of %d documents over %d days take too long to decide: ask for fewer days, or for one site", len(keys), days), nil
+	}
+	with, err := s.play(ctx, v.Policy, v.Policy, workload.One)
+	if err != nil {
+		return nil, "", err
+	}
+	for _, key := range keys {
+		others := v.Policy.With(config.Edit{Delete: &key})
+		without, err := s.play(ctx, others, others, workload.One)
+		if err != nil {
+			return nil, "", err
+		}
+		cost := s.costOf(with, without)
+		cost.Document = key
+		costs = append(costs, cost)
+	}
+	return costs, "costs count from the next full hour, at " + pricesOf(s.until, with) + "; each document is left out alone", nil
+}
+
+// mostDaysPlayed bounds the days that one answer decides, for all documents together.
+const mostDaysPlayed = 250

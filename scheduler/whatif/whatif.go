@@ -1,0 +1,66 @@
+// Package whatif answers questions that need decisions of their own: what a change, a job or a
+// contract would cost, and what the next hours will bring. Its answers change nothing in the fleet.
+package whatif
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/planner"
+	"github.com/sluice-project/sluice/scheduler/policy/change"
+	"github.com/sluice-project/sluice/scheduler/rounds"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const dayMillis = 24 * workload.HourMillis
+
+// Source is what a Service reads of its server.
+type Source interface {
+	part.Log
+	part.Market
+	change.FeedReader
+	// Book lets f read the accounts. f must not change them.
+	Book(f func(*ledger.Book))
+	// Round returns the server's newest decision.
+	Round() rounds.Info
+}
+
+// Service solves one question at a time, so that readers leave the processors to the leader's
+// own decisions.
+type Service struct {
+	source Source
+	log    *slog.Logger
+
+	// The slot is held while a question solves. It guards the fields below it.
+	slot    chan struct{}
+	fresh   cachedRound
+	tried   cachedTrial
+	waiting planner.Waiting
+}
+
+// New returns the service of a server.
+func New(source Source, log *slog.Logger) *Service {
+	return &Service{source: source, log: log, slot: make(chan struct{}, 1)}
+}
+
+// Acquire waits for the slot. The caller must call release.
+func (w *Service) Acquire(ctx context.Context) (release func(), err error) {
+	select {
+	case w.slot <- struct{}{}:
+		return func() { <-w.slot }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// TryAcquire takes the slot if it is free.
+func (w *Service) TryAcquire() (release func(), ok bool) {
+	select {
+	case w.slot <- struct{}{}:
+		return func() { <-w.slot }, true
+	default:
+		return nil, false
+	}
+}
