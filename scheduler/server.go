@@ -21,6 +21,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/grid"
 	"github.com/sluice-project/sluice/scheduler/listeners"
 	"github.com/sluice-project/sluice/scheduler/login"
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/notify"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/policy"
@@ -120,6 +121,7 @@ type Server struct {
 	sessions  *sessions.Service
 	authority *authority.Service
 	whatIf    *whatif.Service
+	draws     *metering.Recorder
 	grid      *grid.Service
 	metrics   *api.Metrics
 	operator  api.Operator
@@ -190,7 +192,8 @@ func (s *Server) make() error {
 	s.sessions = sessions.New(s.env, sessions.Config{Keys: s.keys, Touched: s.machine.Touched, Count: count}, s.cluster)
 	s.authority = authority.New(s.env, s.cluster, s.sessions, s.keys, provider)
 	s.whatIf = whatif.New(s.core(), conf.Log)
-	s.grid = grid.New(s.env, s.cluster, s.keys, api.Looks(s.core()))
+	s.draws = metering.NewRecorder(s.core(), conf.Log)
+	s.grid = grid.New(s.env, s.cluster, s.keys, metering.Looks(s.sessions))
 	s.prices.AlsoTell(s.grid.Faults)
 	s.metrics = api.NewMetrics(s.core(), s.sessions.Connected)
 	s.metrics.Tell(s.host)
@@ -273,7 +276,7 @@ func (s *Server) openLog() (err error) {
 
 // Run serves until ctx ends or a part fails.
 func (s *Server) Run(ctx context.Context) error {
-	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.record.Run, s.policy.Run, s.authority.Run, s.alarms.Run, s.operator.Record)
+	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.record.Run, s.policy.Run, s.authority.Run, s.alarms.Run, s.draws.Run)
 	if errors.Is(err, context.Canceled) {
 		return nil
 	}
@@ -293,7 +296,7 @@ func (s *Server) Close() error {
 // core gives the API each part that it reads.
 func (s *Server) core() api.Core {
 	return api.Core{Log: s.cluster, Members: s.cluster, Records: s.record, Policies: s.policy, Prices: s.prices, Rounds: s.rounds, Sessions: s.sessions, Keys: s.authority,
-		WhatIf: s.whatIf}
+		WhatIf: s.whatIf, Draws: s.draws}
 }
 
 // host is what this server tells of itself and its machine, as series and for its health.

@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/feed"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/login"
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/proof"
 	"github.com/sluice-project/sluice/scheduler/record"
@@ -38,6 +39,7 @@ type Core struct {
 	Sessions
 	Keys
 	WhatIf *whatif.Service
+	Draws  *metering.Recorder
 }
 
 // Log is the replicated state.

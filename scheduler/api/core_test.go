@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/login"
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/record"
@@ -494,7 +495,7 @@ func working(t *testing.T) (*fake, sluicev1.OperatorServer) {
 
 // core has the fake stand in for every part.
 func (f *fake) core() Core {
-	return Core{f, f, f, f, f, f, f, f, whatif.New(f, quiet())}
+	return Core{f, f, f, f, f, f, f, f, whatif.New(f, quiet()), metering.NewRecorder(f, quiet())}
 }
 
 type Host = part.Host

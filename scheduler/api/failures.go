@@ -14,7 +14,7 @@ const useFailing = "failing"
 // addFailure says of a device what keeps it from mining. While nothing runs, that is the
 // reason for what it does: the one for which it was ordered to mine explains nothing then.
 func (f *fleet) addFailure(g *sluicev1.Gpu, d state.Device) {
-	failed := d.Failing(f.wall)
+	failed := d.Failing(f.Wall)
 	if failed == nil {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -36,7 +37,7 @@ func (f fill) compare(o fill) int {
 
 // rowKey is what the devices of a row have in common.
 type rowKey struct {
-	place
+	metering.Place
 	node  workload.NodeID
 	model workload.ModelName
 	kind  workload.DeviceKind
@@ -44,15 +45,15 @@ type rowKey struct {
 }
 
 func (k rowKey) compare(o rowKey) int {
-	return cmp.Or(k.place.compare(o.place), cmp.Compare(k.node, o.node), cmp.Compare(k.model, o.model), cmp.Compare(k.kind, o.kind), k.fill.compare(o.fill))
+	return cmp.Or(k.Place.Compare(o.Place), cmp.Compare(k.node, o.node), cmp.Compare(k.model, o.model), cmp.Compare(k.kind, o.kind), k.fill.compare(o.fill))
 }
 
 // orDash is a part of a path to a place: one without a name is "-".
 func orDash(name string) string { return cmp.Or(name, "-") }
 
-// path is the place as pages name it: "site/hall/rack".
-func (p place) path() string {
-	return orDash(string(p.site)) + "/" + orDash(string(p.hall)) + "/" + orDash(string(p.rack))
+// pathOf is the place as pages name it: "site/hall/rack".
+func pathOf(p metering.Place) string {
+	return orDash(string(p.Site)) + "/" + orDash(string(p.Hall)) + "/" + orDash(string(p.Rack))
 }
 
 func (o *operator) GetFleet(_ context.Context, req *sluicev1.GetFleetRequest) (*sluicev1.Fleet, error) {
@@ -67,14 +68,14 @@ func (o *operator) countFleet(apart []string) *sluicev1.Fleet {
 	v := o.core.View()
 	f := o.fleet(v)
 	all := v.Nodes.Len() <= fewNodes
-	split := map[place]bool{}
+	split := map[metering.Place]bool{}
 	rows := map[rowKey]*sluicev1.FleetRow{}
 	for id, d := range v.Devices.All() { // sums and least names: order does not matter
-		k := rowKey{place: place{d.Site, d.Hall, d.Rack}, model: d.Model, kind: d.Kind, fill: fillOf(d.Use, d.Defies.Cause != "")}
-		told, seen := split[k.place]
+		k := rowKey{Place: metering.Place{Site: d.Site, Hall: d.Hall, Rack: d.Rack}, model: d.Model, kind: d.Kind, fill: fillOf(d.Use, d.Defies.Cause != "")}
+		told, seen := split[k.Place]
 		if !seen {
-			told = all || slices.Contains(apart, k.path())
-			split[k.place] = told
+			told = all || slices.Contains(apart, pathOf(k.Place))
+			split[k.Place] = told
 		}
 		if told {
 			k.node = d.Node
@@ -84,7 +85,7 @@ func (o *operator) countFleet(apart []string) *sluicev1.Fleet {
 			r = &sluicev1.FleetRow{Example: string(id)}
 			rows[k] = r
 		}
-		watts, _ := f.watts(d, f.sample(d))
+		watts, _ := f.Watts(d, f.Sample(d))
 		now := f.now[id]
 		r.Devices++
 		r.Watts += watts
@@ -103,7 +104,7 @@ func (o *operator) countFleet(apart []string) *sluicev1.Fleet {
 	slices.SortFunc(keys, rowKey.compare)
 	for _, k := range keys {
 		r := rows[k]
-		r.Site, r.Hall, r.Rack, r.Node, r.Model, r.Kind = string(k.site), string(k.hall), string(k.rack), string(k.node), string(k.model), string(k.kind)
+		r.Site, r.Hall, r.Rack, r.Node, r.Model, r.Kind = string(k.Site), string(k.Hall), string(k.Rack), string(k.node), string(k.model), string(k.kind)
 		r.Use, r.Coin, r.Defies = string(k.use), string(k.coin), k.defies
 		m.Rows = append(m.Rows, r)
 	}
@@ -121,8 +122,8 @@ func scopeOf(path string) scope {
 }
 
 // has reports whether a place lies in the scope, but for its node.
-func (s scope) has(p place) bool {
-	for i, name := range [...]string{string(p.site), string(p.hall), string(p.rack)} {
+func (s scope) has(p metering.Place) bool {
+	for i, name := range [...]string{string(p.Site), string(p.Hall), string(p.Rack)} {
 		if i < len(s) && s[i] != orDash(name) {
 			return false
 		}
@@ -136,7 +137,7 @@ func (s scope) devices(v *state.View) (ids []workload.DeviceID, named bool) {
 		return nil, false
 	}
 	for _, n := range v.Nodes.All() { // of the one that fits
-		if string(n.ID) == s[3] && s.has(place{n.Site, n.Hall, n.Rack}) {
+		if string(n.ID) == s[3] && s.has(metering.Place{Site: n.Site, Hall: n.Hall, Rack: n.Rack}) {
 			ids = append(ids, n.Devices...)
 		}
 	}

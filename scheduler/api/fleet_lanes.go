@@ -27,7 +27,7 @@ type shownLane struct {
 
 func (k laneKey) hall() string {
 	names := make([]string, 0, 2)
-	for _, n := range [...]string{string(k.site), string(k.place.hall)} {
+	for _, n := range [...]string{string(k.Site), string(k.Place.Hall)} {
 		if n != "" {
 			names = append(names, n)
 		}
@@ -40,14 +40,14 @@ func (k laneKey) hall() string {
 
 // String is the key by which addresses of the page name the lane.
 func (k laneKey) String() string {
-	return k.hall() + "/" + orDash(string(k.rack)) + "/" + string(k.model)
+	return k.hall() + "/" + orDash(string(k.Rack)) + "/" + string(k.model)
 }
 
 // levels are the ways to fold lanes, the finest first.
 var levels = [...]func(*pastLane) string{
 	func(l *pastLane) string { return l.laneKey.String() },
 	func(l *pastLane) string { return l.laneKey.hall() + wholeHall },
-	func(l *pastLane) string { return string(l.site) + wholeSite },
+	func(l *pastLane) string { return string(l.Site) + wholeSite },
 }
 
 // foldLanes joins lanes with one key, in the order of their first ones.
@@ -148,7 +148,7 @@ func openRacks(shown []*shownLane, chosen map[string]bool) (refused []string) {
 // message adds up what is folded into the lane.
 func (s *shownLane) message() *sluicev1.FleetLane {
 	first := s.lanes[0]
-	m := &sluicev1.FleetLane{Key: s.key, Site: string(first.site), Hall: string(first.place.hall), Rack: string(first.rack), Model: string(first.model), Kind: string(first.kind), Open: s.open}
+	m := &sluicev1.FleetLane{Key: s.key, Site: string(first.Site), Hall: string(first.Place.Hall), Rack: string(first.Rack), Model: string(first.model), Kind: string(first.kind), Open: s.open}
 	sum := &pastLane{}
 	for _, l := range s.lanes {
 		m.Devices += int64(len(l.devices))
@@ -167,7 +167,7 @@ func (s *shownLane) message() *sluicev1.FleetLane {
 		if l.model != first.model {
 			m.Model = ""
 		}
-		if l.place.hall != first.place.hall {
+		if l.Place.Hall != first.Place.Hall {
 			m.Hall = ""
 		}
 	}

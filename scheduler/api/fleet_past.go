@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -30,12 +31,12 @@ type fleetPast struct {
 }
 
 type laneKey struct {
-	place
+	metering.Place
 	model workload.ModelName
 }
 
 func (k laneKey) compare(o laneKey) int {
-	return cmp.Or(k.place.compare(o.place), cmp.Compare(k.model, o.model))
+	return cmp.Or(k.Place.Compare(o.Place), cmp.Compare(k.model, o.model))
 }
 
 // pastLane counts by differences: what begins at a step is added there, and what ends taken off.
@@ -122,7 +123,7 @@ func couldTrain(iv *ledger.Interval) bool {
 // readPast reads what devices did since an instant; a server that has just started has no
 // day to show, so that its past begins with the first record.
 func (o *operator) readPast(f *fleet, ids []workload.DeviceID, hours int64) *fleetPast {
-	now, _ := o.clock(f.v)
+	now, _ := o.clock(f.View)
 	p := &fleetPast{from: now - workload.Instant(hours)*workload.HourMillis, to: now}
 	first := now
 	o.core.Book(func(b *ledger.Book) {
@@ -138,11 +139,11 @@ func (o *operator) readPast(f *fleet, ids []workload.DeviceID, hours int64) *fle
 	for ids := range slices.Chunk(ids, pastReads) {
 		o.core.Book(func(b *ledger.Book) {
 			for _, id := range ids {
-				d, ok := f.v.Devices.Get(id)
+				d, ok := f.View.Devices.Get(id)
 				if !ok {
 					continue
 				}
-				k := laneKey{place{d.Site, d.Hall, d.Rack}, d.Model}
+				k := laneKey{metering.Place{Site: d.Site, Hall: d.Hall, Rack: d.Rack}, d.Model}
 				l := lanes[k]
 				if l == nil {
 					l = &pastLane{laneKey: k, kind: d.Kind}
@@ -164,8 +165,8 @@ func (o *operator) readPast(f *fleet, ids []workload.DeviceID, hours int64) *fle
 	}
 	for _, l := range lanes {
 		for _, id := range l.devices {
-			d := f.v.Devices.At(id)
-			watts, _ := f.watts(d, f.sample(d))
+			d := f.View.Devices.At(id)
+			watts, _ := f.Watts(d, f.Sample(d))
 			l.watts += watts
 			if f.trainable(d) {
 				l.able++
@@ -194,14 +195,14 @@ func (o *operator) getFleetPast(req *sluicev1.GetFleetPastRequest) (*sluicev1.Fl
 	at := scopeOf(req.GetScope())
 	var p *fleetPast
 	if ids, named := at.devices(v); named {
-		p = o.readPast(o.fleetNow(v, o.presentOf(ids)), ids, hours)
+		p = o.readPast(o.fleetNow(v, metering.DevicesMoney(o.core, ids)), ids, hours)
 	} else {
 		p = o.pasts.get(fmt.Sprint(hours), func() *fleetPast { return o.readPast(o.fleet(v), v.DeviceIDs(), hours) })
 	}
 	lanes := make([]*pastLane, 0, len(p.lanes))
 	devices := 0
 	for _, l := range p.lanes {
-		if at.has(l.place) {
+		if at.has(l.Place) {
 			lanes = append(lanes, l)
 			devices += len(l.devices)
 		}
@@ -214,7 +215,7 @@ func (o *operator) getFleetPast(req *sluicev1.GetFleetPastRequest) (*sluicev1.Fl
 	m.Watts, m.Training, m.Able, m.Trainable = sumsOf(lanes)
 	sites := map[string]bool{}
 	for _, l := range lanes {
-		sites[string(l.site)] = true
+		sites[string(l.Site)] = true
 	}
 	for _, s := range p.energy { // they are shared
 		if sites[s.Site] {
@@ -227,7 +228,7 @@ func (o *operator) getFleetPast(req *sluicev1.GetFleetPastRequest) (*sluicev1.Fl
 			told = append(told, l.lanes[0].devices...)
 		}
 	}
-	f := o.fleetNow(v, o.presentOf(told))
+	f := o.fleetNow(v, metering.DevicesMoney(o.core, told))
 	for _, l := range shown {
 		lane := l.message()
 		if l.open {
@@ -250,7 +251,7 @@ func (o *operator) singly(f *fleet, ids []workload.DeviceID, from workload.Insta
 	}
 	out := make([]*sluicev1.FleetDevice, 0, len(ids))
 	for i, id := range ids {
-		d, ok := f.v.Devices.Get(id)
+		d, ok := f.View.Devices.Get(id)
 		if !ok {
 			continue // it left meanwhile
 		}
@@ -261,7 +262,7 @@ func (o *operator) singly(f *fleet, ids []workload.DeviceID, from workload.Insta
 
 // device is the short form of gpu, with what it did.
 func (f *fleet) device(d state.Device, did []*sluicev1.Interval) *sluicev1.FleetDevice {
-	watts, _ := f.watts(d, f.sample(d))
+	watts, _ := f.Watts(d, f.Sample(d))
 	m := &sluicev1.FleetDevice{Id: string(d.ID), Node: string(d.Node), Model: string(d.Model), Kind: string(d.Kind), Use: string(d.Use.Kind),
 		Assigned: string(d.Assigned.Kind), Sim: d.Sim, Defies: d.Defies.Cause != "", Watts: watts, Past: did}
 	use := d.Use // or what it is on its way to

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -112,7 +113,7 @@ func TestFleetPastCountsWhatDevicesDid(t *testing.T) {
 // hall has racks of so many devices.
 func racks(site, hall string, n, devices int) (out []*pastLane) {
 	for i := range n {
-		k := laneKey{place{workload.SiteName(site), workload.HallName(hall), workload.RackName(fmt.Sprintf("r%03d", i))}, "m"}
+		k := laneKey{metering.Place{Site: workload.SiteName(site), Hall: workload.HallName(hall), Rack: workload.RackName(fmt.Sprintf("r%03d", i))}, "m"}
 		out = append(out, &pastLane{laneKey: k, kind: workload.ASIC, devices: make([]workload.DeviceID, devices)})
 	}
 	return out

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -18,7 +19,7 @@ func TestGpusShowWhatTheyDoAndEarn(t *testing.T) {
 	s.Watts, s.Hashrate, s.Accepted, s.ProcessHashrate = 280, 600_000_000_000, 12, 5000
 	f.samples["n01/0"] = s
 	stale := s
-	stale.At -= workload.Instant(2 * sampleLife.Milliseconds())
+	stale.At -= workload.Instant(2 * metering.SampleTTL.Milliseconds())
 	f.samples["n01/1"] = stale
 
 	m, err := op.ListGpus(t.Context(), &sluicev1.ListGpusRequest{})

@@ -2,32 +2,18 @@ package api
 
 import (
 	"context"
-	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
-	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// sampleLife is how old a measurement may be to be shown as present. Clocks of
-// nodes may lead ours by as much.
-const sampleLife = time.Minute
-
-// doing is what the accounts say of a device now, at the prices now.
-type doing struct {
-	Watts           int64
-	Revenue, Energy workload.Rate
-	Unpriced        int64 // watts of which Energy does not know the price
-	Unearning       bool  // Revenue does not know the price of what it mines
-}
-
-// perHour is the money of it.
-func (d doing) perHour() *sluicev1.MoneyPerHour {
+func moneyPerHour(d metering.Money) *sluicev1.MoneyPerHour {
 	m := perHour(d.Revenue, d.Energy)
 	if m.UnpricedW = d.Unpriced; d.Unearning {
 		m.UnpricedDevices = 1
@@ -35,56 +21,13 @@ func (d doing) perHour() *sluicev1.MoneyPerHour {
 	return m
 }
 
-// present reads what every device draws and earns now.
-func (o *operator) present() map[workload.DeviceID]doing {
-	var out map[workload.DeviceID]doing
-	o.core.Book(func(b *ledger.Book) {
-		out = make(map[workload.DeviceID]doing, b.Open.Len())
-		for id, iv := range b.Open.All() {
-			out[id] = doingNow(b, iv)
-		}
-	})
-	return out
-}
-
-// presentOf is present for some devices.
-func (o *operator) presentOf(ids []workload.DeviceID) map[workload.DeviceID]doing {
-	out := make(map[workload.DeviceID]doing, len(ids))
-	if len(ids) == 0 {
-		return out
-	}
-	o.core.Book(func(b *ledger.Book) {
-		for _, id := range ids {
-			if iv := b.Open.Of(id); iv != nil {
-				out[id] = doingNow(b, iv)
-			}
-		}
-	})
-	return out
-}
-
-func doingNow(b *ledger.Book, iv *ledger.Interval) doing {
-	d := doing{Watts: iv.Watts, Revenue: iv.Rate, Energy: market.EnergyRate(iv.Watts, b.Energy[iv.Site].Now.For(iv.Use.Kind))}
-	if !b.Energy[iv.Site].Now.Known {
-		d.Unpriced = iv.Watts
-	}
-	if iv.Hash > 0 {
-		d.Revenue += b.Yields[iv.Coin].Now.Gross(iv.Hash)
-		d.Unearning = !b.Yields[iv.Coin].Known
-	}
-	return d
-}
-
 // fleet turns devices into messages.
 type fleet struct {
+	*metering.Snapshot
 	o        *operator
-	v        *state.View
 	currency string
-	wall     workload.Instant
-	now      map[workload.DeviceID]doing
-	pools    map[string]bool // whether an address is of our policy, once it is asked for
+	now      map[workload.DeviceID]metering.Money
 	modes    map[way]market.Option
-	rater    *state.Rater
 	board    *planner.Board // of the newest decision, once it is asked for; nil: there is none
 	asked    bool
 }
@@ -98,12 +41,11 @@ type way struct {
 	miner   string
 }
 
-func (o *operator) fleet(v *state.View) *fleet { return o.fleetNow(v, o.present()) }
+func (o *operator) fleet(v *state.View) *fleet { return o.fleetNow(v, metering.FleetMoney(o.core)) }
 
 // fleetNow is fleet for the devices of which it is known what they do.
-func (o *operator) fleetNow(v *state.View, now map[workload.DeviceID]doing) *fleet {
-	_, wall := o.clock(v)
-	return &fleet{o: o, v: v, currency: v.Policy.Cluster().Currency, wall: wall, now: now, rater: v.Rater(v.Policy)}
+func (o *operator) fleetNow(v *state.View, now map[workload.DeviceID]metering.Money) *fleet {
+	return &fleet{Snapshot: metering.NewSnapshot(v, o.core), o: o, currency: v.Policy.Cluster().Currency, now: now}
 }
 
 // trainable reports whether a device counts in shares of devices, by the decision that
@@ -121,27 +63,17 @@ func (f *fleet) trainable(d state.Device) bool {
 	return d.Trainable() && (f.board == nil || f.board.Trainable(d.ID))
 }
 
-// sample returns a device's measurement, every field -1 where none is fresh.
-func (f *fleet) sample(d state.Device) workload.Sample {
-	s, ok := f.o.core.Sample(d.ID)
-	age := f.wall.Sub(s.At)
-	if !ok || age > sampleLife || age < -sampleLife || d.Use.Kind == workload.Unknown || d.Use.Kind == workload.Offline {
-		return workload.UnknownSample(d.ID, 0)
-	}
-	return s
-}
-
 func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
-	s := f.sample(d)
+	s := f.Sample(d)
 	now := f.now[d.ID]
 	assigned := d.Assigned.Kind
-	watts, estimated := f.watts(d, s)
+	watts, estimated := f.Watts(d, s)
 	g := &sluicev1.Gpu{
 		Id: string(d.ID), Node: string(d.Node), Model: string(d.Model), Kind: string(d.Kind), Uuid: d.UUID, Memory: d.Memory,
 		Site: string(d.Site), Hall: string(d.Hall), Rack: string(d.Rack), Sim: d.Sim, Health: string(d.Health), Note: d.Note, HealthCode: d.Code, Foreign: d.Foreign,
 		Use: string(d.Use.Kind), Assigned: string(assigned), SinceMs: int64(d.Since), Epoch: uint64(d.Epoch), Pid: d.Pid,
 		Reason: string(d.Reason.Code), ReasonText: d.Reason.Sentence(f.currency), ReasonFigures: figures(d.Reason),
-		Watts: watts, WattsEstimated: estimated, Seen: f.seen(d, s), Defies: defies(d), MoneyPerHour: now.perHour(),
+		Watts: watts, WattsEstimated: estimated, Seen: f.Seen(d, s), Defies: defies(d), MoneyPerHour: moneyPerHour(now),
 		Hashrate: s.Hashrate, TemperatureMilliC: s.MilliC, SharesAccepted: s.Accepted, SharesRejected: s.Rejected, ProcessHashrate: s.ProcessHashrate,
 		SampleAgeMs: s.Age, Failures: int64(d.Failures), NotBeforeMs: int64(d.NotBefore),
 	}
@@ -161,7 +93,7 @@ func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
 		g.Option, g.Coin = string(use.Option), string(use.Option.Coin())
 		option := f.option(d)
 		g.ProfileHashrate, g.ProfileWatts = option.Mode.Hashrate, option.Mode.Power
-		_, g.IncomeEstimated = f.rater.Rate(&d).Hash()
+		_, g.IncomeEstimated = f.Rater.Rate(&d).Hash()
 		f.addLoss(g, d, option, s.Shortfall)
 	case workload.Training:
 		g.Job = use.Job.String()
@@ -173,10 +105,10 @@ func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
 // option is what the profile of a device promises of a way to mine, asked for once for all of a
 // model.
 func (f *fleet) option(d state.Device) market.Option {
-	k := way{d.Model, market.DeviceClassOf(d.Device), d.Pools(f.v.Policy), d.Assigned.Option, d.Work.Miner}
+	k := way{d.Model, market.DeviceClassOf(d.Device), d.Pools(f.View.Policy), d.Assigned.Option, d.Work.Miner}
 	o, known := f.modes[k]
 	if !known {
-		o, _ = f.rater.Rate(&d).Option()
+		o, _ = f.Rater.Rate(&d).Option()
 		if f.modes == nil {
 			f.modes = map[way]market.Option{}
 		}
@@ -192,7 +124,7 @@ func (f *fleet) addLoss(g *sluicev1.Gpu, d state.Device, o market.Option, short 
 		return
 	}
 	g.UsualHashrate, g.LowSinceMs = short.Usual, int64(short.Since)
-	if yield := f.v.Book.Yields[o.Coin]; yield.Known {
+	if yield := f.View.Book.Yields[o.Coin]; yield.Known {
 		g.LossPerHour = int64(yield.Now.Gross(workload.MulDiv(short.Missing, o.Hash, o.Hashrate, workload.Down)))
 	}
 }
@@ -244,14 +176,14 @@ func (o *operator) ListNodes(context.Context, *sluicev1.ListNodesRequest) (*slui
 		n := v.Nodes.At(id)
 		node := &sluicev1.Node{Id: string(id), Site: string(n.Site), Hall: string(n.Hall), Rack: string(n.Rack), State: n.State(), Sim: n.Sim,
 			Version: n.Version, Address: n.Address, Devices: &sluicev1.DeviceCounts{}, Processors: int64(n.Machine.Processors), Memory: n.Machine.Memory}
-		node.Maintenance = part.Maintenance(v, n, f.wall)
+		node.Maintenance = part.Maintenance(v, n, f.Wall)
 		if at, ok := o.core.LastSeen(id); ok {
 			node.LastSeenMs = at.UnixMilli()
 		}
 		for _, dev := range n.Devices {
 			d := v.Devices.At(dev)
 			f.count(node.Devices, d)
-			w, estimated := f.watts(d, f.sample(d))
+			w, estimated := f.Watts(d, f.Sample(d))
 			node.Watts += w
 			node.WattsEstimated = node.WattsEstimated || estimated
 		}

@@ -53,10 +53,10 @@ func (o *operator) facts(ctx context.Context, v *state.View) incident.Facts {
 	f := o.fleet(v)
 	facts := incident.Facts{View: v, Now: now, Wall: wall, Speed: speed, Feeds: o.feedErrors(ctx),
 		Money:  func(id workload.DeviceID) (revenue, energy workload.Rate) { return f.now[id].Revenue, f.now[id].Energy },
-		Seen:   func(d state.Device) string { return f.seen(d, f.sample(d)) },
-		Sample: f.sample,
+		Seen:   func(d state.Device) string { return f.Seen(d, f.Sample(d)) },
+		Sample: f.Sample,
 		Ends:   o.ends(now - workload.Instant(incident.EndsWithin*speed)),
-		Draws:  o.overdrawn(f, now, speed),
+		Draws:  o.core.Draws.Overdrawn(f.Snapshot, now, speed),
 	}
 	facts.Store, _, facts.Invalid = o.core.PolicyState()
 	if r := o.core.Round().Round; r != nil {
@@ -108,22 +108,6 @@ func (o *operator) ends(since workload.Instant) map[workload.DeviceID]int {
 			}
 		}
 	})
-	return out
-}
-
-// overdrawn are the places that are over their caps for longer than miners take to stop.
-func (o *operator) overdrawn(f *fleet, now workload.Instant, speed int64) []incident.Draw {
-	const patience = 15_000 // of the real clock
-	var out []incident.Draw
-	_, record := o.power.since(now)
-	for _, d := range f.draws(now) {
-		if over(d.watts, d.capW) == 0 {
-			continue
-		}
-		if since := record(d.place).over; since != 0 && int64(now-since) >= patience*speed {
-			out = append(out, incident.Draw{Place: incident.Place{Site: d.site, Hall: d.hall, Rack: d.rack}, Watts: d.watts, Silent: d.silent, Cap: d.capW, By: d.by, Since: since})
-		}
-	}
 	return out
 }
 

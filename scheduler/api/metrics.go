@@ -160,13 +160,13 @@ func collectTargets(gauge gauges, v *state.View) {
 }
 
 func (m *Metrics) collectFleet(gauge gauges, f *fleet) {
-	v := f.v
+	v := f.View
 	uses := map[workload.UseKind]int{}
 	watts, reckoned := map[workload.SiteName]int64{}, map[workload.SiteName]int64{}
 	var revenue, energy workload.Rate
 	for _, d := range v.Devices.All() { // sums: order does not matter
 		uses[d.Use.Kind]++
-		w, estimated := f.watts(d, f.sample(d))
+		w, estimated := f.Watts(d, f.Sample(d))
 		if watts[d.Site] += w; estimated {
 			reckoned[d.Site] += w
 		}

@@ -14,15 +14,15 @@ var (
 // collectDefying counts the devices that do not obey. Each cause has a series though it be
 // 0: an alert on a series that is not there never fires.
 func (m *Metrics) collectDefying(gauge gauges, f *fleet) {
-	v := f.v
+	v := f.View
 	causes := map[workload.DefianceCause]int{}
 	defied, ordered := map[workload.SiteName]int64{}, map[workload.SiteName]int64{}
 	for _, d := range v.Devices.All() { // sums: order does not matter
-		ordered[d.Site] += f.rater.Rate(&d).Ordered()
+		ordered[d.Site] += f.Rater.Rate(&d).Ordered()
 		w := int64(0)
 		if d.Defies.Cause != "" && d.Use.Kind != workload.Mining {
 			causes[d.Defies.Cause]++
-			w, _ = f.watts(d, f.sample(d))
+			w, _ = f.Watts(d, f.Sample(d))
 		}
 		defied[d.Site] += w
 	}

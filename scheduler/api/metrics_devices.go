@@ -10,6 +10,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -186,8 +187,7 @@ func (m *Metrics) writeDevices(out *bufio.Writer) {
 		line = tag(tag(tag(append(line[:0], "sluice_node_up{"...), "node", string(n.ID)), "site", string(n.Site)), "version", n.Version)
 		end(one(!n.Silent))
 	}
-	_, wall := m.o.clock(v)
-	f := &fleet{o: m.o, v: v, wall: wall} // no money is told
+	f := metering.NewSnapshot(v, m.o.core)
 	lent := reports.Get().(*[]reported)
 	devices := (*lent)[:0]
 	defer func() {
@@ -196,7 +196,7 @@ func (m *Metrics) writeDevices(out *bufio.Writer) {
 		reports.Put(lent)
 	}()
 	for _, d := range v.Devices.Refs() {
-		devices = append(devices, reported{d, f.sample(*d)})
+		devices = append(devices, reported{d, f.Sample(*d)})
 	}
 	for _, s := range everyDevice {
 		out.WriteString("# HELP " + s.name + " " + s.help + "\n# TYPE " + s.name + " " + s.kind + "\n")

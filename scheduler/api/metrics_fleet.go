@@ -90,11 +90,11 @@ func collectQueue(gauge gauges, v *state.View, now workload.Instant) {
 }
 
 func collectCaps(gauge gauges, f *fleet, now workload.Instant) {
-	for _, d := range f.draws(now) {
-		at := []string{string(d.site), string(d.hall), string(d.rack)}
-		gauge(drawnDesc, float64(d.watts), at...)
-		if d.capW >= 0 {
-			gauge(capDesc, float64(d.capW), at...)
+	for _, d := range f.Draws(now) {
+		at := []string{string(d.Site), string(d.Hall), string(d.Rack)}
+		gauge(drawnDesc, float64(d.Watts), at...)
+		if d.CapW >= 0 {
+			gauge(capDesc, float64(d.CapW), at...)
 		}
 	}
 }

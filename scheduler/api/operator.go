@@ -25,7 +25,6 @@ type operator struct {
 
 	policies change.Store
 
-	power   powerLog
 	authors authors
 	broken  broken
 
@@ -44,8 +43,6 @@ var _ Operator = (*operator)(nil)
 // Operator is the service, and the record that some of its answers need.
 type Operator interface {
 	sluicev1.OperatorServer
-	// Record notes what every site, hall and rack draws, until ctx ends.
-	Record(ctx context.Context) error
 	// Incidents lists what is broken, as far as this server can see.
 	Incidents(ctx context.Context) []incident.Incident
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/policy/change"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -108,7 +109,7 @@ func TestStoredUnderAnotherWordIsNotApplied(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.must(state.Command{Policy: &state.PolicyChanged{Revision: 500, Documents: f.View().Policy.With(config.Edit{Put: &other[0]})}})
-	ctx, cancel := context.WithTimeout(as(t, "ann", identity.Operator), forceMargin+50*time.Millisecond)
+	ctx, cancel := context.WithTimeout(as(t, "ann", identity.Operator), change.DeadlineMargin+50*time.Millisecond)
 	defer cancel()
 	_, err = op.ApplyPolicy(ctx, &sluicev1.ApplyPolicyRequest{Document: "kind: Tenant\nname: research\nborrow: 6 GPU\n"})
 	if !workload.IsKept(wire.FromStatus(err)) || !strings.Contains(err.Error(), "another word on Tenant/research is") || !strings.Contains(nextOf(err), "sluice policy get") {

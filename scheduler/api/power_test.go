@@ -2,7 +2,6 @@ package api
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -50,53 +49,6 @@ func TestPowerByHandAgainstCaps(t *testing.T) {
 	}
 	if _, err := op.GetPower(t.Context(), &sluicev1.GetPowerRequest{Hours: 25}); kindOf(err) != workload.Invalid {
 		t.Errorf("25 hours: %v", err)
-	}
-}
-
-// The record keeps the worst moment of each span with the cap that held then, not
-// the cap of today.
-func TestPowerIsRecordedWithItsCap(t *testing.T) {
-	var l powerLog
-	site, rack := place{site: "a"}, place{"a", "h", "r"}
-	at := func(minutes int64) workload.Instant { return start + workload.Instant(minutes*60_000) }
-	l.note(at(0), []draw{{place: site, watts: 900, capW: 1000}})
-	l.note(at(1), []draw{{place: site, watts: 800, capW: 500}}) // over by 300
-	l.note(at(2), []draw{{place: site, watts: 950, capW: 1000}})
-	l.note(at(6), []draw{{place: site, watts: 700, capW: 500}, {place: rack, watts: 10, capW: 20}})
-	l.note(at(7), []draw{{place: site, watts: 650, capW: 500}})
-	spans, read := l.since(at(0))
-	if want := []workload.Instant{at(0), at(5)}; !slices.Equal(spans, want) {
-		t.Errorf("spans %v, want %v", spans, want)
-	}
-	if p := read(site); !slices.Equal(p.spans, []reading{{800, 500}, {700, 500}}) || p.over != at(6) {
-		t.Errorf("the site: %v", p)
-	}
-	if p := read(rack); !slices.Equal(p.spans, []reading{unread, {10, 20}}) || p.over != 0 {
-		t.Errorf("the rack: %v", p)
-	}
-	if p := read(place{site: "b"}); !slices.Equal(p.spans, []reading{unread, unread}) {
-		t.Errorf("a place that nobody saw: %v", p)
-	}
-	// A day later what was is forgotten.
-	l.note(at(24*60+12), nil)
-	if spans, _ := l.since(0); !slices.Equal(spans, []workload.Instant{at(24*60 + 10)}) {
-		t.Errorf("kept %v", spans)
-	}
-}
-
-// However many racks there are, the record stays small and has every site.
-func TestRecordOfPowerIsBounded(t *testing.T) {
-	var l powerLog
-	var draws []draw
-	for i := range recordMost + 50 {
-		draws = append(draws, draw{place: place{"a", "h", workload.RackName(fmt.Sprintf("r%04d", i))}, watts: 1, capW: -1})
-	}
-	l.note(start, append(draws, draw{place: place{site: "z"}, watts: 7, capW: -1}))
-	if len(l.at) != recordMost {
-		t.Errorf("%d places", len(l.at))
-	}
-	if _, read := l.since(start); read(place{site: "z"}).spans[0].watts != 7 {
-		t.Error("a site was crowded out")
 	}
 }
 

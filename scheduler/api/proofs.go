@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -8,25 +9,16 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/audit"
 	"github.com/sluice-project/sluice/scheduler/books/power"
-	"github.com/sluice-project/sluice/scheduler/books/trail"
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/proof"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-const (
-	maxCalls      = 20_000 // in one answer
-	quarterMillis = workload.HourMillis / 4
-	wattHour      = workload.HourMillis // in watt-milliseconds
-	// recordLags is how far, in real ms, the record may be behind a leader that measures.
-	recordLags = 90_000
-	// recordComes is how long a proof waits for the last span of its call.
-	recordComes = 5 * time.Second
-)
+const wattHour = workload.HourMillis // in watt-milliseconds
 
 // powerRecord is that of this server, with all that was committed.
 func (o *operator) powerRecord(ctx context.Context) (*state.View, *power.Record, error) {
@@ -83,9 +75,9 @@ func (o *operator) listCalls(ctx context.Context, req *sluicev1.ListCallsRequest
 	}
 	const zones = 14 * workload.HourMillis // no day is further from that of UTC
 	from, until := daysAt(first, last, time.UTC)
-	calls := q.Calls(workload.SiteName(req.GetSite()), from-zones, until+zones, maxCalls+1)
-	if len(calls) > maxCalls {
-		return nil, workload.Errorf(workload.Invalid, "these days have more than %d calls", maxCalls).Hint("ask for fewer days, or for one site")
+	calls := q.Calls(workload.SiteName(req.GetSite()), from-zones, until+zones, metering.MaxCalls+1)
+	if len(calls) > metering.MaxCalls {
+		return nil, workload.Errorf(workload.Invalid, "these days have more than %d calls", metering.MaxCalls).Hint("ask for fewer days, or for one site")
 	}
 	m := &sluicev1.ListCallsResponse{Partial: kept.Missing() > 0}
 	for _, c := range calls {
@@ -121,100 +113,17 @@ func (o *operator) GetProof(ctx context.Context, req *sluicev1.GetProofRequest) 
 }
 
 func (o *operator) getProof(ctx context.Context, req *sluicev1.GetProofRequest) (*sluicev1.Proof, error) {
-	v, kept, err := o.powerRecord(ctx)
+	v, _, err := o.powerRecord(ctx)
 	if err != nil {
 		return nil, err
 	}
-	q := kept.Read(ctx)
-	call, err := oneCall(q, req.GetId())
+	r, origin, err := metering.Prove(ctx, o.core, v, req.GetId(), cmp.Or(req.GetMinutes(), 15))
 	if err != nil {
 		return nil, err
 	}
-	first, minutes := call.Steps[0], req.GetMinutes()
-	if minutes == 0 {
-		minutes = 15
-	}
-	for end := time.Now().Add(recordComes); o.onItsWay(v, call.Until) && lastSpan(q.Places(), first.Place) < call.Until && time.Now().Before(end); {
-		select { // a call that has just ended is proven whole
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(recordComes / 25):
-		}
-		q = kept.Read(ctx)
-	}
-	r, err := proof.Plan(call, o.recordedUntil(v, q.Places(), first.Place), minutes)
-	if err != nil {
-		return nil, err
-	}
-	if r.Measure(q.Spans(first.Place)); q.Err() != nil {
-		return nil, q.Err()
-	}
-	origin := proof.Origin{Partial: first.Index <= kept.Missing()}
-	for _, step := range call.Steps {
-		by, err := o.writtenBy(ctx, step)
-		if err != nil {
-			return nil, err
-		}
-		origin.Orders = append(origin.Orders, by)
-	}
+	first := r.Call.Steps[0]
 	data, err := o.core.SignProof(r, origin)
 	return &sluicev1.Proof{Name: fmt.Sprintf("%s-%s.csv", first.Document.Name, first.ID()), Data: data, Verdict: r.Verdict()}, err
-}
-
-func oneCall(q *power.Reading, id string) (proof.Call, error) {
-	found := q.Find(id)
-	switch {
-	case q.Err() != nil:
-		return proof.Call{}, q.Err()
-	case len(found) == 0:
-		return proof.Call{}, workload.Errorf(workload.NotFound, "no call has the ID or the name %.80q, or it has not begun", id).Hint("sluice report calls")
-	case len(found) == 1:
-		return found[0], nil
-	}
-	var choices []string
-	for _, c := range found[:min(len(found), 8)] {
-		e := c.Steps[0]
-		choices = append(choices, fmt.Sprintf("%s (%s at %s)", e.ID(), e.Kind, strings.TrimSuffix(string(e.Site)+"/"+string(e.Hall), "/")))
-	}
-	return proof.Call{}, workload.Errorf(workload.Invalid, "%s has %d obligations", id, len(found)).Hint("name one by its ID: %s", strings.Join(choices, ", "))
-}
-
-// recordedUntil is where the present ends for a place: at its last span while the next is on
-// its way, else now, so that a record that has stopped shows as a gap.
-func (o *operator) recordedUntil(v *state.View, places []power.Covered, p state.Place) workload.Instant {
-	if last := lastSpan(places, p); o.onItsWay(v, last) {
-		return last
-	}
-	now, _ := o.clock(v)
-	return now
-}
-
-// onItsWay reports whether the record of an instant may still come.
-func (o *operator) onItsWay(v *state.View, at workload.Instant) bool {
-	now, _ := o.clock(v)
-	_, speed := o.core.Market()
-	return int64(now-at) < recordLags*speed
-}
-
-// lastSpan is where the record of a place ends; 0 where it has none yet.
-func lastSpan(places []power.Covered, p state.Place) workload.Instant {
-	if i := slices.IndexFunc(places, func(c power.Covered) bool { return c.Place == p }); i >= 0 {
-		return places[i].Until
-	}
-	return 0
-}
-
-// writtenBy is the change that gave a step's document its text; zero where the trail has none.
-func (o *operator) writtenBy(ctx context.Context, step proof.Edge) (audit.Entry, error) {
-	kept := o.core.Changes()
-	if kept == nil {
-		return audit.Entry{}, nil
-	}
-	found, err := kept.Ask(ctx, trail.Question{Kind: string(step.Document.Kind), Name: step.Document.Name, Before: step.Index + 1, Most: 1})
-	if len(found) == 0 {
-		return audit.Entry{}, err
-	}
-	return found[0], err
 }
 
 func (o *operator) GetQuarters(ctx context.Context, req *sluicev1.GetQuartersRequest) (*sluicev1.Quarters, error) {
@@ -251,8 +160,8 @@ func (o *operator) getQuarters(ctx context.Context, req *sluicev1.GetQuartersReq
 			a.zone = doc.Location()
 		}
 		from, until := daysAt(first, last, a.zone)
-		a.From, a.Until = max(from, c.From-c.From%quarterMillis), min(until, c.Until-c.Until%quarterMillis)
-		all, rows = append(all, a), rows+max(int64(a.Until-a.From), 0)/quarterMillis
+		a.From, a.Until = max(from, c.From-c.From%metering.QuarterMillis), min(until, c.Until-c.Until%metering.QuarterMillis)
+		all, rows = append(all, a), rows+max(int64(a.Until-a.From), 0)/metering.QuarterMillis
 	}
 	if hall != "" && all == nil && q.Err() == nil {
 		return nil, workload.Errorf(workload.NotFound, "no draw of a hall %.80q is on record", hall).Hint("sluice node list shows the halls")
@@ -268,9 +177,9 @@ func (o *operator) getQuarters(ctx context.Context, req *sluicev1.GetQuartersReq
 }
 
 func quartersOf(q *power.Reading, c power.Covered, zone *time.Location) (out []*sluicev1.Quarter) {
-	periods := proof.Periods(c.From, c.Until, quarterMillis)
+	periods := proof.Periods(c.From, c.Until, metering.QuarterMillis)
 	proof.Fill(periods, q.Spans(c.Place)(c.From, c.Until), nil)
-	bounds := proof.Lowest(periods, byPlace(q.Calls(c.Site, c.From, c.Until, -1))[c.Place])
+	bounds := proof.Lowest(periods, metering.ByPlace(q.Calls(c.Site, c.From, c.Until, -1))[c.Place])
 	drawn, estimated := proof.Counter{Unit: wattHour}, proof.Counter{Unit: wattHour}
 	for i, p := range periods {
 		m := &sluicev1.Quarter{Site: string(c.Site), Hall: string(c.Hall), FromMs: int64(p.From), Local: proof.Local(p.From, zone),

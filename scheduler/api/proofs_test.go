@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/books/power"
 	"github.com/sluice-project/sluice/scheduler/books/sheet"
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/proof"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -76,20 +77,20 @@ func TestQuartersOfTheLongestDay(t *testing.T) {
 }
 
 func TestTheLastDayOutlastsARestart(t *testing.T) {
-	from := start - start%spanMillis - workload.HourMillis
+	from := start - start%metering.SpanMillis - workload.HourMillis
 	_, op := recorded(t, from, from+15*60_000, from+5*60_000)
-	if err := op.recall(t.Context(), start); err != nil {
+	if err := op.core.Draws.Recall(t.Context(), start); err != nil {
 		t.Fatal(err)
 	}
-	_, read := op.power.since(from)
-	if p := read(place{site: "berlin"}); !slices.Equal(p.spans, []reading{{2000, -1}, {2000, 1000}, {2000, 1000}, unread}) || p.over != 0 {
+	_, read := op.core.Draws.Since(from)
+	if p := read(metering.Place{Site: "berlin"}); !slices.Equal(p.Spans, []metering.Reading{{Watts: 2000, CapW: -1}, {Watts: 2000, CapW: 1000}, {Watts: 2000, CapW: 1000}, {Watts: -1, CapW: -1}}) || p.Over != 0 {
 		t.Errorf("%v", p)
 	}
 }
 
 func TestLooksTellMiningApart(t *testing.T) {
 	f, _ := working(t)
-	looks := Looks(f.core())(f.View(), f.now)
+	looks := metering.Looks(f)(f.View(), f.now)
 	if len(looks) == 0 || looks[0].Site != "hall-1" || looks[0].Watts != 8*291 || looks[0].Mining == 0 || looks[0].Mining%291 != 0 || looks[0].Pooled != looks[0].Mining {
 		t.Errorf("%+v", looks)
 	}

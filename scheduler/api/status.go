@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/feed"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -69,7 +70,7 @@ func (o *operator) addFleet(m *sluicev1.Status, v *state.View) {
 		if d.Use.Kind == workload.Training && f.trainable(d) {
 			training++
 		}
-		w, unmeasured := f.watts(d, f.sample(d))
+		w, unmeasured := f.Watts(d, f.Sample(d))
 		drawn[d.Site] += w
 		booked[d.Site] += f.now[d.ID].Watts
 		if in := halls[d.Site]; in != nil {
@@ -77,7 +78,7 @@ func (o *operator) addFleet(m *sluicev1.Status, v *state.View) {
 		}
 		estimated[d.Site] = estimated[d.Site] || unmeasured
 		m.PowerW.Now += w
-		addPerHour(m.MoneyPerHour, f.now[d.ID].perHour())
+		addPerHour(m.MoneyPerHour, moneyPerHour(f.now[d.ID]))
 		m.Sim = m.Sim || d.Sim
 	}
 	m.AiSharePpm = workload.MulDiv(training, int64(workload.One), m.Devices.Trainable, workload.Down)

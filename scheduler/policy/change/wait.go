@@ -15,9 +15,9 @@ const (
 	// was stored. It takes milliseconds; longer means that the leader cannot read
 	// the store, which no waiting mends.
 	forceWithin = 4 * time.Second
-	// forceMargin is how long before the caller gives up it is told: who hears
+	// DeadlineMargin is how long before the caller gives up it is told: who hears
 	// nothing does not know that the policy is stored.
-	forceMargin = 500 * time.Millisecond
+	DeadlineMargin = 500 * time.Millisecond
 )
 
 // awaitForce waits until a revision that was stored is in force, and returns an
@@ -26,7 +26,7 @@ const (
 func (s Store) awaitForce(ctx context.Context, revision int64, edits []config.Edit) error {
 	limit := forceWithin
 	if until, some := ctx.Deadline(); some {
-		limit = max(min(limit, time.Until(until)-forceMargin), 0)
+		limit = max(min(limit, time.Until(until)-DeadlineMargin), 0)
 	}
 	late := time.NewTimer(limit)
 	defer late.Stop()

@@ -1,0 +1,61 @@
+package metering
+
+import (
+	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Money is what the accounts say of a device now, at the prices now.
+type Money struct {
+	Watts           int64
+	Revenue, Energy workload.Rate
+	Unpriced        int64 // watts of which Energy does not know the price
+	Unearning       bool  // Revenue does not know the price of what it mines
+}
+
+func moneyOf(b *ledger.Book, iv *ledger.Interval) Money {
+	d := Money{Watts: iv.Watts, Revenue: iv.Rate, Energy: market.EnergyRate(iv.Watts, b.Energy[iv.Site].Now.For(iv.Use.Kind))}
+	if !b.Energy[iv.Site].Now.Known {
+		d.Unpriced = iv.Watts
+	}
+	if iv.Hash > 0 {
+		d.Revenue += b.Yields[iv.Coin].Now.Gross(iv.Hash)
+		d.Unearning = !b.Yields[iv.Coin].Known
+	}
+	return d
+}
+
+// FleetMoney reads what every device draws and earns now.
+func FleetMoney(book Book) map[workload.DeviceID]Money {
+	var out map[workload.DeviceID]Money
+	book.Book(func(b *ledger.Book) {
+		out = make(map[workload.DeviceID]Money, b.Open.Len())
+		for id, iv := range b.Open.All() {
+			out[id] = moneyOf(b, iv)
+		}
+	})
+	return out
+}
+
+// DevicesMoney is FleetMoney for some devices.
+func DevicesMoney(book Book, ids []workload.DeviceID) map[workload.DeviceID]Money {
+	out := make(map[workload.DeviceID]Money, len(ids))
+	if len(ids) == 0 {
+		return out
+	}
+	book.Book(func(b *ledger.Book) {
+		for _, id := range ids {
+			if iv := b.Open.Of(id); iv != nil {
+				out[id] = moneyOf(b, iv)
+			}
+		}
+	})
+	return out
+}
+
+// Book is a source of the present accounts.
+type Book interface {
+	// Book lets f read the accounts. f must not change them.
+	Book(f func(*ledger.Book))
+}
