@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/admin"
 	"github.com/sluice-project/sluice/scheduler/alarms"
 	"github.com/sluice-project/sluice/scheduler/api"
+	"github.com/sluice-project/sluice/scheduler/api/metrics"
 	"github.com/sluice-project/sluice/scheduler/authority"
 	"github.com/sluice-project/sluice/scheduler/books/postgres"
 	"github.com/sluice-project/sluice/scheduler/cluster"
@@ -123,7 +124,7 @@ type Server struct {
 	whatIf    *whatif.Service
 	draws     *metering.Recorder
 	grid      *grid.Service
-	metrics   *api.Metrics
+	metrics   *metrics.Metrics
 	operator  api.Operator
 	alarms    *alarms.Service
 	admin     *admin.Service
@@ -195,9 +196,8 @@ func (s *Server) make() error {
 	s.draws = metering.NewRecorder(s.core(), conf.Log)
 	s.grid = grid.New(s.env, s.cluster, s.keys, metering.Looks(s.sessions))
 	s.prices.AlsoTell(s.grid.Faults)
-	s.metrics = api.NewMetrics(s.core(), s.sessions.Connected)
-	s.metrics.Tell(s.host)
 	s.operator = api.NewOperator(s.core(), conf.Log)
+	s.metrics = metrics.New(s.core(), metrics.Config{Incidents: s.operator.Incidents, Sessions: s.sessions.Connected, Host: s.host})
 	s.alarms = alarms.New(s.env, s.cluster, s.operator.Incidents, conf.Notify)
 	s.admin = admin.New(s.env, s.cluster, s.record, s.authority, s.policy)
 	if err := s.listen(); err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/api/metrics"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -39,11 +40,11 @@ func BenchmarkAnswers(b *testing.B) {
 			b.SetBytes(int64(len(wire.JSON(m))))
 		}
 	})
-	metrics := NewMetrics(f.core(), nil)
+	m := newMetrics(f.core(), metrics.Config{})
 	for _, d := range f.state.Devices.All() {
 		f.samples[d.ID] = workload.Sample{Device: d.ID, At: workload.InstantOf(time.Now().Add(20 * time.Second)), Watts: 280, MilliC: 61_500, Utilisation: 990_000, MemoryUsed: 5 << 30, Hashrate: 612_000_000_000}
 	}
-	for name, serve := range map[string]http.Handler{"scrape": metrics.handler(), "scrape of devices": http.HandlerFunc(metrics.serveDevices)} {
+	for name, serve := range map[string]http.Handler{"scrape": m.Handler(), "scrape of devices": http.HandlerFunc(m.ServeDevices)} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
 				r := httptest.NewRequestWithContext(b.Context(), "GET", "/", nil)

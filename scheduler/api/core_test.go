@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/api/metrics"
 	"github.com/sluice-project/sluice/scheduler/books"
 	"github.com/sluice-project/sluice/scheduler/books/power"
 	"github.com/sluice-project/sluice/scheduler/books/trail"
@@ -498,4 +499,7 @@ func (f *fake) core() Core {
 	return Core{f, f, f, f, f, f, f, f, whatif.New(f, quiet()), metering.NewRecorder(f, quiet())}
 }
 
-type Host = part.Host
+func newMetrics(core Core, conf metrics.Config) *metrics.Metrics {
+	conf.Incidents = NewOperator(core, quiet()).Incidents
+	return metrics.New(core, conf)
+}

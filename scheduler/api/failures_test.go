@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/api/metrics"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -54,7 +55,7 @@ func TestFailuresAreCounted(t *testing.T) {
 	f.crash("n01/0", 2, workload.Quit{})
 	f.crash("n01/1", 5, workload.Quit{Refused: workload.LoginRefused})
 	quit := &workload.Quit{}
-	m := NewMetrics(f.core(), nil)
+	m := newMetrics(f.core(), metrics.Config{})
 	m.CountWorkloads(10, []state.WorkloadEvent{
 		{Seq: 10, Kind: state.EventStarted}, // told again
 		{Seq: 11, Kind: state.EventStarted},
@@ -67,7 +68,7 @@ func TestFailuresAreCounted(t *testing.T) {
 		{Seq: 18, Kind: state.EventFreed},
 	})
 	page := httptest.NewRecorder()
-	m.handler().ServeHTTP(page, httptest.NewRequest("GET", "/metrics", nil))
+	m.Handler().ServeHTTP(page, httptest.NewRequest("GET", "/metrics", nil))
 	body := page.Body.String()
 	for _, line := range []string{`sluice_devices_failing{reason="CRASH_LOOP"} 1`, `sluice_devices_failing{reason="LOGIN_REFUSED"} 1`, `sluice_devices_failing{reason="START_FAILED"} 0`,
 		`sluice_workload_starts_total{use="mining"} 1`, `sluice_workload_ends_total{how="failed",use="mining"} 1`, `sluice_workload_ends_total{how="order",use="mining"} 1`,

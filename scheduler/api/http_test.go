@@ -16,9 +16,11 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/api/metrics"
 	"github.com/sluice-project/sluice/scheduler/api/rest"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/listeners"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -48,7 +50,7 @@ type site struct {
 
 // restOptions wires REST to an operator as a server does.
 func restOptions(f *fake, op sluicev1.OperatorServer, store identity.TokenStore) rest.Options {
-	m := NewMetrics(f.core(), nil)
+	m := newMetrics(f.core(), metrics.Config{})
 	return rest.Options{Operator: op, Guard: &identity.Guard{Tokens: store}, Interceptors: Interceptors(), Core: f.core(),
 		Metrics: m.Handler(), DeviceMetrics: http.HandlerFunc(m.ServeDevices)}
 }
@@ -68,11 +70,11 @@ func serveAt(t *testing.T, path string) *site {
 		store.recs[rec.ID], s.tokens[role] = rec, text
 	}
 	dist := fstest.MapFS{"index.html": {Data: []byte(`<base href="/" /><title>Sluice</title>`)}, "assets/app.js": {Data: []byte("let x")}}
-	m := NewMetrics(f.core(), func() int { return 2 })
+	host := func() part.Host {
+		return part.Host{Free: 4 << 30, Size: 9 << 30, Commands: state.SchemaVersion, Certificates: map[string]time.Time{"server": time.Now().Add(time.Hour)}, Backup: time.Now()}
+	}
+	m := newMetrics(f.core(), metrics.Config{Sessions: func() int { return 2 }, Host: host})
 	m.ObserveDecision("optimal", 3*time.Millisecond)
-	m.Tell(func() Host {
-		return Host{Free: 4 << 30, Size: 9 << 30, Commands: state.SchemaVersion, Certificates: map[string]time.Time{"server": time.Now().Add(time.Hour)}, Backup: time.Now()}
-	})
 	s.options = restOptions(f, op, store)
 	s.options.Dist, s.options.Path = dist, path
 	s.options.Metrics, s.options.DeviceMetrics = m.Handler(), http.HandlerFunc(m.ServeDevices)
@@ -376,11 +378,6 @@ func TestDeviceMetrics(t *testing.T) {
 		`sluice_device_shares_rejected_total{device="n01/1",node="n01"} 2`, `sluice_node_up{node="n01",site="hall-1",version="test"} 1`} {
 		if !strings.Contains(body, line+"\n") {
 			t.Errorf("no %s in\n%.3000s", line, body)
-		}
-	}
-	for said, want := range map[string]string{"a\"b\\c\nd": `hall="a\"b\\c\nd",`, "зал\xff1": `hall="зал?1",`, "": ""} {
-		if got := string(tag(nil, "hall", said)); got != want {
-			t.Errorf("text of people breaks the format: %s, want %s", got, want)
 		}
 	}
 }

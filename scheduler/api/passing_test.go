@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/api/metrics"
 	"github.com/sluice-project/sluice/scheduler/config"
 )
 
@@ -24,7 +25,7 @@ func TestTheStoresGauge(t *testing.T) {
 		w := httptest.NewRecorder()
 		core := f.core()
 		core.Policies = told{f, text}
-		NewMetrics(core, nil).handler().ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+		newMetrics(core, metrics.Config{}).Handler().ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 		if !strings.Contains(w.Body.String(), "sluice_policy_store_ok "+want+"\n") {
 			t.Errorf("%q is not shown as %s", text, want)
 		}

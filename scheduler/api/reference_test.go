@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-project/sluice/scheduler/api/metrics"
 	"github.com/sluice-project/sluice/scheduler/identity"
 )
 
@@ -122,12 +123,12 @@ func TestMetricsPage(t *testing.T) {
 			row(m[1], m[3], m[2], slices.Sorted(maps.Keys(labels)))
 		}
 		if name == "metrics" {
-			for _, m := range everyMetric {
+			for _, m := range metrics.Described {
 				kind := "gauge"
-				if strings.HasSuffix(m.name, "_total") {
+				if strings.HasSuffix(m.Name, "_total") {
 					kind = "counter"
 				}
-				row(m.name, kind, m.help, slices.Clone(m.labels))
+				row(m.Name, kind, m.Help, slices.Clone(m.Labels))
 			}
 		}
 		var out strings.Builder

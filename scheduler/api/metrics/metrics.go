@@ -1,4 +1,5 @@
-package api
+// Package metrics serves the figures of a server and its fleet to Prometheus.
+package metrics
 
 import (
 	"context"
@@ -10,21 +11,49 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/incident"
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/rounds"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
+
+// collectTimeout bounds the questions that one scrape puts to other servers.
+const collectTimeout = 2 * time.Second
+
+// Source is what the metrics read of their server.
+type Source interface {
+	part.Market
+	metering.Sampler
+	metering.Book
+	View() *state.View
+	Group(ctx context.Context) part.Group
+	PolicyState() (state string, age time.Duration, invalid []config.Issue)
+	FeedFaults(ctx context.Context) []*sluicev1.FeedFault
+	Round() rounds.Info
+}
+
+// Config names the figures that come from elsewhere than the Source.
+type Config struct {
+	Incidents func(context.Context) []incident.Incident
+	// Sessions counts the agents that are connected to this server. It may be nil.
+	Sessions func() int
+	// Host describes the server's machine. It may be nil.
+	Host func() part.Host
+}
 
 // Metrics is what a Prometheus reads. Values are taken from the view when they
 // are asked for; only decisions are counted as they happen.
 type Metrics struct {
 	registry  *prometheus.Registry
 	decisions *prometheus.HistogramVec
-	o         *operator
-	sessions  func() int
+	source    Source
+	conf      Config
 	workloads workloadCounters
 	totals    totals
-	host      func() part.Host // nil: not known
 }
 
 var (
@@ -51,25 +80,24 @@ var (
 	sessionsDesc = describe("agent_sessions", "Agents connected to this server.")
 )
 
-// named is a metric as the reference lists it.
-type named struct {
-	name, help string
-	labels     []string
+// Info is a metric as the reference lists it.
+type Info struct {
+	Name, Help string
+	Labels     []string
 }
 
-// everyMetric has all that describe was asked for, since which of them an answer has
+// Described has all that describe was asked for, since which of them an answer has
 // depends on sites, feeds and targets.
-var everyMetric []named
+var Described []Info
 
 func describe(name, help string, labels ...string) *prometheus.Desc {
-	everyMetric = append(everyMetric, named{"sluice_" + name, help, labels})
+	Described = append(Described, Info{"sluice_" + name, help, labels})
 	return prometheus.NewDesc("sluice_"+name, help, labels, nil)
 }
 
-// NewMetrics returns the metrics of a server. sessions counts the agents that
-// are connected to it and may be nil.
-func NewMetrics(core Core, sessions func() int) *Metrics {
-	m := &Metrics{registry: prometheus.NewRegistry(), o: &operator{core: core}, sessions: sessions,
+// New returns the metrics of a server.
+func New(source Source, conf Config) *Metrics {
+	m := &Metrics{registry: prometheus.NewRegistry(), source: source, conf: conf,
 		decisions: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "sluice_decision_seconds", Help: "Time that decisions took.",
 			Buckets: prometheus.ExponentialBuckets(0.0001, 2.5, 14)}, []string{"stage"})}
 	m.workloads.register(m.registry)
@@ -82,7 +110,8 @@ func (m *Metrics) ObserveDecision(stage string, took time.Duration) {
 	m.decisions.WithLabelValues(stage).Observe(took.Seconds())
 }
 
-func (m *Metrics) handler() http.Handler {
+// Handler serves the metrics of the fleet and of this server.
+func (m *Metrics) Handler() http.Handler {
 	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{})
 }
 
@@ -94,14 +123,14 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
 		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
 	}
-	v := m.o.core.View()
-	ctx, cancel := context.WithTimeout(context.Background(), readyTimeout)
+	v := m.source.View()
+	ctx, cancel := context.WithTimeout(context.Background(), collectTimeout)
 	defer cancel()
-	g := m.o.core.Group(ctx)
+	g := m.source.Group(ctx)
 	leads := g.Leader != "" && g.Leader == g.Self
 	if leads { // what is true of the fleet is told once
-		f := m.o.fleet(v)
-		now, _ := m.o.clock(v)
+		f := metering.NewSnapshot(v, m.source)
+		now, _ := part.Now(m.source, v)
 		m.collectFleet(gauge, f)
 		m.collectFailing(gauge, v)
 		m.collectDefying(gauge, f)
@@ -112,18 +141,18 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 		collectCaps(gauge, f, now)
 		collectOrders(gauge, v, now)
 		m.collectIncidents(ctx, gauge)
-		m.totals.collect(out, m.o.core, f.currency)
-		gauge(gapDesc, float64(summary(v, m.o.core.Round()).GetGapPpm()))
+		m.totals.collect(out, m.source, v.Policy.Cluster().Currency)
+		gauge(gapDesc, float64(gapOf(v, m.source.Round())))
 		gauge(planDesc, float64(v.Plan.ID))
 	}
 	gauge(policyDesc, float64(v.Edition().Number()))
-	store, _, _ := m.o.core.PolicyState()
+	store, _, _ := m.source.PolicyState()
 	gauge(storeDesc, one(strings.HasPrefix(store, "ok"))) // also where a document in it is invalid
 	gauge(appliedDesc, float64(v.Index))
 	gauge(termDesc, float64(g.Term))
 	gauge(leaderDesc, one(leads))
-	if m.sessions != nil {
-		gauge(sessionsDesc, float64(m.sessions()))
+	if m.conf.Sessions != nil {
+		gauge(sessionsDesc, float64(m.conf.Sessions()))
 	}
 	m.collectHost(gauge, g)
 }
@@ -134,7 +163,7 @@ func (m *Metrics) collectFeeds(ctx context.Context, gauge gauges, v *state.View,
 			gauge(staleDesc, float64(max(now-q.At, 0))/1000, name)
 		}
 	}
-	for _, f := range m.o.core.FeedFaults(ctx) {
+	for _, f := range m.source.FeedFaults(ctx) {
 		gauge(feedDesc, 1, f.GetFeed())
 		gauge(feedAgeDesc, float64(f.GetAgeMs())/1000, f.GetFeed())
 	}
@@ -159,8 +188,9 @@ func collectTargets(gauge gauges, v *state.View) {
 	}
 }
 
-func (m *Metrics) collectFleet(gauge gauges, f *fleet) {
+func (m *Metrics) collectFleet(gauge gauges, f *metering.Snapshot) {
 	v := f.View
+	money, currency := metering.FleetMoney(m.source), v.Policy.Cluster().Currency
 	uses := map[workload.UseKind]int{}
 	watts, reckoned := map[workload.SiteName]int64{}, map[workload.SiteName]int64{}
 	var revenue, energy workload.Rate
@@ -170,8 +200,8 @@ func (m *Metrics) collectFleet(gauge gauges, f *fleet) {
 		if watts[d.Site] += w; estimated {
 			reckoned[d.Site] += w
 		}
-		revenue += f.now[d.ID].Revenue
-		energy += f.now[d.ID].Energy
+		revenue += money[d.ID].Revenue
+		energy += money[d.ID].Energy
 	}
 	for _, use := range workload.UseKinds {
 		gauge(devicesDesc, float64(uses[use]), string(use))
@@ -180,12 +210,12 @@ func (m *Metrics) collectFleet(gauge gauges, f *fleet) {
 		gauge(powerDesc, float64(w), string(site))
 		gauge(reckonedDesc, float64(reckoned[site]), string(site))
 		if price, known := v.EnergyPrice(site); known {
-			gauge(energyDesc, units(price), string(site), f.currency)
+			gauge(energyDesc, units(price), string(site), currency)
 		}
 	}
-	gauge(moneyDesc, units(int64(revenue)), "revenue", f.currency)
-	gauge(moneyDesc, units(int64(energy)), "energy", f.currency)
-	gauge(moneyDesc, units(int64(revenue-energy)), "net", f.currency)
+	gauge(moneyDesc, units(int64(revenue)), "revenue", currency)
+	gauge(moneyDesc, units(int64(energy)), "energy", currency)
+	gauge(moneyDesc, units(int64(revenue-energy)), "net", currency)
 	phases := map[workload.Phase]int{workload.Waiting: 0, workload.Held: 0, workload.Queued: 0, workload.Active: 0}
 	for _, j := range v.Jobs.All() {
 		if !j.Phase.Final() {
@@ -195,6 +225,14 @@ func (m *Metrics) collectFleet(gauge gauges, f *fleet) {
 	for phase, n := range phases {
 		gauge(jobsDesc, float64(n), string(phase))
 	}
+}
+
+// gapOf returns the proven gap of the newest decision, or else that of the plan in the log.
+func gapOf(v *state.View, info rounds.Info) int64 {
+	if info.Round != nil && v.Plan.ID != 0 {
+		return info.Round.Result.GapPPM
+	}
+	return v.Plan.GapPPM
 }
 
 // units turns micro-units into a float, for display alone.

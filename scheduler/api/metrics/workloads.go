@@ -1,8 +1,9 @@
-package api
+package metrics
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -81,7 +82,7 @@ func howEnded(e state.WorkloadEvent) string {
 
 // collectFailing counts the devices that a person should look at.
 func (m *Metrics) collectFailing(gauge gauges, v *state.View) {
-	_, wall := m.o.clock(v)
+	_, wall := part.Now(m.source, v)
 	count := map[workload.Code]int{}
 	for _, d := range v.Devices.All() { // sums: order does not matter
 		if d.Looping(wall) {

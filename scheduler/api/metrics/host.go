@@ -1,4 +1,4 @@
-package api
+package metrics
 
 import (
 	"runtime"
@@ -21,9 +21,6 @@ var (
 	lateDesc     = describe("backup_failing", "1 while this server's scheduled backup fails.")
 )
 
-// Tell has the metrics tell of the machine as well. Call it before they are served.
-func (m *Metrics) Tell(host func() part.Host) { m.host = host }
-
 // collectHost needs no leader, so that what keeps one from being found can be seen.
 func (m *Metrics) collectHost(gauge gauges, g part.Group) {
 	gauge(ledDesc, one(g.Leader != ""))
@@ -34,10 +31,10 @@ func (m *Metrics) collectHost(gauge gauges, g part.Group) {
 	for _, s := range []string{"leader", "follower", "unreachable"} {
 		gauge(membersDesc, float64(members[s]), s)
 	}
-	if m.host == nil {
+	if m.conf.Host == nil {
 		return
 	}
-	h := m.host()
+	h := m.conf.Host()
 	gauge(buildDesc, 1, g.Version, runtime.Version(), strconv.Itoa(h.Commands))
 	if h.Size > 0 {
 		gauge(diskFreeDesc, float64(h.Free))

@@ -1,4 +1,4 @@
-package api
+package metrics
 
 import (
 	"bufio"
@@ -150,9 +150,9 @@ func dcgmLabels(line []byte, d *reported) []byte {
 	return tag(tag(line, "hostname", string(d.Node)), "instance", string(d.Node))
 }
 
-// serveDevices answers with what the leader hears; the other servers have nothing to say,
+// ServeDevices answers with what the leader hears; the other servers have nothing to say,
 // so that each device is there once.
-func (m *Metrics) serveDevices(w http.ResponseWriter, r *http.Request) {
+func (m *Metrics) ServeDevices(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 	var to io.Writer = w
 	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
@@ -163,7 +163,7 @@ func (m *Metrics) serveDevices(w http.ResponseWriter, r *http.Request) {
 		defer z.Close()
 		to = z
 	}
-	if g := m.o.core.Group(r.Context()); g.Leader == "" || g.Leader != g.Self {
+	if g := m.source.Group(r.Context()); g.Leader == "" || g.Leader != g.Self {
 		return
 	}
 	out := bufio.NewWriterSize(to, 64<<10)
@@ -175,7 +175,7 @@ func (m *Metrics) serveDevices(w http.ResponseWriter, r *http.Request) {
 var reports = sync.Pool{New: func() any { return new([]reported) }}
 
 func (m *Metrics) writeDevices(out *bufio.Writer) {
-	v := m.o.core.View()
+	v := m.source.View()
 	line := make([]byte, 0, 1<<10)
 	end := func(value float64) { // the last comma becomes the closing brace
 		line[len(line)-1] = '}'
@@ -187,7 +187,7 @@ func (m *Metrics) writeDevices(out *bufio.Writer) {
 		line = tag(tag(tag(append(line[:0], "sluice_node_up{"...), "node", string(n.ID)), "site", string(n.Site)), "version", n.Version)
 		end(one(!n.Silent))
 	}
-	f := metering.NewSnapshot(v, m.o.core)
+	f := metering.NewSnapshot(v, m.source)
 	lent := reports.Get().(*[]reported)
 	devices := (*lent)[:0]
 	defer func() {
@@ -219,3 +219,8 @@ func (m *Metrics) writeDevices(out *bufio.Writer) {
 		}
 	}
 }
+
+var zippers = sync.Pool{New: func() any {
+	z, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // that level exists
+	return z
+}}

@@ -1,4 +1,4 @@
-package api
+package metrics
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/incident"
 	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -89,7 +90,7 @@ func collectQueue(gauge gauges, v *state.View, now workload.Instant) {
 	}
 }
 
-func collectCaps(gauge gauges, f *fleet, now workload.Instant) {
+func collectCaps(gauge gauges, f *metering.Snapshot, now workload.Instant) {
 	for _, d := range f.Draws(now) {
 		at := []string{string(d.Site), string(d.Hall), string(d.Rack)}
 		gauge(drawnDesc, float64(d.Watts), at...)
@@ -119,7 +120,7 @@ func collectOrders(gauge gauges, v *state.View, now workload.Instant) {
 
 func (m *Metrics) collectIncidents(ctx context.Context, gauge gauges) {
 	count := map[incident.Kind]int{}
-	for _, i := range m.o.Incidents(ctx) {
+	for _, i := range m.conf.Incidents(ctx) {
 		count[i.Kind]++
 	}
 	for _, k := range incident.Kinds {
@@ -145,9 +146,9 @@ type total struct {
 	use  workload.UseKind
 }
 
-func (t *totals) collect(out chan<- prometheus.Metric, core Core, currency string) {
+func (t *totals) collect(out chan<- prometheus.Metric, source Source, currency string) {
 	now := map[total]float64{}
-	core.Book(func(b *ledger.Book) {
+	source.Book(func(b *ledger.Book) {
 		last := len(b.Hours) - 1
 		if last < 0 {
 			return

@@ -1,6 +1,7 @@
-package api
+package metrics
 
 import (
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -13,7 +14,7 @@ var (
 
 // collectDefying counts the devices that do not obey. Each cause has a series though it be
 // 0: an alert on a series that is not there never fires.
-func (m *Metrics) collectDefying(gauge gauges, f *fleet) {
+func (m *Metrics) collectDefying(gauge gauges, f *metering.Snapshot) {
 	v := f.View
 	causes := map[workload.DefianceCause]int{}
 	defied, ordered := map[workload.SiteName]int64{}, map[workload.SiteName]int64{}
