@@ -44,7 +44,7 @@ func (o *operator) comparePolicies(ctx context.Context, req *sluicev1.ComparePol
 		c, err := changes[0], error(nil)
 		if variant.GetDocument() != "" || len(variant.GetDelete()) > 0 || factor == 1 {
 			if c, err = change.Parse(v, variant.GetFile(), variant.GetDocument(), variant.GetDelete()); err == nil {
-				err = c.CheckCurrency(v, o.core.Book)
+				err = c.CheckCurrency(v, o.core)
 			}
 		}
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -26,7 +27,7 @@ func TestALossIsTheRevenueThatIsMissed(t *testing.T) {
 		v := state.New().View()
 		v.Book = &ledger.Book{Yields: map[workload.CoinName]ledger.Yield{"BTC": {Now: price, Known: c.priced}}}
 		var g sluicev1.Gpu
-		(&fleet{v: v}).addLoss(&g, state.Device{Use: workload.Use{Kind: c.use}}, option, workload.Shortfall{Usual: 120e15, Missing: 40e15, Since: 5})
+		(&fleet{Snapshot: &metering.Snapshot{View: v}}).addLoss(&g, state.Device{Use: workload.Use{Kind: c.use}}, option, workload.Shortfall{Usual: 120e15, Missing: 40e15, Since: 5})
 		if g.GetLossPerHour() != c.loss || g.GetUsualHashrate() != c.usual {
 			t.Errorf("%+v: %v", c, &g)
 		}

@@ -95,7 +95,7 @@ func (o *operator) planPolicy(ctx context.Context, req *sluicev1.PlanPolicyReque
 	v := o.core.View()
 	c, _, err := readEdit(v, req)
 	if err == nil {
-		err = c.CheckCurrency(v, o.core.Book)
+		err = c.CheckCurrency(v, o.core)
 	}
 	if err != nil {
 		return nil, err
@@ -158,7 +158,7 @@ func (o *operator) applyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyReq
 	}
 	c, remove, err := readEdit(v, req)
 	if err == nil {
-		err = c.CheckCurrency(v, o.core.Book)
+		err = c.CheckCurrency(v, o.core)
 	}
 	if err != nil {
 		return nil, err

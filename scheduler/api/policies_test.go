@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/planner"
+	"github.com/sluice-project/sluice/scheduler/policy/change"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -192,7 +193,7 @@ func TestApplyPolicy(t *testing.T) {
 		t.Errorf("store down: %v, next %q", err, nextOf(err))
 	}
 	f.source.down, f.source.frozen = false, true // stored, but the leader does not see it
-	ctx, cancel := context.WithTimeout(ctx, forceMargin+50*time.Millisecond)
+	ctx, cancel := context.WithTimeout(ctx, change.DeadlineMargin+50*time.Millisecond)
 	defer cancel()
 	_, err = op.ApplyPolicy(ctx, &sluicev1.ApplyPolicyRequest{Document: target("5%")})
 	if kindOf(err) != workload.Unavailable || !workload.IsKept(wire.FromStatus(err)) || !strings.Contains(err.Error(), "stored in etcd as revision 104, but not in force yet: server s1") || nextOf(err) == "" {

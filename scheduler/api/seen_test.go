@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -65,9 +66,9 @@ func TestOrderedAndSeenStandSideBySide(t *testing.T) {
 		}
 		s := workload.UnknownSample(d.ID, 0)
 		s.Hashrate, s.Watts, s.Pool = tt.rate, tt.watts, tt.pool
-		f := &fleet{v: v, now: map[workload.DeviceID]doing{}, rater: v.Rater(v.Policy)}
-		watts, estimated := f.watts(d, s)
-		if got := f.seen(d, s); got != tt.seen || watts != tt.draws || estimated != tt.estimated {
+		f := metering.NewSnapshot(v, nil)
+		watts, estimated := f.Watts(d, s)
+		if got := f.Seen(d, s); got != tt.seen || watts != tt.draws || estimated != tt.estimated {
 			t.Errorf("%s: %q, %d W, estimated %v", name, got, watts, estimated)
 		}
 	}

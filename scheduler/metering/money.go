@@ -3,6 +3,7 @@ package metering
 import (
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -27,9 +28,9 @@ func moneyOf(b *ledger.Book, iv *ledger.Interval) Money {
 }
 
 // FleetMoney reads what every device draws and earns now.
-func FleetMoney(book Book) map[workload.DeviceID]Money {
+func FleetMoney(accounts part.Accounts) map[workload.DeviceID]Money {
 	var out map[workload.DeviceID]Money
-	book.Book(func(b *ledger.Book) {
+	accounts.Book(func(b *ledger.Book) {
 		out = make(map[workload.DeviceID]Money, b.Open.Len())
 		for id, iv := range b.Open.All() {
 			out[id] = moneyOf(b, iv)
@@ -39,12 +40,12 @@ func FleetMoney(book Book) map[workload.DeviceID]Money {
 }
 
 // DevicesMoney is FleetMoney for some devices.
-func DevicesMoney(book Book, ids []workload.DeviceID) map[workload.DeviceID]Money {
+func DevicesMoney(accounts part.Accounts, ids []workload.DeviceID) map[workload.DeviceID]Money {
 	out := make(map[workload.DeviceID]Money, len(ids))
 	if len(ids) == 0 {
 		return out
 	}
-	book.Book(func(b *ledger.Book) {
+	accounts.Book(func(b *ledger.Book) {
 		for _, id := range ids {
 			if iv := b.Open.Of(id); iv != nil {
 				out[id] = moneyOf(b, iv)
@@ -52,10 +53,4 @@ func DevicesMoney(book Book, ids []workload.DeviceID) map[workload.DeviceID]Mone
 		}
 	})
 	return out
-}
-
-// Book is a source of the present accounts.
-type Book interface {
-	// Book lets f read the accounts. f must not change them.
-	Book(f func(*ledger.Book))
 }

@@ -43,7 +43,7 @@ func (r *Recorder) Run(ctx context.Context) error {
 			if !recalled {
 				recalled = true
 				if err := r.Recall(ctx, now); err != nil && ctx.Err() == nil {
-					r.log.Warn("the Draw of the last day was not recalled", "err", err)
+					r.log.Warn("the draw of the last day was not recalled", "err", err)
 				}
 			}
 			r.note(now, NewSnapshot(v, r.source).Draws(now))

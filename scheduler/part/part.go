@@ -7,10 +7,11 @@ import (
 	"log/slog"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/scheduler/tracing"
-
-	"golang.org/x/sync/errgroup"
 )
 
 // Log is the replicated log as a part sees it. A part that needs more of the cluster names
@@ -23,6 +24,12 @@ type Log interface {
 	// Propose commits a command, through the leader where another server leads. A command
 	// that the state refused is an error of the refusal's kind.
 	Propose(ctx context.Context, c state.Command) (index uint64, r state.Result, err error)
+}
+
+// Accounts is a source of the present ledger.
+type Accounts interface {
+	// Book lets f read the accounts. f must not change them.
+	Book(f func(*ledger.Book))
 }
 
 // Env tells every part in which server it runs.

@@ -6,7 +6,6 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/policy/change"
@@ -20,9 +19,8 @@ const dayMillis = 24 * workload.HourMillis
 type Source interface {
 	part.Log
 	part.Market
+	part.Accounts
 	change.FeedReader
-	// Book lets f read the accounts. f must not change them.
-	Book(f func(*ledger.Book))
 	// Round returns the server's newest decision.
 	Round() rounds.Info
 }

@@ -28,7 +28,7 @@ const collectTimeout = 2 * time.Second
 type Source interface {
 	part.Market
 	metering.Sampler
-	metering.Book
+	part.Accounts
 	View() *state.View
 	Group(ctx context.Context) part.Group
 	PolicyState() (state string, age time.Duration, invalid []config.Issue)

@@ -3,19 +3,20 @@ package change
 import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
 // CheckCurrency refuses another accounting currency once money was booked or bid in the
 // present one: all of it would then count one for one.
-func (c Change) CheckCurrency(v *state.View, book func(func(*ledger.Book))) error {
+func (c Change) CheckCurrency(v *state.View, accounts part.Accounts) error {
 	ours, other := v.Policy.Cluster().Currency, c.After.Cluster().Currency
 	if ours == other {
 		return nil
 	}
 	counted := false
-	book(func(b *ledger.Book) {
+	accounts.Book(func(b *ledger.Book) {
 		t := b.Totals()
 		counted = t.Revenue != 0 || t.Energy != 0
 	})
