@@ -1,7 +1,5 @@
-// Package api is what people and their programs reach: the Operator service
-// over gRPC, the same as REST/JSON, server-sent events, /metrics and the
-// dashboard. It turns views into answers and requests into commands, and
-// decides nothing itself.
+// Package api serves the Operator service over gRPC. A handler checks the request and the caller's
+// rights, calls the package that knows the answer, and converts the result.
 package api
 
 import (

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -20,10 +19,7 @@ import (
 // takes for good news. The checks go by the names of fields, so that they cover every reading
 // call that has a site, a node or phases.
 
-var (
-	jobPhases     = texts(workload.Waiting, workload.Held, workload.Queued, workload.Active, workload.Succeeded, workload.Failed, workload.Cancelled)
-	attemptPhases = texts(workload.Reserved, workload.Starting, workload.Running, workload.Stopping, workload.Exited, workload.Preempted, workload.Lost)
-)
+var jobPhases = texts(workload.JobPhases...)
 
 func texts[T ~string](words ...T) []string {
 	out := make([]string, len(words))
@@ -31,24 +27,6 @@ func texts[T ~string](words ...T) []string {
 		out[i] = string(w)
 	}
 	return out
-}
-
-// mostKnown bounds the names in one error.
-const mostKnown = 40
-
-// among words the next step for a name that is not one of the known ones.
-func among(name, plural string, known []string) string {
-	if len(known) == 0 {
-		return "there are no " + plural
-	}
-	text := plural + ": " + strings.Join(known[:min(len(known), mostKnown)], ", ")
-	if len(known) > mostKnown {
-		text += fmt.Sprintf(" and %d more", len(known)-mostKnown)
-	}
-	if near := workload.Nearest(name, known); near != "" {
-		return fmt.Sprintf("did you mean %q? %s", near, text)
-	}
-	return text
 }
 
 // onlyKnown is an interceptor that refuses unknown names, and lists the known ones.
@@ -80,23 +58,23 @@ func (o *operator) checkNames(ctx context.Context, req any) error {
 			if slices.Contains(jobPhases, phase) {
 				continue
 			}
-			next := among(phase, "phases", jobPhases)
+			next := workload.Among(phase, "phases", jobPhases)
 			if phase == string(workload.Running) {
-				next = "a job that runs is active; " + among("", "phases", jobPhases)
+				next = "a job that runs is active; " + workload.Among("", "phases", jobPhases)
 			}
 			return workload.Errorf(workload.Invalid, "phases: %.40q is no phase of a job", phase).Hint("%s", next)
 		}
 	}
 	if r, ok := req.(interface{ GetNode() string }); ok && r.GetNode() != "" && !v.Nodes.Has(workload.NodeID(r.GetNode())) {
 		return workload.Errorf(workload.NotFound, "there is no node %.80q", r.GetNode()).
-			Hint("%s; sluice node list", among(r.GetNode(), "nodes", texts(slices.Sorted(v.Nodes.Keys())...)))
+			Hint("%s; sluice node list", workload.Among(r.GetNode(), "nodes", texts(slices.Sorted(v.Nodes.Keys())...)))
 	}
 	for _, site := range sitesOf(req) {
 		if site == "" || site == orDash("") || v.Policy.Site(workload.SiteName(site)) != nil {
 			continue
 		}
 		if known := o.sites(ctx, v); !slices.Contains(known, site) {
-			return workload.Errorf(workload.NotFound, "there is no site %.80q", site).Hint("%s", among(site, "sites", known))
+			return workload.Errorf(workload.NotFound, "there is no site %.80q", site).Hint("%s", workload.Among(site, "sites", known))
 		}
 	}
 	return nil
@@ -178,5 +156,5 @@ func withDocuments(v *state.View, req any, sent error) error {
 	if slices.Contains(known, name) { // something else is missing, such as the file of a feed
 		return sent
 	}
-	return wire.ToStatus(workload.Errorf(workload.NotFound, "%s", err.Error()).Hint("%s; %s", among(name, plural, known), workload.NextOf(err)))
+	return wire.ToStatus(workload.Errorf(workload.NotFound, "%s", err.Error()).Hint("%s; %s", workload.Among(name, plural, known), workload.NextOf(err)))
 }

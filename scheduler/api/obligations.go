@@ -8,7 +8,6 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -128,9 +127,9 @@ func narrowed(s *config.Scope) string {
 	if s == nil || *s == (config.Scope{Site: s.Site}) {
 		return ""
 	}
-	part := *s
-	part.Site = ""
-	return " (" + scopeText(&part) + ")"
+	below := *s
+	below.Site = ""
+	return " (" + scopeText(&below) + ")"
 }
 
 // duty words what a calendar asks of a site; what is empty where that is nothing.
