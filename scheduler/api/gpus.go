@@ -15,7 +15,8 @@ import (
 
 func moneyPerHour(d metering.Money) *sluicev1.MoneyPerHour {
 	m := perHour(d.Revenue, d.Energy)
-	if m.UnpricedW = d.Unpriced; d.Unearning {
+	m.UnpricedW = d.Unpriced
+	if d.UnpricedMining {
 		m.UnpricedDevices = 1
 	}
 	return m
@@ -73,7 +74,7 @@ func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
 		Site: string(d.Site), Hall: string(d.Hall), Rack: string(d.Rack), Sim: d.Sim, Health: string(d.Health), Note: d.Note, HealthCode: d.Code, Foreign: d.Foreign,
 		Use: string(d.Use.Kind), Assigned: string(assigned), SinceMs: int64(d.Since), Epoch: uint64(d.Epoch), Pid: d.Pid,
 		Reason: string(d.Reason.Code), ReasonText: d.Reason.Sentence(f.currency), ReasonFigures: figures(d.Reason),
-		Watts: watts, WattsEstimated: estimated, Seen: f.Seen(d, s), Defies: defies(d), MoneyPerHour: moneyPerHour(now),
+		Watts: watts, WattsEstimated: estimated, Seen: f.Mismatch(d, s), Defies: defies(d), MoneyPerHour: moneyPerHour(now),
 		Hashrate: s.Hashrate, TemperatureMilliC: s.MilliC, SharesAccepted: s.Accepted, SharesRejected: s.Rejected, ProcessHashrate: s.ProcessHashrate,
 		SampleAgeMs: s.Age, Failures: int64(d.Failures), NotBeforeMs: int64(d.NotBefore),
 	}

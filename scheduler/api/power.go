@@ -27,17 +27,17 @@ func (o *operator) getPower(ctx context.Context, req *sluicev1.GetPowerRequest) 
 	from := now - workload.Instant(n)*workload.HourMillis
 	f := o.fleet(v)
 	m := &sluicev1.Power{FromMs: int64(from), ToMs: int64(now), Currency: f.currency, StopMs: nodeplan.MinerGrace.Milliseconds()}
-	sheds := f.Sheds()
+	sheds := f.Sheddable()
 	spans, record := o.core.Draws.Since(from)
 	for _, at := range spans {
 		m.AtMs = append(m.AtMs, int64(at))
 	}
 	for _, d := range f.Draws(now) {
-		z := &sluicev1.PowerZone{Site: string(d.Site), Hall: string(d.Hall), Rack: string(d.Rack), NowW: d.Watts, CapW: d.CapW, CapBy: d.By,
+		z := &sluicev1.PowerZone{Site: string(d.Site), Hall: string(d.Hall), Rack: string(d.Rack), NowW: d.Watts, CapW: d.CapW, CapBy: d.CapBy,
 			ShedW: sheds[d.Place], SilentW: d.Silent, Devices: d.Devices}
 		past := record(d.Place)
 		if metering.Excess(d.Watts, d.CapW) > 0 {
-			z.OverSinceMs = int64(cmp.Or(past.Over, now))
+			z.OverSinceMs = int64(cmp.Or(past.OverSince, now))
 		}
 		for _, r := range past.Spans {
 			z.Watts, z.Caps = append(z.Watts, r.Watts), append(z.Caps, r.CapW)

@@ -79,18 +79,18 @@ func TestQuartersOfTheLongestDay(t *testing.T) {
 func TestTheLastDayOutlastsARestart(t *testing.T) {
 	from := start - start%metering.SpanMillis - workload.HourMillis
 	_, op := recorded(t, from, from+15*60_000, from+5*60_000)
-	if err := op.core.Draws.Recall(t.Context(), start); err != nil {
+	if err := op.core.Draws.Load(t.Context(), start); err != nil {
 		t.Fatal(err)
 	}
 	_, read := op.core.Draws.Since(from)
-	if p := read(metering.Place{Site: "berlin"}); !slices.Equal(p.Spans, []metering.Reading{{Watts: 2000, CapW: -1}, {Watts: 2000, CapW: 1000}, {Watts: 2000, CapW: 1000}, {Watts: -1, CapW: -1}}) || p.Over != 0 {
+	if p := read(metering.Place{Site: "berlin"}); !slices.Equal(p.Spans, []metering.Reading{{Watts: 2000, CapW: -1}, {Watts: 2000, CapW: 1000}, {Watts: 2000, CapW: 1000}, {Watts: -1, CapW: -1}}) || p.OverSince != 0 {
 		t.Errorf("%v", p)
 	}
 }
 
 func TestLooksTellMiningApart(t *testing.T) {
 	f, _ := working(t)
-	looks := metering.Looks(f)(f.View(), f.now)
+	looks := metering.GridSamples(f)(f.View(), f.now)
 	if len(looks) == 0 || looks[0].Site != "hall-1" || looks[0].Watts != 8*291 || looks[0].Mining == 0 || looks[0].Mining%291 != 0 || looks[0].Pooled != looks[0].Mining {
 		t.Errorf("%+v", looks)
 	}

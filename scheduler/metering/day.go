@@ -10,34 +10,38 @@ import (
 )
 
 const (
-	SpanMillis = 5 * 60_000 // of the market clock, for each point of the record
-	recordMost = 1000       // places that are recorded; sites and halls come first
-	recordWait = 10 * time.Second
-	recordRush = time.Second // under a market clock that runs faster
+	// SpanMillis is the market time that one point of the record covers.
+	SpanMillis = 5 * 60_000
+	// maxPlaces limits the recorded places. Sites and halls come first.
+	maxPlaces = 1000
+	// recordInterval is the real time between samples. A faster market clock shortens it, down to
+	// minRecordInterval.
+	recordInterval    = 10 * time.Second
+	minRecordInterval = time.Second
 )
 
-// powerLog remembers for a day what every place drew and might draw, as this server
-// saw it. The books cannot tell: they count what devices are ordered to draw, and
-// the record of power has no racks. A server that starts recalls sites and halls from that record.
-type powerLog struct {
+// dayLog keeps a day of each place's draw and cap, as this server saw them. Neither the books nor
+// the lasting record of power have racks.
+type dayLog struct {
 	mu    sync.Mutex
-	at    map[Place]int              // positions in span.worst
-	over  map[Place]workload.Instant // since when places are over their caps, of those that are
-	spans []span                     // ascending
+	at    map[Place]int              // It holds the index of each place in span.worst.
+	over  map[Place]workload.Instant // It holds the start of each present excess.
+	spans []span                     // The oldest comes first.
 }
 
 // span holds the worst moment of each place within SpanMillis.
 type span struct {
 	from  workload.Instant
-	worst []Reading // may be shorter than there are places
+	worst []Reading // It may lack the newest places.
 }
 
+// Reading is a draw with the cap of its moment. CapW is negative if there was no cap.
 type Reading struct{ Watts, CapW int64 }
 
-// unread stands where nothing was recorded.
-var unread = Reading{Watts: -1, CapW: -1}
+// noReading marks a span in which nothing was recorded.
+var noReading = Reading{Watts: -1, CapW: -1}
 
-// Excess is by how much a draw exceeds a cap.
+// Excess returns the watts by which a draw exceeds a cap. A negative cap means none.
 func Excess(watts, capW int64) int64 {
 	if capW < 0 {
 		return 0
@@ -52,8 +56,8 @@ func (r Reading) worseThan(other Reading) bool {
 	return r.Watts >= other.Watts
 }
 
-// note enters what is drawn at an instant.
-func (l *powerLog) note(now workload.Instant, draws []Draw) {
+// add records the draws of an instant.
+func (l *dayLog) add(now workload.Instant, draws []Draw) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	from := now - now%SpanMillis
@@ -74,58 +78,59 @@ func (l *powerLog) note(now workload.Instant, draws []Draw) {
 		}
 	}
 	s := &l.spans[len(l.spans)-1]
-	for _, racks := range []bool{false, true} { // racks cannot crowd out what is above them
+	for _, racks := range []bool{false, true} { // Racks must not crowd out sites and halls.
 		for _, d := range draws {
 			if racks == (d.Rack != "") {
-				l.enter(s, d)
+				l.keepWorst(s, d)
 			}
 		}
 	}
 }
 
-func (l *powerLog) enter(s *span, d Draw) {
+func (l *dayLog) keepWorst(s *span, d Draw) {
 	i, ok := l.at[d.Place]
 	if !ok {
-		if len(l.at) >= recordMost {
+		if len(l.at) >= maxPlaces {
 			return
 		}
 		i = len(l.at)
 		l.at[d.Place] = i
 	}
 	for len(s.worst) <= i {
-		s.worst = append(s.worst, unread)
+		s.worst = append(s.worst, noReading)
 	}
 	if r := (Reading{d.Watts, d.CapW}); r.worseThan(s.worst[i]) {
 		s.worst[i] = r
 	}
 }
 
-// past is what is recorded of one place: a reading for every span asked for, and
-// since when it is over its cap, 0 where it is not.
-type Past struct {
-	Spans []Reading
-	Over  workload.Instant
+// History is the record of one place, with a reading for each span. OverSince is the start of its
+// present excess, or 0.
+type History struct {
+	Spans     []Reading
+	OverSince workload.Instant
 }
 
-// Since lists the spans from an instant on, and returns what reads a place in them.
-func (l *powerLog) Since(from workload.Instant) ([]workload.Instant, func(Place) Past) {
+// Since returns the starts of the spans from an instant on, and a function that reads a place's
+// history in them.
+func (l *dayLog) Since(from workload.Instant) ([]workload.Instant, func(Place) History) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var at []workload.Instant
-	var kept []span
+	var spans []span
 	for _, s := range l.spans {
 		if s.from+SpanMillis > from {
 			at = append(at, s.from)
-			kept = append(kept, span{s.from, slices.Clone(s.worst)}) // the newest goes on changing
+			spans = append(spans, span{s.from, slices.Clone(s.worst)}) // The newest span still changes.
 		}
 	}
-	return at, func(p Place) Past {
+	return at, func(p Place) History {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		i, known := l.at[p]
-		out := Past{Spans: make([]Reading, len(kept)), Over: l.over[p]}
-		for k, s := range kept {
-			out.Spans[k] = unread
+		out := History{Spans: make([]Reading, len(spans)), OverSince: l.over[p]}
+		for k, s := range spans {
+			out.Spans[k] = noReading
 			if known && i < len(s.worst) {
 				out.Spans[k] = s.worst[i]
 			}

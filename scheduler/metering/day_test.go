@@ -14,29 +14,29 @@ var start = workload.InstantOf(time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC))
 // The record keeps the worst moment of each span with the cap that held then, not
 // the cap of today.
 func TestPowerIsRecordedWithItsCap(t *testing.T) {
-	var l powerLog
+	var l dayLog
 	site, rack := Place{Site: "a"}, Place{"a", "h", "r"}
 	at := func(minutes int64) workload.Instant { return start + workload.Instant(minutes*60_000) }
-	l.note(at(0), []Draw{{Place: site, Watts: 900, CapW: 1000}})
-	l.note(at(1), []Draw{{Place: site, Watts: 800, CapW: 500}}) // over by 300
-	l.note(at(2), []Draw{{Place: site, Watts: 950, CapW: 1000}})
-	l.note(at(6), []Draw{{Place: site, Watts: 700, CapW: 500}, {Place: rack, Watts: 10, CapW: 20}})
-	l.note(at(7), []Draw{{Place: site, Watts: 650, CapW: 500}})
+	l.add(at(0), []Draw{{Place: site, Watts: 900, CapW: 1000}})
+	l.add(at(1), []Draw{{Place: site, Watts: 800, CapW: 500}}) // over by 300
+	l.add(at(2), []Draw{{Place: site, Watts: 950, CapW: 1000}})
+	l.add(at(6), []Draw{{Place: site, Watts: 700, CapW: 500}, {Place: rack, Watts: 10, CapW: 20}})
+	l.add(at(7), []Draw{{Place: site, Watts: 650, CapW: 500}})
 	spans, read := l.Since(at(0))
 	if want := []workload.Instant{at(0), at(5)}; !slices.Equal(spans, want) {
 		t.Errorf("spans %v, want %v", spans, want)
 	}
-	if p := read(site); !slices.Equal(p.Spans, []Reading{{800, 500}, {700, 500}}) || p.Over != at(6) {
+	if p := read(site); !slices.Equal(p.Spans, []Reading{{800, 500}, {700, 500}}) || p.OverSince != at(6) {
 		t.Errorf("the site: %v", p)
 	}
-	if p := read(rack); !slices.Equal(p.Spans, []Reading{unread, {10, 20}}) || p.Over != 0 {
+	if p := read(rack); !slices.Equal(p.Spans, []Reading{noReading, {10, 20}}) || p.OverSince != 0 {
 		t.Errorf("the rack: %v", p)
 	}
-	if p := read(Place{Site: "b"}); !slices.Equal(p.Spans, []Reading{unread, unread}) {
+	if p := read(Place{Site: "b"}); !slices.Equal(p.Spans, []Reading{noReading, noReading}) {
 		t.Errorf("a place that nobody saw: %v", p)
 	}
 	// A day later what was is forgotten.
-	l.note(at(24*60+12), nil)
+	l.add(at(24*60+12), nil)
 	if spans, _ := l.Since(0); !slices.Equal(spans, []workload.Instant{at(24*60 + 10)}) {
 		t.Errorf("kept %v", spans)
 	}
@@ -44,13 +44,13 @@ func TestPowerIsRecordedWithItsCap(t *testing.T) {
 
 // However many racks there are, the record stays small and has every site.
 func TestRecordOfPowerIsBounded(t *testing.T) {
-	var l powerLog
+	var l dayLog
 	var draws []Draw
-	for i := range recordMost + 50 {
+	for i := range maxPlaces + 50 {
 		draws = append(draws, Draw{Place: Place{"a", "h", workload.RackName(fmt.Sprintf("r%04d", i))}, Watts: 1, CapW: -1})
 	}
-	l.note(start, append(draws, Draw{Place: Place{Site: "z"}, Watts: 7, CapW: -1}))
-	if len(l.at) != recordMost {
+	l.add(start, append(draws, Draw{Place: Place{Site: "z"}, Watts: 7, CapW: -1}))
+	if len(l.at) != maxPlaces {
 		t.Errorf("%d places", len(l.at))
 	}
 	if _, read := l.Since(start); read(Place{Site: "z"}).Spans[0].Watts != 7 {

@@ -8,46 +8,49 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// place names a site, a hall of it or a rack, by leaving out what is below.
+// Place is a site, a hall or a rack. The fields below its level are empty.
 type Place struct {
 	Site workload.SiteName
 	Hall workload.HallName
 	Rack workload.RackName
 }
 
+// Compare orders places as a tree: each site before its halls, and each hall before its racks.
 func (p Place) Compare(q Place) int {
 	return cmp.Or(cmp.Compare(p.Site, q.Site), cmp.Compare(p.Hall, q.Hall), cmp.Compare(p.Rack, q.Rack))
 }
 
-// draw is what a place draws now, against what it may.
+// Draw is the present draw of a place, with its cap.
 type Draw struct {
 	Place
-	Watts, Silent, Devices int64
-	CapW                   int64 // negative: none
-	By                     string
+	Watts, Devices int64
+	// Silent is the part of Watts that devices on silent nodes may draw.
+	Silent int64
+	// CapW is negative if the place has no cap. CapBy names the document that lowers the cap.
+	CapW  int64
+	CapBy string
 	drawParts
 }
 
-// Draws adds up every site and hall, and the racks that have a cap, in the order
-// of a tree.
-func (f *Snapshot) Draws(now workload.Instant) []Draw {
+// Draws returns the draw of every site, every hall and every capped rack, ordered by Compare.
+func (snap *Snapshot) Draws(now workload.Instant) []Draw {
 	at := map[Place]*Draw{}
 	add := func(p Place, capW int64, by string) {
-		at[p] = &Draw{Place: p, CapW: capW, By: by}
+		at[p] = &Draw{Place: p, CapW: capW, CapBy: by}
 	}
 	site := func(name workload.SiteName) {
 		var price *int64
-		if micro, known := f.View.EnergyPrice(name); known {
+		if micro, known := snap.View.EnergyPrice(name); known {
 			price = &micro
 		}
-		capW, by := f.View.Policy.SiteCap(name, now, price)
+		capW, by := snap.View.Policy.SiteCap(name, now, price)
 		add(Place{Site: name}, capW, by)
 	}
 	hall := func(name workload.SiteName, hall workload.HallName) {
-		capW, by := f.View.Policy.HallCap(name, hall, now)
+		capW, by := snap.View.Policy.HallCap(name, hall, now)
 		add(Place{Site: name, Hall: hall}, capW, by)
 	}
-	for d := range f.View.Policy.OfKind(config.KindSite) {
+	for d := range snap.View.Policy.OfKind(config.KindSite) {
 		name := workload.SiteName(d.Name)
 		site(name)
 		for _, h := range d.Site.Power.Halls {
@@ -71,26 +74,27 @@ func (f *Snapshot) Draws(now workload.Instant) []Draw {
 		if at[Place{Site: p.Site, Hall: p.Hall}] == nil {
 			hall(p.Site, p.Hall)
 		}
-		if zones = append(zones, at[Place{Site: p.Site, Hall: p.Hall}]); p.Rack != "" && at[p] != nil {
+		zones = append(zones, at[Place{Site: p.Site, Hall: p.Hall}])
+		if p.Rack != "" && at[p] != nil {
 			zones = append(zones, at[p])
 		}
 		return zones
 	}
 	solo, counted := map[workload.CoinName]bool{}, map[Place][]*Draw{}
-	for _, d := range f.View.Devices.All() { // sums: order does not matter
+	for _, d := range snap.View.Devices.All() { // The order does not matter for sums.
 		p := Place{d.Site, d.Hall, d.Rack}
 		zones := counted[p]
 		if zones == nil {
 			zones = above(p)
 			counted[p] = zones
 		}
-		s := f.Sample(d)
-		w, estimated := f.Watts(d, s)
-		is := f.partsOf(&d, &s, w, estimated, solo)
+		s := snap.Sample(d)
+		w, estimated := snap.Watts(d, s)
+		parts := snap.partsOf(&d, &s, w, estimated, solo)
 		for _, z := range zones {
 			z.Devices++
 			z.Watts += w
-			z.add(is)
+			z.add(parts)
 			if d.Use.Kind == workload.Unknown {
 				z.Silent += w
 			}
@@ -104,16 +108,16 @@ func (f *Snapshot) Draws(now workload.Instant) []Draw {
 	return out
 }
 
-// Sheds says of each place how much less it would draw if all that mines there were
-// parked. What is not heard cannot be told to.
-func (f *Snapshot) Sheds() map[Place]int64 {
+// Sheddable returns how much less each place would draw if its miners were parked. Silent devices do
+// not count, as no order reaches them.
+func (snap *Snapshot) Sheddable() map[Place]int64 {
 	out := map[Place]int64{}
-	for _, d := range f.View.Devices.All() { // sums: order does not matter
+	for _, d := range snap.View.Devices.All() { // The order does not matter for sums.
 		if d.Use.Kind != workload.Mining {
 			continue
 		}
-		w, _ := f.Watts(d, f.Sample(d))
-		less := max(w-f.Rater.Rate(&d).Rest(), 0)
+		w, _ := snap.Watts(d, snap.Sample(d))
+		less := max(w-snap.Rater.Rate(&d).Rest(), 0)
 		out[Place{Site: d.Site}] += less
 		if d.Hall != "" {
 			out[Place{Site: d.Site, Hall: d.Hall}] += less

@@ -7,12 +7,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Money is what the accounts say of a device now, at the prices now.
+// Money is a device's present draw, revenue and energy cost by the ledger.
 type Money struct {
 	Watts           int64
 	Revenue, Energy workload.Rate
-	Unpriced        int64 // watts of which Energy does not know the price
-	Unearning       bool  // Revenue does not know the price of what it mines
+	Unpriced        int64 // It counts the watts that Energy has no price for.
+	UnpricedMining  bool  // It is set if Revenue has no price for the coin.
 }
 
 func moneyOf(b *ledger.Book, iv *ledger.Interval) Money {
@@ -22,12 +22,12 @@ func moneyOf(b *ledger.Book, iv *ledger.Interval) Money {
 	}
 	if iv.Hash > 0 {
 		d.Revenue += b.Yields[iv.Coin].Now.Gross(iv.Hash)
-		d.Unearning = !b.Yields[iv.Coin].Known
+		d.UnpricedMining = !b.Yields[iv.Coin].Known
 	}
 	return d
 }
 
-// FleetMoney reads what every device draws and earns now.
+// FleetMoney returns the present Money of every device.
 func FleetMoney(accounts part.Accounts) map[workload.DeviceID]Money {
 	var out map[workload.DeviceID]Money
 	accounts.Book(func(b *ledger.Book) {
@@ -39,7 +39,7 @@ func FleetMoney(accounts part.Accounts) map[workload.DeviceID]Money {
 	return out
 }
 
-// DevicesMoney is FleetMoney for some devices.
+// DevicesMoney returns the present Money of some devices.
 func DevicesMoney(accounts part.Accounts, ids []workload.DeviceID) map[workload.DeviceID]Money {
 	out := make(map[workload.DeviceID]Money, len(ids))
 	if len(ids) == 0 {

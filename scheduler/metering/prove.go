@@ -17,12 +17,14 @@ import (
 )
 
 const (
-	MaxCalls      = 20_000 // in one answer
+	// MaxCalls limits the calls in one answer.
+	MaxCalls = 20_000
+	// QuarterMillis is a quarter of an hour.
 	QuarterMillis = workload.HourMillis / 4
-	// recordLags is how far, in real ms, the record may be behind a leader that measures.
-	recordLags = 90_000
-	// recordComes is how long a proof waits for the last span of its call.
-	recordComes = 5 * time.Second
+	// maxRecordLag is how far the record may lag behind a working leader, in real milliseconds.
+	maxRecordLag = 90_000
+	// recordTimeout is how long a proof waits for the last span of its call.
+	recordTimeout = 5 * time.Second
 )
 
 // ProofSource is what a proof reads of its server.
@@ -35,31 +37,32 @@ type ProofSource interface {
 
 // Prove measures the call with an id or a name, in periods of some minutes. It also returns who gave its orders.
 func Prove(ctx context.Context, source ProofSource, v *state.View, id string, minutes int64) (*proof.Report, proof.Origin, error) {
-	kept := source.Power()
-	q := kept.Read(ctx)
-	call, err := oneCall(q, id)
+	record := source.Power()
+	q := record.Read(ctx)
+	call, err := findCall(q, id)
 	if err != nil {
 		return nil, proof.Origin{}, err
 	}
 	first := call.Steps[0]
-	for end := time.Now().Add(recordComes); onItsWay(source, v, call.Until) && lastSpan(q.Places(), first.Place) < call.Until && time.Now().Before(end); {
-		select { // a call that has just ended is proven whole
+	for end := time.Now().Add(recordTimeout); pending(source, v, call.Until) && lastSpan(q.Places(), first.Place) < call.Until && time.Now().Before(end); {
+		select { // The last span of a call that has just ended may still arrive.
 		case <-ctx.Done():
 			return nil, proof.Origin{}, ctx.Err()
-		case <-time.After(recordComes / 25):
+		case <-time.After(recordTimeout / 25):
 		}
-		q = kept.Read(ctx)
+		q = record.Read(ctx)
 	}
 	r, err := proof.Plan(call, recordedUntil(source, v, q.Places(), first.Place), minutes)
 	if err != nil {
 		return nil, proof.Origin{}, err
 	}
-	if r.Measure(q.Spans(first.Place)); q.Err() != nil {
+	r.Measure(q.Spans(first.Place))
+	if q.Err() != nil {
 		return nil, proof.Origin{}, q.Err()
 	}
-	origin := proof.Origin{Partial: first.Index <= kept.Missing()}
+	origin := proof.Origin{Partial: first.Index <= record.Missing()}
 	for _, step := range call.Steps {
-		by, err := writtenBy(ctx, source, step)
+		by, err := authorOf(ctx, source, step)
 		if err != nil {
 			return nil, proof.Origin{}, err
 		}
@@ -68,7 +71,7 @@ func Prove(ctx context.Context, source ProofSource, v *state.View, id string, mi
 	return r, origin, nil
 }
 
-func oneCall(q *power.Reading, id string) (proof.Call, error) {
+func findCall(q *power.Reading, id string) (proof.Call, error) {
 	found := q.Find(id)
 	switch {
 	case q.Err() != nil:
@@ -86,24 +89,24 @@ func oneCall(q *power.Reading, id string) (proof.Call, error) {
 	return proof.Call{}, workload.Errorf(workload.Invalid, "%s has %d obligations", id, len(found)).Hint("name one by its ID: %s", strings.Join(choices, ", "))
 }
 
-// recordedUntil is where the present ends for a place: at its last span while the next is on
-// its way, else now, so that a record that has stopped shows as a gap.
+// recordedUntil returns the end of a proof's period. That is the last span while the next one is
+// pending. Otherwise it is now, so that a stopped record shows as a gap.
 func recordedUntil(source ProofSource, v *state.View, places []power.Covered, p state.Place) workload.Instant {
-	if last := lastSpan(places, p); onItsWay(source, v, last) {
+	if last := lastSpan(places, p); pending(source, v, last) {
 		return last
 	}
 	now, _ := part.Now(source, v)
 	return now
 }
 
-// onItsWay reports whether the record of an instant may still come.
-func onItsWay(source ProofSource, v *state.View, at workload.Instant) bool {
+// pending reports whether the record of an instant may still arrive.
+func pending(source ProofSource, v *state.View, at workload.Instant) bool {
 	now, _ := part.Now(source, v)
 	_, speed := source.Market()
-	return int64(now-at) < recordLags*speed
+	return int64(now-at) < maxRecordLag*speed
 }
 
-// lastSpan is where the record of a place ends; 0 where it has none yet.
+// lastSpan returns the end of a place's record, or 0 if it has none.
 func lastSpan(places []power.Covered, p state.Place) workload.Instant {
 	if i := slices.IndexFunc(places, func(c power.Covered) bool { return c.Place == p }); i >= 0 {
 		return places[i].Until
@@ -111,13 +114,13 @@ func lastSpan(places []power.Covered, p state.Place) workload.Instant {
 	return 0
 }
 
-// writtenBy is the change that gave a step's document its text; zero where the trail has none.
-func writtenBy(ctx context.Context, source ProofSource, step proof.Edge) (audit.Entry, error) {
-	kept := source.Changes()
-	if kept == nil {
+// authorOf returns the audit entry that wrote a step's document, or the zero entry.
+func authorOf(ctx context.Context, source ProofSource, step proof.Edge) (audit.Entry, error) {
+	record := source.Changes()
+	if record == nil {
 		return audit.Entry{}, nil
 	}
-	found, err := kept.Ask(ctx, trail.Question{Kind: string(step.Document.Kind), Name: step.Document.Name, Before: step.Index + 1, Most: 1})
+	found, err := record.Ask(ctx, trail.Question{Kind: string(step.Document.Kind), Name: step.Document.Name, Before: step.Index + 1, Most: 1})
 	if len(found) == 0 {
 		return audit.Entry{}, err
 	}

@@ -24,7 +24,7 @@ type Source interface {
 
 // Recorder keeps the last day's draw of every place in memory.
 type Recorder struct {
-	powerLog
+	dayLog
 	source Source
 	log    *slog.Logger
 }
@@ -34,21 +34,21 @@ func NewRecorder(source Source, log *slog.Logger) *Recorder {
 	return &Recorder{source: source, log: log}
 }
 
-// Run notes what every place draws, until ctx ends.
+// Run samples the draw of every place until ctx ends.
 func (r *Recorder) Run(ctx context.Context) error {
-	for recalled := false; ; {
+	for loaded := false; ; {
 		v := r.source.View()
 		now, speed := r.source.Market()
-		if v.Revision != 0 && v.Devices.Len() > 0 { // before there is a policy there are no caps to tell of
-			if !recalled {
-				recalled = true
-				if err := r.Recall(ctx, now); err != nil && ctx.Err() == nil {
+		if v.Revision != 0 && v.Devices.Len() > 0 { // There are no caps before the first policy.
+			if !loaded {
+				loaded = true
+				if err := r.Load(ctx, now); err != nil && ctx.Err() == nil {
 					r.log.Warn("the draw of the last day was not recalled", "err", err)
 				}
 			}
-			r.note(now, NewSnapshot(v, r.source).Draws(now))
+			r.add(now, NewSnapshot(v, r.source).Draws(now))
 		}
-		wait := min(recordWait, max(recordRush, time.Duration(SpanMillis/max(speed, 1))*time.Millisecond))
+		wait := min(recordInterval, max(minRecordInterval, time.Duration(SpanMillis/max(speed, 1))*time.Millisecond))
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -57,13 +57,13 @@ func (r *Recorder) Run(ctx context.Context) error {
 	}
 }
 
-// Recall gives the day's log of a server that has just started what the record has of sites and halls.
-func (r *Recorder) Recall(ctx context.Context, now workload.Instant) error {
-	kept := r.source.Power()
-	if kept == nil {
+// Load fills the last day of sites and halls from the lasting record, after a restart.
+func (r *Recorder) Load(ctx context.Context, now workload.Instant) error {
+	record := r.source.Power()
+	if record == nil {
 		return nil
 	}
-	q, from := kept.Read(ctx), now-now%SpanMillis-24*workload.HourMillis
+	q, from := record.Read(ctx), now-now%SpanMillis-24*workload.HourMillis
 	calls := ByPlace(q.Calls("", from, now, MaxCalls))
 	blank := proof.Periods(from, now, SpanMillis)
 	draws := make([][]Draw, len(blank))
@@ -79,15 +79,16 @@ func (r *Recorder) Recall(ctx context.Context, now workload.Instant) error {
 			}
 		}
 	}
-	for i, some := range draws {
-		if some != nil {
-			r.note(blank[i].From, some)
+	for i, list := range draws {
+		if list != nil {
+			r.add(blank[i].From, list)
 		}
 	}
-	r.note(now, nil) // whether a Place is still over its cap, the next look says
+	r.add(now, nil) // The next sample decides whether a place is still over its cap.
 	return q.Err()
 }
 
+// ByPlace groups calls by their place.
 func ByPlace(calls []proof.Call) map[state.Place][]proof.Call {
 	out := map[state.Place][]proof.Call{}
 	for _, c := range calls {
@@ -96,17 +97,17 @@ func ByPlace(calls []proof.Call) map[state.Place][]proof.Call {
 	return out
 }
 
-// Overdrawn are the places that are over their caps for longer than miners take to stop.
-func (r *Recorder) Overdrawn(f *Snapshot, now workload.Instant, speed int64) []incident.Draw {
-	const patience = 15_000 // of the real clock
+// Overdrawn returns the places that have exceeded their caps for longer than miners take to stop.
+func (r *Recorder) Overdrawn(snap *Snapshot, now workload.Instant, speed int64) []incident.Draw {
+	const grace = 15_000 // It is in real milliseconds.
 	var out []incident.Draw
 	_, record := r.Since(now)
-	for _, d := range f.Draws(now) {
+	for _, d := range snap.Draws(now) {
 		if Excess(d.Watts, d.CapW) == 0 {
 			continue
 		}
-		if since := record(d.Place).Over; since != 0 && int64(now-since) >= patience*speed {
-			out = append(out, incident.Draw{Place: incident.Place{Site: d.Site, Hall: d.Hall, Rack: d.Rack}, Watts: d.Watts, Silent: d.Silent, Cap: d.CapW, By: d.By, Since: since})
+		if since := record(d.Place).OverSince; since != 0 && int64(now-since) >= grace*speed {
+			out = append(out, incident.Draw{Place: incident.Place{Site: d.Site, Hall: d.Hall, Rack: d.Rack}, Watts: d.Watts, Silent: d.Silent, Cap: d.CapW, By: d.CapBy, Since: since})
 		}
 	}
 	return out

@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// SampleTTL is how old a measurement may be to be shown as present. Clocks of
-// nodes may lead ours by as much.
+// SampleTTL is the age up to which a sample counts as present. A node's clock may run ahead by as
+// much.
 const SampleTTL = time.Minute
 
 // Sampler is a source of the devices' newest measurements.
@@ -38,45 +38,44 @@ func NewSnapshot(v *state.View, sampler Sampler) *Snapshot {
 	return &Snapshot{View: v, Wall: part.Wall(), Rater: v.Rater(v.Policy), sampler: sampler}
 }
 
-// Sample returns a device's measurement, every field -1 where none is fresh.
-func (f *Snapshot) Sample(d state.Device) workload.Sample {
-	s, ok := f.sampler.Sample(d.ID)
-	age := f.Wall.Sub(s.At)
+// Sample returns a device's sample. Every figure is -1 if the device has no fresh one.
+func (snap *Snapshot) Sample(d state.Device) workload.Sample {
+	s, ok := snap.sampler.Sample(d.ID)
+	age := snap.Wall.Sub(s.At)
 	if !ok || age > SampleTTL || age < -SampleTTL || d.Use.Kind == workload.Unknown || d.Use.Kind == workload.Offline {
 		return workload.UnknownSample(d.ID, 0)
 	}
 	return s
 }
 
-// Watts is the draw at the meter by a device's sample. estimated says that nobody measured it.
-func (f *Snapshot) Watts(d state.Device, s workload.Sample) (watts int64, estimated bool) {
+// Watts returns a device's draw at the meter. estimated is true if the sample has no draw.
+func (snap *Snapshot) Watts(d state.Device, s workload.Sample) (watts int64, estimated bool) {
 	hashrate := s.Hashrate
 	if s.Age > 0 && hashrate == 0 { // It may have woken since.
 		hashrate = -1
 	}
-	return f.Rater.Rate(&d).Observed(s.Watts, hashrate)
+	return snap.Rater.Rate(&d).Observed(s.Watts, hashrate)
 }
 
-// Seen says what a device is seen to do that its use does not say; empty where the two
-// agree. Only devices that mine by themselves tell: a GPU's hashrate is that of our own
-// miner.
-func (f *Snapshot) Seen(d state.Device, s workload.Sample) string {
+// Mismatch describes how a device's observed activity differs from its use, or returns "" if they
+// agree. Only ASICs can hash without an order, as a GPU's hashrate comes from Sluice's own miner.
+func (snap *Snapshot) Mismatch(d state.Device, s workload.Sample) string {
 	works := d.Kind == workload.ASIC && !d.Sim && s.Hashrate > 0 && s.Age == 0
 	switch {
 	case d.Use.Kind == workload.Offline || d.Use.Kind == workload.Unknown:
-		return "" // nobody looks
+		return "" // Nobody observes the device.
 	case d.Defies.Cause == workload.NoAnswer:
 		return "does not answer, may hash on"
 	case d.Use.Kind == workload.Mining:
 		switch {
-		case works && f.foreignPool(s.Pool):
+		case works && snap.foreignPool(s.Pool):
 			return "hashes for another pool"
 		case d.Kind == workload.ASIC && !d.Sim && s.Hashrate == 0 && s.Age == 0:
 			return "does not hash"
 		}
 	case works:
 		text := "still hashes " + strings.Replace(workload.FormatHashrate(s.Hashrate), ".00 ", " ", 1)
-		if f.foreignPool(s.Pool) {
+		if snap.foreignPool(s.Pool) {
 			text += " for another pool"
 		}
 		return text
@@ -89,17 +88,17 @@ func (f *Snapshot) Seen(d state.Device, s workload.Sample) string {
 }
 
 // foreignPool reports whether a device works for a pool that no Pool document names.
-func (f *Snapshot) foreignPool(pool string) bool {
+func (snap *Snapshot) foreignPool(pool string) bool {
 	if pool == "" {
 		return false
 	}
-	if f.pools == nil {
-		f.pools = map[string]bool{}
+	if snap.pools == nil {
+		snap.pools = map[string]bool{}
 	}
-	own, known := f.pools[pool]
+	own, known := snap.pools[pool]
 	if !known {
-		own = market.OwnPool(f.View.Policy, pool)
-		f.pools[pool] = own
+		own = market.OwnPool(snap.View.Policy, pool)
+		snap.pools[pool] = own
 	}
 	return !own
 }

@@ -18,8 +18,8 @@ type SyncedLog interface {
 	CaughtUp(ctx context.Context) error
 }
 
-// Commit proposes a command on behalf of the caller and waits until this server
-// has applied it, so that the next answer shows it.
+// Commit proposes a command for the caller. It waits until this server has applied it, so that the
+// next answer shows it.
 func Commit(ctx context.Context, log SyncedLog, c state.Command) (uint64, state.Result, error) {
 	c.Actor, c.Via = identity.CallerFrom(ctx).Actor(), Via(ctx)
 	if c.Request != "" {
@@ -32,20 +32,17 @@ func Commit(ctx context.Context, log SyncedLog, c state.Command) (uint64, state.
 	return index, r, log.WaitApplied(ctx, index)
 }
 
-// Patience with servers that have no leader: an election is over by then, and a leader
-// that was stopped has been replaced.
 const (
-	electionWait = 3 * time.Second
-	caughtUpIn   = time.Second // each try
-	caughtUpRest = 50 * time.Millisecond
+	electionWait   = 3 * time.Second // An election is over by then.
+	catchUpTimeout = time.Second     // It limits each attempt.
+	catchUpPause   = 50 * time.Millisecond
 )
 
-// Newest returns the state with all that any server has acknowledged. A person changes
-// the policy in force: a server that is behind would refuse to take back what another has
-// just taken, and write over words that it has not heard.
+// Newest returns a view with every command that any server has acknowledged. It waits for a running
+// election. A change based on an older view could undo another person's change.
 func Newest(ctx context.Context, log SyncedLog) (*state.View, error) {
 	for giveUp := time.Now().Add(electionWait); ; {
-		try, cancel := context.WithTimeout(ctx, caughtUpIn)
+		try, cancel := context.WithTimeout(ctx, catchUpTimeout)
 		err := log.CaughtUp(try)
 		cancel()
 		if err == nil {
@@ -56,7 +53,7 @@ func Newest(ctx context.Context, log SyncedLog) (*state.View, error) {
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(caughtUpRest):
+		case <-time.After(catchUpPause):
 		}
 	}
 }

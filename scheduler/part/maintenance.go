@@ -9,7 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Maintenance says why a node takes no new job, or is about to; nil for a node at work.
+// Maintenance describes why a node takes no new jobs, or soon will not. It returns nil for a working
+// node.
 func Maintenance(v *state.View, n state.Node, wall workload.Instant) *sluicev1.NodeMaintenance {
 	why, closed := v.NodeClosed(n, wall)
 	d := n.Drain

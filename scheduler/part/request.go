@@ -10,15 +10,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Via is how the request that a context belongs to came here.
+// Via returns the address and the client of the request in ctx.
 func Via(ctx context.Context) state.Via {
 	caller := identity.CallerFrom(ctx)
 	return state.Via{From: caller.From, Client: caller.Client}
 }
 
-// RequestID makes the id under which the log remembers a request. What the caller
-// gave is kept in front, as it may carry its date; caller and verb are added so
-// that two requests are never taken for one by an accident of ids.
+// RequestID returns the id under which the log remembers a request. The caller's id comes first, as
+// it may carry a date. The verb and the caller follow, so that equal ids of different requests never
+// collide.
 func RequestID(ctx context.Context, given, verb string) string {
 	if given == "" {
 		given = state.NewRequestID(workload.InstantOf(time.Now()), rand.Text())
@@ -43,7 +43,7 @@ func Content(ctx context.Context, v *state.View) string {
 	return digest
 }
 
-// Unraised refuses what the cluster's log cannot hold before a person has ended an upgrade.
+// Unraised returns the error for a command that the log cannot hold before the cluster is raised.
 func Unraised(needs, agreed int) error {
 	return workload.Errorf(workload.Conflict, "this needs version %d of the commands, and the cluster is at version %d", needs, agreed).
 		Hint("once every server is upgraded an admin types: sluice cluster raise")

@@ -12,7 +12,7 @@ import (
 )
 
 // furthest is how far ahead a period may begin.
-const furthest = 5 * 366 * dayMillis
+const maxLead = 5 * 366 * dayMillis
 
 // Comparison is the same days under several policies.
 type Comparison struct {
@@ -40,31 +40,31 @@ func (w *Service) Compare(ctx context.Context, v *state.View, changes []change.C
 	if err != nil {
 		return Comparison{}, err
 	}
-	s, err := w.stage(v, from, until, len(changes))
+	s, err := w.newSimulation(v, from, until, len(changes))
 	if err != nil {
 		return Comparison{}, err
 	}
 	out := Comparison{From: from, Until: until, Published: until}
-	var plays []played
+	var runs []result
 	for i, c := range changes {
 		factor := coinFactor
 		if i == 0 {
 			factor = workload.One
 		}
 		readable, _, notes := c.ReadableFeeds(v, identity.CallerFrom(ctx))
-		p, err := s.play(ctx, c.After, readable, factor)
+		p, err := s.run(ctx, c.After, readable, factor)
 		if err != nil {
 			return Comparison{}, err
 		}
-		plays = append(plays, p)
+		runs = append(runs, p)
 		out.Published = min(out.Published, p.published)
 		out.Variants = append(out.Variants, Variant{Days: p.days(v.Policy.Zone()), CoinsKnown: p.coins, Notes: notes})
 	}
-	out.Prices = pricesOf(until, plays...)
+	out.Prices = describePrices(until, runs...)
 	return out, nil
 }
 
-// periodOf is the hours that a comparison asks about.
+// periodOf returns the hours that a comparison covers.
 func (w *Service) periodOf(v *state.View, first config.Date, days int64, changes []change.Change) (from, until workload.Instant, err error) {
 	now, _ := part.Now(w.source, v)
 	zone := v.Policy.Zone()
@@ -73,7 +73,7 @@ func (w *Service) periodOf(v *state.View, first config.Date, days int64, changes
 	for _, c := range changes {
 		for _, e := range c.Edits {
 			if e.Put != nil && e.Put.Tariff != nil {
-				if begins, dated := e.Put.Tariff.From.Begins(zone); dated && begins <= now+furthest {
+				if begins, dated := e.Put.Tariff.From.Begins(zone); dated && begins <= now+maxLead {
 					from = max(from, begins)
 				}
 			}
@@ -81,7 +81,7 @@ func (w *Service) periodOf(v *state.View, first config.Date, days int64, changes
 	}
 	if first != "" {
 		var dated bool
-		if from, dated = first.Begins(zone); !dated || from < tomorrow || from > now+furthest {
+		if from, dated = first.Begins(zone); !dated || from < tomorrow || from > now+maxLead {
 			return 0, 0, workload.Errorf(workload.Invalid, "from: %.40q is not a day from %s on, within five years", first, config.DateOf(tomorrow, zone)).
 				Hint("sluice plan shadow looks back")
 		}

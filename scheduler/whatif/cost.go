@@ -30,9 +30,9 @@ type Cost struct {
 }
 
 // costOf compares the hours of a policy with those of a baseline.
-func (s *stage) costOf(with, baseline played) Cost {
+func (s *simulation) costOf(with, baseline result) Cost {
 	a, b := replay.Total(baseline.hours), replay.Total(with.hours)
-	return Cost{From: s.from, Amount: a.Net() - b.Net(), Known: a.Unpriced+b.Unpriced == 0, Prices: pricesOf(s.until, baseline, with)}
+	return Cost{From: s.from, Amount: a.Net() - b.Net(), Known: a.Unpriced+b.Unpriced == 0, Prices: describePrices(s.until, baseline, with)}
 }
 
 // ChangeCosts is what a change of the policy costs on single days.
@@ -43,34 +43,34 @@ type ChangeCosts struct {
 	Notes     []string
 }
 
-// maxFirstDays bounds the later days that one plan prices.
+// maxFirstDays limits the future days that one change is priced on.
 const maxFirstDays = 4
 
 // PriceChange returns the cost of the next 24 hours, and of the first days on which its
 // documents hold.
-func (w *Service) PriceChange(ctx context.Context, v *state.View, c change.Change) (m ChangeCosts, err error) {
+func (w *Service) PriceChange(ctx context.Context, v *state.View, c change.Change) (costs ChangeCosts, err error) {
 	if len(c.Diff) == 0 || v.Devices.Len() == 0 {
-		return m, nil
+		return costs, nil
 	}
 	now, _ := part.Now(w.source, v)
 	zone, quick := v.Policy.Zone(), v.Devices.Len() <= planner.QuickFleet
 	readable, _, _ := c.ReadableFeeds(v, identity.CallerFrom(ctx))
 	price := func(from, until workload.Instant) (*Cost, error) {
-		s, err := w.stage(v, nextHour(from), nextHour(until), 2)
+		s, err := w.newSimulation(v, nextHour(from), nextHour(until), 2)
 		if err != nil {
 			return nil, err
 		}
-		without, err := s.play(ctx, v.Policy, v.Policy, workload.One)
+		without, err := s.run(ctx, v.Policy, v.Policy, workload.One)
 		if err != nil {
 			return nil, err
 		}
-		with, err := s.play(ctx, c.After, readable, workload.One)
+		with, err := s.run(ctx, c.After, readable, workload.One)
 		cost := s.costOf(with, without)
 		return &cost, err
 	}
 	if quick {
-		if m.Day, err = price(now, now+dayMillis); err != nil {
-			return m, err
+		if costs.Day, err = price(now, now+dayMillis); err != nil {
+			return costs, err
 		}
 	}
 	_, tomorrow := config.PeriodOf("day", now, zone)
@@ -79,25 +79,26 @@ func (w *Service) PriceChange(ctx context.Context, v *state.View, c change.Chang
 		at, timed := firstDay(c.After, d, tomorrow)
 		switch {
 		case !timed:
-		case at == 0 || at > now+furthest:
-			m.Notes = append(m.Notes, changed.Key.String()+" holds on no day of the next years after today")
-		case !quick || len(m.FirstDays) == maxFirstDays:
+		case at == 0 || at > now+maxLead:
+			costs.Notes = append(costs.Notes, changed.Key.String()+" holds on no day of the next years after today")
+		case !quick || len(costs.FirstDays) == maxFirstDays:
 			day := string(config.DateOf(at, zone))
-			m.Notes = append(m.Notes, changed.Key.String()+" holds on "+day+", which is not priced here: sluice policy plan --days 1 --from "+day)
+			costs.Notes = append(costs.Notes, changed.Key.String()+" holds on "+day+", which is not priced here: sluice policy plan --days 1 --from "+day)
 		default:
 			day, err := price(config.PeriodOf("day", at, zone))
 			if err != nil {
-				return m, err
+				return costs, err
 			}
 			day.Document, day.Date = changed.Key, config.DateOf(at, zone)
-			m.FirstDays = append(m.FirstDays, *day)
+			costs.FirstDays = append(costs.FirstDays, *day)
 		}
 	}
-	return m, nil
+	return costs, nil
 }
 
-// firstDay is the first instant from one on at which a document holds, or a tariff's next season;
-// 0 where there is none. timed is false for a document whose every day is like today.
+// firstDay returns the first instant at or after from at which a document holds, or at which a
+// tariff's next season begins. It returns 0 if there is none. timed is false if the document holds
+// alike on every day.
 func firstDay(policy *config.Set, d config.Document, from workload.Instant) (at workload.Instant, timed bool) {
 	zone := policy.Zone()
 	switch {
@@ -111,7 +112,8 @@ func firstDay(policy *config.Set, d config.Document, from workload.Instant) (at 
 				break
 			}
 		}
-		if at = from; !c.ActiveAt(from, zone) {
+		at = from
+		if !c.ActiveAt(from, zone) {
 			at, _ = c.NextEdge(from, zone)
 		}
 		return at, c.From != "" || c.Annual != nil || c.Window != nil || len(c.Windows)+len(c.Dates)+len(c.Except) > 0
@@ -135,20 +137,21 @@ func firstDay(policy *config.Set, d config.Document, from workload.Instant) (at 
 	return 0, false
 }
 
-// PriceDocuments decides the days under the policy in force, and without each document.
+// PriceDocuments returns what each document costs over some days, by deciding them with and without
+// it. The note explains the basis, or why there are no costs.
 func (w *Service) PriceDocuments(ctx context.Context, v *state.View, now workload.Instant, keys []config.Key, days int64) (costs []Cost, note string, err error) {
 	from := nextHour(now)
-	s, err := w.stage(v, from, from+workload.Instant(days*dayMillis), len(keys)+1)
-	if err != nil || days*int64(len(keys)+1) > mostDaysPlayed {
+	s, err := w.newSimulation(v, from, from+workload.Instant(days*dayMillis), len(keys)+1)
+	if err != nil || days*int64(len(keys)+1) > maxSimulatedDays {
 		return nil, fmt.Sprintf("the costs of %d documents over %d days take too long to decide: ask for fewer days, or for one site", len(keys), days), nil
 	}
-	with, err := s.play(ctx, v.Policy, v.Policy, workload.One)
+	with, err := s.run(ctx, v.Policy, v.Policy, workload.One)
 	if err != nil {
 		return nil, "", err
 	}
 	for _, key := range keys {
 		others := v.Policy.With(config.Edit{Delete: &key})
-		without, err := s.play(ctx, others, others, workload.One)
+		without, err := s.run(ctx, others, others, workload.One)
 		if err != nil {
 			return nil, "", err
 		}
@@ -156,8 +159,8 @@ func (w *Service) PriceDocuments(ctx context.Context, v *state.View, now workloa
 		cost.Document = key
 		costs = append(costs, cost)
 	}
-	return costs, "costs count from the next full hour, at " + pricesOf(s.until, with) + "; each document is left out alone", nil
+	return costs, "costs count from the next full hour, at " + describePrices(s.until, with) + "; each document is left out alone", nil
 }
 
 // mostDaysPlayed bounds the days that one answer decides, for all documents together.
-const mostDaysPlayed = 250
+const maxSimulatedDays = 250

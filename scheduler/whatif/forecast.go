@@ -21,11 +21,11 @@ type Forecast struct {
 // Forecast decides a number of hours from the next full one. No new job comes.
 func (w *Service) Forecast(ctx context.Context, v *state.View, hours int64) (Forecast, error) {
 	now, _ := part.Now(w.source, v)
-	s, err := w.stage(v, nextHour(now), nextHour(now)+workload.Instant(hours)*workload.HourMillis, 1)
+	s, err := w.newSimulation(v, nextHour(now), nextHour(now)+workload.Instant(hours)*workload.HourMillis, 1)
 	if err != nil {
 		return Forecast{}, err
 	}
 	s.scene.Again, s.scene.Turns = false, true
-	p, err := s.play(ctx, v.Policy, v.Policy, workload.One)
-	return Forecast{Hours: p.hours, Published: p.published, Prices: pricesOf(s.until, p)}, err
+	p, err := s.run(ctx, v.Policy, v.Policy, workload.One)
+	return Forecast{Hours: p.hours, Published: p.published, Prices: describePrices(s.until, p)}, err
 }

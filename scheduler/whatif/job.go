@@ -29,18 +29,18 @@ func (w *Service) Reserve(ctx context.Context, v *state.View, spec workload.Spec
 		}
 		return nil, err
 	}
-	// Jobs may have started while the window was played.
+	// Jobs may have started while the window was simulated.
 	known := v.NextJob
 	v = w.source.View()
 	now, wall = part.Now(w.source, v)
-	if p, err = w.price(ctx, v, spec, now, wall); err != nil {
+	if p, err = w.priceJob(ctx, v, spec, now, wall); err != nil {
 		return nil, err
 	}
 	return &state.Reservation{Devices: p.Reserved, Before: known}, nil
 }
 
-// price is planner.PriceJob in the server's turn.
-func (w *Service) price(ctx context.Context, v *state.View, spec workload.Spec, now, wall workload.Instant) (planner.JobPrice, error) {
+// priceJob calls planner.PriceJob while it holds the slot.
+func (w *Service) priceJob(ctx context.Context, v *state.View, spec workload.Spec, now, wall workload.Instant) (planner.JobPrice, error) {
 	done, err := w.Acquire(ctx)
 	if err != nil {
 		return planner.JobPrice{}, err
@@ -49,16 +49,16 @@ func (w *Service) price(ctx context.Context, v *state.View, spec workload.Spec, 
 	return planner.PriceJob(v, spec, now, wall)
 }
 
-// QuoteJob prices a job. It also plays a reserved window with all reservations that touch it, and refuses
-// the window where a cap, a target or a tenant's limit would keep one of them from running.
+// QuoteJob prices a job. For a reservation it also simulates the window with all overlapping
+// reservations. It refuses the window if a cap, a target or a tenant's limit would stop one of them.
 func (w *Service) QuoteJob(ctx context.Context, v *state.View, spec workload.Spec, now, wall workload.Instant) (planner.JobPrice, error) {
-	p, err := w.price(ctx, v, spec, now, wall)
+	p, err := w.priceJob(ctx, v, spec, now, wall)
 	if err != nil || !spec.Reserve {
 		return p, err
 	}
 	from, until := spec.Window()
-	shift := now - wall // the play has one clock, the market's
-	s, err := w.stage(v, nextHour(now), nextHour(until+shift), 0)
+	shift := now - wall // The simulation has only the market clock.
+	s, err := w.newSimulation(v, nextHour(now), nextHour(until+shift), 0)
 	if err != nil {
 		return p, err
 	}
@@ -78,7 +78,7 @@ func (w *Service) QuoteJob(ctx context.Context, v *state.View, spec workload.Spe
 		}
 	}
 	add(spec, "new", p.Reserved)
-	window, err := s.play(ctx, v.Policy, v.Policy, workload.One)
+	window, err := s.run(ctx, v.Policy, v.Policy, workload.One)
 	if u := window.unkept; err == nil && u != nil {
 		whose := "the job"
 		if u.Name != "new" {

@@ -14,9 +14,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// readAhead reads what a plan has to know of prices and the log has no quotes of:
-// feeds that the change adds or edits, and the days on which targets begin to count.
-// The notes say what could not be read. Constants need no reading.
+// readAhead reads the prices that a preview needs and the log lacks: those of new or edited feeds,
+// and those of the days on which targets begin. The notes name feeds that could not be read.
 func (w *Service) readAhead(v *state.View, caller identity.Caller, c change.Change, now workload.Instant) (planner.Ahead, []string) {
 	readable, files, notes := c.ReadableFeeds(v, caller)
 	ahead := planner.Ahead{}
@@ -39,7 +38,7 @@ func (w *Service) readAhead(v *state.View, caller identity.Caller, c change.Chan
 	return ahead, notes
 }
 
-// readDays adds what feeds say at instants to come.
+// readDays adds the feeds' values at future instants.
 func (w *Service) readDays(ahead planner.Ahead, set *config.Set, at []workload.Instant) {
 	for _, at := range at {
 		for _, r := range w.source.ReadAhead(set, at) {

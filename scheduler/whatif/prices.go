@@ -11,25 +11,26 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// reader tells what a feed's constant or file says at any instant, and when its values end.
-func (s *stage) reader(readable *config.Set, name string) (read func(at workload.Instant) (market.Observation, bool), last workload.Instant) {
+// feedReader returns a function that reads a feed's constant or file at any instant, and the time of
+// the feed's last value.
+func (s *simulation) feedReader(readable *config.Set, name string) (read func(at workload.Instant) (market.Observation, bool), last workload.Instant) {
 	f := readable.Feed(name)
 	var docs []config.Document
 	for d := range readable.All() {
-		if d.Kind != config.KindFeed || f != nil && (d.Name == name || d.Name == f.FX) {
+		if d.Kind != config.KindFeed || (f != nil && (d.Name == name || d.Name == f.FX)) {
 			docs = append(docs, d)
 		}
 	}
-	alone := config.NewSet(docs...)
+	subset := config.NewSet(docs...)
 	read = func(at workload.Instant) (market.Observation, bool) {
-		for _, r := range s.service.source.ReadAhead(alone, at) {
+		for _, r := range s.service.source.ReadAhead(subset, at) {
 			if r.Feed == name {
 				return r.Observation, r.Err == nil && r.Known()
 			}
 		}
 		return market.Observation{}, false
 	}
-	for _, at := range []workload.Instant{s.until + 2*leadIn, s.until, s.now} { // an exchange rate may not reach that far
+	for _, at := range []workload.Instant{s.until + 2*leadIn, s.until, s.now} { // An exchange rate may not reach that far.
 		if o, ok := read(at); ok {
 			return read, o.At
 		}
@@ -37,10 +38,10 @@ func (s *stage) reader(readable *config.Set, name string) (read func(at workload
 	return read, 0
 }
 
-// energy is a feed's hourly prices around the period. Hours that are not published repeat
-// those of a week before, or else of a day before, or else today's price.
-func (s *stage) energy(policy, readable *config.Set, name string) (c market.Curve, published workload.Instant) {
-	read, last := s.reader(readable, name)
+// energyPrices returns a feed's hourly prices around the period. An unpublished hour repeats the
+// price of a week before, or else of a day before, or else today's.
+func (s *simulation) energyPrices(policy, readable *config.Set, name string) (c market.Curve, published workload.Instant) {
+	read, last := s.feedReader(readable, name)
 	key := config.Key{Kind: config.KindFeed, Name: name}
 	var logged market.Curve
 	if was, _ := s.v.Policy.Get(key); was.Feed != nil {
@@ -58,7 +59,7 @@ func (s *stage) energy(policy, readable *config.Set, name string) (c market.Curv
 		if !known {
 			micro, known = s.bookedEnergy(name, at)
 		}
-		before := at < s.scene.From-WeekHours*workload.HourMillis && at < last-WeekHours*workload.HourMillis // nothing rests on it but forecasts
+		before := at < s.scene.From-WeekHours*workload.HourMillis && at < last-WeekHours*workload.HourMillis // Only forecasts would use it.
 		if !known && at <= last && !before {
 			micro, known = 0, true
 			for quarter := range workload.Instant(4) {
@@ -85,9 +86,10 @@ func (s *stage) energy(policy, readable *config.Set, name string) (c market.Curv
 	return c, published
 }
 
-// coin is the values of a feed behind a coin. told is false where today's value stands in.
-func (s *stage) coin(readable *config.Set, name string, factor workload.PPM) (list []market.Observation, told bool) {
-	read, last := s.reader(readable, name)
+// coinPrices returns the values of one of a coin's feeds. known is false if today's value stands in
+// for later ones.
+func (s *simulation) coinPrices(readable *config.Set, name string, factor workload.PPM) (list []market.Observation, known bool) {
+	read, last := s.feedReader(readable, name)
 	add := func(o market.Observation, at workload.Instant) {
 		o.At = at
 		list = append(list, o.Times(factor))
@@ -107,9 +109,9 @@ func (s *stage) coin(readable *config.Set, name string, factor workload.PPM) (li
 	return list, last > s.until-dayMillis
 }
 
-// booked is the hashprice at which the accounts hold each hour of a coin, where the hours are over
-// and the coin's prices come from the feeds in force.
-func (s *stage) booked(coin config.Document) (list []market.Observation) {
+// bookedHashprices returns the hashprices at which the books hold a coin's past hours. It returns
+// nil if the policy prices the coin from other feeds than the policy in force.
+func (s *simulation) bookedHashprices(coin config.Document) (list []market.Observation) {
 	name := workload.CoinName(coin.Name)
 	if was := s.v.Policy.Coin(name); was == nil || !reflect.DeepEqual(was.Earns(), coin.Coin.Earns()) || !reflect.DeepEqual(was.Block, coin.Coin.Block) {
 		return nil
@@ -122,9 +124,9 @@ func (s *stage) booked(coin config.Document) (list []market.Observation) {
 	return list
 }
 
-// bookedEnergy is a feed's value in an hour that its curve has forgotten: the price at which the
-// accounts hold that hour, less the adders of the tariff.
-func (s *stage) bookedEnergy(feed string, at workload.Instant) (micro int64, known bool) {
+// bookedEnergy recovers a feed's value for an hour that is older than its curve. The value is the
+// booked price less the tariff's adders.
+func (s *simulation) bookedEnergy(feed string, at workload.Instant) (micro int64, known bool) {
 	i, found := slices.BinarySearchFunc(s.books, at, func(h ledger.Hour, at workload.Instant) int { return cmp.Compare(h.At, at) })
 	if !found || at >= market.HourOf(s.now)-market.CurvePast {
 		return 0, false
@@ -140,10 +142,10 @@ func (s *stage) bookedEnergy(feed string, at workload.Instant) (micro int64, kno
 	return 0, false
 }
 
-// pricesOf says what the figures of some plays up to an instant rest on.
-func pricesOf(until workload.Instant, plays ...played) string {
+// describePrices says in words which prices the results rest on.
+func describePrices(until workload.Instant, runs ...result) string {
 	energy, coins := true, true
-	for _, p := range plays {
+	for _, p := range runs {
 		energy, coins = energy && p.published >= until, coins && p.coins
 	}
 	switch {

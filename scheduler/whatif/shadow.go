@@ -16,13 +16,14 @@ import (
 )
 
 const (
-	// shadowLook is how often the leader looks for a new hour.
-	shadowLook = time.Second
-	// shadowRest keeps the second policy to a twentieth of the time.
-	shadowRest = 20
+	// shadowInterval is how often the leader checks for a new hour.
+	shadowInterval = time.Second
+	// shadowPauseFactor keeps the second policy to a twentieth of the leader's time.
+	shadowPauseFactor = 20
 )
 
-// ShadowRecord is the record of a Shadow document; it has no hours where the leader has not seen the document yet.
+// ShadowRecord returns the record of a Shadow document. It has no hours until the leader has seen
+// the document.
 func ShadowRecord(v *state.View, d config.Document) state.Shadow {
 	sum := sha256.Sum256([]byte(d.Name + "\n" + string(d.Shadow.From) + "\n" + d.Shadow.Policy))
 	of := hex.EncodeToString(sum[:8])
@@ -32,34 +33,36 @@ func ShadowRecord(v *state.View, d config.Document) state.Shadow {
 	return state.Shadow{Of: of}
 }
 
-// RunShadow keeps the record of the second policy up to the last full hour.
+// RunShadow extends the record of the second policy to the last full hour, until ctx ends. The
+// leader runs it.
 func (w *Service) RunShadow(ctx context.Context) error {
 	for {
-		begun := time.Now()
-		if news, some := w.NextShadow(ctx); some && ctx.Err() == nil {
-			if _, _, err := w.source.Propose(ctx, state.Command{Actor: "scheduler", Shadow: &news}); err != nil && ctx.Err() == nil {
+		start := time.Now()
+		if record, changed := w.NextShadow(ctx); changed && ctx.Err() == nil {
+			if _, _, err := w.source.Propose(ctx, state.Command{Actor: "scheduler", Shadow: &record}); err != nil && ctx.Err() == nil {
 				w.log.Warn("the hours of the second policy were not recorded", "err", err)
 			}
 		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(max(shadowLook, shadowRest*time.Since(begun))):
+		case <-time.After(max(shadowInterval, shadowPauseFactor*time.Since(start))):
 		}
 	}
 }
 
-// NextShadow decides the hours that the record lacks, a month at most. It begins with the first day
-// of the month, as quotas, highest draws and budgets reach back to it.
-func (w *Service) NextShadow(ctx context.Context) (news state.Shadow, some bool) {
+// NextShadow decides the hours that the record lacks, a month at most, and reports whether the
+// record changed. It starts on the first of the month, as quotas, peaks and budgets count from
+// there.
+func (w *Service) NextShadow(ctx context.Context) (record state.Shadow, changed bool) {
 	v := w.source.View()
-	d, is := v.Policy.Shadow()
-	if !is || v.Agreed() < state.Version11 {
-		return news, false
+	d, ok := v.Policy.Shadow()
+	if !ok || v.Agreed() < state.Version11 {
+		return record, false
 	}
 	now, _ := part.Now(w.source, v)
-	was, zone := ShadowRecord(v, d), v.Policy.Zone()
-	if was.From == 0 {
+	previous, zone := ShadowRecord(v, d), v.Policy.Zone()
+	if previous.From == 0 {
 		from, dated := d.Shadow.From.Begins(zone)
 		booked := now
 		w.source.Book(func(b *ledger.Book) {
@@ -67,21 +70,21 @@ func (w *Service) NextShadow(ctx context.Context) (news state.Shadow, some bool)
 				booked = b.Hours[0].At
 			}
 		})
-		from = max(nextHour(from), nextHour(booked+1)) // the first hour of the books is not whole
-		return state.Shadow{Of: was.Of, From: from, Until: from}, true
+		from = max(nextHour(from), nextHour(booked+1)) // The first hour of the books is incomplete.
+		return state.Shadow{Of: previous.Of, From: from, Until: from}, true
 	}
 	// The accounts note an hour's prices once the log has passed its end.
-	first, next := v.Policy.Month(was.Until)
-	news = state.Shadow{Of: was.Of, From: was.From, Until: min(market.HourOf(v.At), nextHour(next))}
-	if news.Until <= was.Until {
-		return news, false
+	first, next := v.Policy.Month(previous.Until)
+	record = state.Shadow{Of: previous.Of, From: previous.From, Until: min(market.HourOf(v.At), nextHour(next))}
+	if record.Until <= previous.Until {
+		return record, false
 	}
 	var err error
-	if news.Days, err = w.shadowDays(ctx, v, d, max(was.From, nextHour(first)), news.Until); err != nil {
-		news.Until, news.Problem = was.Until, workload.OneLine(err.Error(), 500)
-		return news, news.Problem != was.Problem
+	if record.Days, err = w.shadowDays(ctx, v, d, max(previous.From, nextHour(first)), record.Until); err != nil {
+		record.Until, record.Problem = previous.Until, workload.OneLine(err.Error(), 500)
+		return record, record.Problem != previous.Problem
 	}
-	return news, true
+	return record, true
 }
 
 func (w *Service) shadowDays(ctx context.Context, v *state.View, d config.Document, from, until workload.Instant) (days []state.ShadowDay, err error) {
@@ -89,15 +92,15 @@ func (w *Service) shadowDays(ctx context.Context, v *state.View, d config.Docume
 	if err != nil {
 		return nil, err
 	}
-	s, err := w.stage(v, from, until, 0) // nobody waits for it
+	s, err := w.newSimulation(v, from, until, 0) // Nobody waits for it, so no limit applies.
 	if err != nil {
 		return nil, err
 	}
-	inForce, err := s.play(ctx, v.Policy, v.Policy, workload.One)
+	inForce, err := s.run(ctx, v.Policy, v.Policy, workload.One)
 	if err != nil {
 		return nil, err
 	}
-	other, err := s.play(ctx, second, second, workload.One)
+	other, err := s.run(ctx, second, second, workload.One)
 	if err != nil {
 		return nil, err
 	}

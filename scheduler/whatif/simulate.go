@@ -16,33 +16,36 @@ import (
 )
 
 const (
+	// WeekHours is the number of hours in a week.
 	WeekHours = 7 * 24
-	// maxPlayed bounds the device-days of one question: a month of 10,000 devices under two policies.
-	maxPlayed = 640_000
-	// leadIn is how far ahead a period may begin and still be reached by playing from now on.
+	// maxDeviceDays limits one question to a month of 10,000 devices under two policies.
+	maxDeviceDays = 640_000
+	// leadIn is the furthest start of a period that is reached by simulating from the present.
 	leadIn = 2 * dayMillis
 )
 
-// stage is the cluster as a question about some hours finds it.
-type stage struct {
+// simulation holds the fleet, the jobs and the period of one question. It can run under several
+// policies.
+type simulation struct {
 	service     *Service
 	v           *state.View
 	now         workload.Instant
-	from, until workload.Instant // of the hours that are asked about
-	scene       replay.Scene     // without policy and prices
-	books       []ledger.Hour    // where the hours are over: the accounts of those and of the weeks before
+	from, until workload.Instant // They bound the hours of the question.
+	scene       replay.Scene     // Each run adds its policy and prices.
+	books       []ledger.Hour    // For past hours, it holds their accounts and those of the weeks before.
 }
 
-// stage prepares so many plays of the hours between two full ones, to come or past.
-func (w *Service) stage(v *state.View, from, until workload.Instant, plays int) (*stage, error) {
-	if days := int64(until-from+dayMillis-1) / dayMillis; days*int64(plays*v.Devices.Len()) > maxPlayed {
-		return nil, workload.Errorf(workload.Invalid, "%d days of %d devices under %d policies are more than a server decides while you wait", days, v.Devices.Len(), plays).
+// newSimulation prepares the past or future hours between two full hours. It refuses a question
+// whose number of runs would take too long.
+func (w *Service) newSimulation(v *state.View, from, until workload.Instant, runs int) (*simulation, error) {
+	if days := int64(until-from+dayMillis-1) / dayMillis; days*int64(runs*v.Devices.Len()) > maxDeviceDays {
+		return nil, workload.Errorf(workload.Invalid, "%d days of %d devices under %d policies are more than a server decides while you wait", days, v.Devices.Len(), runs).
 			Hint("ask for fewer days or variants, or use sluice sim run --history")
 	}
 	now, wall := part.Now(w.source, v)
-	s := &stage{service: w, v: v, now: now, from: from, until: until,
+	s := &simulation{service: w, v: v, now: now, from: from, until: until,
 		scene: replay.Scene{Start: v, From: min(now, from), Until: until, Wall: wall, Step: 15 * time.Minute, Again: true, Evenly: true}}
-	if from > now+leadIn { // nobody knows what quotas will have left by then
+	if from > now+leadIn { // The quotas of that time are unknown.
 		s.scene.From, s.scene.Alone = from, true
 		return s, nil
 	}
@@ -69,30 +72,30 @@ func (w *Service) stage(v *state.View, from, until workload.Instant, plays int) 
 	return s, err
 }
 
-// played is the hours that were asked about, under one policy.
-type played struct {
+// result is the outcome of a simulation under one policy.
+type result struct {
 	hours     []replay.Hour
 	unkept    *replay.Unkept
-	published workload.Instant // until which energy has published prices
-	coins     bool             // all coins have the prices of their hours; else today's
+	published workload.Instant // It is the end of the published energy prices.
+	coins     bool             // It is false if today's price stands in for a coin.
 }
 
-// play decides the hours under a policy. readable is that policy without the feeds that the
-// caller may not have read. Coins earn factor times as much.
-func (s *stage) play(ctx context.Context, policy, readable *config.Set, factor workload.PPM) (played, error) {
-	scene, p := s.scene, played{published: s.until + leadIn, coins: true}
+// run decides the hours under a policy. readable is that policy without the feeds that the caller
+// may not read. Coins earn factor times as much.
+func (s *simulation) run(ctx context.Context, policy, readable *config.Set, factor workload.PPM) (result, error) {
+	scene, p := s.scene, result{published: s.until + leadIn, coins: true}
 	scene.Policy = s.v.Acting(policy)
 	scene.Prices = replay.Prices{Energy: map[string]market.Curve{}, Others: map[string][]market.Observation{}}
 	for d := range policy.OfKind(config.KindSite) {
 		for _, t := range policy.Contracts(d.Site) {
 			if _, read := scene.Prices.Energy[t.Feed]; t.Feed != "" && !read {
-				c, published := s.energy(policy, readable, t.Feed)
+				c, published := s.energyPrices(policy, readable, t.Feed)
 				scene.Prices.Energy[t.Feed], p.published = c, min(p.published, published)
 			}
 		}
 	}
 	for d := range policy.OfKind(config.KindCoin) {
-		if list := s.booked(d); len(list) > 0 {
+		if list := s.bookedHashprices(d); len(list) > 0 {
 			coin := *d.Coin
 			coin.Hashprice, coin.Price, coin.Difficulty, d.Coin = &config.FeedRef{Feed: "booked/" + d.Name}, nil, nil, &coin
 			coin.Merged = nil // The booked price includes them.
@@ -102,21 +105,21 @@ func (s *stage) play(ctx context.Context, policy, readable *config.Set, factor w
 		}
 		for _, ref := range d.Coin.Earns() {
 			if ref != nil && scene.Prices.Others[ref.Feed] == nil {
-				list, told := s.coin(readable, ref.Feed, factor)
-				scene.Prices.Others[ref.Feed], p.coins = list, p.coins && told
+				list, known := s.coinPrices(readable, ref.Feed, factor)
+				scene.Prices.Others[ref.Feed], p.coins = list, p.coins && known
 			}
 		}
 	}
 	if s.from >= s.now {
 		scene.Prices.Published = p.published
 	}
-	// Other questions get their turn between the hours.
-	done := func() {}
-	defer func() { done() }()
+	// Other questions get the slot between the hours.
+	release := func() {}
+	defer func() { release() }()
 	out, err := replay.Play(scene, replay.Sluice, func() (err error) {
-		done()
-		if done, err = s.service.Acquire(ctx); err != nil {
-			done = func() {}
+		release()
+		if release, err = s.service.Acquire(ctx); err != nil {
+			release = func() {}
 		}
 		return cmp.Or(err, ctx.Err())
 	})
@@ -128,13 +131,13 @@ func (s *stage) play(ctx context.Context, policy, readable *config.Set, factor w
 	return p, nil
 }
 
-// nextHour is the first full hour from an instant on.
+// nextHour returns the first full hour at or after an instant.
 func nextHour(at workload.Instant) workload.Instant {
 	return market.HourOf(at + workload.HourMillis - 1)
 }
 
-// days adds a play up by the day.
-func (p played) days(zone *time.Location) (out []state.PlayedDay) {
+// days sums a result by the day.
+func (p result) days(zone *time.Location) (out []state.PlayedDay) {
 	for _, hours := range replay.Days(p.hours, zone) {
 		t := replay.Total(hours)
 		day := state.PlayedDay{At: hours[0].At, Revenue: t.Revenue(), Cost: t.Cost(), WattHours: t.WattHours, Unpriced: t.Unpriced,

@@ -33,8 +33,8 @@ type Service struct {
 
 	// The slot is held while a question solves. It guards the fields below it.
 	slot    chan struct{}
-	fresh   cachedRound
-	tried   cachedTrial
+	round   cachedRound
+	trial   cachedTrial
 	waiting planner.Waiting
 }
 

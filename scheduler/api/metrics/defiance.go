@@ -5,20 +5,20 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// What is ordered and what is seen stand side by side: sluice_power_watts is the latter.
+// These compare the ordered draw with sluice_power_watts, which is the observed one.
 var (
 	defyingDesc      = describe("devices_defying", "Devices that work, or may, against orders, by why they cannot be made to stop.", "cause")
 	defiedPowerDesc  = describe("power_defied_watts", "Draw at the meter of the devices that work, or may, against orders.", "site")
 	orderedPowerDesc = describe("power_ordered_watts", "Draw at the meter if every device obeyed its order.", "site")
 )
 
-// collectDefying counts the devices that do not obey. Each cause has a series though it be
-// 0: an alert on a series that is not there never fires.
-func (m *Metrics) collectDefying(gauge gauges, f *metering.Snapshot) {
+// collectDefying counts the devices that do not obey. Every cause gets a series, as an alert on a
+// missing series never fires.
+func (m *Metrics) collectDefying(gauge gaugeFunc, f *metering.Snapshot) {
 	v := f.View
 	causes := map[workload.DefianceCause]int{}
 	defied, ordered := map[workload.SiteName]int64{}, map[workload.SiteName]int64{}
-	for _, d := range v.Devices.All() { // sums: order does not matter
+	for _, d := range v.Devices.All() { // The order does not matter for sums.
 		ordered[d.Site] += f.Rater.Rate(&d).Ordered()
 		w := int64(0)
 		if d.Defies.Cause != "" && d.Use.Kind != workload.Mining {

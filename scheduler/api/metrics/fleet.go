@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// What the leader alone tells, so that a sum over all servers is the fleet's.
+// Only the leader exports these, so that a sum over all servers is right.
 var (
 	nodesDesc     = describe("nodes", "Nodes by whether they answer.", "state")
 	waitingDesc   = describe("tenant_queued_jobs", "Jobs of a tenant that wait for devices.", "tenant")
@@ -30,17 +30,16 @@ var (
 	secondsDesc   = describe("device_seconds_total", "Time of devices, by use.", "site", "use")
 )
 
-// How a node is, as a label. The lists are whole: an alert on a series that is not there
-// never fires.
+// Every label value gets a series, as an alert on a missing series never fires.
 var (
-	nodeStates = []string{"heard", "silent", "fenced"}
-	orderWords = []string{string(config.OverridePark), string(config.OverrideMine), string(config.OverrideTrain), "power", "freeze"}
+	nodeStates  = []string{"heard", "silent", "fenced"}
+	orderLabels = []string{string(config.OverridePark), string(config.OverrideMine), string(config.OverrideTrain), "power", "freeze"}
 )
 
-// gauges sends the value of a gauge.
-type gauges func(d *prometheus.Desc, v float64, labels ...string)
+// gaugeFunc sends the value of a gauge.
+type gaugeFunc func(d *prometheus.Desc, v float64, labels ...string)
 
-func (m *Metrics) collectNodes(gauge gauges, v *state.View) {
+func (m *Metrics) collectNodes(gauge gaugeFunc, v *state.View) {
 	count := map[string]int{}
 	for _, n := range v.Nodes.All() {
 		count[nodeState(n)]++
@@ -60,8 +59,8 @@ func nodeState(n state.Node) string {
 	return "heard"
 }
 
-// collectQueue tells of each tenant of the policy, though none of its jobs waits.
-func collectQueue(gauge gauges, v *state.View, now workload.Instant) {
+// collectQueue sends a series for every tenant, even one without waiting jobs.
+func collectQueue(gauge gaugeFunc, v *state.View, now workload.Instant) {
 	type line struct {
 		jobs   int
 		oldest workload.Instant
@@ -90,7 +89,7 @@ func collectQueue(gauge gauges, v *state.View, now workload.Instant) {
 	}
 }
 
-func collectCaps(gauge gauges, f *metering.Snapshot, now workload.Instant) {
+func collectCaps(gauge gaugeFunc, f *metering.Snapshot, now workload.Instant) {
 	for _, d := range f.Draws(now) {
 		at := []string{string(d.Site), string(d.Hall), string(d.Rack)}
 		gauge(drawnDesc, float64(d.Watts), at...)
@@ -100,7 +99,7 @@ func collectCaps(gauge gauges, f *metering.Snapshot, now workload.Instant) {
 	}
 }
 
-func collectOrders(gauge gauges, v *state.View, now workload.Instant) {
+func collectOrders(gauge gaugeFunc, v *state.View, now workload.Instant) {
 	count := map[string]int{}
 	for d := range v.Policy.OfKind(config.KindOverride) {
 		switch o := d.Override; {
@@ -113,12 +112,12 @@ func collectOrders(gauge gauges, v *state.View, now workload.Instant) {
 			count[string(o.Use)]++
 		}
 	}
-	for _, word := range orderWords {
+	for _, word := range orderLabels {
 		gauge(ordersDesc, float64(count[word]), word)
 	}
 }
 
-func (m *Metrics) collectIncidents(ctx context.Context, gauge gauges) {
+func (m *Metrics) collectIncidents(ctx context.Context, gauge gaugeFunc) {
 	count := map[incident.Kind]int{}
 	for _, i := range m.conf.Incidents(ctx) {
 		count[i.Kind]++
@@ -132,9 +131,9 @@ func (m *Metrics) collectIncidents(ctx context.Context, gauge gauges) {
 	}
 }
 
-// totals are counters from the accounts. An amount that is corrected downwards, as when
-// a price turns negative within an hour, is held until it has caught up: Prometheus would
-// take a fall for a new start and count everything once more.
+// totals are counters from the ledger. A total can fall, for example when a price turns negative.
+// The counter then stays level until the total catches up, as Prometheus would take a fall for a
+// restart.
 type totals struct {
 	mu   sync.Mutex
 	high map[total]float64
@@ -156,7 +155,7 @@ func (t *totals) collect(out chan<- prometheus.Metric, source Source, currency s
 		for _, h := range b.Hours[:last] {
 			addLines(now, h.Lines)
 		}
-		for _, h := range b.HoursSince(b.Hours[last].At + workload.HourMillis - 1) { // with what is under way
+		for _, h := range b.HoursSince(b.Hours[last].At + workload.HourMillis - 1) { // This includes the open intervals.
 			addLines(now, h.Lines)
 		}
 	})
@@ -179,9 +178,9 @@ func (t *totals) collect(out chan<- prometheus.Metric, source Source, currency s
 
 func addLines(sum map[total]float64, lines []ledger.Line) {
 	for _, l := range lines {
-		sum[total{revenueDesc, l.Site, l.Use}] += units(int64(l.Revenue))
-		sum[total{costTotalDesc, l.Site, l.Use}] += units(int64(max(l.Energy, 0)))
-		sum[total{creditDesc, l.Site, l.Use}] += units(int64(max(-l.Energy, 0)))
+		sum[total{revenueDesc, l.Site, l.Use}] += fromMicro(int64(l.Revenue))
+		sum[total{costTotalDesc, l.Site, l.Use}] += fromMicro(int64(max(l.Energy, 0)))
+		sum[total{creditDesc, l.Site, l.Use}] += fromMicro(int64(max(-l.Energy, 0)))
 		sum[total{joulesDesc, l.Site, l.Use}] += float64(l.WattMillis) / 1000
 		sum[total{secondsDesc, l.Site, l.Use}] += float64(l.Millis) / 1000
 	}

@@ -7,23 +7,23 @@ import (
 	"github.com/sluice-project/sluice/scheduler/part"
 )
 
-// Every server tells these of itself.
+// Every server exports these about itself.
 var (
-	buildDesc    = describe("build_info", "1, with the version of this server.", "version", "goversion", "commands")
-	membersDesc  = describe("raft_members", "Servers of the group as this one sees them.", "state")
-	ledDesc      = describe("raft_has_leader", "1 while this server leads, or knows a server that does.")
-	diskFreeDesc = describe("disk_free_bytes", "Room that is left below the data directory.")
-	diskSizeDesc = describe("disk_size_bytes", "Size of the file system that holds the data directory.")
-	diskLowDesc  = describe("disk_low", "1 while this server takes no commands because its disk is nearly full.")
-	clockDesc    = describe("clock_lead_seconds", "By how much the clock of this server runs ahead; 0 while it can be relied on.")
-	certDesc     = describe("certificate_expiry_timestamp_seconds", "When a certificate of this server ends.", "certificate")
-	backupDesc   = describe("backup_timestamp_seconds", "When the newest backup was taken through this server; 0 = none since it has its data.")
-	lateDesc     = describe("backup_failing", "1 while this server's scheduled backup fails.")
+	buildDesc         = describe("build_info", "1, with the version of this server.", "version", "goversion", "commands")
+	membersDesc       = describe("raft_members", "Servers of the group as this one sees them.", "state")
+	hasLeaderDesc     = describe("raft_has_leader", "1 while this server leads, or knows a server that does.")
+	diskFreeDesc      = describe("disk_free_bytes", "Room that is left below the data directory.")
+	diskSizeDesc      = describe("disk_size_bytes", "Size of the file system that holds the data directory.")
+	diskLowDesc       = describe("disk_low", "1 while this server takes no commands because its disk is nearly full.")
+	clockDesc         = describe("clock_lead_seconds", "By how much the clock of this server runs ahead; 0 while it can be relied on.")
+	certDesc          = describe("certificate_expiry_timestamp_seconds", "When a certificate of this server ends.", "certificate")
+	backupDesc        = describe("backup_timestamp_seconds", "When the newest backup was taken through this server; 0 = none since it has its data.")
+	backupFailingDesc = describe("backup_failing", "1 while this server's scheduled backup fails.")
 )
 
-// collectHost needs no leader, so that what keeps one from being found can be seen.
-func (m *Metrics) collectHost(gauge gauges, g part.Group) {
-	gauge(ledDesc, one(g.Leader != ""))
+// collectHost works without a leader, so that it can show why there is none.
+func (m *Metrics) collectHost(gauge gaugeFunc, g part.Group) {
+	gauge(hasLeaderDesc, boolValue(g.Leader != ""))
 	members := map[string]int{}
 	for _, s := range g.Servers {
 		members[s.State]++
@@ -40,7 +40,7 @@ func (m *Metrics) collectHost(gauge gauges, g part.Group) {
 		gauge(diskFreeDesc, float64(h.Free))
 		gauge(diskSizeDesc, float64(h.Size))
 	}
-	gauge(diskLowDesc, one(h.Low))
+	gauge(diskLowDesc, boolValue(h.Low))
 	gauge(clockDesc, h.ClockLead.Seconds())
 	for name, end := range h.Certificates {
 		gauge(certDesc, float64(end.Unix()), name)
@@ -50,5 +50,5 @@ func (m *Metrics) collectHost(gauge gauges, g part.Group) {
 		at = float64(h.Backup.Unix())
 	}
 	gauge(backupDesc, at)
-	gauge(lateDesc, one(h.BackupFails))
+	gauge(backupFailingDesc, boolValue(h.BackupFails))
 }

@@ -45,8 +45,8 @@ type Config struct {
 	Host func() part.Host
 }
 
-// Metrics is what a Prometheus reads. Values are taken from the view when they
-// are asked for; only decisions are counted as they happen.
+// Metrics is a Prometheus collector. It reads the view at each scrape, and counts only decisions and
+// workloads as they happen.
 type Metrics struct {
 	registry  *prometheus.Registry
 	decisions *prometheus.HistogramVec
@@ -59,35 +59,35 @@ type Metrics struct {
 var (
 	_ prometheus.Collector = (*Metrics)(nil)
 
-	devicesDesc  = describe("devices", "Devices by use.", "use")
-	jobsDesc     = describe("jobs", "Jobs that have not ended, by phase.", "phase")
-	moneyDesc    = describe("money_rate", "Money per hour at the prices now, in units of the currency.", "kind", "currency")
-	powerDesc    = describe("power_watts", "Draw at the meter.", "site")
-	reckonedDesc = describe("power_estimated_watts", "Part of the draw that is estimated.", "site")
-	energyDesc   = describe("energy_price", "Energy price now, in units of the currency per kWh.", "site", "currency")
-	targetDesc   = describe("target_share", "Share of a target, from 0 to 1: reached, and wanted at least and at most.", "target", "kind")
-	costDesc     = describe("target_cost_rate", "Cost of a target per hour, in units of the currency.", "target", "currency")
-	gapDesc      = describe("plan_gap_ppm", "Proven gap of the standing plan, in millionths of its scale.")
-	planDesc     = describe("plan_log_index", "Log index of the standing plan.")
-	policyDesc   = describe("policy_revision", "Revision of the policy in force.")
-	storeDesc    = describe("policy_store_ok", "1 if the policy store can be written.")
-	feedDesc     = describe("feed_failing", "1 for each feed that cannot be read now.", "feed")
-	feedAgeDesc  = describe("feed_failing_seconds", "For how long a feed has not been read.", "feed")
-	staleDesc    = describe("quote_age_seconds", "Age of a quote by the market clock.", "feed")
-	appliedDesc  = describe("raft_applied_index", "Newest log index that this server has applied.")
-	termDesc     = describe("raft_term", "Term of this server.")
-	leaderDesc   = describe("raft_leader", "1 if this server leads.")
-	sessionsDesc = describe("agent_sessions", "Agents connected to this server.")
+	devicesDesc   = describe("devices", "Devices by use.", "use")
+	jobsDesc      = describe("jobs", "Jobs that have not ended, by phase.", "phase")
+	moneyDesc     = describe("money_rate", "Money per hour at the prices now, in units of the currency.", "kind", "currency")
+	powerDesc     = describe("power_watts", "Draw at the meter.", "site")
+	estimatedDesc = describe("power_estimated_watts", "Part of the draw that is estimated.", "site")
+	energyDesc    = describe("energy_price", "Energy price now, in units of the currency per kWh.", "site", "currency")
+	targetDesc    = describe("target_share", "Share of a target, from 0 to 1: reached, and wanted at least and at most.", "target", "kind")
+	costDesc      = describe("target_cost_rate", "Cost of a target per hour, in units of the currency.", "target", "currency")
+	gapDesc       = describe("plan_gap_ppm", "Proven gap of the standing plan, in millionths of its scale.")
+	planDesc      = describe("plan_log_index", "Log index of the standing plan.")
+	policyDesc    = describe("policy_revision", "Revision of the policy in force.")
+	storeDesc     = describe("policy_store_ok", "1 if the policy store can be written.")
+	feedDesc      = describe("feed_failing", "1 for each feed that cannot be read now.", "feed")
+	feedAgeDesc   = describe("feed_failing_seconds", "For how long a feed has not been read.", "feed")
+	quoteAgeDesc  = describe("quote_age_seconds", "Age of a quote by the market clock.", "feed")
+	appliedDesc   = describe("raft_applied_index", "Newest log index that this server has applied.")
+	termDesc      = describe("raft_term", "Term of this server.")
+	leaderDesc    = describe("raft_leader", "1 if this server leads.")
+	sessionsDesc  = describe("agent_sessions", "Agents connected to this server.")
 )
 
-// Info is a metric as the reference lists it.
+// Info describes a metric for the reference page.
 type Info struct {
 	Name, Help string
 	Labels     []string
 }
 
-// Described has all that describe was asked for, since which of them an answer has
-// depends on sites, feeds and targets.
+// Described lists the gauges and totals. A scrape may lack some, as they depend on sites, feeds and
+// targets.
 var Described []Info
 
 func describe(name, help string, labels ...string) *prometheus.Desc {
@@ -115,10 +115,10 @@ func (m *Metrics) Handler() http.Handler {
 	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{})
 }
 
-// Describe is empty: which series there are depends on sites and feeds.
+// Describe sends nothing, as the series depend on sites and feeds.
 func (m *Metrics) Describe(chan<- *prometheus.Desc) {}
 
-// Collect reads one view.
+// Collect sends the metrics of one view.
 func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
 		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
@@ -128,7 +128,7 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	defer cancel()
 	g := m.source.Group(ctx)
 	leads := g.Leader != "" && g.Leader == g.Self
-	if leads { // what is true of the fleet is told once
+	if leads { // Only the leader reports the fleet, so that sums over servers are right.
 		f := metering.NewSnapshot(v, m.source)
 		now, _ := part.Now(m.source, v)
 		m.collectFleet(gauge, f)
@@ -147,20 +147,20 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	}
 	gauge(policyDesc, float64(v.Edition().Number()))
 	store, _, _ := m.source.PolicyState()
-	gauge(storeDesc, one(strings.HasPrefix(store, "ok"))) // also where a document in it is invalid
+	gauge(storeDesc, boolValue(strings.HasPrefix(store, "ok"))) // An invalid document does not count against it.
 	gauge(appliedDesc, float64(v.Index))
 	gauge(termDesc, float64(g.Term))
-	gauge(leaderDesc, one(leads))
+	gauge(leaderDesc, boolValue(leads))
 	if m.conf.Sessions != nil {
 		gauge(sessionsDesc, float64(m.conf.Sessions()))
 	}
 	m.collectHost(gauge, g)
 }
 
-func (m *Metrics) collectFeeds(ctx context.Context, gauge gauges, v *state.View, now workload.Instant) {
+func (m *Metrics) collectFeeds(ctx context.Context, gauge gaugeFunc, v *state.View, now workload.Instant) {
 	for name, q := range v.Quotes {
 		if v.Policy.Feed(name) != nil {
-			gauge(staleDesc, float64(max(now-q.At, 0))/1000, name)
+			gauge(quoteAgeDesc, float64(max(now-q.At, 0))/1000, name)
 		}
 	}
 	for _, f := range m.source.FeedFaults(ctx) {
@@ -169,9 +169,9 @@ func (m *Metrics) collectFeeds(ctx context.Context, gauge gauges, v *state.View,
 	}
 }
 
-// collectTargets gives what the leader last said of the targets. A cost that is not
-// known is left out: it is no zero.
-func collectTargets(gauge gauges, v *state.View) {
+// collectTargets sends the targets' last reported status. It leaves out an unknown cost, which is
+// not zero.
+func collectTargets(gauge gaugeFunc, v *state.View) {
 	for name, r := range v.Targets {
 		t := r.Now
 		if t == nil {
@@ -179,26 +179,27 @@ func collectTargets(gauge gauges, v *state.View) {
 		}
 		for kind, share := range map[string]workload.PPM{"reached": t.Reached, "min": t.Min, "max": t.Max} {
 			if share >= 0 {
-				gauge(targetDesc, units(int64(share)), name, kind)
+				gauge(targetDesc, fromMicro(int64(share)), name, kind)
 			}
 		}
 		if !t.Unpriced {
-			gauge(costDesc, units(int64(t.Cost)), name, v.Policy.Cluster().Currency)
+			gauge(costDesc, fromMicro(int64(t.Cost)), name, v.Policy.Cluster().Currency)
 		}
 	}
 }
 
-func (m *Metrics) collectFleet(gauge gauges, f *metering.Snapshot) {
+func (m *Metrics) collectFleet(gauge gaugeFunc, f *metering.Snapshot) {
 	v := f.View
 	money, currency := metering.FleetMoney(m.source), v.Policy.Cluster().Currency
 	uses := map[workload.UseKind]int{}
-	watts, reckoned := map[workload.SiteName]int64{}, map[workload.SiteName]int64{}
+	watts, estimatedWatts := map[workload.SiteName]int64{}, map[workload.SiteName]int64{}
 	var revenue, energy workload.Rate
-	for _, d := range v.Devices.All() { // sums: order does not matter
+	for _, d := range v.Devices.All() { // The order does not matter for sums.
 		uses[d.Use.Kind]++
 		w, estimated := f.Watts(d, f.Sample(d))
-		if watts[d.Site] += w; estimated {
-			reckoned[d.Site] += w
+		watts[d.Site] += w
+		if estimated {
+			estimatedWatts[d.Site] += w
 		}
 		revenue += money[d.ID].Revenue
 		energy += money[d.ID].Energy
@@ -208,14 +209,14 @@ func (m *Metrics) collectFleet(gauge gauges, f *metering.Snapshot) {
 	}
 	for site, w := range watts {
 		gauge(powerDesc, float64(w), string(site))
-		gauge(reckonedDesc, float64(reckoned[site]), string(site))
+		gauge(estimatedDesc, float64(estimatedWatts[site]), string(site))
 		if price, known := v.EnergyPrice(site); known {
-			gauge(energyDesc, units(price), string(site), currency)
+			gauge(energyDesc, fromMicro(price), string(site), currency)
 		}
 	}
-	gauge(moneyDesc, units(int64(revenue)), "revenue", currency)
-	gauge(moneyDesc, units(int64(energy)), "energy", currency)
-	gauge(moneyDesc, units(int64(revenue-energy)), "net", currency)
+	gauge(moneyDesc, fromMicro(int64(revenue)), "revenue", currency)
+	gauge(moneyDesc, fromMicro(int64(energy)), "energy", currency)
+	gauge(moneyDesc, fromMicro(int64(revenue-energy)), "net", currency)
 	phases := map[workload.Phase]int{workload.Waiting: 0, workload.Held: 0, workload.Queued: 0, workload.Active: 0}
 	for _, j := range v.Jobs.All() {
 		if !j.Phase.Final() {
@@ -235,10 +236,10 @@ func gapOf(v *state.View, info rounds.Info) int64 {
 	return v.Plan.GapPPM
 }
 
-// units turns micro-units into a float, for display alone.
-func units(micro int64) float64 { return float64(micro) / 1e6 }
+// fromMicro converts micro-units to a float for display.
+func fromMicro(micro int64) float64 { return float64(micro) / 1e6 }
 
-func one(yes bool) float64 {
+func boolValue(yes bool) float64 {
 	if yes {
 		return 1
 	}

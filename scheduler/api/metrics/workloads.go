@@ -8,25 +8,24 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// workloadCounters count what nodes report. The leader counts, so that a sum over all
-// servers is the fleet's.
+// workloadCounters count the starts and ends that nodes report. Only the leader counts.
 type workloadCounters struct{ starts, ends *prometheus.CounterVec }
 
 var failingDesc = describe("devices_failing", "Devices whose mining has failed twice in a row or more, or that refuse to be steered.", "reason")
 
-// failingCodes are the reasons that failingDesc tells apart, each of which has a series
-// though it be 0: an alert on a series that is not there never fires.
+// failingCodes are the reasons of failingDesc. Each always has a series, as an alert on a missing
+// series never fires.
 var failingCodes = []workload.Code{workload.CodeCrashLoop, workload.CodeStartFailed, workload.CodeLoginRefused, workload.CodeOrderRefused, workload.CodeOOM}
 
-// How a workload ended, as a label.
+// These labels say how a workload ended.
 const (
 	endedByOrder   = "order"
 	endedByLease   = "lease"
-	endedDone      = "done"   // a job, by itself and well
-	endedFailed    = "failed" // by itself
+	endedDone      = "done"   // A job exited with code 0.
+	endedFailed    = "failed" // The workload exited by itself.
 	endedOOM       = "out_of_memory"
 	endedReboot    = "reboot"
-	endedRefused   = "refused" // by the device that it steers
+	endedRefused   = "refused" // The device refused its controller.
 	endedUnstarted = "start_failed"
 )
 
@@ -42,8 +41,8 @@ func (c *workloadCounters) register(r *prometheus.Registry) {
 	r.MustRegister(c.starts, c.ends)
 }
 
-// CountWorkloads counts events that the log has taken. Those up to the number before were
-// told again and have been counted.
+// CountWorkloads counts committed events. It skips those up to the sequence number before, which a
+// node has repeated.
 func (m *Metrics) CountWorkloads(before uint64, events []state.WorkloadEvent) {
 	for _, e := range events {
 		use := string(workload.Mining)
@@ -55,12 +54,12 @@ func (m *Metrics) CountWorkloads(before uint64, events []state.WorkloadEvent) {
 		case e.Kind == state.EventStarted && e.Note != workload.KeptRunning:
 			m.workloads.starts.WithLabelValues(use).Inc()
 		case e.Kind == state.EventStopped || e.Kind == state.EventExited || e.Kind == state.EventStartFailed:
-			m.workloads.ends.WithLabelValues(use, howEnded(e)).Inc()
+			m.workloads.ends.WithLabelValues(use, endLabel(e)).Inc()
 		}
 	}
 }
 
-func howEnded(e state.WorkloadEvent) string {
+func endLabel(e state.WorkloadEvent) string {
 	switch {
 	case e.Kind == state.EventStartFailed:
 		return endedUnstarted
@@ -80,11 +79,11 @@ func howEnded(e state.WorkloadEvent) string {
 	return endedFailed
 }
 
-// collectFailing counts the devices that a person should look at.
-func (m *Metrics) collectFailing(gauge gauges, v *state.View) {
+// collectFailing counts the devices that need a person's attention.
+func (m *Metrics) collectFailing(gauge gaugeFunc, v *state.View) {
 	_, wall := part.Now(m.source, v)
 	count := map[workload.Code]int{}
-	for _, d := range v.Devices.All() { // sums: order does not matter
+	for _, d := range v.Devices.All() { // The order does not matter for sums.
 		if d.Looping(wall) {
 			count[d.Failed.Reason(d.Failures).Code]++
 		}

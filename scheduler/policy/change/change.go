@@ -12,17 +12,17 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Change is an edit that has been found possible on a view.
+// Change is a valid edit of the policy, with the policy that results from it.
 type Change struct {
 	Edits []config.Edit
 	kinds []string
 	After *config.Set
 	Diff  []config.Change
-	Notes []string // what is stored though nothing acts on it
+	Notes []string // They tell the author about side effects, and about fields that have none.
 }
 
-// Parse parses an edit and checks the policy that it would make. Nothing is
-// stored.
+// Parse reads documents to put and keys to remove, and validates the resulting policy. It stores
+// nothing.
 func Parse(v *state.View, file, document string, remove []string) (Change, error) {
 	if file == "" {
 		file = "policy"
@@ -62,7 +62,7 @@ func Parse(v *state.View, file, document string, remove []string) (Change, error
 		c.Edits = append(c.Edits, config.Edit{Delete: &key})
 		c.kinds = append(c.kinds, string(key.Kind))
 	}
-	c.keepContracts(v)
+	c.keepRunningTariffs(v)
 	c.After = v.Policy.With(c.Edits...)
 	c.Diff = config.Diff(v.Policy, c.After)
 	c.Notes = append(c.Notes, config.Unmatched(c.After, c.Edits)...)
@@ -72,12 +72,13 @@ func Parse(v *state.View, file, document string, remove []string) (Change, error
 	if err := c.checkShadow(v, file, document); err != nil {
 		return c, err
 	}
-	c.noteCalls(v.At)
+	c.noteExcessCalls(v.At)
 	return c, c.checkTargets(v, file, document)
 }
 
-// keepContracts keeps a tariff in force until the first day of the one that takes its name.
-func (c *Change) keepContracts(v *state.View) {
+// keepRunningTariffs keeps a tariff in force until the first day of its successor with the same
+// name.
+func (c *Change) keepRunningTariffs(v *state.View) {
 	today := config.DateOf(v.At, v.Policy.Zone())
 	for i, e := range c.Edits {
 		if e.Put == nil || e.Put.Tariff == nil {
@@ -97,14 +98,16 @@ func (c *Change) keepContracts(v *state.View) {
 	}
 }
 
-// noteCalls tells how much of its year a change of a contract leaves.
-func (c *Change) noteCalls(now workload.Instant) {
+// noteExcessCalls warns if a calendar has more calls in this year or the next than its contract
+// allows.
+func (c *Change) noteExcessCalls(now workload.Instant) {
 	for _, e := range c.Edits {
 		if e.Put == nil || e.Put.Calendar == nil || e.Put.Calendar.Calls == nil {
 			continue
 		}
 		cal, sites := e.Put.Calendar, c.After.SitesUnder(e.Put.Calendar, "")
-		if len(sites) == 0 || cal.Calls.Count == 0 && cal.Calls.Hours == 0 {
+		unlimited := cal.Calls.Count == 0 && cal.Calls.Hours == 0
+		if len(sites) == 0 || unlimited {
 			continue
 		}
 		zone := sites[0].Site.Location()

@@ -11,8 +11,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// check reports what the edit would break: faults of the documents it touches,
-// and those that others would only then have.
+// check returns the faults of the edited documents, and the new faults of all others.
 func (c Change) check(before *config.Set, file, document string) error {
 	touched := map[config.Key]bool{}
 	for _, e := range c.Edits {
@@ -42,7 +41,7 @@ func (c Change) check(before *config.Set, file, document string) error {
 	return workload.Errorf(workload.Invalid, "%s", strings.Join(texts, "\n")).Hint("%s", next)
 }
 
-// CheckVersion refuses documents that would wait in the policy store until then.
+// CheckVersion refuses documents that the log cannot hold before the cluster is raised.
 func (c Change) CheckVersion(v *state.View) error {
 	if needs := (state.Command{Policy: &state.PolicyChanged{Documents: c.After}}).Needs(); needs > v.Agreed() {
 		return part.Unraised(needs, v.Agreed())
@@ -50,9 +49,8 @@ func (c Change) CheckVersion(v *state.View) error {
 	return nil
 }
 
-// checkTargets refuses targets that cannot hold together where nothing says which
-// of them yields. What one yields to is noted, and so is what stands in the policy
-// already.
+// checkTargets refuses new targets that conflict without a tier that settles the conflict. Settled
+// and existing conflicts become notes.
 func (c *Change) checkTargets(v *state.View, file, document string) error {
 	var about []config.Key
 	for _, e := range c.Edits {

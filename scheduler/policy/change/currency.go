@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// CheckCurrency refuses another accounting currency once money was booked or bid in the
-// present one: all of it would then count one for one.
+// CheckCurrency refuses a new accounting currency once the books or a bid hold money. Those amounts
+// would otherwise be relabelled without conversion.
 func (c Change) CheckCurrency(v *state.View, accounts part.Accounts) error {
 	ours, other := v.Policy.Cluster().Currency, c.After.Cluster().Currency
 	if ours == other {
@@ -20,7 +20,7 @@ func (c Change) CheckCurrency(v *state.View, accounts part.Accounts) error {
 		t := b.Totals()
 		counted = t.Revenue != 0 || t.Energy != 0
 	})
-	for _, j := range v.Jobs.All() { // any of them: order does not matter
+	for _, j := range v.Jobs.All() { // Any bid counts, so the order does not matter.
 		counted = counted || j.Spec.Value.Bid != 0
 	}
 	if !counted {

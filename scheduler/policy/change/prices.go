@@ -18,12 +18,12 @@ type FeedReader interface {
 	ReadAhead(set *config.Set, at workload.Instant) []feed.Reading
 }
 
-// PriceNotes tell what a change means for exchange rates, and for the prices of the past.
+// PriceNotes explains the change's effect on exchange rates, price sources and past prices.
 func (c Change) PriceNotes(v *state.View, caller identity.Caller, feeds FeedReader, now workload.Instant) []string {
 	return slices.Concat(c.rateNotes(c.rates(v, caller, feeds, now), now), c.sourceNotes(v), c.pastNotes(v))
 }
 
-// sourceNotes name what keeps a changed Prices document from pricing its coins.
+// sourceNotes lists what prevents a changed Prices document from pricing its coins.
 func (c *Change) sourceNotes(v *state.View) []string {
 	var notes []string
 	for _, edit := range c.Diff {
@@ -32,7 +32,7 @@ func (c *Change) sourceNotes(v *state.View) []string {
 			continue
 		}
 		if _, set := v.Secrets[state.Secret{Name: d.Prices.Secret}.Key()]; d.Prices.Secret != "" && !set {
-			notes = append(notes, unsetSecret(d.Key(), d.Prices.Secret))
+			notes = append(notes, unsetSecretNote(d.Key(), d.Prices.Secret))
 		}
 		for _, key := range c.After.Replacing(d) {
 			notes = append(notes, fmt.Sprintf("%s is written, so it counts instead of the one that %s implies; to use the source: sluice policy delete %[1]s", key, d.Key()))
@@ -41,27 +41,28 @@ func (c *Change) sourceNotes(v *state.View) []string {
 	return notes
 }
 
-// unsetSecret is the note about a document whose secret nobody has set.
-func unsetSecret(key config.Key, secret string) string {
+// unsetSecretNote returns the note about a document whose secret is not set.
+func unsetSecretNote(key config.Key, secret string) string {
 	return fmt.Sprintf("%s cannot be read until its secret is set: sluice secret set %s --policy", key, secret)
 }
 
-// rates are the quotes in force, with what the exchange rates of a change say in their place.
+// rates returns the exchange rates that would be in force after the change.
 func (c Change) rates(v *state.View, caller identity.Caller, feeds FeedReader, now workload.Instant) market.Quotes {
 	quotes, changed, files := market.Quotes{}, c.feeds(), map[string]bool{}
-	for _, leg := range c.legs() {
+	for _, leg := range c.conversions() {
 		f := c.After.Feed(leg.Feed)
 		if q, seen := v.Quotes[leg.Feed]; seen && !changed[leg.Feed] {
 			quotes[leg.Feed] = q
 		} else if len(f.Sources) > 0 && f.Sources[0].File != "" {
 			files[leg.Feed] = true
 		} else if len(f.Sources) > 0 {
-			if said, err := market.ConvertQuote(leg.Feed, f.Sources[0].Value, f.Unit, f.Currency, now, "constant"); err == nil {
-				quotes[leg.Feed] = market.Quote{Observation: said}
+			if quote, err := market.ConvertQuote(leg.Feed, f.Sources[0].Value, f.Unit, f.Currency, now, "constant"); err == nil {
+				quotes[leg.Feed] = market.Quote{Observation: quote}
 			}
 		}
 	}
-	if len(files) == 0 || c.Authorize(v, caller) != nil { // a server's file is read for those alone who could have it read anyway
+	// Only a caller who may apply the change may have the server read its files.
+	if len(files) == 0 || c.Authorize(v, caller) != nil {
 		return quotes
 	}
 	for _, r := range feeds.ReadAhead(c.After, now) {
@@ -72,17 +73,18 @@ func (c Change) rates(v *state.View, caller identity.Caller, feeds FeedReader, n
 	return quotes
 }
 
-// legs are the steps of the conversions that a change is about.
-func (c *Change) legs() (all []config.Leg) {
-	for _, d := range c.converted() {
-		legs, _ := c.After.Legs(d.Feed.FX, c.After.Foreign(d.Feed)) // the change is valid
-		all = append(all, legs...)
+// conversions returns each step of the currency conversions that the change affects.
+func (c *Change) conversions() (all []config.Leg) {
+	for _, d := range c.convertedFeeds() {
+		conversions, _ := c.After.Legs(d.Feed.FX, c.After.Foreign(d.Feed)) // Parse has validated the change.
+		all = append(all, conversions...)
 	}
 	return all
 }
 
-// converted are the feeds in another currency that a change edits, or whose rate it edits.
-func (c *Change) converted() (out []config.Document) {
+// convertedFeeds returns the feeds in a foreign currency that the change edits, or whose exchange
+// rate it edits.
+func (c *Change) convertedFeeds() (out []config.Document) {
 	changed := c.feeds()
 	for d := range c.After.OfKind(config.KindFeed) {
 		if rate := c.After.Feed(d.Feed.FX); rate != nil && c.After.Foreign(d.Feed) != "" && (changed[d.Name] || changed[d.Feed.FX] || changed[rate.Via]) {
@@ -92,12 +94,12 @@ func (c *Change) converted() (out []config.Document) {
 	return out
 }
 
-// rateNotes tell what one unit of a currency costs in another, for every feed whose
-// conversion a change is about: whoever has it upside down sees it before it counts.
+// rateNotes spells out the exchange rate of each converted feed, so that the author notices an
+// inverted rate before it counts.
 func (c *Change) rateNotes(quotes market.Quotes, now workload.Instant) []string {
 	ours := c.After.Cluster().Currency
 	var out []string
-	for _, d := range c.converted() {
+	for _, d := range c.convertedFeeds() {
 		money, by := c.After.Foreign(d.Feed), "Feed/"+d.Feed.FX
 		if via := c.After.Feed(d.Feed.FX).Via; via != "" {
 			by += " via Feed/" + via
@@ -116,8 +118,8 @@ func (c *Change) rateNotes(quotes market.Quotes, now workload.Instant) []string 
 	return out
 }
 
-// pastNotes say how a change of prices reaches the past, which by itself it does not: nobody can
-// tell a new tariff from a mended one.
+// pastNotes names the command that applies changed prices to the past. Sluice never does so by
+// itself, as it cannot tell a new tariff from a corrected one.
 func (c *Change) pastNotes(v *state.View) []string {
 	if v.Agreed() < state.Version11 || !slices.ContainsFunc(c.Diff, func(d config.Change) bool {
 		return (d.Key.Kind == config.KindTariff || d.Key.Kind == config.KindFeed) && d.Op != config.Added && d.Op != config.Removed
@@ -138,7 +140,7 @@ func (c *Change) pastNotes(v *state.View) []string {
 	return []string{"the new prices apply from now on; if they fix a mistake, correct the past with: sluice report reprice --from DAY " + strings.Join(flags, " ")}
 }
 
-// feeds are those that a change adds or edits.
+// feeds returns the names of the feeds that the change adds or edits.
 func (c *Change) feeds() map[string]bool {
 	out := map[string]bool{}
 	for _, d := range c.Diff {
@@ -149,12 +151,12 @@ func (c *Change) feeds() map[string]bool {
 	return out
 }
 
-// ReadableFeeds is the changed policy without the feeds that a plan may not read, which the notes
-// name. files are those of the change that it may.
+// ReadableFeeds returns the changed policy without the new feeds that a preview may not read. The
+// notes name those feeds, and files names the new file feeds that it may read.
 func (c Change) ReadableFeeds(v *state.View, caller identity.Caller) (readable *config.Set, files map[string]bool, notes []string) {
 	readable, files = c.After, map[string]bool{}
-	// A file of the server is read for those alone who could have it read anyway.
-	may := c.Authorize(v, caller) == nil
+	// Only a caller who may apply the change may have the server read its files.
+	allowed := c.Authorize(v, caller) == nil
 	for _, d := range c.Diff {
 		feed := c.After.Feed(d.Key.Name)
 		if d.Key.Kind != config.KindFeed || feed == nil || len(feed.Sources) == 0 {
@@ -162,13 +164,13 @@ func (c Change) ReadableFeeds(v *state.View, caller identity.Caller) (readable *
 		}
 		for _, src := range feed.Sources {
 			if _, set := v.Secrets[state.Secret{Name: src.Secret}.Key()]; src.Secret != "" && !set {
-				notes = append(notes, unsetSecret(d.Key, src.Secret))
+				notes = append(notes, unsetSecretNote(d.Key, src.Secret))
 			}
 		}
 		if feed.Sources[0].Value != "" {
 			continue
 		}
-		if feed.Sources[0].File != "" && may {
+		if feed.Sources[0].File != "" && allowed {
 			files[d.Key.Name] = true
 			continue
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// NeedsApproval says whether a change waits for a second person: the policy in force names its
-// kinds, and what it names them by is guarded with them.
+// NeedsApproval reports whether a change must wait for a second person. That holds for the kinds in
+// secondApprover, for that field itself, and for the payout settings.
 func (c Change) NeedsApproval(before *config.Set) bool {
 	was, now := before.Cluster(), c.After.Cluster()
 	if len(was.SecondApprover) == 0 {
@@ -32,7 +32,7 @@ func (c Change) NeedsApproval(before *config.Set) bool {
 	})
 }
 
-// Digest stands for the documents that a change touches, before and after.
+// Digest returns a hash of the changed documents, before and after the change.
 func (c Change) Digest(before *config.Set) string {
 	sum := sha256.New()
 	for _, d := range c.Diff {
@@ -46,8 +46,8 @@ func (c Change) Digest(before *config.Set) string {
 	return hex.EncodeToString(sum.Sum(nil)[:16])
 }
 
-// FromProposal works out what a proposal changes now, and refuses where that is not what was
-// previewed.
+// FromProposal parses a proposal against the present policy. It returns a Conflict if the change now
+// differs from the one that was proposed.
 func FromProposal(v *state.View, p state.Proposal) (Change, error) {
 	c, err := Parse(v, p.File, p.Document, p.Delete)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Authorize says whether a caller may make the change: operators of a site may change that site
-// and what is ordered there.
+// Authorize returns an error unless the caller may make the change. An operator of a site may change
+// only that Site and the Overrides within it.
 func (c Change) Authorize(v *state.View, caller identity.Caller) error {
 	err := identity.MayApply(caller, c.kinds)
 	if err == nil || len(caller.Sites) == 0 {
@@ -22,9 +22,9 @@ func (c Change) Authorize(v *state.View, caller identity.Caller) error {
 		after, is := c.After.Get(e.Key())
 		for _, d := range []struct {
 			config.Document
-			there bool
+			exists bool
 		}{{before, was}, {after, is}} {
-			if d.there && !caller.Operates(siteOf(v, d.Document)) {
+			if d.exists && !caller.Operates(siteOf(v, d.Document)) {
 				return workload.Errorf(workload.Denied, "%s may not change %s: it is not of site %s alone", caller.Actor(), e.Key(), caller.Sites[0]).
 					Hint("operators of a site change its Site document and orders (Override) whose scope names the site, or a node or device of it")
 			}
@@ -33,7 +33,7 @@ func (c Change) Authorize(v *state.View, caller identity.Caller) error {
 	return nil
 }
 
-// siteOf is the site that a document is about alone; empty: there is none.
+// siteOf returns the only site that a document concerns, or "" if there is no such site.
 func siteOf(v *state.View, d config.Document) workload.SiteName {
 	switch {
 	case d.Site != nil:
@@ -51,7 +51,7 @@ func siteOf(v *state.View, d config.Document) workload.SiteName {
 	}
 }
 
-// AuthorizeApproval says whether a caller may put somebody's change in force.
+// AuthorizeApproval returns an error unless the caller may approve the change that by proposed.
 func (c Change) AuthorizeApproval(v *state.View, caller identity.Caller, by string) error {
 	if caller.Actor() == by {
 		return workload.Errorf(workload.Denied, "%s has proposed it, and it takes a second person", by).Hint("somebody else approves it; sluice policy reject takes it back")
@@ -59,12 +59,12 @@ func (c Change) AuthorizeApproval(v *state.View, caller identity.Caller, by stri
 	if c.ChangesRights(v) {
 		return identity.MayBind(caller, v.Ruling(c.After))
 	}
-	return identity.MayApprove(caller, kindsOf(c.Diff))
+	return identity.MayApprove(caller, approvalKinds(c.Diff))
 }
 
-// kindsOf are the kinds of document that changes touch. The key that signs wallets, and who
-// has to approve them, are judged like a wallet.
-func kindsOf(changes []config.Change) (kinds []string) {
+// approvalKinds returns the kinds of document that an approver needs rights for. A change of only
+// the payout key or of secondApprover counts as a change of a Wallet.
+func approvalKinds(changes []config.Change) (kinds []string) {
 	for _, d := range changes {
 		kind := d.Key.Kind
 		if kind == config.KindCluster && !slices.ContainsFunc(d.Fields, func(f config.FieldChange) bool {

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// maxRightsNotes bounds the people that one change names.
+// maxRightsNotes limits the notes about rights for one change.
 const maxRightsNotes = 200
 
 // ChangesRights reports whether a change touches the rights of people.
@@ -22,7 +22,7 @@ func (c Change) ChangesRights(v *state.View) bool {
 		slices.ContainsFunc(c.Diff, func(d config.Change) bool { return d.Key.Kind == config.KindRoleBinding })
 }
 
-// RightsNotes tell an admin which person gains and loses which right by a change.
+// RightsNotes lists the rights that each person gains and loses. Only admins get the list.
 func (c Change) RightsNotes(v *state.View, caller identity.Caller) (notes []string) {
 	if !c.ChangesRights(v) || !caller.Has(identity.Admin) {
 		return nil
@@ -34,17 +34,17 @@ func (c Change) RightsNotes(v *state.View, caller identity.Caller) (notes []stri
 	}
 	slices.Sort(tenants)
 	tenants = slices.Compact(tenants)
-	people := peopleOf(v, before, after)
+	people := callersByPerson(v, before, after)
 	for _, name := range slices.Sorted(maps.Keys(people)) {
 		var had, has []string
 		for _, token := range people[name] {
 			had = append(had, identity.RightsOf(token, before).Words(tenants)...)
 			has = append(has, identity.RightsOf(token, after).Words(tenants)...)
 		}
-		if gained := missingIn(had, has); len(gained) > 0 {
+		if gained := added(had, has); len(gained) > 0 {
 			notes = append(notes, name+" gains "+joinRights(gained))
 		}
-		if lost := missingIn(has, had); len(lost) > 0 {
+		if lost := added(has, had); len(lost) > 0 {
 			notes = append(notes, name+" loses "+joinRights(lost))
 		}
 	}
@@ -69,11 +69,11 @@ func joinRights(sorted []string) (text string) {
 	return strings.TrimPrefix(text, "; ")
 }
 
-// peopleOf lists the good tokens by person. A subject of a binding that has no token stands
-// there as it would after a login.
-func peopleOf(v *state.View, policies ...*config.Set) map[string][]identity.Caller {
+// callersByPerson returns the valid tokens of each person. A binding's subject without a token gets
+// the caller that a login would produce.
+func callersByPerson(v *state.View, policies ...*config.Set) map[string][]identity.Caller {
 	people := map[string][]identity.Caller{}
-	for _, b := range v.Bearers { // the notes are sorted
+	for _, b := range v.Bearers { // The caller sorts the result.
 		if b.Good(v.Wall) {
 			c := identity.Caller{Name: b.Name, TokenID: b.ID, Tenant: b.Tenant, Login: b.Login, Groups: b.Groups}
 			for _, role := range b.Roles {
@@ -94,8 +94,8 @@ func peopleOf(v *state.View, policies ...*config.Set) map[string][]identity.Call
 	return people
 }
 
-// missingIn lists the words of more that list lacks, each once and in order.
-func missingIn(list, more []string) []string {
+// added returns the entries of more that list lacks, sorted and without duplicates.
+func added(list, more []string) []string {
 	more = slices.DeleteFunc(slices.Clone(more), func(word string) bool { return slices.Contains(list, word) })
 	slices.SortFunc(more, cmp.Compare)
 	return slices.Compact(more)

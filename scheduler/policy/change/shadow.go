@@ -14,7 +14,7 @@ import (
 var shadowKinds = []config.Kind{config.KindCluster, config.KindSite, config.KindTariff, config.KindCalendar, config.KindTarget,
 	config.KindCoin, config.KindDeviceProfile, config.KindTenant}
 
-// ShadowPolicy lays the documents of a Shadow over the policy of a view.
+// ShadowPolicy returns the policy of a view with the documents of a Shadow applied to it.
 func ShadowPolicy(v *state.View, d config.Document) (*config.Set, error) {
 	file := d.Key().String() + " policy"
 	docs, err := config.Parse(file, []byte(d.Shadow.Policy))
@@ -33,7 +33,7 @@ func ShadowPolicy(v *state.View, d config.Document) (*config.Set, error) {
 	return c.After, err
 }
 
-// checkShadow refuses a Shadow that could not be decided, and a second one.
+// checkShadow refuses an invalid Shadow, and a second one.
 func (c Change) checkShadow(v *state.View, file, document string) error {
 	for _, e := range c.Edits {
 		if e.Put == nil || e.Put.Shadow == nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// approvals that other changes of policy come before are tried again.
-const approveTries = 3
+// maxEnactAttempts limits the retries of an approved change that other changes overtake.
+const maxEnactAttempts = 3
 
 // Cluster is what a Store needs of its server.
 type Cluster interface {
@@ -29,17 +29,19 @@ type Store struct {
 	Logger  *slog.Logger
 }
 
-// Apply puts a batch in force and returns the revision that people see then. Orders alone go
-// straight into the log; a batch with other documents goes through the store as a whole. With
-// checked, nothing may have changed since v.
+// Apply puts a batch in force and returns the new revision. A batch of only Overrides goes straight
+// into the log, and any other batch goes through etcd. If checked is set, Apply fails if the policy
+// has changed since v.
 func (s Store) Apply(ctx context.Context, v *state.View, b config.Batch, checked bool) (int64, error) {
 	if v.AtVersion4() || slices.ContainsFunc(b.Edits, func(e config.Edit) bool { return e.Key().Kind != config.KindOverride }) {
-		return s.store(ctx, v, b, checked)
+		return s.write(ctx, v, b, checked)
 	}
 	given := ordersOf(b)
-	if now := v.Edition(); checked {
-		if given.Check = now.Revision; v.HoldsOrders() {
-			given.After = &now.Order
+	if checked {
+		edition := v.Edition()
+		given.Check = edition.Revision
+		if v.HoldsOrders() {
+			given.After = &edition.Order
 		}
 	}
 	index, _, err := part.Commit(ctx, s.Cluster, state.Command{Request: part.RequestID(ctx, "", "order"), Orders: given})
@@ -58,8 +60,8 @@ func ordersOf(b config.Batch) *state.OrdersGiven {
 	return given
 }
 
-// store writes a batch to the store and waits until it is in force.
-func (s Store) store(ctx context.Context, v *state.View, b config.Batch, checked bool) (int64, error) {
+// write stores a batch in etcd and waits until it is in force.
+func (s Store) write(ctx context.Context, v *state.View, b config.Batch, checked bool) (int64, error) {
 	check := config.AnyRevision
 	if checked {
 		check = v.Revision
@@ -73,25 +75,25 @@ func (s Store) store(ctx context.Context, v *state.View, b config.Batch, checked
 	if err != nil {
 		return 0, err
 	}
-	// Until the cluster is raised the log takes no order from the store. An order that it has
-	// stands over the store's document, and is given anew.
+	// Before the raise, an order in the log hides the document in etcd. Such an order is
+	// therefore also written to the log.
 	var plain []config.Edit
-	again := config.Batch{Comment: b.Comment}
+	logged := config.Batch{Comment: b.Comment}
 	for _, e := range b.Edits {
 		if _, ordered := v.Order(e.Key().Name); ordered && e.Key().Kind == config.KindOverride && !v.HoldsOrders() {
-			again.Edits = append(again.Edits, e)
+			logged.Edits = append(logged.Edits, e)
 		} else {
 			plain = append(plain, e)
 		}
 	}
-	if err = s.awaitForce(ctx, revision, plain); err == nil && len(again.Edits) > 0 {
-		_, _, err = part.Commit(ctx, s.Cluster, state.Command{Request: part.RequestID(ctx, "", "order"), Orders: ordersOf(again)})
+	if err = s.waitInForce(ctx, revision, plain); err == nil && len(logged.Edits) > 0 {
+		_, _, err = part.Commit(ctx, s.Cluster, state.Command{Request: part.RequestID(ctx, "", "order"), Orders: ordersOf(logged)})
 	}
 	return state.Edition{Revision: revision, Order: s.Cluster.View().Edition().Order}.Number(), err
 }
 
-// Enact stores a change that was approved, exactly as it was previewed. Documents that it
-// does not touch may change meanwhile.
+// Enact puts an approved proposal in force, exactly as it was previewed. Other documents may change
+// meanwhile.
 func (s Store) Enact(ctx context.Context, p state.Proposal, approver string) (revision int64, err error) {
 	why := strings.TrimSpace(p.Comment + " (approved by " + approver + ")")
 	for tries := 1; ; tries++ {
@@ -103,15 +105,15 @@ func (s Store) Enact(ctx context.Context, p state.Proposal, approver string) (re
 		if err != nil {
 			return 0, err
 		}
-		revision, err := s.store(ctx, v, config.Batch{Edits: c.Edits, Actor: p.By, Comment: why, Foreseen: p.Foreseen}, true)
-		if workload.KindOf(err) == workload.Conflict && tries < approveTries {
+		revision, err := s.write(ctx, v, config.Batch{Edits: c.Edits, Actor: p.By, Comment: why, Foreseen: p.Foreseen}, true)
+		if workload.KindOf(err) == workload.Conflict && tries < maxEnactAttempts {
 			continue
 		}
 		if err != nil && !workload.IsKept(err) {
 			return 0, workload.Errorf(workload.KindOf(err), "change %d is approved, and not in force: %w", p.ID, err).Hint("approve it again once that is fixed")
 		}
-		if _, _, told := part.Commit(ctx, s.Cluster, state.Command{Request: part.RequestID(ctx, "", "stored"), Judged: &state.ProposalJudged{ID: p.ID, Stored: true}}); told != nil {
-			s.Logger.Warn("a change that is in force is still listed as waiting", "change", p.ID, "err", told)
+		if _, _, logErr := part.Commit(ctx, s.Cluster, state.Command{Request: part.RequestID(ctx, "", "stored"), Judged: &state.ProposalJudged{ID: p.ID, Stored: true}}); logErr != nil {
+			s.Logger.Warn("a change that is in force is still listed as waiting", "change", p.ID, "err", logErr)
 		}
 		return revision, err
 	}

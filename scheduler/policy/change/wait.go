@@ -11,25 +11,23 @@ import (
 )
 
 const (
-	// forceWithin is how long an answer waits for the leader to put in force what
-	// was stored. It takes milliseconds; longer means that the leader cannot read
-	// the store, which no waiting mends.
-	forceWithin = 4 * time.Second
-	// DeadlineMargin is how long before the caller gives up it is told: who hears
-	// nothing does not know that the policy is stored.
+	// applyTimeout limits the wait for the leader to read a stored policy. That normally takes
+	// milliseconds, so a longer wait means that the leader cannot reach etcd.
+	applyTimeout = 4 * time.Second
+	// DeadlineMargin is how long before the caller's deadline the wait ends. The caller then still
+	// learns that the policy is stored.
 	DeadlineMargin = 500 * time.Millisecond
 )
 
-// awaitForce waits until a revision that was stored is in force, and returns an
-// error of kind Unavailable, and Kept, where it is not: "applied" means that the
-// cluster goes by it.
-func (s Store) awaitForce(ctx context.Context, revision int64, edits []config.Edit) error {
-	limit := forceWithin
-	if until, some := ctx.Deadline(); some {
+// waitInForce waits until a stored revision is in force. After the timeout it returns an Unavailable
+// error that is marked as Kept.
+func (s Store) waitInForce(ctx context.Context, revision int64, edits []config.Edit) error {
+	limit := applyTimeout
+	if until, ok := ctx.Deadline(); ok {
 		limit = max(min(limit, time.Until(until)-DeadlineMargin), 0)
 	}
-	late := time.NewTimer(limit)
-	defer late.Stop()
+	timeout := time.NewTimer(limit)
+	defer timeout.Stop()
 	for {
 		changed := s.Cluster.Changed()
 		if inForce(s.Cluster.View(), revision, edits) {
@@ -38,29 +36,31 @@ func (s Store) awaitForce(ctx context.Context, revision int64, edits []config.Ed
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-late.C:
-			return s.notInForce(ctx, revision, edits)
+		case <-timeout.C:
+			return s.notInForceError(ctx, revision, edits)
 		case <-changed:
 		}
 	}
 }
 
-// inForce reports whether the cluster goes by edits that the store has under a revision:
-// the log has it, and of each document it says the same.
+// inForce reports whether the log has the revision, and agrees with every edit.
 func inForce(v *state.View, revision int64, edits []config.Edit) bool {
-	return v.InForce(revision) && !slices.ContainsFunc(edits, func(e config.Edit) bool { return otherwise(v, e) })
+	return v.InForce(revision) && !slices.ContainsFunc(edits, func(e config.Edit) bool { return differs(v, e) })
 }
 
-// otherwise reports whether another word than an edit's is in force on its document.
-func otherwise(v *state.View, e config.Edit) bool {
-	d, there := v.Policy.Get(e.Key())
-	return there != (e.Put != nil) || there && !d.Equal(*e.Put)
+// differs reports whether the document in force differs from an edit.
+func differs(v *state.View, e config.Edit) bool {
+	d, exists := v.Policy.Get(e.Key())
+	if e.Put == nil {
+		return exists
+	}
+	return !exists || !d.Equal(*e.Put)
 }
 
-func (s Store) notInForce(ctx context.Context, revision int64, edits []config.Edit) error {
+func (s Store) notInForceError(ctx context.Context, revision int64, edits []config.Edit) error {
 	why, next := "no server leads", "it comes into force by itself once a server leads and reads etcd; sluice doctor shows the obstacle"
 	v := s.Cluster.View()
-	if i := slices.IndexFunc(edits, func(e config.Edit) bool { return otherwise(v, e) }); i >= 0 && v.InForce(revision) {
+	if i := slices.IndexFunc(edits, func(e config.Edit) bool { return differs(v, e) }); i >= 0 && v.InForce(revision) {
 		why = "another word on " + edits[i].Key().String() + " is"
 		next = "somebody else changed it, or etcd was restored; sluice policy get shows the policy in force: apply again if you want another"
 	} else if leader := s.Cluster.Group(ctx).Leader; leader != "" {

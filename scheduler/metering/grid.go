@@ -8,12 +8,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Looks returns what tells the draw of every site and hall, as the status and the page show it, and
-// that of transformers and of the Targets that promise a share.
-func Looks(sampler Sampler) func(*state.View, workload.Instant) []proof.Look {
+// GridSamples returns the function that samples the draw for signed proofs. It covers sites, halls,
+// transformers and the Targets that promise a share.
+func GridSamples(sampler Sampler) func(*state.View, workload.Instant) []proof.Look {
 	return func(v *state.View, now workload.Instant) (looks []proof.Look) {
-		f := NewSnapshot(v, sampler)
-		for _, d := range f.Draws(now) {
+		snap := NewSnapshot(v, sampler)
+		for _, d := range snap.Draws(now) {
 			if d.Rack != "" || d.Site == "" || d.Devices == 0 {
 				continue
 			}
@@ -26,7 +26,7 @@ func Looks(sampler Sampler) func(*state.View, workload.Instant) []proof.Look {
 		for d := range v.Policy.OfKind(config.KindTarget) {
 			if proof.Promises(d.Target) {
 				census := proof.Census{Target: d.Target}
-				l := f.lookAt(proof.PlaceOf(d), census.Add)
+				l := snap.groupDraw(proof.PlaceOf(d), census.Add)
 				l.Count = census.Count()
 				looks = append(looks, l)
 			}
@@ -35,7 +35,7 @@ func Looks(sampler Sampler) func(*state.View, workload.Instant) []proof.Look {
 			site := workload.SiteName(d.Name)
 			for _, r := range d.Site.Ramps(site) {
 				if at := proof.Under(site, r); at.Group != "" {
-					looks = append(looks, f.lookAt(at, func(d *state.Device) bool { return d.Site == site && r.Covers(d.Hall, d.Rack) }))
+					looks = append(looks, snap.groupDraw(at, func(d *state.Device) bool { return d.Site == site && r.Covers(d.Hall, d.Rack) }))
 				}
 			}
 		}
@@ -43,34 +43,35 @@ func Looks(sampler Sampler) func(*state.View, workload.Instant) []proof.Look {
 	}
 }
 
-// lookAt tells what a group of devices draws.
-func (f *Snapshot) lookAt(group state.Place, belongs func(*state.Device) bool) proof.Look {
+// groupDraw samples the draw of a group of devices.
+func (snap *Snapshot) groupDraw(group state.Place, belongs func(*state.Device) bool) proof.Look {
 	l := proof.Look{Place: group}
 	var parts drawParts
 	solo := map[workload.CoinName]bool{}
-	for _, d := range f.View.Devices.All() { // sums: order does not matter
+	for _, d := range snap.View.Devices.All() { // The order does not matter for sums.
 		if belongs(&d) {
-			s := f.Sample(d)
-			watts, estimated := f.Watts(d, s)
+			s := snap.Sample(d)
+			watts, estimated := snap.Watts(d, s)
 			l.Watts += watts
-			parts.add(f.partsOf(&d, &s, watts, estimated, solo))
+			parts.add(snap.partsOf(&d, &s, watts, estimated, solo))
 		}
 	}
-	if l.Estimated, l.Mining, l.Pooled = parts.estimated, parts.mining, parts.pooled; parts.sim {
+	l.Estimated, l.Mining, l.Pooled = parts.estimated, parts.mining, parts.pooled
+	if parts.sim {
 		l.Source = state.FromSimulated
 	}
 	return l
 }
 
-// drawParts are those of a draw that a proof tells apart.
+// drawParts are the parts of a draw that a proof lists separately.
 type drawParts struct {
 	estimated, mining, pooled int64
 	sim                       bool
 }
 
-// partsOf says as what a device's draw counts. A device mines if it hashes, whatever it was told.
-// Of a silent device nobody knows it: its draw is estimated, and no more is said.
-func (f *Snapshot) partsOf(d *state.Device, s *workload.Sample, watts int64, estimated bool, solo map[workload.CoinName]bool) drawParts {
+// partsOf classifies a device's draw. A device that hashes counts as mining, whatever its order. A
+// silent device's draw counts only as estimated.
+func (snap *Snapshot) partsOf(d *state.Device, s *workload.Sample, watts int64, estimated bool, solo map[workload.CoinName]bool) drawParts {
 	p := drawParts{sim: d.Sim}
 	if estimated || d.Use.Kind == workload.Unknown {
 		p.estimated = watts
@@ -80,15 +81,19 @@ func (f *Snapshot) partsOf(d *state.Device, s *workload.Sample, watts int64, est
 	}
 	alone, known := solo[d.Work.Coin]
 	if !known {
-		alone = market.Solo(f.View.Policy, d.Work.Coin)
+		alone = market.Solo(snap.View.Policy, d.Work.Coin)
 		solo[d.Work.Coin] = alone
 	}
-	if p.mining = watts; !alone {
+	p.mining = watts
+	if !alone {
 		p.pooled = watts
 	}
 	return p
 }
 
 func (p *drawParts) add(q drawParts) {
-	p.estimated, p.mining, p.pooled, p.sim = p.estimated+q.estimated, p.mining+q.mining, p.pooled+q.pooled, p.sim || q.sim
+	p.estimated += q.estimated
+	p.mining += q.mining
+	p.pooled += q.pooled
+	p.sim = p.sim || q.sim
 }
