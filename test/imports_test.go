@@ -86,21 +86,69 @@ var forbidden = []struct {
 	{"agent", []string{"agent/device/serial"}, []string{"go.bug.st/"}, "serial ports live in agent/device/serial"},
 	{"agent/device/serial/bm", nil, []string{module, "os", "net", "sync", "math/rand", "golang.org/", "go.bug.st/"},
 		"the chips' protocol is pure: host, emulator and tests share it"},
-	{"agent", nil, []string{module + "scheduler"}, "an agent is told what to do; it shares the vocabulary and the wire with the scheduler, nothing else"},
 	{"agent/batch", nil, []string{"google.golang.org/", module + "proto", module + "agent/"},
 		"a batch job's keeper stands between a script and its nodes and knows no server"},
 	{"agent/runner/shim", nil, []string{"google.golang.org/", module + "proto", module + "agent/reconcile"},
 		"a shim runs beside every workload and must stay small"},
 	{"proto/sluicev1", nil, []string{module, "github.com/grpc-ecosystem/"}, "generated messages know nothing of us, nor of REST"},
 	{"proto", []string{"proto/gateway"}, []string{"net/http", "github.com/grpc-ecosystem/"}, "REST lives in proto/gateway, which only servers need"},
-	{"proto/client", nil, []string{module + "cmd", module + "scheduler", module + "agent"}, "other people's programs import the client"},
-	{"scheduler", nil, []string{module + "cmd"}, "other programs can use the scheduler's packages: none knows a command line"},
+	{"scheduler/books/payouts", nil, []string{module + "proto"}, "the rules of payouts do not know the wire"},
+	{"scheduler/tabular", nil, []string{module + "scheduler/feed", module + "scheduler/books", "net"}, "a table is read without knowing who fetched it or books it"},
 	{"cmd/sluice/setup", nil, []string{module + "cmd", "github.com/spf13/", "go.etcd.io/"}, "other programs can set up a machine; flags and questions are the verbs'"},
 	{"cmd/sluice/cli", nil, []string{module + "cmd", module + "scheduler", module + "agent", "google.golang.org/grpc", "crypto/tls"},
 		"the common parts of both programs know neither program, and reach the servers through proto/client"},
 	{"cmd/sluice/slurmtools", nil, []string{"google.golang.org/grpc", "crypto/tls"}, "Slurm's tools reach the servers through proto/client"},
 	{"scheduler/config", []string{"scheduler/config/etcd"}, []string{module + "proto", module + "scheduler/state", "os", "net/http", "math/rand"},
 		"documents are read and judged without looking at the machine"},
+}
+
+// unreachable lists what a package must not import even through other packages. A pattern that
+// ends in "/..." includes the packages below it.
+var unreachable = []struct {
+	packages, except, targets []string
+	reason                    string
+}{
+	{[]string{"scheduler/..."}, []string{"scheduler", "scheduler/api/..."}, []string{"scheduler/api/..."},
+		"handlers call the parts, and only server.go knows the handlers"},
+	{[]string{"scheduler/api/rest", "scheduler/api/metrics"}, nil, []string{"scheduler/api"}, "REST and metrics declare what they need"},
+	{[]string{"scheduler/..."}, nil, []string{"cmd/..."}, "other programs can use the scheduler's packages: none knows a command line"},
+	{[]string{"agent/..."}, nil, []string{"scheduler/..."}, "an agent shares only the vocabulary and the wire with the scheduler"},
+	{[]string{"proto/..."}, nil, []string{"cmd/...", "scheduler/...", "agent/..."}, "other people's programs import the client"},
+	{[]string{"cmd/...", "scheduler/...", "agent/...", "proto/...", "workload/..."}, nil, []string{"test/..."}, "the product contains no test tool"},
+}
+
+func matches(path string, patterns []string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		tree, wide := strings.CutSuffix(pattern, "/...")
+		return path == tree || (wide && within(path, tree))
+	})
+}
+
+func TestIndirectImports(t *testing.T) {
+	t.Parallel()
+	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Deps " "}}`, module+"...").Output()
+	if err != nil {
+		t.Fatalf("go list: %v", err)
+	}
+	checked := make([]int, len(unreachable))
+	for line := range strings.Lines(string(out)) {
+		names := strings.Fields(line)
+		path := strings.TrimPrefix(names[0], module)
+		for i, rule := range unreachable {
+			if !matches(path, rule.packages) || matches(path, rule.except) {
+				continue
+			}
+			checked[i]++
+			for _, dep := range names[1:] {
+				if dep, ours := strings.CutPrefix(dep, module); ours && matches(dep, rule.targets) {
+					t.Errorf("%s depends on %s: %s", path, dep, rule.reason)
+				}
+			}
+		}
+	}
+	if i := slices.Index(checked, 0); i >= 0 {
+		t.Errorf("got no package for %v, want at least one", unreachable[i].packages)
+	}
 }
 
 // heavy are the libraries of servers and agents. Each takes milliseconds to initialise, and
