@@ -2,8 +2,6 @@ package metrics
 
 import (
 	"bufio"
-	"compress/gzip"
-	"io"
 	"net/http"
 	"strconv"
 	"strings"
@@ -156,19 +154,10 @@ func dcgmLabels(line []byte, d *sampledDevice) []byte {
 // device appears once.
 func (m *Metrics) ServeDevices(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-	var to io.Writer = w
-	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
-		w.Header().Set("Content-Encoding", "gzip")
-		z := gzipPool.Get().(*gzip.Writer)
-		defer gzipPool.Put(z)
-		z.Reset(w)
-		defer z.Close()
-		to = z
-	}
 	if g := m.source.Group(r.Context()); g.Leader == "" || g.Leader != g.Self {
 		return
 	}
-	out := bufio.NewWriterSize(to, 64<<10)
+	out := bufio.NewWriterSize(w, 64<<10)
 	m.writeDevices(out)
 	_ = out.Flush() // An error means that the reader has gone.
 }
@@ -221,8 +210,3 @@ func (m *Metrics) writeDevices(out *bufio.Writer) {
 		}
 	}
 }
-
-var gzipPool = sync.Pool{New: func() any {
-	z, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // A valid level gives no error.
-	return z
-}}
