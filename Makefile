@@ -17,7 +17,7 @@ $(BIN)/staticcheck: test/tools/checks/go.sum
 	@$(GO) build -C test/tools/checks -o $@ honnef.co/go/tools/cmd/staticcheck
 
 .DEFAULT_GOAL = run
-.PHONY: generators run build packages try-packages try-clients test test-all race test-gpu test-vm faults soak properties fuzz mutants deps bench bench-hall bench-page bench-scale bench-slurm bench-decide replay measurements web screenshots generate lint
+.PHONY: generators run build packages try-packages try-clients test test-all race test-gpu test-vm faults soak properties fuzz mutants deps bench bench-hall bench-page bench-scale bench-slurm bench-decide replay measurements web screenshots reference generate lint
 
 ## run: build and start a small cluster in this terminal (needs Go alone)
 run: build
@@ -201,6 +201,10 @@ SHOTS ?= $(CURDIR)/.tmp/screenshots
 screenshots: deps $(WEB)/node_modules/.package-lock.json
 	@$(PRIVATE) $(GO) test ./test/e2e -run '^TestPages$$' -count=1 -timeout 20m -v -args -shots "$(SHOTS)" $(if $(PAGES),-pages $(PAGES))
 	@echo "the pictures are in $(SHOTS)"
+
+## reference: rewrite the manual's generated pages and tables from the code
+reference:
+	@$(PRIVATE) UPDATE=1 $(GO) test ./scheduler/config ./scheduler/api ./cmd/sluice -run 'TestThePages|RESTPage|MetricsPage|CommandsPage|DevicesDoc'
 
 ## generate: rebuild the generated code
 generate:
