@@ -14,7 +14,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/device"
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
 	"github.com/sluice-project/sluice/agent/device/nvml"
 	"github.com/sluice-project/sluice/agent/device/serial"
 	"github.com/sluice-project/sluice/agent/device/sim"
@@ -77,7 +77,7 @@ func Command(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			network, err := minerDrivers(miners, reach, netminer.Config{Log: log, Places: where, Memory: minerMemory(conf.DataDir)})
+			network, err := minerDrivers(miners, reach, fleet.Config{Log: log, Places: where, Memory: minerMemory(conf.DataDir)})
 			if err != nil {
 				return err
 			}

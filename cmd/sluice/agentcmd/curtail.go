@@ -10,7 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
+	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/workload"
@@ -31,8 +32,8 @@ func agentCurtail(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return orderMiners(cmd.Context(), a, args, flags, memoryByHand(a, dir), func(ctx context.Context, list []*netminer.Miner, watch netminer.Watch) ([]netminer.Result, error) {
-				return netminer.Curtail(ctx, list, order, watch, flags.parallel), nil
+			return orderMiners(cmd.Context(), a, args, flags, memoryByHand(a, dir), func(ctx context.Context, list []*control.Miner, watch control.Watch) ([]control.Result, error) {
+				return control.Curtail(ctx, list, order, watch, flags.parallel), nil
 			})
 		},
 	}
@@ -43,31 +44,31 @@ func agentCurtail(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func curtailment(to string) (netminer.Order, error) {
+func curtailment(to string) (control.Order, error) {
 	switch to {
 	case "sleep":
-		return netminer.Sleep(), nil
+		return control.Sleep(), nil
 	case "wake":
-		return netminer.Wake(), nil
+		return control.Wake(), nil
 	}
 	var watts int64
 	if n, err := fmt.Sscanf(to, "%dW", &watts); n != 1 || err != nil || watts <= 0 || to != fmt.Sprintf("%dW", watts) {
-		return netminer.Order{}, cli.Usagef("--to %q is not sleep, wake or watts such as 2500W", to)
+		return control.Order{}, cli.Usagef("--to %q is not sleep, wake or watts such as 2500W", to)
 	}
-	return netminer.Order{Power: watts}, nil
+	return control.Order{Power: watts}, nil
 }
 
 // minerMemory is where the agent of a data directory keeps what orders overwrite. Its pilot works
 // in another directory.
-func minerMemory(dataDir string) netminer.Memory {
+func minerMemory(dataDir string) control.Memory {
 	if whole, err := filepath.Abs(dataDir); err == nil {
 		dataDir = whole
 	}
-	return netminer.MemoryIn(dataDir)
+	return control.MemoryIn(dataDir)
 }
 
 // memoryByHand is the memory of commands that may run without an agent.
-func memoryByHand(a *command.App, dir string) netminer.Memory {
+func memoryByHand(a *command.App, dir string) control.Memory {
 	switch home := a.Env("HOME"); {
 	case dir != "":
 	case unix.Access(string(minerMemory(defaultAgentDir)), unix.W_OK) == nil:
@@ -98,7 +99,7 @@ func (o *waitFlags) add(cmd *cobra.Command, within time.Duration) {
 }
 
 // scanned are the miners at the addresses given, and the addresses that should hold one and do not.
-func (m *MinerFlags) scanned(ctx context.Context, args []string) (list []*netminer.Miner, missing []netminer.Found, err error) {
+func (m *MinerFlags) scanned(ctx context.Context, args []string) (list []*control.Miner, missing []fleet.Found, err error) {
 	named, err := readMiners(args)
 	if err != nil {
 		return nil, nil, err
@@ -113,7 +114,7 @@ func (m *MinerFlags) scanned(ctx context.Context, args []string) (list []*netmin
 	found, err := named.scan(ctx, ports)
 	for _, f := range found {
 		if f.Err == nil {
-			list = append(list, netminer.NewMiner(f.Addr.String(), ports, f.Identity, logins.For(f.Addr, f.Family)))
+			list = append(list, control.NewMiner(f.Addr.String(), ports, f.Identity, logins.For(f.Addr, f.Family)))
 		} else if named.expects(f.Addr) {
 			missing = append(missing, f)
 		}
@@ -124,8 +125,8 @@ func (m *MinerFlags) scanned(ctx context.Context, args []string) (list []*netmin
 	return list, missing, err
 }
 
-func orderMiners(ctx context.Context, a *command.App, args []string, flags waitFlags, memory netminer.Memory,
-	order func(context.Context, []*netminer.Miner, netminer.Watch) ([]netminer.Result, error)) error {
+func orderMiners(ctx context.Context, a *command.App, args []string, flags waitFlags, memory control.Memory,
+	order func(context.Context, []*control.Miner, control.Watch) ([]control.Result, error)) error {
 	began := time.Now()
 	scanning, cancel := context.WithTimeout(ctx, flags.within)
 	defer cancel()
@@ -142,7 +143,7 @@ func orderMiners(ctx context.Context, a *command.App, args []string, flags waitF
 	}
 	ctx, cancel = context.WithDeadline(ctx, began.Add(flags.within+time.Duration(len(list))*flags.apart))
 	defer cancel()
-	results, err := order(ctx, list, netminer.Watch{Within: flags.within, Apart: flags.apart})
+	results, err := order(ctx, list, control.Watch{Within: flags.within, Apart: flags.apart})
 	if err != nil {
 		return err
 	}
@@ -150,7 +151,7 @@ func orderMiners(ctx context.Context, a *command.App, args []string, flags waitF
 }
 
 // showResults prints a line for each miner that was meant, and fails unless all did it.
-func showResults(a *command.App, results []netminer.Result, missing []netminer.Found) error {
+func showResults(a *command.App, results []control.Result, missing []fleet.Found) error {
 	failed := len(missing)
 	for _, r := range results {
 		what := "as ordered already"

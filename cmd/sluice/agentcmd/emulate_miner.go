@@ -10,19 +10,20 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/agent/device/netminer/emulate"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 )
 
 // emulated is one line of what is being played.
 type emulated struct {
-	Name   string          `json:"name"`
-	Family netminer.Family `json:"family"`
-	Host   string          `json:"host"`
-	Ports  string          `json:"ports"` // as --miner-ports takes them
-	Serves []string        `json:"serves,omitempty"`
+	Name   string       `json:"name"`
+	Family parse.Family `json:"family"`
+	Host   string       `json:"host"`
+	Ports  string       `json:"ports"` // as --miner-ports takes them
+	Serves []string     `json:"serves,omitempty"`
 }
 
 func emulateMiner(a *command.App) *cobra.Command {
@@ -36,7 +37,7 @@ func emulateMiner(a *command.App) *cobra.Command {
 			"of a directory, byte for byte; with --model devices whose watts and hashrate\n" +
 			"follow the orders they get. They misbehave as real ones do, on request.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			wanted, err := netminer.ParsePorts(ports)
+			wanted, err := control.ParsePorts(ports)
 			if err != nil {
 				return err
 			}
@@ -72,7 +73,7 @@ func miners(a *command.App, replay string, play []string, delay time.Duration) (
 	}
 	for _, word := range play {
 		family, v3 := strings.CutSuffix(word, "3")
-		m, err := emulate.NewModel(netminer.Family(family), v3)
+		m, err := emulate.NewModel(parse.Family(family), v3)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -95,7 +96,7 @@ func miners(a *command.App, replay string, play []string, delay time.Duration) (
 }
 
 // runEmulator serves until the context ends.
-func runEmulator(ctx context.Context, a *command.App, list []emulate.Miner, names []string, host string, ports netminer.Ports, faults emulate.Faults, format string) (err error) {
+func runEmulator(ctx context.Context, a *command.App, list []emulate.Miner, names []string, host string, ports control.Ports, faults emulate.Faults, format string) (err error) {
 	for i, m := range list {
 		s, serveErr := emulate.Serve(m, host, ports, faults)
 		if serveErr != nil {

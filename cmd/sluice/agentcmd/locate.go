@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 )
 
@@ -18,7 +18,7 @@ func agentLocate(a *command.App) *cobra.Command {
 		Use: "locate ADDRESS|RANGE|FILE...", Short: "Blink the lights of miners, to find them",
 		Long: "Switch on the light of every miner at the addresses given, or off with --off. A\n" +
 			"Bitaxe shows itself for 30 seconds.",
-	}, func(ctx context.Context, m *netminer.Miner) error { return m.Locate(ctx, !off) })
+	}, func(ctx context.Context, m *control.Miner) error { return m.Locate(ctx, !off) })
 	cmd.Flags().BoolVar(&off, "off", false, "switch the light off")
 	return cmd
 }
@@ -29,11 +29,11 @@ func agentReboot(a *command.App) *cobra.Command {
 		Use: "reboot ADDRESS|RANGE|FILE...", Short: "Restart miners on the network",
 		Long: "Restart every miner at the given addresses. The miners keep their settings. Those\n" +
 			"that an agent steers mine again within minutes.",
-	}, func(ctx context.Context, m *netminer.Miner) error { return m.Reboot(ctx) })
+	}, func(ctx context.Context, m *control.Miner) error { return m.Reboot(ctx) })
 }
 
 // byHand completes a command that does one thing to many miners, 64 at a time.
-func byHand(a *command.App, cmd *cobra.Command, do func(context.Context, *netminer.Miner) error) *cobra.Command {
+func byHand(a *command.App, cmd *cobra.Command, do func(context.Context, *control.Miner) error) *cobra.Command {
 	var flags MinerFlags
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ctx, cancel := context.WithTimeout(cmd.Context(), time.Minute)
@@ -42,13 +42,13 @@ func byHand(a *command.App, cmd *cobra.Command, do func(context.Context, *netmin
 		if err != nil {
 			return err
 		}
-		results, places := make([]netminer.Result, len(list)), make(chan struct{}, 64)
+		results, places := make([]control.Result, len(list)), make(chan struct{}, 64)
 		var all sync.WaitGroup
 		for i, m := range list {
 			all.Go(func() {
 				places <- struct{}{}
 				defer func() { <-places }()
-				results[i] = netminer.Result{Miner: m, Outcome: netminer.Outcome{Changed: true}, Err: do(ctx, m)}
+				results[i] = control.Result{Miner: m, Outcome: control.Outcome{Changed: true}, Err: do(ctx, m)}
 			})
 		}
 		all.Wait()

@@ -8,9 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
+	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
 	"github.com/sluice-project/sluice/agent/device/netminer/places"
-	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -18,7 +19,7 @@ import (
 type namedMiners struct {
 	all      []netip.Addr
 	expected []netip.Addr // written out one by one
-	places   netminer.Places
+	places   fleet.Places
 }
 
 // readMiners reads addresses, ranges, and files with a line for each machine.
@@ -41,8 +42,8 @@ func readMiners(args []string) (n namedMiners, err error) {
 		}
 		n.places = n.places.With(list)
 	}
-	n.expected = netminer.Expected(words...)
-	n.all, err = netminer.Targets(words...)
+	n.expected = fleet.Expected(words...)
+	n.all, err = fleet.Targets(words...)
 	return n, err
 }
 
@@ -53,15 +54,15 @@ func IsTable(arg string) bool {
 
 // scan identifies the addresses, in their order. One that is expected and silent is found with an
 // error; silence within a range is no news.
-func (n namedMiners) scan(ctx context.Context, ports netminer.Ports) (found []netminer.Found, err error) {
+func (n namedMiners) scan(ctx context.Context, ports control.Ports) (found []fleet.Found, err error) {
 	answered := map[netip.Addr]bool{}
-	err = netminer.Scan(ctx, n.all, ports, func(f netminer.Found) { found, answered[f.Addr] = append(found, f), true })
+	err = fleet.Scan(ctx, n.all, ports, func(f fleet.Found) { found, answered[f.Addr] = append(found, f), true })
 	for _, addr := range n.expected {
 		if !answered[addr] {
-			found = append(found, netminer.Found{Addr: addr, Err: workload.Errorf(workload.Unavailable, "nothing answers")})
+			found = append(found, fleet.Found{Addr: addr, Err: workload.Errorf(workload.Unavailable, "nothing answers")})
 		}
 	}
-	slices.SortFunc(found, func(x, y netminer.Found) int { return x.Addr.Compare(y.Addr) })
+	slices.SortFunc(found, func(x, y fleet.Found) int { return x.Addr.Compare(y.Addr) })
 	return found, err
 }
 
@@ -71,7 +72,7 @@ func (n namedMiners) expects(addr netip.Addr) bool {
 }
 
 // readPlaces reads which miner stands where, from a table with a line for each.
-func readPlaces(file string) (p netminer.Places, err error) {
+func readPlaces(file string) (p fleet.Places, err error) {
 	if file == "" {
 		return p, nil
 	}
@@ -80,7 +81,7 @@ func readPlaces(file string) (p netminer.Places, err error) {
 		return p, workload.Errorf(workload.Invalid, "places: %w", err)
 	}
 	name := filepath.Base(file)
-	rows, lines, err := feed.Rows(name, data)
+	rows, lines, err := tabular.ReadRows(name, data)
 	if err != nil {
 		return p, err
 	}

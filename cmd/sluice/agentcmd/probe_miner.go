@@ -12,8 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/workload"
@@ -22,16 +23,16 @@ import (
 // Probed is the answer about one device: what it said, and what the agent
 // would make of it.
 type Probed struct {
-	Address string             `json:"address,omitempty"`
-	File    string             `json:"file,omitempty"`
-	Found   *netminer.Identity `json:"found,omitempty"`
-	Device  *workload.Device   `json:"device,omitempty"`
-	Sample  *workload.Sample   `json:"sample,omitempty"`
-	Report  *netminer.Report   `json:"report,omitempty"`
-	Control bool               `json:"control"` // Sluice can steer this family
-	Error   string             `json:"error,omitempty"`
+	Address string            `json:"address,omitempty"`
+	File    string            `json:"file,omitempty"`
+	Found   *control.Identity `json:"found,omitempty"`
+	Device  *workload.Device  `json:"device,omitempty"`
+	Sample  *workload.Sample  `json:"sample,omitempty"`
+	Report  *parse.Report     `json:"report,omitempty"`
+	Control bool              `json:"control"` // Sluice can steer this family
+	Error   string            `json:"error,omitempty"`
 	// Unused is what of its replies nobody here knows, as newer firmware tells more.
-	Unused []netminer.Unused `json:"unused,omitempty"`
+	Unused []parse.Unused `json:"unused,omitempty"`
 
 	Silent bool `json:"-"` // it was named, and nothing answers
 }
@@ -45,8 +46,8 @@ func (m *MinerFlags) Add(cmd *cobra.Command) {
 	f.StringVar(&m.Logins, "miner-logins", "", "file of lines \"FAMILY|ADDRESS|RANGE USER PASSWORD\"; without it miners are only read")
 }
 
-func (m *MinerFlags) Parse() (netminer.Ports, netminer.Logins, error) {
-	ports, err := netminer.ParsePorts(m.Ports)
+func (m *MinerFlags) Parse() (control.Ports, control.Logins, error) {
+	ports, err := control.ParsePorts(m.Ports)
 	if err != nil || m.Logins == "" {
 		return ports, nil, err
 	}
@@ -61,7 +62,7 @@ func (m *MinerFlags) Parse() (netminer.Ports, netminer.Logins, error) {
 	if err != nil {
 		return ports, nil, workload.Errorf(workload.Invalid, "logins: %w", err)
 	}
-	logins, err := netminer.ParseLogins(string(text))
+	logins, err := control.ParseLogins(string(text))
 	if err != nil {
 		return ports, nil, workload.Errorf(workload.Invalid, "%s: %w", m.Logins, err)
 	}
@@ -132,7 +133,7 @@ func probeFiles(a *command.App, files []string, one bool) []Probed {
 }
 
 func probedReport(p Probed, address string, bodies ...[]byte) Probed {
-	r, unused, err := netminer.Examine(bodies...)
+	r, unused, err := parse.Examine(bodies...)
 	if err != nil {
 		p.Error = err.Error()
 		return p
@@ -141,13 +142,13 @@ func probedReport(p Probed, address string, bodies ...[]byte) Probed {
 	return p.tell(r, address, 0)
 }
 
-func (p Probed) tell(r netminer.Report, address string, at workload.Instant) Probed {
+func (p Probed) tell(r parse.Report, address string, at workload.Instant) Probed {
 	device, sample := r.Device(address), r.Sample(at)
 	p.Report, p.Device, p.Sample, p.Control = &r, &device, &sample, r.Family.Controllable()
 	return p
 }
 
-func ProbeAddresses(ctx context.Context, args []string, ports netminer.Ports, logins netminer.Logins) ([]Probed, error) {
+func ProbeAddresses(ctx context.Context, args []string, ports control.Ports, logins control.Logins) ([]Probed, error) {
 	named, err := readMiners(args)
 	if err != nil {
 		return nil, err
@@ -167,7 +168,7 @@ func ProbeAddresses(ctx context.Context, args []string, ports netminer.Ports, lo
 			continue
 		}
 		list[i].Found = &f.Identity
-		r, unused, err := netminer.NewMiner(f.Addr.String(), ports, f.Identity, logins.For(f.Addr, f.Family)).Examine(ctx)
+		r, unused, err := control.NewMiner(f.Addr.String(), ports, f.Identity, logins.For(f.Addr, f.Family)).Examine(ctx)
 		if err != nil {
 			list[i].Error = err.Error()
 			continue
@@ -251,7 +252,7 @@ func probedTable(a *command.App, list []Probed) error {
 // operator sends who has newer firmware than Sluice knows.
 func unusedTable(a *command.App, list []Probed) error {
 	type told struct {
-		netminer.Unused
+		parse.Unused
 		where  string
 		others int
 	}
@@ -289,12 +290,12 @@ func unusedTable(a *command.App, list []Probed) error {
 
 func showAbilities(a *command.App) error {
 	if !a.ForPeople() {
-		return showRecords(a, netminer.Abilities(), false, abilityColumns)
+		return showRecords(a, parse.Abilities(), false, abilityColumns)
 	}
 	w := tabwriter.NewWriter(a.Out, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(w, "FAMILY\tMAKE\tFIRMWARE\tREAD\tSLEEP\tPOWER\tPOOLS\tBY HAND\tLOGIN")
 	dash := func(s string) string { return cmp.Or(s, "-") }
-	for _, x := range netminer.Abilities() {
+	for _, x := range parse.Abilities() {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", x.Family, x.Make, x.Firmware, x.Read, dash(x.Sleep), dash(x.Power), dash(x.Pools), dash(x.Actions), dash(x.Login))
 	}
 	return w.Flush()

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
@@ -57,7 +57,7 @@ func showRecords[T any](a *command.App, items []T, lone bool, fields []field[T])
 }
 
 // reported is a column that is empty where a device could not be read.
-func reported(name string, number bool, text func(*netminer.Report) string) field[Probed] {
+func reported(name string, number bool, text func(*parse.Report) string) field[Probed] {
 	return field[Probed]{name, number, func(p Probed) string {
 		if p.Report == nil {
 			return ""
@@ -70,45 +70,45 @@ func reported(name string, number bool, text func(*netminer.Report) string) fiel
 var probedColumns = []field[Probed]{
 	{"where", false, func(p Probed) string { return cmp.Or(p.Address, p.File) }},
 	{"address", false, func(p Probed) string { return p.Address }},
-	reported("mac", false, func(r *netminer.Report) string { return r.MAC }),
-	reported("family", false, func(r *netminer.Report) string { return string(r.Family) }),
-	reported("model", false, func(r *netminer.Report) string { return r.Model }),
-	reported("firmware", false, func(r *netminer.Report) string { return strings.TrimSpace(r.Firmware + " " + r.Version) }),
-	reported("state", false, func(r *netminer.Report) string { return string(r.State) }),
-	reported("mode", false, func(r *netminer.Report) string { return r.Mode }),
-	reported("hashrate_per_s", true, func(r *netminer.Report) string {
+	reported("mac", false, func(r *parse.Report) string { return r.MAC }),
+	reported("family", false, func(r *parse.Report) string { return string(r.Family) }),
+	reported("model", false, func(r *parse.Report) string { return r.Model }),
+	reported("firmware", false, func(r *parse.Report) string { return strings.TrimSpace(r.Firmware + " " + r.Version) }),
+	reported("state", false, func(r *parse.Report) string { return string(r.State) }),
+	reported("mode", false, func(r *parse.Report) string { return r.Mode }),
+	reported("hashrate_per_s", true, func(r *parse.Report) string {
 		if r.Hashrate == nil {
 			return ""
 		}
 		return strconv.FormatInt(r.Hashrate.PerSecond, 10)
 	}),
-	reported("watts", true, func(r *netminer.Report) string {
+	reported("watts", true, func(r *parse.Report) string {
 		if r.Power == nil {
 			return ""
 		}
 		return strconv.FormatInt(r.Power.Watts, 10)
 	}),
-	reported("temperature_milli_c", true, func(r *netminer.Report) string {
+	reported("temperature_milli_c", true, func(r *parse.Report) string {
 		if t, ok := r.Hottest(); ok {
 			return strconv.FormatInt(t, 10)
 		}
 		return ""
 	}),
-	reported("errors", true, func(r *netminer.Report) string { return strconv.Itoa(len(r.Errors)) }),
-	reported("pool", false, func(r *netminer.Report) string { return r.Sample(0).Pool }),
-	reported("worker", false, func(r *netminer.Report) string { return r.Sample(0).User }),
+	reported("errors", true, func(r *parse.Report) string { return strconv.Itoa(len(r.Errors)) }),
+	reported("pool", false, func(r *parse.Report) string { return r.Sample(0).Pool }),
+	reported("worker", false, func(r *parse.Report) string { return r.Sample(0).User }),
 	{"control", false, func(p Probed) string { return strconv.FormatBool(p.Control) }},
 	{"error", false, func(p Probed) string { return p.Error }},
 }
 
-var abilityColumns = []field[netminer.Ability]{
-	{"family", false, func(x netminer.Ability) string { return string(x.Family) }},
-	{"make", false, func(x netminer.Ability) string { return x.Make }},
-	{"firmware", false, func(x netminer.Ability) string { return x.Firmware }},
-	{"read", false, func(x netminer.Ability) string { return x.Read }},
-	{"sleep", false, func(x netminer.Ability) string { return x.Sleep }},
-	{"power", false, func(x netminer.Ability) string { return x.Power }},
-	{"pools", false, func(x netminer.Ability) string { return x.Pools }},
-	{"actions", false, func(x netminer.Ability) string { return x.Actions }},
-	{"login", false, func(x netminer.Ability) string { return x.Login }},
+var abilityColumns = []field[parse.Ability]{
+	{"family", false, func(x parse.Ability) string { return string(x.Family) }},
+	{"make", false, func(x parse.Ability) string { return x.Make }},
+	{"firmware", false, func(x parse.Ability) string { return x.Firmware }},
+	{"read", false, func(x parse.Ability) string { return x.Read }},
+	{"sleep", false, func(x parse.Ability) string { return x.Sleep }},
+	{"power", false, func(x parse.Ability) string { return x.Power }},
+	{"pools", false, func(x parse.Ability) string { return x.Pools }},
+	{"actions", false, func(x parse.Ability) string { return x.Actions }},
+	{"login", false, func(x parse.Ability) string { return x.Login }},
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 )
 
@@ -23,11 +23,11 @@ func agentRelease(a *command.App) *cobra.Command {
 			"its --miners.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			memory := minerMemory(dir)
-			return orderMiners(cmd.Context(), a, args, flags, memory, func(ctx context.Context, list []*netminer.Miner, watch netminer.Watch) ([]netminer.Result, error) {
+			return orderMiners(cmd.Context(), a, args, flags, memory, func(ctx context.Context, list []*control.Miner, watch control.Watch) ([]control.Result, error) {
 				if err := memory.Unwatched(list); err != nil {
 					return nil, err
 				}
-				return netminer.Release(ctx, list, asleep, watch, flags.parallel), nil
+				return control.Release(ctx, list, asleep, watch, flags.parallel), nil
 			})
 		},
 	}

@@ -12,7 +12,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/sluice-project/sluice/agent/device"
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
+	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
 	"github.com/sluice-project/sluice/agent/minerapi"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/workload"
@@ -41,7 +42,7 @@ func agentSteer(a *command.App) *cobra.Command {
 type steerFlags struct {
 	pools                   []string
 	worker, password, level string
-	with                    netminer.Steer
+	with                    control.Session
 }
 
 func (o *steerFlags) add(f *pflag.FlagSet) {
@@ -56,13 +57,13 @@ func (o *steerFlags) add(f *pflag.FlagSet) {
 }
 
 // steer makes of the flags what steers the device that the environment names.
-func (o *steerFlags) steer(a *command.App) (*netminer.Steer, error) {
+func (o *steerFlags) steer(a *command.App) (*control.Session, error) {
 	s := &o.with
 	var err error
 	if s.Log, err = command.Logger(a.Err, o.level); err != nil {
 		return nil, err
 	}
-	if s.Miner, err = netminer.FromEnvironment(a.Env); err != nil {
+	if s.Miner, err = control.FromEnvironment(a.Env); err != nil {
 		return nil, err
 	}
 	if len(o.pools) == 0 || o.worker == "" {
@@ -74,7 +75,7 @@ func (o *steerFlags) steer(a *command.App) (*netminer.Steer, error) {
 		if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" || strings.ContainsAny(url, " \t") {
 			return nil, workload.Errorf(workload.Invalid, "--pool %q is no address of a pool", url).Hint("write stratum+tcp://HOST:PORT")
 		}
-		if p := (netminer.PoolSetting{URL: url, User: o.worker, Password: o.password}); !slices.Contains(s.Pools, p) {
+		if p := (control.PoolSetting{URL: url, User: o.worker, Password: o.password}); !slices.Contains(s.Pools, p) {
 			s.Pools = append(s.Pools, p)
 		}
 	}
@@ -86,7 +87,7 @@ func (o *steerFlags) steer(a *command.App) (*netminer.Steer, error) {
 }
 
 // minerDrivers are the drivers of the miners that an agent shall look after.
-func minerDrivers(targets []string, flags MinerFlags, config netminer.Config) ([]device.Driver, error) {
+func minerDrivers(targets []string, flags MinerFlags, config fleet.Config) ([]device.Driver, error) {
 	if len(targets) == 0 {
 		return nil, nil
 	}
@@ -99,5 +100,5 @@ func minerDrivers(targets []string, flags MinerFlags, config netminer.Config) ([
 	if config.Ports, config.Logins, err = flags.Parse(); err != nil {
 		return nil, err
 	}
-	return netminer.Start(config).Drivers(), nil
+	return fleet.Start(config).Drivers(), nil
 }

@@ -11,7 +11,8 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/agent/device"
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/agent/device/nvml"
 	"github.com/sluice-project/sluice/cmd/sluice/agentcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
@@ -163,11 +164,11 @@ func (r *newRig) probe(ctx context.Context) error {
 	if err != nil || len(targets) == 0 {
 		return err
 	}
-	ports, err := netminer.ParsePorts(r.reach.Ports)
+	ports, err := control.ParsePorts(r.reach.Ports)
 	if err != nil {
 		return err
 	}
-	logins, err := netminer.ParseLogins(r.logins)
+	logins, err := control.ParseLogins(r.logins)
 	if err != nil {
 		return err
 	}
@@ -215,9 +216,9 @@ func (r *newRig) askLogins(v interview) error {
 	if !v.open("miner-logins") {
 		return nil
 	}
-	for _, machines := range display.GroupBy(r.asics, func(p agentcmd.Probed) netminer.Family { return p.Found.Family }) {
+	for _, machines := range display.GroupBy(r.asics, func(p agentcmd.Probed) parse.Family { return p.Found.Family }) {
 		family := machines[0].Found.Family
-		if !family.Controllable() || family.Obeys(netminer.Login{}) {
+		if !family.NeedsLogin() {
 			continue
 		}
 		var user, password string
@@ -271,7 +272,7 @@ func (r *newRig) givenDraws(models [][]agentcmd.Probed) (map[workload.ModelName]
 func (r *newRig) describeASIC(v interview, machines []agentcmd.Probed, draws map[workload.ModelName]string) error {
 	model := machines[0].Device.Model
 	asic := config.RigASIC{Model: string(model)}
-	logins, err := netminer.ParseLogins(r.logins)
+	logins, err := control.ParseLogins(r.logins)
 	if err != nil {
 		return err
 	}
@@ -287,7 +288,7 @@ func (r *newRig) describeASIC(v interview, machines []agentcmd.Probed, draws map
 		if err != nil {
 			return err
 		}
-		if family := p.Found.Family; !family.Obeys(logins.For(addr, family)) {
+		if family := p.Found.Family; !family.Controllable() || (family.NeedsLogin() && logins.For(addr, family).Password == "") {
 			watched++
 		}
 	}

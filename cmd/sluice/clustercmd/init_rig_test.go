@@ -8,8 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/agent/device/netminer/emulate"
+	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/cmd/sluice/agentcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
@@ -57,11 +58,11 @@ func put(t *testing.T, root, path, text string, mode os.FileMode) string {
 // stockAntminer serves an ASIC that reports no draw, on 127.0.0.1.
 func stockAntminer(t *testing.T) (model *emulate.Model, ports string) {
 	t.Helper()
-	model, err := emulate.NewModel(netminer.Antminer, false)
+	model, err := emulate.NewModel(parse.Antminer, false)
 	if err != nil {
 		t.Fatal(err)
 	}
-	server, err := emulate.Serve(model, "127.0.0.1", netminer.Ports{}, emulate.Faults{})
+	server, err := emulate.Serve(model, "127.0.0.1", control.Ports{}, emulate.Faults{})
 	if err != nil {
 		t.Fatal(err)
 	}

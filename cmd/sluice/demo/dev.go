@@ -34,6 +34,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/replica"
 	"github.com/sluice-project/sluice/scheduler/sessions"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -272,9 +273,9 @@ func (d *dev) replay(docs []config.Document, name, file, column string) ([]confi
 	}
 	i := slices.IndexFunc(docs, func(doc config.Document) bool { return doc.Kind == config.KindFeed && doc.Name == name })
 	f := *docs[i].Feed
-	ask := feed.AskOf(config.NewSet(docs...), docs[i], config.FeedSource{File: file, Column: column})
+	ask := feed.OptionsOf(config.NewSet(docs...), docs[i], config.FeedSource{File: file, Column: column})
 	ask.AnyCurrency = true
-	s, err := feed.ReadFile(file, ask)
+	s, err := tabular.ReadSeriesFile(file, ask)
 	if err != nil {
 		return nil, err
 	}

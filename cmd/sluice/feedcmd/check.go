@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
@@ -34,7 +34,7 @@ type feedPoint struct {
 }
 
 func feedCheck(a *command.App) *cobra.Command {
-	var ask feed.Ask
+	var ask tabular.Options
 	var where []string
 	var least, most string
 	cmd := &cobra.Command{
@@ -89,32 +89,32 @@ func RowsAskedFor(where []string) (map[string]string, error) {
 }
 
 // readFeed reads a file, or has the leader read a Feed.
-func readFeed(ctx context.Context, a *command.App, flags *pflag.FlagSet, name string, ask feed.Ask) (feed.Series, error) {
+func readFeed(ctx context.Context, a *command.App, flags *pflag.FlagSet, name string, ask tabular.Options) (tabular.Series, error) {
 	if _, err := os.Stat(name); err == nil || !workload.ValidName(name) {
-		return feed.ReadFile(name, ask)
+		return tabular.ReadSeriesFile(name, ask)
 	}
 	for _, flag := range []string{"column", "where", "zone", "unit", "times", "hours", "dates", "decimal", "min", "max"} {
 		if flags.Changed(flag) {
-			return feed.Series{}, cli.Usagef("--%s is for files, and there is no file %s", flag, name).Hint("a Feed says it in its document: sluice policy get Feed/%s", name)
+			return tabular.Series{}, cli.Usagef("--%s is for files, and there is no file %s", flag, name).Hint("a Feed says it in its document: sluice policy get Feed/%s", name)
 		}
 	}
 	c, err := a.Connect()
 	if err != nil {
-		return feed.Series{}, err
+		return tabular.Series{}, err
 	}
 	m, err := c.CheckFeed(ctx, &sluicev1.CheckFeedRequest{Name: name})
 	if err != nil {
-		return feed.Series{}, err
+		return tabular.Series{}, err
 	}
-	s := feed.Series{Column: m.GetColumn(), Zone: m.GetZone(), Unit: m.GetUnit(), Currency: m.GetCurrency(), Notes: m.GetNotes()}
+	s := tabular.Series{Column: m.GetColumn(), Zone: m.GetZone(), Unit: m.GetUnit(), Currency: m.GetCurrency(), Notes: m.GetNotes()}
 	for _, p := range m.GetPoints() {
-		s.Points = append(s.Points, feed.Point{At: workload.Instant(p.GetAtMs()), Value: p.GetValue()})
+		s.Points = append(s.Points, tabular.Point{At: workload.Instant(p.GetAtMs()), Value: p.GetValue()})
 	}
 	return s, nil
 }
 
 // showSeries prints a series: in full for programs, its span and ends for people.
-func showSeries(a *command.App, s feed.Series) error {
+func showSeries(a *command.App, s tabular.Series) error {
 	if !a.ForPeople() {
 		v := feedView{Zone: s.Zone, Unit: s.Unit, Currency: s.Currency, Notes: append([]string{}, s.Notes...), Points: make([]feedPoint, 0, len(s.Points))}
 		for _, p := range s.Points {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/agent/device/netminer"
+	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
@@ -59,7 +59,7 @@ func tellUnusable(ctx context.Context, a *command.App, c *client.Client, node st
 	resp, _ := c.ListNodes(ctx, &sluicev1.ListNodesRequest{})
 	for _, n := range resp.GetNodes() {
 		for _, d := range n.GetDrivers() {
-			if d.GetDriver() == netminer.Steered && d.GetText() != "" && (node == "" || node == n.GetId()) {
+			if d.GetDriver() == fleet.ControlledDriver && d.GetText() != "" && (node == "" || node == n.GetId()) {
 				fmt.Fprintf(a.Err, "not listed, of %s: %s\n", cli.Clean(n.GetId()), cli.Clean(d.GetText()))
 			}
 		}

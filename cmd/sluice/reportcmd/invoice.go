@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/books/invoice"
-	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
@@ -26,7 +26,7 @@ type invoiced struct {
 	unit        string
 	columns     []string
 	where       []string
-	ask         feed.Ask
+	ask         tabular.Options
 }
 
 func reportInvoice(a *command.App) *cobra.Command {
@@ -110,7 +110,7 @@ func (in *invoiced) compare(m *sluicev1.Books) (*sluicev1.InvoiceComparison, []s
 	if in.ask.Where, err = feedcmd.RowsAskedFor(in.where); err != nil {
 		return nil, nil, err
 	}
-	meters, notes, err := feed.ReadMeters(in.readings, in.columns, in.ask)
+	meters, notes, err := tabular.ReadMeters(in.readings, in.columns, in.ask)
 	if err != nil {
 		return nil, nil, err
 	}
