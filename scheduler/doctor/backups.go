@@ -2,10 +2,10 @@ package doctor
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload/display"
 )
 
@@ -27,9 +27,8 @@ func (c Checkup) backups(m *sluicev1.GetMembersResponse, now time.Time) {
 		if b.GetTo() != "" {
 			to, every = b.GetTo(), b.GetEveryMs()
 		}
-		if b.GetTrouble() != "" {
-			text, next, _ := strings.Cut(b.GetTrouble(), "; next: ")
-			c.Warn("backups", cmp.Or(next, "check "+b.GetTo()), "%s has failed to take one for %s: %s", s.GetId(), display.Span(now.UnixMilli()-b.GetTroubleSinceMs()), text)
+		if backup := wire.ConditionFromProto(b.GetCondition(), b.GetTrouble()); backup.Fails() {
+			c.Warn("backups", cmp.Or(backup.Next, "check "+b.GetTo()), "%s has failed to take one for %s: %s", s.GetId(), display.Span(now.UnixMilli()-b.GetTroubleSinceMs()), backup.Text)
 			return
 		}
 	}

@@ -1,29 +1,28 @@
 package doctor
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/planner"
+	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
 
 func (c Checkup) policyStore(st *sluicev1.Status) {
 	age := time.Duration(st.GetConfigAgeMs()) * time.Millisecond
-	switch state := st.GetConfigState(); {
-	case state == "followed by the leader":
+	switch store := wire.ConditionFromProto(st.GetConfigCondition(), st.GetConfigState()); {
+	case store.State == workload.ConditionUnknown:
 		c.Warn("policy store", "sluice doctor again when a server leads", "the server that answered does not follow it")
-	case strings.HasPrefix(state, "ok") && state != "ok":
-		c.Warn("policy store", "sluice policy get shows which; apply it again", "%s", state)
-	case state != "ok":
-		text, next, told := strings.Cut(state, "; next: ")
-		if !told {
-			next = "check etcd; until then the last good policy stays in force"
-		}
-		c.Fail("policy store", next, "%s", text)
+	case store.State == workload.ConditionWarning:
+		c.Warn("policy store", "sluice policy get shows which; apply it again", "%s", store)
+	case !store.Works():
+		c.Fail("policy store", cmp.Or(store.Next, "check etcd; until then the last good policy stays in force"), "%s", store.Text)
 	case age > policyOldWarn:
 		c.Warn("policy store", "check etcd", "revision %d, read %s ago", st.GetConfigRevision(), display.Span(age.Milliseconds()))
 	default:

@@ -3,10 +3,10 @@ package doctor
 import (
 	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload/display"
 )
@@ -128,8 +128,8 @@ func (c Checkup) member(s *sluicev1.Member) {
 			c.Warn(s.GetId()+" disk", "make room below its data directory", "has %s left of %s", display.BytesWords(free), display.BytesWords(size))
 		}
 	}
-	if text, _, _ := strings.Cut(s.GetStoreTrouble(), "; next: "); text != "" {
-		c.Warn(s.GetId()+" etcd", "check that etcd runs, and that "+s.GetId()+" reaches it", "%s", text)
+	if store := wire.ConditionFromProto(s.GetStoreCondition(), s.GetStoreTrouble()); store.Fails() {
+		c.Warn(s.GetId()+" etcd", "check that etcd runs, and that "+s.GetId()+" reaches it", "%s", store.Text)
 	}
 	if s.GetBehind() > lagWarn {
 		c.Warn(s.GetId()+" log", "look at its disk and network", "is %d entries behind", s.GetBehind())
@@ -137,9 +137,8 @@ func (c Checkup) member(s *sluicev1.Member) {
 	if !s.GetHistoryComplete() {
 		c.Warn(s.GetId()+" history", "the server fetches it from the others; after a restore from a backup no server has it", "has a gap: the ledger cannot be verified there")
 	}
-	if copied := s.GetBooksCopy(); copied != "" && copied != "ok" {
-		text, next, _ := strings.Cut(copied, "; next: ")
-		c.Warn(s.GetId()+" books", next, "are not copied: %s", text)
+	if books := wire.ConditionFromProto(s.GetBooksCondition(), s.GetBooksCopy()); books.Fails() {
+		c.Warn(s.GetId()+" books", books.Next, "are not copied: %s", books.Text)
 	}
 	if len(c.Findings) == before {
 		c.OK(s.GetId(), "%s, clock %+d ms, certificate for %s, %s free, %d entries behind", s.GetState(), s.GetClockMs(),

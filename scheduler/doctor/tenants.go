@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
@@ -93,9 +94,21 @@ func sharedAccounts(tenants []config.Document) (shared []string) {
 func weakNodes(nodes []*sluicev1.Node) (weak []string) {
 	for _, n := range nodes {
 		for _, d := range n.GetDrivers() {
-			works, _, _ := strings.Cut(d.GetText(), "; not: ")
-			lacks := slices.DeleteFunc([]string{"own accounts", "pid namespace", "mount namespace", "tenant network"}, func(part string) bool { return strings.Contains(works, part) })
-			if d.GetDriver() == isolationDriver && len(lacks) > 0 {
+			if d.GetDriver() != isolationDriver {
+				continue
+			}
+			status := workload.DriverStatus{Text: d.GetText(), Isolation: wire.IsolationFromProto(d.GetIsolation())}
+			has := status.Isolates()
+			var lacks []string
+			for _, part := range []struct {
+				name    string
+				present bool
+			}{{"own accounts", has.OwnAccounts}, {"pid namespace", has.PIDNamespace}, {"mount namespace", has.MountNamespace}, {"tenant network", has.TenantNetwork}} {
+				if !part.present {
+					lacks = append(lacks, part.name)
+				}
+			}
+			if len(lacks) > 0 {
 				weak = append(weak, fmt.Sprintf("%s (no %s)", n.GetId(), strings.Join(lacks, ", no ")))
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
@@ -86,7 +87,7 @@ func plannedHours(a *command.App, p *sluicev1.PlanAhead) output.List[*sluicev1.P
 				for _, t := range h.GetTurns() {
 					why := t.GetWhy()
 					if a.View.Format == "table" { // its figures would fill the line
-						why, _, _ = strings.Cut(why, ": ")
+						why = wire.VerdictOf(t)
 					}
 					turns = append(turns, fmt.Sprintf("%d %s %s -> %s (%s)", t.GetDevices(), t.GetModel(), t.GetFrom(), t.GetTo(), why))
 				}

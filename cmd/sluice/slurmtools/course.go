@@ -3,10 +3,10 @@ package slurmtools
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -61,7 +61,7 @@ func inSlurmsWords(err error) error {
 	if workload.KindOf(err) != workload.Conflict {
 		return err
 	}
-	key, text, _ := strings.Cut(err.Error(), ": ")
+	key, text := wire.RemoteFieldOf(err)
 	if fieldWords[key] == "" {
 		return err
 	}

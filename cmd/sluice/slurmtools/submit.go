@@ -11,13 +11,13 @@ import (
 	"os/signal"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -134,10 +134,8 @@ func (a *app) submit(ctx context.Context, c *client.Client, document, name strin
 	if a.tested != nil && resp.GetJob() != nil {
 		a.tested = resp.GetJob()
 	}
-	for _, text := range resp.GetWarnings() {
-		if why, ours := strings.CutPrefix(text, "gang.part: "); ours {
-			fmt.Fprintf(a.err, "warning: --gres: %s\n", clean(why))
-		}
+	if wire.GetsWholeGPU(resp) {
+		fmt.Fprintln(a.err, "warning: --gres: the fleet has no part that fits, so the job gets a whole GPU and pays for it")
 	}
 	return resp, err
 }
