@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/config/etcd"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // storeWay is one server's way to etcd, which can be cut and lead elsewhere.
@@ -116,7 +117,7 @@ func TestALeaderWithoutPolicyStoreHandsOver(t *testing.T) {
 	g.await("s2 is announced", s2.announced)
 	rev := g.write(s1, "1")
 	g.await("the policy is in force", func() bool { return s2.machine.View().InForce(rev) })
-	g.await("a follower says that the store is well", func() bool { text, _, _ := s2.policy.PolicyState(); return text == "ok" })
+	g.await("a follower says that the store is well", func() bool { store, _, _ := s2.policy.PolicyState(); return store.State == workload.ConditionOK })
 
 	one.lead("")
 	g.await("s2 leads", s2.leads)
@@ -125,7 +126,7 @@ func TestALeaderWithoutPolicyStoreHandsOver(t *testing.T) {
 
 	two.lead("")
 	told := &sluicev1.DescribeResponse{}
-	g.await("s2 notices", func() bool { text, _, _ := s2.policy.PolicyState(); return text != "ok" })
+	g.await("s2 notices", func() bool { store, _, _ := s2.policy.PolicyState(); return store.State != workload.ConditionOK })
 	if s1.policy.Tell(t.Context(), &sluicev1.DescribeRequest{Policy: true}, told); told.Policy {
 		t.Error("s1 cannot read the store, and offers to lead")
 	}
@@ -171,7 +172,7 @@ func TestAnEtcdRestoredFromAnOlderCopy(t *testing.T) {
 
 	w.lead(open("e2").Endpoint())
 	s = g.start("s1")
-	state := func() string { text, _, _ := s.policy.PolicyState(); return text }
+	state := func() string { store, _, _ := s.policy.PolicyState(); return store.String() }
 	g.await("the older copy is named", func() bool {
 		return strings.Contains(state(), "older copy") && strings.Contains(state(), "sluice policy restore")
 	})

@@ -82,7 +82,7 @@ type Policies interface {
 	Policy() config.Source
 	// PolicyState says whether policy can be written ("ok" or why not), how
 	// long ago the store was last heard, and which stored documents are invalid.
-	PolicyState() (state string, age time.Duration, invalid []config.Issue)
+	PolicyState() (store workload.Condition, age time.Duration, invalid []config.Issue)
 }
 
 // Prices come from the feeds.

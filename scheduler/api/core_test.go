@@ -340,8 +340,8 @@ func (f *fake) Market() (workload.Instant, int64) {
 
 func (f *fake) Policy() config.Source { return f.source }
 
-func (f *fake) PolicyState() (string, time.Duration, []config.Issue) {
-	return "ok", time.Second, f.invalid
+func (f *fake) PolicyState() (workload.Condition, time.Duration, []config.Issue) {
+	return workload.Condition{State: workload.ConditionOK}, time.Second, f.invalid
 }
 func (f *fake) FeedFaults(context.Context) []*sluicev1.FeedFault { return f.feedFaults }
 func (f *fake) ReadFeed(context.Context, string) (*sluicev1.FeedSeries, error) {

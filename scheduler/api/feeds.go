@@ -2,11 +2,11 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/policy/change"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -42,15 +42,10 @@ func (o *operator) unread(ctx context.Context, edits []config.Edit) []string {
 				return notes
 			}
 			if _, err := o.core.ReadFeed(ctx, name); err != nil && ctx.Err() == nil && workload.KindOf(err) != workload.NotLeader {
-				notes = append(notes, unreadable(name, err))
+				notes = append(notes, change.UnreadableNote(name, err))
 				break // The other feeds of a public source usually fail alike.
 			}
 		}
 	}
 	return notes
-}
-
-// unreadable says why a feed cannot be read, and what to write instead.
-func unreadable(name string, err error) string {
-	return fmt.Sprintf("Feed/%s cannot be read: %s", name, workload.Failure(err))
 }

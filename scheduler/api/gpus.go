@@ -190,7 +190,8 @@ func (o *operator) ListNodes(context.Context, *sluicev1.ListNodesRequest) (*slui
 		}
 		node.Gpus = f.nodeGPUs(v, n)
 		for _, s := range n.Drivers {
-			node.Drivers = append(node.Drivers, &sluicev1.NodeDriver{Driver: s.Driver, State: string(s.State), Devices: int64(s.Devices), Text: s.Text, Next: s.Next})
+			node.Drivers = append(node.Drivers, &sluicev1.NodeDriver{Driver: s.Driver, State: string(s.State), Devices: int64(s.Devices), Text: s.Text, Next: s.Next,
+				Isolation: wire.IsolationToProto(s.Isolation)})
 		}
 		m.Nodes = append(m.Nodes, node)
 	}

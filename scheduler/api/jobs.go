@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -176,7 +175,7 @@ func (o *operator) submitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 			return nil, refusal
 		}
 		full := spec.Default()
-		m := &sluicev1.SubmitJobResponse{LogIndex: v.Index, Warnings: append(warnings(v, spec), whole...), Job: job(v, state.Job{Spec: full, YAML: state.TextOf(req.GetDocument()), Phase: workload.Queued,
+		m := &sluicev1.SubmitJobResponse{LogIndex: v.Index, Warnings: append(warnings(v, spec), whole...), WholeGpu: len(whole) > 0, Job: job(v, state.Job{Spec: full, YAML: state.TextOf(req.GetDocument()), Phase: workload.Queued,
 			Reason: workload.Why(workload.CodeNew), Actor: identity.CallerFrom(ctx).Actor()})}
 		if req.GetExpected() {
 			return m, o.expectNew(ctx, v, spec, m.Job)
@@ -201,7 +200,7 @@ func (o *operator) submitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 		return nil, cmp.Or(refusal, err)
 	}
 	m := &sluicev1.SubmitJobResponse{Id: r.Job.String(), LogIndex: index, Jobs: int32(len(submit.Indices))} //nolint:gosec // at most slurm.MaxArray
-	m.Warnings = append(warnings(v, spec), whole...)
+	m.Warnings, m.WholeGpu = append(warnings(v, spec), whole...), len(whole) > 0
 	v = o.core.View()
 	if j, ok := v.Jobs.Get(r.Job); ok {
 		m.Job = job(v, j)
@@ -211,8 +210,8 @@ func (o *operator) submitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 
 // placed gives the error about a path of a job its place in the document.
 func placed(file, document string, err error) error {
-	path, text, ok := strings.Cut(err.Error(), ": ")
-	if !ok || strings.ContainsAny(path, " /") {
+	path, text := workload.FieldOf(err)
+	if path == "" {
 		return err
 	}
 	at := config.LocateJob(file, []byte(document), path, text)

@@ -39,7 +39,8 @@ func withTenants(ctx context.Context, v *state.View, refused workload.TenantName
 	if len(own) == 0 || slices.Contains(own, string(refused)) {
 		return err
 	}
-	return workload.Errorf(workload.KindOf(err), "%s", err).
+	field, detail := workload.FieldOf(err)
+	return workload.FieldErrorf(workload.KindOf(err), field, "%s", detail).
 		Hint("name one of yours (%s): tenant: %s in a document, --account=%[2]s for sbatch; else %s", strings.Join(own, ", "), own[0], workload.NextOf(err))
 }
 

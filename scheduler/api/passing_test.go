@@ -8,26 +8,29 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/api/metrics"
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // told is a core that says something else of the policy store.
 type told struct {
 	*fake
-	text string
+	store workload.Condition
 }
 
-func (c told) PolicyState() (string, time.Duration, []config.Issue) { return c.text, 0, nil }
+func (c told) PolicyState() (workload.Condition, time.Duration, []config.Issue) {
+	return c.store, 0, nil
+}
 
 // A store with a document that cannot be used can be written all the same.
 func TestTheStoresGauge(t *testing.T) {
 	f, _ := working(t)
-	for text, want := range map[string]string{"ok": "1", "ok, but Site/x is invalid": "1", "read policy: etcd did not answer": "0"} {
+	for state, want := range map[workload.ConditionState]string{workload.ConditionOK: "1", workload.ConditionWarning: "1", workload.ConditionFailing: "0"} {
 		w := httptest.NewRecorder()
 		core := f.core()
-		core.Policies = told{f, text}
+		core.Policies = told{f, workload.Condition{State: state}}
 		newMetrics(core, metrics.Config{}).Handler().ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 		if !strings.Contains(w.Body.String(), "sluice_policy_store_ok "+want+"\n") {
-			t.Errorf("%q is not shown as %s", text, want)
+			t.Errorf("%q is not shown as %s", state, want)
 		}
 	}
 }

@@ -52,7 +52,7 @@ func (o *operator) planAhead(ctx context.Context, hours int64) (*sluicev1.PlanAh
 				why.Figures = nil
 			}
 			hour.Turns = append(hour.Turns, &sluicev1.PlannedTurn{AtMs: int64(t.At), Devices: int64(t.Devices), Model: string(t.Model), From: t.From, To: t.To,
-				Code: string(why.Code), Why: why.Sentence(m.Currency)})
+				Code: string(why.Code), Why: why.Sentence(m.Currency), Verdict: why.Verdict()})
 		}
 		m.Hours = append(m.Hours, hour)
 	}

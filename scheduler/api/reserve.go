@@ -18,7 +18,7 @@ func (o *operator) reserve(ctx context.Context, file, document string, spec work
 	}
 	v := o.core.View()
 	if r := rights(ctx, v); !r.Has(identity.Operator) && !r.Has(identity.Admin) {
-		return nil, placed(file, document, workload.Errorf(workload.Denied, "reserve: %s may not reserve GPUs, as that stops the jobs of others", identity.CallerFrom(ctx).Actor()).
+		return nil, placed(file, document, workload.FieldErrorf(workload.Denied, "reserve", "%s may not reserve GPUs, as that stops the jobs of others", identity.CallerFrom(ctx).Actor()).
 			Hint("an operator or admin submits the job for your tenant"))
 	}
 	r, err := o.core.WhatIf.Reserve(ctx, v, spec)

@@ -152,7 +152,7 @@ func checkSecrets(ctx context.Context, v *state.View, spec workload.Spec) error 
 		if n := i - len(spec.Run.Secrets); n >= 0 {
 			path = fmt.Sprintf("run.secretFiles[%d]", n)
 		}
-		return workload.Errorf(workload.NotFound, "%s: neither %s nor tenant %s has a secret %s", path, actor, tenant, name).
+		return workload.FieldErrorf(workload.NotFound, path, "neither %s nor tenant %s has a secret %s", actor, tenant, name).
 			Hint("sluice secret set %s, which reads the value from standard input", name)
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/planner"
@@ -38,7 +39,7 @@ func (o *operator) GetStatus(ctx context.Context, _ *sluicev1.GetStatusRequest) 
 	_, wall := o.clock(v)
 	m.Budgets = budgets(v, now, wall)
 	store, age, _ := o.core.PolicyState()
-	m.ConfigState, m.ConfigAgeMs = store, age.Milliseconds()
+	m.ConfigState, m.ConfigCondition, m.ConfigAgeMs = store.String(), wire.ConditionToProto(store), age.Milliseconds()
 	o.addSums(m, v)
 	return m, nil
 }

@@ -134,7 +134,7 @@ type Facts struct {
 	Draws    []Draw
 	Missed   []Target
 	Feeds    map[string]string  // that cannot be read, with the reason
-	Store    string             // how the policy store fares: "ok", or why not
+	Store    workload.Condition // It says whether the leader can follow the policy store.
 	Invalid  []config.Issue     // of stored documents
 	Leader   string             // empty: none leads
 	Lost     []string           // servers that are not reached

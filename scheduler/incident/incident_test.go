@@ -45,7 +45,7 @@ func world(t *testing.T) Facts {
 	}
 	s := state.New()
 	s.Policy = set
-	f := Facts{View: s, Now: now, Wall: now, Speed: 1, Leader: "s1", Store: "ok",
+	f := Facts{View: s, Now: now, Wall: now, Speed: 1, Leader: "s1", Store: workload.Condition{State: workload.ConditionOK},
 		Money: func(id workload.DeviceID) (revenue, energy workload.Rate) {
 			if s.Devices.At(id).Use.Kind == workload.Mining {
 				return 500, 100
@@ -203,14 +203,14 @@ func TestWhatIsBroken(t *testing.T) {
 			"feed/btc -1 btc|cannot be read: no such file; it has no value yet|policy get Feed/btc"},
 		"targets, the store and documents": {func(f *Facts) {
 			f.Missed = []Target{{Name: "ai", Code: "TARGET_MISSED", Text: "is missed: 1 %", Cost: 70}}
-			f.Store = "etcd does not answer; next: start it"
+			f.Store = failing("etcd does not answer", "start it")
 			f.Invalid = []config.Issue{{Document: config.Key{Kind: "Override", Name: "x"}, Text: "unknown field"}, {Document: config.Key{Kind: "Override", Name: "x"}, Text: "more"}}
 			f.View.Orders = []state.Order{{Name: "new", At: now - 1000, Actor: "ann"}, {Name: "old", At: now - hour, Actor: "ann"}}
 		}, "policy-invalid/Override/x -1 Override/x|not in force: Override/x: unknown field|policy get Override/x, policy-store -1 policy store|revision 0 stays in force: etcd does not answer|doctor, " +
 			"target-missed/ai 70 ai|Target ai is missed: 1 %|policy get Target/ai"},
 		"backups": {func(f *Facts) { f.Backup = failing("there is no folder /backup", "mount it") }, "backup-failing 0 backups|backup fails: there is no folder /backup|doctor"},
 		"machines": {func(f *Facts) {
-			f.Store, f.Notices = "ok", failing("webhook at chat: refused", "")
+			f.Notices = failing("webhook at chat: refused", "")
 			f.Servers = []Server{{ID: "s1"}, {ID: "s2", Trouble: "20 MiB left", DiskLow: true}, {ID: "s3", Trouble: "its clock leads", Store: failing("no answer", "start it")}}
 			f.Clocks = map[workload.NodeID]time.Duration{f.View.NodeIDs()[0]: -2 * time.Hour, "removed": time.Hour}
 		}, "disk-full/s2 -1 s2|20 MiB left|doctor, node-clock/" + string(world(t).View.NodeIDs()[0]) + " 0 " + string(world(t).View.NodeIDs()[0]) + "|is 2h0m0s behind|node show, notify-failing 0 notifications|refused|doctor, " +
@@ -261,7 +261,7 @@ func TestWorstFirst(t *testing.T) {
 	f := world(t)
 	f.Lost = []string{"s2"}
 	f.Missed = []Target{{Name: "ai", Cost: Unpriced}}
-	f.Store = "gone"
+	f.Store = failing("gone", "")
 	edit(f, func(d *state.Device) { parked(d); d.Health = workload.Failing }, 0)
 	edit(f, func(d *state.Device) { parked(d); d.Health = workload.InQuarantine }, 1, 2)
 	var keys []string
@@ -276,7 +276,7 @@ func TestWorstFirst(t *testing.T) {
 // The log knows since when, and who sees to it.
 func TestTheLogRemembers(t *testing.T) {
 	f := world(t)
-	f.Store = "gone"
+	f.Store = failing("gone", "")
 	f.View.Incidents = []state.Incident{{Key: "policy-store", Since: now - hour, Owner: "ann"}}
 	if i := List(f)[0]; i.Since != now-hour || i.Log.Owner != "ann" {
 		t.Errorf("%+v", i)

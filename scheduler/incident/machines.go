@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -20,7 +19,7 @@ func (l *list) machines() {
 			l.add(Incident{Key: key(ServerRefuses, s.ID), Kind: ServerRefuses, Code: "SERVER_REFUSES", What: s.ID,
 				Text: "Server " + s.ID + " cannot lead: " + s.Trouble, Next: "its log names the next step", Command: "sluice doctor"})
 		}
-		if s.Store.Fails() && strings.HasPrefix(l.Store, "ok") { // else the store itself is the incident
+		if s.Store.Fails() && l.Store.Works() { // else the store itself is the incident
 			l.add(Incident{Key: key(StoreUnreached, s.ID), Kind: StoreUnreached, Code: "STORE_UNREACHED", What: s.ID,
 				Text: "Server " + s.ID + " cannot read the policy store, which the leader can: " + s.Store.Text, Next: "repair that server's connection to etcd", Command: "sluice doctor"})
 		}

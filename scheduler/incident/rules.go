@@ -156,13 +156,10 @@ func (l *list) unstarted() workload.Rate {
 
 // policy finds what people wrote that is not in force.
 func (l *list) policy() {
-	if text := l.Store; text != "" && !strings.HasPrefix(text, "ok") {
-		text, next, told := strings.Cut(text, "; next: ")
-		if !told {
-			next = "check etcd"
-		}
+	if l.Store.Fails() {
+		next := cmp.Or(l.Store.Next, "check etcd")
 		l.add(Incident{Key: key(PolicyStore), Kind: PolicyStore, Code: "POLICY_STORE", What: "policy store", Cost: Unpriced, Next: next, Command: "sluice doctor",
-			Text: fmt.Sprintf("The leader cannot follow the policy store, so revision %d stays in force: %s", l.View.Edition().Number(), text)})
+			Text: fmt.Sprintf("The leader cannot follow the policy store, so revision %d stays in force: %s", l.View.Edition().Number(), l.Store.Text)})
 	}
 	issues := map[config.Key]config.Issue{}
 	for _, issue := range slices.Backward(l.Invalid) { // the first of each counts

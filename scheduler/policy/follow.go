@@ -49,10 +49,10 @@ func (s *Service) setState(snap config.Snapshot, err error) {
 }
 
 // PolicyState tells whether policy can be written, as this server last saw the store.
-func (s *Service) PolicyState() (string, time.Duration, []config.Issue) {
+func (s *Service) PolicyState() (workload.Condition, time.Duration, []config.Issue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.status.condition.String(), time.Since(s.status.heard), s.status.invalid
+	return s.status.condition, time.Since(s.status.heard), s.status.invalid
 }
 
 // fails reports whether the store could not be read for longer than etcd takes to elect.

@@ -124,7 +124,8 @@ func (h *homes) expect(reason string, stored int) {
 
 func (h *homes) says(words string) {
 	h.t.Helper()
-	if text, _, _ := h.keeper.PolicyState(); !strings.HasPrefix(text, words) || words == "ok" && text != words {
+	store, _, _ := h.keeper.PolicyState()
+	if text := store.String(); !strings.HasPrefix(text, words) || (words == "ok" && text != words) {
 		h.t.Errorf("the store is %q, want %q", text, words)
 	}
 }

@@ -198,7 +198,7 @@ func (w *orderWorld) settle() {
 	time.Sleep(5 * time.Second)
 	snap, err := w.servers[0].policy.source.Load(w.ctx)
 	for _, s := range w.servers {
-		if text, _, _ := s.policy.PolicyState(); strings.Contains(text, "is ignored") {
+		if store, _, _ := s.policy.PolicyState(); strings.Contains(store.Text, "is ignored") {
 			w.count("an edit by hand left out, and told")
 		}
 	}

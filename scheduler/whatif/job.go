@@ -22,7 +22,7 @@ func (w *Service) Reserve(ctx context.Context, v *state.View, spec workload.Spec
 	}
 	if currency := v.Policy.Cluster().Currency; int64(p.Pays) < p.First.Cost {
 		bid := workload.MulDiv(int64(market.Bid(v.Policy, spec.Default())), p.First.Cost, max(int64(p.Pays), 1), workload.Up)
-		err := workload.Errorf(workload.Conflict, "reserve: the job would pay %s %s, and its window costs the site %s %s in energy and mining",
+		err := workload.FieldErrorf(workload.Conflict, "reserve", "the job would pay %s %s, and its window costs the site %s %s in energy and mining",
 			workload.Decimal(int64(p.Pays), 4), currency, workload.Decimal(p.First.Cost, 4), currency).Hint("give it a value.bid; sluice plan job -f FILE shows the price")
 		if p.Pays > 0 {
 			err = err.Hint("bid %s %s/GPU-h or more", workload.Decimal((bid/100+1)*100, 4), currency)
@@ -84,7 +84,7 @@ func (w *Service) QuoteJob(ctx context.Context, v *state.View, spec workload.Spe
 		if u.Name != "new" {
 			whose = "beside it, reserved job " + u.Name
 		}
-		err = workload.Errorf(workload.Conflict, "reserve: %s could not run at %s: %s", whose, (u.At - shift).Time().UTC().Format("2006-01-02 15:04 UTC"),
+		err = workload.FieldErrorf(workload.Conflict, "reserve", "%s could not run at %s: %s", whose, (u.At - shift).Time().UTC().Format("2006-01-02 15:04 UTC"),
 			u.Why.Open().Sentence(v.Policy.Cluster().Currency)).Hint("ask for fewer GPUs or for another time")
 	}
 	return p, err

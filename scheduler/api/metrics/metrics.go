@@ -4,7 +4,6 @@ package metrics
 import (
 	"context"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -31,7 +30,7 @@ type Source interface {
 	part.Accounts
 	View() *state.View
 	Group(ctx context.Context) part.Group
-	PolicyState() (state string, age time.Duration, invalid []config.Issue)
+	PolicyState() (store workload.Condition, age time.Duration, invalid []config.Issue)
 	FeedFaults(ctx context.Context) []*sluicev1.FeedFault
 	Round() rounds.Info
 }
@@ -147,7 +146,7 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	}
 	gauge(policyDesc, float64(v.Edition().Number()))
 	store, _, _ := m.source.PolicyState()
-	gauge(storeDesc, boolValue(strings.HasPrefix(store, "ok"))) // An invalid document does not count against it.
+	gauge(storeDesc, boolValue(store.Works())) // An invalid document does not count against it.
 	gauge(appliedDesc, float64(v.Index))
 	gauge(termDesc, float64(g.Term))
 	gauge(leaderDesc, boolValue(leads))

@@ -35,7 +35,7 @@ type Core interface {
 	// Group describes the servers.
 	Group(ctx context.Context) part.Group
 	// PolicyState returns the policy store's status, the time since it was last read, and its invalid documents.
-	PolicyState() (status string, age time.Duration, invalid []config.Issue)
+	PolicyState() (store workload.Condition, age time.Duration, invalid []config.Issue)
 	// Login returns the login provider, or nil if there is none.
 	Login() *login.Provider
 	// IssueLogin creates a token for a person who has logged in at the provider.

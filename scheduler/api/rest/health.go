@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/workload"
@@ -73,7 +72,7 @@ func (h *Handler) serveReady(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	text := "ok"
-	if store, age, _ := h.opts.Core.PolicyState(); age > storeGrace && !strings.HasPrefix(store, "ok") {
+	if store, age, _ := h.opts.Core.PolicyState(); age > storeGrace && !store.Works() {
 		text = fmt.Sprintf("ok, but the policy store was last read %s ago: %s", age.Round(time.Second), store)
 	}
 	_, _ = w.Write([]byte(text + "\n"))

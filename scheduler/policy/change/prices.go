@@ -182,9 +182,5 @@ func (c Change) ReadableFeeds(v *state.View, caller identity.Caller) (readable *
 
 // UnreadableNote says why a feed cannot be read, and what to write instead.
 func UnreadableNote(name string, err error) string {
-	note := fmt.Sprintf("Feed/%s cannot be read: %s", name, err)
-	if next := workload.NextOf(err); next != "" {
-		note += "; next: " + next
-	}
-	return note
+	return fmt.Sprintf("Feed/%s cannot be read: %s", name, workload.Failure(err))
 }
