@@ -67,7 +67,7 @@ func (a *Agent) faulted(driver string, f device.Fault) {
 		x := health.XidTold(f.Code, f.Text)
 		told = health.Told{Code: "xid-" + strconv.Itoa(f.Code), Text: f.Text, Action: x.Action}
 	default:
-		told.Code, told.Text, _ = strings.Cut(f.Text, " ")
+		told.Code, told.Text = f.State, f.Text
 		told.Action, _ = health.DriverFault(told.Code)
 	}
 	for _, d := range struck {

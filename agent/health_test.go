@@ -185,7 +185,7 @@ func TestQuarantineOutlivesTheAgent(t *testing.T) {
 	t.Run("first agent", func(t *testing.T) {
 		run(t, c)
 		l.connected(1)
-		p.faults <- device.Fault{UUID: "GPU-b", Class: device.FaultState, Count: 1, Text: health.CodeLost + " the GPU has fallen off the bus"}
+		p.faults <- device.Fault{UUID: "GPU-b", Class: device.FaultState, Count: 1, State: health.CodeLost, Text: "the GPU has fallen off the bus"}
 		until(t, "it is left to a person", func() bool {
 			l.mu.Lock()
 			defer l.mu.Unlock()
@@ -253,7 +253,7 @@ func TestServicedDeviceIsReleased(t *testing.T) {
 		l.connected(1)
 		word(3) // before it was needed: it does not count for later
 		l.await("freed", "n1/1", 1)
-		p.faults <- device.Fault{UUID: "GPU-b", Class: device.FaultState, Count: 1, Text: health.CodeLost + " gone"}
+		p.faults <- device.Fault{UUID: "GPU-b", Class: device.FaultState, Count: 1, State: health.CodeLost, Text: "gone"}
 		l.is("n1/1", workload.InQuarantine, health.CodeLost)
 		until(t, "it is left to a person", func() bool {
 			l.mu.Lock()
@@ -271,7 +271,7 @@ func TestServicedDeviceIsReleased(t *testing.T) {
 	run(t, c)
 	l.connected(2)
 	p.with(func() { p.testOK = false })
-	p.faults <- device.Fault{UUID: "GPU-b", Class: device.FaultState, Count: 1, Text: health.CodeLost + " gone"}
+	p.faults <- device.Fault{UUID: "GPU-b", Class: device.FaultState, Count: 1, State: health.CodeLost, Text: "gone"}
 	l.is("n1/1", workload.InQuarantine, health.CodeLost)
 	word(8)
 	until(t, "it is left to a person again", func() bool {

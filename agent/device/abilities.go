@@ -80,7 +80,7 @@ type Tester interface {
 // Classes of faults.
 const (
 	FaultXid   = "xid"   // an error that NVIDIA's kernel driver numbers
-	FaultState = "state" // what a driver concluded; Text begins with the code
+	FaultState = "state" // A driver concluded it, and State names it.
 )
 
 // Fault is something a device or the kernel said about it.
@@ -88,6 +88,7 @@ type Fault struct {
 	UUID  string
 	Class string // FaultXid or FaultState
 	Code  int    // within the class
+	State string // the code of a FaultState, such as health.CodeLost
 	Count int    // how many of the same were told at once, at least 1
 	Text  string
 	At    workload.Instant // real clock of the node

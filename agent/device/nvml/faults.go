@@ -127,7 +127,7 @@ func (d *Driver) grave(uuid string, j judgement) {
 		g.told = j.code
 	})
 	if fresh {
-		d.faults.add(device.Fault{UUID: uuid, Class: device.FaultState, Count: 1, Text: j.code + " " + j.note, At: workload.Instant(d.config.Now().UnixMilli())}, d.config.Now())
+		d.faults.add(device.Fault{UUID: uuid, Class: device.FaultState, State: j.code, Count: 1, Text: j.note, At: workload.Instant(d.config.Now().UnixMilli())}, d.config.Now())
 	}
 }
 
@@ -224,7 +224,7 @@ type coalescer struct {
 type faultKey struct {
 	uuid, class string
 	code        int
-	text        string // of driver faults, which have no number
+	state       string // of driver faults, which have no number
 }
 
 type burst struct {
@@ -244,10 +244,7 @@ func (c *coalescer) add(f device.Fault, now time.Time) {
 	if c.tell == nil {
 		return
 	}
-	key := faultKey{uuid: f.UUID, class: f.Class, code: f.Code}
-	if f.Class == device.FaultState {
-		key.text, _, _ = strings.Cut(f.Text, " ")
-	}
+	key := faultKey{uuid: f.UUID, class: f.Class, code: f.Code, state: f.State}
 	if b, ok := c.open[key]; ok && now.Before(b.until) {
 		count := b.fault.Count + f.Count
 		b.fault = f

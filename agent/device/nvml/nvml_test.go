@@ -143,7 +143,7 @@ func TestALostGPUFailsAlone(t *testing.T) {
 	if _, err := r.d.Sample(t.Context(), "GPU-b"); err == nil {
 		t.Error("a lost card is measured")
 	}
-	if f := next(t, told); f.UUID != "GPU-b" || f.Class != device.FaultState || !strings.HasPrefix(f.Text, health.CodeLost+" ") {
+	if f := next(t, told); f.UUID != "GPU-b" || f.Class != device.FaultState || f.State != health.CodeLost {
 		t.Errorf("told %+v", f)
 	}
 	if s, err := r.d.Sample(t.Context(), "GPU-a"); err != nil || s.Watts != 219 {

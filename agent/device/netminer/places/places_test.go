@@ -6,12 +6,12 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
-	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
 func parseText(text string) (fleet.Places, error) {
-	rows, lines, err := feed.Rows("places.csv", []byte(text))
+	rows, lines, err := tabular.ReadRows("places.csv", []byte(text))
 	if err != nil {
 		return fleet.Places{}, err
 	}
