@@ -32,28 +32,6 @@ type ClockSetter interface {
 	SetClocks(ctx context.Context, uuid string, want Clocks) (Clocks, error)
 }
 
-// Sleeper is a driver that can stop a device's work and most of its draw
-// without cutting its mains, and bring it back. Both return once the effect
-// was observed.
-type Sleeper interface {
-	Sleep(ctx context.Context, uuid string) error
-	Wake(ctx context.Context, uuid string) error
-}
-
-// Pool is one entry of a device's own list of pools, in order of preference.
-type Pool struct {
-	URL      string // scheme://host:port
-	User     string
-	Password string // write only: reading may give an empty one
-}
-
-// PoolSwitcher is a driver of devices that mine by themselves.
-type PoolSwitcher interface {
-	Pools(ctx context.Context, uuid string) ([]Pool, error)
-	// SetPools replaces the list and returns the one read back.
-	SetPools(ctx context.Context, uuid string, pools []Pool) ([]Pool, error)
-}
-
 // Identifier is a driver that can make a device show itself to the person who
 // stands before it, by a light.
 type Identifier interface {
@@ -167,10 +145,6 @@ func Abilities(d Driver) []string {
 	add("cap-power", ok)
 	_, ok = d.(ClockSetter)
 	add("set-clocks", ok)
-	_, ok = d.(Sleeper)
-	add("sleep", ok)
-	_, ok = d.(PoolSwitcher)
-	add("switch-pool", ok)
 	_, ok = d.(Identifier)
 	add("identify", ok)
 	_, ok = d.(Restarter)

@@ -1,7 +1,5 @@
 package decide
 
-import "fmt"
-
 // Required marks a field of the file that has no default.
 const Required = "required"
 
@@ -104,12 +102,4 @@ var Fields = []Field{
 	{Path: "policy.horizon_minutes", Unit: "minutes", Min: 1, Max: MaxCount, Default: Required, Meaning: "a one-off cost must pay back within this time"},
 	{Path: "policy.hold_gap_ppm", Unit: "ppm", Max: PPM, Default: "0", Meaning: "keep the previous plan while it is proven this close to the best"},
 	{Path: "policy.max_moves", Unit: "devices", Max: MaxCount, Default: "0", Meaning: "devices that may change their use this round; 0: no limit"},
-}
-
-// RangeText is the field's range as the page shows it.
-func (f Field) RangeText() string {
-	if f.Range != "" {
-		return f.Range
-	}
-	return fmt.Sprintf("%d to %d", f.Min, f.Max)
 }

@@ -2,6 +2,7 @@ package decide_test
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -74,7 +75,7 @@ func TestThePageListsEveryField(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("| field | unit | range | default | meaning |\n|---|---|---|---|---|\n")
 	for _, f := range decide.Fields {
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", f.Path, f.Unit, f.RangeText(), f.Default, f.Meaning)
+		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", f.Path, f.Unit, cmp.Or(f.Range, fmt.Sprintf("%d to %d", f.Min, f.Max)), f.Default, f.Meaning)
 	}
 	const open, end = "<!-- fields -->\n", "<!-- end of fields -->"
 	head, rest, ok := strings.Cut(string(page), open)

@@ -113,13 +113,7 @@ func (t *Tracer) Start(ctx context.Context, name string) (context.Context, Span)
 	return ctx, Span{s}
 }
 
-// Say and Count add what a span is about.
-func (s Span) Say(key, value string) {
-	if s.span != nil {
-		s.span.SetAttributes(attribute.String("sluice."+key, value))
-	}
-}
-
+// Count adds a number to the span.
 func (s Span) Count(key string, n int64) {
 	if s.span != nil {
 		s.span.SetAttributes(attribute.Int64("sluice."+key, n))

@@ -57,7 +57,6 @@ func TestACollectorGetsTheSpans(t *testing.T) {
 	}
 	asked := grpc.NewServer(append(tr.ServerOptions(), grpc.UnaryInterceptor(func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 		ctx, span := tr.Start(ctx, "propose")
-		span.Say("command", "submit")
 		span.Count("index", 7)
 		span.End(errors.New("refused"))
 		return next(ctx, req)
@@ -83,7 +82,7 @@ func TestACollectorGetsTheSpans(t *testing.T) {
 		if !slices.Equal(s.TraceId, got.spans[0].TraceId) {
 			t.Errorf("%s is of another trace", s.Name)
 		}
-		if s.Name == "propose" && (s.Status.GetMessage() != "refused" || len(s.Attributes) != 2) {
+		if s.Name == "propose" && (s.Status.GetMessage() != "refused" || len(s.Attributes) != 1) {
 			t.Errorf("%v", s)
 		}
 	}

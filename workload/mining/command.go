@@ -32,9 +32,6 @@ type Local struct {
 // placeholders in the order in which errors list them.
 var placeholders = []string{"algorithm", "api.port", "api.token", "coin", "device.address", "device.address.x", "device.index", "device.mac", "device.place", "device.slot", "device.uuid", "hall", "node", "pool.endpoint", "pool.endpoints", "pool.host", "pool.name", "pool.password", "pool.port", "pool.tls", "power.cap", "rack", "site", "wallet.address", "watts"}
 
-// Placeholders lists every name that may stand in braces in a miner's command.
-func Placeholders() []string { return append([]string(nil), placeholders...) }
-
 // Command expands the placeholders of an order. "{{" stands for a literal
 // brace. An unknown placeholder is an error: a miner started with "{walet}" as
 // its user would work for nobody.

@@ -69,12 +69,12 @@ func TestCommandRefusals(t *testing.T) {
 }
 
 func TestCheckNamesEveryPlaceholder(t *testing.T) {
-	for _, name := range Placeholders() {
+	for _, name := range placeholders {
 		if err := Check([]string{"m", "{" + name + "}"}); err != nil {
 			t.Errorf("Check refuses {%s}: %v", name, err)
 		}
 	}
-	if !slices.IsSorted(Placeholders()) {
+	if !slices.IsSorted(placeholders) {
 		t.Error("placeholders are not in the order in which messages list them")
 	}
 	if Check([]string{"{nope}"}) == nil {

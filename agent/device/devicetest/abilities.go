@@ -100,14 +100,6 @@ func strangers(t *testing.T, d device.Driver) {
 	if x, ok := d.(device.ClockSetter); ok {
 		calls["clocks"] = func() error { _, err := x.SetClocks(ctx, nobody, device.Clocks{Core: 1000}); return err }
 	}
-	if x, ok := d.(device.Sleeper); ok {
-		calls["sleep"] = func() error { return x.Sleep(ctx, nobody) }
-		calls["wake"] = func() error { return x.Wake(ctx, nobody) }
-	}
-	if x, ok := d.(device.PoolSwitcher); ok {
-		calls["pools"] = func() error { _, err := x.Pools(ctx, nobody); return err }
-		calls["set pools"] = func() error { _, err := x.SetPools(ctx, nobody, nil); return err }
-	}
 	if x, ok := d.(device.Identifier); ok {
 		calls["identify"] = func() error { return x.Identify(ctx, nobody, true) }
 	}
@@ -172,29 +164,6 @@ func tells(t *testing.T, d device.Driver) {
 			}
 			seen[trait.Name] = true
 		}
-	}
-}
-
-func pools(t *testing.T, d device.Driver) {
-	switcher, ok := d.(device.PoolSwitcher)
-	if !ok {
-		return
-	}
-	uuid := discover(t, d)[0].UUID
-	before, err := switcher.Pools(t.Context(), uuid)
-	if workload.KindOf(err) == workload.Invalid && err != nil {
-		return // this model has none
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	after, err := switcher.SetPools(t.Context(), uuid, before)
-	permitted(t, err)
-	if err != nil && workload.KindOf(err) != workload.Invalid {
-		t.Error(err)
-	}
-	if err == nil && !slices.EqualFunc(before, after, func(a, b device.Pool) bool { return a.URL == b.URL && a.User == b.User }) {
-		t.Errorf("pools %v set again are %v", before, after)
 	}
 }
 

@@ -28,7 +28,6 @@ func Exercise(t *testing.T, open func(*testing.T) device.Driver) {
 	t.Run("refuses what it does not have", func(t *testing.T) { strangers(t, opened(t, open)) })
 	t.Run("passes healthy devices", func(t *testing.T) { tests(t, opened(t, open)) })
 	t.Run("tells processes and traits", func(t *testing.T) { tells(t, opened(t, open)) })
-	t.Run("keeps its pools", func(t *testing.T) { pools(t, opened(t, open)) })
 	t.Run("watches until it is told to end", func(t *testing.T) { watches(t, opened(t, open)) })
 	t.Run("says what it supports", func(t *testing.T) { supports(t, opened(t, open)) })
 }
