@@ -107,22 +107,3 @@ func TestD9CutRankTellsWhy(t *testing.T) {
 	}
 	t.Errorf("no report in %+v", effects)
 }
-
-// A thousand miners that start in one step cost about a thousand times one.
-func BenchmarkAHallStarts(b *testing.B) {
-	const miners = 1000
-	plan := &workload.NodePlan{Node: "n1", Serial: 1, ExpiresAt: 1 << 50, Caps: []workload.Cap{{Watts: 5_000_000, Window: workload.Window{Until: 1 << 50}}, {Watts: 4_000_000, Window: workload.Window{Until: 1 << 50}}}}
-	for i := range miners {
-		plan.Assignments = append(plan.Assignments, workload.Assignment{Device: workload.NewDeviceID("n1", i), Epoch: 5, Use: workload.Use{Kind: workload.Mining, Option: "o"},
-			Mine: &workload.MineOrder{Watts: 3000}, Lease: time.Hour})
-	}
-	now := Now{Wall: 1, Real: 1, Boot: time.Hour, Market: 1, Speed: 1}
-	for b.Loop() {
-		s := New("n1", Durable{}, nil)
-		s, _ = Step(s, Restarted{Boot: "b"}, now)
-		s, _ = Step(s, PlanReceived{Plan: plan, Heard: now.Boot}, now)
-		if len(s.Runs) != miners {
-			b.Fatalf("%d of %d start", len(s.Runs), miners)
-		}
-	}
-}

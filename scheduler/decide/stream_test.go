@@ -82,13 +82,3 @@ func TestReadingDoesNotHoldTheText(t *testing.T) {
 		t.Errorf("%d allocations for %d offers", n, len(p.Offers))
 	}
 }
-
-func BenchmarkReadProblem(b *testing.B) {
-	text, _ := json.Marshal(solve.Generate(10_000, 1000, solve.ShapeDefault, 1))
-	b.SetBytes(int64(len(text)))
-	for b.Loop() {
-		if _, err := decide.ReadProblem(bytes.NewReader(text)); err != nil {
-			b.Fatal(err)
-		}
-	}
-}

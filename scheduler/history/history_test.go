@@ -451,33 +451,3 @@ func FuzzParseLine(f *testing.F) {
 		}
 	})
 }
-
-func BenchmarkAppend(b *testing.B) {
-	l := open(b, b.TempDir())
-	l.rotate = segmentSize
-	for i := range uint64(b.N) {
-		if err := l.Append(entry(i + 1)); err != nil {
-			b.Fatal(err)
-		}
-	}
-}
-
-func BenchmarkOpen(b *testing.B) {
-	dir := b.TempDir()
-	l := open(b, dir)
-	l.rotate = segmentSize
-	for i := range uint64(100000) {
-		if err := l.Append(entry(i + 1)); err != nil {
-			b.Fatal(err)
-		}
-	}
-	l.Close()
-	for b.Loop() {
-		l, err := Open(dir)
-		if err != nil {
-			b.Fatal(err)
-		}
-		l.Close()
-	}
-	b.ReportMetric(100000*float64(b.N)/b.Elapsed().Seconds(), "entries/s")
-}

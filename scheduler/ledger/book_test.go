@@ -407,14 +407,3 @@ func TestEnergyIsTheIntegralOfThePrice(t *testing.T) {
 		}
 	})
 }
-
-func BenchmarkCloseHour(b *testing.B) {
-	book := New(start)
-	book.SetEnergy("s", []Step{{MicroPerKWh: 1, Known: true}})
-	for i := range 100_000 {
-		book.Set(workload.DeviceID(fmt.Sprintf("n%05d/%d", i/8, i%8)), mining(300, 1e12))
-	}
-	for b.Loop() {
-		book.Advance(book.At + workload.HourMillis)
-	}
-}

@@ -3,11 +3,7 @@ package planner
 import (
 	"fmt"
 	"testing"
-	"time"
 
-	"github.com/sluice-project/sluice/scheduler/decide"
-	"github.com/sluice-project/sluice/scheduler/decide/solve"
-	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -27,44 +23,6 @@ func hall(t testing.TB, devices, jobs int) *world {
 	}
 	return w
 }
-
-// A price-only round: everything runs as planned and one price moves.
-func benchRound(b *testing.B, devices, jobs int, hold bool) {
-	w := hall(b, devices, jobs)
-	w.step()
-	w.pass(time.Hour)
-	w.decide()
-	w.do(state.Command{Plan: func() *state.Plan { p, _ := w.round.Plan(); return &p }()})
-	w.decide()
-	v := w.s.View()
-	var compose, solving, plan time.Duration
-	for b.Loop() {
-		t0 := time.Now()
-		board := Compose(v, v.Policy, w.at, w.at)
-		compose += time.Since(t0)
-		warm := w.warm
-		if !hold {
-			warm = nil
-		}
-		t1 := time.Now()
-		result, _ := solve.Solve(&board.Problem, warm, decide.Budget{})
-		solving += time.Since(t1)
-		t2 := time.Now()
-		r := board.settle(result)
-		r.Plan()
-		plan += time.Since(t2)
-	}
-	n := float64(b.N)
-	b.ReportMetric(float64(compose.Microseconds())/n/1000, "compose-ms")
-	b.ReportMetric(float64(solving.Microseconds())/n/1000, "solve-ms")
-	b.ReportMetric(float64(plan.Microseconds())/n/1000, "place+plan-ms")
-	b.ReportMetric(float64(len(w.round.Board.stock.classes)), "classes")
-}
-
-func BenchmarkRound1k(b *testing.B)       { benchRound(b, 1000, 120, false) }
-func BenchmarkRound10k(b *testing.B)      { benchRound(b, 10_000, 1000, false) }
-func BenchmarkRound10kHeld(b *testing.B)  { benchRound(b, 10_000, 1000, true) }
-func BenchmarkRound100kHeld(b *testing.B) { benchRound(b, 100_000, 2000, true) }
 
 // A queue of 100,000 jobs of some five hundred kinds on 10,000 devices: what a
 // round's question costs, with the view it is made from.

@@ -123,15 +123,3 @@ func TestSameSeedSameRun(t *testing.T) {
 		}
 	}
 }
-
-func BenchmarkSeed(b *testing.B) {
-	events := 0
-	for i := range b.N {
-		cover, v := Run(optionsOf(uint64(i + 1)))
-		if v != nil {
-			b.Fatal(v)
-		}
-		events += cover["events"]
-	}
-	b.ReportMetric(float64(events)/b.Elapsed().Seconds(), "events/s")
-}

@@ -333,10 +333,3 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
-
-func BenchmarkStep(b *testing.B) {
-	n := newNetwork(1)
-	for b.Loop() {
-		n.train()
-	}
-}

@@ -33,21 +33,3 @@ func TestScannerAgreesWithPlainHashing(t *testing.T) {
 		t.Errorf("scanner found %d nonces, plain hashing %d", len(got), len(want))
 	}
 }
-
-func BenchmarkScan(b *testing.B) {
-	s, err := newScanner(testWork("1000"))
-	if err != nil {
-		b.Fatal(err)
-	}
-	b.ReportAllocs()
-	for b.Loop() {
-		s.scan(0, 1, func(uint32) {})
-	}
-}
-
-func BenchmarkPlain(b *testing.B) {
-	w := testWork("1000")
-	for b.Loop() {
-		w.Hash(1)
-	}
-}

@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/decide"
-	"github.com/sluice-project/sluice/scheduler/decide/decidetest"
-	"github.com/sluice-project/sluice/scheduler/decide/verify"
 )
 
 func benchSolve(b *testing.B, devices, jobs int) {
@@ -79,23 +77,4 @@ func coinTick(p decide.Problem, rng *splitmix) decide.Problem {
 		c.GrossMicroPerHour = c.GrossMicroPerHour * factor[c.Coin] / 1_000_000
 	}
 	return p
-}
-
-func BenchmarkVerify10k(b *testing.B) {
-	p := Generate(10000, 1000, ShapeDefault, 1)
-	r, _ := Solve(&p, nil, decide.Budget{})
-	for b.Loop() {
-		if err := verify.Verify(&p, &r); err != nil {
-			b.Fatal(err)
-		}
-	}
-}
-
-func BenchmarkPlace10k(b *testing.B) {
-	p := Generate(10000, 1000, ShapeDefault, 1)
-	r, _ := Solve(&p, nil, decide.Budget{})
-	inv := decidetest.InventoryOf(&p)
-	for b.Loop() {
-		Place(inv, decide.Placement{}, &p, r.Plan)
-	}
 }
