@@ -19,6 +19,7 @@ import (
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/atomicfile"
 	"github.com/sluice-project/sluice/workload/mining"
 )
 
@@ -88,10 +89,7 @@ func SaveBenchmarks(dir string, list []*rate.Estimate) error {
 		return err
 	}
 	name := filepath.Join(dir, benchmarksFile)
-	if err := os.WriteFile(name+".new", data, 0o644); err != nil {
-		return err
-	}
-	return os.Rename(name+".new", name)
+	return atomicfile.Write(name, data, atomicfile.Options{Mode: 0o644, Temp: name + ".new"})
 }
 
 func (a *Agent) openBenchmarks() {

@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
 // Admitted says who was let in as of one entry of the log. Every server keeps it beside the
@@ -67,17 +68,11 @@ func (a Admitted) Holds(id string) bool {
 }
 
 func (a Admitted) save(caDir string) error {
-	f, err := os.CreateTemp(caDir, "."+admittedFile+"-")
+	data, err := json.Marshal(a)
 	if err != nil {
 		return err
 	}
-	if err = errors.Join(json.NewEncoder(f).Encode(a), f.Sync(), f.Close()); err == nil {
-		err = os.Rename(f.Name(), filepath.Join(caDir, admittedFile))
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return nil
+	return atomicfile.Write(filepath.Join(caDir, admittedFile), append(data, '\n'), atomicfile.Options{Mode: 0o600, Sync: true})
 }
 
 // keepAdmitted writes the list at each change of it, and once more when the server stops.

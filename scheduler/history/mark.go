@@ -4,12 +4,12 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 
 	"github.com/sluice-project/sluice/scheduler/durable"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
 // mark remembers how much was durable when Sync last returned. What Open finds
@@ -37,16 +37,8 @@ func writeMark(dir string, m mark) error {
 	if err != nil {
 		return err
 	}
-	temp := filepath.Join(dir, markName+".tmp")
-	f, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(append(data, '\n'))
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return fmt.Errorf("writing %s: %w", temp, err)
-	}
-	if err := os.Rename(temp, filepath.Join(dir, markName)); err != nil {
+	file := filepath.Join(dir, markName)
+	if err := atomicfile.Write(file, append(data, '\n'), atomicfile.Options{Mode: 0o600, Temp: file + ".tmp", Sync: true}); err != nil {
 		return err
 	}
 	return durable.SyncDir(dir)

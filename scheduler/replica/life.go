@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/durable"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
 // A server has a name for people and a life for the group: each data directory
@@ -89,11 +90,7 @@ func HasState(dir string) bool {
 // writeSynced writes a file that is not there yet, by way of another name: a
 // crash leaves all of it or nothing.
 func writeSynced(file, text string) error {
-	temp := file + ".tmp"
-	if err := durable.WriteFile(temp, []byte(text), 0o600); err != nil {
-		return err
-	}
-	return os.Rename(temp, file)
+	return atomicfile.Write(file, []byte(text), atomicfile.Options{Mode: 0o600, Temp: file + ".tmp", Sync: true})
 }
 
 // stranger is told when a peer looks here for another server. One that looks for

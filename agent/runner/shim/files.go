@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-project/sluice/workload/atomicfile"
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
 
@@ -152,18 +153,8 @@ func WriteJSON(dir, name string, v any, durable bool) error {
 		return err
 	}
 	tmp := filepath.Join(dir, "."+name+".tmp")
-	f, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if err == nil && durable {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
-		return err
-	}
-	if err = os.Rename(tmp, filepath.Join(dir, name)); err != nil || !durable {
+	err = atomicfile.Write(filepath.Join(dir, name), data, atomicfile.Options{Mode: 0o600, Temp: tmp, Sync: durable})
+	if err != nil || !durable {
 		return err
 	}
 	d, err := os.Open(dir)

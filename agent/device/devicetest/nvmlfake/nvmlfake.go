@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
 //go:embed testdata/fake.c
@@ -121,10 +123,7 @@ func (s *Script) Reload(uuid string) { _ = os.Remove(s.Path + ".limit." + uuid) 
 
 func (s *Script) replace(path, text string) {
 	s.t.Helper()
-	if err := os.WriteFile(path+".new", []byte(text), 0o600); err != nil {
-		s.t.Fatal(err)
-	}
-	if err := os.Rename(path+".new", path); err != nil {
+	if err := atomicfile.Write(path, []byte(text), atomicfile.Options{Mode: 0o600}); err != nil {
 		s.t.Fatal(err)
 	}
 }
