@@ -425,7 +425,7 @@ func (h *hall) play() {
 
 // idOf is the id of a miner; empty while no device goes by that name.
 func (h *hall) idOf(uuid string) workload.DeviceID {
-	if found := h.set.Find(fleet.Steered, uuid); len(found) > 0 {
+	if found := h.set.Find(fleet.ControlledDriver, uuid); len(found) > 0 {
 		return found[0].ID
 	}
 	return ""
