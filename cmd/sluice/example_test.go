@@ -40,7 +40,7 @@ func TestExamplesAreTheShippedFiles(t *testing.T) {
 		if got, err := policycmd.ExampleText(file); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("sluice example %s prints something else: %v", file, err)
 		}
-		if what := policycmd.About(string(want)); what == "" || utf8.RuneCountInString(what) > 100 || !strings.Contains(list.String(), what) {
+		if what := policycmd.ExampleSummary(string(want)); what == "" || utf8.RuneCountInString(what) > 100 || !strings.Contains(list.String(), what) {
 			t.Errorf("the list says of %s: %q", file, what)
 		}
 		return nil
@@ -115,7 +115,7 @@ func TestShippedCommandsExist(t *testing.T) {
 			for _, d := range docs {
 				if d.Miner != nil {
 					// {power.cap} and the like stand for numbers.
-					try(file, d.Name, strings.Split(strings.ReplaceAll(strings.Join(minercmd.CommandOf(d), "\x00"), "{power.cap}", "200"), "\x00"))
+					try(file, d.Name, strings.Split(strings.ReplaceAll(strings.Join(minercmd.CommandLine(d), "\x00"), "{power.cap}", "200"), "\x00"))
 				}
 			}
 		}

@@ -38,7 +38,7 @@ const exitHelp = `Exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 conflict, 
 9 changes found (with --exit-code), 130 interrupted. "job wait" gives the job's own.`
 
 // verbs lists what `sluice` can do, in the order in which help shows it. A new
-// verb is its file and one line here.
+// noun needs its package and one line here.
 var verbs = []func(*command.App) *cobra.Command{
 	statuscmd.Command,
 	jobcmd.Command,
@@ -77,7 +77,7 @@ var verbs = []func(*command.App) *cobra.Command{
 }
 
 func run(args []string, in io.Reader, out, errOut io.Writer) int {
-	if len(args) > 1 && slurmcmd.SlurmTool(args[0]) == "" {
+	if len(args) > 1 && slurmcmd.ToolName(args[0]) == "" {
 		if f, ok := early[args[1]]; ok {
 			return f(args[2:])
 		}
@@ -87,19 +87,19 @@ func run(args []string, in io.Reader, out, errOut io.Writer) int {
 	a := &command.App{In: in, Now: time.Now, Printer: output.Printer{Out: out, Err: errOut, Env: os.Getenv}}
 	a.InTTY, a.OutTTY, a.ErrTTY = cli.IsTerminal(in), cli.IsTerminal(out), cli.IsTerminal(errOut)
 	// Scripts call these thousands of times, so they do not wait for the other verbs.
-	if name := slurmcmd.SlurmTool(args[0]); slurmcmd.SlurmMissing[name] != nil {
-		return a.End(ctx, slurmcmd.SlurmMissing[name](ctx, a, args[1:]))
+	if name := slurmcmd.ToolName(args[0]); slurmcmd.StandIns[name] != nil {
+		return a.Finish(ctx, slurmcmd.StandIns[name](ctx, a, args[1:]))
 	} else if name != "" {
-		return a.End(ctx, slurmcmd.Slurm(ctx, a, name, args[1:]))
+		return a.Finish(ctx, slurmcmd.RunTool(ctx, a, name, args[1:]))
 	}
 	return execute(ctx, a, args[1:])
 }
 
-// execute executes one command line and returns the exit code of exit.go.
+// execute runs one command line and returns its exit code.
 func execute(ctx context.Context, a *command.App, args []string) int {
 	root := newRoot(a)
 	root.SetArgs(args)
-	return a.End(ctx, root.ExecuteContext(ctx))
+	return a.Finish(ctx, root.ExecuteContext(ctx))
 }
 
 func newRoot(a *command.App) *cobra.Command {

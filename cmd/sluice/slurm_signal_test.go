@@ -63,7 +63,7 @@ func TestSrunPassesSignalsOn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer slurmcmd.PassSignals(t.Context(), a, c, "105")()
+	defer slurmcmd.ForwardSignals(t.Context(), a, c, "105")()
 	if err := syscall.Kill(os.Getpid(), syscall.SIGUSR2); err != nil {
 		t.Fatal(err)
 	}

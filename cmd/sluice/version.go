@@ -29,7 +29,7 @@ func versionVerb(a *command.App) *cobra.Command {
 		Short: "Print the version of this program",
 		Args:  command.Arguments(),
 		RunE: func(*cobra.Command, []string) error {
-			if a.ForPeople() {
+			if a.HumanReadable() {
 				fmt.Fprintf(a.Out, "sluice %s %s %s/%s\n", release.Version(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 				return nil
 			}

@@ -9,14 +9,15 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// backupOld is how old the newest backup may be where nobody said how often one is taken.
-const backupOld = 48 * time.Hour
+// maxBackupAge is how old the newest backup may be if no interval is configured.
+const maxBackupAge = 48 * time.Hour
 
-// backups judges the newest backup of all servers, and why the next one fails.
-func (c Checkup) backups(m *sluicev1.GetMembersResponse, now time.Time) {
+// checkBackups checks the age of the newest backup of all servers, and reports a backup that
+// fails.
+func (c Checkup) checkBackups(m *sluicev1.GetMembersResponse, now time.Time) {
 	var newest, every int64
 	var to string
-	told := false // older servers, and demos, say nothing
+	told := false // Older servers and demos report no backups.
 	for _, s := range m.GetMembers() {
 		b := s.GetBackups()
 		if b == nil {
@@ -28,11 +29,11 @@ func (c Checkup) backups(m *sluicev1.GetMembersResponse, now time.Time) {
 			to, every = b.GetTo(), b.GetEveryMs()
 		}
 		if backup := wire.ConditionFromProto(b.GetCondition(), b.GetTrouble()); backup.Fails() {
-			c.Warn("backups", cmp.Or(backup.Next, "check "+b.GetTo()), "%s has failed to take one for %s: %s", s.GetId(), display.Span(now.UnixMilli()-b.GetTroubleSinceMs()), backup.Text)
+			c.Warn("backups", cmp.Or(backup.Next, "check "+b.GetTo()), "%s has failed to take one for %s: %s", s.GetId(), display.Duration(now.UnixMilli()-b.GetTroubleSinceMs()), backup.Text)
 			return
 		}
 	}
-	old := backupOld
+	old := maxBackupAge
 	if every > 0 {
 		old = 2 * time.Duration(every) * time.Millisecond
 	}
@@ -45,10 +46,10 @@ func (c Checkup) backups(m *sluicev1.GetMembersResponse, now time.Time) {
 	case newest == 0:
 		c.OK("backups", "the first goes to %s", to)
 	case age > old:
-		c.Warn("backups", take, "the newest is %s old", display.Span(age.Milliseconds()))
+		c.Warn("backups", take, "the newest is %s old", display.Duration(age.Milliseconds()))
 	case to == "":
-		c.OK("backups", "the newest is %s old; no automatic backups are set up", display.Span(age.Milliseconds()))
+		c.OK("backups", "the newest is %s old; no automatic backups are set up", display.Duration(age.Milliseconds()))
 	default:
-		c.OK("backups", "the newest is %s old; they go to %s", display.Span(age.Milliseconds()), to)
+		c.OK("backups", "the newest is %s old; they go to %s", display.Duration(age.Milliseconds()), to)
 	}
 }

@@ -9,20 +9,20 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// BudgetWords says how far a tenant's budget is used up.
-func BudgetWords(b *sluicev1.Budget, cur string) string {
+// DescribeBudget says how much of a tenant's budget is spent.
+func DescribeBudget(b *sluicev1.Budget, cur string) string {
 	return fmt.Sprintf("%s  %s of %s %s spent, running jobs may cost %s", b.GetTenant(), workload.Decimal(b.GetSpent(), 2), workload.Decimal(b.GetAmount(), 2), cur,
 		workload.Decimal(b.GetCommitted(), 2))
 }
 
-func (c Checkup) budgets(st *sluicev1.Status) {
+func (c Checkup) checkBudgets(st *sluicev1.Status) {
 	var near []string
 	for _, b := range st.GetBudgets() {
 		if workload.MulDiv(b.GetSpent(), 100, max(b.GetAmount(), 1), workload.Down) >= incident.NearlySpent {
-			near = append(near, BudgetWords(b, st.GetCurrency()))
+			near = append(near, DescribeBudget(b, st.GetCurrency()))
 		}
 	}
 	if len(near) > 0 {
-		c.Warn("budgets", "its jobs wait for the next month; raise the Tenant's budget to start them", "%s", display.Some(near))
+		c.Warn("budgets", "its jobs wait for the next month; raise the Tenant's budget to start them", "%s", display.FirstFew(near))
 	}
 }

@@ -16,87 +16,92 @@ import (
 
 // What doctor thinks worth a word.
 const (
-	clockWarn       = 500 * time.Millisecond
-	clockFail       = 2 * time.Second // a leader so far ahead is not to be trusted
-	CertificateWarn = 48 * time.Hour  // they live for a week
+	clockWarn = 500 * time.Millisecond
+	clockFail = 2 * time.Second // A leader so far ahead is not to be trusted.
+	// CertificateWarn is the remaining lifetime below which a certificate gets a warning.
+	CertificateWarn = 48 * time.Hour // Certificates are valid for a week.
 	diskWarnPercent = 15
 	diskFailBytes   = 1 << 30
-	lagWarn         = 1000 // entries
+	lagWarn         = 1000 // This counts log entries.
 	policyOldWarn   = time.Minute
-	newestJobs      = 500 // whose documents are read
+	newestJobs      = 500 // The documents of this many jobs are read.
 )
 
-// Checkup gathers findings.
+// Checkup collects the findings of checks.
 type Checkup struct{ *sluicev1.Checkup }
 
-func (c Checkup) note(verdict, check, next, format string, args ...any) {
+func (c Checkup) add(verdict, check, next, format string, args ...any) {
 	c.Findings = append(c.Findings, &sluicev1.Finding{Check: check, Verdict: verdict, Text: fmt.Sprintf(format, args...), Next: next})
 }
 
-func (c Checkup) OK(check, format string, args ...any) { c.note("ok", check, "", format, args...) }
+// OK records a check that passed.
+func (c Checkup) OK(check, format string, args ...any) { c.add("ok", check, "", format, args...) }
 
+// Warn records a warning and the next step to take.
 func (c Checkup) Warn(check, next, format string, args ...any) {
-	c.note("warn", check, next, format, args...)
+	c.add("warn", check, next, format, args...)
 }
 
+// Fail records a failure and the next step to take.
 func (c Checkup) Fail(check, next, format string, args ...any) {
-	c.note("fail", check, next, format, args...)
+	c.add("fail", check, next, format, args...)
 }
 
-// Failed notes an error with its own next step.
-func (c Checkup) Failed(check string, err error) {
+// FailWith records an error as a failure, with the next step that the error carries.
+func (c Checkup) FailWith(check string, err error) {
 	c.Fail(check, workload.NextOf(err), "%s", display.FirstLine(err.Error()))
 }
 
-// Fleet checks all but the servers themselves. A node learns nothing of jobs and tokens.
-func (c Checkup) Fleet(ctx context.Context, cl asked, forNode bool) {
+// CheckFleet checks everything but the servers themselves. With forNode it leaves out jobs and
+// tokens, which a node may not see.
+func (c Checkup) CheckFleet(ctx context.Context, cl Source, forNode bool) {
 	st, err := cl.GetStatus(ctx, &sluicev1.GetStatusRequest{})
-	if err != nil { // every other question would fail alike
-		c.Failed("status", err)
+	if err != nil { // Every other request would fail in the same way.
+		c.FailWith("status", err)
 		return
 	}
-	c.policyStore(st)
-	c.quotes(st)
-	c.budgets(st)
+	c.checkPolicyStore(st)
+	c.checkFeeds(st)
+	c.checkBudgets(st)
 	nodes, err := cl.ListNodes(ctx, &sluicev1.ListNodesRequest{})
 	if err != nil {
-		c.Failed("nodes", err)
+		c.FailWith("nodes", err)
 	} else {
-		c.nodes(nodes.GetNodes())
+		c.checkNodes(nodes.GetNodes())
 	}
 	if gpus, err := cl.ListGpus(ctx, &sluicev1.ListGpusRequest{}); err != nil {
-		c.Failed("devices", err)
+		c.FailWith("devices", err)
 	} else {
-		c.devices(gpus.GetGpus())
-		c.mining(gpus.GetGpus())
-		c.profiles(gpus.GetGpus())
+		c.checkDevices(gpus.GetGpus())
+		c.checkMining(gpus.GetGpus())
+		c.checkProfiles(gpus.GetGpus())
 	}
 	if docs, err := cl.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{}); err != nil {
-		c.Failed("policy", err)
+		c.FailWith("policy", err)
 	} else {
-		c.documents(docs)
-		c.tenants(docs, nodes.GetNodes())
+		c.checkDocuments(docs)
+		c.checkTenants(docs, nodes.GetNodes())
 	}
 	if !forNode {
-		c.people(ctx, cl)
+		c.checkJobsAndTokens(ctx, cl)
 	}
 	if m, err := cl.ListIncidents(ctx, &sluicev1.ListIncidentsRequest{}); status.Code(err) == codes.Unimplemented {
 		c.Warn("incidents", "upgrade the servers: they are older than this program", "%s", display.FirstLine(err.Error()))
 	} else if err != nil {
 		c.Warn("incidents", workload.NextOf(err), "%s", display.FirstLine(err.Error()))
 	} else {
-		c.unseen(m.GetIncidents())
-		c.incidents(m.GetIncidents())
+		c.checkClocksAndNotifications(m.GetIncidents())
+		c.checkIncidents(m.GetIncidents())
 	}
 }
 
-func (c Checkup) people(ctx context.Context, cl asked) {
+func (c Checkup) checkJobsAndTokens(ctx context.Context, cl Source) {
 	if m, err := cl.ListJobs(ctx, &sluicev1.ListJobsRequest{Limit: newestJobs, Newest: true}); err != nil {
-		c.Failed("jobs", err)
+		c.FailWith("jobs", err)
 	} else {
-		c.bare(m.GetJobs())
+		c.checkPlaintextSecrets(m.GetJobs())
 	}
-	if m, err := cl.ListTokens(ctx, &sluicev1.ListTokensRequest{}); err == nil { // admins alone may ask
-		c.tokens(m.GetTokens())
+	if m, err := cl.ListTokens(ctx, &sluicev1.ListTokensRequest{}); err == nil { // Only admins may list tokens.
+		c.checkTokens(m.GetTokens())
 	}
 }

@@ -17,7 +17,8 @@ func TestDoctorCountsEndlessAdmins(t *testing.T) {
 		"warn": {token("admin", "admin", 0), token("ann", "admin", 0)},
 	} {
 		c := Checkup{&sluicev1.Checkup{}}
-		if c.tokens(tokens); len(c.Findings) != 1 || c.Findings[0].Verdict != want {
+		c.checkTokens(tokens)
+		if len(c.Findings) != 1 || c.Findings[0].Verdict != want {
 			t.Errorf("%v; want %s", c.Findings, want)
 		}
 	}
@@ -25,7 +26,7 @@ func TestDoctorCountsEndlessAdmins(t *testing.T) {
 
 func TestDoctorSaysWhyANewClusterDoesNothing(t *testing.T) {
 	c := Checkup{&sluicev1.Checkup{}}
-	c.profiles([]*sluicev1.Gpu{{Model: "RTX 3080", Reason: "NO_PROFILE"}, {Model: "H100", Reason: "NO_PROFILE"}, {Model: "H100", Reason: "JOB"}})
+	c.checkProfiles([]*sluicev1.Gpu{{Model: "RTX 3080", Reason: "NO_PROFILE"}, {Model: "H100", Reason: "NO_PROFILE"}, {Model: "H100", Reason: "JOB"}})
 	if len(c.Findings) != 1 || c.Findings[0].Text != "2 devices can be given no work: no DeviceProfile names H100, RTX 3080" {
 		t.Errorf("%v", c.Findings)
 	}
@@ -48,11 +49,13 @@ func TestDoctorVerdicts(t *testing.T) {
 		if edit != nil {
 			edit(m)
 		}
-		return func(c Checkup) { c.Group(m) }
+		return func(c Checkup) { c.CheckServers(m) }
 	}
 	member := func(edit func(*sluicev1.Member)) func(Checkup) { return group(nil, edit) }
 	store := func(state string, age time.Duration) func(Checkup) {
-		return func(c Checkup) { c.policyStore(&sluicev1.Status{ConfigState: state, ConfigAgeMs: age.Milliseconds()}) }
+		return func(c Checkup) {
+			c.checkPolicyStore(&sluicev1.Status{ConfigState: state, ConfigAgeMs: age.Milliseconds()})
+		}
 	}
 	for _, k := range []struct {
 		name string
@@ -106,30 +109,30 @@ func TestDoctorVerdicts(t *testing.T) {
 		{"store with a bad document", store("ok, but Site/x is bad", time.Second), "warn policy store"},
 		{"store gone", store("etcd does not answer", time.Second), "fail policy store"},
 		{"feeds", func(c Checkup) {
-			c.quotes(&sluicev1.Status{Quotes: []*sluicev1.Quote{{Feed: "a"}, {Feed: "b", Stale: true}}})
+			c.checkFeeds(&sluicev1.Status{Quotes: []*sluicev1.Quote{{Feed: "a"}, {Feed: "b", Stale: true}}})
 		}, "warn feeds"},
 		{"nodes", func(c Checkup) {
-			c.nodes([]*sluicev1.Node{{Id: "a", State: "ready", Drivers: []*sluicev1.NodeDriver{{Driver: "nvml", State: "absent"}, {Driver: "sim", State: "ok"}}}})
+			c.checkNodes([]*sluicev1.Node{{Id: "a", State: "ready", Drivers: []*sluicev1.NodeDriver{{Driver: "nvml", State: "absent"}, {Driver: "sim", State: "ok"}}}})
 		}, ""},
 		{"nodes in trouble", func(c Checkup) {
-			c.nodes([]*sluicev1.Node{{Id: "a", State: "unknown"}, {Id: "b", State: "fenced"}, {Id: "c", State: "ready", Drivers: []*sluicev1.NodeDriver{{Driver: "nvml", State: "mismatch"}}}})
+			c.checkNodes([]*sluicev1.Node{{Id: "a", State: "unknown"}, {Id: "b", State: "fenced"}, {Id: "c", State: "ready", Drivers: []*sluicev1.NodeDriver{{Driver: "nvml", State: "mismatch"}}}})
 		}, "warn nodes, warn nodes, warn drivers"},
-		{"quarantine", func(c Checkup) { c.devices([]*sluicev1.Gpu{{Id: "a/0"}, {Id: "a/1", Health: "quarantined"}}) }, "warn devices"},
+		{"quarantine", func(c Checkup) { c.checkDevices([]*sluicev1.Gpu{{Id: "a/0"}, {Id: "a/1", Health: "quarantined"}}) }, "warn devices"},
 		{"policy not acted on", func(c Checkup) {
-			c.documents(&sluicev1.ListPoliciesResponse{Policies: []*sluicev1.Policy{{Kind: "RoleBinding", Name: "b", Yaml: "kind: RoleBinding\nname: b\nrole: user\nsubjects: [ann]\nscope: {site: s}\n"}}})
+			c.checkDocuments(&sluicev1.ListPoliciesResponse{Policies: []*sluicev1.Policy{{Kind: "RoleBinding", Name: "b", Yaml: "kind: RoleBinding\nname: b\nrole: user\nsubjects: [ann]\nscope: {site: s}\n"}}})
 		}, "warn policy"},
-		{"invalid policy", func(c Checkup) { c.documents(&sluicev1.ListPoliciesResponse{Invalid: []string{"Site/x: bad"}}) }, "fail policy"},
+		{"invalid policy", func(c Checkup) { c.checkDocuments(&sluicev1.ListPoliciesResponse{Invalid: []string{"Site/x: bad"}}) }, "fail policy"},
 		{"a key in the open", func(c Checkup) {
 			c.OK("jobs", "")
-			c.bare([]*sluicev1.Job{{Id: "7", SpecYaml: "kind: Job\nname: a\ngang: {gpus: 1}\nrun: {command: [x], env: {HF_HOME: /data, WANDB_API_KEY: abc}}\n"}})
+			c.checkPlaintextSecrets([]*sluicev1.Job{{Id: "7", SpecYaml: "kind: Job\nname: a\ngang: {gpus: 1}\nrun: {command: [x], env: {HF_HOME: /data, WANDB_API_KEY: abc}}\n"}})
 		}, "warn secrets"},
 		{"no key", func(c Checkup) {
 			c.OK("jobs", "")
-			c.bare([]*sluicev1.Job{{Id: "7", SpecYaml: "kind: Job\nname: a\ngang: {gpus: 1}\nrun: {command: [x], env: {KEYBOARD: us, API_KEY: \"\"}}\n"}, {Id: "8"}})
+			c.checkPlaintextSecrets([]*sluicev1.Job{{Id: "7", SpecYaml: "kind: Job\nname: a\ngang: {gpus: 1}\nrun: {command: [x], env: {KEYBOARD: us, API_KEY: \"\"}}\n"}, {Id: "8"}})
 		}, ""},
-		{"nothing is broken", func(c Checkup) { c.incidents(nil) }, ""},
+		{"nothing is broken", func(c Checkup) { c.checkIncidents(nil) }, ""},
 		{"incidents", func(c Checkup) {
-			c.incidents([]*sluicev1.Incident{{Kind: "over-cap"}, {Kind: "stuck"}, {Kind: "stuck"}})
+			c.checkIncidents([]*sluicev1.Incident{{Kind: "over-cap"}, {Kind: "stuck"}, {Kind: "stuck"}})
 		}, "warn incidents"},
 	} {
 		c := Checkup{&sluicev1.Checkup{}}

@@ -9,15 +9,15 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-func (c Checkup) quotes(st *sluicev1.Status) {
+func (c Checkup) checkFeeds(st *sluicev1.Status) {
 	var stale []string
 	for _, q := range st.GetQuotes() {
 		if q.GetStale() {
-			stale = append(stale, q.GetFeed()+" ("+display.Span(q.GetAgeMs())+" old)")
+			stale = append(stale, q.GetFeed()+" ("+display.Duration(q.GetAgeMs())+" old)")
 		}
 	}
-	for _, f := range SharedFaults(st.GetFeedsFailing()) {
-		c.Warn("feeds", cmp.Or(f[0].GetNext(), "sluice feed check "+f[0].GetFeed()), "%s", FaultWords(f...))
+	for _, f := range GroupFaults(st.GetFeedsFailing()) {
+		c.Warn("feeds", cmp.Or(f[0].GetNext(), "sluice feed check "+f[0].GetFeed()), "%s", DescribeFault(f...))
 	}
 	if len(stale) > 0 {
 		c.Warn("feeds", "check their sources; a coin is mined by its last figures only for Cluster.priceHold", "stale: %s", strings.Join(stale, ", "))
@@ -32,16 +32,17 @@ func (c Checkup) quotes(st *sluicev1.Status) {
 	}
 }
 
-// SharedFaults groups the feeds that fail alike, as all feeds of one public source do.
-func SharedFaults(faults []*sluicev1.FeedFault) [][]*sluicev1.FeedFault {
+// GroupFaults groups the feeds that fail with the same error, as all feeds of one public source
+// do.
+func GroupFaults(faults []*sluicev1.FeedFault) [][]*sluicev1.FeedFault {
 	return display.GroupBy(faults, (*sluicev1.FeedFault).GetText)
 }
 
-// FaultWords say why feeds that fail alike cannot be read, and for how long.
-func FaultWords(alike ...*sluicev1.FeedFault) string {
+// DescribeFault says why a group of feeds cannot be read, and for how long.
+func DescribeFault(alike ...*sluicev1.FeedFault) string {
 	f, names := alike[0], alike[0].GetFeed()
 	if len(alike) > 1 {
 		names += " and " + display.Count(int64(len(alike)-1), "other feed")
 	}
-	return fmt.Sprintf("%s cannot be read for %s: %s", names, display.Span(f.GetAgeMs()), display.FirstLine(f.GetText()))
+	return fmt.Sprintf("%s cannot be read for %s: %s", names, display.Duration(f.GetAgeMs()), display.FirstLine(f.GetText()))
 }

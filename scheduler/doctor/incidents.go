@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// unseen spells out the incidents that no other check finds.
-func (c Checkup) unseen(list []*sluicev1.Incident) {
+// checkClocksAndNotifications reports the incidents that no other check finds.
+func (c Checkup) checkClocksAndNotifications(list []*sluicev1.Incident) {
 	var clocks []string
 	for _, i := range list {
 		switch incident.Kind(i.GetKind()) {
@@ -21,16 +21,17 @@ func (c Checkup) unseen(list []*sluicev1.Incident) {
 		}
 	}
 	if len(clocks) > 0 {
-		c.Warn("clocks", "repair NTP there", "%s", display.Some(clocks))
+		c.Warn("clocks", "repair NTP there", "%s", display.FirstFew(clocks))
 	}
 }
 
-// incidents counts by kind what the servers say is broken, and leads to their words.
-func (c Checkup) incidents(list []*sluicev1.Incident) {
+// checkIncidents counts the open incidents by kind.
+func (c Checkup) checkIncidents(list []*sluicev1.Incident) {
 	var kinds []string
 	n := map[string]int64{}
 	for _, i := range list {
-		if n[i.GetKind()]++; n[i.GetKind()] == 1 {
+		n[i.GetKind()]++
+		if n[i.GetKind()] == 1 {
 			kinds = append(kinds, i.GetKind())
 		}
 	}

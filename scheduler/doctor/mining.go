@@ -9,19 +9,19 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// mining warns of devices that do not mine as they are ordered to. One failure may be a
-// pool's or a cable's, and the next try mends it. Devices with the same cause share a
-// line: a wrong flag stops a whole fleet.
-func (c Checkup) mining(gpus []*sluicev1.Gpu) {
+// checkMining warns of devices that repeatedly fail to mine. A single failure may be due to a pool
+// or a cable, and is ignored unless a login or an order was refused. Devices with the same cause
+// share a line, because one wrong flag stops a whole fleet.
+func (c Checkup) checkMining(gpus []*sluicev1.Gpu) {
 	type cause struct{ text, next string }
 	var order []cause
 	devices := map[cause][]string{}
 	for _, g := range gpus {
 		f := g.GetFailure()
-		if f == nil || f.GetInARow() < 2 && f.GetCode() != string(workload.CodeLoginRefused) && f.GetCode() != string(workload.CodeOrderRefused) {
+		if f == nil || (f.GetInARow() < 2 && f.GetCode() != string(workload.CodeLoginRefused) && f.GetCode() != string(workload.CodeOrderRefused)) {
 			continue
 		}
-		k := cause{causeWords(f), f.GetNext()}
+		k := cause{describeCause(f), f.GetNext()}
 		if devices[k] == nil {
 			order = append(order, k)
 		}
@@ -33,13 +33,13 @@ func (c Checkup) mining(gpus []*sluicev1.Gpu) {
 			c.Warn("devices", "sluice gpu list", "fails for %d more causes", len(order)-few)
 			break
 		}
-		c.Warn("devices", k.next, "%s: %s", display.Some(devices[k]), k.text)
+		c.Warn("devices", k.next, "%s: %s", display.FirstFew(devices[k]), k.text)
 	}
 }
 
-// causeWords are those of a failure that devices have in common: how often it was and how
-// long each ran is not.
-func causeWords(f *sluicev1.MiningFailure) string {
+// describeCause describes a failure without the details that differ between devices, such as how
+// often it occurred.
+func describeCause(f *sluicev1.MiningFailure) string {
 	words := []string{f.GetCode()}
 	if f.GetMiner() != "" {
 		words = append(words, "miner "+f.GetMiner())

@@ -14,7 +14,7 @@ func TestDoctorWarnsOfMiningThatFails(t *testing.T) {
 		return &sluicev1.MiningFailure{Code: code, InARow: row, Miner: "toy", ExitCode: 2, Said: said, Next: "look"}
 	}
 	c := Checkup{&sluicev1.Checkup{}}
-	c.mining([]*sluicev1.Gpu{
+	c.checkMining([]*sluicev1.Gpu{
 		{Id: "a/0", Failure: failure("EXIT", 1, "once")},
 		{Id: "a/1", Failure: failure("CRASH_LOOP", 2, "unknown flag")},
 		{Id: "a/2", Failure: failure("CRASH_LOOP", 7, "unknown flag")},

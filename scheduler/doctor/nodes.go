@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-func (c Checkup) nodes(nodes []*sluicev1.Node) {
+func (c Checkup) checkNodes(nodes []*sluicev1.Node) {
 	var silent, fenced, degraded []string
 	for _, n := range nodes {
 		switch n.GetState() {
@@ -17,25 +17,25 @@ func (c Checkup) nodes(nodes []*sluicev1.Node) {
 		}
 		for _, d := range n.GetDrivers() {
 			if s := workload.DriverState(d.GetState()); s != workload.DriverOK && s != workload.DriverAbsent && s != workload.DriverNotBuilt {
-				degraded = append(degraded, n.GetId()+" ("+display.DriverWords(d.GetDriver(), d.GetState(), d.GetDevices(), d.GetText(), d.GetNext())+")")
+				degraded = append(degraded, n.GetId()+" ("+display.Driver(d.GetDriver(), d.GetState(), d.GetDevices(), d.GetText(), d.GetNext())+")")
 			}
 		}
 	}
 	if len(silent) > 0 {
-		c.Warn("nodes", "run sluice doctor on them; sluice node fence is only for a machine that you have seen powered off", "not heard: %s", display.Some(silent))
+		c.Warn("nodes", "run sluice doctor on them; sluice node fence is only for a machine that you have seen powered off", "not heard: %s", display.FirstFew(silent))
 	}
 	if len(fenced) > 0 {
-		c.Warn("nodes", "boot them, or reboot those that still run", "fenced: %s", display.Some(fenced))
+		c.Warn("nodes", "boot them, or reboot those that still run", "fenced: %s", display.FirstFew(fenced))
 	}
 	if len(degraded) > 0 {
-		c.Warn("drivers", "sluice node show NODE", "%s", display.Some(degraded))
+		c.Warn("drivers", "sluice node show NODE", "%s", display.FirstFew(degraded))
 	}
 	if len(silent)+len(fenced)+len(degraded) == 0 {
 		c.OK("nodes", "all %d answer, and their drivers work", len(nodes))
 	}
 }
 
-func (c Checkup) devices(gpus []*sluicev1.Gpu) {
+func (c Checkup) checkDevices(gpus []*sluicev1.Gpu) {
 	var out []string
 	for _, g := range gpus {
 		if g.GetUse() == string(workload.Quarantined) || g.GetHealth() == string(workload.InQuarantine) {
@@ -43,7 +43,7 @@ func (c Checkup) devices(gpus []*sluicev1.Gpu) {
 		}
 	}
 	if len(out) > 0 {
-		c.Warn("devices", "sluice explain gpu DEVICE", "in quarantine: %s", display.Some(out))
+		c.Warn("devices", "sluice explain gpu DEVICE", "in quarantine: %s", display.FirstFew(out))
 		return
 	}
 	c.OK("devices", "none of %d in quarantine", len(gpus))

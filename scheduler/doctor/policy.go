@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-func (c Checkup) policyStore(st *sluicev1.Status) {
+func (c Checkup) checkPolicyStore(st *sluicev1.Status) {
 	age := time.Duration(st.GetConfigAgeMs()) * time.Millisecond
 	switch store := wire.ConditionFromProto(st.GetConfigCondition(), st.GetConfigState()); {
 	case store.State == workload.ConditionUnknown:
@@ -24,14 +24,15 @@ func (c Checkup) policyStore(st *sluicev1.Status) {
 	case !store.Works():
 		c.Fail("policy store", cmp.Or(store.Next, "check etcd; until then the last good policy stays in force"), "%s", store.Text)
 	case age > policyOldWarn:
-		c.Warn("policy store", "check etcd", "revision %d, read %s ago", st.GetConfigRevision(), display.Span(age.Milliseconds()))
+		c.Warn("policy store", "check etcd", "revision %d, read %s ago", st.GetConfigRevision(), display.Duration(age.Milliseconds()))
 	default:
-		c.OK("policy store", "revision %d, read %s ago", st.GetConfigRevision(), display.Span(age.Milliseconds()))
+		c.OK("policy store", "revision %d, read %s ago", st.GetConfigRevision(), display.Duration(age.Milliseconds()))
 	}
 }
 
-// documents names what is stored though this version does not act on it.
-func (c Checkup) documents(docs *sluicev1.ListPoliciesResponse) {
+// checkDocuments reports policy documents that are invalid, or that have fields which this version
+// ignores.
+func (c Checkup) checkDocuments(docs *sluicev1.ListPoliciesResponse) {
 	var idle []string
 	var all []config.Document
 	for _, p := range docs.GetPolicies() {
@@ -46,28 +47,30 @@ func (c Checkup) documents(docs *sluicev1.ListPoliciesResponse) {
 			}
 		}
 	}
-	c.algorithms(all)
+	c.checkAlgorithms(all)
 	if len(docs.GetInvalid()) > 0 {
-		c.Fail("policy", "apply them again", "cannot be used: %s", display.Some(docs.GetInvalid()))
+		c.Fail("policy", "apply them again", "cannot be used: %s", display.FirstFew(docs.GetInvalid()))
 	}
 	if len(idle) > 0 {
-		c.Warn("policy", "do not rely on them", "stored, but not acted on: %s", display.Some(idle))
+		c.Warn("policy", "do not rely on them", "stored, but not acted on: %s", display.FirstFew(idle))
 	}
 	if len(docs.GetInvalid())+len(idle) == 0 {
 		c.OK("policy", "%s, every field acted on", display.Count(int64(len(docs.GetPolicies())), "document"))
 	}
 }
 
-// algorithms names those that are probably misspelt. A profile that no coin fits may be meant so.
-func (c Checkup) algorithms(docs []config.Document) {
+// checkAlgorithms reports algorithm names that are probably misspelt. A profile that merely fits
+// no coin may be intended, and is not reported.
+func (c Checkup) checkAlgorithms(docs []config.Document) {
 	var notes []string
 	set := config.NewSet(docs...)
 	for _, d := range docs {
 		notes = append(notes, slices.DeleteFunc(d.Unmatched(set), func(note string) bool { return !strings.HasSuffix(note, "?") })...)
 	}
 	if len(notes) > 0 {
-		c.Warn("algorithms", "spell them alike in Coin, Miner and DeviceProfile", "%s", display.Some(notes))
+		c.Warn("algorithms", "spell them alike in Coin, Miner and DeviceProfile", "%s", display.FirstFew(notes))
 	}
 }
 
+// PolicyKey returns the name of a policy document in the form KIND/NAME.
 func PolicyKey(p *sluicev1.Policy) string { return p.GetKind() + "/" + p.GetName() }

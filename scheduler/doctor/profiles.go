@@ -9,8 +9,9 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// profiles names the models for which the policy lacks something.
-func (c Checkup) profiles(gpus []*sluicev1.Gpu) {
+// checkProfiles reports the device models for which the policy lacks a profile, a power figure or
+// a coin.
+func (c Checkup) checkProfiles(gpus []*sluicev1.Gpu) {
 	unknown, unminable, unmetered := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	var n int64
 	for _, g := range gpus {
@@ -25,7 +26,7 @@ func (c Checkup) profiles(gpus []*sluicev1.Gpu) {
 			n++
 		}
 	}
-	names := func(models map[string]bool) string { return display.Some(slices.Sorted(maps.Keys(models))) }
+	names := func(models map[string]bool) string { return display.FirstFew(slices.Sorted(maps.Keys(models))) }
 	if len(unmetered) > 0 {
 		c.Warn("profiles", "give its power in a DeviceProfile; sluice example profiles shows examples", "%s reports no power, so it mines at any price", names(unmetered))
 	}

@@ -10,26 +10,26 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// keyNames end the names of variables that hold what lets people in somewhere.
-var keyNames = []string{"_KEY", "_TOKEN", "_SECRET", "_PASSWORD", "_PASSWD"}
+// secretSuffixes are the endings of variable names that usually hold credentials.
+var secretSuffixes = []string{"_KEY", "_TOKEN", "_SECRET", "_PASSWORD", "_PASSWD"}
 
-// bare names jobs whose documents hold what may be a key: it stands in the history for good,
-// and whoever may read the job reads it.
-func (c Checkup) bare(jobs []*sluicev1.Job) {
+// checkPlaintextSecrets reports jobs whose documents seem to contain a credential. It stays in the
+// history for good, and whoever may read the job can read it.
+func (c Checkup) checkPlaintextSecrets(jobs []*sluicev1.Job) {
 	var found []string
 	for _, j := range jobs {
 		spec, err := config.ParseJob("job", []byte(j.GetSpecYaml()))
 		if err != nil {
-			continue // of another version
+			continue // The job was written by another version.
 		}
 		for _, name := range slices.Sorted(maps.Keys(spec.Run.Env)) {
-			if spec.Run.Env[name] != "" && slices.ContainsFunc(keyNames, func(end string) bool { return strings.HasSuffix(strings.ToUpper(name), end) }) {
+			if spec.Run.Env[name] != "" && slices.ContainsFunc(secretSuffixes, func(end string) bool { return strings.HasSuffix(strings.ToUpper(name), end) }) {
 				found = append(found, j.GetId()+" ("+name+")")
 				break
 			}
 		}
 	}
 	if len(found) > 0 {
-		c.Warn("secrets", "sluice secret set NAME, and run.secrets in the job: docs/access.md", "job documents contain keys in plain text: %s", display.Some(found))
+		c.Warn("secrets", "sluice secret set NAME, and run.secrets in the job: docs/access.md", "job documents contain keys in plain text: %s", display.FirstFew(found))
 	}
 }

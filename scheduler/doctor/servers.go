@@ -11,12 +11,12 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// Quorum counts the voters that answer and all of them.
+// Quorum counts the voters that are reachable, and all voters.
 func Quorum(m *sluicev1.GetMembersResponse) (up, voters int) {
 	for _, s := range m.GetMembers() {
 		if s.GetVoter() {
 			voters++
-			if Answers(s) {
+			if Reachable(s) {
 				up++
 			}
 		}
@@ -24,18 +24,20 @@ func Quorum(m *sluicev1.GetMembersResponse) (up, voters int) {
 	return up, voters
 }
 
-func Answers(m *sluicev1.Member) bool {
+// Reachable reports whether a server is running and can be reached.
+func Reachable(m *sluicev1.Member) bool {
 	return m.GetState() != "unreachable" && m.GetState() != "stopped" && m.GetState() != "lost"
 }
 
-// Unraised says that an upgrade is not ended, and what ends it; empty where it is.
-func Unraised(m *sluicev1.GetMembersResponse) (text, next string) {
+// UnfinishedUpgrade describes an unfinished upgrade and the step that finishes it. It returns
+// empty strings if there is none.
+func UnfinishedUpgrade(m *sluicev1.GetMembersResponse) (text, next string) {
 	newest := int32(0)
 	for _, s := range m.GetMembers() {
 		newest = max(newest, s.GetCommands())
 	}
 	switch {
-	case m.GetCommands() == 0 || newest <= m.GetCommands(): // 0: an older server answers
+	case m.GetCommands() == 0 || newest <= m.GetCommands(): // Zero means that an older server answered.
 		return "", ""
 	case m.GetCommandsReady() > m.GetCommands():
 		return fmt.Sprintf("at version %d, though all servers read %d: new features wait, and the old version can come back", m.GetCommands(), m.GetCommandsReady()),
@@ -44,22 +46,22 @@ func Unraised(m *sluicev1.GetMembersResponse) (text, next string) {
 	return fmt.Sprintf("at version %d, and some servers read %d", m.GetCommands(), newest), "upgrade the others: sluice cluster members -o wide"
 }
 
-// Leading is the server that leads, or nil. The others name one that died until
-// they have elected the next.
-func Leading(m *sluicev1.GetMembersResponse) *sluicev1.Member {
+// Leader returns the leader, or nil if it cannot be reached. Servers go on naming a dead leader
+// until they have elected the next.
+func Leader(m *sluicev1.GetMembersResponse) *sluicev1.Member {
 	for _, s := range m.GetMembers() {
-		if s.GetId() == m.GetLeader() && Answers(s) {
+		if s.GetId() == m.GetLeader() && Reachable(s) {
 			return s
 		}
 	}
 	return nil
 }
 
-// Group judges what the servers tell of themselves.
-func (c Checkup) Group(m *sluicev1.GetMembersResponse) {
+// CheckServers checks what the servers report about themselves.
+func (c Checkup) CheckServers(m *sluicev1.GetMembersResponse) {
 	up, voters := Quorum(m)
 	switch {
-	case Leading(m) == nil:
+	case Leader(m) == nil:
 		c.Fail("leader", fmt.Sprintf("start servers until %d of the %d voters reach one another; if that many are not left: docs/rescue.md", voters/2+1, voters), "none; %d of %d voters can be reached", up, voters)
 	case up < voters:
 		c.Warn("leader", "start the others, or sluice cluster remove those that are gone for good", "%s in term %d; %d of %d voters can be reached, %d must be", m.GetLeader(), m.GetTerm(), up, voters, voters/2+1)
@@ -80,28 +82,28 @@ func (c Checkup) Group(m *sluicev1.GetMembersResponse) {
 	}
 	versions := map[string]bool{}
 	for _, s := range m.GetMembers() {
-		if !Answers(s) {
+		if !Reachable(s) {
 			next := "check that it runs and is reachable at " + cmp.Or(s.GetGrpcAddress(), s.GetRaftAddress())
-			if Leading(m) != nil { // else nothing can be removed
+			if Leader(m) != nil { // No server can be removed without a leader.
 				next += "; sluice cluster remove " + s.GetId() + " only if it, or its disk, is gone for good"
 			}
 			c.Fail(s.GetId(), next, "is %s", s.GetState())
 			continue
 		}
 		versions[s.GetVersion()] = true
-		c.member(s)
+		c.checkServer(s)
 	}
 	if len(versions) > 1 {
 		c.Warn("versions", "finish the upgrade", "the servers run %d versions", len(versions))
 	}
-	if text, next := Unraised(m); text != "" {
+	if text, next := UnfinishedUpgrade(m); text != "" {
 		c.Warn("commands", next, "%s", text)
 	}
-	c.backups(m, time.Now())
-	c.store(m.GetSelf(), m.GetStore())
+	c.checkBackups(m, time.Now())
+	c.checkEtcd(m.GetSelf(), m.GetStore())
 }
 
-func (c Checkup) member(s *sluicev1.Member) {
+func (c Checkup) checkServer(s *sluicev1.Member) {
 	before := len(c.Findings)
 	if s.GetTrouble() != "" {
 		c.Fail(s.GetId(), "see its checks below; docs/operations.md", "%s", s.GetTrouble())
@@ -118,14 +120,14 @@ func (c Checkup) member(s *sluicev1.Member) {
 	case left <= 0:
 		c.Fail(s.GetId()+" certificate", "its log says why it cannot renew it: journalctl -u sluice-server", "has ended")
 	case left < CertificateWarn:
-		c.Warn(s.GetId()+" certificate", "its log says why it cannot renew it: journalctl -u sluice-server", "ends in %s", display.Span(left.Milliseconds()))
+		c.Warn(s.GetId()+" certificate", "its log says why it cannot renew it: journalctl -u sluice-server", "ends in %s", display.Duration(left.Milliseconds()))
 	}
 	if free, size := s.GetDiskFree(), s.GetDiskSize(); free >= 0 && size > 0 {
 		switch {
 		case free < diskFailBytes:
-			c.Fail(s.GetId()+" disk", "make room below its data directory", "has %s left", display.BytesWords(free))
+			c.Fail(s.GetId()+" disk", "make room below its data directory", "has %s left", display.Bytes(free))
 		case free < size/100*diskWarnPercent:
-			c.Warn(s.GetId()+" disk", "make room below its data directory", "has %s left of %s", display.BytesWords(free), display.BytesWords(size))
+			c.Warn(s.GetId()+" disk", "make room below its data directory", "has %s left of %s", display.Bytes(free), display.Bytes(size))
 		}
 	}
 	if store := wire.ConditionFromProto(s.GetStoreCondition(), s.GetStoreTrouble()); store.Fails() {
@@ -142,6 +144,6 @@ func (c Checkup) member(s *sluicev1.Member) {
 	}
 	if len(c.Findings) == before {
 		c.OK(s.GetId(), "%s, clock %+d ms, certificate for %s, %s free, %d entries behind", s.GetState(), s.GetClockMs(),
-			display.Span(time.Until(time.UnixMilli(s.GetCertificateUntilMs())).Milliseconds()), display.BytesWords(s.GetDiskFree()), s.GetBehind())
+			display.Duration(time.Until(time.UnixMilli(s.GetCertificateUntilMs())).Milliseconds()), display.Bytes(s.GetDiskFree()), s.GetBehind())
 	}
 }

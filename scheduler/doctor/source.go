@@ -10,8 +10,8 @@ import (
 // The same checks run in two places: in this program for a person with a token, and in a server for
 // a machine that shows its certificate.
 
-// asked is what the checks read of a cluster.
-type asked interface {
+// Source is the part of a cluster's API that the checks read.
+type Source interface {
 	GetStatus(context.Context, *sluicev1.GetStatusRequest) (*sluicev1.Status, error)
 	ListNodes(context.Context, *sluicev1.ListNodesRequest) (*sluicev1.ListNodesResponse, error)
 	ListGpus(context.Context, *sluicev1.ListGpusRequest) (*sluicev1.ListGpusResponse, error)
@@ -21,14 +21,15 @@ type asked interface {
 	ListIncidents(context.Context, *sluicev1.ListIncidentsRequest) (*sluicev1.ListIncidentsResponse, error)
 }
 
-// ExamineHere is the scheduler.Doctor of a server.
-func ExamineHere(ctx context.Context, operator sluicev1.OperatorServer, cluster sluicev1.ClusterServer, forNode bool) *sluicev1.Checkup {
+// Examine runs the checks inside a server, for a machine that shows its certificate. It is a
+// scheduler.Doctor.
+func Examine(ctx context.Context, operator sluicev1.OperatorServer, cluster sluicev1.ClusterServer, forNode bool) *sluicev1.Checkup {
 	c := Checkup{&sluicev1.Checkup{}}
 	if m, err := cluster.GetMembers(ctx, &sluicev1.GetMembersRequest{}); err != nil {
-		c.Failed("servers", wire.FromStatus(err))
+		c.FailWith("servers", wire.FromStatus(err))
 	} else {
-		c.Group(m)
+		c.CheckServers(m)
 	}
-	c.Fleet(ctx, operator, forNode)
+	c.CheckFleet(ctx, operator, forNode)
 	return c.Checkup
 }

@@ -17,15 +17,15 @@ const isolationDriver = "isolation"
 
 const tenantsPage = "docs/tenants.md"
 
-// tenants checks the settings that keep tenants apart, in a cluster that has several.
-func (c Checkup) tenants(docs *sluicev1.ListPoliciesResponse, nodes []*sluicev1.Node) {
+// checkTenants checks the settings that keep tenants apart, in a cluster that has several.
+func (c Checkup) checkTenants(docs *sluicev1.ListPoliciesResponse, nodes []*sluicev1.Node) {
 	var all []config.Document
 	for _, p := range docs.GetPolicies() {
-		parsed, _ := config.Parse(PolicyKey(p), []byte(p.GetYaml())) // a newer program may have written it
+		parsed, _ := config.Parse(PolicyKey(p), []byte(p.GetYaml())) // A newer program may have written it.
 		all = append(all, parsed...)
 	}
 	set, before := config.NewSet(all...), len(c.Findings)
-	c.signedMiners(set)
+	c.checkMinerSignatures(set)
 	tenants := slices.Collect(set.OfKind(config.KindTenant))
 	if len(tenants) < 2 {
 		return
@@ -49,10 +49,10 @@ func (c Checkup) tenants(docs *sluicev1.ListPoliciesResponse, nodes []*sluicev1.
 		{open, "jobs run without isolation or as root", "take isolation: open and root: true out of the Tenant"},
 		{unlisted, "containers may mount every folder that their account can reach", "list the folders under mounts of the Tenant, or write mounts: [none]"},
 		{sharedAccounts(tenants), "tenants share an account of the nodes", "give each its own users, or rename a tenant"},
-		{weakNodes(nodes), "nodes cannot keep tenants apart", "run this version of the agent as root, with cgroups of version 2, on Linux 5.10 or later"},
+		{poorlyIsolatedNodes(nodes), "nodes cannot keep tenants apart", "run this version of the agent as root, with cgroups of version 2, on Linux 5.10 or later"},
 	} {
 		if len(f.names) > 0 {
-			c.Warn("tenants", f.next+"; "+tenantsPage, "%s: %s", f.text, display.Some(f.names))
+			c.Warn("tenants", f.next+"; "+tenantsPage, "%s: %s", f.text, display.FirstFew(f.names))
 		}
 	}
 	if len(c.Findings) == before {
@@ -60,8 +60,8 @@ func (c Checkup) tenants(docs *sluicev1.ListPoliciesResponse, nodes []*sluicev1.
 	}
 }
 
-// signedMiners warns of signatures that leave the miners' command lines open.
-func (c Checkup) signedMiners(set *config.Set) {
+// checkMinerSignatures warns of wallet signatures that do not cover the miners' command lines.
+func (c Checkup) checkMinerSignatures(set *config.Set) {
 	var older []string
 	for d := range set.OfKind(config.KindWallet) {
 		if d.Wallet.Signature != "" && len(d.Wallet.Miners) == 0 && len(set.MinersOf(d.Wallet)) > 0 {
@@ -69,7 +69,7 @@ func (c Checkup) signedMiners(set *config.Set) {
 		}
 	}
 	if len(older) > 0 {
-		c.Warn("payout", "upgrade every agent, then sluice wallet sign", "the signature does not cover the miners of wallet %s", display.Some(older))
+		c.Warn("payout", "upgrade every agent, then sluice wallet sign", "the signature does not cover the miners of wallet %s", display.FirstFew(older))
 	}
 }
 
@@ -90,8 +90,8 @@ func sharedAccounts(tenants []config.Document) (shared []string) {
 	return shared
 }
 
-// weakNodes lack a part of isolation that the border between tenants rests on.
-func weakNodes(nodes []*sluicev1.Node) (weak []string) {
+// poorlyIsolatedNodes lists the nodes that lack a kind of isolation needed to keep tenants apart.
+func poorlyIsolatedNodes(nodes []*sluicev1.Node) (weak []string) {
 	for _, n := range nodes {
 		for _, d := range n.GetDrivers() {
 			if d.GetDriver() != isolationDriver {

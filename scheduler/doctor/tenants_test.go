@@ -22,7 +22,7 @@ func TestDoctorNamesEachGapBetweenTenants(t *testing.T) {
 		{"mounts: [none]", "own accounts, pid namespace, mount namespace; not: tenant network", false, "warn: nodes cannot keep tenants apart: n1 (no tenant network)"},
 	} {
 		got := Checkup{&sluicev1.Checkup{}}
-		got.tenants(&sluicev1.ListPoliciesResponse{BindingsRequired: !c.unbound, Policies: []*sluicev1.Policy{
+		got.checkTenants(&sluicev1.ListPoliciesResponse{BindingsRequired: !c.unbound, Policies: []*sluicev1.Policy{
 			{Kind: "Tenant", Name: "a", Yaml: "kind: Tenant\nname: a\nmounts: [none]\n"},
 			{Kind: "Tenant", Name: "b", Yaml: "kind: Tenant\nname: b\n" + c.second + "\n"},
 		}}, []*sluicev1.Node{{Id: "n1", Drivers: []*sluicev1.NodeDriver{{Driver: agent.IsolationDriver, Text: c.node}}}})

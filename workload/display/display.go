@@ -10,7 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func BytesWords(n int64) string {
+// Bytes formats a size in MiB, or in GiB from 10 GiB on. A negative size is unknown.
+func Bytes(n int64) string {
 	switch {
 	case n < 0:
 		return Unknown
@@ -37,8 +38,8 @@ func GroupBy[T any, K comparable](items []T, key func(T) K) [][]T {
 	return groups
 }
 
-// Some names the first few.
-func Some(list []string) string {
+// FirstFew joins the first five items of a list and says how many more there are.
+func FirstFew(list []string) string {
 	const few = 5
 	if len(list) > few {
 		return strings.Join(list[:few], ", ") + fmt.Sprintf(" and %d more", len(list)-few)
@@ -46,8 +47,8 @@ func Some(list []string) string {
 	return strings.Join(list, ", ")
 }
 
-// DriverWords says how a driver fares and what to do about it.
-func DriverWords(driver, state string, devices int64, text, next string) string {
+// Driver describes the state of a node's driver and what to do about it.
+func Driver(driver, state string, devices int64, text, next string) string {
 	s := fmt.Sprintf("%s %s, %d devices", driver, state, devices)
 	if driver == workload.CheckSite || driver == workload.CheckDisk || driver == workload.CheckCDI {
 		s = driver + " " + state
@@ -61,49 +62,57 @@ func DriverWords(driver, state string, devices int64, text, next string) string 
 	return s
 }
 
-// Estimated marks a figure that rests on prices that are not published.
-func Estimated(text string, published bool) string {
+// MarkEstimate puts a tilde before a figure that is based on unpublished prices.
+func MarkEstimate(text string, published bool) string {
 	if published {
 		return text
 	}
 	return "~" + text
 }
 
-// Drawn shows watts; a tilde marks those that nobody measures.
-func Drawn(watts int64, estimated bool) string {
+// Draw formats a power draw as a bare number of watts. A tilde marks an estimate.
+func Draw(watts int64, estimated bool) string {
 	if estimated && watts >= 0 {
-		return "~" + Known(watts)
+		return "~" + Number(watts)
 	}
-	return Known(watts)
+	return Number(watts)
 }
 
+// FirstLine returns the text before the first line break.
 func FirstLine(s string) string {
 	line, _, _ := strings.Cut(s, "\n")
 	return line
 }
 
+// Cents formats an amount of micro-units with two decimals.
 func Cents[M ~int64](micro M) string { return workload.Decimal(int64(micro), 2) }
 
-func OfCap(now, limit int64) string {
+// DrawOfCap formats a power draw beside its cap. A negative limit means that there is no cap.
+func DrawOfCap(now, limit int64) string {
 	if limit < 0 {
 		return Watts(now) + ", no cap"
 	}
 	return Watts(now) + " of " + Watts(limit)
 }
 
-// What is not known is shown as a dash, never as zero.
+// Unknown is shown in place of a figure that is not known, so that nobody takes it for zero.
 const Unknown = "-"
 
+// PerHour formats a rate that is given in micro-units per hour.
 func PerHour(micro int64, currency string) string {
 	return workload.RateOf("", workload.Rate(micro)).Show(currency)
 }
 
-func Share(ppm int64) string { return workload.Share("", workload.PPM(ppm)).Show("") }
+// Percent formats parts per million as a percentage.
+func Percent(ppm int64) string { return workload.Share("", workload.PPM(ppm)).Show("") }
 
+// PerKWh formats an energy price that is given in micro-units per kWh.
 func PerKWh(micro int64, currency string) string { return workload.Price("", micro).Show(currency) }
 
-func Span(ms int64) string { return workload.FormatSpan(time.Duration(ms) * time.Millisecond) }
+// Duration formats a duration that is given in milliseconds.
+func Duration(ms int64) string { return workload.FormatSpan(time.Duration(ms) * time.Millisecond) }
 
+// Watts formats power with its unit. A negative value is unknown.
 func Watts(w int64) string {
 	if w < 0 {
 		return Unknown
@@ -111,28 +120,31 @@ func Watts(w int64) string {
 	return workload.FormatWatts(w)
 }
 
-func Known(v int64) string {
+// Number formats an integer. A negative value is unknown.
+func Number(v int64) string {
 	if v < 0 {
 		return Unknown
 	}
 	return strconv.FormatInt(v, 10)
 }
 
-func Dash(s string) string {
+// OrUnknown returns s, or Unknown if s is empty.
+func OrUnknown(s string) string {
 	if s == "" {
 		return Unknown
 	}
 	return s
 }
 
-// Stamp is the form for programs: RFC 3339 in UTC.
-func Stamp(ms int64) string {
+// Timestamp formats Unix milliseconds for programs, as RFC 3339 in UTC. It returns "" for zero.
+func Timestamp(ms int64) string {
 	if ms == 0 {
 		return ""
 	}
 	return workload.Instant(ms).Time().Format(time.RFC3339)
 }
 
+// Count formats a number with its noun, such as "1 job" or "2 jobs".
 func Count(n int64, singular string) string {
 	if n == 1 {
 		return "1 " + singular

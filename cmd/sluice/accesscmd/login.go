@@ -20,11 +20,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// loginTimeout is longer than a server waits for a person at the provider.
+// loginTimeout is longer than a server waits for a user to log in at the provider.
 const loginTimeout = 90 * time.Second
 
+// LoginCommand returns the command `sluice login`.
 func LoginCommand(a *command.App) *cobra.Command {
-	return a.Operator(&cobra.Command{
+	return a.WithClientFlags(&cobra.Command{
 		Use:   "login",
 		Short: "Log in at the company's login provider, from any terminal",
 		Long: "Log in at the company's login provider, from any terminal. Open the printed\n" +
@@ -38,7 +39,7 @@ func LoginCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			a.Remote.Anonymous = true
-			a.Allow(cmd, loginTimeout)
+			a.ExtendTimeout(cmd, loginTimeout)
 			c, err := a.Connect()
 			if err != nil {
 				return err
@@ -65,15 +66,16 @@ func LoginCommand(a *command.App) *cobra.Command {
 				if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(done.GetToken()+"\n"), 0o600)); err != nil {
 					return err
 				}
-				fmt.Fprintf(a.Out, "logged in as %s until %s: %s\n", cli.Clean(done.GetName()), a.At(done.GetExpiresMs()), strings.Join(done.GetRoles(), ", "))
+				fmt.Fprintf(a.Out, "logged in as %s until %s: %s\n", cli.Clean(done.GetName()), a.Time(done.GetExpiresMs()), strings.Join(done.GetRoles(), ", "))
 				return nil
 			}
 		},
 	})
 }
 
+// LogoutCommand returns the command `sluice logout`.
 func LogoutCommand(a *command.App) *cobra.Command {
-	return a.Operator(&cobra.Command{
+	return a.WithClientFlags(&cobra.Command{
 		Use:   "logout",
 		Short: "End the login of this terminal, on every server",
 		Args:  command.Arguments(),
@@ -87,7 +89,7 @@ func LogoutCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			m, err := c.EndLogin(cmd.Context(), &sluicev1.EndLoginRequest{})
-			if kind := workload.KindOf(err); err != nil && kind != workload.Denied { // it was over already
+			if kind := workload.KindOf(err); err != nil && kind != workload.Denied { // An expired login is no error.
 				return err
 			}
 			if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {

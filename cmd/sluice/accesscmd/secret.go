@@ -18,8 +18,9 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
+// SecretCommand returns the command `sluice secret`.
 func SecretCommand(a *command.App) *cobra.Command {
-	cmd := command.Noun("secret", "Keep keys and passwords that jobs get by name", secretSetVerb(a), secretListVerb(a), secretDeleteVerb(a), secretRotateVerb(a))
+	cmd := command.Noun("secret", "Keep keys and passwords that jobs get by name", secretSetCommand(a), secretListCommand(a), secretDeleteCommand(a), secretRotateCommand(a))
 	cmd.Long = "Keep keys and passwords that jobs get by name.\n\n" +
 		"A secret is for the jobs that you submit, or with --tenant for all jobs of a tenant; of\n" +
 		"two with one name a job gets its submitter's. A job names it, and its processes alone\n" +
@@ -28,24 +29,24 @@ func SecretCommand(a *command.App) *cobra.Command {
 		"    secrets: [hf-token, WANDB_API_KEY=wandb]   # in the variables HF_TOKEN and WANDB_API_KEY\n" +
 		"    secretFiles: [deploy-key]                  # in the file $SLUICE_SECRETS/deploy-key\n\n" +
 		"No command and no answer shows a value again."
-	return a.Operator(cmd)
+	return a.WithClientFlags(cmd)
 }
 
-// from is where a value comes from: never the command line, which everybody on the machine
-// can read.
-type from struct {
+// valueSource says where a secret's value comes from. That is never the command line, which
+// everybody on the machine can read.
+type valueSource struct {
 	file, tenant string
 	policy       bool
 }
 
-func (f *from) add(cmd *cobra.Command) {
+func (f *valueSource) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.file, "file", "-", "file with the value; - is standard input")
 	cmd.Flags().StringVar(&f.tenant, "tenant", "", "for all jobs of this tenant, instead of yours")
 	cmd.Flags().BoolVar(&f.policy, "policy", false, "for documents, such as the key of a Feed; no job gets it")
 }
 
-func secretSetVerb(a *command.App) *cobra.Command {
-	var f from
+func secretSetCommand(a *command.App) *cobra.Command {
+	var f valueSource
 	cmd := &cobra.Command{
 		Use:   "set NAME",
 		Short: "Set a secret to a value from standard input or a file",
@@ -59,7 +60,7 @@ func secretSetVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// secretName refuses a value on the command line without repeating it.
+// secretName checks the arguments. It refuses a value on the command line without repeating it.
 func secretName(cmd *cobra.Command, args []string) error {
 	switch {
 	case len(args) == 0:
@@ -73,7 +74,7 @@ func secretName(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-func setSecret(ctx context.Context, a *command.App, name string, f from, verb string) error {
+func setSecret(ctx context.Context, a *command.App, name string, f valueSource, verb string) error {
 	value, err := readSecret(a, name, f.file)
 	if err != nil {
 		return err
@@ -83,7 +84,7 @@ func setSecret(ctx context.Context, a *command.App, name string, f from, verb st
 		return err
 	}
 	if verb == "rotate" {
-		if err := knowsSecret(ctx, a, c, name, f); err != nil {
+		if err := requireSecret(ctx, a, c, name, f); err != nil {
 			return err
 		}
 	}
@@ -96,18 +97,18 @@ func setSecret(ctx context.Context, a *command.App, name string, f from, verb st
 			fmt.Fprintf(a.Out, "secret %s has %s; a source of a Feed names it: secret: %s\n", s.GetName(), display.Count(int64(len(value)), "byte"), s.GetName())
 			return
 		}
-		fmt.Fprintf(a.Out, "secret %s has %s, for %s; a job that names it finds it in %s\n", s.GetName(), display.Count(int64(len(value)), "byte"), whose(s), s.GetVariable())
+		fmt.Fprintf(a.Out, "secret %s has %s, for %s; a job that names it finds it in %s\n", s.GetName(), display.Count(int64(len(value)), "byte"), describeAudience(s), s.GetVariable())
 	})
 }
 
-func whose(s *sluicev1.Secret) string {
+func describeAudience(s *sluicev1.Secret) string {
 	if s.GetTenant() != "" {
 		return "all jobs of tenant " + s.GetTenant()
 	}
 	return "the jobs of " + cli.Clean(s.GetPerson())
 }
 
-// readSecret never has a value in its errors.
+// readSecret reads a secret's value. Its errors never contain the value.
 func readSecret(a *command.App, name, file string) ([]byte, error) {
 	in := a.In
 	if file != "-" {
@@ -119,7 +120,7 @@ func readSecret(a *command.App, name, file string) ([]byte, error) {
 		in = f
 	} else if f, ok := in.(*os.File); ok && a.InTTY {
 		fmt.Fprintf(a.Err, "value of %s, which is not shown; end with Enter: ", name)
-		defer command.Hush(f)()
+		defer command.DisableEcho(f)()
 		line, err := readLine(f)
 		fmt.Fprintln(a.Err)
 		return line, err
@@ -128,7 +129,7 @@ func readSecret(a *command.App, name, file string) ([]byte, error) {
 	if err != nil {
 		return nil, &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "the value of %s cannot be read", name)}
 	}
-	// An editor and echo end a line; a key of many lines needs its last end.
+	// Editors and echo append a line end, which only a value of several lines keeps.
 	if line := bytes.TrimSuffix(bytes.TrimSuffix(value, []byte("\n")), []byte("\r")); !bytes.ContainsAny(line, "\n") {
 		value = line
 	}
@@ -141,7 +142,8 @@ func readSecret(a *command.App, name, file string) ([]byte, error) {
 	return value, nil
 }
 
-// readLine reads from a terminal, a byte at a time: what follows is not ours.
+// readLine reads a line from a terminal one byte at a time, so that it consumes nothing after the
+// line.
 func readLine(f *os.File) (line []byte, err error) {
 	for b := make([]byte, 1); len(line) <= workload.MaxSecret; {
 		if n, err := f.Read(b); n == 0 || b[0] == '\n' {
@@ -155,7 +157,7 @@ func readLine(f *os.File) (line []byte, err error) {
 	return nil, cli.Usagef("the value is too long")
 }
 
-func secretListVerb(a *command.App) *cobra.Command {
+func secretListCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
@@ -183,19 +185,19 @@ func secretList() output.List[*sluicev1.Secret] {
 		Noun: "secrets",
 		Name: secret.GetName,
 		Columns: []output.Column[secret]{
-			{Name: "name", Head: "NAME", Cell: secret.GetName},
-			{Name: "tenant", Head: "TENANT", Cell: func(s secret) string { return display.Dash(s.GetTenant()) }, Raw: secret.GetTenant},
-			{Name: "person", Head: "PERSON", Cell: func(s secret) string { return display.Dash(s.GetPerson()) }, Raw: secret.GetPerson},
-			{Name: "variable", Head: "VARIABLE", Cell: secret.GetVariable},
-			{Name: "version", Head: "VERSION", Num: secret.GetVersion},
-			{Name: "set", Head: "SET", Cell: func(s secret) string { return display.Stamp(s.GetSetMs()) }},
-			{Name: "by", Head: "BY", Cell: secret.GetSetBy},
+			{Name: "name", Header: "NAME", Cell: secret.GetName},
+			{Name: "tenant", Header: "TENANT", Cell: func(s secret) string { return display.OrUnknown(s.GetTenant()) }, Raw: secret.GetTenant},
+			{Name: "person", Header: "PERSON", Cell: func(s secret) string { return display.OrUnknown(s.GetPerson()) }, Raw: secret.GetPerson},
+			{Name: "variable", Header: "VARIABLE", Cell: secret.GetVariable},
+			{Name: "version", Header: "VERSION", Num: secret.GetVersion},
+			{Name: "set", Header: "SET", Cell: func(s secret) string { return display.Timestamp(s.GetSetMs()) }},
+			{Name: "by", Header: "BY", Cell: secret.GetSetBy},
 		},
 	}
 }
 
-// knowsSecret refuses to change what is not there, as a name with a typing error is not.
-func knowsSecret(ctx context.Context, a *command.App, c *client.Client, name string, f from) error {
+// requireSecret returns an error if the secret does not exist, which catches mistyped names.
+func requireSecret(ctx context.Context, a *command.App, c *client.Client, name string, f valueSource) error {
 	r, err := c.ListSecrets(ctx, &sluicev1.ListSecretsRequest{})
 	if err != nil {
 		return err
@@ -214,7 +216,7 @@ func knowsSecret(ctx context.Context, a *command.App, c *client.Client, name str
 	return e.Hint("sluice secret list")
 }
 
-func secretDeleteVerb(a *command.App) *cobra.Command {
+func secretDeleteCommand(a *command.App) *cobra.Command {
 	var tenant, person string
 	var policy bool
 	cmd := &cobra.Command{
@@ -240,8 +242,8 @@ func secretDeleteVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func secretRotateVerb(a *command.App) *cobra.Command {
-	var f from
+func secretRotateCommand(a *command.App) *cobra.Command {
+	var f valueSource
 	cmd := &cobra.Command{
 		Use:   "rotate [NAME]",
 		Short: "Replace the value of a secret, or seal all secrets under new keys",

@@ -25,7 +25,7 @@ func TokenCommand(a *command.App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			req := &sluicev1.IssueTokenRequest{Kind: args[0], Roles: roles, LifeMs: life.Milliseconds(), Tenant: tenant, Site: site, Hall: hall}
 			if req.Kind == "person" && !cmd.Flags().Changed("life") {
-				req.LifeMs = 0 // a person's token is good until it is revoked
+				req.LifeMs = 0 // A person's token is valid until it is revoked.
 			}
 			if len(args) > 1 {
 				req.Name = args[1]
@@ -33,7 +33,7 @@ func TokenCommand(a *command.App) *cobra.Command {
 			if req.Kind == "person" && len(roles) == 0 {
 				return cli.Usagef("a person's token needs --role")
 			}
-			if bind && req.Kind != "person" || site+hall != "" && (req.Kind != "node" || req.Name == "" || site == "") {
+			if (bind && req.Kind != "person") || (site+hall != "" && (req.Kind != "node" || req.Name == "" || site == "")) {
 				return cli.Usagef("--bind goes with a person, --site with a node's name, and --hall with --site")
 			}
 			c, err := a.Connect()
@@ -59,7 +59,7 @@ func TokenCommand(a *command.App) *cobra.Command {
 	cmd.Flags().BoolVar(&bind, "bind", false, "also apply a RoleBinding that gives the person this role, in the tenant if one is named")
 	cmd.Flags().StringVar(&site, "site", "", "the only site at which the node may register")
 	cmd.Flags().StringVar(&hall, "hall", "", "the only hall of that site")
-	command.SpanVar(cmd.Flags(), &life, "life", time.Hour, "how long the token is good for; a person's without it until it is revoked")
-	cmd.AddCommand(tokenListVerb(a), tokenRevokeVerb(a))
-	return a.Operator(cmd)
+	command.DurationVar(cmd.Flags(), &life, "life", time.Hour, "how long the token is good for; a person's without it until it is revoked")
+	cmd.AddCommand(tokenListCommand(a), tokenRevokeCommand(a))
+	return a.WithClientFlags(cmd)
 }

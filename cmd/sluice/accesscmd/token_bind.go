@@ -18,7 +18,7 @@ func bindPerson(ctx context.Context, a *command.App, c *client.Client, req *slui
 	var docs, names []string
 	for _, role := range req.GetRoles() {
 		if role == "admin" || role == "metrics" {
-			continue // they need none
+			continue // These roles need no binding.
 		}
 		d := config.Document{Kind: config.KindRoleBinding, Name: bindingName(req.GetName(), req.GetTenant(), role), RoleBinding: &config.RoleBinding{Role: role, Subjects: []string{req.GetName()}}}
 		if req.GetTenant() != "" {
@@ -41,8 +41,8 @@ func bindPerson(ctx context.Context, a *command.App, c *client.Client, req *slui
 	return nil
 }
 
-// bindingName joins words to the name of a document. A checksum keeps apart what only differs in
-// the letters that such a name cannot have.
+// bindingName joins words into a document name. A checksum separates inputs that differ only in
+// characters which a name cannot contain.
 func bindingName(words ...string) string {
 	plain := strings.Join(strings.Fields(strings.Join(words, " ")), "-")
 	if workload.ValidName(plain) && !strings.Contains(words[0]+words[1], "-") {

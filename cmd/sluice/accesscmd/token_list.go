@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-func tokenListVerb(a *command.App) *cobra.Command {
+func tokenListCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
@@ -41,15 +41,15 @@ func tokenList(a *command.App) output.List[*sluicev1.Token] {
 		Noun: "tokens",
 		Name: token.GetId,
 		Columns: []output.Column[token]{
-			{Name: "id", Head: "ID", Cell: token.GetId},
-			{Name: "kind", Head: "KIND", Cell: token.GetKind},
-			{Name: "name", Head: "NAME", Cell: func(t token) string { return display.Dash(t.GetName()) }, Raw: token.GetName},
-			{Name: "roles", Head: "ROLES", Cell: func(t token) string { return display.Dash(strings.Join(t.GetRoles(), ", ")) }, Raw: func(t token) string { return strings.Join(t.GetRoles(), ",") }},
-			{Name: "tenant", Head: "TENANT", Cell: func(t token) string { return display.Dash(t.GetTenant()) }, Raw: token.GetTenant},
-			{Name: "state", Head: "STATE", Cell: token.GetState},
-			{Name: "expires", Head: "EXPIRES", Cell: func(t token) string { return expiry(a, t.GetExpiresMs()) }, Raw: func(t token) string { return display.Stamp(t.GetExpiresMs()) }},
-			{Name: "created", Head: "CREATED", Wide: true, Cell: func(t token) string { return display.Dash(display.Stamp(t.GetCreatedMs())) }, Raw: func(t token) string { return display.Stamp(t.GetCreatedMs()) }},
-			{Name: "by", Head: "BY", Wide: true, Cell: func(t token) string { return display.Dash(t.GetIssuedBy()) }, Raw: token.GetIssuedBy},
+			{Name: "id", Header: "ID", Cell: token.GetId},
+			{Name: "kind", Header: "KIND", Cell: token.GetKind},
+			{Name: "name", Header: "NAME", Cell: func(t token) string { return display.OrUnknown(t.GetName()) }, Raw: token.GetName},
+			{Name: "roles", Header: "ROLES", Cell: func(t token) string { return display.OrUnknown(strings.Join(t.GetRoles(), ", ")) }, Raw: func(t token) string { return strings.Join(t.GetRoles(), ",") }},
+			{Name: "tenant", Header: "TENANT", Cell: func(t token) string { return display.OrUnknown(t.GetTenant()) }, Raw: token.GetTenant},
+			{Name: "state", Header: "STATE", Cell: token.GetState},
+			{Name: "expires", Header: "EXPIRES", Cell: func(t token) string { return expiry(a, t.GetExpiresMs()) }, Raw: func(t token) string { return display.Timestamp(t.GetExpiresMs()) }},
+			{Name: "created", Header: "CREATED", Wide: true, Cell: func(t token) string { return display.OrUnknown(display.Timestamp(t.GetCreatedMs())) }, Raw: func(t token) string { return display.Timestamp(t.GetCreatedMs()) }},
+			{Name: "by", Header: "BY", Wide: true, Cell: func(t token) string { return display.OrUnknown(t.GetIssuedBy()) }, Raw: token.GetIssuedBy},
 		},
 	}
 }
@@ -61,12 +61,12 @@ func expiry(a *command.App, ms int64) string {
 	case ms == 0:
 		return "never"
 	case left <= 0:
-		return display.Span(-left) + " ago"
+		return display.Duration(-left) + " ago"
 	}
-	return "in " + display.Span(left)
+	return "in " + display.Duration(left)
 }
 
-func tokenRevokeVerb(a *command.App) *cobra.Command {
+func tokenRevokeCommand(a *command.App) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "revoke NAME|ID",
@@ -76,7 +76,7 @@ func tokenRevokeVerb(a *command.App) *cobra.Command {
 		Example: "  sluice token revoke bob",
 		Args:    command.Arguments("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Agreed(cmd.Context(), yes, fmt.Sprintf("Revoke %s?", cli.Clean(args[0])))
+			c, err := a.ConfirmAndConnect(cmd.Context(), yes, fmt.Sprintf("Revoke %s?", cli.Clean(args[0])))
 			if err != nil {
 				return err
 			}
@@ -85,11 +85,11 @@ func tokenRevokeVerb(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if !a.ForPeople() {
+			if !a.HumanReadable() {
 				return tokenList(a).Show(&a.Printer, r.GetTokens())
 			}
 			for _, t := range r.GetTokens() {
-				fmt.Fprintf(a.Out, "token %s of %s is good no more\n", t.GetId(), cli.Clean(display.Dash(t.GetName())))
+				fmt.Fprintf(a.Out, "token %s of %s is good no more\n", t.GetId(), cli.Clean(display.OrUnknown(t.GetName())))
 			}
 			return nil
 		},

@@ -27,6 +27,7 @@ import (
 	"github.com/sluice-project/sluice/workload/payout"
 )
 
+// Command returns the command `sluice agent`.
 func Command(a *command.App) *cobra.Command {
 	var conf agent.Config
 	var node, site, hall, rack, token, places string
@@ -52,7 +53,7 @@ func Command(a *command.App) *cobra.Command {
 			if hotGPU < 0 || hotASIC < 0 {
 				return cli.Usagef("--hot-gpu and --hot-asic are degrees above freezing, or 0")
 			}
-			conf.HotGPU, conf.HotASIC = limitOf(hotGPU), limitOf(hotASIC)
+			conf.HotGPU, conf.HotASIC = temperatureLimit(hotGPU), temperatureLimit(hotASIC)
 			if conf.PayoutKey != "" && conf.PayoutKey != agent.NoPayoutKey {
 				if err := payout.CheckKey(conf.PayoutKey); err != nil {
 					return &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "--payout-key: %w", err).Hint("%s", workload.NextOf(err))}
@@ -65,7 +66,7 @@ func Command(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			conf.Drivers = RealDrivers(ports...)
+			conf.Drivers = HardwareDrivers(ports...)
 			if len(simulate) > 0 {
 				models, err := parseModels(simulate)
 				if err != nil {
@@ -73,7 +74,7 @@ func Command(a *command.App) *cobra.Command {
 				}
 				conf.Drivers = append(conf.Drivers, sim.New(sim.Config{Name: node, Models: models}))
 			}
-			where, err := readPlaces(places)
+			where, err := readLocations(places)
 			if err != nil {
 				return err
 			}
@@ -82,7 +83,7 @@ func Command(a *command.App) *cobra.Command {
 				return err
 			}
 			conf.Drivers = append(conf.Drivers, network...)
-			return RunAgent(cmd.Context(), conf, token)
+			return Run(cmd.Context(), conf, token)
 		},
 	}
 	f := cmd.Flags()
@@ -106,23 +107,23 @@ func Command(a *command.App) *cobra.Command {
 	f.Int64Var(&hotASIC, "hot-asic", 105, "the same of an ASIC")
 	f.StringVar(&conf.PayoutKey, "payout-key", "", "public key that signs the miners' wallets; empty = the first key that a plan names, none = no signatures")
 	f.BoolVar(&conf.OwnAccounts, "own-accounts", true, "as root, run miners and jobs that name no user under accounts of their own")
-	careFlags(f, &conf.Care)
+	maintenanceFlags(f, &conf.Care)
 	logs.Add(f)
-	cmd.AddCommand(agentDevices(a), agentImage(a), agentClear(a), agentProbe(a), agentCurtail(a), agentRelease(a), agentLocate(a), agentReboot(a), agentEmulate(a), agentSteer(a), agentPilot(a))
+	cmd.AddCommand(agentDevicesCommand(a), agentImageCommand(a), agentClearCommand(a), agentProbeCommand(a), agentCurtailCommand(a), agentReleaseCommand(a), agentLocateCommand(a), agentRebootCommand(a), agentEmulateCommand(a), agentSteerCommand(a), agentPilotCommand(a))
 	return cmd
 }
 
-// limitOf turns a flag's degrees into what the agent takes.
-func limitOf(celsius int64) int64 {
+// temperatureLimit converts the degrees given in a flag to the agent's limit.
+func temperatureLimit(celsius int64) int64 {
 	if celsius == 0 {
 		return -1
 	}
 	return celsius * 1000
 }
 
-// RunAgent enrols the node where it has no certificate, and runs its agent.
-func RunAgent(ctx context.Context, conf agent.Config, token string) error {
-	dir, err := filepath.Abs(conf.DataDir) // shims and workloads have other working directories
+// Run enrols the node if it has no certificate, and runs its agent.
+func Run(ctx context.Context, conf agent.Config, token string) error {
+	dir, err := filepath.Abs(conf.DataDir) // Shims and workloads have other working directories.
 	if err != nil {
 		return err
 	}
@@ -137,7 +138,7 @@ func RunAgent(ctx context.Context, conf agent.Config, token string) error {
 			return err
 		}
 	}
-	conf.StartPath = starter(conf.SelfPath, conf.Log)
+	conf.StartPath = shimProgram(conf.SelfPath, conf.Log)
 	conf.Cluster = cred.Trust().Cluster
 	conf.VerifyPlan = identity.NewPlanVerifier(cred.Trust()).Verify
 	conf.TLS = func() (*tls.Config, error) { return identity.AgentTLS(cred), nil }
@@ -156,7 +157,7 @@ func RunAgent(ctx context.Context, conf agent.Config, token string) error {
 	if err != nil {
 		return err
 	}
-	command.TellReady()
+	command.NotifyReady()
 	parts, ctx := errgroup.WithContext(ctx)
 	parts.Go(func() error { return ag.Run(ctx) })
 	parts.Go(func() error { return enroll.Renew(ctx, cred, early, conf.Servers, string(conf.Node), home, conf.Log) })
@@ -167,8 +168,7 @@ func RunAgent(ctx context.Context, conf agent.Config, token string) error {
 	return errors.Join(err, ag.Close())
 }
 
-// RealDrivers lists the drivers for hardware. What this program can drive can
-// be read here.
-func RealDrivers(ports ...serial.PortSpec) []device.Driver {
+// HardwareDrivers lists all drivers for real hardware that this program has.
+func HardwareDrivers(ports ...serial.PortSpec) []device.Driver {
 	return []device.Driver{nvml.New(nvml.Config{}), serial.New(serial.Config{Ports: ports})}
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// agentClear is what a service manager calls before the machine goes down: its
-// own signals would reach a job's processes before the job has saved.
-func agentClear(a *command.App) *cobra.Command {
+// agentClearCommand returns the command that a service manager calls before shutdown. The
+// manager's own signals would reach a job before it has saved a checkpoint.
+func agentClearCommand(a *command.App) *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use: "clear", Short: "End the workloads that a stopped agent has left on this node", Args: cobra.NoArgs,

@@ -17,8 +17,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// agentCurtail gives one order to many miners at once, by hand.
-func agentCurtail(a *command.App) *cobra.Command {
+// agentCurtailCommand returns the command that sends one order to many miners at once.
+func agentCurtailCommand(a *command.App) *cobra.Command {
 	var to string
 	var dir string
 	var flags waitFlags
@@ -32,7 +32,7 @@ func agentCurtail(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return orderMiners(cmd.Context(), a, args, flags, memoryByHand(a, dir), func(ctx context.Context, list []*control.Miner, watch control.Watch) ([]control.Result, error) {
+			return orderMiners(cmd.Context(), a, args, flags, manualMemory(a, dir), func(ctx context.Context, list []*control.Miner, watch control.Watch) ([]control.Result, error) {
 				return control.Curtail(ctx, list, order, watch, flags.parallel), nil
 			})
 		},
@@ -58,8 +58,8 @@ func curtailment(to string) (control.Order, error) {
 	return control.Order{Power: watts}, nil
 }
 
-// minerMemory is where the agent of a data directory keeps what orders overwrite. Its pilot works
-// in another directory.
+// minerMemory returns the store in which an agent keeps the miner settings that its orders
+// overwrite. The agent's pilot works in another directory.
 func minerMemory(dataDir string) control.Memory {
 	if whole, err := filepath.Abs(dataDir); err == nil {
 		dataDir = whole
@@ -67,8 +67,9 @@ func minerMemory(dataDir string) control.Memory {
 	return control.MemoryIn(dataDir)
 }
 
-// memoryByHand is the memory of commands that may run without an agent.
-func memoryByHand(a *command.App, dir string) control.Memory {
+// manualMemory returns the store of overwritten settings for commands that may run without an
+// agent.
+func manualMemory(a *command.App, dir string) control.Memory {
 	switch home := a.Env("HOME"); {
 	case dir != "":
 	case unix.Access(string(minerMemory(defaultAgentDir)), unix.W_OK) == nil:
@@ -83,7 +84,7 @@ func memoryByHand(a *command.App, dir string) control.Memory {
 	return minerMemory(dir)
 }
 
-// waitFlags are those of an order by hand whose effect is waited for.
+// waitFlags are the flags of a manual order that waits for its effect.
 type waitFlags struct {
 	MinerFlags
 	within, apart time.Duration
@@ -98,8 +99,9 @@ func (o *waitFlags) add(cmd *cobra.Command, within time.Duration) {
 	o.MinerFlags.Add(cmd)
 }
 
-// scanned are the miners at the addresses given, and the addresses that should hold one and do not.
-func (m *MinerFlags) scanned(ctx context.Context, args []string) (list []*control.Miner, missing []fleet.Found, err error) {
+// scanMiners returns the miners at the given addresses, and the addresses where an expected miner
+// is missing.
+func (m *MinerFlags) scanMiners(ctx context.Context, args []string) (list []*control.Miner, missing []fleet.Found, err error) {
 	named, err := readMiners(args)
 	if err != nil {
 		return nil, nil, err
@@ -130,7 +132,7 @@ func orderMiners(ctx context.Context, a *command.App, args []string, flags waitF
 	began := time.Now()
 	scanning, cancel := context.WithTimeout(ctx, flags.within)
 	defer cancel()
-	list, missing, err := flags.scanned(scanning, args)
+	list, missing, err := flags.scanMiners(scanning, args)
 	if err != nil {
 		return err
 	}
@@ -150,7 +152,7 @@ func orderMiners(ctx context.Context, a *command.App, args []string, flags waitF
 	return showResults(a, results, missing)
 }
 
-// showResults prints a line for each miner that was meant, and fails unless all did it.
+// showResults prints a line for each addressed miner, and fails unless all of them obeyed.
 func showResults(a *command.App, results []control.Result, missing []fleet.Found) error {
 	failed := len(missing)
 	for _, r := range results {

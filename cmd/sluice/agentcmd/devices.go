@@ -21,14 +21,15 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// Machine is what "agent devices" tells.
+// Machine is the answer of `sluice agent devices`.
 type Machine struct {
 	Drivers  []workload.DriverStatus `json:"drivers"`
-	Devices  []SeenDevice            `json:"devices"`
+	Devices  []ObservedDevice        `json:"devices"`
 	Supports []supported             `json:"supports"`
 }
 
-type SeenDevice struct {
+// ObservedDevice is a device together with what its driver currently reports about it.
+type ObservedDevice struct {
 	workload.Device
 	Sample    workload.Sample `json:"sample"`
 	Processes []int           `json:"processes,omitempty"`
@@ -43,7 +44,7 @@ type supported struct {
 	device.Support
 }
 
-func agentDevices(a *command.App) *cobra.Command {
+func agentDevicesCommand(a *command.App) *cobra.Command {
 	var simulate []string
 	var supports bool
 	var dir string
@@ -55,7 +56,7 @@ func agentDevices(a *command.App) *cobra.Command {
 			if err := a.CheckView(); err != nil {
 				return err
 			}
-			drivers := RealDrivers()
+			drivers := HardwareDrivers()
 			if len(simulate) > 0 {
 				models, err := parseModels(simulate)
 				if err != nil {
@@ -66,11 +67,11 @@ func agentDevices(a *command.App) *cobra.Command {
 			if supports {
 				return showSupports(a, catalogue(drivers))
 			}
-			m, err := Look(cmd.Context(), drivers)
+			m, err := SampleDevices(cmd.Context(), drivers)
 			if err != nil {
 				return err
 			}
-			m.remember(dir)
+			m.addBenchmarks(dir)
 			return showMachine(a, m)
 		},
 	}
@@ -81,9 +82,9 @@ func agentDevices(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// remember adds what the agent has measured, where it can be read.
-func (m *Machine) remember(dir string) {
-	list, _ := agent.LoadBenchmarks(dir) // a damaged file is the agent's to report
+// addBenchmarks adds the agent's stored benchmarks, if they can be read.
+func (m *Machine) addBenchmarks(dir string) {
+	list, _ := agent.LoadBenchmarks(dir) // The agent reports a damaged file.
 	for i := range m.Devices {
 		d := &m.Devices[i]
 		d.Benchmarks = []workload.Benchmark{}
@@ -95,10 +96,10 @@ func (m *Machine) remember(dir string) {
 	}
 }
 
-// Look asks every driver once.
-func Look(ctx context.Context, drivers []device.Driver) (Machine, error) {
+// SampleDevices asks every driver once for its devices and their readings.
+func SampleDevices(ctx context.Context, drivers []device.Driver) (Machine, error) {
 	set := device.NewSet("local", drivers, nil, 0)
-	m := Machine{Supports: catalogue(drivers), Devices: []SeenDevice{}}
+	m := Machine{Supports: catalogue(drivers), Devices: []ObservedDevice{}}
 	if self, err := os.Executable(); err == nil {
 		m.Drivers = append(m.Drivers, agent.IsolationStatus(shim.Survey([]string{self, "shim"}), true))
 	}
@@ -106,7 +107,7 @@ func Look(ctx context.Context, drivers []device.Driver) (Machine, error) {
 		m.Drivers = append(m.Drivers, s.Report())
 	}
 	for _, d := range set.Devices() {
-		seen := SeenDevice{Device: d}
+		seen := ObservedDevice{Device: d}
 		var err error
 		if seen.Sample, err = set.Sample(ctx, d.ID); err != nil && seen.Note == "" {
 			seen.Note = err.Error()
@@ -179,7 +180,7 @@ func showMachine(a *command.App, m Machine) error {
 			note = d.Code + ": " + note
 		}
 		rows = append(rows, []output.Cell{{Text: cli.Clean(d.UUID)}, {Text: cli.Clean(string(d.Model))}, {Text: d.Driver}, {Text: string(d.Health), Colour: output.UseColour(string(d.Health))},
-			{Text: display.Known(d.Sample.Watts), Right: true}, {Text: scaled(d.Sample.MilliC, 1000), Right: true}, {Text: scaled(int64(d.Sample.Utilisation), 10_000), Right: true},
+			{Text: display.Number(d.Sample.Watts), Right: true}, {Text: scaled(d.Sample.MilliC, 1000), Right: true}, {Text: scaled(int64(d.Sample.Utilisation), 10_000), Right: true},
 			{Text: fmt.Sprint(len(d.Processes)), Right: true}, {Text: cli.Clean(note)}})
 	}
 	a.Table(rows)
@@ -190,14 +191,14 @@ func showMachine(a *command.App, m Machine) error {
 				fmt.Fprintf(a.Out, "  %-14s %s\n", t.Name, cli.Clean(t.Value))
 			}
 			for _, b := range d.Benchmarks {
-				fmt.Fprintf(a.Out, "  %-14s %s: %s\n", "benchmark", cli.Clean(strings.TrimSpace(b.Miner+" "+b.Algorithm)), output.BenchmarkWords(b))
+				fmt.Fprintf(a.Out, "  %-14s %s: %s\n", "benchmark", cli.Clean(strings.TrimSpace(b.Miner+" "+b.Algorithm)), output.DescribeBenchmark(b))
 			}
 		}
 	}
 	return nil
 }
 
-// scaled shows a figure in larger units, or that it is not known.
+// scaled formats a figure in larger units, or as unknown.
 func scaled(v, unit int64) string {
 	if v < 0 {
 		return display.Unknown
@@ -206,7 +207,7 @@ func scaled(v, unit int64) string {
 }
 
 func showSupports(a *command.App, list []supported) error {
-	if !a.ForPeople() {
+	if !a.HumanReadable() {
 		raw, err := json.Marshal(list)
 		if err != nil {
 			return err

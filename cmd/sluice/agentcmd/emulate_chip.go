@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 )
 
-// emulateChip runs a chain of chips on a pseudo-terminal.
-func emulateChip(a *command.App) *cobra.Command {
+// emulateChipCommand returns the command that emulates a chain of chips on a pseudo-terminal.
+func emulateChipCommand(a *command.App) *cobra.Command {
 	var conf emulate.Config
 	var stall time.Duration
 	cmd := &cobra.Command{

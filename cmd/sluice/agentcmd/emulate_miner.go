@@ -17,16 +17,16 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 )
 
-// emulated is one line of what is being played.
-type emulated struct {
+// emulatedMiner describes one running emulator.
+type emulatedMiner struct {
 	Name   string       `json:"name"`
 	Family parse.Family `json:"family"`
 	Host   string       `json:"host"`
-	Ports  string       `json:"ports"` // as --miner-ports takes them
+	Ports  string       `json:"ports"` // Ports has the form of --miner-ports.
 	Serves []string     `json:"serves,omitempty"`
 }
 
-func emulateMiner(a *command.App) *cobra.Command {
+func emulateMinerCommand(a *command.App) *cobra.Command {
 	var replay, listen, ports, format string
 	var play []string
 	var faults emulate.Faults
@@ -103,7 +103,7 @@ func runEmulator(ctx context.Context, a *command.App, list []emulate.Miner, name
 			return serveErr
 		}
 		defer func() { err = errors.Join(err, s.Close()) }()
-		line := emulated{Name: names[i], Family: m.Family(), Host: s.Host, Ports: s.Ports.String()}
+		line := emulatedMiner{Name: names[i], Family: m.Family(), Host: s.Host, Ports: s.Ports.String()}
 		if r, ok := m.(*emulate.Replay); ok {
 			line.Serves = r.Commands()
 		}

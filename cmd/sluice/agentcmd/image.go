@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// agentImage looks after the images that containers on this node run from.
-func agentImage(a *command.App) *cobra.Command {
+// agentImageCommand returns the commands that manage this node's container images.
+func agentImageCommand(a *command.App) *cobra.Command {
 	var dataDir string
 	store := func() oci.Store { return oci.Store{Dir: filepath.Join(dataDir, agent.ImageDir)} }
 	cmd := &cobra.Command{Use: "image", Short: "Look after the container images of this node"}

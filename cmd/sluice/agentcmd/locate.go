@@ -11,10 +11,10 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 )
 
-// agentLocate has miners show where they stand.
-func agentLocate(a *command.App) *cobra.Command {
+// agentLocateCommand returns the command that makes miners show where they stand.
+func agentLocateCommand(a *command.App) *cobra.Command {
 	var off bool
-	cmd := byHand(a, &cobra.Command{
+	cmd := forEachMiner(a, &cobra.Command{
 		Use: "locate ADDRESS|RANGE|FILE...", Short: "Blink the lights of miners, to find them",
 		Long: "Switch on the light of every miner at the addresses given, or off with --off. A\n" +
 			"Bitaxe shows itself for 30 seconds.",
@@ -23,22 +23,22 @@ func agentLocate(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// agentReboot restarts miners.
-func agentReboot(a *command.App) *cobra.Command {
-	return byHand(a, &cobra.Command{
+// agentRebootCommand returns the command that restarts miners.
+func agentRebootCommand(a *command.App) *cobra.Command {
+	return forEachMiner(a, &cobra.Command{
 		Use: "reboot ADDRESS|RANGE|FILE...", Short: "Restart miners on the network",
 		Long: "Restart every miner at the given addresses. The miners keep their settings. Those\n" +
 			"that an agent steers mine again within minutes.",
 	}, func(ctx context.Context, m *control.Miner) error { return m.Reboot(ctx) })
 }
 
-// byHand completes a command that does one thing to many miners, 64 at a time.
-func byHand(a *command.App, cmd *cobra.Command, do func(context.Context, *control.Miner) error) *cobra.Command {
+// forEachMiner completes a command that performs one action on many miners, 64 at a time.
+func forEachMiner(a *command.App, cmd *cobra.Command, do func(context.Context, *control.Miner) error) *cobra.Command {
 	var flags MinerFlags
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ctx, cancel := context.WithTimeout(cmd.Context(), time.Minute)
 		defer cancel()
-		list, missing, err := flags.scanned(ctx, args)
+		list, missing, err := flags.scanMiners(ctx, args)
 		if err != nil {
 			return err
 		}

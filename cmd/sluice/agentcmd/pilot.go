@@ -16,9 +16,9 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 )
 
-// agentPilot does what "sluice agent steer" does, for all ASICs of an agent in one
-// process. The agent starts it and says which; see runner.Pilot.
-func agentPilot(a *command.App) *cobra.Command {
+// agentPilotCommand returns the command that does the work of `sluice agent steer` for all ASICs
+// of an agent in one process. The agent starts it and names the devices; see runner.Pilot.
+func agentPilotCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "pilot DIR", Short: "Steer the ASICs that an agent names", Args: cobra.ExactArgs(1), Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -26,37 +26,37 @@ func agentPilot(a *command.App) *cobra.Command {
 			if _, err := answers.Stat(); err != nil {
 				return cli.Usagef("%s is started by agents alone", cmd.CommandPath())
 			}
-			runner.Pilot(cmd.Context(), a.In, answers, steerOne)
+			runner.Pilot(cmd.Context(), a.In, answers, controlDevice)
 			return nil
 		},
 	}
 }
 
-// steeredAtOnce bounds the devices that the pilot brings to their settings at once.
-var steeredAtOnce = make(chan struct{}, 64)
+// maxConcurrentControl limits how many devices the pilot configures at the same time.
+var maxConcurrentControl = make(chan struct{}, 64)
 
-// steerOne is one device's part of the pilot: the command line of its run, carried out
-// here. It tells its end in the words and by the code of that command.
-func steerOne(life, asked context.Context, spec shim.Spec, log io.Writer) int {
-	a := &command.App{Printer: output.Printer{Err: log, Env: func(name string) string { return valueIn(spec.Env, name) }}}
-	var o steerFlags
+// controlDevice runs one device's `sluice agent steer` command line inside the pilot. It reports
+// the outcome with that command's messages and exit code.
+func controlDevice(life, asked context.Context, spec shim.Spec, log io.Writer) int {
+	a := &command.App{Printer: output.Printer{Err: log, Env: func(name string) string { return lookupEnv(spec.Env, name) }}}
+	var o controlFlags
 	flags := pflag.NewFlagSet("steer", pflag.ContinueOnError)
 	o.add(flags)
-	err := flags.Parse(spec.Argv[min(3, len(spec.Argv)):]) // after "sluice agent steer"
+	err := flags.Parse(spec.Argv[min(3, len(spec.Argv)):]) // The flags follow "sluice agent steer".
 	if err != nil {
 		err = cli.Usagef("%v", err)
-	} else if s, wrong := o.steer(a); wrong != nil {
+	} else if s, wrong := o.session(a); wrong != nil {
 		err = wrong
 	} else {
-		s.Miner.Turns = steeredAtOnce
+		s.Miner.Turns = maxConcurrentControl
 		err = s.Within(life, asked)
 	}
-	a.Report(err)
+	a.PrintError(err)
 	return cli.CodeOf(err)
 }
 
-// valueIn is what an environment says of a variable.
-func valueIn(env []string, name string) string {
+// lookupEnv returns the value of a variable in an environment.
+func lookupEnv(env []string, name string) string {
 	for _, v := range env {
 		if value, ok := strings.CutPrefix(v, name+"="); ok {
 			return value

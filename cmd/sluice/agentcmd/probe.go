@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 )
 
-// agentProbe looks at hardware without a scheduler.
-func agentProbe(a *command.App) *cobra.Command {
+// agentProbeCommand returns the commands that inspect hardware without a scheduler.
+func agentProbeCommand(a *command.App) *cobra.Command {
 	var miners probeFlags
 	var port string
 	cmd := &cobra.Command{

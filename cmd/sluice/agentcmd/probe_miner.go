@@ -20,32 +20,33 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Probed is the answer about one device: what it said, and what the agent
-// would make of it.
-type Probed struct {
+// ProbeResult is what one device answered, and how the agent would interpret it.
+type ProbeResult struct {
 	Address string            `json:"address,omitempty"`
 	File    string            `json:"file,omitempty"`
 	Found   *control.Identity `json:"found,omitempty"`
 	Device  *workload.Device  `json:"device,omitempty"`
 	Sample  *workload.Sample  `json:"sample,omitempty"`
 	Report  *parse.Report     `json:"report,omitempty"`
-	Control bool              `json:"control"` // Sluice can steer this family
+	Control bool              `json:"control"` // Control says that Sluice can control this firmware.
 	Error   string            `json:"error,omitempty"`
-	// Unused is what of its replies nobody here knows, as newer firmware tells more.
+	// Unused lists the fields of the replies that Sluice does not know, as newer firmware has them.
 	Unused []parse.Unused `json:"unused,omitempty"`
 
-	Silent bool `json:"-"` // it was named, and nothing answers
+	Silent bool `json:"-"` // Silent says that an expected miner did not answer.
 }
 
-// MinerFlags are how miners are reached.
+// MinerFlags hold the ports and logins by which miners are reached.
 type MinerFlags struct{ Ports, Logins string }
 
+// Add registers the flags.
 func (m *MinerFlags) Add(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&m.Ports, "miner-ports", "", "ports of the cgminer API, HTTP, HTTPS and btminer API 3; default 4028,80,443,4433")
 	f.StringVar(&m.Logins, "miner-logins", "", "file of lines \"FAMILY|ADDRESS|RANGE USER PASSWORD\"; without it miners are only read")
 }
 
+// Parse returns the ports and logins that the flags name.
 func (m *MinerFlags) Parse() (control.Ports, control.Logins, error) {
 	ports, err := control.ParsePorts(m.Ports)
 	if err != nil || m.Logins == "" {
@@ -69,7 +70,7 @@ func (m *MinerFlags) Parse() (control.Ports, control.Logins, error) {
 	return ports, logins, nil
 }
 
-// probeFlags are what is asked of miners.
+// probeFlags select what a probe asks of miners.
 type probeFlags struct {
 	MinerFlags
 	replay      []string
@@ -113,42 +114,44 @@ func readRecording(a *command.App, file string) ([]byte, error) {
 	return os.ReadFile(file)
 }
 
-func probeFiles(a *command.App, files []string, one bool) []Probed {
-	var list []Probed
+func probeFiles(a *command.App, files []string, one bool) []ProbeResult {
+	var list []ProbeResult
 	var bodies [][]byte
 	for _, file := range files {
 		body, err := readRecording(a, file)
 		if err != nil {
-			list = append(list, Probed{File: file, Error: err.Error()})
+			list = append(list, ProbeResult{File: file, Error: err.Error()})
 			continue
 		}
-		if bodies = append(bodies, body); !one {
-			list = append(list, probedReport(Probed{File: file}, "", body))
+		bodies = append(bodies, body)
+		if !one {
+			list = append(list, probedReport(ProbeResult{File: file}, "", body))
 		}
 	}
 	if one && len(bodies) > 0 {
-		list = append(list, probedReport(Probed{File: strings.Join(files, " ")}, "", bodies...))
+		list = append(list, probedReport(ProbeResult{File: strings.Join(files, " ")}, "", bodies...))
 	}
 	return list
 }
 
-func probedReport(p Probed, address string, bodies ...[]byte) Probed {
+func probedReport(p ProbeResult, address string, bodies ...[]byte) ProbeResult {
 	r, unused, err := parse.Examine(bodies...)
 	if err != nil {
 		p.Error = err.Error()
 		return p
 	}
 	p.Unused = unused
-	return p.tell(r, address, 0)
+	return p.interpret(r, address, 0)
 }
 
-func (p Probed) tell(r parse.Report, address string, at workload.Instant) Probed {
+func (p ProbeResult) interpret(r parse.Report, address string, at workload.Instant) ProbeResult {
 	device, sample := r.Device(address), r.Sample(at)
 	p.Report, p.Device, p.Sample, p.Control = &r, &device, &sample, r.Family.Controllable()
 	return p
 }
 
-func ProbeAddresses(ctx context.Context, args []string, ports control.Ports, logins control.Logins) ([]Probed, error) {
+// ProbeAddresses identifies and reads the miners at the addresses that args name.
+func ProbeAddresses(ctx context.Context, args []string, ports control.Ports, logins control.Logins) ([]ProbeResult, error) {
 	named, err := readMiners(args)
 	if err != nil {
 		return nil, err
@@ -158,9 +161,9 @@ func ProbeAddresses(ctx context.Context, args []string, ports control.Ports, log
 		return nil, err
 	}
 	silent := 0
-	list := make([]Probed, len(found))
+	list := make([]ProbeResult, len(found))
 	for i, f := range found {
-		list[i] = Probed{Address: f.Addr.String()}
+		list[i] = ProbeResult{Address: f.Addr.String()}
 		if f.Err != nil {
 			if list[i].Error, list[i].Silent = f.Err.Error(), workload.KindOf(f.Err) == workload.Unavailable; list[i].Silent {
 				silent++
@@ -174,7 +177,7 @@ func ProbeAddresses(ctx context.Context, args []string, ports control.Ports, log
 			continue
 		}
 		list[i].Unused = unused
-		list[i] = list[i].tell(r, f.Addr.String(), workload.Instant(time.Now().UnixMilli()))
+		list[i] = list[i].interpret(r, f.Addr.String(), workload.Instant(time.Now().UnixMilli()))
 	}
 	if len(list) == silent {
 		return nil, workload.Errorf(workload.NotFound, "nothing answers at %s", strings.Join(args, ", "))
@@ -182,9 +185,9 @@ func ProbeAddresses(ctx context.Context, args []string, ports control.Ports, log
 	return list, nil
 }
 
-func showProbed(a *command.App, list []Probed) error {
+func showProbed(a *command.App, list []ProbeResult) error {
 	var err error
-	if !a.ForPeople() {
+	if !a.HumanReadable() {
 		err = showRecords(a, list, len(list) == 1, probedColumns)
 	} else {
 		err = probedTable(a, list)
@@ -204,7 +207,7 @@ func showProbed(a *command.App, list []Probed) error {
 	return err
 }
 
-func probedTable(a *command.App, list []Probed) error {
+func probedTable(a *command.App, list []ProbeResult) error {
 	w := tabwriter.NewWriter(a.Out, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(w, "WHERE\tFAMILY\tMODEL\tFIRMWARE\tSTATE\tHASHRATE\tWATTS\tTEMP\tERRORS\tCONTROL")
 	for _, p := range list {
@@ -216,7 +219,8 @@ func probedTable(a *command.App, list []Probed) error {
 		r := p.Report
 		hash, watts, temp, control := "-", "-", "-", "no"
 		if r.Hashrate != nil {
-			if hash = workload.FormatHashrate(r.Hashrate.Milli); strings.Contains(r.Hashrate.Unit, "Sol") {
+			hash = workload.FormatHashrate(r.Hashrate.Milli)
+			if strings.Contains(r.Hashrate.Unit, "Sol") {
 				hash = strings.Replace(hash, "H/s", "Sol/s", 1)
 			}
 		}
@@ -248,9 +252,9 @@ func probedTable(a *command.App, list []Probed) error {
 	return unusedTable(a, list)
 }
 
-// unusedTable lists what was not used of the replies, once for all that tell it: what an
-// operator sends who has newer firmware than Sluice knows.
-func unusedTable(a *command.App, list []Probed) error {
+// unusedTable lists the fields of the replies that Sluice does not know, each once. An operator
+// with newer firmware can send this list to the developers.
+func unusedTable(a *command.App, list []ProbeResult) error {
 	type told struct {
 		parse.Unused
 		where  string
@@ -289,7 +293,7 @@ func unusedTable(a *command.App, list []Probed) error {
 }
 
 func showAbilities(a *command.App) error {
-	if !a.ForPeople() {
+	if !a.HumanReadable() {
 		return showRecords(a, parse.Abilities(), false, abilityColumns)
 	}
 	w := tabwriter.NewWriter(a.Out, 0, 8, 2, ' ', 0)

@@ -15,15 +15,15 @@ import (
 	"github.com/sluice-project/sluice/scheduler/books/sheet"
 )
 
-// field is one column of a list that no server sends. The first one names an item.
+// field is one column of a list that is made locally. The first column names the item.
 type field[T any] struct {
 	name   string
 	number bool
 	text   func(T) string
 }
 
-// showRecords prints such a list in any format but the tables. lone leaves the list around a single
-// item out of JSON and YAML.
+// showRecords prints a locally made list in any format but the tables. With lone, JSON and YAML
+// leave out the list around a single item.
 func showRecords[T any](a *command.App, items []T, lone bool, fields []field[T]) error {
 	switch a.View.Format {
 	case "name":
@@ -48,17 +48,18 @@ func showRecords[T any](a *command.App, items []T, lone bool, fields []field[T])
 				rows[i+1] = append(rows[i+1], sheet.Cell{Text: text, Number: f.number && text != ""})
 			}
 		}
-		if rows = slices.Delete(rows, 0, 1-output.Heads(&a.Printer)); a.View.Format == "xlsx" {
-			return sheet.WriteWorkbook(a.Out, rows, output.Heads(&a.Printer))
+		rows = slices.Delete(rows, 0, 1-output.HeaderRows(&a.Printer))
+		if a.View.Format == "xlsx" {
+			return sheet.WriteWorkbook(a.Out, rows, output.HeaderRows(&a.Printer))
 		}
 		return sheet.WriteCSV(a.Out, rows)
 	}
 	return a.Encode(items, lone)
 }
 
-// reported is a column that is empty where a device could not be read.
-func reported(name string, number bool, text func(*parse.Report) string) field[Probed] {
-	return field[Probed]{name, number, func(p Probed) string {
+// reportColumn returns a column that is empty for a device that could not be read.
+func reportColumn(name string, number bool, text func(*parse.Report) string) field[ProbeResult] {
+	return field[ProbeResult]{name, number, func(p ProbeResult) string {
 		if p.Report == nil {
 			return ""
 		}
@@ -66,39 +67,39 @@ func reported(name string, number bool, text func(*parse.Report) string) field[P
 	}}
 }
 
-// probedColumns make a file that --miners and --miner-places read as it is.
-var probedColumns = []field[Probed]{
-	{"where", false, func(p Probed) string { return cmp.Or(p.Address, p.File) }},
-	{"address", false, func(p Probed) string { return p.Address }},
-	reported("mac", false, func(r *parse.Report) string { return r.MAC }),
-	reported("family", false, func(r *parse.Report) string { return string(r.Family) }),
-	reported("model", false, func(r *parse.Report) string { return r.Model }),
-	reported("firmware", false, func(r *parse.Report) string { return strings.TrimSpace(r.Firmware + " " + r.Version) }),
-	reported("state", false, func(r *parse.Report) string { return string(r.State) }),
-	reported("mode", false, func(r *parse.Report) string { return r.Mode }),
-	reported("hashrate_per_s", true, func(r *parse.Report) string {
+// probedColumns are the columns of a file that --miners and --miner-places can read unchanged.
+var probedColumns = []field[ProbeResult]{
+	{"where", false, func(p ProbeResult) string { return cmp.Or(p.Address, p.File) }},
+	{"address", false, func(p ProbeResult) string { return p.Address }},
+	reportColumn("mac", false, func(r *parse.Report) string { return r.MAC }),
+	reportColumn("family", false, func(r *parse.Report) string { return string(r.Family) }),
+	reportColumn("model", false, func(r *parse.Report) string { return r.Model }),
+	reportColumn("firmware", false, func(r *parse.Report) string { return strings.TrimSpace(r.Firmware + " " + r.Version) }),
+	reportColumn("state", false, func(r *parse.Report) string { return string(r.State) }),
+	reportColumn("mode", false, func(r *parse.Report) string { return r.Mode }),
+	reportColumn("hashrate_per_s", true, func(r *parse.Report) string {
 		if r.Hashrate == nil {
 			return ""
 		}
 		return strconv.FormatInt(r.Hashrate.PerSecond, 10)
 	}),
-	reported("watts", true, func(r *parse.Report) string {
+	reportColumn("watts", true, func(r *parse.Report) string {
 		if r.Power == nil {
 			return ""
 		}
 		return strconv.FormatInt(r.Power.Watts, 10)
 	}),
-	reported("temperature_milli_c", true, func(r *parse.Report) string {
+	reportColumn("temperature_milli_c", true, func(r *parse.Report) string {
 		if t, ok := r.Hottest(); ok {
 			return strconv.FormatInt(t, 10)
 		}
 		return ""
 	}),
-	reported("errors", true, func(r *parse.Report) string { return strconv.Itoa(len(r.Errors)) }),
-	reported("pool", false, func(r *parse.Report) string { return r.Sample(0).Pool }),
-	reported("worker", false, func(r *parse.Report) string { return r.Sample(0).User }),
-	{"control", false, func(p Probed) string { return strconv.FormatBool(p.Control) }},
-	{"error", false, func(p Probed) string { return p.Error }},
+	reportColumn("errors", true, func(r *parse.Report) string { return strconv.Itoa(len(r.Errors)) }),
+	reportColumn("pool", false, func(r *parse.Report) string { return r.Sample(0).Pool }),
+	reportColumn("worker", false, func(r *parse.Report) string { return r.Sample(0).User }),
+	{"control", false, func(p ProbeResult) string { return strconv.FormatBool(p.Control) }},
+	{"error", false, func(p ProbeResult) string { return p.Error }},
 }
 
 var abilityColumns = []field[parse.Ability]{

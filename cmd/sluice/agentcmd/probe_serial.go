@@ -25,17 +25,17 @@ func ParsePorts(list []string) ([]serial.PortSpec, error) {
 	return specs, nil
 }
 
-// probeLimit bounds a probe: all line speeds are tried.
-const probeLimit = 30 * time.Second
+// probeTimeout limits a probe, which tries all line speeds.
+const probeTimeout = 30 * time.Second
 
-// probeSerial shows what chips answer on a port. One that is in use is not
-// disturbed: its holder is asked.
+// probeSerial returns the command that shows which chips answer on a port. For a port in use it
+// asks the process that holds it.
 func probeSerial(ctx context.Context, a *command.App, port, format string) error {
 	spec, err := serial.ParsePort(port)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeLimit)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	st, err := serial.Probe(ctx, spec)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 )
 
-// agentRelease hands miners back to whoever had them before.
-func agentRelease(a *command.App) *cobra.Command {
+// agentReleaseCommand returns the command that gives miners back their earlier settings.
+func agentReleaseCommand(a *command.App) *cobra.Command {
 	var dir string
 	var asleep bool
 	var flags waitFlags

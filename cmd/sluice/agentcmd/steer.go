@@ -19,15 +19,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// agentSteer is the workload of a grant on an ASIC that mines by itself. A
-// Miner document for `devices: [netminer]` names it as its program. Agents have
-// their pilot do the same for many devices at once.
-func agentSteer(a *command.App) *cobra.Command {
-	var o steerFlags
+// agentSteerCommand returns the command that is the workload of a grant on a self-contained ASIC.
+// A Miner document for `devices: [netminer]` names it as its program. An agent's pilot does the
+// same for many devices at once.
+func agentSteerCommand(a *command.App) *cobra.Command {
+	var o controlFlags
 	cmd := &cobra.Command{
 		Use: "steer", Short: "Have an ASIC mine for a pool, and sleep at the end", Args: cobra.NoArgs, Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := o.steer(a)
+			s, err := o.session(a)
 			if err != nil {
 				return err
 			}
@@ -38,14 +38,14 @@ func agentSteer(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// steerFlags are the order of one device, as a Miner document makes it.
-type steerFlags struct {
+// controlFlags hold one device's order, as a Miner document passes it.
+type controlFlags struct {
 	pools                   []string
 	worker, password, level string
 	with                    control.Session
 }
 
-func (o *steerFlags) add(f *pflag.FlagSet) {
+func (o *controlFlags) add(f *pflag.FlagSet) {
 	f.StringArrayVar(&o.pools, "pool", nil, "pool to mine for; repeat for more, in order of preference")
 	f.StringVar(&o.worker, "worker", "", "user at the pool")
 	f.StringVar(&o.password, "password", "x", "password at the pool")
@@ -56,8 +56,8 @@ func (o *steerFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&o.level, "log-level", "info", "debug, info, warn or error")
 }
 
-// steer makes of the flags what steers the device that the environment names.
-func (o *steerFlags) steer(a *command.App) (*control.Session, error) {
+// session builds the control session for the device that the environment names.
+func (o *controlFlags) session(a *command.App) (*control.Session, error) {
 	s := &o.with
 	var err error
 	if s.Log, err = command.Logger(a.Err, o.level); err != nil {
@@ -86,7 +86,7 @@ func (o *steerFlags) steer(a *command.App) (*control.Session, error) {
 	return s, nil
 }
 
-// minerDrivers are the drivers of the miners that an agent shall look after.
+// minerDrivers returns the drivers for the network miners that an agent manages.
 func minerDrivers(targets []string, flags MinerFlags, config fleet.Config) ([]device.Driver, error) {
 	if len(targets) == 0 {
 		return nil, nil

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-func authorityVerb(a *command.App) *cobra.Command {
+func authorityCommand(a *command.App) *cobra.Command {
 	var pem bool
 	cmd := &cobra.Command{
 		Use:   "authority",
@@ -42,11 +42,11 @@ func authorityVerb(a *command.App) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&pem, "pem", false, "print the certificates, as --cacert takes them, and nothing else")
-	cmd.AddCommand(authorityStepVerb(a, false), authorityStepVerb(a, true), authorityKeepVerb(a))
+	cmd.AddCommand(authorityStepCommand(a, false), authorityStepCommand(a, true), authorityKeepCommand(a))
 	return cmd
 }
 
-func authorityKeepVerb(a *command.App) *cobra.Command {
+func authorityKeepCommand(a *command.App) *cobra.Command {
 	var yes, everywhere bool
 	cmd := &cobra.Command{
 		Use:   "keep SERVER...",
@@ -67,7 +67,7 @@ func authorityKeepVerb(a *command.App) *cobra.Command {
 			if everywhere {
 				question = "Give the authority's key to every server?"
 			}
-			c, err := a.Agreed(cmd.Context(), yes, question)
+			c, err := a.ConfirmAndConnect(cmd.Context(), yes, question)
 			if err != nil {
 				return err
 			}
@@ -84,8 +84,8 @@ func authorityKeepVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// authorityStepVerb is replace, or switch.
-func authorityStepVerb(a *command.App, change bool) *cobra.Command {
+// authorityStepCommand returns the command `replace` or `switch`.
+func authorityStepCommand(a *command.App, change bool) *cobra.Command {
 	var yes, force bool
 	cmd := &cobra.Command{
 		Use:   "replace",
@@ -100,7 +100,7 @@ func authorityStepVerb(a *command.App, change bool) *cobra.Command {
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		c, err := a.Agreed(cmd.Context(), yes, question)
+		c, err := a.ConfirmAndConnect(cmd.Context(), yes, question)
 		if err != nil {
 			return err
 		}
@@ -114,7 +114,7 @@ func authorityStepVerb(a *command.App, change bool) *cobra.Command {
 	return cmd
 }
 
-// authorityWords say what became of the next authority.
+// authorityWords describes the state of the next certificate authority.
 var authorityWords = map[string]string{
 	"none":    "the first one; it was never replaced",
 	"trusted": "another one is trusted beside it, and issues after: sluice cluster authority switch",
@@ -127,11 +127,11 @@ func showAuthority(a *command.App, r *sluicev1.Authority) error {
 		l := &output.Lines{Printer: &a.Printer}
 		l.Add("authority", "%s", authorityWords[r.GetStep()])
 		if r.GetSinceMs() != 0 {
-			l.Add("since", "%s", a.At(r.GetSinceMs()))
+			l.Add("since", "%s", a.Time(r.GetSinceMs()))
 		}
-		l.Add("good until", "%s", a.At(r.GetUntilMs()))
+		l.Add("good until", "%s", a.Time(r.GetUntilMs()))
 		if holders := r.GetHolders(); len(holders) > 0 {
-			l.Add("its key", "on %s%s", cli.Clean(strings.Join(holders, ", ")), keyOnItsWay(r))
+			l.Add("its key", "on %s%s", cli.Clean(strings.Join(holders, ", ")), pendingKeySteps(r))
 		}
 		if waits := r.GetWaits(); len(waits) > 0 {
 			l.Add("not there yet", "%s", cli.Clean(strings.Join(waits, ", ")))
@@ -140,8 +140,8 @@ func showAuthority(a *command.App, r *sluicev1.Authority) error {
 	})
 }
 
-// keyOnItsWay tells what has yet to happen with the key.
-func keyOnItsWay(r *sluicev1.Authority) string {
+// pendingKeySteps says what must still happen with the authority's key.
+func pendingKeySteps(r *sluicev1.Authority) string {
 	var lack, drop []string
 	for _, id := range r.GetKeepers() {
 		if !slices.Contains(r.GetHolders(), id) {

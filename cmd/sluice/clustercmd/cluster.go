@@ -19,12 +19,13 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
+// Command returns the command `sluice cluster`.
 func Command(a *command.App) *cobra.Command {
-	return a.Operator(command.Noun("cluster", "Set up servers and look after them: members, leadership, freeze, backups",
-		clusterInitVerb(a), clusterJoinVerb(a), clusterStatusVerb(a), clusterMembersVerb(a), clusterTransferVerb(a), clusterRemoveVerb(a), clusterMoveVerb(a), clusterRecoverVerb(a), clusterRaiseVerb(a), clusterFreezeVerb(a), clusterThawVerb(a), snapshotVerb(a), authorityVerb(a)))
+	return a.WithClientFlags(command.Noun("cluster", "Set up servers and look after them: members, leadership, freeze, backups",
+		clusterInitCommand(a), clusterJoinCommand(a), clusterStatusCommand(a), clusterMembersCommand(a), clusterTransferCommand(a), clusterRemoveCommand(a), clusterMoveCommand(a), clusterRecoverCommand(a), clusterRaiseCommand(a), clusterFreezeCommand(a), clusterThawCommand(a), snapshotCommand(a), authorityCommand(a)))
 }
 
-func clusterStatusVerb(a *command.App) *cobra.Command {
+func clusterStatusCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
 		Short: "Show the leader, each server's progress and whether decisions are frozen",
@@ -48,7 +49,7 @@ func clusterStatusVerb(a *command.App) *cobra.Command {
 				if m.GetFrozen() {
 					l.Add("frozen", "by Override/%s: %s", m.GetFrozenBy(), m.GetFrozenBecause())
 				}
-				if text, next := doctor.Unraised(m); text != "" {
+				if text, next := doctor.UnfinishedUpgrade(m); text != "" {
 					l.Add("commands", "%s; next: %s", text, next)
 				}
 				if on := keyHolders(m); on != "" {
@@ -71,7 +72,8 @@ func clusterStatusVerb(a *command.App) *cobra.Command {
 	}
 }
 
-// keyHolders names the servers with the authority's key; empty where all that answer have it.
+// keyHolders names the servers that have the authority's key. It is empty if all reachable servers
+// have it.
 func keyHolders(m *sluicev1.GetMembersResponse) string {
 	var on []string
 	without := false
@@ -79,7 +81,7 @@ func keyHolders(m *sluicev1.GetMembersResponse) string {
 		switch {
 		case s.GetKeyless():
 			without = true
-		case doctor.Answers(s):
+		case doctor.Reachable(s):
 			on = append(on, s.GetId())
 		}
 	}
@@ -89,7 +91,7 @@ func keyHolders(m *sluicev1.GetMembersResponse) string {
 	return cmp.Or(strings.Join(on, ", "), "servers that do not answer")
 }
 
-func clusterMembersVerb(a *command.App) *cobra.Command {
+func clusterMembersCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "members",
 		Aliases: []string{"ls", "list"},
@@ -109,7 +111,7 @@ func clusterMembersVerb(a *command.App) *cobra.Command {
 
 func memberList(a *command.App) output.List[*sluicev1.Member] {
 	type member = *sluicev1.Member
-	heard := func(text func(member) string) func(member) string { // what only an answer tells
+	heard := func(text func(member) string) func(member) string { // These cells are known only for a server that answers.
 		return func(m member) string {
 			if m.GetState() == "unreachable" {
 				return display.Unknown
@@ -121,19 +123,19 @@ func memberList(a *command.App) output.List[*sluicev1.Member] {
 		Noun: "servers",
 		Name: member.GetId,
 		Columns: []output.Column[member]{
-			{Name: "id", Head: "ID", Cell: member.GetId},
-			{Name: "state", Head: "STATE", Cell: member.GetState, Colour: func(m member) output.Colour { return output.UseColour(m.GetState()) }},
-			{Name: "voter", Head: "VOTES", Cell: func(m member) string { return yesNo(m.GetVoter()) }, Raw: func(m member) string { return strconv.FormatBool(m.GetVoter()) }},
-			{Name: "address", Head: "ADDRESS", Cell: func(m member) string { return display.Dash(m.GetGrpcAddress()) }, Raw: member.GetGrpcAddress},
-			{Name: "version", Head: "VERSION", Cell: func(m member) string { return display.Dash(m.GetVersion()) }, Raw: member.GetVersion},
-			{Name: "commands", Head: "COMMANDS", Wide: true, Num: func(m member) int64 { return int64(m.GetCommands()) }, Cell: heard(func(m member) string { return strconv.Itoa(int(m.GetCommands())) })},
-			{Name: "behind", Head: "BEHIND", Num: func(m member) int64 { return int64(m.GetBehind()) }, Cell: heard(func(m member) string { return strconv.FormatUint(m.GetBehind(), 10) })},
-			{Name: "applied", Head: "APPLIED", Wide: true, Num: func(m member) int64 { return int64(m.GetAppliedIndex()) }, Cell: heard(func(m member) string { return strconv.FormatUint(m.GetAppliedIndex(), 10) })},
-			{Name: "last", Head: "LAST", Wide: true, Num: func(m member) int64 { return int64(m.GetLastIndex()) }, Cell: heard(func(m member) string { return strconv.FormatUint(m.GetLastIndex(), 10) })},
-			{Name: "term", Head: "TERM", Wide: true, Num: func(m member) int64 { return int64(m.GetTerm()) }, Cell: heard(func(m member) string { return strconv.FormatUint(m.GetTerm(), 10) })},
-			{Name: "raft", Head: "RAFT", Wide: true, Cell: member.GetRaftAddress},
-			{Name: "clock", Head: "CLOCK ms", Wide: true, Num: member.GetClockMs, Cell: heard(func(m member) string { return fmt.Sprintf("%+d", m.GetClockMs()) })},
-			{Name: "disk", Head: "DISK FREE", CSV: "disk_free_bytes", Wide: true, Num: member.GetDiskFree, Cell: func(m member) string { return display.BytesWords(m.GetDiskFree()) }},
+			{Name: "id", Header: "ID", Cell: member.GetId},
+			{Name: "state", Header: "STATE", Cell: member.GetState, Colour: func(m member) output.Colour { return output.UseColour(m.GetState()) }},
+			{Name: "voter", Header: "VOTES", Cell: func(m member) string { return yesNo(m.GetVoter()) }, Raw: func(m member) string { return strconv.FormatBool(m.GetVoter()) }},
+			{Name: "address", Header: "ADDRESS", Cell: func(m member) string { return display.OrUnknown(m.GetGrpcAddress()) }, Raw: member.GetGrpcAddress},
+			{Name: "version", Header: "VERSION", Cell: func(m member) string { return display.OrUnknown(m.GetVersion()) }, Raw: member.GetVersion},
+			{Name: "commands", Header: "COMMANDS", Wide: true, Num: func(m member) int64 { return int64(m.GetCommands()) }, Cell: heard(func(m member) string { return strconv.Itoa(int(m.GetCommands())) })},
+			{Name: "behind", Header: "BEHIND", Num: func(m member) int64 { return int64(m.GetBehind()) }, Cell: heard(func(m member) string { return strconv.FormatUint(m.GetBehind(), 10) })},
+			{Name: "applied", Header: "APPLIED", Wide: true, Num: func(m member) int64 { return int64(m.GetAppliedIndex()) }, Cell: heard(func(m member) string { return strconv.FormatUint(m.GetAppliedIndex(), 10) })},
+			{Name: "last", Header: "LAST", Wide: true, Num: func(m member) int64 { return int64(m.GetLastIndex()) }, Cell: heard(func(m member) string { return strconv.FormatUint(m.GetLastIndex(), 10) })},
+			{Name: "term", Header: "TERM", Wide: true, Num: func(m member) int64 { return int64(m.GetTerm()) }, Cell: heard(func(m member) string { return strconv.FormatUint(m.GetTerm(), 10) })},
+			{Name: "raft", Header: "RAFT", Wide: true, Cell: member.GetRaftAddress},
+			{Name: "clock", Header: "CLOCK ms", Wide: true, Num: member.GetClockMs, Cell: heard(func(m member) string { return fmt.Sprintf("%+d", m.GetClockMs()) })},
+			{Name: "disk", Header: "DISK FREE", CSV: "disk_free_bytes", Wide: true, Num: member.GetDiskFree, Cell: func(m member) string { return display.Bytes(m.GetDiskFree()) }},
 		},
 	}
 }
@@ -145,7 +147,7 @@ func yesNo(is bool) string {
 	return "no"
 }
 
-func clusterTransferVerb(a *command.App) *cobra.Command {
+func clusterTransferCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "transfer [SERVER]",
 		Short: "Hand leadership to a server, by default the most current",
@@ -166,13 +168,13 @@ func clusterTransferVerb(a *command.App) *cobra.Command {
 					fmt.Fprintf(a.Out, "%s leads already\n", r.GetLeader())
 					return
 				}
-				fmt.Fprintf(a.Out, "%s leads in term %d, handed over by %s in %s\n", r.GetLeader(), r.GetTerm(), r.GetFrom(), display.Span(r.GetMilliseconds()))
+				fmt.Fprintf(a.Out, "%s leads in term %d, handed over by %s in %s\n", r.GetLeader(), r.GetTerm(), r.GetFrom(), display.Duration(r.GetMilliseconds()))
 			})
 		},
 	}
 }
 
-func clusterRemoveVerb(a *command.App) *cobra.Command {
+func clusterRemoveCommand(a *command.App) *cobra.Command {
 	var yes, force bool
 	cmd := &cobra.Command{
 		Use:   "remove SERVER",
@@ -183,7 +185,7 @@ func clusterRemoveVerb(a *command.App) *cobra.Command {
 			"is refused unless a majority of the remaining servers is reachable.",
 		Args: command.Arguments("SERVER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Agreed(cmd.Context(), yes, fmt.Sprintf("Remove server %s from the group?", cli.Clean(args[0])))
+			c, err := a.ConfirmAndConnect(cmd.Context(), yes, fmt.Sprintf("Remove server %s from the group?", cli.Clean(args[0])))
 			if err != nil {
 				return err
 			}
@@ -202,11 +204,11 @@ func clusterRemoveVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// freezeName is the Override that freeze writes and thaw takes away.
+// freezeName is the name of the Override that freeze writes and thaw removes.
 const freezeName = "cluster-freeze"
 
-func clusterFreezeVerb(a *command.App) *cobra.Command {
-	var o policycmd.OrderFlags
+func clusterFreezeCommand(a *command.App) *cobra.Command {
+	var o policycmd.OverrideFlags
 	cmd := &cobra.Command{
 		Use:   "freeze --reason TEXT",
 		Short: "Stop new decisions: running work continues, and nothing moves or starts",
@@ -219,14 +221,14 @@ func clusterFreezeVerb(a *command.App) *cobra.Command {
 				return cli.Usagef("%s: --reason is missing", cmd.CommandPath()).Hint("later readers need the reason")
 			}
 			o.Yes = true
-			return policycmd.Order(cmd.Context(), a, "freeze", []policycmd.Override{{Name: freezeName, Rule: "freeze: true\n"}}, o, "")
+			return policycmd.ApplyOverrides(cmd.Context(), a, "freeze", []policycmd.Override{{Name: freezeName, Rule: "freeze: true\n"}}, o, "")
 		},
 	}
 	o.Add(cmd, "thaw")
 	return cmd
 }
 
-func clusterThawVerb(a *command.App) *cobra.Command {
+func clusterThawCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "thaw",
 		Short: "Resume decisions after a freeze",
@@ -239,7 +241,7 @@ func clusterThawVerb(a *command.App) *cobra.Command {
 			if !m.GetFrozen() {
 				return workload.Errorf(workload.NotFound, "the cluster is not frozen").Hint("sluice cluster status")
 			}
-			return policycmd.TakeBack(cmd.Context(), a, []string{m.GetFrozenBy()}, policycmd.ApplyOptions{Yes: true, Comment: "thaw"}, "")
+			return policycmd.RemoveOverrides(cmd.Context(), a, []string{m.GetFrozenBy()}, policycmd.ApplyOptions{Yes: true, Comment: "thaw"}, "")
 		},
 	}
 }

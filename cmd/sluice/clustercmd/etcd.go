@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/setup"
 )
 
-// ownEtcd is the word for an etcd that is set up beside the servers.
+// ownEtcd is the flag value that asks for an etcd to be set up beside the servers.
 const ownEtcd = "own"
 
 // etcdFlags say which etcd keeps the policy.
@@ -51,8 +51,8 @@ func (e etcdFlags) String() string {
 	return text
 }
 
-// named is the etcd that the flags name.
-func (e etcdFlags) named(a *command.App) setup.Etcd {
+// config returns the etcd settings that the flags describe.
+func (e etcdFlags) config(a *command.App) setup.Etcd {
 	if e.at == ownEtcd {
 		return setup.Etcd{}
 	}

@@ -25,20 +25,20 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// newCluster is what somebody says who sets up a cluster.
-type newCluster struct {
+// clusterAnswers holds the answers of `sluice cluster init`.
+type clusterAnswers struct {
 	name, servers, nodes, site, zone, cap, currency, admin string
 
 	etcd etcdFlags
 	life time.Duration
 	file string
-	rig  newRig
+	rig  rigAnswers
 
 	machine setup.Machine
 	seats   []setup.Server
 }
 
-func (n *newCluster) questions(a *command.App) []question {
+func (n *clusterAnswers) questions(a *command.App) []question {
 	host, _ := os.Hostname()
 	named := func(value *string) func() error {
 		return func() error {
@@ -51,14 +51,14 @@ func (n *newCluster) questions(a *command.App) []question {
 	return []question{
 		{"name", "Name of the cluster", "sluice", &n.name, named(&n.name)},
 		{"servers", "Servers, by name or address, this one first (three survive the loss of one)", cmp.Or(host, "127.0.0.1"), &n.servers, func() (err error) {
-			n.seats, err = serversOf(n.servers)
+			n.seats, err = parseServers(n.servers)
 			return err
 		}},
 		{"etcd", "etcd that keeps the policy: own sets one up here, or https://HOST:2379 of yours", ownEtcd, &n.etcd.at, n.etcd.check},
 		{"site", "Site of the devices", "main", &n.site, named(&n.site)},
-		{"zone", "Its time zone", localZone(a), &n.zone, func() error { return holds(firstPolicy("main", n.zone, "0W", "USD")) }},
-		{"cap", "Its power cap, such as 120kW (0W: no limit)", "0W", &n.cap, func() error { return holds(firstPolicy("main", "UTC", n.cap, "USD")) }},
-		{"currency", "Currency of prices and accounts", "USD", &n.currency, func() error { return holds(firstPolicy("main", "UTC", "0W", n.currency)) }},
+		{"zone", "Its time zone", localZone(a), &n.zone, func() error { return validatePolicy(firstPolicy("main", n.zone, "0W", "USD")) }},
+		{"cap", "Its power cap, such as 120kW (0W: no limit)", "0W", &n.cap, func() error { return validatePolicy(firstPolicy("main", "UTC", n.cap, "USD")) }},
+		{"currency", "Currency of prices and accounts", "USD", &n.currency, func() error { return validatePolicy(firstPolicy("main", "UTC", "0W", n.currency)) }},
 		{"nodes", "First nodes, by name (more can join at any time)", "", &n.nodes, func() error {
 			for _, node := range n.nodeNames() {
 				if !workload.ValidName(node) {
@@ -76,11 +76,11 @@ func (n *newCluster) questions(a *command.App) []question {
 	}
 }
 
-func clusterInitVerb(a *command.App) *cobra.Command {
-	return clusterInitWith(a, &newCluster{rig: newRig{gpus: localGPUs}})
+func clusterInitCommand(a *command.App) *cobra.Command {
+	return clusterInitWith(a, &clusterAnswers{rig: rigAnswers{gpus: localGPUs}})
 }
 
-func clusterInitWith(a *command.App, n *newCluster) *cobra.Command {
+func clusterInitWith(a *command.App, n *clusterAnswers) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init",
 		Short: "Set up a new cluster: this machine's server, and the commands for the other machines",
@@ -99,7 +99,7 @@ func clusterInitWith(a *command.App, n *newCluster) *cobra.Command {
 			if err := n.machine.Writable(); err != nil {
 				return err
 			}
-			if err := n.answer(a, cmd); err != nil {
+			if err := n.collect(a, cmd); err != nil {
 				return err
 			}
 			return n.write(a)
@@ -107,26 +107,27 @@ func clusterInitWith(a *command.App, n *newCluster) *cobra.Command {
 	}
 	f := cmd.Flags()
 	for _, q := range n.questions(a) {
-		f.StringVar(q.value, q.name, q.usual, strings.ToLower(q.ask[:1])+q.ask[1:])
+		f.StringVar(q.value, q.name, q.preset, strings.ToLower(q.prompt[:1])+q.prompt[1:])
 	}
 	// Manual pages and the reference must not name the machine that generated them.
 	f.Lookup("servers").DefValue, f.Lookup("zone").DefValue = "this machine", "this machine's"
 	n.etcd.add(f)
 	n.rig.add(cmd)
-	command.SpanVar(f, &n.life, "life", 24*time.Hour, "lifetime of the join tokens")
+	command.DurationVar(f, &n.life, "life", 24*time.Hour, "lifetime of the join tokens")
 	f.StringVarP(&n.file, "file", "f", "", "`FILE` with answers, - for standard input")
 	return cmd
 }
 
-// answer takes what flags and file say, and asks for the rest where somebody is there.
-func (n *newCluster) answer(a *command.App, cmd *cobra.Command) error {
+// collect takes the answers from flags and file, and asks for the rest if a user is at the
+// terminal.
+func (n *clusterAnswers) collect(a *command.App, cmd *cobra.Command) error {
 	told := map[string]bool{}
 	if n.file != "" {
 		if err := n.read(a, cmd, told); err != nil {
 			return err
 		}
 	}
-	v := interview{a: a, ctx: cmd.Context(), in: bufio.NewReader(a.In), asks: a.InTTY && a.ErrTTY && n.file != "-",
+	v := interview{a: a, ctx: cmd.Context(), in: bufio.NewReader(a.In), interactive: a.InTTY && a.ErrTTY && n.file != "-",
 		given: func(name string) bool { return cmd.Flags().Changed(name) || told[name] }}
 	if n.rig.wanted {
 		if err := n.machine.CanBeRig(); err != nil {
@@ -136,8 +137,8 @@ func (n *newCluster) answer(a *command.App, cmd *cobra.Command) error {
 		return cli.Usagef("--%s describes a rig", rigFlags[i]).Hint("add --rig")
 	}
 	for _, q := range n.questions(a) {
-		settle := v.settle
-		if n.rig.wanted && !slices.Contains(askedOfRig, q.name) {
+		settle := v.resolve
+		if n.rig.wanted && !slices.Contains(rigQuestions, q.name) {
 			settle = question.verify
 		}
 		if err := settle(q); err != nil {
@@ -145,13 +146,13 @@ func (n *newCluster) answer(a *command.App, cmd *cobra.Command) error {
 		}
 	}
 	if n.rig.wanted {
-		return n.rig.answer(v, n)
+		return n.rig.collect(v, n)
 	}
 	return nil
 }
 
-// read takes answers from a file; flags go before it.
-func (n *newCluster) read(a *command.App, cmd *cobra.Command, told map[string]bool) error {
+// read takes answers from a file. Flags take precedence.
+func (n *clusterAnswers) read(a *command.App, cmd *cobra.Command, told map[string]bool) error {
 	data, err := a.ReadDocument(n.file)
 	if err != nil {
 		return err
@@ -197,19 +198,19 @@ func (n *newCluster) read(a *command.App, cmd *cobra.Command, told map[string]bo
 	return nil
 }
 
-func (n *newCluster) nodeNames() []string {
+func (n *clusterAnswers) nodeNames() []string {
 	return strings.FieldsFunc(n.nodes, func(r rune) bool { return r == ',' || r == ' ' })
 }
 
-// firstPolicy is what the cluster begins with.
+// firstPolicy returns the policy with which the cluster starts.
 func firstPolicy(site, zone, most, currency string) string {
 	return fmt.Sprintf("kind: Cluster\nname: default\ncurrency: %s\n---\nkind: Site\nname: %s\nzone: %s\npower: {cap: %s, cooling: {pue: 1}}\n---\nkind: Tenant\nname: default\n", currency, site, zone, most)
 }
 
-// holds checks a policy that is ours but for one answer.
-func holds(policy string) error {
+// validatePolicy checks a generated policy that contains one of the user's answers.
+func validatePolicy(policy string) error {
 	docs, err := config.Parse("", []byte(policy))
-	if faults, ok := errors.AsType[*config.Errors](err); ok { // Their lines are of a text that nobody has seen.
+	if faults, ok := errors.AsType[*config.Errors](err); ok { // The line numbers refer to a text that the user has not seen.
 		e := cli.Usagef("%s", faults.List[0].Text)
 		if near := faults.List[0].Suggestion; near != "" {
 			return e.Hint("did you mean %s?", near)
@@ -225,7 +226,7 @@ func holds(policy string) error {
 	return nil
 }
 
-// localZone is the machine's time zone by its name.
+// localZone returns the name of the machine's time zone.
 func localZone(a *command.App) string {
 	if tz := a.Env("TZ"); tz != "" {
 		if _, err := time.LoadLocation(tz); err == nil {
@@ -240,9 +241,9 @@ func localZone(a *command.App) string {
 	return "UTC"
 }
 
-// write sets up this machine, and tells what comes next.
-func (n *newCluster) write(a *command.App) error {
-	c := setup.Cluster{Name: n.name, Admin: n.admin, Servers: n.seats, Nodes: n.nodeNames(), Etcd: n.etcd.named(a),
+// write sets up this machine and prints the next steps.
+func (n *clusterAnswers) write(a *command.App) error {
+	c := setup.Cluster{Name: n.name, Admin: n.admin, Servers: n.seats, Nodes: n.nodeNames(), Etcd: n.etcd.config(a),
 		Policy: firstPolicy(n.site, n.zone, n.cap, n.currency), TokenLife: n.life}
 	if n.rig.wanted {
 		if err := n.rig.describe(&c, n.site); err != nil {
@@ -253,12 +254,12 @@ func (n *newCluster) write(a *command.App) error {
 	if err != nil {
 		return err
 	}
-	n.tell(a, c.RunsEtcd(), tokens)
+	n.printNextSteps(a, c.RunsEtcd(), tokens)
 	return nil
 }
 
-// tell prints what comes next, to be copied line by line.
-func (n *newCluster) tell(a *command.App, own bool, tokens setup.Tokens) {
+// printNextSteps prints the next steps as commands that can be copied.
+func (n *clusterAnswers) printNextSteps(a *command.App, own bool, tokens setup.Tokens) {
 	hosts := make([]string, len(n.seats))
 	for i, s := range n.seats {
 		hosts[i] = s.Host
@@ -286,22 +287,22 @@ func (n *newCluster) tell(a *command.App, own bool, tokens setup.Tokens) {
 		fmt.Fprintf(a.Out, "\nThen on node %s:\n  sluice node join %s %s --servers %s --site %s\n  systemctl enable --now sluice-agent\n", node, node, tokens.Nodes[node], servers, n.site)
 	}
 	if len(tokens.Servers)+len(tokens.Nodes) > 0 {
-		fmt.Fprintf(a.Out, "\nEach token lets one machine in, until %s.", a.At(tokens.Until.UnixMilli()))
+		fmt.Fprintf(a.Out, "\nEach token lets one machine in, until %s.", a.Time(tokens.Until.UnixMilli()))
 	}
 	fmt.Fprintf(a.Out, "\nThe page is at https://%s:7080/. %s\n", n.seats[0].Host, n.context(a))
 	fmt.Fprintf(a.Out, "Only this machine gets the admin's token. Keep a secret copy of %s elsewhere: you need it to replace this server.\n", filepath.Join(setup.ServerData, scheduler.AdminToken))
 }
 
 // context says how root calls the cluster.
-func (n *newCluster) context(a *command.App) string {
+func (n *clusterAnswers) context(a *command.App) string {
 	addr, ca, token := setup.Addresses(n.seats), filepath.Join(setup.ServerData, "ca"), filepath.Join(setup.ServerData, scheduler.AdminToken)
-	if exports := keepContext(a, n.name, addr, ca, token); exports != "" {
+	if exports := saveContext(a, n.name, addr, ca, token); exports != "" {
 		return n.admin + " is admin; here:\n  " + exports
 	}
 	return n.admin + " is admin; here `sluice status` works as soon as the server runs."
 }
 
-// contextPath is root's context file; "" without a home.
+// contextPath returns the path of root's context file, or "" without a home directory.
 func contextPath(a *command.App) string {
 	dir := a.Env("XDG_CONFIG_HOME")
 	if dir == "" && a.Env("HOME") != "" {
@@ -313,25 +314,26 @@ func contextPath(a *command.App) string {
 	return filepath.Join(dir, "sluice", "config.yaml")
 }
 
-// keepContext lets root call the cluster of this machine's server without settings. Where root has
-// a context file of another origin, it returns the settings as a command.
-func keepContext(a *command.App, name, addr, caDir, token string) (exports string) {
+// saveContext writes a context file so that root can call this machine's cluster without flags. If
+// root already has a context file from elsewhere, it returns the settings as a command instead.
+func saveContext(a *command.App, name, addr, caDir, token string) (exports string) {
 	path, cacert := contextPath(a), filepath.Join(caDir, "ca.pem")
 	text := fmt.Sprintf("current: %s\ncontexts:\n  %s: {addr: %q, cacert: %s, tokenFile: %s}\n", name, name, addr, cacert, token)
-	if path != "" && os.MkdirAll(filepath.Dir(path), 0o700) == nil && writeNew(path, text) == nil || moveContext(a, addr, caDir) {
+	if (path != "" && os.MkdirAll(filepath.Dir(path), 0o700) == nil && writeNew(path, text) == nil) || moveContext(a, addr, caDir) {
 		return ""
 	}
 	return fmt.Sprintf("export SLUICE_ADDR=%s SLUICE_CACERT=%s SLUICE_TOKEN_FILE=%s", addr, cacert, token)
 }
 
-// moveContext gives the context that keepContext wrote other addresses, and reports whether it did.
+// moveContext changes the addresses in the context that saveContext wrote, and reports whether it
+// did.
 func moveContext(a *command.App, addr, caDir string) bool {
 	old, err := os.ReadFile(contextPath(a))
 	own := regexp.MustCompile(`\{addr: "[^"]*"(, cacert: ` + regexp.QuoteMeta(filepath.Join(caDir, "ca.pem")) + `,)`)
 	return err == nil && own.Match(old) && os.WriteFile(contextPath(a), own.ReplaceAll(old, fmt.Appendf(nil, "{addr: %q$1", addr)), 0o600) == nil
 }
 
-// writeNew writes a file that is not there yet.
+// writeNew writes a file that does not exist yet.
 func writeNew(path, text string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {

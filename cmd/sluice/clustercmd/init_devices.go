@@ -34,11 +34,11 @@ const (
 
 // localGPUs reads this machine's GPUs once.
 func localGPUs(ctx context.Context) (agentcmd.Machine, error) {
-	return agentcmd.Look(ctx, []device.Driver{nvml.New(nvml.Config{})})
+	return agentcmd.SampleDevices(ctx, []device.Driver{nvml.New(nvml.Config{})})
 }
 
 // findGPUs adds the machine's GPU models and their installed miners to the rig.
-func (r *newRig) findGPUs(v interview, m setup.Machine) error {
+func (r *rigAnswers) findGPUs(v interview, m setup.Machine) error {
 	found, err := r.gpus(v.ctx)
 	if err != nil {
 		return err
@@ -48,7 +48,7 @@ func (r *newRig) findGPUs(v interview, m setup.Machine) error {
 			v.say("The NVIDIA driver is %s: %s; %s", s.State, s.Text, s.Next)
 		}
 	}
-	for _, cards := range display.GroupBy(found.Devices, func(d agentcmd.SeenDevice) workload.ModelName { return d.Model }) {
+	for _, cards := range display.GroupBy(found.Devices, func(d agentcmd.ObservedDevice) workload.ModelName { return d.Model }) {
 		gpu, estimated := gpuFigures(cards)
 		switch {
 		case gpu.Limit <= 0:
@@ -69,7 +69,7 @@ func (r *newRig) findGPUs(v interview, m setup.Machine) error {
 }
 
 // gpuFigures returns the highest limit and the lowest resting draw among cards of one model.
-func gpuFigures(cards []agentcmd.SeenDevice) (gpu config.RigGPU, estimated bool) {
+func gpuFigures(cards []agentcmd.ObservedDevice) (gpu config.RigGPU, estimated bool) {
 	gpu.Model = string(cards[0].Model)
 	var resting []int64
 	for _, card := range cards {
@@ -90,7 +90,7 @@ func gpuFigures(cards []agentcmd.SeenDevice) (gpu config.RigGPU, estimated bool)
 }
 
 // findMiners adds the catalogue's GPU miners that are installed.
-func (r *newRig) findMiners(v interview, m setup.Machine) error {
+func (r *rigAnswers) findMiners(v interview, m setup.Machine) error {
 	dir, err := filepath.Abs(r.minerDir)
 	if err != nil {
 		return err
@@ -122,10 +122,10 @@ func (r *newRig) findMiners(v interview, m setup.Machine) error {
 }
 
 // findASICs asks where the ASICs are, how to log in, and for the figures that they do not report.
-func (r *newRig) findASICs(v interview) error {
+func (r *rigAnswers) findASICs(v interview) error {
 	_, _, err := r.reach.Parse()
 	if err != nil {
-		return command.AsUsage(err)
+		return command.AsUsageError(err)
 	}
 	if r.reach.Logins != "" {
 		text, err := os.ReadFile(r.reach.Logins)
@@ -135,16 +135,16 @@ func (r *newRig) findASICs(v interview) error {
 		r.logins = string(text)
 	}
 	where := question{"miners", "ASICs on the network, as addresses or ranges such as 10.0.1.10-13 (Enter: none)", "", &r.miners, func() error { return r.probe(v.ctx) }}
-	if err := v.settle(where); err != nil {
+	if err := v.resolve(where); err != nil {
 		return err
 	}
 	if err := r.askLogins(v); err != nil {
 		return err
 	}
-	models := display.GroupBy(r.asics, func(p agentcmd.Probed) workload.ModelName { return p.Device.Model })
+	models := display.GroupBy(r.asics, func(p agentcmd.ProbeResult) workload.ModelName { return p.Device.Model })
 	draws, err := r.givenDraws(models)
 	if err != nil {
-		return ofAnswer("asic-power", err)
+		return answerError("asic-power", err)
 	}
 	for _, machines := range models {
 		if err := r.describeASIC(v, machines, draws); err != nil {
@@ -158,7 +158,7 @@ func (r *newRig) findASICs(v interview) error {
 }
 
 // probe reads the ASICs at the named addresses, and at no others.
-func (r *newRig) probe(ctx context.Context) error {
+func (r *rigAnswers) probe(ctx context.Context) error {
 	r.asics = nil
 	targets, err := r.targets()
 	if err != nil || len(targets) == 0 {
@@ -194,7 +194,7 @@ func (r *newRig) probe(ctx context.Context) error {
 }
 
 // targets splits the answer about ASICs. A file gets its absolute path, as the agent runs elsewhere.
-func (r *newRig) targets() ([]string, error) {
+func (r *rigAnswers) targets() ([]string, error) {
 	var targets []string
 	for part := range strings.SplitSeq(r.miners, ",") {
 		part = strings.TrimSpace(part)
@@ -212,21 +212,21 @@ func (r *newRig) targets() ([]string, error) {
 }
 
 // askLogins asks for one login for each firmware that needs one, and reads the ASICs again with it.
-func (r *newRig) askLogins(v interview) error {
-	if !v.open("miner-logins") {
+func (r *rigAnswers) askLogins(v interview) error {
+	if !v.mustAsk("miner-logins") {
 		return nil
 	}
-	for _, machines := range display.GroupBy(r.asics, func(p agentcmd.Probed) parse.Family { return p.Found.Family }) {
+	for _, machines := range display.GroupBy(r.asics, func(p agentcmd.ProbeResult) parse.Family { return p.Found.Family }) {
 		family := machines[0].Found.Family
 		if !family.NeedsLogin() {
 			continue
 		}
 		var user, password string
-		err := v.settle(question{"miner-logins", fmt.Sprintf("User of the %s machines", family), "root", &user, func() error { return checkLoginWord(user) }})
+		err := v.resolve(question{"miner-logins", fmt.Sprintf("User of the %s machines", family), "root", &user, func() error { return checkLoginWord(user) }})
 		if err != nil {
 			return err
 		}
-		err = v.settleHidden(question{"miner-logins", "Their password (Enter: only watch them)", "", &password, func() error { return checkLoginWord(password) }})
+		err = v.resolveHidden(question{"miner-logins", "Their password (Enter: only watch them)", "", &password, func() error { return checkLoginWord(password) }})
 		if err != nil {
 			return err
 		}
@@ -248,7 +248,7 @@ func checkLoginWord(word string) error {
 }
 
 // givenDraws reads the flags --asic-power.
-func (r *newRig) givenDraws(models [][]agentcmd.Probed) (map[workload.ModelName]string, error) {
+func (r *rigAnswers) givenDraws(models [][]agentcmd.ProbeResult) (map[workload.ModelName]string, error) {
 	var names []string
 	for _, machines := range models {
 		names = append(names, string(machines[0].Device.Model))
@@ -269,7 +269,7 @@ func (r *newRig) givenDraws(models [][]agentcmd.Probed) (map[workload.ModelName]
 }
 
 // describeASIC reports the machines of one model. It asks for their draw if one of them reports none.
-func (r *newRig) describeASIC(v interview, machines []agentcmd.Probed, draws map[workload.ModelName]string) error {
+func (r *rigAnswers) describeASIC(v interview, machines []agentcmd.ProbeResult, draws map[workload.ModelName]string) error {
 	model := machines[0].Device.Model
 	asic := config.RigASIC{Model: string(model)}
 	logins, err := control.ParseLogins(r.logins)
@@ -305,7 +305,7 @@ func (r *newRig) describeASIC(v interview, machines []agentcmd.Probed, draws map
 		return nil
 	}
 	ask := fmt.Sprintf("They report no draw. Watts of one %s, such as 3250W (Enter: unknown)", cli.Clean(string(model)))
-	err = v.settle(question{"asic-power", ask, "", &draw, func() (err error) {
+	err = v.resolve(question{"asic-power", ask, "", &draw, func() (err error) {
 		asic.Power, err = parseDraw(draw)
 		return err
 	}})

@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// newRig holds the answers of `sluice cluster init --rig`, and what it has found.
-type newRig struct {
+// rigAnswers holds the answers of `sluice cluster init --rig`, and what it has found.
+type rigAnswers struct {
 	wanted                       bool
 	miners, minerDir, powerPrice string
 	prices, pricesURL, usdRate   string
@@ -28,20 +28,20 @@ type newRig struct {
 
 	doc        config.Rig
 	currency   string
-	asics      []agentcmd.Probed
-	algorithms []string // of the installed GPU miners
-	logins     string   // the content of the agent's file of logins
+	asics      []agentcmd.ProbeResult
+	algorithms []string // The installed GPU miners support these algorithms.
+	logins     string   // This is the content of the agent's login file.
 }
 
 // rigFlags are the flags that need --rig.
 var rigFlags = []string{"miners", "miner-logins", "miner-ports", "miner-dir", "asic-power", "power-price", "prices", "prices-url", "usd-rate", "pool"}
 
-// askedOfRig are the cluster's questions that the owner of a rig gets too.
-var askedOfRig = []string{"zone", "cap"}
+// rigQuestions are the cluster's questions that the owner of a rig is asked too.
+var rigQuestions = []string{"zone", "cap"}
 
 const poolForm = "COIN URL WALLET [fee=1%] [password=TEXT]"
 
-func (r *newRig) add(cmd *cobra.Command) {
+func (r *rigAnswers) add(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.BoolVar(&r.wanted, "rig", false, "make this machine a node too: find its devices and miners, and write a policy that mines")
 	f.StringVar(&r.miners, "miners", "", "ASICs of the rig, as addresses, ranges and CSV files; nothing else is looked at")
@@ -55,8 +55,8 @@ func (r *newRig) add(cmd *cobra.Command) {
 	f.StringArrayVar(&r.pools, "pool", nil, "pool of the rig, as '"+poolForm+"', with account=NAME for WALLET where the pool has accounts; repeat for more")
 }
 
-// answer looks at the machine and gets the rig's answers. The cluster's answers are checked already.
-func (r *newRig) answer(v interview, n *newCluster) error {
+// collect looks at the machine and gets the rig's answers. The cluster's answers are checked already.
+func (r *rigAnswers) collect(v interview, n *clusterAnswers) error {
 	limit, err := workload.ParseWatts(n.cap)
 	if err != nil {
 		return err
@@ -64,11 +64,11 @@ func (r *newRig) answer(v interview, n *newCluster) error {
 	r.doc = config.Rig{Zone: n.zone, Cap: limit, Prices: config.PriceSource(r.prices)}
 	r.currency = "USD"
 	if err := r.check(r.doc); err != nil {
-		return ofAnswer("prices", err)
+		return answerError("prices", err)
 	}
 	r.doc.PricesURL = r.pricesURL
 	if err := r.check(r.doc); err != nil {
-		return ofAnswer("prices-url", err)
+		return answerError("prices-url", err)
 	}
 	if err := r.findGPUs(v, n.machine); err != nil {
 		return err
@@ -83,7 +83,7 @@ func (r *newRig) answer(v interview, n *newCluster) error {
 	if err := r.check(r.doc); err != nil {
 		return err
 	}
-	err = v.settle(question{"power-price", "Price of power, such as 0.06 USD/kWh", "", &r.powerPrice, func() error {
+	err = v.resolve(question{"power-price", "Price of power, such as 0.06 USD/kWh", "", &r.powerPrice, func() error {
 		return r.setPowerPrice(n.currency, v.given("currency"))
 	}})
 	if err != nil {
@@ -92,7 +92,7 @@ func (r *newRig) answer(v interview, n *newCluster) error {
 	if err := r.askUSDRate(v); err != nil {
 		return err
 	}
-	if v.open("pool") {
+	if v.mustAsk("pool") {
 		err = r.askPools(v)
 	} else {
 		err = r.readPools()
@@ -105,7 +105,7 @@ func (r *newRig) answer(v interview, n *newCluster) error {
 }
 
 // setPowerPrice takes the answer. The price's currency becomes the cluster's, unless that is fixed.
-func (r *newRig) setPowerPrice(currency string, fixed bool) error {
+func (r *rigAnswers) setPowerPrice(currency string, fixed bool) error {
 	if r.powerPrice == "" {
 		return cli.Usagef("the price of power is missing").Hint("write it with its unit, such as 0.06 USD/kWh")
 	}
@@ -121,18 +121,18 @@ func (r *newRig) setPowerPrice(currency string, fixed bool) error {
 }
 
 // askUSDRate gets the exchange rate, unless the source quotes in the rig's currency.
-func (r *newRig) askUSDRate(v interview) error {
+func (r *rigAnswers) askUSDRate(v interview) error {
 	if r.usdRate == "" && r.check(r.doc) == nil {
 		return nil
 	}
-	return v.settle(question{"usd-rate", "Coin prices come in USD. Price of one US dollar in " + r.currency, "", &r.usdRate, func() error {
+	return v.resolve(question{"usd-rate", "Coin prices come in USD. Price of one US dollar in " + r.currency, "", &r.usdRate, func() error {
 		r.doc.USDRate = r.usdRate
 		return r.check(r.doc)
 	}})
 }
 
 // readPools takes the pools from the flags.
-func (r *newRig) readPools() error {
+func (r *rigAnswers) readPools() error {
 	if len(r.pools) == 0 {
 		return cli.Usagef("--pool is missing: Sluice has no pool or wallet of its own").Hint("--pool '%s'", poolForm)
 	}
@@ -142,7 +142,7 @@ func (r *newRig) readPools() error {
 			err = r.checkPool(pool)
 		}
 		if err != nil {
-			return ofAnswer("pool", err)
+			return answerError("pool", err)
 		}
 		r.doc.Pools = append(r.doc.Pools, pool)
 	}
@@ -150,12 +150,12 @@ func (r *newRig) readPools() error {
 }
 
 // askPools asks for pools until the person has given at least one and names no further coin.
-func (r *newRig) askPools(v interview) error {
+func (r *rigAnswers) askPools(v interview) error {
 	v.say("Coins for these devices: %s.", r.minableCoins())
 	for {
 		var coin, url, payee, options string
 		var pool config.RigPool
-		err := v.settle(question{"pool", "Coin to mine (Enter: no more)", "", &coin, func() error {
+		err := v.resolve(question{"pool", "Coin to mine (Enter: no more)", "", &coin, func() error {
 			switch {
 			case coin != "":
 				return r.checkPool(config.RigPool{Coin: coinName(coin), URL: trialPool.URL, Account: trialPool.Account})
@@ -184,7 +184,7 @@ func (r *newRig) askPools(v interview) error {
 				return r.checkPool(pool)
 			}},
 		} {
-			if err := v.settle(q); err != nil {
+			if err := v.resolve(q); err != nil {
 				return err
 			}
 		}
@@ -240,13 +240,13 @@ func setPoolOptions(pool *config.RigPool, words []string) error {
 }
 
 // checkPool checks a further pool, and that some device can mine its coin.
-func (r *newRig) checkPool(pool config.RigPool) error {
+func (r *rigAnswers) checkPool(pool config.RigPool) error {
 	doc := r.doc
 	doc.Pools = slices.Concat(doc.Pools, []config.RigPool{pool})
 	if err := r.check(doc); err != nil {
 		return err
 	}
-	if algorithm := algorithmOf(pool.Coin); !r.computes(algorithm) {
+	if algorithm := algorithmOf(pool.Coin); !r.supportsAlgorithm(algorithm) {
 		return cli.Usagef("no ASIC and no installed miner of this rig computes %s, which %s needs", algorithm, pool.Coin).
 			Hint("coins for these devices: %s", r.minableCoins())
 	}
@@ -258,17 +258,17 @@ func algorithmOf(name workload.CoinName) string {
 	return coin.Algorithm
 }
 
-// computes reports whether an installed miner has an algorithm, or an ASIC may have it.
-func (r *newRig) computes(algorithm string) bool {
+// supportsAlgorithm reports whether an installed miner has an algorithm, or an ASIC may have it.
+func (r *rigAnswers) supportsAlgorithm(algorithm string) bool {
 	return slices.Contains(r.algorithms, algorithm) ||
-		slices.ContainsFunc(r.asics, func(p agentcmd.Probed) bool { return p.Report.Algorithm == algorithm || p.Report.Algorithm == "" })
+		slices.ContainsFunc(r.asics, func(p agentcmd.ProbeResult) bool { return p.Report.Algorithm == algorithm || p.Report.Algorithm == "" })
 }
 
 // minableCoins lists the known coins that the rig may compute.
-func (r *newRig) minableCoins() string {
+func (r *rigAnswers) minableCoins() string {
 	var names []string
 	for _, coin := range config.KnownCoins() {
-		if r.computes(coin.Algorithm) {
+		if r.supportsAlgorithm(coin.Algorithm) {
 			names = append(names, string(coin.Name))
 		}
 	}
@@ -276,8 +276,8 @@ func (r *newRig) minableCoins() string {
 }
 
 // warnOfUnusedASICs names the ASIC models for whose algorithm the rig has no pool.
-func (r *newRig) warnOfUnusedASICs(v interview) {
-	for _, machines := range display.GroupBy(r.asics, func(p agentcmd.Probed) workload.ModelName { return p.Device.Model }) {
+func (r *rigAnswers) warnOfUnusedASICs(v interview) {
+	for _, machines := range display.GroupBy(r.asics, func(p agentcmd.ProbeResult) workload.ModelName { return p.Device.Model }) {
 		algorithm := machines[0].Report.Algorithm
 		served := slices.ContainsFunc(r.doc.Pools, func(p config.RigPool) bool { return algorithmOf(p.Coin) == algorithm })
 		if algorithm != "" && !served {
@@ -290,7 +290,7 @@ func (r *newRig) warnOfUnusedASICs(v interview) {
 var trialPool = config.RigPool{Coin: "BTC", URL: "stratum+tcp://pool.invalid:3333", Account: "nobody"}
 
 // check reports the first fault of a rig. It fills in the answers that are still to come.
-func (r *newRig) check(doc config.Rig) error {
+func (r *rigAnswers) check(doc config.Rig) error {
 	if doc.PowerPrice.Currency == "" {
 		doc.PowerPrice.Currency = r.currency
 	}
@@ -300,7 +300,7 @@ func (r *newRig) check(doc config.Rig) error {
 	if len(doc.Pools) == 0 {
 		doc.Pools = []config.RigPool{trialPool}
 	}
-	return holds(rigPolicy("main", r.currency, doc))
+	return validatePolicy(rigPolicy("main", r.currency, doc))
 }
 
 // rigPolicy is the whole first policy of a rig.
@@ -310,7 +310,7 @@ func rigPolicy(site, currency string, doc config.Rig) string {
 }
 
 // describe completes the description of the cluster with the rig.
-func (r *newRig) describe(c *setup.Cluster, site string) error {
+func (r *rigAnswers) describe(c *setup.Cluster, site string) error {
 	targets, err := r.targets()
 	if err != nil {
 		return err

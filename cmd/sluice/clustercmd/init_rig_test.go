@@ -29,18 +29,18 @@ const (
 )
 
 // bareRig is a machine below a root of its own, with a busy and a resting RTX 4090 and an unpacked T-Rex.
-func bareRig(t *testing.T) *newCluster {
+func bareRig(t *testing.T) *clusterAnswers {
 	t.Helper()
 	root := t.TempDir()
 	put(t, root, "/opt/miners/t-rex-0.26.8/t-rex", "", 0o755)
 	put(t, root, "/opt/miners/lolMiner", "", 0o644) // It cannot be run.
-	card := func(watts int64, load workload.PPM) agentcmd.SeenDevice {
-		return agentcmd.SeenDevice{Device: workload.Device{Model: "RTX 4090"}, Sample: workload.Sample{Watts: watts, Utilisation: load, Vitals: &workload.Vitals{LimitMW: 450_000}}}
+	card := func(watts int64, load workload.PPM) agentcmd.ObservedDevice {
+		return agentcmd.ObservedDevice{Device: workload.Device{Model: "RTX 4090"}, Sample: workload.Sample{Watts: watts, Utilisation: load, Vitals: &workload.Vitals{LimitMW: 450_000}}}
 	}
 	gpus := func(context.Context) (agentcmd.Machine, error) {
-		return agentcmd.Machine{Devices: []agentcmd.SeenDevice{card(400, workload.One), card(21, 0)}}, nil
+		return agentcmd.Machine{Devices: []agentcmd.ObservedDevice{card(400, workload.One), card(21, 0)}}, nil
 	}
-	return &newCluster{machine: setup.Machine{Root: root}, rig: newRig{gpus: gpus}}
+	return &clusterAnswers{machine: setup.Machine{Root: root}, rig: rigAnswers{gpus: gpus}}
 }
 
 func put(t *testing.T, root, path, text string, mode os.FileMode) string {
@@ -202,8 +202,8 @@ func TestRigKeepsWhatIsThere(t *testing.T) {
 }
 
 func TestGPUFiguresOfBusyCardsAreEstimated(t *testing.T) {
-	busy := agentcmd.SeenDevice{Sample: workload.Sample{Watts: 300, Vitals: &workload.Vitals{LimitMW: 400_000}}, Processes: []int{7}}
-	if got, estimated := gpuFigures([]agentcmd.SeenDevice{busy}); got.Idle != 20 || got.Limit != 400 || !estimated {
+	busy := agentcmd.ObservedDevice{Sample: workload.Sample{Watts: 300, Vitals: &workload.Vitals{LimitMW: 400_000}}, Processes: []int{7}}
+	if got, estimated := gpuFigures([]agentcmd.ObservedDevice{busy}); got.Idle != 20 || got.Limit != 400 || !estimated {
 		t.Errorf("got %+v, estimated %t; want 20 W of 400 W, estimated", got, estimated)
 	}
 }

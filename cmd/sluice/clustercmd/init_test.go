@@ -23,10 +23,10 @@ import (
 // setUp runs `cluster init` on a machine below root.
 func setUp(t *testing.T, root, typed string, tty bool, args ...string) (out, errOut string, err error) {
 	t.Helper()
-	return setUpWith(t, &newCluster{machine: setup.Machine{Root: root}}, typed, tty, args...)
+	return setUpWith(t, &clusterAnswers{machine: setup.Machine{Root: root}}, typed, tty, args...)
 }
 
-func setUpWith(t *testing.T, n *newCluster, typed string, tty bool, args ...string) (out, errOut string, err error) {
+func setUpWith(t *testing.T, n *clusterAnswers, typed string, tty bool, args ...string) (out, errOut string, err error) {
 	t.Helper()
 	var o, e bytes.Buffer
 	home := t.TempDir()
@@ -174,7 +174,7 @@ func TestNodeJoin(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := &command.App{Printer: output.Printer{Out: &bytes.Buffer{}, Err: &bytes.Buffer{}, Env: func(string) string { return "" }}}
-	j := &joining{id: "n1", token: token.Text(), servers: "s1.example.org,10.0.0.2", site: "main", machine: setup.Machine{Root: root}}
+	j := &joinRequest{id: "n1", token: token.Text(), servers: "s1.example.org,10.0.0.2", site: "main", machine: setup.Machine{Root: root}}
 	if err := j.node(a); err != nil {
 		t.Fatal(err)
 	}

@@ -13,29 +13,30 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// question is one of `sluice cluster init`. Its name is that of its flag and of its key in
-// a file.
+// question is one question of `sluice cluster init`. Its name is also its flag and its key in a
+// file.
 type question struct {
-	name, ask, usual string
-	value            *string
-	check            func() error
+	name, prompt, preset string
+	value                *string
+	check                func() error
 }
 
 // interview gets the answers of a set-up, from flags or from a person at a terminal.
 type interview struct {
-	a     *command.App
-	ctx   context.Context
-	in    *bufio.Reader
-	asks  bool                   // a person is there
-	given func(name string) bool // a flag or the file has answered
+	a           *command.App
+	ctx         context.Context
+	in          *bufio.Reader
+	interactive bool                   // A user is at the terminal.
+	given       func(name string) bool // given reports whether a flag or the file has the answer.
 }
 
-// open reports whether a question goes to the person.
-func (v interview) open(name string) bool { return v.asks && !v.given(name) }
+// mustAsk reports whether a question must be put to the user.
+func (v interview) mustAsk(name string) bool { return v.interactive && !v.given(name) }
 
-// settle asks a question, if it is open, until the answer passes its check.
-func (v interview) settle(q question) error {
-	if !v.open(q.name) {
+// resolve checks the existing answer to a question, or asks the user until an answer passes the
+// check.
+func (v interview) resolve(q question) error {
+	if !v.mustAsk(q.name) {
 		return q.verify()
 	}
 	for {
@@ -43,45 +44,46 @@ func (v interview) settle(q question) error {
 		if err != nil {
 			return err
 		}
-		*q.value = cmp.Or(typed, q.usual)
+		*q.value = cmp.Or(typed, q.preset)
 		err = q.check()
 		if err == nil {
 			return nil
 		}
-		if typed == "" && q.usual != "" { // The default does not work on this machine.
-			return ofAnswer(q.name, err)
+		if typed == "" && q.preset != "" { // The default does not work on this machine.
+			return answerError(q.name, err)
 		}
-		v.a.Report(err)
+		v.a.PrintError(err)
 	}
 }
 
-// settleHidden is settle for a password, which the terminal does not show.
-func (v interview) settleHidden(q question) error {
+// resolveHidden is like resolve, but the terminal does not show the answer.
+func (v interview) resolveHidden(q question) error {
 	if f, ok := v.a.In.(*os.File); ok {
-		defer command.Hush(f)()
+		defer command.DisableEcho(f)()
 	}
 	check := q.check
 	q.check = func() error {
 		fmt.Fprintln(v.a.Err)
 		return check()
 	}
-	return v.settle(q)
+	return v.resolve(q)
 }
 
 // verify checks the answer that a question has already.
 func (q question) verify() error {
 	if err := q.check(); err != nil {
-		return ofAnswer(q.name, err)
+		return answerError(q.name, err)
 	}
 	return nil
 }
 
-// ask puts one question and returns what was typed, nothing for the answer that was offered.
+// ask asks one question and returns what was typed, which is empty if the user accepts the
+// default.
 func (v interview) ask(q question) (string, error) {
-	if q.usual == "" {
-		fmt.Fprintf(v.a.Err, "%s: ", q.ask)
+	if q.preset == "" {
+		fmt.Fprintf(v.a.Err, "%s: ", q.prompt)
 	} else {
-		fmt.Fprintf(v.a.Err, "%s [%s]: ", q.ask, q.usual)
+		fmt.Fprintf(v.a.Err, "%s [%s]: ", q.prompt, q.preset)
 	}
 	type typed struct {
 		line string
@@ -105,8 +107,8 @@ func (v interview) say(format string, args ...any) {
 	fmt.Fprintln(v.a.Err, cli.Clean(fmt.Sprintf(format, args...)))
 }
 
-// ofAnswer says which answer an error is about.
-func ofAnswer(name string, err error) error {
+// answerError returns a usage error that names the answer which caused err.
+func answerError(name string, err error) error {
 	e := cli.Usagef("--%s: %v", name, err)
 	if next := workload.NextOf(err); next != "" {
 		return e.Hint("%s", next)

@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// joining is a machine that is to become part of a cluster.
-type joining struct {
+// joinRequest describes a machine that is to join a cluster.
+type joinRequest struct {
 	id, token, servers string
 	etcd               etcdFlags
 	site, hall, rack   string
@@ -25,7 +25,7 @@ type joining struct {
 }
 
 // args takes the machine's name and its token.
-func (j *joining) args(cmd *cobra.Command, args []string) error {
+func (j *joinRequest) args(cmd *cobra.Command, args []string) error {
 	if err := command.Arguments("NAME", "TOKEN")(cmd, args); err != nil {
 		return err
 	}
@@ -42,8 +42,8 @@ func (j *joining) args(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-func clusterJoinVerb(a *command.App) *cobra.Command {
-	j := &joining{}
+func clusterJoinCommand(a *command.App) *cobra.Command {
+	j := &joinRequest{}
 	cmd := &cobra.Command{
 		Use:   "join NAME TOKEN --servers HOST,HOST...",
 		Short: "Set up this machine as one more server of a cluster",
@@ -69,8 +69,8 @@ func clusterJoinVerb(a *command.App) *cobra.Command {
 }
 
 // server sets up one more server.
-func (j *joining) server(ctx context.Context, a *command.App) error {
-	all, err := serversOf(j.servers)
+func (j *joinRequest) server(ctx context.Context, a *command.App) error {
+	all, err := parseServers(j.servers)
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func (j *joining) server(ctx context.Context, a *command.App) error {
 	if at < 0 || len(all) < 2 {
 		return cli.Usagef("--servers names no host for %s, but for %s", j.id, strings.Join(setup.IDs(all), ", ")).Hint("add this machine's host to the list; its name is the first part of it, or write %s=HOST", j.id)
 	}
-	cluster, err := j.machine.JoinServer(ctx, all, at, j.token, j.etcd.named(a))
+	cluster, err := j.machine.JoinServer(ctx, all, at, j.token, j.etcd.config(a))
 	if err != nil {
 		return err
 	}
@@ -90,8 +90,8 @@ func (j *joining) server(ctx context.Context, a *command.App) error {
 	return nil
 }
 
-// serversOf reads the list of --servers.
-func serversOf(list string) ([]setup.Server, error) {
+// parseServers reads the list of --servers.
+func parseServers(list string) ([]setup.Server, error) {
 	all, err := setup.Servers(strings.Split(list, ","))
 	if err == nil {
 		return all, nil
@@ -99,11 +99,12 @@ func serversOf(list string) ([]setup.Server, error) {
 	if bad, ok := errors.AsType[*setup.HostError](err); ok {
 		return nil, cli.Usagef("%v", &setup.HostError{Text: cli.Clean(bad.Text)})
 	}
-	return nil, command.AsUsage(err)
+	return nil, command.AsUsageError(err)
 }
 
+// NodeJoinCommand returns the command `sluice nodejoin`.
 func NodeJoinCommand(a *command.App) *cobra.Command {
-	j := &joining{}
+	j := &joinRequest{}
 	cmd := &cobra.Command{
 		Use:   "join NAME TOKEN --servers HOST,HOST...",
 		Short: "Set up this machine as a node of a cluster",
@@ -127,8 +128,8 @@ func NodeJoinCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func (j *joining) node(a *command.App) error {
-	all, err := serversOf(j.servers)
+func (j *joinRequest) node(a *command.App) error {
+	all, err := parseServers(j.servers)
 	if err != nil {
 		return err
 	}

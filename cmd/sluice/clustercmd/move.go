@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/setup"
 )
 
-func clusterMoveVerb(a *command.App) *cobra.Command {
+func clusterMoveCommand(a *command.App) *cobra.Command {
 	var machine setup.Machine
 	var servers string
 	var newEtcd bool
@@ -32,7 +32,7 @@ func clusterMoveVerb(a *command.App) *cobra.Command {
 			if servers == "" {
 				return cli.Usagef("%s: --servers is missing", cmd.CommandPath()).Hint("list all servers, as they are reached now")
 			}
-			all, err := serversOf(servers)
+			all, err := parseServers(servers)
 			if err != nil {
 				return err
 			}

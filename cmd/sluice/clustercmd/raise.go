@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-func clusterRaiseVerb(a *command.App) *cobra.Command {
+func clusterRaiseCommand(a *command.App) *cobra.Command {
 	var yes, without bool
 	cmd := &cobra.Command{
 		Use:   "raise",
@@ -27,7 +27,7 @@ func clusterRaiseVerb(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			c, err := a.Agreed(cmd.Context(), yes || m.GetCommandsReady() <= m.GetCommands(), fmt.Sprintf("Use commands of version %d? The program before cannot come back then.", m.GetCommandsReady()))
+			c, err := a.ConfirmAndConnect(cmd.Context(), yes || m.GetCommandsReady() <= m.GetCommands(), fmt.Sprintf("Use commands of version %d? The program before cannot come back then.", m.GetCommandsReady()))
 			if err != nil {
 				return err
 			}
@@ -43,7 +43,7 @@ func clusterRaiseVerb(a *command.App) *cobra.Command {
 				}
 				fmt.Fprintf(a.Out, "the cluster uses version %d of the commands, after %d\n", r.GetTo(), r.GetFrom())
 				if r.GetBackupMs() > 0 {
-					fmt.Fprintf(a.Out, "the way back is the backup of %s, restored with the program before\n", a.At(r.GetBackupMs()))
+					fmt.Fprintf(a.Out, "the way back is the backup of %s, restored with the program before\n", a.Time(r.GetBackupMs()))
 				}
 			})
 		},

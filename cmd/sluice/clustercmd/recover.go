@@ -20,7 +20,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func clusterRecoverVerb(a *command.App) *cobra.Command {
+func clusterRecoverCommand(a *command.App) *cobra.Command {
 	var machine setup.Machine
 	var force bool
 	disk := scheduler.Disk{Version: release.Version()}
@@ -35,15 +35,15 @@ func clusterRecoverVerb(a *command.App) *cobra.Command {
 			"queued again. A former server that comes back ends when it meets this one.",
 		Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			in, installed := installedAt(machine, disk.Dir)
+			in, installed := installedServer(machine, disk.Dir)
 			disk.Dir, disk.CADir = cmp.Or(disk.Dir, in.Dir, setup.ServerData), cmp.Or(disk.CADir, in.CADir)
 			self, r, err := disk.Recover(cmd.Context(), force)
 			if err != nil {
 				return err
 			}
 			o := scheduler.Restore{ID: self.ID, Dir: disk.Dir, CADir: disk.CADir}
-			return restored(a, o, r, machine, in, installed, func(m *sluicev1.SnapshotRestored) {
-				fmt.Fprintf(a.Out, "recovered server %s up to entry %d, the last on its disk; its last change is of %s\n", m.GetServer(), m.GetFrom(), a.At(m.GetLastMs()))
+			return finishRestore(a, o, r, machine, in, installed, func(m *sluicev1.SnapshotRestored) {
+				fmt.Fprintf(a.Out, "recovered server %s up to entry %d, the last on its disk; its last change is of %s\n", m.GetServer(), m.GetFrom(), a.Time(m.GetLastMs()))
 				fmt.Fprintf(a.Out, "changes that only the lost servers had are missing; the former log is in %s\n", m.GetKept())
 			})
 		},
@@ -55,17 +55,18 @@ func clusterRecoverVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// installedAt is this machine's server, where a directory is its own or none is named.
-func installedAt(machine setup.Machine, dir string) (setup.Installed, bool) {
-	in, ok, _ := machine.Installed() // who may not read the settings may not write its directory either
-	if own, err := filepath.Abs(dir); !ok || dir != "" && (err != nil || own != filepath.Clean(in.Dir)) {
+// installedServer returns this machine's server if dir is its data directory or is empty.
+func installedServer(machine setup.Machine, dir string) (setup.Installed, bool) {
+	in, ok, _ := machine.Installed() // Whoever cannot read the settings cannot write the directory either.
+	if own, err := filepath.Abs(dir); !ok || (dir != "" && (err != nil || own != filepath.Clean(in.Dir))) {
 		return setup.Installed{}, false
 	}
 	return in, true
 }
 
-// restored sets up the machine of a restored server, and tells what was made and what comes next.
-func restored(a *command.App, o scheduler.Restore, r scheduler.Restored, machine setup.Machine, in setup.Installed, installed bool, head func(*sluicev1.SnapshotRestored)) error {
+// finishRestore sets up the machine of a restored server, and prints what was made and the next
+// steps.
+func finishRestore(a *command.App, o scheduler.Restore, r scheduler.Restored, machine setup.Machine, in setup.Installed, installed bool, head func(*sluicev1.SnapshotRestored)) error {
 	caDir, token := cmp.Or(o.CADir, filepath.Join(o.Dir, "ca")), filepath.Join(o.Dir, scheduler.AdminToken)
 	ca, noCA := identity.LoadCA(caDir)
 	next := "sluice server --id " + o.ID + " --data-dir " + o.Dir + "   (with its addresses and without --join; the server fills an empty etcd)"
@@ -77,7 +78,7 @@ func restored(a *command.App, o scheduler.Restore, r scheduler.Restored, machine
 			return workload.Errorf(workload.KindOf(err), "the cluster is restored, but the machine's settings are as before: %w", err).Hint("fix that, then: sluice cluster recover")
 		}
 		next = "systemctl restart " + strings.Join(units, " ")
-		if exports := keepContext(a, ca.Cluster, in.Addresses[0], caDir, token); exports != "" {
+		if exports := saveContext(a, ca.Cluster, in.Addresses[0], caDir, token); exports != "" {
 			next += "; " + exports
 		}
 	}

@@ -26,11 +26,11 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-func snapshotVerb(a *command.App) *cobra.Command {
-	return command.Noun("snapshot", "Save, look into and restore backups of the cluster's state", snapshotSaveVerb(a), snapshotInspectVerb(a), snapshotRestoreVerb(a))
+func snapshotCommand(a *command.App) *cobra.Command {
+	return command.Noun("snapshot", "Save, look into and restore backups of the cluster's state", snapshotSaveCommand(a), snapshotInspectCommand(a), snapshotRestoreCommand(a))
 }
 
-func snapshotSaveVerb(a *command.App) *cobra.Command {
+func snapshotSaveCommand(a *command.App) *cobra.Command {
 	var whole bool
 	disk := scheduler.Disk{Version: release.Version()}
 	cmd := &cobra.Command{
@@ -48,7 +48,7 @@ func snapshotSaveVerb(a *command.App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			write := func(to *os.File) error { return fetchSnapshot(cmd.Context(), a, to, whole) }
 			if disk.Dir != "" {
-				in, _ := installedAt(setup.Machine{}, disk.Dir)
+				in, _ := installedServer(setup.Machine{}, disk.Dir)
 				disk.CADir = cmp.Or(disk.CADir, in.CADir)
 				write = func(to *os.File) error { _, err := disk.Save(to); return err }
 			}
@@ -64,8 +64,8 @@ func snapshotSaveVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// snapshotSave writes beside the file and renames, so that under the name there
-// is never half a backup, nor does a failure cost an older one.
+// snapshotSave writes to a temporary file and renames it. The name thus never holds half a backup,
+// and a failure never destroys an older one.
 func snapshotSave(file string, write func(*os.File) error) (err error) {
 	temp, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+".*")
 	if err != nil {
@@ -83,7 +83,7 @@ func snapshotSave(file string, write func(*os.File) error) (err error) {
 	if err := temp.Sync(); err != nil {
 		return err
 	}
-	if _, err := backup.Open(temp.Name()); err != nil { // read back what will be relied upon
+	if _, err := backup.Open(temp.Name()); err != nil { // The backup is verified before anybody relies on it.
 		return err
 	}
 	return os.Rename(temp.Name(), file)
@@ -115,7 +115,7 @@ func fetchSnapshot(ctx context.Context, a *command.App, temp *os.File, whole boo
 	})
 }
 
-func snapshotInspectVerb(a *command.App) *cobra.Command {
+func snapshotInspectCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "inspect FILE",
 		Short: "Check a backup and show its contents; needs no server",
@@ -141,7 +141,7 @@ func snapshotShow(a *command.App, file string) error {
 		l.Add("file", "%s  %d bytes, whole", m.GetFile(), m.GetSize())
 		l.Add("sha256", "%s", m.GetSha256())
 		l.Add("cluster", "%s, by %s %s", m.GetCluster(), m.GetServer(), m.GetVersion())
-		l.Add("taken", "%s at log index %d in term %d", a.At(m.GetWallMs()), m.GetIndex(), m.GetTerm())
+		l.Add("taken", "%s at log index %d in term %d", a.Time(m.GetWallMs()), m.GetIndex(), m.GetTerm())
 		if m.GetStale() {
 			l.Add("warning", "no server led: changes that other servers had acknowledged may be missing")
 		}
@@ -151,22 +151,22 @@ func snapshotShow(a *command.App, file string) error {
 		}
 		l.Add("history", "up to entry %d, %s; %s", m.GetHistoryIndex(), m.GetHistoryHash(), within)
 		l.Add("fleet", "%s, %s", display.Count(m.GetNodes(), "node"), display.Count(m.GetDevices(), "device"))
-		l.Add("jobs", "%s", jobWords(m.GetJobs()))
+		l.Add("jobs", "%s", describeJob(m.GetJobs()))
 		l.Add("policy", "%s", display.Count(m.GetDocuments(), "document"))
 		l.Print()
 	})
 }
 
-func jobWords(jobs map[string]int64) string {
+func describeJob(jobs map[string]int64) string {
 	var words []string
 	for phase, n := range jobs {
 		words = append(words, fmt.Sprintf("%d %s", n, phase))
 	}
 	slices.Sort(words)
-	return display.Dash(strings.Join(words, ", "))
+	return display.OrUnknown(strings.Join(words, ", "))
 }
 
-func snapshotRestoreVerb(a *command.App) *cobra.Command {
+func snapshotRestoreCommand(a *command.App) *cobra.Command {
 	var o scheduler.Restore
 	cmd := &cobra.Command{
 		Use:   "restore FILE --data-dir DIR",
@@ -193,7 +193,7 @@ func snapshotRestoreVerb(a *command.App) *cobra.Command {
 				return err
 			}
 			var machine setup.Machine
-			in, installed := installedAt(machine, o.Dir)
+			in, installed := installedServer(machine, o.Dir)
 			if installed {
 				if !cmd.Flags().Changed("id") {
 					o.ID = in.ID
@@ -214,7 +214,7 @@ func snapshotRestoreVerb(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return restored(a, o, r, machine, in, installed, func(m *sluicev1.SnapshotRestored) {
+			return finishRestore(a, o, r, machine, in, installed, func(m *sluicev1.SnapshotRestored) {
 				policy := display.Count(m.GetDocuments(), "document") + " written to etcd"
 				if o.EtcdLater {
 					policy = "the server brings the policy into etcd"

@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-project/sluice/proto/client"
 )
 
-// App is what every verb may use of the world around it, so that tests can run
-// verbs in process.
+// App holds the streams, environment, clock and connection that a command may use. Tests fill it
+// in to run commands in their own process.
 type App struct {
 	output.Printer
 	In    io.Reader
@@ -25,28 +25,28 @@ type App struct {
 	Now   func() time.Time
 
 	Remote cli.Remote
-	client *client.Client // nil until Connect
+	client *client.Client // client is nil until Connect is called.
 }
 
-// End closes the connections, says what went wrong and returns the exit code.
-func (a *App) End(ctx context.Context, err error) int {
+// Finish closes the connection, prints the error if there is one, and returns the exit code.
+func (a *App) Finish(ctx context.Context, err error) int {
 	if a.client != nil {
 		a.client.Close()
 		a.client = nil
 	}
-	if err != nil && cobraUsage(err) {
+	if err != nil && isCobraUsageError(err) {
 		err = cli.Usagef("%v", err).Hint("sluice --help")
 	}
 	if _, chosen := errors.AsType[*cli.Exit](err); err != nil && ctx.Err() != nil && !chosen {
 		err = &cli.Exit{Code: cli.ExitInterrupted, Err: err}
 	}
-	a.Report(err)
+	a.PrintError(err)
 	return cli.CodeOf(err)
 }
 
-// cobraUsage recognises the usage errors of cobra itself, which have no type;
-// its completion command makes them.
-func cobraUsage(err error) bool {
+// isCobraUsageError recognises cobra's own usage errors, which have no type. Its completion
+// command returns them.
+func isCobraUsageError(err error) bool {
 	if _, ours := errors.AsType[*cli.Exit](err); ours {
 		return false
 	}
@@ -58,8 +58,9 @@ func cobraUsage(err error) bool {
 	return false
 }
 
-// Operator makes a verb one that talks to a server and shows what it says.
-func (a *App) Operator(cmd *cobra.Command) *cobra.Command {
+// WithClientFlags adds the connection and output flags to a command that calls a server, and
+// returns that command.
+func (a *App) WithClientFlags(cmd *cobra.Command) *cobra.Command {
 	a.AddRemoteFlags(cmd)
 	a.AddViewFlags(cmd)
 	cmd.PersistentPreRunE = func(*cobra.Command, []string) error { return a.CheckView() }

@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
+// Members asks a server for the members of the cluster.
 func (a *App) Members(ctx context.Context) (*sluicev1.GetMembersResponse, error) {
 	c, err := a.Connect()
 	if err != nil {
@@ -22,9 +23,10 @@ func (a *App) Members(ctx context.Context) (*sluicev1.GetMembersResponse, error)
 	return c.GetMembers(ctx, &sluicev1.GetMembersRequest{})
 }
 
-// ErrEnough ends repeat: what was waited for is there.
-var ErrEnough = errors.New("enough")
+// ErrDone ends the loop of client.Repeat once the awaited state is reached.
+var ErrDone = errors.New("enough")
 
+// ClusterStatus asks a server for the status of the cluster.
 func (a *App) ClusterStatus(ctx context.Context) (*sluicev1.Status, error) {
 	c, err := a.Connect()
 	if err != nil {
@@ -33,9 +35,10 @@ func (a *App) ClusterStatus(ctx context.Context) (*sluicev1.Status, error) {
 	return c.GetStatus(ctx, &sluicev1.GetStatusRequest{})
 }
 
-// PlayTimeout is the longest wait for a server that decides hour after hour.
-const PlayTimeout = 10 * time.Minute
+// SimulationTimeout is the longest wait for a server that simulates many hours of decisions.
+const SimulationTimeout = 10 * time.Minute
 
+// AddRemoteFlags adds the flags that say which servers to call, and with which credentials.
 func (a *App) AddRemoteFlags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
 	f.StringVar(&a.Remote.Addr, "addr", "", "servers, host:port[,host:port...]; tried in turn (SLUICE_ADDR)")
@@ -45,7 +48,7 @@ func (a *App) AddRemoteFlags(cmd *cobra.Command) {
 	f.DurationVar(&a.Remote.Timeout, "timeout", cli.DefaultTimeout, "longest wait for one answer")
 }
 
-// Connect returns the client that all calls of a verb share; end closes it.
+// Connect returns the client that all calls of a command share. Finish closes it.
 func (a *App) Connect() (*client.Client, error) {
 	if a.client != nil {
 		return a.client, nil
@@ -55,7 +58,7 @@ func (a *App) Connect() (*client.Client, error) {
 	return c, err
 }
 
-// Dial makes another client, of the servers that addr lists as --addr does.
+// Dial returns a new client for addr, which has the form of --addr. The caller closes it.
 func (a *App) Dial(addr string) (*client.Client, error) {
 	var terminal io.Writer
 	if a.ErrTTY {
@@ -66,8 +69,9 @@ func (a *App) Dial(addr string) (*client.Client, error) {
 	return r.Dial(a.Env, release.Version(), terminal)
 }
 
-// Allow gives a slow call more time, unless a person has set --timeout. It precedes connect.
-func (a *App) Allow(cmd *cobra.Command, timeout time.Duration) {
+// ExtendTimeout gives a slow call more time, unless the user has set --timeout. It must be called
+// before Connect.
+func (a *App) ExtendTimeout(cmd *cobra.Command, timeout time.Duration) {
 	if !cmd.Flags().Changed("timeout") {
 		a.Remote.Timeout = timeout
 	}

@@ -12,10 +12,9 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 )
 
-// FlagsFromEnvironment gives each flag of a daemon that the command line leaves
-// out the value of SLUICE_<FLAG>, so that a service is configured by a file of
-// settings and its unit stays as it was packaged. The values of a flag that is
-// repeated are parted by semicolons.
+// FlagsFromEnvironment sets each flag that the command line leaves out from the variable
+// SLUICE_<FLAG>. A settings file can thus configure a service whose unit stays as it was packaged.
+// Semicolons separate the values of a repeated flag.
 func FlagsFromEnvironment(a *App, cmd *cobra.Command) error {
 	var err error
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
@@ -37,11 +36,12 @@ func FlagsFromEnvironment(a *App, cmd *cobra.Command) error {
 	return err
 }
 
+// EnvironmentHelp ends the help text of the commands that call FlagsFromEnvironment.
 const EnvironmentHelp = "\n\nEvery flag can also be given in the environment, --data-dir as SLUICE_DATA_DIR and\n" +
 	"so on; the command line goes before it."
 
-// TellReady tells the service manager, if there is one, that the service works.
-func TellReady() {
+// NotifyReady tells the service manager, if there is one, that the service is ready.
+func NotifyReady() {
 	if path := os.Getenv("NOTIFY_SOCKET"); path != "" {
 		if c, err := net.Dial("unixgram", path); err == nil {
 			c.Write([]byte("READY=1"))
@@ -50,6 +50,7 @@ func TellReady() {
 	}
 }
 
+// BuildSetting returns a setting that the toolchain recorded, such as vcs.revision, or "".
 func BuildSetting(info *debug.BuildInfo, key string) string {
 	for _, s := range info.Settings {
 		if s.Key == key {

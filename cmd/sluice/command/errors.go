@@ -10,9 +10,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Report prints an error in the house form: one "error:" for each line of it,
-// and what to do next on a line of its own.
-func (a *App) Report(err error) {
+// PrintError prints each line of an error behind "error:", and then the next step on a line of its
+// own.
+func (a *App) PrintError(err error) {
 	if err == nil {
 		return
 	}
@@ -22,7 +22,7 @@ func (a *App) Report(err error) {
 	p := a.Painter(a.ErrTTY)
 	for line := range strings.Lines(err.Error()) {
 		line = strings.TrimRight(line, "\n")
-		if strings.HasPrefix(line, " ") || line == "" { // a quoted line of the document
+		if strings.HasPrefix(line, " ") || line == "" { // This line quotes the document.
 			fmt.Fprintln(a.Err, cli.Clean(line))
 			continue
 		}
@@ -33,8 +33,9 @@ func (a *App) Report(err error) {
 	}
 }
 
-// AsUsage makes a refusal of a package an error of usage, where flags gave the values that it refuses.
-func AsUsage(err error) error {
+// AsUsageError turns an error of kind Invalid into a usage error. It is for values that came from
+// flags.
+func AsUsageError(err error) error {
 	if workload.KindOf(err) == workload.Invalid {
 		return &cli.Exit{Code: cli.ExitUsage, Err: err}
 	}

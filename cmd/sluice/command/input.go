@@ -15,7 +15,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Confirm asks on a terminal. A script has decided already by running us.
+// Confirm asks a yes-or-no question and returns an error unless the answer is yes. Without a
+// terminal it asks nothing and succeeds.
 func (a *App) Confirm(ctx context.Context, question string) error {
 	if !a.InTTY || !a.ErrTTY {
 		return nil
@@ -37,8 +38,8 @@ func (a *App) Confirm(ctx context.Context, question string) error {
 	}
 }
 
-// Agreed asks a person who has not said yes, and connects.
-func (a *App) Agreed(ctx context.Context, yes bool, question string) (*client.Client, error) {
+// ConfirmAndConnect asks for confirmation unless yes is set, and then connects.
+func (a *App) ConfirmAndConnect(ctx context.Context, yes bool, question string) (*client.Client, error) {
 	if !yes {
 		if err := a.Confirm(ctx, question); err != nil {
 			return nil, err
@@ -50,17 +51,17 @@ func (a *App) Agreed(ctx context.Context, yes bool, question string) (*client.Cl
 // ReadDocument reads a file, or standard input for "-".
 func (a *App) ReadDocument(file string) ([]byte, error) { return a.ReadUpTo(file, cli.MaxDocument) }
 
-// UnixLines ends the lines of a document as Unix does, so that faults are told with
-// their line: the YAML library counts a comment's line twice that Windows ended.
+// UnixLines replaces Windows line endings by Unix ones. The YAML library would otherwise count
+// comment lines twice and report wrong line numbers.
 func UnixLines(data []byte) []byte { return bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")) }
 
+// ReadUpTo reads a file, or standard input for "-", and refuses more than limit bytes.
 func (a *App) ReadUpTo(file string, limit int64) ([]byte, error) {
 	return cli.Read(cli.Stdin{In: a.In, TTY: a.InTTY, Prompt: a.Err}, file, limit)
 }
 
-// Hush stops a terminal from showing what is typed, until the function is called that it
-// returns.
-func Hush(f *os.File) (undo func()) {
+// DisableEcho stops a terminal from showing what is typed. The returned function restores it.
+func DisableEcho(f *os.File) (undo func()) {
 	old, err := unix.IoctlGetTermios(int(f.Fd()), unix.TCGETS)
 	if err != nil {
 		return func() {}

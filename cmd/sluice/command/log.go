@@ -10,14 +10,16 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 )
 
-// LogFlags say what a daemon writes down, and how.
+// LogFlags select the level and format of a daemon's log.
 type LogFlags struct{ level, format string }
 
+// Add registers --log-level and --log-format.
 func (l *LogFlags) Add(f *pflag.FlagSet) {
 	f.StringVar(&l.level, "log-level", "info", "debug, info, warn or error")
 	f.StringVar(&l.format, "log-format", "text", "text: key=value lines; json: an object a line")
 }
 
+// Logger returns a logger that writes to w as the flags say.
 func (l *LogFlags) Logger(w io.Writer) (*slog.Logger, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(strings.ToUpper(l.level))); err != nil {
@@ -33,7 +35,7 @@ func (l *LogFlags) Logger(w io.Writer) (*slog.Logger, error) {
 	return nil, cli.Usagef("--log-format %q is not one of text, json", l.format)
 }
 
-// Logger writes key=value lines to w.
+// Logger returns a logger that writes key=value lines to w.
 func Logger(w io.Writer, level string) (*slog.Logger, error) {
 	return (&LogFlags{level: level}).Logger(w)
 }

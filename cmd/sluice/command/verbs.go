@@ -10,14 +10,16 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 )
 
-func Needed(cmd *cobra.Command, flag, value string) error {
+// RequireFlag returns a usage error if the value of a required flag is empty.
+func RequireFlag(cmd *cobra.Command, flag, value string) error {
 	if value != "" {
 		return nil
 	}
 	return cli.Usagef("%s: --%s is missing", cmd.CommandPath(), flag).Hint("%s --help", cmd.CommandPath())
 }
 
-// OnlyFiles refuses arguments: `-f *.yaml` becomes one -f and many of them.
+// OnlyFiles refuses positional arguments. They usually come from `-f *.yaml`, which the shell
+// expands to one flag and many arguments.
 func OnlyFiles(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -25,7 +27,8 @@ func OnlyFiles(cmd *cobra.Command, args []string) error {
 	return cli.Usagef("%s: %q is one argument too many", cmd.CommandPath(), args[0]).Hint("-f takes one name: give it the folder, or repeat it for each file")
 }
 
-// Noun groups verbs: it does nothing by itself, and says which it has.
+// Noun returns a command that only groups verbs. Called without a verb, it lists them in a usage
+// error.
 func Noun(use, short string, verbs ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   use,
@@ -52,6 +55,8 @@ func verbNames(cmd *cobra.Command) []string {
 	return names
 }
 
+// UnknownVerb returns the usage error for a word that is no subcommand of cmd, and suggests a
+// similar one.
 func UnknownVerb(cmd *cobra.Command, word string) error {
 	known := verbNames(cmd)
 	for _, c := range cmd.Commands() {
@@ -64,6 +69,7 @@ func UnknownVerb(cmd *cobra.Command, word string) error {
 	return e.Hint("%s --help lists the verbs", cmd.CommandPath())
 }
 
+// FlagError turns an error in parsing flags into a usage error, and suggests a similar flag.
 func FlagError(cmd *cobra.Command, err error) error {
 	e := cli.Usagef("%v", err).Hint("%s --help", cmd.CommandPath())
 	if name, ok := strings.CutPrefix(err.Error(), "unknown flag: --"); ok {
@@ -76,7 +82,7 @@ func FlagError(cmd *cobra.Command, err error) error {
 	return e
 }
 
-// Arguments checks the number of arguments and names what is missing.
+// Arguments returns a check that exactly the named arguments are given.
 func Arguments(names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) < len(names) {

@@ -17,12 +17,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// fleet is what a demo runs on.
+// fleet describes the devices on which a demo runs.
 type fleet struct {
 	devices int
 	parts   []string
-	real    string            // what was found of real hardware
-	example workload.DeviceID // one to look at
+	real    string            // real describes the real hardware that was found.
+	example workload.DeviceID // example is a device for the banner to suggest.
 }
 
 func (f fleet) describe() string {
@@ -34,13 +34,13 @@ func (f fleet) describe() string {
 
 // startAgents runs an agent for each simulated node and, where this machine has
 // hardware that a driver finds, one for the machine itself.
-func (d *dev) startAgents(ctx context.Context, run func(func(context.Context) error)) (fleet, error) {
+func (d *cluster) startAgents(ctx context.Context, run func(func(context.Context) error)) (fleet, error) {
 	var f fleet
 	self, err := os.Executable()
 	if err != nil {
 		return f, err
 	}
-	// One look for all: they are agents of one machine and one account.
+	// One survey serves all agents, because they share a machine and an account.
 	available := shim.Survey([]string{self, "shim"})
 	start := func(node, hall string, drivers ...device.Driver) error {
 		token, err := d.server.IssueToken(ctx, "node", node, nil, time.Minute, "dev")
@@ -50,7 +50,7 @@ func (d *dev) startAgents(ctx context.Context, run func(func(context.Context) er
 		conf := agent.Config{Node: workload.NodeID(node), Site: "demo", Hall: workload.HallName(hall), Rack: "r1", Address: "127.0.0.1",
 			Version: release.Version(), DataDir: filepath.Join(d.dir, "nodes", node), Servers: []string{d.server.GRPCAddr()}, Drivers: drivers,
 			Available: &available, StopWorkloadsOnExit: true, Log: d.log.With("node", node)}
-		run(func(ctx context.Context) error { return agentcmd.RunAgent(ctx, conf, token) })
+		run(func(ctx context.Context) error { return agentcmd.Run(ctx, conf, token) })
 		return nil
 	}
 	add := func(node, hall string, model sim.Model, count int) error {
@@ -84,9 +84,9 @@ func (d *dev) startAgents(ctx context.Context, run func(func(context.Context) er
 	return f, d.addLocal(ctx, &f, start)
 }
 
-// addLocal looks for real GPUs. None found is said, and is no error.
-func (d *dev) addLocal(ctx context.Context, f *fleet, start func(string, string, ...device.Driver) error) error {
-	drivers := agentcmd.RealDrivers()
+// addLocal looks for real GPUs. Finding none is reported, but is no error.
+func (d *cluster) addLocal(ctx context.Context, f *fleet, start func(string, string, ...device.Driver) error) error {
+	drivers := agentcmd.HardwareDrivers()
 	n := 0
 	for _, driver := range drivers {
 		found, err := driver.Discover(ctx)

@@ -24,6 +24,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
+// Command returns the command `sluice doctor`.
 func Command(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
@@ -35,15 +36,15 @@ func Command(a *command.App) *cobra.Command {
 		Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error { return runDoctor(cmd.Context(), a) },
 	}
-	return a.Operator(cmd)
+	return a.WithClientFlags(cmd)
 }
 
 func runDoctor(ctx context.Context, a *command.App) error {
 	c := doctor.Checkup{Checkup: &sluicev1.Checkup{}}
-	isolation(c)
-	settings(c, setup.ServerSettings, setup.ServerAccount)
-	node(c, agentIdentity, time.Now())
-	if err := examine(ctx, a, c); err != nil {
+	checkIsolation(c)
+	checkServerFiles(c, setup.ServerSettings, setup.ServerAccount)
+	checkNodeCertificate(c, agentIdentity, time.Now())
+	if err := checkCluster(ctx, a, c); err != nil {
 		return err
 	}
 	bad := slices.ContainsFunc(c.Findings, func(f *sluicev1.Finding) bool { return f.Verdict == "fail" })
@@ -70,45 +71,47 @@ func showCheckup(a *command.App, m *sluicev1.Checkup) {
 	}
 }
 
-// examine asks the cluster. A part that cannot be asked is a finding, not the end.
-func examine(ctx context.Context, a *command.App, c doctor.Checkup) error {
-	if cred, servers := ownMachine(a, setup.Machine{}); cred != nil {
-		asMachine(ctx, c, cred, servers, a.Remote.Timeout)
+// checkCluster runs the checks of the cluster. A part that cannot be reached becomes a finding,
+// and the other checks go on.
+func checkCluster(ctx context.Context, a *command.App, c doctor.Checkup) error {
+	if cred, servers := machineCredential(a, setup.Machine{}); cred != nil {
+		checkAsMachine(ctx, c, cred, servers, a.Remote.Timeout)
 		return nil
 	}
-	cl, err := a.Connect() // also says what is wrong with flags and files
+	cl, err := a.Connect() // Connect also reports errors in flags and files.
 	if err != nil {
 		return err
 	}
 	given := cl.Addresses()
-	m, err := settledMembers(ctx, a)
-	// The leader knows most: of the policy store, of feeds, of who was heard.
-	if l := doctor.Leading(m); l != nil && l.GetGrpcAddress() != "" {
+	m, err := awaitLeader(ctx, a)
+	// The leader knows most about the policy store, the feeds and the nodes.
+	if l := doctor.Leader(m); l != nil && l.GetGrpcAddress() != "" {
 		if cl, err = a.Dial(l.GetGrpcAddress()); err != nil {
 			return err
 		}
 		defer cl.Close()
-		if its, err := cl.GetMembers(ctx, &sluicev1.GetMembersRequest{}); err == nil && doctor.Leading(its) != nil {
+		if its, err := cl.GetMembers(ctx, &sluicev1.GetMembersRequest{}); err == nil && doctor.Leader(its) != nil {
 			m = its
 		}
 	}
 	if err != nil {
-		c.Failed("servers", err)
+		c.FailWith("servers", err)
 	} else {
-		c.Group(m)
+		c.CheckServers(m)
 	}
-	reach(ctx, a, c, given, m)
-	c.Fleet(ctx, remoteOperator{cl: cl}, false)
+	checkReachability(ctx, a, c, given, m)
+	c.CheckFleet(ctx, clientSource{cl: cl}, false)
 	return nil
 }
 
-// electionWait outlasts an election: that none leads for a moment is no illness.
+// electionWait is longer than an election takes, so that a short time without a leader is not
+// reported.
 const electionWait = 4 * time.Second
 
-func settledMembers(ctx context.Context, a *command.App) (*sluicev1.GetMembersResponse, error) {
+func awaitLeader(ctx context.Context, a *command.App) (*sluicev1.GetMembersResponse, error) {
 	for giveUp := time.Now().Add(electionWait); ; {
 		m, err := a.Members(ctx)
-		if err != nil || doctor.Leading(m) != nil || time.Now().After(giveUp) {
+		if err != nil || doctor.Leader(m) != nil || time.Now().After(giveUp) {
 			return m, err
 		}
 		select {
@@ -119,15 +122,15 @@ func settledMembers(ctx context.Context, a *command.App) (*sluicev1.GetMembersRe
 	}
 }
 
-// isolation tells what an agent of this account could set workloads apart by.
-func isolation(c doctor.Checkup) {
+// checkIsolation reports how an agent under this account could isolate workloads.
+func checkIsolation(c doctor.Checkup) {
 	self, err := os.Executable()
 	if err != nil {
-		c.Failed("isolation", err)
+		c.FailWith("isolation", err)
 		return
 	}
 	a := shim.Survey([]string{self, "shim"})
-	containment(c, a.Contain)
+	checkContainment(c, a.Contain)
 	if s := agent.IsolationStatus(a, true); s.State == workload.DriverOK {
 		c.OK("isolation", "%s", s.Text)
 	} else {
@@ -135,7 +138,7 @@ func isolation(c doctor.Checkup) {
 	}
 }
 
-func containment(c doctor.Checkup, kind string) {
+func checkContainment(c doctor.Checkup, kind string) {
 	switch kind {
 	case shim.ContainCgroup2:
 		c.OK("this machine", "workloads run in a cgroup, so the agent can end all their processes")
@@ -146,8 +149,9 @@ func containment(c doctor.Checkup, kind string) {
 	}
 }
 
-// reach tries each server from here, those given and those the group names.
-func reach(ctx context.Context, a *command.App, c doctor.Checkup, addrs []string, m *sluicev1.GetMembersResponse) {
+// checkReachability calls each server from this machine, both those in addrs and those that the
+// cluster names.
+func checkReachability(ctx context.Context, a *command.App, c doctor.Checkup, addrs []string, m *sluicev1.GetMembersResponse) {
 	for _, s := range m.GetMembers() {
 		if s.GetGrpcAddress() != "" && !slices.Contains(addrs, s.GetGrpcAddress()) {
 			addrs = append(addrs, s.GetGrpcAddress())
@@ -156,7 +160,7 @@ func reach(ctx context.Context, a *command.App, c doctor.Checkup, addrs []string
 	for _, addr := range addrs {
 		cl, err := a.Dial(addr)
 		if err != nil {
-			c.Failed("server "+addr, err)
+			c.FailWith("server "+addr, err)
 			continue
 		}
 		began := time.Now()
@@ -164,11 +168,11 @@ func reach(ctx context.Context, a *command.App, c doctor.Checkup, addrs []string
 		cl.Close()
 		switch {
 		case err == nil:
-			c.OK("server "+addr, "answers in %s", display.Span(time.Since(began).Milliseconds()))
+			c.OK("server "+addr, "answers in %s", display.Duration(time.Since(began).Milliseconds()))
 		case errors.Is(err, context.Canceled):
 			return
 		default:
-			c.Failed("server "+addr, err)
+			c.FailWith("server "+addr, err)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 func TestContainmentVerdicts(t *testing.T) {
 	for kind, want := range map[string]string{shim.ContainCgroup2: "ok", shim.ContainGroup: "warn"} {
 		c := doctor.Checkup{Checkup: &sluicev1.Checkup{}}
-		containment(c, kind)
+		checkContainment(c, kind)
 		if len(c.Findings) != 1 {
 			t.Fatalf("%s: got %v, want one finding", kind, c.Findings)
 		}

@@ -28,26 +28,26 @@ var (
 	writeSettings = []string{"SLUICE_DATA_DIR"}
 )
 
-// who is an account, as permissions see it.
-type who struct {
+// account is a user with its groups, as file permissions see it.
+type account struct {
 	uid    uint32
 	groups []uint32
 }
 
-func accountNamed(name string) (who, error) {
+func accountNamed(name string) (account, error) {
 	u, err := user.Lookup(name)
 	if err != nil {
-		return who{}, err
+		return account{}, err
 	}
 	ids, err := u.GroupIds()
 	if err != nil {
-		return who{}, err
+		return account{}, err
 	}
-	w := who{}
+	w := account{}
 	for i, id := range append([]string{u.Uid}, ids...) {
 		n, err := strconv.ParseUint(id, 10, 32)
 		if err != nil {
-			return who{}, err
+			return account{}, err
 		}
 		if i == 0 {
 			w.uid = uint32(n)
@@ -58,8 +58,8 @@ func accountNamed(name string) (who, error) {
 	return w, nil
 }
 
-// may tells whether the account has rights, of rwx, to a file.
-func (w who) may(info fs.FileInfo, rights fs.FileMode) bool {
+// hasAccess reports whether the account has the given rwx permissions on a file.
+func (w account) hasAccess(info fs.FileInfo, rights fs.FileMode) bool {
 	st, ok := info.Sys().(*syscall.Stat_t)
 	switch mode := info.Mode().Perm(); {
 	case !ok || w.uid == 0:
@@ -73,8 +73,9 @@ func (w who) may(info fs.FileInfo, rights fs.FileMode) bool {
 	}
 }
 
-// barred names the first part of a path that keeps the account from using it; empty: none.
-func (w who) barred(path string, rights fs.FileMode) (at string, err error) {
+// firstObstacle names the first part of a path that keeps the account from using it. It returns ""
+// if there is none.
+func (w account) firstObstacle(path string, rights fs.FileMode) (at string, err error) {
 	path = filepath.Clean(path)
 	for i := 1; i <= len(path); i++ {
 		if i < len(path) && path[i] != '/' {
@@ -91,18 +92,18 @@ func (w who) barred(path string, rights fs.FileMode) (at string, err error) {
 		if info.IsDir() {
 			want |= 1
 		}
-		if !w.may(info, want) {
+		if !w.hasAccess(info, want) {
 			return part, nil
 		}
 	}
 	return "", nil
 }
 
-// settings looks at the files that the settings of this machine's server name.
-func settings(c doctor.Checkup, file, name string) {
+// checkServerFiles checks that this machine's server can use the files that its settings name.
+func checkServerFiles(c doctor.Checkup, file, name string) {
 	f, err := os.Open(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return // no packaged server here
+		return // This machine has no packaged server.
 	}
 	if err != nil {
 		c.Warn("settings", "run it as root", "cannot be looked at: %s", err)
@@ -120,7 +121,7 @@ func settings(c doctor.Checkup, file, name string) {
 		key, value, ok := strings.Cut(strings.TrimSpace(lines.Text()), "=")
 		value = strings.Trim(value, `"'`)
 		write := slices.Contains(writeSettings, key)
-		if !ok || value == "" || !write && !slices.Contains(readSettings, key) {
+		if !ok || value == "" || (!write && !slices.Contains(readSettings, key)) {
 			continue
 		}
 		seen++
@@ -128,7 +129,7 @@ func settings(c doctor.Checkup, file, name string) {
 		if write {
 			rights, word = 6, "write"
 		}
-		at, err := w.barred(value, rights)
+		at, err := w.firstObstacle(value, rights)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			bad++
@@ -138,7 +139,7 @@ func settings(c doctor.Checkup, file, name string) {
 			c.Warn("settings", "run it as root", "%s: %s", key, err)
 		case at != "":
 			bad++
-			c.Fail("settings", rightsTo(at, filepath.Clean(value), name, write), "the account %s cannot %s %s, which %s names, because of the rights of %s", name, word, value, key, at)
+			c.Fail("settings", accessCommand(at, filepath.Clean(value), name, write), "the account %s cannot %s %s, which %s names, because of the rights of %s", name, word, value, key, at)
 		}
 	}
 	if err := lines.Err(); err != nil {
@@ -148,24 +149,25 @@ func settings(c doctor.Checkup, file, name string) {
 	}
 }
 
-// rightsTo is the command that lets an account at a path. Owners and rights change in Sluice's own
-// folders alone: a key elsewhere may be another service's too, and a folder above it may be /root.
-func rightsTo(at, path, name string, write bool) string {
+// accessCommand returns the shell command that gives an account access to a path. It changes
+// owners and permissions only in Sluice's own folders, because a key elsewhere may belong to
+// another service too, and a folder above it may be /root.
+func accessCommand(at, path, name string, write bool) string {
 	own := func(path string) bool {
 		return strings.HasPrefix(path, "/etc/sluice/") || strings.HasPrefix(path, "/var/lib/sluice/")
 	}
 	switch info, err := os.Stat(path); {
 	case at == path && own(path):
-		return fmt.Sprintf("chown -R %s: %s", name, quoted(path))
+		return fmt.Sprintf("chown -R %s: %s", name, shellQuote(path))
 	case at != path && own(at+"/"):
-		return "chmod o+x " + quoted(at)
+		return "chmod o+x " + shellQuote(at)
 	case write || err != nil || info.IsDir():
 		return fmt.Sprintf("name a folder that belongs to %s, such as one below /var/lib/sluice", name)
 	}
-	return fmt.Sprintf("install -o %s -m 400 %s /etc/sluice/, and name that copy", name, quoted(path))
+	return fmt.Sprintf("install -o %s -m 400 %s /etc/sluice/, and name that copy", name, shellQuote(path))
 }
 
-func quoted(path string) string {
+func shellQuote(path string) string {
 	if strings.ContainsFunc(path, func(r rune) bool {
 		return !strings.ContainsRune("/._-+:@%,", r) && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
 	}) {

@@ -59,7 +59,7 @@ func TestDoctorNamesFilesThatTheAccountCannotUse(t *testing.T) {
 			t.Fatal(err)
 		}
 		c := doctor.Checkup{Checkup: &sluicev1.Checkup{}}
-		settings(c, file, other)
+		checkServerFiles(c, file, other)
 		if k.verdict == "" {
 			if len(c.Findings) > 0 {
 				t.Errorf("%s: %v", k.settings, c.Findings)
@@ -71,10 +71,12 @@ func TestDoctorNamesFilesThatTheAccountCannotUse(t *testing.T) {
 		}
 	}
 	c := doctor.Checkup{Checkup: &sluicev1.Checkup{}}
-	if settings(c, filepath.Join(dir, "none"), other); len(c.Findings) != 0 {
+	checkServerFiles(c, filepath.Join(dir, "none"), other)
+	if len(c.Findings) != 0 {
 		t.Errorf("a machine without a packaged server: %v", c.Findings)
 	}
-	if settings(c, open, "no-such-account"); len(c.Findings) != 1 || !strings.Contains(c.Findings[0].Next, "sysusers") {
+	checkServerFiles(c, open, "no-such-account")
+	if len(c.Findings) != 1 || !strings.Contains(c.Findings[0].Next, "sysusers") {
 		t.Errorf("without the account: %v", c.Findings)
 	}
 }

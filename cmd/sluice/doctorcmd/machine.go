@@ -26,42 +26,42 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// remoteOperator is a client without its options for each call.
-type remoteOperator struct{ cl *client.Client }
+// clientSource adapts a client to doctor.Source by dropping the call options.
+type clientSource struct{ cl *client.Client }
 
-func (r remoteOperator) GetStatus(ctx context.Context, q *sluicev1.GetStatusRequest) (*sluicev1.Status, error) {
+func (r clientSource) GetStatus(ctx context.Context, q *sluicev1.GetStatusRequest) (*sluicev1.Status, error) {
 	return r.cl.GetStatus(ctx, q)
 }
 
-func (r remoteOperator) ListNodes(ctx context.Context, q *sluicev1.ListNodesRequest) (*sluicev1.ListNodesResponse, error) {
+func (r clientSource) ListNodes(ctx context.Context, q *sluicev1.ListNodesRequest) (*sluicev1.ListNodesResponse, error) {
 	return r.cl.ListNodes(ctx, q)
 }
 
-func (r remoteOperator) ListGpus(ctx context.Context, q *sluicev1.ListGpusRequest) (*sluicev1.ListGpusResponse, error) {
+func (r clientSource) ListGpus(ctx context.Context, q *sluicev1.ListGpusRequest) (*sluicev1.ListGpusResponse, error) {
 	return r.cl.ListGpus(ctx, q)
 }
 
-func (r remoteOperator) ListPolicies(ctx context.Context, q *sluicev1.ListPoliciesRequest) (*sluicev1.ListPoliciesResponse, error) {
+func (r clientSource) ListPolicies(ctx context.Context, q *sluicev1.ListPoliciesRequest) (*sluicev1.ListPoliciesResponse, error) {
 	return r.cl.ListPolicies(ctx, q)
 }
 
-func (r remoteOperator) ListJobs(ctx context.Context, q *sluicev1.ListJobsRequest) (*sluicev1.ListJobsResponse, error) {
+func (r clientSource) ListJobs(ctx context.Context, q *sluicev1.ListJobsRequest) (*sluicev1.ListJobsResponse, error) {
 	return r.cl.ListJobs(ctx, q)
 }
 
-func (r remoteOperator) ListTokens(ctx context.Context, q *sluicev1.ListTokensRequest) (*sluicev1.ListTokensResponse, error) {
+func (r clientSource) ListTokens(ctx context.Context, q *sluicev1.ListTokensRequest) (*sluicev1.ListTokensResponse, error) {
 	return r.cl.ListTokens(ctx, q)
 }
 
-func (r remoteOperator) ListIncidents(ctx context.Context, q *sluicev1.ListIncidentsRequest) (*sluicev1.ListIncidentsResponse, error) {
+func (r clientSource) ListIncidents(ctx context.Context, q *sluicev1.ListIncidentsRequest) (*sluicev1.ListIncidentsResponse, error) {
 	return r.cl.ListIncidents(ctx, q)
 }
 
-// ownMachine returns this machine's certificate and its servers, where the caller has no token and
-// may read them. Else the certificate is nil.
-func ownMachine(a *command.App, machine setup.Machine) (*identity.Credential, []string) {
+// machineCredential returns this machine's certificate and its servers if the caller has no token
+// and may read them. Otherwise the certificate is nil.
+func machineCredential(a *command.App, machine setup.Machine) (*identity.Credential, []string) {
 	given, err := a.Remote.Resolve(a.Env)
-	if err != nil && a.Remote.TokenFile+a.Remote.Addr+a.Remote.Context != "" || given.Token != "" {
+	if (err != nil && a.Remote.TokenFile+a.Remote.Addr+a.Remote.Context != "") || given.Token != "" {
 		return nil, nil
 	}
 	dirs, servers := machine.Identity()
@@ -76,8 +76,9 @@ func ownMachine(a *command.App, machine setup.Machine) (*identity.Credential, []
 	return nil, nil
 }
 
-// asMachine has a server make the checks, and tries each server from here.
-func asMachine(ctx context.Context, c doctor.Checkup, cred *identity.Credential, servers []string, timeout time.Duration) {
+// checkAsMachine asks a server to run the checks, and tries to reach each server from this
+// machine.
+func checkAsMachine(ctx context.Context, c doctor.Checkup, cred *identity.Credential, servers []string, timeout time.Duration) {
 	conf, reached := identity.AgentTLS(cred), map[string]*sluicev1.Finding{}
 	conf.NextProtos = []string{"h2"}
 	try := func(addrs []string) {
@@ -85,7 +86,7 @@ func asMachine(ctx context.Context, c doctor.Checkup, cred *identity.Credential,
 		found := make([]*sluicev1.Finding, len(addrs))
 		var all sync.WaitGroup
 		for i, addr := range addrs {
-			all.Go(func() { found[i] = shakeHands(ctx, conf, addr, timeout) })
+			all.Go(func() { found[i] = checkHandshake(ctx, conf, addr, timeout) })
 		}
 		all.Wait()
 		for i, addr := range addrs {
@@ -101,7 +102,7 @@ func asMachine(ctx context.Context, c doctor.Checkup, cred *identity.Credential,
 		}
 	}
 	if err != nil {
-		c.Failed("servers", err)
+		c.FailWith("servers", err)
 	}
 	try(answer.GetServers())
 	var ways []*sluicev1.Finding
@@ -115,14 +116,14 @@ func asMachine(ctx context.Context, c doctor.Checkup, cred *identity.Credential,
 	c.Findings = slices.Concat(c.Findings, answer.GetCheckup().GetFindings(), ways)
 }
 
-func shakeHands(ctx context.Context, conf *tls.Config, addr string, timeout time.Duration) *sluicev1.Finding {
+func checkHandshake(ctx context.Context, conf *tls.Config, addr string, timeout time.Duration) *sluicev1.Finding {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	began := time.Now()
 	conn, err := (&tls.Dialer{Config: conf}).DialContext(ctx, "tcp", addr)
 	if err == nil {
-		_ = conn.Close() // nothing was said
-		return &sluicev1.Finding{Check: "server " + addr, Verdict: "ok", Text: "answers in " + display.Span(time.Since(began).Milliseconds())}
+		_ = conn.Close() // No data was sent.
+		return &sluicev1.Finding{Check: "server " + addr, Verdict: "ok", Text: "answers in " + display.Duration(time.Since(began).Milliseconds())}
 	}
 	next := "check that it runs, and that this machine reaches it"
 	if bad, ok := errors.AsType[x509.CertificateInvalidError](err); ok && bad.Reason == x509.Expired {

@@ -11,12 +11,12 @@ import (
 // agentIdentity is where the packaged agent of this machine keeps its certificate.
 const agentIdentity = "/var/lib/sluice/agent/identity"
 
-// node looks at the certificate of this machine's agent: of one that ran out the servers hear
-// nothing, and who stands before the node sees it busy.
-func node(c doctor.Checkup, dir string, now time.Time) {
+// checkNodeCertificate checks the certificate of this machine's agent. Once it has expired the
+// servers hear nothing from the node, although the node still looks busy.
+func checkNodeCertificate(c doctor.Checkup, dir string, now time.Time) {
 	cred, err := identity.LoadCredential(dir)
 	if err != nil {
-		return // no agent here, or not ours to read
+		return // This machine has no agent, or its certificate is not readable.
 	}
 	name := "this node"
 	if id, err := cred.Identity(); err == nil {
@@ -24,10 +24,10 @@ func node(c doctor.Checkup, dir string, now time.Time) {
 	}
 	switch left := cred.Leaf().NotAfter.Sub(now); {
 	case left <= 0:
-		c.Fail("certificate", "check that it reaches a server, which renews it: journalctl -u sluice-agent; if it was shut out: sluice token node "+name, "that of %s ran out %s ago", name, display.Span(-left.Milliseconds()))
+		c.Fail("certificate", "check that it reaches a server, which renews it: journalctl -u sluice-agent; if it was shut out: sluice token node "+name, "that of %s ran out %s ago", name, display.Duration(-left.Milliseconds()))
 	case left < doctor.CertificateWarn:
-		c.Warn("certificate", "check that it reaches a server, which renews it: journalctl -u sluice-agent", "that of %s ends in %s", name, display.Span(left.Milliseconds()))
+		c.Warn("certificate", "check that it reaches a server, which renews it: journalctl -u sluice-agent", "that of %s ends in %s", name, display.Duration(left.Milliseconds()))
 	default:
-		c.OK("certificate", "that of %s is good for %s", name, display.Span(left.Milliseconds()))
+		c.OK("certificate", "that of %s is good for %s", name, display.Duration(left.Milliseconds()))
 	}
 }

@@ -35,13 +35,14 @@ func TestDoctorReadsTheNodesCertificate(t *testing.T) {
 	}
 	for at, want := range map[time.Duration]string{0: "ok", 6 * 24 * time.Hour: "warn", 9 * 24 * time.Hour: "fail"} {
 		c := doctor.Checkup{Checkup: &sluicev1.Checkup{}}
-		node(c, dir, now.Add(at))
-		if len(c.Findings) != 1 || c.Findings[0].Verdict != want || want != "ok" && c.Findings[0].Next == "" {
+		checkNodeCertificate(c, dir, now.Add(at))
+		if len(c.Findings) != 1 || c.Findings[0].Verdict != want || (want != "ok" && c.Findings[0].Next == "") {
 			t.Errorf("after %s: %v, want %s", at, c.Findings, want)
 		}
 	}
 	c := doctor.Checkup{Checkup: &sluicev1.Checkup{}}
-	if node(c, t.TempDir(), now); len(c.Findings) > 0 {
+	checkNodeCertificate(c, t.TempDir(), now)
+	if len(c.Findings) > 0 {
 		t.Errorf("without an agent: %v", c.Findings)
 	}
 }

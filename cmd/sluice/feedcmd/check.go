@@ -33,7 +33,7 @@ type feedPoint struct {
 	Value json.Number `json:"value"`
 }
 
-func feedCheck(a *command.App) *cobra.Command {
+func feedCheckCommand(a *command.App) *cobra.Command {
 	var ask tabular.Options
 	var where []string
 	var least, most string
@@ -50,7 +50,7 @@ func feedCheck(a *command.App) *cobra.Command {
 		Args: command.Arguments("FILE or NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var err error
-			if ask.Where, err = RowsAskedFor(where); err != nil {
+			if ask.Where, err = ParseWhere(where); err != nil {
 				return err
 			}
 			ask.Bounded = least != "" || most != ""
@@ -72,11 +72,11 @@ func feedCheck(a *command.App) *cobra.Command {
 	f.StringVar(&ask.Decimal, "decimal", "", "comma|point: the decimal mark")
 	f.StringVar(&least, "min", "", "the lowest plausible value")
 	f.StringVar(&most, "max", "", "the highest plausible value")
-	return a.Operator(cmd)
+	return a.WithClientFlags(cmd)
 }
 
-// RowsAskedFor reads --where.
-func RowsAskedFor(where []string) (map[string]string, error) {
+// ParseWhere parses the COLUMN=VALUE pairs of --where.
+func ParseWhere(where []string) (map[string]string, error) {
 	out := map[string]string{}
 	for _, w := range where {
 		column, value, found := strings.Cut(w, "=")
@@ -88,7 +88,7 @@ func RowsAskedFor(where []string) (map[string]string, error) {
 	return out, nil
 }
 
-// readFeed reads a file, or has the leader read a Feed.
+// readFeed reads a file, or asks the leader to read a Feed.
 func readFeed(ctx context.Context, a *command.App, flags *pflag.FlagSet, name string, ask tabular.Options) (tabular.Series, error) {
 	if _, err := os.Stat(name); err == nil || !workload.ValidName(name) {
 		return tabular.ReadSeriesFile(name, ask)
@@ -113,9 +113,9 @@ func readFeed(ctx context.Context, a *command.App, flags *pflag.FlagSet, name st
 	return s, nil
 }
 
-// showSeries prints a series: in full for programs, its span and ends for people.
+// showSeries prints a series in full for programs, or its range and both ends for people.
 func showSeries(a *command.App, s tabular.Series) error {
-	if !a.ForPeople() {
+	if !a.HumanReadable() {
 		v := feedView{Zone: s.Zone, Unit: s.Unit, Currency: s.Currency, Notes: append([]string{}, s.Notes...), Points: make([]feedPoint, 0, len(s.Points))}
 		for _, p := range s.Points {
 			v.Points = append(v.Points, feedPoint{p.At.Time().UTC().Format(time.RFC3339), json.Number(p.Value)})
@@ -129,21 +129,21 @@ func showSeries(a *command.App, s tabular.Series) error {
 	l := output.Lines{Printer: &a.Printer}
 	l.Add("column", "%s", s.Column)
 	l.Add("zone", "%s", s.Zone)
-	l.Add("unit", "%s", display.Dash(s.Unit))
-	l.Add("currency", "%s", display.Dash(s.Currency))
+	l.Add("unit", "%s", display.OrUnknown(s.Unit))
+	l.Add("currency", "%s", display.OrUnknown(s.Currency))
 	first, last := s.Points[0], s.Points[len(s.Points)-1]
-	l.Add("span", "%s to %s, %d values", a.At(int64(first.At)), a.At(int64(last.At)), len(s.Points))
+	l.Add("span", "%s to %s, %d values", a.Time(int64(first.At)), a.Time(int64(last.At)), len(s.Points))
 	gaps := s.Gaps()
 	for i, g := range gaps {
 		if i == 3 {
 			l.Add("gap", "and %d more", len(gaps)-i)
 			break
 		}
-		l.Add("gap", "%s to %s", a.At(int64(g.From)), a.At(int64(g.To)))
+		l.Add("gap", "%s to %s", a.Time(int64(g.From)), a.Time(int64(g.To)))
 	}
 	for i, p := range s.Points {
 		if i < 3 || i >= len(s.Points)-3 {
-			l.Add(a.At(int64(p.At)), "%s", p.Value)
+			l.Add(a.Time(int64(p.At)), "%s", p.Value)
 		}
 	}
 	for _, n := range s.Notes {

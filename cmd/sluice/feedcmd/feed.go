@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 )
 
+// Command returns the command `sluice feed`.
 func Command(a *command.App) *cobra.Command {
-	return command.Noun("feed", "Check how prices and other series are read", feedCheck(a))
+	return command.Noun("feed", "Check how prices and other series are read", feedCheckCommand(a))
 }

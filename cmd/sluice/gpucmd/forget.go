@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-func gpuForget(a *command.App) *cobra.Command {
+func gpuForgetCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.ForgetDevicesRequest{}
 	var yes bool
 	cmd := &cobra.Command{
@@ -28,7 +28,7 @@ func gpuForget(a *command.App) *cobra.Command {
 					return cli.Usagef("%s is a node", arg).Hint("name its devices, such as %s/3, or: sluice node remove %s", arg, arg)
 				}
 			}
-			c, err := a.Agreed(cmd.Context(), yes, "Forget "+strings.Join(args, ", ")+"?")
+			c, err := a.ConfirmAndConnect(cmd.Context(), yes, "Forget "+strings.Join(args, ", ")+"?")
 			if err != nil {
 				return err
 			}

@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
+// Command returns the command `sluice gpu`.
 func Command(a *command.App) *cobra.Command {
 	var node string
 	ls := &cobra.Command{
@@ -39,7 +40,7 @@ func Command(a *command.App) *cobra.Command {
 				return resp.GetGpus(), err
 			})
 			if err == nil {
-				tellUnusable(cmd.Context(), a, c, node)
+				warnOfUnusable(cmd.Context(), a, c, node)
 			}
 			return err
 		},
@@ -47,13 +48,13 @@ func Command(a *command.App) *cobra.Command {
 	ls.Flags().StringVar(&node, "node", "", "only those of one node")
 	a.AddListFlags(ls)
 	a.AddWatchFlag(ls)
-	return a.Operator(command.Noun("gpu", "See and steer devices: GPUs and ASICs", append(gpuOrders(a), ls, gpuRelease(a), gpuForget(a))...))
+	return a.WithClientFlags(command.Noun("gpu", "See and steer devices: GPUs and ASICs", append(orderCommands(a), ls, gpuReleaseCommand(a), gpuForgetCommand(a))...))
 }
 
-// tellUnusable names, below the list, the addresses that agents were given and cannot use. The
-// list stands without them where nodes cannot be asked.
-func tellUnusable(ctx context.Context, a *command.App, c *client.Client, node string) {
-	if !a.ForPeople() {
+// warnOfUnusable names, below the list, the miner addresses that agents cannot use. It prints
+// nothing if the nodes cannot be listed.
+func warnOfUnusable(ctx context.Context, a *command.App, c *client.Client, node string) {
+	if !a.HumanReadable() {
 		return
 	}
 	resp, _ := c.ListNodes(ctx, &sluicev1.ListNodesRequest{})
@@ -66,7 +67,7 @@ func tellUnusable(ctx context.Context, a *command.App, c *client.Client, node st
 	}
 }
 
-// DeviceList shows devices.
+// DeviceList describes the list of devices.
 func DeviceList(a *command.App, currency *string) output.List[*sluicev1.Gpu] {
 	type gpu = *sluicev1.Gpu
 	byLoss := slices.ContainsFunc(a.View.Sort, func(name string) bool {
@@ -77,74 +78,74 @@ func DeviceList(a *command.App, currency *string) output.List[*sluicev1.Gpu] {
 		Currency: currency,
 		Name:     func(g gpu) string { return g.GetId() },
 		Columns: []output.Column[gpu]{
-			{Name: "id", Head: "ID", Cell: gpu.GetId},
-			{Name: "model", Head: "MODEL", Cell: gpu.GetModel},
-			{Name: "use", Head: "USE", Cell: output.UseCell, Raw: gpu.GetUse, Colour: func(g gpu) output.Colour { return output.UseColour(g.GetUse()) }},
-			{Name: "coin", Head: "COIN", Cell: func(g gpu) string { return display.Dash(g.GetCoin()) }, Raw: gpu.GetCoin},
-			{Name: "job", Head: "JOB", Cell: func(g gpu) string { return display.Dash(g.GetJob()) }, Raw: gpu.GetJob},
-			{Name: "reason", Head: "REASON", Cell: gpu.GetReason},
-			{Name: "watts", Head: "POWER W", Num: gpu.GetWatts, Cell: func(g gpu) string { return display.Drawn(g.GetWatts(), g.GetWattsEstimated()) }},
-			{Name: "net", Head: "NET CUR/h", CSV: "net_micro_per_hour", Num: func(g gpu) int64 { return g.GetMoneyPerHour().GetNet() }, Cell: func(g gpu) string {
+			{Name: "id", Header: "ID", Cell: gpu.GetId},
+			{Name: "model", Header: "MODEL", Cell: gpu.GetModel},
+			{Name: "use", Header: "USE", Cell: output.UseCell, Raw: gpu.GetUse, Colour: func(g gpu) output.Colour { return output.UseColour(g.GetUse()) }},
+			{Name: "coin", Header: "COIN", Cell: func(g gpu) string { return display.OrUnknown(g.GetCoin()) }, Raw: gpu.GetCoin},
+			{Name: "job", Header: "JOB", Cell: func(g gpu) string { return display.OrUnknown(g.GetJob()) }, Raw: gpu.GetJob},
+			{Name: "reason", Header: "REASON", Cell: gpu.GetReason},
+			{Name: "watts", Header: "POWER W", Num: gpu.GetWatts, Cell: func(g gpu) string { return display.Draw(g.GetWatts(), g.GetWattsEstimated()) }},
+			{Name: "net", Header: "NET CUR/h", CSV: "net_micro_per_hour", Num: func(g gpu) int64 { return g.GetMoneyPerHour().GetNet() }, Cell: func(g gpu) string {
 				if g.GetMoneyPerHour() == nil {
 					return display.Unknown
 				}
 				return workload.Decimal(g.GetMoneyPerHour().GetNet(), 4)
 			}},
-			{Name: "sim", Head: "SIM", Cell: func(g gpu) string { return output.SimMark(g.GetSim()) }, Raw: func(g gpu) string { return strconv.FormatBool(g.GetSim()) }},
+			{Name: "sim", Header: "SIM", Cell: func(g gpu) string { return output.SimulatedMark(g.GetSim()) }, Raw: func(g gpu) string { return strconv.FormatBool(g.GetSim()) }},
 
-			{Name: "node", Head: "NODE", Wide: true, Cell: gpu.GetNode},
-			{Name: "kind", Head: "KIND", Wide: true, Cell: gpu.GetKind},
-			{Name: "site", Head: "SITE", Wide: true, Cell: gpu.GetSite},
-			{Name: "hall", Head: "HALL", Wide: true, Cell: gpu.GetHall},
-			{Name: "rack", Head: "RACK", Wide: true, Cell: gpu.GetRack},
-			{Name: "health", Head: "HEALTH", Wide: true, Cell: gpu.GetHealth, Colour: func(g gpu) output.Colour { return output.UseColour(g.GetHealth()) }},
-			{Name: "fault", Head: "FAULT", Wide: true, Cell: func(g gpu) string { return display.Dash(g.GetHealthCode()) }, Raw: gpu.GetHealthCode},
-			{Name: "foreign", Head: "FOREIGN", Wide: true, Cell: func(g gpu) string { return display.Dash(g.GetForeign()) }, Raw: gpu.GetForeign},
-			{Name: "assigned", Head: "ASSIGNED", Wide: true, Cell: gpu.GetAssigned},
-			{Name: "option", Head: "OPTION", Wide: true, Cell: func(g gpu) string { return display.Dash(g.GetOption()) }, Raw: gpu.GetOption},
-			{Name: "since", Head: "SINCE", Wide: true, Cell: func(g gpu) string { return a.At(g.GetSinceMs()) }, Raw: func(g gpu) string { return display.Stamp(g.GetSinceMs()) }},
-			{Name: "hashrate", Head: "HASHRATE", CSV: "hashrate_milli_per_s", Wide: true, Num: gpu.GetHashrate, Cell: func(g gpu) string {
+			{Name: "node", Header: "NODE", Wide: true, Cell: gpu.GetNode},
+			{Name: "kind", Header: "KIND", Wide: true, Cell: gpu.GetKind},
+			{Name: "site", Header: "SITE", Wide: true, Cell: gpu.GetSite},
+			{Name: "hall", Header: "HALL", Wide: true, Cell: gpu.GetHall},
+			{Name: "rack", Header: "RACK", Wide: true, Cell: gpu.GetRack},
+			{Name: "health", Header: "HEALTH", Wide: true, Cell: gpu.GetHealth, Colour: func(g gpu) output.Colour { return output.UseColour(g.GetHealth()) }},
+			{Name: "fault", Header: "FAULT", Wide: true, Cell: func(g gpu) string { return display.OrUnknown(g.GetHealthCode()) }, Raw: gpu.GetHealthCode},
+			{Name: "foreign", Header: "FOREIGN", Wide: true, Cell: func(g gpu) string { return display.OrUnknown(g.GetForeign()) }, Raw: gpu.GetForeign},
+			{Name: "assigned", Header: "ASSIGNED", Wide: true, Cell: gpu.GetAssigned},
+			{Name: "option", Header: "OPTION", Wide: true, Cell: func(g gpu) string { return display.OrUnknown(g.GetOption()) }, Raw: gpu.GetOption},
+			{Name: "since", Header: "SINCE", Wide: true, Cell: func(g gpu) string { return a.Time(g.GetSinceMs()) }, Raw: func(g gpu) string { return display.Timestamp(g.GetSinceMs()) }},
+			{Name: "hashrate", Header: "HASHRATE", CSV: "hashrate_milli_per_s", Wide: true, Num: gpu.GetHashrate, Cell: func(g gpu) string {
 				if g.GetHashrate() <= 0 {
 					return display.Unknown
 				}
 				return workload.FormatHashrate(g.GetHashrate())
 			}},
-			{Name: "temperature", Head: "TEMP C", CSV: "temperature_milli_c", Wide: true, Num: gpu.GetTemperatureMilliC, Cell: func(g gpu) string {
+			{Name: "temperature", Header: "TEMP C", CSV: "temperature_milli_c", Wide: true, Num: gpu.GetTemperatureMilliC, Cell: func(g gpu) string {
 				if g.GetTemperatureMilliC() < 0 {
 					return display.Unknown
 				}
 				return workload.Decimal(g.GetTemperatureMilliC()*1000, 1)
 			}},
-			{Name: "memory", Head: "MEMORY GiB", CSV: "memory_bytes", Wide: true, Num: gpu.GetMemory, Cell: func(g gpu) string { return strconv.FormatInt(g.GetMemory()>>30, 10) }},
-			{Name: "accepted", Head: "SHARES", Wide: true, Num: gpu.GetSharesAccepted, Cell: func(g gpu) string { return display.Known(g.GetSharesAccepted()) }},
-			{Name: "rejected", Head: "REJECTED", Wide: true, Num: gpu.GetSharesRejected, Cell: func(g gpu) string { return display.Known(g.GetSharesRejected()) }},
-			{Name: "epoch", Head: "EPOCH", Wide: true, Num: func(g gpu) int64 { return int64(g.GetEpoch()) }},
-			{Name: "uuid", Head: "UUID", Wide: true, Cell: gpu.GetUuid},
-			{Name: "why", Head: "WHY", Wide: true, Cell: func(g gpu) string {
+			{Name: "memory", Header: "MEMORY GiB", CSV: "memory_bytes", Wide: true, Num: gpu.GetMemory, Cell: func(g gpu) string { return strconv.FormatInt(g.GetMemory()>>30, 10) }},
+			{Name: "accepted", Header: "SHARES", Wide: true, Num: gpu.GetSharesAccepted, Cell: func(g gpu) string { return display.Number(g.GetSharesAccepted()) }},
+			{Name: "rejected", Header: "REJECTED", Wide: true, Num: gpu.GetSharesRejected, Cell: func(g gpu) string { return display.Number(g.GetSharesRejected()) }},
+			{Name: "epoch", Header: "EPOCH", Wide: true, Num: func(g gpu) int64 { return int64(g.GetEpoch()) }},
+			{Name: "uuid", Header: "UUID", Wide: true, Cell: gpu.GetUuid},
+			{Name: "why", Header: "WHY", Wide: true, Cell: func(g gpu) string {
 				text := output.Sentence(&sluicev1.Reason{Code: g.GetReason(), Text: g.GetReasonText(), Figures: g.GetReasonFigures()}, *currency)
 				if g.GetNote() != "" {
 					text += "; " + g.GetNote()
 				}
 				return text
 			}},
-			{Name: "seen", Head: "SEEN", Wide: true, Cell: func(g gpu) string { return display.Dash(g.GetSeen()) }, Raw: gpu.GetSeen},
-			{Name: "defies", Head: "DEFIES", Wide: true, Cell: func(g gpu) string { return display.Dash(g.GetDefies().GetCause()) }, Raw: func(g gpu) string { return g.GetDefies().GetCause() }},
-			{Name: "watts_estimated", Head: "ESTIMATED", Wide: true, Cell: func(g gpu) string { return display.Dash(output.EstimatedMark(g.GetWattsEstimated())) }, Raw: func(g gpu) string { return strconv.FormatBool(g.GetWattsEstimated()) }},
-			{Name: "address", Head: "ADDRESS", Wide: true, Cell: func(g gpu) string { return display.Dash(g.GetAddress()) }, Raw: gpu.GetAddress},
-			{Name: "mac", Head: "MAC", Wide: true, Cell: func(g gpu) string { return display.Dash(g.GetMac()) }, Raw: gpu.GetMac},
-			{Name: "place", Head: "PLACE", Wide: true, Cell: func(g gpu) string { return display.Dash(g.GetPlace()) }, Raw: gpu.GetPlace},
-			{Name: "pool", Head: "POOL", Wide: true, Cell: func(g gpu) string { return display.Dash(g.GetPool()) }, Raw: gpu.GetPool},
-			{Name: "loss", Head: "LOSS CUR/h", CSV: "loss_micro_per_hour", Wide: !byLoss, Down: true, Num: gpu.GetLossPerHour, Cell: func(g gpu) string {
+			{Name: "seen", Header: "SEEN", Wide: true, Cell: func(g gpu) string { return display.OrUnknown(g.GetSeen()) }, Raw: gpu.GetSeen},
+			{Name: "defies", Header: "DEFIES", Wide: true, Cell: func(g gpu) string { return display.OrUnknown(g.GetDefies().GetCause()) }, Raw: func(g gpu) string { return g.GetDefies().GetCause() }},
+			{Name: "watts_estimated", Header: "ESTIMATED", Wide: true, Cell: func(g gpu) string { return display.OrUnknown(output.EstimatedMark(g.GetWattsEstimated())) }, Raw: func(g gpu) string { return strconv.FormatBool(g.GetWattsEstimated()) }},
+			{Name: "address", Header: "ADDRESS", Wide: true, Cell: func(g gpu) string { return display.OrUnknown(g.GetAddress()) }, Raw: gpu.GetAddress},
+			{Name: "mac", Header: "MAC", Wide: true, Cell: func(g gpu) string { return display.OrUnknown(g.GetMac()) }, Raw: gpu.GetMac},
+			{Name: "place", Header: "PLACE", Wide: true, Cell: func(g gpu) string { return display.OrUnknown(g.GetPlace()) }, Raw: gpu.GetPlace},
+			{Name: "pool", Header: "POOL", Wide: true, Cell: func(g gpu) string { return display.OrUnknown(g.GetPool()) }, Raw: gpu.GetPool},
+			{Name: "loss", Header: "LOSS CUR/h", CSV: "loss_micro_per_hour", Wide: !byLoss, Descending: true, Num: gpu.GetLossPerHour, Cell: func(g gpu) string {
 				if g.GetLossPerHour() == 0 {
 					return display.Unknown
 				}
 				return workload.Decimal(g.GetLossPerHour(), 4)
 			}},
-			{Name: "low", Head: "BELOW ITS USUAL RATE", CSV: "low_since", Wide: !byLoss, Raw: func(g gpu) string { return display.Stamp(g.GetLowSinceMs()) }, Cell: func(g gpu) string {
+			{Name: "low", Header: "BELOW ITS USUAL RATE", CSV: "low_since", Wide: !byLoss, Raw: func(g gpu) string { return display.Timestamp(g.GetLowSinceMs()) }, Cell: func(g gpu) string {
 				if g.GetUsualHashrate() == 0 {
 					return display.Unknown
 				}
-				return workload.FormatHashrate(g.GetUsualHashrate()) + ", since " + a.At(g.GetLowSinceMs())
+				return workload.FormatHashrate(g.GetUsualHashrate()) + ", since " + a.Time(g.GetLowSinceMs())
 			}},
 		},
 	}

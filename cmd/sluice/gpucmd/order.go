@@ -14,20 +14,20 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// gpuOrders are the verbs by which a person decides what devices do.
-func gpuOrders(a *command.App) []*cobra.Command {
+// orderCommands returns the commands by which a user overrides what devices do.
+func orderCommands(a *command.App) []*cobra.Command {
 	return []*cobra.Command{
 		gpuOrder(a, "park", "use: "+string(config.OverridePark), "Park devices, even if they would earn money"),
 		gpuOrder(a, "mine", "use: "+string(config.OverrideMine), "End the jobs on devices and start no others; the devices mine, or rest if mining does not pay"),
 		gpuOrder(a, "train", "use: "+string(config.OverrideTrain), "Keep mining off devices: they train, or rest until a job fits"),
 		gpuOrder(a, "pin", "freeze: true", "Keep devices at their present use; a job runs to its end, and nothing follows it"),
-		gpuResume(a), gpuLocate(a), gpuReboot(a),
+		gpuResumeCommand(a), gpuLocateCommand(a), gpuRebootCommand(a),
 	}
 }
 
 func gpuOrder(a *command.App, verb, rule, short string) *cobra.Command {
-	var o policycmd.OrderFlags
-	var g group
+	var o policycmd.OverrideFlags
+	var g selector
 	cmd := &cobra.Command{
 		Use:   verb + " [DEVICE|NODE...]",
 		Short: short,
@@ -39,18 +39,18 @@ func gpuOrder(a *command.App, verb, rule, short string) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				if TellEnds(cmd.Context(), a, c, func(d *sluicev1.Gpu) bool { return g.names(args, d) }) {
+				if WarnOfStoppedJobs(cmd.Context(), a, c, func(d *sluicev1.Gpu) bool { return g.matches(args, d) }) {
 					fmt.Fprintln(a.Err, "note: sluice node drain lets jobs run to their end instead")
 				}
 			}
 			if len(args) == 0 {
-				return policycmd.Order(cmd.Context(), a, verb, []policycmd.Override{{Name: g.orderName(), Rule: g.scope() + "\n" + rule + "\n"}}, o, strings.ToUpper(verb[:1])+verb[1:]+" "+g.String()+"?")
+				return policycmd.ApplyOverrides(cmd.Context(), a, verb, []policycmd.Override{{Name: g.orderName(), Rule: g.scope() + "\n" + rule + "\n"}}, o, strings.ToUpper(verb[:1])+verb[1:]+" "+g.String()+"?")
 			}
 			var orders []policycmd.Override
 			for _, arg := range args {
 				orders = append(orders, policycmd.Override{Name: orderName(arg), Rule: fmt.Sprintf("scope: {%s: %s}\n%s\n", scopeOf(arg), arg, rule)})
 			}
-			return policycmd.Order(cmd.Context(), a, verb, orders, o, strings.ToUpper(verb[:1])+verb[1:]+" "+strings.Join(args, ", ")+"?")
+			return policycmd.ApplyOverrides(cmd.Context(), a, verb, orders, o, strings.ToUpper(verb[:1])+verb[1:]+" "+strings.Join(args, ", ")+"?")
 		},
 	}
 	o.Add(cmd, "resume")
@@ -59,22 +59,22 @@ func gpuOrder(a *command.App, verb, rule, short string) *cobra.Command {
 	return cmd
 }
 
-func gpuResume(a *command.App) *cobra.Command {
+func gpuResumeCommand(a *command.App) *cobra.Command {
 	var o policycmd.ApplyOptions
-	var g group
+	var g selector
 	cmd := &cobra.Command{
 		Use:   "resume [DEVICE|NODE...]",
 		Short: "Return devices to Sluice's control after park, mine, train or pin",
 		Args:  g.args,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return policycmd.TakeBack(cmd.Context(), a, []string{g.orderName()}, o, "Resume "+g.String()+"?")
+				return policycmd.RemoveOverrides(cmd.Context(), a, []string{g.orderName()}, o, "Resume "+g.String()+"?")
 			}
 			var names []string
 			for _, arg := range args {
 				names = append(names, orderName(arg))
 			}
-			return policycmd.TakeBack(cmd.Context(), a, names, o, "Resume "+strings.Join(args, ", ")+"?")
+			return policycmd.RemoveOverrides(cmd.Context(), a, names, o, "Resume "+strings.Join(args, ", ")+"?")
 		},
 	}
 	o.AddFlags(cmd)
@@ -107,6 +107,5 @@ func scopeOf(arg string) string {
 	return "node"
 }
 
-// orderName is the name of the Override by which a person decides on a device
-// or node.
+// orderName returns the name of the Override for a device or node.
 func orderName(arg string) string { return scopeOf(arg) + "-" + strings.ReplaceAll(arg, "/", "-") }

@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func gpuRelease(a *command.App) *cobra.Command {
+func gpuReleaseCommand(a *command.App) *cobra.Command {
 	var because string
 	var yes bool
 	cmd := &cobra.Command{
@@ -45,7 +45,7 @@ func releaseDevices(ctx context.Context, a *command.App, args []string, because 
 	}
 	devices := args
 	if len(args) > 1 || scopeOf(args[0]) == "node" {
-		if devices, err = heldBack(ctx, c, args); err != nil {
+		if devices, err = heldDevices(ctx, c, args); err != nil {
 			return err
 		}
 	}
@@ -71,13 +71,14 @@ func releaseDevices(ctx context.Context, a *command.App, args []string, because 
 	return errors.Join(failed...)
 }
 
-// heldBack lists the devices that arguments name. Each argument has to name one that waits.
-func heldBack(ctx context.Context, c *client.Client, args []string) ([]string, error) {
+// heldDevices lists the devices that the arguments name. Each argument must name one that waits
+// for its release.
+func heldDevices(ctx context.Context, c *client.Client, args []string) ([]string, error) {
 	resp, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{})
 	if err != nil {
 		return nil, err
 	}
-	if _, err := members(resp.GetGpus(), args, group{}); err != nil {
+	if _, err := selectDevices(resp.GetGpus(), args, selector{}); err != nil {
 		return nil, err
 	}
 	held := slices.DeleteFunc(resp.GetGpus(), func(g *sluicev1.Gpu) bool { return g.GetHealth() != string(workload.InQuarantine) })
@@ -86,5 +87,5 @@ func heldBack(ctx context.Context, c *client.Client, args []string) ([]string, e
 			return nil, workload.Errorf(workload.Conflict, "%s does not wait for service; nothing was released", arg).Hint("sluice incident list")
 		}
 	}
-	return members(held, args, group{})
+	return selectDevices(held, args, selector{})
 }

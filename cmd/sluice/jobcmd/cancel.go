@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func cancelVerb(a *command.App) *cobra.Command {
+func cancelCommand(a *command.App) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:     "cancel JOB...",

@@ -20,7 +20,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func execVerb(a *command.App) *cobra.Command {
+func execCommand(a *command.App) *cobra.Command {
 	c := &sluicev1.JobCommand{}
 	var terminal bool
 	cmd := &cobra.Command{
@@ -37,7 +37,7 @@ func execVerb(a *command.App) *cobra.Command {
 			if len(c.Argv) == 0 {
 				c.Argv, terminal = shell, terminal || a.InTTY
 			}
-			code, err := Visit(cmd.Context(), a, c, terminal)
+			code, err := Exec(cmd.Context(), a, c, terminal)
 			if err == nil && code != 0 {
 				return &cli.Exit{Code: code}
 			}
@@ -49,24 +49,23 @@ func execVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// shell is what a visitor without a command gets: bash where the node has it.
+// shell is what `job exec` runs without a command. It prefers bash if the node has it.
 var shell = []string{"sh", "-c", `exec "$(command -v bash || echo sh)"`}
 
-// visitor is a command in a job as its caller sees it.
-type visitor struct {
+// execSession is the caller's side of a command that runs inside a job.
+type execSession struct {
 	stream grpc.BidiStreamingClient[sluicev1.Visit, sluicev1.VisitReply]
-	mu     sync.Mutex // of sending
+	mu     sync.Mutex // mu serialises sending.
 }
 
-func (v *visitor) send(m *sluicev1.Visit) error {
+func (v *execSession) send(m *sluicev1.Visit) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return v.stream.Send(m)
 }
 
-// Visit runs a command in a job, with the standard files of this process, and returns its
-// exit code.
-func Visit(ctx context.Context, a *command.App, command *sluicev1.JobCommand, terminal bool) (int, error) {
+// Exec runs a command in a job with this process's standard streams, and returns its exit code.
+func Exec(ctx context.Context, a *command.App, command *sluicev1.JobCommand, terminal bool) (int, error) {
 	c, err := a.Connect()
 	if err != nil {
 		return 0, err
@@ -79,29 +78,29 @@ func Visit(ctx context.Context, a *command.App, command *sluicev1.JobCommand, te
 			command.Env = append(command.Env, "TERM="+name)
 		}
 	}
-	v, reply, err := openVisit(ctx, c, command)
+	v, reply, err := openExec(ctx, c, command)
 	if err != nil {
 		return 0, err
 	}
 	if reply.GetEnd() == nil {
 		if terminal && a.InTTY {
 			defer rawTerminal(a)()
-			defer followSize(a, v)()
+			defer forwardResizes(a, v)()
 		}
 		go v.passInput(a.In)
 	}
-	return shown(a, v, reply)
+	return copyOutput(a, v, reply)
 }
 
-// openVisit begins a command in a job, and returns the first answer.
-func openVisit(ctx context.Context, c *client.Client, command *sluicev1.JobCommand) (*visitor, *sluicev1.VisitReply, error) {
-	v := &visitor{}
+// openExec starts a command in a job and returns the first reply.
+func openExec(ctx context.Context, c *client.Client, command *sluicev1.JobCommand) (*execSession, *sluicev1.VisitReply, error) {
+	v := &execSession{}
 	var reply *sluicev1.VisitReply
 	err := c.Try(ctx, func(s client.Services) error {
 		stream, err := s.ExecJob(ctx)
 		if err == nil {
 			v.stream = stream
-			err = ended(stream, stream.Send(&sluicev1.Visit{Body: &sluicev1.Visit_Command{Command: command}}))
+			err = streamError(stream, stream.Send(&sluicev1.Visit{Body: &sluicev1.Visit_Command{Command: command}}))
 		}
 		if err == nil {
 			reply, err = stream.Recv()
@@ -111,16 +110,16 @@ func openVisit(ctx context.Context, c *client.Client, command *sluicev1.JobComma
 	return v, reply, err
 }
 
-// ended is why a stream takes nothing more: what the server said.
-func ended(stream grpc.ClientStream, err error) error {
+// streamError returns the server's reason for ending a stream.
+func streamError(stream grpc.ClientStream, err error) error {
 	if errors.Is(err, io.EOF) {
 		return stream.RecvMsg(&sluicev1.VisitReply{})
 	}
 	return err
 }
 
-// shown writes what a command writes until it ends.
-func shown(a *command.App, v *visitor, m *sluicev1.VisitReply) (int, error) {
+// copyOutput copies a command's output until the command ends.
+func copyOutput(a *command.App, v *execSession, m *sluicev1.VisitReply) (int, error) {
 	for {
 		var err error
 		switch body := m.GetBody().(type) {
@@ -143,7 +142,7 @@ func shown(a *command.App, v *visitor, m *sluicev1.VisitReply) (int, error) {
 	}
 }
 
-func (v *visitor) passInput(in io.Reader) {
+func (v *execSession) passInput(in io.Reader) {
 	buf := make([]byte, 32<<10)
 	for {
 		n, err := in.Read(buf)
@@ -157,7 +156,7 @@ func (v *visitor) passInput(in io.Reader) {
 	}
 }
 
-// terminalSize is that of the caller's terminal, or what programs expect where there is none.
+// terminalSize returns the size of the caller's terminal, or a usual size if there is none.
 func terminalSize(a *command.App) *sluicev1.TerminalSize {
 	for _, f := range []any{a.In, a.Out, a.Err} {
 		if file, ok := f.(*os.File); ok {
@@ -169,8 +168,8 @@ func terminalSize(a *command.App) *sluicev1.TerminalSize {
 	return &sluicev1.TerminalSize{Rows: 24, Columns: 80}
 }
 
-// followSize tells the command when the terminal is given another size.
-func followSize(a *command.App, v *visitor) (stop func()) {
+// forwardResizes tells the command whenever the terminal's size changes.
+func forwardResizes(a *command.App, v *execSession) (stop func()) {
 	changed := make(chan os.Signal, 1)
 	signal.Notify(changed, unix.SIGWINCH)
 	go func() {
@@ -181,7 +180,7 @@ func followSize(a *command.App, v *visitor) (stop func()) {
 	return func() { signal.Stop(changed); close(changed) }
 }
 
-// rawTerminal gives every key to the command, until the function that it returns is called.
+// rawTerminal puts the terminal into raw mode until the returned function is called.
 func rawTerminal(a *command.App) (restore func()) {
 	file, ok := a.In.(*os.File)
 	if !ok {

@@ -20,7 +20,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func forwardVerb(a *command.App) *cobra.Command {
+func forwardCommand(a *command.App) *cobra.Command {
 	var node string
 	cmd := &cobra.Command{
 		Use:   "forward JOB [LOCAL:]PORT",
@@ -41,7 +41,7 @@ func forwardVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// forwardPorts reads 8888 and 9000:8888.
+// forwardPorts parses a port such as 8888, or a pair such as 9000:8888.
 func forwardPorts(text string) (local, port int, err error) {
 	here, there, two := strings.Cut(text, ":")
 	if !two {
@@ -106,7 +106,7 @@ func forward(ctx context.Context, a *command.App, job, node string, local, port 
 	}
 }
 
-// awaitEnd returns once a job has ended. A server that does not answer says nothing of that.
+// awaitEnd returns once a job has ended. It keeps waiting while servers do not answer.
 func awaitEnd(ctx context.Context, c *client.Client, id string) {
 	for {
 		select {
@@ -126,7 +126,7 @@ func tunnel(ctx context.Context, c *client.Client, command *sluicev1.JobCommand,
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	context.AfterFunc(ctx, func() { conn.Close() })
-	v, m, err := openVisit(ctx, c, command)
+	v, m, err := openExec(ctx, c, command)
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
+// Command returns the command `sluice job`.
 func Command(a *command.App) *cobra.Command {
 	var all, mine bool
 	req := &sluicev1.ListJobsRequest{}
@@ -29,14 +30,15 @@ func Command(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if req.All = all; mine {
+			req.All = all
+			if mine {
 				me, err := c.GetCaller(cmd.Context(), &sluicev1.GetCallerRequest{})
 				if err != nil {
 					return err
 				}
 				req.Users = []string{me.GetName()}
 			}
-			req.Rows = !slices.Contains([]string{"json", "jsonl", "yaml"}, a.View.Format) // the others show no document
+			req.Rows = !slices.Contains([]string{"json", "jsonl", "yaml"}, a.View.Format) // The other formats do not show the job's document.
 			var currency string
 			l := jobList(a, &currency)
 			submitted := &l.Columns[slices.IndexFunc(l.Columns, func(c output.Column[*sluicev1.Job]) bool { return c.Name == "submitted" })]
@@ -44,7 +46,7 @@ func Command(a *command.App) *cobra.Command {
 				resp, err := c.ListJobs(cmd.Context(), req)
 				currency = resp.GetCurrency()
 				if resp.GetMarketSpeed() > 1 {
-					submitted.Head = "SUBMITTED (MARKET CLOCK)"
+					submitted.Header = "SUBMITTED (MARKET CLOCK)"
 				}
 				return resp.GetJobs(), err
 			})
@@ -73,7 +75,7 @@ func Command(a *command.App) *cobra.Command {
 			return output.ShowOne(&a.Printer, j, (*sluicev1.Job).GetId, func(j *sluicev1.Job) { showJob(a, j) })
 		},
 	}
-	return a.Operator(command.Noun("job", "Submit, watch and cancel jobs", submitVerb(a), ls, show, logsVerb(a), execVerb(a), forwardVerb(a), signalVerb(a), cancelVerb(a), holdVerb(a), releaseVerb(a), requeueVerb(a), waitVerb(a)))
+	return a.WithClientFlags(command.Noun("job", "Submit, watch and cancel jobs", submitCommand(a), ls, show, logsCommand(a), execCommand(a), forwardCommand(a), signalCommand(a), cancelCommand(a), holdCommand(a), releaseCommand(a), requeueCommand(a), waitCommand(a)))
 }
 
 func jobList(a *command.App, currency *string) output.List[*sluicev1.Job] {
@@ -83,28 +85,28 @@ func jobList(a *command.App, currency *string) output.List[*sluicev1.Job] {
 		Currency: currency,
 		Name:     func(j job) string { return j.GetId() },
 		Columns: []output.Column[job]{
-			{Name: "id", Head: "ID", Cell: job.GetId},
-			{Name: "name", Head: "NAME", Cell: job.GetName},
-			{Name: "tenant", Head: "TENANT", Cell: job.GetTenant},
-			{Name: "phase", Head: "PHASE", Cell: job.GetPhase, Colour: func(j job) output.Colour { return output.UseColour(j.GetPhase()) }},
-			{Name: "gpus", Head: "GPUS", Num: job.GetGpus},
-			{Name: "width", Head: "HOLDS", Num: job.GetWidth},
-			{Name: "bid", Head: "BID CUR/GPU-h", CSV: "bid_micro_per_hour", Num: job.GetBidMicroPerHour, Cell: func(j job) string { return workload.Decimal(j.GetBidMicroPerHour(), 4) }},
-			{Name: "submitted", Head: "SUBMITTED", Cell: func(j job) string { return a.At(j.GetSubmittedMs()) }, Raw: func(j job) string { return display.Stamp(j.GetSubmittedMs()) }},
-			{Name: "reason", Head: "REASON", Cell: func(j job) string { return display.Dash(j.GetReason().GetCode()) }, Raw: func(j job) string { return j.GetReason().GetCode() }},
-			{Name: "started", Head: "STARTED", Wide: true, Cell: func(j job) string { return a.At(j.GetStartedMs()) }, Raw: func(j job) string { return display.Stamp(j.GetStartedMs()) }},
-			{Name: "ended", Head: "ENDED", Wide: true, Cell: func(j job) string { return a.At(j.GetEndedMs()) }, Raw: func(j job) string { return display.Stamp(j.GetEndedMs()) }},
-			{Name: "exit", Head: "EXIT", Wide: true, Num: func(j job) int64 { return int64(j.GetExitCode()) }},
-			{Name: "attempts", Head: "ATTEMPTS", Wide: true, Num: func(j job) int64 { return int64(len(j.GetAttempts())) }},
-			{Name: "progress", Head: "PROGRESS", Wide: true, Cell: func(j job) string { return display.Dash(progressWords(j.GetProgress())) }, Raw: func(j job) string { return progressWords(j.GetProgress()) }},
-			{Name: "models", Head: "MODELS", Wide: true, Cell: func(j job) string { return display.Dash(strings.Join(j.GetModels(), ",")) }, Raw: func(j job) string { return strings.Join(j.GetModels(), ",") }},
-			{Name: "actor", Head: "ACTOR", Cell: job.GetActor},
-			{Name: "why", Head: "WHY", Wide: true, Cell: func(j job) string { return output.Sentence(j.GetReason(), *currency) }},
+			{Name: "id", Header: "ID", Cell: job.GetId},
+			{Name: "name", Header: "NAME", Cell: job.GetName},
+			{Name: "tenant", Header: "TENANT", Cell: job.GetTenant},
+			{Name: "phase", Header: "PHASE", Cell: job.GetPhase, Colour: func(j job) output.Colour { return output.UseColour(j.GetPhase()) }},
+			{Name: "gpus", Header: "GPUS", Num: job.GetGpus},
+			{Name: "width", Header: "HOLDS", Num: job.GetWidth},
+			{Name: "bid", Header: "BID CUR/GPU-h", CSV: "bid_micro_per_hour", Num: job.GetBidMicroPerHour, Cell: func(j job) string { return workload.Decimal(j.GetBidMicroPerHour(), 4) }},
+			{Name: "submitted", Header: "SUBMITTED", Cell: func(j job) string { return a.Time(j.GetSubmittedMs()) }, Raw: func(j job) string { return display.Timestamp(j.GetSubmittedMs()) }},
+			{Name: "reason", Header: "REASON", Cell: func(j job) string { return display.OrUnknown(j.GetReason().GetCode()) }, Raw: func(j job) string { return j.GetReason().GetCode() }},
+			{Name: "started", Header: "STARTED", Wide: true, Cell: func(j job) string { return a.Time(j.GetStartedMs()) }, Raw: func(j job) string { return display.Timestamp(j.GetStartedMs()) }},
+			{Name: "ended", Header: "ENDED", Wide: true, Cell: func(j job) string { return a.Time(j.GetEndedMs()) }, Raw: func(j job) string { return display.Timestamp(j.GetEndedMs()) }},
+			{Name: "exit", Header: "EXIT", Wide: true, Num: func(j job) int64 { return int64(j.GetExitCode()) }},
+			{Name: "attempts", Header: "ATTEMPTS", Wide: true, Num: func(j job) int64 { return int64(len(j.GetAttempts())) }},
+			{Name: "progress", Header: "PROGRESS", Wide: true, Cell: func(j job) string { return display.OrUnknown(describeProgress(j.GetProgress())) }, Raw: func(j job) string { return describeProgress(j.GetProgress()) }},
+			{Name: "models", Header: "MODELS", Wide: true, Cell: func(j job) string { return display.OrUnknown(strings.Join(j.GetModels(), ",")) }, Raw: func(j job) string { return strings.Join(j.GetModels(), ",") }},
+			{Name: "actor", Header: "ACTOR", Cell: job.GetActor},
+			{Name: "why", Header: "WHY", Wide: true, Cell: func(j job) string { return output.Sentence(j.GetReason(), *currency) }},
 		},
 	}
 }
 
-func progressWords(p *sluicev1.Progress) string {
+func describeProgress(p *sluicev1.Progress) string {
 	var parts []string
 	switch {
 	case p.GetSteps() > 0:
@@ -120,47 +122,47 @@ func progressWords(p *sluicev1.Progress) string {
 
 func showJob(a *command.App, j *sluicev1.Job) {
 	l := &output.Lines{Printer: &a.Printer}
-	why := output.ReasonWords(j.GetReason())
+	why := output.DescribeReason(j.GetReason())
 	if r := j.GetReason(); r.GetCode() == string(workload.CodeJob) && len(r.GetFigures()) > 0 {
-		why += " (at its start)" // explain has the present figures
+		why += " (at its start)" // `sluice explain` shows the current figures.
 	}
 	l.Add("job", "%s %s  %s  %s", j.GetId(), j.GetName(), strings.ToUpper(j.GetPhase()), why)
-	l.Add("tenant", "%s, submitted by %s at %s", j.GetTenant(), display.Dash(j.GetActor()), a.At(j.GetSubmittedMs()))
+	l.Add("tenant", "%s, submitted by %s at %s", j.GetTenant(), display.OrUnknown(j.GetActor()), a.Time(j.GetSubmittedMs()))
 	models := "any model"
 	if len(j.GetModels()) > 0 {
 		models = strings.Join(j.GetModels(), " or ")
 	}
 	l.Add("gang", "%s of %s, holds %d, bids %s per GPU-h", display.Count(j.GetGpus(), "GPU"), models, j.GetWidth(), workload.Decimal(j.GetBidMicroPerHour(), 4))
-	if p := progressWords(j.GetProgress()); p != "" {
+	if p := describeProgress(j.GetProgress()); p != "" {
 		l.Add("progress", "%s", p)
 	}
 	for _, p := range j.GetPulls() {
 		l.Add("image", "%s  %s", p.GetNode(), p.GetText())
 	}
-	addUse(a, l, j)
-	addSaves(a, l, j)
+	addUsage(a, l, j)
+	addCheckpoints(a, l, j)
 	if j.GetStartedMs() != 0 {
-		l.Add("started", "%s", a.At(j.GetStartedMs()))
+		l.Add("started", "%s", a.Time(j.GetStartedMs()))
 	}
 	if j.GetEndedMs() != 0 {
-		l.Add("ended", "%s, exit code %d", a.At(j.GetEndedMs()), j.GetExitCode())
+		l.Add("ended", "%s, exit code %d", a.Time(j.GetEndedMs()), j.GetExitCode())
 	}
 	for _, at := range j.GetAttempts() {
-		text := fmt.Sprintf("%d  %s  %s  %s", at.GetNumber(), at.GetPhase(), a.At(first2(at.GetStartedMs(), at.GetCreatedMs())), strings.Join(at.GetDevices(), " "))
+		text := fmt.Sprintf("%d  %s  %s  %s", at.GetNumber(), at.GetPhase(), a.Time(first2(at.GetStartedMs(), at.GetCreatedMs())), strings.Join(at.GetDevices(), " "))
 		if at.GetEndedMs() != 0 {
-			text += "  ended " + a.At(at.GetEndedMs())
-			if at.GetPhase() != string(workload.Lost) { // nobody was there to see it end
+			text += "  ended " + a.Time(at.GetEndedMs())
+			if at.GetPhase() != string(workload.Lost) { // The end of a lost attempt was not observed.
 				text += fmt.Sprintf(", exit code %d", at.GetExitCode())
 			}
 		}
-		if r := output.ReasonWords(at.GetReason()); r != "" {
+		if r := output.DescribeReason(at.GetReason()); r != "" {
 			text += "  " + r
 		}
 		if c := at.GetCheckpoint(); c != nil {
 			text += fmt.Sprintf("  saved step %d", c.GetStep())
 		}
 		if lost := at.GetLost(); lost != nil {
-			text += "  lost " + lostWords(lost)
+			text += "  lost " + describeLost(lost)
 		}
 		l.Add("attempt", "%s", text)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 )
 
-func logsVerb(a *command.App) *cobra.Command {
+func logsCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.JobLogsRequest{}
 	cmd := &cobra.Command{
 		Use:   "logs JOB",
@@ -21,7 +21,7 @@ func logsVerb(a *command.App) *cobra.Command {
 		Args:  command.Arguments("JOB"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			req.Id = args[0]
-			return Logs(cmd.Context(), a, req)
+			return CopyLogs(cmd.Context(), a, req)
 		},
 	}
 	cmd.Flags().BoolVarP(&req.Follow, "follow", "f", false, "follow the log until the job ends")
@@ -31,10 +31,9 @@ func logsVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// Logs copies the stream to standard output: to a file or pipe as it is, to a
-// terminal without control characters. With -f it goes on at the same byte when
-// a server fails.
-func Logs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest) error {
+// CopyLogs copies a job's log to standard output. On a terminal it removes control characters.
+// With -f it resumes at the same byte when a server fails.
+func CopyLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
@@ -46,10 +45,10 @@ func Logs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest) err
 	}
 	var out io.Writer = a.Out
 	if a.OutTTY {
-		out = &output.Neutral{W: a.Out}
+		out = &output.SafeWriter{W: a.Out}
 	}
 	return c.ReadLog(ctx, req, func(chunk *sluicev1.JobLogsResponse) (err error) {
-		if !a.ForPeople() {
+		if !a.HumanReadable() {
 			_, err = a.Out.Write(append(wire.JSON(chunk), '\n'))
 			return err
 		}

@@ -14,20 +14,20 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// submitScript is sluice job submit with a batch script.
+// submitScript implements `sluice job submit` for a batch script.
 func submitScript(ctx context.Context, a *command.App, file string, script []byte, args []string, o submitOptions) error {
 	in, err := SlurmInput(a, file, script, nil, args)
 	if err != nil {
 		return err
 	}
-	in.Command = slurmtools.Path(World(a), file)
+	in.Command = slurmtools.Path(SlurmWorld(a), file)
 	j, err := slurm.Compile(in)
 	if err != nil {
 		return err
 	}
 	if o.dryRun {
-		if a.ForPeople() {
-			slurmtools.Warn(World(a), j)
+		if a.HumanReadable() {
+			slurmtools.Warn(SlurmWorld(a), j)
 		}
 		raw, err := json.Marshal(j)
 		if err != nil {
@@ -40,13 +40,13 @@ func submitScript(ctx context.Context, a *command.App, file string, script []byt
 		return err
 	}
 	for _, id := range ids {
-		if a.ForPeople() {
+		if a.HumanReadable() {
 			fmt.Fprintln(a.Out, id)
 		} else if err := a.ShowJSON(fmt.Appendf(nil, `{"id":%q}`, id)); err != nil {
 			return err
 		}
 	}
-	if len(ids) == 1 && (o.waitPlaced || a.ForPeople() && a.OutTTY && a.ErrTTY && !o.detach) {
+	if len(ids) == 1 && (o.waitPlaced || (a.HumanReadable() && a.OutTTY && a.ErrTTY && !o.detach)) {
 		c, err := a.Connect()
 		if err != nil {
 			return err
@@ -56,23 +56,25 @@ func submitScript(ctx context.Context, a *command.App, file string, script []byt
 	return nil
 }
 
-// World is what package slurmtools sees of ours.
-func World(a *command.App) slurmtools.World {
+// SlurmWorld returns the streams, environment and connection in the form that package slurmtools
+// takes.
+func SlurmWorld(a *command.App) slurmtools.World {
 	return slurmtools.World{In: a.In, Out: a.Out, Err: a.Err, InTTY: a.InTTY, Env: a.Env, Now: a.Now, Version: release.Version(), Connect: a.Connect, Pin: func(ctx context.Context, image string) (string, error) { return PinContainer(ctx, a, image) }}
 }
 
+// SlurmInput gathers what slurm.Compile needs to compile a batch script.
 func SlurmInput(a *command.App, file string, script []byte, options, args []string) (slurm.Input, error) {
-	return slurmtools.Input(World(a), file, script, options, args)
+	return slurmtools.Input(SlurmWorld(a), file, script, options, args)
 }
 
-// SubmitSlurm hands a compiled script in and returns the ids: one, or one for each index of
-// its array.
+// SubmitSlurm submits a compiled script. It returns the job's id, or one id for each index of an
+// array.
 func SubmitSlurm(ctx context.Context, a *command.App, j slurm.Job) ([]string, error) {
-	return slurmtools.Submit(ctx, World(a), j)
+	return slurmtools.Submit(ctx, SlurmWorld(a), j)
 }
 
-// PinContainer finds what the tag of --container-image names now: all of a job's tasks are to
-// run the same.
+// PinContainer resolves the tag of --container-image to a digest, so that all tasks of a job run
+// the same image.
 func PinContainer(ctx context.Context, a *command.App, image string) (string, error) {
 	pinned, err := oci.Login{}.Resolve(ctx, image)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func signalVerb(a *command.App) *cobra.Command {
+func signalCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.SignalJobRequest{}
 	cmd := &cobra.Command{
 		Use:   "signal JOB SIGNAL",
@@ -47,8 +47,8 @@ func signalVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// sendSignal has a signal sent, once however often the servers are asked. One that nothing
-// in the job can get is an error.
+// sendSignal sends a signal exactly once, even if the request is retried. It fails if no process
+// of the job can receive it.
 func sendSignal(ctx context.Context, c *client.Client, req *sluicev1.SignalJobRequest) (*sluicev1.SignalJobResponse, error) {
 	resp, err := c.SignalJob(ctx, req)
 	if err == nil && resp.GetReached() == 0 {

@@ -21,7 +21,7 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-func submitVerb(a *command.App) *cobra.Command {
+func submitCommand(a *command.App) *cobra.Command {
 	var o submitOptions
 	cmd := &cobra.Command{
 		Use:   "submit FILE [-- ARGUMENT...]",
@@ -44,7 +44,7 @@ func submitVerb(a *command.App) *cobra.Command {
 			return submit(cmd.Context(), a, args[0], args[1:], o)
 		},
 	}
-	cmd.Flags().VarP((*command.Once)(&o.file), "file", "f", "the same as the argument FILE")
+	cmd.Flags().VarP((*command.SingleValue)(&o.file), "file", "f", "the same as the argument FILE")
 	cmd.Flags().BoolVarP(&o.detach, "detach", "d", false, "return at once, also on a terminal")
 	cmd.Flags().BoolVar(&o.waitPlaced, "wait-placed", false, "wait for the decision; exit 8 if the job cannot be placed now")
 	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "let the server check the job, submit nothing")
@@ -70,7 +70,7 @@ func submit(ctx context.Context, a *command.App, file string, args []string, o s
 	if data, err = config.PinImage(file, command.UnixLines(data), func(image string) (string, error) { return pinImage(ctx, a, image) }); err != nil {
 		return err
 	}
-	// Checked before it is sent, so that a slip is shown with its line also where
+	// The document is checked before it is sent, so that an error shows its line even if
 	// no server can be reached.
 	if _, err := config.ParseJob(file, data); err != nil {
 		return err
@@ -97,14 +97,14 @@ func submit(ctx context.Context, a *command.App, file string, args []string, o s
 	}); err != nil || o.dryRun {
 		return err
 	}
-	if o.waitPlaced || a.ForPeople() && a.OutTTY && a.ErrTTY && !o.detach {
+	if o.waitPlaced || (a.HumanReadable() && a.OutTTY && a.ErrTTY && !o.detach) {
 		return followPlacement(ctx, a, c, resp.GetId(), o.waitPlaced)
 	}
 	return nil
 }
 
-// pinImage asks the registry what a tag names now: every attempt of the job is to
-// run the same.
+// pinImage resolves an image's tag to a digest, so that every attempt of the job runs the same
+// image.
 func pinImage(ctx context.Context, a *command.App, image string) (string, error) {
 	pinned, err := oci.Login{}.Resolve(ctx, image)
 	if err != nil {
@@ -128,7 +128,7 @@ func followPlacement(ctx context.Context, a *command.App, c *client.Client, id s
 	unplaced := func(why string) error {
 		return &cli.Exit{Code: cli.ExitUnplaced, Err: workload.Errorf(workload.Exhausted, "job %s was accepted but is not placed: %s", id, why).Hint("sluice explain job %s", id)}
 	}
-	last, moving := "", false // last line, and whether it is one that only counts on
+	last, moving := "", false // These are the last line, and whether only a counter in it changes.
 	err := c.Repeat(ctx, func() error {
 		j, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
 		if err != nil {
@@ -138,25 +138,25 @@ func followPlacement(ctx context.Context, a *command.App, c *client.Client, id s
 		if n := len(j.GetAttempts()); n > 0 && phase == workload.Active {
 			attempt = workload.AttemptPhase(j.GetAttempts()[n-1].GetPhase())
 		}
-		line := fmt.Sprintf("job %s %s %s", id, display.Dash(cmp.Or(string(attempt), string(phase))), output.ReasonWords(j.GetReason()))
+		line := fmt.Sprintf("job %s %s %s", id, display.OrUnknown(cmp.Or(string(attempt), string(phase))), output.DescribeReason(j.GetReason()))
 		pulls := len(j.GetPulls()) > 0
 		if line != last && a.ErrTTY {
 			if moving && pulls {
-				fmt.Fprint(a.Err, "\x1b[1A\x1b[2K") // over the line before
+				fmt.Fprint(a.Err, "\x1b[1A\x1b[2K") // This overwrites the previous line.
 			}
 			fmt.Fprintln(a.Err, cli.Clean(line))
 			last, moving = line, pulls
 		}
 		switch {
 		case phase.Final(), attempt == workload.Running, strict && phase == workload.Active:
-			return command.ErrEnough
+			return command.ErrDone
 		case strict && j.GetReason().GetCode() != "" && workload.Code(j.GetReason().GetCode()) != workload.CodeNew:
-			return unplaced(output.ReasonWords(j.GetReason()))
+			return unplaced(output.DescribeReason(j.GetReason()))
 		}
 		return nil
 	})
 	switch {
-	case errors.Is(err, command.ErrEnough):
+	case errors.Is(err, command.ErrDone):
 		return nil
 	case strict && errors.Is(err, context.DeadlineExceeded):
 		return unplaced(fmt.Sprintf("no decision within %s", a.Remote.Timeout))

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// usageOf is what the newest attempt of a job used of which that is known, and that attempt.
+// usageOf returns the newest known resource usage of a job, and the attempt that it belongs to.
 func usageOf(j *sluicev1.Job) (*sluicev1.Usage, *sluicev1.Attempt) {
 	for _, a := range slices.Backward(j.GetAttempts()) {
 		if a.GetUsage() != nil {
@@ -22,10 +22,10 @@ func usageOf(j *sluicev1.Job) (*sluicev1.Usage, *sluicev1.Attempt) {
 	return nil, nil
 }
 
-// addUse says what a job used, and what the books have of it.
-func addUse(a *command.App, l *output.Lines, j *sluicev1.Job) {
+// addUsage adds lines that say what a job used and what the books recorded for it.
+func addUsage(a *command.App, l *output.Lines, j *sluicev1.Job) {
 	if u, at := usageOf(j); u != nil {
-		text := []string{display.Span(u.GetUserMs()+u.GetSystemMs()) + " of processor time"}
+		text := []string{display.Duration(u.GetUserMs()+u.GetSystemMs()) + " of processor time"}
 		if u.GetPeakMemory() > 0 {
 			memory := "at most " + workload.FormatBytes(u.GetPeakMemory()) + " of memory"
 			if u.GetNodes() > 1 {
@@ -38,7 +38,7 @@ func addUse(a *command.App, l *output.Lines, j *sluicev1.Job) {
 		}
 		if u.GetGpuWatchedMs() > 0 {
 			busy := workload.MulDiv(1_000_000, u.GetGpuBusyMs(), u.GetGpuWatchedMs(), workload.Down)
-			text = append(text, fmt.Sprintf("GPUs busy for %s of the time, with at most %s in theirs", display.Share(busy), workload.FormatBytes(u.GetGpuPeakMemory())))
+			text = append(text, fmt.Sprintf("GPUs busy for %s of the time, with at most %s in theirs", display.Percent(busy), workload.FormatBytes(u.GetGpuPeakMemory())))
 		}
 		if len(j.GetAttempts()) > 1 {
 			text = append(text, fmt.Sprintf("attempt %d", at.GetNumber()))

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func waitVerb(a *command.App) *cobra.Command {
+func waitCommand(a *command.App) *cobra.Command {
 	var limit time.Duration
 	cmd := &cobra.Command{
 		Use:   "wait JOB",
@@ -31,7 +31,7 @@ func waitVerb(a *command.App) *cobra.Command {
 			return wait(ctx, a, args[0], limit)
 		},
 	}
-	command.SpanVar(cmd.Flags(), &limit, "for", 0, "longest wait; 0 = as long as it takes")
+	command.DurationVar(cmd.Flags(), &limit, "for", 0, "longest wait; 0 = as long as it takes")
 	return cmd
 }
 
@@ -50,7 +50,7 @@ func wait(ctx context.Context, a *command.App, id string, limit time.Duration) e
 		}
 		return err
 	}
-	if a.ForPeople() {
+	if a.HumanReadable() {
 		fmt.Fprintf(a.Err, "job %s %s, exit code %d\n", ended.GetId(), ended.GetPhase(), ended.GetExitCode())
 	} else if err := output.ShowOne(&a.Printer, ended, (*sluicev1.Job).GetId, nil); err != nil {
 		return err

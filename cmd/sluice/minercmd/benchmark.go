@@ -23,7 +23,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// benchmarkFlags are what a benchmark is told.
+// benchmarkFlags are the flags of `sluice miner benchmark`.
 type benchmarkFlags struct {
 	file, name, algorithm, uuid, wallet, precision, dir string
 	pools, serials                                      []string
@@ -32,7 +32,7 @@ type benchmarkFlags struct {
 	byShares                                            bool
 }
 
-func minerBenchmark(a *command.App) *cobra.Command {
+func minerBenchmarkCommand(a *command.App) *cobra.Command {
 	var b benchmarkFlags
 	cmd := &cobra.Command{
 		Use: "benchmark", Short: "Measure a device's hashrate with a miner and an algorithm", Args: command.Arguments(),
@@ -56,7 +56,7 @@ func minerBenchmark(a *command.App) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.VarP((*command.Once)(&b.file), "file", "f", "file with the Miner document; - for standard input")
+	f.VarP((*command.SingleValue)(&b.file), "file", "f", "file with the Miner document; - for standard input")
 	f.StringVar(&b.name, "miner", "", "which Miner of the file; default the only one")
 	f.StringVar(&b.algorithm, "algorithm", "sha256d", "algorithm to mine")
 	f.StringVar(&b.uuid, "device", "", "UUID of the device, as sluice agent devices lists it; default the first free GPU for a CUDA miner, else the processor")
@@ -107,7 +107,7 @@ func benchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
 		if b.algorithm != "sha256d" {
 			return cli.Usagef("the practice pool only knows sha256d").Hint("give --pool")
 		}
-		// Eight shares a second: precise soon, and no burden to anybody.
+		// Eight shares a second give a precise result soon, at little cost.
 		pool, err := practice.NewPool(practice.PoolConfig{Listen: "127.0.0.1:0", ShareEvery: 125 * time.Millisecond})
 		if err != nil {
 			return err
@@ -118,7 +118,7 @@ func benchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
 		defer func() { stop(); <-done }()
 		m.Order.Endpoints = []string{"stratum+tcp://" + pool.Addr()}
 	}
-	if cli.IsTerminal(a.Err) && a.ForPeople() {
+	if cli.IsTerminal(a.Err) && a.HumanReadable() {
 		m.Progress = func(now workload.Benchmark) {
 			fmt.Fprintf(a.Err, "\r%s +- %s %% by %d shares in %d s   ", workload.FormatHashrate(now.Hashrate), workload.Decimal(int64(now.HalfWidth())*100, 1), now.Shares, now.Seconds)
 		}
@@ -135,21 +135,22 @@ func benchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
 	return showBenchmark(a, result, m.Device.Model, end)
 }
 
-// benchmarkOrder is what the catalogue entry says of the miner, and whether it mines on NVIDIA's GPUs.
+// benchmarkOrder builds a benchmark's order from the miner's catalogue entry, and reports whether
+// the miner uses NVIDIA GPUs.
 func benchmarkOrder(a *command.App, b benchmarkFlags) (order workload.MineOrder, cuda bool, err error) {
 	order = workload.MineOrder{Coin: "benchmark", Algorithm: b.algorithm, Pool: "benchmark", Wallet: b.wallet, Endpoints: b.pools, PowerCap: b.cap, Miner: "practice",
 		Command: []string{"sluice", "practice", "miner", "--pool", "{pool.endpoint}", "--worker", "{wallet.address}", "--api", "127.0.0.1:{api.port}", "--duty-ppm", "900000"}}
 	if b.file == "" {
 		return order, false, nil
 	}
-	d, err := minerOf(a, b.file, b.name)
+	d, err := readMiner(a, b.file, b.name)
 	if err != nil {
 		return order, false, err
 	}
 	if !slices.Contains(d.Miner.Algorithms, b.algorithm) {
 		return order, false, workload.Errorf(workload.Invalid, "miner %s does not know %s", d.Name, b.algorithm).Hint("it knows %s", strings.Join(d.Miner.Algorithms, ", "))
 	}
-	order.Miner, order.Version, order.Command = d.Name, d.Miner.Version, CommandOf(d)
+	order.Miner, order.Version, order.Command = d.Name, d.Miner.Version, CommandLine(d)
 	order.API = d.Miner.API.Order()
 	return order, slices.Contains(d.Miner.Devices, "cuda"), nil
 }
@@ -157,7 +158,7 @@ func benchmarkOrder(a *command.App, b benchmarkFlags) (order workload.MineOrder,
 // firstFreeGPU returns the UUID of a usable GPU without processes. If all are busy it returns one
 // of them, which the benchmark then refuses. It returns "" on a machine without a GPU.
 func firstFreeGPU(ctx context.Context) (uuid string) {
-	set := device.NewSet("benchmark", agentcmd.RealDrivers(), nil, 0)
+	set := device.NewSet("benchmark", agentcmd.HardwareDrivers(), nil, 0)
 	defer set.Close()
 	set.Discover(ctx)
 	for _, d := range set.Devices() {
@@ -172,13 +173,13 @@ func firstFreeGPU(ctx context.Context) (uuid string) {
 	return uuid
 }
 
-// benchmarkDevice finds the device, and refuses one that is at work.
+// benchmarkDevice finds the device, and refuses one that is busy.
 func benchmarkDevice(ctx context.Context, b benchmarkFlags) (*device.Set, workload.Device, error) {
 	ports, err := agentcmd.ParsePorts(b.serials)
 	if err != nil {
 		return nil, workload.Device{}, err
 	}
-	set := device.NewSet("benchmark", agentcmd.RealDrivers(ports...), nil, 0)
+	set := device.NewSet("benchmark", agentcmd.HardwareDrivers(ports...), nil, 0)
 	status := set.Discover(ctx)
 	for _, d := range set.Devices() {
 		if d.UUID != b.uuid && !(b.uuid == "" && d.Driver == "serial") {
@@ -217,7 +218,7 @@ func profileMode(b workload.Benchmark) string {
 }
 
 func showBenchmark(a *command.App, r rate.Result, model workload.ModelName, end string) error {
-	if !a.ForPeople() {
+	if !a.HumanReadable() {
 		raw, err := json.Marshal(struct {
 			rate.Result
 			HalfWidth workload.PPM       `json:"half_width_ppm"`
@@ -237,7 +238,7 @@ func showBenchmark(a *command.App, r rate.Result, model workload.ModelName, end 
 	}
 	l.Add("miner", "%s, %s", cli.Clean(strings.TrimSpace(r.Miner+" "+r.Version)), r.Algorithm)
 	if r.Source == rate.FromShares {
-		l.Add("hashrate", "%s", output.BenchmarkWords(r.Benchmark))
+		l.Add("hashrate", "%s", output.DescribeBenchmark(r.Benchmark))
 	} else {
 		l.Add("hashrate", "%s by the miner, readings from %s to %s in %d s", workload.FormatHashrate(r.Hashrate), workload.FormatHashrate(r.Low), workload.FormatHashrate(r.High), r.Seconds)
 		l.Add("shares", "%s", describeCheck(r))
@@ -253,7 +254,7 @@ func showBenchmark(a *command.App, r rate.Result, model workload.ModelName, end 
 	return nil
 }
 
-// describeCheck says what the accepted shares make of the miner's own rate.
+// describeCheck says whether the accepted shares confirm the rate that the miner reports.
 func describeCheck(r rate.Result) string {
 	if r.Check == nil {
 		return fmt.Sprintf("%d accepted; the rate is not checked, as no work behind them is known", r.Shares)

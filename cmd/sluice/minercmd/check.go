@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-project/sluice/workload/mining"
 )
 
-func minerCheck(a *command.App) *cobra.Command {
+func minerCheckCommand(a *command.App) *cobra.Command {
 	var file, name, reply string
 	cmd := &cobra.Command{
 		Use: "check", Short: "Show the command line of a Miner document, and how it reads an answer", Args: command.Arguments(),
@@ -32,7 +32,7 @@ func minerCheck(a *command.App) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.VarP((*command.Once)(&file), "file", "f", "file with the Miner document; - for standard input")
+	f.VarP((*command.SingleValue)(&file), "file", "f", "file with the Miner document; - for standard input")
 	f.StringVar(&name, "miner", "", "which Miner of the file; default the only one")
 	f.StringVar(&reply, "reply", "", "file with an answer of the miner's API")
 	a.AddViewFlags(cmd)
@@ -43,12 +43,12 @@ func checkMiner(a *command.App, file, name, reply string) error {
 	if file == "" {
 		return cli.Usagef("no file").Hint("give -f FILE with the Miner document")
 	}
-	d, err := minerOf(a, file, name)
+	d, err := readMiner(a, file, name)
 	if err != nil {
 		return err
 	}
 	order := workload.MineOrder{Coin: "COIN", Algorithm: d.Miner.Algorithms[0], Pool: "pool", Endpoints: []string{"stratum+ssl://pool.example:3333"}, Wallet: "WALLET", Miner: d.Name,
-		Command: CommandOf(d), API: d.Miner.API.Order()}
+		Command: CommandLine(d), API: d.Miner.API.Order()}
 	argv, err := mining.Command(order, mining.Local{Node: "n1", DeviceUUID: "GPU-0", APIPort: 4001, APIToken: "TOKEN", Site: "site-1",
 		Seat: workload.Seat{Address: "192.0.2.17", MAC: "02:00:00:00:00:11", Hall: "hall-1", Rack: "r04", Place: "3 / 1"}})
 	if err != nil {
@@ -57,7 +57,7 @@ func checkMiner(a *command.App, file, name, reply string) error {
 	out := struct {
 		Command []string      `json:"command"`
 		Stats   *mining.Stats `json:"stats,omitempty"`
-		// NotKnown says of each mapped figure that the answer does not tell why.
+		// NotKnown gives the reason for each mapped figure that the answer lacks.
 		NotKnown map[string]string `json:"not_known,omitempty"`
 	}{Command: argv}
 	if reply != "" {
@@ -75,7 +75,7 @@ func checkMiner(a *command.App, file, name, reply string) error {
 		}
 		out.Stats, out.NotKnown = &stats, reader.Why(body)
 	}
-	if !a.ForPeople() {
+	if !a.HumanReadable() {
 		raw, err := json.Marshal(out)
 		if err != nil {
 			return err
@@ -115,8 +115,8 @@ func checkMiner(a *command.App, file, name, reply string) error {
 	return nil
 }
 
-// minerOf reads the Miner of a file.
-func minerOf(a *command.App, file, name string) (config.Document, error) {
+// readMiner reads the Miner of a file.
+func readMiner(a *command.App, file, name string) (config.Document, error) {
 	data, err := a.ReadDocument(file)
 	if err != nil {
 		return config.Document{}, err
@@ -125,14 +125,15 @@ func minerOf(a *command.App, file, name string) (config.Document, error) {
 	if err != nil {
 		return config.Document{}, err
 	}
-	found := slices.DeleteFunc(docs, func(d config.Document) bool { return d.Miner == nil || name != "" && d.Name != name })
+	found := slices.DeleteFunc(docs, func(d config.Document) bool { return d.Miner == nil || (name != "" && d.Name != name) })
 	if len(found) != 1 {
 		return config.Document{}, cli.Usagef("%s has %d Miner documents that could be meant", file, len(found)).Hint("name one with --miner")
 	}
 	return found[0], nil
 }
 
-func CommandOf(d config.Document) []string {
+// CommandLine returns the command line of a Miner document.
+func CommandLine(d config.Document) []string {
 	program := d.Miner.Program
 	if program == "" {
 		program = d.Name

@@ -18,10 +18,10 @@ import (
 // Command is what mines on hardware that no other miner needs to drive. The
 // agent starts it under a shim, as it would any miner.
 func Command(a *command.App) *cobra.Command {
-	return command.Noun("miner", "Mine on hardware directly, as the agent's workloads do, and measure it", minerSerial(a), minerBenchmark(a), minerCheck(a))
+	return command.Noun("miner", "Mine on hardware directly, as the agent's workloads do, and measure it", minerSerialCommand(a), minerBenchmarkCommand(a), minerCheckCommand(a))
 }
 
-func minerSerial(a *command.App) *cobra.Command {
+func minerSerialCommand(a *command.App) *cobra.Command {
 	var conf serial.MinerConfig
 	var port string
 	cmd := &cobra.Command{

@@ -22,8 +22,9 @@ import (
 	"github.com/sluice-project/sluice/workload/mining"
 )
 
+// PoolCommand returns the command `sluice pool`.
 func PoolCommand(a *command.App) *cobra.Command {
-	return command.Noun("pool", "Try mining pools", poolCheck(a))
+	return command.Noun("pool", "Try mining pools", poolCheckCommand(a))
 }
 
 type poolFlags struct {
@@ -32,7 +33,7 @@ type poolFlags struct {
 	limit              time.Duration
 }
 
-func poolCheck(a *command.App) *cobra.Command {
+func poolCheckCommand(a *command.App) *cobra.Command {
 	var f poolFlags
 	cmd := &cobra.Command{
 		Use: "check URL|POOL", Short: "Connect to a pool as a miner does, and show its offer", Args: command.Arguments("URL or POOL"),
@@ -51,7 +52,7 @@ func poolCheck(a *command.App) *cobra.Command {
 	g.StringVar(&f.ca, "ca", "", "PEM file with the CA of a pool with TLS; default the system's")
 	g.IntVarP(&f.samples, "samples", "n", 5, "round trips to time")
 	g.DurationVar(&f.limit, "limit", 10*time.Second, "longest time for each stage")
-	return a.Operator(cmd)
+	return a.WithClientFlags(cmd)
 }
 
 func checkPool(ctx context.Context, a *command.App, what string, f poolFlags) error {
@@ -71,7 +72,7 @@ func checkPool(ctx context.Context, a *command.App, what string, f poolFlags) er
 	}
 	endpoints := []string{what}
 	if !strings.ContainsAny(what, ":/") {
-		pool, wallet, err := poolOf(ctx, a, what)
+		pool, wallet, err := readPool(ctx, a, what)
 		if err != nil {
 			return err
 		}
@@ -99,13 +100,13 @@ func checkPool(ctx context.Context, a *command.App, what string, f poolFlags) er
 		}
 	}
 	if len(failed) == 1 {
-		return failed[0] // with its hint
+		return failed[0] // The error keeps its hint.
 	}
 	return errors.Join(failed...)
 }
 
-// poolOf reads a Pool document and its wallet's address.
-func poolOf(ctx context.Context, a *command.App, name string) (_ *config.Pool, wallet string, err error) {
+// readPool reads a Pool document and its wallet's address.
+func readPool(ctx context.Context, a *command.App, name string) (_ *config.Pool, wallet string, err error) {
 	c, err := a.Connect()
 	if err != nil {
 		return nil, "", err
@@ -136,7 +137,7 @@ func poolOf(ctx context.Context, a *command.App, name string) (_ *config.Pool, w
 }
 
 func showPool(a *command.App, e stratum.Endpoint, got stratum.Checked) error {
-	if !a.ForPeople() {
+	if !a.HumanReadable() {
 		raw, err := json.Marshal(struct {
 			Endpoint string `json:"endpoint"`
 			stratum.Checked

@@ -25,11 +25,11 @@ const PracticePoolAddr = "127.0.0.1:3333"
 // a miner that finds them, and a training job that learns.
 func PracticeCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{Use: "practice", Short: "Run a practice pool, miner or training job on this machine"}
-	cmd.AddCommand(practicePool(a), practiceMiner(a), practiceTrain(a))
+	cmd.AddCommand(practicePoolCommand(a), practiceMinerCommand(a), practiceTrainCommand(a))
 	return cmd
 }
 
-func practicePool(a *command.App) *cobra.Command {
+func practicePoolCommand(a *command.App) *cobra.Command {
 	var conf practice.PoolConfig
 	cmd := &cobra.Command{
 		Use: "pool", Short: "A Stratum v1 pool on loopback that verifies every SHA-256d share", Args: cobra.NoArgs,
@@ -42,7 +42,7 @@ func practicePool(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func practiceMiner(a *command.App) *cobra.Command {
+func practiceMinerCommand(a *command.App) *cobra.Command {
 	var conf practice.MinerConfig
 	cmd := &cobra.Command{
 		Use: "miner", Short: "A CPU miner that speaks Stratum v1 and keeps to a share of one core", Args: cobra.NoArgs,
@@ -57,7 +57,7 @@ func practiceMiner(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func practiceTrain(a *command.App) *cobra.Command {
+func practiceTrainCommand(a *command.App) *cobra.Command {
 	var conf trainee.Config
 	cmd := &cobra.Command{
 		Use: "train", Short: "A training job that learns, saves itself when asked and resumes", Args: cobra.NoArgs,
@@ -73,7 +73,7 @@ func practiceTrain(a *command.App) *cobra.Command {
 			}
 			conf.Out = a.Out
 			err := trainee.Run(cmd.Context(), conf)
-			if errors.Is(err, trainee.ErrSaved) { // it has said so
+			if errors.Is(err, trainee.ErrSaved) { // The trainee has already reported that.
 				return &cli.Exit{Code: trainee.ExitCode(err)}
 			}
 			return err

@@ -20,7 +20,7 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-func nodeDrainVerb(a *command.App) *cobra.Command {
+func nodeDrainCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.DrainNodesRequest{}
 	var within time.Duration
 	var wait, yes bool
@@ -45,7 +45,7 @@ func nodeDrainVerb(a *command.App) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	command.SpanVar(f, &within, "within", 0, "jobs save and move so that a node is empty after this time, by the real clock; 0s = at once")
+	command.DurationVar(f, &within, "within", 0, "jobs save and move so that a node is empty after this time, by the real clock; 0s = at once")
 	f.BoolVar(&req.Update, "update", false, "run the agent's --update-command on the empty node")
 	f.BoolVar(&req.Reboot, "reboot", false, "run the agent's --reboot-command on the empty node, after the update")
 	f.BoolVar(&req.Stay, "stay", false, "stay drained after the test")
@@ -56,7 +56,7 @@ func nodeDrainVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// nodeNames reads names of nodes, and lists of them as Slurm writes them.
+// nodeNames parses node names, including lists in Slurm's notation.
 func nodeNames(cmd *cobra.Command, args []string) (nodes []string, err error) {
 	for _, arg := range args {
 		names, err := slurm.Expand(arg)
@@ -77,7 +77,7 @@ func drain(ctx context.Context, a *command.App, req *sluicev1.DrainNodesRequest,
 		return err
 	}
 	if req.WithinMs != nil {
-		gpucmd.TellEnds(ctx, a, c, func(g *sluicev1.Gpu) bool { return slices.Contains(req.Nodes, g.GetNode()) })
+		gpucmd.WarnOfStoppedJobs(ctx, a, c, func(g *sluicev1.Gpu) bool { return slices.Contains(req.Nodes, g.GetNode()) })
 	}
 	if !yes && a.OutTTY && a.ErrTTY && (req.WithinMs != nil || req.Update || req.Reboot) {
 		if err := a.Confirm(ctx, "Drain "+slurm.Compress(req.Nodes)+"?"); err != nil {
@@ -93,7 +93,7 @@ func drain(ctx context.Context, a *command.App, req *sluicev1.DrainNodesRequest,
 			return
 		}
 		for _, m := range r.GetNodes() {
-			fmt.Fprintf(a.Out, "%s %s\n", m.GetNode(), maintenanceWords(a, m))
+			fmt.Fprintf(a.Out, "%s %s\n", m.GetNode(), describeMaintenance(a, m))
 		}
 		fmt.Fprintf(a.Err, "next: sluice node wait '%s' shows the progress\n", slurm.Compress(req.Nodes))
 	})
@@ -103,19 +103,20 @@ func drain(ctx context.Context, a *command.App, req *sluicev1.DrainNodesRequest,
 	return awaitNodes(ctx, a, c, req.Nodes)
 }
 
-// maintenanceWords say how far a node is, after its name.
-func maintenanceWords(a *command.App, m *sluicev1.NodeMaintenance) string {
+// describeMaintenance describes the progress of a node's maintenance. The text follows the node's
+// name.
+func describeMaintenance(a *command.App, m *sluicev1.NodeMaintenance) string {
 	if m == nil {
 		return "is at work"
 	}
 	words := m.GetState() + ": " + cli.Clean(m.GetText())
 	if m.GetState() == string(workload.StepDraining) && len(m.GetJobs()) > 0 && m.GetDeadlineMs() != 0 {
-		words += ", to be gone by " + a.Clock(m.GetDeadlineMs(), a.Now().UnixMilli())
+		words += ", to be gone by " + a.ShortTime(m.GetDeadlineMs(), a.Now().UnixMilli())
 	}
 	return words
 }
 
-func nodeWaitVerb(a *command.App) *cobra.Command {
+func nodeWaitCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "wait NODE...",
 		Short: "Show the progress of a drain until its end",
@@ -139,7 +140,7 @@ func nodeWaitVerb(a *command.App) *cobra.Command {
 func awaitNodes(ctx context.Context, a *command.App, c *client.Client, names []string) error {
 	over, told := errors.New("over"), map[string]string{}
 	progress := a.Out
-	if !a.ForPeople() {
+	if !a.HumanReadable() {
 		progress = a.Err
 	}
 	err := c.Repeat(ctx, func() error {
@@ -161,7 +162,7 @@ func awaitNodes(ctx context.Context, a *command.App, c *client.Client, names []s
 				return workload.Errorf(workload.Conflict, "the maintenance of %s failed: %s", name, cli.Clean(m.GetText())).
 					Hint("repair it, then drain it again or resume it; the waiting nodes then continue")
 			}
-			if words := maintenanceWords(a, m); told[name] != words {
+			if words := describeMaintenance(a, m); told[name] != words {
 				told[name] = words
 				fmt.Fprintf(progress, "%s %s\n", name, words)
 			}
@@ -180,7 +181,7 @@ func awaitNodes(ctx context.Context, a *command.App, c *client.Client, names []s
 	return err
 }
 
-func nodeResumeVerb(a *command.App) *cobra.Command {
+func nodeResumeCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.ResumeNodesRequest{}
 	cmd := &cobra.Command{
 		Use:   "resume NODE...",

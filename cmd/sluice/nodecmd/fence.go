@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-func nodeFenceVerb(a *command.App) *cobra.Command {
+func nodeFenceCommand(a *command.App) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "fence NODE",
@@ -43,7 +43,7 @@ func fence(ctx context.Context, a *command.App, node string, yes bool) error {
 	if !yes {
 		fmt.Fprintf(a.Err, "node %s is %s; this work may still run there:\n", cli.Clean(now.GetNode()), now.GetState())
 		for _, r := range now.GetRanks() {
-			fmt.Fprintf(a.Err, "  %s\n", cli.Clean(rankWords(r)))
+			fmt.Fprintf(a.Err, "  %s\n", cli.Clean(describeRank(r)))
 		}
 		if len(now.GetRanks()) == 0 {
 			fmt.Fprintln(a.Err, "  nothing")
@@ -52,7 +52,7 @@ func fence(ctx context.Context, a *command.App, node string, yes bool) error {
 			return err
 		}
 	}
-	// The boot that the person was asked about, not the one of a later moment.
+	// The fence applies to the boot that the user confirmed, not to a later one.
 	r, err := c.FenceNode(ctx, &sluicev1.FenceNodeRequest{Node: node, Boot: now.GetBoot()})
 	if err != nil {
 		return err
@@ -71,7 +71,7 @@ func jobsIn(ranks []*sluicev1.FencedRank) (n int64) {
 	return n
 }
 
-func rankWords(r *sluicev1.FencedRank) string {
+func describeRank(r *sluicev1.FencedRank) string {
 	if r.GetJob() == "" {
 		return r.GetWhat() + " on " + strings.Join(r.GetDevices(), ", ")
 	}

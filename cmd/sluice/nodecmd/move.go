@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-func nodeMoveVerb(a *command.App) *cobra.Command {
+func nodeMoveCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.MoveNodeRequest{}
 	cmd := &cobra.Command{
 		Use:   "move NODE --site SITE",
@@ -23,7 +23,8 @@ func nodeMoveVerb(a *command.App) *cobra.Command {
 		Example: "  sluice node move n07 --site bratsk-2 --hall water",
 		Args:    command.Arguments("NODE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if req.Node = args[0]; req.GetSite() == "" {
+			req.Node = args[0]
+			if req.GetSite() == "" {
 				return cli.Usagef("--site is missing")
 			}
 			c, err := a.Connect()

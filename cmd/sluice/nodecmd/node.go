@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
+// Command returns the command `sluice node`.
 func Command(a *command.App) *cobra.Command {
 	ls := &cobra.Command{
 		Use:     "list",
@@ -45,8 +46,8 @@ func Command(a *command.App) *cobra.Command {
 		Args:  command.Arguments("NODE"),
 		RunE:  func(cmd *cobra.Command, args []string) error { return nodeShow(cmd.Context(), a, args[0]) },
 	}
-	return a.Operator(command.Noun("node", "Set up, list, drain, fence and remove nodes", ls, show, clustercmd.NodeJoinCommand(a),
-		nodeDrainVerb(a), nodeWaitVerb(a), nodeResumeVerb(a), nodeMoveVerb(a), nodeFenceVerb(a), nodeRemoveVerb(a)))
+	return a.WithClientFlags(command.Noun("node", "Set up, list, drain, fence and remove nodes", ls, show, clustercmd.NodeJoinCommand(a),
+		nodeDrainCommand(a), nodeWaitCommand(a), nodeResumeCommand(a), nodeMoveCommand(a), nodeFenceCommand(a), nodeRemoveCommand(a)))
 }
 
 func nodeList(a *command.App) output.List[*sluicev1.Node] {
@@ -55,26 +56,26 @@ func nodeList(a *command.App) output.List[*sluicev1.Node] {
 		Noun: "nodes",
 		Name: func(n node) string { return n.GetId() },
 		Columns: []output.Column[node]{
-			{Name: "id", Head: "ID", Cell: node.GetId},
-			{Name: "site", Head: "SITE", Cell: node.GetSite},
-			{Name: "hall", Head: "HALL", Cell: node.GetHall},
-			{Name: "state", Head: "STATE", Cell: nodeState, Raw: node.GetState, Colour: func(n node) output.Colour { return output.UseColour(nodeState(n)) }},
-			{Name: "devices", Head: "DEVICES", Num: func(n node) int64 { return n.GetDevices().GetTotal() }},
-			{Name: "training", Head: "TRAINING", Num: func(n node) int64 { return n.GetDevices().GetTraining() }},
-			{Name: "mining", Head: "MINING", Num: func(n node) int64 { return n.GetDevices().GetMining() }},
-			{Name: "parked", Head: "PARKED", Num: func(n node) int64 { return n.GetDevices().GetParked() }},
-			{Name: "watts", Head: "POWER W", Num: node.GetWatts, Cell: func(n node) string { return display.Drawn(n.GetWatts(), n.GetWattsEstimated()) }},
-			{Name: "seen", Head: "HEARD", Cell: func(n node) string { return ago(a, n.GetLastSeenMs()) }, Raw: func(n node) string { return display.Stamp(n.GetLastSeenMs()) }},
-			{Name: "sim", Head: "SIM", Cell: func(n node) string { return output.SimMark(n.GetSim()) }, Raw: func(n node) string { return strconv.FormatBool(n.GetSim()) }},
-			{Name: "rack", Head: "RACK", Wide: true, Cell: node.GetRack},
-			{Name: "version", Head: "VERSION", Wide: true, Cell: node.GetVersion},
-			{Name: "address", Head: "ADDRESS", Wide: true, Cell: node.GetAddress},
+			{Name: "id", Header: "ID", Cell: node.GetId},
+			{Name: "site", Header: "SITE", Cell: node.GetSite},
+			{Name: "hall", Header: "HALL", Cell: node.GetHall},
+			{Name: "state", Header: "STATE", Cell: nodeState, Raw: node.GetState, Colour: func(n node) output.Colour { return output.UseColour(nodeState(n)) }},
+			{Name: "devices", Header: "DEVICES", Num: func(n node) int64 { return n.GetDevices().GetTotal() }},
+			{Name: "training", Header: "TRAINING", Num: func(n node) int64 { return n.GetDevices().GetTraining() }},
+			{Name: "mining", Header: "MINING", Num: func(n node) int64 { return n.GetDevices().GetMining() }},
+			{Name: "parked", Header: "PARKED", Num: func(n node) int64 { return n.GetDevices().GetParked() }},
+			{Name: "watts", Header: "POWER W", Num: node.GetWatts, Cell: func(n node) string { return display.Draw(n.GetWatts(), n.GetWattsEstimated()) }},
+			{Name: "seen", Header: "HEARD", Cell: func(n node) string { return ago(a, n.GetLastSeenMs()) }, Raw: func(n node) string { return display.Timestamp(n.GetLastSeenMs()) }},
+			{Name: "sim", Header: "SIM", Cell: func(n node) string { return output.SimulatedMark(n.GetSim()) }, Raw: func(n node) string { return strconv.FormatBool(n.GetSim()) }},
+			{Name: "rack", Header: "RACK", Wide: true, Cell: node.GetRack},
+			{Name: "version", Header: "VERSION", Wide: true, Cell: node.GetVersion},
+			{Name: "address", Header: "ADDRESS", Wide: true, Cell: node.GetAddress},
 		},
 	}
 }
 
-// nodeState is for people: a node that is heard shows what keeps it from work, and one that
-// reboots shows why it is not heard.
+// nodeState describes a node's state for people. It includes what keeps a reachable node from
+// working, and why a rebooting node is silent.
 func nodeState(n *sluicev1.Node) string {
 	if m := n.GetMaintenance(); m != nil && (n.GetState() == "ready" || m.GetState() == string(workload.StepRebooting)) {
 		return m.GetState()
@@ -88,7 +89,7 @@ func ago(a *command.App, ms int64) string {
 	if ms == 0 {
 		return "not yet"
 	}
-	return display.Span(max(0, a.Now().UnixMilli()-ms)) + " ago"
+	return display.Duration(max(0, a.Now().UnixMilli()-ms)) + " ago"
 }
 
 func nodeShow(ctx context.Context, a *command.App, id string) error {
@@ -115,7 +116,7 @@ func nodeShow(ctx context.Context, a *command.App, id string) error {
 		}
 		return e.Hint("sluice node list")
 	}
-	if !a.ForPeople() {
+	if !a.HumanReadable() {
 		return output.ShowOne(&a.Printer, node, (*sluicev1.Node).GetId, nil)
 	}
 	gpus, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{Node: id})
@@ -123,16 +124,16 @@ func nodeShow(ctx context.Context, a *command.App, id string) error {
 		return err
 	}
 	l := &output.Lines{Printer: &a.Printer}
-	l.Add("node", "%s  %s%s", node.GetId(), node.GetState(), output.SimWords(node.GetSim()))
+	l.Add("node", "%s  %s%s", node.GetId(), node.GetState(), output.SimulatedNote(node.GetSim()))
 	if m := node.GetMaintenance(); m != nil {
-		l.Add("work", "%s", maintenanceWords(a, m))
+		l.Add("work", "%s", describeMaintenance(a, m))
 		if m.GetBy() != "" {
 			l.Add("drain", "%s, ordered by %s", cli.Clean(m.GetReason()), cli.Clean(m.GetBy()))
 		}
 	}
-	l.Add("place", "%s / %s / %s", display.Dash(node.GetSite()), display.Dash(node.GetHall()), display.Dash(node.GetRack()))
-	l.Add("agent", "%s at %s, heard %s", display.Dash(node.GetVersion()), display.Dash(node.GetAddress()), ago(a, node.GetLastSeenMs()))
-	if m, err := c.ListIncidents(ctx, &sluicev1.ListIncidentsRequest{Node: id, Kind: string(incident.NodeClock)}); err == nil { // older servers know no such kind
+	l.Add("place", "%s / %s / %s", display.OrUnknown(node.GetSite()), display.OrUnknown(node.GetHall()), display.OrUnknown(node.GetRack()))
+	l.Add("agent", "%s at %s, heard %s", display.OrUnknown(node.GetVersion()), display.OrUnknown(node.GetAddress()), ago(a, node.GetLastSeenMs()))
+	if m, err := c.ListIncidents(ctx, &sluicev1.ListIncidentsRequest{Node: id, Kind: string(incident.NodeClock)}); err == nil { // Older servers do not know this kind.
 		for _, i := range m.GetIncidents() {
 			if i.GetKind() == string(incident.NodeClock) {
 				l.Add("clock", "%s; %s", i.GetText(), i.GetNext())
@@ -147,7 +148,7 @@ func nodeShow(ctx context.Context, a *command.App, id string) error {
 			l.Add("isolation", "%s", cli.Clean(s.GetText()))
 			continue
 		}
-		l.Add("driver", "%s", display.DriverWords(s.GetDriver(), s.GetState(), s.GetDevices(), s.GetText(), s.GetNext()))
+		l.Add("driver", "%s", display.Driver(s.GetDriver(), s.GetState(), s.GetDevices(), s.GetText(), s.GetNext()))
 	}
 	l.Print()
 	fmt.Fprintln(a.Out)

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func nodeRemoveVerb(a *command.App) *cobra.Command {
+func nodeRemoveCommand(a *command.App) *cobra.Command {
 	var yes, revoke bool
 	cmd := &cobra.Command{
 		Use:   "remove NODE",
@@ -31,7 +31,7 @@ func nodeRemoveVerb(a *command.App) *cobra.Command {
 			if revoke {
 				question = fmt.Sprintf("Shut node %s out?", args[0])
 			}
-			c, err := a.Agreed(cmd.Context(), yes, question)
+			c, err := a.ConfirmAndConnect(cmd.Context(), yes, question)
 			if err != nil {
 				return err
 			}

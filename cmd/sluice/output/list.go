@@ -20,59 +20,59 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// Column is one property of the items of a list.
+// Column describes one column of a list.
 type Column[T any] struct {
-	Name   string // of --columns and --sort
-	Head   string // of tables, with the unit; CUR stands for the currency
-	CSV    string // head in CSV where it is not name: with the unit of the bare number
-	Wide   bool   // only in -o wide and CSV
-	Cell   func(T) string
-	Num    func(T) int64  // makes the column a number: right-aligned, sorted and given to CSV as such
-	Raw    func(T) string // CSV, where neither cell nor num will do
-	Colour func(T) Colour
-	Down   bool // --sort puts the greatest first, and -NAME the least
+	Name       string // Name identifies the column in --columns and --sort.
+	Header     string // Header heads a table, with the unit. CUR stands for the currency.
+	CSV        string // CSV, if set, heads a CSV file in place of Name, with the unit.
+	Wide       bool   // Wide hides the column except in -o wide and CSV.
+	Cell       func(T) string
+	Num        func(T) int64  // Num makes the column numeric for alignment, sorting and CSV.
+	Raw        func(T) string // Raw gives the CSV value if neither Cell nor Num fits.
+	Colour     func(T) Colour
+	Descending bool // Descending makes --sort put the greatest value first.
 }
 
-// List says how items are shown; name is their id.
+// List describes how a list of messages is shown.
 type List[T proto.Message] struct {
 	Noun     string
-	Currency *string // known once the items are; nil = none
+	Currency *string // Currency is read once the items are fetched. It may be nil.
 	Columns  []Column[T]
 	Name     func(T) string
-	Foot     T // the last row of tables, however they are sorted; nil = none
+	Footer   T // Footer, if not nil, is the last row of a table however it is sorted.
 }
 
-// Show prints items in the format asked for.
-func (l List[T]) Show(a *Printer, items []T) error {
-	cols, err := l.choose(a)
+// Show prints the items in the selected format.
+func (l List[T]) Show(p *Printer, items []T) error {
+	cols, err := l.selectColumns(p)
 	if err != nil {
 		return err
 	}
 	items = slices.Clone(items)
-	if err := l.sort(a, items); err != nil {
+	if err := l.sort(p, items); err != nil {
 		return err
 	}
-	switch a.View.Format {
-	case "name": // in one go: head -n 1 ends well behind it
+	switch p.View.Format {
+	case "name": // A single write succeeds even if the reader is head -n 1.
 		var b []byte
 		for _, it := range items {
 			b = append(append(b, cli.Clean(l.Name(it))...), '\n')
 		}
-		_, err := a.Out.Write(b)
+		_, err := p.Out.Write(b)
 		return err
 	case "csv":
-		return writeRows(a.Out, cols, items, Heads(a))
+		return writeRows(p.Out, cols, items, HeaderRows(p))
 	case "xlsx":
-		return sheet.WriteWorkbook(a.Out, cellsOf(cols, items, Heads(a)), Heads(a))
+		return sheet.WriteWorkbook(p.Out, cellsOf(cols, items, HeaderRows(p)), HeaderRows(p))
 	case "jsonl":
 		for _, it := range items {
-			if _, err := a.Out.Write(append(wire.JSON(it), '\n')); err != nil {
+			if _, err := p.Out.Write(append(wire.JSON(it), '\n')); err != nil {
 				return err
 			}
 		}
 		return nil
 	case "json":
-		return writeArray(a.Out, items)
+		return writeArray(p.Out, items)
 	case "yaml":
 		b := []byte{'['}
 		for i, it := range items {
@@ -81,22 +81,22 @@ func (l List[T]) Show(a *Printer, items []T) error {
 			}
 			b = wire.AppendJSON(b, it)
 		}
-		return a.ShowJSON(append(b, ']'))
+		return p.ShowJSON(append(b, ']'))
 	}
 	if len(items) == 0 {
-		fmt.Fprintf(a.Err, "no %s\n", l.Noun)
+		fmt.Fprintf(p.Err, "no %s\n", l.Noun)
 		return nil
 	}
 	rows := make([][]Cell, 0, len(items)+1)
-	if !a.View.noHeaders {
+	if !p.View.noHeaders {
 		head := make([]Cell, len(cols))
 		for i, c := range cols {
-			head[i] = Cell{Text: strings.ReplaceAll(c.Head, "CUR", l.cur()), Right: c.Num != nil, Colour: Bold}
+			head[i] = Cell{Text: strings.ReplaceAll(c.Header, "CUR", l.currencyName()), Right: c.Num != nil, Colour: Bold}
 		}
 		rows = append(rows, head)
 	}
-	if any(l.Foot) != any(*new(T)) {
-		items = append(items, l.Foot)
+	if any(l.Footer) != any(*new(T)) {
+		items = append(items, l.Footer)
 	}
 	for _, it := range items {
 		row := make([]Cell, len(cols))
@@ -108,11 +108,11 @@ func (l List[T]) Show(a *Printer, items []T) error {
 		}
 		rows = append(rows, row)
 	}
-	a.Table(rows)
+	p.Table(rows)
 	return nil
 }
 
-func (l List[T]) cur() string {
+func (l List[T]) currencyName() string {
 	if l.Currency == nil {
 		return ""
 	}
@@ -126,22 +126,23 @@ func (c Column[T]) text(it T) string {
 	return strconv.FormatInt(c.Num(it), 10)
 }
 
-// choose picks the columns: those named, or those of the format.
-func (l List[T]) choose(a *Printer) ([]Column[T], error) {
-	if len(a.View.columns) == 0 {
+// selectColumns returns the columns that --columns names, or else the default columns of the
+// format.
+func (l List[T]) selectColumns(p *Printer) ([]Column[T], error) {
+	if len(p.View.columns) == 0 {
 		var cols []Column[T]
 		for _, c := range l.Columns {
-			if !c.Wide || a.View.Format != "table" {
+			if !c.Wide || p.View.Format != "table" {
 				cols = append(cols, c)
 			}
 		}
 		return cols, nil
 	}
-	if !a.ForPeople() && a.View.Format != "csv" && a.View.Format != "xlsx" {
-		return nil, cli.Usagef("--columns is for tables and CSV, not -o %s", a.View.Format)
+	if !p.HumanReadable() && p.View.Format != "csv" && p.View.Format != "xlsx" {
+		return nil, cli.Usagef("--columns is for tables and CSV, not -o %s", p.View.Format)
 	}
 	var cols []Column[T]
-	for _, name := range a.View.columns {
+	for _, name := range p.View.columns {
 		c, err := l.column(name)
 		if err != nil {
 			return nil, err
@@ -154,7 +155,7 @@ func (l List[T]) choose(a *Printer) ([]Column[T], error) {
 func (l List[T]) column(name string) (Column[T], error) {
 	var names []string
 	for _, c := range l.Columns {
-		if strings.EqualFold(c.Name, name) || c.CSV != "" && strings.EqualFold(c.CSV, name) {
+		if strings.EqualFold(c.Name, name) || (c.CSV != "" && strings.EqualFold(c.CSV, name)) {
 			return c, nil
 		}
 		names = append(names, c.Name)
@@ -166,20 +167,20 @@ func (l List[T]) column(name string) (Column[T], error) {
 	return Column[T]{}, e.Hint("columns: %s", strings.Join(names, ", "))
 }
 
-func (l List[T]) sort(a *Printer, items []T) error {
+func (l List[T]) sort(p *Printer, items []T) error {
 	type key struct {
 		Column[T]
 		sign int
 	}
 	var keys []key
-	for _, name := range a.View.Sort {
+	for _, name := range p.View.Sort {
 		bare, down := strings.CutPrefix(name, "-")
 		c, err := l.column(bare)
 		if err != nil {
 			return err
 		}
 		k := key{c, 1}
-		if down != c.Down {
+		if down != c.Descending {
 			k.sign = -1
 		}
 		keys = append(keys, k)
@@ -190,7 +191,7 @@ func (l List[T]) sort(a *Printer, items []T) error {
 			if k.Num != nil {
 				order = cmp.Compare(k.Num(x), k.Num(y))
 			} else {
-				order = natural(k.text(x), k.text(y))
+				order = compareNatural(k.text(x), k.text(y))
 			}
 			if order != 0 {
 				return order * k.sign
@@ -201,8 +202,8 @@ func (l List[T]) sort(a *Printer, items []T) error {
 	return nil
 }
 
-// natural orders text with the numbers in it as numbers: n/9 before n/10.
-func natural(a, b string) int {
+// compareNatural orders text so that numbers in it compare by value: n/9 comes before n/10.
+func compareNatural(a, b string) int {
 	for a != "" && b != "" {
 		x, restA := leadingDigits(a)
 		y, restB := leadingDigits(b)
@@ -240,7 +241,7 @@ func leadingDigits(s string) (string, string) {
 
 // writeArray writes an indented JSON array, and holds the text of one item at a time.
 func writeArray[T proto.Message](out io.Writer, items []T) error {
-	w := bufio.NewWriterSize(out, 64<<10) // it keeps its first error for Flush
+	w := bufio.NewWriterSize(out, 64<<10) // The writer keeps its first error for Flush.
 	var raw []byte
 	var text bytes.Buffer
 	before, end := "[\n  ", "[]\n"
@@ -274,7 +275,8 @@ func writeRows[T any](out io.Writer, cols []Column[T], items []T, heads int) err
 	return nil
 }
 
-// cellsOf lists the cells of a file: bare numbers with their unit in the head.
+// cellsOf returns the rows of a CSV file or workbook. Numbers are bare, and their unit is in the
+// header.
 func cellsOf[T any](cols []Column[T], items []T, heads int) [][]sheet.Cell {
 	rows := make([][]sheet.Cell, 0, len(items)+1)
 	if heads > 0 {
@@ -291,7 +293,7 @@ func cellsOf[T any](cols []Column[T], items []T, heads int) [][]sheet.Cell {
 			case c.Raw != nil:
 				row[i] = sheet.Cell{Text: c.Raw(it), Number: c.Num != nil}
 				row[i].Number = row[i].Number && sheet.IsNumber(row[i].Text)
-			case c.Num != nil && c.text(it) == display.Unknown: // what is not known is no number
+			case c.Num != nil && c.text(it) == display.Unknown: // An unknown value stays empty.
 			case c.Num != nil:
 				row[i] = sheet.Cell{Text: strconv.FormatInt(c.Num(it), 10), Number: true}
 			default:
@@ -303,14 +305,15 @@ func cellsOf[T any](cols []Column[T], items []T, heads int) [][]sheet.Cell {
 	return rows
 }
 
-// Heads is how many rows of a file are heads.
-func Heads(a *Printer) int {
-	if a.View.noHeaders {
+// HeaderRows returns the number of header rows in a file, which is 0 with --no-headers and else 1.
+func HeaderRows(p *Printer) int {
+	if p.View.noHeaders {
 		return 0
 	}
 	return 1
 }
 
+// Cell is one cell of a table.
 type Cell struct {
 	Text   string
 	Right  bool
@@ -318,7 +321,7 @@ type Cell struct {
 }
 
 // Table prints rows in aligned columns, two spaces apart.
-func (a *Printer) Table(rows [][]Cell) {
+func (p *Printer) Table(rows [][]Cell) {
 	var widths []int
 	for _, row := range rows {
 		for i, c := range row {
@@ -328,22 +331,22 @@ func (a *Printer) Table(rows [][]Cell) {
 			widths[i] = max(widths[i], utf8.RuneCountInString(c.Text))
 		}
 	}
-	p := a.Painter(a.OutTTY)
+	colours := p.Painter(p.OutTTY)
 	var b strings.Builder
 	for _, row := range rows {
 		line := len(row)
 		for line > 0 && row[line-1].Text == "" {
-			line-- // no blanks at the end
+			line-- // A line has no trailing blanks.
 		}
 		for i, c := range row[:line] {
 			pad := strings.Repeat(" ", widths[i]-utf8.RuneCountInString(c.Text))
 			switch {
 			case c.Right:
-				b.WriteString(pad + p.Paint(c.Colour, c.Text))
+				b.WriteString(pad + colours.Paint(c.Colour, c.Text))
 			case i == line-1:
-				b.WriteString(p.Paint(c.Colour, c.Text))
+				b.WriteString(colours.Paint(c.Colour, c.Text))
 			default:
-				b.WriteString(p.Paint(c.Colour, c.Text) + pad)
+				b.WriteString(colours.Paint(c.Colour, c.Text) + pad)
 			}
 			if i < line-1 {
 				b.WriteString("  ")
@@ -351,11 +354,11 @@ func (a *Printer) Table(rows [][]Cell) {
 		}
 		b.WriteByte('\n')
 	}
-	fmt.Fprint(a.Out, b.String())
+	fmt.Fprint(p.Out, b.String())
 }
 
-// Figures is a row of a table: a name, and numbers to its right.
-func Figures(colour Colour, name string, numbers ...string) []Cell {
+// NumberRow returns a table row with a name and right-aligned numbers.
+func NumberRow(colour Colour, name string, numbers ...string) []Cell {
 	row := []Cell{{Text: cli.Clean(name), Colour: colour}}
 	for _, n := range numbers {
 		row = append(row, Cell{Text: cli.Clean(n), Right: true, Colour: colour})

@@ -9,17 +9,17 @@ import (
 // TestNaturalOrder: numbers in names count as numbers, and it is an order.
 func TestNaturalOrder(t *testing.T) {
 	for _, pair := range [][2]string{{"n/9", "n/10"}, {"n2", "n10"}, {"a", "b"}, {"a", "a1"}, {"n1/5", "n02/1"}} {
-		if natural(pair[0], pair[1]) >= 0 || natural(pair[1], pair[0]) <= 0 {
+		if compareNatural(pair[0], pair[1]) >= 0 || compareNatural(pair[1], pair[0]) <= 0 {
 			t.Errorf("%s is not before %s", pair[0], pair[1])
 		}
 	}
 	word := rapid.StringMatching(`[ab0129/]{0,6}`)
 	rapid.Check(t, func(t *rapid.T) {
 		a, b, c := word.Draw(t, "a"), word.Draw(t, "b"), word.Draw(t, "c")
-		if natural(a, b) != -natural(b, a) {
+		if compareNatural(a, b) != -compareNatural(b, a) {
 			t.Fatalf("%q and %q disagree", a, b)
 		}
-		if natural(a, b) <= 0 && natural(b, c) <= 0 && natural(a, c) > 0 {
+		if compareNatural(a, b) <= 0 && compareNatural(b, c) <= 0 && compareNatural(a, c) > 0 {
 			t.Fatalf("%q, %q, %q are in no order", a, b, c)
 		}
 	})

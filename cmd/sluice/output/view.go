@@ -18,9 +18,9 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 )
 
-// Encode writes a list as JSON or in what JSON turns into; a lone answer
-// without the list around it.
-func (a *Printer) Encode(list any, lone bool) error {
+// Encode prints a list as JSON, JSON lines or YAML. With lone it prints the only item without the
+// list around it.
+func (p *Printer) Encode(list any, lone bool) error {
 	raw, err := json.Marshal(list)
 	if err != nil {
 		return err
@@ -28,10 +28,10 @@ func (a *Printer) Encode(list any, lone bool) error {
 	if lone {
 		raw = raw[1 : len(raw)-1]
 	}
-	return a.ShowJSON(raw)
+	return p.ShowJSON(raw)
 }
 
-// ViewFlags say how an answer is shown.
+// ViewFlags hold the flags that select how an answer is shown.
 type ViewFlags struct {
 	Format    string
 	Color     string
@@ -42,75 +42,79 @@ type ViewFlags struct {
 	Watch     bool
 }
 
+// Formats lists the values of --output.
 var Formats = []string{"table", "wide", "json", "yaml", "jsonl", "name", "csv"}
 
-// AddViewFlags gives a command -o and what belongs to any answer.
-func (a *Printer) AddViewFlags(cmd *cobra.Command) {
+// AddViewFlags adds --output, --color and --utc to a command.
+func (p *Printer) AddViewFlags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
-	f.StringVarP(&a.View.Format, "output", "o", cmp.Or(a.Env("SLUICE_FORMAT"), "table"), strings.Join(Formats, "|")+" (SLUICE_FORMAT)")
-	f.StringVar(&a.View.Color, "color", "auto", "auto|always|never (NO_COLOR)")
-	f.StringVar(&a.View.Color, "colour", "auto", "the same as --color")
-	f.BoolVar(&a.View.UTC, "utc", false, "show times in UTC instead of local time")
+	f.StringVarP(&p.View.Format, "output", "o", cmp.Or(p.Env("SLUICE_FORMAT"), "table"), strings.Join(Formats, "|")+" (SLUICE_FORMAT)")
+	f.StringVar(&p.View.Color, "color", "auto", "auto|always|never (NO_COLOR)")
+	f.StringVar(&p.View.Color, "colour", "auto", "the same as --color")
+	f.BoolVar(&p.View.UTC, "utc", false, "show times in UTC instead of local time")
 	_ = f.MarkHidden("colour")
 	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(Formats, cobra.ShellCompDirectiveNoFileComp))
 }
 
-// AddListFlags gives a command what belongs to lists.
-func (a *Printer) AddListFlags(cmd *cobra.Command) {
+// AddListFlags adds --no-headers, --columns and --sort to a command.
+func (p *Printer) AddListFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.BoolVar(&a.View.noHeaders, "no-headers", false, "no heads in tables and CSV")
-	f.StringSliceVar(&a.View.columns, "columns", nil, "columns of tables and CSV, by name")
-	f.StringSliceVar(&a.View.Sort, "sort", nil, "columns to sort by; -name for descending")
+	f.BoolVar(&p.View.noHeaders, "no-headers", false, "no heads in tables and CSV")
+	f.StringSliceVar(&p.View.columns, "columns", nil, "columns of tables and CSV, by name")
+	f.StringSliceVar(&p.View.Sort, "sort", nil, "columns to sort by; -name for descending")
 }
 
-func (a *Printer) AddWatchFlag(cmd *cobra.Command) {
-	cmd.Flags().BoolVarP(&a.View.Watch, "watch", "w", false, "show again whenever something changes")
+// AddWatchFlag adds --watch to a command.
+func (p *Printer) AddWatchFlag(cmd *cobra.Command) {
+	cmd.Flags().BoolVarP(&p.View.Watch, "watch", "w", false, "show again whenever something changes")
 }
 
-func (a *Printer) CheckView() error {
-	if !slices.Contains(Formats, a.View.Format) {
-		e := cli.Usagef("-o %s is not one of %s", a.View.Format, strings.Join(Formats, ", "))
-		if near := Nearest(a.View.Format, Formats); near != "" {
+// CheckView returns a usage error if --output or --color has an unknown value.
+func (p *Printer) CheckView() error {
+	if !slices.Contains(Formats, p.View.Format) {
+		e := cli.Usagef("-o %s is not one of %s", p.View.Format, strings.Join(Formats, ", "))
+		if near := Nearest(p.View.Format, Formats); near != "" {
 			e.Hint("did you mean -o %s?", near)
 		}
 		return e
 	}
-	if c := a.View.Color; c != "auto" && c != "always" && c != "never" {
+	if c := p.View.Color; c != "auto" && c != "always" && c != "never" {
 		return cli.Usagef("--color %s is not one of auto, always, never", c)
 	}
 	return nil
 }
 
-// ForPeople reports whether the answer is text for people.
-func (a *Printer) ForPeople() bool { return a.View.Format == "table" || a.View.Format == "wide" }
+// HumanReadable reports whether the selected format is text for people rather than data for
+// programs.
+func (p *Printer) HumanReadable() bool { return p.View.Format == "table" || p.View.Format == "wide" }
 
-// ShowOne prints one message: as text by show, or in the format asked for.
-func ShowOne[M proto.Message](a *Printer, m M, name func(M) string, show func(M)) error {
-	switch a.View.Format {
+// ShowOne prints one message in the selected format. It calls show for the human-readable formats.
+func ShowOne[M proto.Message](p *Printer, m M, name func(M) string, show func(M)) error {
+	switch p.View.Format {
 	case "name":
-		fmt.Fprintln(a.Out, cli.Clean(name(m)))
+		fmt.Fprintln(p.Out, cli.Clean(name(m)))
 	case "csv":
 		return cli.Usagef("-o csv is for lists").Hint("-o json has every field")
 	case "table", "wide":
 		show(m)
 	default:
-		return a.ShowJSON(wire.JSON(m))
+		return p.ShowJSON(wire.JSON(m))
 	}
 	return nil
 }
 
 // ShowJSON prints a value that already is JSON as json, jsonl or yaml.
-func (a *Printer) ShowJSON(raw []byte) error {
-	switch a.View.Format {
+func (p *Printer) ShowJSON(raw []byte) error {
+	switch p.View.Format {
 	case "yaml":
 		text, err := yaml.JSONToYAML(raw)
 		if err != nil {
 			return err
 		}
-		_, err = a.Out.Write(text)
+		_, err = p.Out.Write(text)
 		return err
 	case "jsonl":
-		_, err := a.Out.Write(append(raw, '\n'))
+		_, err := p.Out.Write(append(raw, '\n'))
 		return err
 	default:
 		var b bytes.Buffer
@@ -118,7 +122,7 @@ func (a *Printer) ShowJSON(raw []byte) error {
 			return err
 		}
 		b.WriteByte('\n')
-		_, err := a.Out.Write(b.Bytes())
+		_, err := p.Out.Write(b.Bytes())
 		return err
 	}
 }

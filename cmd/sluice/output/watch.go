@@ -10,18 +10,17 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 )
 
-// WatchList shows a list once, or again after every change with --watch: a
-// redrawn table on a terminal, and for -o json and jsonl one line for each item
-// that is new or has changed.
-func WatchList[T proto.Message](ctx context.Context, a *Printer, c *client.Client, l List[T], fetch func() ([]T, error)) error {
-	if !a.View.Watch {
+// WatchList shows a list once, or after every change with --watch. A table is then redrawn; JSON
+// formats print one line for each new or changed item.
+func WatchList[T proto.Message](ctx context.Context, p *Printer, c *client.Client, l List[T], fetch func() ([]T, error)) error {
+	if !p.View.Watch {
 		items, err := fetch()
 		if err != nil {
 			return err
 		}
-		return l.Show(a, items)
+		return l.Show(p, items)
 	}
-	lined := a.View.Format == "json" || a.View.Format == "jsonl"
+	lined := p.View.Format == "json" || p.View.Format == "jsonl"
 	last := make(map[string][]byte)
 	return c.Repeat(ctx, func() error {
 		items, err := fetch()
@@ -29,13 +28,13 @@ func WatchList[T proto.Message](ctx context.Context, a *Printer, c *client.Clien
 			return err
 		}
 		if !lined {
-			return a.Redraw(func() error { return l.Show(a, items) })
+			return p.Redraw(func() error { return l.Show(p, items) })
 		}
 		for _, it := range items {
 			raw := wire.JSON(it)
 			if name := l.Name(it); !bytes.Equal(last[name], raw) {
 				last[name] = bytes.Clone(raw)
-				if _, err := a.Out.Write(append(raw, '\n')); err != nil {
+				if _, err := p.Out.Write(append(raw, '\n')); err != nil {
 					return err
 				}
 			}
@@ -44,17 +43,17 @@ func WatchList[T proto.Message](ctx context.Context, a *Printer, c *client.Clien
 	})
 }
 
-// Redraw prints in one write, over the last screen where there is one.
-func (a *Printer) Redraw(show func() error) error {
-	out := a.Out
+// Redraw prints the output of show in one write. On a terminal it clears the screen first.
+func (p *Printer) Redraw(show func() error) error {
+	out := p.Out
 	var b bytes.Buffer
-	a.Out = &b
+	p.Out = &b
 	err := show()
-	a.Out = out
+	p.Out = out
 	if err != nil {
 		return err
 	}
-	if a.OutTTY {
+	if p.OutTTY {
 		out.Write([]byte("\x1b[H\x1b[2J"))
 	}
 	_, err = out.Write(b.Bytes())

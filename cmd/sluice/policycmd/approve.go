@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-func policyProposalsVerb(a *command.App) *cobra.Command {
+func policyProposalsCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "proposals [ID]",
 		Short: "List changes that wait for another person, or preview one of them",
@@ -54,12 +54,12 @@ func proposal(ctx context.Context, a *command.App, c *client.Client, id string) 
 func proposalList(a *command.App) output.List[*sluicev1.Proposal] {
 	type proposal = *sluicev1.Proposal
 	return output.List[proposal]{Noun: "changes wait for another person", Name: proposal.GetId, Columns: []output.Column[proposal]{
-		{Name: "id", Head: "ID", Cell: proposal.GetId},
-		{Name: "by", Head: "BY", Cell: proposal.GetBy},
-		{Name: "at", Head: "AT", Cell: func(p proposal) string { return a.At(p.GetAtMs()) }, Raw: func(p proposal) string { return display.Stamp(p.GetAtMs()) }},
-		{Name: "changes", Head: "CHANGES", Cell: func(p proposal) string { return strings.ReplaceAll(changedNames(p.GetChanges()), "\n", ", ") }},
-		{Name: "until", Head: "UNTIL", Cell: func(p proposal) string { return a.At(p.GetExpiresMs()) }, Raw: func(p proposal) string { return display.Stamp(p.GetExpiresMs()) }},
-		{Name: "state", Head: "STATE", Cell: func(p proposal) string {
+		{Name: "id", Header: "ID", Cell: proposal.GetId},
+		{Name: "by", Header: "BY", Cell: proposal.GetBy},
+		{Name: "at", Header: "AT", Cell: func(p proposal) string { return a.Time(p.GetAtMs()) }, Raw: func(p proposal) string { return display.Timestamp(p.GetAtMs()) }},
+		{Name: "changes", Header: "CHANGES", Cell: func(p proposal) string { return strings.ReplaceAll(changedNames(p.GetChanges()), "\n", ", ") }},
+		{Name: "until", Header: "UNTIL", Cell: func(p proposal) string { return a.Time(p.GetExpiresMs()) }, Raw: func(p proposal) string { return display.Timestamp(p.GetExpiresMs()) }},
+		{Name: "state", Header: "STATE", Cell: func(p proposal) string {
 			switch {
 			case p.GetOutdated() != "":
 				return "outdated"
@@ -70,14 +70,14 @@ func proposalList(a *command.App) output.List[*sluicev1.Proposal] {
 			}
 			return "waits"
 		}},
-		{Name: "comment", Head: "COMMENT", Cell: func(p proposal) string { return display.Dash(p.GetComment()) }, Raw: proposal.GetComment},
-		{Name: "digest", Head: "DIGEST", Wide: true, Cell: proposal.GetDigest},
+		{Name: "comment", Header: "COMMENT", Cell: func(p proposal) string { return display.OrUnknown(p.GetComment()) }, Raw: proposal.GetComment},
+		{Name: "digest", Header: "DIGEST", Wide: true, Cell: proposal.GetDigest},
 	}}
 }
 
-// showProposal prints what was proposed as a plan is printed.
+// showProposal prints a proposal in the same form as a plan.
 func showProposal(a *command.App, p *sluicev1.Proposal) {
-	fmt.Fprintf(a.Out, "change %s by %s, %s, until %s\n", cli.Clean(p.GetId()), cli.Clean(p.GetBy()), a.At(p.GetAtMs()), a.At(p.GetExpiresMs()))
+	fmt.Fprintf(a.Out, "change %s by %s, %s, until %s\n", cli.Clean(p.GetId()), cli.Clean(p.GetBy()), a.Time(p.GetAtMs()), a.Time(p.GetExpiresMs()))
 	if p.GetComment() != "" {
 		fmt.Fprintf(a.Out, "  %s\n", cli.Clean(p.GetComment()))
 	}
@@ -91,7 +91,7 @@ func showProposal(a *command.App, p *sluicev1.Proposal) {
 	}
 }
 
-func policyApproveVerb(a *command.App) *cobra.Command {
+func policyApproveCommand(a *command.App) *cobra.Command {
 	var yes bool
 	req := &sluicev1.JudgeProposalRequest{}
 	cmd := &cobra.Command{
@@ -113,7 +113,7 @@ func policyApproveVerb(a *command.App) *cobra.Command {
 					return err
 				}
 				out := a.Out
-				a.Out = a.Err // this is for the person; the answer for the pipe
+				a.Out = a.Err // This text is for the user, and standard output is kept for the answer.
 				showProposal(a, p)
 				a.Out = out
 				if !yes && p.GetOutdated() == "" {
@@ -135,7 +135,7 @@ func policyApproveVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func policyRejectVerb(a *command.App) *cobra.Command {
+func policyRejectCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.JudgeProposalRequest{Reject: true}
 	cmd := &cobra.Command{
 		Use:   "reject ID",

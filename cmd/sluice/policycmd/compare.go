@@ -48,13 +48,13 @@ func comparePolicies(a *command.App, cmd *cobra.Command, files FileFlags, p vari
 	if p.coins != "" {
 		number, percent := strings.CutSuffix(strings.TrimPrefix(p.coins, "+"), "%")
 		micro, err := workload.ParseMicro(number)
-		if !percent || err != nil || micro <= -100_000_000 || number == p.coins[:len(p.coins)-1] && micro > 0 {
+		if !percent || err != nil || micro <= -100_000_000 || (number == p.coins[:len(p.coins)-1] && micro > 0) {
 			return cli.Usagef("--coin-price %q is not a change with its sign, above -100%%", p.coins).Hint("--coin-price -20%% or --coin-price +20%%")
 		}
 		req.CoinFactor = 1 + float64(micro)/1e8
 	}
 	var changes []FileFlags
-	if len(files.Names) > 0 || len(p.variants) == 0 && p.coins == "" {
+	if len(files.Names) > 0 || (len(p.variants) == 0 && p.coins == "") {
 		changes = append(changes, files)
 	}
 	for _, name := range p.variants {
@@ -74,9 +74,10 @@ func comparePolicies(a *command.App, cmd *cobra.Command, files FileFlags, p vari
 	return compare(a, cmd, req, edits)
 }
 
-// compare asks for a comparison and prints it. edits are the files behind its variants.
+// compare requests a comparison and prints it. The edits are the files from which its variants
+// were made.
 func compare(a *command.App, cmd *cobra.Command, req *sluicev1.ComparePoliciesRequest, edits []Edit) error {
-	a.Allow(cmd, command.PlayTimeout)
+	a.ExtendTimeout(cmd, command.SimulationTimeout)
 	c, err := a.Connect()
 	if err != nil {
 		return err
@@ -84,7 +85,7 @@ func compare(a *command.App, cmd *cobra.Command, req *sluicev1.ComparePoliciesRe
 	m, err := c.ComparePolicies(cmd.Context(), req)
 	if err != nil {
 		for _, e := range edits {
-			err = e.Told(err)
+			err = e.Relocate(err)
 		}
 		return err
 	}
@@ -129,17 +130,17 @@ func showComparison(a *command.App, m *sluicev1.PolicyComparison) {
 	for _, v := range all[1:] {
 		head = append(head, "COST OF "+v.GetName())
 	}
-	rows := [][]output.Cell{output.Figures(output.Bold, "DAY", head...)}
+	rows := [][]output.Cell{output.NumberRow(output.Bold, "DAY", head...)}
 	for i, d := range all[0].GetDays() {
-		numbers := []string{display.Estimated(money(all[0], d.GetNet()), d.GetPublished())}
+		numbers := []string{display.MarkEstimate(money(all[0], d.GetNet()), d.GetPublished())}
 		for _, v := range all[1:] {
-			numbers = append(numbers, display.Estimated(money(v, v.GetDays()[i].GetCost()), v.GetDays()[i].GetPublished()))
+			numbers = append(numbers, display.MarkEstimate(money(v, v.GetDays()[i].GetCost()), v.GetDays()[i].GetPublished()))
 		}
-		rows = append(rows, output.Figures(output.Plain, d.GetDate(), numbers...))
+		rows = append(rows, output.NumberRow(output.Plain, d.GetDate(), numbers...))
 	}
 	a.Table(rows)
 	fmt.Fprintln(a.Out)
-	rows = [][]output.Cell{append(output.Figures(output.Bold, "POLICY", "NET "+cur, "COST", "SPREAD", "COST A DAY", "LEAST", "MOST", "MWh"), output.Cell{Text: "BINDS", Colour: output.Bold})}
+	rows = [][]output.Cell{append(output.NumberRow(output.Bold, "POLICY", "NET "+cur, "COST", "SPREAD", "COST A DAY", "LEAST", "MOST", "MWh"), output.Cell{Text: "BINDS", Colour: output.Bold})}
 	for _, v := range all {
 		var limits []string
 		for _, l := range v.GetLimits() {
@@ -153,9 +154,9 @@ func showComparison(a *command.App, m *sluicev1.PolicyComparison) {
 		for _, d := range v.GetDays() {
 			costs = append(costs, d.GetCost())
 		}
-		row := output.Figures(output.Plain, v.GetName(), money(v, v.GetNet()), money(v, v.GetCost()), spread, money(v, v.GetCost()/int64(len(costs))),
+		row := output.NumberRow(output.Plain, v.GetName(), money(v, v.GetNet()), money(v, v.GetCost()), spread, money(v, v.GetCost()/int64(len(costs))),
 			money(v, slices.Min(costs)), money(v, slices.Max(costs)), workload.Decimal(v.GetWattHours(), 2))
-		rows = append(rows, append(row, output.Cell{Text: cli.Clean(display.Dash(strings.Join(limits, ", ")))}))
+		rows = append(rows, append(row, output.Cell{Text: cli.Clean(display.OrUnknown(strings.Join(limits, ", ")))}))
 	}
 	a.Table(rows)
 	a.ShowNotes(m.GetNotes())

@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func policyDaysVerb(a *command.App) *cobra.Command {
+func policyDaysCommand(a *command.App) *cobra.Command {
 	var zone, from, until string
 	cmd := &cobra.Command{
 		Use:   "days FILE.ics | holidays/REGION",
@@ -68,11 +68,11 @@ func daysOf(a *command.App, source, zone string, begin, end time.Time) (entries 
 		return nil, err
 	}
 	if entries, err = ical.Days(data, config.Zone(zone), config.Date(begin.Format(time.DateOnly)), config.Date(end.Format(time.DateOnly))); err != nil {
-		return nil, workload.Errorf(workload.Invalid, "%s: %w", output.Named(source), err)
+		return nil, workload.Errorf(workload.Invalid, "%s: %w", output.FileName(source), err)
 	}
 	for _, e := range entries {
 		if zone == "" && strings.Contains(string(e.Day), " ") {
-			return nil, cli.Usagef("%s has events with hours: --zone is missing", output.Named(source)).Hint("give the site's time zone, such as --zone Europe/Berlin")
+			return nil, cli.Usagef("%s has events with hours: --zone is missing", output.FileName(source)).Hint("give the site's time zone, such as --zone Europe/Berlin")
 		}
 	}
 	return entries, nil

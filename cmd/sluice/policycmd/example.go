@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
+// ExampleCommand returns the command `sluice example`.
 func ExampleCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "example [NAME]",
@@ -51,6 +52,7 @@ func ExampleCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
+// ExampleFiles lists the embedded example files.
 func ExampleFiles() (files []string) {
 	// An embedded tree cannot fail to be read.
 	_ = fs.WalkDir(examples.Files, ".", func(file string, d fs.DirEntry, _ error) error {
@@ -62,7 +64,8 @@ func ExampleFiles() (files []string) {
 	return files
 }
 
-// ExampleText is a file by its name, or the documents of a folder as one.
+// ExampleText returns the named example file, or the documents of the named folder joined into one
+// text.
 func ExampleText(name string) ([]byte, error) {
 	name = strings.TrimSuffix(name, "/")
 	if info, err := fs.Stat(examples.Files, name); err == nil && info.IsDir() && name != "." {
@@ -114,14 +117,14 @@ func exampleFolder(name string) ([]byte, error) {
 	return []byte(strings.Join(documents, "---\n")), nil
 }
 
-// About is the first sentence of the comment with which an example begins.
-func About(text string) string {
+// ExampleSummary returns the first sentence of the comment with which an example begins.
+func ExampleSummary(text string) string {
 	var words []string
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
 		said := strings.TrimLeft(line, `#/"`)
 		if strings.HasPrefix(said, "!") {
-			continue // it names its interpreter
+			continue // This line names the interpreter.
 		}
 		if said == line {
 			break
@@ -144,7 +147,7 @@ func listExamples(a *command.App) error {
 		if err != nil {
 			return err
 		}
-		e := example{file, About(string(text))}
+		e := example{file, ExampleSummary(string(text))}
 		list, rows = append(list, e), append(rows, []output.Cell{{Text: e.Name}, {Text: e.About}})
 	}
 	switch a.View.Format {

@@ -24,7 +24,7 @@ type kindField struct {
 
 func (f kindField) String() string { return string(f.Kind) + "." + f.Path }
 
-func policyFieldsVerb(a *command.App) *cobra.Command {
+func policyFieldsCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "fields [KIND[.KEY] | KEY]",
 		Short: "Describe the keys of documents: values, defaults, meanings",
@@ -51,13 +51,14 @@ func policyFieldsVerb(a *command.App) *cobra.Command {
 	}
 }
 
-// describedKinds are those of policy, their short form, and the job.
+// describedKinds lists the kinds that have a reference: those of policy, their short form, and
+// Job.
 func describedKinds() []config.Kind {
 	return slices.Concat(config.Kinds, []config.Kind{config.KindRig, config.KindJob})
 }
 
 func showKinds(a *command.App) error {
-	if !a.ForPeople() {
+	if !a.HumanReadable() {
 		return listFields(a, fieldsWhere(func(kindField) bool { return true }))
 	}
 	rows := [][]output.Cell{{{Text: "KIND", Colour: output.Bold}, {Text: "IS", Colour: output.Bold}}}
@@ -68,7 +69,7 @@ func showKinds(a *command.App) error {
 	return nil
 }
 
-// positions are what messages put between brackets: halls[1].cap.
+// positions matches the list indexes in a field's path, as in halls[1].cap.
 var positions = pattern.New(`\[[^\]]*\]`)
 
 // showFields prints a kind, what is at or below one key of it, or every key of
@@ -84,7 +85,7 @@ func showFields(a *command.App, what string) error {
 		if len(found) == 0 {
 			return noSuchKey(what, fieldsWhere(func(f kindField) bool { return f.Kind == k }))
 		}
-		if path != "" || !a.ForPeople() {
+		if path != "" || !a.HumanReadable() {
 			return listFields(a, found)
 		}
 		about := config.AboutKind(k)
@@ -104,7 +105,7 @@ func showFields(a *command.App, what string) error {
 	return listFields(a, found)
 }
 
-// atOrBelow tells whether a key is the one asked for or below it.
+// atOrBelow reports whether a key is the requested one or lies below it.
 func atOrBelow(path, asked string) bool {
 	asked = strings.TrimSuffix(asked, "[]")
 	rest, ok := strings.CutPrefix(strings.ToLower(path), asked)
@@ -173,5 +174,5 @@ func listFields(a *command.App, fields []kindField) error {
 	return nil
 }
 
-// plainText is text of the reference without the marks of a page.
+// plainText removes the Markdown from a text of the reference.
 func plainText(s string) string { return strings.ReplaceAll(s, "`", "") }

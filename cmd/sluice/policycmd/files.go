@@ -23,19 +23,20 @@ files if both copies are equal.
 The command lists the documents in force that a folder lacks, and keeps them. With --prune they are removed
 in the same change, except orders (Override).`
 
-// FileFlags are the files of one change of policy.
+// FileFlags name the files of one policy change.
 type FileFlags struct {
 	Names     []string
 	recursive bool
 	prune     bool
 }
 
+// Add registers --file and --recursive.
 func (f *FileFlags) Add(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVarP(&f.Names, "file", "f", nil, "`FILE` or folder with the documents, - for standard input; may be repeated")
 	cmd.Flags().BoolVarP(&f.recursive, "recursive", "R", false, "take the folders inside a folder too")
 }
 
-// addWithPrune is add for the verbs that compare files with the policy in force.
+// addWithPrune is like Add, and also registers --prune.
 func (f *FileFlags) addWithPrune(cmd *cobra.Command) {
 	f.Add(cmd)
 	cmd.Flags().BoolVar(&f.prune, "prune", false, "remove the documents in force that the files lack, except orders")
@@ -71,7 +72,7 @@ func (f FileFlags) String() string {
 type Source struct {
 	File  string
 	Text  string
-	found bool // in a folder, not named
+	found bool // The file was found in a folder rather than named.
 }
 
 // Read returns the files that the flags name, in their order.
@@ -85,7 +86,7 @@ func (f FileFlags) Read(a *command.App, cmd *cobra.Command) ([]Source, error) {
 	var sources []Source
 	for _, name := range f.Names {
 		if info, err := os.Stat(name); name == "-" || err != nil || !info.IsDir() {
-			sources = append(sources, Source{File: name}) // what cannot be read is said when it is read
+			sources = append(sources, Source{File: name}) // An unreadable file is reported below.
 			continue
 		}
 		inside, folders, err := f.folder(name)
@@ -129,13 +130,13 @@ func (f FileFlags) covers(file string) bool {
 
 // folder lists the documents of a folder and tells whether it has folders.
 func (f FileFlags) folder(dir string) (files []string, folders bool, err error) {
-	entries, err := os.ReadDir(dir) // in order of name
+	entries, err := os.ReadDir(dir) // The entries are sorted by name.
 	if err != nil {
 		return nil, false, workload.Errorf(workload.Invalid, "%w", err)
 	}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), ".") {
-			continue // left by editors and file managers
+			continue // Editors and file managers leave such files.
 		}
 		path := filepath.Join(dir, e.Name())
 		switch {

@@ -13,28 +13,29 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 )
 
-// Override is a person's order for now: the verbs that give one write a policy
-// document of kind Override, so that it is planned, recorded and seen as any.
+// Override is a user's temporary order. It is written as a policy document of kind Override, so
+// that it is planned, recorded and shown like any other.
 type Override struct {
-	Name string // the document's; the same order given again replaces it
-	Rule string // what holds where, as YAML
+	Name string // Name is the document's name, so a repeated order replaces it.
+	Rule string // Rule is the YAML that says what applies where.
 }
 
-// OrderFlags are those of every order.
-type OrderFlags struct {
+// OverrideFlags are the flags of every command that writes an Override.
+type OverrideFlags struct {
 	ApplyOptions
 	life   time.Duration
 	Reason string
 }
 
-func (o *OrderFlags) Add(cmd *cobra.Command, until string) {
-	command.SpanVar(cmd.Flags(), &o.life, "for", 0, "how long, by the market clock; without it until "+until)
+// Add registers --for and --reason. The text until says what ends an override that has no --for.
+func (o *OverrideFlags) Add(cmd *cobra.Command, until string) {
+	command.DurationVar(cmd.Flags(), &o.life, "for", 0, "how long, by the market clock; without it until "+until)
 	cmd.Flags().StringVarP(&o.Reason, "reason", "r", "", "reason, shown to everybody")
 }
 
-// Order puts overrides in force. Their end is counted on the market clock, which
-// is the one they are read by; it runs fast in a cluster for trial.
-func Order(ctx context.Context, a *command.App, verb string, orders []Override, o OrderFlags, question string) error {
+// ApplyOverrides puts overrides in force. Their end is computed on the market clock, which runs
+// fast in a demo.
+func ApplyOverrides(ctx context.Context, a *command.App, verb string, orders []Override, o OverrideFlags, question string) error {
 	var tail strings.Builder
 	fmt.Fprintf(&tail, "reason: %s\n", strconv.Quote(cmp.Or(o.Reason, "ordered by hand")))
 	if o.life > 0 {
@@ -52,8 +53,8 @@ func Order(ctx context.Context, a *command.App, verb string, orders []Override, 
 	return Apply(ctx, a, Edit{File: verb, Document: strings.Join(docs, "---\n")}, o.ApplyOptions, question)
 }
 
-// TakeBack ends overrides.
-func TakeBack(ctx context.Context, a *command.App, names []string, o ApplyOptions, question string) error {
+// RemoveOverrides deletes the named overrides.
+func RemoveOverrides(ctx context.Context, a *command.App, names []string, o ApplyOptions, question string) error {
 	var e Edit
 	for _, name := range names {
 		e.delete = append(e.delete, "Override/"+name)

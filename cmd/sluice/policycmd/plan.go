@@ -18,26 +18,27 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
+// PlanCommand returns the command `sluice plan`.
 func PlanCommand(a *command.App) *cobra.Command {
-	return a.Operator(command.Noun("plan", "Look ahead: the next hours, a second policy, the price of a job or of a GPU", planShowVerb(a), planShadowVerb(a), planJobVerb(a), planRentVerb(a)))
+	return a.WithClientFlags(command.Noun("plan", "Look ahead: the next hours, a second policy, the price of a job or of a GPU", planShowCommand(a), planShadowCommand(a), planJobCommand(a), planRentCommand(a)))
 }
 
-// local shows an instant by the clock of the site, or of --utc.
-func local(a *command.App, ms int64, zone string) string {
+// siteTime formats an instant in the site's time zone, or in UTC with --utc.
+func siteTime(a *command.App, ms int64, zone string) string {
 	if a.View.UTC {
 		zone = "UTC"
 	}
 	return time.UnixMilli(ms).In(config.Zone(zone)).Format("Mon 15:04 MST")
 }
 
-func planShowVerb(a *command.App) *cobra.Command {
+func planShowCommand(a *command.App) *cobra.Command {
 	var hours int64
 	cmd := &cobra.Command{
 		Use:   "show",
 		Short: "Show the expected power, use and money of the next hours, with the reason for each change",
 		Args:  command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			a.Allow(cmd, command.PlayTimeout)
+			a.ExtendTimeout(cmd, command.SimulationTimeout)
 			c, err := a.Connect()
 			if err != nil {
 				return err
@@ -46,10 +47,10 @@ func planShowVerb(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if !a.ForPeople() && a.View.Format != "csv" {
+			if !a.HumanReadable() && a.View.Format != "csv" {
 				return output.ShowOne(&a.Printer, p, (*sluicev1.PlanAhead).GetZone, nil)
 			}
-			if err := plannedHours(a, p).Show(&a.Printer, p.GetHours()); err != nil || !a.ForPeople() {
+			if err := plannedHours(a, p).Show(&a.Printer, p.GetHours()); err != nil || !a.HumanReadable() {
 				return err
 			}
 			fmt.Fprintf(a.Out, "\n%s: %s kWh, net %s %s\n", display.Count(int64(len(p.GetHours())), "hour"), workload.Decimal(p.GetWattHours()*1000, 1), display.Cents(p.GetNet()), cli.Clean(p.GetCurrency()))
@@ -68,25 +69,25 @@ func plannedHours(a *command.App, p *sluicev1.PlanAhead) output.List[*sluicev1.P
 		if !h.GetPriced() {
 			return display.Unknown
 		}
-		return display.Estimated(workload.Decimal(micro, 4), h.GetPublished())
+		return display.MarkEstimate(workload.Decimal(micro, 4), h.GetPublished())
 	}
 	return output.List[hour]{
 		Noun:     "hours",
 		Currency: &p.Currency,
-		Name:     func(h hour) string { return display.Stamp(h.GetAtMs()) },
+		Name:     func(h hour) string { return display.Timestamp(h.GetAtMs()) },
 		Columns: []output.Column[hour]{
-			{Name: "hour", Head: "HOUR", Cell: func(h hour) string { return local(a, h.GetAtMs(), p.GetZone()) }, Raw: func(h hour) string { return display.Stamp(h.GetAtMs()) }},
-			{Name: "price", Head: "CUR/kWh", CSV: "micro_per_kwh", Num: hour.GetMicroPerKwh, Cell: func(h hour) string { return priced(h, h.GetMicroPerKwh()) }},
-			{Name: "watts", Head: "POWER W", Num: hour.GetWatts},
-			{Name: "mining", Head: "MINING", Num: hour.GetMining},
-			{Name: "training", Head: "TRAINING", Num: hour.GetTraining},
-			{Name: "parked", Head: "PARKED", Num: hour.GetParked},
-			{Name: "net", Head: "NET CUR", CSV: "net_micro", Num: hour.GetNet, Cell: func(h hour) string { return priced(h, h.GetNet()) }},
-			{Name: "turns", Head: "TURNS", Cell: func(h hour) string {
+			{Name: "hour", Header: "HOUR", Cell: func(h hour) string { return siteTime(a, h.GetAtMs(), p.GetZone()) }, Raw: func(h hour) string { return display.Timestamp(h.GetAtMs()) }},
+			{Name: "price", Header: "CUR/kWh", CSV: "micro_per_kwh", Num: hour.GetMicroPerKwh, Cell: func(h hour) string { return priced(h, h.GetMicroPerKwh()) }},
+			{Name: "watts", Header: "POWER W", Num: hour.GetWatts},
+			{Name: "mining", Header: "MINING", Num: hour.GetMining},
+			{Name: "training", Header: "TRAINING", Num: hour.GetTraining},
+			{Name: "parked", Header: "PARKED", Num: hour.GetParked},
+			{Name: "net", Header: "NET CUR", CSV: "net_micro", Num: hour.GetNet, Cell: func(h hour) string { return priced(h, h.GetNet()) }},
+			{Name: "turns", Header: "TURNS", Cell: func(h hour) string {
 				var turns []string
 				for _, t := range h.GetTurns() {
 					why := t.GetWhy()
-					if a.View.Format == "table" { // its figures would fill the line
+					if a.View.Format == "table" { // Its figures would fill the line.
 						why = wire.VerdictOf(t)
 					}
 					turns = append(turns, fmt.Sprintf("%d %s %s -> %s (%s)", t.GetDevices(), t.GetModel(), t.GetFrom(), t.GetTo(), why))
@@ -97,7 +98,7 @@ func plannedHours(a *command.App, p *sluicev1.PlanAhead) output.List[*sluicev1.P
 	}
 }
 
-func planShadowVerb(a *command.App) *cobra.Command {
+func planShadowCommand(a *command.App) *cobra.Command {
 	var days int64
 	cmd := &cobra.Command{
 		Use:   "shadow",
@@ -119,7 +120,7 @@ func planShadowVerb(a *command.App) *cobra.Command {
 
 var termWords = map[string]string{"first": "at the first chance", "cheapest": "in the cheapest hours", "pausing": "if it may pause", "reserved": "for its reserved window"}
 
-func planJobVerb(a *command.App) *cobra.Command {
+func planJobCommand(a *command.App) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use:   "job -f FILE",
@@ -130,7 +131,7 @@ func planJobVerb(a *command.App) *cobra.Command {
 			"the price of its window.",
 		Args: command.OnlyFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := command.Needed(cmd, "file", file); err != nil {
+			if err := command.RequireFlag(cmd, "file", file); err != nil {
 				return err
 			}
 			text, err := a.ReadDocument(file)
@@ -141,7 +142,7 @@ func planJobVerb(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			p, err := c.PriceJob(cmd.Context(), &sluicev1.PriceJobRequest{Document: string(text), File: output.Named(file)})
+			p, err := c.PriceJob(cmd.Context(), &sluicev1.PriceJobRequest{Document: string(text), File: output.FileName(file)})
 			if err != nil {
 				return err
 			}
@@ -154,25 +155,25 @@ func planJobVerb(a *command.App) *cobra.Command {
 
 func showJobPrice(a *command.App, p *sluicev1.JobPrice) {
 	l := &output.Lines{Printer: &a.Printer}
-	l.Add("runs", "%s on %d %s", display.Span(p.GetRunMs()), p.GetDevices(), p.GetModel())
+	l.Add("runs", "%s on %d %s", display.Duration(p.GetRunMs()), p.GetDevices(), p.GetModel())
 	switch {
 	case len(p.GetOffers()) > 0 && p.GetOffers()[0].GetTerms() == "reserved":
-		l.Add("starts", "at %s; the GPUs can be reserved", a.At(p.GetStartsByMs()))
+		l.Add("starts", "at %s; the GPUs can be reserved", a.Time(p.GetStartsByMs()))
 	case p.GetWaits() == "":
 		l.Add("starts", "at once")
 	case p.GetStartsByMs() != 0:
-		l.Add("starts", "by %s; %s", a.At(p.GetStartsByMs()), p.GetWaits())
+		l.Add("starts", "by %s; %s", a.Time(p.GetStartsByMs()), p.GetWaits())
 	default:
 		l.Add("starts", "at no known time; %s", p.GetWaits())
 	}
 	l.Add("pays", "%s %s at its bid", display.Cents(p.GetPays()), p.GetCurrency())
 	for _, o := range p.GetOffers() {
-		l.Add("least price", "%s %s %s: from %s to %s", display.Estimated(display.Cents(o.GetPrice()), o.GetPublished()), p.GetCurrency(), cmp.Or(termWords[o.GetTerms()], o.GetTerms()), a.At(o.GetStartMs()), a.At(o.GetEndMs()))
+		l.Add("least price", "%s %s %s: from %s to %s", display.MarkEstimate(display.Cents(o.GetPrice()), o.GetPublished()), p.GetCurrency(), cmp.Or(termWords[o.GetTerms()], o.GetTerms()), a.Time(o.GetStartMs()), a.Time(o.GetEndMs()))
 	}
 	l.Print()
 }
 
-func planRentVerb(a *command.App) *cobra.Command {
+func planRentCommand(a *command.App) *cobra.Command {
 	var hours int64
 	cmd := &cobra.Command{
 		Use:   "rent",
@@ -189,15 +190,15 @@ func planRentVerb(a *command.App) *cobra.Command {
 			}
 			type price = *sluicev1.RentPrice
 			return output.List[price]{Noun: "GPUs that could run a job at a known price of energy", Currency: &r.Currency, Name: price.GetModel, Columns: []output.Column[price]{
-				{Name: "site", Head: "SITE", Cell: price.GetSite},
-				{Name: "hall", Head: "HALL", Cell: func(p price) string { return display.Dash(p.GetHall()) }, Raw: price.GetHall},
-				{Name: "model", Head: "MODEL", Cell: price.GetModel},
-				{Name: "devices", Head: "DEVICES", Num: price.GetDevices},
-				{Name: "price", Head: "AT LEAST CUR/h", CSV: "micro_per_hour", Num: price.GetMicroPerHour, Cell: func(p price) string {
-					return display.Estimated(workload.Decimal(p.GetMicroPerHour(), 4), p.GetPublished())
+				{Name: "site", Header: "SITE", Cell: price.GetSite},
+				{Name: "hall", Header: "HALL", Cell: func(p price) string { return display.OrUnknown(p.GetHall()) }, Raw: price.GetHall},
+				{Name: "model", Header: "MODEL", Cell: price.GetModel},
+				{Name: "devices", Header: "DEVICES", Num: price.GetDevices},
+				{Name: "price", Header: "AT LEAST CUR/h", CSV: "micro_per_hour", Num: price.GetMicroPerHour, Cell: func(p price) string {
+					return display.MarkEstimate(workload.Decimal(p.GetMicroPerHour(), 4), p.GetPublished())
 				}},
-				{Name: "energy", Head: "OF IT ENERGY", CSV: "energy_micro_per_hour", Num: price.GetEnergyMicroPerHour, Cell: func(p price) string { return workload.Decimal(p.GetEnergyMicroPerHour(), 4) }},
-				{Name: "instead", Head: "INSTEAD OF", Cell: price.GetInstead},
+				{Name: "energy", Header: "OF IT ENERGY", CSV: "energy_micro_per_hour", Num: price.GetEnergyMicroPerHour, Cell: func(p price) string { return workload.Decimal(p.GetEnergyMicroPerHour(), 4) }},
+				{Name: "instead", Header: "INSTEAD OF", Cell: price.GetInstead},
 			}}.Show(&a.Printer, r.GetPrices())
 		},
 	}
@@ -231,8 +232,8 @@ func showChanges(a *command.App, changes []*sluicev1.PolicyChange) {
 	}
 }
 
-// showPlan prints what an edit would do, best known first: moves, cost, who
-// loses work, whether targets can be met, and how to apply exactly this.
+// showPlan prints what an edit would do, the most certain facts first: moves, cost, who loses
+// work, whether targets can be met, and how to apply exactly this plan.
 func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, advise bool) {
 	showChanges(a, p.GetChanges())
 	if len(p.GetChanges()) == 0 {
@@ -253,15 +254,15 @@ func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, advise bool) {
 	if n := p.GetAnywayDevices(); n > 0 {
 		l.Add("anyway", "%s to something else, with this change or without it", display.Count(n, "device")+map[bool]string{true: " goes", false: " go"}[n == 1])
 	}
-	l.Add("costs", "%s", costWords(p, cur))
+	l.Add("costs", "%s", describeCost(p, cur))
 	if p.GetBefore() != nil && p.GetAfter() != nil {
 		l.Add("net", "%s -> %s%s", display.PerHour(p.GetBefore().GetNet(), cur), display.PerHour(p.GetAfter().GetNet(), cur), today(p))
 	}
 	for _, d := range p.GetDates() {
-		l.Add("from "+d.GetDate(), "%s", dateWords(d))
+		l.Add("from "+d.GetDate(), "%s", describeDate(d))
 	}
 	for _, d := range p.GetFirstDays() {
-		l.Add("on "+d.GetDate(), "%s holds; the change costs %s", d.GetDocument(), dayWords(d, cur, "that day"))
+		l.Add("on "+d.GetDate(), "%s holds; the change costs %s", d.GetDocument(), describeDay(d, cur, "that day"))
 	}
 	displaced := "no job"
 	if len(p.GetDisplaced()) > 0 {
@@ -269,7 +270,7 @@ func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, advise bool) {
 	}
 	l.Add("displaced", "%s", displaced)
 	for _, t := range p.GetTargets() {
-		l.Add("target", "%s", TargetWords(t, cur))
+		l.Add("target", "%s", DescribeTarget(t, cur))
 	}
 	for _, n := range p.GetNotes() {
 		l.Add("note", "%s", n)
@@ -280,7 +281,7 @@ func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, advise bool) {
 	l.Print()
 }
 
-// today marks what is said of now where the change goes on later.
+// today marks a figure as applying to the present if the change also has later effects.
 func today(p *sluicev1.PolicyPlan) string {
 	switch {
 	case len(p.GetFirstDays()) > 0:
@@ -291,8 +292,8 @@ func today(p *sluicev1.PolicyPlan) string {
 	return ""
 }
 
-// costWords says what the change takes from the net.
-func costWords(p *sluicev1.PolicyPlan, cur string) string {
+// describeCost says how much the change lowers the net income.
+func describeCost(p *sluicev1.PolicyPlan, cur string) string {
 	cost, day := p.GetCostMicroPerHour(), p.GetDay()
 	now := display.PerHour(cost, cur) + " in this hour"
 	switch {
@@ -308,11 +309,11 @@ func costWords(p *sluicev1.PolicyPlan, cur string) string {
 	if day == nil {
 		return now
 	}
-	return dayWords(day, cur, "over the next 24 hours") + "; " + now
+	return describeDay(day, cur, "over the next 24 hours") + "; " + now
 }
 
-// dayWords shows the cost of a day whose hours were decided one by one.
-func dayWords(d *sluicev1.DayCost, cur, when string) string {
+// describeDay shows the cost of a day whose hours were decided one by one.
+func describeDay(d *sluicev1.DayCost, cur, when string) string {
 	switch {
 	case !d.GetKnown():
 		return "an unknown amount " + when + ", as energy has no price in some hour"
@@ -324,8 +325,8 @@ func dayWords(d *sluicev1.DayCost, cur, when string) string {
 	return display.Cents(d.GetCost()) + " " + cur + "/day " + when + ", at " + d.GetPrices()
 }
 
-// dateWords says what a target comes to on a day ahead.
-func dateWords(d *sluicev1.TargetDate) string {
+// describeDate describes how a target will stand on a future day.
+func describeDate(d *sluicev1.TargetDate) string {
 	text := d.GetTarget() + "  " + d.GetText()
 	if n := d.GetMovedDevices(); n > 0 {
 		text += "; decides for " + display.Count(n, "device")

@@ -21,11 +21,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
+// Command returns the command `sluice policy`.
 func Command(a *command.App) *cobra.Command {
-	return a.Operator(command.Noun("policy", "Read, plan and change policy documents", policyApplyVerb(a), policyPlanVerb(a), policyDiffVerb(a), policyGetVerb(a), policyDeleteVerb(a), policyProposalsVerb(a), policyApproveVerb(a), policyRejectVerb(a), policyRevertVerb(a), policyRestoreVerb(a), policyFieldsVerb(a), policyDaysVerb(a)))
+	return a.WithClientFlags(command.Noun("policy", "Read, plan and change policy documents", policyApplyCommand(a), policyPlanCommand(a), policyDiffCommand(a), policyGetCommand(a), policyDeleteCommand(a), policyProposalsCommand(a), policyApproveCommand(a), policyRejectCommand(a), policyRevertCommand(a), policyRestoreCommand(a), policyFieldsCommand(a), policyDaysCommand(a)))
 }
 
-func policyGetVerb(a *command.App) *cobra.Command {
+func policyGetCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "get [KIND[/NAME]]",
 		Short: "List policy documents, or print one as written",
@@ -61,7 +62,7 @@ func policyGet(ctx context.Context, a *command.App, what string, formatGiven boo
 	}
 	// Documents are printed as they were written, so that what get prints is
 	// what apply takes.
-	if a.View.Format == "yaml" || one && !formatGiven && a.ForPeople() {
+	if a.View.Format == "yaml" || (one && !formatGiven && a.HumanReadable()) {
 		for i, p := range resp.GetPolicies() {
 			if i > 0 {
 				fmt.Fprintln(a.Out, "---")
@@ -76,8 +77,8 @@ func policyGet(ctx context.Context, a *command.App, what string, formatGiven boo
 	return policyList(a).Show(&a.Printer, resp.GetPolicies())
 }
 
-// canonical gives a kind its capitals. A kind that this program does not know
-// is left to the server, which may be newer.
+// canonical returns a kind with its proper capitals. An unknown kind is left to the server, which
+// may be newer.
 func canonical(what string) string {
 	kind, name, one := strings.Cut(what, "/")
 	for _, k := range config.Kinds {
@@ -97,15 +98,15 @@ func policyList(a *command.App) output.List[*sluicev1.Policy] {
 		Noun: "policy documents",
 		Name: doctor.PolicyKey,
 		Columns: []output.Column[policy]{
-			{Name: "kind", Head: "KIND", Cell: policy.GetKind},
-			{Name: "name", Head: "NAME", Cell: policy.GetName},
-			{Name: "revision", Head: "REVISION", Num: policy.GetRevision, Cell: func(p policy) string { return strconv.FormatInt(p.GetRevision(), 10) }},
-			{Name: "when", Head: "WHEN", Cell: func(p policy) string {
+			{Name: "kind", Header: "KIND", Cell: policy.GetKind},
+			{Name: "name", Header: "NAME", Cell: policy.GetName},
+			{Name: "revision", Header: "REVISION", Num: policy.GetRevision, Cell: func(p policy) string { return strconv.FormatInt(p.GetRevision(), 10) }},
+			{Name: "when", Header: "WHEN", Cell: func(p policy) string {
 				switch {
 				case p.GetEndedMs() != 0:
-					return "ended " + a.At(p.GetEndedMs())
+					return "ended " + a.Time(p.GetEndedMs())
 				case p.GetBeginsMs() != 0:
-					return "next " + a.At(p.GetBeginsMs())
+					return "next " + a.Time(p.GetBeginsMs())
 				}
 				return ""
 			}},
@@ -113,16 +114,17 @@ func policyList(a *command.App) output.List[*sluicev1.Policy] {
 	}
 }
 
-// Edit is a change of policy before it is made.
+// Edit is a policy change that has not been applied yet.
 type Edit struct {
-	File     string // by which the server calls the document
+	File     string // File is the name that the server's messages use.
 	Document string
 	delete   []string
 
-	from  FileFlags
-	joint *joint // where the document was made of several files
+	from   FileFlags
+	merged *mergedFile // This is set if the document was merged from several files.
 }
 
+// ReadEdit reads the files that the flags name as one policy change.
 func ReadEdit(a *command.App, cmd *cobra.Command, f FileFlags) (Edit, error) {
 	sources, err := f.Read(a, cmd)
 	if err != nil {
@@ -139,18 +141,18 @@ func ReadEdit(a *command.App, cmd *cobra.Command, f FileFlags) (Edit, error) {
 	if err != nil {
 		return Edit{}, err
 	}
-	return Edit{File: name, Document: j.text.String(), from: f, joint: j}, nil
+	return Edit{File: name, Document: j.text.String(), from: f, merged: j}, nil
 }
 
-// Told names the places of a server's answer as the person knows them.
-func (e Edit) Told(err error) error {
-	if err == nil || e.joint == nil {
+// Relocate rewrites the locations in a server's error so that they refer to the user's files.
+func (e Edit) Relocate(err error) error {
+	if err == nil || e.merged == nil {
 		return err
 	}
-	return e.joint.told(err)
+	return e.merged.relocate(err)
 }
 
-func policyPlanVerb(a *command.App) *cobra.Command {
+func policyPlanCommand(a *command.App) *cobra.Command {
 	var files FileFlags
 	var exitCode bool
 	var period variantFlags
@@ -172,7 +174,7 @@ func policyPlanVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func policyDiffVerb(a *command.App) *cobra.Command {
+func policyDiffCommand(a *command.App) *cobra.Command {
 	var files FileFlags
 	var exitCode bool
 	cmd := &cobra.Command{
@@ -184,7 +186,7 @@ func policyDiffVerb(a *command.App) *cobra.Command {
 			return policyPlan(a, cmd, files, exitCode, func(_ Edit, p *sluicev1.PolicyPlan) {
 				showChanges(a, p.GetChanges())
 				if len(p.GetChanges()) > 0 {
-					fmt.Fprintln(a.Out, "costs "+cli.Clean(costWords(p, p.GetCurrency())))
+					fmt.Fprintln(a.Out, "costs "+cli.Clean(describeCost(p, p.GetCurrency())))
 				}
 			})
 		},
@@ -233,7 +235,7 @@ func plan(ctx context.Context, a *command.App, c *client.Client, e Edit) (*sluic
 	if err == nil && e.from.prune && !p.GetPruned() {
 		return nil, workload.Errorf(workload.Conflict, "the server is older than this program, and cannot prune").Hint("upgrade it, or use sluice policy delete")
 	}
-	return p, e.Told(err)
+	return p, e.Relocate(err)
 }
 
 // ShowAbsent names the documents that stay in force although the files lack them. A single
@@ -259,19 +261,21 @@ func ShowAbsent(a *command.App, e Edit, absent []string) {
 	}
 }
 
+// ApplyOptions control how an edit is confirmed and recorded.
 type ApplyOptions struct {
 	Yes        bool
 	CheckIndex int64
 	Comment    string
 }
 
+// AddFlags registers the flags that set the options.
 func (o *ApplyOptions) AddFlags(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&o.Yes, "yes", "y", false, "do not ask")
 	cmd.Flags().Int64Var(&o.CheckIndex, "check-index", 0, "refuse if the policy is not at this revision, as plan printed it")
 	cmd.Flags().StringVarP(&o.Comment, "comment", "m", "", "why, for the record")
 }
 
-func policyApplyVerb(a *command.App) *cobra.Command {
+func policyApplyCommand(a *command.App) *cobra.Command {
 	var files FileFlags
 	var o ApplyOptions
 	cmd := &cobra.Command{
@@ -292,7 +296,7 @@ func policyApplyVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func policyDeleteVerb(a *command.App) *cobra.Command {
+func policyDeleteCommand(a *command.App) *cobra.Command {
 	var o ApplyOptions
 	cmd := &cobra.Command{
 		Use:     "delete KIND/NAME",
@@ -310,8 +314,8 @@ func policyDeleteVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// Apply makes an edit. A person sees the plan first and is asked, and then
-// exactly what was shown is applied: the plan's revision is checked.
+// Apply applies an edit. A user at a terminal first sees the plan and confirms it. The plan's
+// revision is then checked, so that exactly what was shown is applied.
 func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, question string) error {
 	c, err := a.Connect()
 	if err != nil {
@@ -323,7 +327,7 @@ func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, question
 			return err
 		}
 		out := a.Out
-		a.Out = a.Err // the plan is for the person; the answer for the pipe
+		a.Out = a.Err // The plan is for the user, and standard output is kept for the answer.
 		showPlan(a, e, p, false)
 		ShowAbsent(a, e, p.GetAbsent())
 		a.Out = out
@@ -338,7 +342,7 @@ func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, question
 		if o.CheckIndex == 0 {
 			o.CheckIndex = p.GetCheckIndex()
 		}
-	} else if e.from.prune { // an older server would apply the files and prune nothing
+	} else if e.from.prune { // An older server would apply the files and prune nothing.
 		if _, err := plan(ctx, a, c, e); err != nil {
 			return err
 		}
@@ -347,7 +351,7 @@ func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, question
 		Document: e.Document, File: e.File, Delete: e.delete, Prune: e.from.prune, CheckIndex: o.CheckIndex, Comment: o.Comment,
 	})
 	if err != nil {
-		return e.Told(err)
+		return e.Relocate(err)
 	}
 	name := func(r *sluicev1.ApplyPolicyResponse) string { return changedNames(r.GetChanges()) }
 	return output.ShowOne[*sluicev1.ApplyPolicyResponse](&a.Printer, resp, name, func(r *sluicev1.ApplyPolicyResponse) {
@@ -359,17 +363,17 @@ func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, question
 			fmt.Fprintf(a.Out, "target %s from %s: %s\n", cli.Clean(d.GetTarget()), cli.Clean(d.GetDate()), cli.Clean(d.GetText()))
 		}
 		switch {
-		case r.GetProposal() != nil: // the note says how it goes on
+		case r.GetProposal() != nil: // The note says what happens next.
 			fmt.Fprintf(a.Out, "proposed as change %s\n", cli.Clean(r.GetProposal().GetId()))
 		case r.GetRevision() == 0:
-			fmt.Fprintln(a.Out, "applied") // the notes say the rest
+			fmt.Fprintln(a.Out, "applied") // The notes say the rest.
 		case len(r.GetChanges()) > 0:
 			fmt.Fprintf(a.Out, "applied as revision %d\n", r.GetRevision())
 		}
 		for _, n := range r.GetNotes() {
 			fmt.Fprintf(a.Out, "note: %s\n", cli.Clean(n))
 		}
-		if !a.OutTTY || !a.ErrTTY { // else the plan has named them
+		if !a.OutTTY || !a.ErrTTY { // Otherwise the plan has named them.
 			ShowAbsent(a, e, r.GetAbsent())
 		}
 	})

@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-func policyRestoreVerb(a *command.App) *cobra.Command {
+func policyRestoreCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "restore",
 		Short: "Put the policy in force back into an etcd that has an older copy",
@@ -38,7 +38,7 @@ func policyRestore(ctx context.Context, a *command.App) error {
 	if err != nil {
 		return err
 	}
-	stored := slices.DeleteFunc(all.GetPolicies(), func(p *sluicev1.Policy) bool { return p.GetKind() == string(config.KindOverride) }) // the log holds those
+	stored := slices.DeleteFunc(all.GetPolicies(), func(p *sluicev1.Policy) bool { return p.GetKind() == string(config.KindOverride) }) // The log holds those documents.
 	if len(stored) == 0 {
 		return workload.Errorf(workload.NotFound, "no policy is in force").Hint("sluice policy apply -f FILE")
 	}

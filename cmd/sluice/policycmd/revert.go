@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func policyRevertVerb(a *command.App) *cobra.Command {
+func policyRevertCommand(a *command.App) *cobra.Command {
 	var o ApplyOptions
 	cmd := &cobra.Command{
 		Use:   "revert CHANGE",
@@ -23,7 +23,7 @@ func policyRevertVerb(a *command.App) *cobra.Command {
 		Example: "  sluice audit list Target --from 24h -o wide\n  sluice policy revert 1204.0",
 		Args:    command.Arguments("CHANGE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			e, why, err := before(cmd.Context(), a, args[0])
+			e, why, err := inverseEdit(cmd.Context(), a, args[0])
 			if err != nil {
 				return err
 			}
@@ -35,8 +35,8 @@ func policyRevertVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// before is the edit that takes a change back, and what to say of it.
-func before(ctx context.Context, a *command.App, id string) (Edit, string, error) {
+// inverseEdit returns the edit that undoes a change, and a description of it.
+func inverseEdit(ctx context.Context, a *command.App, id string) (Edit, string, error) {
 	c, err := a.Connect()
 	if err != nil {
 		return Edit{}, "", err

@@ -14,15 +14,15 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// TargetWords shows one target: what is, what was asked, and why not.
-func TargetWords(t *sluicev1.TargetStatus, currency string) string {
+// DescribeTarget describes a target's actual share, its bounds, and the reason if it is missed.
+func DescribeTarget(t *sluicev1.TargetStatus, currency string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s  %s %s", t.GetName(), t.GetUse(), display.Share(t.GetActualPpm()))
+	fmt.Fprintf(&b, "%s  %s %s", t.GetName(), t.GetUse(), display.Percent(t.GetActualPpm()))
 	if t.GetMinPpm() >= 0 {
-		fmt.Fprintf(&b, ", min %s", display.Share(t.GetMinPpm()))
+		fmt.Fprintf(&b, ", min %s", display.Percent(t.GetMinPpm()))
 	}
 	if t.GetMaxPpm() >= 0 {
-		fmt.Fprintf(&b, ", max %s", display.Share(t.GetMaxPpm()))
+		fmt.Fprintf(&b, ", max %s", display.Percent(t.GetMaxPpm()))
 	}
 	if text := output.Sentence(&sluicev1.Reason{Code: t.GetCode(), Text: t.GetText()}, currency); text != "" {
 		fmt.Fprintf(&b, "  %s", text)
@@ -33,6 +33,7 @@ func TargetWords(t *sluicev1.TargetStatus, currency string) string {
 	return b.String()
 }
 
+// TargetCommand returns the command `sluice target`.
 func TargetCommand(a *command.App) *cobra.Command {
 	ls := &cobra.Command{
 		Use:     "list",
@@ -54,10 +55,10 @@ func TargetCommand(a *command.App) *cobra.Command {
 	}
 	a.AddListFlags(ls)
 	a.AddWatchFlag(ls)
-	return a.Operator(command.Noun("target", "Show whether targets are met, and their cost", ls, targetHistoryVerb(a)))
+	return a.WithClientFlags(command.Noun("target", "Show whether targets are met, and their cost", ls, targetHistoryCommand(a)))
 }
 
-func targetHistoryVerb(a *command.App) *cobra.Command {
+func targetHistoryCommand(a *command.App) *cobra.Command {
 	var days int64
 	cmd := &cobra.Command{
 		Use:   "history TARGET",
@@ -80,12 +81,12 @@ func targetHistoryVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// bound shows a share that a target wants; -1 is none.
+// bound formats a target's minimum or maximum share. The value -1 means that there is none.
 func bound(ppm int64) string {
 	if ppm < 0 {
 		return display.Unknown
 	}
-	return display.Share(ppm)
+	return display.Percent(ppm)
 }
 
 func targetList(currency *string) output.List[*sluicev1.TargetStatus] {
@@ -95,31 +96,32 @@ func targetList(currency *string) output.List[*sluicev1.TargetStatus] {
 		Currency: currency,
 		Name:     target.GetName,
 		Columns: []output.Column[target]{
-			{Name: "name", Head: "NAME", Cell: target.GetName},
-			{Name: "use", Head: "USE", Cell: target.GetUse},
-			{Name: "measure", Head: "OF", Cell: target.GetMeasure},
-			{Name: "scope", Head: "SCOPE", Wide: true, Cell: func(t target) string { return display.Dash(t.GetScope()) }, Raw: target.GetScope},
-			{Name: "min", Head: "MIN", CSV: "min_ppm", Num: target.GetMinPpm, Cell: func(t target) string { return bound(t.GetMinPpm()) }},
-			{Name: "max", Head: "MAX", CSV: "max_ppm", Num: target.GetMaxPpm, Cell: func(t target) string { return bound(t.GetMaxPpm()) }},
-			{Name: "reached", Head: "REACHED", CSV: "reached_ppm", Num: target.GetActualPpm, Cell: func(t target) string {
+			{Name: "name", Header: "NAME", Cell: target.GetName},
+			{Name: "use", Header: "USE", Cell: target.GetUse},
+			{Name: "measure", Header: "OF", Cell: target.GetMeasure},
+			{Name: "scope", Header: "SCOPE", Wide: true, Cell: func(t target) string { return display.OrUnknown(t.GetScope()) }, Raw: target.GetScope},
+			{Name: "min", Header: "MIN", CSV: "min_ppm", Num: target.GetMinPpm, Cell: func(t target) string { return bound(t.GetMinPpm()) }},
+			{Name: "max", Header: "MAX", CSV: "max_ppm", Num: target.GetMaxPpm, Cell: func(t target) string { return bound(t.GetMaxPpm()) }},
+			{Name: "reached", Header: "REACHED", CSV: "reached_ppm", Num: target.GetActualPpm, Cell: func(t target) string {
 				if t.GetMinPpm() < 0 && t.GetMaxPpm() < 0 {
-					return display.Unknown // it does not count now
+					return display.Unknown // The target does not apply now.
 				}
-				return display.Share(t.GetActualPpm())
+				return display.Percent(t.GetActualPpm())
 			}},
-			{Name: "cost", Head: "COST NOW CUR/h", CSV: "cost_micro_per_hour", Num: target.GetCostMicroPerHour, Cell: func(t target) string {
+			{Name: "cost", Header: "COST NOW CUR/h", CSV: "cost_micro_per_hour", Num: target.GetCostMicroPerHour, Cell: func(t target) string {
 				if !t.GetCostKnown() {
 					return display.Unknown
 				}
 				return workload.Decimal(t.GetCostMicroPerHour(), 4)
 			}},
-			{Name: "code", Head: "STATE", Cell: target.GetCode},
-			{Name: "tier", Head: "TIER", Wide: true, Num: func(t target) int64 { return int64(t.GetTier()) }},
-			{Name: "why", Head: "WHY", Wide: true, Cell: target.GetText},
+			{Name: "code", Header: "STATE", Cell: target.GetCode},
+			{Name: "tier", Header: "TIER", Wide: true, Num: func(t target) int64 { return int64(t.GetTier()) }},
+			{Name: "why", Header: "WHY", Wide: true, Cell: target.GetText},
 		},
 	}
 }
 
+// TargetDays describes the list of a target's daily results.
 func TargetDays(currency string) output.List[*sluicev1.TargetDay] {
 	type day = *sluicev1.TargetDay
 	return output.List[day]{
@@ -127,23 +129,24 @@ func TargetDays(currency string) output.List[*sluicev1.TargetDay] {
 		Currency: &currency,
 		Name:     day.GetDate,
 		Columns: []output.Column[day]{
-			{Name: "date", Head: "DAY", Cell: day.GetDate},
-			{Name: "min", Head: "MIN", CSV: "min_ppm", Num: day.GetMinPpm, Cell: func(d day) string { return bound(d.GetMinPpm()) }},
-			{Name: "max", Head: "MAX", CSV: "max_ppm", Num: day.GetMaxPpm, Cell: func(d day) string { return bound(d.GetMaxPpm()) }},
-			{Name: "reached", Head: "REACHED", CSV: "reached_ppm", Num: day.GetReachedPpm, Cell: func(d day) string { return display.Share(d.GetReachedPpm()) }},
-			{Name: "cost", Head: "COST CUR", CSV: "cost_micro", Num: day.GetCost, Cell: func(d day) string {
+			{Name: "date", Header: "DAY", Cell: day.GetDate},
+			{Name: "min", Header: "MIN", CSV: "min_ppm", Num: day.GetMinPpm, Cell: func(d day) string { return bound(d.GetMinPpm()) }},
+			{Name: "max", Header: "MAX", CSV: "max_ppm", Num: day.GetMaxPpm, Cell: func(d day) string { return bound(d.GetMaxPpm()) }},
+			{Name: "reached", Header: "REACHED", CSV: "reached_ppm", Num: day.GetReachedPpm, Cell: func(d day) string { return display.Percent(d.GetReachedPpm()) }},
+			{Name: "cost", Header: "COST CUR", CSV: "cost_micro", Num: day.GetCost, Cell: func(d day) string {
 				if d.GetCostMillis() == 0 {
 					return display.Unknown
 				}
 				return workload.Decimal(d.GetCost(), 2)
 			}},
-			{Name: "recorded", Head: "RECORDED", CSV: "recorded_ms", Num: day.GetMillis, Cell: func(d day) string { return display.Span(d.GetMillis()) }},
-			{Name: "priced", Head: "PRICED", CSV: "priced_ms", Wide: true, Num: day.GetCostMillis, Cell: func(d day) string { return display.Span(d.GetCostMillis()) }},
-			{Name: "why", Head: "WHY MISSED", Cell: func(d day) string { return display.Dash(d.GetText()) }, Raw: day.GetText},
+			{Name: "recorded", Header: "RECORDED", CSV: "recorded_ms", Num: day.GetMillis, Cell: func(d day) string { return display.Duration(d.GetMillis()) }},
+			{Name: "priced", Header: "PRICED", CSV: "priced_ms", Wide: true, Num: day.GetCostMillis, Cell: func(d day) string { return display.Duration(d.GetCostMillis()) }},
+			{Name: "why", Header: "WHY MISSED", Cell: func(d day) string { return display.OrUnknown(d.GetText()) }, Raw: day.GetText},
 		},
 	}
 }
 
+// ExplainTargetCommand returns the command `sluice explain target`.
 func ExplainTargetCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "target TARGET",
@@ -169,7 +172,7 @@ func showTargetExplanation(a *command.App, e *sluicev1.TargetExplanation) {
 	l := &output.Lines{Printer: &a.Printer, Indent: "  "}
 	l.Add("why", "%s", e.GetVerdict())
 	for _, s := range e.GetStakes() {
-		l.Add("decides", "%s", StakeWords(s, e.GetCurrency()))
+		l.Add("decides", "%s", DescribeStake(s, e.GetCurrency()))
 	}
 	for _, d := range e.GetDates() {
 		l.Add("from "+d.GetDate(), "%s", d.GetText())
@@ -180,8 +183,8 @@ func showTargetExplanation(a *command.App, e *sluicev1.TargetExplanation) {
 	l.Print()
 }
 
-// StakeWords says what a target has devices do, and at what price.
-func StakeWords(s *sluicev1.TargetStake, cur string) string {
+// DescribeStake says what a target makes devices do, and what that costs.
+func DescribeStake(s *sluicev1.TargetStake, cur string) string {
 	model := ""
 	if s.GetModel() != "" {
 		model = " (" + s.GetModel() + ")"

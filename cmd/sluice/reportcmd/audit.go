@@ -21,15 +21,16 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
+// AuditCommand returns the command `sluice audit`.
 func AuditCommand(a *command.App) *cobra.Command {
-	cmd := command.Noun("audit", "List and verify changes, with their author, origin and reason", auditListVerb(a), auditHeadVerb(a), auditVerifyVerb(a))
+	cmd := command.Noun("audit", "List and verify changes, with their author, origin and reason", auditListCommand(a), auditHeadCommand(a), auditVerifyCommand(a))
 	cmd.Long = "List and verify changes, with their author, origin and reason.\n\n" +
 		"Every change of policy, jobs, devices, nodes, tokens and secrets has one entry. The list is\n" +
 		"read from the history, which every server has and whose entries are chained by hashes."
-	return a.Operator(cmd)
+	return a.WithClientFlags(cmd)
 }
 
-func auditListVerb(a *command.App) *cobra.Command {
+func auditListCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.ListAuditRequest{}
 	var from, to string
 	cmd := &cobra.Command{
@@ -47,10 +48,10 @@ func auditListVerb(a *command.App) *cobra.Command {
 				req.Object = args[0]
 			}
 			var err error
-			if req.FromMs, err = when(a, "from", from, 0); err != nil {
+			if req.FromMs, err = parseTime(a, "from", from, 0); err != nil {
 				return err
 			}
-			if req.ToMs, err = when(a, "to", to, 1); err != nil {
+			if req.ToMs, err = parseTime(a, "to", to, 1); err != nil {
 				return err
 			}
 			c, err := a.Connect()
@@ -82,9 +83,9 @@ func auditListVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// when reads a day, in the zone in which times are shown, an instant, or how long ago; of a
-// day, whole days later.
-func when(a *command.App, flag, text string, days int) (int64, error) {
+// parseTime parses a day, an instant or an age. A day is read in the displayed time zone, and the
+// given number of days is added to it.
+func parseTime(a *command.App, flag, text string, days int) (int64, error) {
 	if text == "" {
 		return 0, nil
 	}
@@ -111,22 +112,22 @@ func changeList(a *command.App) output.List[*sluicev1.Change] {
 		Noun: "changes",
 		Name: change.GetId,
 		Columns: []output.Column[change]{
-			{Name: "time", Head: "TIME", Cell: func(c change) string { return a.At(c.GetAtMs()) }, Raw: func(c change) string { return display.Stamp(c.GetAtMs()) }},
-			{Name: "person", Head: "PERSON", Cell: func(c change) string { return display.Dash(c.GetActor()) }, Raw: change.GetActor},
-			{Name: "what", Head: "WHAT", Cell: change.GetWhat},
-			{Name: "object", Head: "OBJECT", Cell: change.GetObject},
-			{Name: "change", Head: "CHANGE", Cell: func(c change) string { return display.Dash(short(changeWords(c))) }, Raw: changeWords},
-			{Name: "why", Head: "WHY", Cell: func(c change) string { return display.Dash(c.GetWhy()) }, Raw: change.GetWhy},
-			{Name: "address", Head: "FROM", Wide: true, Cell: func(c change) string { return display.Dash(c.GetFrom()) }, Raw: change.GetFrom},
-			{Name: "client", Head: "WITH", Wide: true, Cell: func(c change) string { return display.Dash(c.GetClient()) }, Raw: change.GetClient},
-			{Name: "id", Head: "ID", Wide: true, Cell: change.GetId},
-			{Name: "earned", Head: "EARNED /h", Wide: true, Cell: func(c change) string { return display.Dash(earnedWords(c.GetOutcome())) }, Raw: func(c change) string { return earnedWords(c.GetOutcome()) }},
+			{Name: "time", Header: "TIME", Cell: func(c change) string { return a.Time(c.GetAtMs()) }, Raw: func(c change) string { return display.Timestamp(c.GetAtMs()) }},
+			{Name: "person", Header: "PERSON", Cell: func(c change) string { return display.OrUnknown(c.GetActor()) }, Raw: change.GetActor},
+			{Name: "what", Header: "WHAT", Cell: change.GetWhat},
+			{Name: "object", Header: "OBJECT", Cell: change.GetObject},
+			{Name: "change", Header: "CHANGE", Cell: func(c change) string { return display.OrUnknown(truncate(describeChange(c))) }, Raw: describeChange},
+			{Name: "why", Header: "WHY", Cell: func(c change) string { return display.OrUnknown(c.GetWhy()) }, Raw: change.GetWhy},
+			{Name: "address", Header: "FROM", Wide: true, Cell: func(c change) string { return display.OrUnknown(c.GetFrom()) }, Raw: change.GetFrom},
+			{Name: "client", Header: "WITH", Wide: true, Cell: func(c change) string { return display.OrUnknown(c.GetClient()) }, Raw: change.GetClient},
+			{Name: "id", Header: "ID", Wide: true, Cell: change.GetId},
+			{Name: "earned", Header: "EARNED /h", Wide: true, Cell: func(c change) string { return display.OrUnknown(describeEarned(c.GetOutcome())) }, Raw: func(c change) string { return describeEarned(c.GetOutcome()) }},
 		},
 	}
 }
 
-// changeWords are the values before and after, as people write them.
-func changeWords(c *sluicev1.Change) string {
+// describeChange describes the values before and after a change.
+func describeChange(c *sluicev1.Change) string {
 	var parts []string
 	for _, f := range c.GetFields() {
 		switch {
@@ -141,16 +142,16 @@ func changeWords(c *sluicev1.Change) string {
 	return strings.Join(parts, ", ")
 }
 
-// earnedWords are what the fleet earned an hour before a change of policy, and after it.
-func earnedWords(o *sluicev1.Outcome) string {
+// describeEarned describes what the fleet earned per hour before and after a policy change.
+func describeEarned(o *sluicev1.Outcome) string {
 	if o.GetHours() == 0 {
 		return ""
 	}
 	return workload.Decimal(o.GetBeforeMicroPerHour(), 2) + " -> " + workload.Decimal(o.GetAfterMicroPerHour(), 2) + " " + o.GetCurrency()
 }
 
-// short is what a table has room for.
-func short(s string) string {
+// truncate shortens a text to fit a table.
+func truncate(s string) string {
 	const room = 72
 	if r := []rune(s); len(r) > room {
 		return string(r[:room-3]) + "..."
@@ -158,7 +159,7 @@ func short(s string) string {
 	return s
 }
 
-func auditHeadVerb(a *command.App) *cobra.Command {
+func auditHeadCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "head",
 		Short: "Print the signed head of the history, to be kept elsewhere",
@@ -182,7 +183,7 @@ func auditHeadVerb(a *command.App) *cobra.Command {
 	}
 }
 
-func auditVerifyVerb(a *command.App) *cobra.Command {
+func auditVerifyCommand(a *command.App) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use:   "verify",
@@ -199,7 +200,7 @@ func auditVerifyVerb(a *command.App) *cobra.Command {
 					return err
 				}
 			}
-			a.Allow(cmd, verifyTimeout)
+			a.ExtendTimeout(cmd, verifyTimeout)
 			c, err := a.Connect()
 			if err != nil {
 				return err
@@ -221,8 +222,8 @@ func auditVerifyVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// maxHead is far above what a signed head takes.
-const maxHead = 64 << 10
+// maxHeadSize is far larger than any signed head of the audit log.
+const maxHeadSize = 64 << 10
 
 func readHead(file string) (*sluicev1.AuditHead, error) {
 	f, err := os.Open(file)
@@ -230,7 +231,7 @@ func readHead(file string) (*sluicev1.AuditHead, error) {
 		return nil, &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "--head: %w", err)}
 	}
 	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, maxHead))
+	data, err := io.ReadAll(io.LimitReader(f, maxHeadSize))
 	if err != nil {
 		return nil, err
 	}
@@ -253,7 +254,7 @@ func showAudit(a *command.App, v *sluicev1.AuditVerification, kept *sluicev1.Aud
 	l.Add("entries", "%d, up to log index %d", v.GetEntries(), v.GetHead().GetLogIndex())
 	l.Add("changes", "%d of people", v.GetChanges())
 	if kept != nil {
-		l.Add("holds", "entry %d, signed %s by %s", kept.GetLogIndex(), a.At(kept.GetAtMs()), kept.GetServer())
+		l.Add("holds", "entry %d, signed %s by %s", kept.GetLogIndex(), a.Time(kept.GetAtMs()), kept.GetServer())
 	}
 	l.Add("head", "%s", v.GetHead().GetHash())
 	l.Print()

@@ -20,7 +20,7 @@ import (
 
 const partialRecord = "the older record is still being read from the history, or was lost with it in a restore"
 
-func reportCalls(a *command.App) *cobra.Command {
+func reportCallsCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.ListCallsRequest{}
 	cmd := &cobra.Command{
 		Use:   "calls",
@@ -60,34 +60,35 @@ func callList(a *command.App) output.List[*sluicev1.GridCall] {
 			}
 			return as(of(c))
 		}
-		return output.Column[call]{Name: name, Head: strings.ToUpper(name), Cell: func(c call) string { return display.Dash(shown(c, a.At)) }, Raw: func(c call) string { return shown(c, display.Stamp) }}
+		return output.Column[call]{Name: name, Header: strings.ToUpper(name), Cell: func(c call) string { return display.OrUnknown(shown(c, a.Time)) }, Raw: func(c call) string { return shown(c, display.Timestamp) }}
 	}
 	return output.List[call]{Noun: "calls on these days", Name: call.GetId, Columns: []output.Column[call]{
-		{Name: "id", Head: "ID", Cell: call.GetId},
-		{Name: "kind", Head: "KIND", Cell: call.GetKind},
-		{Name: "place", Head: "PLACE", Cell: func(c call) string { return sitecmd.Place{Site: c.GetSite(), Hall: c.GetHall()}.String() }},
-		{Name: "document", Head: "DOCUMENT", Cell: call.GetDocument},
+		{Name: "id", Header: "ID", Cell: call.GetId},
+		{Name: "kind", Header: "KIND", Cell: call.GetKind},
+		{Name: "place", Header: "PLACE", Cell: func(c call) string { return sitecmd.Location{Site: c.GetSite(), Hall: c.GetHall()}.String() }},
+		{Name: "document", Header: "DOCUMENT", Cell: call.GetDocument},
 		instant("from", call.GetFromMs),
 		instant("until", call.GetUntilMs),
-		thousands("bound_kw", "BOUND kW", call.GetBoundW),
-		thousands("quota_kwh", "QUOTA kWh", call.GetBoundWh),
-		{Name: "by", Head: "BY", Cell: func(c call) string { return display.Dash(c.GetActor()) }, Raw: call.GetActor},
-		{Name: "reason", Head: "REASON", Cell: func(c call) string { return display.Dash(short(c.GetReason())) }, Raw: call.GetReason},
+		thousandsColumn("bound_kw", "BOUND kW", call.GetBoundW),
+		thousandsColumn("quota_kwh", "QUOTA kWh", call.GetBoundWh),
+		{Name: "by", Header: "BY", Cell: func(c call) string { return display.OrUnknown(c.GetActor()) }, Raw: call.GetActor},
+		{Name: "reason", Header: "REASON", Cell: func(c call) string { return display.OrUnknown(truncate(c.GetReason())) }, Raw: call.GetReason},
 	}}
 }
 
-// thousands is a column of watts as kW, or of ms as seconds. A negative figure is none.
-func thousands[T any](name, head string, of func(T) int64) output.Column[T] {
+// thousandsColumn returns a column that shows watts as kW, or milliseconds as seconds. A negative
+// figure is unknown.
+func thousandsColumn[T any](name, head string, of func(T) int64) output.Column[T] {
 	raw := func(row T) string {
 		if of(row) < 0 {
 			return ""
 		}
 		return workload.Decimal(of(row)*1000, 3)
 	}
-	return output.Column[T]{Name: name, Head: head, Num: of, Raw: raw, Cell: func(row T) string { return display.Dash(raw(row)) }}
+	return output.Column[T]{Name: name, Header: head, Num: of, Raw: raw, Cell: func(row T) string { return display.OrUnknown(raw(row)) }}
 }
 
-func reportCall(a *command.App) *cobra.Command {
+func reportCallCommand(a *command.App) *cobra.Command {
 	var every time.Duration
 	cmd := &cobra.Command{
 		Use:   "call ID",
@@ -123,12 +124,12 @@ func reportCall(a *command.App) *cobra.Command {
 			return nil
 		},
 	}
-	command.SpanVar(cmd.Flags(), &every, "every", 15*time.Minute, "the length of a row: 1m, 5m, 15m, 30m or 1h")
+	command.DurationVar(cmd.Flags(), &every, "every", 15*time.Minute, "the length of a row: 1m, 5m, 15m, 30m or 1h")
 	return cmd
 }
 
-// showQuarters answers "report energy --by quarter". The books go by the hour, so it reads the
-// record of power, which knows sites and halls and no money.
+// showQuarters implements `report energy --by quarter`. The books are hourly, so it reads the
+// power record instead, which knows sites and halls but no money.
 func showQuarters(ctx context.Context, a *command.App, asked *sluicev1.GetBooksRequest) error {
 	const hint = "the books have all other keys, and the money, by the hour"
 	req := &sluicev1.GetQuartersRequest{From: asked.GetFrom(), To: asked.GetTo(), Halls: slices.Contains(asked.GetBy(), "hall")}
@@ -161,18 +162,18 @@ func showQuarters(ctx context.Context, a *command.App, asked *sluicev1.GetBooksR
 	}
 	type quarter = *sluicev1.Quarter
 	l := output.List[quarter]{Noun: "quarters on record for these days", Name: func(q quarter) string {
-		return sitecmd.Place{Site: q.GetSite(), Hall: q.GetHall()}.String() + "/" + q.GetLocal()
+		return sitecmd.Location{Site: q.GetSite(), Hall: q.GetHall()}.String() + "/" + q.GetLocal()
 	},
 		Columns: []output.Column[quarter]{
-			{Name: "site", Head: "SITE", Cell: quarter.GetSite},
-			{Name: "hall", Head: "HALL", Wide: !req.Halls, Cell: func(q quarter) string { return display.Dash(q.GetHall()) }, Raw: quarter.GetHall},
-			{Name: "quarter", Head: "QUARTER", Cell: quarter.GetLocal},
-			{Name: "utc", Head: "UTC", Wide: true, Cell: func(q quarter) string { return display.Stamp(q.GetFromMs()) }},
-			thousands("kwh", "kWh", quarter.GetWh),
-			thousands("highest_kw", "HIGHEST kW", quarter.GetHighestW),
-			thousands("bound_kw", "BOUND kW", quarter.GetBoundW),
-			thousands("estimated_kwh", "ESTIMATED kWh", quarter.GetEstimatedWh),
-			thousands("unknown_s", "UNKNOWN s", quarter.GetUnknownMs),
+			{Name: "site", Header: "SITE", Cell: quarter.GetSite},
+			{Name: "hall", Header: "HALL", Wide: !req.Halls, Cell: func(q quarter) string { return display.OrUnknown(q.GetHall()) }, Raw: quarter.GetHall},
+			{Name: "quarter", Header: "QUARTER", Cell: quarter.GetLocal},
+			{Name: "utc", Header: "UTC", Wide: true, Cell: func(q quarter) string { return display.Timestamp(q.GetFromMs()) }},
+			thousandsColumn("kwh", "kWh", quarter.GetWh),
+			thousandsColumn("highest_kw", "HIGHEST kW", quarter.GetHighestW),
+			thousandsColumn("bound_kw", "BOUND kW", quarter.GetBoundW),
+			thousandsColumn("estimated_kwh", "ESTIMATED kWh", quarter.GetEstimatedWh),
+			thousandsColumn("unknown_s", "UNKNOWN s", quarter.GetUnknownMs),
 		}}
 	return l.Show(&a.Printer, m.GetQuarters())
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-func reportMonths(a *command.App) *cobra.Command {
+func reportMonthsCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "months",
 		Short: "List the months, and which are closed",
@@ -46,15 +46,15 @@ func reportMonths(a *command.App) *cobra.Command {
 func monthList(a *command.App, currency string) output.List[*sluicev1.Month] {
 	type month = *sluicev1.Month
 	amount := func(name, head string, of func(booksRow) int64) output.Column[month] {
-		return output.Column[month]{Name: name, Head: head, CSV: name + "_micro", Num: func(m month) int64 { return of(m.GetTotal()) },
+		return output.Column[month]{Name: name, Header: head, CSV: name + "_micro", Num: func(m month) int64 { return of(m.GetTotal()) },
 			Cell: func(m month) string { return workload.Decimal(of(m.GetTotal()), 2) }}
 	}
 	return output.List[month]{Noun: "months in the books", Currency: &currency, Name: month.GetMonth, Columns: []output.Column[month]{
-		{Name: "month", Head: "MONTH", Cell: month.GetMonth},
+		{Name: "month", Header: "MONTH", Cell: month.GetMonth},
 		amount("revenue", "REVENUE CUR", booksRow.GetRevenue),
 		amount("energy", "ENERGY CUR", booksRow.GetEnergy),
 		amount("net", "NET CUR", booksRow.GetNet),
-		{Name: "state", Head: "STATE", Cell: func(m month) string {
+		{Name: "state", Header: "STATE", Cell: func(m month) string {
 			switch {
 			case m.GetProposedBy() != "":
 				return "waits for another person"
@@ -65,16 +65,16 @@ func monthList(a *command.App, currency string) output.List[*sluicev1.Month] {
 			}
 			return "closed"
 		}},
-		{Name: "by", Head: "BY", Cell: func(m month) string { return display.Dash(cmp.Or(m.GetBy(), m.GetProposedBy())) }, Raw: func(m month) string { return cmp.Or(m.GetBy(), m.GetProposedBy()) }},
-		{Name: "at", Head: "AT", Cell: func(m month) string { return a.At(m.GetAtMs()) }, Raw: func(m month) string { return display.Stamp(m.GetAtMs()) }},
-		{Name: "note", Head: "NOTE", Wide: true, Cell: func(m month) string { return display.Dash(m.GetNote()) }, Raw: month.GetNote},
-		{Name: "digest", Head: "DIGEST", Wide: true, Cell: func(m month) string { return display.Dash(m.GetDigest()) }, Raw: month.GetDigest},
-		{Name: "known", Head: "KNOWN NOW CUR", CSV: "net_known_micro", Wide: true, Num: func(m month) int64 { return m.GetKnown().GetNet() },
+		{Name: "by", Header: "BY", Cell: func(m month) string { return display.OrUnknown(cmp.Or(m.GetBy(), m.GetProposedBy())) }, Raw: func(m month) string { return cmp.Or(m.GetBy(), m.GetProposedBy()) }},
+		{Name: "at", Header: "AT", Cell: func(m month) string { return a.Time(m.GetAtMs()) }, Raw: func(m month) string { return display.Timestamp(m.GetAtMs()) }},
+		{Name: "note", Header: "NOTE", Wide: true, Cell: func(m month) string { return display.OrUnknown(m.GetNote()) }, Raw: month.GetNote},
+		{Name: "digest", Header: "DIGEST", Wide: true, Cell: func(m month) string { return display.OrUnknown(m.GetDigest()) }, Raw: month.GetDigest},
+		{Name: "known", Header: "KNOWN NOW CUR", CSV: "net_known_micro", Wide: true, Num: func(m month) int64 { return m.GetKnown().GetNet() },
 			Cell: func(m month) string { return workload.Decimal(m.GetKnown().GetNet(), 2) }},
 	}}
 }
 
-func reportClose(a *command.App) *cobra.Command {
+func reportCloseCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.CloseMonthRequest{}
 	cmd := &cobra.Command{
 		Use:   "close MONTH",

@@ -11,8 +11,8 @@ import (
 	"github.com/sluice-project/sluice/scheduler/books/sheet"
 )
 
-// showFocus writes the charges of months, one line for each account. What corrects a month
-// that was closed is a Correction of that month, billed in its own.
+// showFocus writes monthly charges with one line for each account. A correction to a closed month
+// is a Correction line for that month, billed in the month in which it was made.
 func showFocus(ctx context.Context, a *command.App, c *client.Client, r report, req *sluicev1.GetBooksRequest) error {
 	f, has := export.Focuses[r.name]
 	if !has {
@@ -24,7 +24,7 @@ func showFocus(ctx context.Context, a *command.App, c *client.Client, r report, 
 	if err != nil {
 		return err
 	}
-	if err := priced(m); err != nil {
+	if err := requirePriced(m); err != nil {
 		return err
 	}
 	rows, err := f.Rows(m)

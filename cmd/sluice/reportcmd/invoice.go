@@ -19,18 +19,18 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// invoiced is what a supplier says of a period.
-type invoiced struct {
+// supplierInvoice holds a supplier's figures for a period.
+type supplierInvoice struct {
 	kwh, amount string
-	readings    string // file of the meter that the supplier reads
+	readings    string // This file holds the readings of the supplier's meter.
 	unit        string
 	columns     []string
 	where       []string
 	ask         tabular.Options
 }
 
-func reportInvoice(a *command.App) *cobra.Command {
-	var in invoiced
+func reportInvoiceCommand(a *command.App) *cobra.Command {
+	var in supplierInvoice
 	var site string
 	req := &sluicev1.GetBooksRequest{}
 	cmd := &cobra.Command{
@@ -56,7 +56,8 @@ func reportInvoice(a *command.App) *cobra.Command {
 				return err
 			}
 			req.Where = []string{"site=" + site}
-			if req.By = []string{"day"}; in.readings != "" {
+			req.By = []string{"day"}
+			if in.readings != "" {
 				req.By = []string{"day", "hour"}
 			}
 			m, err := c.GetBooks(cmd.Context(), req)
@@ -90,8 +91,8 @@ func reportInvoice(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// compare puts the invoice beside the books.
-func (in *invoiced) compare(m *sluicev1.Books) (*sluicev1.InvoiceComparison, []string, error) {
+// compare compares the invoice with the books.
+func (in *supplierInvoice) compare(m *sluicev1.Books) (*sluicev1.InvoiceComparison, []string, error) {
 	var amount int64
 	if in.amount != "" {
 		var err error
@@ -107,7 +108,7 @@ func (in *invoiced) compare(m *sluicev1.Books) (*sluicev1.InvoiceComparison, []s
 		return invoice.CompareTotal(m, amount, micro/1000), nil, nil
 	}
 	var err error
-	if in.ask.Where, err = feedcmd.RowsAskedFor(in.where); err != nil {
+	if in.ask.Where, err = feedcmd.ParseWhere(in.where); err != nil {
 		return nil, nil, err
 	}
 	meters, notes, err := tabular.ReadMeters(in.readings, in.columns, in.ask)
@@ -116,7 +117,7 @@ func (in *invoiced) compare(m *sluicev1.Books) (*sluicev1.InvoiceComparison, []s
 	}
 	out, left, err := invoice.CompareReadings(m, amount, invoice.Readings{Meters: meters, File: in.readings, Unit: in.unit})
 	if err != nil {
-		return nil, nil, command.AsUsage(err)
+		return nil, nil, command.AsUsageError(err)
 	}
 	if left.Readings > 0 {
 		notes = append(notes, fmt.Sprintf("%d readings are of other days, or of hours that the books have nothing of", left.Readings))
@@ -132,7 +133,7 @@ func (in *invoiced) compare(m *sluicev1.Books) (*sluicev1.InvoiceComparison, []s
 		}
 	}
 	if len(meters) > 1 {
-		notes = append(notes, fmt.Sprintf("%d meters are added up: %s", len(meters), display.Some(names)))
+		notes = append(notes, fmt.Sprintf("%d meters are added up: %s", len(meters), display.FirstFew(names)))
 	}
 	return out, notes, nil
 }
@@ -149,24 +150,24 @@ func showInvoice(a *command.App, m *sluicev1.InvoiceComparison, notes []string) 
 	whole := m.GetFrom() + " to " + m.GetTo()
 	energy := func(name, head string, of func(row) int64) output.Column[row] {
 		show := func(r row) string { return workload.Decimal(of(r)*1000, 3) }
-		return output.Column[row]{Name: name, Head: head, Num: of, Cell: show, Raw: show}
+		return output.Column[row]{Name: name, Header: head, Num: of, Cell: show, Raw: show}
 	}
-	l := output.List[row]{Noun: "readings of these days", Currency: &m.Currency, Foot: foot, Name: row.GetDay, Columns: []output.Column[row]{
-		{Name: "day", Head: "DAY", Cell: func(r row) string { return cmp.Or(r.GetDay(), whole) }},
+	l := output.List[row]{Noun: "readings of these days", Currency: &m.Currency, Footer: foot, Name: row.GetDay, Columns: []output.Column[row]{
+		{Name: "day", Header: "DAY", Cell: func(r row) string { return cmp.Or(r.GetDay(), whole) }},
 		energy("invoiced_kwh", "INVOICED kWh", row.GetInvoicedWh),
 		energy("metered_kwh", "OWN METER kWh", row.GetMeteredWh),
 		energy("difference_kwh", "DIFFERENCE kWh", func(r row) int64 { return r.GetInvoicedWh() - r.GetMeteredWh() }),
-		{Name: "difference_percent", Head: "DIFFERENCE", Cell: func(r row) string { return display.Dash(invoice.OffBy(r)) + " %" }, Raw: invoice.OffBy},
+		{Name: "difference_percent", Header: "DIFFERENCE", Cell: func(r row) string { return display.OrUnknown(invoice.OffBy(r)) + " %" }, Raw: invoice.OffBy},
 		energy("estimated_kwh", "ESTIMATED kWh", row.GetEstimatedWh),
 	}}
 	if foot == nil || m.GetTotal().GetInvoicedAmount() != 0 {
 		money := func(name, head string, of func(row) int64) output.Column[row] {
 			show := func(r row) string { return workload.Decimal(of(r), 2) }
-			return output.Column[row]{Name: name, Head: head, CSV: name + "_" + strings.ToLower(m.GetCurrency()), Num: of, Cell: show, Raw: func(r row) string { return workload.Decimal(of(r), 6) }}
+			return output.Column[row]{Name: name, Header: head, CSV: name + "_" + strings.ToLower(m.GetCurrency()), Num: of, Cell: show, Raw: func(r row) string { return workload.Decimal(of(r), 6) }}
 		}
 		l.Columns = append(l.Columns, money("invoiced", "INVOICED CUR", row.GetInvoicedAmount), money("booked", "BOOKED CUR", row.GetBookedAmount))
 	}
-	if err := l.Show(&a.Printer, rows); err != nil || !a.ForPeople() {
+	if err := l.Show(&a.Printer, rows); err != nil || !a.HumanReadable() {
 		return err
 	}
 	for _, n := range slices.Compact(notes) {

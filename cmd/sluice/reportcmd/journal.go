@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func reportJournal(a *command.App) *cobra.Command {
+func reportJournalCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.GetBooksRequest{By: export.JournalBy()}
 	var form string
 	names, datev := export.Names{}, &sluicev1.Datev{}
@@ -48,7 +48,8 @@ func reportJournal(a *command.App) *cobra.Command {
 					return cli.Usagef("--account %s is not one of %s", key, strings.Join(export.AccountKeys(), ", "))
 				}
 			}
-			if datev.Accounts = names.Accounts; form == "datev" {
+			datev.Accounts = names.Accounts
+			if form == "datev" {
 				return exportReport(cmd.Context(), a, &sluicev1.ExportBooksRequest{Form: form, From: req.From, To: req.To, Where: req.Where, Datev: datev})
 			}
 			c, err := a.Connect()
@@ -60,17 +61,17 @@ func reportJournal(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := priced(m); err != nil {
+			if err := requirePriced(m); err != nil {
 				return err
 			}
 			rows, err := f.Rows(m, names)
 			if err != nil {
-				return command.AsUsage(err)
+				return command.AsUsageError(err)
 			}
 			if err := sheet.WriteCSV(a.Out, rows); err != nil {
 				return err
 			}
-			aboutJournal(a, m, len(rows)-1)
+			printJournalNotes(a, m, len(rows)-1)
 			if form == "xero" && !cmd.Flags().Changed("tax-rate") {
 				fmt.Fprintln(a.Err, "the tax rate is 'Tax Exempt'; --tax-rate names another: 'No VAT' in the United Kingdom, 'BAS Excluded' in Australia, 'No GST' in New Zealand")
 			}
@@ -92,18 +93,19 @@ func reportJournal(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// priced refuses to write books that are not complete yet: a journal is typed in once.
-func priced(m *sluicev1.Books) error {
+// requirePriced refuses books that still lack prices, because a journal is imported only once.
+func requirePriced(m *sluicev1.Books) error {
 	t := m.GetTotal()
 	if t.GetUnpricedWh() == 0 && t.GetUnpricedMiningMs() == 0 {
 		return nil
 	}
-	return workload.Errorf(workload.Conflict, "a price is still missing for %s", strings.TrimPrefix(output.WithoutWords(t.GetUnpricedWh(), unearned(t.GetUnpricedMiningMs(), m.GetUnpricedCoins())), ", without ")).
+	return workload.Errorf(workload.Conflict, "a price is still missing for %s", strings.TrimPrefix(output.DescribeUnpriced(t.GetUnpricedWh(), describeUnpricedMining(t.GetUnpricedMiningMs(), m.GetUnpricedCoins())), ", without ")).
 		Hint("`sluice doctor` names the feed; take other months meanwhile")
 }
 
-// aboutJournal says on standard error what would surprise who imports the file.
-func aboutJournal(a *command.App, m *sluicev1.Books, entries int) {
+// printJournalNotes prints notes on standard error about anything that could surprise the importer
+// of the file.
+func printJournalNotes(a *command.App, m *sluicev1.Books, entries int) {
 	if entries == 0 {
 		fmt.Fprintln(a.Err, "no amounts in these months; simulated devices are left out")
 		return

@@ -15,17 +15,18 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// verifyTimeout is the longest wait for the check of a history: the server replays
-// all that ever happened.
+// verifyTimeout is the longest wait for a verification, in which the server replays the whole
+// history.
 const verifyTimeout = time.Hour
 
+// LedgerCommand returns the command `sluice ledger`.
 func LedgerCommand(a *command.App) *cobra.Command {
 	verify := &cobra.Command{
 		Use:   "verify",
 		Short: "Recompute the ledger from the history and check the chain of hashes",
 		Args:  command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			a.Allow(cmd, verifyTimeout)
+			a.ExtendTimeout(cmd, verifyTimeout)
 			c, err := a.Connect()
 			if err != nil {
 				return err
@@ -43,11 +44,12 @@ func LedgerCommand(a *command.App) *cobra.Command {
 			return nil
 		},
 	}
-	return a.Operator(command.Noun("ledger", "Check the books", verify))
+	return a.WithClientFlags(command.Noun("ledger", "Check the books", verify))
 }
 
-// unearned says how long devices mined coins whose price was not known, and how many.
-func unearned(ms int64, coins []*sluicev1.CoinAmount) string {
+// describeUnpricedMining says how long devices mined coins without a known price, and how many
+// coins.
+func describeUnpricedMining(ms int64, coins []*sluicev1.CoinAmount) string {
 	if ms <= 0 {
 		return ""
 	}
@@ -70,7 +72,7 @@ func showVerification(a *command.App, v *sluicev1.LedgerVerification) {
 	l := &output.Lines{Printer: &a.Printer}
 	l.Add("ledger", "%s", verdict)
 	l.Add("entries", "%d, up to log index %d", v.GetEntries(), v.GetToIndex())
-	l.Add("covers", "%s device-hours, net %s%s", workload.Decimal(v.GetDeviceMillis()*10/36, 2), workload.Decimal(v.GetNet(), 4), output.WithoutWords(v.GetUnpricedWh(), unearned(v.GetUnpricedMiningMs(), v.GetUnpricedCoins())))
+	l.Add("covers", "%s device-hours, net %s%s", workload.Decimal(v.GetDeviceMillis()*10/36, 2), workload.Decimal(v.GetNet(), 4), output.DescribeUnpriced(v.GetUnpricedWh(), describeUnpricedMining(v.GetUnpricedMiningMs(), v.GetUnpricedCoins())))
 	if ms := v.GetUnknownMs(); ms > 0 {
 		l.Add("unknown", "%s", unknownHours(ms))
 	}

@@ -22,11 +22,13 @@ import (
 
 type lot = *sluicev1.Payment
 
-// longestExport bounds a file that is imported: more than a server takes at once.
-const longestExport = 3 << 20
+// maxImportSize limits the size of an imported file. It is more than a server accepts in one
+// request.
+const maxImportSize = 3 << 20
 
+// PaymentCommand returns the command `sluice payment`.
 func PaymentCommand(a *command.App) *cobra.Command {
-	cmd := a.Operator(command.Noun("payment", "Keep account of the coins that come in", paymentImport(a), paymentImports(a), paymentUndo(a), paymentList(a)))
+	cmd := a.WithClientFlags(command.Noun("payment", "Keep account of the coins that come in", paymentImportCommand(a), paymentImportsCommand(a), paymentUndoCommand(a), paymentListCommand(a)))
 	cmd.PersistentFlags().Lookup("output").Usage = strings.Join(append(output.Formats, "xlsx", "koinly", "cointracking"), "|") + " (SLUICE_FORMAT)"
 	cmd.PersistentPreRunE = func(*cobra.Command, []string) error {
 		if a.View.Format != "xlsx" && export.CoinTaxes[a.View.Format] == nil {
@@ -37,7 +39,7 @@ func PaymentCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func paymentImport(a *command.App) *cobra.Command {
+func paymentImportCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.ImportPaymentsRequest{}
 	cmd := &cobra.Command{
 		Use:   "import FILE",
@@ -60,8 +62,8 @@ func paymentImport(a *command.App) *cobra.Command {
 			if err != nil {
 				return cli.Usagef("%v", err)
 			}
-			if len(data) > longestExport {
-				return cli.Usagef("%s is longer than %d MiB", args[0], longestExport>>20).Hint("export fewer months at once")
+			if len(data) > maxImportSize {
+				return cli.Usagef("%s is longer than %d MiB", args[0], maxImportSize>>20).Hint("export fewer months at once")
 			}
 			req.File, req.Data = filepath.Base(args[0]), data
 			c, err := a.Connect()
@@ -75,7 +77,7 @@ func paymentImport(a *command.App) *cobra.Command {
 			if err := lotList(false, nil).Show(&a.Printer, m.GetPayments()); err != nil {
 				return err
 			}
-			if !a.ForPeople() {
+			if !a.HumanReadable() {
 				return nil
 			}
 			did := "booked"
@@ -114,7 +116,7 @@ func paymentImport(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func paymentList(a *command.App) *cobra.Command {
+func paymentListCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.ListPaymentsRequest{}
 	cmd := &cobra.Command{
 		Use:   "list",
@@ -153,7 +155,7 @@ func showLots(a *command.App, m *sluicev1.ListPaymentsResponse) error {
 	if a.View.Format == "json" || a.View.Format == "yaml" {
 		return output.ShowOne(&a.Printer, m, (*sluicev1.ListPaymentsResponse).GetFrom, nil)
 	}
-	if err := lotList(true, &m.Currency).Show(&a.Printer, m.GetPayments()); err != nil || !a.ForPeople() {
+	if err := lotList(true, &m.Currency).Show(&a.Printer, m.GetPayments()); err != nil || !a.HumanReadable() {
 		return err
 	}
 	if i := slices.IndexFunc(m.GetPayments(), func(l lot) bool { return !l.GetPriced() }); i >= 0 {
@@ -171,13 +173,13 @@ func showLots(a *command.App, m *sluicev1.ListPaymentsResponse) error {
 
 func lotList(valued bool, currency *string) output.List[lot] {
 	text := func(of func(lot) string) (cell, raw func(lot) string) {
-		return func(l lot) string { return display.Dash(of(l)) }, of
+		return func(l lot) string { return display.OrUnknown(of(l)) }, of
 	}
 	l := output.List[lot]{Noun: "payments", Currency: currency, Name: lot.GetTx, Columns: []output.Column[lot]{
-		{Name: "time", Head: "TIME (UTC)", Cell: func(l lot) string { return workload.Instant(l.GetAtMs()).Time().UTC().Format("2006-01-02 15:04") }, Raw: func(l lot) string { return display.Stamp(l.GetAtMs()) }},
-		{Name: "coin", Head: "COIN", Cell: lot.GetCoin},
-		{Name: "units", Head: "UNITS", Num: lot.GetNano, Cell: func(l lot) string { return export.Coins(l.GetNano()) }, Raw: func(l lot) string { return export.Coins(l.GetNano()) }},
-		{Name: "kind", Head: "KIND", Cell: lot.GetKind},
+		{Name: "time", Header: "TIME (UTC)", Cell: func(l lot) string { return workload.Instant(l.GetAtMs()).Time().UTC().Format("2006-01-02 15:04") }, Raw: func(l lot) string { return display.Timestamp(l.GetAtMs()) }},
+		{Name: "coin", Header: "COIN", Cell: lot.GetCoin},
+		{Name: "units", Header: "UNITS", Num: lot.GetNano, Cell: func(l lot) string { return export.Coins(l.GetNano()) }, Raw: func(l lot) string { return export.Coins(l.GetNano()) }},
+		{Name: "kind", Header: "KIND", Cell: lot.GetKind},
 	}}
 	if valued {
 		money := func(of func(lot) int64, digits int) func(lot) string {
@@ -189,10 +191,10 @@ func lotList(valued bool, currency *string) output.List[lot] {
 			}
 		}
 		l.Columns = append(l.Columns,
-			output.Column[lot]{Name: "value", Head: "VALUE CUR", Num: lot.GetValue, Cell: func(l lot) string { return display.Dash(money(lot.GetValue, 2)(l)) }, Raw: money(lot.GetValue, 6)},
-			output.Column[lot]{Name: "price", Head: "PRICE CUR", Wide: true, Num: lot.GetPrice, Cell: output.LotPrice,
+			output.Column[lot]{Name: "value", Header: "VALUE CUR", Num: lot.GetValue, Cell: func(l lot) string { return display.OrUnknown(money(lot.GetValue, 2)(l)) }, Raw: money(lot.GetValue, 6)},
+			output.Column[lot]{Name: "price", Header: "PRICE CUR", Wide: true, Num: lot.GetPrice, Cell: output.LotPrice,
 				Raw: func(l lot) string { return cmp.Or(l.GetPriceExact(), money(lot.GetPrice, 6)(l)) }},
-			output.Column[lot]{Name: "source", Head: "PRICE FROM", Wide: true, Cell: func(l lot) string { return display.Dash(l.GetSource()) }, Raw: lot.GetSource})
+			output.Column[lot]{Name: "source", Header: "PRICE FROM", Wide: true, Cell: func(l lot) string { return display.OrUnknown(l.GetSource()) }, Raw: lot.GetSource})
 	}
 	for _, c := range []struct {
 		name string
@@ -200,7 +202,7 @@ func lotList(valued bool, currency *string) output.List[lot] {
 		wide bool
 	}{{"pool", lot.GetPool, false}, {"wallet", lot.GetWallet, false}, {"entity", lot.GetEntity, true}, {"worker", lot.GetWorker, true}, {"address", lot.GetAddress, true}, {"file", lot.GetFile, true}, {"transaction", lot.GetTx, false}} {
 		cell, raw := text(c.of)
-		l.Columns = append(l.Columns, output.Column[lot]{Name: c.name, Head: strings.ToUpper(c.name), Wide: c.wide, Cell: cell, Raw: raw})
+		l.Columns = append(l.Columns, output.Column[lot]{Name: c.name, Header: strings.ToUpper(c.name), Wide: c.wide, Cell: cell, Raw: raw})
 	}
 	return l
 }

@@ -16,7 +16,7 @@ import (
 
 type imported = *sluicev1.PaymentImport
 
-func paymentImports(a *command.App) *cobra.Command {
+func paymentImportsCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "imports",
 		Short: "List the imported files of payments, including undone imports",
@@ -47,14 +47,14 @@ func importedCoins(i imported) string {
 
 func importList(a *command.App) output.List[imported] {
 	text := func(name string, of func(imported) string, wide bool) output.Column[imported] {
-		return output.Column[imported]{Name: name, Head: strings.ToUpper(name), Wide: wide, Cell: func(i imported) string { return display.Dash(of(i)) }, Raw: of}
+		return output.Column[imported]{Name: name, Header: strings.ToUpper(name), Wide: wide, Cell: func(i imported) string { return display.OrUnknown(of(i)) }, Raw: of}
 	}
 	when := func(name string, of func(imported) int64, wide bool) output.Column[imported] {
-		return output.Column[imported]{Name: name, Head: strings.ToUpper(name), Wide: wide, Cell: func(i imported) string { return a.At(of(i)) }, Raw: func(i imported) string { return display.Stamp(of(i)) }}
+		return output.Column[imported]{Name: name, Header: strings.ToUpper(name), Wide: wide, Cell: func(i imported) string { return a.Time(of(i)) }, Raw: func(i imported) string { return display.Timestamp(of(i)) }}
 	}
 	return output.List[imported]{Noun: "imports", Name: imported.GetId, Columns: []output.Column[imported]{
 		text("id", imported.GetId, false), text("file", imported.GetFile, false),
-		{Name: "payments", Head: "PAYMENTS", Num: imported.GetPayments},
+		{Name: "payments", Header: "PAYMENTS", Num: imported.GetPayments},
 		text("coins", importedCoins, false),
 		when("first", imported.GetFirstMs, true), when("last", imported.GetLastMs, true),
 		text("by", imported.GetBy, false), when("at", imported.GetAtMs, false),
@@ -68,7 +68,7 @@ func importList(a *command.App) output.List[imported] {
 	}}
 }
 
-func paymentUndo(a *command.App) *cobra.Command {
+func paymentUndoCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.UndoImportRequest{}
 	cmd := &cobra.Command{
 		Use:   "undo IMPORT",

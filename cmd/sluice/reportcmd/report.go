@@ -21,22 +21,22 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// report is one question to the books that people ask every month.
+// report describes one of the standard monthly reports.
 type report struct {
 	name, short string
-	by          string   // what its rows are told apart by, unless --by says otherwise
-	where       []string // what alone it is about
+	by          string   // by groups the rows unless --by is given.
+	where       []string // where restricts the report.
 	figures     []figure
-	more        func(currency string) []output.Column[booksRow] // ratios
-	quarters    bool                                            // --by takes quarter
+	more        func(currency string) []output.Column[booksRow] // more adds columns of ratios.
+	quarters    bool                                            // quarters says that --by accepts "quarter".
 }
 
 // figure is one column of a report.
 type figure struct {
 	name, head string
-	unit       string // of CSV and workbooks, where head does not say it in one word
+	unit       string // unit is for files, if the header does not give it in one word.
 	of         func(*sluicev1.BooksRow) int64
-	micro      int64 // how many of its units are a millionth of what is shown
+	micro      int64 // This many stored units make a millionth of the shown unit.
 	wide       bool
 }
 
@@ -76,13 +76,14 @@ var reports = []report{
 	{name: "breakeven", short: "Show the highest power price at which mining pays", by: "site,hall,model", where: []string{"use=mining"}, figures: []figure{energyDrawn, mined, energyCost}, more: breakEvenColumns},
 }
 
+// Command returns the command `sluice report`.
 func Command(a *command.App) *cobra.Command {
 	var verbs []*cobra.Command
 	for _, r := range reports {
 		verbs = append(verbs, reportOf(a, r))
 	}
-	cmd := a.Operator(command.Noun("report", "Report from the books by day, month and year", append(verbs, reportBridge(a), reportCosts(a), reportTargets(a), reportCalls(a), reportCall(a), reportInvoice(a), reportJournal(a),
-		reportWorkbook(a), reportMonths(a), reportClose(a), reportReprice(a))...))
+	cmd := a.WithClientFlags(command.Noun("report", "Report from the books by day, month and year", append(verbs, reportBridgeCommand(a), reportCostsCommand(a), reportTargetsCommand(a), reportCallsCommand(a), reportCallCommand(a), reportInvoiceCommand(a), reportJournalCommand(a),
+		reportWorkbookCommand(a), reportMonthsCommand(a), reportCloseCommand(a), reportRepriceCommand(a))...))
 	cmd.PersistentFlags().Lookup("output").Usage = strings.Join(append(output.Formats, "xlsx", "focus"), "|") + " (SLUICE_FORMAT)"
 	cmd.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		if a.View.Format == "focus" && cmd.Flags().Lookup("by") != nil {
@@ -118,7 +119,7 @@ func reportOf(a *command.App, r report) *cobra.Command {
 				return err
 			}
 			req.Where = append(slices.Clone(r.where), req.Where...)
-			if r.more != nil && !req.Known { // corrections of other months have no kWh here
+			if r.more != nil && !req.Known { // Corrections of other months have no kWh here.
 				req.Where = append(req.Where, "corrects=")
 			}
 			if a.View.Format == "focus" {
@@ -149,7 +150,7 @@ func showBooks(a *command.App, r report, m *sluicev1.Books) error {
 	if a.View.Format == "json" || a.View.Format == "yaml" {
 		return output.ShowOne(&a.Printer, m, (*sluicev1.Books).GetFrom, nil)
 	}
-	l := output.List[booksRow]{Noun: "books of these days", Currency: &m.Currency, Foot: m.GetTotal(),
+	l := output.List[booksRow]{Noun: "books of these days", Currency: &m.Currency, Footer: m.GetTotal(),
 		Name: func(row booksRow) string {
 			var keys []string
 			for _, k := range m.GetBy() {
@@ -158,11 +159,11 @@ func showBooks(a *command.App, r report, m *sluicev1.Books) error {
 			return strings.Join(keys, "/")
 		}}
 	for i, k := range m.GetBy() {
-		l.Columns = append(l.Columns, output.Column[booksRow]{Name: k, Head: strings.ToUpper(k), Cell: func(row booksRow) string {
+		l.Columns = append(l.Columns, output.Column[booksRow]{Name: k, Header: strings.ToUpper(k), Cell: func(row booksRow) string {
 			if row == m.GetTotal() && i == 0 {
 				return "all"
 			}
-			return display.Dash(row.GetKeys()[k])
+			return display.OrUnknown(row.GetKeys()[k])
 		}, Raw: func(row booksRow) string { return row.GetKeys()[k] }})
 	}
 	for _, f := range r.figures {
@@ -178,13 +179,13 @@ func showBooks(a *command.App, r report, m *sluicev1.Books) error {
 	if err := l.Show(&a.Printer, m.GetRows()); err != nil {
 		return err
 	}
-	aboutBooks(a, m)
+	printBooksNotes(a, m)
 	return nil
 }
 
-// aboutBooks says on standard error what the figures are without.
-func aboutBooks(a *command.App, m *sluicev1.Books) {
-	if !a.ForPeople() {
+// printBooksNotes prints on standard error what the figures leave out.
+func printBooksNotes(a *command.App, m *sluicev1.Books) {
+	if !a.HumanReadable() {
 		return
 	}
 	until := time.UnixMilli(m.GetUntilMs()).UTC()
@@ -192,7 +193,7 @@ func aboutBooks(a *command.App, m *sluicev1.Books) {
 		fmt.Fprintf(a.Err, "booked until %s UTC\n", until.Format("2006-01-02 15:04"))
 	}
 	if t := m.GetTotal(); t.GetUnpricedWh() > 0 || t.GetUnpricedMiningMs() > 0 {
-		fmt.Fprintf(a.Err, "%s\n", strings.TrimPrefix(output.WithoutWords(t.GetUnpricedWh(), unearned(t.GetUnpricedMiningMs(), m.GetUnpricedCoins())), ", "))
+		fmt.Fprintf(a.Err, "%s\n", strings.TrimPrefix(output.DescribeUnpriced(t.GetUnpricedWh(), describeUnpricedMining(t.GetUnpricedMiningMs(), m.GetUnpricedCoins())), ", "))
 	}
 	if t := m.GetTotal(); t.GetEstimatedWh() > 0 {
 		fmt.Fprintf(a.Err, "%s of %s kWh estimated: they were not measured\n", workload.Decimal(t.GetEstimatedWh()*1000, 2), workload.Decimal(t.GetWh()*1000, 2))
@@ -208,12 +209,13 @@ func aboutBooks(a *command.App, m *sluicev1.Books) {
 	}
 }
 
-// unknownHours describes device time that nobody saw.
+// unknownHours describes the device time for which there are no observations.
 func unknownHours(ms int64) string {
 	return workload.Decimal(workload.MulDiv(ms, 100, workload.HourMillis, workload.Up)*10_000, 2) + " device-hours that nobody saw"
 }
 
-// column shows hundredths, and files get millionths: of either the rows add up to the total.
+// column returns a column that shows hundredths in tables and millionths in files. In both the
+// rows add up to the total.
 func (f figure) column(m *sluicev1.Books) output.Column[booksRow] {
 	shown, whole := map[booksRow]string{}, map[booksRow]string{}
 	var short, long export.Rounder
@@ -226,30 +228,30 @@ func (f figure) column(m *sluicev1.Books) output.Column[booksRow] {
 	if f.unit != "" {
 		head += "_" + strings.ToLower(m.GetCurrency())
 	}
-	return output.Column[booksRow]{Name: f.name, Head: f.head, CSV: head, Wide: f.wide, Num: f.of,
+	return output.Column[booksRow]{Name: f.name, Header: f.head, CSV: head, Wide: f.wide, Num: f.of,
 		Cell: func(row booksRow) string { return shown[row] },
 		Raw:  func(row booksRow) string { return whole[row] }}
 }
 
-// coinColumn shows amounts of the coin of each row, which some time came to. All together
-// they say nothing, and without a difficulty they are not known.
+// coinColumn returns a column with the amount of each row's coin. Amounts of different coins have
+// no total, and an amount is unknown without a difficulty.
 func coinColumn(name, head string, of, time func(booksRow) int64, wide bool) output.Column[booksRow] {
 	raw := func(row booksRow) string {
-		if row.GetKeys()["coin"] == "" || of(row) == 0 && time(row) > 0 {
+		if row.GetKeys()["coin"] == "" || (of(row) == 0 && time(row) > 0) {
 			return ""
 		}
 		return export.Coins(of(row))
 	}
-	return output.Column[booksRow]{Name: name, Head: head, Wide: wide, Num: of, Raw: raw, Cell: func(row booksRow) string {
+	return output.Column[booksRow]{Name: name, Header: head, Wide: wide, Num: of, Raw: raw, Cell: func(row booksRow) string {
 		if row.GetKeys()["coin"] == "" {
 			return ""
 		}
-		return display.Dash(raw(row))
+		return display.OrUnknown(raw(row))
 	}}
 }
 
-// reportTargets lists how all targets stood, day by day.
-func reportTargets(a *command.App) *cobra.Command {
+// reportTargetsCommand returns the command that lists the daily results of all targets.
+func reportTargetsCommand(a *command.App) *cobra.Command {
 	var from, to string
 	cmd := &cobra.Command{
 		Use:   "targets",
@@ -258,11 +260,11 @@ func reportTargets(a *command.App) *cobra.Command {
 			"unless --from or --to says otherwise. Targets that were taken back count as well.",
 		Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			within, err := between(from, to)
+			within, err := dayFilter(from, to)
 			if err != nil {
 				return err
 			}
-			days := int64(0) // the server's default
+			days := int64(0) // Zero selects the server's default.
 			if from != "" || to != "" {
 				days = state.TargetDaysKept
 			}
@@ -282,7 +284,7 @@ func reportTargets(a *command.App) *cobra.Command {
 			for _, name := range append(names, m.GetPast()...) {
 				h, err := c.GetTargetHistory(cmd.Context(), &sluicev1.GetTargetHistoryRequest{Name: name, Days: days})
 				if workload.KindOf(err) == workload.NotFound {
-					continue // nothing is on record yet
+					continue // Nothing is on record yet.
 				}
 				if err != nil {
 					return err
@@ -299,9 +301,10 @@ func reportTargets(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// between tells which days lie in a period whose ends are days, months or years.
-func between(from, to string) (func(day string) bool, error) {
-	for flag, text := range map[string]string{"from": from, "to": to} { // order does not matter: both have to be right
+// dayFilter returns a function that reports whether a day lies in a period. The ends of the period
+// are days, months or years.
+func dayFilter(from, to string) (func(day string) bool, error) {
+	for flag, text := range map[string]string{"from": from, "to": to} { // Order does not matter: both have to be right.
 		layout := time.DateOnly[:min(len(text), len(time.DateOnly))]
 		if _, err := time.Parse(layout, text); err != nil || !slices.Contains([]int{0, len("2006"), len("2006-01"), len(time.DateOnly)}, len(text)) {
 			return nil, cli.Usagef("--%s: %q is no day, month or year", flag, text).Hint("write 2026-11-03, 2026-11 or 2026")
@@ -318,8 +321,8 @@ func between(from, to string) (func(day string) bool, error) {
 	}, nil
 }
 
-// targetUnits are the columns of files in the units of the other reports. What was not
-// wanted or is not known stays empty.
+// targetUnits defines the columns for files, in the units of the other reports. Bounds that were
+// not set and unknown figures stay empty.
 var targetUnits = map[string]struct {
 	name string
 	of   func(*sluicev1.TargetDay) string
@@ -366,6 +369,6 @@ func showTargetDays(a *command.App, all []*sluicev1.TargetHistory, currency stri
 			l.Columns[i].CSV += "_" + strings.ToLower(currency)
 		}
 	}
-	l.Columns = append([]output.Column[*sluicev1.TargetDay]{{Name: "target", Head: "TARGET", Cell: func(d *sluicev1.TargetDay) string { return target[d] }}}, l.Columns...)
+	l.Columns = append([]output.Column[*sluicev1.TargetDay]{{Name: "target", Header: "TARGET", Cell: func(d *sluicev1.TargetDay) string { return target[d] }}}, l.Columns...)
 	return l.Show(&a.Printer, days)
 }

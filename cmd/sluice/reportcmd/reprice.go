@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-func reportReprice(a *command.App) *cobra.Command {
+func reportRepriceCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.RepriceRequest{}
 	cmd := &cobra.Command{
 		Use:   "reprice",

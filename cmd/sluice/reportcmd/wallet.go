@@ -23,8 +23,9 @@ import (
 	"github.com/sluice-project/sluice/workload/payout"
 )
 
+// WalletCommand returns the command `sluice wallet`.
 func WalletCommand(a *command.App) *cobra.Command {
-	cmd := command.Noun("wallet", "Sign the wallets that miners pay, with a key that no server has", walletKeygenVerb(a), walletSignVerb(a), walletVerifyVerb(a))
+	cmd := command.Noun("wallet", "Sign the wallets that miners pay, with a key that no server has", walletKeygenCommand(a), walletSignCommand(a), walletVerifyCommand(a))
 	cmd.Long = "Sign the wallets that miners pay, with a key that no server has.\n\n" +
 		"Once the Cluster document names a payout key, nodes mine only for wallets that\n" +
 		"this key has signed, whatever a server orders. Keep the private key on a separate\n" +
@@ -33,7 +34,7 @@ func WalletCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func walletKeygenVerb(a *command.App) *cobra.Command {
+func walletKeygenCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "keygen FILE",
 		Short: "Make a payout key: FILE gets the private half, and the public one is printed",
@@ -65,10 +66,10 @@ type payoutFiles struct {
 	policy   policycmd.FileFlags
 	key, old string
 	lost     bool
-	bare     bool // leaves the miners out
+	bare     bool // The signature leaves the miners out.
 }
 
-func walletSignVerb(a *command.App) *cobra.Command {
+func walletSignCommand(a *command.App) *cobra.Command {
 	var f payoutFiles
 	cmd := &cobra.Command{
 		Use:   "sign --key FILE",
@@ -98,7 +99,7 @@ func walletSignVerb(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// policySet is the policy of files, or that in force.
+// policySet returns the policy in the given files, or else the policy in force.
 func policySet(a *command.App, cmd *cobra.Command, files policycmd.FileFlags) (*config.Set, error) {
 	var texts []policycmd.Source
 	if len(files.Names) > 0 {
@@ -161,12 +162,12 @@ func signWallets(a *command.App, set *config.Set, f payoutFiles) error {
 		return err
 	}
 	var docs []config.Document
-	cluster, err := payer(set, key, f)
+	cluster, err := clusterWithKey(set, key, f)
 	if err != nil {
 		return err
 	}
 	if _, there := set.Get(config.Key{Kind: config.KindCluster, Name: config.ClusterName}); cluster != nil && !there && len(f.policy.Names) > 0 {
-		// A document of its own would take the place of all that the cluster's says.
+		// A new Cluster document would replace all settings of the existing one.
 		fmt.Fprintf(a.Err, "note: the files have no Cluster document; write into yours: payout: {key: %s}\n", cluster.Cluster.Payout.Key)
 	} else if cluster != nil {
 		docs = append(docs, *cluster)
@@ -175,7 +176,7 @@ func signWallets(a *command.App, set *config.Set, f payoutFiles) error {
 	for d := range set.OfKind(config.KindWallet) {
 		terms := set.PayoutTerms(d.Name)
 		if len(terms.Endpoints) == 0 {
-			continue // nobody pays to it
+			continue // Nobody pays to it.
 		}
 		paid++
 		var miners []workload.MineOrder
@@ -219,8 +220,9 @@ func signWallets(a *command.App, set *config.Set, f payoutFiles) error {
 	return nil
 }
 
-// payer is the Cluster document with a key in it; nil where it has that key.
-func payer(set *config.Set, key ed25519.PrivateKey, f payoutFiles) (*config.Document, error) {
+// clusterWithKey returns the Cluster document with a payout key added. It returns nil if the
+// document already has that key.
+func clusterWithKey(set *config.Set, key ed25519.PrivateKey, f payoutFiles) (*config.Document, error) {
 	d, there := set.Get(config.Key{Kind: config.KindCluster, Name: config.ClusterName})
 	c := config.Cluster{}
 	if there {
@@ -246,7 +248,7 @@ func payer(set *config.Set, key ed25519.PrivateKey, f payoutFiles) (*config.Docu
 	return &config.Document{Kind: config.KindCluster, Name: config.ClusterName, Cluster: &c}, nil
 }
 
-func walletVerifyVerb(a *command.App) *cobra.Command {
+func walletVerifyCommand(a *command.App) *cobra.Command {
 	var files policycmd.FileFlags
 	var public string
 	cmd := &cobra.Command{

@@ -23,14 +23,14 @@ func periodFlags(f *pflag.FlagSet, from, to *string) {
 	f.StringVar(to, "to", "", "last day, month or year; default the period that --from names")
 }
 
-// moneyColumn shows hundredths, and gives files millionths.
+// moneyColumn returns a column that shows hundredths in tables and millionths in files.
 func moneyColumn[T any](name, head, currency string, of func(T) int64) output.Column[T] {
-	return output.Column[T]{Name: name, Head: head + " CUR", CSV: name + "_" + strings.ToLower(currency), Num: of,
+	return output.Column[T]{Name: name, Header: head + " CUR", CSV: name + "_" + strings.ToLower(currency), Num: of,
 		Cell: func(r T) string { return workload.Decimal(of(r), 2) }, Raw: func(r T) string { return workload.Decimal(of(r), 6) }}
 }
 
-// breakEvenColumns set what a kWh of mining earned beside what it cost. Either is not known while
-// a price of the row is missing.
+// breakEvenColumns compare what a kWh of mining earned with what it cost. Both are unknown while a
+// price of the row is missing.
 func breakEvenColumns(currency string) []output.Column[booksRow] {
 	perKWh := func(name, head string, of func(booksRow) (amount int64, known bool)) output.Column[booksRow] {
 		price := func(r booksRow) int64 {
@@ -43,8 +43,8 @@ func breakEvenColumns(currency string) []output.Column[booksRow] {
 			}
 			return workload.Decimal(price(r), digits)
 		}
-		return output.Column[booksRow]{Name: name, Head: head + " CUR/kWh", CSV: name + "_" + strings.ToLower(currency) + "_per_kwh", Num: price,
-			Cell: func(r booksRow) string { return display.Dash(show(r, 4)) }, Raw: func(r booksRow) string { return show(r, 6) }}
+		return output.Column[booksRow]{Name: name, Header: head + " CUR/kWh", CSV: name + "_" + strings.ToLower(currency) + "_per_kwh", Num: price,
+			Cell: func(r booksRow) string { return display.OrUnknown(show(r, 4)) }, Raw: func(r booksRow) string { return show(r, 6) }}
 	}
 	return []output.Column[booksRow]{
 		perKWh("break_even", "BREAK-EVEN", func(r booksRow) (int64, bool) { return r.GetMiningRevenue(), r.GetUnpricedMiningMs() == 0 }),
@@ -55,7 +55,7 @@ func breakEvenColumns(currency string) []output.Column[booksRow] {
 	}
 }
 
-func reportBridge(a *command.App) *cobra.Command {
+func reportBridgeCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.GetBridgeRequest{}
 	cmd := &cobra.Command{
 		Use:   "bridge",
@@ -103,8 +103,8 @@ func showBridge(a *command.App, m *sluicev1.Bridge) error {
 	shown[rows[len(rows)-1]] = workload.Decimal(sum.Total()*10_000, 2)
 	amount.Cell = func(s step) string { return shown[s] }
 	l := output.List[step]{Noun: "steps", Currency: &m.Currency, Name: step.GetCause, Columns: []output.Column[step]{
-		{Name: "cause", Head: "CAUSE", Wide: true, Cell: step.GetCause}, {Name: "step", Head: "STEP", Cell: step.GetText}, amount}}
-	if err := l.Show(&a.Printer, rows); err != nil || !a.ForPeople() {
+		{Name: "cause", Header: "CAUSE", Wide: true, Cell: step.GetCause}, {Name: "step", Header: "STEP", Cell: step.GetText}, amount}}
+	if err := l.Show(&a.Printer, rows); err != nil || !a.HumanReadable() {
 		return err
 	}
 	if b, n := m.GetBefore(), m.GetAfter(); b.GetUnpricedWh()+n.GetUnpricedWh()+b.GetUnpricedMiningMs()+n.GetUnpricedMiningMs() > 0 {
@@ -113,7 +113,7 @@ func showBridge(a *command.App, m *sluicev1.Bridge) error {
 	return nil
 }
 
-func reportCosts(a *command.App) *cobra.Command {
+func reportCostsCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.GetTenantCostsRequest{}
 	cmd := &cobra.Command{
 		Use:   "costs",
@@ -147,24 +147,24 @@ func showCosts(a *command.App, m *sluicev1.TenantCosts) error {
 	}
 	type row = *sluicev1.TenantCost
 	in := m.GetCurrency()
-	l := output.List[row]{Noun: "books of these days", Currency: &in, Foot: m.GetTotal(), Name: func(r row) string { return cmp.Or(r.GetTenant(), r.GetUse()) }, Columns: []output.Column[row]{
-		{Name: "use", Head: "USE", Cell: func(r row) string { return cmp.Or(r.GetUse(), "all") }},
-		{Name: "tenant", Head: "TENANT", Cell: func(r row) string { return display.Dash(r.GetTenant()) }, Raw: row.GetTenant},
-		{Name: "device_hours", Head: "DEVICE-HOURS", Num: row.GetDeviceMs, Raw: func(r row) string { return export.Hours(r.GetDeviceMs()) },
+	l := output.List[row]{Noun: "books of these days", Currency: &in, Footer: m.GetTotal(), Name: func(r row) string { return cmp.Or(r.GetTenant(), r.GetUse()) }, Columns: []output.Column[row]{
+		{Name: "use", Header: "USE", Cell: func(r row) string { return cmp.Or(r.GetUse(), "all") }},
+		{Name: "tenant", Header: "TENANT", Cell: func(r row) string { return display.OrUnknown(r.GetTenant()) }, Raw: row.GetTenant},
+		{Name: "device_hours", Header: "DEVICE-HOURS", Num: row.GetDeviceMs, Raw: func(r row) string { return export.Hours(r.GetDeviceMs()) },
 			Cell: func(r row) string {
 				return workload.Decimal(workload.MulDiv(r.GetDeviceMs(), microUnits, milliHours, workload.Down), 2)
 			}},
 		moneyColumn("energy", "ENERGY", in, row.GetEnergy), moneyColumn("idle", "IDLE", in, row.GetIdle), moneyColumn("peak_charges", "DEMAND CHARGES", in, row.GetPeakCharges),
 		moneyColumn("cost", "FULL COST", in, row.GetCost), moneyColumn("revenue", "REVENUE", in, row.GetRevenue), moneyColumn("margin", "MARGIN", in, row.GetMargin),
 	}}
-	if err := l.Show(&a.Printer, m.GetRows()); err != nil || !a.ForPeople() || m.GetUnpricedWh() == 0 {
+	if err := l.Show(&a.Printer, m.GetRows()); err != nil || !a.HumanReadable() || m.GetUnpricedWh() == 0 {
 		return err
 	}
-	fmt.Fprintln(a.Err, strings.TrimPrefix(output.WithoutWords(m.GetUnpricedWh(), ""), ", "))
+	fmt.Fprintln(a.Err, strings.TrimPrefix(output.DescribeUnpriced(m.GetUnpricedWh(), ""), ", "))
 	return nil
 }
 
-func reportWorkbook(a *command.App) *cobra.Command {
+func reportWorkbookCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.ExportBooksRequest{Form: "workbook"}
 	cmd := &cobra.Command{
 		Use:     "workbook",
@@ -182,7 +182,7 @@ func reportWorkbook(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// exportReport writes a file that a server makes of the books.
+// exportReport writes a file that the server generates from the books.
 func exportReport(ctx context.Context, a *command.App, req *sluicev1.ExportBooksRequest) error {
 	c, err := a.Connect()
 	if err != nil {

@@ -8,9 +8,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// ofAccount says to whom a file has to be given that this process may not use: who set the
-// server up as root made it for root.
-func ofAccount(err error) error {
+// withOwnerHint adds a hint to a permission error that names the account which must own the file.
+// Such errors occur when the server was set up as root.
+func withOwnerHint(err error) error {
 	at, ok := errors.AsType[*fs.PathError](err)
 	if !ok || !errors.Is(at, fs.ErrPermission) {
 		return err

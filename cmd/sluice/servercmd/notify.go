@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
+// NotifyCommand returns the command `sluice notify`.
 func NotifyCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "notify FILE",
@@ -30,7 +31,7 @@ func NotifyCommand(a *command.App) *cobra.Command {
 					Text: fmt.Sprintf("Nothing happened. You are notified of: %v", r.About)}
 				if err := (notify.Sender{Cluster: "test", Page: c.Page}).Send(cmd.Context(), r, notify.Message{Notices: []notify.Notice{test}}); err != nil {
 					failed++
-					a.Report(err)
+					a.PrintError(err)
 					continue
 				}
 				fmt.Fprintf(a.Out, "%s: sent\n", cli.Clean(r.Name()))

@@ -24,6 +24,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
+// Command returns the command `sluice server`.
 func Command(a *command.App) *cobra.Command {
 	var conf scheduler.Config
 	var logs command.LogFlags
@@ -51,7 +52,7 @@ func Command(a *command.App) *cobra.Command {
 					return err
 				}
 			}
-			if conf.Backup.To, err = backupPlace(a, backups, conf.Backup); err != nil {
+			if conf.Backup.To, err = openBackupLocation(a, backups, conf.Backup); err != nil {
 				return err
 			}
 			conf.Log, conf.Version, conf.Timers = log, release.Version(), replica.TimersFor(election)
@@ -70,7 +71,7 @@ func Command(a *command.App) *cobra.Command {
 	f.StringSliceVar(&conf.Origins, "origins", nil, "origins whose pages may call REST with a token, such as https://dash.example.org; * for all")
 	f.StringVar(&notices, "notify", "", "file with the receivers of notifications about incidents, orders and jobs; the same on all servers")
 	f.StringVar(&backups, "backup-to", "", "folder or s3:https://HOST/BUCKET/PREFIX for automatic backups; the same on all servers")
-	command.SpanVar(f, &conf.Backup.Every, "backup-every", 24*time.Hour, "interval between automatic backups")
+	command.DurationVar(f, &conf.Backup.Every, "backup-every", 24*time.Hour, "interval between automatic backups")
 	f.IntVar(&conf.Backup.Keep, "backup-keep", 14, "number of automatic backups to keep")
 	f.StringVar(&conf.Metrics, "metrics", "", "one more address for metrics and health, over TLS, such as 0.0.0.0:7090")
 	f.StringVar(&conf.Traces, "traces", "", "OpenTelemetry collector that gets traces by OTLP over gRPC, such as http://127.0.0.1:4317")
@@ -91,7 +92,7 @@ func Command(a *command.App) *cobra.Command {
 	f.StringVar(&conf.Login.Groups, "oidc-groups", "groups", "claim with a person's groups")
 	f.StringSliceVar(&conf.Login.Scopes, "oidc-scopes", nil, "scopes to ask for beside openid; default profile and email, and groups where the provider lists it")
 	f.BoolVar(&conf.Login.Unverified, "oidc-unverified", false, "take addresses that the provider calls unverified; only where people cannot set their own")
-	command.SpanVar(f, &conf.Login.Life, "oidc-life", 8*time.Hour, "lifetime of a login")
+	command.DurationVar(f, &conf.Login.Life, "oidc-life", 8*time.Hour, "lifetime of a login")
 	f.StringVar(&conf.Login.URL, "public-url", "", "address of the dashboard as browsers reach it, behind a proxy with TLS")
 	f.StringVar(&conf.Postgres, "postgres", "", "PostgreSQL database that gets a copy of the books, such as postgres://sluice@db.example/finance; the password comes from SLUICE_POSTGRES_PASSWORD")
 	f.DurationVar(&election, "election-timeout", replica.ShippedElection, "how long a leader may be silent; the same on all servers")
@@ -99,9 +100,9 @@ func Command(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// backupPlace reads where backups go. The key of a bucket comes from the environment, under
-// the names that Amazon's own tools know.
-func backupPlace(a *command.App, address string, plan record.BackupPlan) (backupplace.Place, error) {
+// openBackupLocation opens the destination of backups. A bucket's credentials come from the
+// environment variables that Amazon's own tools use.
+func openBackupLocation(a *command.App, address string, plan record.BackupPlan) (backupplace.Place, error) {
 	switch {
 	case address == "":
 		return nil, nil
@@ -125,11 +126,11 @@ func runServer(ctx context.Context, conf scheduler.Config) error {
 	conf.Etcd.Password, conf.Login.Secret, conf.PostgresPassword = os.Getenv("SLUICE_ETCD_PASSWORD"), os.Getenv("SLUICE_OIDC_SECRET"), os.Getenv("SLUICE_POSTGRES_PASSWORD")
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	conf.Fatal, conf.Doctor = func(err error) { cancel(err) }, doctor.ExamineHere
+	conf.Fatal, conf.Doctor = func(err error) { cancel(err) }, doctor.Examine
 	sessions.CollectSeldom()
 	s, err := scheduler.New(conf)
 	if err != nil {
-		return ofAccount(err)
+		return withOwnerHint(err)
 	}
 	first, err := scheduler.LoadFirst(conf.Dir)
 	if err != nil {
@@ -140,9 +141,9 @@ func runServer(ctx context.Context, conf scheduler.Config) error {
 	readyLater := first.Admin != "" && len(conf.Etcd.Endpoints) == 0
 	go func() {
 		if readyLater {
-			defer command.TellReady()
+			defer command.NotifyReady()
 		}
-		if err := firstToken(ctx, s, conf.Dir, cmp.Or(first.Admin, "admin")); err != nil && ctx.Err() == nil {
+		if err := issueFirstToken(ctx, s, conf.Dir, cmp.Or(first.Admin, "admin")); err != nil && ctx.Err() == nil {
 			conf.Log.Error("no admin token could be made", "err", err)
 		}
 		if first.Admin == "" {
@@ -153,7 +154,7 @@ func runServer(ctx context.Context, conf scheduler.Config) error {
 		}
 	}()
 	if !readyLater {
-		command.TellReady() // whether a majority is up is not this server's own matter
+		command.NotifyReady() // Readiness does not depend on a majority of servers.
 	}
 	conf.Log.Info("listening", "grpc", s.GRPCAddr(), "http", s.HTTPAddr(), "data", conf.Dir)
 	err = s.Run(ctx)
@@ -163,8 +164,8 @@ func runServer(ctx context.Context, conf scheduler.Config) error {
 	return errors.Join(err, s.Close())
 }
 
-// firstToken gives a new cluster its first admin. Later starts change nothing.
-func firstToken(ctx context.Context, s *scheduler.Server, dir, name string) error {
+// issueFirstToken gives a new cluster its first admin. Later starts change nothing.
+func issueFirstToken(ctx context.Context, s *scheduler.Server, dir, name string) error {
 	file := filepath.Join(dir, scheduler.AdminToken)
 	if _, err := os.Stat(file); err == nil {
 		return nil
@@ -177,7 +178,7 @@ func firstToken(ctx context.Context, s *scheduler.Server, dir, name string) erro
 	}
 	token, err := s.IssueToken(ctx, "person", name, []string{"admin"}, 0, "bootstrap")
 	for k := workload.KindOf(err); k == workload.Unavailable || k == workload.NotLeader; k = workload.KindOf(err) {
-		select { // without it nobody could get in
+		select { // It retries, because nobody could log in without the token.
 		case <-ctx.Done():
 			return err
 		case <-time.After(200 * time.Millisecond):

@@ -19,10 +19,10 @@ import (
 
 // DecideCommand asks the decision from files, without a cluster.
 func DecideCommand(a *command.App) *cobra.Command {
-	return command.Noun("decide", "Solve, prove and export allocation problems from files", decideSolve(a), decideVerify(a), decideExport(a), decideGenerate(a))
+	return command.Noun("decide", "Solve, prove and export allocation problems from files", decideSolveCommand(a), decideVerifyCommand(a), decideExportCommand(a), decideGenerateCommand(a))
 }
 
-// Most defects of a problem that one message lists.
+// maxIssues is the largest number of a problem's defects that one message lists.
 const maxIssues = 10
 
 const fieldsPage = "scheduler/decide/FILES.md"
@@ -45,7 +45,7 @@ func readProblem(a *command.App, file string) (*decide.Problem, error) {
 	}
 	var lines []string
 	for _, i := range issues[:min(len(issues), maxIssues)] {
-		lines = append(lines, output.Named(file)+": "+i.Path+": "+i.Problem)
+		lines = append(lines, output.FileName(file)+": "+i.Path+": "+i.Problem)
 	}
 	e := workload.Errorf(workload.Invalid, "%s", strings.Join(lines, "\n"))
 	if more := len(issues) - maxIssues; more > 0 {
@@ -63,7 +63,7 @@ func readDecision[T any](a *command.App, file string, read func(io.Reader) (T, e
 	var v T
 	err := cli.Stream(cli.Stdin{In: a.In, TTY: a.InTTY, Prompt: a.Err}, file, decide.MaxFile, func(r io.Reader) (err error) {
 		if v, err = read(r); err != nil {
-			return workload.Errorf(workload.Invalid, "%s: %w", output.Named(file), err).Hint("%s", next)
+			return workload.Errorf(workload.Invalid, "%s: %w", output.FileName(file), err).Hint("%s", next)
 		}
 		return nil
 	})

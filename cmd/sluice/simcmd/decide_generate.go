@@ -17,10 +17,11 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// What generate makes at most: larger files could not be read again.
+// maxGenerated limits the size of a generated problem, because a larger file could not be read
+// back.
 const maxGenerated = 1_000_000
 
-func decideGenerate(a *command.App) *cobra.Command {
+func decideGenerateCommand(a *command.App) *cobra.Command {
 	var devices, jobs int
 	var seed uint64
 	var shape string
@@ -53,7 +54,7 @@ func decideGenerate(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func decideExport(a *command.App) *cobra.Command {
+func decideExportCommand(a *command.App) *cobra.Command {
 	var in, format, result string
 	cmd := &cobra.Command{
 		Use: "export --in PROBLEM --format mps|lp", Short: "Write the linear relaxation for clp, cbc, glpk and others", Args: command.Arguments(),
@@ -61,7 +62,7 @@ func decideExport(a *command.App) *cobra.Command {
 			"miss an unreachable target by as much as the plan does. The command therefore\n" +
 			"solves the problem first, unless you give --result.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := command.Needed(cmd, "in", in); err != nil {
+			if err := command.RequireFlag(cmd, "in", in); err != nil {
 				return err
 			}
 			write := map[string]func(*verify.Program, io.Writer) error{"mps": (*verify.Program).WriteMPS, "lp": (*verify.Program).WriteLP}[format]
@@ -84,7 +85,7 @@ func decideExport(a *command.App) *cobra.Command {
 			}
 			prog, err := verify.Export(p, r)
 			if err != nil {
-				return workload.Errorf(workload.Invalid, "%s: %w", output.Named(cmp.Or(result, in)), err).Hint("sluice decide verify says whether the result belongs to the problem")
+				return workload.Errorf(workload.Invalid, "%s: %w", output.FileName(cmp.Or(result, in)), err).Hint("sluice decide verify says whether the result belongs to the problem")
 			}
 			return writeTo(a, "-", func(w io.Writer) error { return write(prog, w) })
 		},

@@ -14,14 +14,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func decideSolve(a *command.App) *cobra.Command {
+func decideSolveCommand(a *command.App) *cobra.Command {
 	var in, out string
 	var budget int64
 	cmd := &cobra.Command{
 		Use: "solve --in PROBLEM [--out RESULT]", Short: "Find a plan and prove how far it can be from the best", Args: command.Arguments(),
 		Example: "  sluice decide solve --in problem.json --out result.json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := command.Needed(cmd, "in", in); err != nil {
+			if err := command.RequireFlag(cmd, "in", in); err != nil {
 				return err
 			}
 			if budget < 0 {
@@ -37,7 +37,7 @@ func decideSolve(a *command.App) *cobra.Command {
 				return err
 			}
 			if out != "-" {
-				fmt.Fprintln(a.Out, standing(&r))
+				fmt.Fprintln(a.Out, summarize(&r))
 			}
 			return nil
 		},
@@ -48,15 +48,15 @@ func decideSolve(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func decideVerify(a *command.App) *cobra.Command {
+func decideVerifyCommand(a *command.App) *cobra.Command {
 	var in, result string
 	cmd := &cobra.Command{
 		Use: "verify --in PROBLEM --result RESULT", Short: "Recompute a result's limits, value and bound from the two files alone", Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := command.Needed(cmd, "in", in); err != nil {
+			if err := command.RequireFlag(cmd, "in", in); err != nil {
 				return err
 			}
-			if err := command.Needed(cmd, "result", result); err != nil {
+			if err := command.RequireFlag(cmd, "result", result); err != nil {
 				return err
 			}
 			if in == "-" && result == "-" {
@@ -71,9 +71,9 @@ func decideVerify(a *command.App) *cobra.Command {
 				return err
 			}
 			if err := verify.Verify(p, r); err != nil {
-				return workload.Errorf(workload.Invalid, "%s: refused: %w", output.Named(result), err).Hint("do not use this plan; sluice decide solve --in %s makes one that holds", in)
+				return workload.Errorf(workload.Invalid, "%s: refused: %w", output.FileName(result), err).Hint("do not use this plan; sluice decide solve --in %s makes one that holds", in)
 			}
-			fmt.Fprintln(a.Out, "holds: "+standing(r))
+			fmt.Fprintln(a.Out, "holds: "+summarize(r))
 			return nil
 		},
 	}
@@ -82,8 +82,8 @@ func decideVerify(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// standing is a result in one line.
-func standing(r *decide.Result) string {
+// summarize describes a result in one line.
+func summarize(r *decide.Result) string {
 	return fmt.Sprintf("%s, objective %d micro/h, bound %d micro/h, gap %.4f %%, %d moves, %d preemptions", r.Stage,
 		r.ObjectiveMicroPerHour, r.BoundMicroPerHour, float64(r.GapPPM)/10_000, r.Moves, r.Preemptions)
 }

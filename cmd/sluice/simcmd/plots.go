@@ -13,8 +13,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// hourlyPlot is the most hours that a plot shows one by one; a longer one shows days.
-const hourlyPlot = 14 * 24
+// maxHourlyPlot is the largest number of hours that a plot shows one by one. A longer plot shows
+// days.
+const maxHourlyPlot = 14 * 24
 
 func plotFolder(dir string) error {
 	if dir == "" {
@@ -34,20 +35,21 @@ func writePlots(a *command.App, dir string, s *scenario.Scenario, strategies []r
 	}
 	zone, each := s.Policy.Zone(), "hour"
 	cut := func(hours []replay.Hour) [][]replay.Hour { return slices.Collect(slices.Chunk(hours, 1)) }
-	if len(outcomes[0].Hours) > hourlyPlot {
+	if len(outcomes[0].Hours) > maxHourlyPlot {
 		each, cut = "day", func(hours []replay.Hour) [][]replay.Hour { return replay.Days(hours, zone) }
 	}
 	power := plot.Chart{Title: "Power in kW, mean of each " + each}
 	money := plot.Chart{Title: "Net in " + s.Policy.Cluster().Currency + ", added up", Running: true}
 	use := plot.Chart{Title: "Devices by use under Sluice, mean of each " + each, Stacked: true, Series: []plot.Series{{Name: "jobs"}, {Name: "mining"}, {Name: "rest"}}}
 	for i, o := range outcomes {
-		kW, net, sum := plot.Series{Name: strategyWords(strategies[i])}, plot.Series{Name: strategyWords(strategies[i])}, 0.0
+		kW, net, sum := plot.Series{Name: describeStrategy(strategies[i])}, plot.Series{Name: describeStrategy(strategies[i])}, 0.0
 		for _, hours := range cut(o.Hours) {
 			t := replay.Total(hours)
 			sum += float64(t.Net()) / 1e6
 			kW.Values, net.Values = append(kW.Values, float64(t.WattHours)/1000/float64(len(hours))), append(net.Values, sum)
 		}
-		if money.Series = append(money.Series, net); i == 0 || strategies[i] == replay.Greedy { // more would hide each other
+		money.Series = append(money.Series, net)
+		if i == 0 || strategies[i] == replay.Greedy { // More lines would hide each other.
 			power.Series = append(power.Series, kW)
 		}
 	}

@@ -36,6 +36,7 @@ deadline_s and tenant. --power and --hashprice are series in any form that a Fee
 A series that lacks the first day is played from its own start. The report lists
 every assumption.`
 
+// Command returns the command `sluice sim`.
 func Command(a *command.App) *cobra.Command {
 	var in scenario.Inputs
 	var policy policycmd.FileFlags
@@ -64,8 +65,8 @@ func Command(a *command.App) *cobra.Command {
 			if in.Policy, err = simPolicy(a, cmd, policy); err != nil {
 				return err
 			}
-			in.Power, in.PowerColumn = withColumn(in.Power, in.PowerColumn)
-			in.Hashprice, in.HashpriceColumn = withColumn(in.Hashprice, "")
+			in.Power, in.PowerColumn = splitColumn(in.Power, in.PowerColumn)
+			in.Hashprice, in.HashpriceColumn = splitColumn(in.Hashprice, "")
 			s, err := scenario.Load(in)
 			if err != nil {
 				return err
@@ -99,8 +100,8 @@ func Command(a *command.App) *cobra.Command {
 	return command.Noun("sim", "Replay a hall on recorded prices and jobs, without a cluster", run)
 }
 
-// withColumn takes FILE:COLUMN apart, unless a file has that name.
-func withColumn(text, column string) (string, string) {
+// splitColumn splits FILE:COLUMN, unless a file has that whole name.
+func splitColumn(text, column string) (string, string) {
 	i := strings.LastIndexByte(text, ':')
 	if _, err := os.Stat(text); err == nil || i < 0 {
 		return text, column
@@ -117,11 +118,11 @@ func simPolicy(a *command.App, cmd *cobra.Command, files policycmd.FileFlags) ([
 		return nil, err
 	}
 	docs, err := config.Parse(e.File, []byte(e.Document))
-	return docs, e.Told(err)
+	return docs, e.Relocate(err)
 }
 
 func simRun(ctx context.Context, a *command.App, s *scenario.Scenario, strategies []replay.Strategy, plots string) error {
-	if err := plotFolder(plots); err != nil { // before the wait
+	if err := plotFolder(plots); err != nil { // The folder is checked before the long run.
 		return err
 	}
 	bar := &progressBar{a: a, all: int64(s.Until-s.From) / workload.HourMillis * int64(len(strategies))}
@@ -135,7 +136,8 @@ func simRun(ctx context.Context, a *command.App, s *scenario.Scenario, strategie
 		})
 	}
 	err := plays.Wait()
-	if bar.end(); err != nil {
+	bar.end()
+	if err != nil {
 		return err
 	}
 	report := simReport{simResult: resultOf(outcomes[0]), Baselines: map[replay.Strategy]simResult{}, Currency: s.Policy.Cluster().Currency,
@@ -152,7 +154,7 @@ func simRun(ctx context.Context, a *command.App, s *scenario.Scenario, strategie
 	if report.Plots, err = writePlots(a, plots, s, strategies, outcomes); err != nil {
 		return err
 	}
-	if a.ForPeople() {
+	if a.HumanReadable() {
 		showSim(a, report, strategies[1:])
 		return nil
 	}
@@ -169,7 +171,7 @@ type simResult struct {
 	Violations  int64            `json:"violations"`
 	Moves       int64            `json:"moves"`
 	Preemptions int64            `json:"preemptions"`
-	Revenue     workload.Money   `json:"revenue"` // less warm-ups
+	Revenue     workload.Money   `json:"revenue"` // Warm-ups are deducted.
 	Energy      workload.Money   `json:"energy"`
 	Charges     workload.Money   `json:"charges"`
 	WattHours   int64            `json:"watt_hours"`
@@ -195,7 +197,7 @@ func resultOf(o *replay.Outcome) simResult {
 		Energy: t.Energy, Charges: t.Peaks, WattHours: t.WattHours, Jobs: o.Jobs, Broken: o.Broken}
 }
 
-func strategyWords(s replay.Strategy) string {
+func describeStrategy(s replay.Strategy) string {
 	return strings.NewReplacer("all_ai", "all AI", "_", " ", "threshold", "5 % threshold", "sluice", "Sluice").Replace(string(s))
 }
 
@@ -208,9 +210,9 @@ func showSim(a *command.App, r simReport, baselines []replay.Strategy) {
 		}
 		return fmt.Sprintf("%+.2f %%", 100*float64(r.Net-net)/float64(net))
 	}
-	rows := [][]output.Cell{output.Figures(output.Bold, "RULE", "NET "+r.Currency, "SLUICE GAINS", "REVENUE", "ENERGY", "CHARGES", "MWh", "JOBS DONE", "MOVES", "PREEMPTIONS", "VIOLATIONS")}
+	rows := [][]output.Cell{output.NumberRow(output.Bold, "RULE", "NET "+r.Currency, "SLUICE GAINS", "REVENUE", "ENERGY", "CHARGES", "MWh", "JOBS DONE", "MOVES", "PREEMPTIONS", "VIOLATIONS")}
 	add := func(s replay.Strategy, o simResult, gain string) {
-		rows = append(rows, output.Figures(output.Plain, strategyWords(s), display.Cents(o.Net), gain, display.Cents(o.Revenue), display.Cents(o.Energy), display.Cents(o.Charges), workload.Decimal(o.WattHours, 1),
+		rows = append(rows, output.NumberRow(output.Plain, describeStrategy(s), display.Cents(o.Net), gain, display.Cents(o.Revenue), display.Cents(o.Energy), display.Cents(o.Charges), workload.Decimal(o.WattHours, 1),
 			fmt.Sprint(o.Jobs.Done), fmt.Sprint(o.Moves), fmt.Sprint(o.Preemptions), fmt.Sprint(o.Violations)))
 	}
 	add(replay.Sluice, r.simResult, "")
@@ -218,7 +220,7 @@ func showSim(a *command.App, r simReport, baselines []replay.Strategy) {
 		add(s, r.Baselines[s], gain(r.Baselines[s].Net))
 	}
 	if r.RecordedNet != nil {
-		rows = append(rows, output.Figures(output.Plain, "as recorded", display.Cents(*r.RecordedNet), gain(*r.RecordedNet)))
+		rows = append(rows, output.NumberRow(output.Plain, "as recorded", display.Cents(*r.RecordedNet), gain(*r.RecordedNet)))
 	}
 	a.Table(rows)
 	fmt.Fprintln(a.Out)
@@ -235,7 +237,7 @@ func showSim(a *command.App, r simReport, baselines []replay.Strategy) {
 	l.Print()
 }
 
-// progressBar draws on a terminal alone, so that scripts get nothing but the answer.
+// progressBar shows progress only on a terminal, so that scripts get nothing but the answer.
 type progressBar struct {
 	a         *command.App
 	mu        sync.Mutex

@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func siteCall(a *command.App) *cobra.Command {
+func siteCallCommand(a *command.App) *cobra.Command {
 	var o policycmd.ApplyOptions
 	var hours string
 	var cancel bool
@@ -62,7 +62,7 @@ func siteCall(a *command.App) *cobra.Command {
 				cal.Dates = append(cal.Dates, day)
 				slices.Sort(cal.Dates)
 			}
-			o.CheckIndex = cmp.Or(o.CheckIndex, found.GetRevision()) // a call that a colleague enters meanwhile must not be lost
+			o.CheckIndex = cmp.Or(o.CheckIndex, found.GetRevision()) // A call that a colleague enters meanwhile must not be lost.
 			return policycmd.Apply(cmd.Context(), a, policycmd.Edit{File: "Calendar/" + name, Document: string(config.Render(docs[0]))}, o, "Apply?")
 		},
 	}
@@ -72,7 +72,8 @@ func siteCall(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// calledDay is the entry of a call. Today and tomorrow go by the market clock at the contract's sites.
+// calledDay returns the calendar entry for a grid operator's call. "Today" and "tomorrow" follow
+// the market clock at the contract's sites.
 func calledDay(week *sluicev1.Obligations, document, day, hours string) (config.Day, error) {
 	var dates []string
 	for _, n := range week.GetAllowances() {

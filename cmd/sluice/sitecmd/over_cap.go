@@ -11,10 +11,10 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// whyOver says why a site draws more than it may, and what would help.
-func whyOver(ctx context.Context, c *client.Client, site string) string {
+// explainOverCap says why a site draws more than its cap, and what would help.
+func explainOverCap(ctx context.Context, c *client.Client, site string) string {
 	resp, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{})
-	if text := defiantWords(resp.GetGpus(), site); err == nil && text != "" {
+	if text := describeDisobedient(resp.GetGpus(), site); err == nil && text != "" {
 		return text
 	}
 	broken, err := c.ListIncidents(ctx, &sluicev1.ListIncidentsRequest{})
@@ -26,18 +26,18 @@ func whyOver(ctx context.Context, c *client.Client, site string) string {
 	return "sluice node list shows each node's draw; silent nodes keep to their share by themselves"
 }
 
-// defiantWords names the devices of a site that do not obey, each with its remedy.
-func defiantWords(gpus []*sluicev1.Gpu, site string) string {
+// describeDisobedient names the devices of a site that ignore their orders, each with its remedy.
+func describeDisobedient(gpus []*sluicev1.Gpu, site string) string {
 	var parts []string
 	more := 0
 	for _, g := range gpus {
 		d := g.GetDefies()
 		switch {
 		case d == nil || g.GetSite() != site:
-		case len(parts) == output.DefiantNamed:
+		case len(parts) == output.MaxDisobedientShown:
 			more++
 		default:
-			parts = append(parts, fmt.Sprintf("%s draws %s W and does not obey, as %s: %s", g.GetId(), display.Drawn(g.GetWatts(), g.GetWattsEstimated()), d.GetText(), d.GetNext()))
+			parts = append(parts, fmt.Sprintf("%s draws %s W and does not obey, as %s: %s", g.GetId(), display.Draw(g.GetWatts(), g.GetWattsEstimated()), d.GetText(), d.GetNext()))
 		}
 	}
 	if more > 0 {

@@ -18,7 +18,7 @@ func TestDefiantDevicesAreNamed(t *testing.T) {
 		"b": "h2/0 draws 3600 W and does not obey, as it sulks: talk to it",
 		"c": "",
 	} {
-		if got := defiantWords(all, site); got != want {
+		if got := describeDisobedient(all, site); got != want {
 			t.Errorf("%s: %q", site, got)
 		}
 	}

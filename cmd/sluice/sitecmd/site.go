@@ -21,11 +21,12 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
+// Command returns the command `sluice site`.
 func Command(a *command.App) *cobra.Command {
-	return a.Operator(command.Noun("site", "See the sites' power and obligations, and bound their draw", siteList(a), siteWeek(a), siteCall(a), siteCurtail(a), siteResume(a)))
+	return a.WithClientFlags(command.Noun("site", "See the sites' power and obligations, and bound their draw", siteListCommand(a), siteWeekCommand(a), siteCallCommand(a), siteCurtailCommand(a), siteResumeCommand(a)))
 }
 
-func siteList(a *command.App) *cobra.Command {
+func siteListCommand(a *command.App) *cobra.Command {
 	type site = *sluicev1.SiteStatus
 	cmd := &cobra.Command{
 		Use:     "list",
@@ -39,16 +40,16 @@ func siteList(a *command.App) *cobra.Command {
 			}
 			var currency string
 			l := output.List[site]{Noun: "sites", Currency: &currency, Name: site.GetName, Columns: []output.Column[site]{
-				{Name: "name", Head: "NAME", Cell: site.GetName},
-				{Name: "zone", Head: "ZONE", Cell: site.GetZone},
-				{Name: "watts", Head: "POWER W", Num: site.GetNowW, Cell: func(s site) string { return display.Drawn(s.GetNowW(), s.GetWattsEstimated()) }},
-				{Name: "cap_watts", Head: "CAP W", Num: site.GetCapW, Cell: func(s site) string {
+				{Name: "name", Header: "NAME", Cell: site.GetName},
+				{Name: "zone", Header: "ZONE", Cell: site.GetZone},
+				{Name: "watts", Header: "POWER W", Num: site.GetNowW, Cell: func(s site) string { return display.Draw(s.GetNowW(), s.GetWattsEstimated()) }},
+				{Name: "cap_watts", Header: "CAP W", Num: site.GetCapW, Cell: func(s site) string {
 					if s.GetCapW() < 0 {
-						return display.Dash("")
+						return display.OrUnknown("")
 					}
-					return display.Known(s.GetCapW())
+					return display.Number(s.GetCapW())
 				}},
-				{Name: "energy", Head: "CUR/kWh", CSV: "energy_micro_per_kwh", Num: site.GetEnergyMicroPerKwh, Cell: func(s site) string {
+				{Name: "energy", Header: "CUR/kWh", CSV: "energy_micro_per_kwh", Num: site.GetEnergyMicroPerKwh, Cell: func(s site) string {
 					if !s.GetEnergyKnown() {
 						return display.Unknown
 					}
@@ -67,45 +68,48 @@ func siteList(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// Place is a site, or one of its halls.
-type Place struct{ Site, Hall string }
+// Location is a site, or one of its halls.
+type Location struct{ Site, Hall string }
 
-func (p Place) String() string { return strings.TrimSuffix(p.Site+"/"+p.Hall, "/") }
+// String returns SITE or SITE/HALL.
+func (p Location) String() string { return strings.TrimSuffix(p.Site+"/"+p.Hall, "/") }
 
-// curtailment is the name of the Override that bounds the place.
-func (p Place) curtailment() string { return "curtail-" + strings.TrimSuffix(p.Site+"-"+p.Hall, "-") }
+// overrideName returns the name of the Override that curtails the location.
+func (p Location) overrideName() string {
+	return "curtail-" + strings.TrimSuffix(p.Site+"-"+p.Hall, "-")
+}
 
-// placeFlags name a place: the site may be left out where there is just one.
-type placeFlags struct{ hall string }
+// locationFlags name a location. The site may be left out if there is only one.
+type locationFlags struct{ hall string }
 
-func (f *placeFlags) add(cmd *cobra.Command) {
+func (f *locationFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.hall, "hall", "", "one hall of the site alone")
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		return command.Arguments([]string{"SITE"}[:min(len(args), 1)]...)(cmd, args)
 	}
 }
 
-func place(ctx context.Context, a *command.App, args []string, f placeFlags) (Place, error) {
+func resolveLocation(ctx context.Context, a *command.App, args []string, f locationFlags) (Location, error) {
 	s, err := a.ClusterStatus(ctx)
 	if err != nil {
-		return Place{}, err
+		return Location{}, err
 	}
 	var names []string
 	for _, site := range s.GetSites() {
 		names = append(names, site.GetName())
-		if len(args) == 1 && site.GetName() == args[0] || len(args) == 0 && len(s.GetSites()) == 1 {
-			return Place{site.GetName(), f.hall}, nil
+		if (len(args) == 1 && site.GetName() == args[0]) || (len(args) == 0 && len(s.GetSites()) == 1) {
+			return Location{site.GetName(), f.hall}, nil
 		}
 	}
 	if len(args) == 0 {
-		return Place{}, cli.Usagef("there are %d sites: say which", len(names)).Hint("%s", strings.Join(names, ", "))
+		return Location{}, cli.Usagef("there are %d sites: say which", len(names)).Hint("%s", strings.Join(names, ", "))
 	}
-	return Place{}, workload.Errorf(workload.NotFound, "there is no site %s", cli.Clean(args[0])).Hint("%s", strings.Join(names, ", "))
+	return Location{}, workload.Errorf(workload.NotFound, "there is no site %s", cli.Clean(args[0])).Hint("%s", strings.Join(names, ", "))
 }
 
-func siteCurtail(a *command.App) *cobra.Command {
-	var o policycmd.OrderFlags
-	var f placeFlags
+func siteCurtailCommand(a *command.App) *cobra.Command {
+	var o policycmd.OverrideFlags
+	var f locationFlags
 	var to string
 	var within time.Duration
 	cmd := &cobra.Command{
@@ -123,7 +127,7 @@ func siteCurtail(a *command.App) *cobra.Command {
 			if to == "" {
 				return cli.Usagef("%s: --to is missing", cmd.CommandPath()).Hint("such as --to 1.2MW; 0W parks all")
 			}
-			p, err := place(cmd.Context(), a, args, f)
+			p, err := resolveLocation(cmd.Context(), a, args, f)
 			if err != nil {
 				return err
 			}
@@ -134,7 +138,7 @@ func siteCurtail(a *command.App) *cobra.Command {
 			if p.Hall != "" {
 				rule = fmt.Sprintf("scope: {site: %s, hall: %q}\npower: {to: %q}\n", p.Site, p.Hall, to)
 			}
-			if err := policycmd.Order(cmd.Context(), a, "curtail", []policycmd.Override{{Name: p.curtailment(), Rule: rule}}, o, "Curtail "+p.String()+"?"); err != nil || within == 0 {
+			if err := policycmd.ApplyOverrides(cmd.Context(), a, "curtail", []policycmd.Override{{Name: p.overrideName(), Rule: rule}}, o, "Curtail "+p.String()+"?"); err != nil || within == 0 {
 				return err
 			}
 			bound, err := boundOf(rule)
@@ -146,13 +150,13 @@ func siteCurtail(a *command.App) *cobra.Command {
 	}
 	f.add(cmd)
 	cmd.Flags().StringVar(&to, "to", "", "the most that may be drawn at the meter, such as 1.2MW")
-	command.SpanVar(cmd.Flags(), &within, "within", 0, "wait until the draw is below it, at most this long")
+	command.DurationVar(cmd.Flags(), &within, "within", 0, "wait until the draw is below it, at most this long")
 	o.Add(cmd, "resume")
 	o.AddFlags(cmd)
 	return cmd
 }
 
-// boundOf reads the bound back from the rule that asks for it.
+// boundOf extracts the power limit from an override's rule.
 func boundOf(rule string) (int64, error) {
 	docs, err := config.Parse("curtail", []byte("kind: Override\nname: bound\nreason: bound\n"+rule))
 	if err != nil {
@@ -161,20 +165,19 @@ func boundOf(rule string) (int64, error) {
 	return docs[0].Override.Power.To, nil
 }
 
-// steady is how long a draw has to stay below its bound to count: single devices
-// are not heard of while they change their use.
-const steady = 3 * time.Second
+// settleTime is how long a draw must stay below its limit to count. Devices do not report while
+// they change their use, so a short dip proves nothing.
+const settleTime = 3 * time.Second
 
-// awaitDraw waits until a site draws no more than a bound that was asked for. The
-// cap that the site's status names may still be the one before it, so it counts only
-// where it is lower.
+// awaitDraw waits until a site draws no more than the requested limit. The site's status may still
+// name the previous cap, so that cap counts only if it is lower.
 func awaitDraw(ctx context.Context, a *command.App, name string, bound int64, within time.Duration) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
 	began := a.Now()
-	var since time.Time // below the bound without a break
+	var since time.Time // The draw has been below the limit since this time.
 	err = c.Repeat(ctx, func() error {
 		s, err := c.GetStatus(ctx, &sluicev1.GetStatusRequest{})
 		if err != nil {
@@ -189,39 +192,39 @@ func awaitDraw(ctx context.Context, a *command.App, name string, bound int64, wi
 		if site.GetCapW() >= 0 {
 			limit = min(limit, site.GetCapW())
 		}
-		draw := display.OfCap(site.GetNowW(), limit)
+		draw := display.DrawOfCap(site.GetNowW(), limit)
 		switch below := site.GetNowW() >= 0 && site.GetNowW() <= limit; {
 		case below && since.IsZero():
 			since = now
-		case below && now.Sub(since) >= steady:
-			fmt.Fprintf(a.Err, "%s draws %s after %s\n", name, draw, display.Span(since.Sub(began).Milliseconds()))
-			return command.ErrEnough
+		case below && now.Sub(since) >= settleTime:
+			fmt.Fprintf(a.Err, "%s draws %s after %s\n", name, draw, display.Duration(since.Sub(began).Milliseconds()))
+			return command.ErrDone
 		case !below && now.Sub(began) > within:
-			return workload.Errorf(workload.Exhausted, "%s still draws %s after %s", name, draw, display.Span(now.Sub(began).Milliseconds())).
-				Hint("%s", whyOver(ctx, c, name))
+			return workload.Errorf(workload.Exhausted, "%s still draws %s after %s", name, draw, display.Duration(now.Sub(began).Milliseconds())).
+				Hint("%s", explainOverCap(ctx, c, name))
 		case !below:
 			since = time.Time{}
 		}
 		return nil
 	})
-	if errors.Is(err, command.ErrEnough) {
+	if errors.Is(err, command.ErrDone) {
 		return nil
 	}
 	return err
 }
 
-func siteResume(a *command.App) *cobra.Command {
+func siteResumeCommand(a *command.App) *cobra.Command {
 	var o policycmd.ApplyOptions
-	var f placeFlags
+	var f locationFlags
 	cmd := &cobra.Command{
 		Use:   "resume [SITE]",
 		Short: "End a curtailment: the site's own cap and calendars apply again",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			p, err := place(cmd.Context(), a, args, f)
+			p, err := resolveLocation(cmd.Context(), a, args, f)
 			if err != nil {
 				return err
 			}
-			return policycmd.TakeBack(cmd.Context(), a, []string{p.curtailment()}, o, "Resume "+p.String()+"?")
+			return policycmd.RemoveOverrides(cmd.Context(), a, []string{p.overrideName()}, o, "Resume "+p.String()+"?")
 		},
 	}
 	f.add(cmd)

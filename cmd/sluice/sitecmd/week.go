@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-func siteWeek(a *command.App) *cobra.Command {
+func siteWeekCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.GetObligationsRequest{}
 	cmd := &cobra.Command{
 		Use:   "week [SITE]",
@@ -29,7 +29,7 @@ func siteWeek(a *command.App) *cobra.Command {
 			return command.Arguments([]string{"SITE"}[:min(len(args), 1)]...)(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			a.Allow(cmd, command.PlayTimeout)
+			a.ExtendTimeout(cmd, command.SimulationTimeout)
 			c, err := a.Connect()
 			if err != nil {
 				return err
@@ -39,10 +39,10 @@ func siteWeek(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if !a.ForPeople() && a.View.Format != "csv" && a.View.Format != "name" {
+			if !a.HumanReadable() && a.View.Format != "csv" && a.View.Format != "name" {
 				return output.ShowOne(&a.Printer, w, (*sluicev1.Obligations).GetCurrency, nil)
 			}
-			if err := obligationList(a).Show(&a.Printer, w.GetObligations()); err != nil || !a.ForPeople() {
+			if err := obligationList(a).Show(&a.Printer, w.GetObligations()); err != nil || !a.HumanReadable() {
 				return err
 			}
 			showWeek(a, w)
@@ -55,8 +55,8 @@ func siteWeek(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// atSite shows an instant by a site's clock, or of --utc.
-func atSite(a *command.App, ms int64, zone string) string {
+// siteTime formats an instant in a site's time zone, or in UTC with --utc.
+func siteTime(a *command.App, ms int64, zone string) string {
 	if a.View.UTC {
 		zone = "UTC"
 	}
@@ -66,17 +66,17 @@ func atSite(a *command.App, ms int64, zone string) string {
 func obligationList(a *command.App) output.List[*sluicev1.Obligation] {
 	type duty = *sluicev1.Obligation
 	return output.List[duty]{Noun: "obligations", Name: duty.GetDocument, Columns: []output.Column[duty]{
-		{Name: "site", Head: "SITE", Cell: func(d duty) string { return cmp.Or(d.GetSite(), "all") }, Raw: duty.GetSite},
-		{Name: "from", Head: "FROM", Cell: func(d duty) string { return atSite(a, d.GetFromMs(), d.GetZone()) }, Raw: func(d duty) string { return display.Stamp(d.GetFromMs()) }},
-		{Name: "until", Head: "UNTIL", Raw: func(d duty) string { return display.Stamp(d.GetUntilMs()) }, Cell: func(d duty) string {
+		{Name: "site", Header: "SITE", Cell: func(d duty) string { return cmp.Or(d.GetSite(), "all") }, Raw: duty.GetSite},
+		{Name: "from", Header: "FROM", Cell: func(d duty) string { return siteTime(a, d.GetFromMs(), d.GetZone()) }, Raw: func(d duty) string { return display.Timestamp(d.GetFromMs()) }},
+		{Name: "until", Header: "UNTIL", Raw: func(d duty) string { return display.Timestamp(d.GetUntilMs()) }, Cell: func(d duty) string {
 			if d.GetUntilMs() == 0 {
 				return "later"
 			}
-			return atSite(a, d.GetUntilMs(), d.GetZone())
+			return siteTime(a, d.GetUntilMs(), d.GetZone())
 		}},
-		{Name: "document", Head: "DOCUMENT", Cell: duty.GetDocument},
-		{Name: "duty", Head: "DUTY", Cell: duty.GetText},
-		{Name: "reference", Head: "REFERENCE", Wide: true, Cell: duty.GetReference},
+		{Name: "document", Header: "DOCUMENT", Cell: duty.GetDocument},
+		{Name: "duty", Header: "DUTY", Cell: duty.GetText},
+		{Name: "reference", Header: "REFERENCE", Wide: true, Cell: duty.GetReference},
 	}}
 }
 
@@ -93,10 +93,10 @@ func showWeek(a *command.App, w *sluicev1.Obligations) {
 		}
 	}
 	for _, q := range w.GetQuotas() {
-		l.Add("quota", "%s", QuotaWords(a, q, w.GetCurrency()))
+		l.Add("quota", "%s", DescribeQuota(a, q, w.GetCurrency()))
 	}
 	for _, n := range w.GetAllowances() {
-		l.Add("calls", "%s  %s  %s", n.GetSite(), n.GetDocument(), allowanceWords(n))
+		l.Add("calls", "%s  %s  %s", n.GetSite(), n.GetDocument(), describeAllowance(n))
 	}
 	if len(w.GetCosts())+len(w.GetQuotas())+len(w.GetAllowances()) > 0 {
 		fmt.Fprintln(a.Out)
@@ -105,15 +105,15 @@ func showWeek(a *command.App, w *sluicev1.Obligations) {
 	a.ShowNotes(w.GetNotes())
 }
 
-// QuotaWords says how much of a quota is left, and whether that lasts.
-func QuotaWords(a *command.App, q *sluicev1.EnergyQuota, cur string) string {
+// DescribeQuota says how much of a quota is left, and whether that lasts.
+func DescribeQuota(a *command.App, q *sluicev1.EnergyQuota, cur string) string {
 	kWh := func(wh int64) string { return workload.Decimal(workload.MulDiv(wh, 1000, 1, workload.Down), 1) }
-	text := fmt.Sprintf("%s  %s of %s kWh used, %s left until %s; ", q.GetSite(), kWh(q.GetUsedWh()), kWh(q.GetAmountWh()), kWh(q.GetLeftWh()), atSite(a, q.GetUntilMs(), q.GetZone()))
+	text := fmt.Sprintf("%s  %s of %s kWh used, %s left until %s; ", q.GetSite(), kWh(q.GetUsedWh()), kWh(q.GetAmountWh()), kWh(q.GetLeftWh()), siteTime(a, q.GetUntilMs(), q.GetZone()))
 	switch {
 	case q.GetLeftWh() == 0:
 		return text + "devices rest until then"
 	case q.GetRunsOutAtMs() != 0:
-		text += "the present draw would use it up by " + atSite(a, q.GetRunsOutAtMs(), q.GetZone()) + ", so work will rest in some hours"
+		text += "the present draw would use it up by " + siteTime(a, q.GetRunsOutAtMs(), q.GetZone()) + ", so work will rest in some hours"
 	default:
 		text += "it lasts at the present draw"
 	}
@@ -123,8 +123,9 @@ func QuotaWords(a *command.App, q *sluicev1.EnergyQuota, cur string) string {
 	return text
 }
 
-// allowanceWords says how many calls and hours a contract's year has had, and has left.
-func allowanceWords(n *sluicev1.CallAllowance) string {
+// describeAllowance says how many calls and hours of a contract's year are used, and how many are
+// left.
+func describeAllowance(n *sluicev1.CallAllowance) string {
 	hours := func(ms int64) string { return strconv.FormatFloat(float64(ms/36_000)/100, 'f', -1, 64) + " h" }
 	left := func(rest int64, words func(int64) string) string {
 		if rest < 0 {

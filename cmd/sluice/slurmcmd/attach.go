@@ -26,10 +26,11 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// placeScript is a job that keeps its place for a command from outside, and ends with it and
-// with its exit code. The command holds the pipe open for as long as it lives; one that
-// never comes ends the job after a while. That of salloc stays until it is told to end.
-const placeScript = `#!/bin/bash
+// placeholderScript is the script of a placeholder job, which holds an allocation for a command
+// from outside and ends with that command's exit code. The command keeps a pipe open while it
+// lives. If no command arrives, the job ends after a while, except that the job of salloc stays
+// until it is told to end.
+const placeholderScript = `#!/bin/bash
 cd "$SLURM_TMPDIR" && mkfifo -m 600 end place || exit 1
 if [ -n "$SLUICE_PLACE_STAYS" ]; then
   trap 'exit 143' TERM
@@ -45,12 +46,12 @@ done
 exit "$code"
 `
 
-// placeStays has a place wait for its end without a limit.
-const placeStays = "SLUICE_PLACE_STAYS"
+// placeholderStays makes a placeholder job wait for its end without a time limit.
+const placeholderStays = "SLUICE_PLACE_STAYS"
 
-// inPlaceOf runs a command that ends the job whose place it takes, and is told when the job
-// is told to end.
-const inPlaceOf = `until [ -p "$SLURM_TMPDIR/place" ]; do sleep 0.05; done
+// placeholderWrapper runs a command in a placeholder job. The job ends with the command, and the
+// command is told when the job must end.
+const placeholderWrapper = `until [ -p "$SLURM_TMPDIR/place" ]; do sleep 0.05; done
 exec 9> "$SLURM_TMPDIR/place"
 (read -r _ < "$SLURM_TMPDIR/end"; kill -TERM 0) 9>&- < /dev/null > /dev/null 2>&1 &
 trap : TERM
@@ -59,16 +60,16 @@ code=$?
 echo $code >&9
 exit $code`
 
-// fromHere goes to the caller's directory where the node has it, as Slurm does.
-const fromHere = `cd "$0" 2> /dev/null || echo "srun: warning: couldn't chdir to $0: No such file or directory: going to $PWD instead" >&2; exec "$@"`
+// inCallerDirectory changes to the caller's directory if the node has it, as Slurm does.
+const inCallerDirectory = `cd "$0" 2> /dev/null || echo "srun: warning: couldn't chdir to $0: No such file or directory: going to $PWD instead" >&2; exec "$@"`
 
-// stepIn runs a step of srun in a job that runs, from outside it.
-func stepIn(ctx context.Context, a *command.App, s slurm.Step) error {
-	id, err := slurmtools.Confirm(ctx, jobcmd.World(a), s.Job)
+// runStepInJob runs a step of srun in a running job, from outside that job.
+func runStepInJob(ctx context.Context, a *command.App, s slurm.Step) error {
+	id, err := slurmtools.Confirm(ctx, jobcmd.SlurmWorld(a), s.Job)
 	if err != nil {
 		return err
 	}
-	// Here, where the caller's credentials are.
+	// This is done here, where the caller's credentials are.
 	for i, o := range s.Options {
 		if image, ok := strings.CutPrefix(o, "--container-image="); ok {
 			box, _, err := slurm.Container{}.With([]slurm.ContainerOption{{Name: "container-image", Value: image}}, "/")
@@ -84,10 +85,10 @@ func stepIn(ctx context.Context, a *command.App, s slurm.Step) error {
 	return attach(ctx, a, id, s, nil)
 }
 
-// attach has the srun of a job's first node, or of the one where a terminal is wanted, run a
-// step there, behind a command of ours if any.
+// attach runs a step through the srun on a job's first node, or on the node where a terminal is
+// wanted. A wrapper command may precede it.
 func attach(ctx context.Context, a *command.App, id string, s slurm.Step, behind []string) error {
-	c := &sluicev1.JobCommand{Id: id, Argv: slices.Concat(behind, innerStep(a, s)), Env: []string{visitVar + "=" + slurmtools.Umask()}}
+	c := &sluicev1.JobCommand{Id: id, Argv: slices.Concat(behind, innerStep(a, s)), Env: []string{remoteCallerVar + "=" + slurmtools.Umask()}}
 	if behind == nil && s.Job == a.Env("SLURM_JOB_ID") {
 		c.Env = append(c.Env, batch.AllocationVar+"=1")
 	}
@@ -96,7 +97,7 @@ func attach(ctx context.Context, a *command.App, id string, s slurm.Step, behind
 	}
 	in := a.In
 	defer func() { a.In = in }()
-	if !s.PTY && a.InTTY || s.Input == "none" {
+	if (!s.PTY && a.InTTY) || s.Input == "none" {
 		a.In, a.InTTY = strings.NewReader(""), false
 	} else if file := s.Input; file != "" && file != "all" {
 		f, err := os.Open(file)
@@ -106,20 +107,20 @@ func attach(ctx context.Context, a *command.App, id string, s slurm.Step, behind
 		defer f.Close()
 		a.In, a.InTTY = f, false
 	}
-	code, err := jobcmd.Visit(ctx, a, c, s.PTY)
+	code, err := jobcmd.Exec(ctx, a, c, s.PTY)
 	if err == nil && code != 0 {
 		return &cli.Exit{Code: code}
 	}
 	return err
 }
 
-// innerStep is the srun that runs a step inside the job.
+// innerStep builds the srun command line that runs a step inside the job.
 func innerStep(a *command.App, s slurm.Step) []string {
 	here, err := os.Getwd()
 	if err != nil {
 		here = "/"
 	}
-	argv := []string{"sh", "-c", fromHere, here, "srun"}
+	argv := []string{"sh", "-c", inCallerDirectory, here, "srun"}
 	if s.PTY {
 		argv = append(argv, "--pty")
 	}
@@ -134,28 +135,29 @@ func innerStep(a *command.App, s slurm.Step) []string {
 func ofStep(options []string) []string {
 	return slices.DeleteFunc(slices.Clone(options), func(option string) bool {
 		name, _, _ := strings.Cut(option, "=")
-		return slices.Contains(ofAllocation, name)
+		return slices.Contains(allocationOptions, name)
 	})
 }
 
-// ofAllocation are options that mean nothing to a step in a job that is there.
-var ofAllocation = []string{"--partition", "--account", "--qos", "--job-name", "--dependency", "--begin", "--hold", "--constraint", "--mail-type", "--mail-user", "--comment", "--reservation"}
+// allocationOptions are the options that do not apply to a step in an existing job.
+var allocationOptions = []string{"--partition", "--account", "--qos", "--job-name", "--dependency", "--begin", "--hold", "--constraint", "--mail-type", "--mail-user", "--comment", "--reservation"}
 
-// visitVar tells an srun in a job that its caller is outside, and which umask that has.
-const visitVar = "SLUICE_VISIT"
+// remoteCallerVar tells an srun inside a job that its caller is outside, and gives the caller's
+// umask.
+const remoteCallerVar = "SLUICE_VISIT"
 
 // interactiveStep is the number that Slurm gives the step of a person's shell.
 const interactiveStep = "4294967290"
 
-// stepHere becomes the program of a step that has one task, in this very place: so it has the
-// terminal, or all of standard input as it comes. It returns only on failure.
-func stepHere(a *command.App, s slurm.Step, box slurm.Container) error {
+// execStep replaces this process by the program of a step with one task. The program thus gets the
+// terminal, or standard input as a stream. It returns only on failure.
+func execStep(a *command.App, s slurm.Step, box slurm.Container) error {
 	env := map[string]string{}
 	for _, kv := range batch.InContainer(stepEnv(os.Environ(), s.Export), box) {
 		name, v, _ := strings.Cut(kv, "=")
 		env[name] = v
 	}
-	delete(env, visitVar)
+	delete(env, remoteCallerVar)
 	node := env["SLURMD_NODENAME"]
 	maps.Copy(env, map[string]string{"SLURM_PROCID": "0", "SLURM_LOCALID": "0", "SLURM_GTIDS": "0", "SLURM_NODEID": "0", "SLURM_STEP_ID": interactiveStep, "SLURM_STEPID": interactiveStep,
 		"SLURM_STEP_NUM_TASKS": "1", "SLURM_NTASKS": "1", "SLURM_NPROCS": "1", "SLURM_STEP_NODELIST": node, "SLURM_STEP_NUM_NODES": "1", "SLURM_NNODES": "1",
@@ -178,22 +180,22 @@ func stepHere(a *command.App, s slurm.Step, box slurm.Container) error {
 		syscall.Umask(int(mask))
 	}
 	var flat []string
-	for name, v := range env { // of an environment the order says nothing
+	for name, v := range env { // The order of variables does not matter.
 		flat = append(flat, name+"="+v)
 	}
 	return workload.Errorf(workload.Invalid, "srun: %s: %w", s.Argv[0], syscall.Exec(path, s.Argv, flat))
 }
 
-// alone reports whether a step is one task on this node that needs nothing of srun while it
-// runs: one with a terminal, or one that was asked for from outside.
-func alone(a *command.App, s slurm.Step) bool {
+// canExecDirectly reports whether a step is one task on this node that needs nothing from srun
+// while it runs. That holds for a step with a terminal, and for one requested from outside.
+func canExecDirectly(a *command.App, s slurm.Step) bool {
 	if len(s.More)+len(s.Groups) > 0 {
 		return s.PTY && a.InTTY
 	}
-	if s.PTY || a.Env(visitVar) == "" {
+	if s.PTY || a.Env(remoteCallerVar) == "" {
 		return s.PTY && a.InTTY
 	}
-	if s.NoGPUs || a.Env(batch.AllocationVar) != "" && a.Env("SLURM_GPUS_PER_TASK") != "" && !s.Overlap { // the keeper shares the GPUs out
+	if s.NoGPUs || (a.Env(batch.AllocationVar) != "" && a.Env("SLURM_GPUS_PER_TASK") != "" && !s.Overlap) { // The keeper shares the GPUs out.
 		return false
 	}
 	tasks := cmp.Or(s.Tasks, s.PerNode)
@@ -204,23 +206,23 @@ func alone(a *command.App, s slurm.Step) bool {
 		(len(s.Nodes) == 0 || slices.Equal(s.Nodes, []string{a.Env("SLURMD_NODENAME")}))
 }
 
-// runAttached is an srun outside a job that needs a terminal, or its standard input as it
-// comes: a job that keeps its place, and a step in it.
+// runAttached implements an srun outside a job that needs a terminal or streamed input. It submits
+// a placeholder job and runs a step in it.
 func runAttached(ctx context.Context, a *command.App, s slurm.Step) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
-	id, err := keepPlace(ctx, a, slurm.Srun, s.Name, s.JobOptions())
+	id, err := submitPlaceholder(ctx, a, slurm.Srun, s.Name, s.JobOptions())
 	if err != nil {
 		return err
 	}
 	if !s.Quiet {
 		fmt.Fprintf(a.Err, "srun: job %s queued and waiting for resources\n", id)
 	}
-	defer PassSignals(ctx, a, c, id)()
-	end := func() { giveUp(ctx, a, c, id) }
-	j, err := placed(ctx, a, c, id, s.Patience)
+	defer ForwardSignals(ctx, a, c, id)()
+	end := func() { cancelJob(ctx, a, c, id) }
+	j, err := awaitRunning(ctx, a, c, id, s.Patience)
 	if err != nil {
 		end()
 		return err
@@ -228,7 +230,7 @@ func runAttached(ctx context.Context, a *command.App, s slurm.Step) error {
 	if !s.Quiet {
 		fmt.Fprintf(a.Err, "srun: job %s has been allocated resources\n", j.GetId())
 	}
-	// What the job has been given is the step's, all of it.
+	// The step gets all resources of the job.
 	given := func(o string) bool {
 		name, _, _ := strings.Cut(o, "=")
 		return slices.Contains([]string{"--gpus", "--gres", "--gpus-per-node", "--exclusive", "--nodelist", "--time"}, name) || strings.HasPrefix(name, "--container-")
@@ -237,17 +239,17 @@ func runAttached(ctx context.Context, a *command.App, s slurm.Step) error {
 	for i, m := range s.More {
 		s.More[i].Options = slices.DeleteFunc(slices.Clone(m.Options), given)
 	}
-	err = attach(ctx, a, id, s, []string{"bash", "-c", inPlaceOf, "srun"})
-	if coded, ok := errors.AsType[*cli.Exit](err); err != nil && (!ok || coded.Err != nil) || ctx.Err() != nil {
+	err = attach(ctx, a, id, s, []string{"bash", "-c", placeholderWrapper, "srun"})
+	if coded, ok := errors.AsType[*cli.Exit](err); (err != nil && (!ok || coded.Err != nil)) || ctx.Err() != nil {
 		end()
 	}
 	return err
 }
 
-// keepPlace submits a job that keeps its place: for a command of srun, or until salloc gives
-// it back.
-func keepPlace(ctx context.Context, a *command.App, tool, name string, options []string) (string, error) {
-	in, err := jobcmd.SlurmInput(a, name, []byte(placeScript), options, nil)
+// submitPlaceholder submits a job that holds an allocation for a command of srun, or until salloc
+// releases it.
+func submitPlaceholder(ctx context.Context, a *command.App, tool, name string, options []string) (string, error) {
+	in, err := jobcmd.SlurmInput(a, name, []byte(placeholderScript), options, nil)
 	if err != nil {
 		return "", err
 	}
@@ -259,10 +261,10 @@ func keepPlace(ctx context.Context, a *command.App, tool, name string, options [
 	if j.Array != nil {
 		return "", workload.Errorf(workload.Invalid, "%s: --array: is for sbatch", name)
 	}
-	j.Spec.Run.Env[slurm.VarOutput] = os.DevNull // what is written goes to the caller
+	j.Spec.Run.Env[slurm.VarOutput] = os.DevNull // What is written goes to the caller.
 	j.Spec.Run.Env[slurm.VarOutside] = "1"
 	if tool == slurm.Salloc {
-		j.Spec.Run.Env[placeStays] = "1"
+		j.Spec.Run.Env[placeholderStays] = "1"
 	}
 	ids, err := jobcmd.SubmitSlurm(ctx, a, j)
 	if err != nil {
@@ -271,16 +273,16 @@ func keepPlace(ctx context.Context, a *command.App, tool, name string, options [
 	return ids[0], nil
 }
 
-// atLeast is how long --immediate waits whatever it says: devices that mine are free a moment
-// after they are wanted.
-const atLeast = 5 * time.Second
+// minImmediateWait is the shortest wait of --immediate, because mining devices need a moment to
+// become free.
+const minImmediateWait = 5 * time.Second
 
-// placed waits until a job runs, where patience is given no longer than that.
-func placed(ctx context.Context, a *command.App, c *client.Client, id string, patience time.Duration) (*sluicev1.Job, error) {
+// awaitRunning waits until a job runs, but no longer than the timeout if one is given.
+func awaitRunning(ctx context.Context, a *command.App, c *client.Client, id string, patience time.Duration) (*sluicev1.Job, error) {
 	var at *sluicev1.Job
 	waiting, cancel := ctx, func() {}
 	if patience > 0 {
-		waiting, cancel = context.WithTimeout(ctx, max(patience, atLeast))
+		waiting, cancel = context.WithTimeout(ctx, max(patience, minImmediateWait))
 	}
 	defer cancel()
 	err := c.Repeat(waiting, func() error {
@@ -288,9 +290,9 @@ func placed(ctx context.Context, a *command.App, c *client.Client, id string, pa
 		if err != nil {
 			return err
 		}
-		if n := len(j.GetAttempts()); cli.Gone(j) || n > 0 && j.GetAttempts()[n-1].GetStartedMs() > 0 {
+		if n := len(j.GetAttempts()); cli.Gone(j) || (n > 0 && j.GetAttempts()[n-1].GetStartedMs() > 0) {
 			at = j
-			return command.ErrEnough
+			return command.ErrDone
 		}
 		return nil
 	})
@@ -305,15 +307,15 @@ func placed(ctx context.Context, a *command.App, c *client.Client, id string, pa
 	return at, nil
 }
 
-// inAllocation reports whether the caller's environment is that of an salloc, whose job the
-// steps of srun are for.
+// inAllocation reports whether the caller runs under salloc, so that the steps of srun belong to
+// that job.
 func inAllocation(a *command.App) bool {
 	return a.Env(AllocationVar) != "" && a.Env("SLURM_JOB_ID") != ""
 }
 
-// streams reports whether standard input has to be passed on as it comes: it is a pipe or a
-// file that has something. The first bytes are given back in front of the rest.
-func streams(a *command.App, file string) (bool, error) {
+// hasStreamedInput reports whether standard input is a pipe or file with data, which must be
+// passed on as it arrives. The bytes that it reads are put back in front of the rest.
+func hasStreamedInput(a *command.App, file string) (bool, error) {
 	switch file {
 	case "none", "/dev/null":
 		return false, nil
@@ -325,8 +327,8 @@ func streams(a *command.App, file string) (bool, error) {
 	if err != nil || info.Mode()&os.ModeCharDevice != 0 || a.In != io.Reader(os.Stdin) {
 		return false, nil
 	}
-	if !readable(os.Stdin, inputPatience) {
-		fmt.Fprintf(a.Err, "srun: warning: standard input is open and gave nothing for %d s: the program gets none (srun ... < /dev/null says so at once)\n", int(inputPatience.Seconds()))
+	if !readable(os.Stdin, inputTimeout) {
+		fmt.Fprintf(a.Err, "srun: warning: standard input is open and gave nothing for %d s: the program gets none (srun ... < /dev/null says so at once)\n", int(inputTimeout.Seconds()))
 		return false, nil
 	}
 	first := make([]byte, 1)

@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// RunStep is what a shim calls for a step in a container. Package jobproc has all other
-// shims, and speaks to no registry.
+// RunStep is the shim for a step in a container. All other shims are in package jobproc, which
+// cannot call a registry.
 func RunStep(args []string) int {
 	if len(args) == 1 {
 		if dir, ok := strings.CutPrefix(args[0], shim.StepPrefix); ok {
@@ -28,13 +28,13 @@ func RunStep(args []string) int {
 	return cli.ExitUsage
 }
 
-// stepContainer is the container that a step runs in, of one that the job has or of its own.
+// stepContainer returns the container in which a step runs, either one of the job's or its own.
 func stepContainer(ctx context.Context, a *command.App, s slurm.Step, here string) (slurm.Container, error) {
 	box, err := slurm.ContainerOf(a.Env)
 	name, _, _ := strings.Cut(box.Image, "@")
 	ofJob := box.Image
 	if a.Env(slurm.VarWithin) != "" {
-		box.Dir = here // of the same image
+		box.Dir = here // The step runs in the same image.
 	}
 	if err != nil || len(s.Container) == 0 {
 		return box, err
@@ -61,12 +61,12 @@ func stepContainer(ctx context.Context, a *command.App, s slurm.Step, here strin
 		return box, nil
 	}
 	if box.Image == name {
-		box.Image = ofJob // whose digest was found when it was submitted
+		box.Image = ofJob // Its digest was resolved when the job was submitted.
 	} else if pinned, err := jobcmd.PinContainer(ctx, a, box.Image); err == nil {
 		box.Image = pinned
 	} else if kind := workload.KindOf(err); kind != workload.Denied && kind != workload.Unavailable {
 		return box, err
-	} // else the nodes ask: a job may have neither credentials nor a network
+	} // Otherwise the nodes resolve it, as a job may have neither credentials nor a network.
 	if box.Name != "" {
 		err = os.WriteFile(named, []byte(box.Image), 0o600)
 	}

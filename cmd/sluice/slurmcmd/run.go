@@ -24,9 +24,9 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// srun runs a step on the job's own allocation when it is called inside a job.
-// Elsewhere it runs one in the job that it is given, or submits a job of that one
-// step, and ends with its exit code.
+// srun runs a step in the current job's allocation when it is called inside a job. Outside it runs
+// the step in the named job, or submits a job for that one step, and ends with the step's exit
+// code.
 func srun(ctx context.Context, a *command.App, args []string) error {
 	inside := batch.Inside(a.Env)
 	s, err := slurm.ParseStep(append(stepDefaults(a), args...))
@@ -37,7 +37,7 @@ func srun(ctx context.Context, a *command.App, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := s.ReadPrograms(os.ReadFile); err != nil { // from here, as the nodes may not see the file
+	if err := s.ReadPrograms(os.ReadFile); err != nil { // It is read here, because the nodes may not see the file.
 		return err
 	}
 	if file := a.Env("SLURM_HOSTFILE"); file != "" && len(s.Nodes) == 0 {
@@ -45,8 +45,8 @@ func srun(ctx context.Context, a *command.App, args []string) error {
 			return err
 		}
 	}
-	if s.Job != "" && (!inside || s.Job != a.Env("SLURM_JOB_ID") && s.Job != a.Env("SLURM_ARRAY_JOB_ID")+"_"+a.Env("SLURM_ARRAY_TASK_ID")) {
-		return stepIn(ctx, a, s)
+	if s.Job != "" && (!inside || (s.Job != a.Env("SLURM_JOB_ID") && s.Job != a.Env("SLURM_ARRAY_JOB_ID")+"_"+a.Env("SLURM_ARRAY_TASK_ID"))) {
+		return runStepInJob(ctx, a, s)
 	}
 	if !inside {
 		return runOutside(ctx, a, s)
@@ -65,12 +65,12 @@ func srun(ctx context.Context, a *command.App, args []string) error {
 			s = one
 			continue
 		}
-		if err := ofWhole(one); err != nil {
+		if err := checkWholeStep(one); err != nil {
 			return err
 		}
 		s.More[i-1] = one
 	}
-	if s.PTY && (len(s.More) > 0 || len(s.Groups) > 0 && !slices.Equal(s.Groups, []int{0})) {
+	if s.PTY && (len(s.More) > 0 || (len(s.Groups) > 0 && !slices.Equal(s.Groups, []int{0}))) {
 		return workload.Errorf(workload.Invalid, "srun: --pty: a terminal is for one program, in the first part of a job").Hint("sluice job exec --node NODE JOB opens one elsewhere")
 	}
 	here, err := os.Getwd()
@@ -85,15 +85,15 @@ func srun(ctx context.Context, a *command.App, args []string) error {
 		fmt.Fprintln(a.Err, "srun: warning: --mpi: ranks in a container are given no PMI; its own mpirun starts them")
 		s.MPI = false
 	}
-	if alone(a, s) {
-		return stepHere(a, s, box)
+	if canExecDirectly(a, s) {
+		return execStep(a, s, box)
 	}
 	l := batch.NewLaunch(s, a.Env)
 	if l.Input, l.Rest, err = stepInput(s.Input); err != nil {
 		return err
 	}
 	l.Open, l.Umask = l.Rest != nil, umask(a)
-	if a.Env(visitVar) == "" {
+	if a.Env(remoteCallerVar) == "" {
 		l.Ulimits = batch.CallersUlimits()
 	}
 	files := make([]*stepFiles, 1+len(s.More))
@@ -103,7 +103,7 @@ func srun(ctx context.Context, a *command.App, args []string) error {
 			one.Export, one.Dir, one.Output, one.Error = cmp.Or(one.Export, before.Export), cmp.Or(one.Dir, before.Dir), cmp.Or(one.Output, before.Output), cmp.Or(one.Error, before.Error)
 		}
 		files[i] = stepOutputs(a, one, here)
-		files[i].open = files[0].open // two programs may write to one file
+		files[i].open = files[0].open // Two programs may write to one file.
 		defer files[i].close()
 	}
 	l.Of(func(one *batch.Launch) {
@@ -114,7 +114,7 @@ func srun(ctx context.Context, a *command.App, args []string) error {
 		}
 		one.Input, one.Open, one.Umask, one.Ulimits = l.Input, l.Open, l.Umask, l.Ulimits
 	})
-	to := func(from batch.Source) io.Writer { return files[from.Section].to(from) }
+	to := func(from batch.Source) io.Writer { return files[from.Section].writerFor(from) }
 	kill := make(chan os.Signal, 8)
 	signal.Notify(kill, syscall.SIGINT, syscall.SIGTERM, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGHUP)
 	defer signal.Stop(kill)
@@ -128,15 +128,15 @@ func srun(ctx context.Context, a *command.App, args []string) error {
 	return nil
 }
 
-// umask is that of who calls srun, who may be outside the job.
+// umask returns the umask of srun's caller, who may be outside the job.
 func umask(a *command.App) string {
-	if mask := a.Env(visitVar); mask != "1" && mask != "" { // an older srun says 1
+	if mask := a.Env(remoteCallerVar); mask != "1" && mask != "" { // An older srun says 1.
 		return mask
 	}
 	return slurmtools.Umask()
 }
 
-// stepDefaults are the options that the environment gives a step.
+// stepDefaults returns the options that a step takes from the environment.
 func stepDefaults(a *command.App) (args []string) {
 	for _, name := range slices.Sorted(maps.Keys(slurm.StepEnv)) {
 		if v := a.Env(name); v != "" {
@@ -174,9 +174,9 @@ func stepEnv(env []string, export string) []string {
 	return append(out, more...)
 }
 
-// ofWhole refuses what only all programs of a step can have together.
-func ofWhole(s slurm.Step) error {
-	for option, given := range map[string]bool{"input": s.Input != "", "container-image": len(s.Container) > 0, "pty": s.PTY, "jobid": s.Job != ""} { // at most one is usual
+// checkWholeStep refuses options that apply only to all programs of a step together.
+func checkWholeStep(s slurm.Step) error {
+	for option, given := range map[string]bool{"input": s.Input != "", "container-image": len(s.Container) > 0, "pty": s.PTY, "jobid": s.Job != ""} { // Usually at most one is given.
 		if given {
 			return workload.Errorf(workload.Invalid, "srun: --%s: is for the whole step: write it in front of the first colon", option)
 		}
@@ -184,7 +184,8 @@ func ofWhole(s slurm.Step) error {
 	return nil
 }
 
-// expandStep puts the nodes of --relative in their place. The part is that of the job which the step is for unless it says another.
+// expandStep resolves --relative to nodes. The step belongs to the given part of the job unless it
+// names another.
 func expandStep(a *command.App, s *slurm.Step, part int) error {
 	if s.From > 0 {
 		if len(s.Groups) > 0 {
@@ -200,8 +201,8 @@ func expandStep(a *command.App, s *slurm.Step, part int) error {
 	return nil
 }
 
-// stepInput is what every task of a step reads: a file, or what srun itself was given. What
-// has not come yet comes from rest while the step runs.
+// stepInput returns what every task of a step reads, which is a file or srun's own input. Data
+// that has not arrived yet comes from rest while the step runs.
 func stepInput(file string) (data []byte, rest io.Reader, err error) {
 	in := os.Stdin
 	switch file {
@@ -216,7 +217,7 @@ func stepInput(file string) (data []byte, rest io.Reader, err error) {
 		if in, err = os.Open(file); err != nil {
 			return nil, nil, workload.Errorf(workload.Invalid, "srun: --input: %w", err).Hint("a file, none or all")
 		}
-		defer in.Close() // a file is always read to its end
+		defer in.Close() // A file is always read to its end.
 	}
 	return readReady(in)
 }
@@ -224,7 +225,7 @@ func stepInput(file string) (data []byte, rest io.Reader, err error) {
 // readReady reads a file as far as that can be done without waiting for its writer.
 func readReady(in *os.File) (data []byte, rest io.Reader, err error) {
 	buf := make([]byte, 64<<10)
-	for readable(in, atOnce) {
+	for readable(in, initialInputWait) {
 		n, err := in.Read(buf)
 		data = append(data, buf[:n]...)
 		switch {
@@ -240,12 +241,12 @@ func readReady(in *os.File) (data []byte, rest io.Reader, err error) {
 	return data, in, nil
 }
 
-// atOnce is how long the writer of a pipe may take for its next words, that they still
-// begin the step.
-const atOnce = 20 * time.Millisecond
+// initialInputWait is how long a pipe's writer may pause before the step starts with the input
+// read so far.
+const initialInputWait = 20 * time.Millisecond
 
-// stepFiles are the files of --output and --error, one for each name that their
-// patterns come to.
+// stepFiles holds the files of --output and --error, one for each name that their patterns expand
+// to.
 type stepFiles struct {
 	a     *command.App
 	step  slurm.Step
@@ -261,9 +262,9 @@ func stepOutputs(a *command.App, s slurm.Step, dir string) *stepFiles {
 		User: a.Env("SLURM_JOB_USER"), ArrayJob: a.Env("SLURM_ARRAY_JOB_ID"), ArrayTask: a.Env("SLURM_ARRAY_TASK_ID")}}
 }
 
-// to is where the output of a task goes. A file that cannot be written is told
-// once, and srun's own output takes its place: no work is lost for a log.
-func (f *stepFiles) to(from batch.Source) io.Writer {
+// writerFor returns the destination of a task's output. A file that cannot be written is reported
+// once and replaced by srun's own output, so that no work is lost because of a log.
+func (f *stepFiles) writerFor(from batch.Source) io.Writer {
 	own, pattern := f.a.Out, f.step.Output
 	if from.Stream == 2 {
 		own, pattern = f.a.Err, cmp.Or(f.step.Error, f.step.Output)
@@ -271,7 +272,7 @@ func (f *stepFiles) to(from batch.Source) io.Writer {
 	switch task, err := strconv.Atoi(pattern); {
 	case pattern == "", strings.EqualFold(pattern, "all"), err == nil && task == from.Task:
 		return own
-	case err == nil, strings.EqualFold(pattern, "none"): // a number names the only task that is heard
+	case err == nil, strings.EqualFold(pattern, "none"): // A number names the only task whose output is shown.
 		return io.Discard
 	}
 	n := f.names

@@ -18,11 +18,11 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// inputPatience is how long a pipe may keep srun waiting for its first byte. Those of ssh
-// and of many programs stay open and never give one.
-const inputPatience = 3 * time.Second
+// inputTimeout is how long srun waits for a pipe's first byte. The pipes of ssh and many other
+// programs stay open and never deliver one.
+const inputTimeout = 3 * time.Second
 
-// jobScript runs the step of an srun that is a job and reads nothing.
+// jobScript is the script of a job that runs one step of srun without input.
 const jobScript = "#!/bin/sh\nexec srun --quiet \"$@\"\n"
 
 // readable waits until a file has something to read or has ended.
@@ -30,7 +30,7 @@ func readable(f *os.File, patience time.Duration) bool {
 	for end := time.Now().Add(patience); ; {
 		left := time.Until(end)
 		n, err := unix.Poll([]unix.PollFd{{Fd: int32(f.Fd()), Events: unix.POLLIN}}, int(max(left, 0).Milliseconds()))
-		if n > 0 || err != nil && !errors.Is(err, unix.EINTR) {
+		if n > 0 || (err != nil && !errors.Is(err, unix.EINTR)) {
 			return true
 		}
 		if left <= 0 {
@@ -39,15 +39,15 @@ func readable(f *os.File, patience time.Duration) bool {
 	}
 }
 
-// runOutside is srun outside a job. What needs a terminal or reads standard input is run
-// from here, in a job that waits for it. All else is a job of its own, which goes on while a
-// server is away and whose output stays to be read.
+// runOutside implements srun outside a job. A step that needs a terminal or input is run from
+// here, in a job that waits for it. Any other step becomes a job of its own, which survives a
+// server's outage and whose output is kept.
 func runOutside(ctx context.Context, a *command.App, s slurm.Step) error {
 	if inAllocation(a) {
 		s.Job = a.Env("SLURM_JOB_ID")
-		return stepIn(ctx, a, s)
+		return runStepInJob(ctx, a, s)
 	}
-	reads, err := streams(a, s.Input)
+	reads, err := hasStreamedInput(a, s.Input)
 	if err != nil {
 		return err
 	}
@@ -77,11 +77,11 @@ func runJob(ctx context.Context, a *command.App, s slurm.Step) error {
 		return err
 	}
 	if j.Spec.Run.Env[slurm.VarOutput] == "" {
-		j.Spec.Run.Env[slurm.VarOutput] = os.DevNull // what it prints is shown here
+		j.Spec.Run.Env[slurm.VarOutput] = os.DevNull // What it prints is shown here.
 	}
 	j.Spec.Run.Env[slurm.VarOutside] = "1"
 	if s.TestOnly {
-		return slurmtools.Test(ctx, jobcmd.World(a), j)
+		return slurmtools.Test(ctx, jobcmd.SlurmWorld(a), j)
 	}
 	ids, err := jobcmd.SubmitSlurm(ctx, a, j)
 	if err != nil {
@@ -90,10 +90,10 @@ func runJob(ctx context.Context, a *command.App, s slurm.Step) error {
 	if !s.Quiet {
 		fmt.Fprintf(a.Err, "srun: job %s queued and waiting for resources\n", ids[0])
 	}
-	defer PassSignals(ctx, a, c, ids[0])()
+	defer ForwardSignals(ctx, a, c, ids[0])()
 	if s.Patience > 0 {
-		if _, err := placed(ctx, a, c, ids[0], s.Patience); err != nil && ctx.Err() == nil {
-			giveUp(ctx, a, c, ids[0])
+		if _, err := awaitRunning(ctx, a, c, ids[0], s.Patience); err != nil && ctx.Err() == nil {
+			cancelJob(ctx, a, c, ids[0])
 			return err
 		}
 	}
@@ -107,17 +107,17 @@ func runJob(ctx context.Context, a *command.App, s slurm.Step) error {
 	case err == nil || ctx.Err() == nil:
 		return err
 	}
-	giveUp(ctx, a, c, ids[0]) // Ctrl-C at an srun ends its job
+	cancelJob(ctx, a, c, ids[0]) // Ctrl-C at an srun ends its job
 	return ctx.Err()
 }
 
-// giveUp cancels the job of a caller who waits no longer.
-func giveUp(ctx context.Context, a *command.App, c *client.Client, id string) {
+// cancelJob cancels the job of a caller who has stopped waiting.
+func cancelJob(ctx context.Context, a *command.App, c *client.Client, id string) {
 	c.CancelJob(context.WithoutCancel(ctx), &sluicev1.CancelJobRequest{Id: id})
 }
 
-// followLogs waits until a job has been started and shows what it writes until
-// it ends. A job that ends before has written nothing.
+// followLogs waits until a job has started and shows its output until it ends. A job that ends
+// before it starts has no output.
 func followLogs(ctx context.Context, a *command.App, c *client.Client, id string) error {
 	started := false
 	err := c.Repeat(ctx, func() error {
@@ -127,18 +127,18 @@ func followLogs(ctx context.Context, a *command.App, c *client.Client, id string
 		}
 		if n := len(j.GetAttempts()); n > 0 && j.GetAttempts()[n-1].GetStartedMs() > 0 {
 			started = true
-			return command.ErrEnough
+			return command.ErrDone
 		}
 		if cli.Gone(j) {
-			return command.ErrEnough
+			return command.ErrDone
 		}
 		return nil
 	})
-	if !errors.Is(err, command.ErrEnough) || !started {
-		if errors.Is(err, command.ErrEnough) {
+	if !errors.Is(err, command.ErrDone) || !started {
+		if errors.Is(err, command.ErrDone) {
 			err = nil
 		}
 		return err
 	}
-	return jobcmd.Logs(ctx, a, &sluicev1.JobLogsRequest{Id: id, Follow: true})
+	return jobcmd.CopyLogs(ctx, a, &sluicev1.JobLogsRequest{Id: id, Follow: true})
 }

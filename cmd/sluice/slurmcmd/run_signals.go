@@ -12,21 +12,21 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-// passed are the signals that an srun outside a job hands on, with their names.
-var passed = map[os.Signal]string{syscall.SIGUSR1: "USR1", syscall.SIGUSR2: "USR2"}
+// forwardedSignals maps the signals that an srun outside a job forwards to their names.
+var forwardedSignals = map[os.Signal]string{syscall.SIGUSR1: "USR1", syscall.SIGUSR2: "USR2"}
 
-// PassSignals hands signals of this process on to the tasks of its job until stop is called.
-func PassSignals(ctx context.Context, a *command.App, c *client.Client, id string) (stop func()) {
+// ForwardSignals forwards this process's signals to the tasks of a job until stop is called.
+func ForwardSignals(ctx context.Context, a *command.App, c *client.Client, id string) (stop func()) {
 	got := make(chan os.Signal, 8)
 	signal.Notify(got, syscall.SIGUSR1, syscall.SIGUSR2)
 	go func() {
 		for s := range got {
-			resp, err := c.SignalJob(ctx, &sluicev1.SignalJobRequest{Id: id, Signal: passed[s]})
+			resp, err := c.SignalJob(ctx, &sluicev1.SignalJobRequest{Id: id, Signal: forwardedSignals[s]})
 			if err == nil && resp.GetReached() == 0 {
 				err = fmt.Errorf("no task of job %s runs", id)
 			}
 			if err != nil && ctx.Err() == nil {
-				fmt.Fprintf(a.Err, "srun: warning: SIG%s has reached nobody: %v\n", passed[s], err)
+				fmt.Fprintf(a.Err, "srun: warning: SIG%s has reached nobody: %v\n", forwardedSignals[s], err)
 			}
 		}
 	}()

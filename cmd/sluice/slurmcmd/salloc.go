@@ -27,8 +27,8 @@ import (
 // AllocationVar marks the environment of an salloc.
 const AllocationVar = "SLUICE_ALLOCATION"
 
-// salloc waits for an allocation, runs a command on this machine whose steps of srun run in
-// it, and gives it back.
+// salloc waits for an allocation, runs a command on this machine whose srun steps use it, and
+// releases it.
 func salloc(ctx context.Context, a *command.App, args []string) error {
 	var keep bool
 	args = slices.DeleteFunc(slices.Clone(args), func(arg string) bool {
@@ -42,16 +42,16 @@ func salloc(ctx context.Context, a *command.App, args []string) error {
 	shell := []string{"--", cmp.Or(a.Env("SHELL"), "/bin/sh")}
 	s, err := slurm.ParseStep(append(args, shell...))
 	if err != nil {
-		return salloced(err)
+		return sallocError(err)
 	}
-	if n := len(s.Argv) - len(shell); n > 0 { // the command line had a command, and ours is behind it
+	if n := len(s.Argv) - len(shell); n > 0 { // The user gave a command, and the default shell follows it.
 		s.Argv = s.Argv[:n]
 	}
 	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
-	id, err := keepPlace(ctx, a, slurm.Salloc, "interactive", s.JobOptions())
+	id, err := submitPlaceholder(ctx, a, slurm.Salloc, "interactive", s.JobOptions())
 	if err != nil {
 		return err
 	}
@@ -62,9 +62,9 @@ func salloc(ctx context.Context, a *command.App, args []string) error {
 	}
 	say("Pending job allocation %s", id)
 	say("job %s queued and waiting for resources", id)
-	j, err := placed(ctx, a, c, id, s.Patience)
+	j, err := awaitRunning(ctx, a, c, id, s.Patience)
 	if err != nil {
-		giveUp(ctx, a, c, id)
+		cancelJob(ctx, a, c, id)
 		say("Job allocation %s has been revoked.", id)
 		return err
 	}
@@ -77,42 +77,43 @@ func salloc(ctx context.Context, a *command.App, args []string) error {
 		say("Relinquishing job allocation %s", id)
 		relinquish(context.WithoutCancel(ctx), a, c, id)
 	}()
-	return inShell(a, s.Argv, allocation(j))
+	return runLocally(a, s.Argv, allocationEnv(j))
 }
 
-// salloced puts the tool's name into what is said of the options that it shares with srun.
-func salloced(err error) error {
+// sallocError puts salloc's name into errors about the options that it shares with srun.
+func sallocError(err error) error {
 	if e, ok := errors.AsType[*workload.Error](err); ok {
 		e.Text = strings.Replace(e.Text, "srun: ", "salloc: ", 1)
 	}
 	return err
 }
 
-// relinquish ends an allocation well, or else by force.
+// relinquish ends an allocation cleanly, or by force if that fails.
 func relinquish(ctx context.Context, a *command.App, c *client.Client, id string) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	quiet := *a
 	quiet.In, quiet.InTTY = strings.NewReader(""), false
-	code, err := jobcmd.Visit(ctx, &quiet, &sluicev1.JobCommand{Id: id, Argv: []string{"sh", "-c", `echo 0 > "$SLURM_TMPDIR/place"`}}, false)
+	code, err := jobcmd.Exec(ctx, &quiet, &sluicev1.JobCommand{Id: id, Argv: []string{"sh", "-c", `echo 0 > "$SLURM_TMPDIR/place"`}}, false)
 	if err != nil || code != 0 {
 		c.CancelJob(ctx, &sluicev1.CancelJobRequest{Id: id})
 	}
 }
 
-// allocation is what the environment of an salloc tells of its job.
-func allocation(j *sluicev1.Job) []string {
+// allocationEnv returns the variables that describe the job to a command under salloc.
+func allocationEnv(j *sluicev1.Job) []string {
 	var nodes []string
 	gpus := map[string]int{}
 	for _, d := range j.GetAttempts()[len(j.GetAttempts())-1].GetDevices() {
 		node := string(workload.DeviceID(d).Node())
-		if gpus[node]++; gpus[node] == 1 {
+		gpus[node]++
+		if gpus[node] == 1 {
 			nodes = append(nodes, node)
 		}
 	}
 	vars := map[string]string{"SLURM_CLUSTER_NAME": "sluice", "SLURM_JOB_PARTITION": "sluice"}
 	spec, err := config.ParseJob("job", []byte(j.GetSpecYaml()))
-	for name, v := range spec.Run.Env { // of an environment the order says nothing
+	for name, v := range spec.Run.Env { // The order of variables does not matter.
 		if strings.HasPrefix(name, "SLURM_") {
 			vars[name] = v
 		}
@@ -126,14 +127,14 @@ func allocation(j *sluicev1.Job) []string {
 	vars["SLURM_JOB_ID"], vars["SLURM_JOBID"] = j.GetId(), j.GetId()
 	env := []string{AllocationVar + "=" + j.GetId()}
 	for name, v := range vars {
-		env = append(env, name+"="+v) // of an environment the order says nothing
+		env = append(env, name+"="+v) // The order of variables does not matter.
 	}
 	return env
 }
 
-// inShell runs a command on this machine, with its terminal, to its end. Ctrl-C is for the
-// command; a hang-up ends it, and the allocation is still given back.
-func inShell(a *command.App, argv, env []string) error {
+// runLocally runs a command on this machine with its terminal until it ends. Ctrl-C goes to the
+// command. A hang-up ends the command, and the allocation is still released.
+func runLocally(a *command.App, argv, env []string) error {
 	ignored := make(chan os.Signal, 4)
 	signal.Notify(ignored, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGTERM, syscall.SIGHUP)
 	defer signal.Stop(ignored)

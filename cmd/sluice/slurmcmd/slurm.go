@@ -19,18 +19,19 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// interactiveTools are those of Slurm's commands that need more than package slurmtools has.
-// The others are there, where they start quickly.
+// interactiveTools are the Slurm commands that need more than package slurmtools offers. All
+// others are in that package, where they start quickly.
 var interactiveTools = map[string]func(context.Context, *command.App, []string) error{"srun": srun, "salloc": salloc}
 
-// SlurmTool is the tool as which this program was called, or "".
-func SlurmTool(argv0 string) string {
-	if name := filepath.Base(argv0); slurmtools.Has(name) || interactiveTools[name] != nil || SlurmMissing[name] != nil {
+// ToolName returns the name of the Slurm tool as which this program was called, or "".
+func ToolName(argv0 string) string {
+	if name := filepath.Base(argv0); slurmtools.Has(name) || interactiveTools[name] != nil || StandIns[name] != nil {
 		return name
 	}
 	return ""
 }
 
+// Command returns the command `sluice slurm`.
 func Command(a *command.App) *cobra.Command {
 	cmd := command.Noun("slurm", "Slurm's commands: "+strings.Join(slurm.Tools, ", "))
 	cmd.Long = "Slurm's commands, for scripts and habits: sluice slurm sbatch job.sh. A symbolic\n" +
@@ -38,27 +39,27 @@ func Command(a *command.App) *cobra.Command {
 		"SLUICE_ADDR, SLUICE_CACERT and SLUICE_TOKEN or the context file."
 	for _, name := range slurm.Tools {
 		cmd.AddCommand(&cobra.Command{Use: name, Short: "As Slurm's " + name, DisableFlagParsing: true,
-			RunE: func(cmd *cobra.Command, args []string) error { return Slurm(cmd.Context(), a, name, args) }})
+			RunE: func(cmd *cobra.Command, args []string) error { return RunTool(cmd.Context(), a, name, args) }})
 	}
-	cmd.AddCommand(&cobra.Command{Use: "image IMAGE", Hidden: true, Args: command.Arguments("IMAGE"), RunE: func(cmd *cobra.Command, args []string) error { // for sluice-slurm
+	cmd.AddCommand(&cobra.Command{Use: "image IMAGE", Hidden: true, Args: command.Arguments("IMAGE"), RunE: func(cmd *cobra.Command, args []string) error { // sluice-slurm calls this.
 		pinned, err := jobcmd.PinContainer(cmd.Context(), a, args[0])
 		if err == nil {
 			fmt.Fprintln(a.Out, pinned)
 		}
 		return err
 	}})
-	for _, name := range slices.Sorted(maps.Keys(SlurmMissing)) {
+	for _, name := range slices.Sorted(maps.Keys(StandIns)) {
 		cmd.AddCommand(&cobra.Command{Use: name, Hidden: true, DisableFlagParsing: true,
-			RunE: func(cmd *cobra.Command, args []string) error { return SlurmMissing[name](cmd.Context(), a, args) }})
+			RunE: func(cmd *cobra.Command, args []string) error { return StandIns[name](cmd.Context(), a, args) }})
 	}
 	return cmd
 }
 
-// Slurm runs one tool.
-func Slurm(ctx context.Context, a *command.App, name string, args []string) error {
+// RunTool runs one of Slurm's tools.
+func RunTool(ctx context.Context, a *command.App, name string, args []string) error {
 	a.Remote.Timeout = cli.DefaultTimeout
 	a.View.Format, a.View.Color = "table", "auto"
-	w := jobcmd.World(a)
+	w := jobcmd.SlurmWorld(a)
 	if run := interactiveTools[name]; run != nil {
 		w.Other = func(ctx context.Context, args []string) error { return run(ctx, a, args) }
 	}

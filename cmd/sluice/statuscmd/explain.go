@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
+// ExplainCommand returns the command `sluice explain`.
 func ExplainCommand(a *command.App) *cobra.Command {
 	gpu := &cobra.Command{
 		Use:     "gpu DEVICE",
@@ -33,7 +34,7 @@ func ExplainCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			if at := e.GetGpu().GetSite(); site != "" && at != site {
-				return workload.Errorf(workload.NotFound, "device %s is at site %s, not %s", id, display.Dash(at), site)
+				return workload.Errorf(workload.NotFound, "device %s is at site %s, not %s", id, display.OrUnknown(at), site)
 			}
 			return output.ShowOne(&a.Printer, e, func(e *sluicev1.GpuExplanation) string { return e.GetGpu().GetId() }, func(e *sluicev1.GpuExplanation) { showGpuExplanation(a, e) })
 		},
@@ -54,11 +55,11 @@ func ExplainCommand(a *command.App) *cobra.Command {
 			return output.ShowOne(&a.Printer, e, func(e *sluicev1.JobExplanation) string { return e.GetJob().GetId() }, func(e *sluicev1.JobExplanation) { showJobExplanation(a, e) })
 		},
 	}
-	return a.Operator(command.Noun("explain", "Explain the decision about a device, job or target", gpu, job, policycmd.ExplainTargetCommand(a)))
+	return a.WithClientFlags(command.Noun("explain", "Explain the decision about a device, job or target", gpu, job, policycmd.ExplainTargetCommand(a)))
 }
 
-// splitDevice takes "site/node/slot" apart; people copy that from pages. Names
-// of nodes are unique in a cluster, so the site only is checked.
+// splitDevice splits "site/node/slot", which people copy from the dashboard. Node names are unique
+// in a cluster, so the site is only checked.
 func splitDevice(s string) (site, id string) {
 	if strings.Count(s, "/") == 2 {
 		site, id, _ = strings.Cut(s, "/")
@@ -70,18 +71,18 @@ func splitDevice(s string) (site, id string) {
 func showGpuExplanation(a *command.App, e *sluicev1.GpuExplanation) {
 	g, cur := e.GetGpu(), e.GetCurrency()
 	p := a.Painter(a.OutTTY)
-	head := fmt.Sprintf("%s  %s  %s", cli.Clean(g.GetId()), cli.Clean(g.GetModel()), p.Paint(output.UseColour(g.GetUse()), cli.Clean(output.AlsoSeen(useWords(g.GetUse(), cmp.Or(g.GetOption(), g.GetCoin()), g.GetJob()), g.GetSeen()))))
+	head := fmt.Sprintf("%s  %s  %s", cli.Clean(g.GetId()), cli.Clean(g.GetModel()), p.Paint(output.UseColour(g.GetUse()), cli.Clean(output.WithObserved(describeUse(g.GetUse(), cmp.Or(g.GetOption(), g.GetCoin()), g.GetJob()), g.GetSeen()))))
 	if g.GetSinceMs() != 0 {
-		head += fmt.Sprintf(" since %s (%s)", a.Clock(g.GetSinceMs(), e.GetMarketMs()), display.Span(max(0, e.GetMarketMs()-g.GetSinceMs())))
+		head += fmt.Sprintf(" since %s (%s)", a.ShortTime(g.GetSinceMs(), e.GetMarketMs()), display.Duration(max(0, e.GetMarketMs()-g.GetSinceMs())))
 	}
 	if g.GetSim() {
 		head += "  sim"
 	}
 	prices := "no price needed"
 	if e.GetQuoteAgeMs() >= 0 {
-		prices = "prices " + display.Span(e.GetQuoteAgeMs()) + " old"
+		prices = "prices " + display.Duration(e.GetQuoteAgeMs()) + " old"
 	}
-	fmt.Fprintf(a.Out, "%s          %s, %s\n", head, output.PlanWords(e.GetPlan()), prices)
+	fmt.Fprintf(a.Out, "%s          %s, %s\n", head, output.DescribePlan(e.GetPlan()), prices)
 
 	l := &output.Lines{Printer: &a.Printer, Indent: "  "}
 	addFailure(a, l, g.GetFailure())
@@ -89,11 +90,11 @@ func showGpuExplanation(a *command.App, e *sluicev1.GpuExplanation) {
 		l.Add("health", "degraded: %s", cli.Clean(cmp.Or(g.GetNote(), g.GetHealthCode())))
 	}
 	if f := g.GetFailure(); f != nil && f.GetAgainMs() == 0 {
-		// "failed" has said why
+		// The line "failed" already gives the reason.
 	} else if e.GetVerdict() != "" {
 		l.Add("why", "%s  %s", e.GetVerdict(), g.GetReason())
 	} else {
-		l.Add("why", "%s", output.ReasonWords(&sluicev1.Reason{Code: g.GetReason(), Text: g.GetReasonText(), Figures: g.GetReasonFigures()}))
+		l.Add("why", "%s", output.DescribeReason(&sluicev1.Reason{Code: g.GetReason(), Text: g.GetReasonText(), Figures: g.GetReasonFigures()}))
 	}
 	if g.GetAssigned() != "" && g.GetAssigned() != g.GetUse() {
 		l.Add("goes to", "%s", g.GetAssigned())
@@ -103,7 +104,7 @@ func showGpuExplanation(a *command.App, e *sluicev1.GpuExplanation) {
 		if f := g.GetFailure(); f != nil && f.GetAgainMs() == 0 {
 			label = "would earn"
 		}
-		l.Add(label, "%s   %s", display.PerHour(now.GetNet(), cur), breakdownWords(now, cur))
+		l.Add(label, "%s   %s", display.PerHour(now.GetNet(), cur), describeBreakdown(now, cur))
 		if figures := figureSources(now); figures != "" && !g.GetSim() {
 			l.Add("figures", "%s", figures)
 		}
@@ -112,19 +113,19 @@ func showGpuExplanation(a *command.App, e *sluicev1.GpuExplanation) {
 		}
 	}
 	for _, t := range e.GetTargets() {
-		l.Add("target", "%s", policycmd.StakeWords(t, cur))
+		l.Add("target", "%s", policycmd.DescribeStake(t, cur))
 	}
 	if e.GetEnergyAssumed() {
 		l.Add("energy", "price not known: %s is assumed, the highest of the last day; running work goes on for a day", display.PerKWh(e.GetNow().GetEnergyMicroPerKwh(), cur))
 	}
 	addHashprices(l, e.GetHashprices())
 	for _, q := range e.GetQuotes() {
-		l.Add("price", "%s", quoteWords(q, cur))
+		l.Add("price", "%s", describeQuote(q, cur))
 	}
 	next := false
 	for _, alt := range e.GetAlternatives() {
-		if isNow(g, alt) {
-			continue // "earns" says it
+		if isCurrentUse(g, alt) {
+			continue // The line "earns" already shows it.
 		}
 		label := alt.GetUse()
 		switch {
@@ -133,20 +134,20 @@ func showGpuExplanation(a *command.App, e *sluicev1.GpuExplanation) {
 		case alt.GetUse() == string(workload.Mining) && !next:
 			label, next = "next", true
 		}
-		l.Add(label, "%s", alternativeWords(label, alt, cur))
+		l.Add(label, "%s", describeAlternative(label, alt, cur))
 	}
-	if parks := parksWords(e); parks != "" {
+	if parks := describeParks(e); parks != "" {
 		l.Add("parks", "%s", parks)
 	}
 	for _, iv := range lastIntervals(e.GetHistory(), 3) {
-		l.Add("was", "%s - %s  %s, revenue %s, energy %s  %s", a.Clock(iv.GetFromMs(), e.GetMarketMs()), a.Clock(iv.GetToMs(), e.GetMarketMs()),
-			useWords(iv.GetUse(), iv.GetOption(), iv.GetJob()), workload.Decimal(iv.GetRevenue(), 4), workload.Decimal(iv.GetEnergy(), 4), iv.GetReason().GetCode())
+		l.Add("was", "%s - %s  %s, revenue %s, energy %s  %s", a.ShortTime(iv.GetFromMs(), e.GetMarketMs()), a.ShortTime(iv.GetToMs(), e.GetMarketMs()),
+			describeUse(iv.GetUse(), iv.GetOption(), iv.GetJob()), workload.Decimal(iv.GetRevenue(), 4), workload.Decimal(iv.GetEnergy(), 4), iv.GetReason().GetCode())
 	}
 	l.Add("record", "sluice explain gpu %s -o json", g.GetId())
 	l.Print()
 }
 
-func useWords(use, option, job string) string {
+func describeUse(use, option, job string) string {
 	switch {
 	case use == string(workload.Mining) && option != "":
 		return use + " " + option
@@ -156,9 +157,9 @@ func useWords(use, option, job string) string {
 	return use
 }
 
-// breakdownWords shows how a net rate came about, from the draw at the board:
-// times the power usage effectiveness it is the draw at the meter.
-func breakdownWords(b *sluicev1.Breakdown, cur string) string {
+// describeBreakdown shows how a net rate is computed. It starts from the draw at the board, which
+// the power usage effectiveness turns into the draw at the meter.
+func describeBreakdown(b *sluicev1.Breakdown, cur string) string {
 	s := fmt.Sprintf("gross %s - risk %s - energy %s", workload.Decimal(b.GetGross(), 4), workload.Decimal(b.GetRisk(), 4), workload.Decimal(b.GetEnergy(), 4))
 	if b.GetBoardWatts() > 0 {
 		s += fmt.Sprintf(" (%s x PUE %s x %s)", display.Watts(b.GetBoardWatts()), workload.Decimal(b.GetPuePpm(), 2), display.PerKWh(b.GetEnergyMicroPerKwh(), cur))
@@ -179,17 +180,17 @@ func figureSources(b *sluicev1.Breakdown) string {
 	return strings.Join(parts, ", ")
 }
 
-// isNow recognises the alternative that the device has chosen already.
-func isNow(g *sluicev1.Gpu, alt *sluicev1.Alternative) bool {
+// isCurrentUse reports whether an alternative is the device's current use.
+func isCurrentUse(g *sluicev1.Gpu, alt *sluicev1.Alternative) bool {
 	return alt.GetVsNow() == 0 && alt.GetUse() == cmp.Or(g.GetAssigned(), g.GetUse()) && alt.GetJob() == g.GetJob() && alt.GetOption() == g.GetOption()
 }
 
-// alternativeWords says what one other use would bring, and why it is not
-// chosen. The use is left out where the label of the line says it.
-func alternativeWords(label string, alt *sluicev1.Alternative, cur string) string {
+// describeAlternative says what another use would earn, and why it is not chosen. It leaves out
+// the use if the line's label names it.
+func describeAlternative(label string, alt *sluicev1.Alternative, cur string) string {
 	var what []string
 	if alt.GetJob() == "" && alt.GetUse() != label {
-		what = append(what, useWords(alt.GetUse(), alt.GetOption(), ""))
+		what = append(what, describeUse(alt.GetUse(), alt.GetOption(), ""))
 	} else if alt.GetOption() != "" {
 		what = append(what, alt.GetOption())
 	}
@@ -215,7 +216,7 @@ func alternativeWords(label string, alt *sluicev1.Alternative, cur string) strin
 	return s
 }
 
-func parksWords(e *sluicev1.GpuExplanation) string {
+func describeParks(e *sluicev1.GpuExplanation) string {
 	var parts []string
 	if v := e.GetParksBelowGrossMicroPerHour(); v >= 0 {
 		parts = append(parts, "below "+display.PerHour(v, e.GetCurrency())+" gross")
@@ -243,7 +244,7 @@ func showJobExplanation(a *command.App, e *sluicev1.JobExplanation) {
 	reason := j.GetReason()
 	text := cmp.Or(e.GetVerdict(), output.Sentence(reason, cur))
 	fmt.Fprintf(a.Out, "%s %s  %s  %s  %s          %s\n", cli.Clean(j.GetId()), cli.Clean(j.GetName()), p.Paint(output.UseColour(j.GetPhase()), cli.Clean(strings.ToUpper(j.GetPhase()))),
-		display.Dash(cli.Clean(reason.GetCode())), cli.Clean(text), output.PlanWords(e.GetPlan()))
+		display.OrUnknown(cli.Clean(reason.GetCode())), cli.Clean(text), output.DescribePlan(e.GetPlan()))
 	l := &output.Lines{Printer: &a.Printer, Indent: "  "}
 	for _, r := range e.GetReasons() {
 		l.Add("why", "%s  %s", output.Sentence(r, cur), r.GetCode())
@@ -254,7 +255,7 @@ func showJobExplanation(a *command.App, e *sluicev1.JobExplanation) {
 		l.Add("bid", "no bid would start it now (bids %s %s/GPU-h)", workload.Decimal(j.GetBidMicroPerHour(), 4), cur)
 	}
 	for _, t := range e.GetTargets() {
-		l.Add("target", "%s", policycmd.StakeWords(t, cur))
+		l.Add("target", "%s", policycmd.DescribeStake(t, cur))
 	}
 	for _, way := range e.GetWays() {
 		l.Add("or", "%s", way)

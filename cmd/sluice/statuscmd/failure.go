@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// addFailure says what keeps a device from mining, before anything else is said of it.
+// addFailure adds the lines that say why a device cannot mine. They come before all other lines.
 func addFailure(a *command.App, l *output.Lines, f *sluicev1.MiningFailure) {
 	if f == nil {
 		return
@@ -18,11 +18,11 @@ func addFailure(a *command.App, l *output.Lines, f *sluicev1.MiningFailure) {
 	now := time.Now().UnixMilli()
 	switch wait := f.GetNextMs() - now; {
 	case f.GetAgainMs() != 0:
-		l.Add("again", "runs since %s (%s)", a.Clock(f.GetAgainMs(), now), display.Span(max(now-f.GetAgainMs(), 0)))
+		l.Add("again", "runs since %s (%s)", a.ShortTime(f.GetAgainMs(), now), display.Duration(max(now-f.GetAgainMs(), 0)))
 	case f.GetNextMs() == 0:
 		l.Add("again", "once a plan has it mine")
 	case wait > 0:
-		l.Add("again", "at %s (in %s)", a.Clock(f.GetNextMs(), now), display.Span(wait))
+		l.Add("again", "at %s (in %s)", a.ShortTime(f.GetNextMs(), now), display.Duration(wait))
 	default:
 		l.Add("again", "at any moment")
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
+// IncidentCommand returns the command `sluice incident`.
 func IncidentCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.ListIncidentsRequest{}
 	ls := &cobra.Command{
@@ -40,10 +41,10 @@ func IncidentCommand(a *command.App) *cobra.Command {
 	f.BoolVar(&req.Free, "free", false, "only incidents without an owner")
 	a.AddListFlags(ls)
 	a.AddWatchFlag(ls)
-	return a.Operator(command.Noun("incident", "List incidents, and take or drop them", ls, incidentTake(a), incidentDrop(a)))
+	return a.WithClientFlags(command.Noun("incident", "List incidents, and take or drop them", ls, incidentTakeCommand(a), incidentDropCommand(a)))
 }
 
-// incidentList shows incidents as they are at the market clock of an answer.
+// incidentList describes the list of incidents, as of the market time of the answer.
 func incidentList(now *sluicev1.ListIncidentsResponse) output.List[*sluicev1.Incident] {
 	type incident = *sluicev1.Incident
 	return output.List[incident]{
@@ -51,14 +52,14 @@ func incidentList(now *sluicev1.ListIncidentsResponse) output.List[*sluicev1.Inc
 		Currency: &now.Currency,
 		Name:     incident.GetKey,
 		Columns: []output.Column[incident]{
-			{Name: "key", Head: "KEY", Cell: incident.GetKey, Colour: func(i incident) output.Colour {
+			{Name: "key", Header: "KEY", Cell: incident.GetKey, Colour: func(i incident) output.Colour {
 				if i.GetSeverity() == "critical" {
 					return output.Red
 				}
 				return output.Yellow
 			}},
-			{Name: "what", Head: "ABOUT", Cell: incident.GetWhat},
-			{Name: "cost", Head: "COSTS CUR/h", CSV: "cost_micro_per_hour", Num: incident.GetCostMicroPerHour, Cell: func(i incident) string {
+			{Name: "what", Header: "ABOUT", Cell: incident.GetWhat},
+			{Name: "cost", Header: "COSTS CUR/h", CSV: "cost_micro_per_hour", Num: incident.GetCostMicroPerHour, Cell: func(i incident) string {
 				if i.GetCostMicroPerHour() < 0 {
 					return "not known"
 				}
@@ -69,28 +70,28 @@ func incidentList(now *sluicev1.ListIncidentsResponse) output.List[*sluicev1.Inc
 				}
 				return strconv.FormatInt(i.GetCostMicroPerHour(), 10)
 			}},
-			{Name: "since", Head: "FOR", Cell: func(i incident) string {
+			{Name: "since", Header: "FOR", Cell: func(i incident) string {
 				if i.GetSinceMs() == 0 {
 					return "just now"
 				}
-				return display.Span(max(now.GetMarketMs()-i.GetSinceMs(), 0))
-			}, Raw: func(i incident) string { return display.Stamp(i.GetSinceMs()) }},
-			{Name: "owner", Head: "WHO", Cell: func(i incident) string { return display.Dash(i.GetOwner()) }, Raw: incident.GetOwner},
-			{Name: "command", Head: "TRY", Cell: incident.GetCommand},
-			{Name: "text", Head: "WHAT IS WRONG", Cell: incident.GetText},
+				return display.Duration(max(now.GetMarketMs()-i.GetSinceMs(), 0))
+			}, Raw: func(i incident) string { return display.Timestamp(i.GetSinceMs()) }},
+			{Name: "owner", Header: "WHO", Cell: func(i incident) string { return display.OrUnknown(i.GetOwner()) }, Raw: incident.GetOwner},
+			{Name: "command", Header: "TRY", Cell: incident.GetCommand},
+			{Name: "text", Header: "WHAT IS WRONG", Cell: incident.GetText},
 
-			{Name: "next", Head: "WHAT TO DO", Wide: true, Cell: incident.GetNext},
-			{Name: "note", Head: "NOTE", Wide: true, Cell: func(i incident) string { return display.Dash(i.GetNote()) }, Raw: incident.GetNote},
-			{Name: "kind", Head: "KIND", Wide: true, Cell: incident.GetKind},
-			{Name: "severity", Head: "SEVERITY", Wide: true, Cell: incident.GetSeverity},
-			{Name: "code", Head: "CODE", Wide: true, Cell: incident.GetCode},
-			{Name: "place", Head: "PLACE", Wide: true, Cell: func(i incident) string { return display.Dash(placeWords(i)) }, Raw: placeWords},
-			{Name: "node", Head: "NODE", Wide: true, Cell: func(i incident) string { return display.Dash(i.GetNode()) }, Raw: incident.GetNode},
-			{Name: "devices", Head: "DEVICES", Wide: true, Num: incident.GetDevices},
+			{Name: "next", Header: "WHAT TO DO", Wide: true, Cell: incident.GetNext},
+			{Name: "note", Header: "NOTE", Wide: true, Cell: func(i incident) string { return display.OrUnknown(i.GetNote()) }, Raw: incident.GetNote},
+			{Name: "kind", Header: "KIND", Wide: true, Cell: incident.GetKind},
+			{Name: "severity", Header: "SEVERITY", Wide: true, Cell: incident.GetSeverity},
+			{Name: "code", Header: "CODE", Wide: true, Cell: incident.GetCode},
+			{Name: "place", Header: "PLACE", Wide: true, Cell: func(i incident) string { return display.OrUnknown(describePlace(i)) }, Raw: describePlace},
+			{Name: "node", Header: "NODE", Wide: true, Cell: func(i incident) string { return display.OrUnknown(i.GetNode()) }, Raw: incident.GetNode},
+			{Name: "devices", Header: "DEVICES", Wide: true, Num: incident.GetDevices},
 		},
 	}
 }
 
-func placeWords(i *sluicev1.Incident) string {
+func describePlace(i *sluicev1.Incident) string {
 	return strings.Trim(strings.Join([]string{i.GetSite(), i.GetHall(), i.GetRack()}, "/"), "/")
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-func incidentTake(a *command.App) *cobra.Command {
+func incidentTakeCommand(a *command.App) *cobra.Command {
 	var note string
 	cmd := &cobra.Command{
 		Use:   "take KEY",
@@ -24,7 +24,7 @@ func incidentTake(a *command.App) *cobra.Command {
 		Example: "  sluice incident take crash-loop/n07/xmrig --note \"new arguments at noon\"",
 		Args:    command.Arguments("KEY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return ownIncident(cmd.Context(), a, func(ctx context.Context, c *client.Client) (*sluicev1.Incident, error) {
+			return assignIncident(cmd.Context(), a, func(ctx context.Context, c *client.Client) (*sluicev1.Incident, error) {
 				return c.TakeIncident(ctx, &sluicev1.TakeIncidentRequest{Key: args[0], Note: note})
 			})
 		},
@@ -33,21 +33,21 @@ func incidentTake(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func incidentDrop(a *command.App) *cobra.Command {
+func incidentDropCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "drop KEY",
 		Short: "Remove the owner of an incident",
 		Args:  command.Arguments("KEY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return ownIncident(cmd.Context(), a, func(ctx context.Context, c *client.Client) (*sluicev1.Incident, error) {
+			return assignIncident(cmd.Context(), a, func(ctx context.Context, c *client.Client) (*sluicev1.Incident, error) {
 				return c.DropIncident(ctx, &sluicev1.DropIncidentRequest{Key: args[0]})
 			})
 		},
 	}
 }
 
-// ownIncident changes who sees to an incident, and says who does.
-func ownIncident(ctx context.Context, a *command.App, change func(context.Context, *client.Client) (*sluicev1.Incident, error)) error {
+// assignIncident changes who handles an incident, and prints who does.
+func assignIncident(ctx context.Context, a *command.App, change func(context.Context, *client.Client) (*sluicev1.Incident, error)) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err

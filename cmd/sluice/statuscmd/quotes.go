@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// quoteWords describes a feed's value, with its original currency and its age.
-func quoteWords(q *sluicev1.Quote, currency string) string {
+// describeQuote describes a feed's value, with its original currency and its age.
+func describeQuote(q *sluicev1.Quote, currency string) string {
 	format := func(value, scale int64, exact, currency string) string {
 		switch q.GetUnit() {
 		case "micro_per_kwh":
@@ -37,13 +37,13 @@ func quoteWords(q *sluicev1.Quote, currency string) string {
 		}
 		original := format(c.GetValue(), c.GetScale(), c.GetExact(), c.GetCurrency())
 		rate := workload.FormatPrice(workload.ExactOr(c.GetExactRate(), c.GetRateMicro()))
-		amount += fmt.Sprintf(" = %s at 1 %s = %s %s (%s, %s old)", original, theirs, rate, ours, c.GetFeed(), display.Span(max(0, q.GetAtMs()+q.GetAgeMs()-c.GetAtMs())))
+		amount += fmt.Sprintf(" = %s at 1 %s = %s %s (%s, %s old)", original, theirs, rate, ours, c.GetFeed(), display.Duration(max(0, q.GetAtMs()+q.GetAgeMs()-c.GetAtMs())))
 	}
 	stale := ""
 	if q.GetStale() {
 		stale = "  STALE"
 	}
-	return fmt.Sprintf("%s  %s  %s old%s", q.GetFeed(), amount, display.Span(q.GetAgeMs()), stale)
+	return fmt.Sprintf("%s  %s  %s old%s", q.GetFeed(), amount, display.Duration(q.GetAgeMs()), stale)
 }
 
 // addHashprices adds a line for what each coin's work earns.
@@ -55,7 +55,7 @@ func addHashprices(l *output.Lines, list []*sluicev1.CoinHashprice) {
 		case !known:
 			l.Add("coin", "%s  %s  hashprice not known", coins, h.GetAlgorithm())
 		case h.GetHeldUntilMs() != 0:
-			l.Add("coin", "%s  %s  %s %s  STALE: decisions go by it until %s", coins, h.GetAlgorithm(), workload.FormatPrice(perDay), h.GetUnit(), l.Printer.At(h.GetHeldUntilMs()))
+			l.Add("coin", "%s  %s  %s %s  STALE: decisions go by it until %s", coins, h.GetAlgorithm(), workload.FormatPrice(perDay), h.GetUnit(), l.Printer.Time(h.GetHeldUntilMs()))
 		default:
 			l.Add("coin", "%s  %s  %s %s", coins, h.GetAlgorithm(), workload.FormatPrice(perDay), h.GetUnit())
 		}

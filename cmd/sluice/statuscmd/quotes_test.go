@@ -16,7 +16,7 @@ func TestQuotesShowTheirDigitsAndTradeUnits(t *testing.T) {
 		"0.00588 USD = 0.00000007 BTC at 1 BTC = 84000.0000 USD (btc, 0 ms old)": {Unit: "micro", Value: 5880, Converted: inBitcoin},
 	} {
 		q.Feed, q.Currency = "f", "USD"
-		if got, want := quoteWords(q, "USD"), "f  "+want+"  0 ms old"; got != want {
+		if got, want := describeQuote(q, "USD"), "f  "+want+"  0 ms old"; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

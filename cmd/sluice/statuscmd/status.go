@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
+// Command returns the command `sluice status`.
 func Command(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
@@ -27,7 +28,7 @@ func Command(a *command.App) *cobra.Command {
 		RunE:  func(cmd *cobra.Command, _ []string) error { return status(cmd.Context(), a) },
 	}
 	a.AddWatchFlag(cmd)
-	return a.Operator(cmd)
+	return a.WithClientFlags(cmd)
 }
 
 func status(ctx context.Context, a *command.App) error {
@@ -76,12 +77,12 @@ func showStatus(a *command.App, s *sluicev1.Status) {
 	if s.GetLeader() != "" {
 		leader = fmt.Sprintf("leader %s in term %d", s.GetLeader(), s.GetTerm())
 	}
-	l.Add("cluster", "%s  %s  %s  log %d", display.Dash(s.GetCluster()), s.GetVersion(), leader, s.GetLogIndex())
+	l.Add("cluster", "%s  %s  %s  log %d", display.OrUnknown(s.GetCluster()), s.GetVersion(), leader, s.GetLogIndex())
 	if len(s.GetTenants()) > 0 { // power, prices and money are the operator's
 		l.Add("tenant", "%s", strings.Join(s.GetTenants(), ", "))
 		l.Add("devices", "%d on %s", s.GetDevices().GetTotal(), display.Count(s.GetNodes(), "node"))
 		for _, b := range s.GetBudgets() {
-			l.Add("budget", "%s", doctor.BudgetWords(b, cur))
+			l.Add("budget", "%s", doctor.DescribeBudget(b, cur))
 		}
 		l.Print()
 		return
@@ -93,15 +94,15 @@ func showStatus(a *command.App, s *sluicev1.Status) {
 		}
 		l.Add("server", "%s  %s  %s%s", srv.GetId(), srv.GetAddress(), srv.GetState(), voter)
 	}
-	l.Add("policy", "revision %d  %s", s.GetConfigRevision(), configWords(s))
+	l.Add("policy", "revision %d  %s", s.GetConfigRevision(), describeConfig(s))
 	d := s.GetDevices()
 	l.Add("devices", "%d on %s: %d training, %d mining, %d parked, %d other%s", d.GetTotal(), display.Count(s.GetNodes(), "node"),
-		d.GetTraining(), d.GetMining(), d.GetParked(), d.GetOther(), output.SimWords(s.GetSim()))
-	l.Add("AI share", "%s of %d that can train", display.Share(s.GetAiSharePpm()), d.GetTrainable())
+		d.GetTraining(), d.GetMining(), d.GetParked(), d.GetOther(), output.SimulatedNote(s.GetSim()))
+	l.Add("AI share", "%s of %d that can train", display.Percent(s.GetAiSharePpm()), d.GetTrainable())
 	for _, t := range s.GetTargets() {
-		l.Add("target", "%s", policycmd.TargetWords(t, cur))
+		l.Add("target", "%s", policycmd.DescribeTarget(t, cur))
 	}
-	l.Add("power", "%s", display.OfCap(s.GetPowerW().GetNow(), s.GetPowerW().GetCap()))
+	l.Add("power", "%s", display.DrawOfCap(s.GetPowerW().GetNow(), s.GetPowerW().GetCap()))
 	for _, site := range s.GetSites() {
 		price := "energy price not known"
 		if site.GetEnergyKnown() {
@@ -109,14 +110,14 @@ func showStatus(a *command.App, s *sluicev1.Status) {
 		} else if assumed := site.GetEnergyAssumedMicroPerKwh(); assumed > 0 {
 			price += ", decided at " + display.PerKWh(assumed, cur)
 		}
-		l.Add("site", "%s  %s  %s  %s", site.GetName(), site.GetZone(), display.OfCap(site.GetNowW(), site.GetCapW()), price)
-		addStanding(a, l, site, cur)
+		l.Add("site", "%s  %s  %s  %s", site.GetName(), site.GetZone(), display.DrawOfCap(site.GetNowW(), site.GetCapW()), price)
+		addSiteObligations(a, l, site, cur)
 	}
 	for _, b := range s.GetBudgets() {
-		l.Add("budget", "%s", doctor.BudgetWords(b, cur))
+		l.Add("budget", "%s", doctor.DescribeBudget(b, cur))
 	}
 	m := s.GetMoneyPerHour()
-	l.Add("net", "%s = revenue %s - energy %s%s%s", display.PerHour(m.GetNet(), cur), display.PerHour(m.GetRevenue(), cur), display.PerHour(m.GetEnergy(), cur), unpricedWords(m), output.SimWords(s.GetSim()))
+	l.Add("net", "%s = revenue %s - energy %s%s%s", display.PerHour(m.GetNet(), cur), display.PerHour(m.GetRevenue(), cur), display.PerHour(m.GetEnergy(), cur), describeUnpriced(m), output.SimulatedNote(s.GetSim()))
 	if s.GetAllMining() != nil && s.GetAllParked() != nil {
 		assumed := ""
 		if m.GetUnpricedW() > 0 {
@@ -125,8 +126,8 @@ func showStatus(a *command.App, s *sluicev1.Status) {
 		l.Add("instead", "all mining %s, all parked %s%s", display.PerHour(s.GetAllMining().GetNet(), cur), display.PerHour(s.GetAllParked().GetNet(), cur), assumed)
 	}
 	if p := s.GetPlan(); p.GetId() != 0 {
-		l.Add("plan", "%d  %s  gap %s (%s) proven, %s in %s, %s ago", p.GetId(), p.GetStage(), display.Share(p.GetGapPpm()), display.PerHour(p.GetGapMicroPerHour(), cur),
-			display.Count(p.GetMoves(), "move"), display.Span(p.GetMilliseconds()), display.Span(max(0, s.GetMarketMs()-p.GetAtMs())))
+		l.Add("plan", "%d  %s  gap %s (%s) proven, %s in %s, %s ago", p.GetId(), p.GetStage(), display.Percent(p.GetGapPpm()), display.PerHour(p.GetGapMicroPerHour(), cur),
+			display.Count(p.GetMoves(), "move"), display.Duration(p.GetMilliseconds()), display.Duration(max(0, s.GetMarketMs()-p.GetAtMs())))
 	} else {
 		l.Add("plan", "none yet")
 	}
@@ -134,32 +135,32 @@ func showStatus(a *command.App, s *sluicev1.Status) {
 	l.Add("jobs", "%d queued, %d active, %d done", j.GetQueued(), j.GetActive(), j.GetDone())
 	addHashprices(l, s.GetHashprices())
 	for _, q := range s.GetQuotes() {
-		l.Add("price", "%s", quoteWords(q, s.GetCurrency()))
+		l.Add("price", "%s", describeQuote(q, s.GetCurrency()))
 	}
-	for _, f := range doctor.SharedFaults(s.GetFeedsFailing()) {
-		l.Add("feed", "%s", doctor.FaultWords(f...))
+	for _, f := range doctor.GroupFaults(s.GetFeedsFailing()) {
+		l.Add("feed", "%s", doctor.DescribeFault(f...))
 	}
 	speed := ""
 	if s.GetMarketSpeed() > 1 {
 		speed = fmt.Sprintf("  runs %d times as fast as real time", s.GetMarketSpeed())
 	}
-	l.Add("market", "%s%s", a.At(s.GetMarketMs()), speed)
+	l.Add("market", "%s%s", a.Time(s.GetMarketMs()), speed)
 	l.Print()
 }
 
-// unpricedWords says what the money of an hour is without.
-func unpricedWords(m *sluicev1.MoneyPerHour) string {
+// describeUnpriced says what the hourly money leaves out because its price is unknown.
+func describeUnpriced(m *sluicev1.MoneyPerHour) string {
 	mining := ""
 	if n := m.GetUnpricedDevices(); n > 0 {
 		mining = "the mining of " + display.Count(n, "device") + " at an unknown price"
 	}
-	return output.WithoutWords(m.GetUnpricedW(), mining)
+	return output.DescribeUnpriced(m.GetUnpricedW(), mining)
 }
 
-func configWords(s *sluicev1.Status) string {
-	state := display.Dash(s.GetConfigState())
+func describeConfig(s *sluicev1.Status) string {
+	state := display.OrUnknown(s.GetConfigState())
 	if s.GetConfigAgeMs() > 0 {
-		state += ", read " + display.Span(s.GetConfigAgeMs()) + " ago"
+		state += ", read " + display.Duration(s.GetConfigAgeMs()) + " ago"
 	}
 	return state
 }

@@ -18,7 +18,7 @@ func TestNeutral(t *testing.T) {
 		// In one write and byte by byte: a stream is cut anywhere.
 		for _, size := range []int{1 << 10, 1, 3} {
 			var out bytes.Buffer
-			n := &Neutral{W: &out}
+			n := &SafeWriter{W: &out}
 			for data := []byte(in); len(data) > 0; data = data[min(size, len(data)):] {
 				if k, err := n.Write(data[:min(size, len(data))]); err != nil || k != min(size, len(data)) {
 					t.Fatal(k, err)
@@ -35,7 +35,7 @@ func FuzzNeutral(f *testing.F) {
 	f.Add([]byte("a\x1b[31mb\r\n\xc3"), 2)
 	f.Fuzz(func(t *testing.T, data []byte, cut int) {
 		var out bytes.Buffer
-		n := &Neutral{W: &out}
+		n := &SafeWriter{W: &out}
 		cut = max(min(cut, len(data)), 0)
 		n.Write(data[:cut])
 		n.Write(data[cut:])

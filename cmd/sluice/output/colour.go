@@ -1,50 +1,54 @@
 package output
 
+// Colour is the ANSI code of a colour or style.
 type Colour string
 
+// These are the styles that commands use.
 const (
 	Plain  Colour = ""
 	Bold   Colour = "1"
-	dim    Colour = "2"
+	Dim    Colour = "2"
 	Red    Colour = "31"
 	Green  Colour = "32"
 	Yellow Colour = "33"
-	cyan   Colour = "36"
+	Cyan   Colour = "36"
 )
 
-// painter colours words, or leaves them where colour is not wanted. No meaning
-// is carried by colour alone.
-type painter bool
+// Painter colours text if it is true. No meaning is carried by colour alone.
+type Painter bool
 
-func (p painter) Paint(c Colour, s string) string {
+// Paint returns s in the colour c, or unchanged if colours are off.
+func (p Painter) Paint(c Colour, s string) string {
 	if !p || c == Plain || s == "" {
 		return s
 	}
 	return "\x1b[" + string(c) + "m" + s + "\x1b[0m"
 }
 
-func (a *Printer) Painter(tty bool) painter {
-	switch a.View.Color {
+// Painter returns the painter for a stream, according to --color and the environment.
+func (p *Printer) Painter(tty bool) Painter {
+	switch p.View.Color {
 	case "always":
 		return true
 	case "never":
 		return false
 	}
-	return painter(tty && a.Env("NO_COLOR") == "" && a.Env("TERM") != "dumb")
+	return Painter(tty && p.Env("NO_COLOR") == "" && p.Env("TERM") != "dumb")
 }
 
+// UseColour returns the colour in which a device's use, or any other state, is shown.
 func UseColour(use string) Colour {
 	switch use {
 	case "training", "active", "succeeded", "ready", "leader":
 		return Green
 	case "mining":
-		return cyan
+		return Cyan
 	case "draining", "probation", "queued", "waiting", "held", "unknown":
 		return Yellow
 	case "quarantined", "offline", "lost", "failed", "unreachable", "fenced", "stopped", "failing":
 		return Red
 	case "parked", "cancelled":
-		return dim
+		return Dim
 	}
 	return Plain
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// gpuLocate has devices show where they stand.
-func gpuLocate(a *command.App) *cobra.Command {
-	var g group
+// gpuLocateCommand returns the command that makes devices show where they stand.
+func gpuLocateCommand(a *command.App) *cobra.Command {
+	var g selector
 	var off bool
 	cmd := &cobra.Command{
 		Use: "locate [DEVICE|NODE...]", Short: "Blink the lights of devices, to find them",
@@ -28,7 +28,7 @@ func gpuLocate(a *command.App) *cobra.Command {
 			if off {
 				action = "dark"
 			}
-			return tendDevices(cmd.Context(), a, args, g, &sluicev1.TendDevicesRequest{Action: action}, true)
+			return actOnDevices(cmd.Context(), a, args, g, &sluicev1.TendDevicesRequest{Action: action}, true)
 		},
 	}
 	cmd.Flags().BoolVar(&off, "off", false, "switch the light off")
@@ -36,9 +36,9 @@ func gpuLocate(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// gpuReboot restarts devices that run by themselves.
-func gpuReboot(a *command.App) *cobra.Command {
-	var g group
+// gpuRebootCommand returns the command that restarts self-contained devices.
+func gpuRebootCommand(a *command.App) *cobra.Command {
+	var g selector
 	var because string
 	var yes bool
 	cmd := &cobra.Command{
@@ -47,7 +47,7 @@ func gpuReboot(a *command.App) *cobra.Command {
 			"minutes. The audit records the author and the reason.",
 		Args: g.args,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return tendDevices(cmd.Context(), a, args, g, &sluicev1.TendDevicesRequest{Action: "reboot", Because: because}, yes)
+			return actOnDevices(cmd.Context(), a, args, g, &sluicev1.TendDevicesRequest{Action: "reboot", Because: because}, yes)
 		},
 	}
 	cmd.Flags().StringVar(&because, "because", "", "why, for the record")
@@ -56,8 +56,8 @@ func gpuReboot(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// tendDevices does something by hand to many devices, and tells of each that failed.
-func tendDevices(ctx context.Context, a *command.App, args []string, g group, req *sluicev1.TendDevicesRequest, yes bool) error {
+// actOnDevices performs a manual action on many devices, and reports each failure.
+func actOnDevices(ctx context.Context, a *command.App, args []string, g selector, req *sluicev1.TendDevicesRequest, yes bool) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func tendDevices(ctx context.Context, a *command.App, args []string, g group, re
 	if err != nil {
 		return err
 	}
-	if req.Devices, err = members(all.GetGpus(), args, g); err != nil {
+	if req.Devices, err = selectDevices(all.GetGpus(), args, g); err != nil {
 		return err
 	}
 	if !yes {
@@ -85,7 +85,7 @@ func tendDevices(ctx context.Context, a *command.App, args []string, g group, re
 			fmt.Fprintf(a.Err, "%s: %s\n", cli.Clean(d.GetId()), cli.Clean(d.GetError()))
 		}
 	}
-	if a.ForPeople() {
+	if a.HumanReadable() {
 		fmt.Fprintf(a.Out, "%d of %s did it\n", len(m.GetDevices())-failed, display.Count(int64(len(m.GetDevices())), "device"))
 	} else if err := a.Encode(m.GetDevices(), false); err != nil {
 		return err

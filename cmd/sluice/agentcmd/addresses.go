@@ -15,29 +15,29 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// namedMiners are the addresses that a person has given.
-type namedMiners struct {
+// minerAddresses holds the miner addresses that the user gave.
+type minerAddresses struct {
 	all      []netip.Addr
-	expected []netip.Addr // written out one by one
+	expected []netip.Addr // These addresses were given singly, not as a range.
 	places   fleet.Places
 }
 
 // readMiners reads addresses, ranges, and files with a line for each machine.
-func readMiners(args []string) (n namedMiners, err error) {
+func readMiners(args []string) (n minerAddresses, err error) {
 	var words []string
 	for _, arg := range args {
 		if !IsTable(arg) {
 			words = append(words, arg)
 			continue
 		}
-		list, err := readPlaces(arg)
+		list, err := readLocations(arg)
 		if err != nil {
 			return n, err
 		}
 		if len(list.ByAddress) == 0 {
 			return n, workload.Errorf(workload.Invalid, "%s names no address", arg).Hint("add a column of addresses; a list of MACs goes to --miner-places, beside a range")
 		}
-		for addr := range list.ByAddress { // Targets sorts them
+		for addr := range list.ByAddress { // Targets sorts the addresses.
 			words = append(words, addr.String())
 		}
 		n.places = n.places.With(list)
@@ -52,9 +52,9 @@ func IsTable(arg string) bool {
 	return slices.Contains([]string{".csv", ".tsv", ".txt", ".xlsx"}, strings.ToLower(filepath.Ext(arg)))
 }
 
-// scan identifies the addresses, in their order. One that is expected and silent is found with an
-// error; silence within a range is no news.
-func (n namedMiners) scan(ctx context.Context, ports control.Ports) (found []fleet.Found, err error) {
+// scan identifies the miners at the addresses, in order. An expected address that does not answer
+// is returned with an error; a silent address within a range is skipped.
+func (n minerAddresses) scan(ctx context.Context, ports control.Ports) (found []fleet.Found, err error) {
 	answered := map[netip.Addr]bool{}
 	err = fleet.Scan(ctx, n.all, ports, func(f fleet.Found) { found, answered[f.Addr] = append(found, f), true })
 	for _, addr := range n.expected {
@@ -66,13 +66,13 @@ func (n namedMiners) scan(ctx context.Context, ports control.Ports) (found []fle
 	return found, err
 }
 
-func (n namedMiners) expects(addr netip.Addr) bool {
+func (n minerAddresses) expects(addr netip.Addr) bool {
 	_, is := slices.BinarySearchFunc(n.expected, addr, netip.Addr.Compare)
 	return is
 }
 
-// readPlaces reads which miner stands where, from a table with a line for each.
-func readPlaces(file string) (p fleet.Places, err error) {
+// readLocations reads the miners' locations from a table with one line for each miner.
+func readLocations(file string) (p fleet.Places, err error) {
 	if file == "" {
 		return p, nil
 	}

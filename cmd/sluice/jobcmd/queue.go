@@ -16,29 +16,29 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-func holdVerb(a *command.App) *cobra.Command {
-	return steerVerb(a, "hold", "Keep jobs from starting; running jobs continue", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+func holdCommand(a *command.App) *cobra.Command {
+	return queueCommand(a, "hold", "Keep jobs from starting; running jobs continue", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
 		return holdJob(ctx, a, c, id)
 	})
 }
 
-func releaseVerb(a *command.App) *cobra.Command {
-	return steerVerb(a, "release", "Let held jobs start again", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+func releaseCommand(a *command.App) *cobra.Command {
+	return queueCommand(a, "release", "Let held jobs start again", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
 		return releaseJob(ctx, a, c, id)
 	})
 }
 
-func requeueVerb(a *command.App) *cobra.Command {
+func requeueCommand(a *command.App) *cobra.Command {
 	var hold bool
-	cmd := steerVerb(a, "requeue", "Make running jobs save and stop, and queue them again", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+	cmd := queueCommand(a, "requeue", "Make running jobs save and stop, and queue them again", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
 		return requeueJob(ctx, a, c, id, hold)
 	})
 	cmd.Flags().BoolVar(&hold, "hold", false, "also put them on hold")
 	return cmd
 }
 
-// steerVerb is a verb about the place of jobs in the queue.
-func steerVerb(a *command.App, verb, short string, steer func(context.Context, *client.Client, string) (*sluicev1.Job, error)) *cobra.Command {
+// queueCommand returns a command that changes the position of jobs in the queue.
+func queueCommand(a *command.App, verb, short string, steer func(context.Context, *client.Client, string) (*sluicev1.Job, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:   verb + " JOB...",
 		Short: short,
@@ -56,7 +56,7 @@ func steerVerb(a *command.App, verb, short string, steer func(context.Context, *
 					return err
 				}
 				if err := output.ShowOne(&a.Printer, j, (*sluicev1.Job).GetId, func(j *sluicev1.Job) {
-					fmt.Fprintf(a.Out, "job %s %s\n", j.GetId(), steered(j))
+					fmt.Fprintf(a.Out, "job %s %s\n", j.GetId(), describeQueueState(j))
 				}); err != nil {
 					return err
 				}
@@ -66,8 +66,8 @@ func steerVerb(a *command.App, verb, short string, steer func(context.Context, *
 	}
 }
 
-// steered says where a job stands now.
-func steered(j *sluicev1.Job) string {
+// describeQueueState describes a job's state after such a change.
+func describeQueueState(j *sluicev1.Job) string {
 	if phase := workload.Phase(j.GetPhase()); phase != workload.Active || !j.GetHeld() {
 		return string(phase)
 	}
@@ -86,10 +86,10 @@ func requeueJob(ctx context.Context, a *command.App, c *client.Client, id string
 	return c.RequeueJob(ctx, &sluicev1.RequeueJobRequest{Id: id, Hold: hold})
 }
 
-// addSaves shows what of a job's work is safe and what was lost.
-func addSaves(a *command.App, l *output.Lines, j *sluicev1.Job) {
+// addCheckpoints adds lines that say how much of a job's work is saved and how much was lost.
+func addCheckpoints(a *command.App, l *output.Lines, j *sluicev1.Job) {
 	if c := j.GetCheckpoint(); c != nil {
-		text := fmt.Sprintf("step %d of attempt %d, acknowledged %s", c.GetStep(), c.GetAttempt(), a.At(c.GetAtMs()))
+		text := fmt.Sprintf("step %d of attempt %d, acknowledged %s", c.GetStep(), c.GetAttempt(), a.Time(c.GetAtMs()))
 		if c.GetBytes() > 0 {
 			text += ", " + workload.FormatBytes(c.GetBytes())
 		}
@@ -106,13 +106,13 @@ func addSaves(a *command.App, l *output.Lines, j *sluicev1.Job) {
 		l.Add("refused", "%s, the newest because %s", display.Count(int64(p.GetRefused()), "checkpoint"), p.GetRefusedWhy())
 	}
 	if lost := j.GetLost(); lost.GetAttempts() > 0 {
-		l.Add("lost", "%s in %s", lostWords(lost), display.Count(int64(lost.GetAttempts()), "attempt"))
+		l.Add("lost", "%s in %s", describeLost(lost), display.Count(int64(lost.GetAttempts()), "attempt"))
 	}
 }
 
 var proofs = map[string]string{"digest": "every byte compared", "size": "its length compared", "word": "by the job's word"}
 
-func lostWords(l *sluicev1.LostWork) string {
+func describeLost(l *sluicev1.LostWork) string {
 	if l.GetDeviceMs() == 0 {
 		return "nothing"
 	}

@@ -7,9 +7,9 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// store judges the etcds by which the servers keep their policy. What goes wrong once too
-// few are left is told by the check of the policy store.
-func (c Checkup) store(from string, members []*sluicev1.StoreMember) {
+// checkEtcd checks the etcd members that store the policy. checkPolicyStore reports the
+// consequences once too few are left.
+func (c Checkup) checkEtcd(from string, members []*sluicev1.StoreMember) {
 	if len(members) == 0 {
 		return
 	}
@@ -23,7 +23,7 @@ func (c Checkup) store(from string, members []*sluicev1.StoreMember) {
 		}
 	}
 	if len(down) > 0 {
-		c.Warn("etcd", "check that they run, and that "+from+" reaches them: with fewer than a majority no policy can be changed", "%d of %d cannot be used: %s", len(down), len(members), display.Some(down))
+		c.Warn("etcd", "check that they run, and that "+from+" reaches them: with fewer than a majority no policy can be changed", "%d of %d cannot be used: %s", len(down), len(members), display.FirstFew(down))
 	}
 	for _, text := range ill {
 		next := "see its log"

@@ -13,20 +13,20 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// group names devices by where they stand and what they are, instead of one by one.
-type group struct{ site, hall, model string }
+// selector selects devices by location and model instead of one by one.
+type selector struct{ site, hall, model string }
 
-func (g *group) addFlags(cmd *cobra.Command) {
+func (g *selector) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&g.site, "site", "", "all devices of this site")
 	f.StringVar(&g.hall, "hall", "", "all devices of this hall; goes with --site")
 	f.StringVar(&g.model, "model", "", "all devices of this model")
 }
 
-// args checks that a command names devices, in one of the two ways.
-func (g *group) args(cmd *cobra.Command, args []string) error {
+// args checks that a command names its devices either by arguments or by flags.
+func (g *selector) args(cmd *cobra.Command, args []string) error {
 	switch {
-	case *g == group{}:
+	case *g == selector{}:
 		return devicesOrNodes(cmd, args)
 	case len(args) > 0:
 		return cli.Usagef("give devices and nodes, or --site, --hall and --model")
@@ -36,8 +36,8 @@ func (g *group) args(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// String is what a person reads of it.
-func (g group) String() string {
+// String describes the selector for people.
+func (g selector) String() string {
 	var parts []string
 	for _, p := range []struct{ what, name string }{{"model", g.model}, {"hall", g.hall}, {"site", g.site}} {
 		if p.name != "" {
@@ -47,8 +47,8 @@ func (g group) String() string {
 	return "all of " + strings.Join(parts, ", ")
 }
 
-// scope is the same in a document.
-func (g group) scope() string {
+// scope returns the selector as the scope of a policy document.
+func (g selector) scope() string {
 	var parts []string
 	for _, p := range []struct{ key, value string }{{"site", g.site}, {"hall", g.hall}, {"model", g.model}} {
 		if p.value != "" {
@@ -58,9 +58,9 @@ func (g group) scope() string {
 	return "scope: {" + strings.Join(parts, ", ") + "}"
 }
 
-// orderName is the name of the Override by which a person decides on the group: each has
-// one, which the next order replaces.
-func (g group) orderName() string {
+// orderName returns the name of the selector's Override. The next order for the same selector
+// replaces that document.
+func (g selector) orderName() string {
 	parts := []string{"group"}
 	for _, p := range []string{g.site, g.hall, g.model} {
 		if name := places.Name([]string{strings.ReplaceAll(p, "+", "-plus")}); name != "" {
@@ -71,20 +71,20 @@ func (g group) orderName() string {
 	return strings.Trim(name[:min(len(name), 63)], "-")
 }
 
-func (g group) has(d *sluicev1.Gpu) bool {
+func (g selector) has(d *sluicev1.Gpu) bool {
 	return (g.site == "" || d.GetSite() == g.site) && (g.hall == "" || d.GetHall() == g.hall) && (g.model == "" || d.GetModel() == g.model)
 }
 
-// names reports whether arguments, or without them the group, name a device.
-func (g group) names(args []string, d *sluicev1.Gpu) bool {
-	return slices.Contains(args, d.GetId()) || slices.Contains(args, d.GetNode()) || len(args) == 0 && g.has(d)
+// matches reports whether the arguments name a device. Without arguments the selector decides.
+func (g selector) matches(args []string, d *sluicev1.Gpu) bool {
+	return slices.Contains(args, d.GetId()) || slices.Contains(args, d.GetNode()) || (len(args) == 0 && g.has(d))
 }
 
-// members lists the devices that arguments or a group name.
-func members(list []*sluicev1.Gpu, args []string, g group) (out []string, err error) {
+// selectDevices lists the devices that the arguments or the selector name.
+func selectDevices(list []*sluicev1.Gpu, args []string, g selector) (out []string, err error) {
 	left := slices.Clone(args)
 	for _, d := range list {
-		if g.names(args, d) {
+		if g.matches(args, d) {
 			out = append(out, d.GetId())
 			left = slices.DeleteFunc(left, func(a string) bool { return a == d.GetId() || a == d.GetNode() })
 		}

@@ -52,7 +52,7 @@ func TestPlacesOfAJointAreThoseOfItsFiles(t *testing.T) {
 		of := j.known[d.Key()]
 		said := config.Locate("policy", []byte(j.text.String()), d.Key(), "name", "is odd")
 		want := config.Locate(of.File, []byte(of.Text), d.Key(), "name", "is odd")
-		got := j.told(workload.Errorf(workload.Invalid, "%s\nand more", said).Hint("mend it"))
+		got := j.relocate(workload.Errorf(workload.Invalid, "%s\nand more", said).Hint("mend it"))
 		if got.Error() != want.Error()+"\nand more" || workload.KindOf(got) != workload.Invalid || workload.NextOf(got) != "mend it" {
 			t.Errorf("%s:\n%v\nwant\n%v", d.Key(), got, want)
 		}

@@ -13,8 +13,8 @@ func TestSpansOfFlags(t *testing.T) {
 		"90": -1, "": -1, "d": -1, "soon": -1, "1 0d": -1} {
 		var got time.Duration
 		f := pflag.NewFlagSet("", pflag.ContinueOnError)
-		SpanVar(f, &got, "life", time.Hour, "")
-		if err := f.Parse([]string{"--life", text}); (err == nil) != (want != -1) || err == nil && got != want {
+		DurationVar(f, &got, "life", time.Hour, "")
+		if err := f.Parse([]string{"--life", text}); (err == nil) != (want != -1) || (err == nil && got != want) {
 			t.Errorf("%q is %s, %v", text, got, err)
 		}
 	}

@@ -11,9 +11,10 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// TellEnds warns of the jobs that an order for some devices ends, with the run time that no
-// checkpoint holds. It reports whether there are any. The order itself meets any error again.
-func TellEnds(ctx context.Context, a *command.App, c *client.Client, covered func(*sluicev1.Gpu) bool) bool {
+// WarnOfStoppedJobs warns of the jobs that an order for some devices would stop, and of their work
+// since the last checkpoint. It reports whether there are any. It ignores errors, because the
+// order itself will meet them again.
+func WarnOfStoppedJobs(ctx context.Context, a *command.App, c *client.Client, covered func(*sluicev1.Gpu) bool) bool {
 	gpus, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{})
 	if err != nil {
 		return false
@@ -31,7 +32,7 @@ func TellEnds(ctx context.Context, a *command.App, c *client.Client, covered fun
 	status, _ := a.ClusterStatus(ctx)
 	for _, id := range jobs[:min(len(jobs), few)] {
 		j, _ := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
-		fmt.Fprintf(a.Err, "job %s has to leave: %s\n", id, unsavedWords(j, status.GetMarketMs()))
+		fmt.Fprintf(a.Err, "job %s has to leave: %s\n", id, describeUnsaved(j, status.GetMarketMs()))
 	}
 	if len(jobs) > few {
 		fmt.Fprintf(a.Err, "and so have %d more jobs\n", len(jobs)-few)
@@ -39,8 +40,8 @@ func TellEnds(ctx context.Context, a *command.App, c *client.Client, covered fun
 	return true
 }
 
-// unsavedWords say what a running job loses unless it saves when it is asked to.
-func unsavedWords(j *sluicev1.Job, now int64) string {
+// describeUnsaved says what a running job loses unless it saves a checkpoint when asked.
+func describeUnsaved(j *sluicev1.Job, now int64) string {
 	attempts := j.GetAttempts()
 	if len(attempts) == 0 || now == 0 {
 		return "it is asked to save first"
@@ -50,7 +51,7 @@ func unsavedWords(j *sluicev1.Job, now int64) string {
 		return "it has not started yet"
 	}
 	if saved := last.GetCheckpoint(); saved != nil {
-		return fmt.Sprintf("%s of its work are not saved; it gets %s to save", display.Span(max(now-saved.GetAtMs(), 0)), display.Span(j.GetGraceMs()))
+		return fmt.Sprintf("%s of its work are not saved; it gets %s to save", display.Duration(max(now-saved.GetAtMs(), 0)), display.Duration(j.GetGraceMs()))
 	}
-	return fmt.Sprintf("it has reported no checkpoint in %s of work; it gets %s to save", display.Span(max(now-last.GetStartedMs(), 0)), display.Span(j.GetGraceMs()))
+	return fmt.Sprintf("it has reported no checkpoint in %s of work; it gets %s to save", display.Duration(max(now-last.GetStartedMs(), 0)), display.Duration(j.GetGraceMs()))
 }

@@ -13,41 +13,40 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// joint is several files as one text, which is how a server takes a change that is
-// made whole or not at all. It remembers which line came from where: what a server
-// says about a place is told of the file that a person can open.
-type joint struct {
-	name  string // by which the server calls the text
+// mergedFile is several files joined into one text, which a server applies whole or not at all. It
+// remembers the origin of each line, so that a server's errors can point to the user's files.
+type mergedFile struct {
+	name  string // The server's messages use this name.
 	text  strings.Builder
-	lines int // in text
+	lines int // This counts the lines in text.
 	parts []excerpt
-	known map[config.Key]found
+	known map[config.Key]foundDocument
 
 	faults config.Errors
 }
 
-// excerpt is whole lines of a source: one document.
+// excerpt is the range of lines in a source that holds one document.
 type excerpt struct {
 	*Source
-	line int // of the source, at which it begins
+	line int // The excerpt begins at this line of the source.
 	text string
-	at   int // line of the joint at which it begins
-	n    int // lines
+	at   int // The excerpt begins at this line of the merged text.
+	n    int // This is the number of lines.
 }
 
-type found struct {
+type foundDocument struct {
 	config.Document
 	*Source
 }
 
-// joinSources finds the faults that need no server, all of them, each with its file
-// and line.
-func joinSources(name string, sources []Source) (*joint, error) {
-	j := &joint{name: name, known: map[config.Key]found{}}
+// joinSources merges the sources. It reports all errors that can be found without a server, each
+// with its file and line.
+func joinSources(name string, sources []Source) (*mergedFile, error) {
+	j := &mergedFile{name: name, known: map[config.Key]foundDocument{}}
 	for i := range sources {
 		s := &sources[i]
 		if s.found && s.Text != "" && blank(s.Text) {
-			continue // set aside by whoever made it a comment
+			continue // A document that is commented out is skipped.
 		}
 		if err := j.add(s); err != nil {
 			return nil, err
@@ -62,25 +61,25 @@ func joinSources(name string, sources []Source) (*joint, error) {
 	return j, nil
 }
 
-func (j *joint) add(s *Source) error {
+func (j *mergedFile) add(s *Source) error {
 	if _, err := config.Parse(s.File, []byte(s.Text)); err != nil {
-		return j.fault(err)
+		return j.collectErrors(err)
 	}
 	for _, p := range s.parts() {
 		if blank(p.text) {
 			continue
 		}
 		docs, err := config.Parse(s.File, []byte(p.text))
-		if err != nil { // the whole was read without one
+		if err != nil { // The whole file was parsed without an error.
 			return workload.Errorf(workload.Invalid, "%s:%d: a line of --- is inside a value", s.File, p.line).Hint("indent the lines of the value")
 		}
-		said := true // all of it, by another file
+		said := true // This stays true if other files define all of it.
 		for _, d := range docs {
 			first, again := j.known[d.Key()]
 			if !again {
-				j.known[d.Key()], said = found{d, s}, false
+				j.known[d.Key()], said = foundDocument{d, s}, false
 			} else if !reflect.DeepEqual(first.Document, d) {
-				if err := j.fault(first.contradiction(found{d, s})); err != nil {
+				if err := j.collectErrors(first.contradiction(foundDocument{d, s})); err != nil {
 					return err
 				}
 			}
@@ -93,7 +92,7 @@ func (j *joint) add(s *Source) error {
 }
 
 // append adds a document, behind a marker.
-func (j *joint) append(p excerpt) {
+func (j *mergedFile) append(p excerpt) {
 	if !isMarker(p.text, "---") {
 		j.text.WriteString("---\n")
 		j.lines++
@@ -107,8 +106,8 @@ func (j *joint) append(p excerpt) {
 	j.parts = append(j.parts, p)
 }
 
-// fault collects what is wrong with the documents, and returns what else is.
-func (j *joint) fault(err error) error {
+// collectErrors collects errors in the documents, and returns any other error.
+func (j *mergedFile) collectErrors(err error) error {
 	e, ok := errors.AsType[*config.Errors](err)
 	if !ok {
 		return err
@@ -120,8 +119,8 @@ func (j *joint) fault(err error) error {
 	return nil
 }
 
-// contradiction names both places of a document that two files tell differently.
-func (f found) contradiction(g found) error {
+// contradiction names both locations of a document that two files define differently.
+func (f foundDocument) contradiction(g foundDocument) error {
 	where := f.File
 	if e, ok := errors.AsType[*config.Errors](config.Locate(f.File, []byte(f.Text), f.Key(), "", "")); ok {
 		where = fmt.Sprintf("%s:%d:%d", f.File, e.List[0].Line, e.List[0].Column)
@@ -138,8 +137,8 @@ func (f found) contradiction(g found) error {
 	return config.Locate(g.File, []byte(g.Text), g.Key(), "", fmt.Sprintf("a second document named %s: it differs from that of %s in %s", g.Key(), where, strings.Join(differs, ", ")))
 }
 
-// parts cuts a source where YAML ends a document, which no quote and no block of
-// text can hide.
+// parts splits a source at YAML's document markers, which cannot be hidden in quotes or block
+// text.
 func (s *Source) parts() []excerpt {
 	list := []excerpt{{Source: s, line: 1}}
 	line, ended := 0, false
@@ -159,8 +158,8 @@ func isMarker(line, marker string) bool {
 	return ok && (rest == "" || strings.ContainsRune(" \t\r\n", rune(rest[0])))
 }
 
-// blank reports whether a text has comments and markers at most. With the line ends of
-// old Macs a first comment would hide all that follows.
+// blank reports whether a text has nothing but comments and markers. A text with carriage returns
+// is never blank, because its first comment could hide all that follows.
 func blank(text string) bool {
 	if strings.Contains(text, "\r") {
 		return false
@@ -181,8 +180,8 @@ var (
 	snippetLine = pattern.New(`^( >| {2})( *\d+)( \| .*)$`)
 )
 
-// told puts what a server says of the joint's lines into those of the files.
-func (j *joint) told(err error) error {
+// relocate rewrites the line numbers in a server's error so that they refer to the original files.
+func (j *mergedFile) relocate(err error) error {
 	e, ok := errors.AsType[*workload.Error](err)
 	if !ok {
 		return err
@@ -192,14 +191,14 @@ func (j *joint) told(err error) error {
 	for line := range strings.SplitSeq(e.Text, "\n") {
 		if rest, ours := strings.CutPrefix(line, j.name); ours {
 			if m := placeLine.FindStringSubmatch(rest); m != nil {
-				if p, n := j.from(m[1]); p != nil {
+				if p, n := j.origin(m[1]); p != nil {
 					in, line = p, fmt.Sprintf("%s:%d%s", p.File, n, m[2])
 				}
 			}
 		} else if m := snippetLine.FindStringSubmatch(line); m != nil && in != nil {
-			p, n := j.from(strings.TrimSpace(m[2]))
+			p, n := j.origin(strings.TrimSpace(m[2]))
 			if p != in {
-				continue // the line above belongs to another file, or to none
+				continue // The line above belongs to another file, or to none.
 			}
 			line = fmt.Sprintf("%s%*d%s", m[1], len(m[2]), n, m[3])
 		}
@@ -210,8 +209,8 @@ func (j *joint) told(err error) error {
 	return &told
 }
 
-// from finds the document and the line of its file for a line of the joint.
-func (j *joint) from(number string) (*excerpt, int) {
+// origin returns the document and the original line for a line of the merged text.
+func (j *mergedFile) origin(number string) (*excerpt, int) {
 	n, _ := strconv.Atoi(number)
 	for i := range j.parts {
 		if p := &j.parts[i]; n >= p.at && n < p.at+p.n {

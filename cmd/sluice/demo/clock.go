@@ -18,11 +18,11 @@ const (
 	clockAhead = time.Second
 )
 
-func (d *dev) clockFile() string { return filepath.Join(d.dir, "market-clock") }
+func (d *cluster) clockFile() string { return filepath.Join(d.dir, "market-clock") }
 
-// marketBase is where the market clock starts: in the morning, or where a kept data
-// directory left off, so that it never runs backwards.
-func (d *dev) marketBase() (workload.Instant, error) {
+// marketBase returns the start of the market clock. That is the morning, or the time saved in a
+// reused data directory, so that the clock never runs backwards.
+func (d *cluster) marketBase() (workload.Instant, error) {
 	d.onClose(func() error {
 		if d.server == nil || d.o.dir == "" {
 			return nil
@@ -44,7 +44,7 @@ func (d *dev) marketBase() (workload.Instant, error) {
 }
 
 // keepClock saves the market clock until ctx ends.
-func (d *dev) keepClock(ctx context.Context) error {
+func (d *cluster) keepClock(ctx context.Context) error {
 	if d.o.dir == "" {
 		return nil
 	}
@@ -62,8 +62,8 @@ func (d *dev) keepClock(ctx context.Context) error {
 	}
 }
 
-// saveClock replaces the file in one step: a kill must not leave it empty.
-func (d *dev) saveClock(at workload.Instant) error {
+// saveClock replaces the clock file atomically, so that a kill cannot leave it empty.
+func (d *cluster) saveClock(at workload.Instant) error {
 	fresh := d.clockFile() + ".new"
 	if err := os.WriteFile(fresh, fmt.Appendf(nil, "%d\n", at), 0o600); err != nil {
 		return err

@@ -11,16 +11,17 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// addStanding shows what a site owes for its highest draw, has left of its quota, has to draw and earns from the grid.
-func addStanding(a *command.App, l *output.Lines, site *sluicev1.SiteStatus, cur string) {
+// addSiteObligations adds lines for a site's demand charge, grid promises and income, minimum
+// draws and energy quota.
+func addSiteObligations(a *command.App, l *output.Lines, site *sluicev1.SiteStatus, cur string) {
 	if p := site.GetHighest(); p != nil {
 		l.Add("highest", "%s  %s so far, which costs %s %s; above it a kWh costs %s more until %s", site.GetName(), display.Watts(p.GetWatts()),
-			workload.Decimal(p.GetCost(), 2), cur, display.PerKWh(p.GetAboveMicroPerKwh(), cur), a.At(p.GetUntilMs()))
+			workload.Decimal(p.GetCost(), 2), cur, display.PerKWh(p.GetAboveMicroPerKwh(), cur), a.Time(p.GetUntilMs()))
 	}
 	for _, p := range site.GetPromises() {
 		next := ""
 		if p.GetFromMs() != 0 {
-			next = fmt.Sprintf("; from %s to %s", a.At(p.GetFromMs()), a.At(p.GetUntilMs()))
+			next = fmt.Sprintf("; from %s to %s", a.Time(p.GetFromMs()), a.Time(p.GetUntilMs()))
 		}
 		l.Add("promised", "%s  %s less when called (%s), for %s%s", site.GetName(), display.Watts(p.GetWatts()), p.GetCalendar(), display.PerHour(p.GetEarnsMicroPerHour(), cur), next)
 	}
@@ -32,9 +33,9 @@ func addStanding(a *command.App, l *output.Lines, site *sluicev1.SiteStatus, cur
 		if f.GetNowW() < f.GetLeastW() {
 			kept = "NOT kept"
 		}
-		l.Add("floor", "%s  %s of at least %s (%s): %s", sitecmd.Place{Site: site.GetName(), Hall: f.GetHall()}, display.Watts(f.GetNowW()), display.Watts(f.GetLeastW()), f.GetCalendar(), kept)
+		l.Add("floor", "%s  %s of at least %s (%s): %s", sitecmd.Location{Site: site.GetName(), Hall: f.GetHall()}, display.Watts(f.GetNowW()), display.Watts(f.GetLeastW()), f.GetCalendar(), kept)
 	}
 	if q := site.GetQuota(); q != nil {
-		l.Add("quota", "%s", sitecmd.QuotaWords(a, q, cur))
+		l.Add("quota", "%s", sitecmd.DescribeQuota(a, q, cur))
 	}
 }

@@ -10,21 +10,21 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// SlurmMissing are commands that most scripts call and a node may lack. They come
-// last on a job's PATH, so that a node's own go first.
-var SlurmMissing = map[string]func(context.Context, *command.App, []string) error{
+// StandIns replace commands that most scripts call and that a node may lack. They come last on a
+// job's PATH, so that the node's own take precedence.
+var StandIns = map[string]func(context.Context, *command.App, []string) error{
 	"module": module, "ml": module, "nvidia-smi": nvidiaSMI,
 }
 
-// module answers where no environment modules are installed: what a script loads
-// has to be on PATH already.
+// module stands in for environment modules where none are installed. Whatever a script loads must
+// already be on PATH.
 func module(_ context.Context, a *command.App, args []string) error {
 	fmt.Fprintf(a.Err, "module: not installed on this node: %q changes nothing\n", strings.Join(args, " "))
 	return nil
 }
 
-// nvidiaSMI lists the GPUs of a job where no driver's tool does, as on simulated
-// ones. What is not known of them is [N/A], as there.
+// nvidiaSMI lists a job's GPUs where the driver's tool is missing, as on simulated nodes. Unknown
+// values are shown as [N/A], as that tool does.
 func nvidiaSMI(_ context.Context, a *command.App, args []string) error {
 	ids := strings.FieldsFunc(cmp.Or(a.Env("NVIDIA_VISIBLE_DEVICES"), a.Env("CUDA_VISIBLE_DEVICES")), func(r rune) bool { return r == ',' })
 	name := func(id string) string {

@@ -6,17 +6,18 @@ import (
 	"unicode/utf8"
 )
 
-// Neutral writes what a stranger's program wrote to a person's terminal. Only
-// line ends and tabs stay control characters: an escape sequence could rewrite
-// what is above it, set the title or type into the shell. A carriage return
-// alone becomes a line end, so that a progress bar shows as lines.
-type Neutral struct {
+// SafeWriter writes the output of an untrusted program to a terminal. It replaces all control
+// characters but line ends and tabs, because an escape sequence could rewrite the screen, set the
+// title or type into the shell. A lone carriage return becomes a line end, so that a progress bar
+// shows as lines.
+type SafeWriter struct {
 	W    io.Writer
-	rest []byte // the beginning of a character whose end has not come yet
+	rest []byte // rest holds the first bytes of an incomplete character.
 	cr   bool
 }
 
-func (n *Neutral) Write(p []byte) (int, error) {
+// Write implements io.Writer. It holds back an incomplete character until the next call.
+func (n *SafeWriter) Write(p []byte) (int, error) {
 	data := append(n.rest, p...)
 	n.rest = nil
 	out := make([]byte, 0, len(data))

@@ -10,31 +10,34 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-func Named(file string) string {
+// FileName returns the name by which messages call a file, which is "standard input" for "-".
+func FileName(file string) string {
 	if file == "-" {
 		return "standard input"
 	}
 	return file
 }
 
-// ReasonWords is the code and the sentence of a reason, or nothing.
-func ReasonWords(r *sluicev1.Reason) string {
+// DescribeReason returns the code and the sentence of a reason, or only its text if it has no
+// code.
+func DescribeReason(r *sluicev1.Reason) string {
 	if r.GetCode() == "" {
 		return r.GetText()
 	}
 	return r.GetCode() + "  " + Sentence(r, "")
 }
 
-func (a *Printer) ShowNotes(notes []string) {
+// ShowNotes prints each note on a line of its own.
+func (p *Printer) ShowNotes(notes []string) {
 	for _, n := range notes {
-		fmt.Fprintf(a.Out, "note: %s\n", cli.Clean(n))
+		fmt.Fprintf(p.Out, "note: %s\n", cli.Clean(n))
 	}
 }
 
 // QuoteArg makes a file name safe to paste into a shell.
 func QuoteArg(s string) string {
 	safe := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_./+=:,@", r)
+		return (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') || strings.ContainsRune("-_./+=:,@", r)
 	}
 	if s != "" && strings.IndexFunc(s, func(r rune) bool { return !safe(r) }) < 0 {
 		return s
@@ -42,19 +45,20 @@ func QuoteArg(s string) string {
 	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
 
-// LotPrice shows the price of a payment's coin: in cents, or with four digits where it is below 1.
+// LotPrice formats the price of a payment's coin with two decimals, or with four digits if it is
+// below 1.
 func LotPrice(p *sluicev1.Payment) string {
 	switch {
 	case !p.GetPriced():
-		return display.Dash("")
+		return display.OrUnknown("")
 	case p.GetPrice() >= int64(workload.One):
 		return workload.Decimal(p.GetPrice(), 2)
 	}
 	return workload.FormatPrice(workload.ExactOr(p.GetPriceExact(), p.GetPrice()))
 }
 
-// Nearest returns the known word within two edits, or a third of the word's
-// length, of what was typed; "" when none is.
+// Nearest returns the known word that is closest to a mistyped one. It returns "" if none is
+// within two edits or a third of the word's length.
 func Nearest(word string, known []string) string {
 	best, bestAt := "", max(2, len(word)/3)+1
 	for _, k := range known {
@@ -65,9 +69,9 @@ func Nearest(word string, known []string) string {
 	return best
 }
 
-// WithoutWords says what a sum of money is without, as no price is known: energy, and
-// some mining.
-func WithoutWords(wattHours int64, mining string) string {
+// DescribeUnpriced says which energy and mining a sum of money leaves out because their price is
+// unknown.
+func DescribeUnpriced(wattHours int64, mining string) string {
 	var parts []string
 	if wattHours > 0 {
 		parts = append(parts, workload.Decimal(wattHours*1000, 2)+" kWh of unknown price")
@@ -81,42 +85,45 @@ func WithoutWords(wattHours int64, mining string) string {
 	return ", without " + strings.Join(parts, " and ")
 }
 
-func SimWords(is bool) string {
+// SimulatedNote returns the remark for figures that include simulated devices, or "".
+func SimulatedNote(is bool) string {
 	if is {
 		return " (some simulated: their rate and money are modelled)"
 	}
 	return ""
 }
 
-func SimMark(is bool) string {
+// SimulatedMark returns the cell that marks a simulated device or node.
+func SimulatedMark(is bool) string {
 	if is {
 		return "sim"
 	}
 	return ""
 }
 
-// At shows an instant in local time with its zone, or in UTC with --utc; 0 is "not yet".
-func (a *Printer) At(ms int64) string {
+// Time formats Unix milliseconds in local time with its zone, or in UTC with --utc. Zero is
+// unknown.
+func (p *Printer) Time(ms int64) string {
 	if ms == 0 {
 		return display.Unknown
 	}
-	if a.View.UTC {
+	if p.View.UTC {
 		return workload.Instant(ms).Time().Format("2006-01-02 15:04:05Z")
 	}
 	return workload.Instant(ms).Time().Local().Format("2006-01-02 15:04:05 MST")
 }
 
-// Clock shows the time of day where ref is the same day, else the date too.
-func (a *Printer) Clock(ms, ref int64) string {
-	full := a.At(ms)
-	if day := a.At(ref); ms != 0 && len(day) >= 11 && strings.HasPrefix(full, day[:11]) {
+// ShortTime is like Time, but leaves out the date if ms is on the same day as ref.
+func (p *Printer) ShortTime(ms, ref int64) string {
+	full := p.Time(ms)
+	if day := p.Time(ref); ms != 0 && len(day) >= 11 && strings.HasPrefix(full, day[:11]) {
 		return full[11:]
 	}
 	return full
 }
 
-// Sentence is a reason as the server worded it or, where it did not, in the
-// words of package workload.
+// Sentence returns the server's text for a reason. If there is none, it builds the text from the
+// reason's code and figures.
 func Sentence(r *sluicev1.Reason, currency string) string {
 	if r.GetText() != "" || r.GetCode() == "" {
 		return r.GetText()
@@ -128,25 +135,27 @@ func Sentence(r *sluicev1.Reason, currency string) string {
 	return reason.Sentence(currency)
 }
 
-// PlanWords says which plan an answer rests on.
-func PlanWords(p *sluicev1.PlanSummary) string {
+// DescribePlan names the plan on which an answer is based.
+func DescribePlan(p *sluicev1.PlanSummary) string {
 	if p.GetId() == 0 {
 		return "no plan yet"
 	}
-	return fmt.Sprintf("plan %d, gap %s proven", p.GetId(), display.Share(p.GetGapPpm()))
+	return fmt.Sprintf("plan %d, gap %s proven", p.GetId(), display.Percent(p.GetGapPpm()))
 }
 
-// Lines prints labelled lines with the labels in one column.
+// Lines collects labelled lines and prints them with the labels in one column.
 type Lines struct {
 	Printer *Printer
 	Indent  string
 	rows    [][2]string
 }
 
+// Add appends a line.
 func (l *Lines) Add(label, format string, args ...any) {
 	l.rows = append(l.rows, [2]string{label, fmt.Sprintf(format, args...)})
 }
 
+// Print prints the collected lines.
 func (l *Lines) Print() {
 	width := 0
 	for _, r := range l.rows {

@@ -38,8 +38,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// devOptions are the flags of `sluice dev`.
-type devOptions struct {
+// options are the flags of `sluice dev`.
+type options struct {
 	dir, http, grpc, ready string
 	nodes, gpus, asics     int
 	noSim, noJobs          bool
@@ -50,8 +50,9 @@ type devOptions struct {
 	origins                []string
 }
 
+// Command returns the command `sluice dev`.
 func Command(a *command.App) *cobra.Command {
-	var o devOptions
+	var o options
 	cmd := &cobra.Command{
 		Use: "dev", Short: "Run a whole small cluster in this terminal, to try Sluice out", Args: cobra.NoArgs,
 		Long: "Run a whole small cluster in this terminal: etcd, a server, agents with simulated\n" +
@@ -61,7 +62,7 @@ func Command(a *command.App) *cobra.Command {
 			if err := o.check(cmd.Flags().Changed); err != nil {
 				return err
 			}
-			if set := a.Env("SLUICE_ORIGINS"); set != "" && !cmd.Flags().Changed("origins") { // as for a server
+			if set := a.Env("SLUICE_ORIGINS"); set != "" && !cmd.Flags().Changed("origins") { // A server reads the same variable.
 				o.origins = strings.Split(set, ",")
 			}
 			return runDemo(cmd.Context(), a, o)
@@ -87,7 +88,7 @@ func Command(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func (o *devOptions) check(given func(string) bool) error {
+func (o *options) check(given func(string) bool) error {
 	switch {
 	case o.nodes < 0 || o.gpus < 0 || o.asics < 0:
 		return cli.Usagef("--nodes, --gpus-per-node and --asics must not be negative")
@@ -105,10 +106,10 @@ func (o *devOptions) check(given func(string) bool) error {
 	return nil
 }
 
-// dev is one running demo: each part registers how it ends as it is made.
-type dev struct {
+// cluster is one running demo. Each part registers its cleanup when it is created.
+type cluster struct {
 	a      *command.App
-	o      devOptions
+	o      options
 	log    *slog.Logger
 	dir    string
 	market workload.Instant
@@ -118,13 +119,13 @@ type dev struct {
 	undo   []func() error
 }
 
-func runDemo(ctx context.Context, a *command.App, o devOptions) (err error) {
+func runDemo(ctx context.Context, a *command.App, o options) (err error) {
 	started := time.Now()
 	log, err := command.Logger(a.Err, o.level)
 	if err != nil {
 		return err
 	}
-	d := &dev{a: a, o: o, log: log, market: morning(workload.InstantOf(time.Now()))}
+	d := &cluster{a: a, o: o, log: log, market: morning(workload.InstantOf(time.Now()))}
 	defer func() { err = errors.Join(err, d.close()) }()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -153,9 +154,9 @@ func runDemo(ctx context.Context, a *command.App, o devOptions) (err error) {
 	return err
 }
 
-func (d *dev) onClose(f func() error) { d.undo = append(d.undo, f) }
+func (d *cluster) onClose(f func() error) { d.undo = append(d.undo, f) }
 
-func (d *dev) close() error {
+func (d *cluster) close() error {
 	var errs []error
 	for _, f := range slices.Backward(d.undo) {
 		errs = append(errs, f())
@@ -164,7 +165,7 @@ func (d *dev) close() error {
 }
 
 // prepare makes the directory, the series, the pool and the server.
-func (d *dev) prepare(fatal func(error)) error {
+func (d *cluster) prepare(fatal func(error)) error {
 	d.dir = d.o.dir
 	if d.dir == "" {
 		dir, err := os.MkdirTemp("", "sluice-dev-")
@@ -185,7 +186,7 @@ func (d *dev) prepare(fatal func(error)) error {
 	if err := d.writeSeries(); err != nil {
 		return err
 	}
-	if d.pool, err = demoPool(); err != nil {
+	if d.pool, err = startPool(); err != nil {
 		return err
 	}
 	d.onClose(func() error { d.pool.Close(); return nil })
@@ -204,9 +205,9 @@ func (d *dev) prepare(fatal func(error)) error {
 	return nil
 }
 
-// demoPool listens where `sluice practice pool` does, so that the example policy,
-// which names that pool, can be applied to a demo; elsewhere if the port is taken.
-func demoPool() (*practice.Pool, error) {
+// startPool starts a pool on the address of `sluice practice pool`, so that the example policy
+// works in a demo. It uses another port if that one is taken.
+func startPool() (*practice.Pool, error) {
 	conf := practice.PoolConfig{Listen: minercmd.PracticePoolAddr, ShareEvery: 5 * time.Second, Seed: 1}
 	pool, err := practice.NewPool(conf)
 	if errors.Is(err, syscall.EADDRINUSE) {
@@ -216,15 +217,14 @@ func demoPool() (*practice.Pool, error) {
 	return pool, err
 }
 
-// morning is ten o'clock of that day: the demo begins at the same hour of its
-// market, whatever the hour outside, when everything pays. In the evening peak of
-// its power price a newcomer would find every miner parked.
+// morning returns ten o'clock on the given day. The demo's market always starts then, when all
+// mining pays. During the evening price peak a newcomer would find every miner parked.
 func morning(at workload.Instant) workload.Instant {
 	return at - at%(24*workload.HourMillis) + 10*workload.HourMillis
 }
 
 // writeSeries puts the demo's recorded series into the data directory.
-func (d *dev) writeSeries() error {
+func (d *cluster) writeSeries() error {
 	for name, write := range map[string]func(io.Writer, workload.Instant) error{
 		"power.csv": feed.WriteDemoPower, "hashprice.csv": feed.WriteDemoHashprice} {
 		var b bytes.Buffer
@@ -238,9 +238,9 @@ func (d *dev) writeSeries() error {
 	return nil
 }
 
-// policy is the demo's policy with its blanks filled in and the given series in
-// place of the made-up ones.
-func (d *dev) policy() ([]config.Document, error) {
+// policy returns the demo's policy with its placeholders filled in, and with the user's series in
+// place of the synthetic ones.
+func (d *cluster) policy() ([]config.Document, error) {
 	text, err := examples.Files.ReadFile("demo/policy.yaml")
 	if err != nil {
 		return nil, err
@@ -264,9 +264,9 @@ func (d *dev) policy() ([]config.Document, error) {
 	return docs, nil
 }
 
-// replay points a feed at a recorded series. One in another currency is converted at
-// the rate that is given: none is known here.
-func (d *dev) replay(docs []config.Document, name, file, column string) ([]config.Document, error) {
+// replay points a feed at a recorded series. A series in another currency is converted at the rate
+// that the user gives, because the demo knows none.
+func (d *cluster) replay(docs []config.Document, name, file, column string) ([]config.Document, error) {
 	file, err := filepath.Abs(file)
 	if err != nil {
 		return nil, err
@@ -282,7 +282,7 @@ func (d *dev) replay(docs []config.Document, name, file, column string) ([]confi
 	for _, note := range s.Notes {
 		fmt.Fprintf(d.a.Err, "note: %s: %s\n", file, cli.Clean(note))
 	}
-	if s.Currency == "BTC" { // not even nearly a dollar
+	if s.Currency == "BTC" { // One bitcoin is nowhere near one dollar.
 		return nil, workload.Errorf(workload.Invalid, "%s:1: column %q is in BTC, not in %s", file, s.Column, f.Currency).Hint("name another column, as --hashprice FILE:COLUMN does")
 	}
 	if s.Currency != "" && s.Currency != f.Currency {
@@ -303,9 +303,9 @@ func (d *dev) replay(docs []config.Document, name, file, column string) ([]confi
 	return docs, nil
 }
 
-// applyPolicy stores the demo's policy. A kept directory keeps what a person
-// changed; only what names this run's ports is renewed.
-func (d *dev) applyPolicy(ctx context.Context) error {
+// applyPolicy stores the demo's policy. In a reused directory it keeps the user's changes, and
+// renews only the documents that name this run's ports.
+func (d *cluster) applyPolicy(ctx context.Context) error {
 	docs, err := d.policy()
 	if err != nil {
 		return err
@@ -336,9 +336,8 @@ func (d *dev) applyPolicy(ctx context.Context) error {
 	})
 }
 
-// populate brings policy, people, nodes and jobs in, and waits for the first
-// plan.
-func (d *dev) populate(ctx context.Context, run func(func(context.Context) error)) (fleet, error) {
+// populate adds the policy, users, nodes and jobs, and waits for the first plan.
+func (d *cluster) populate(ctx context.Context, run func(func(context.Context) error)) (fleet, error) {
 	if err := d.server.Ready(ctx); err != nil {
 		return fleet{}, err
 	}
@@ -361,15 +360,15 @@ func (d *dev) populate(ctx context.Context, run func(func(context.Context) error
 			return fl, err
 		}
 	}
-	// Only now may be decided. A fleet that had begun to mine would keep the
+	// Decisions start only now. A fleet that had begun to mine would keep the
 	// example jobs waiting until its minimum dwell is over.
 	d.server.Begin()
 	return fl, d.server.WaitFor(ctx, func(v *state.View) bool { return fl.devices == 0 || v.Plan.ID > 0 })
 }
 
-func (d *dev) submitExamples(ctx context.Context) error {
+func (d *cluster) submitExamples(ctx context.Context) error {
 	if d.server.HasJobs() {
-		return nil // a kept directory has its own
+		return nil // A reused directory already has its jobs.
 	}
 	for _, name := range []string{"jobs/pair.yaml", "jobs/small.yaml", "jobs/background.yaml"} {
 		text, err := examples.Files.ReadFile(name)
@@ -381,7 +380,7 @@ func (d *dev) submitExamples(ctx context.Context) error {
 			return err
 		}
 		if _, _, err := d.server.Propose(ctx, state.Command{Actor: "dev", Submit: &state.JobSubmitted{Spec: spec, YAML: string(text)}}); err != nil && workload.KindOf(err) != workload.Invalid {
-			return err // a fleet of a few devices has no room for every example
+			return err // A fleet of a few devices has no room for every example.
 		}
 	}
 	return nil
@@ -397,7 +396,7 @@ type readyFile struct {
 }
 
 // announce writes the CA file, prints the banner and writes the ready file.
-func (d *dev) announce(_ context.Context, took time.Duration, fl fleet) error {
+func (d *cluster) announce(_ context.Context, took time.Duration, fl fleet) error {
 	ca := filepath.Join(d.dir, "ca.pem")
 	if err := os.WriteFile(ca, d.server.CAPEM(), 0o600); err != nil {
 		return err
@@ -410,7 +409,7 @@ func (d *dev) announce(_ context.Context, took time.Duration, fl fleet) error {
 	}
 	url := d.server.PageURL()
 	env := map[string]string{"SLUICE_ADDR": d.server.GRPCAddr(), "SLUICE_TOKEN": d.token, "SLUICE_TOKEN_FILE": token, "SLUICE_CACERT": ca}
-	d.banner(took, url, env, fl) // before the file: whoever waits for that reads this next
+	d.banner(took, url, env, fl) // The banner comes first, because a script reads it once the file exists.
 	if d.o.ready != "" {
 		data, err := json.Marshal(readyFile{HTTP: url, Env: env, Pid: os.Getpid(), Seconds: took.Seconds(), DataDir: d.dir})
 		if err != nil {
@@ -425,11 +424,11 @@ func (d *dev) announce(_ context.Context, took time.Duration, fl fleet) error {
 		}
 		d.onClose(func() error { return os.Remove(d.o.ready) })
 	}
-	sessions.CollectSeldom() // not before, as a start makes much garbage
+	sessions.CollectSeldom() // This comes last, because starting makes much garbage.
 	return nil
 }
 
-func (d *dev) banner(took time.Duration, url string, env map[string]string, fl fleet) {
+func (d *cluster) banner(took time.Duration, url string, env map[string]string, fl fleet) {
 	out := d.a.Out
 	fmt.Fprintf(out, "sluice dev is ready after %.1f s.  Ctrl-C ends it and leaves nothing behind.\n\n", took.Seconds())
 	fmt.Fprintf(out, "  page    %s/#token=%s\n", url, d.token)
@@ -442,14 +441,14 @@ func (d *dev) banner(took time.Duration, url string, env map[string]string, fl f
 	fmt.Fprintf(out, "  data    %s\n\nIn another terminal:\n\n", d.dir)
 	fmt.Fprintf(out, "  export SLUICE_ADDR=%s SLUICE_CACERT=%s SLUICE_TOKEN_FILE=%s\n  export SLUICE_TOKEN=%s\n",
 		env["SLUICE_ADDR"], output.QuoteArg(env["SLUICE_CACERT"]), output.QuoteArg(env["SLUICE_TOKEN_FILE"]), env["SLUICE_TOKEN"])
-	if dir := ownDir(); dir != "" {
+	if dir := programDir(); dir != "" {
 		fmt.Fprintf(out, "  export PATH=%s:\"$PATH\"\n", output.QuoteArg(dir))
 	}
 	fmt.Fprintf(out, "\n  sluice gpu list\n  sluice example train | sluice job submit -\n  sluice explain gpu %s\n\n", fl.example)
 }
 
-// ownDir is where this program lies, or "" if a shell finds it as `sluice` already.
-func ownDir() string {
+// programDir returns this program's directory, or "" if a shell already finds it as `sluice`.
+func programDir() string {
 	self, err := os.Executable()
 	if err != nil {
 		return ""
