@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// starter restarts a device whole, finder has it show where it stands.
+// A controller may implement rebooter to restart a miner, and locator to switch its locator light.
 type (
 	rebooter interface {
 		reboot(ctx context.Context) error
@@ -14,7 +14,7 @@ type (
 	locator interface {
 		locate(ctx context.Context, on bool) error
 	}
-	// presetChooser has no free choice of watts: step is the most within a target.
+	// presetChooser is a controller whose miner accepts only preset power levels.
 	presetChooser interface {
 		presetWithin(ctx context.Context, watts int64) (int64, error)
 	}
@@ -36,7 +36,7 @@ func (m *Miner) Reboot(ctx context.Context) error {
 	return MarkLoginError(s.reboot(ctx))
 }
 
-// Locate switches the light that a person finds the device by.
+// Locate switches the miner's locator light on or off.
 func (m *Miner) Locate(ctx context.Context, on bool) error {
 	l, err := m.controller()
 	if err != nil {
@@ -52,7 +52,7 @@ func (m *Miner) Locate(ctx context.Context, on bool) error {
 	return MarkLoginError(f.locate(ctx, on))
 }
 
-// ignoreNoAnswer takes no answer for a yes: who restarts at once gives none.
+// ignoreNoAnswer treats a missing answer as success, because a miner that reboots at once sends none.
 func ignoreNoAnswer(err error) error {
 	if workload.KindOf(err) == workload.Unavailable {
 		return nil

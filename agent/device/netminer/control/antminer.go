@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// antminer writes its configuration whole: what was read and is not ours to
-// change goes back as it was.
+// antminer controls stock Antminers. It writes the whole configuration, and preserves all keys that it
+// does not change.
 type antminer struct{ m *Miner }
 
 func (a antminer) settings(ctx context.Context) (Settings, error) {
@@ -25,7 +25,7 @@ func (a antminer) settings(ctx context.Context) (Settings, error) {
 	decoder.UseNumber()
 	s := Settings{raw: map[string]any{}}
 	if err := decoder.Decode(&s.raw); err != nil {
-		// To write back what was only half understood could lose settings.
+		// Writing back a partly decoded configuration could lose settings.
 		return Settings{}, workload.Errorf(workload.Unavailable, "%s: its configuration cannot be read: %w", a.m.Host, err)
 	}
 	r, err := lenient.Parse(body)
@@ -46,7 +46,7 @@ func (a antminer) settings(ctx context.Context) (Settings, error) {
 func (a antminer) write(ctx context.Context, from, to Settings) error {
 	out := map[string]any{}
 	for k, v := range from.raw {
-		switch k { // read under one name, written under another
+		switch k { // These keys are read under one name and written under another.
 		case "bitmain-work-mode":
 			k = "miner-mode"
 		case "bitmain-freq-level":
@@ -54,9 +54,9 @@ func (a antminer) write(ctx context.Context, from, to Settings) error {
 		}
 		out[k] = v
 	}
-	mode := fmt.Sprint(out["miner-mode"]) // told as a text or as a number
+	mode := fmt.Sprint(out["miner-mode"]) // The mode may be a string or a number.
 	if IsAwakeMode(mode) {
-		a.m.Remember(ModeFact, mode) // sleep is a mode too, and overwrites it
+		a.m.Remember(ModeFact, mode) // Sleep is a mode too, so it overwrites this one.
 	} else {
 		mode, _ = a.m.wakeMode()
 	}

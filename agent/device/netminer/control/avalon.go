@@ -28,8 +28,8 @@ func (a avalon) write(ctx context.Context, from, to Settings) error {
 	return nil
 }
 
-// setPools writes all slots, the free ones with the first pool: what a former owner left there
-// would else be mined for as soon as ours does not answer. The device reads them as it starts.
+// setPools writes every slot and fills the spare ones with the first pool, so that the miner never
+// falls back to a former owner's pool. It then reboots the miner, which reads its pools at startup.
 func (a avalon) setPools(ctx context.Context, pools []PoolSetting) error {
 	user := cmp.Or(a.m.Login.User, "admin")
 	if err := rejectCommas(append([]PoolSetting{{User: user, Password: a.m.Login.Password}}, pools...)); err != nil {
@@ -47,8 +47,8 @@ func (a avalon) setPools(ctx context.Context, pools []PoolSetting) error {
 	return a.reboot(ctx)
 }
 
-// setSleep sends to sleep, or wakes. The moment is by the device's own clock, which may be
-// anywhere; it tells it with each reply.
+// setSleep puts the miner to sleep or wakes it. The order is timed by the miner's own clock, which may
+// be wrong and is read from a reply.
 func (a avalon) setSleep(ctx context.Context, asleep bool) error {
 	v, err := a.m.cgminerOrder(ctx, "version", "")
 	if err != nil {
@@ -60,12 +60,12 @@ func (a avalon) setSleep(ctx context.Context, asleep bool) error {
 	}
 	v, err = a.m.cgminerOrder(ctx, "ascset", "0,"+map[bool]string{true: "softoff", false: "softon"}[asleep]+",1:"+strconv.FormatInt(at+2, 10))
 	if workload.KindOf(err) == workload.Unavailable && !asleep {
-		return nil // it starts at once and says nothing more
+		return nil // A waking miner starts at once and does not answer.
 	}
 	return a.checkReply(v, err)
 }
 
-// checkReply reads what came of an order to a device: with "I" and words, or "S".
+// checkReply returns an error unless the reply has status "S" or its message confirms the order.
 func (a avalon) checkReply(v lenient.Value, err error) error {
 	if err != nil {
 		return err

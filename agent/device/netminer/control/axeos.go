@@ -42,9 +42,9 @@ func (a axe) write(ctx context.Context, from, to Settings) error {
 	return nil
 }
 
-// setPools writes pools as the release has them: a list with slots from 2.15 on, settings of the
-// first and the fallback pool before. What else belongs to a pool is written too, as far as the
-// release knows it, so that nothing of a former owner stays.
+// setPools writes the pools in the format of the miner's release: a list of slots since 2.15, and a
+// primary and a fallback pool before. It overwrites every pool setting that the release knows, so that
+// none of a former owner remains.
 func (a axe) setPools(ctx context.Context, pools []PoolSetting) error {
 	info, err := a.info(ctx)
 	if err != nil {
@@ -52,7 +52,7 @@ func (a axe) setPools(ctx context.Context, pools []PoolSetting) error {
 	}
 	slots := info.Get("pools").Kind == lenient.Array
 	patch, list := map[string]any{}, []map[string]any{}
-	for i, p := range []PoolSetting{pools[0], pools[min(len(pools), 2)-1]} { // the fallback is never left to a former owner
+	for i, p := range []PoolSetting{pools[0], pools[min(len(pools), 2)-1]} { // The fallback pool is always overwritten.
 		host, portText, err := net.SplitHostPort(parse.Endpoint(p.URL))
 		port, perr := strconv.Atoi(portText)
 		if err != nil || perr != nil {
@@ -95,7 +95,7 @@ func (a axe) setPools(ctx context.Context, pools []PoolSetting) error {
 	if _, err := a.m.web.request(ctx, http.MethodPatch, "/api/system", body); err != nil {
 		return err
 	}
-	// It reads its pools only when it starts.
+	// The miner reads its pools only at startup.
 	_, err = a.m.web.request(ctx, http.MethodPost, "/api/system/restart", nil)
 	return err
 }
@@ -105,7 +105,7 @@ func (a axe) reboot(ctx context.Context) error {
 	return ignoreNoAnswer(err)
 }
 
-// locate: it shows itself for 30 s, and a second order ends that.
+// locate makes the miner identify itself for 30 s. It sends nothing to switch that off.
 func (a axe) locate(ctx context.Context, on bool) error {
 	if !on {
 		return nil

@@ -7,20 +7,20 @@ import (
 	"strings"
 )
 
-// batchable reports whether a question may stand beside others: btminer takes those of its own
-// alone.
+// batchable reports whether a query may share a request with others. btminer accepts its own commands
+// only singly.
 func batchable(name string) bool {
 	return name[0] != '/' && !strings.HasPrefix(name, "get_") && name != "status"
 }
 
-// unbatchedReadings is how many times a device that did not answer several questions together is asked one
-// by one before that is tried again: it may have been busy.
+// unbatchedReadings is the number of readings with single queries after a batch has failed. Batching
+// is then tried again, because the miner may only have been busy.
 const unbatchedReadings = 200
 
-// queryBatch puts several questions by one connection, as cgminer takes them: "summary+pools". False
-// where the device does not, and has to be asked one by one; an error where nobody is.
+// queryBatch sends several commands in one request, such as "summary+pools". It returns false if they
+// must be sent singly, and an error if the address is unreachable.
 func (m *Miner) queryBatch(ctx context.Context, names []string) (reply []byte, ok bool, err error) {
-	if len(names) < 2 || m.Identity.V3 || !allOf(names, batchable) || m.unbatched.Load() > 0 && m.unbatched.Add(-1) >= 0 {
+	if len(names) < 2 || m.Identity.V3 || !allOf(names, batchable) || (m.unbatched.Load() > 0 && m.unbatched.Add(-1) >= 0) {
 		return nil, false, nil
 	}
 	body, err := cgminerRequest(ctx, m.Host, m.Ports.RPC, strings.Join(names, "+"), "")
@@ -38,7 +38,7 @@ func allOf(names []string, is func(string) bool) bool {
 	return !slices.ContainsFunc(names, func(name string) bool { return !is(name) })
 }
 
-// queryAll puts several questions, each of which has to be answered.
+// queryAll sends several queries, and fails unless all are answered.
 func (m *Miner) queryAll(ctx context.Context, names []string) ([][]byte, error) {
 	if reply, ok, err := m.queryBatch(ctx, names); ok || err != nil {
 		return [][]byte{reply}, err

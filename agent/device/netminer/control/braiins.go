@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// braiinsLogin fetches a token where none is held; tokens live for an hour.
+// braiinsLogin fetches a token unless the current one is valid. A token lasts an hour.
 func (m *Miner) braiinsLogin(ctx context.Context) error {
 	if m.web.token != "" {
 		if a, err := m.web.do(ctx, http.MethodGet, "/api/v1/miner/details", nil); err == nil && a.status != http.StatusUnauthorized && a.status != http.StatusForbidden {
@@ -43,7 +43,7 @@ func (b braiins) settings(ctx context.Context) (Settings, error) {
 	if err != nil {
 		return s, err
 	}
-	// A busy device may have answered that reading without a login, and that is no refusal.
+	// A busy miner may have skipped the login during that reading, so it is tried again.
 	if err := b.m.braiinsLogin(ctx); err != nil {
 		return s, err
 	}

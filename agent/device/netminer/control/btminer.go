@@ -18,8 +18,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The ciphers of Whatsminers are theirs: MD5 and AES in ECB mode hide nothing
-// from who can listen, but the device takes orders in no other way.
+// Whatsminers accept orders only with MD5 and AES in ECB mode. These ciphers give no protection
+// against a listener on the network.
 
 // MD5Crypt is the fourth field of the md5crypt hash ("$1$salt$hash") that
 // btminer derives its keys with.
@@ -101,13 +101,13 @@ func ecb(key, data []byte, encrypt bool) ([]byte, error) {
 	return out, nil
 }
 
-// V2Keys are what a token of API 2 gives for a password.
+// V2Keys derives the encryption key and the signature of API 2 from a password and a token's fields.
 func V2Keys(password, clock, salt, newsalt string) (key [32]byte, sign string) {
 	secret := MD5Crypt(password, salt)
 	return sha256.Sum256([]byte(secret)), MD5Crypt(secret+clock, newsalt)
 }
 
-// V2Seal enciphers a command of API 2, padded with zeros; V2Open undoes it.
+// V2Seal pads a command of API 2 with zeros and encrypts it.
 func V2Seal(key [32]byte, plain []byte) (string, error) {
 	for len(plain)%aes.BlockSize != 0 {
 		plain = append(plain, 0)
@@ -116,7 +116,7 @@ func V2Seal(key [32]byte, plain []byte) (string, error) {
 	return base64.StdEncoding.EncodeToString(sealed), err
 }
 
-// V2Open deciphers what V2Seal made.
+// V2Open decrypts the output of V2Seal.
 func V2Open(key [32]byte, text string) ([]byte, error) {
 	data, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(text), ""))
 	if err != nil {
@@ -126,8 +126,8 @@ func V2Open(key [32]byte, text string) ([]byte, error) {
 	return []byte(strings.TrimRight(string(plain), "\x00")), err
 }
 
-// v2Order sends a command that needs a token. Denied: the password is wrong or
-// the device takes no orders over its API.
+// v2Order sends a command that needs a token. It returns Denied if the password is wrong or the
+// miner's write API is off.
 func (m *Miner) v2Order(ctx context.Context, cmd string, params map[string]any) error {
 	body, err := exchange(ctx, m.Host, m.Ports.RPC, []byte(`{"cmd":"get_token"}`))
 	if err != nil {
@@ -192,13 +192,13 @@ func (m *Miner) v3Query(ctx context.Context, cmd, param string) ([]byte, error) 
 	return exchangeFrame(ctx, conn, text)
 }
 
-// V3Token is the token of an order of API 3, and the key for what it hides.
+// V3Token returns the token for a command of API 3, and the key that encrypts its parameter.
 func V3Token(cmd, password, salt, clock string) (string, [32]byte) {
 	digest := sha256.Sum256([]byte(cmd + password + salt + clock))
 	return base64.StdEncoding.EncodeToString(digest[:])[:8], digest
 }
 
-// v3Order sends a command of API 3 with a token; hide enciphers its parameter.
+// v3Order sends a command of API 3 with a token. If hide is set, it encrypts the parameter.
 func (m *Miner) v3Order(ctx context.Context, cmd string, param any, hide bool) error {
 	body, err := m.v3Query(ctx, "get.device.info", "salt")
 	if err != nil {
@@ -216,7 +216,7 @@ func (m *Miner) v3Order(ctx context.Context, cmd string, param any, hide bool) e
 		if err != nil {
 			return workload.Errorf(workload.Internal, "order %s: %w", cmd, err)
 		}
-		if param, err = V2Seal(key, plain); err != nil { // padded with zeros, as in API 2
+		if param, err = V2Seal(key, plain); err != nil { // The padding is that of API 2.
 			return err
 		}
 	}

@@ -13,16 +13,16 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// ErrAnother is in the error of an order that was not sent: the address has changed hands.
+// ErrAnother means that an order was not sent, because a different miner now has the address.
 var ErrAnother = errors.New("another machine answers at its address")
 
-// confirmedFor is how long a machine counts as the one that has just told its name. No address
-// changes hands faster.
+// confirmedFor is how long a confirmation of the miner's identity stays valid. No address moves to
+// another miner faster.
 const confirmedFor = 3 * time.Second
 
-// confirm makes sure that the machine at the address is the one that is meant. A machine of the
-// right family that keeps its name to itself gets only an order that draws less: power caps must
-// hold, and its own process wakes a machine that was not meant.
+// confirm checks that the miner at the address is the intended one. A miner of the right family that
+// does not identify itself gets only orders that lower its power. Power caps must hold, and the
+// session of a miner that was wrongly put to sleep wakes it again.
 func (m *Miner) confirm(ctx context.Context, lowersPower bool) error {
 	if m.UUID == "" || strings.HasPrefix(m.UUID, AddressPrefix) {
 		return nil
@@ -38,13 +38,13 @@ func (m *Miner) confirm(ctx context.Context, lowersPower bool) error {
 	locked := workload.KindOf(err) == workload.Denied
 	another := workload.Errorf(workload.Conflict, "%s: %w", m.Host, ErrAnother)
 	var report parse.Report
-	if !locked { // some lock out who fails often
+	if !locked { // Some firmware locks out a client after repeated failed logins.
 		report, err = m.Read(ctx)
 	}
 	if slices.Contains(report.Names(""), m.UUID) {
 		return nil
 	}
-	if _, byMAC := parse.MAC(strings.TrimPrefix(m.UUID, "asic-")); report.MAC != "" && byMAC || report.Serial != "" && !byMAC {
+	if _, byMAC := parse.MAC(strings.TrimPrefix(m.UUID, "asic-")); (report.MAC != "" && byMAC) || (report.Serial != "" && !byMAC) {
 		return another
 	}
 	id, silent := Identify(ctx, m.Host, m.Ports)
@@ -53,7 +53,7 @@ func (m *Miner) confirm(ctx context.Context, lowersPower bool) error {
 		return silent
 	case id.Family != m.Identity.Family:
 		return another
-	case lowersPower || locked: // the order itself then meets the refusal
+	case lowersPower || locked: // If the login is refused, the order itself reports that.
 		return nil
 	}
 	return errors.Join(workload.Errorf(workload.Unavailable, "%s does not say which machine it is", m.Host), err)
@@ -70,7 +70,7 @@ func (m *Miner) queryMAC(ctx context.Context) ([]byte, error) {
 	}
 	body, err := m.query(ctx, protocols[m.Identity.Family].macQuery)
 	if m.Identity.Family == parse.Braiins && workload.KindOf(err) == workload.Denied {
-		m.web.token = "" // it is over, or of another machine
+		m.web.token = "" // The token has expired or belongs to another miner.
 		if err = m.braiinsLogin(ctx); err == nil {
 			return m.query(ctx, protocols[parse.Braiins].macQuery)
 		}
@@ -78,12 +78,12 @@ func (m *Miner) queryMAC(ctx context.Context) ([]byte, error) {
 	return body, err
 }
 
-// beginOrder confirms the machine and returns the context for the requests of one order.
+// beginOrder confirms the miner's identity and returns the context for the requests of one order.
 func (m *Miner) beginOrder(ctx context.Context, lowersPower bool) (context.Context, error) {
 	if err := m.confirm(withoutOrder(ctx), lowersPower); err != nil {
 		return ctx, err
 	}
-	var mu sync.Mutex // a transport of net/http dials beside its caller
+	var mu sync.Mutex // net/http may dial from another goroutine.
 	confirmed := time.Now()
 	return withOrder(ctx, func(ctx context.Context) error {
 		mu.Lock()
@@ -91,7 +91,7 @@ func (m *Miner) beginOrder(ctx context.Context, lowersPower bool) (context.Conte
 		if time.Since(confirmed) < confirmedFor {
 			return nil
 		}
-		if err := m.Clone().confirm(ctx, lowersPower); err != nil { // m is in the middle of a request
+		if err := m.Clone().confirm(ctx, lowersPower); err != nil { // A clone is needed, because m is in the middle of a request.
 			return err
 		}
 		confirmed = time.Now()
@@ -99,15 +99,13 @@ func (m *Miner) beginOrder(ctx context.Context, lowersPower bool) (context.Conte
 	}), nil
 }
 
-// Clone is the same machine for another caller.
+// Clone returns a Miner for the same machine that shares no state with m.
 func (m *Miner) Clone() *Miner {
 	other := NewMiner(m.Host, m.Ports, m.Identity, m.Login)
 	other.UUID, other.Memory, other.Log = m.UUID, m.Memory, m.Log
 	return other
 }
 
-// Boards that were cloned have one MAC. Two miners that answer by turns under one are two,
-// and the one at the higher address goes by that; a miner that has moved to another address
-// no longer answers at the old one.
-
+// AddressPrefix begins the UUID of a miner that is named by its address, because its MAC is unknown or
+// is shared with another miner.
 const AddressPrefix = "asic-at-"

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// OrderTimeout is how long a device may take to answer an order, or to show its settings. Stock
-// Antminers answer after they have restarted their mining software, which takes 20 s and more.
+// OrderTimeout is how long a miner may take to answer an order or to return its settings. Stock
+// Antminers answer only after restarting their mining software, which takes 20 s or more.
 const OrderTimeout = time.Minute
 
 // Dialer makes connections to miners.
@@ -18,18 +18,18 @@ type (
 	orderKey  struct{}
 )
 
-// WithDialer has all requests under a context reach their miners by a dialer of the caller's.
+// WithDialer returns a context whose requests reach miners through the given dialer.
 func WithDialer(ctx context.Context, d Dialer) context.Context {
 	return context.WithValue(ctx, dialerKey{}, d)
 }
 
-// withOrder marks the requests of an order. They get orderLimit, and each is sent only once still
-// has confirmed the machine: an order of several requests may last for minutes.
+// withOrder marks a context's requests as part of an order. They get OrderTimeout, and confirm runs
+// before each of them, because an order of several requests may last minutes.
 func withOrder(ctx context.Context, confirm func(context.Context) error) context.Context {
 	return context.WithValue(ctx, orderKey{}, confirm)
 }
 
-// withoutOrder takes that mark off again.
+// withoutOrder removes the mark that withOrder sets.
 func withoutOrder(ctx context.Context) context.Context { return withOrder(ctx, nil) }
 
 func confirmerOf(ctx context.Context) func(context.Context) error {
@@ -45,7 +45,7 @@ func answerTimeout(ctx context.Context) time.Duration {
 	return replyTimeout
 }
 
-// connect makes every connection to a miner.
+// connect opens a connection to a miner. All requests go through it.
 func connect(ctx context.Context, network, address string) (net.Conn, error) {
 	if confirm := confirmerOf(ctx); confirm != nil {
 		if err := confirm(withoutOrder(ctx)); err != nil {
@@ -55,6 +55,6 @@ func connect(ctx context.Context, network, address string) (net.Conn, error) {
 	if d, _ := ctx.Value(dialerKey{}).(Dialer); d != nil {
 		return d(ctx, network, address)
 	}
-	d := net.Dialer{Timeout: dialTimeout, KeepAlive: -1} // for one answer; four calls to the system less
+	d := net.Dialer{Timeout: dialTimeout, KeepAlive: -1} // A connection serves one request, so keep-alive would only cost system calls.
 	return d.DialContext(ctx, network, address)
 }

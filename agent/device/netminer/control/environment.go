@@ -10,18 +10,18 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The environment of a process that steers a miner.
+// These environment variables pass a miner to the process that controls it.
 const (
 	EnvAddr   = "SLUICE_MINER_ADDR"
 	EnvFamily = "SLUICE_MINER_FAMILY"
-	EnvLogin  = "SLUICE_MINER_LOGIN" // user:password
-	EnvPorts  = "SLUICE_MINER_PORTS" // of RPC, web, TLS and API 3, with commas
-	EnvUUID   = "SLUICE_MINER_UUID"  // the machine that is meant
+	EnvLogin  = "SLUICE_MINER_LOGIN" // The value is user:password.
+	EnvPorts  = "SLUICE_MINER_PORTS" // The value has the format of ParsePorts.
+	EnvUUID   = "SLUICE_MINER_UUID"  // The value names the intended miner.
 	// EnvMemory is the directory of that machine in the agent's Memory.
 	EnvMemory = device.EnvMemory
 )
 
-// Environment passes a miner on to another process.
+// Environment returns the variables that pass the miner to another process.
 func (m *Miner) Environment() []string {
 	id := string(m.Identity.Family)
 	if m.Identity.V3 {
@@ -34,7 +34,7 @@ func (m *Miner) Environment() []string {
 	return env
 }
 
-// FromEnvironment takes a miner over from Environment.
+// FromEnvironment rebuilds a Miner from the variables that Environment returned.
 func FromEnvironment(getenv func(string) string) (*Miner, error) {
 	host := getenv(EnvAddr)
 	if _, err := netip.ParseAddr(host); err != nil {
@@ -47,7 +47,8 @@ func FromEnvironment(getenv func(string) string) (*Miner, error) {
 	family, v3 := strings.CutSuffix(getenv(EnvFamily), "/3")
 	user, password, _ := strings.Cut(getenv(EnvLogin), ":")
 	m := NewMiner(host, ports, Identity{Family: parse.Family(family), V3: v3}, Login{user, password})
-	if m.UUID = getenv(EnvUUID); getenv(EnvMemory) != "" {
+	m.UUID = getenv(EnvUUID)
+	if getenv(EnvMemory) != "" {
 		m.Memory = Memory(filepath.Dir(getenv(EnvMemory)))
 	}
 	return m, nil

@@ -13,7 +13,7 @@ import (
 
 type epic struct{ m *Miner }
 
-// post sends an order, whose password stands beside what it says.
+// post sends an order with the password in its body.
 func (e epic) post(ctx context.Context, path string, param any) error {
 	body, err := json.Marshal(map[string]any{"param": param, "password": e.m.Login.Password})
 	if err != nil {
@@ -62,13 +62,13 @@ func (e epic) settings(ctx context.Context) (Settings, error) {
 	return s, nil
 }
 
-// powerTune is the tuning by watts; others tune by hashrate, and have no target to change.
+// powerTune returns the settings for tuning by watts. A miner that tunes by hashrate has none.
 func powerTune(summary lenient.Value) lenient.Value {
 	return summary.Path("PerpetualTune", "Algorithm", "PowerTune")
 }
 
 func (e epic) write(ctx context.Context, from, to Settings) error {
-	if !samePools(from.Pools, to.Pools) && len(to.Pools) > 0 || differs(from.Power, to.Power) {
+	if (!samePools(from.Pools, to.Pools) && len(to.Pools) > 0) || differs(from.Power, to.Power) {
 		v, err := e.summary(ctx)
 		if err != nil {
 			return err
@@ -85,7 +85,7 @@ func (e epic) write(ctx context.Context, from, to Settings) error {
 		if differs(from.Power, to.Power) {
 			tune := map[string]any{"algo": "PowerTune", "target": *to.Power}
 			for to, key := range map[string]string{"min_throttle": "Min Throttle Target", "throttle_step": "Throttle Step"} {
-				if n, ok := powerTune(v).Get(key).Int(); ok { // goes with the target, and is not ours to change
+				if n, ok := powerTune(v).Get(key).Int(); ok { // These values must accompany the target, so they are sent back unchanged.
 					tune[to] = n
 				}
 			}

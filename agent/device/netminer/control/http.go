@@ -21,15 +21,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// httpClient speaks HTTP to one miner. Certificates of miners are their own making,
-// so they are not verified; what is sent is secret to nobody on that network.
+// httpClient sends HTTP requests to one miner. Miners have self-signed certificates, so it does not
+// verify them.
 type httpClient struct {
 	base    string
 	client  *http.Client
 	login   Login
 	nonces  digestAuth
-	token   string         // of APIs that log in
-	cookies []*http.Cookie // of pages that do
+	token   string         // Some APIs issue a token at login.
+	cookies []*http.Cookie // Some web pages set cookies at login.
 }
 
 // Login is a user and password; an empty password sends none.
@@ -40,7 +40,7 @@ type Login struct {
 
 func newHTTPClient(scheme, host string, port int, login Login) *httpClient {
 	transport := &http.Transport{
-		Proxy:                  nil, // miners are on our own network
+		Proxy:                  nil, // Miners are on the local network.
 		DialContext:            connect,
 		TLSClientConfig:        &tls.Config{InsecureSkipVerify: true},
 		DisableKeepAlives:      true,
@@ -50,7 +50,7 @@ func newHTTPClient(scheme, host string, port int, login Login) *httpClient {
 	return &httpClient{base: scheme + "://" + net.JoinHostPort(host, strconv.Itoa(port)), client: client, login: login}
 }
 
-// sameHost keeps a device from sending us, and our login, elsewhere.
+// sameHost refuses redirects to another host, which would leak the login.
 func sameHost(next *http.Request, via []*http.Request) error {
 	if next.URL.Hostname() != via[0].URL.Hostname() || len(via) > 3 {
 		return http.ErrUseLastResponse
@@ -58,12 +58,12 @@ func sameHost(next *http.Request, via []*http.Request) error {
 	return nil
 }
 
-// httpReply is what came back.
+// httpReply is a miner's HTTP response.
 type httpReply struct {
 	status int
 	header http.Header
 	body   []byte
-	url    string // after redirects
+	url    string // This is the URL after redirects.
 }
 
 // do sends one request, with a digest login where the device asks for one.
@@ -109,7 +109,7 @@ func (w *httpClient) send(ctx context.Context, method, path string, body []byte,
 		case response.Header.Get("Location") == "":
 			return w.makeReply(path, response, data, err)
 		}
-		request.Body = io.NopCloser(bytes.NewReader(body)) // the client follows it as far as it may
+		request.Body = io.NopCloser(bytes.NewReader(body)) // The regular client repeats the request and follows the redirect.
 	}
 	response, err := w.client.Do(request)
 	if err != nil {
@@ -121,7 +121,7 @@ func (w *httpClient) send(ctx context.Context, method, path string, body []byte,
 	return w.makeReply(path, response, data, err)
 }
 
-// makeReply takes an answer as far as it came.
+// makeReply builds a reply from a response whose body may be incomplete.
 func (w *httpClient) makeReply(path string, response *http.Response, data []byte, err error) (httpReply, error) {
 	if len(data) > lenient.MaxBytes {
 		return httpReply{}, workload.Errorf(workload.Invalid, "%s%s answers more than %d bytes", w.base, path, lenient.MaxBytes)
@@ -132,7 +132,7 @@ func (w *httpClient) makeReply(path string, response *http.Response, data []byte
 	return httpReply{status: response.StatusCode, header: response.Header, body: data, url: response.Request.URL.String()}, nil
 }
 
-// withoutURL drops the URL that net/http repeats, which may hold a name.
+// withoutURL strips the URL that net/http adds to an error, because it may contain a name.
 func withoutURL(err error) error {
 	if inner := errors.Unwrap(err); inner != nil {
 		return inner
@@ -145,7 +145,8 @@ func (w *httpClient) get(ctx context.Context, path string) ([]byte, error) {
 	return w.request(ctx, http.MethodGet, path, nil)
 }
 
-// request turns statuses into errors. Denied: the login is wrong or missing.
+// request returns the body of a successful response, and an error for any other status. It returns
+// Denied if the login is wrong or missing.
 func (w *httpClient) request(ctx context.Context, method, path string, body []byte) ([]byte, error) {
 	a, err := w.do(ctx, method, path, body)
 	switch {
@@ -218,7 +219,7 @@ func challengeFields(s string) map[string]string {
 	return fields
 }
 
-// sleepFor waits for a moment or the context.
+// sleepFor waits until the duration has passed or the context ends.
 func sleepFor(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

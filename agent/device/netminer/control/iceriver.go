@@ -12,12 +12,12 @@ import (
 // formStart begins every form that an IceRiver's pages post.
 const formStart = "post="
 
-// readIceRiverPanel reads an IceRiver, which has no API: its page posts a form for the figures. Newer
-// firmware wants the cookie of a login for that.
+// readIceRiverPanel reads an IceRiver, which has no API, by posting the form of its web panel. Newer
+// firmware requires a login cookie.
 func (m *Miner) readIceRiverPanel(ctx context.Context) ([]byte, error) {
 	panel := func() ([]byte, bool, error) {
 		a, err := m.web.do(ctx, http.MethodPost, "/user/userpanel?"+formStart+"4", []byte(formStart+"4"))
-		return a.body, err != nil || a.status == http.StatusOK && bytes.Contains(a.body, []byte(`"rtpow"`)), err
+		return a.body, err != nil || (a.status == http.StatusOK && bytes.Contains(a.body, []byte(`"rtpow"`))), err
 	}
 	if body, done, err := panel(); done {
 		return body, err

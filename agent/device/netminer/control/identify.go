@@ -13,20 +13,20 @@ import (
 // identifyTimeout bounds the probing of one address.
 const identifyTimeout = 3 * time.Second
 
-// Identity is what an address was found to be.
+// Identity describes the kind of miner that was found at an address.
 type Identity struct {
 	Family parse.Family `json:"family"`
-	Sign   string       `json:"sign"` // what gave it away
+	Sign   string       `json:"sign"` // Sign names the evidence for the family.
 	V3     bool         `json:"v3,omitempty"`
 }
 
-// realmSignatures are realms of the login that a web server asks for.
+// realmSignatures map the realm of an HTTP login challenge to a family.
 var realmSignatures = []struct {
 	realm  string
 	family parse.Family
 }{{"antminer", parse.Antminer}, {"blackminer", parse.Hammer}, {"daoge", parse.Elphapex}}
 
-// pageSignatures are words of the first page, the more specific first.
+// pageSignatures map words on a miner's home page to a family. The more specific ones come first.
 var pageSignatures = []struct {
 	text   string
 	family parse.Family
@@ -35,11 +35,10 @@ var pageSignatures = []struct {
 	{"miner web dashboard", parse.EPIC}, {"avalon", parse.Avalon}, {"dragonmint", parse.Innosilicon}, {"miner ui", parse.Auradine}, {"/cgi-bin/luci", parse.Whatsminer},
 }
 
-// Identify asks an address over HTTP, HTTPS and TCP 4028 at once what it is.
-// The most specific answer counts: aftermarket firmware keeps the maker's
-// names beside its own. NotFound: it answers, but as no miner we know.
-// Unavailable: nothing answers. Nothing is sent that could change a device,
-// and no login.
+// Identify finds out what kind of miner is at an address, by probing all its ports at once. The most
+// specific answer wins, because aftermarket firmware keeps the maker's names. It sends no login and
+// nothing that could change a miner. It returns NotFound if the host is no known miner, and
+// Unavailable if nothing answers.
 func Identify(ctx context.Context, host string, ports Ports) (Identity, error) {
 	ports = ports.withDefaults()
 	ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
@@ -68,7 +67,7 @@ func Identify(ctx context.Context, host string, ports Ports) (Identity, error) {
 			best.V3 = true
 		}
 		if best.Family != "" && best.Family.Rank() <= 10 {
-			return best.Identity, nil // nothing tells more
+			return best.Identity, nil // No other probe can be more specific.
 		}
 	}
 	switch {
@@ -80,7 +79,7 @@ func Identify(ctx context.Context, host string, ports Ports) (Identity, error) {
 	return Identity{}, workload.Errorf(workload.Unavailable, "%s does not answer", host)
 }
 
-// probeCGMiner asks the cgminer API what it is.
+// probeCGMiner identifies a miner through the cgminer API, and reports whether the port answered.
 func probeCGMiner(ctx context.Context, host string, ports Ports) (Identity, bool) {
 	answered := false
 	best := Identity{}
@@ -88,13 +87,13 @@ func probeCGMiner(ctx context.Context, host string, ports Ports) (Identity, bool
 		body, err := cgminerRequest(ctx, host, ports.RPC, name, "")
 		if err != nil {
 			if !answered {
-				return best, false // no such service: the second would not answer either
+				return best, false // The service is absent, so the second command would fail too.
 			}
 			continue
 		}
 		answered = true
 		family := parse.DetectFamily(string(body))
-		// "ANTMINER" in devdetails is the hardware under other firmware.
+		// "ANTMINER" in devdetails names only the hardware, which may run other firmware.
 		if family == parse.Antminer && name == "devdetails" {
 			family = ""
 		}
@@ -111,7 +110,8 @@ func probeCGMiner(ctx context.Context, host string, ports Ports) (Identity, bool
 	return best, answered
 }
 
-// probePage looks at the first page and at what it asks.
+// probePage identifies a miner by its home page or login challenge, and reports whether the port
+// answered.
 func probePage(ctx context.Context, scheme, host string, port int) (Identity, bool) {
 	w := newHTTPClient(scheme, host, port, Login{})
 	var redirects []string
@@ -136,8 +136,8 @@ func probePage(ctx context.Context, scheme, host string, port int) (Identity, bo
 		if !strings.Contains(page, s.text) {
 			continue
 		}
-		if s.family == parse.Whatsminer && !(scheme == "https" || len(redirects) > 0 && redirects[0] == "https") {
-			continue // any router has this path
+		if s.family == parse.Whatsminer && !(scheme == "https" || (len(redirects) > 0 && redirects[0] == "https")) {
+			continue // Many routers have this path too.
 		}
 		return Identity{Family: s.family, Sign: "page"}, true
 	}

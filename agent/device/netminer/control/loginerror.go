@@ -7,13 +7,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// loginRefusalPhrases are what miners, and this package for them, say to a login that is not
-// theirs. None of them names a password plainly: btminer cannot read an order that was
-// enciphered with another one, and says just that.
+// loginRefusalPhrases occur in the messages with which miners refuse a login. Some are indirect:
+// btminer only says that it cannot decode an order that was encrypted with the wrong password.
 var loginRefusalPhrases = []string{"enc json load err", "cipher that is not ours", "login", "password", "account", "token err", "invalid token", "no permission", "unauthori", "authenticat", "userpass", "username err"}
 
-// MarkLoginError names a login that is refused as what it is, by the miner's own words, and says
-// where logins are given. Other errors stay as they are.
+// MarkLoginError marks err as a refused login if the miner's message indicates one, and adds a hint.
+// It returns other errors unchanged.
 func MarkLoginError(err error) error {
 	if workload.KindOf(err) != workload.Denied || IsLoginError(err) {
 		return err
@@ -34,6 +33,7 @@ func (e loginError) Error() string { return workload.RefusesLogin + ": " + e.cau
 
 func (e loginError) Unwrap() error { return e.cause }
 
+// IsLoginError reports whether MarkLoginError has marked err as a refused login.
 func IsLoginError(err error) bool {
 	_, ok := errors.AsType[loginError](err)
 	return ok

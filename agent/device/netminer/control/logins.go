@@ -12,20 +12,20 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Logins says with which login a device is steered. Without an entry a device
-// is only read: no password is ever guessed, not even the maker's.
+// Logins assigns logins to miners. A miner without a login is only read, because Sluice never guesses
+// a password, not even the maker's default.
 type Logins []LoginRule
 
-// LoginRule is one line: what it is for, and the login.
+// LoginRule gives the login for a family, a prefix or a range of addresses. The other selectors are
+// zero.
 type LoginRule struct {
-	Family   parse.Family // or ""
-	Prefix   netip.Prefix // or zero
-	From, To netip.Addr   // or zero
+	Family   parse.Family
+	Prefix   netip.Prefix
+	From, To netip.Addr
 	Login    Login
 }
 
-// ParseLogins reads lines of "FAMILY|ADDRESS|RANGE USER PASSWORD"; # begins a
-// comment. Of several that fit, the fewest addresses count, then the first.
+// ParseLogins reads lines of "FAMILY|ADDRESS|RANGE USER PASSWORD". A # begins a comment.
 func ParseLogins(text string) (Logins, error) {
 	var out Logins
 	for i, line := range strings.Split(text, "\n") {
@@ -54,7 +54,8 @@ func ParseLogins(text string) (Logins, error) {
 	return out, nil
 }
 
-// For finds the login of a device; an empty one reads only.
+// For returns the login of a miner, or an empty one if no rule matches. The rule with the fewest
+// addresses wins, and then the first.
 func (l Logins) For(addr netip.Addr, family parse.Family) Login {
 	best, login := -1, Login{}
 	for _, r := range l {
@@ -68,7 +69,7 @@ func (l Logins) For(addr netip.Addr, family parse.Family) Login {
 			bits = r.Prefix.Bits() + 1
 		case r.From.IsValid() && (addr.Less(r.From) || r.To.Less(addr)):
 			continue
-		case r.From.IsValid(): // as narrow as the prefix that could hold it
+		case r.From.IsValid(): // A range ranks like the smallest prefix of its size.
 			size := binary.BigEndian.Uint32(r.To.AsSlice()) - binary.BigEndian.Uint32(r.From.AsSlice())
 			bits = mathbits.LeadingZeros32(size) + 1
 		}
@@ -82,8 +83,8 @@ func (l Logins) For(addr netip.Addr, family parse.Family) Login {
 // String writes ports as ParsePorts reads them.
 func (p Ports) String() string { return fmt.Sprintf("%d,%d,%d,%d", p.RPC, p.Web, p.TLS, p.V3) }
 
-// ParsePorts reads up to four numbers with commas: cgminer API, HTTP, HTTPS
-// and btminer API 3. What is left out is the usual port.
+// ParsePorts reads up to four comma-separated ports: cgminer API, HTTP, HTTPS and btminer API 3. A
+// port that is omitted keeps its default.
 func ParsePorts(text string) (Ports, error) {
 	var p Ports
 	if text == "" {
@@ -104,7 +105,7 @@ func ParsePorts(text string) (Ports, error) {
 	return p, nil
 }
 
-// ParseRange reads a range of IPv4 whose end is an address, or the last number of one.
+// ParseRange reads an IPv4 range such as 10.0.1.10-10.0.1.99 or 10.0.1.10-99.
 func ParseRange(word string) (from, to netip.Addr, ok bool) {
 	begin, end, _ := strings.Cut(word, "-")
 	if !strings.Contains(end, ".") {

@@ -55,7 +55,7 @@ func (l luxos) settings(ctx context.Context) (Settings, error) {
 	}
 	c := v.Get("CONFIG")
 	s.Asleep = new(strings.EqualFold(c.Path("CurtailMode").Str(), "Sleep"))
-	if watts, ok := c.Path("PowerTarget").Int(); ok { // releases before 2025 have none
+	if watts, ok := c.Path("PowerTarget").Int(); ok { // Releases before 2025 have no power target.
 		if !c.Path("IsPowerTargetEnabled").True() {
 			watts = 0
 		}
@@ -71,7 +71,7 @@ func (l luxos) write(ctx context.Context, from, to Settings) error {
 		}
 	}
 	if differs(from.Power, to.Power) && *to.Power > 0 {
-		// The maker's page gives the watts alone; newer releases want their name.
+		// The maker documents a bare number, but newer releases require "power=".
 		err := l.inSession(ctx, "powertargetset", "power="+strconv.FormatInt(*to.Power, 10))
 		if workload.KindOf(err) == workload.Denied {
 			err = l.inSession(ctx, "powertargetset", strconv.FormatInt(*to.Power, 10))
@@ -86,8 +86,8 @@ func (l luxos) write(ctx context.Context, from, to Settings) error {
 	return nil
 }
 
-// setPools puts ours behind those that are there, moves to the first of them, and takes the
-// others away: at no moment has the device none.
+// setPools adds the new pools, switches to the first of them, and then removes the old ones. The miner
+// is thus never without a pool.
 func (l luxos) setPools(ctx context.Context, pools []PoolSetting) error {
 	if err := rejectCommas(pools); err != nil {
 		return err
@@ -109,7 +109,7 @@ func (l luxos) setPools(ctx context.Context, pools []PoolSetting) error {
 	for _, p := range old {
 		had[p.id] = true
 	}
-	for _, p := range now { // by priority, so the first that is new is the first of ours
+	for _, p := range now { // The list is sorted by priority, so this finds the first new pool.
 		if !had[p.id] {
 			if _, err := l.m.cgminerOrder(ctx, "switchpool", strconv.FormatInt(p.id, 10)); err != nil {
 				return err
@@ -117,7 +117,7 @@ func (l luxos) setPools(ctx context.Context, pools []PoolSetting) error {
 			break
 		}
 	}
-	slices.SortFunc(old, func(a, b luxPool) int { return int(b.id - a.id) }) // those behind a pool that goes are numbered anew
+	slices.SortFunc(old, func(a, b luxPool) int { return int(b.id - a.id) }) // Removing a pool renumbers those after it.
 	for _, p := range old {
 		if _, err := l.m.cgminerOrder(ctx, "removepool", strconv.FormatInt(p.id, 10)); err != nil {
 			return err
@@ -126,21 +126,22 @@ func (l luxos) setPools(ctx context.Context, pools []PoolSetting) error {
 	return nil
 }
 
-// sessionWait is how long another's session is waited for: they end after a minute unused.
+// sessionWait is how long to wait for another client's session to end. An idle session expires after a
+// minute.
 const sessionWait = 5 * time.Second
 
-// inSession sends an order that needs a session. There is one at a time, so that two who change
-// settings do not meet.
+// inSession sends an order that needs a LuxOS session. The miner allows only one session at a time.
 func (l luxos) inSession(ctx context.Context, name string, parameters ...string) error {
 	if confirm := confirmerOf(ctx); confirm != nil {
 		if err := confirm(withoutOrder(ctx)); err != nil {
 			return err
 		}
 	}
-	id, full := "", withoutOrder(context.WithoutCancel(ctx))
+	id, uncancelled := "", withoutOrder(context.WithoutCancel(ctx))
 	for end := time.Now().Add(sessionWait); ; {
-		v, err := l.m.cgminerOrder(full, "logon", "") // a session that nobody hears of locks all out for a minute
-		if id = v.Path("SESSION", "SessionID").Str(); err == nil && id != "" {
+		v, err := l.m.cgminerOrder(uncancelled, "logon", "") // This must not be cancelled: a lost session locks everybody out for a minute.
+		id = v.Path("SESSION", "SessionID").Str()
+		if err == nil && id != "" {
 			break
 		}
 		if time.Now().After(end) || sleepFor(ctx, 500*time.Millisecond) != nil {
@@ -151,7 +152,7 @@ func (l luxos) inSession(ctx context.Context, name string, parameters ...string)
 		}
 	}
 	_, err := l.m.cgminerOrder(ctx, name, strings.Join(append([]string{id}, parameters...), ","))
-	_, _ = l.m.cgminerOrder(full, "logoff", id) // else it ends by itself
+	_, _ = l.m.cgminerOrder(uncancelled, "logoff", id) // If this fails, the session expires.
 	return err
 }
 

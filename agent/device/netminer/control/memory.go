@@ -16,37 +16,37 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Memory is a directory that keeps what orders have overwritten, with a directory for each machine.
-// The agent, its pilot and commands by hand share it. Each fact has a file of its own, so no
-// writer can lose another's. The empty Memory lasts as long as its Miner.
+// Memory is a directory that stores the settings that orders have overwritten, in one subdirectory for
+// each miner. The agent, its pilot and manual commands share it. Each fact has its own file, so that
+// writers cannot lose each other's updates. If Memory is empty, facts last only as long as the Miner.
 type Memory string
 
-// MemoryIn is the memory below the data directory of an agent.
+// MemoryIn returns the Memory in an agent's data directory.
 func MemoryIn(dataDir string) Memory { return Memory(filepath.Join(dataDir, "miners")) }
 
-// Of is the directory of one machine.
+// Of returns the directory of one miner.
 func (m Memory) Of(uuid string) string { return filepath.Join(string(m), parse.SafeName(uuid)) }
 
-// The facts.
+// These are the names of the facts that Memory stores.
 const (
-	ModeFact  = "mode"  // string: the mode of a stock Antminer when it was last awake
-	powerFact = "power" // ownPower
-	poolsFact = "pools" // ownPools
+	ModeFact  = "mode"  // It holds the mode in which a stock Antminer was last awake.
+	powerFact = "power" // It holds a savedPower.
+	poolsFact = "pools" // It holds a savedPools.
 
-	FirmwareFact = "firmware" // firmware
-	SleptFact    = "slept"    // true: the agent has put the machine to sleep
+	FirmwareFact = "firmware" // It holds the firmware's version and algorithm.
+	SleptFact    = "slept"    // It is true if the agent has put the miner to sleep.
 )
 
-// savedPower is the target that a machine had, and the one that an order has put in its place.
+// savedPower holds a miner's own power target and the one that an order replaced it with.
 type savedPower struct {
 	Own int64 `json:"own"`
 	Set int64 `json:"set"`
 }
 
-// savedPools are those that a machine had when Sluice took it over.
+// savedPools holds the pools that a miner had when Sluice took it over.
 type savedPools struct {
 	Pools    []PoolSetting `json:"pools,omitempty"`
-	Released bool          `json:"released,omitempty"` // it gets them back, or has
+	Released bool          `json:"released,omitempty"` // Released is set once their restoration has begun.
 }
 
 func (m *Miner) file(fact string) string {
@@ -56,7 +56,7 @@ func (m *Miner) file(fact string) string {
 	return filepath.Join(m.Memory.Of(m.UUID), fact+".json")
 }
 
-// Recall reads a fact; false where there is none.
+// Recall reads a fact, and reports whether there was one.
 func (m *Miner) Recall(fact string, into any) bool {
 	data, unwritten := m.unsaved[fact]
 	if file := m.file(fact); file != "" && !unwritten {
@@ -75,8 +75,8 @@ func (m *Miner) Recall(fact string, into any) bool {
 	return err == nil
 }
 
-// Remember writes a fact before the order that overwrites it; nil forgets it. A disk that takes no
-// writes holds no order back: a grid call matters more than a mode.
+// Remember stores a fact, or erases it if value is nil. If the disk fails, it keeps the fact in memory
+// and lets the order proceed, because a grid call matters more than a saved mode.
 func (m *Miner) Remember(fact string, value any) {
 	data, err := json.Marshal(value)
 	if file := m.file(fact); file != "" && err == nil {
@@ -91,8 +91,8 @@ func (m *Miner) Remember(fact string, value any) {
 	m.unsaved[fact] = data
 }
 
-// writeIfChanged writes a file whole or not at all, unless it holds the data already. Pools come with
-// passwords, so only its owner reads it.
+// writeIfChanged replaces a file atomically, unless it already holds the data. Only the owner may read
+// it, because pools include passwords.
 func writeIfChanged(file string, data []byte) error {
 	if old, err := os.ReadFile(file); err == nil && bytes.Equal(old, data) {
 		return nil
@@ -114,7 +114,7 @@ func writeIfChanged(file string, data []byte) error {
 	return err
 }
 
-// wakeMode is the mode in which a stock Antminer last mined; false where nobody has seen it.
+// wakeMode returns the mode in which a stock Antminer last mined, and whether that mode is known.
 func (m *Miner) wakeMode() (string, bool) {
 	var mode string
 	if m.Recall(ModeFact, &mode) && IsAwakeMode(mode) {
@@ -123,7 +123,7 @@ func (m *Miner) wakeMode() (string, bool) {
 	return "0", false
 }
 
-// IsAwakeMode reports whether a text is a number other than that of sleep.
+// IsAwakeMode reports whether a stock Antminer's mode is a number other than that of sleep.
 func IsAwakeMode(mode string) bool {
 	return mode != "" && mode != "1" && strings.Trim(mode, "0123456789") == ""
 }
@@ -134,10 +134,11 @@ func (m *Miner) released() bool {
 	return m.Recall(poolsFact, &own) && own.Released
 }
 
-// watchedFile lists the addresses of the agent that runs, which holds a lock on it.
+// watchedFile lists the addresses that the running agent manages. That agent holds a lock on it.
 const watchedFile = "watched"
 
-// LockAddresses says which addresses an agent looks after, until the file is closed.
+// LockAddresses records the addresses that an agent manages. The record is valid until the returned
+// file is closed.
 func (m Memory) LockAddresses(addrs []netip.Addr) (*os.File, error) {
 	if err := errors.Join(os.MkdirAll(filepath.Dir(string(m)), 0o711), os.MkdirAll(string(m), 0o700)); err != nil {
 		return nil, err
@@ -163,8 +164,8 @@ func (m Memory) LockAddresses(addrs []netip.Addr) (*os.File, error) {
 	return f, nil
 }
 
-// Unwatched returns a Conflict where a running agent looks after one of the miners: it would take
-// a released machine over again.
+// Unwatched returns Conflict if a running agent manages one of the miners, because it would take a
+// released miner over again.
 func (m Memory) Unwatched(miners []*Miner) error {
 	file := filepath.Join(string(m), watchedFile)
 	f, err := os.Open(file)

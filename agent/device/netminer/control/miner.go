@@ -18,60 +18,57 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Miner is one device at an address, of a known family. It holds no
-// connection; its methods may be called at once by several, but its settings
-// must have one writer.
+// Miner is a machine of a known family at an address. It holds no connection. It may be read
+// concurrently, but only one caller may change its settings.
 type Miner struct {
 	Host     string
 	Ports    Ports
 	Identity Identity
 	Login    Login
-	// Turns bounds how many miners are brought to their settings at once, for those who
-	// steer many: a thousand that all ask at once only wait for one another.
+	// Turns is an optional semaphore that limits how many miners are configured at once.
 	Turns chan struct{}
-	// UUID names the machine that is meant: no other one at the address gets an order. Where it
-	// is empty, the first order takes the machine that it finds.
+	// UUID names the intended miner, and no other one at the address gets an order. If it is empty,
+	// the first order adopts the miner that it finds.
 	UUID   string
 	Memory Memory
 	Log    *slog.Logger
 
-	unsaved    map[string][]byte // that Memory does not hold
-	answerLost bool              // the answer to its last order was lost, and its settings were not read since
+	unsaved    map[string][]byte // These facts could not be written to Memory.
+	answerLost bool              // The last order got no answer, and the settings have not been read since.
 
 	mu        sync.Mutex
 	web       *httpClient
-	unbatched atomic.Int32 // how often it is still asked one thing at a time
+	unbatched atomic.Int32 // This many more readings send their queries singly.
 }
 
-// NewMiner prepares to speak to a device. An empty login reads what is open to
-// all.
+// NewMiner returns a Miner without connecting to it. With an empty login it reads only what needs
+// none.
 func NewMiner(host string, ports Ports, id Identity, login Login) *Miner {
 	m := &Miner{Host: host, Ports: ports.withDefaults(), Identity: id, Login: login, Log: slog.New(slog.DiscardHandler), unsaved: map[string][]byte{}}
 	if login.Password != "" && login.User == "" {
 		m.Login.User = "root"
 	}
 	port := m.Ports.Web
-	if id.Family == parse.EPIC { // speaks HTTP where others speak the cgminer API
+	if id.Family == parse.EPIC { // ePIC serves HTTP on the port of the cgminer API.
 		port = m.Ports.RPC
 	}
 	m.web = newHTTPClient("http", host, port, m.Login)
 	return m
 }
 
-// cgiStatsPages are the pages of stock Antminers, and of what copies them, that tell what the API
-// would where that is switched off.
+// cgiStatsPages give the statistics of stock Antminers and their clones if the cgminer API is off.
 var cgiStatsPages = []string{"/cgi-bin/stats.cgi", "/cgi-bin/summary.cgi"}
 
-// ReadTimeout bounds one reading; what came until then is used.
+// ReadTimeout limits one reading. The replies that arrived in time are used.
 const ReadTimeout = 8 * time.Second
 
-// Read asks for everything a device tells. Unavailable: nothing came.
+// Read takes a full reading of the miner. It returns Unavailable if no reply arrives.
 func (m *Miner) Read(ctx context.Context) (parse.Report, error) {
 	report, _, err := m.read(ctx, false)
 	return report, err
 }
 
-// Examine is Read, and lists what of the replies was of no use.
+// Examine is like Read, but also lists the unknown keys in the replies.
 func (m *Miner) Examine(ctx context.Context) (parse.Report, []parse.Unused, error) {
 	return m.read(ctx, true)
 }
@@ -98,7 +95,7 @@ func (m *Miner) read(ctx context.Context, list bool) (parse.Report, []parse.Unus
 		return report, nil, err
 	}
 	report.Missed = missed
-	// What the address was found to be may be more than its replies show.
+	// Identification may have found a more specific family than the replies show.
 	if m.Identity.Family.Rank() < report.Family.Rank() {
 		report.Family = m.Identity.Family
 		if report.Make == "" {
@@ -108,7 +105,7 @@ func (m *Miner) read(ctx context.Context, list bool) (parse.Report, []parse.Unus
 	return report, unused, nil
 }
 
-// readStatus is Read as far as it tells what a device does and for whom.
+// readStatus reads only enough to show whether the miner hashes, and for which pool.
 func (m *Miner) readStatus(ctx context.Context) (parse.Report, error) {
 	queries := protocols[m.Identity.Family].statusQueries
 	if len(queries) == 0 {
@@ -118,7 +115,7 @@ func (m *Miner) readStatus(ctx context.Context) (parse.Report, error) {
 	defer cancel()
 	replies, err := m.queryAll(ctx, queries)
 	if err != nil && m.Identity.Family == parse.Antminer && !unreachable(err) {
-		return m.Read(ctx) // its pages tell while its API is down
+		return m.Read(ctx) // Its web pages still answer while its API is down.
 	}
 	if err != nil {
 		return parse.Report{}, err
@@ -126,7 +123,7 @@ func (m *Miner) readStatus(ctx context.Context) (parse.Report, error) {
 	return parse.Replies(replies...)
 }
 
-// query puts one question to a device: a path to its pages, else a word to its API.
+// query requests an HTTP path if what begins with a slash, and sends an API command otherwise.
 func (m *Miner) query(ctx context.Context, what string) ([]byte, error) {
 	switch {
 	case what[0] == '/':
@@ -137,17 +134,17 @@ func (m *Miner) query(ctx context.Context, what string) ([]byte, error) {
 	return cgminerRequest(ctx, m.Host, m.Ports.RPC, what, "")
 }
 
-// Hashing asks a device the one thing that tells that it hashes on. False asks for a whole
-// reading: it seems to rest, or something is wrong.
+// Hashing checks with one request that the miner still hashes. If it returns false, the miner is
+// asleep or something is wrong, and the caller should take a full reading.
 func (m *Miner) Hashing(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
 	defer cancel()
 	if !m.Identity.V3 && len(protocols[m.Identity.Family].commands) == 0 {
-		return false // it is read whole by one question
+		return false // This family has no cheap summary command.
 	}
 	body, err := m.query(ctx, "summary")
 	if err != nil {
-		return false // the whole reading says what is wrong
+		return false // The full reading will report the error.
 	}
 	report, err := parse.Replies(body)
 	return err == nil && report.State == parse.StateMining && report.MayHash()
@@ -189,15 +186,15 @@ func (m *Miner) fetchReplies(ctx context.Context) ([][]byte, error) {
 	}
 	for i, name := range queries {
 		ok := keep(cgminerRequest(ctx, m.Host, m.Ports.RPC, name, ""))
-		if !ok && i == 0 || workload.KindOf(failed) == workload.Invalid {
-			break // a service that is down or mad is not asked seven times
+		if (!ok && i == 0) || workload.KindOf(failed) == workload.Invalid {
+			break // The service is down or broken, so the other commands are skipped.
 		}
 	}
 	if len(out) == 0 && unreachable(failed) {
-		return nil, failed // nor is an address where nobody is
+		return nil, failed // The address is unreachable, so its web pages are skipped too.
 	}
 	if family == parse.Avalon && len(out) > 0 {
-		// Where stats leaves the module out, litestats may hold it.
+		// If stats omits the module, litestats may have it.
 		if r, err := parse.Replies(out...); err == nil && r.Nominal == nil && r.Power == nil {
 			keep(cgminerRequest(ctx, m.Host, m.Ports.RPC, "litestats", ""))
 		}
@@ -206,7 +203,7 @@ func (m *Miner) fetchReplies(ctx context.Context) ([][]byte, error) {
 	case family == parse.IceRiver:
 		keep(m.readIceRiverPanel(ctx))
 	case family == parse.Whatsminer && !m.Identity.V3 && len(out) > 0 && !slices.ContainsFunc(out, func(reply []byte) bool { return bytes.Contains(reply, []byte(`"MAC"`)) }):
-		keep(cgminerRequest(ctx, m.Host, m.Ports.RPC, "get_miner_info", "")) // newer releases tell the MAC only here
+		keep(cgminerRequest(ctx, m.Host, m.Ports.RPC, "get_miner_info", "")) // Newer releases report the MAC only here.
 	case (family == parse.Antminer || family == parse.Hammer || family == parse.Elphapex) && len(out) == 0 && m.Login.Password != "":
 		for _, path := range cgiStatsPages {
 			if body, err := m.web.get(ctx, path); err == nil {
@@ -232,14 +229,14 @@ func (m *Miner) fetchReplies(ctx context.Context) ([][]byte, error) {
 	return out, failed
 }
 
-// unreachable reports whether an address took no connection and refused none either: no
-// device is there, and its other ports will not do better.
+// unreachable reports whether a connection attempt timed out. No device is at such an address, so its
+// other ports need not be tried.
 func unreachable(err error) bool {
 	dial, ok := errors.AsType[*net.OpError](err)
 	return ok && dial.Op == "dial" && dial.Timeout()
 }
 
-// Controllable reports whether Sluice can tell the miner what to do.
+// Controllable reports whether Sluice supports the miner's family and has any login that it needs.
 func (m *Miner) Controllable() bool {
 	family := m.Identity.Family
 	return family.Controllable() && (m.Login.Password != "" || !family.NeedsLogin())

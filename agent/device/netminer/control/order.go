@@ -13,28 +13,28 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Order is what a device shall do; what is left out stays as it is.
+// Order describes the wanted state of a miner. A zero field leaves that setting unchanged.
 type Order struct {
 	Asleep *bool
-	Pools  []PoolSetting // in order of preference
-	Power  int64         // target in watts; 0 leaves it
-	// OwnPower restores, where Power is 0, the target that an earlier order has overwritten.
+	Pools  []PoolSetting // The preferred pool comes first.
+	Power  int64         // Power is the target in watts.
+	// OwnPower restores the miner's own power target if Power is 0.
 	OwnPower bool
 
-	restoresPools bool // its pools are the machine's own
+	restoresPools bool // Pools are the miner's own pools.
 }
 
-// Sleep and Wake are the two ends of curtailment.
+// Sleep returns the order that stops a miner's hashing.
 func Sleep() Order { return Order{Asleep: new(true)} }
 
-// Wake ends a sleep.
+// Wake returns the order that resumes it.
 func Wake() Order { return Order{Asleep: new(false)} }
 
-// Watch says how an order's effect is looked for.
+// Watch says how to wait for an order's effect.
 type Watch struct {
-	Every  time.Duration // between looks; default 2 s
-	Within time.Duration // then it did not work; default 5 min, as waking takes minutes
-	Apart  time.Duration // between the orders to two devices of a Curtail
+	Every  time.Duration // Every is the interval between checks, by default 2 s.
+	Within time.Duration // Within is the timeout, by default 5 min, because waking takes minutes.
+	Apart  time.Duration // Apart is the delay between two miners in Curtail and Release.
 }
 
 func (w Watch) withDefaults() Watch {
@@ -47,32 +47,33 @@ func (w Watch) withDefaults() Watch {
 	return w
 }
 
-// Outcome of an order.
+// Outcome describes what an order did.
 type Outcome struct {
-	Changed    bool         // something was written
-	RolledBack bool         // a higher power target was taken back
-	Warning    string       // for people
-	Report     parse.Report // newest
+	Changed    bool         // A setting was written.
+	RolledBack bool         // A raised power target was rolled back.
+	Warning    string       // Warning is a message for the operator.
+	Report     parse.Report // Report is the latest reading.
 }
 
-// An order that a device does not hold after so many looks is written again, so many times in all.
+// A setting that is still missing after rewriteAfterChecks checks is written again, up to maxWrites
+// times in all.
 const rewriteAfterChecks, maxWrites = 15, 3
 
-// Apply brings a device to what an order says: it reads what is set, writes what differs, and
-// watches settings, watts, hashrate and pool until they show it. A lost answer is no failure: the
-// settings tell what became of the order. Only a higher power target is ever taken back. The
-// pools of before may pay somebody else, and to undo a sleep, a wake or a lower target does more
-// harm than to leave it.
+// Apply carries out an order. It reads the settings, writes those that differ, and waits until
+// settings, power, hashrate and pool show the change. A lost answer is no failure, because the
+// settings show whether the order arrived. On failure it rolls back only a raised power target. The
+// old pools may pay somebody else, and undoing a sleep, a wake or a lower target does more harm than
+// leaving it.
 //
-// Denied: the family is read-only or the login is wrong. Unavailable: the device does not answer,
-// or does not do it. Conflict: see ErrAnother.
+// It returns Denied if the family is read-only or the login is wrong, Unavailable if the miner does
+// not answer or obey, and Conflict with ErrAnother if a different miner has the address.
 func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, error) {
 	watch = watch.withDefaults()
 	l, err := m.controller()
 	if err != nil {
 		return Outcome{}, err
 	}
-	// A hall is woken together: what is not asked for is not read from each device.
+	// A whole hall wakes at once, so each miner is read only as far as the order requires.
 	read := m.Read
 	if order.Power == 0 && !order.sleeps() {
 		read = m.readStatus
@@ -142,7 +143,7 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 			return out, workload.Errorf(workload.Unavailable, "%s: %s: %w", m.Host, missing, context.Cause(ctx))
 		case <-deadline.C:
 			return out, m.rollBackPower(orderCtx, l, from, to, &out, workload.Errorf(workload.Unavailable, "%s: after %v %s", m.Host, watch.Within, missing))
-		case <-time.After(max(watch.Every, time.Since(written)/8)): // some take seconds, others minutes
+		case <-time.After(max(watch.Every, time.Since(written)/8)): // Some miners take seconds and others minutes, so the interval grows.
 		}
 		done = m.AcquireSlot(ctx)
 	}
@@ -150,7 +151,7 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 
 func (o Order) sleeps() bool { return o.Asleep != nil && *o.Asleep }
 
-// resolveUUID takes the machine at the address for the one that is meant, where none was named.
+// resolveUUID adopts the miner at the address if m.UUID is empty.
 func (m *Miner) resolveUUID(ctx context.Context) error {
 	if m.UUID != "" {
 		return nil
@@ -162,14 +163,15 @@ func (m *Miner) resolveUUID(ctx context.Context) error {
 	return err
 }
 
-// backUpSettings remembers what an order is about to overwrite, and adds what it restores.
+// backUpSettings saves the settings that an order will overwrite. It returns the target settings, with
+// the miner's own power target if the order restores it.
 func (m *Miner) backUpSettings(order Order, from, to Settings) (_ Settings, warning string) {
 	var pools savedPools
 	if len(order.Pools) > 0 && !order.restoresPools && (!m.Recall(poolsFact, &pools) || pools.Released) {
 		m.Remember(poolsFact, savedPools{Pools: from.Pools})
 	}
 	var power savedPower
-	ours := m.Recall(powerFact, &power) && (from.Power == nil || *from.Power == power.Set) // else a person has set another since
+	ours := m.Recall(powerFact, &power) && (from.Power == nil || *from.Power == power.Set) // A different target means that a person has changed it since.
 	switch {
 	case order.Power > 0 && differs(from.Power, to.Power):
 		if !ours {
@@ -189,7 +191,8 @@ func (m *Miner) backUpSettings(order Order, from, to Settings) (_ Settings, warn
 	return to, warning
 }
 
-// recordSuccess forgets a power target that the machine has back.
+// recordSuccess saves the order's passwords, and erases a saved power target that the order has
+// restored.
 func (m *Miner) recordSuccess(order Order) {
 	m.rememberPasswords(order)
 	if order.Power == 0 && order.OwnPower && m.Recall(powerFact, &savedPower{}) {
@@ -197,8 +200,8 @@ func (m *Miner) recordSuccess(order Order) {
 	}
 }
 
-// Release gives a machine back the pools, the power target and the mode that it had before Sluice
-// took it over. NotFound: nothing is known of that.
+// Release restores the pools, power target and mode that the miner had before Sluice took it over. It
+// returns NotFound if none were saved.
 func (m *Miner) Release(ctx context.Context, asleep bool, watch Watch) (Outcome, error) {
 	if err := m.resolveUUID(ctx); err != nil {
 		return Outcome{}, err
@@ -208,9 +211,9 @@ func (m *Miner) Release(ctx context.Context, asleep bool, watch Watch) (Outcome,
 		return Outcome{}, workload.Errorf(workload.NotFound, "%s: this agent has not taken it over", m.Host)
 	}
 	own.Released = true
-	m.Remember(poolsFact, own) // first: a process that still steers it would set it back
+	m.Remember(poolsFact, own) // This comes first, or a running session would undo the release.
 	m.Remember(SleptFact, nil)
-	// Awake and without pools of its own, it would go on for ours.
+	// A miner without pools of its own must sleep, or it would keep mining for Sluice's pools.
 	out, err := m.Apply(ctx, Order{Asleep: new(asleep || len(own.Pools) == 0), Pools: own.Pools, OwnPower: true, restoresPools: true}, watch)
 	if len(own.Pools) == 0 {
 		out.Warning = "it had no pools of its own, and sleeps"
@@ -218,12 +221,12 @@ func (m *Miner) Release(ctx context.Context, asleep bool, watch Watch) (Outcome,
 	return out, err
 }
 
-// maxSlotTime is how long one device may keep a place from the others. One that takes longer is
-// only waited for, which costs nothing.
+// maxSlotTime is how long one miner may hold a slot. A slower miner continues without one, since
+// waiting for it costs nothing.
 const maxSlotTime = 2 * time.Second
 
-// AcquireSlot waits for a place among those that are set at the same time, where Turns bounds
-// them; the function that it returns gives it up.
+// AcquireSlot waits for a slot of the semaphore Turns, if there is one. The returned function releases
+// the slot.
 func (m *Miner) AcquireSlot(ctx context.Context) (done func()) {
 	if m.Turns == nil {
 		return func() {}
@@ -238,8 +241,8 @@ func (m *Miner) AcquireSlot(ctx context.Context) (done func()) {
 	}
 }
 
-// Send writes what an order says and waits for nothing that follows from it: who reads the
-// device anyway sees whether it obeys. Errors are those of Apply.
+// Send writes an order's settings without waiting for their effect, which the caller sees in its next
+// readings. Its errors are those of Apply.
 func (m *Miner) Send(ctx context.Context, order Order) error {
 	l, err := m.controller()
 	if err != nil {
@@ -258,19 +261,22 @@ func (m *Miner) Send(ctx context.Context, order Order) error {
 	if err != nil {
 		return err
 	}
-	if to, _ = m.backUpSettings(order, from, to); sameSettings(from, to) {
+	to, _ = m.backUpSettings(order, from, to)
+	if sameSettings(from, to) {
 		return nil
 	}
 	return m.writeSettings(ctx, l, from, to)
 }
 
-// writeSettings writes settings. Where the answer is lost it reads them, before anything else is done.
+// writeSettings writes settings. If the answer is lost, it reads them back to see whether they
+// arrived.
 func (m *Miner) writeSettings(ctx context.Context, l controller, from, to Settings) error {
 	err := l.write(ctx, from, to)
 	if errors.Is(err, ErrAnother) {
 		return workload.Errorf(workload.Conflict, "%s: %w", m.Host, ErrAnother)
 	}
-	if m.answerLost = answerLost(err); !m.answerLost {
+	m.answerLost = answerLost(err)
+	if !m.answerLost {
 		return err
 	}
 	if now, unread := l.settings(ctx); unread == nil && settingsApplied(now, changedSettings(from, to)) && !differs(now.Asleep, to.Asleep) {
@@ -290,7 +296,8 @@ func sameSettings(from, to Settings) bool {
 	return samePools(from.Pools, to.Pools) && !differs(from.Power, to.Power) && !differs(from.Asleep, to.Asleep)
 }
 
-// changedSettings are the settings that have to read back: a device that sleeps may not tell the others.
+// changedSettings returns the settings that must be verified after a write. A sleeping miner may not
+// report the others.
 func changedSettings(from, to Settings) Settings {
 	if samePools(from.Pools, to.Pools) {
 		to.Pools = nil
@@ -301,14 +308,15 @@ func changedSettings(from, to Settings) Settings {
 	return to
 }
 
-// rollBackPower lowers a power target again that was raised in vain, and says so.
+// rollBackPower restores the former power target after a failed order has raised it. It adds the
+// result to the error.
 func (m *Miner) rollBackPower(ctx context.Context, l controller, from, to Settings, out *Outcome, cause error) error {
 	if !out.Changed || from.Power == nil || to.Power == nil || *from.Power == 0 || *to.Power <= *from.Power {
 		return cause
 	}
 	now, err := l.settings(ctx)
 	if err == nil && !differs(now.Power, from.Power) {
-		return cause // it was never taken
+		return cause // The miner never accepted the higher target.
 	}
 	if err == nil {
 		lower := now
@@ -326,8 +334,8 @@ func (m *Miner) rollBackPower(ctx context.Context, l controller, from, to Settin
 	return workload.Errorf(workload.KindOf(cause), "%w; its power target is set back", cause)
 }
 
-// targetSettings works out the settings that an order asks for. Invalid: the family
-// cannot do that.
+// targetSettings returns the settings that result from an order. It returns Invalid if the family does
+// not support them.
 func (o Order) targetSettings(ctx context.Context, l controller, from Settings, family parse.Family) (Settings, error) {
 	to := from
 	if o.Asleep != nil {
@@ -339,7 +347,7 @@ func (o Order) targetSettings(ctx context.Context, l controller, from Settings, 
 			to.Pools = to.Pools[:slots]
 		}
 		if holdsExactly(from.Pools, to.Pools) {
-			to.Pools = from.Pools // some restart to write them
+			to.Pools = from.Pools // Writing equal pools would restart some miners.
 		}
 	}
 	if o.Power > 0 {
@@ -358,10 +366,10 @@ func (o Order) targetSettings(ctx context.Context, l controller, from Settings, 
 	return to, nil
 }
 
-// settingsApplied reports whether settings are as wanted. Empty slots do not count,
-// nor does a sleep that the device does not tell: its effect is watched anyway.
+// settingsApplied reports whether the miner has the wanted settings. It ignores spare pool slots, and
+// a sleep state that the miner does not report.
 func settingsApplied(have, want Settings) bool {
-	if have.Asleep != nil && differs(have.Asleep, want.Asleep) || differs(have.Power, want.Power) {
+	if (have.Asleep != nil && differs(have.Asleep, want.Asleep)) || differs(have.Power, want.Power) {
 		return false
 	}
 	n := min(len(have.Pools), len(want.Pools))
@@ -371,7 +379,8 @@ func settingsApplied(have, want Settings) bool {
 // wrongPool is the discrepancy of a miner that hashes for a pool that was not ordered.
 const wrongPool = "it works for another pool"
 
-// discrepancy says what of an order a report does not show; "" is all of it.
+// discrepancy describes how a report differs from the order. It returns "" if the order has taken
+// effect.
 func (o Order) discrepancy(before, now parse.Report) string {
 	asleep := o.Asleep != nil && *o.Asleep
 	switch {
@@ -393,7 +402,7 @@ func (o Order) discrepancy(before, now parse.Report) string {
 	if len(o.Pools) > 0 {
 		p, ok := now.ActivePool()
 		if !ok && len(now.Pools) > 0 {
-			p = now.Pools[0] // it does not tell, but it hashes: for the first
+			p = now.Pools[0] // A miner that hashes without naming its pool uses the first.
 		}
 		if !slices.ContainsFunc(o.Pools, func(w PoolSetting) bool { return SameEndpoint(w.URL, p.URL) && strings.EqualFold(w.User, p.User) }) {
 			return wrongPool
@@ -402,21 +411,20 @@ func (o Order) discrepancy(before, now parse.Report) string {
 	return ""
 }
 
-// Result is the outcome for one of many.
+// Result is the outcome of an order for one of several miners.
 type Result struct {
 	Miner *Miner
 	Outcome
 	Err error
 }
 
-// Curtail gives one order to many devices, at most parallel at once, and
-// returns when each has shown it or the context ends. Results are in the order
-// of the devices. One that hangs holds up only its own place.
+// Curtail applies one order to many miners, at most parallel at once. It returns when all are done or
+// the context ends. The results have the order of miners. A miner that hangs blocks only its own slot.
 func Curtail(ctx context.Context, miners []*Miner, order Order, watch Watch, parallel int) []Result {
 	return forEachMiner(ctx, miners, watch.Apart, parallel, func(m *Miner) (Outcome, error) { return m.Apply(ctx, order, watch) })
 }
 
-// Release hands many devices back as Curtail gives an order; see Miner.Release.
+// Release calls Miner.Release for many miners, in the manner of Curtail.
 func Release(ctx context.Context, miners []*Miner, asleep bool, watch Watch, parallel int) []Result {
 	return forEachMiner(ctx, miners, watch.Apart, parallel, func(m *Miner) (Outcome, error) { return m.Release(ctx, asleep, watch) })
 }
@@ -428,7 +436,7 @@ func forEachMiner(ctx context.Context, miners []*Miner, apart time.Duration, par
 	for i, m := range miners {
 		results[i].Miner = m
 		if i > 0 && apart > 0 {
-			_ = sleepFor(ctx, apart) // the end of the context is told below
+			_ = sleepFor(ctx, apart) // The select below reports a cancellation.
 		}
 		select {
 		case limit <- struct{}{}:

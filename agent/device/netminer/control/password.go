@@ -5,8 +5,8 @@ import "slices"
 // writtenFact holds the pools that Sluice last wrote, if one had a password of its own.
 const writtenFact = "written"
 
-// withKnownPasswords fills in the passwords that a device hides, by what Sluice last wrote. An
-// order that changes only the password would else seem fulfilled.
+// withKnownPasswords fills in hidden pool passwords with those that Sluice last wrote. Otherwise an
+// order that changes only a password would seem to be done already.
 func (m *Miner) withKnownPasswords(held Settings, order Order) Settings {
 	var written []PoolSetting
 	if !m.Recall(writtenFact, &written) && !slices.ContainsFunc(order.Pools, hasPassword) {

@@ -7,15 +7,15 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 )
 
-// Refresh looks whether a device goes on as before, and brings what it said then up to date,
-// on demand its pools too. False: it does not, or does not answer, and a whole reading has
-// to tell.
+// Refresh updates an earlier report with a few cheap queries, and also reads the pools if pools is
+// set. It returns false if due is not set, or if the miner has changed or does not answer. The caller
+// must then take a full reading.
 func (m *Miner) Refresh(ctx context.Context, before *parse.Report, due, pools bool) (parse.Report, bool) {
 	queries := protocols[m.Identity.Family].refreshQueries
 	if !due || len(queries) == 0 {
 		return parse.Report{}, false
 	}
-	if pools && queries[0][0] != '/' { // pages tell them anyway
+	if pools && queries[0][0] != '/' { // HTTP pages include the pools anyway.
 		queries = append(slices.Clip(queries), "pools")
 	}
 	ctx, cancel := context.WithTimeout(ctx, ReadTimeout)

@@ -25,7 +25,7 @@ func TestAnotherMachineAtTheAddressGetsNoOrder(t *testing.T) {
 				b.Plug(minertest.FirstAddr, other)
 				time.Sleep(after)
 				// Questions in the wrong protocol can use up the grace of a process that is told to end.
-				if err := end(); err != nil && (after > 0 || workload.KindOf(err) != workload.Unavailable) || len(other.Ordered()) > 0 {
+				if err := end(); (err != nil && (after > 0 || workload.KindOf(err) != workload.Unavailable)) || len(other.Ordered()) > 0 {
 					b.Errorf("%s after %v: %v, orders %v", f.Name, after, err, other.Ordered())
 				}
 			}
@@ -71,7 +71,8 @@ func TestALostAnswerIsNoFailure(t *testing.T) {
 		b.Apply(control.Sleep())
 		time.Sleep(time.Minute) // a session of LuxOS ends
 		b.Apply(control.Wake())
-		if b.WantMining("old.example:3333"); len(b.Model.Ordered()) != 2 {
+		b.WantMining("old.example:3333")
+		if len(b.Model.Ordered()) != 2 {
 			b.Errorf("orders %v", b.Model.Ordered())
 		}
 	})

@@ -12,45 +12,43 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Session is the workload of a grant on a miner that mines by itself: it sets
-// pool and power and wakes the device, watches that it goes on working for
-// that pool, and puts it to sleep when it is told to end. It
-// steers one machine: when another answers at the address, it ends without a word. It runs in the agent's pilot,
-// or under a shim of its own, which enforce the lease though the agent be dead.
+// Session is the workload that runs while a miner is granted to mining. It sets pools and power, wakes
+// the miner, keeps it on those pools, and puts it to sleep at the end. If a different miner appears at
+// the address, it ends without an error. It runs in the agent's pilot or under its own shim, which
+// enforce the lease even if the agent is dead.
 type Session struct {
 	Miner *Miner
 	Pools []PoolSetting
-	Power int64 // target in watts; 0 leaves it
-	// API is a loopback address for figures, in the form that the agent asks
-	// miners for; Token is what it must show.
+	Power int64 // Power is the target in watts. Zero leaves it unchanged.
+	// API is the loopback address at which the session serves statistics to the agent. Token
+	// authenticates those requests.
 	API, Token string
-	Every      time.Duration // between looks; default 15 s, and calmer where all is well
+	Every      time.Duration // Every is the interval between checks, by default 15 s. It grows while all is well.
 	Watch      Watch
-	// Grace is how long the device may take to hear that it shall sleep at the end.
-	// Whether it does, the agent sees, which reads it anyway.
-	Grace time.Duration // default 8 s, within the grace of miners
-	// Relieved reports whether another process takes the device over, which then gets no order
-	// at the end; nil: none ever does.
+	// Grace is how long the final order to sleep may take to arrive. The agent's own readings show
+	// whether the miner obeys.
+	Grace time.Duration // The default is 8 s, which fits in a mining workload's grace period.
+	// Relieved is optional. It reports whether another process takes the miner over, in which case the
+	// session ends without an order to sleep.
 	Relieved func() bool
 	Log      *slog.Logger
 }
 
-// maxPoolResets is how often the device may be found at another pool before this
-// process gives up: somebody else is at the levers. After strayMemory without one, the count
-// begins anew: a machine comes back from each repair with the workshop's pool.
+// The session gives up after maxPoolResets resets of the pool, because somebody else controls the
+// miner. The count restarts after poolResetWindow without a reset, since a miner returns from each
+// repair with the workshop's pool.
 const maxPoolResets, poolResetWindow = 3, time.Hour
 
-// A device that has done as ordered for calmLooks looks is looked at calmer times as seldom:
-// the agent reads it anyway, and a hall has a thousand.
+// After steadyChecks good checks the interval grows by the factor steadySlowdown. The agent reads the
+// miner anyway, and a hall may have a thousand.
 const steadyChecks, steadySlowdown = 4, 4
 
-// Run steers until the context ends, and returns after the device has been told
-// to sleep. An error means that the device does not do what was ordered; it has
-// been told to sleep then too, unless it refuses the login.
+// Run controls the miner until the context ends, and then orders it to sleep. An error means that the
+// miner did not obey. It is ordered to sleep then too, unless it refuses the login.
 func (s *Session) Run(ctx context.Context) error { return s.Within(context.WithoutCancel(ctx), ctx) }
 
-// Within is Run for a process that steers other devices as well: nothing more is asked
-// of this one once life has ended.
+// Within is like Run, for a process that controls several miners. It sends no more requests once
+// lifetime has ended.
 func (s *Session) Within(lifetime, ctx context.Context) error {
 	if s.Every <= 0 {
 		s.Every = 15 * time.Second
@@ -86,14 +84,14 @@ func (s *Session) Within(lifetime, ctx context.Context) error {
 		s.Log.Info("the machine was released")
 		return nil
 	case IsLoginError(err):
-		return err // the order to sleep would be refused as well, and some devices lock out who goes on
+		return err // The order to sleep would be refused too, and some firmware locks out repeated failures.
 	}
-	// The end of the grant, whatever brought it: a context of its own.
+	// The final order needs its own context, because ctx may have ended.
 	end, cancel := context.WithTimeout(lifetime, s.Grace)
 	defer cancel()
 	sleepErr := s.Miner.Send(end, Sleep())
 	for answerLost(sleepErr) && sleepFor(end, time.Second) == nil {
-		sleepErr = s.Miner.Send(end, Sleep()) // busy devices refuse now and then
+		sleepErr = s.Miner.Send(end, Sleep()) // A busy miner sometimes drops a request.
 	}
 	switch {
 	case sleepErr == nil:
@@ -110,8 +108,8 @@ func (s *Session) Within(lifetime, ctx context.Context) error {
 	return errors.Join(err, sleepErr)
 }
 
-// apply gives the order. A machine that does not answer before anything was written gets as long
-// as the order may take: it restarts, or is on its way to another address.
+// apply gives the session's order. If the miner is silent before anything was written, apply retries
+// until the order's timeout, because the miner may be restarting or changing its address.
 func (s *Session) apply(ctx context.Context, stats *statsCache) error {
 	order := Order{Asleep: new(false), Pools: s.Pools, Power: s.Power, OwnPower: true}
 	for end := time.Now().Add(s.Watch.withDefaults().Within); ; {
@@ -121,7 +119,7 @@ func (s *Session) apply(ctx context.Context, stats *statsCache) error {
 		}
 		switch {
 		case ctx.Err() != nil:
-			return nil // told to end before it was up
+			return nil // The session ended before the miner was up.
 		case err == nil:
 			s.Log.Info("steered", "changed", out.Changed)
 			stats.store(out.Report)
@@ -152,7 +150,7 @@ func (s *Session) supervise(ctx context.Context, stats *statsCache) error {
 		if err != nil {
 			steady = 0
 			stats.clear()
-			continue // unreachable is unknown, not failed; the lease bounds it
+			continue // An unreachable miner has not necessarily failed, and the lease limits the wait.
 		}
 		stats.store(now)
 		missing := (Order{Pools: s.Pools}).discrepancy(now, now)
@@ -168,12 +166,13 @@ func (s *Session) supervise(ctx context.Context, stats *statsCache) error {
 			return err
 		}
 		if missing != wrongPool {
-			continue // the agent has one that sleeps woken at its turn
+			continue // The agent wakes a sleeping miner according to the site's ramp.
 		}
 		if time.Since(lastReset) > poolResetWindow {
 			resets = 0
 		}
-		if resets, lastReset = resets+1, time.Now(); resets > maxPoolResets {
+		resets, lastReset = resets+1, time.Now()
+		if resets > maxPoolResets {
 			return workload.Errorf(workload.Conflict, "%s was set to another pool %d times: somebody else steers it", s.Miner.Host, resets)
 		}
 		s.Log.Warn("the device works for another pool; it is set back", "times", resets)
@@ -183,7 +182,7 @@ func (s *Session) supervise(ctx context.Context, stats *statsCache) error {
 	}
 }
 
-// statsCache serves what the device says as the API of a miner.
+// statsCache holds the latest report for the statistics API.
 type statsCache struct {
 	mu     sync.Mutex
 	report parse.Report
@@ -196,21 +195,21 @@ func (f *statsCache) store(r parse.Report) {
 	f.report, f.known = r, true
 }
 
-// clear drops figures that have grown old: the watchdog would take them for a miner that hangs.
+// clear drops an outdated report, which the watchdog would mistake for a hung miner.
 func (f *statsCache) clear() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.report, f.known = parse.Report{}, false
 }
 
-// summary gives the device's own figures the shape of a miner's.
+// summary converts the report to the format of the statistics API.
 func (f *statsCache) summary(time.Time) minerapi.Summary {
 	f.mu.Lock()
 	report, known := f.report, f.known
 	f.mu.Unlock()
 	s := minerapi.Summary{Restricted: true, Kind: "miner", UA: "sluice-steer/1", Algo: report.Algorithm}
-	// Without a connection it would be started anew. A device that wakes says nothing of
-	// its pools for minutes.
+	// The watchdog restarts a miner without a pool connection, and a waking miner reports no pools for
+	// minutes.
 	s.Connection.Uptime = 1
 	if !known {
 		return s

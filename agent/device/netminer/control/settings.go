@@ -9,25 +9,25 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// PoolSetting is a pool as it is written to a device. Devices do not give
-// passwords back; one that is not known is written as "x", which pools ignore.
+// PoolSetting is a pool as it is written to a miner. Most miners hide passwords, so an unknown one is
+// written as "x", which pools ignore.
 type PoolSetting struct {
 	URL      string `json:"url"`
 	User     string `json:"user"`
 	Password string `json:"password,omitempty"`
 }
 
-// Settings are what can be set, as a device holds them; nil is unknown.
+// Settings are the settings that a miner holds. A nil field is unknown.
 type Settings struct {
 	Asleep *bool
 	Pools  []PoolSetting
-	Power  *int64 // target in watts
+	Power  *int64 // Power is the target in watts.
 
-	raw map[string]any // of configurations that are written whole
+	raw map[string]any // This is the full configuration, for firmware that writes it whole.
 }
 
-// samePools reports whether two lists name the same pools, as far as is known: few devices tell
-// a password, and some leave out the scheme.
+// samePools reports whether two lists name the same pools. It ignores a password or scheme that a
+// miner does not report.
 func samePools(a, b []PoolSetting) bool {
 	return slices.EqualFunc(a, b, func(x, y PoolSetting) bool {
 		return SameEndpoint(x.URL, y.URL) && x.User == y.User && (isMasked(x.Password) || isMasked(y.Password) || x.Password == y.Password) &&
@@ -35,8 +35,8 @@ func samePools(a, b []PoolSetting) bool {
 	})
 }
 
-// holdsExactly reports whether a device has just these pools. Some fill a free slot with the first pool;
-// any other pool there would be mined for as soon as ours are down.
+// holdsExactly reports whether a miner has the wanted pools and no others, which it would fall back
+// to. Spare slots may repeat the first pool.
 func holdsExactly(have, want []PoolSetting) bool {
 	if len(have) < len(want) || !samePools(have[:len(want)], want) {
 		return false
@@ -44,7 +44,7 @@ func holdsExactly(have, want []PoolSetting) bool {
 	return !slices.ContainsFunc(have[len(want):], func(p PoolSetting) bool { return !samePools([]PoolSetting{p}, want[:1]) })
 }
 
-// isMasked reports whether a device leaves a password out, or shows stars for it.
+// isMasked reports whether a password is empty or consists of asterisks.
 func isMasked(password string) bool { return strings.Trim(password, "*") == "" }
 
 // usesTLS reports whether an address asks for TLS, however it is spelled.
@@ -56,14 +56,14 @@ func usesTLS(url string) bool {
 // SameEndpoint compares pool addresses without their scheme and path.
 func SameEndpoint(a, b string) bool { return parse.Endpoint(a) == parse.Endpoint(b) }
 
-// controller is how one family is steered. settings reads what is set; write brings
-// the device from one to another, touching only what differs.
+// controller reads and writes the settings of one firmware family. Its write method changes only what
+// differs.
 type controller interface {
 	settings(ctx context.Context) (Settings, error)
 	write(ctx context.Context, from, to Settings) error
 }
 
-// controller finds the way to steer a device. Denied: its family is read-only.
+// controller returns the controller of the miner's family, or Denied if the family is read-only.
 func (m *Miner) controller() (controller, error) {
 	if open := protocols[m.Identity.Family].controller; open != nil {
 		return open(m), nil
@@ -78,8 +78,7 @@ func passwordOrDefault(p PoolSetting) string {
 	return p.Password
 }
 
-// readSettings is what a report alone tells, for devices without a
-// configuration that can be read.
+// readSettings derives the settings from a report, for miners whose configuration cannot be read.
 func (m *Miner) readSettings(ctx context.Context) (Settings, error) {
 	r, err := m.Read(ctx)
 	if err != nil {
@@ -102,7 +101,7 @@ func (m *Miner) readSettings(ctx context.Context) (Settings, error) {
 // differs reports whether an order changes a value that may be unknown.
 func differs[T comparable](from, to *T) bool { return to != nil && (from == nil || *from != *to) }
 
-// rejectCommas refuses what a list with commas cannot carry, before anything is sent.
+// rejectCommas returns Invalid if a pool contains a comma, which comma-separated orders cannot carry.
 func rejectCommas(pools []PoolSetting) error {
 	for _, p := range pools {
 		if strings.Contains(p.URL+p.User+p.Password, ",") {

@@ -13,7 +13,8 @@ import (
 
 type vnish struct{ m *Miner }
 
-// login trades the password for a token. 403 is a wrong one, 429 too many of those.
+// login exchanges the password for a token. The miner answers 403 to a wrong password, and 429 after
+// too many.
 func (v vnish) login(ctx context.Context) error {
 	body, err := json.Marshal(map[string]string{"pw": v.m.Login.Password})
 	if err != nil {
@@ -36,7 +37,7 @@ func (v vnish) login(ctx context.Context) error {
 	return nil
 }
 
-// request sends a request with a token, and logs in where there is none or it is over.
+// request sends a request with a token. It logs in first if the token is missing or has expired.
 func (v vnish) request(ctx context.Context, method, path string, body any) (lenient.Value, error) {
 	var text []byte
 	if body != nil {
@@ -65,7 +66,7 @@ func (v vnish) request(ctx context.Context, method, path string, body any) (leni
 	}
 	r, err := lenient.Parse(reply)
 	if err != nil {
-		return lenient.Value{}, nil // most orders are answered with nothing that is to be read
+		return lenient.Value{}, nil // Most orders have no meaningful reply.
 	}
 	return r.Value, nil
 }
@@ -85,7 +86,7 @@ func (v vnish) settings(ctx context.Context) (Settings, error) {
 			s.Pools = append(s.Pools, PoolSetting{URL: url, User: p.Get("user").Str(), Password: p.Get("pass").Str()})
 		}
 	}
-	// A preset is named for the watts it aims at; "disabled" is none.
+	// A preset's name is its power in watts, or "disabled".
 	preset := conf.Path("miner", "overclock", "preset")
 	if watts, ok := preset.Int(); ok || preset.Str() != "" {
 		s.Power = new(watts)
@@ -96,7 +97,7 @@ func (v vnish) settings(ctx context.Context) (Settings, error) {
 	return s, nil
 }
 
-// presetWithin finds the preset of most watts within a target.
+// presetWithin returns the highest preset that does not exceed the target.
 func (v vnish) presetWithin(ctx context.Context, watts int64) (int64, error) {
 	list, err := v.request(ctx, http.MethodGet, "autotune/presets", nil)
 	if err != nil {
@@ -124,7 +125,7 @@ func (v vnish) presetWithin(ctx context.Context, watts int64) (int64, error) {
 func (v vnish) write(ctx context.Context, from, to Settings) error {
 	miner := map[string]any{}
 	if !samePools(from.Pools, to.Pools) && len(to.Pools) > 0 {
-		pools := make([]map[string]string, 3) // it wants all three
+		pools := make([]map[string]string, 3) // Vnish requires all three slots.
 		for i := range pools {
 			pools[i] = map[string]string{"url": "", "user": "", "pass": ""}
 			if i < len(to.Pools) {
@@ -164,7 +165,7 @@ func (v vnish) reboot(ctx context.Context) error {
 	return ignoreNoAnswer(err)
 }
 
-// locate turns the light over where it is not as wanted: the order only switches.
+// locate toggles the light if it is in the wrong state, because the API can only toggle it.
 func (v vnish) locate(ctx context.Context, on bool) error {
 	status, err := v.request(ctx, http.MethodGet, "status", nil)
 	if err != nil || status.Get("find_miner").True() == on {

@@ -73,7 +73,7 @@ func (w whatsminer2) locate(ctx context.Context, on bool) error {
 	return w.m.v2Order(ctx, "set_led", blinkPattern())
 }
 
-// blinkPattern blinks red, in milliseconds.
+// blinkPattern returns the parameters for a blinking red light. Its times are milliseconds.
 func blinkPattern() map[string]any {
 	return map[string]any{"color": "red", "period": 200, "duration": 100, "start": 0}
 }

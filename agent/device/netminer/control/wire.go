@@ -19,12 +19,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Ports of a miner. Zero is the usual one.
+// Ports are the TCP ports of a miner. Zero selects the default.
 type Ports struct {
-	RPC int // cgminer API, 4028
-	Web int // HTTP, 80
-	TLS int // HTTPS, 443
-	V3  int // btminer API 3, 4433
+	RPC int // The cgminer API defaults to 4028.
+	Web int // HTTP defaults to 80.
+	TLS int // HTTPS defaults to 443.
+	V3  int // API 3 of btminer defaults to 4433.
 }
 
 func (p Ports) withDefaults() Ports {
@@ -36,18 +36,17 @@ func (p Ports) withDefaults() Ports {
 	return p
 }
 
-// Limits of one exchange with a miner. A miner that is slow, silent or never
-// stops costs its own caller these and no more.
+// These limits bound the time that a slow, silent or endless reply can take.
 const (
 	dialTimeout    = 2 * time.Second
 	replyTimeout   = 3 * time.Second
-	idleTimeout    = time.Second            // without a byte
-	idleRounds     = 3                      // then what came must do
-	terminatorWait = 120 * time.Millisecond // for the NUL or the close after a whole reply
+	idleTimeout    = time.Second            // A read waits this long for the next byte.
+	idleRounds     = 3                      // After this many idle reads the partial reply is used.
+	terminatorWait = 120 * time.Millisecond // A complete reply waits this long for its NUL or the close.
 )
 
-// exchange sends one request of the cgminer API and returns the reply's bytes.
-// Connections are for one request. Unavailable: no connection, or no byte.
+// exchange sends one request of the cgminer API on a new connection, and returns the reply. It returns
+// Unavailable if it cannot connect or receives nothing.
 func exchange(ctx context.Context, host string, port int, request []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout(ctx)+dialTimeout)
 	defer cancel()
@@ -111,7 +110,7 @@ func readReply(ctx context.Context, conn net.Conn) ([]byte, error) {
 				return body, nil
 			}
 			idle++
-		default: // closed, reset, or out of time
+		default: // The connection was closed or reset, or time is up.
 			return body, err
 		}
 	}
@@ -122,10 +121,10 @@ func readReply(ctx context.Context, conn net.Conn) ([]byte, error) {
 // neither ends with NUL nor closes is not waited for.
 type replyScanner struct {
 	depth             int
-	inString, escaped bool // of a string
+	inString, escaped bool // These track the position in a JSON string.
 	began             bool
-	balanced          bool // as many brackets closed as opened
-	ended             bool // NUL seen after something
+	balanced          bool // All opened brackets are closed.
+	ended             bool // A NUL has followed the content.
 }
 
 func (s *replyScanner) add(data []byte) {
@@ -159,11 +158,12 @@ func (s *replyScanner) add(data []byte) {
 	}
 }
 
-// retryBelow: a reply of this size is no accident of timing.
+// retryBelow is the size below which an incomplete reply is requested again. A larger one was not cut
+// by bad timing.
 const retryBelow = 256 << 10
 
-// cgminerRequest sends a JSON command with an optional parameter. A reply that begins in
-// its middle, as btminer's does with many errors, is asked for once more.
+// cgminerRequest sends a JSON command with an optional parameter. It retries once if the reply is
+// incomplete, as btminer's is when it has many errors.
 func cgminerRequest(ctx context.Context, host string, port int, name, parameter string) ([]byte, error) {
 	request := map[string]string{"command": name}
 	if parameter != "" {
@@ -174,7 +174,7 @@ func cgminerRequest(ctx context.Context, host string, port int, name, parameter 
 		return nil, workload.Errorf(workload.Internal, "request %s: %w", name, err)
 	}
 	body, err := exchange(ctx, host, port, text)
-	if err == nil && len(body) < retryBelow && !isComplete(body) && ctx.Err() == nil && parameter == "" { // an order is not given twice
+	if err == nil && len(body) < retryBelow && !isComplete(body) && ctx.Err() == nil && parameter == "" { // An order is never repeated.
 		if again, err := exchange(ctx, host, port, text); err == nil {
 			return again, nil
 		}
@@ -182,9 +182,9 @@ func cgminerRequest(ctx context.Context, host string, port int, name, parameter 
 	return body, err
 }
 
-// isComplete reports whether a reply has its head and its end.
+// isComplete reports whether a reply has both its beginning and its end.
 func isComplete(body []byte) bool {
-	if text := bytes.Trim(body, " \t\r\n\x00"); len(text) > 0 && text[0] == '{' && json.Valid(text) { // most are, and it costs little
+	if text := bytes.Trim(body, " \t\r\n\x00"); len(text) > 0 && text[0] == '{' && json.Valid(text) { // Most replies are valid JSON, which is cheap to check.
 		return true
 	}
 	r, err := lenient.Parse(body)
@@ -207,7 +207,7 @@ func exchangeFrame(ctx context.Context, conn net.Conn, request []byte) ([]byte, 
 	if n > lenient.MaxBytes {
 		return nil, workload.Errorf(workload.Invalid, "reply of %d bytes exceeds %d", n, lenient.MaxBytes)
 	}
-	// Not allocated beforehand: the length is the peer's word.
+	// The buffer grows as data arrives, because the peer's length is not trusted.
 	body, err := io.ReadAll(io.LimitReader(conn, int64(n)))
 	if len(bytes.TrimSpace(body)) == 0 {
 		return nil, workload.Errorf(workload.Unavailable, "the miner gives no answer: %w", errors.Join(err, io.ErrUnexpectedEOF))
@@ -215,8 +215,8 @@ func exchangeFrame(ctx context.Context, conn net.Conn, request []byte) ([]byte, 
 	return body, nil
 }
 
-// cgminerOrder sends a command of the cgminer API with a parameter and says what the miner answered.
-// Denied: it refuses. Unavailable: no answer, which some orders never get.
+// cgminerOrder sends a cgminer command with a parameter and returns the reply. It returns Denied if
+// the miner refuses, and Unavailable if there is no answer, which is normal for some orders.
 func (m *Miner) cgminerOrder(ctx context.Context, name, parameter string) (lenient.Value, error) {
 	body, err := cgminerRequest(ctx, m.Host, m.Ports.RPC, name, parameter)
 	if err != nil {
@@ -227,12 +227,12 @@ func (m *Miner) cgminerOrder(ctx context.Context, name, parameter string) (lenie
 		return lenient.Value{}, err
 	}
 	status := r.Value.Path("STATUS", "STATUS").Str()
-	if status == "" { // {"STATUS":"RESTART"}
+	if status == "" { // The reply may be just {"STATUS":"RESTART"}.
 		status = r.Value.Get("STATUS").Str()
 	}
 	if status == "E" || status == "F" || status == "" {
 		why := cmp.Or(r.Value.Path("STATUS", "Msg").Str(), "no reason")
-		if m.Login.Password != "" { // some repeat it: "userpass err for ..."
+		if m.Login.Password != "" { // Some miners echo the password in the message.
 			why = strings.ReplaceAll(why, m.Login.Password, "***")
 		}
 		return r.Value, workload.Errorf(workload.Denied, "%s refuses %s: %s", m.Host, name, parse.Sanitize(why, parse.MaxTextBytes))

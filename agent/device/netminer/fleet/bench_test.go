@@ -42,7 +42,8 @@ func BenchmarkSteady(b *testing.B) {
 				}
 				for i := range fleet.Readings - 1 {
 					var same bool
-					if report, same = miner.Refresh(b.Context(), &report, true, i%3 < 2); !same {
+					report, same = miner.Refresh(b.Context(), &report, true, i%3 < 2)
+					if !same {
 						if report, err = miner.Read(b.Context()); err != nil {
 							b.Fatal(err)
 						}

@@ -17,14 +17,13 @@ func (d *Driver) Settled() <-chan struct{} { return d.fleet.settled }
 // Joined implements device.Herald.
 func (d *Driver) Joined() <-chan struct{} { return d.fleet.joined }
 
-// Drivers are the two drivers of a fleet: of the miners that Sluice steers,
-// and of those it only observes. They are two so that a Miner document can name
-// the first alone: for the others there is nothing to decide.
+// Drivers returns one driver for the miners that Sluice controls and one for those that it only
+// observes. They are separate so that a Miner document can name the first alone.
 func (f *Fleet) Drivers() []device.Driver {
 	return []device.Driver{&Driver{fleet: f, controlled: true}, &Driver{fleet: f}}
 }
 
-// Driver is the device.Driver of one part of a fleet.
+// Driver is the device.Driver for either the controlled or the observed miners of a fleet.
 type Driver struct {
 	fleet      *Fleet
 	controlled bool
@@ -42,7 +41,7 @@ var (
 	_ device.Restarter  = (*Driver)(nil)
 )
 
-// The names of the drivers.
+// These are the names of the two drivers.
 const (
 	ControlledDriver = "netminer"
 	ObservedDriver   = "netminer-observed"
@@ -93,12 +92,13 @@ func (d *Driver) Discover(ctx context.Context) ([]workload.Device, error) {
 		}
 		seen[name] = true
 		dev := d.fleet.describe(&k)
-		if dev.UUID = name; k.duplicateOf != "" {
+		dev.UUID = name
+		if k.duplicateOf != "" {
 			dev.Note = "answers with the same MAC as " + k.duplicateOf + "; it is known by its address"
 		}
 		dev.Driver, dev.Seat = d.Name(), d.fleet.config.Places.For(k.addr, k.report.MAC)
 		if k.err != nil && k.displacedAt.IsZero() && d.fleet.config.Now().Sub(k.readAt) > failingAfter {
-			// Until then it is unknown, as its samples say: devices restart.
+			// A shorter silence may be a restart, so until then only its samples are unknown.
 			dev.Health, dev.Note = workload.Failing, k.err.Error()
 		}
 		out = append(out, dev)
@@ -116,7 +116,7 @@ func observedNote(k entry) string {
 	return "mines by itself; no login to steer it was given"
 }
 
-// Former implements device.Renamer: a device may tell its MAC only after a while.
+// Former implements device.Renamer. A miner's UUID changes if it reports its MAC late.
 func (d *Driver) Former(uuid string) []string {
 	k, ok := d.fleet.find(uuid)
 	if !ok {
@@ -125,7 +125,7 @@ func (d *Driver) Former(uuid string) []string {
 	return slices.DeleteFunc(k.report.Names(k.addr.String()), func(name string) bool { return name == uuid })
 }
 
-// Sample implements device.Driver: the newest reading, if it is fresh.
+// Sample implements device.Driver. It returns the latest reading, unless that is too old.
 func (d *Driver) Sample(_ context.Context, uuid string) (workload.Sample, error) {
 	now := d.fleet.config.Now()
 	unknown := workload.UnknownSample("", workload.Instant(now.UnixMilli()))
@@ -144,7 +144,7 @@ func (d *Driver) Sample(_ context.Context, uuid string) (workload.Sample, error)
 	return s, nil
 }
 
-// Equip implements device.Equipper: what a process needs to steer the miner.
+// Equip implements device.Equipper. It returns the environment of the process that controls the miner.
 func (d *Driver) Equip(uuid string) ([]string, error) {
 	k, ok := d.fleet.find(uuid)
 	if !ok || !d.owns(k) {
@@ -180,7 +180,7 @@ func (d *Driver) Restart(ctx context.Context, uuid string) error {
 	return d.withMiner(uuid, func(m *control.Miner) error { return m.Reboot(ctx) })
 }
 
-// withMiner does something to a device beside all that reads and steers it.
+// withMiner runs a manual action on a controlled miner, independently of polling and sessions.
 func (d *Driver) withMiner(uuid string, do func(*control.Miner) error) error {
 	k, ok := d.fleet.find(uuid)
 	switch {

@@ -178,7 +178,7 @@ func TestADeviceIsOneThoughItsMACComesLate(t *testing.T) {
 		return func() bool {
 			set.Discover(t.Context())
 			list := set.Devices()
-			if len(list) > 1 || len(list) == 1 && list[0].ID != "n1/0" {
+			if len(list) > 1 || (len(list) == 1 && list[0].ID != "n1/0") {
 				t.Fatalf("one miner is %+v", list)
 			}
 			return len(list) == 1 && strings.HasPrefix(list[0].UUID, start)

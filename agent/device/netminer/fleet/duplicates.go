@@ -10,8 +10,9 @@ import (
 
 func byAddress(addr netip.Addr) string { return control.AddressPrefix + parse.SafeName(addr.String()) }
 
-// detectDuplicates finds out whether others answer with the MAC of a miner that was just heard;
-// f.mu is held.
+// detectDuplicates checks whether another address answers with the MAC of k, as cloned control boards
+// do. The miner at the higher address is then named by that address. A miner that has merely moved no
+// longer answers at its old address. The caller holds f.mu.
 func (f *Fleet) detectDuplicates(k *entry) {
 	for _, other := range f.byUUID[k.uuid] {
 		if other == k || k.uuid == "" || other.err != nil || other.macSeenAt.Before(k.namedAt) || k.macSeenAt.Before(other.namedAt) {
@@ -29,8 +30,8 @@ func (f *Fleet) detectDuplicates(k *entry) {
 	}
 }
 
-// lookup lists the miners of a name: of one that has moved, the old address as well. f.mu
-// is held.
+// lookup returns the entries of a UUID, including the old address of a miner that has moved. The
+// caller holds f.mu.
 func (f *Fleet) lookup(uuid string) []*entry {
 	if uuid == "" {
 		return nil

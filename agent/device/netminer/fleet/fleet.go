@@ -15,77 +15,77 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Config of a Fleet.
+// Config configures a Fleet.
 type Config struct {
 	Targets []netip.Addr
-	// Expected are the targets that were named one by one: silence there is news.
+	// Expected lists the targets that were named individually. It is a fault if one of them is silent.
 	Expected []netip.Addr
 	Memory   control.Memory
-	Dial     control.Dialer // nil: TCP
+	Dial     control.Dialer // If it is nil, plain TCP is used.
 	Ports    control.Ports
 	Logins   control.Logins
 	Places   Places
-	// ScanEvery is how often addresses without a known miner are tried again,
-	// PollEvery how often each known one is read; many that go on as before, more seldom.
-	ScanEvery time.Duration // default 30 s to 10 min, by their number
-	PollEvery time.Duration // default 10 s
+	// ScanEvery is the interval between scans of the addresses without a known miner. PollEvery is the
+	// interval between readings of a miner, which grows in a large, steady fleet.
+	ScanEvery time.Duration // The default is 30 s to 10 min, by the number of addresses.
+	PollEvery time.Duration // The default is 10 s.
 	Now       func() time.Time
 	Log       *slog.Logger
 }
 
-// Fleet finds and reads the miners of one agent's addresses, beside whatever
-// asks for them: nothing that a device does delays a caller.
+// Fleet finds and polls the miners at one agent's addresses in the background, so that no miner can
+// delay a caller.
 type Fleet struct {
 	config          Config
 	cancel          context.CancelFunc
 	done            sync.WaitGroup
-	ready           chan struct{} // closed after the first scan and reading
+	ready           chan struct{} // It is closed after the first scan and readings.
 	slots           slots
-	wakeup          chan struct{} // wakes the loop: some device's turn has come early
-	settled, joined chan struct{} // see device.Herald
+	wakeup          chan struct{} // It wakes the loop when a miner is due early.
+	settled, joined chan struct{} // These implement device.Herald.
 
 	mu            sync.Mutex
 	closed        bool
 	entries       map[netip.Addr]*entry
-	byUUID        map[string][]*entry   // by UUID
-	displaced     map[string]*entry     // by UUID: machines whose address another has taken
-	unusableAddrs map[netip.Addr]string // addresses that give no device, with the reason
+	byUUID        map[string][]*entry
+	displaced     map[string]*entry     // These miners, by UUID, have lost their address to another.
+	unusableAddrs map[netip.Addr]string // These addresses have no usable miner, for the given reason.
 	expected      map[netip.Addr]bool
 }
 
-// entry is one miner and what it last said.
+// entry is the state of the miner at one address.
 type entry struct {
 	addr   netip.Addr
 	miner  *control.Miner
-	uuid   string // settled by the first report; hardware at an address may change
+	uuid   string // The first report sets it, and it changes if another miner takes the address.
 	report parse.Report
-	readAt time.Time // of the report
-	err    error     // of the newest reading
+	readAt time.Time // The report was read at this time.
+	err    error     // This is the error of the latest reading.
 	sleep  sleepState
 
 	firmware firmware
 
-	nextRead        time.Time // when it is read again
+	nextRead        time.Time
 	reading         bool
-	refreshes       int // readings since it was last asked for all that it tells
+	refreshes       int // This counts the readings since the last full one.
 	polls           int
-	noMACSince      time.Time // of the first reading without its MAC, though it may have one
-	namedAt         time.Time // when it was given its uuid
-	duplicateOf     string    // the address of another that answers with the same MAC
-	boardFaultSince time.Time // since when its boards do not do alike
+	noMACSince      time.Time // Incomplete readings have lacked the MAC since this time.
+	namedAt         time.Time // The UUID was assigned at this time.
+	duplicateOf     string    // This other address answers with the same MAC.
+	boardFaultSince time.Time // Its boards have been faulty since this time.
 
-	arrived       time.Time // when it was given its uuid, or came back after a silence
-	macSeenAt     time.Time // when the newest reading began that told its MAC
-	needsIdentity bool      // its next reading has to tell who it is
-	familyChanged bool      // the address was found to be of another family since its last report
-	displacedAt   time.Time // when another machine took its address, which is then no longer its own
+	arrived       time.Time // It got its UUID or returned from a silence at this time.
+	macSeenAt     time.Time // The latest reading that included the MAC began at this time.
+	needsIdentity bool      // The next reading must be a full one, to identify the miner.
+	familyChanged bool      // The address has changed its family since the last report.
+	displacedAt   time.Time // Another miner took the address at this time.
 }
 
-// boardFaultPolls is how many times PollEvery the boards of a device may differ before it is ill for it:
-// those of one that was woken start one after the other.
+// boardFaultPolls is how many poll intervals a board fault must last before it affects a miner's
+// health. The boards of a waking miner start one after another.
 const boardFaultPolls = 12
 
-// describe is what a device is listed as; f.mu need not be held.
+// describe returns the device that represents an entry. The caller need not hold f.mu.
 func (f *Fleet) describe(k *entry) workload.Device {
 	report := k.report
 	if f.config.Now().Sub(k.boardFaultSince) < boardFaultPolls*f.config.PollEvery {
@@ -136,7 +136,7 @@ func (f *Fleet) run(ctx context.Context) {
 	scanned := make(chan struct{}, 1)
 	timeout := time.NewTimer(control.ReadTimeout)
 	defer timeout.Stop()
-	ready := false // Discover waits no more
+	ready := false // Once it is set, Discover no longer waits.
 	becomeReady := func() {
 		if !ready {
 			ready = true
@@ -154,9 +154,9 @@ func (f *Fleet) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-timeout.C: // one that never answers is not waited for
+		case <-timeout.C: // A miner that never answers must not delay Discover.
 			becomeReady()
-		case <-scan.C: // beside the readings
+		case <-scan.C: // The scan runs concurrently with the readings.
 			f.done.Go(func() {
 				f.scan(ctx)
 				scanned <- struct{}{}
@@ -169,15 +169,15 @@ func (f *Fleet) run(ctx context.Context) {
 	}
 }
 
-// A miner that joins while a ban holds has to be found soon, and an address that nobody
-// answers at costs some packets each time.
+// The scan interval is a compromise. A miner that joins during a ban must be found soon, but each scan
+// costs packets for every empty address.
 const (
 	minScanInterval     = 30 * time.Second
 	maxScanInterval     = 10 * time.Minute
 	scanIntervalPerAddr = 50 * time.Millisecond
 )
 
-// scanInterval is how long after a scan the next one begins.
+// scanInterval returns the pause between two scans.
 func (f *Fleet) scanInterval() time.Duration {
 	if f.config.ScanEvery > 0 {
 		return f.config.ScanEvery
@@ -185,7 +185,7 @@ func (f *Fleet) scanInterval() time.Duration {
 	return min(max(time.Duration(len(f.addrsToScan()))*scanIntervalPerAddr, minScanInterval), maxScanInterval)
 }
 
-// addrsToScan lists the addresses that hold no miner we can read.
+// addrsToScan lists the addresses without a readable miner.
 func (f *Fleet) addrsToScan() []netip.Addr {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -198,12 +198,11 @@ func (f *Fleet) addrsToScan() []netip.Addr {
 	return open
 }
 
-// macTimeout is how long readings may miss a device's MAC before it is known by its
-// address: one that goes by its MAC already would be two from then on. A device that joins
-// under a ban has to rest within a minute.
+// macTimeout is how long to wait for a miner's MAC before naming it by its address. Naming it early
+// could list one miner twice, but a miner that joins during a ban must sleep within a minute.
 const macTimeout = 30 * time.Second
 
-// notify sends without waiting: who has not read the last word yet will look anyway.
+// notify signals a channel without blocking. One pending signal is enough.
 func notify(to chan struct{}) {
 	select {
 	case to <- struct{}{}:
@@ -216,14 +215,14 @@ func (f *Fleet) allRead() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, k := range f.entries {
-		if k.nextRead.IsZero() || k.uuid == "" && k.err == nil {
+		if k.nextRead.IsZero() || (k.uuid == "" && k.err == nil) {
 			return false
 		}
 	}
 	return true
 }
 
-// scan looks at every address that holds no miner we can read.
+// scan identifies every address that has no readable miner.
 func (f *Fleet) scan(ctx context.Context) {
 	open, answered := f.addrsToScan(), map[netip.Addr]bool{}
 	err := Scan(ctx, open, f.config.Ports, func(found Found) {
@@ -242,7 +241,7 @@ func (f *Fleet) scan(ctx context.Context) {
 			f.entries[found.Addr] = k
 		}
 		if f.updateIdentity(k, found.Identity) {
-			k.nextRead = time.Time{} // another make: the machine that is missed elsewhere, perhaps
+			k.nextRead = time.Time{} // The family has changed, so a miner may have moved here.
 		}
 	})
 	if err != nil {
@@ -255,7 +254,7 @@ func (f *Fleet) scan(ctx context.Context) {
 	defer f.mu.Unlock()
 	for _, addr := range open {
 		switch k := f.entries[addr]; {
-		case answered[addr], k != nil && k.uuid != "": // a device tells by itself that it is silent
+		case answered[addr], k != nil && k.uuid != "": // A listed miner shows its silence through its samples.
 		case f.expected[addr]:
 			delete(f.entries, addr)
 			f.markUnusable(addr, nothingAnswers, nil)
@@ -266,13 +265,13 @@ func (f *Fleet) scan(ctx context.Context) {
 	}
 }
 
-// list copies what is known of each machine, in the order of addresses.
+// list returns a copy of each miner's entry, sorted by address.
 func (f *Fleet) list() []entry {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.expireDisplaced()
 	var out []entry
-	for _, list := range f.byUUID { // sorted below
+	for _, list := range f.byUUID { // The result is sorted below.
 		for i, k := range list {
 			if k.duplicateOf != "" || !slices.ContainsFunc(list[i+1:], func(newer *entry) bool { return newer.duplicateOf == "" }) {
 				out = append(out, *k)
@@ -283,16 +282,19 @@ func (f *Fleet) list() []entry {
 	return out
 }
 
-// recordReading takes a reading of an address. began is when a reading began that asked for the MAC.
+// recordReading stores the result of a reading. For a full reading, which asks for the MAC, began is
+// its start time.
 func (f *Fleet) recordReading(k *entry, report parse.Report, err error, began time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.entries[k.addr] != k {
-		return // its machine was found elsewhere meanwhile
+		return // The miner has been found at another address meanwhile.
 	}
 	silent := k.err != nil
-	if k.err = err; err != nil {
-		if f.forgetIfMoved(k); k.uuid == "" {
+	k.err = err
+	if err != nil {
+		f.forgetIfMoved(k)
+		if k.uuid == "" {
 			f.markUnusable(k.addr, string(k.miner.Identity.Family)+" that cannot be read", err)
 		}
 		return
@@ -301,7 +303,8 @@ func (f *Fleet) recordReading(k *entry, report parse.Report, err error, began ti
 	if k.uuid != "" && k.isOtherMiner(&report) {
 		f.displace(k)
 	}
-	if k.familyChanged = false; report.MAC != "" && !began.IsZero() {
+	k.familyChanged = false
+	if report.MAC != "" && !began.IsZero() {
 		k.macSeenAt = began
 	}
 	worked, slept := k.report.MayHash(), k.report.State == parse.StateAsleep
@@ -317,7 +320,7 @@ func (f *Fleet) recordReading(k *entry, report parse.Report, err error, began ti
 	} else if k.boardFaultSince.IsZero() {
 		k.boardFaultSince = k.readAt
 	}
-	// One that left a question unanswered may have left out just its MAC.
+	// The reply that is missing may be the one with the MAC.
 	if report.MAC == "" && report.Missed && k.uuid == "" {
 		if k.noMACSince.IsZero() {
 			k.noMACSince = k.readAt
@@ -326,8 +329,8 @@ func (f *Fleet) recordReading(k *entry, report parse.Report, err error, began ti
 			return
 		}
 	}
-	// A device that tells its MAC only at times keeps the name it has.
-	if uuid := report.UUID(k.addr.String()); k.uuid == "" || report.MAC != "" && uuid != k.uuid {
+	// A miner that reports its MAC only sometimes keeps its UUID.
+	if uuid := report.UUID(k.addr.String()); k.uuid == "" || (report.MAC != "" && uuid != k.uuid) {
 		f.assignUUID(k, uuid)
 	}
 	f.detectDuplicates(k)
@@ -350,12 +353,12 @@ func (f *Fleet) Close() {
 	f.done.Wait()
 }
 
-// find returns a miner by its name.
+// find returns a copy of the entry for a UUID.
 func (f *Fleet) find(uuid string) (entry, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if list := f.lookup(uuid); len(list) > 0 {
-		return *list[len(list)-1], true // where it was found last
+		return *list[len(list)-1], true // The last entry has its newest address.
 	}
 	return entry{}, false
 }

@@ -12,15 +12,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A known is an address, and machines change theirs. What is asked of a machine goes with its name:
-// from the address that it has left to the one where it is found.
+// An entry belongs to an address, but miners change addresses. A miner's state therefore follows its
+// UUID from the old entry to the new one.
 
 const (
-	// displacedPolls is how many times PollEvery a machine stays listed after another has taken its address.
-	// Two that have swapped are not read at the same moment.
+	// displacedPolls is how many poll intervals a miner stays listed after another has taken its
+	// address. Two miners that swap addresses are not read at the same moment.
 	displacedPolls = 9
-	// rejoinAfter is the silence after which a machine has come back, and has not merely restarted
-	// its mining software.
+	// rejoinAfter is the length of silence after which a miner counts as newly arrived. A shorter
+	// silence is a restart of its mining software.
 	rejoinAfter = 20 * time.Second
 )
 
@@ -29,21 +29,22 @@ var _ device.Roamer = (*Driver)(nil)
 // Whereabouts implements device.Roamer.
 func (d *Driver) Whereabouts(uuid string) (address string, asleep bool) {
 	d.fleet.each(uuid, func(k *entry, _ time.Time) {
-		if address, asleep = "", false; k.displacedAt.IsZero() {
+		address, asleep = "", false
+		if k.displacedAt.IsZero() {
 			address, asleep = k.miner.Host, k.err == nil && k.report.State == parse.StateAsleep && !k.report.MayHash()
 		}
 	})
 	return address, asleep
 }
 
-// minerFor is the miner of a name, for a caller of its own.
+// minerFor returns a separate Miner for an entry, which the caller may use while the entry is polled.
 func (f *Fleet) minerFor(k *entry) *control.Miner {
 	m := k.miner.Clone()
 	m.UUID, m.Memory, m.Log = k.name(), f.config.Memory, f.config.Log
 	return m
 }
 
-// name is what a machine is listed as.
+// name returns the UUID under which the miner is listed.
 func (k *entry) name() string {
 	if k.duplicateOf != "" {
 		return byAddress(k.addr)
@@ -51,22 +52,23 @@ func (k *entry) name() string {
 	return k.uuid
 }
 
-// isOtherMiner reports whether a report is of another machine than the one that is known at its address.
+// isOtherMiner reports whether a report comes from a different miner than the entry's.
 func (k *entry) isOtherMiner(r *parse.Report) bool {
 	if r.MAC != "" && k.report.MAC != "" {
 		return r.MAC != k.report.MAC
 	}
-	return r.Serial != "" && k.report.Serial != "" && r.Serial != k.report.Serial || k.familyChanged && r.MAC == ""
+	return (r.Serial != "" && k.report.Serial != "" && r.Serial != k.report.Serial) || (k.familyChanged && r.MAC == "")
 }
 
-// unindex takes its name from an address; f.mu is held.
+// unindex removes an entry from the index by UUID. The caller holds f.mu.
 func (f *Fleet) unindex(k *entry) {
-	if f.byUUID[k.uuid] = slices.DeleteFunc(f.byUUID[k.uuid], func(other *entry) bool { return other == k }); len(f.byUUID[k.uuid]) == 0 {
+	f.byUUID[k.uuid] = slices.DeleteFunc(f.byUUID[k.uuid], func(other *entry) bool { return other == k })
+	if len(f.byUUID[k.uuid]) == 0 {
 		delete(f.byUUID, k.uuid)
 	}
 }
 
-// displace notes that the machine of an address has left it to another; f.mu is held.
+// displace records that another miner has taken an entry's address. The caller holds f.mu.
 func (f *Fleet) displace(k *entry) {
 	f.config.Log.Info("another machine answers at an address", "address", k.addr, "was", k.uuid)
 	f.unindex(k)
@@ -83,7 +85,7 @@ func (f *Fleet) displace(k *entry) {
 	notify(f.settled)
 }
 
-// assignUUID gives an address the name of the machine that answers there; f.mu is held.
+// assignUUID gives an entry the UUID of the miner that answers at its address. The caller holds f.mu.
 func (f *Fleet) assignUUID(k *entry, uuid string) {
 	f.unindex(k)
 	k.uuid, k.namedAt, k.arrived, k.duplicateOf = uuid, k.readAt, k.readAt, ""
@@ -94,7 +96,8 @@ func (f *Fleet) assignUUID(k *entry, uuid string) {
 			f.forget(other, k)
 			continue
 		}
-		// It has moved and nobody has noticed, or it has a twin: the names at both addresses tell.
+		// The miner has either moved or has a duplicate. Full readings of both addresses will show
+		// which.
 		other.needsIdentity, other.nextRead, k.needsIdentity = true, k.readAt, true
 	}
 	f.byUUID[uuid] = append(f.byUUID[uuid], k)
@@ -102,7 +105,7 @@ func (f *Fleet) assignUUID(k *entry, uuid string) {
 	notify(f.settled)
 }
 
-// forget drops the address that a machine has left for another; f.mu is held.
+// forget drops the old entry of a miner that has moved. The caller holds f.mu.
 func (f *Fleet) forget(old, now *entry) {
 	if old.addr != now.addr {
 		f.config.Log.Info("a miner has moved", "uuid", old.uuid, "from", old.addr, "to", now.addr)
@@ -114,16 +117,17 @@ func (f *Fleet) forget(old, now *entry) {
 	}
 }
 
-// forgetIfMoved forgets an address whose machine has been heard at another one since; f.mu is held.
+// forgetIfMoved drops a silent entry if its miner has since answered at another address. The caller
+// holds f.mu.
 func (f *Fleet) forgetIfMoved(k *entry) {
 	if list := f.lookup(k.uuid); k.duplicateOf == "" && len(list) > 1 && list[len(list)-1] != k {
 		f.forget(k, list[len(list)-1])
 	}
 }
 
-// expireDisplaced drops the machines that have not turned up again; f.mu is held.
+// expireDisplaced drops the displaced miners that have not reappeared in time. The caller holds f.mu.
 func (f *Fleet) expireDisplaced() {
-	for uuid, k := range f.displaced { // each by itself: order does not matter
+	for uuid, k := range f.displaced { // The order does not matter.
 		if f.config.Now().Sub(k.displacedAt) > displacedPolls*f.config.PollEvery {
 			f.unindex(k)
 			delete(f.displaced, uuid)
@@ -131,11 +135,11 @@ func (f *Fleet) expireDisplaced() {
 	}
 }
 
-// readFully reads all that a device tells. Where that is not who it was, the address is identified
-// anew: one family answers many questions of another, and leaves out just its name.
+// readFully takes a full reading. If the MAC or family has changed, it identifies the address again,
+// because one family answers many of another's queries.
 func (f *Fleet) readFully(ctx context.Context, k *entry, miner *control.Miner, before *parse.Report) (parse.Report, error) {
 	report, err := miner.Read(ctx)
-	if err != nil || before.Family == "" || report.MAC == before.MAC && report.Family == before.Family {
+	if err != nil || before.Family == "" || (report.MAC == before.MAC && report.Family == before.Family) {
 		return report, err
 	}
 	id, err := control.Identify(ctx, miner.Host, miner.Ports)
@@ -152,7 +156,8 @@ func (f *Fleet) readFully(ctx context.Context, k *entry, miner *control.Miner, b
 	return miner.Read(ctx)
 }
 
-// updateIdentity takes what an address was found to be, and reports whether that is news; f.mu is held.
+// updateIdentity stores the identity of an address, and reports whether it has changed. The caller
+// holds f.mu.
 func (f *Fleet) updateIdentity(k *entry, id control.Identity) bool {
 	if k.miner != nil && k.miner.Identity.Family == id.Family && k.miner.Identity.V3 == id.V3 {
 		return false
@@ -162,7 +167,8 @@ func (f *Fleet) updateIdentity(k *entry, id control.Identity) bool {
 	return true
 }
 
-// saveMode remembers the mode of a stock Antminer that is awake: anybody may put it to sleep.
+// saveMode saves the mode of a stock Antminer that is awake, because anybody may put it to sleep and
+// so overwrite it.
 func (f *Fleet) saveMode(addr netip.Addr, report *parse.Report) {
 	f.mu.Lock()
 	k := f.entries[addr]

@@ -32,7 +32,8 @@ func TestMachinesThatSwapTheirAddressesStayListed(t *testing.T) {
 			}
 			first, _ := d.Whereabouts(b.Model.UUID())
 			second, _ := d.Whereabouts(other.UUID())
-			if d.Close(); first != minertest.SecondAddr || second != minertest.FirstAddr {
+			d.Close()
+			if first != minertest.SecondAddr || second != minertest.FirstAddr {
 				b.Errorf("with %s they are at %q and %q", f.Name, first, second)
 			}
 		}

@@ -7,14 +7,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Places say where miners stand, as operators keep a list of them. One that is not in it
-// stands where its agent does.
+// Places holds the operator's list of miner locations. A miner that is not listed has its agent's
+// location.
 type Places struct {
 	ByAddress map[netip.Addr]workload.Seat
-	ByMAC     map[string]workload.Seat // lower case, with colons
+	ByMAC     map[string]workload.Seat // The keys are in lower case, with colons.
 }
 
-// With returns the places of two lists; the second counts where both have a miner.
+// With merges two lists. If both have a miner, the second wins.
 func (p Places) With(more Places) Places {
 	out := Places{ByAddress: map[netip.Addr]workload.Seat{}, ByMAC: map[string]workload.Seat{}}
 	for _, list := range []Places{p, more} {
@@ -24,7 +24,7 @@ func (p Places) With(more Places) Places {
 	return out
 }
 
-// For finds the place of a miner. Its MAC counts first: addresses change hands.
+// For returns a miner's location. A match by MAC wins, because addresses can change.
 func (p Places) For(addr netip.Addr, mac string) workload.Seat {
 	location, known := p.ByMAC[mac]
 	if !known {

@@ -8,46 +8,44 @@ import (
 )
 
 const (
-	// tickInterval is how often it is seen which devices are due.
+	// tickInterval is how often the fleet checks which miners are due.
 	tickInterval = 200 * time.Millisecond
-	// pollParallel bounds how many devices are read at once, muteParallel how many of
-	// those that did not answer the last time: each takes all its time again, and must
-	// not keep the others from being heard. They only wait, so there are many places: with
-	// half a hall of a thousand dark, one that is back is heard within about ten seconds.
+	// pollParallel limits concurrent readings. Miners that did not answer last time have the separate
+	// limit silentParallel, so that their timeouts do not delay the others. They only wait, so that
+	// limit is high: with 500 silent miners, one that returns is read within about ten seconds.
 	pollParallel   = 64
 	silentParallel = 128
-	// fastPollInterval is between two looks at a device that is to come to rest. Each is one
-	// request; every fullLook-th reads all that the device tells.
+	// fastPollInterval is the interval for a miner that should be falling asleep. Each poll is one
+	// request, but one in fullPollEvery is a full reading.
 	fastPollInterval = time.Second
 	fullPollEvery    = 5
-	// A device that goes on as before is asked for what changes by itself; for whom it works
-	// each poolsEvery-th time, and for all that it tells each wholeEvery-th. Those who are read
-	// more seldom are asked for it as many times more often.
+	// A steady miner is only refreshed. One reading in poolsEvery includes its pools, and one in
+	// fullReadEvery is a full reading. Both counts shrink as the interval grows.
 	poolsEvery, fullReadEvery = 6, 30
-	// intervalPerMiner bounds what a large hall costs while nothing changes: of more than 333 miners
-	// each has its turn later, at most paceMost times PollEvery.
+	// intervalPerMiner limits the cost of a large, steady hall. Above 333 miners the interval grows,
+	// up to maxSlowdown times PollEvery.
 	intervalPerMiner, maxSlowdown = 30 * time.Millisecond, 3
-	wakeIntervalPerMiner          = 3 * time.Millisecond // the same of those that wake
+	wakeIntervalPerMiner          = 3 * time.Millisecond // This does the same for waking miners.
 )
 
-// steadyInterval is how often a device is read that goes on as before; f.mu is held.
+// steadyInterval returns the interval between readings of a steady miner. The caller holds f.mu.
 func (f *Fleet) steadyInterval() time.Duration {
 	return min(max(time.Duration(len(f.entries))*intervalPerMiner, f.config.PollEvery), maxSlowdown*f.config.PollEvery)
 }
 
-// maxReadingAge is how old a reading may be that is still one.
+// maxReadingAge returns the age at which a reading is too old to use.
 func (f *Fleet) maxReadingAge() time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return 3*f.steadyInterval() + f.config.PollEvery
 }
 
-// nextReadTime is when a device is read next; f.mu is held.
+// nextReadTime returns when a miner is due to be read again. The caller holds f.mu.
 func (f *Fleet) nextReadTime(k *entry, now time.Time) time.Time {
 	switch {
 	case k.awaitingSleep(), k.needsIdentity && k.err == nil, k.uuid == "" && k.err == nil:
 		return now.Add(min(fastPollInterval, f.config.PollEvery))
-	case k.err == nil && k.isWaking(now): // some take seconds, others minutes
+	case k.err == nil && k.isWaking(now): // Waking takes seconds or minutes, so the interval grows.
 		return now.Add(min(max(now.Sub(k.sleep.woken)/4, f.wakeInterval()), f.config.PollEvery))
 	case k.err == nil:
 		return now.Add(f.steadyInterval())
@@ -55,41 +53,42 @@ func (f *Fleet) nextReadTime(k *entry, now time.Time) time.Time {
 	return now.Add(f.config.PollEvery)
 }
 
-// wakeInterval is how often a device is read that wakes: a whole hall may wake at once, and one that is
-// asked all the time takes longer. f.mu is held.
+// wakeInterval returns the shortest interval between readings of a waking miner. It grows with the
+// fleet, because a whole hall may wake at once and polling slows that down. The caller holds f.mu.
 func (f *Fleet) wakeInterval() time.Duration {
 	return min(max(time.Duration(len(f.entries))*wakeIntervalPerMiner, fastPollInterval), f.config.PollEvery)
 }
 
-// isWaking reports whether a device was woken and tells no rate yet.
+// isWaking reports whether a miner was woken recently and has no hashrate yet.
 func (k *entry) isWaking(now time.Time) bool {
 	rate := k.report.Hashrate
 	return !k.sleep.mining.IsZero() && now.Sub(k.sleep.woken) < wakeTimeout && (rate == nil || rate.Milli == 0)
 }
 
-// nextReadScope is what the next reading of a device that goes on as before is about; f.mu is held. One
-// that was just given to ours hashes on, and for whom is what people look at.
+// nextReadScope reports whether a steady miner's next reading includes its pools, and whether it is a
+// full one. A miner that was just granted keeps hashing, so only its pools show the change. The caller
+// holds f.mu.
 func (f *Fleet) nextReadScope(k *entry) (pools, full bool) {
 	slowdown := int(f.steadyInterval() / f.config.PollEvery)
 	justAssigned := !k.sleep.mining.IsZero() && f.config.Now().Sub(k.sleep.woken) < poolsEvery*f.config.PollEvery
 	return justAssigned || k.refreshes%(poolsEvery/slowdown) == 0, k.refreshes >= fullReadEvery/slowdown
 }
 
-// staggerOffset is how far a device is ahead after a whole reading. Those that were found together would
-// be read whole together for ever.
+// staggerOffset spreads full readings over time. Without it, miners that were found together would
+// always have theirs together.
 func staggerOffset(addr netip.Addr) int {
 	bytes := addr.As16()
 	return int(bytes[15]) % (fullReadEvery / 2 / maxSlowdown)
 }
 
-// slots bound what is asked of devices at the same time.
+// slots are the semaphores that limit concurrent requests to miners.
 type slots struct{ poll, silent, order chan struct{} }
 
 func newSlots() slots {
 	return slots{make(chan struct{}, pollParallel), make(chan struct{}, silentParallel), make(chan struct{}, pollParallel)}
 }
 
-// due lists the devices whose turn it is, who has waited longest first.
+// due lists the addresses that are due for a reading, the most overdue first.
 func (f *Fleet) due() []netip.Addr {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -113,13 +112,13 @@ func (f *Fleet) due() []netip.Addr {
 	return out
 }
 
-// poll reads the devices whose turn it is, as far as there is place; the others are
-// due still. Nothing waits for a device.
+// poll starts a reading for each due miner while slots are free. The others stay due. It never blocks
+// on a miner.
 func (f *Fleet) poll(ctx context.Context) {
 	for _, addr := range f.due() {
 		f.mu.Lock()
 		k := f.entries[addr]
-		if k == nil { // its machine has just been found elsewhere
+		if k == nil { // The miner has just been found at another address.
 			f.mu.Unlock()
 			continue
 		}
@@ -151,7 +150,7 @@ func (f *Fleet) read(ctx context.Context, k *entry) {
 	f.mu.Unlock()
 	if quickCheck && miner.Hashing(ctx) {
 		f.mu.Lock()
-		k.readAt = f.config.Now() // what it told before still holds
+		k.readAt = f.config.Now() // The previous report is still valid.
 		k.sleep.observe(&k.report, k.readAt)
 	} else if report, same := miner.Refresh(ctx, &before, steady, pools); same {
 		f.recordReading(k, report, nil, time.Time{})
@@ -171,8 +170,8 @@ func (f *Fleet) read(ctx context.Context, k *entry) {
 	f.mu.Unlock()
 }
 
-// awaitingSleep reports whether a device is looked at more often: it was ordered to rest, and
-// it has not been seen to, nor to refuse.
+// awaitingSleep reports whether a miner has an order to rest and has neither obeyed nor refused yet.
+// Such a miner is polled faster.
 func (k *entry) awaitingSleep() bool {
 	r := k.sleep
 	return !r.ordered.IsZero() && !r.refused && !r.loginDenied && k.miner.Controllable() && k.mayHash()

@@ -14,29 +14,29 @@ import (
 
 var _ device.Rester = (*Driver)(nil)
 
-// sleepState is what is asked of a miner while no workload of ours uses it, and how it takes
-// that. Times are zero where the thing is not so.
+// sleepState tracks whether a miner should sleep and whether it obeys. A time is zero if its condition
+// does not apply.
 type sleepState struct {
-	// wasControlled is set while or since a workload of ours has steered the device.
+	// wasControlled is set once a Sluice workload has controlled the miner.
 	wasControlled bool
-	mining        time.Time // since when one does
-	woken         time.Time // when one last began to
-	parked        time.Time // since when none does any more
-	ordered       time.Time // since when a plan has the device rest
-	firstSent     time.Time // when it was first told to sleep and did not
-	lastSent      time.Time // when it was last told
-	loginDenied   bool      // it refuses the login
-	// sessionSends: what steers the device ends by the same order, and tells it as it does. Two
-	// orders would cost a hall twice the time.
+	mining        time.Time // A workload has controlled it since this time.
+	woken         time.Time // A workload last started at this time.
+	parked        time.Time // No workload has controlled it since this time.
+	ordered       time.Time // A plan has ordered it to rest since this time.
+	firstSent     time.Time // The first order to sleep that it has not yet obeyed was sent at this time.
+	lastSent      time.Time // The latest order to sleep was sent at this time.
+	loginDenied   bool      // It refuses the login.
+	// sessionSends is set if the miner's session ends by the same plan and sends the order to sleep
+	// itself. A second order would double the time for a hall.
 	sessionSends bool
-	// refused: it went on when it was last told to sleep. It will the next time too, for
-	// all that is known, whatever it does meanwhile.
+	// refused is set if the miner ignored its last order to sleep. It is expected to ignore the next
+	// one too, until it is seen asleep.
 	refused bool
 	sending bool
-	stop    context.CancelFunc // of the telling
+	stop    context.CancelFunc // This cancels the order that is being sent.
 
 	asFound      bool      // The plan lets the machine work as it was found.
-	slept        bool      // The fleet has put it to sleep, which sleptFact tells the next agent.
+	slept        bool      // The fleet has put it to sleep. control.SleptFact records that for the next agent.
 	restoring    bool      // The order under way is the one that restores it.
 	restored     bool      // It has been restored, or needed nothing, since asFound was set.
 	restoreTried time.Time // The fleet last tried to restore it then.
@@ -44,43 +44,43 @@ type sleepState struct {
 }
 
 const (
-	// parkedGrace is how long a device may work on where no plan has it rest, as when the
-	// process that steered it was killed before it could put it to sleep.
+	// parkedGrace is how long a parked miner may keep hashing without an order to rest, for example
+	// after its session was killed.
 	parkedGrace = time.Minute
-	// settleTime is how long a device that obeys may work on. Longer, and power caps count
-	// what it draws until it is seen asleep.
+	// settleTime is how long an obedient miner may take to stop. After that, power caps count its draw
+	// until it is seen asleep.
 	settleTime = 5 * time.Second
-	// sessionGrace is how long what steers a device may take to put it to sleep by the same
-	// order: the grace of miners.
+	// sessionGrace is how long a session may take to put its miner to sleep. It equals a mining
+	// workload's grace period.
 	sessionGrace = 10 * time.Second
-	// sleepTimeout is how long a device may take to be seen asleep, once it was told,
-	// before it counts as one that refuses.
+	// sleepTimeout is how long a miner may hash after an order to sleep before it counts as refusing.
 	sleepTimeout = 20 * time.Second
 	// wakeTimeout is how long a device may take to hash, once it was woken.
 	wakeTimeout = 5 * time.Minute
-	// retryInterval is between two orders to sleep, loginEvery where the login was refused:
-	// some devices lock out who fails too often.
+	// retryInterval is the pause between two orders to sleep. After a refused login loginRetryInterval
+	// applies, because some firmware locks out repeated failures.
 	retryInterval      = time.Minute
 	loginRetryInterval = 10 * time.Minute
-	// silenceTimeout is how long a device may be silent before it counts as working on:
-	// one that is set anew restarts. An order to rest waits for fewer readings.
+	// silenceTimeout is how long a miner may be silent before it counts as still hashing, since a
+	// change of settings restarts it. Under an order to rest the shorter orderedSilenceTimeout
+	// applies.
 	silenceTimeout, orderedSilenceTimeout = time.Minute, 20 * time.Second
 )
 
-// mayHash reports whether a device may hash, as far as is known. What it said before ours
-// woke it says nothing, nor does that it slept yet while it woke, once it is silent.
+// mayHash reports whether a miner may be hashing. A report from before it was woken is no proof of
+// sleep. Neither is one from while it was waking, if it has been silent since.
 func (k *entry) mayHash() bool {
 	r := k.sleep
 	waking := k.err != nil && k.readAt.Before(r.woken.Add(wakeTimeout)) && (!r.mining.IsZero() || k.readAt.Before(r.parked))
 	return k.readAt.Before(r.woken) || waking || k.report.MayHash()
 }
 
-// shouldSleep reports whether a device shall sleep by now.
+// shouldSleep reports whether a miner should be asleep by now.
 func (r *sleepState) shouldSleep(now time.Time) bool {
-	return !r.ordered.IsZero() || r.wasControlled && !r.parked.IsZero() && now.Sub(r.parked) > parkedGrace
+	return !r.ordered.IsZero() || (r.wasControlled && !r.parked.IsZero() && now.Sub(r.parked) > parkedGrace)
 }
 
-// overdue reports whether a device that is to rest had had its time for it by some moment.
+// overdue reports whether a miner with an order to rest should have obeyed by the given time.
 func (r *sleepState) overdue(at time.Time) bool {
 	since := r.ordered
 	if r.firstSent.After(since) {
@@ -89,27 +89,27 @@ func (r *sleepState) overdue(at time.Time) bool {
 	return !r.ordered.IsZero() && at.Sub(since) > settleTime
 }
 
-// sleepDue reports whether a device that shall sleep is to be told so now.
+// sleepDue reports whether the fleet should send an order to sleep now.
 func (k *entry) sleepDue(now time.Time) bool {
 	r, pause := k.sleep, retryInterval
 	switch {
 	case r.loginDenied:
 		pause = loginRetryInterval
 	case r.sessionSends && !r.mining.IsZero():
-		pause = sessionGrace // what steers the device is about to tell it
+		pause = sessionGrace // The session is about to send the order.
 	case r.sessionSends:
 		pause = settleTime
 	}
 	return r.shouldSleep(now) && !r.sending && now.Sub(r.lastSent) > pause && k.err == nil && k.miner.Controllable() && k.mayHash() && k.report.State != parse.StateUnknown
 }
 
-// sendDueOrders puts the devices to sleep that hash though they shall rest, all at once. Whether
-// they obey, the next readings tell. It also restores those that may work as found.
+// sendDueOrders puts to sleep all miners that hash but should rest, and restores those that may work
+// as found. The next readings show whether they obey.
 func (f *Fleet) sendDueOrders(ctx context.Context) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	now := f.config.Now()
-	for addr, k := range f.entries { // each by itself: order does not matter
+	for addr, k := range f.entries { // The order does not matter.
 		if k.sleepDue(now) {
 			f.sendSleep(ctx, addr, k, now)
 		} else if k.restoreDue(now) {
@@ -118,7 +118,7 @@ func (f *Fleet) sendDueOrders(ctx context.Context) {
 	}
 }
 
-// sendSleep tells one device, beside everything else; f.mu is held.
+// sendSleep orders one miner to sleep, in the background. The caller holds f.mu.
 func (f *Fleet) sendSleep(ctx context.Context, addr netip.Addr, k *entry, now time.Time) {
 	ctx, stop := context.WithTimeout(ctx, control.ReadTimeout+control.OrderTimeout)
 	k.sleep.sending, k.sleep.stop, k.sleep.lastSent, k.sleep.sessionSends = true, stop, now, false
@@ -126,7 +126,7 @@ func (f *Fleet) sendSleep(ctx context.Context, addr netip.Addr, k *entry, now ti
 		k.sleep.firstSent = now
 	}
 	k.sleep.slept, k.sleep.restored = true, false
-	miner := f.minerFor(k) // its own: the other is being read
+	miner := f.minerFor(k) // The entry's own Miner may be in use for a reading.
 	miner.Turns = f.slots.order
 	f.config.Log.Info("a parked miner is hashing; the agent puts it to sleep", "address", addr)
 	f.done.Go(func() {
@@ -140,14 +140,14 @@ func (f *Fleet) sendSleep(ctx context.Context, addr netip.Addr, k *entry, now ti
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if k.name() != miner.UUID {
-			return // the address has changed hands
+			return // Another miner has taken the address.
 		}
 		k.sleep.sending = false
 		if errors.Is(err, control.ErrAnother) {
 			k.needsIdentity, k.nextRead, k.sleep.lastSent, k.sleep.firstSent = true, f.config.Now(), f.config.Now().Add(settleTime-retryInterval), time.Time{}
 			return
 		}
-		if err == nil || context.Cause(ctx) == context.Canceled { // a workload of ours has the device, or all ends
+		if err == nil || context.Cause(ctx) == context.Canceled { // A cancellation means that a workload has taken the miner, or that the fleet is closing.
 			return
 		}
 		if workload.KindOf(err) == workload.Denied && !k.sleep.loginDenied {
@@ -158,7 +158,7 @@ func (f *Fleet) sendSleep(ctx context.Context, addr netip.Addr, k *entry, now ti
 	})
 }
 
-// observe takes what a reading says of how the device obeys.
+// observe updates the state from a reading.
 func (r *sleepState) observe(report *parse.Report, now time.Time) {
 	if report.MayHash() && report.Power != nil {
 		r.watts = report.Power.Watts
@@ -171,21 +171,21 @@ func (r *sleepState) observe(report *parse.Report, now time.Time) {
 	}
 }
 
-// SetUse implements device.UseSetter: a device that has been steered sleeps while it is
-// parked, even when the process that should have seen to it died.
+// SetUse implements device.UseSetter. A miner that Sluice has controlled sleeps while it is parked,
+// even if its session died.
 func (d *Driver) SetUse(uuid string, a device.Activity) {
 	d.fleet.each(uuid, func(k *entry, now time.Time) {
 		if a.Use != workload.Mining {
-			if k.sleep.sessionSends && !k.sleep.mining.IsZero() && !k.sleep.firstSent.IsZero() { // it was told just now, not when the order came
+			if k.sleep.sessionSends && !k.sleep.mining.IsZero() && !k.sleep.firstSent.IsZero() { // The session sent its order just now, as it ended.
 				k.sleep.firstSent, k.sleep.lastSent = now, now
 			}
-			// Its process may have ended because another machine answers.
-			k.needsIdentity = k.needsIdentity || !k.sleep.mining.IsZero() && k.sleep.ordered.IsZero()
+			// The session may have ended because another miner has the address.
+			k.needsIdentity = k.needsIdentity || (!k.sleep.mining.IsZero() && k.sleep.ordered.IsZero())
 			k.sleep.mining, k.sleep.parked = time.Time{}, now
 			return
 		}
 		k.sleep.wasControlled, k.sleep.mining, k.sleep.woken, k.sleep.parked, k.sleep.ordered, k.sleep.firstSent = true, now, now, time.Time{}, time.Time{}, time.Time{}
-		if soon := now.Add(2 * d.fleet.wakeInterval()); soon.Before(k.nextRead) { // people wait to see it work
+		if soon := now.Add(2 * d.fleet.wakeInterval()); soon.Before(k.nextRead) { // An early reading shows the operator that the miner works.
 			k.nextRead = soon
 		}
 		if k.sleep.sending {
@@ -202,7 +202,8 @@ func (d *Driver) Rest(uuid string, ordered bool) {
 			k.sleep.ordered = time.Time{}
 		case k.sleep.ordered.IsZero():
 			k.sleep.ordered, k.nextRead, k.polls = now, now.Add(fastPollInterval), 1
-			if k.sleep.sessionSends = !k.sleep.mining.IsZero(); k.sleep.sessionSends {
+			k.sleep.sessionSends = !k.sleep.mining.IsZero()
+			if k.sleep.sessionSends {
 				k.sleep.firstSent, k.sleep.lastSent = now, now
 			} else if !k.sleep.loginDenied {
 				k.sleep.lastSent = time.Time{}
@@ -229,7 +230,7 @@ func (k *entry) defies(now time.Time) workload.DefianceCause {
 	case !k.mayHash():
 		return ""
 	case k.err != nil:
-		if silence := now.Sub(k.readAt); r.overdue(now) || silence > silenceTimeout || !r.ordered.IsZero() && silence > orderedSilenceTimeout {
+		if silence := now.Sub(k.readAt); r.overdue(now) || silence > silenceTimeout || (!r.ordered.IsZero() && silence > orderedSilenceTimeout) {
 			return workload.NoAnswer
 		}
 		return ""
@@ -240,16 +241,16 @@ func (k *entry) defies(now time.Time) workload.DefianceCause {
 	case r.refused:
 		return workload.SleepRefused
 	case ours:
-		return "" // our own work runs on it, and not just an attempt to start it
+		return "" // A Sluice workload has run on it for some time.
 	case r.loginDenied:
 		return workload.WrongLogin
-	case r.overdue(k.readAt), !r.wasControlled && !r.ordered.IsZero(): // as it was seen, not as long as nobody looked
+	case r.overdue(k.readAt), !r.wasControlled && !r.ordered.IsZero(): // The time of the reading counts, not the present time.
 		return workload.StillAwake
 	}
 	return ""
 }
 
-// each calls a function for every known miner of a name.
+// each calls do for every entry of a UUID, while holding f.mu.
 func (f *Fleet) each(uuid string, do func(k *entry, now time.Time)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -14,16 +14,16 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// Limits of a scan: an operator names what to scan, and it stays within that.
+// These constants limit the load and the size of a scan.
 const (
 	scanParallel = 256
-	scanRate     = 400 // addresses begun per second
+	scanRate     = 400 // A scan starts this many addresses a second.
 	maxAddrs     = 65_536
 )
 
-// Targets reads addresses and ranges separated by commas, as an operator writes them: 10.0.1.17,
-// 10.0.1.0/24, 10.0.1.10-10.0.1.99 or 10.0.1.10-99. Names are not resolved: a scan goes where it is
-// told, nowhere else. Invalid: a word is none of these, or all are more than 65,536 addresses.
+// Targets expands comma-separated addresses and ranges, such as 10.0.1.17, 10.0.1.0/24,
+// 10.0.1.10-10.0.1.99 or 10.0.1.10-99. It resolves no host names, so a scan reaches only the given
+// addresses. It returns Invalid for any other word, or for more than 65,536 addresses.
 func Targets(list ...string) ([]netip.Addr, error) {
 	var out []netip.Addr
 	for _, word := range targetWords(list) {
@@ -31,19 +31,22 @@ func Targets(list ...string) ([]netip.Addr, error) {
 		if err != nil {
 			return nil, err
 		}
-		if out = append(out, addrs...); len(out) > 2*maxAddrs {
-			if out = sorted(out); len(out) > maxAddrs {
+		out = append(out, addrs...)
+		if len(out) > 2*maxAddrs {
+			out = sorted(out)
+			if len(out) > maxAddrs {
 				break
 			}
 		}
 	}
-	if out = sorted(out); len(out) > maxAddrs {
+	out = sorted(out)
+	if len(out) > maxAddrs {
 		return nil, workload.Errorf(workload.Invalid, "%d addresses are more than %d", len(out), maxAddrs)
 	}
 	return out, nil
 }
 
-// Expected lists the addresses that are written out one by one.
+// Expected returns the addresses that are named individually, not through a range.
 func Expected(list ...string) []netip.Addr {
 	var out []netip.Addr
 	for _, word := range targetWords(list) {
@@ -65,7 +68,7 @@ func targetWords(list []string) []string {
 	return strings.FieldsFunc(dash.Get().ReplaceAllString(strings.Join(list, ","), "-"), func(c rune) bool { return c == ',' || unicode.IsSpace(c) })
 }
 
-// expandRange lists the addresses of one word.
+// expandRange returns the addresses of one address, prefix or range.
 func expandRange(word string) ([]netip.Addr, error) {
 	if addr, err := netip.ParseAddr(word); err == nil {
 		return []netip.Addr{addr.Unmap()}, nil
@@ -86,7 +89,8 @@ func expandRange(word string) ([]netip.Addr, error) {
 	}
 	out := []netip.Addr{from}
 	for from != to {
-		if from = from.Next(); len(out) == maxAddrs {
+		from = from.Next()
+		if len(out) == maxAddrs {
 			return nil, tooMany
 		}
 		out = append(out, from)
@@ -94,7 +98,7 @@ func expandRange(word string) ([]netip.Addr, error) {
 	return out, nil
 }
 
-// hostsOf leaves out the network's own address and the broadcast address.
+// hostsOf returns the addresses of a prefix, without the network and broadcast addresses.
 func hostsOf(p netip.Prefix) []netip.Addr {
 	var out []netip.Addr
 	for a := p.Addr(); p.Contains(a); a = a.Next() {
@@ -113,11 +117,11 @@ func hostsOf(p netip.Prefix) []netip.Addr {
 type Found struct {
 	Addr netip.Addr `json:"addr"`
 	control.Identity
-	Err error `json:"-"` // it answers, but is no miner we know
+	Err error `json:"-"` // Err is set if the host answers but is no known miner.
 }
 
-// Scan identifies every address, at most 256 at once and 400 a second, and
-// tells of each that answers. It sends no login.
+// Scan identifies every address, at most 256 at once and 400 a second, and calls found for each that
+// answers. It sends no login.
 func Scan(ctx context.Context, addrs []netip.Addr, ports control.Ports, found func(Found)) error {
 	limit := make(chan struct{}, scanParallel)
 	pace := time.NewTicker(time.Second / scanRate)

@@ -31,7 +31,7 @@ func TestRangesOfAddresses(t *testing.T) {
 	for text, want := range map[string]int{"10.0.1.10-10.0.1.99": 90, "10.0.1.10-99": 90, "10.0.1.10 - 10.0.1.12, 10.0.1.12": 3, "10.0.1.250-10.0.2.5": 12, "10.0.1.7-7": 1,
 		"10.0.1.99-10": -1, "10.0.1.10-": -1, "-10.0.1.10": -1, "10.0.1.10-256": -1, "10.0.0.0-10.1.0.0": -1, "hall-1": -1, "10.0.1.1-::1": -1, "10.0.0.0/16,10.1.0.0/16,10.2.0.0/16": -1} {
 		list, err := fleet.Targets(text)
-		if want < 0 && workload.KindOf(err) != workload.Invalid || want >= 0 && (err != nil || len(list) != want) {
+		if (want < 0 && workload.KindOf(err) != workload.Invalid) || (want >= 0 && (err != nil || len(list) != want)) {
 			t.Errorf("%s: %d addresses, %v", text, len(list), err)
 		}
 	}

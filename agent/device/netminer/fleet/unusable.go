@@ -10,13 +10,13 @@ import (
 	"github.com/sluice-project/sluice/agent/device"
 )
 
-// Why an address is of no use.
+// These are the reasons why an address is unusable.
 const (
 	nothingAnswers = "nothing answers"
 	noMiner        = "no miner that Sluice knows"
 )
 
-// markUnusable notes an address that gives no device, and logs it once; f.mu is held.
+// markUnusable records an address without a usable miner, and logs it once. The caller holds f.mu.
 func (f *Fleet) markUnusable(addr netip.Addr, why string, detail error) {
 	if f.unusableAddrs[addr] == why {
 		return
@@ -29,12 +29,12 @@ func (f *Fleet) markUnusable(addr netip.Addr, why string, detail error) {
 	f.config.Log.Warn("an address of --miners is not used", args...)
 }
 
-// maxUnusableText bounds the list, which travels in a driver's status.
+// maxUnusableText limits the length of the list, which is sent in the driver's status.
 const maxUnusableText = 400
 
 var _ device.Complainer = (*Driver)(nil)
 
-// Unusable implements device.Complainer. A range holds routers and empty places, which is no fault.
+// Unusable implements device.Complainer. Routers and empty addresses within a range are no fault.
 func (d *Driver) Unusable() (text string, fault bool) {
 	if !d.controlled {
 		return "", false
@@ -43,7 +43,7 @@ func (d *Driver) Unusable() (text string, fault bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	by := map[string][]netip.Addr{}
-	for addr, why := range f.unusableAddrs { // sorted below
+	for addr, why := range f.unusableAddrs { // The result is sorted below.
 		by[why] = append(by[why], addr)
 		fault = fault || why != noMiner || f.expected[addr]
 	}
@@ -61,7 +61,8 @@ func (d *Driver) Unusable() (text string, fault bool) {
 			if n > 1 {
 				run += "-" + addrs[n-1].String()
 			}
-			if room -= len(run) + 2; room < 0 {
+			room -= len(run) + 2
+			if room < 0 {
 				more += n
 			} else {
 				runs = append(runs, run)

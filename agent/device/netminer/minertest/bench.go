@@ -14,13 +14,13 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 )
 
-// The tests here run in virtual time, on a network in memory.
-
+// These are the loopback addresses of a Bench's network in memory.
 const FirstAddr, SecondAddr = "127.0.0.1", "127.0.0.2"
 
+// OurPools are the pools that tests order.
 var OurPools = []control.PoolSetting{{URL: "stratum+tcp://a.example:3333", User: "w.1"}, {URL: "stratum+tcp://b.example:3333", User: "w.1"}}
 
-// Bench is one machine at the address here.
+// Bench is one emulated miner at FirstAddr, on a network in memory and in virtual time.
 type Bench struct {
 	*testing.T
 	emulate.Network
@@ -30,6 +30,7 @@ type Bench struct {
 	Power  bool
 }
 
+// NewModel returns an emulated miner that takes 3 s to obey. Its MAC derives from seat.
 func NewModel(t *testing.T, kind parse.Family, v3 bool, seat string) *emulate.Model {
 	t.Helper()
 	m, err := emulate.NewModel(kind, v3)
@@ -40,16 +41,18 @@ func NewModel(t *testing.T, kind parse.Family, v3 bool, seat string) *emulate.Mo
 	return m
 }
 
+// OnBench runs a test on a Bench with a miner of the given kind.
 func OnBench(t *testing.T, kind parse.Family, v3 bool, test func(*Bench)) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &Bench{T: t, Model: NewModel(t, kind, v3, "first"), Memory: control.MemoryIn(t.TempDir())}
 		b.Ctx = control.WithDialer(t.Context(), b.Dial)
 		b.Plug(FirstAddr, b.Model)
 		test(b)
-		time.Sleep(time.Hour) // slow machines finish their answers
+		time.Sleep(time.Hour) // Slow miners finish their answers meanwhile.
 	})
 }
 
+// EachFamily runs a test on a Bench for each of Families.
 func EachFamily(t *testing.T, test func(*Bench)) {
 	t.Parallel()
 	for _, f := range Families {
@@ -57,13 +60,14 @@ func EachFamily(t *testing.T, test func(*Bench)) {
 	}
 }
 
-// Miner is the machine as a new process has it: only the memory on disk is shared.
+// Miner returns the miner as a new process sees it. Only the Memory on disk is shared.
 func (b *Bench) Miner() *control.Miner {
 	m := control.NewMiner(FirstAddr, control.Ports{}, control.Identity{Family: b.Model.Kind, V3: b.Model.Version3}, b.Model.Login)
 	m.UUID, m.Memory = b.Model.UUID(), b.Memory
 	return m
 }
 
+// Apply applies an order, and fails the test on an error.
 func (b *Bench) Apply(order control.Order) control.Outcome {
 	b.Helper()
 	out, err := b.Miner().Apply(b.Ctx, order, control.Watch{Within: 10 * time.Minute})
@@ -73,7 +77,7 @@ func (b *Bench) Apply(order control.Order) control.Outcome {
 	return out
 }
 
-// StartSession starts a process; the function ends it and returns its error.
+// StartSession runs a session. The returned function ends it and returns its error.
 func (b *Bench) StartSession(s control.Session) (end func() error) {
 	ctx, cancel := context.WithCancel(b.Ctx)
 	done := make(chan error, 1)
@@ -82,6 +86,7 @@ func (b *Bench) StartSession(s control.Session) (end func() error) {
 	return func() error { cancel(); return <-done }
 }
 
+// WantMining fails the test unless the miner hashes for the given pool.
 func (b *Bench) WantMining(url string) {
 	b.Helper()
 	if asleep, pools, _, ghs := b.Model.Seen(); asleep || ghs == 0 || !control.SameEndpoint(pools[0].URL, url) {
@@ -89,7 +94,7 @@ func (b *Bench) WantMining(url string) {
 	}
 }
 
-// StartFleet has a fleet look after both addresses; named are those that were written out.
+// StartFleet starts a fleet for 127.0.0.1 to 127.0.0.4. It expects miners at the named addresses.
 func (b *Bench) StartFleet(named ...string) *fleet.Driver {
 	targets, _ := fleet.Targets(FirstAddr + "-4")
 	var logins control.Logins
@@ -105,6 +110,7 @@ func (b *Bench) StartFleet(named ...string) *fleet.Driver {
 // WebDevice is a device with nothing but a web server.
 type WebDevice http.HandlerFunc
 
+// Family, RPC, V3 and Web implement emulate.Miner.
 func (WebDevice) Family() parse.Family { return parse.Other }
 
 func (WebDevice) RPC() func([]byte) []byte { return nil }
@@ -113,6 +119,7 @@ func (WebDevice) V3() func([]byte) []byte { return nil }
 
 func (p WebDevice) Web() http.Handler { return http.HandlerFunc(p) }
 
+// IceRiver returns an emulated IceRiver whose panel needs the given password.
 func IceRiver(password string) WebDevice {
 	return func(w http.ResponseWriter, r *http.Request) {
 		_, stranger := r.Cookie("session")

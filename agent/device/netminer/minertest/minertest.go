@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 )
 
-// ChainStats is STATS of an Antminer with four numbered slots. Each chain is "chips rate", or what else
-// stands in its slot.
+// ChainStats returns the STATS reply of an Antminer with four slots. Each chain is "chips rate",
+// optionally followed by more JSON members.
 func ChainStats(model string, elapsed, rate, ideal int, chains ...string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, `"STATS":[{"BMMiner":"1.0.0","Miner":"uart_trans.1.3","CompileTime":"x","Type":"%s"},{"STATS":0,"ID":"BTM_SOC0","Elapsed":%d,"GHS 5s":%d,"GHS av":%d,"rate_30m":%d,"Mode":2,"miner_count":%d,"rate_unit":"GH","fan_num":4,"fan1":5000,"fan2":5000,"fan3":5000,"fan4":5000,"total_rateideal":%d`,
@@ -44,6 +44,7 @@ func ChainStats(model string, elapsed, rate, ideal int, chains ...string) string
 	return Envelope("cgminer 1.0.0", b.String()+"}]")
 }
 
+// CaptureDir returns the directory of recorded replies, or skips the test if there is none.
 func CaptureDir(t testing.TB) string {
 	dir := os.Getenv("SLUICE_DATA")
 	if dir == "" {
@@ -52,9 +53,10 @@ func CaptureDir(t testing.TB) string {
 	return filepath.Join(dir, "asic-captures")
 }
 
+// Quick checks often enough for miners that obey at once.
 var Quick = control.Watch{Every: 5 * time.Millisecond, Within: 5 * time.Second}
 
-// Families that can be steered, by the way they are.
+// Families lists the controllable families, with one entry for each API version.
 var Families = []struct {
 	Name  string
 	Kind  parse.Family
@@ -66,7 +68,7 @@ var Families = []struct {
 	{"avalon", parse.Avalon, false, false}, {"epic", parse.EPIC, false, true},
 }
 
-// Eventually polls until a condition holds; the test's own deadline bounds it.
+// Eventually polls until a condition holds, and fails the test after a minute.
 func Eventually(t *testing.T, holds func() bool) {
 	t.Helper()
 	for end := time.After(time.Minute); !holds(); {
@@ -78,6 +80,7 @@ func Eventually(t *testing.T, holds func() bool) {
 	}
 }
 
+// Dump returns a value as JSON.
 func Dump(v any) string {
 	body, err := json.Marshal(v)
 	if err != nil {
@@ -86,7 +89,7 @@ func Dump(v any) string {
 	return string(body)
 }
 
-// Open identifies an address and prepares to speak to it.
+// Open identifies an address and returns a Miner for it.
 func Open(ctx context.Context, host string, ports control.Ports, login control.Login) (*control.Miner, error) {
 	id, err := control.Identify(ctx, host, ports)
 	if err != nil {
@@ -100,5 +103,6 @@ func Envelope(description, sections string) string {
 	return `{"STATUS":[{"STATUS":"S","When":1,"Code":1,"Msg":"x","Description":"` + description + `"}],` + sections + `,"id":1}`
 }
 
+// StockAntminer is the STATS reply of a healthy Antminer with stock firmware.
 const StockAntminer = `{"STATUS":[{"STATUS":"S","When":1,"Code":70,"Msg":"CGMiner stats","Description":"cgminer 4.9.0"}],"STATS":[{"BMMiner":"2.0","Miner":"uart.1.3","CompileTime":"Mon","Type":"Antminer S19j Pro"},` +
 	`{"STATS":0,"Elapsed":5000,"GHS 5s":"100000.5","GHS av":"99000","rate_unit":"GH","total_rateideal":104000,"fan_num":2,"fan1":5000,"fan2":5100,"chain_acn1":126,"chain_acs1":" ooo","chain_rate1":"50000.25","temp_chip1":"60-61-62-63","temp_pcb1":"50-51-52-53"}],"id":1}`

@@ -10,9 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// readStats reads STATS: of bmminer the head with model and firmware, then the
-// figures of all chains by number; of Avalon bracket strings; of others parts
-// of it or nothing.
+// readStats reads the STATS section. bmminer sends a header with model and firmware, and then numbered
+// values for all chains. Avalon sends bracket strings, and other firmware sends a subset or nothing.
 func (b *builder) readStats(items []lenient.Value) {
 	for _, v := range items {
 		if v.Has("CompileTime") || v.Has("BMMiner") || v.Has("Type") {
@@ -44,7 +43,7 @@ func hasKeyPrefix(v lenient.Value, prefix string) bool {
 }
 
 func (b *builder) readStatsHead(v lenient.Value) {
-	// Read as one: the more specific sign counts, wherever it stands.
+	// The texts are joined, so that the most specific signature in any of them wins.
 	sign := v.Get("Miner").Str() + " " + v.Get("Type").Str()
 	if version := v.Get("BMMiner").Str(); version != "" {
 		sign = "bmminer " + version + " " + sign
@@ -55,8 +54,8 @@ func (b *builder) readStatsHead(v lenient.Value) {
 	setIfEmpty(&b.Built, v.Get("CompileTime").Str())
 }
 
-// readChains reads the numbered figures of bmminer and what imitates it. The
-// slots that a model does not have hold zeros and empty strings.
+// readChains reads the numbered values of bmminer and its clones. Slots that a model lacks hold zeros
+// and empty strings.
 func (b *builder) readChains(v lenient.Value) {
 	b.readRatesAndUptime(0, v)
 	setIfEmpty(&b.unit, v.Get("rate_unit").Str())
@@ -74,21 +73,20 @@ func (b *builder) readChains(v lenient.Value) {
 	if s := v.Get("psu_status").Str(); !soundsHealthy(s) {
 		b.addFault("", s, "psu_status")
 	}
-	for i := 1; i <= 16; i++ { // beyond, temp31 is the third sensor of the first board
+	for i := 1; i <= 16; i++ { // Higher numbers mean something else: temp31 is the first board's third sensor.
 		b.readChain(v, i)
 	}
 	b.readNumberedFans(v)
 	b.readNamedTemperatures(v)
 }
 
-// chainTempKey are the names of temperatures that chain reads.
+// chainTempKey matches the temperature keys that readChain handles.
 var chainTempKey = pattern.New(`^temp(_(pcb|chip|pic)\d+|\d+|[23]_\d+|_max|_num)$`)
 
-// boardNumberInKey finds the number of a board in a key, which may stand before more words.
+// boardNumberInKey finds a board's number in a key, even if more words follow.
 var boardNumberInKey = pattern.New(`_?(\d+)(_|$)`)
 
-// readNamedTemperatures reads temperatures under names that only newer firmware uses, by their words:
-// "temp_in_pcb_1", "temp_out_pcb_1".
+// readNamedTemperatures reads the temperature keys of newer firmware, such as "temp_in_pcb_1".
 func (b *builder) readNamedTemperatures(v lenient.Value) {
 	for _, m := range v.Members {
 		key := normalizeKey(m.Key)
@@ -105,8 +103,8 @@ func (b *builder) readNamedTemperatures(v lenient.Value) {
 	}
 }
 
-// readChainPower reads what aftermarket firmware reckons that the boards draw:
-// "chain_power" of all, "1451.1 (AVG 1440)", or one figure of each.
+// readChainPower reads the boards' power as aftermarket firmware estimates it. There is either a total
+// such as "1451.1 (AVG 1440)", or one value for each board.
 func (b *builder) readChainPower(v lenient.Value) {
 	if all, _, _ := strings.Cut(v.Get("chain_power").Str(), " "); all != "" {
 		b.addPower("chain_power", textValue(all), true)
@@ -116,7 +114,7 @@ func (b *builder) readChainPower(v lenient.Value) {
 	for i := 1; i <= 16; i++ {
 		n, ok := v.Get("chain_power" + strconv.Itoa(i)).Milli()
 		if chips, _ := v.Get("chain_acn" + strconv.Itoa(i)).Int(); chips > 0 && (!ok || n <= 0 || n > maxMilliW) {
-			return // a part is no whole
+			return // A partial sum would be too low.
 		} else if chips > 0 {
 			total, reported = total+n, true
 		}
@@ -150,7 +148,7 @@ func (b *builder) readChain(v lenient.Value, i int) {
 		if b.addTemperature(t.place, new(chainOffset+i), t.list, splitDashes(v.Get(t.list).Str())...) {
 			continue
 		}
-		// Firmware that repeats a key means one reading each time.
+		// Each repetition of a key is a separate sensor.
 		if t.single != "" {
 			b.addTemperature(t.place, new(chainOffset+i), t.single, v.All(t.single)...)
 		}
@@ -160,7 +158,7 @@ func (b *builder) readChain(v lenient.Value, i int) {
 	}
 }
 
-// rateUnit is the unit of rates that carry none in their name.
+// rateUnit returns the unit of rates whose key names none.
 func (b *builder) rateUnit() string {
 	if unit, _ := unitOf(modelName(b.Model), b.unit); unit != "" {
 		return unit
@@ -168,12 +166,12 @@ func (b *builder) rateUnit() string {
 	return "GH"
 }
 
-// splitDashes splits "78-50--3-70": a dash that follows a dash is a sign.
+// splitDashes splits a list such as "78-50--3-70". A dash after a dash is a minus sign.
 func splitDashes(s string) []lenient.Value {
 	var out []lenient.Value
 	start := 0
 	for i := 1; i <= len(s); i++ {
-		if i == len(s) || s[i] == '-' && s[i-1] != '-' {
+		if i == len(s) || (s[i] == '-' && s[i-1] != '-') {
 			if text := strings.TrimSpace(s[start:i]); text != "" && text != "-" {
 				out = append(out, textValue(text))
 			}
@@ -184,8 +182,7 @@ func splitDashes(s string) []lenient.Value {
 	return out
 }
 
-// readNumberedFans: fan_num says how many there should be; the slots that are not
-// fitted hold zeros.
+// readNumberedFans reads fan1 to fan16, and the expected count in fan_num. Empty slots hold zeros.
 func (b *builder) readNumberedFans(v lenient.Value) {
 	if n, ok := v.Get("fan_num").Int(); ok && n >= 0 && n <= 16 {
 		b.expectedFans = n
@@ -198,18 +195,18 @@ func (b *builder) readNumberedFans(v lenient.Value) {
 		reported := len(b.Fans)
 		b.addFan(strconv.Itoa(i), key, v.Get(key), lenient.Value{})
 		if reported == len(b.Fans) {
-			b.expectedFans-- // it turns, though nobody knows how fast
+			b.expectedFans-- // The fan turns, but its speed is implausible.
 		}
 	}
 }
 
-// liquidCooledModel tells models that liquid cools: "S21 Hyd.", "T19 Hydro", "S21 Imm.".
+// liquidCooledModel reports whether a model is liquid-cooled, such as "S21 Hyd." or "S21 Imm.".
 func liquidCooledModel(model string) bool {
 	low := strings.ToLower(model)
 	return strings.Contains(low, " hyd") || strings.Contains(low, " imm")
 }
 
-// cgiUnit is what stands beside the rates of newer Antminer CGI.
+// cgiUnit returns the unit of the rates in newer Antminer CGI pages.
 func cgiUnit(v lenient.Value) string {
 	if reported := v.Get("rate_unit").Str(); reported != "" {
 		return unitName(reported) + "/s"
@@ -217,7 +214,7 @@ func cgiUnit(v lenient.Value) string {
 	return "GH"
 }
 
-// readCGIRates reads what newer Antminer CGI calls its rates.
+// readCGIRates reads the rates and faults in newer Antminer CGI pages.
 func (b *builder) readCGIRates(v lenient.Value) {
 	if !v.Has("rate_5s") {
 		return
@@ -236,14 +233,14 @@ func (b *builder) readCGIRates(v lenient.Value) {
 	}
 	b.setCounter(&b.HardwareErrors, "hw_all", v.Get("hw_all"))
 	for _, s := range v.Get("status").List() {
-		if s.Get("status").Str() == "s" || s.Kind != lenient.Object || s.Get("code").Str() == "0" && s.Get("msg").Str() == "" {
-			continue // well, or not looked at yet
+		if s.Get("status").Str() == "s" || s.Kind != lenient.Object || (s.Get("code").Str() == "0" && s.Get("msg").Str() == "") {
+			continue // This part is healthy or has not been checked yet.
 		}
 		b.addFault(s.Get("code").Str(), cmp.Or(s.Get("msg").Str(), s.Get("type").Str()), "status")
 	}
 }
 
-// readCGIStats reads stats.cgi of newer firmware: one object per chain.
+// readCGIStats reads stats.cgi of newer firmware, which has one object for each chain.
 func (b *builder) readCGIStats(v lenient.Value) {
 	b.readCGIRates(v)
 	b.setWorkMode(cmp.Or(v.Get("miner-mode").Str(), v.Get("bitmain-work-mode").Str()))
@@ -277,8 +274,8 @@ func (b *builder) readCGIStats(v lenient.Value) {
 	}
 }
 
-// setWorkMode is the lever of stock firmware: 0 mines, 1 sleeps, 2 mines at high
-// efficiency, 3 at low power.
+// setWorkMode interprets the mode of stock firmware: 0 is normal, 1 sleep, 2 high efficiency and 3 low
+// power.
 func (b *builder) setWorkMode(text string) {
 	b.WorkMode = cmp.Or(Sanitize(text, 8), b.WorkMode)
 	switch text {
@@ -296,11 +293,11 @@ func (b *builder) setWorkMode(text string) {
 // isAntminerPage reports whether a value is a page of Antminer CGI: system or
 // network information, the configuration, or the miner's type.
 func isAntminerPage(v lenient.Value) bool {
-	return v.Has("minertype") || v.Has("bitmain-work-mode") || v.Has("bitmain-fan-ctrl") || v.Has("macaddr") && v.Has("nettype") || v.Has("miner_type") && v.Has("subtype")
+	return v.Has("minertype") || v.Has("bitmain-work-mode") || v.Has("bitmain-fan-ctrl") || (v.Has("macaddr") && v.Has("nettype")) || (v.Has("miner_type") && v.Has("subtype"))
 }
 
-// readAntminerStatus reads get_miner_status of the firmware before 2020: texts
-// with their thousands set apart.
+// readAntminerStatus reads get_miner_status of firmware before 2020, whose numbers have thousands
+// separators.
 func (b *builder) readAntminerStatus(v lenient.Value) {
 	b.suggestFamily(Antminer)
 	plain := func(v lenient.Value) lenient.Value { return textValue(strings.ReplaceAll(v.Str(), ",", "")) }
@@ -339,7 +336,7 @@ func (b *builder) readAntminerCGI(v lenient.Value) {
 	setIfEmpty(&b.Hostname, cmp.Or(v.Get("hostname").Str(), v.Get("conf_hostname").Str()))
 	b.setSerial(v.Get("serinum").Str())
 	version := cmp.Or(v.Get("system_filesystem_version").Str(), v.Get("fw_version").Str())
-	if _, err := time.Parse("Mon Jan _2 15:04:05 MST 2006", version); err == nil { // of old it has no other
+	if _, err := time.Parse("Mon Jan _2 15:04:05 MST 2006", version); err == nil { // Old firmware has only a build date as its version.
 		setIfEmpty(&b.Built, version)
 	} else {
 		setIfEmpty(&b.Version, version)
@@ -347,7 +344,7 @@ func (b *builder) readAntminerCGI(v lenient.Value) {
 	b.setMAC("macaddr", v.Get("macaddr").Str())
 	b.setWorkMode(cmp.Or(v.Get("bitmain-work-mode").Str(), v.Get("miner-mode").Str()))
 	if len(b.Pools) > 0 {
-		return // the API has told them, with what they do
+		return // The API has already listed the pools, with their status.
 	}
 	for i, p := range v.Get("pools").List() {
 		if url := p.Get("url").Str(); url != "" && i < maxListItems {

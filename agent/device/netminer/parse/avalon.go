@@ -14,9 +14,9 @@ import (
 // bracket is one Key[value] of an Avalon string.
 type bracket struct{ key, value string }
 
-// scanBrackets scans "Key[value] Key[value]": values hold spaces, colons and
-// commas, keys may hold a space, and 'STATS':{ may stand around all of it. A
-// closing bracket that is missing ends the scan.
+// scanBrackets splits "Key[value] Key[value]" into pairs. Keys may contain a space, values may contain
+// spaces, colons and commas, and 'STATS':{ may surround the list. The scan ends at a bracket that is
+// not closed.
 func scanBrackets(s string) (out []bracket, full bool) {
 	for len(out) < 4096 {
 		open := strings.IndexByte(s, '[')
@@ -83,8 +83,7 @@ func (b *builder) readAvalon(v lenient.Value) {
 	}
 }
 
-// readAvalonModules adds up the modules that one controller of old has on its
-// line: their figures are parts of one device.
+// readAvalonModules adds up the modules of an old controller, which together form one miner.
 func (b *builder) readAvalonModules(modules [][]bracket) {
 	sums, reported := map[string]rateCandidate{}, map[string]int{}
 	nominal, watts := int64(0), int64(0)
@@ -110,7 +109,8 @@ func (b *builder) readAvalonModules(modules [][]bracket) {
 				reported[c.source]++
 			}
 		}
-		if one.scaleNominal(""); one.Nominal != nil {
+		one.scaleNominal("")
+		if one.Nominal != nil {
 			nominal += one.Nominal.PerSecond
 		}
 		if one.HardwareErrors != nil {
@@ -146,7 +146,7 @@ func (b *builder) readAvalonModules(modules [][]bracket) {
 		b.avalonFields = append(b.avalonFields, one.avalonFields...)
 	}
 	for _, source := range slices.Sorted(maps.Keys(sums)) {
-		if c := sums[source]; reported[source] == len(modules) { // else a part only
+		if c := sums[source]; reported[source] == len(modules) { // A partial sum would be too low.
 			b.addRate(c.group, c.window, "H", source, textValue(strconv.FormatInt(c.milli/1000, 10)))
 		}
 	}
@@ -158,9 +158,9 @@ func (b *builder) readAvalonModules(modules [][]bracket) {
 	}
 }
 
-// readAvalonPower takes what a supply measures. The list has changed with releases, and what in it
-// is watts, the volts and amperes beside say. Last stand those from the wall, where they are
-// told: a twentieth more than the boards get.
+// readAvalonPower reads the power from the list PS. Its position differs between releases, so it is
+// found by checking it against voltage and current. If the list ends with the wall power, which is
+// about 5 % higher, that is preferred.
 func (b *builder) readAvalonPower(ps []string) {
 	at := 4
 	switch {
@@ -171,18 +171,18 @@ func (b *builder) readAvalonPower(ps []string) {
 				at = 6
 			}
 		}
-	case powerMatches(ps, 2, 3, 6): // an outside supply: volts in thousandths
+	case powerMatches(ps, 2, 3, 6): // An external supply reports millivolts.
 		at = 6
 	case powerMatches(ps, 4, 3, 5):
 		at = 5
-	case ps[3] == "0" && ps[4] != "0": // volts, or what it shall draw: nothing flows
+	case ps[3] == "0" && ps[4] != "0": // No current flows, so the value is a voltage or a target.
 		return
 	}
 	b.addPower("PS["+strconv.Itoa(at)+"]", textValue(ps[at]), false)
 }
 
-// powerMatches reports whether three figures of a supply are volts, amperes and the watts that these
-// make, give or take a quarter.
+// powerMatches reports whether the watts equal volts times amperes within about 25 %. The arguments
+// are indexes into ps.
 func powerMatches(ps []string, volts, amperes, watts int) bool {
 	if watts >= len(ps) {
 		return false
@@ -200,11 +200,11 @@ func powerMatches(ps []string, volts, amperes, watts int) bool {
 	return w*4 > product*3 && w*3 < product*4
 }
 
-// avalonRelease is a date with what follows: "N-90-21071301_4ec6bb0" begins
-// with the variant of the board.
+// avalonRelease matches the date and suffix in a version such as "N-90-21071301_4ec6bb0", which begins
+// with the board's variant.
 var avalonRelease = pattern.New(`\b\d{8}(_.*)?$`)
 
-// readAvalonModule reads one module; a device has one, chains of old had several.
+// readAvalonModule reads one module. Current miners have one, and old ones had several.
 func (b *builder) readAvalonModule(list []bracket) {
 	get := func(key string) lenient.Value { return textValue(bracketValue(list, key)) }
 	b.recognized = true
@@ -219,7 +219,7 @@ func (b *builder) readAvalonModule(list []bracket) {
 	setIfEmpty(&b.Mode, avalonWorkModes[bracketValue(list, "WORKMODE")])
 	b.addRate(0, windowNow, "GH", "GHSspd", get("GHSspd"))
 	b.addRate(0, windowSinceStart, "GH", "GHSavg", get("GHSavg"))
-	if bracketValue(list, "GHSspd") == "" && bracketValue(list, "GHSavg") == "" { // of old: shares of difficulty 1 a minute
+	if bracketValue(list, "GHSspd") == "" && bracketValue(list, "GHSavg") == "" { // Old firmware reports only shares of difficulty 1 a minute.
 		b.addWorkUtility("WU", get("WU"))
 	}
 	if text := bracketValue(list, "GHSmm"); text != "" && b.Nominal == nil {
@@ -245,7 +245,7 @@ func (b *builder) readAvalonModule(list []bracket) {
 	resting := b.State == StateAsleep || b.State == StateIdle
 	total := int64(0)
 	for i, text := range strings.Fields(bracketValue(list, "MGHS")) {
-		// An average since start: no rate of a board that rests.
+		// These are averages since the start, so they do not apply to a resting board.
 		if milli, ok := parseRate(text, "GH"); ok && milli >= 0 && milli <= maxRate && !resting {
 			b.board(i).Rate = milli / 1000
 			total += milli / 1000
@@ -256,7 +256,7 @@ func (b *builder) readAvalonModule(list []bracket) {
 	}
 	b.readAvalonChips(list)
 	for i := range 9 {
-		key := strings.TrimSuffix("Fan"+strconv.Itoa(i), "0") // of old the only one has no number
+		key := strings.TrimSuffix("Fan"+strconv.Itoa(i), "0") // The single fan of old models has no number.
 		if v := bracketValue(list, key); v != "" {
 			b.addFan(strconv.Itoa(max(i, 1)), key, textValue(v), get("FanR"))
 		}
@@ -266,7 +266,7 @@ func (b *builder) readAvalonModule(list []bracket) {
 
 var avalonWorkModes = map[string]string{"0": "normal", "1": "high performance", "2": "super"}
 
-// avalonModel names a model by what stands before the dash of Ver, or by PROD.
+// avalonModel returns the model's name, given PROD or the part of Ver before the dash.
 func avalonModel(s string) string {
 	s = strings.TrimSpace(s)
 	low := strings.ToLower(s)
@@ -279,14 +279,14 @@ func avalonModel(s string) string {
 	if s == "" {
 		return ""
 	}
-	// "8411703": an 841 with the firmware of March 2017.
+	// For example, "8411703" is an 841 with the firmware of March 2017.
 	if _, err := strconv.Atoi(s); err == nil && len(s) >= 7 {
 		s = s[:len(s)-4]
 	}
 	return "Avalon " + s
 }
 
-// readAvalonChips counts chips by their temperatures: PVT_T0 of board 0 and so on.
+// readAvalonChips reads the chip temperatures and counts the chips by them. PVT_T0 belongs to board 0.
 func (b *builder) readAvalonChips(list []bracket) {
 	for _, item := range list {
 		index, ok := strings.CutPrefix(strings.ToUpper(item.key), "PVT_T")
@@ -301,18 +301,18 @@ func (b *builder) readAvalonChips(list []bracket) {
 		if board := b.board(n); len(readings) < 10_000 {
 			board.Chips = int64(len(readings))
 		}
-		if b.State == StateAsleep || b.State == StateIdle || b.State == StateUnknown && b.Partial {
-			continue // what it holds is of before, or may be
+		if b.State == StateAsleep || b.State == StateIdle || (b.State == StateUnknown && b.Partial) {
+			continue // These temperatures may be left over from earlier.
 		}
 		b.addTemperature("chip", new(n), item.key, readings...)
 	}
 }
 
-// readAvalonFaults: each number that is not zero is an error of its part.
+// readAvalonFaults adds a fault for each nonzero error code.
 func (b *builder) readAvalonFaults(list []bracket) {
 	for _, key := range []string{"ECHU", "ECMM", "FanErr", "PCOMM_E"} {
 		for i, code := range strings.Fields(bracketValue(list, key)) {
-			if code == "0" || code == "1" && strings.HasPrefix(key, "EC") { // nothing, or idle
+			if code == "0" || (code == "1" && strings.HasPrefix(key, "EC")) { // Code 0 means no error, and code 1 means idle.
 				continue
 			}
 			text := ""
@@ -331,12 +331,12 @@ func (b *builder) readAvalonFaults(list []bracket) {
 	}
 }
 
-// avalonErrorBits are the errors of boards and their controller, from the lowest bit.
+// avalonErrorBits names the error bits of boards and controller, starting with the lowest.
 var avalonErrorBits = [...]string{"", "checksum error", "no fan", "locked", "queue overflow", "buffer overflow", "too hot", "was too hot", "chips do not load", "core test failed",
 	"wrong controller", "power not good", "temperature sensor error", "voltage error", "core voltage error", "power controller error", "wrong clock"}
 
-// readAvalonState reads "SYSTEMSTATU[Work: In Idle, Hash Board: 1]". A soft-off
-// is sleep by order; its sensors are off and what HBinfo holds is of before.
+// readAvalonState reads "SYSTEMSTATU[Work: In Idle, Hash Board: 1]". A soft-off is an ordered sleep,
+// during which the sensors are off and HBinfo is stale.
 func (b *builder) readAvalonState(list []bracket) {
 	status := strings.ToLower(bracketValue(list, "SYSTEMSTATU"))
 	_, work, _ := strings.Cut(status, "work:")

@@ -8,13 +8,13 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
 )
 
-// bitaxes by the first digits of their board version.
+// bitaxes maps the first digits of a board version to a Bitaxe model.
 var bitaxes = []struct{ board, name string }{
 	{"102", "Max"}, {"2.2", "Max"}, {"20", "Ultra"}, {"302", "Hex"}, {"303", "Hex"}, {"40", "Supra"}, {"60", "Gamma"}, {"650", "GammaDuo"},
 	{"701", "SupraHex"}, {"702", "SupraHex"}, {"801", "GammaTurbo"},
 }
 
-// bitaxeChips name the boards that came before such numbers.
+// bitaxeChips maps a chip to a Bitaxe model, for boards that predate those versions.
 var bitaxeChips = map[string]string{"BM1397": "Max", "BM1366": "Ultra", "BM1368": "Supra", "BM1370": "Gamma"}
 
 // readAxeOS reads /api/system/info. Every field is optional: names and types have
@@ -52,7 +52,7 @@ func (b *builder) readAxeOS(v lenient.Value) {
 	b.addTemperature("chip", nil, "asicTemps", v.Get("asicTemps").List()...)
 	b.addTemperature("regulator", nil, "vrTemp", axeTemp(v.Get("vrTemp")))
 	b.addFan("1", "fanrpm", v.Get("fanrpm"), v.Get("fanspeed"))
-	if n, ok := v.Get("fan2rpm").Int(); ok && n != 0 { // boards with one fan say 0
+	if n, ok := v.Get("fan2rpm").Int(); ok && n != 0 { // A board with one fan reports 0.
 		b.addFan("2", "fan2rpm", v.Get("fan2rpm"), lenient.Value{})
 	}
 	b.setCounter(&b.Accepted, "sharesAccepted", v.Get("sharesAccepted"))
@@ -61,7 +61,7 @@ func (b *builder) readAxeOS(v lenient.Value) {
 	b.readAxeState(v)
 }
 
-// axeTemp is a temperature, -1 being a sensor that the board does not have.
+// axeTemp returns a temperature, or no value for -1, which marks a missing sensor.
 func axeTemp(v lenient.Value) lenient.Value {
 	if n, ok := v.Milli(); ok && n == -1000 {
 		return lenient.Value{}
@@ -69,11 +69,11 @@ func axeTemp(v lenient.Value) lenient.Value {
 	return v
 }
 
-// setAxeModel names a device by its own word or by its board. Others than Bitaxe
-// have taken the firmware over, and say so.
+// setAxeModel sets the model from its reported name or its board version. Other makers also use AxeOS,
+// and name themselves.
 func (b *builder) setAxeModel(model, board, chip string) {
 	for _, x := range bitaxes {
-		if model == "" && strings.HasPrefix(board, x.board) || strings.EqualFold(model, x.name) {
+		if (model == "" && strings.HasPrefix(board, x.board)) || strings.EqualFold(model, x.name) {
 			setIfEmpty(&b.Model, strings.TrimSpace("Bitaxe "+x.name+" "+board))
 			return
 		}
@@ -84,7 +84,7 @@ func (b *builder) setAxeModel(model, board, chip string) {
 	case low[0] >= '0' && low[0] <= '9':
 		name = "Bitaxe " + cmp.Or(bitaxeChips[chip], "board") + " " + name
 	case low[0] < 'a' || low[0] > 'z':
-		return // nothing that is a name
+		return // The text is not a name.
 	case strings.HasPrefix(low, "nerd"):
 		b.Make = "NerdAxe"
 	case strings.Contains(low, "lucky"), strings.Contains(low, "lv0"):
@@ -118,7 +118,7 @@ func (b *builder) readAxeHistory(labels, rows lenient.Value) {
 	b.addFan("1", "fanRpm", get("fanRpm"), get("fanSpeed"))
 }
 
-// readAxeMonitor reads what each chip counts of its own work.
+// readAxeMonitor reads each chip's hashrate and error count.
 func (b *builder) readAxeMonitor(list lenient.Value) {
 	errors, known := int64(0), false
 	for i, chip := range list.Items {
@@ -137,9 +137,9 @@ func (b *builder) readAxeMonitor(list lenient.Value) {
 	}
 }
 
-// readAxePools: the fallback is in use only while the first pool is down.
+// readAxePools reads the pools. The fallback is active only while the primary pool is down.
 func (b *builder) readAxePools(v lenient.Value) {
-	if list := v.Path("stratum", "pools").List(); len(list) > 0 { // forks for several pools at once
+	if list := v.Path("stratum", "pools").List(); len(list) > 0 { // Some forks mine for several pools at once.
 		for i, p := range list[:min(len(list), maxListItems)] {
 			b.Pools = append(b.Pools, Pool{URL: Sanitize(p.Get("host").Str()+":"+p.Get("port").Str(), 256), User: Sanitize(p.Get("user").Str(), 256), Active: p.Get("connected").True(), Priority: int64(i),
 				Accepted: shareCount(p.Get("accepted")), Rejected: shareCount(p.Get("rejected"))})
@@ -155,7 +155,7 @@ func (b *builder) readAxePools(v lenient.Value) {
 		if port := v.Get(prefix + "Port").Str(); port != "" && port != "0" {
 			url += ":" + Sanitize(port, 8)
 		}
-		if n, ok := v.Get(prefix + "TLS").Int(); (ok && n > 0 || v.Get(prefix+"TLS").True()) && !strings.Contains(url, "://") {
+		if n, ok := v.Get(prefix + "TLS").Int(); ((ok && n > 0) || v.Get(prefix+"TLS").True()) && !strings.Contains(url, "://") {
 			url = "stratum+ssl://" + url
 		}
 		b.Pools = append(b.Pools, Pool{URL: url, User: Sanitize(v.Get(prefix+"User").Str(), 256), Active: (i == 1) == fallback, Priority: int64(i), Accepted: -1, Rejected: -1})
@@ -168,12 +168,12 @@ func (b *builder) readAxeState(v lenient.Value) {
 	}
 	for _, f := range []struct{ key, text string }{{"overheat_mode", "stopped because it was too hot"}, {"power_fault", "power fault"}, {"hardware_fault", "hardware fault"}} {
 		s := v.Get(f.key).Str()
-		if n, ok := v.Get(f.key).Milli(); ok && n == 0 || s == "" || s == "false" {
+		if n, ok := v.Get(f.key).Milli(); (ok && n == 0) || s == "" || s == "false" {
 			continue
 		}
 		b.State = StateFailed
 		if len(s) < 3 || s == "true" {
-			s = f.text // a flag; newer releases say in words what happened
+			s = f.text // The value is only a flag. Newer releases give a description.
 		}
 		b.addFault(f.key, s, f.key)
 	}

@@ -9,27 +9,27 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// boardFaultSource is the source of faults that we find by comparing boards; the device itself may
-// not complain.
+// boardFaultSource marks the faults that this package infers. The miner itself may not report them.
 const boardFaultSource = "boards"
 
+// IsBoardFault reports whether a fault was inferred from the boards or the power, and not reported by the miner.
 func IsBoardFault(f Fault) bool { return f.Source == boardFaultSource }
 
-// boardStartSeconds is how many seconds after a start all boards of a device should hash: they are
-// switched on one after the other.
+// boardStartSeconds is how long after a start all boards should hash. They are switched on one after
+// another.
 const boardStartSeconds = 300
 
-// modelSpec is how a model is built.
+// modelSpec holds a model's number of boards and its rated hashrate.
 type modelSpec struct {
 	boards     int
-	rate       int64 // hashes/s that the usual one is sold for; 0 is unknown
-	exactModel bool  // told of this very model, and not of its kind
+	rate       int64 // The rate is in hashes/s, or 0 if unknown.
+	exactModel bool  // The values are those of this exact model, not of its series.
 }
 
 const tera = 1_000_000_000_000
 
-// antminerSpecs are models with their boards and terahashes, without spaces and dots. The
-// slowest that is sold does four fifths of that or more.
+// antminerSpecs maps model names, without spaces and dots, to their specifications. A model's slowest
+// variant reaches at least 80 % of the rate.
 var antminerSpecs = map[string]modelSpec{
 	"s9": {3, 13 * tera, true}, "s9i": {3, 13 * tera, true}, "s9j": {3, 14 * tera, true}, "s15": {4, 28 * tera, true},
 	"s17": {3, 53 * tera, true}, "s17pro": {3, 50 * tera, true}, "s17+": {3, 70 * tera, true}, "t17": {3, 40 * tera, true}, "t17+": {3, 58 * tera, true},
@@ -43,11 +43,11 @@ var antminerSpecs = map[string]modelSpec{
 
 var (
 	modelKey = strings.NewReplacer(" ", "", ".", "", "-", "", "hydro", "hyd")
-	// threeBoardModels are kinds of which no model has fewer, cooled by air or water.
+	// threeBoardModels matches the series whose models all have at least three boards.
 	threeBoardModels = pattern.New(`^(Antminer [ST](17|19|2\d)|Whatsminer M[2-7]\d|Avalon 1[0-5]\d\d\b)`)
 )
 
-// modelSpec tells how a device is built: by its model, else by its kind.
+// modelSpec returns the specification of the miner's model, or else of its series.
 func (b *builder) modelSpec() modelSpec {
 	if d, ok := antminerSpecs[modelKey.Replace(strings.ToLower(strings.TrimPrefix(b.Model, "Antminer ")))]; ok && strings.HasPrefix(b.Model, "Antminer ") {
 		return d
@@ -61,9 +61,9 @@ func (b *builder) modelSpec() modelSpec {
 	return modelSpec{}
 }
 
-// validateBoards finds boards that are dead, missing or weak beside others that hash. A field that is
-// not filled in, an empty slot and a board that was just switched on look like one of them, so that
-// no sign counts alone. While a device sleeps nobody counts its chips: none is not zero then.
+// validateBoards finds dead, missing and weak boards in a miner that hashes. An unset field, an empty
+// slot or a starting board looks similar, so a fault needs two signs. A sleeping miner does not count
+// its chips, so its count of zero means unknown.
 func (b *builder) validateBoards() {
 	if b.State == StateAsleep {
 		for i := range b.Boards {
@@ -78,45 +78,46 @@ func (b *builder) validateBoards() {
 			hashing++
 		}
 	}
-	if b.State != StateMining || b.Elapsed != nil && !b.Settled || hashing == 0 {
+	if b.State != StateMining || (b.Elapsed != nil && !b.Settled) || hashing == 0 {
 		return
 	}
 	w := boardTotals{modelSpec: b.modelSpec(), hashing: int64(hashing)}
 	if b.Hashrate != nil {
 		w.rate = b.Hashrate.PerSecond
 	}
-	if w.nominal = w.modelSpec.rate; b.Nominal != nil {
+	w.nominal = w.modelSpec.rate
+	if b.Nominal != nil {
 		w.nominal = max(w.nominal, b.Nominal.PerSecond)
 	}
 	b.dropEmptySlots(w)
 	b.findDeadBoards(w)
-	if b.Partial || b.Elapsed != nil && *b.Elapsed < boardStartSeconds {
+	if b.Partial || (b.Elapsed != nil && *b.Elapsed < boardStartSeconds) {
 		return
 	}
 	b.findMissingBoards(w)
 	b.findWeakBoards(w)
 }
 
-// boardTotals is what a device does with all its boards, beside what it should.
+// boardTotals compares a miner's total hashrate with its specification.
 type boardTotals struct {
 	modelSpec
-	hashing       int64 // boards
-	rate, nominal int64 // hashes/s
+	hashing       int64 // This many boards hash.
+	rate, nominal int64 // Both are in hashes/s.
 }
 
-// atRatedSpeed reports whether a device does all that its model is sold for, whatever it says of its boards.
+// atRatedSpeed reports whether the miner reaches 95 % of its model's rated hashrate.
 func (w boardTotals) atRatedSpeed() bool {
 	return w.modelSpec.rate > 0 && w.rate/19 >= w.modelSpec.rate/20
 }
 
-// belowNominal reports whether a device does no more of what it is made for than the boards that hash
-// would, of so many, and a third of one.
+// belowNominal reports whether the hashrate is at most the share of the nominal rate that the hashing
+// boards would deliver out of the given number. It allows a margin of a third of a board.
 func (w boardTotals) belowNominal(boards int) bool {
 	return w.nominal > 0 && w.rate/(3*w.hashing+1) <= w.nominal/(3*int64(boards))
 }
 
-// lacksBoards reports whether fewer boards than a model has are a fault: its very model is known and
-// does less than it should, or its rate says how many there are.
+// lacksBoards reports whether it is a fault to have only the given number of boards. The miner must be
+// below its rated speed, and either its exact model or its hashrate must imply more boards.
 func (w boardTotals) lacksBoards(boards int) bool {
 	return w.boards > boards && !w.atRatedSpeed() && (w.exactModel || w.belowNominal(w.boards))
 }
@@ -145,15 +146,16 @@ func (b *builder) dropEmptySlots(w boardTotals) {
 }
 
 var (
-	// harmlessStatus are words of boards that stand still and are well: switched off by a person, or not up yet.
+	// harmlessStatus matches the status of a stopped board that is healthy, because it is switched off
+	// or still starting.
 	harmlessStatus = pattern.New(`disabled|\boff\b|init|start|tun|warm`)
 	failedStatus   = pattern.New(`fail|dead|sick|err`)
 )
 
 func (b *builder) findDeadBoards(w boardTotals) {
 	for _, o := range b.Boards {
-		blank := o.Rate < 0 && o.Chips >= 0 && !b.Partial && w.belowNominal(len(b.Boards)) // of its own rate it tells nothing
-		if o.Rate > 0 || o.Rate < 0 && !blank || harmlessStatus.MatchString(o.Status) {
+		blank := o.Rate < 0 && o.Chips >= 0 && !b.Partial && w.belowNominal(len(b.Boards)) // The board reports no rate of its own.
+		if o.Rate > 0 || (o.Rate < 0 && !blank) || harmlessStatus.MatchString(o.Status) {
 			continue
 		}
 		if w.atRatedSpeed() {
@@ -161,20 +163,20 @@ func (b *builder) findDeadBoards(w boardTotals) {
 			continue
 		}
 		name := "board " + strconv.Itoa(o.Index)
-		if !failedStatus.MatchString(o.Status) || !slices.ContainsFunc(b.Errors, func(f Fault) bool { return strings.HasPrefix(f.Text, name) }) { // else it says so itself
+		if !failedStatus.MatchString(o.Status) || !slices.ContainsFunc(b.Errors, func(f Fault) bool { return strings.HasPrefix(f.Text, name) }) { // Otherwise the miner already reports the fault.
 			b.addFault("", name+" does not hash", boardFaultSource)
 		}
 	}
 }
 
-// findMissingBoards finds boards of which nothing is told. Where one that is told of stands still, that
-// explains the rate, and brings a person to the device.
+// findMissingBoards finds boards that the miner does not list. It skips the check if a listed board is
+// stopped, because that explains the low rate and already calls for a technician.
 func (b *builder) findMissingBoards(w boardTotals) {
 	reported := len(b.Boards)
 	if slices.ContainsFunc(b.Boards, func(o Board) bool { return o.Rate <= 0 }) {
 		return
 	}
-	var gaps []string // numbers that are left out
+	var gaps []string // These board numbers are skipped in the list.
 	for i := 1; i < reported; i++ {
 		for n := b.Boards[i-1].Index + 1; n < b.Boards[i].Index && len(gaps) < maxListItems; n++ {
 			gaps = append(gaps, strconv.Itoa(n))
@@ -195,10 +197,10 @@ func (b *builder) findMissingBoards(w boardTotals) {
 	b.addFault("", strconv.Itoa(missing)+" of "+strconv.Itoa(reported+missing)+" boards missing", boardFaultSource)
 }
 
-// findWeakBoards finds boards that do far less than those beside them: for want of chips, or by half
-// where the whole device shows it.
+// findWeakBoards finds boards that are much slower than the others. Such a board either lacks chips,
+// or runs at about half speed while the total is low too.
 func (b *builder) findWeakBoards(w boardTotals) {
-	if len(b.Boards) < 2 || b.Family == CGMiner || b.Family == Other { // whose parts need not be alike
+	if len(b.Boards) < 2 || b.Family == CGMiner || b.Family == Other { // The boards of unknown families may differ by design.
 		return
 	}
 	var rates []int64
@@ -208,7 +210,7 @@ func (b *builder) findWeakBoards(w boardTotals) {
 		chips = max(chips, o.Chips)
 	}
 	slices.Sort(rates)
-	median := rates[len(rates)/2] // of two the better
+	median := rates[len(rates)/2] // Of two boards, this is the faster.
 	for _, o := range b.Boards {
 		n := strconv.Itoa(o.Index)
 		switch {
@@ -221,10 +223,11 @@ func (b *builder) findWeakBoards(w boardTotals) {
 	}
 }
 
-// boardEvidenceKeys are fields of a chain in STATS that hold something only where there is a board.
+// boardEvidenceKeys are the fields of a chain in STATS that are nonzero only if a board is installed.
 var boardEvidenceKeys = []string{"chain_rateideal", "freq", "freq_avg", "chain_hw", "chain_vol", "chain_voltage", "temp_pcb", "temp_chip", "temp2_"}
 
-// anyChainHasChips reports whether some chain in STATS counts its chips: of a device that sleeps none does.
+// anyChainHasChips reports whether any chain in STATS has a chip count. None has while the miner
+// sleeps.
 func anyChainHasChips(v lenient.Value) bool {
 	for i := 1; i <= 16; i++ {
 		if chips, _ := v.Get("chain_acn" + strconv.Itoa(i)).Int(); chips > 0 {
@@ -234,12 +237,12 @@ func anyChainHasChips(v lenient.Value) bool {
 	return false
 }
 
-// chainHasBoard reports whether a chain that counts no chips has a board all the same.
+// chainHasBoard reports whether a chain without a chip count has a board installed.
 func chainHasBoard(v lenient.Value, n string) bool {
 	return slices.ContainsFunc(boardEvidenceKeys, func(key string) bool { return strings.ContainsAny(v.Get(key+n).Str(), "123456789") })
 }
 
-// isVacantChain reports whether a chain of newer CGI tells of nothing but its slot.
+// isVacantChain reports whether a chain in a newer CGI page is an empty slot.
 func isVacantChain(c lenient.Value) bool {
 	chips, counted := chipCount(c.Get("asic_num"))
 	return counted && chips == 0 && !slices.ContainsFunc([]string{"rate_ideal", "rate_real", "freq_avg", "sn"}, func(key string) bool {

@@ -14,7 +14,7 @@ var braiinsUnits = []struct{ key, unit string }{
 	{"hash_per_second", "H"}, {"kilohash_per_second", "KH"}, {"megahash_per_second", "MH"}, {"gigahash_per_second", "GH"}, {"terahash_per_second", "TH"}, {"petahash_per_second", "PH"},
 }
 
-// braiinsRate finds the figure of a rate object with its unit.
+// braiinsRate returns the value and the unit of a rate object.
 func braiinsRate(v lenient.Value) (lenient.Value, string) {
 	for _, u := range braiinsUnits {
 		if f := v.Get(u.key); f.Str() != "" {
@@ -44,9 +44,9 @@ func (b *builder) readBraiinsREST(v lenient.Value) bool {
 	for _, key := range []string{"miner_stats", "power_stats", "pool_stats", "bos_version", "miner_identity", "sticker_hashrate", "mode_state", "overall_tuner_state", "highest_temperature", "tunermode", "tuner_constraints"} {
 		ours = ours || v.Has(key)
 	}
-	ours = ours || v.Path("hashboards", "id").Str() != "" // others number theirs by index
+	ours = ours || v.Path("hashboards", "id").Str() != "" // Other firmware numbers its boards with "index".
 	phase := v.Path("status", "status")
-	ours = ours || phase.Kind == lenient.Object || v.Has("mac_address") && v.Has("default_gateway") // network
+	ours = ours || phase.Kind == lenient.Object || (v.Has("mac_address") && v.Has("default_gateway")) // The last condition matches the network page.
 	list := v.Get("errors")
 	if !ours && (list.Kind != lenient.Array || v.Has("STATUS")) {
 		return false
@@ -56,7 +56,7 @@ func (b *builder) readBraiinsREST(v lenient.Value) bool {
 	b.readBraiinsStats(v)
 	b.readBraiinsDetails(v)
 	b.readBraiinsPhase(phase)
-	b.readBraiinsPhase(v.Path("detailed_status", "status")) // of details, where newer releases have it
+	b.readBraiinsPhase(v.Path("detailed_status", "status")) // Newer releases include this in miner/details.
 	b.readBraiinsBoards(v.Get("hashboards").List())
 	for i, f := range v.Get("fans").List() {
 		percent := lenient.Value{}
@@ -66,7 +66,7 @@ func (b *builder) readBraiinsREST(v lenient.Value) bool {
 		b.addFan(cmp.Or(f.Get("position").Str(), strconv.Itoa(i)), "rpm", f.Get("rpm"), percent)
 	}
 	b.addTemperature("chip", nil, "highest_temperature", v.Path("highest_temperature", "temperature", "degree_c"))
-	mode := v.Get("power_target_mode_state") // gRPC
+	mode := v.Get("power_target_mode_state") // This is the key in gRPC replies.
 	if mode.Kind != lenient.Object {
 		mode = v.Path("mode_state", "powertargetmodestate")
 	}
@@ -104,7 +104,7 @@ func snakeKey(key string) string {
 	for i := 0; i < len(key); i++ {
 		c := key[i]
 		letter := i > 0 && key[i-1] >= 'a' && key[i-1] <= 'z'
-		if (c >= 'A' && c <= 'Z' || c >= '0' && c <= '9') && letter {
+		if ((c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')) && letter {
 			out = append(out, '_')
 		}
 		out = append(out, c)
@@ -112,8 +112,7 @@ func snakeKey(key string) string {
 	return strings.ToLower(string(out))
 }
 
-// braiinsPauseStates are reasons to stand still that somebody ordered; every other
-// is a complaint.
+// braiinsPauseStates maps the harmless reasons for a stop to states. Any other reason is a fault.
 var braiinsPauseStates = map[string]State{"user_pause": StateAsleep, "dps_cooldown": StateAsleep, "unspecified": StateIdle}
 
 // readBraiinsPhase reads miner/status/detailed: {"stopped": {"reason": {"user_pause": {}}}}.
@@ -165,14 +164,14 @@ func (b *builder) readBraiinsStats(v lenient.Value) {
 	b.setCounter(&b.Rejected, "rejected_shares", shares.Get("rejected_shares"))
 }
 
-// braiinsStates of miner/details: numbers, or their names.
+// braiinsStates maps the status in miner/details, as a number or a name, to a state.
 var braiinsStates = map[string]State{
 	"1": StateIdle, "2": StateMining, "3": StateAsleep, "4": StateAsleep, "5": StateStarting,
 	"miner_status_not_started": StateIdle, "miner_status_normal": StateMining, "miner_status_paused": StateAsleep, "miner_status_suspended": StateAsleep, "miner_status_restricted": StateStarting,
 }
 
 func (b *builder) readBraiinsDetails(v lenient.Value) {
-	// The release that a person knows, rather than the API's own number.
+	// The release's name replaces the API's version number.
 	if text := Sanitize(cmp.Or(v.Path("bos_version", "current").Str(), StringValue(v.Get("bos_version"))), MaxTextBytes); text != "" {
 		b.Version = text
 	}
@@ -181,7 +180,7 @@ func (b *builder) readBraiinsDetails(v lenient.Value) {
 	b.setSerial(v.Get("serial_number").Str())
 	b.setMAC("mac_address", v.Get("mac_address").Str())
 	setIfEmpty(&b.Hostname, v.Get("hostname").Str())
-	if age := v.Get("bosminer_uptime_s"); age.Str() != "0" { // zero: it does not run
+	if age := v.Get("bosminer_uptime_s"); age.Str() != "0" { // Zero means that it is not running.
 		b.setElapsed("bosminer_uptime_s", age)
 	}
 	if f, unit := braiinsRate(v.Get("sticker_hashrate")); unit != "" && b.Nominal == nil {
@@ -222,7 +221,8 @@ func (b *builder) readBraiinsBoard(i int, h lenient.Value) Board {
 		if unit == "" || !ok || milli < 0 || milli > maxRate {
 			continue
 		}
-		if board.longAverage = milli / 1000; window == "last_5s" || board.Rate == 0 && window == "last_1m" { // five seconds without a share are no stop
+		board.longAverage = milli / 1000
+		if window == "last_5s" || (board.Rate == 0 && window == "last_1m") { // Five seconds without a share do not mean that the board has stopped.
 			board.Rate = milli / 1000
 		}
 	}
@@ -245,7 +245,7 @@ func (b *builder) readBraiinsPools(v lenient.Value) bool {
 			continue
 		}
 		if !found {
-			b.Pools = nil // of the API, which tells less
+			b.Pools = nil // These pools replace those of the cgminer API, which has fewer details.
 		}
 		found = true
 		b.suggestFamily(Braiins)

@@ -12,60 +12,60 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// Plausible ranges: outside of them a figure says more about the firmware than
-// about the device, and is not believed.
+// These are the plausible ranges and other limits. A value outside its range is a firmware error and
+// is dropped.
 const (
-	minMilliC        = -40_000          // milli-degrees; a miner in a container in winter
-	maxMilliC        = 150_000          // a chip above is no chip any more; 255 is a bus error
-	maxRPM           = 30_000           // small fans of power supplies reach 25,000
-	maxMilliW        = 30_000_000       // the largest hydro units draw 12 kW
-	maxRate          = 2e15 * 1000      // milli-hashes/s: the largest hydro units do 1.2 PH/s
-	maxElapsed       = 20 * 365 * 86400 // seconds
-	maxShares        = 100              // per second; pools aim at one in several seconds
-	windowNow        = 5                // seconds of the shortest average
-	windowRealTime   = 6                // what firmware calls real time
-	windowMinute     = 60               // what still tells the present
-	windowSinceStart = int64(1) << 40   // since start
-	settleSeconds    = 60               // seconds before rates mean anything
-	MaxTextBytes     = 128              // bytes of any text taken over
-	maxListItems     = 64               // boards, fans, pools, errors
-	chainOffset      = 1000             // is added to the numbers of chains until all replies are read
+	minMilliC        = -40_000          // A miner may stand in a container in winter.
+	maxMilliC        = 150_000          // No chip survives more, and 255 °C is a bus error.
+	maxRPM           = 30_000           // The small fans of power supplies reach 25,000.
+	maxMilliW        = 30_000_000       // The largest hydro units draw 12 kW.
+	maxRate          = 2e15 * 1000      // The unit is millihashes/s. The largest hydro units reach 1.2 PH/s.
+	maxElapsed       = 20 * 365 * 86400 // The unit is seconds.
+	maxShares        = 100              // This is per second, and pools aim at one share in several seconds.
+	windowNow        = 5                // The shortest average covers this many seconds.
+	windowRealTime   = 6                // This stands for the rate that firmware calls real time.
+	windowMinute     = 60               // This is the longest average that still shows the present.
+	windowSinceStart = int64(1) << 40   // This stands for the average since the start.
+	settleSeconds    = 60               // Rates are unreliable for this long after a start.
+	MaxTextBytes     = 128              // MaxTextBytes limits every text that comes from a miner.
+	maxListItems     = 64               // This limits the numbers of boards, fans, pools and errors.
+	chainOffset      = 1000             // This is added to chain numbers until mergeBoards runs.
 )
 
-// builder collects what replies say; finish judges it.
+// builder collects the values of all replies. Its finish method validates them and returns the Report.
 type builder struct {
 	Report
 	rates            []rateCandidate
-	unit             string // rate_unit, where the device says how its rates are scaled
-	fallbackModel    string // where it differs from the model told by better sources
-	sharesCounted    bool   // work was counted
+	unit             string // This is the miner's rate_unit, if it has one.
+	fallbackModel    string // This applies if no better source names the model.
+	sharesCounted    bool   // A share counter is above zero.
 	refusals         []string
-	recognized       bool     // some part was recognised
-	statusText       string   // by a reply that was no error
-	unknownKeys      []string // keys that are nobody's
+	recognized       bool     // Some part of a reply was recognised.
+	statusText       string   // This is the message of a reply that was no error.
+	unknownKeys      []string // These keys are quoted if no reply is recognised.
 	unrecognized     []lenient.Value
-	replies          []lenient.Value // all replies
-	avalonFields     []bracket       // what an Avalon's texts hold
-	bmminerLabels    bool            // the summary is labelled as bmminer labels it
-	blankRate        bool            // a rate has its field and no figure yet
-	truncated        bool            // the reply that is read now ends in its middle: a sum of its parts is no whole
-	supplyConsistent bool            // a power supply was read that agrees with itself
-	liquidCooled     bool            // cooled without fans, by its own word
-	expectedFans     int64           // fans there should be
-	expectedBoards   int             // boards there should be, by its own word
+	replies          []lenient.Value
+	avalonFields     []bracket // These are the fields of an Avalon's bracket strings.
+	bmminerLabels    bool      // The summary uses bmminer's labels.
+	blankRate        bool      // A rate's field is present but empty.
+	truncated        bool      // The current reply is cut off, so sums of its parts are invalid.
+	supplyConsistent bool      // A supply's volts, amperes and watts agree.
+	liquidCooled     bool      // The miner says that it has no fans.
+	expectedFans     int64
+	expectedBoards   int // The miner reports this number of boards.
 	powers           []Power
-	sensorLocations  map[string]string // of temperatures, by the names of their fields
-	// difficulty is the sum over accepted shares, as told.
+	sensorLocations  map[string]string // This maps a temperature's key to its location.
+	// difficulty is the reported sum of the accepted shares' difficulties.
 	difficulty lenient.Value
 }
 
-// rateCandidate is one candidate of the hashrate.
+// rateCandidate is one reported value that may become the report's hashrate.
 type rateCandidate struct {
-	group        int   // 0 whole device, 1 sum of its parts
-	window       int64 // seconds it averages over
+	group        int   // Group 0 is the miner's total, and group 1 a sum of its parts.
+	window       int64 // The average covers this many seconds.
 	text         string
-	unit         string // unit: H, KH, MH, GH, TH, PH, kSol
-	explicitUnit bool   // the device wrote the unit beside the figure; it is no label
+	unit         string // The unit is H, KH, MH, GH, TH, PH or kSol.
+	explicitUnit bool   // The miner stated the unit, so it is more reliable than a key's label.
 	source       string
 	milli        int64
 }
@@ -77,7 +77,7 @@ func (b *builder) warn(field, value, reason string, args ...any) {
 	}
 }
 
-// Sanitize bounds and cleans a foreign text for display: no terminal escapes.
+// Sanitize removes control characters from a miner's text and cuts it to n bytes.
 func Sanitize(s string, n int) string {
 	s = strings.Map(func(c rune) rune {
 		if c < ' ' || c == 0x7f || (c >= 0x80 && c < 0xa0) {
@@ -91,15 +91,16 @@ func Sanitize(s string, n int) string {
 	return s
 }
 
-// setIfEmpty fills a text that is still unknown.
+// setIfEmpty sets a text that is still empty, unless v is a placeholder.
 func setIfEmpty(to *string, v string) {
-	if v = Sanitize(v, MaxTextBytes); *to == "" && v != "" && !strings.EqualFold(v, "unknown") && !strings.Contains(v, "<DELETED>") {
+	v = Sanitize(v, MaxTextBytes)
+	if *to == "" && v != "" && !strings.EqualFold(v, "unknown") && !strings.Contains(v, "<DELETED>") {
 		*to = v
 	}
 }
 
-// setSerial takes a serial number over; "no miner id now" and "0000" would make
-// one device of many.
+// setSerial sets the serial number. It ignores placeholders such as "no miner id now" and "0000",
+// which would give many miners the same UUID.
 func (b *builder) setSerial(text string) {
 	text = Sanitize(text, MaxTextBytes)
 	if text != "" && strings.ContainsAny(text, "0123456789") && strings.Trim(text, text[:1]) != "" {
@@ -107,14 +108,13 @@ func (b *builder) setSerial(text string) {
 	}
 }
 
-// chipCount reads how many chips there are; no device has ten thousand.
+// chipCount reads a number of chips, which must be below 10,000.
 func chipCount(v lenient.Value) (int64, bool) {
 	n, ok := v.Int()
 	return n, ok && n >= 0 && n < 10_000
 }
 
-// number reads a figure; missing is silent, and what is there but no number is
-// said.
+// number reads a value in thousandths. It warns if the value is present but not a number.
 func (b *builder) number(field string, v lenient.Value) (int64, bool) {
 	text := v.Str()
 	if text == "" || text == "-" || strings.EqualFold(text, "n/a") {
@@ -134,13 +134,13 @@ func (b *builder) number(field string, v lenient.Value) (int64, bool) {
 	return n, ok
 }
 
-// unitFactors that may stand behind a figure, and what each multiplies it with.
+// unitFactors maps the units that may follow a number to their factors.
 var unitFactors = map[string]int64{"": 1, "w": 1, "kw": 1000, "°c": 1, "℃": 1, "c": 1, "rpm": 1}
 
-// thousandsPattern matches a number whose commas can only set thousands apart.
+// thousandsPattern matches a number whose commas can only be thousands separators.
 var thousandsPattern = pattern.New(`^-?\d{1,3}(,\d{3})+\.\d+$`)
 
-// stripThousands takes such commas out.
+// stripThousands removes thousands separators.
 func stripThousands(text string) string {
 	if strings.Contains(text, ",") && thousandsPattern.MatchString(text) {
 		return strings.ReplaceAll(text, ",", "")
@@ -160,15 +160,14 @@ func parseWithUnit(text string) (int64, bool) {
 	return n * factor, true
 }
 
-// splitUnit cuts a text behind its last digit.
+// splitUnit splits a text after its last digit.
 func splitUnit(text string) (figure, unit string) {
 	i := strings.LastIndexAny(text, "0123456789") + 1
 	return text[:i], strings.TrimSpace(text[i:])
 }
 
-// addTemperature takes the readings of one field, and reports whether there was
-// any. Zero is how firmware says that a slot is empty or a sensor does not
-// answer; some counts in thousandths, as its kernel does.
+// addTemperature adds the sensor values of one field, and reports whether any was valid. Zero means an
+// empty slot or a silent sensor. Some firmware reports thousandths of a degree.
 func (b *builder) addTemperature(location string, board *int, source string, readings ...lenient.Value) bool {
 	t := Temperature{Location: location, Board: board, Source: source}
 	for _, v := range readings {
@@ -204,7 +203,7 @@ func (b *builder) addTemperature(location string, board *int, source string, rea
 	return true
 }
 
-// addRequiredTemperature is a temperature whose zero is worth a word.
+// addRequiredTemperature is like addTemperature, but warns about a zero.
 func (b *builder) addRequiredTemperature(location, source string, v lenient.Value) {
 	if n, ok := v.Milli(); ok && n == 0 {
 		b.warn(source, v.Str(), "the sensor gives no reading")
@@ -226,7 +225,7 @@ func (b *builder) addFan(name, source string, rpm, percent lenient.Value) {
 	case !ok || n < 0 || n/1000 > maxRPM:
 	case n <= 100_000:
 		f.Percent = n / 1000
-	case rpm.Str() == "": // some call their turns the speed
+	case rpm.Str() == "": // Some firmware reports RPM as the speed.
 		f.RPM = n / 1000
 	}
 	if f.RPM < 0 && f.Percent < 0 {
@@ -234,7 +233,7 @@ func (b *builder) addFan(name, source string, rpm, percent lenient.Value) {
 	}
 	b.recognized = true
 	switch existing := slices.IndexFunc(b.Fans, func(o Fan) bool { return o.Name == name }); {
-	case existing >= 0: // what one reply leaves out another may have told
+	case existing >= 0: // An earlier reply may have the value that this one omits.
 		if f.Percent < 0 {
 			f.Percent = b.Fans[existing].Percent
 		}
@@ -247,7 +246,7 @@ func (b *builder) addFan(name, source string, rpm, percent lenient.Value) {
 	}
 }
 
-// addPower takes a figure in watts; factor scales other units to milliwatts.
+// addPower adds a power value that is given in watts.
 func (b *builder) addPower(source string, v lenient.Value, estimated bool) {
 	n, ok := b.number(source, v)
 	if !ok {
@@ -282,22 +281,21 @@ func (b *builder) setPowerLimit(source string, v lenient.Value) {
 	b.PowerLimit = new(n / 1000)
 }
 
-// setElapsed takes the newest: it goes with the newest rates.
+// setElapsed sets the uptime. The last value wins, because it belongs to the latest rates.
 func (b *builder) setElapsed(source string, v lenient.Value) {
 	n, ok := b.number(source, v)
 	switch {
 	case !ok:
 	case n < 0 || n/1000 > maxElapsed:
 		b.warn(source, v.Str(), "outside 0 to 20 years")
-	case n == 0 && b.Elapsed != nil: // a section that does not fill it in
+	case n == 0 && b.Elapsed != nil: // This section leaves the field unset.
 	default:
 		b.Elapsed = new(n / 1000)
 		b.recognized = true
 	}
 }
 
-// setCounter fills a counter; shares are judged later, when the time they took is
-// known.
+// setCounter sets a counter. validateShares checks it later, when the uptime is known.
 func (b *builder) setCounter(to **int64, source string, v lenient.Value) {
 	if v.Str() == "" {
 		return
@@ -317,10 +315,10 @@ func (b *builder) setCounter(to **int64, source string, v lenient.Value) {
 	}
 }
 
-// prefixExponents of what stands before H, or before Sol.
+// prefixExponents maps the prefix of a rate's unit to a power of ten.
 var prefixExponents = map[string]int{"": 0, "K": 3, "M": 6, "G": 9, "T": 12, "P": 15, "E": 18}
 
-// unitName brings "GH/s", "GHS" and "ksol" into one form: GH, kSol.
+// unitName normalises units such as "GH/s", "GHS" and "ksol" to GH or kSol.
 func unitName(unit string) string {
 	unit = strings.TrimSuffix(strings.TrimSuffix(strings.ToUpper(strings.TrimSpace(unit)), "/S"), "S")
 	if prefix, ok := strings.CutSuffix(strings.TrimSuffix(unit, "OL"), "S"); ok {
@@ -339,16 +337,15 @@ func parseRate(text, unit string) (int64, bool) {
 	return lenient.Fixed(text, e+3)
 }
 
-// addRate adds a possible hashrate. A unit with "/s" is the device's word;
-// one without is a label, which may be wrong. Of a field that is told twice
-// the last counts, as of repeated keys.
+// addRate adds a candidate for the hashrate. A unit with "/s" was stated by the miner. A unit without
+// it comes from a label, which may be wrong. If a field repeats, its last value wins.
 func (b *builder) addRate(group int, window int64, unit, source string, v lenient.Value) {
 	if group == 1 && b.truncated {
 		return
 	}
 	text := stripThousands(v.Str())
 	if figure, own := splitUnit(text); own != "" {
-		if _, ok := parseRate(figure, own); ok { // "95.5 TH/s"
+		if _, ok := parseRate(figure, own); ok { // The value includes its unit, as in "95.5 TH/s".
 			text, unit = figure, unitName(own)+"/s"
 		}
 	}
@@ -366,7 +363,7 @@ func (b *builder) addRate(group int, window int64, unit, source string, v lenien
 	b.rates = append(b.rates, c)
 }
 
-// addWorkUtility adds the rate that shares of difficulty 1 a minute stand for.
+// addWorkUtility adds the hashrate implied by the number of difficulty-1 shares a minute.
 func (b *builder) addWorkUtility(source string, v lenient.Value) {
 	n, ok := b.number(source, v)
 	if !ok || n <= 0 {
@@ -397,7 +394,7 @@ func (b *builder) board(index int) *Board {
 
 func (b *builder) addFault(code, text, source string) { b.addDatedFault(code, text, source, "") }
 
-// addDatedFault is a fault with the time that the device gives for it: a date, or seconds since 1970.
+// addDatedFault adds a fault with the miner's timestamp, which is a date or a Unix time.
 func (b *builder) addDatedFault(code, text, source, at string) {
 	if seconds, err := strconv.ParseInt(at, 10, 64); err == nil && seconds > 1e9 && seconds < 1e10 {
 		at = time.Unix(seconds, 0).UTC().Format(time.RFC3339)
@@ -411,7 +408,7 @@ func (b *builder) addDatedFault(code, text, source, at string) {
 	}
 }
 
-// setMAC takes a hardware address over if it is one.
+// setMAC sets the MAC address if it is valid and none is known yet.
 func (b *builder) setMAC(source, text string) {
 	if text == "" || b.MAC != "" {
 		return
@@ -424,7 +421,7 @@ func (b *builder) setMAC(source, text string) {
 	b.MAC = mac
 }
 
-// MAC writes a hardware address in lower case and with colons; false where a text is none.
+// MAC returns a MAC address in lower case with colons, and reports whether the text is one.
 func MAC(text string) (string, bool) {
 	hex := strings.ToLower(strings.NewReplacer(":", "", "-", "", ".", "").Replace(text))
 	if n, err := strconv.ParseUint(hex, 16, 64); err != nil || len(hex) != 12 || n == 0 || n == 1<<48-1 {
@@ -439,6 +436,7 @@ func MAC(text string) (string, bool) {
 
 func textValue(s string) lenient.Value { return lenient.Value{Kind: lenient.String, Text: s} }
 
+// StringValue returns the text of a JSON string, or "" for any other value.
 func StringValue(v lenient.Value) string {
 	if v.Kind == lenient.String {
 		return v.Str()
@@ -446,7 +444,7 @@ func StringValue(v lenient.Value) string {
 	return ""
 }
 
-// shareCount is a count of shares, or -1.
+// shareCount returns a number of shares, or -1 if it is unknown.
 func shareCount(v lenient.Value) int64 {
 	if n, ok := v.Int(); ok && n >= 0 && n < 1e12 {
 		return n

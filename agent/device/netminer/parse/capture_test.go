@@ -155,7 +155,7 @@ func checkOnce(t *testing.T, w want, replies ...[]byte) parse.Report {
 	if got != w {
 		t.Errorf("got  %+v\nwant %+v", got, w)
 	}
-	if all := strings.Join(reasons, "; "); w.warns == "" && all != "" || !strings.Contains(all, w.warns) {
+	if all := strings.Join(reasons, "; "); (w.warns == "" && all != "") || !strings.Contains(all, w.warns) {
 		t.Errorf("warnings %q, want %q", all, w.warns)
 	}
 	return r

@@ -5,17 +5,17 @@ import (
 	"slices"
 )
 
-// Continues reports whether a device does what it did: works as before, or rests. A rate of
-// another order may be one in another unit, which the replies together tell.
+// Continues reports whether the miner is in the same state as in an earlier report. A rate that has
+// doubled or halved counts as a change, since only a full reading can rule out a different unit.
 func (r *Report) Continues(before *Report) bool {
 	if r.MAC != "" && before.MAC != "" && r.MAC != before.MAC {
-		return false // another device at this address
+		return false // Another miner has the address.
 	}
 	if r.Elapsed != nil && before.Elapsed != nil && *r.Elapsed < *before.Elapsed {
-		return false // it has restarted, or is another
+		return false // It has restarted or is another miner.
 	}
 	if len(r.Pools) > 0 && len(before.Pools) > 0 && !slices.ContainsFunc(before.Pools, func(p Pool) bool { return p.User == r.Pools[0].User }) {
-		return false // only its MAC tells another machine from one that was set to another worker
+		return false // Only the MAC can show whether the worker or the miner has changed.
 	}
 	if r.Hashrate == nil || before.Hashrate == nil || r.MayHash() != before.MayHash() || r.State != before.State {
 		return false
@@ -24,7 +24,7 @@ func (r *Report) Continues(before *Report) bool {
 	return a <= 2*b && b <= 2*a
 }
 
-// FillFrom takes from an earlier report what a pulse does not ask for.
+// FillFrom copies from an earlier report the values that a partial reading does not ask for.
 func (r *Report) FillFrom(before *Report) {
 	now := *r
 	r.Family, r.Make, r.Model, r.Firmware, r.Version, r.Built, r.API = before.Family, before.Make, before.Model, before.Firmware, before.Version, before.Built, before.API
@@ -53,7 +53,7 @@ func (r *Report) FillFrom(before *Report) {
 	if len(r.Pools) == 0 {
 		r.Pools = before.Pools
 	}
-	for _, e := range before.Errors { // until a whole reading no longer has them
+	for _, e := range before.Errors { // A fault stays until a full reading lacks it.
 		if !slices.Contains(r.Errors, e) && (e.Source != boardFaultSource || len(now.Boards) == 0) {
 			r.Errors = append(slices.Clip(r.Errors), e)
 		}
@@ -61,8 +61,7 @@ func (r *Report) FillFrom(before *Report) {
 	r.Settled = r.Settled || before.Settled
 }
 
-// MayHash reports whether a device draws the power of one that hashes, as far as it tells:
-// one of which neither rate nor state is known may.
+// MayHash reports whether the miner may be hashing. It is true if both rate and state are unknown.
 func (r *Report) MayHash() bool {
 	if r.Hashrate != nil {
 		return r.Hashrate.Milli > 0

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
 )
 
-// readDevs are boards with rates of their own.
+// readDevs reads the DEVS section, which lists boards with their own rates.
 func (b *builder) readDevs(items []lenient.Value) {
 	type sum struct {
 		milli int64
@@ -18,7 +18,7 @@ func (b *builder) readDevs(items []lenient.Value) {
 	}
 	sums := map[int64]sum{}
 	boards := 0
-	withUnit := sum{} // where the unit stands beside the figure
+	withUnit := sum{} // This sums the rates that have a separate unit field.
 	for i, v := range items {
 		index := i
 		for _, key := range []string{"ID", "Slot", "ASC", "PGA"} {
@@ -44,10 +44,10 @@ func (b *builder) readDevs(items []lenient.Value) {
 		}
 		b.addTemperature("board", new(index), "Temperature", v.Get("Temperature"))
 		b.addTemperature("chip", new(index), "Chip Temp Max", v.Get("Chip Temp Max"))
-		if v.Has("Fan Speed") || v.Has("Fan Percent") || v.Has("fanspeed") { // of a GPU, or a Goldshell
+		if v.Has("Fan Speed") || v.Has("Fan Percent") || v.Has("fanspeed") { // GPUs and Goldshell miners have these keys.
 			b.addFan(strconv.Itoa(index), "Fan Speed", firstNonEmpty(v.Get("Fan Speed"), v.Get("fanspeed")), v.Get("Fan Percent"))
 		}
-		switch { // which sign nothing here
+		switch { // These families reveal themselves only by their keys.
 		case v.Has("Effective Chips") && v.Has("Chip Temp Max"):
 			b.suggestFamily(Whatsminer)
 		case v.Has("VidOptimal"):
@@ -56,7 +56,7 @@ func (b *builder) readDevs(items []lenient.Value) {
 		if n, ok := chipCount(v.Get("Effective Chips")); ok {
 			board.Chips = n
 		}
-		rates := map[int64]int64{} // of this board by their spans
+		rates := map[int64]int64{} // These are the board's rates by window.
 		for _, m := range v.Members {
 			unit, window, ok := rateKey(m.Key)
 			if !ok {
@@ -69,7 +69,7 @@ func (b *builder) readDevs(items []lenient.Value) {
 				unit = "MH"
 			}
 			n, ok := parseRate(m.Value.Str(), unit)
-			if _, twice := rates[window]; !ok || n < 0 || n > maxRate || twice { // LuxOS tells it in GHS and in MHS
+			if _, twice := rates[window]; !ok || n < 0 || n > maxRate || twice { // LuxOS reports each rate in both GHS and MHS.
 				continue
 			}
 			rates[window] = n / 1000
@@ -78,13 +78,13 @@ func (b *builder) readDevs(items []lenient.Value) {
 		for _, window := range slices.Sorted(maps.Keys(rates)) {
 			board.longAverage = rates[window]
 		}
-		// Seconds without a share are no stop where a minute denies it.
+		// A rate of zero over seconds is ignored if the minute's average is positive.
 		for i, window := range slices.Sorted(maps.Keys(rates)) {
-			if i == 0 || board.Rate == 0 && window <= windowMinute {
+			if i == 0 || (board.Rate == 0 && window <= windowMinute) {
 				board.Rate = rates[window]
 			}
 		}
-		if age := v.Get("Device Elapsed"); b.Elapsed == nil && age.Str() != "0" { // zero: it does not run
+		if age := v.Get("Device Elapsed"); b.Elapsed == nil && age.Str() != "0" { // Zero means that it is not running.
 			b.setElapsed("Device Elapsed", age)
 		}
 	}
@@ -92,15 +92,15 @@ func (b *builder) readDevs(items []lenient.Value) {
 		b.addRate(1, windowSinceStart-1, "H/s", "DEVS sum of Hash Rate", textValue(strconv.FormatInt(withUnit.milli/1000, 10)))
 	}
 	for window, s := range sums {
-		if s.count == boards && !b.truncated { // an average some board lacks would be a part only
+		if s.count == boards && !b.truncated { // A sum that lacks a board would be too low.
 			b.rates = append(b.rates, rateCandidate{group: 1, window: window, text: strconv.FormatInt(s.milli/1000, 10), unit: "H", source: "DEVS sum of " + windowName(window)})
 		}
 	}
 	slices.SortStableFunc(b.rates, func(x, y rateCandidate) int { return strings.Compare(x.source, y.source) })
 }
 
-// isPlaceholder reports whether a device of DEVS stands for all boards together, and tells none
-// of their rates: "BTM_SOC" of newer Antminers.
+// isPlaceholder reports whether a DEVS item stands for all boards and has no rates, like "BTM_SOC" of
+// newer Antminers.
 func isPlaceholder(v lenient.Value) bool {
 	if !strings.HasPrefix(v.Get("Name").Str(), "BTM_SOC") {
 		return false
@@ -150,7 +150,7 @@ func (b *builder) readDevDetails(items []lenient.Value) {
 	}
 }
 
-// deviceNames that drivers of cgminer give their devices.
+// deviceNames maps the names that cgminer's drivers give their devices to a family and a model.
 var deviceNames = []struct {
 	prefix string
 	family Family

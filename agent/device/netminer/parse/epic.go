@@ -14,7 +14,7 @@ func isEPICPage(v lenient.Value) bool {
 	return v.Get("Status").Has("Operating State") || v.Has("Max HBs") || v.Path("dhcp", "mac_address").Str() != "" || v.Path("static", "mac_address").Str() != ""
 }
 
-// epicStates by a word of the operating state.
+// epicStates maps a word in the operating state to a State.
 var epicStates = []struct {
 	word  string
 	state State
@@ -58,7 +58,7 @@ func (b *builder) readEPIC(v lenient.Value) {
 	b.readEPICDisabledBoards(v)
 	b.addPower("Power Supply Stats", v.Path("Power Supply Stats", "Input Power"), false)
 	for _, m := range v.Get("Fans Rpm").Members {
-		if m.Value.Str() == "" { // no such fan
+		if m.Value.Str() == "" { // This fan does not exist.
 			continue
 		}
 		b.addFan(strings.TrimPrefix(m.Key, "Fans Speed "), m.Key, m.Value, v.Path("Fans", "Fans Speed"))
@@ -66,7 +66,7 @@ func (b *builder) readEPIC(v lenient.Value) {
 	b.readEPICPools(v)
 }
 
-// readEPICBoards reads the boards, whose rates stand first in a list each.
+// readEPICBoards reads the boards. A board's rate is the first item of its list Hashrate.
 func (b *builder) readEPICBoards(boards []lenient.Value) {
 	total, reported := int64(0), 0
 	for i, h := range boards[:min(len(boards), maxListItems)] {
@@ -86,8 +86,8 @@ func (b *builder) readEPICBoards(boards []lenient.Value) {
 	}
 }
 
-// readEPICDisabledBoards reads which boards are there and switched off: by a person, or by the firmware, which
-// does so where one fails and that is allowed.
+// readEPICDisabledBoards reads the boards that are installed but disabled. A person may have done
+// that, or the firmware after a failure.
 func (b *builder) readEPICDisabledBoards(v lenient.Value) {
 	for i, h := range v.Get("HBStatus").List() {
 		if i >= maxListItems || !h.Get("Detected").True() || !h.Has("Enabled") || h.Get("Enabled").True() {
@@ -120,8 +120,7 @@ func (b *builder) readEPICPools(v lenient.Value) {
 	}
 }
 
-// readEPICChips reads what this firmware tells chip by chip, of which only their
-// number is of use.
+// readEPICChips counts the chips in ePIC's lists of values for each chip.
 func (b *builder) readEPICChips(v lenient.Value) bool {
 	for i, item := range v.Items[:min(len(v.Items), maxListItems)] {
 		chips := item.Get("Data")

@@ -7,9 +7,10 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
 )
 
-// Family is one way to speak to a miner: its firmware, not its maker.
+// Family identifies a miner's firmware, which determines its protocol. It does not name the maker.
 type Family string
 
+// These are the known families.
 const (
 	Antminer   Family = "antminer"
 	Whatsminer Family = "whatsminer"
@@ -20,11 +21,10 @@ const (
 	AxeOS      Family = "axeos"
 	// CGMiner is any other device that answers the cgminer API.
 	CGMiner Family = "cgminer"
-	// Other is a device whose replies are of no kind we know, and say in words
-	// what they hold.
+	// Other is a miner of no known family whose replies have self-explanatory keys.
 	Other Family = "other"
 
-	// Recognised, and read as far as they answer the cgminer API.
+	// The following families are recognised too. Most are read through the cgminer API alone.
 	Hiveon      Family = "hiveon"
 	Marathon    Family = "marathon"
 	MSKMiner    Family = "mskminer"
@@ -44,19 +44,19 @@ type Ability struct {
 	Family   Family `json:"family"`
 	Make     string `json:"make"`
 	Firmware string `json:"firmware"`
-	Read     string `json:"read"`  // through what
-	Sleep    string `json:"sleep"` // sleep and wake; "" is read-only
-	Power    string `json:"power"` // power target in watts
+	Read     string `json:"read"`  // Read names the API calls for reading.
+	Sleep    string `json:"sleep"` // Sleep names those for sleep and wake. It is empty for a read-only family.
+	Power    string `json:"power"` // Power names those for a target in watts.
 	Pools    string `json:"pools"`
-	Actions  string `json:"actions"` // by hand
-	Login    string `json:"login"`   // what control needs
+	Actions  string `json:"actions"` // Actions lists the manual actions.
+	Login    string `json:"login"`   // Login names the credentials that control needs.
 }
 
 // Controllable reports whether any control is offered.
 func (a Ability) Controllable() bool { return a.Sleep != "" }
 
-// Abilities is the capability matrix, as `sluice agent probe --models` prints
-// it. A blank is an ability we do not use, though the device may have it.
+// Abilities returns the capability matrix that `sluice agent probe --models` prints. An empty field is
+// an ability that Sluice does not use, though the miner may have it.
 func Abilities() []Ability {
 	return []Ability{
 		{Antminer, "Antminer", "stock", "4028 stats summary pools version; CGI", "CGI miner-mode 1/0", "", "CGI pools", "reboot, light", "digest, root"},
@@ -73,14 +73,13 @@ func Abilities() []Ability {
 	}
 }
 
-// Controllable reports whether Sluice can steer devices of a family; the
-// others mine by themselves and are only observed.
+// Controllable reports whether Sluice can control the family's miners. It only observes the others.
 func (f Family) Controllable() bool { return controllable[f] }
 
 // NeedsLogin reports whether Sluice can control the family, but only with a login.
 func (f Family) NeedsLogin() bool { return f.Controllable() && f != AxeOS }
 
-// controllable is asked for each miner of a hall several times a second.
+// controllable is precomputed, because it is consulted for every miner several times a second.
 var controllable = func() map[Family]bool {
 	out := map[Family]bool{}
 	for _, a := range Abilities() {
@@ -89,8 +88,8 @@ var controllable = func() map[Family]bool {
 	return out
 }()
 
-// signatures in what a miner calls itself, the more specific first: firmware from
-// others often keeps the names of the maker beside its own.
+// signatures map words in a miner's replies to a family. The more specific ones come first, because
+// aftermarket firmware often keeps the maker's names.
 var signatures = []struct {
 	text   string
 	family Family
@@ -102,7 +101,7 @@ var signatures = []struct {
 	{"BITMAIN", Antminer}, {"BMMINER", Antminer},
 }
 
-// DetectFamily finds the first sign in a text.
+// DetectFamily returns the family of the first signature that occurs in a text, or "".
 func DetectFamily(text string) Family {
 	up := strings.ToUpper(text)
 	for _, s := range signatures {
@@ -113,21 +112,23 @@ func DetectFamily(text string) Family {
 	return ""
 }
 
-// startsWord reports whether a name begins a word of a text: "FLUXOS" names no LuxOS.
+// startsWord reports whether a word of the text begins with name. Thus "FLUXOS" does not match
+// "LUXOS".
 func startsWord(text, name string) bool {
 	for at := 0; ; at++ {
 		i := strings.Index(text[at:], name)
 		if i < 0 {
 			return false
 		}
-		if at += i; at == 0 || text[at-1] < 'A' || text[at-1] > 'Z' {
+		at += i
+		if at == 0 || text[at-1] < 'A' || text[at-1] > 'Z' {
 			return true
 		}
 	}
 }
 
-// Rank orders families by how much they tell: aftermarket firmware before the
-// maker's, which it imitates, and anything before the bare API.
+// Rank orders families by specificity, the most specific lowest. Aftermarket firmware comes before the
+// stock firmware that it imitates, and both before plain cgminer.
 func (f Family) Rank() int {
 	switch f {
 	case "":
@@ -142,7 +143,7 @@ func (f Family) Rank() int {
 	return 10
 }
 
-// suggestFamily notes that a reply shows a family's sign.
+// suggestFamily sets the family if f is more specific than the current one.
 func (b *builder) suggestFamily(f Family) {
 	if f != "" && f.Rank() < b.Family.Rank() {
 		b.Family = f
@@ -182,20 +183,19 @@ var traits = map[Family]familyTraits{
 // Maker returns the maker of the hardware that the family runs on, or "" if there are several.
 func (f Family) Maker() string { return traits[f].maker }
 
-// resolveNames settles make, model and firmware from all that was said.
+// resolveNames sets the final family, maker, model and firmware.
 func (b *builder) resolveNames() {
 	switch {
 	case b.Family != "":
 	case b.bmminerLabels:
-		// cgminer labels its summary MHS; bmminer, which names itself
-		// "cgminer" there, GHS.
+		// cgminer labels its summary MHS. bmminer uses GHS, although it calls itself "cgminer" there.
 		b.Family = Antminer
 		b.warn("make", "", "recognised only by the labels of the summary")
 	default:
 		b.Family = CGMiner
 	}
 	b.Model = modelName(cmp.Or(b.Model, b.fallbackModel))
-	for _, f := range []Family{Whatsminer, SealMiner} { // which leave out their maker
+	for _, f := range []Family{Whatsminer, SealMiner} { // These families omit the maker from the model.
 		if b.Family == f && b.Model != "" && !strings.HasPrefix(b.Model, f.Maker()+" ") {
 			b.Model = f.Maker() + " " + b.Model
 		}
@@ -216,7 +216,7 @@ func (b *builder) resolveNames() {
 	}
 }
 
-// makerOf takes the maker from a model that begins with one: "VolcMiner D1".
+// makerOf returns the maker from a model that begins with it, such as "VolcMiner D1".
 func makerOf(model string) string {
 	name, _, more := strings.Cut(model, " ")
 	if !more || len(name) < 4 || strings.ContainsAny(name, "0123456789") {
@@ -225,10 +225,10 @@ func makerOf(model string) string {
 	return name
 }
 
-// modelName brings a model as devices write it into one form.
+// modelName normalises a model's name.
 func modelName(s string) string {
 	s = strings.Join(strings.Fields(strings.NewReplacer("_", " ", "\t", " ").Replace(s)), " ")
-	// "Antminer S19 (Vnish 1.2.0)", "Antminer S9 (BOS+)": the rest is firmware.
+	// In "Antminer S19 (Vnish 1.2.0)" the part in brackets names the firmware.
 	if i := strings.IndexByte(s, '('); i > 0 {
 		s = strings.TrimSpace(s[:i])
 	}
@@ -240,7 +240,7 @@ func modelName(s string) string {
 			low = strings.ToLower(s)
 		}
 	}
-	// "am1-s9", "am2-s17": the board name of Braiins OS.
+	// Braiins OS uses board names such as "am1-s9" and "am2-s17".
 	if rest, ok := strings.CutPrefix(low, "am"); ok {
 		if _, model, found := strings.Cut(rest, "-"); found && model != "" {
 			return "Antminer " + strings.ToUpper(model[:1]) + model[1:]
@@ -249,20 +249,20 @@ func modelName(s string) string {
 	return s
 }
 
-// readDescription reads what the API calls itself.
+// readDescription reads the name and version of the API.
 func (b *builder) readDescription(v lenient.Value) {
 	text := Sanitize(v.Str(), MaxTextBytes)
 	if text == "" {
 		return
 	}
-	if b.API == "" && strings.ContainsAny(text, "0123456789") || DetectFamily(text) != "" {
+	if (b.API == "" && strings.ContainsAny(text, "0123456789")) || DetectFamily(text) != "" {
 		b.API = cmp.Or(b.API, text)
 	}
 	b.suggestFamily(DetectFamily(text))
 	up := strings.ToUpper(text)
 	switch {
 	case strings.HasPrefix(up, "BOSMINER") || strings.HasPrefix(up, "BOSER "):
-		// "BOSminer bosminer-plus-am2-s17 0.8.0-feaec278", "BOSminer+ 0.2.0-d360818c"
+		// Examples are "BOSminer bosminer-plus-am2-s17 0.8.0-feaec278" and "BOSminer+ 0.2.0-d360818c".
 		words := strings.Fields(text)
 		if len(words) >= 2 {
 			setIfEmpty(&b.Version, words[len(words)-1])
@@ -278,7 +278,7 @@ func (b *builder) readDescription(v lenient.Value) {
 				}
 			}
 		}
-	case strings.HasPrefix(up, "INNOMINER "): // "innominer a11-1"
+	case strings.HasPrefix(up, "INNOMINER "): // An example is "innominer a11-1".
 		if model, _, ok := strings.Cut(up[len("INNOMINER "):], "-"); ok && model != "" {
 			setIfEmpty(&b.fallbackModel, Innosilicon.Maker()+" "+model)
 		}

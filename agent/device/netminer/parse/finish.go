@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// finish judges what was collected, once all of it is there: which rate to
-// believe, what the counters can mean, and what the device is doing.
+// finish validates the collected values and returns the report. It chooses the hashrate and the power,
+// checks the counters, and infers the state.
 func (b *builder) finish() Report {
 	b.mergeBoards()
 	b.resolveNames()
@@ -28,7 +28,7 @@ func (b *builder) finish() Report {
 	return b.Report
 }
 
-// validateShares drops counters that no time could have filled.
+// validateShares drops counters that are too high for the uptime.
 func (b *builder) validateShares() {
 	for _, c := range []struct {
 		name string
@@ -40,7 +40,7 @@ func (b *builder) validateShares() {
 		}
 		limit := int64(1e12)
 		if b.Elapsed != nil && c.name != "Hardware Errors" {
-			// Some firmware restarts its clock without its counters.
+			// Some firmware resets its uptime but not its counters.
 			limit = (*b.Elapsed + 86400) * maxShares
 		}
 		if *n > limit {
@@ -50,11 +50,11 @@ func (b *builder) validateShares() {
 	}
 }
 
-// hashesPerDifficulty of the shares of SHA-256d pools.
+// hashesPerDifficulty is the number of SHA-256d hashes that a share of difficulty 1 represents.
 const hashesPerDifficulty = 1 << 32
 
-// computeWork turns accepted difficulty into hashes, where the algorithm is
-// certain: others count difficulty in other units.
+// computeWork converts accepted difficulty to hashes. It does so only for SHA-256d, because other
+// algorithms scale difficulty differently.
 func (b *builder) computeWork() {
 	milli, ok := b.difficulty.Milli()
 	if !ok || milli <= 0 || b.Accepted == nil || b.Algorithm != "sha256d" {
@@ -65,7 +65,7 @@ func (b *builder) computeWork() {
 		return
 	}
 	work, _ := bits.Div64(hi, lo, 1_000_000)
-	// No device does maxRate; what it would need more for is a broken counter.
+	// A counter that would need more than maxRate is broken.
 	if b.Elapsed != nil && work/(maxRate/1e6) > uint64(*b.Elapsed+86400) {
 		b.warn("Difficulty Accepted", b.difficulty.Str(), "more work than any device does: the counter is garbage")
 		return
@@ -73,12 +73,12 @@ func (b *builder) computeWork() {
 	b.Work = new(int64(work))
 }
 
-// chooseRate takes the shortest average that means something. An average over
-// a long run is never shown for a device that has stopped: the zero is.
+// chooseRate picks the shortest plausible average. A stopped miner gets a rate of zero, never its
+// long-term average.
 func (b *builder) chooseRate() {
 	unit, algorithm := unitOf(b.Model, b.unit)
 	b.Algorithm = cmp.Or(algorithm, b.Algorithm, traits[b.Family].algorithm)
-	switch b.Family { // whose models hash several
+	switch b.Family { // The algorithm of these families depends on the model.
 	case Innosilicon:
 		b.Algorithm = cmp.Or(b.Algorithm, innosiliconAlgorithm(b.Model))
 	case SealMiner:
@@ -131,8 +131,8 @@ func (b *builder) chooseRate() {
 	}
 }
 
-// dropAboveNominal leaves out rates of more than twice what a device says it is made
-// for. Where several are and none is less, that is wrong: it may be of one board.
+// dropAboveNominal drops rates above twice the nominal rate. If there are several and no lower one, it
+// drops the nominal rate instead, which may be that of one board.
 func (b *builder) dropAboveNominal(list []rateCandidate) []rateCandidate {
 	if b.Nominal == nil {
 		return list
@@ -165,15 +165,14 @@ func (b *builder) pickRate(list []rateCandidate) (rateCandidate, bool) {
 	}
 	shortest := list[0]
 	if shortest.milli > 0 {
-		// Whatsminers count five seconds by a handful of shares, 20 % off; what
-		// they call real time is what their own pages show.
+		// A Whatsminer's five-second rate rests on a few shares and can be 20 % off. Its own web page
+		// shows the real-time rate.
 		if shortest.window == windowNow && len(list) > 1 && list[1].window == windowRealTime && list[1].group == shortest.group && list[1].milli > 0 {
 			return list[1], true
 		}
 		return shortest, true
 	}
-	// A blip of seconds is no stop; the other short averages and the boards
-	// tell.
+	// A zero over a few seconds is ignored if another short average is positive.
 	var longer rateCandidate
 	for _, c := range list[1:] {
 		if c.milli > 0 && c.window <= windowMinute {
@@ -211,8 +210,8 @@ func (b *builder) scaleNominal(unit string) {
 	b.Nominal.Milli, b.Nominal.PerSecond, b.Nominal.Unit = n, n/1000, unitName(u)+"/s"
 }
 
-// choosePower prefers what was measured. Nothing at all while it hashes is a
-// field that is not filled in.
+// choosePower prefers a measured value to an estimate. Zero watts from a hashing miner means that the
+// field is unset.
 func (b *builder) choosePower() {
 	slices.SortStableFunc(b.powers, func(x, y Power) int {
 		switch {
@@ -227,7 +226,7 @@ func (b *builder) choosePower() {
 		switch {
 		case p.Milliwatt > 0:
 		case b.State == StateStarting:
-			continue // its fans turn already; nobody has measured yet
+			continue // The fans already turn, but nothing has been measured yet.
 		case b.Hashrate == nil || b.Hashrate.Milli > 0 || b.State == StateMining:
 			b.warn(p.Source, "0", "no device hashes on no power: not measured")
 			continue
@@ -237,18 +236,19 @@ func (b *builder) choosePower() {
 	}
 }
 
-// minJoulesPerTerahash is less than any miner needs for a terahash of SHA-256d: the best take about 10.
+// minJoulesPerTerahash is below the efficiency of any SHA-256d miner. The best need about 10 J/TH.
 const minJoulesPerTerahash = 5
 
-// validateRateByPower drops a rate that the draw cannot explain: firmware goes on telling the last one after
-// its boards have stopped. Averages lag when a device falls asleep, so the fault counts as those
-// of boards do, once it has lasted.
+// validateRateByPower drops a hashrate that is impossible at the reported power, because firmware may
+// repeat the last rate after its boards have stopped. Averages also lag when a miner falls asleep, so
+// this is a board fault, which counts only if it lasts.
 func (b *builder) validateRateByPower() {
 	if b.Algorithm != "sha256d" || !b.Settled || b.Hashrate == nil || b.Power == nil || b.Power.Milliwatt >= b.Hashrate.PerSecond/1e9*minJoulesPerTerahash {
 		return
 	}
 	b.warn(b.Hashrate.Source, b.Hashrate.Text, "no device does that with %d W: not believed", b.Power.Watts)
-	if b.Hashrate = nil; b.State == StateMining {
+	b.Hashrate = nil
+	if b.State == StateMining {
 		b.addFault("", "it reports a rate that its draw cannot explain", boardFaultSource)
 	}
 }
@@ -260,8 +260,8 @@ func (b *builder) markSettled() {
 	}
 }
 
-// validateFans tells fans that stand from those that were never there: a device
-// that hashes with none turning is cooled by liquid, or does not measure them.
+// validateFans distinguishes stopped fans from absent ones. A miner that hashes with no fan turning is
+// liquid-cooled or does not measure its fans.
 func (b *builder) validateFans() {
 	turning := int64(0)
 	for _, f := range b.Fans {
@@ -270,7 +270,7 @@ func (b *builder) validateFans() {
 		}
 	}
 	stalled := func(f Fan) bool { return f.RPM == 0 && f.Percent > 0 }
-	if turning > 0 && int64(len(b.Fans))-turning >= 2 && b.State == StateMining { // no device hashes on with two that died
+	if turning > 0 && int64(len(b.Fans))-turning >= 2 && b.State == StateMining { // No miner keeps hashing with two dead fans.
 		b.warn("fans", "0", "%d of %d slots are still though it hashes: no fans are fitted there", int64(len(b.Fans))-turning, len(b.Fans))
 		b.Fans = slices.DeleteFunc(b.Fans, stalled)
 	}
@@ -280,7 +280,7 @@ func (b *builder) validateFans() {
 	case turning == 0 && !driven && b.State == StateMining && b.Settled && (len(b.Fans) > 0 || b.expectedFans > 0):
 		b.warn("fans", "0", "none turns though it hashes: cooled by liquid, or not measured")
 	default:
-		// Which of the numbered slots are fitted is told only by their turning.
+		// A stopped fan looks like an empty slot, so it has no number.
 		for i := turning; i < b.expectedFans; i++ {
 			b.Fans = append(b.Fans, Fan{Name: "stopped " + strconv.FormatInt(i-turning+1, 10), RPM: 0, Percent: -1})
 		}

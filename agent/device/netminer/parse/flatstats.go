@@ -8,10 +8,10 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// numberedKey matches a key that begins with the number of the part it tells of: "0 Chip Count".
+// numberedKey matches a key that begins with a part's number, such as "0 Chip Count".
 var numberedKey = pattern.New(`^(\d{1,2}) (\S.*)$`)
 
-// isFlatItem reports whether an item of STATS tells its boards and fans in one flat list.
+// isFlatItem reports whether a STATS item lists its boards and fans under numbered keys.
 func isFlatItem(v lenient.Value) bool {
 	for _, m := range v.Members {
 		if numberedKey.MatchString(m.Key) {
@@ -21,7 +21,7 @@ func isFlatItem(v lenient.Value) bool {
 	return false
 }
 
-// readFlat reads such an item, of SealMiners for one.
+// readFlat reads a STATS item with numbered keys, as SealMiners send it.
 func (b *builder) readFlat(v lenient.Value) {
 	b.recognized = true
 	b.readRatesAndUptime(0, v)
@@ -32,7 +32,7 @@ func (b *builder) readFlat(v lenient.Value) {
 			continue
 		}
 		switch key := normalizeKey(m.Key); {
-		case key == "mhs(rated)" || key == "mhs(ideal)" && b.Nominal == nil:
+		case key == "mhs(rated)" || (key == "mhs(ideal)" && b.Nominal == nil):
 			b.Nominal = &Rate{Source: m.Key, Text: m.Value.Str(), Unit: "MH"}
 		case key == "board_count":
 			if n, ok := m.Value.Int(); ok && n > 0 && n <= 16 {
@@ -64,7 +64,8 @@ func (b *builder) readFlatPart(n int, key string, v lenient.Value) {
 	case low == "chip count" && counted:
 		b.board(n).Chips = count
 	case low == "bad chip count" && counted:
-		if b.board(n).Bad = count; count > 0 {
+		b.board(n).Bad = count
+		if count > 0 {
 			b.addFault("", "board "+strconv.Itoa(n)+": "+v.Str()+" chips do not work", key)
 		}
 	case low == "speed" || strings.Contains(low, "rpm"):

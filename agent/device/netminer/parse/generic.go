@@ -10,10 +10,9 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// readGeneric reads a reply of no kind we know as far as it says itself what a
-// figure is and in which unit, by key ("hashrate_ghs") or by text ("521 MH/s").
-// By itself it is a miner's where it names hashes, a pool, or a maker we know.
-// Beside replies that are known it adds what they leave out.
+// readGeneric reads a reply of an unknown kind. It uses only values whose key ("hashrate_ghs") or text
+// ("521 MH/s") gives their meaning and unit. Alone, such a reply counts as a miner's if it names a
+// hashrate, a pool or a known maker. With known replies, it only fills their gaps.
 func (b *builder) readGeneric(v lenient.Value) {
 	part := &builder{}
 	part.genericObject("", v, 0)
@@ -32,7 +31,7 @@ func (b *builder) readGeneric(v lenient.Value) {
 	b.merge(part)
 }
 
-// merge takes over what nobody has told yet.
+// merge copies from part the values that b does not have yet.
 func (b *builder) merge(part *builder) {
 	if len(b.rates) == 0 {
 		b.rates = part.rates
@@ -72,8 +71,8 @@ func (b *builder) merge(part *builder) {
 	}
 }
 
-// hasUnitObjects reports whether a reply writes units beside its figures:
-// {"hashrate": {"unit": "TH/s", "value": 135.4}}.
+// hasUnitObjects reports whether a reply pairs values with units, as in {"hashrate": {"unit": "TH/s",
+// "value": 135.4}}.
 func hasUnitObjects(v lenient.Value, depth int) bool {
 	if v.Has("value") && v.Get("unit").Kind == lenient.String {
 		return true
@@ -91,7 +90,7 @@ func hasUnitObjects(v lenient.Value, depth int) bool {
 
 var keyNormalizer = strings.NewReplacer(" ", "_", "-", "_", "H/s", "HS", "H/S", "HS", "h/s", "hs")
 
-// normalizeKey writes "hashRate", "Hash Rate" and "hash-rate" alike.
+// normalizeKey gives "hashRate", "Hash Rate" and "hash-rate" the same spelling.
 func normalizeKey(key string) string {
 	return strings.ReplaceAll(snakeKey(keyNormalizer.Replace(key)), "hash_rate", "hashrate")
 }
@@ -117,8 +116,8 @@ func (b *builder) genericObject(at string, v lenient.Value, depth int) {
 	}
 }
 
-// genericSupply reads a power supply that tells volts, amperes and watts without units, where
-// they agree.
+// genericSupply reads the power of a supply whose values have no units, if its volts, amperes and
+// watts agree.
 func (b *builder) genericSupply(v lenient.Value) {
 	volts, okV := v.Get("Voltage").Milli()
 	amperes, okA := v.Get("Current").Milli()
@@ -126,7 +125,7 @@ func (b *builder) genericSupply(v lenient.Value) {
 	if !okV || !okA || !okW || volts <= 0 || amperes <= 0 || volts > 1_000_000 || amperes > 1_000_000 {
 		return
 	}
-	if product := volts * amperes / 1000; watts*10 > product*9 && watts*10 < product*13 { // what it takes in is more than what it gives
+	if product := volts * amperes / 1000; watts*10 > product*9 && watts*10 < product*13 { // The input power is somewhat higher than the output.
 		b.addPower("Power", v.Get("Power"), false)
 		b.supplyConsistent = true
 	}
@@ -135,21 +134,20 @@ func (b *builder) genericSupply(v lenient.Value) {
 var (
 	// keyUnit is the unit of a rate at the end of its key.
 	keyUnit = pattern.New(`_([kmgtp]?h)(s|_s|_per_second)?$`)
-	// targetKey are figures that a device should reach, or must not.
+	// targetKey matches the keys of targets and limits.
 	targetKey = pattern.New(`(^|_)(ideal|nominal|expected|stock|rated|factory|target|limit|max|min|critical|threshold|shutdown)(_|$)`)
-	// ratioKey are figures that only relate others to each other.
+	// ratioKey matches the keys of ratios and of other values that are no measurements of the miner.
 	ratioKey       = pattern.New(`percent|efficiency|ratio|error|network|pool|difficulty|jth`)
 	averageKey     = pattern.New(`(^|_)(average|avg|mean)(_|$)`)
 	temperatureKey = pattern.New(`(^|_)temp(s|eratures?)?(_|\d|$)`)
 	indexKey       = pattern.New(`(^|_)(id|index|slot|no|count|num)$`)
 )
 
-// genericValue takes one figure or text; words are its key and that of the object
-// it stands in.
+// genericValue reads one number or text. words joins its key with that of the enclosing object.
 func (b *builder) genericValue(words, key, unit string, v lenient.Value) {
 	figure, own := splitUnit(v.Peek())
 	_, numeric := lenient.Milli(figure)
-	if own == "" && !strings.HasSuffix(strings.ToUpper(unit), "H/S") { // a rate may carry its own in its key
+	if own == "" && !strings.HasSuffix(strings.ToUpper(unit), "H/S") { // A rate's key may name its own unit.
 		own = unit
 	}
 	switch {
@@ -184,14 +182,14 @@ func (b *builder) genericValue(words, key, unit string, v lenient.Value) {
 	case temperatureKey.MatchString(words) && !targetKey.MatchString(words):
 		b.addTemperature(sensorLocation(words), nil, key, v)
 	case strings.Contains(key, "uptime") || key == "elapsed":
-		// The mining software runs no longer than its machine.
+		// The lowest uptime is that of the mining software.
 		if n, ok := v.Int(); ok && (b.Elapsed == nil || n < *b.Elapsed) {
 			b.setElapsed(key, v)
 		}
 	}
 }
 
-// sensorLocation tells where a temperature is taken.
+// sensorLocation infers a temperature sensor's location from its key.
 func sensorLocation(words string) string {
 	for _, p := range []struct{ word, place string }{{"asic", "chip"}, {"chip", "chip"}, {"inlet", "inlet"}, {"outlet", "outlet"}, {"ambient", "ambient"}, {"env", "ambient"}, {"psu", "supply"}, {"supply", "supply"}} {
 		if strings.Contains(words, p.word) {
@@ -236,8 +234,8 @@ func (b *builder) genericText(key string, v lenient.Value) {
 	v.Take()
 }
 
-// genericList reads parts of a device, whose rates add up where each tells one;
-// a list of one is about all of it.
+// genericList reads a list of a miner's parts, and sums their rates if each has one. A list with one
+// item describes the whole miner.
 func (b *builder) genericList(key string, items []lenient.Value, depth int) {
 	if len(items) == 1 {
 		b.genericObject(key, items[0], depth)

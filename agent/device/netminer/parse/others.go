@@ -66,7 +66,7 @@ func (b *builder) readIceRiver(d lenient.Value) {
 	}
 }
 
-// iceRate completes the unit of a rate.
+// iceRate returns a rate with its full unit.
 func iceRate(d lenient.Value, key string) lenient.Value {
 	figure, unit := splitUnit(d.Get(key).Str())
 	if figure == "" {
@@ -75,7 +75,7 @@ func iceRate(d lenient.Value, key string) lenient.Value {
 	return textValue(figure + " " + cmp.Or(unit, d.Get("unit").Str(), "G") + "H/s")
 }
 
-// readIceRuntime reads days, hours, minutes and seconds with colons.
+// readIceRuntime reads an uptime in the form days:hours:minutes:seconds.
 func (b *builder) readIceRuntime(text string) {
 	seconds := int64(0)
 	parts := strings.Split(text, ":")

@@ -14,16 +14,15 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// Replies reads recorded or received replies of one miner, in any number and
-// order; what each is, it tells by its content. Invalid: no reply is of a kind
-// we know. Unavailable: the replies are of a service that is down. A reply
-// that is refused by itself costs a warning where another is of use.
+// Replies builds a report from the replies of one miner, in any number and order. It recognises each
+// by its content. A bad reply only causes a warning if another is usable. Otherwise the error is
+// Invalid for an unknown format, Denied for a refusal, and Unavailable for a service that is down.
 func Replies(replies ...[]byte) (Report, error) {
 	r, _, err := parseReplies(false, replies)
 	return r, err
 }
 
-// Examine reads as Parse does, and lists what of the replies was of no use.
+// Examine is like Replies, but also lists the unknown keys.
 func Examine(replies ...[]byte) (Report, []Unused, error) { return parseReplies(true, replies) }
 
 func parseReplies(list bool, replies [][]byte) (r Report, unused []Unused, err error) {
@@ -86,7 +85,8 @@ func (b *builder) readReply(body []byte) error {
 		b.truncated = r.Truncated
 		known, refused := b.recognized, len(b.refusals)
 		b.recognized = false
-		if b.readValue(r.Value, 0); !b.recognized && refused == len(b.refusals) {
+		b.readValue(r.Value, 0)
+		if !b.recognized && refused == len(b.refusals) {
 			b.unrecognized = append(b.unrecognized, r.Value)
 		}
 		b.recognized = b.recognized || known
@@ -94,7 +94,7 @@ func (b *builder) readReply(body []byte) error {
 	return nil
 }
 
-// readValue tells by its keys what a reply is.
+// readValue recognises a reply by its keys and calls the matching reader.
 func (b *builder) readValue(v lenient.Value, depth int) {
 	if depth > 2 {
 		return
@@ -112,7 +112,7 @@ func (b *builder) readValue(v lenient.Value, depth int) {
 		for _, item := range v.Items {
 			b.readValue(item, depth+1)
 		}
-	case v.Has("ASICModel") || v.Has("hashRate") && v.Has("frequency"):
+	case v.Has("ASICModel") || (v.Has("hashRate") && v.Has("frequency")):
 		b.readAxeOS(v)
 	case v.Get("statistics").Kind == lenient.Array && v.Get("labels").Kind == lenient.Array:
 		b.readAxeHistory(v.Get("labels"), v.Get("statistics"))
@@ -128,28 +128,28 @@ func (b *builder) readValue(v lenient.Value, depth int) {
 		b.readEPIC(v)
 	case v.Has("code") && (v.Has("msg") || v.Has("desc")) && !v.Has("STATUS"):
 		b.readWhatsminerV3(v)
-	case isVnishMiner(v.Get("miner")) || v.Has("fw_name") || v.Has("full_name") && v.Has("algorithm") || v.Has("miner_state") || v.Get("current_preset").Kind == lenient.Object:
+	case isVnishMiner(v.Get("miner")) || v.Has("fw_name") || (v.Has("full_name") && v.Has("algorithm")) || v.Has("miner_state") || v.Get("current_preset").Kind == lenient.Object:
 		b.readVnish(v)
 	case v.Path("data", "bos").Kind == lenient.Object || v.Path("data", "bosminer").Kind == lenient.Object:
 		b.readBraiinsGraph(v.Get("data"))
 	case b.readErrorReply(v):
 	case b.readBraiinsREST(v):
-	case depth == 0 && hasUnitObjects(v, 0): // its words are read with those of others
+	case depth == 0 && hasUnitObjects(v, 0): // readGeneric handles it later.
 	default:
 		b.readEnvelope(v, depth)
 	}
 }
 
-// readEnvelope reads a reply of the cgminer API, whose sections are lists beside
-// STATUS; a joined command wraps each of them under the command's name.
+// readEnvelope reads a reply of the cgminer API, which has STATUS and a list for each section. The
+// reply to a batch nests one such reply under each command's name.
 func (b *builder) readEnvelope(v lenient.Value, depth int) {
 	b.readStatus(v.Get("STATUS"))
-	if s := v.Get("STATUS"); depth == 0 && s.Kind == lenient.String && len(s.Text) > 1 && len(v.Members) <= 2 { // {"STATUS":"RESTART"}
+	if s := v.Get("STATUS"); depth == 0 && s.Kind == lenient.String && len(s.Text) > 1 && len(v.Members) <= 2 { // The reply may be just {"STATUS":"RESTART"}.
 		b.statusText = Sanitize(s.Str(), MaxTextBytes)
 	}
 	b.readSensors(v.Get("METADATA"))
 	b.readDescription(v.Get("Description"))
-	if info := v.Get("INFO"); info.Kind == lenient.Object { // newer Antminer CGI
+	if info := v.Get("INFO"); info.Kind == lenient.Object { // Newer Antminer CGI pages have this header.
 		b.suggestFamily(Antminer)
 		b.recognized = true
 		b.setModel(info.Get("type").Str())
@@ -175,25 +175,25 @@ func (b *builder) readEnvelope(v lenient.Value, depth int) {
 				b.recognized = b.recognized || isEnvelope(v)
 				read(b, items)
 			}
-		case m.Value.Kind >= lenient.Array && !isEnvelope(v): // several replies by the names of their pages
+		case m.Value.Kind >= lenient.Array && !isEnvelope(v): // A recording may hold several replies under the names of their pages.
 			b.readValue(m.Value, depth+1)
 		}
 	}
 }
 
-// containsEnvelope reports whether a member of a joined command is a whole reply.
+// containsEnvelope reports whether a member of a batch's reply is a complete reply.
 func containsEnvelope(v lenient.Value) bool {
 	return slices.ContainsFunc(v.List(), isEnvelope)
 }
 
-// isEnvelope reports whether a value is a whole reply of the cgminer API. In
-// capitals: newer Antminers have a "status" in each section.
+// isEnvelope reports whether a value is a complete reply of the cgminer API. STATUS must be in
+// capitals, because newer Antminers have a "status" in each section.
 func isEnvelope(v lenient.Value) bool {
 	return slices.ContainsFunc(v.Members, func(m lenient.Member) bool { return m.Key == "STATUS" && m.Value.Kind >= lenient.Array })
 }
 
-// sectionReaders of the cgminer API; each gets the items of its list. It is set by
-// a function, as the readers refer to it themselves.
+// sectionReaders maps each section of the cgminer API to the reader of its items. It is set in init to
+// avoid an initialisation cycle.
 var sectionReaders map[string]func(*builder, []lenient.Value)
 
 func init() {
@@ -203,21 +203,22 @@ func init() {
 		"POWER": (*builder).readLuxPower, "TUNERSTATUS": (*builder).readTuner, "NOTIFY": (*builder).readNotify, "CONFIG": (*builder).readConfig,
 		"EVENTS": (*builder).readEvents, "PSUMONITORING": (*builder).readSupply, "PSU": (*builder).readSupply, "FAN": (*builder).readFans, "PSUFLAGS": (*builder).readSupplyFlags,
 		"ASC": (*builder).readDevs, "PGA": (*builder).readDevs, "GPU": (*builder).readDevs, "LCD": (*builder).readLCD, "COIN": (*builder).readCoin, "PROFILE": func(*builder, []lenient.Value) {},
-		"IPREPORT": genericSection("report"), "TEMPERATURE": genericSection("temperature"), "MODE": genericSection("mode"), // of Auradine
+		"IPREPORT": genericSection("report"), "TEMPERATURE": genericSection("temperature"), "MODE": genericSection("mode"), // Auradine has these sections.
 	}
 }
 
-// genericSection reads a section whose keys say what they mean.
+// genericSection returns a reader for a section with self-explanatory keys.
 func genericSection(name string) func(*builder, []lenient.Value) {
 	return func(b *builder, items []lenient.Value) { b.genericList(name, items[:min(len(items), maxListItems)], 0) }
 }
 
-// readStatus reads the head of an envelope: who answers, and whether it refuses.
+// readStatus reads a reply's STATUS, which names the firmware and says whether the command was
+// refused.
 func (b *builder) readStatus(v lenient.Value) {
 	for _, s := range v.List() {
 		b.readDescription(s.Get("Description"))
 		if s.Get("STATUS").Str() == "S" && DetectFamily(s.Get("Description").Str()) != "" {
-			b.recognized = true // who answers is something, though the rest be of no use
+			b.recognized = true // The firmware's name is useful even if the rest is not.
 		}
 		b.suggestFamily(DetectFamily(s.Get("Msg").Str()))
 		switch code := s.Get("STATUS").Str(); code {
@@ -229,8 +230,7 @@ func (b *builder) readStatus(v lenient.Value) {
 	}
 }
 
-// readErrorReply reads what is an error and nothing else: a login that was refused,
-// a page that is not there.
+// readErrorReply reads a reply that is only an error, such as a refused login or a missing page.
 func (b *builder) readErrorReply(v lenient.Value) bool {
 	if v.Has("enc") && len(v.Members) <= 3 {
 		b.refusals = append(b.refusals, "its reply is encrypted for the original caller")
@@ -240,7 +240,7 @@ func (b *builder) readErrorReply(v lenient.Value) bool {
 		return false
 	}
 	var texts []string
-	if list := v.Get("errors"); list.Kind == lenient.Array && v.Has("data") { // GraphQL
+	if list := v.Get("errors"); list.Kind == lenient.Array && v.Has("data") { // GraphQL reports errors in this form.
 		for _, e := range list.Items {
 			texts = append(texts, e.Get("message").Str())
 		}
@@ -258,10 +258,9 @@ func (b *builder) readErrorReply(v lenient.Value) bool {
 }
 
 var (
-	// bareAntminer matches what old firmware calls its models: "S7".
+	// bareAntminer matches a model without its maker, such as "S7" in old firmware.
 	bareAntminer = pattern.New(`^[DLSTZ]\d`)
-	// elphapexModel matches models of a maker who took over the pages of Antminers
-	// with all their keys.
+	// elphapexModel matches the models of Elphapex, whose pages copy those of Antminers.
 	elphapexModel = pattern.New(`(?i)^DG[ \d-]`)
 )
 

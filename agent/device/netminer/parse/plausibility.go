@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// mergeBoards makes one board of what several replies tell of it: STATS counts its chains from 1
-// where other replies of the same device count them from 0.
+// mergeBoards merges the data of each board from several replies. STATS numbers its chains from 1,
+// while other replies of the same miner may start at 0.
 func (b *builder) mergeBoards() {
 	shift, chained := 0, false
 	for _, o := range b.Boards {
@@ -35,7 +35,7 @@ func (b *builder) mergeBoards() {
 		to := b.board(o.Index)
 		to.Chips, to.Bad, to.Rate = max(to.Chips, o.Chips), max(to.Bad, o.Bad), max(to.Rate, o.Rate)
 		to.Status = cmp.Or(to.Status, o.Status)
-		to.longAverage, to.vacant = max(to.longAverage, o.longAverage), o.vacant && (to.vacant || to.Chips <= 0 && to.Rate <= 0)
+		to.longAverage, to.vacant = max(to.longAverage, o.longAverage), o.vacant && (to.vacant || (to.Chips <= 0 && to.Rate <= 0))
 	}
 	for i, t := range b.Temperatures {
 		if t.Board != nil {
@@ -44,8 +44,8 @@ func (b *builder) mergeBoards() {
 	}
 }
 
-// fixContradictedUnits corrects labels that the device itself denies: where it writes a rate with its
-// unit, and a label makes another a thousand or a million times that, the label is wrong.
+// fixContradictedUnits corrects a labelled rate that is too high by a power of 1,000 compared with a
+// rate that has an explicit unit.
 func (b *builder) fixContradictedUnits(list []rateCandidate) []rateCandidate {
 	reference := slices.IndexFunc(list, func(c rateCandidate) bool { return c.explicitUnit && c.milli > 0 })
 	if reference < 0 {
@@ -66,8 +66,8 @@ func (b *builder) fixContradictedUnits(list []rateCandidate) []rateCandidate {
 	return list
 }
 
-// fixUnitsByChipCount puts rates right that are a thousand times what the chips of a device can do, or a
-// thousandth. AxeOS tells their number and clock, whatever a release calls its rates.
+// fixUnitsByChipCount corrects AxeOS rates that are off by a factor of 1,000 from what the chips'
+// number and clock allow.
 func (b *builder) fixUnitsByChipCount(list []rateCandidate) []rateCandidate {
 	if b.Family != AxeOS || b.Nominal == nil || b.Nominal.Milli < 1000 || b.Elapsed == nil || *b.Elapsed < 10*settleSeconds {
 		return list
@@ -87,8 +87,8 @@ func (b *builder) fixUnitsByChipCount(list []rateCandidate) []rateCandidate {
 	return list
 }
 
-// fixPowerUnits puts draws right that are told in thousands or thousandths of watts without saying
-// so. No desk miner takes a kilowatt, and none of any size does a terahash with a joule.
+// fixPowerUnits corrects power that is reported in kilowatts or milliwatts without a unit. No desktop
+// miner draws a kilowatt, and no miner needs less than a joule for a terahash.
 func (b *builder) fixPowerUnits() {
 	for i := range b.powers {
 		p := &b.powers[i]
@@ -97,7 +97,7 @@ func (b *builder) fixPowerUnits() {
 		case b.Family == AxeOS && milli >= 1_000_000:
 			p.Milliwatt, unit = milli/1000, "mW"
 		case b.Algorithm == "sha256d" && b.Hashrate != nil && milli < 30_000 && milli%1000 != 0:
-			// Thousandths of watts for a gigahash are joules for a terahash.
+			// Milliwatts per GH/s equal joules per terahash.
 			if joules := milli * 1000 / max(b.Hashrate.PerSecond/1e9, 1); joules >= 8 && joules <= 100 {
 				p.Milliwatt, unit = milli*1000, "kW"
 			}
@@ -109,12 +109,12 @@ func (b *builder) fixPowerUnits() {
 	}
 }
 
-// sha256Antminers of SHA-256d since the S9: the slowest does 13 TH/s.
+// sha256Antminers matches the SHA-256d Antminers since the S9. The slowest reaches 13 TH/s.
 var sha256Antminers = pattern.New(`^Antminer [ST](9|\d\d)`)
 
-// fixTinyRates doubts rates of less than a tenth of what one board of the slowest such device does:
-// newer firmware may count in TH/s under the old label. Where what the device is made for is as
-// small, that is so; else nobody can tell.
+// fixTinyRates handles rates below a tenth of the slowest Antminer board, since newer firmware may
+// report TH/s under the label GHS. If the nominal rate is equally small, it scales all rates up.
+// Otherwise it drops them.
 func (b *builder) fixTinyRates(list []rateCandidate) []rateCandidate {
 	const lowest = 300e9 * 1000
 	hashes := false
@@ -124,7 +124,7 @@ func (b *builder) fixTinyRates(list []rateCandidate) []rateCandidate {
 			return list
 		}
 	}
-	if !hashes || !sha256Antminers.MatchString(b.Model) || b.Elapsed != nil && *b.Elapsed < 10*settleSeconds {
+	if !hashes || !sha256Antminers.MatchString(b.Model) || (b.Elapsed != nil && *b.Elapsed < 10*settleSeconds) {
 		return list
 	}
 	if b.Nominal == nil || b.Nominal.Milli >= 2*lowest {
@@ -144,7 +144,8 @@ func (b *builder) fixTinyRates(list []rateCandidate) []rateCandidate {
 	return list
 }
 
-// divideRate divides a rate that was labelled too high, and those of the boards it is the sum of.
+// divideRate divides a rate whose label was too high. If it is a sum of boards, their rates are
+// divided too.
 func (b *builder) divideRate(c *rateCandidate, factor int64) {
 	full := c.milli / 1000
 	c.milli /= factor
@@ -165,9 +166,8 @@ func (b *builder) divideRate(c *rateCandidate, factor int64) {
 	}
 }
 
-// dropImpossibleRates leaves out rates that no device of this algorithm or maker reaches. A label that is
-// a thousand or a million too high is put right where the algorithm is known; else nobody can
-// tell by how much it is wrong, and the rate is unknown.
+// dropImpossibleRates drops rates that no miner of this algorithm or maker reaches. If the algorithm
+// is known, it instead corrects a label that is too high by a power of 1,000.
 func (b *builder) dropImpossibleRates(list []rateCandidate) []rateCandidate {
 	limit, known := maxRateByAlgorithm[b.Algorithm]
 	if !known {
@@ -175,7 +175,7 @@ func (b *builder) dropImpossibleRates(list []rateCandidate) []rateCandidate {
 			return list
 		}
 	}
-	longest := int64(0) // what the longest labelled average says
+	longest := int64(0) // This becomes the longest average with a labelled unit.
 	window := int64(-1)
 	for _, c := range list {
 		if !c.explicitUnit && c.milli > 0 && c.window > window {
@@ -203,16 +203,16 @@ func (b *builder) dropImpossibleRates(list []rateCandidate) []rateCandidate {
 	return out
 }
 
-// isSpike reports whether the shortest average stands far above all longer ones, which agree among
-// themselves: a handful of shares by luck.
+// isSpike reports whether the shortest average is far above all longer ones while those agree. A few
+// lucky shares cause that.
 func (b *builder) isSpike(list []rateCandidate) bool {
 	if len(list) == 0 || list[0].window > windowRealTime {
 		return false
 	}
 	now, lowest, highest, n := list[0], int64(0), int64(0), 0
 	for _, c := range list[1:] {
-		full := c.window == windowSinceStart || b.Elapsed == nil || c.window <= *b.Elapsed // others count time before the start
-		if c.group != now.group || c.window < 30 || c.milli <= 0 || !full {
+		covered := c.window == windowSinceStart || b.Elapsed == nil || c.window <= *b.Elapsed // A longer window would include time before the start.
+		if c.group != now.group || c.window < 30 || c.milli <= 0 || !covered {
 			continue
 		}
 		if n == 0 || c.milli < lowest {

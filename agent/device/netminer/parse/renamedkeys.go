@@ -10,22 +10,21 @@ import (
 )
 
 var (
-	// settingKey are words of settings: what a device shall do at a temperature, not the one it has.
+	// settingKey matches the keys of settings, such as a temperature threshold.
 	settingKey = pattern.New(`(^|_)(mode|ctrl|control|enabled?|type|count|num|offset|diff|delta|warn(ing)?|alarm|alert|hot|danger(ous)?|over(heat)?|protect(ion)?|set(ting|point)?|start|stop|range|status|` +
 		`interval|time|step|point|cutoff|trip|desired|optimal|fans?|speed|coefficient|comp(ensation)?|calibration|unit|level|high|low|resume|restart|recover(y)?|boot|last|previous|record|history)(_|\d|$)`)
-	// powerKey are names of what a device draws, where no unit stands beside it.
+	// powerKey matches the keys of power values that have no unit.
 	powerKey = pattern.New(`(^|_)(watts?|wattage)(_|$)|^((input|total|real|current|actual|miner|wall|ac|system)_)?power(_(consumption|input|usage|draw|in|total|now|rt|realtime))?$|^consumption$`)
 )
 
-// describesOperation reports whether an object tells of a device at work, rather than of what it could do:
-// presets and settings have rates and watts, too.
+// describesOperation reports whether an object describes a running miner. Presets and settings have
+// rates and watts too, but are no measurements.
 func describesOperation(v lenient.Value) bool {
 	return slices.ContainsFunc([]string{"Elapsed", "uptimeSeconds", "Uptime", "miner_status", "Accepted"}, v.Has)
 }
 
-// readRenamedKeys takes figures of a known kind that stand under a name which is not: a release calls
-// its temperature otherwise. Only where nothing else tells of it, and with a word, as a name is
-// no proof.
+// readRenamedKeys looks for temperatures, rates and power under unknown keys, since new releases
+// rename them. It uses such a value only if no known key provides it, and adds a warning.
 func (b *builder) readRenamedKeys() {
 	locations := map[string]bool{}
 	for _, t := range b.Temperatures {
@@ -63,7 +62,7 @@ func (b *builder) readRenamedKeys() {
 			case !rates && looksLikeRate(key, figure, unit):
 				b.addRate(0, windowRealTime, cmp.Or(unit, unitInKey(key)), name, textValue(figure))
 				take(name, v)
-			case !watts && n >= 1000 && n <= maxMilliW && (powerKey.MatchString(key) && unit == "" || strings.EqualFold(unit, "W") || strings.EqualFold(unit, "kW")):
+			case !watts && n >= 1000 && n <= maxMilliW && ((powerKey.MatchString(key) && unit == "") || strings.EqualFold(unit, "W") || strings.EqualFold(unit, "kW")):
 				b.addPower(name, v, true)
 				take(name, v)
 			}
@@ -85,7 +84,7 @@ func looksLikeRate(key, figure, unit string) bool {
 	return unit == "" && unitInKey(key) != ""
 }
 
-// unitInKey finds the unit in the name of a rate: "ghs_now", "hashrate_ths".
+// unitInKey returns the unit in a key such as "ghs_now" or "hashrate_ths".
 func unitInKey(key string) string {
 	words := strings.Split(key, "_")
 	if i := slices.IndexFunc(words, func(w string) bool {

@@ -226,7 +226,7 @@ func TestPowerLimits(t *testing.T) {
 		minertest.Envelope("LUXminer 2024.5.1", `"CONFIG":[{"Model":"S21","IsPowerTargetEnabled":"false","PowerTarget":3000}]`): 0,
 	} {
 		r, err := parse.Replies([]byte(body))
-		if err != nil || (r.PowerLimit == nil) != (want == 0) || want != 0 && *r.PowerLimit != want {
+		if err != nil || (r.PowerLimit == nil) != (want == 0) || (want != 0 && *r.PowerLimit != want) {
 			t.Errorf("%s: %v, %v", body, r.PowerLimit, err)
 		}
 	}

@@ -9,109 +9,110 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// State is what a miner does, as far as it tells.
+// State is a miner's operating state.
 type State string
 
+// These are the states of a miner.
 const (
 	StateUnknown  State = ""
 	StateMining   State = "mining"
-	StateAsleep   State = "asleep" // by order; its API still answers
+	StateAsleep   State = "asleep" // It sleeps by order, and its API still answers.
 	StateStarting State = "starting"
-	StateIdle     State = "idle" // on, not hashing, and not by an order we can see
+	StateIdle     State = "idle" // It is on but does not hash, and no order to sleep is visible.
 	StateFailed   State = "failed"
 )
 
-// Report is everything one miner said about itself. Absent means unknown.
+// Report holds the validated data from one miner. An empty or nil field is unknown.
 type Report struct {
 	Family   Family `json:"family"`
 	Make     string `json:"make,omitempty"`
 	Model    string `json:"model,omitempty"`
-	Firmware string `json:"firmware,omitempty"` // name of the firmware, "stock" for the maker's own
-	Version  string `json:"version,omitempty"`  // of the firmware
-	Built    string `json:"built,omitempty"`    // when the firmware was compiled, as written
-	API      string `json:"api,omitempty"`      // what the API calls itself, such as "cgminer 4.9.0"
+	Firmware string `json:"firmware,omitempty"` // Firmware is "stock" for the maker's own.
+	Version  string `json:"version,omitempty"`  // Version is the firmware's version.
+	Built    string `json:"built,omitempty"`    // Built is the firmware's build date, as reported.
+	API      string `json:"api,omitempty"`      // API is the API's name, such as "cgminer 4.9.0".
 	Serial   string `json:"serial,omitempty"`
-	MAC      string `json:"mac,omitempty"` // lower case, with colons
+	MAC      string `json:"mac,omitempty"` // MAC is in lower case, with colons.
 	Hostname string `json:"hostname,omitempty"`
 
-	Algorithm string `json:"algorithm,omitempty"` // where the model alone tells it
+	Algorithm string `json:"algorithm,omitempty"` // Algorithm is reported or implied by the model.
 	State     State  `json:"state,omitempty"`
-	Mode      string `json:"mode,omitempty"`    // power mode, in the device's words
-	Elapsed   *int64 `json:"elapsed,omitempty"` // seconds since its mining software began
-	Settled   bool   `json:"settled"`           // rates are averages of at least a minute's run
+	Mode      string `json:"mode,omitempty"`    // Mode is the miner's name for its power mode.
+	Elapsed   *int64 `json:"elapsed,omitempty"` // Elapsed is the mining software's uptime in seconds.
+	Settled   bool   `json:"settled"`           // Settled is set after the first minute of uptime.
 
 	Hashrate   *Rate  `json:"hashrate,omitempty"`
-	Nominal    *Rate  `json:"nominal,omitempty"` // what the device says it should do
+	Nominal    *Rate  `json:"nominal,omitempty"` // Nominal is the hashrate that the miner says it should reach.
 	Power      *Power `json:"power,omitempty"`
-	PowerLimit *int64 `json:"power_limit,omitempty"` // watts
+	PowerLimit *int64 `json:"power_limit,omitempty"` // PowerLimit is in watts.
 
 	Temperatures []Temperature `json:"temperatures,omitempty"`
 	Fans         []Fan         `json:"fans,omitempty"`
 	Boards       []Board       `json:"boards,omitempty"`
-	Errors       []Fault       `json:"errors,omitempty"` // as the device reports them
+	Errors       []Fault       `json:"errors,omitempty"` // Errors are reported by the miner or inferred from its boards.
 	Pools        []Pool        `json:"pools,omitempty"`
 
-	Accepted       *int64 `json:"accepted,omitempty"` // shares
-	Rejected       *int64 `json:"rejected,omitempty"` // shares
-	Work           *int64 `json:"work,omitempty"`     // thousands of hashes that the accepted shares stand for
+	Accepted       *int64 `json:"accepted,omitempty"` // Accepted counts shares.
+	Rejected       *int64 `json:"rejected,omitempty"` // Rejected counts shares.
+	Work           *int64 `json:"work,omitempty"`     // Work is the accepted shares' worth in thousands of hashes.
 	HardwareErrors *int64 `json:"hardware_errors,omitempty"`
 
 	// Warnings say what was rejected or looks wrong, and why.
 	Warnings []Warning `json:"warnings,omitempty"`
 	// Partial means that a reply was cut off and only its beginning is here.
 	Partial bool `json:"partial,omitempty"`
-	// Missed means that some question got no answer at all.
+	// Missed means that some query got no answer.
 	Missed bool `json:"-"`
-	// WorkMode is the number by which a stock Antminer holds its Mode.
+	// WorkMode is a stock Antminer's number for its Mode.
 	WorkMode string `json:"-"`
 }
 
 // Rate is a hashrate with the field it came from.
 type Rate struct {
-	PerSecond int64  `json:"per_second"` // hashes/s (solutions/s for equihash), rounded down
-	Milli     int64  `json:"milli"`      // thousandths of the same
+	PerSecond int64  `json:"per_second"` // The unit is hashes/s, or solutions/s for equihash, rounded down.
+	Milli     int64  `json:"milli"`      // This is the same rate in thousandths.
 	Source    string `json:"source"`
-	Text      string `json:"text"` // as written
-	Unit      string `json:"unit"` // of the text
+	Text      string `json:"text"` // This is the value as reported.
+	Unit      string `json:"unit"` // This is the unit of Text.
 }
 
-// Power is a draw at the board or wall, as far as the device can tell.
+// Power is a miner's power draw at the boards or at the wall.
 type Power struct {
-	Watts     int64  `json:"watts"` // rounded to the nearest
+	Watts     int64  `json:"watts"` // This is rounded to the nearest watt.
 	Milliwatt int64  `json:"milliwatts"`
 	Source    string `json:"source"`
-	// Estimated means computed by the firmware, or by us from volts and
-	// amperes, rather than measured by a power supply.
+	// Estimated means that the value was computed, by the firmware or from volts and amperes, and not
+	// measured.
 	Estimated bool `json:"estimated"`
 }
 
-// Temperature is the hottest of the sensors behind one field.
+// Temperature summarises the sensors of one field. MilliC is the highest of their values.
 type Temperature struct {
-	Location string `json:"place"`           // chip, board, controller, inlet, outlet, regulator, ambient
-	Board    *int   `json:"board,omitempty"` // as the device numbers them
+	Location string `json:"place"`           // It is chip, board, controller, inlet, outlet, regulator, supply or ambient.
+	Board    *int   `json:"board,omitempty"` // This is the miner's own number for the board.
 	MilliC   int64  `json:"milli_c"`
-	Low      int64  `json:"low_milli_c"` // the coldest of them
+	Low      int64  `json:"low_milli_c"` // This is the lowest of the values.
 	Sensors  int    `json:"sensors"`
 	Source   string `json:"source"`
 }
 
-// Fan of a device; negative is unknown.
+// Fan is one of a miner's fans. A negative value is unknown.
 type Fan struct {
 	Name    string `json:"name"`
 	RPM     int64  `json:"rpm"`
-	Percent int64  `json:"percent"` // of full drive
+	Percent int64  `json:"percent"` // This is the share of full drive.
 }
 
-// Board is one hash board; negative is unknown.
+// Board is one hash board. A negative value is unknown.
 type Board struct {
 	Index  int    `json:"index"`
 	Chips  int64  `json:"chips"`
-	Bad    int64  `json:"bad"`  // chips that the device marks as not working
-	Rate   int64  `json:"rate"` // hashes/s
+	Bad    int64  `json:"bad"`  // Bad counts the chips that the miner marks as broken.
+	Rate   int64  `json:"rate"` // Rate is in hashes/s.
 	Status string `json:"status,omitempty"`
 
-	longAverage int64 // the longest average of its rate, hashes/s; 0 is unknown
-	vacant      bool  // only its slot is told of
+	longAverage int64 // This is its longest average in hashes/s, or 0 if unknown.
+	vacant      bool  // The slot shows no sign of a board.
 }
 
 // Fault is an error the device reports.
@@ -119,28 +120,28 @@ type Fault struct {
 	Code   string `json:"code,omitempty"`
 	Text   string `json:"text,omitempty"`
 	Source string `json:"source"`
-	At     string `json:"at,omitempty"` // when it came, as the device writes it by its own clock
+	At     string `json:"at,omitempty"` // At is the time of the fault by the miner's own clock.
 }
 
-// Pool as the device holds it. Passwords are never taken over.
+// Pool is a pool that the miner has configured. It never includes the password.
 type Pool struct {
 	URL      string `json:"url"`
 	User     string `json:"user,omitempty"`
-	Status   string `json:"status,omitempty"` // in the device's words, lower case
+	Status   string `json:"status,omitempty"` // Status is the miner's own word, in lower case.
 	Active   bool   `json:"active"`
 	Priority int64  `json:"priority"`
-	Accepted int64  `json:"accepted"` // -1 unknown
-	Rejected int64  `json:"rejected"` // -1 unknown
+	Accepted int64  `json:"accepted"` // It is -1 if unknown.
+	Rejected int64  `json:"rejected"` // It is -1 if unknown.
 }
 
-// Warning is a figure that was not believed, or a fact a person should know.
+// Warning describes a value that was rejected, or another fact that an operator should know.
 type Warning struct {
 	Field  string `json:"field"`
 	Value  string `json:"value,omitempty"`
 	Reason string `json:"reason"`
 }
 
-// ActivePool is the pool the device works for; false where it does not tell.
+// ActivePool returns the pool that the miner works for, and reports whether the miner names one.
 func (r *Report) ActivePool() (Pool, bool) {
 	for _, p := range r.Pools {
 		if p.Active {
@@ -162,8 +163,8 @@ func (r *Report) AllPoolsDead() bool {
 	return dead > 0 && (r.Hashrate == nil || r.Hashrate.Milli == 0)
 }
 
-// Hottest is the highest temperature that matters for the device's life: of
-// its chips, else of its boards, else any.
+// Hottest returns the highest chip temperature in thousandths of a degree. Without one it uses the
+// boards, and then any sensor.
 func (r *Report) Hottest() (int64, bool) {
 	for _, location := range []string{"chip", "board", ""} {
 		best, found := int64(0), false
@@ -179,8 +180,8 @@ func (r *Report) Hottest() (int64, bool) {
 	return 0, false
 }
 
-// Sample is the report as the agent reports it. Shares belong to the process
-// that steers the device and stay unknown here.
+// Sample converts the report to the agent's sample. It leaves the shares unknown, because the miner's
+// session reports them.
 func (r *Report) Sample(at workload.Instant) workload.Sample {
 	s := workload.UnknownSample("", at)
 	if r.Power != nil {
@@ -203,13 +204,15 @@ func (r *Report) Sample(at workload.Instant) workload.Sample {
 	return s
 }
 
-// Setting is what a Sample says of mode, target and rated hashrate.
+// Setting returns a sample's name for the power mode and target, and the rated hashrate in that mode.
+// The rate is -1 if the miner is throttled.
 func (r *Report) Setting() (name string, rated int64) {
 	mode := strings.ToLower(r.Mode)
 	if r.State == StateAsleep {
 		return "", 0
 	}
-	if name = mode; r.PowerLimit != nil {
+	name = mode
+	if r.PowerLimit != nil {
 		name += " " + strconv.FormatInt(*r.PowerLimit, 10)
 	}
 	atTarget := r.PowerLimit != nil && r.Power != nil && r.Power.Watts >= *r.PowerLimit/10*9
@@ -222,11 +225,11 @@ func (r *Report) Setting() (name string, rated int64) {
 	return name, rated
 }
 
-// UUID names the hardware for good where the device tells its serial number
-// or MAC; otherwise the address must do, which a recording does not have.
+// UUID returns the miner's name, based on its MAC, else its serial number, else its address. It is
+// empty for a recording that has none of them.
 func (r *Report) UUID(address string) string { return append(r.Names(address), "")[0] }
 
-// Names are all that the hardware may go by, the surest first.
+// Names returns all UUIDs that the miner may have, the most stable first.
 func (r *Report) Names(address string) (names []string) {
 	if r.MAC != "" {
 		names = append(names, "asic-"+strings.ReplaceAll(r.MAC, ":", ""))
@@ -240,8 +243,8 @@ func (r *Report) Names(address string) (names []string) {
 	return names
 }
 
-// FillIdentity fills in what a device is from an earlier report, where this one leaves it out: a
-// busy one answers some questions only at times, and stays who it was.
+// FillIdentity copies missing identity fields from an earlier report, because a busy miner sometimes
+// skips a query.
 func (r *Report) FillIdentity(before *Report) {
 	for _, f := range []struct {
 		now  *string
@@ -253,10 +256,10 @@ func (r *Report) FillIdentity(before *Report) {
 	}
 }
 
-// SafeName keeps what may stand in an identifier.
+// SafeName replaces the characters that an identifier must not contain with dashes.
 func SafeName(s string) string {
 	return strings.Map(func(c rune) rune {
-		if c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == '-' || c == '.' {
+		if (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '.' {
 			return c
 		}
 		return '-'
@@ -273,8 +276,7 @@ func (r *Report) Device(address string) workload.Device {
 	return d
 }
 
-// health judges by what the device itself complains of; a warning about a
-// figure is no illness.
+// health derives the miner's health from its state, faults and fans. Warnings do not affect it.
 func (r *Report) health() (workload.Health, string) {
 	switch {
 	case r.State == StateFailed:
@@ -303,6 +305,7 @@ func faultText(faults []Fault) string {
 	return strings.Join(parts, "; ")
 }
 
+// Endpoint returns the host and port of a pool's URL in lower case.
 func Endpoint(url string) string {
 	if _, rest, ok := strings.Cut(url, "://"); ok {
 		url = rest

@@ -9,14 +9,14 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
 )
 
-// windows of the averages that firmware offers.
+// windows maps the names of averages to their lengths in seconds.
 var windows = map[string]int64{"5s": windowNow, "rt": windowRealTime, "realtime": windowRealTime, "10s": 10, "15s": 15, "30s": 30, "1m": windowMinute, "5m": 300, "15m": 900, "30m": 1800, "1h": 3600, "24h": 86400,
 	"av": windowSinceStart, "avg": windowSinceStart, "20s": 20, "rolling": 60, "60s": 60, "60m": 3600, "sample": 10, "2m": 120, "2h": 7200}
 
-// rateKeyNormalizer brings "MHS(30s)" and "mhs_30s" into the form of "MHS 30s".
+// rateKeyNormalizer rewrites "MHS(30s)" and "mhs_30s" in the form "MHS 30s".
 var rateKeyNormalizer = strings.NewReplacer("(", " ", ")", "", "_", " ")
 
-// rateKey splits "GHS 5s" into its unit and span.
+// rateKey splits a key such as "GHS 5s" into its unit and window.
 func rateKey(key string) (unit string, span int64, ok bool) {
 	label, window, found := strings.Cut(rateKeyNormalizer.Replace(strings.ToLower(key)), " ")
 	span, known := windows[window]
@@ -28,7 +28,7 @@ func rateKey(key string) (unit string, span int64, ok bool) {
 	return unit, span, scale
 }
 
-// readRatesAndUptime reads what SUMMARY and STATS name alike.
+// readRatesAndUptime reads the keys that SUMMARY and STATS share.
 func (b *builder) readRatesAndUptime(group int, v lenient.Value) {
 	for _, m := range v.Members {
 		if unit, window, ok := rateKey(m.Key); ok {
@@ -48,11 +48,11 @@ func (b *builder) readSummary(items []lenient.Value) {
 		b.suggestFamily(DetectFamily(v.Get("Type").Str()))
 		b.readRatesAndUptime(0, v)
 		b.readCGIRates(v)
-		b.bmminerLabels = b.bmminerLabels || v.Has("GHS 5s") && v.Has("GHS av")
+		b.bmminerLabels = b.bmminerLabels || (v.Has("GHS 5s") && v.Has("GHS av"))
 		b.setCounter(&b.Accepted, "Accepted", v.Get("Accepted"))
 		b.setCounter(&b.Rejected, "Rejected", v.Get("Rejected"))
 		b.difficulty = v.Get("Difficulty Accepted")
-		if text := v.Get("Nominal MHS").Str(); text != "" && b.Nominal == nil { // bosminer
+		if text := v.Get("Nominal MHS").Str(); text != "" && b.Nominal == nil { // bosminer has this key.
 			b.Nominal = &Rate{Source: "Nominal MHS", Text: text, Unit: "MH"}
 		}
 		b.setCounter(&b.HardwareErrors, "Hardware Errors", v.Get("Hardware Errors"))
@@ -63,8 +63,7 @@ func (b *builder) readSummary(items []lenient.Value) {
 	}
 }
 
-// readNumberedFields reads the fields that controllers with a plain summary number:
-// temper1, inputVolt1 and their like.
+// readNumberedFields reads numbered summary fields such as temper1 and inputVolt1.
 func (b *builder) readNumberedFields(v lenient.Value) {
 	var milliwatts int64
 	inputs := 0
@@ -115,8 +114,8 @@ func (b *builder) readPools(items []lenient.Value) {
 	}
 }
 
-// markActivePool marks the pool that cgminer works for where it does not say so: the
-// first in order of priority that is alive.
+// markActivePool infers the active pool if the miner does not mark one. cgminer uses the first live
+// pool by priority.
 func (b *builder) markActivePool(items []lenient.Value) {
 	best := -1
 	for i, p := range b.Pools {
@@ -135,7 +134,7 @@ func (b *builder) markActivePool(items []lenient.Value) {
 	}
 }
 
-// readLCD is what small displays show of the whole device.
+// readLCD reads the LCD section, a summary for small displays.
 func (b *builder) readLCD(items []lenient.Value) {
 	for _, v := range items {
 		b.readRatesAndUptime(0, v)
@@ -159,7 +158,7 @@ func (b *builder) readVersion(items []lenient.Value) {
 			b.suggestFamily(DetectFamily(m.Key))
 		}
 		b.suggestFamily(DetectFamily(v.Get("BMMiner").Str() + " " + v.Get("LUXminer").Str() + " " + v.Get("Miner").Str()))
-		if prod := v.Get("PROD").Str(); prod != "" { // Avalon
+		if prod := v.Get("PROD").Str(); prod != "" { // Avalon has this key.
 			b.suggestFamily(Avalon)
 			setIfEmpty(&b.Model, avalonModel(prod))
 			b.setSerial(v.Get("DNA").Str())
@@ -177,7 +176,7 @@ func (b *builder) readVersion(items []lenient.Value) {
 	b.recognized = b.recognized || b.Version != "" || b.Model != ""
 }
 
-// readTemps of bosminer and LuxOS: one item per board.
+// readTemps reads the TEMPS section of bosminer and LuxOS, which has one item for each board.
 func (b *builder) readTemps(items []lenient.Value) {
 	for i, v := range items {
 		index := i
@@ -197,7 +196,7 @@ func (b *builder) readTemps(items []lenient.Value) {
 	}
 }
 
-// readSensors notes where LuxOS has the sensors of a board that water cools.
+// readSensors records which LuxOS sensors are at a water-cooled board's inlet and outlet.
 func (b *builder) readSensors(metadata lenient.Value) {
 	for _, v := range metadata.List() {
 		for _, m := range v.Members {
@@ -213,7 +212,7 @@ func (b *builder) readSensors(metadata lenient.Value) {
 	}
 }
 
-// readEvents of LuxOS: what is wrong at present, and that it sleeps.
+// readEvents reads the current faults and the sleep state from the EVENTS section of LuxOS.
 func (b *builder) readEvents(items []lenient.Value) {
 	for _, v := range items {
 		code := v.Get("Code").Str()
@@ -223,7 +222,7 @@ func (b *builder) readEvents(items []lenient.Value) {
 			b.State = StateAsleep
 		case "IDLE":
 			b.State = StateIdle
-		case "REBOOT_SYSINIT", "REBOOT_USER", "SHUTDOWN_USER": // as ordered
+		case "REBOOT_SYSINIT", "REBOOT_USER", "SHUTDOWN_USER": // These events are no faults.
 		default:
 			b.addDatedFault(code, v.Get("Description").Str(), "EVENTS", v.Get("CreatedAt").Str())
 		}
@@ -234,7 +233,7 @@ func (b *builder) readEvents(items []lenient.Value) {
 func (b *builder) readSupply(items []lenient.Value) {
 	for _, v := range items {
 		b.addPower("InputPower", v.Get("InputPower"), false)
-		b.addPower("PowerIn", v.Get("PowerIn"), false) // of Auradine
+		b.addPower("PowerIn", v.Get("PowerIn"), false) // Auradine has this key.
 	}
 }
 
@@ -260,8 +259,8 @@ func (b *builder) readFans(items []lenient.Value) {
 	}
 }
 
-// readConfig of LuxOS tells what the device is, and whether it was told to sleep;
-// others list their drivers there.
+// readConfig reads the CONFIG section. LuxOS reports its identity and sleep state there, and other
+// firmware its drivers.
 func (b *builder) readConfig(items []lenient.Value) {
 	for _, v := range items {
 		b.setModel(v.Get("Model").Str())
@@ -281,7 +280,7 @@ func (b *builder) readConfig(items []lenient.Value) {
 
 func (b *builder) readLuxPower(items []lenient.Value) {
 	for _, v := range items {
-		// Without a supply that can be asked, the firmware reckons.
+		// The firmware estimates the power if it cannot query the supply.
 		b.addPower("Watts", v.Get("Watts"), !v.Get("PSU").True())
 	}
 }
@@ -293,7 +292,7 @@ func (b *builder) readTuner(items []lenient.Value) {
 	}
 }
 
-// readNotify tells when a board last failed to start, and why.
+// readNotify reads the reason for each board's latest failure.
 func (b *builder) readNotify(items []lenient.Value) {
 	for _, v := range items {
 		if why := v.Get("Reason Not Well").Str(); why != "" && !soundsHealthy(why) {

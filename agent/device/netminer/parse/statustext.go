@@ -2,7 +2,7 @@ package parse
 
 import "strings"
 
-// good and bad are words of free texts that tell how a part is.
+// These words and prefixes classify a free-form status text as healthy or faulty.
 var (
 	healthyWords = map[string]bool{"ok": true, "okay": true, "normal": true, "good": true, "fine": true, "well": true, "healthy": true, "running": true, "alive": true, "active": true, "working": true,
 		"work": true, "ready": true, "on": true, "online": true, "present": true, "success": true, "none": true, "stable": true, "standby": true, "idle": true, "pass": true, "passed": true}
@@ -10,11 +10,11 @@ var (
 		"protect", "disconnect", "unplug", "offline", "absent", "exceed", "invalid", "unable", "cannot", "timeout", "damage", "defect", "unhealthy", "unstable", "stuck", "blocked", "trip"}
 )
 
-// soundsHealthy reports whether a free text complains of nothing: "PSU OK", "no error", "0x0000". A
-// text with neither a good nor a bad word, as a date or a name, is no complaint either.
+// soundsHealthy reports whether a status text names no fault, like "PSU OK", "no error" or "0x0000". A
+// neutral text, such as a date or a name, is healthy too.
 func soundsHealthy(text string) bool {
 	low := strings.ToLower(strings.TrimSpace(text))
-	if strings.Trim(strings.TrimPrefix(low, "0x"), "0 ") == "" { // a code that is zero
+	if strings.Trim(strings.TrimPrefix(low, "0x"), "0 ") == "" { // The text is an error code of zero.
 		return true
 	}
 	words := strings.FieldsFunc(low, func(c rune) bool { return (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '\'' })
@@ -26,10 +26,10 @@ func soundsHealthy(text string) bool {
 			denied = true
 		case healthyWords[w]:
 			if denied {
-				return false // "not ok"
+				return false // An example is "not ok".
 			}
 		case isFaultWord(w):
-			complains = complains || !denied // "no error"
+			complains = complains || !denied // A negated fault, as in "no error", is none.
 		}
 	}
 	return !complains && !(numbers && len(words) == 1 && !strings.ContainsAny(low, "-:/."))

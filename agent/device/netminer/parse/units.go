@@ -10,9 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// unitOf tells in which unit the device really counts where it labels rates
-// "GHS": as it says itself, or as its model is known to. unit is "" where the
-// label holds.
+// unitOf returns the true unit of rates labelled "GHS", from the reported unit or the model, and the
+// model's algorithm. The unit is "" if the label is right.
 func unitOf(model, reported string) (unit, algorithm string) {
 	name, antminer := strings.CutPrefix(model, "Antminer ")
 	if antminer {
@@ -24,13 +23,13 @@ func unitOf(model, reported string) (unit, algorithm string) {
 		}
 	}
 	if _, ok := parseRate("1", reported); ok && reported != "" {
-		unit = reported // newer firmware says it itself
+		unit = reported // Newer firmware reports its unit.
 	}
 	return unit, algorithm
 }
 
-// antminerUnits: the firmware of every Antminer labels its rates "GHS". An
-// empty unit lets the label stand.
+// antminerUnits gives the algorithm and true unit of each Antminer series, since all label their rates
+// "GHS". An empty unit means that the label is right.
 var antminerUnits = []struct{ prefix, algorithm, unit string }{
 	{"Z", "equihash", "kSol"},
 	{"L", "scrypt", "MH"},
@@ -52,7 +51,7 @@ var antminerUnits = []struct{ prefix, algorithm, unit string }{
 	{"B", "tensority", "H"},
 }
 
-// algorithmName brings what a device calls its algorithm into our words.
+// algorithmName converts a miner's name for its algorithm to Sluice's.
 func algorithmName(s string) string {
 	switch s = strings.ToLower(Sanitize(s, 32)); s {
 	case "sha256", "sha-256", "sha256d", "sha-256d", "btc", "bitcoin":
@@ -63,27 +62,27 @@ func algorithmName(s string) string {
 	return s
 }
 
-// unitFromWork tells unit and algorithm of a summary, which names no model: a share of
-// difficulty 1 stands for 2^32 hashes of SHA-256d, and for 2^16 of scrypt, whose
-// devices count mega-hashes under the same label.
+// unitFromWork infers unit and algorithm from the accepted difficulty, because a summary names no
+// model. A share of difficulty 1 represents 2^32 hashes of SHA-256d or 2^16 of scrypt. Scrypt miners
+// report MH/s under the label GHS.
 func (b *builder) unitFromWork() (unit, algorithm string) {
 	difficulty, ok := b.difficulty.Milli()
 	average := b.typicalRate()
 	if !ok || difficulty <= 0 || difficulty > 1<<43*1000 || average <= 0 || b.Elapsed == nil || *b.Elapsed < 3600 {
 		return "", ""
 	}
-	// Shares come by chance: twice and half of what is due will do.
-	switch due := difficulty * 1000 / *b.Elapsed * 1000 / average; { // in millionths
-	case due > 232_831/2 && due < 232_831*2: // 10^9 / 2^32
+	// Shares arrive at random, so a factor of two either way is accepted.
+	switch due := difficulty * 1000 / *b.Elapsed * 1000 / average; { // The ratio is in millionths.
+	case due > 232_831/2 && due < 232_831*2: // The constant is 10^9 / 2^32.
 		return "", "sha256d"
-	case due > 15_258_789/2 && due < 15_258_789*2: // 10^6 / 2^16
+	case due > 15_258_789/2 && due < 15_258_789*2: // The constant is 10^6 / 2^16.
 		return "MH", "scrypt"
 	}
 	return "", ""
 }
 
-// typicalRate tells best, in thousandths, what a device does in the unit labelled
-// GHS: what it is made for, else its longest average.
+// typicalRate returns the nominal rate, or else the longest average, in thousandths of the unit that
+// is labelled GHS.
 func (b *builder) typicalRate() int64 {
 	if b.Nominal != nil && b.Nominal.Unit == "GH" {
 		if n, ok := lenient.Milli(b.Nominal.Text); ok && n > 0 {
@@ -99,14 +98,15 @@ func (b *builder) typicalRate() int64 {
 	return best
 }
 
-// maxRateByAlgorithm devices of each algorithm in hashes/s, with room for the next.
+// maxRateByAlgorithm holds the hashes/s of each algorithm's fastest miner, with a margin for future
+// models.
 var maxRateByAlgorithm = map[string]int64{
 	"scrypt": 200e9, "x11": 5e12, "ethash": 100e9, "equihash": 5e6, "eaglesong": 500e12, "kheavyhash": 200e12, "blake2s": 1e15, "blake2b": 200e12,
 	"blake256r14": 500e12, "blake3": 500e12, "handshake": 200e12, "cryptonight": 2e6, "randomx": 10e6, "tensority": 150e3,
 }
 
-// plausibleUnit is the largest unit, up to the one given, in which a device is no
-// faster than any there is: the label GHS has outlived what it counted.
+// plausibleUnit returns the largest unit, up to the given one, at which the rate is possible for the
+// algorithm. It scales the boards' rates to match.
 func (b *builder) plausibleUnit(unit string) string {
 	ladder := []string{"TH", "GH", "MH", "KH", "H"}
 	at := slices.Index(ladder, unitName(cmp.Or(unit, "GH")))
@@ -132,10 +132,10 @@ func (b *builder) plausibleUnit(unit string) string {
 	return ladder[at]
 }
 
-// innosiliconAlgorithms for other algorithms than SHA-256d, by their models; "T" are for that.
+// innosiliconAlgorithms maps Innosilicon's A series to algorithms. The T series hashes SHA-256d.
 var innosiliconAlgorithms = map[string]string{"A4": "scrypt", "A6": "scrypt", "A5": "x11", "A8": "cryptonight", "A9": "equihash", "A10": "ethash", "A11": "ethash"}
 
-// innoModel finds the number of such a model: "A11MX", "A10X", "T3H".
+// innoModel finds the series in a model such as "A11MX", "A10X" or "T3H".
 var innoModel = pattern.New(`(?i)\b([AT]\d{1,2})`)
 
 func innosiliconAlgorithm(model string) string {

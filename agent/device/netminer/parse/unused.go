@@ -9,21 +9,20 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// Unused is a key of a reply that nobody here knows: newer firmware tells more, or calls it
-// otherwise.
+// Unused is an unknown key in a reply. Newer firmware may have added or renamed it.
 type Unused struct {
-	Key   string `json:"key"`            // with those that lead to it
-	Value string `json:"value"`          // shortened
-	More  int    `json:"more,omitempty"` // keys of the same name but for their numbers
+	Key   string `json:"key"`            // Key is the full path.
+	Value string `json:"value"`          // Value may be shortened.
+	More  int    `json:"more,omitempty"` // More counts further keys that differ only in their digits.
 }
 
 const (
 	maxUnusedKeys       = 200
-	maxUnusedValueBytes = 48 // bytes of a value
+	maxUnusedValueBytes = 48
 )
 
-// The names of keys that firmware is known to have, without their numbers, as plainKey writes
-// them; those of an Avalon's texts stand apart.
+// These files list the known keys, normalised and without digits. The keys of Avalon's bracket strings
+// have their own file.
 var (
 	//go:embed names.txt
 	namesText string
@@ -42,13 +41,13 @@ func wordSet(text string) map[string]bool {
 	return out
 }
 
-// secretKey are keys whose values are nobody's affair: people send this list to others.
+// secretKey matches keys whose values must not be listed, because people share the list.
 var secretKey = pattern.New(`pass|pwd|psk|secret|token|salt|api_?key|ssid`)
 
 var digits = pattern.New(`\d+`)
 
-// unusedKeys lists what no reader took, each kind of key once. What says nothing, and what is
-// known to be of no use, is left out.
+// unusedKeys lists the keys that no reader used, once for each pattern. It omits empty values, secrets
+// and known keys.
 func (b *builder) unusedKeys() (out []Unused) {
 	at := map[string]int{}
 	add := func(key, value string) {
@@ -82,7 +81,7 @@ func (b *builder) unusedKeys() (out []Unused) {
 	return out
 }
 
-// shorten cuts a text where a person has seen enough of it.
+// shorten cuts a long value for display.
 func shorten(text string) string {
 	if len(text) <= maxUnusedValueBytes {
 		return text

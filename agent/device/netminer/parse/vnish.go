@@ -67,9 +67,8 @@ func (b *builder) readVnish(v lenient.Value) {
 	b.readVnishState(m.Path("miner_status", "miner_state").Str())
 }
 
-// readVnishPower reads what the firmware reckons. Of old power_usage were watts; since 1.2.6 it
-// is what its documents call the efficiency, joules for a terahash, and the watts have another
-// name.
+// readVnishPower reads the firmware's estimate of the power. power_usage used to be watts. Since 1.2.6
+// it is joules per terahash, and power_consumption has the watts.
 func (b *builder) readVnishPower(m lenient.Value) {
 	usage := m.Get("power_usage")
 	switch n, ok := usage.Milli(); {
@@ -82,13 +81,12 @@ func (b *builder) readVnishPower(m lenient.Value) {
 	}
 }
 
-// minVnishMilliwatts is less, in thousandths, than any device with this firmware draws as it hashes.
+// minVnishMilliwatts is below the power of any hashing miner that runs Vnish.
 const minVnishMilliwatts = 250_000
 
-// vnishUnit: older firmware counts in GH/s and newer in TH/s; where no unit
-// stands beside a rate its size tells, as no device for SHA-256d with this
-// firmware does less than 2 TH/s or more than 2 PH/s. Others count as their
-// model does.
+// vnishUnit returns the unit of a rate, which is GH/s in older firmware and TH/s in newer. If neither
+// the reply nor the model gives the unit, the value's size decides: every SHA-256d miner with this
+// firmware hashes between 2 TH/s and 2 PH/s.
 func (b *builder) vnishUnit(m lenient.Value, key string, v lenient.Value) string {
 	if u := cmp.Or(m.Get("hashrate_unit").Str(), m.Get("hr_unit").Str(), m.Get("hr_measure").Str()); u != "" {
 		return unitName(u) + "/s"
@@ -97,7 +95,7 @@ func (b *builder) vnishUnit(m lenient.Value, key string, v lenient.Value) string
 		return unit
 	}
 	n, ok := v.Milli()
-	if ok && n > 0 && n < 2_000_000 || strings.HasSuffix(key, "_hashrate") && n < 2_000_000 {
+	if (ok && n > 0 && n < 2_000_000) || (strings.HasSuffix(key, "_hashrate") && n < 2_000_000) {
 		return "TH"
 	}
 	return "GH"
@@ -126,7 +124,7 @@ func (b *builder) readVnishChain(i int, c lenient.Value) {
 	}
 }
 
-// readVnishChips reads what this firmware tells chip by chip.
+// readVnishChips reads Vnish's list of chips for each board.
 func (b *builder) readVnishChips(v lenient.Value) bool {
 	for i, c := range v.Items[:min(len(v.Items), maxListItems)] {
 		chips := c.Get("chips")

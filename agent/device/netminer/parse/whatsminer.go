@@ -31,7 +31,7 @@ func (b *builder) readBtminerSummary(v lenient.Value) {
 	b.readErrorCodes(v)
 }
 
-// readErrorCodes of a summary are numbered fields beside their number.
+// readErrorCodes reads a summary's numbered error codes and checks their count.
 func (b *builder) readErrorCodes(v lenient.Value) {
 	found := int64(0)
 	for i := range maxListItems {
@@ -49,8 +49,7 @@ func (b *builder) readErrorCodes(v lenient.Value) {
 	}
 }
 
-// btminerTexts are the codes a hall meets most; the maker's manual has the
-// rest.
+// btminerTexts describes the most common error codes. The maker's manual has the rest.
 var btminerTexts = map[string]string{
 	"110": "intake fan speed error", "111": "exhaust fan speed error", "120": "intake fan speed differs too much", "121": "exhaust fan speed differs too much",
 	"130": "intake fan speed differs far too much", "131": "exhaust fan speed differs far too much", "140": "fans turn too fast",
@@ -60,7 +59,8 @@ var btminerTexts = map[string]string{
 	"2022": "pool 2 connection failed", "2030": "high rejection rate", "2310": "hashrate is too low", "2320": "hashrate is too low", "2340": "hashrate loss is too high",
 }
 
-// btminerBoardTexts are codes without their last digit, which is the board's.
+// btminerBoardTexts describes board errors by their first two digits. The last digit is the board's
+// number.
 var btminerBoardTexts = map[string]string{
 	"30": "temperature sensor error", "32": "temperature reading error", "35": "too hot", "36": "overheats", "41": "EEPROM not found", "42": "EEPROM cannot be read", "43": "chip bin error",
 	"51": "of a wrong type", "53": "not found", "54": "chip ids cannot be read", "55": "bad chips", "56": "out of balance",
@@ -78,8 +78,8 @@ func btminerText(code string) string {
 
 func (b *builder) addBtminerFault(code, source string) { b.addFault(code, btminerText(code), source) }
 
-// readErrorList reads error codes however they are written: as strings, as
-// numbers, or as keys of objects whose values say when.
+// readErrorList reads error codes, which may be strings, numbers, or keys with a timestamp as their
+// value.
 func (b *builder) readErrorList(v lenient.Value, source string) {
 	for _, item := range v.List() {
 		switch item.Kind {
@@ -121,7 +121,7 @@ func (b *builder) readMessage(envelope, v lenient.Value) {
 	if kind := v.Get("minertype").Str(); kind != "" {
 		setIfEmpty(&b.Model, kind)
 	}
-	if v.Has("fan_speed") { // get_psu; its model is the supply's, not the miner's
+	if v.Has("fan_speed") { // This is get_psu, whose model is that of the supply.
 		b.addFan("supply", "fan_speed", v.Get("fan_speed"), lenient.Value{})
 		b.addPower("pin", v.Get("pin"), false)
 	}
@@ -156,7 +156,7 @@ func (b *builder) readWhatsminerV3(v lenient.Value) {
 	}
 	b.readV3Summary(m.Get("summary"))
 	b.readV3Boards(m.Get("edevs").List())
-	b.setPowerLimit("power-limit", m.Get("power-limit")) // get.miner.setting
+	b.setPowerLimit("power-limit", m.Get("power-limit")) // This key comes from get.miner.setting.
 	setIfEmpty(&b.Mode, m.Get("power-mode").Str())
 	var pools []lenient.Value
 	for _, p := range m.Get("pools").List() {
@@ -203,7 +203,7 @@ func (b *builder) readV3Boards(boards []lenient.Value) {
 			total, reported = total+board.Rate, reported+1
 			board.longAverage = board.Rate
 		}
-		if milli, ok := parseRate(d.Get("hash-realtime").Str(), "TH"); ok && milli >= 0 && milli <= maxRate { // an average outlives its board
+		if milli, ok := parseRate(d.Get("hash-realtime").Str(), "TH"); ok && milli >= 0 && milli <= maxRate { // The real-time rate wins, because an average stays high after a board fails.
 			board.Rate = milli / 1000
 		}
 		board.Status = strings.ToLower(Sanitize(d.Get("status").Str(), 32))
