@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
 // Memory is a directory that stores the settings that orders have overwritten, in one subdirectory for
@@ -100,18 +101,7 @@ func writeIfChanged(file string, data []byte) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(filepath.Dir(file), ".new-")
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = os.Rename(f.Name(), file)
-	}
-	if err != nil {
-		os.Remove(f.Name())
-	}
-	return err
+	return atomicfile.Write(file, data, atomicfile.Options{Mode: 0o600, Sync: true})
 }
 
 // wakeMode returns the mode in which a stock Antminer last mined, and whether that mode is known.
