@@ -30,6 +30,7 @@ func describe(f facts, r reading) workload.Device {
 		bad(workload.Failing, health.CodeMemory, fmt.Sprintf("%d uncorrectable memory errors since the driver was loaded", f.ECC.Uncorrected))
 	case f.MIG || f.MIGPending:
 		bad(workload.Failing, health.CodeMIG, migWords(f))
+		d.Partitioned = f.MIG && f.MIGPending && len(f.Instances) > 0
 	case f.Rows != nil && f.Rows.Pending:
 		bad(workload.Degraded, health.CodeRowsPending, "memory rows are remapped at the next reset")
 	case worst.health == workload.Degraded:
