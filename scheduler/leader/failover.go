@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// FailoverEvery is the time between two calls of Failover.Check.
+// FailoverEvery is the shortest time between two calls of Failover.Check.
 const FailoverEvery = 2 * time.Second
 
 // avoidsPerCommand keeps a command far below the log's limit.
@@ -89,7 +89,7 @@ func (f *Failover) Check(v *state.View, now Now, sample func(workload.DeviceID) 
 		c.checkPools()
 		c.checkMiners()
 		for _, d := range c.devices {
-			if !slices.Equal(d.Avoids, v.Devices.At(d.ID).Avoids) {
+			if !slices.Equal(d.Avoids, v.Devices.Ref(d.ID).Avoids) {
 				changes = append(changes, state.DeviceAvoids{Device: d.ID, Avoids: d.Avoids})
 			}
 		}

@@ -7,27 +7,30 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/leader"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/workload"
+)
+
+// A large fleet is checked less often, so that the checks take a fiftieth of a processor.
+const (
+	failoverPauseFactor = 50
+	maxFailoverPause    = 10 * time.Second
 )
 
 // avoidFailures is a duty of the leader: it records which pools and miners fail, and their return.
 func (s *Service) avoidFailures(ctx context.Context) error {
-	tick := time.NewTicker(leader.FailoverEvery)
-	defer tick.Stop()
 	var failover leader.Failover
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-tick.C:
-		}
-		v := s.group.View()
-		for _, c := range failover.Check(v, s.Clock.Read(v), s.hub.sample, s.hub.probes) {
+	for pause := leader.FailoverEvery; part.Wait(ctx, nil, pause); {
+		start, v := time.Now(), s.group.View()
+		commands := failover.Check(v, s.Clock.Read(v), s.hub.sample, s.hub.probes)
+		pause = min(max(leader.FailoverEvery, failoverPauseFactor*time.Since(start)), maxFailoverPause)
+		for _, c := range commands {
 			if _, _, err := s.group.Propose(ctx, c); err != nil && ctx.Err() == nil {
 				s.Logger.Warn("the avoided pools and miners were not recorded", "err", err)
 			}
 		}
 	}
+	return ctx.Err()
 }
 
 // takeProbes keeps the results that a report carries, if it carries any.
