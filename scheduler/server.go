@@ -194,7 +194,7 @@ func (s *Server) make() error {
 	s.authority = authority.New(s.env, s.cluster, s.sessions, s.keys, provider)
 	s.whatIf = whatif.New(s.core(), conf.Log)
 	s.draws = metering.NewRecorder(s.core(), conf.Log)
-	s.grid = grid.New(s.env, s.cluster, s.keys, metering.GridSamples(s.sessions))
+	s.grid = grid.New(s.env, s.cluster, s.keys, s.draws.GridSamples)
 	s.prices.AlsoTell(s.grid.Faults)
 	s.operator = api.NewOperator(s.core(), conf.Log)
 	s.metrics = metrics.New(s.core(), metrics.Config{Incidents: s.operator.Incidents, Sessions: s.sessions.Connected, Host: s.host})

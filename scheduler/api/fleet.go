@@ -85,7 +85,7 @@ func (o *operator) countFleet(apart []string) *sluicev1.Fleet {
 			r = &sluicev1.FleetRow{Example: string(id)}
 			rows[k] = r
 		}
-		watts, _ := f.Watts(d, f.Sample(d))
+		watts, _ := f.Watts(&d, f.Sample(&d))
 		now := f.now[id]
 		r.Devices++
 		r.Watts += watts

@@ -166,7 +166,7 @@ func (o *operator) readPast(f *fleet, ids []workload.DeviceID, hours int64) *fle
 	for _, l := range lanes {
 		for _, id := range l.devices {
 			d := f.View.Devices.At(id)
-			watts, _ := f.Watts(d, f.Sample(d))
+			watts, _ := f.Watts(&d, f.Sample(&d))
 			l.watts += watts
 			if f.trainable(d) {
 				l.able++
@@ -262,7 +262,7 @@ func (o *operator) singly(f *fleet, ids []workload.DeviceID, from workload.Insta
 
 // device is the short form of gpu, with what it did.
 func (f *fleet) device(d state.Device, did []*sluicev1.Interval) *sluicev1.FleetDevice {
-	watts, _ := f.Watts(d, f.Sample(d))
+	watts, _ := f.Watts(&d, f.Sample(&d))
 	m := &sluicev1.FleetDevice{Id: string(d.ID), Node: string(d.Node), Model: string(d.Model), Kind: string(d.Kind), Use: string(d.Use.Kind),
 		Assigned: string(d.Assigned.Kind), Sim: d.Sim, Defies: d.Defies.Cause != "", Watts: watts, Past: did}
 	use := d.Use // or what it is on its way to

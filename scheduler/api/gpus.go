@@ -65,10 +65,10 @@ func (f *fleet) trainable(d state.Device) bool {
 }
 
 func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
-	s := f.Sample(d)
+	s := f.Sample(&d)
 	now := f.now[d.ID]
 	assigned := d.Assigned.Kind
-	watts, estimated := f.Watts(d, s)
+	watts, estimated := f.Watts(&d, s)
 	g := &sluicev1.Gpu{
 		Id: string(d.ID), Node: string(d.Node), Model: string(d.Model), Kind: string(d.Kind), Uuid: d.UUID, Memory: d.Memory,
 		Site: string(d.Site), Hall: string(d.Hall), Rack: string(d.Rack), Sim: d.Sim, Health: string(d.Health), Note: d.Note, HealthCode: d.Code, Foreign: d.Foreign,
@@ -184,7 +184,7 @@ func (o *operator) ListNodes(context.Context, *sluicev1.ListNodesRequest) (*slui
 		for _, dev := range n.Devices {
 			d := v.Devices.At(dev)
 			f.count(node.Devices, d)
-			w, estimated := f.Watts(d, f.Sample(d))
+			w, estimated := f.Watts(&d, f.Sample(&d))
 			node.Watts += w
 			node.WattsEstimated = node.WattsEstimated || estimated
 		}

@@ -53,8 +53,8 @@ func (o *operator) facts(ctx context.Context, v *state.View) incident.Facts {
 	f := o.fleet(v)
 	facts := incident.Facts{View: v, Now: now, Wall: wall, Speed: speed, Feeds: o.feedErrors(ctx),
 		Money:  func(id workload.DeviceID) (revenue, energy workload.Rate) { return f.now[id].Revenue, f.now[id].Energy },
-		Seen:   func(d state.Device) string { return f.Mismatch(d, f.Sample(d)) },
-		Sample: f.Sample,
+		Seen:   func(d state.Device) string { return f.Mismatch(d, f.Sample(&d)) },
+		Sample: func(d state.Device) workload.Sample { return f.Sample(&d) },
 		Ends:   o.ends(now - workload.Instant(incident.EndsWithin*speed)),
 		Draws:  o.core.Draws.Overdrawn(f.Snapshot, now, speed),
 	}

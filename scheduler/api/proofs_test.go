@@ -90,7 +90,7 @@ func TestTheLastDayOutlastsARestart(t *testing.T) {
 
 func TestLooksTellMiningApart(t *testing.T) {
 	f, _ := working(t)
-	looks := metering.GridSamples(f)(f.View(), f.now)
+	looks := f.core().Draws.GridSamples(f.View(), f.now)
 	if len(looks) == 0 || looks[0].Site != "hall-1" || looks[0].Watts != 8*291 || looks[0].Mining == 0 || looks[0].Mining%291 != 0 || looks[0].Pooled != looks[0].Mining {
 		t.Errorf("%+v", looks)
 	}

@@ -70,7 +70,7 @@ func (o *operator) addFleet(m *sluicev1.Status, v *state.View) {
 		if d.Use.Kind == workload.Training && f.trainable(d) {
 			training++
 		}
-		w, unmeasured := f.Watts(d, f.Sample(d))
+		w, unmeasured := f.Watts(&d, f.Sample(&d))
 		drawn[d.Site] += w
 		booked[d.Site] += f.now[d.ID].Watts
 		if in := halls[d.Site]; in != nil {

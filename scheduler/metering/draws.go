@@ -81,7 +81,7 @@ func (snap *Snapshot) Draws(now workload.Instant) []Draw {
 		return zones
 	}
 	solo, counted := map[workload.CoinName]bool{}, map[Place][]*Draw{}
-	for _, d := range snap.View.Devices.All() { // The order does not matter for sums.
+	for _, d := range snap.View.Devices.Refs() { // The order does not matter for sums.
 		p := Place{d.Site, d.Hall, d.Rack}
 		zones := counted[p]
 		if zones == nil {
@@ -90,7 +90,7 @@ func (snap *Snapshot) Draws(now workload.Instant) []Draw {
 		}
 		s := snap.Sample(d)
 		w, estimated := snap.Watts(d, s)
-		parts := snap.partsOf(&d, &s, w, estimated, solo)
+		parts := snap.partsOf(d, &s, w, estimated, solo)
 		for _, z := range zones {
 			z.Devices++
 			z.Watts += w
@@ -112,12 +112,12 @@ func (snap *Snapshot) Draws(now workload.Instant) []Draw {
 // not count, as no order reaches them.
 func (snap *Snapshot) Sheddable() map[Place]int64 {
 	out := map[Place]int64{}
-	for _, d := range snap.View.Devices.All() { // The order does not matter for sums.
+	for _, d := range snap.View.Devices.Refs() { // The order does not matter for sums.
 		if d.Use.Kind != workload.Mining {
 			continue
 		}
 		w, _ := snap.Watts(d, snap.Sample(d))
-		less := max(w-snap.Rater.Rate(&d).Rest(), 0)
+		less := max(w-snap.Rater.Rate(d).Rest(), 0)
 		out[Place{Site: d.Site}] += less
 		if d.Hall != "" {
 			out[Place{Site: d.Site, Hall: d.Hall}] += less

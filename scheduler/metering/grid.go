@@ -8,39 +8,37 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// GridSamples returns the function that samples the draw for signed proofs. It covers sites, halls,
+// GridSamples samples the draw for signed proofs. It covers sites, halls,
 // transformers and the Targets that promise a share.
-func GridSamples(sampler Sampler) func(*state.View, workload.Instant) []proof.Look {
-	return func(v *state.View, now workload.Instant) (looks []proof.Look) {
-		snap := NewSnapshot(v, sampler)
-		for _, d := range snap.Draws(now) {
-			if d.Rack != "" || d.Site == "" || d.Devices == 0 {
-				continue
-			}
-			l := proof.Look{Place: state.Place{Site: d.Site, Hall: d.Hall}, Watts: d.Watts, Estimated: d.estimated, Mining: d.mining, Pooled: d.pooled}
-			if d.sim {
-				l.Source = state.FromSimulated
-			}
+func (r *Recorder) GridSamples(v *state.View, now workload.Instant) (looks []proof.Look) {
+	snap := NewSnapshot(v, r.source)
+	for _, d := range r.refresh(snap, now) {
+		if d.Rack != "" || d.Site == "" || d.Devices == 0 {
+			continue
+		}
+		l := proof.Look{Place: state.Place{Site: d.Site, Hall: d.Hall}, Watts: d.Watts, Estimated: d.estimated, Mining: d.mining, Pooled: d.pooled}
+		if d.sim {
+			l.Source = state.FromSimulated
+		}
+		looks = append(looks, l)
+	}
+	for d := range v.Policy.OfKind(config.KindTarget) {
+		if proof.Promises(d.Target) {
+			census := proof.Census{Target: d.Target}
+			l := snap.groupDraw(proof.PlaceOf(d), census.Add)
+			l.Count = census.Count()
 			looks = append(looks, l)
 		}
-		for d := range v.Policy.OfKind(config.KindTarget) {
-			if proof.Promises(d.Target) {
-				census := proof.Census{Target: d.Target}
-				l := snap.groupDraw(proof.PlaceOf(d), census.Add)
-				l.Count = census.Count()
-				looks = append(looks, l)
-			}
-		}
-		for d := range v.Policy.OfKind(config.KindSite) {
-			site := workload.SiteName(d.Name)
-			for _, r := range d.Site.Ramps(site) {
-				if at := proof.Under(site, r); at.Group != "" {
-					looks = append(looks, snap.groupDraw(at, func(d *state.Device) bool { return d.Site == site && r.Covers(d.Hall, d.Rack) }))
-				}
-			}
-		}
-		return looks
 	}
+	for d := range v.Policy.OfKind(config.KindSite) {
+		site := workload.SiteName(d.Name)
+		for _, ramp := range d.Site.Ramps(site) {
+			if at := proof.Under(site, ramp); at.Group != "" {
+				looks = append(looks, snap.groupDraw(at, func(d *state.Device) bool { return d.Site == site && ramp.Covers(d.Hall, d.Rack) }))
+			}
+		}
+	}
+	return looks
 }
 
 // groupDraw samples the draw of a group of devices.
@@ -48,12 +46,12 @@ func (snap *Snapshot) groupDraw(group state.Place, belongs func(*state.Device) b
 	l := proof.Look{Place: group}
 	var parts drawParts
 	solo := map[workload.CoinName]bool{}
-	for _, d := range snap.View.Devices.All() { // The order does not matter for sums.
-		if belongs(&d) {
+	for _, d := range snap.View.Devices.Refs() { // The order does not matter for sums.
+		if belongs(d) {
 			s := snap.Sample(d)
 			watts, estimated := snap.Watts(d, s)
 			l.Watts += watts
-			parts.add(snap.partsOf(&d, &s, watts, estimated, solo))
+			parts.add(snap.partsOf(d, &s, watts, estimated, solo))
 		}
 	}
 	l.Estimated, l.Mining, l.Pooled = parts.estimated, parts.mining, parts.pooled

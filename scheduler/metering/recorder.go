@@ -3,6 +3,7 @@ package metering
 import (
 	"context"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/books/power"
@@ -27,6 +28,7 @@ type Recorder struct {
 	dayLog
 	source Source
 	log    *slog.Logger
+	newest atomic.Pointer[summary]
 }
 
 // NewRecorder returns the recorder of a server.
@@ -46,7 +48,7 @@ func (r *Recorder) Run(ctx context.Context) error {
 					r.log.Warn("the draw of the last day was not recalled", "err", err)
 				}
 			}
-			r.add(now, NewSnapshot(v, r.source).Draws(now))
+			r.add(now, r.Draws(NewSnapshot(v, r.source), now))
 		}
 		wait := min(recordInterval, max(minRecordInterval, time.Duration(SpanMillis/max(speed, 1))*time.Millisecond))
 		select {
@@ -102,7 +104,7 @@ func (r *Recorder) Overdrawn(snap *Snapshot, now workload.Instant, speed int64) 
 	const grace = 15_000 // It is in real milliseconds.
 	var out []incident.Draw
 	_, record := r.Since(now)
-	for _, d := range snap.Draws(now) {
+	for _, d := range r.Draws(snap, now) {
 		if Excess(d.Watts, d.CapW) == 0 {
 			continue
 		}

@@ -39,7 +39,7 @@ func NewSnapshot(v *state.View, sampler Sampler) *Snapshot {
 }
 
 // Sample returns a device's sample. Every figure is -1 if the device has no fresh one.
-func (snap *Snapshot) Sample(d state.Device) workload.Sample {
+func (snap *Snapshot) Sample(d *state.Device) workload.Sample {
 	s, ok := snap.sampler.Sample(d.ID)
 	age := snap.Wall.Sub(s.At)
 	if !ok || age > SampleTTL || age < -SampleTTL || d.Use.Kind == workload.Unknown || d.Use.Kind == workload.Offline {
@@ -49,12 +49,12 @@ func (snap *Snapshot) Sample(d state.Device) workload.Sample {
 }
 
 // Watts returns a device's draw at the meter. estimated is true if the sample has no draw.
-func (snap *Snapshot) Watts(d state.Device, s workload.Sample) (watts int64, estimated bool) {
+func (snap *Snapshot) Watts(d *state.Device, s workload.Sample) (watts int64, estimated bool) {
 	hashrate := s.Hashrate
 	if s.Age > 0 && hashrate == 0 { // It may have woken since.
 		hashrate = -1
 	}
-	return snap.Rater.Rate(&d).Observed(s.Watts, hashrate)
+	return snap.Rater.Rate(d).Observed(s.Watts, hashrate)
 }
 
 // Mismatch describes how a device's observed activity differs from its use, or returns "" if they

@@ -23,7 +23,7 @@ func (m *Metrics) collectDefying(gauge gaugeFunc, f *metering.Snapshot) {
 		w := int64(0)
 		if d.Defies.Cause != "" && d.Use.Kind != workload.Mining {
 			causes[d.Defies.Cause]++
-			w, _ = f.Watts(d, f.Sample(d))
+			w, _ = f.Watts(&d, f.Sample(&d))
 		}
 		defied[d.Site] += w
 	}

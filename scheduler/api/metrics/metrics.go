@@ -195,7 +195,7 @@ func (m *Metrics) collectFleet(gauge gaugeFunc, f *metering.Snapshot) {
 	var revenue, energy workload.Rate
 	for _, d := range v.Devices.All() { // The order does not matter for sums.
 		uses[d.Use.Kind]++
-		w, estimated := f.Watts(d, f.Sample(d))
+		w, estimated := f.Watts(&d, f.Sample(&d))
 		watts[d.Site] += w
 		if estimated {
 			estimatedWatts[d.Site] += w
