@@ -247,10 +247,7 @@ func (b *builder) readCGIStats(v lenient.Value) {
 	b.addPower("watt", v.Get("watt"), false)
 	unit := cgiUnit(v)
 	for i, c := range v.Get("chain").List() {
-		index := i
-		if n, ok := c.Get("index").Int(); ok && n >= 0 && n < 100 {
-			index = int(n)
-		}
+		index := boardIndex(c.Get("index"), 100, i)
 		if c.Kind != lenient.Object || i >= maxListItems {
 			break
 		}
@@ -310,10 +307,7 @@ func (b *builder) readAntminerStatus(v lenient.Value) {
 	b.setCounter(&b.HardwareErrors, "hw", plain(s.Get("hw")))
 	b.readPools(v.Get("pools").List())
 	for i, d := range v.Get("devs").List() {
-		index := i
-		if n, ok := d.Get("index").Int(); ok && n >= 0 && n < 100 {
-			index = int(n)
-		}
+		index := boardIndex(d.Get("index"), 100, i)
 		board := b.board(index)
 		if n, ok := chipCount(d.Get("chain_acn")); ok {
 			board.Chips, board.Bad = n, int64(strings.Count(strings.ToLower(d.Get("chain_acs").Str()), "x"))

@@ -207,10 +207,7 @@ func (b *builder) readBraiinsBoards(boards []lenient.Value) {
 }
 
 func (b *builder) readBraiinsBoard(i int, h lenient.Value) Board {
-	index := i
-	if n, ok := h.Get("id").Int(); ok && n >= 0 && n < 100 {
-		index = int(n)
-	}
+	index := boardIndex(h.Get("id"), 100, i)
 	board := b.board(index)
 	if n, ok := chipCount(h.Get("chips_count")); ok {
 		board.Chips = n
@@ -267,9 +264,7 @@ func (b *builder) readBraiinsPools(v lenient.Value) bool {
 
 // readBraiinsChild reads one board of a GraphQL answer.
 func (b *builder) readBraiinsChild(i int, c lenient.Value) {
-	if n, ok := c.Get("name").Int(); ok && n >= 0 && n < 100 {
-		i = int(n)
-	}
+	i = boardIndex(c.Get("name"), 100, i)
 	board := b.board(i)
 	if n, ok := chipCount(c.Path("hwDetails", "chips")); ok {
 		board.Chips = n

@@ -377,6 +377,14 @@ func (b *builder) addWorkUtility(source string, v lenient.Value) {
 	b.addRate(0, windowSinceStart, "H", source, textValue(strconv.FormatUint(rate, 10)))
 }
 
+// boardIndex returns the board number in v, or fallback if v is no number from 0 to limit-1.
+func boardIndex(v lenient.Value, limit int64, fallback int) int {
+	if n, ok := v.Int(); ok && n >= 0 && n < limit {
+		return int(n)
+	}
+	return fallback
+}
+
 // board finds or adds a board.
 func (b *builder) board(index int) *Board {
 	for i := range b.Boards {

@@ -140,10 +140,7 @@ func (b *builder) readDevDetails(items []lenient.Value) {
 		b.setModel(v.Get("Model").Str())
 		b.suggestFamily(DetectFamily(v.Get("Driver").Str()))
 		b.readDeviceName(v.Get("Name").Str())
-		index := i
-		if n, ok := v.Get("ID").Int(); ok && n >= 0 && n < 1000 {
-			index = int(n)
-		}
+		index := boardIndex(v.Get("ID"), 1000, i)
 		if n, ok := chipCount(v.Get("Chips")); ok {
 			b.board(index).Chips = n
 		}

@@ -70,7 +70,7 @@ func (b *builder) readEPIC(v lenient.Value) {
 func (b *builder) readEPICBoards(boards []lenient.Value) {
 	total, reported := int64(0), 0
 	for i, h := range boards[:min(len(boards), maxListItems)] {
-		board := b.board(epicIndex(h, i))
+		board := b.board(boardIndex(h.Get("Index"), 100, i))
 		b.addTemperature("board", new(board.Index), "Temperature", h.Get("Temperature"))
 		rates := h.Get("Hashrate").List()
 		if len(rates) == 0 {
@@ -93,19 +93,12 @@ func (b *builder) readEPICDisabledBoards(v lenient.Value) {
 		if i >= maxListItems || !h.Get("Detected").True() || !h.Has("Enabled") || h.Get("Enabled").True() {
 			continue
 		}
-		board := b.board(epicIndex(h, i))
+		board := b.board(boardIndex(h.Get("Index"), 100, i))
 		board.Rate, board.Status = 0, "disabled"
 		if v.Get("Disable Board On Failure").True() && b.State == StateMining {
 			b.addFault("", "board "+strconv.Itoa(board.Index)+" is switched off, which is usual after a failure", "HBStatus")
 		}
 	}
-}
-
-func epicIndex(v lenient.Value, otherwise int) int {
-	if n, ok := v.Get("Index").Int(); ok && n >= 0 && n < 100 {
-		return int(n)
-	}
-	return otherwise
 }
 
 func (b *builder) readEPICPools(v lenient.Value) {
@@ -128,7 +121,7 @@ func (b *builder) readEPICChips(v lenient.Value) bool {
 			return false
 		}
 		b.suggestFamily(EPIC)
-		b.board(epicIndex(item, i)).Chips = int64(min(len(chips.Items), 9999))
+		b.board(boardIndex(item.Get("Index"), 100, i)).Chips = int64(min(len(chips.Items), 9999))
 	}
 	return len(v.Items) > 0
 }

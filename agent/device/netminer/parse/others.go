@@ -35,9 +35,7 @@ func (b *builder) readIceRiver(d lenient.Value) {
 		if i >= maxListItems || c.Kind != lenient.Object {
 			break
 		}
-		if n, ok := c.Get("no").Int(); ok && n >= 0 && n < 100 {
-			i = int(n)
-		}
+		i = boardIndex(c.Get("no"), 100, i)
 		board := b.board(i)
 		if chips, ok := chipCount(c.Get("chipnum")); ok {
 			board.Chips = chips

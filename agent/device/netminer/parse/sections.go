@@ -179,10 +179,7 @@ func (b *builder) readVersion(items []lenient.Value) {
 // readTemps reads the TEMPS section of bosminer and LuxOS, which has one item for each board.
 func (b *builder) readTemps(items []lenient.Value) {
 	for i, v := range items {
-		index := i
-		if n, ok := v.Get("ID").Int(); ok && n >= 0 && n < 1000 {
-			index = int(n)
-		}
+		index := boardIndex(v.Get("ID"), 1000, i)
 		b.addTemperature("board", new(index), "Board", v.Get("Board"))
 		b.addTemperature("chip", new(index), "Chip", v.Get("Chip"))
 		corners := map[string][]lenient.Value{}

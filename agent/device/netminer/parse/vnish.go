@@ -105,7 +105,7 @@ func (b *builder) readVnishChain(i int, c lenient.Value) {
 	if i >= maxListItems || c.Kind != lenient.Object {
 		return
 	}
-	index := vnishIndex(i, c)
+	index := boardIndex(c.Get("id"), 100, i)
 	board := b.board(index)
 	state := c.Path("status", "state").Str()
 	board.Status = Sanitize(state, 32)
@@ -133,7 +133,7 @@ func (b *builder) readVnishChips(v lenient.Value) bool {
 		}
 		b.suggestFamily(Vnish)
 		b.readVnishChain(i, c)
-		board := b.board(vnishIndex(i, c))
+		board := b.board(boardIndex(c.Get("id"), 100, i))
 		board.Chips = int64(min(len(chips.Items), 9999))
 		var readings []lenient.Value
 		for _, chip := range chips.Items {
@@ -142,13 +142,6 @@ func (b *builder) readVnishChips(v lenient.Value) bool {
 		b.addTemperature("chip", new(board.Index), "chips", readings...)
 	}
 	return len(v.Items) > 0
-}
-
-func vnishIndex(i int, c lenient.Value) int {
-	if n, ok := c.Get("id").Int(); ok && n >= 0 && n < 100 {
-		return int(n)
-	}
-	return i
 }
 
 // VnishState returns the state that Vnish's field miner_state names.

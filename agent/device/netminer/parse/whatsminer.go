@@ -190,10 +190,7 @@ func (b *builder) readWhatsminerV3(v lenient.Value) {
 func (b *builder) readV3Boards(boards []lenient.Value) {
 	total, reported := int64(0), 0
 	for i, d := range boards {
-		index := i
-		if n, ok := d.Get("slot").Int(); ok && n >= 0 && n < 100 {
-			index = int(n)
-		}
+		index := boardIndex(d.Get("slot"), 100, i)
 		board := b.board(index)
 		if n, ok := chipCount(d.Get("effective-chips")); ok {
 			board.Chips = n
