@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 )
 
-// The same checks run in two places: in this program for a person with a token, and in a server for
-// a machine that shows its certificate.
+// The same checks run in two places: in `sluice doctor` for a person with a token, and in a server
+// for a machine that shows its certificate.
 
 // Source is the part of a cluster's API that the checks read.
 type Source interface {

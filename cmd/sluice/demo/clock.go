@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
 // The market clock of a kept data directory is saved ahead of itself. After a kill it goes on
@@ -64,9 +65,5 @@ func (d *cluster) keepClock(ctx context.Context) error {
 
 // saveClock replaces the clock file atomically, so that a kill cannot leave it empty.
 func (d *cluster) saveClock(at workload.Instant) error {
-	fresh := d.clockFile() + ".new"
-	if err := os.WriteFile(fresh, fmt.Appendf(nil, "%d\n", at), 0o600); err != nil {
-		return err
-	}
-	return os.Rename(fresh, d.clockFile())
+	return atomicfile.Write(d.clockFile(), fmt.Appendf(nil, "%d\n", at), atomicfile.Options{Mode: 0o600, Temp: d.clockFile() + ".new"})
 }

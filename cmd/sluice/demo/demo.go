@@ -36,6 +36,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
 // options are the flags of `sluice dev`.
@@ -416,10 +417,7 @@ func (d *cluster) announce(_ context.Context, took time.Duration, fl fleet) erro
 			return err
 		}
 		// Whoever waits for the file must never read half of it.
-		if err := os.WriteFile(d.o.ready+".new", append(data, '\n'), 0o600); err != nil {
-			return err
-		}
-		if err := os.Rename(d.o.ready+".new", d.o.ready); err != nil {
+		if err := atomicfile.Write(d.o.ready, append(data, '\n'), atomicfile.Options{Mode: 0o600, Temp: d.o.ready + ".new"}); err != nil {
 			return err
 		}
 		d.onClose(func() error { return os.Remove(d.o.ready) })
