@@ -22,7 +22,7 @@ func TestOnlyFaultsOfOursAreLogged(t *testing.T) {
 	} {
 		var log bytes.Buffer
 		o := &operator{log: slog.New(slog.NewTextHandler(&log, nil))}
-		if _, err := answer(o, "GetJob", 0, c.err); err == nil {
+		if err := o.statusOf("GetJob", c.err); err == nil {
 			t.Errorf("%v: answered", c.err)
 		}
 		if logged := log.Len() > 0; logged != c.logged {

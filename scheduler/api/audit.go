@@ -19,11 +19,6 @@ const (
 )
 
 func (o *operator) ListAudit(ctx context.Context, req *sluicev1.ListAuditRequest) (*sluicev1.ListAuditResponse, error) {
-	m, err := o.listAudit(ctx, req)
-	return answer(o, "ListAudit", m, err)
-}
-
-func (o *operator) listAudit(ctx context.Context, req *sluicev1.ListAuditRequest) (*sluicev1.ListAuditResponse, error) {
 	q := trail.Question{Actor: req.GetActor(), From: workload.Instant(req.GetFromMs()), To: workload.Instant(req.GetToMs()), Most: int(req.GetLimit())}
 	q.Kind, q.Name, _ = strings.Cut(req.GetObject(), "/")
 	switch {
@@ -101,14 +96,13 @@ func changeOf(e audit.Entry) *sluicev1.Change {
 
 func (o *operator) GetAuditHead(ctx context.Context, _ *sluicev1.GetAuditHeadRequest) (*sluicev1.AuditHead, error) {
 	if _, err := part.Newest(ctx, o.core); err != nil {
-		return answer[*sluicev1.AuditHead](o, "GetAuditHead", nil, err)
+		return nil, err
 	}
 	return o.core.SignHead(), nil
 }
 
 func (o *operator) VerifyAudit(ctx context.Context, req *sluicev1.VerifyAuditRequest) (*sluicev1.AuditVerification, error) {
-	m, err := o.verifyAudit(ctx, req.GetHead())
-	return answer(o, "VerifyAudit", m, err)
+	return o.verifyAudit(ctx, req.GetHead())
 }
 
 func (o *operator) verifyAudit(ctx context.Context, head *sluicev1.AuditHead) (*sluicev1.AuditVerification, error) {

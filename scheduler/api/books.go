@@ -17,11 +17,6 @@ import (
 const maxBooksRows = 100_000
 
 func (o *operator) GetBooks(ctx context.Context, req *sluicev1.GetBooksRequest) (*sluicev1.Books, error) {
-	m, err := o.getBooks(ctx, req)
-	return answer(o, "GetBooks", m, err)
-}
-
-func (o *operator) getBooks(ctx context.Context, req *sluicev1.GetBooksRequest) (*sluicev1.Books, error) {
 	v := o.core.View()
 	kept, err := o.kept()
 	if err != nil {

@@ -23,11 +23,11 @@ func (o *operator) ExportBooks(ctx context.Context, req *sluicev1.ExportBooksReq
 	default:
 		err = workload.Errorf(workload.Invalid, "form: %.40q is neither workbook nor datev", req.GetForm())
 	}
-	return answer(o, "ExportBooks", m, err)
+	return m, err
 }
 
 func (o *operator) datev(ctx context.Context, req *sluicev1.ExportBooksRequest) (*sluicev1.BooksFile, error) {
-	m, err := o.getBooks(ctx, &sluicev1.GetBooksRequest{From: req.GetFrom(), To: req.GetTo(), By: export.JournalBy(), Where: export.RealUnless(req.GetWhere())})
+	m, err := o.GetBooks(ctx, &sluicev1.GetBooksRequest{From: req.GetFrom(), To: req.GetTo(), By: export.JournalBy(), Where: export.RealUnless(req.GetWhere())})
 	if err != nil {
 		return nil, err
 	}
@@ -51,15 +51,15 @@ func (o *operator) workbook(ctx context.Context, req *sluicev1.ExportBooksReques
 		into      **sluicev1.Books
 		by, where string
 	}{{&p.Sites, "entity,site,hall,use,coin,kind,corrects", ""}, {&p.Days, "day,site", ""}, {&p.Corrections, "day,site,coin,corrects", "entry=correction"}} {
-		if *t.into, err = o.getBooks(ctx, &sluicev1.GetBooksRequest{From: req.GetFrom(), To: req.GetTo(), By: []string{t.by}, Where: strings.Fields(t.where)}); err != nil {
+		if *t.into, err = o.GetBooks(ctx, &sluicev1.GetBooksRequest{From: req.GetFrom(), To: req.GetTo(), By: []string{t.by}, Where: strings.Fields(t.where)}); err != nil {
 			return nil, err
 		}
 	}
 	from, to := p.Sites.GetFrom(), p.Sites.GetTo()
-	if p.Costs, err = o.getTenantCosts(ctx, &sluicev1.GetTenantCostsRequest{From: from, To: to}); err != nil {
+	if p.Costs, err = o.GetTenantCosts(ctx, &sluicev1.GetTenantCostsRequest{From: from, To: to}); err != nil {
 		return nil, err
 	}
-	payments, err := o.listPayments(ctx, &sluicev1.ListPaymentsRequest{From: from, To: to})
+	payments, err := o.ListPayments(ctx, &sluicev1.ListPaymentsRequest{From: from, To: to})
 	if err != nil {
 		return nil, err
 	}

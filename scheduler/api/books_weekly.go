@@ -12,11 +12,6 @@ import (
 )
 
 func (o *operator) GetBridge(ctx context.Context, req *sluicev1.GetBridgeRequest) (*sluicev1.Bridge, error) {
-	m, err := o.getBridge(ctx, req)
-	return answer(o, "GetBridge", m, err)
-}
-
-func (o *operator) getBridge(ctx context.Context, req *sluicev1.GetBridgeRequest) (*sluicev1.Bridge, error) {
 	v := o.core.View()
 	kept, err := o.kept()
 	if err != nil {
@@ -73,11 +68,6 @@ func periodBefore(days [2]date) [2]date {
 }
 
 func (o *operator) GetTenantCosts(ctx context.Context, req *sluicev1.GetTenantCostsRequest) (*sluicev1.TenantCosts, error) {
-	m, err := o.getTenantCosts(ctx, req)
-	return answer(o, "GetTenantCosts", m, err)
-}
-
-func (o *operator) getTenantCosts(ctx context.Context, req *sluicev1.GetTenantCostsRequest) (*sluicev1.TenantCosts, error) {
 	v := o.core.View()
 	kept, err := o.kept()
 	if err != nil {

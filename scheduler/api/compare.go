@@ -21,11 +21,6 @@ const (
 )
 
 func (o *operator) ComparePolicies(ctx context.Context, req *sluicev1.ComparePoliciesRequest) (*sluicev1.PolicyComparison, error) {
-	m, err := o.comparePolicies(ctx, req)
-	return answer(o, "ComparePolicies", m, err)
-}
-
-func (o *operator) comparePolicies(ctx context.Context, req *sluicev1.ComparePoliciesRequest) (*sluicev1.PolicyComparison, error) {
 	if req.GetShadow() {
 		return o.shadowReport(req)
 	}

@@ -32,8 +32,7 @@ func (o *operator) leader(ctx context.Context) (context.Context, sluicev1.Operat
 const maxCommand = 256 << 10
 
 func (o *operator) ExecJob(stream sluicev1.Operator_ExecJobServer) error {
-	_, err := answer(o, "ExecJob", struct{}{}, o.execJob(stream))
-	return err
+	return o.statusOf("ExecJob", o.execJob(stream))
 }
 
 func (o *operator) execJob(stream sluicev1.Operator_ExecJobServer) error {
@@ -181,11 +180,6 @@ func nodeNames(nodes []workload.NodeID) string {
 }
 
 func (o *operator) SignalJob(ctx context.Context, req *sluicev1.SignalJobRequest) (*sluicev1.SignalJobResponse, error) {
-	m, err := o.signalJob(ctx, req)
-	return answer(o, "SignalJob", m, err)
-}
-
-func (o *operator) signalJob(ctx context.Context, req *sluicev1.SignalJobRequest) (*sluicev1.SignalJobResponse, error) {
 	j, err := o.target(ctx, identity.Steer, req.GetId())
 	if err != nil {
 		return nil, err

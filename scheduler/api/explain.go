@@ -15,8 +15,7 @@ import (
 )
 
 func (o *operator) ExplainGpu(ctx context.Context, req *sluicev1.ExplainGpuRequest) (*sluicev1.GpuExplanation, error) {
-	m, err := o.explainGpu(ctx, req.GetId())
-	return answer(o, "ExplainGpu", m, err)
+	return o.explainGpu(ctx, req.GetId())
 }
 
 // findDevice takes "node/slot", or "site/node/slot" as pages show it.

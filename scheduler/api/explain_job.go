@@ -15,8 +15,7 @@ import (
 )
 
 func (o *operator) ExplainJob(ctx context.Context, req *sluicev1.ExplainJobRequest) (*sluicev1.JobExplanation, error) {
-	m, err := o.explainJob(ctx, req.GetId())
-	return answer(o, "ExplainJob", m, err)
+	return o.explainJob(ctx, req.GetId())
 }
 
 func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobExplanation, error) {

@@ -12,7 +12,7 @@ import (
 
 func (o *operator) CheckFeed(ctx context.Context, r *sluicev1.CheckFeedRequest) (*sluicev1.FeedSeries, error) {
 	m, err := o.core.ReadFeed(ctx, r.GetName())
-	return answer(o, "CheckFeed", m, err)
+	return m, err
 }
 
 // feedErrors are the feeds that cannot be read now, with the reason.

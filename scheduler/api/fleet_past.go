@@ -182,11 +182,6 @@ func (o *operator) readPast(f *fleet, ids []workload.DeviceID, hours int64) *fle
 }
 
 func (o *operator) GetFleetPast(_ context.Context, req *sluicev1.GetFleetPastRequest) (*sluicev1.FleetPast, error) {
-	m, err := o.getFleetPast(req)
-	return answer(o, "GetFleetPast", m, err)
-}
-
-func (o *operator) getFleetPast(req *sluicev1.GetFleetPastRequest) (*sluicev1.FleetPast, error) {
 	hours, err := hoursOf(req.GetHours(), maxTimelineHours)
 	if err != nil {
 		return nil, err

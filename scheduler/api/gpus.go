@@ -131,11 +131,6 @@ func (f *fleet) addLoss(g *sluicev1.Gpu, d state.Device, o market.Option, short 
 }
 
 func (o *operator) ListGpus(_ context.Context, req *sluicev1.ListGpusRequest) (*sluicev1.ListGpusResponse, error) {
-	m, err := o.listGpus(req)
-	return answer(o, "ListGpus", m, err)
-}
-
-func (o *operator) listGpus(req *sluicev1.ListGpusRequest) (*sluicev1.ListGpusResponse, error) {
 	v := o.core.View()
 	node := workload.NodeID(req.GetNode())
 	if _, ok := v.Nodes.Get(node); node != "" && !ok {

@@ -11,11 +11,6 @@ import (
 )
 
 func (o *operator) ListImports(ctx context.Context, _ *sluicev1.ListImportsRequest) (*sluicev1.ListImportsResponse, error) {
-	m, err := o.listImports(ctx)
-	return answer(o, "ListImports", m, err)
-}
-
-func (o *operator) listImports(ctx context.Context) (*sluicev1.ListImportsResponse, error) {
 	kept, err := o.kept()
 	if err != nil {
 		return nil, err
@@ -38,11 +33,6 @@ func paymentImport(i books.Import) *sluicev1.PaymentImport {
 }
 
 func (o *operator) UndoImport(ctx context.Context, req *sluicev1.UndoImportRequest) (*sluicev1.PaymentImport, error) {
-	m, err := o.undoImport(ctx, req)
-	return answer(o, "UndoImport", m, err)
-}
-
-func (o *operator) undoImport(ctx context.Context, req *sluicev1.UndoImportRequest) (*sluicev1.PaymentImport, error) {
 	if len(req.GetBecause()) > maxNote {
 		return nil, workload.Errorf(workload.Invalid, "because: is longer than %d bytes", maxNote)
 	}

@@ -114,14 +114,9 @@ func (o *operator) ends(since workload.Instant) map[workload.DeviceID]int {
 // leaderWait is how long the leader may take to answer for this server.
 const leaderWait = 2 * time.Second
 
-func (o *operator) ListIncidents(ctx context.Context, req *sluicev1.ListIncidentsRequest) (*sluicev1.ListIncidentsResponse, error) {
-	m, err := o.listIncidents(ctx, req)
-	return answer(o, "ListIncidents", m, err)
-}
-
-// listIncidents asks the leader, who alone hears the nodes and reads the feeds. Where it
+// ListIncidents asks the leader, who alone hears the nodes and reads the feeds. Where it
 // does not answer, this server tells what it sees itself.
-func (o *operator) listIncidents(ctx context.Context, req *sluicev1.ListIncidentsRequest) (*sluicev1.ListIncidentsResponse, error) {
+func (o *operator) ListIncidents(ctx context.Context, req *sluicev1.ListIncidentsRequest) (*sluicev1.ListIncidentsResponse, error) {
 	if kind := incident.Kind(req.GetKind()); kind != "" && !slices.Contains(incident.Kinds, kind) {
 		return nil, workload.Errorf(workload.Invalid, "kind: %.40q is no kind of incident", kind).Hint("kinds are %s", kindNames())
 	}
@@ -173,13 +168,11 @@ func addOwner(m *sluicev1.Incident, i state.Incident) {
 }
 
 func (o *operator) TakeIncident(ctx context.Context, req *sluicev1.TakeIncidentRequest) (*sluicev1.Incident, error) {
-	m, err := o.takeIncident(ctx, state.IncidentTaken{Key: req.GetKey(), Note: req.GetNote()}, req.GetRequestId())
-	return answer(o, "TakeIncident", m, err)
+	return o.takeIncident(ctx, state.IncidentTaken{Key: req.GetKey(), Note: req.GetNote()}, req.GetRequestId())
 }
 
 func (o *operator) DropIncident(ctx context.Context, req *sluicev1.DropIncidentRequest) (*sluicev1.Incident, error) {
-	m, err := o.takeIncident(ctx, state.IncidentTaken{Key: req.GetKey(), Drop: true}, req.GetRequestId())
-	return answer(o, "DropIncident", m, err)
+	return o.takeIncident(ctx, state.IncidentTaken{Key: req.GetKey(), Drop: true}, req.GetRequestId())
 }
 
 const maxIncidentNote = 500
@@ -196,7 +189,7 @@ func (o *operator) takeIncident(ctx context.Context, taken state.IncidentTaken, 
 	if err != nil {
 		return nil, err
 	}
-	now, err := o.listIncidents(ctx, &sluicev1.ListIncidentsRequest{})
+	now, err := o.ListIncidents(ctx, &sluicev1.ListIncidentsRequest{})
 	if err != nil {
 		return nil, err
 	}

@@ -130,11 +130,6 @@ func outline(v *state.View, j state.Job, open func(workload.Reason) workload.Rea
 }
 
 func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest) (*sluicev1.SubmitJobResponse, error) {
-	m, err := o.submitJob(ctx, req)
-	return answer(o, "SubmitJob", m, err)
-}
-
-func (o *operator) submitJob(ctx context.Context, req *sluicev1.SubmitJobRequest) (*sluicev1.SubmitJobResponse, error) {
 	file := req.GetFile()
 	if file == "" {
 		file = "job"
@@ -345,21 +340,16 @@ func (o *operator) GetJob(ctx context.Context, req *sluicev1.GetJobRequest) (*sl
 		v = o.core.View()
 	}
 	if err != nil {
-		return answer[*sluicev1.Job](o, "GetJob", nil, err)
+		return nil, err
 	}
 	m := o.job(rights(ctx, v), v, j)
 	if req.GetSpent() {
 		err = o.spend(ctx, v, []*sluicev1.Job{m})
 	}
-	return answer(o, "GetJob", m, err)
+	return m, err
 }
 
 func (o *operator) CancelJob(ctx context.Context, req *sluicev1.CancelJobRequest) (*sluicev1.Job, error) {
-	m, err := o.cancelJob(ctx, req)
-	return answer(o, "CancelJob", m, err)
-}
-
-func (o *operator) cancelJob(ctx context.Context, req *sluicev1.CancelJobRequest) (*sluicev1.Job, error) {
 	if len(req.GetIds()) > 0 {
 		return o.cancelJobs(ctx, req)
 	}
@@ -383,18 +373,15 @@ func (o *operator) cancelJob(ctx context.Context, req *sluicev1.CancelJobRequest
 }
 
 func (o *operator) HoldJob(ctx context.Context, req *sluicev1.HoldJobRequest) (*sluicev1.Job, error) {
-	m, err := o.steer(ctx, req.GetId(), req.GetRequestId(), "hold", state.JobSteered{Hold: !req.GetSuspend(), Suspend: req.GetSuspend()})
-	return answer(o, "HoldJob", m, err)
+	return o.steer(ctx, req.GetId(), req.GetRequestId(), "hold", state.JobSteered{Hold: !req.GetSuspend(), Suspend: req.GetSuspend()})
 }
 
 func (o *operator) ReleaseJob(ctx context.Context, req *sluicev1.ReleaseJobRequest) (*sluicev1.Job, error) {
-	m, err := o.steer(ctx, req.GetId(), req.GetRequestId(), "release", state.JobSteered{Release: !req.GetResume(), Resume: req.GetResume()})
-	return answer(o, "ReleaseJob", m, err)
+	return o.steer(ctx, req.GetId(), req.GetRequestId(), "release", state.JobSteered{Release: !req.GetResume(), Resume: req.GetResume()})
 }
 
 func (o *operator) RequeueJob(ctx context.Context, req *sluicev1.RequeueJobRequest) (*sluicev1.Job, error) {
-	m, err := o.steer(ctx, req.GetId(), req.GetRequestId(), "requeue", state.JobSteered{Requeue: true, Hold: req.GetHold()})
-	return answer(o, "RequeueJob", m, err)
+	return o.steer(ctx, req.GetId(), req.GetRequestId(), "requeue", state.JobSteered{Requeue: true, Hold: req.GetHold()})
 }
 
 // steer commits a person's word about a job's place in the queue.

@@ -18,11 +18,6 @@ import (
 // ListJobs picks the jobs before it describes any: of a hundred thousand, most callers
 // want one.
 func (o *operator) ListJobs(ctx context.Context, req *sluicev1.ListJobsRequest) (*sluicev1.ListJobsResponse, error) {
-	m, err := o.listJobs(ctx, req)
-	return answer(o, "ListJobs", m, err)
-}
-
-func (o *operator) listJobs(ctx context.Context, req *sluicev1.ListJobsRequest) (*sluicev1.ListJobsResponse, error) {
 	if req.GetLimit() < 0 {
 		return nil, workload.Errorf(workload.Invalid, "limit: must not be negative; 0 lists all")
 	}

@@ -13,14 +13,9 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-func (o *operator) UpdateJob(ctx context.Context, req *sluicev1.UpdateJobRequest) (*sluicev1.Job, error) {
-	m, err := o.updateJob(ctx, req)
-	return answer(o, "UpdateJob", m, err)
-}
-
-// updateJob works the new spec out and checks it as a submission. Whether the job may still
+// UpdateJob works the new spec out and checks it as a submission. Whether the job may still
 // take it, applying the command decides.
-func (o *operator) updateJob(ctx context.Context, req *sluicev1.UpdateJobRequest) (*sluicev1.Job, error) {
+func (o *operator) UpdateJob(ctx context.Context, req *sluicev1.UpdateJobRequest) (*sluicev1.Job, error) {
 	j, err := o.target(ctx, identity.Steer, req.GetId())
 	if err != nil {
 		return nil, err

@@ -105,7 +105,7 @@ func (o *operator) sites(ctx context.Context, v *state.View) []string {
 	for _, n := range v.Nodes.Refs() { // sorted below
 		names = append(names, string(n.Site))
 	}
-	booked, _ := o.getBooks(ctx, &sluicev1.GetBooksRequest{From: "1970", To: "9999", By: []string{"site"}}) // without books the others are all
+	booked, _ := o.GetBooks(ctx, &sluicev1.GetBooksRequest{From: "1970", To: "9999", By: []string{"site"}}) // without books the others are all
 	for _, row := range booked.GetRows() {
 		names = append(names, row.GetKeys()["site"])
 	}

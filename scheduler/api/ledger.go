@@ -13,5 +13,5 @@ func (o *operator) VerifyLedger(ctx context.Context, _ *sluicev1.VerifyLedgerReq
 	o.core.Book(func(b *ledger.Book) { hours = b.HoursSince(0) })
 	m := &sluicev1.LedgerVerification{Ok: r.OK, Entries: r.Entries, ToIndex: r.ToIndex, Head: r.Head, Text: r.Text, DeviceMillis: r.DeviceMillis, Net: int64(r.Net),
 		UnpricedWh: r.UnpricedWh, UnpricedMiningMs: r.UnpricedMining, UnpricedCoins: unpricedCoins(o.core.View(), hours), UnknownMs: ledger.UnknownMillis(hours)}
-	return answer(o, "VerifyLedger", m, err)
+	return m, err
 }

@@ -26,11 +26,6 @@ func (o *operator) provider() (*login.Provider, error) {
 }
 
 func (o *operator) BeginLogin(ctx context.Context, _ *sluicev1.BeginLoginRequest) (*sluicev1.BeginLoginResponse, error) {
-	m, err := o.beginLogin(ctx)
-	return answer(o, "BeginLogin", m, err)
-}
-
-func (o *operator) beginLogin(ctx context.Context) (*sluicev1.BeginLoginResponse, error) {
 	p, err := o.provider()
 	if err != nil {
 		return nil, err
@@ -47,11 +42,6 @@ func (o *operator) beginLogin(ctx context.Context) (*sluicev1.BeginLoginResponse
 }
 
 func (o *operator) FinishLogin(ctx context.Context, req *sluicev1.FinishLoginRequest) (*sluicev1.FinishLoginResponse, error) {
-	m, err := o.finishLogin(ctx, req)
-	return answer(o, "FinishLogin", m, err)
-}
-
-func (o *operator) finishLogin(ctx context.Context, req *sluicev1.FinishLoginRequest) (*sluicev1.FinishLoginResponse, error) {
 	p, err := o.provider()
 	if err != nil {
 		return nil, err
@@ -78,8 +68,8 @@ func (o *operator) finishLogin(ctx context.Context, req *sluicev1.FinishLoginReq
 func (o *operator) EndLogin(ctx context.Context, _ *sluicev1.EndLoginRequest) (*sluicev1.EndLoginResponse, error) {
 	c := identity.CallerFrom(ctx)
 	if !c.Login {
-		return answer[*sluicev1.EndLoginResponse](o, "EndLogin", nil, workload.Errorf(workload.Invalid, "%s has not logged in", c.Actor()).Hint("a token ends when an admin revokes it: sluice token revoke"))
+		return nil, workload.Errorf(workload.Invalid, "%s has not logged in", c.Actor()).Hint("a token ends when an admin revokes it: sluice token revoke")
 	}
 	_, _, err := o.commit(ctx, state.Command{Request: part.RequestID(ctx, "", "logout"), Revoke: &state.TokensRevoked{ID: c.TokenID}})
-	return answer(o, "EndLogin", &sluicev1.EndLoginResponse{Name: c.Name}, err)
+	return &sluicev1.EndLoginResponse{Name: c.Name}, err
 }

@@ -24,13 +24,8 @@ func hoursOf(asked, limit int64) (int64, error) {
 	return asked, nil
 }
 
+// GetMoney gives whole hours, the running one included.
 func (o *operator) GetMoney(_ context.Context, req *sluicev1.GetMoneyRequest) (*sluicev1.Money, error) {
-	m, err := o.getMoney(req)
-	return answer(o, "GetMoney", m, err)
-}
-
-// getMoney gives whole hours, the running one included.
-func (o *operator) getMoney(req *sluicev1.GetMoneyRequest) (*sluicev1.Money, error) {
 	n, err := hoursOf(req.GetHours(), maxMoneyHours)
 	if err != nil {
 		return nil, err

@@ -11,8 +11,7 @@ import (
 )
 
 func (o *operator) ListMonths(ctx context.Context, _ *sluicev1.ListMonthsRequest) (*sluicev1.ListMonthsResponse, error) {
-	m, err := o.listMonths(ctx)
-	return answer(o, "ListMonths", m, err)
+	return o.listMonths(ctx)
 }
 
 func (o *operator) listMonths(ctx context.Context) (*sluicev1.ListMonthsResponse, error) {
@@ -62,11 +61,6 @@ func addSigned(ctx context.Context, kept *books.Books, m *sluicev1.Month, c stat
 }
 
 func (o *operator) CloseMonth(ctx context.Context, req *sluicev1.CloseMonthRequest) (*sluicev1.Month, error) {
-	m, err := o.closeMonth(ctx, req)
-	return answer(o, "CloseMonth", m, err)
-}
-
-func (o *operator) closeMonth(ctx context.Context, req *sluicev1.CloseMonthRequest) (*sluicev1.Month, error) {
 	first, last, err := period("month", req.GetMonth())
 	if err != nil || len(req.GetMonth()) != len("2006-01") {
 		return nil, workload.Errorf(workload.Invalid, "month: %q is no month", req.GetMonth()).Hint("such as 2026-11")

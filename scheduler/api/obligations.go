@@ -15,11 +15,6 @@ import (
 const mostDaysAhead = 31
 
 func (o *operator) GetObligations(ctx context.Context, req *sluicev1.GetObligationsRequest) (*sluicev1.Obligations, error) {
-	m, err := o.obligations(ctx, req)
-	return answer(o, "GetObligations", m, err)
-}
-
-func (o *operator) obligations(ctx context.Context, req *sluicev1.GetObligationsRequest) (*sluicev1.Obligations, error) {
 	v, days, only := o.core.View(), cmp.Or(req.GetDays(), 7), workload.SiteName(req.GetSite())
 	if days < 1 || days > mostDaysAhead {
 		return nil, workload.Errorf(workload.Invalid, "days: %d is not between 1 and %d", days, mostDaysAhead).Hint("sluice policy plan --days looks further")

@@ -4,11 +4,7 @@ import (
 	"context"
 	"log/slog"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/incident"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
@@ -52,21 +48,6 @@ type Operator interface {
 func NewOperator(core Core, log *slog.Logger) Operator {
 	return &operator{core: core, log: log, policies: change.Store{Cluster: core, Logger: log}, pasts: lately[*fleetPast]{late: pastLate},
 		sums: lately[*sluicev1.Status]{most: summaryLife}, rows: lately[*sluicev1.Fleet]{most: summaryLife}}
-}
-
-// answer passes a result on, or its error in the form in which errors travel.
-func answer[T any](o *operator, name string, m T, err error) (T, error) {
-	if err == nil {
-		return m, nil
-	}
-	sent := wire.ToStatus(err)
-	code := status.Code(sent)
-	gone := code == codes.Canceled || code == codes.DeadlineExceeded // the caller waits no more
-	if workload.KindOf(err) == workload.Internal && !gone {
-		o.log.Error("a request failed by a fault of ours", "method", name, "err", err)
-	}
-	var none T
-	return none, sent
 }
 
 const maxRequestID = 128

@@ -13,11 +13,6 @@ import (
 )
 
 func (o *operator) ImportPayments(ctx context.Context, req *sluicev1.ImportPaymentsRequest) (*sluicev1.ImportPaymentsResponse, error) {
-	m, err := o.importPayments(ctx, req)
-	return answer(o, "ImportPayments", m, err)
-}
-
-func (o *operator) importPayments(ctx context.Context, req *sluicev1.ImportPaymentsRequest) (*sluicev1.ImportPaymentsResponse, error) {
 	kept, err := o.kept()
 	if err != nil {
 		return nil, err
@@ -88,11 +83,6 @@ func payment(l books.Lot) *sluicev1.Payment {
 }
 
 func (o *operator) ListPayments(ctx context.Context, req *sluicev1.ListPaymentsRequest) (*sluicev1.ListPaymentsResponse, error) {
-	m, err := o.listPayments(ctx, req)
-	return answer(o, "ListPayments", m, err)
-}
-
-func (o *operator) listPayments(ctx context.Context, req *sluicev1.ListPaymentsRequest) (*sluicev1.ListPaymentsResponse, error) {
 	v := o.core.View()
 	kept, err := o.kept()
 	if err != nil {

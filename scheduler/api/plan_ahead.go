@@ -21,8 +21,7 @@ func hoursAhead(hours int64) (int64, error) {
 }
 
 func (o *operator) GetPlanAhead(ctx context.Context, req *sluicev1.GetPlanAheadRequest) (*sluicev1.PlanAhead, error) {
-	m, err := o.planAhead(ctx, req.GetHours())
-	return answer(o, "GetPlanAhead", m, err)
+	return o.planAhead(ctx, req.GetHours())
 }
 
 func (o *operator) planAhead(ctx context.Context, hours int64) (*sluicev1.PlanAhead, error) {
@@ -60,8 +59,7 @@ func (o *operator) planAhead(ctx context.Context, hours int64) (*sluicev1.PlanAh
 }
 
 func (o *operator) PriceJob(ctx context.Context, req *sluicev1.PriceJobRequest) (*sluicev1.JobPrice, error) {
-	m, err := o.priceJob(ctx, cmp.Or(req.GetFile(), "job"), req.GetDocument())
-	return answer(o, "PriceJob", m, err)
+	return o.priceJob(ctx, cmp.Or(req.GetFile(), "job"), req.GetDocument())
 }
 
 func (o *operator) priceJob(ctx context.Context, file, document string) (*sluicev1.JobPrice, error) {
@@ -105,8 +103,7 @@ func (o *operator) priceJob(ctx context.Context, file, document string) (*sluice
 }
 
 func (o *operator) PriceRent(ctx context.Context, req *sluicev1.PriceRentRequest) (*sluicev1.RentPrices, error) {
-	m, err := o.priceRent(ctx, req.GetHours())
-	return answer(o, "PriceRent", m, err)
+	return o.priceRent(ctx, req.GetHours())
 }
 
 func (o *operator) priceRent(ctx context.Context, hours int64) (*sluicev1.RentPrices, error) {

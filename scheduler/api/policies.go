@@ -16,11 +16,6 @@ import (
 )
 
 func (o *operator) ListPolicies(_ context.Context, req *sluicev1.ListPoliciesRequest) (*sluicev1.ListPoliciesResponse, error) {
-	m, err := o.listPolicies(req)
-	return answer(o, "ListPolicies", m, err)
-}
-
-func (o *operator) listPolicies(req *sluicev1.ListPoliciesRequest) (*sluicev1.ListPoliciesResponse, error) {
 	v := o.core.View()
 	kind, name := req.GetKind(), req.GetName()
 	if kind != "" && !slices.ContainsFunc(config.Kinds, func(k config.Kind) bool { return strings.EqualFold(string(k), kind) }) {
@@ -87,11 +82,6 @@ func fieldText(f config.FieldChange) string {
 }
 
 func (o *operator) PlanPolicy(ctx context.Context, req *sluicev1.PlanPolicyRequest) (*sluicev1.PolicyPlan, error) {
-	m, err := o.planPolicy(ctx, req)
-	return answer(o, "PlanPolicy", m, err)
-}
-
-func (o *operator) planPolicy(ctx context.Context, req *sluicev1.PlanPolicyRequest) (*sluicev1.PolicyPlan, error) {
 	v := o.core.View()
 	c, _, err := readEdit(v, req)
 	if err == nil {
@@ -147,11 +137,6 @@ func (o *operator) preview(ctx context.Context, v *state.View, c change.Change) 
 }
 
 func (o *operator) ApplyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyRequest) (*sluicev1.ApplyPolicyResponse, error) {
-	m, err := o.applyPolicy(ctx, req)
-	return answer(o, "ApplyPolicy", m, err)
-}
-
-func (o *operator) applyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyRequest) (*sluicev1.ApplyPolicyResponse, error) {
 	v, err := part.Newest(ctx, o.core)
 	if err != nil {
 		return nil, err

@@ -13,11 +13,6 @@ import (
 )
 
 func (o *operator) GetPower(ctx context.Context, req *sluicev1.GetPowerRequest) (*sluicev1.Power, error) {
-	m, err := o.getPower(ctx, req)
-	return answer(o, "GetPower", m, err)
-}
-
-func (o *operator) getPower(ctx context.Context, req *sluicev1.GetPowerRequest) (*sluicev1.Power, error) {
 	n, err := hoursOf(req.GetHours(), maxTimelineHours)
 	if err != nil {
 		return nil, err

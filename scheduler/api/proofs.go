@@ -56,11 +56,6 @@ func knownSite(v *state.View, places []power.Covered, name string) error {
 }
 
 func (o *operator) ListCalls(ctx context.Context, req *sluicev1.ListCallsRequest) (*sluicev1.ListCallsResponse, error) {
-	m, err := o.listCalls(ctx, req)
-	return answer(o, "ListCalls", m, err)
-}
-
-func (o *operator) listCalls(ctx context.Context, req *sluicev1.ListCallsRequest) (*sluicev1.ListCallsResponse, error) {
 	v, kept, err := o.powerRecord(ctx)
 	if err != nil {
 		return nil, err
@@ -108,11 +103,6 @@ func gridCall(c proof.Call) *sluicev1.GridCall {
 }
 
 func (o *operator) GetProof(ctx context.Context, req *sluicev1.GetProofRequest) (*sluicev1.Proof, error) {
-	m, err := o.getProof(ctx, req)
-	return answer(o, "GetProof", m, err)
-}
-
-func (o *operator) getProof(ctx context.Context, req *sluicev1.GetProofRequest) (*sluicev1.Proof, error) {
 	v, _, err := o.powerRecord(ctx)
 	if err != nil {
 		return nil, err
@@ -127,11 +117,6 @@ func (o *operator) getProof(ctx context.Context, req *sluicev1.GetProofRequest) 
 }
 
 func (o *operator) GetQuarters(ctx context.Context, req *sluicev1.GetQuartersRequest) (*sluicev1.Quarters, error) {
-	m, err := o.getQuarters(ctx, req)
-	return answer(o, "GetQuarters", m, err)
-}
-
-func (o *operator) getQuarters(ctx context.Context, req *sluicev1.GetQuartersRequest) (*sluicev1.Quarters, error) {
 	v, kept, err := o.powerRecord(ctx)
 	if err != nil {
 		return nil, err

@@ -58,11 +58,6 @@ func (o *operator) proposal(v *state.View, caller identity.Caller, p state.Propo
 }
 
 func (o *operator) ListProposals(ctx context.Context, req *sluicev1.ListProposalsRequest) (*sluicev1.ListProposalsResponse, error) {
-	m, err := o.listProposals(ctx, req)
-	return answer(o, "ListProposals", m, err)
-}
-
-func (o *operator) listProposals(ctx context.Context, req *sluicev1.ListProposalsRequest) (*sluicev1.ListProposalsResponse, error) {
 	v, caller := o.core.View(), identity.CallerFrom(ctx)
 	m := &sluicev1.ListProposalsResponse{}
 	if req.GetId() == "" {
@@ -103,11 +98,6 @@ func waiting(v *state.View, id string) (state.Proposal, error) {
 }
 
 func (o *operator) JudgeProposal(ctx context.Context, req *sluicev1.JudgeProposalRequest) (*sluicev1.ApplyPolicyResponse, error) {
-	m, err := o.judgeProposal(ctx, req)
-	return answer(o, "JudgeProposal", m, err)
-}
-
-func (o *operator) judgeProposal(ctx context.Context, req *sluicev1.JudgeProposalRequest) (*sluicev1.ApplyPolicyResponse, error) {
 	v, err := part.Newest(ctx, o.core)
 	if err != nil {
 		return nil, err

@@ -13,11 +13,6 @@ import (
 )
 
 func (o *operator) Reprice(ctx context.Context, req *sluicev1.RepriceRequest) (*sluicev1.RepriceResponse, error) {
-	m, err := o.reprice(ctx, req)
-	return answer(o, "Reprice", m, err)
-}
-
-func (o *operator) reprice(ctx context.Context, req *sluicev1.RepriceRequest) (*sluicev1.RepriceResponse, error) {
 	v := o.core.View()
 	switch n := len(req.GetSites()) + len(req.GetCoins()); {
 	case req.GetFrom() == "":

@@ -21,11 +21,6 @@ func secret(s state.Secret) *sluicev1.Secret {
 }
 
 func (o *operator) SetSecret(ctx context.Context, req *sluicev1.SetSecretRequest) (*sluicev1.Secret, error) {
-	m, err := o.setSecret(ctx, req)
-	return answer(o, "SetSecret", m, err)
-}
-
-func (o *operator) setSecret(ctx context.Context, req *sluicev1.SetSecretRequest) (*sluicev1.Secret, error) {
 	switch {
 	case !workload.ValidName(req.GetName()):
 		return nil, workload.Errorf(workload.Invalid, "name: must be 1 to 63 of a-z, 0-9 and -")
@@ -100,19 +95,14 @@ func (o *operator) ListSecrets(ctx context.Context, _ *sluicev1.ListSecretsReque
 func (o *operator) DeleteSecret(ctx context.Context, req *sluicev1.DeleteSecretRequest) (*sluicev1.Secret, error) {
 	s, err := o.ownSecret(ctx, req.GetName(), req.GetTenant(), req.GetPerson(), req.GetPolicy())
 	if err != nil {
-		return answer[*sluicev1.Secret](o, "DeleteSecret", nil, err)
+		return nil, err
 	}
 	m, err := o.changeSecret(ctx, s, nil, req.GetRequestId(), "delete-secret")
-	return answer(o, "DeleteSecret", m, err)
+	return m, err
 }
 
 // RotateSecrets seals every value anew. One that is set meanwhile has a new key already.
 func (o *operator) RotateSecrets(ctx context.Context, _ *sluicev1.RotateSecretsRequest) (*sluicev1.RotateSecretsResponse, error) {
-	m, err := o.rotateSecrets(ctx)
-	return answer(o, "RotateSecrets", m, err)
-}
-
-func (o *operator) rotateSecrets(ctx context.Context) (*sluicev1.RotateSecretsResponse, error) {
 	v, err := part.Newest(ctx, o.core)
 	if err != nil {
 		return nil, err

@@ -236,8 +236,7 @@ func targetSentence(id workload.JobID, stakes []planner.Stake, currency string) 
 }
 
 func (o *operator) ExplainTarget(ctx context.Context, req *sluicev1.ExplainTargetRequest) (*sluicev1.TargetExplanation, error) {
-	m, err := o.explainTarget(ctx, req.GetName())
-	return answer(o, "ExplainTarget", m, err)
+	return o.explainTarget(ctx, req.GetName())
 }
 
 func (o *operator) explainTarget(ctx context.Context, name string) (*sluicev1.TargetExplanation, error) {
@@ -276,8 +275,7 @@ const (
 )
 
 func (o *operator) GetTargetHistory(_ context.Context, req *sluicev1.GetTargetHistoryRequest) (*sluicev1.TargetHistory, error) {
-	m, err := o.targetHistory(req.GetName(), req.GetDays())
-	return answer(o, "GetTargetHistory", m, err)
+	return o.targetHistory(req.GetName(), req.GetDays())
 }
 
 func (o *operator) targetHistory(name string, days int64) (*sluicev1.TargetHistory, error) {

@@ -19,14 +19,9 @@ const maxTended = 20_000
 // tended says each action as the history tells it.
 var tended = map[string]string{"locate": "lit the lamp of", "dark": "put out the lamp of", "reboot": "restarted"}
 
-func (o *operator) TendDevices(ctx context.Context, req *sluicev1.TendDevicesRequest) (*sluicev1.TendDevicesResponse, error) {
-	m, err := o.tendDevices(ctx, req)
-	return answer(o, "TendDevices", m, err)
-}
-
-// tendDevices passes something that a person does past all plans on to the nodes of the
+// TendDevices passes something that a person does past all plans on to the nodes of the
 // devices, each of which answers for its own. One that fails keeps no other from it.
-func (o *operator) tendDevices(ctx context.Context, req *sluicev1.TendDevicesRequest) (*sluicev1.TendDevicesResponse, error) {
+func (o *operator) TendDevices(ctx context.Context, req *sluicev1.TendDevicesRequest) (*sluicev1.TendDevicesResponse, error) {
 	if tended[req.GetAction()] == "" {
 		return nil, workload.Errorf(workload.Invalid, "action: %.80q is not one of locate, dark, reboot", req.GetAction())
 	}

@@ -11,11 +11,6 @@ import (
 )
 
 func (o *operator) GetTimeline(_ context.Context, req *sluicev1.GetTimelineRequest) (*sluicev1.Timeline, error) {
-	m, err := o.getTimeline(req)
-	return answer(o, "GetTimeline", m, err)
-}
-
-func (o *operator) getTimeline(req *sluicev1.GetTimelineRequest) (*sluicev1.Timeline, error) {
 	n, err := hoursOf(req.GetHours(), maxTimelineHours)
 	if err != nil {
 		return nil, err

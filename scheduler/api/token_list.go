@@ -66,13 +66,8 @@ func tokensOf(v *state.View, wall workload.Instant, which func(*sluicev1.Token) 
 	return out
 }
 
+// RevokeToken takes an id, or else the name of a person: all of their tokens end.
 func (o *operator) RevokeToken(ctx context.Context, req *sluicev1.RevokeTokenRequest) (*sluicev1.RevokeTokenResponse, error) {
-	m, err := o.revokeToken(ctx, req)
-	return answer(o, "RevokeToken", m, err)
-}
-
-// revokeToken takes an id, or else the name of a person: all of their tokens end.
-func (o *operator) revokeToken(ctx context.Context, req *sluicev1.RevokeTokenRequest) (*sluicev1.RevokeTokenResponse, error) {
 	name := req.GetName()
 	if name == "" {
 		return nil, workload.Errorf(workload.Invalid, "name: names no token").Hint("sluice token list")

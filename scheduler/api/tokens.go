@@ -21,14 +21,17 @@ const (
 
 func (o *operator) IssueToken(ctx context.Context, req *sluicev1.IssueTokenRequest) (*sluicev1.IssueTokenResponse, error) {
 	text, err := o.issueToken(ctx, req)
-	m := &sluicev1.IssueTokenResponse{Token: text}
-	if err == nil && req.GetKind() == "node" {
-		m.JoinCommand = o.joinCommand(ctx, req, text)
+	if err != nil {
+		return nil, err
 	}
-	if err == nil && req.GetKind() == "person" {
+	m := &sluicev1.IssueTokenResponse{Token: text}
+	switch req.GetKind() {
+	case "node":
+		m.JoinCommand = o.joinCommand(ctx, req, text)
+	case "person":
 		m.Note = o.unbound(req)
 	}
-	return answer(o, "IssueToken", m, err)
+	return m, nil
 }
 
 // unbound says so where a person's token has no right yet.
