@@ -98,7 +98,7 @@ export function late(s: Status, link: LiveLink | 'lost'): string {
   if (!s.leader) return 'no leader';
   const stale = s.quotes.filter((q) => q.stale);
   if (stale.length) return `${stale[0].feed} late`;
-  if (s.config_state && !s.config_state.startsWith('ok')) return 'policy store: ' + s.config_state;
+  if (s.config_condition?.state === 'failing') return 'policy store: ' + s.config_state;
   return '';
 }
 
