@@ -59,6 +59,8 @@ var forbidden = []struct {
 		"the agent's step is pure, so that the simulator runs the same"},
 	{"agent/worklog", nil, []string{module + "agent", module + "proto", "math/rand", "os", "net", "sync"},
 		"the record of a node's work is a function of its samples, so that tests run it in virtual time"},
+	{"agent/device/netminer/parse", nil, []string{module + "agent/device/netminer/control", module + "agent/device/netminer/fleet", "context", "os", "net"},
+		"a miner's report is a function of its replies"},
 	{"agent/device/health", nil, []string{module + "agent", module + "proto", "math/rand", "os", "net", "sync"},
 		"what a fault means and what is done about it are tables and a function"},
 	{"scheduler", []string{"scheduler/replica"}, []string{"github.com/hashicorp/raft"},
