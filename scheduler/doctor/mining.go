@@ -10,8 +10,8 @@ import (
 )
 
 // checkMining warns of devices that repeatedly fail to mine. A single failure may be due to a pool
-// or a cable, and is ignored unless a login or an order was refused. Devices with the same cause
-// share a line, because one wrong flag stops a whole fleet.
+// or a cable, and is ignored unless a login or an order was refused. Each cause gives one warning,
+// as many devices may fail together.
 func (c Checkup) checkMining(gpus []*sluicev1.Gpu) {
 	type cause struct{ text, next string }
 	var order []cause

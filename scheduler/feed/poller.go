@@ -204,7 +204,7 @@ func (p *Poller) observe(ctx context.Context, set *config.Set, d config.Document
 	return o, notes, err
 }
 
-// AskOf is what a feed says of a source.
+// OptionsOf returns the options for reading one source of a feed.
 func OptionsOf(set *config.Set, d config.Document, src config.FeedSource) tabular.Options {
 	ask := tabular.Options{FeedSource: src, Unit: d.Feed.Unit, Currency: d.Feed.Currency, SiteZone: siteZone(set, d.Name),
 		Bounded: d.Feed.Gate.Min != "" || d.Feed.Gate.Max != ""}

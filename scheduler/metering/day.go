@@ -20,8 +20,8 @@ const (
 	minRecordInterval = time.Second
 )
 
-// dayLog keeps a day of each place's draw and cap, as this server saw them. Neither the books nor
-// the lasting record of power have racks.
+// dayLog keeps a day of each place's draw and cap, as this server saw them. It is the only
+// record that has figures for each rack.
 type dayLog struct {
 	mu    sync.Mutex
 	at    map[Place]int              // It holds the index of each place in span.worst.

@@ -29,7 +29,7 @@ var (
 	// publishedName matches a column that tells when a row was written, and not when it applies.
 	publishedName = pattern.New(`(?i)updat|creat|publish|modif|fetched|version|deadline|revis`)
 	hourName      = pattern.New(`(?i)hour|\bhe\b|_hr\b|stunde|uhrzeit|\bvon\b|anfang|\bstart|begin|heure|hora|\bora\b|godz|hodin|\buur\b|\btime\b|timme|\btime|saat|час|interval|p[eé]riod|quarter|viertel|block|\bmtu\b|\bisp\b`)
-	// explicitHourName matches names that mean the hour even if no date appears twice.
+	// explicitHourName matches the headers that always denote a column of hours.
 	explicitHourName = pattern.New(`(?i)\bhours?\b|hour ?(ending|beginning)|delivery ?hour|(^|_)(hour|hr)(_|$)|\bhe\b|stunde|uhrzeit|heure|\bhora\b|godz|hodin|\buur\b|timme|\bsaat\b|\bчас\b|^час$`)
 	exactHourName    = pattern.New(`(?i)^(hour|hour ?(ending|beginning)|delivery ?hour|he|stunde|heure|hora|ora|час)$`)
 	hourPartName     = pattern.New(`(?i)interval|quarter|viertel`)

@@ -9,7 +9,7 @@ import (
 )
 
 // A list of current values has a row for each coin or algorithm, and no times. The source's filter picks one
-// row, which is as old as the response or the file.
+// row, which takes the time of the response or the file.
 
 // hasColumns reports whether a table has rows, and a column for each key of a filter.
 func (t *Table) hasColumns(where map[string]string) bool {

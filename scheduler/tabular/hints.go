@@ -26,8 +26,8 @@ func withChoiceHint(err *workload.Error, key, value, more string) error {
 	return withHints(err, fmt.Sprintf("write %s: %s in the source", key, value), "--"+key+" "+ShellQuote(value), more)
 }
 
-// withEitherHint suggests two values for a key of the source, or for the flag of the same name. A value may
-// be followed by words that explain it.
+// withEitherHint adds a hint that offers two values for a setting, as a key of the Feed or as a flag.
+// afterFirst explains the first value.
 func withEitherHint(err *workload.Error, key, first, afterFirst, second string) error {
 	hinted := withChoiceHint(err, key, first, fmt.Sprintf("%s, or %s: %s", afterFirst, key, second))
 	return question{hinted, fmt.Sprintf("give --%[1]s %[2]s%[3]s, or --%[1]s %[4]s", key, first, afterFirst, second)}

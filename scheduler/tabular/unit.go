@@ -19,7 +19,7 @@ type Unit struct {
 	assumedSign string
 }
 
-// currencyWord is what a sign or a name of money may mean. A subunit has decimals above 0.
+// currencyWord lists the currencies that a symbol or a name can denote. A subunit, such as cents, has decimals above 0.
 type currencyWord struct {
 	codes      []string // If there are several, the Feed decides.
 	decimals   int
@@ -148,7 +148,7 @@ func ParseUnit(text, money string) (Unit, error) {
 	return Unit{}, nil
 }
 
-// standsAlone reports whether a word names a currency even without a quantity after it, as in SpotPriceEUR or
+// standsAlone reports whether a word names a currency without a unit such as /MWh, as in SpotPriceEUR or
 // "price (zł)". The word btc alone names the coin that is priced.
 func standsAlone(text, word string) bool {
 	if strings.Contains(commonCurrencies, " "+word+" ") {

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// furthest is how far ahead a period may begin.
+// maxLead is how far ahead a period may begin.
 const maxLead = 5 * 366 * dayMillis
 
 // Comparison is the same days under several policies.

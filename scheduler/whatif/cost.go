@@ -35,7 +35,7 @@ func (s *simulation) costOf(with, baseline result) Cost {
 	return Cost{From: s.from, Amount: a.Net() - b.Net(), Known: a.Unpriced+b.Unpriced == 0, Prices: describePrices(s.until, baseline, with)}
 }
 
-// ChangeCosts is what a change of the policy costs on single days.
+// ChangeCosts holds the cost of a policy change for each of several days.
 type ChangeCosts struct {
 	// Day covers the next 24 hours. It is nil in a large fleet.
 	Day       *Cost
@@ -162,5 +162,5 @@ func (w *Service) PriceDocuments(ctx context.Context, v *state.View, now workloa
 	return costs, "costs count from the next full hour, at " + describePrices(s.until, with) + "; each document is left out alone", nil
 }
 
-// mostDaysPlayed bounds the days that one answer decides, for all documents together.
+// maxSimulatedDays limits the days that one answer decides, for all documents together.
 const maxSimulatedDays = 250

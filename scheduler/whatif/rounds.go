@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/state"
 )
 
-// fewJobs is the most jobs for which a server without the leader's round decides for a list.
+// maxJobsToDecide limits the queue that a follower decides by itself, to explain a list of jobs.
 const maxJobsToDecide = 500
 
 // cachedRound is a decision that was made only for explanations.

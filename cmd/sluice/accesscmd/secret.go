@@ -129,7 +129,7 @@ func readSecret(a *command.App, name, file string) ([]byte, error) {
 	if err != nil {
 		return nil, &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "the value of %s cannot be read", name)}
 	}
-	// Editors and echo append a line end, which only a value of several lines keeps.
+	// Editors and echo append a newline. It is removed unless the value has several lines.
 	if line := bytes.TrimSuffix(bytes.TrimSuffix(value, []byte("\n")), []byte("\r")); !bytes.ContainsAny(line, "\n") {
 		value = line
 	}

@@ -69,7 +69,7 @@ func (v interview) resolveHidden(q question) error {
 	return v.resolve(q)
 }
 
-// verify checks the answer that a question has already.
+// verify validates a prefilled answer.
 func (q question) verify() error {
 	if err := q.check(); err != nil {
 		return answerError(q.name, err)

@@ -325,7 +325,7 @@ func describeDay(d *sluicev1.DayCost, cur, when string) string {
 	return display.Cents(d.GetCost()) + " " + cur + "/day " + when + ", at " + d.GetPrices()
 }
 
-// describeDate describes how a target will stand on a future day.
+// describeDate describes a target's share and cost on a future day.
 func describeDate(d *sluicev1.TargetDate) string {
 	text := d.GetTarget() + "  " + d.GetText()
 	if n := d.GetMovedDevices(); n > 0 {

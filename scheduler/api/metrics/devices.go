@@ -13,12 +13,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The metrics of single devices have an address of their own. They are a hundred times as long as
+// The metrics of single devices have their own URL. They are a hundred times as long as
 // the rest, so an admin may scrape them less often. This file writes them without the Prometheus
 // library, which needs a second and 100 MB for 10,000 devices.
 
 // deviceSeries is a metric with a value for each device. The names that begin with DCGM, and
-// the labels beside them, are those of NVIDIA's exporter, so that its boards work.
+// the labels beside them, are those of NVIDIA's exporter, so that NVIDIA's dashboards work.
 type deviceSeries struct {
 	name, kind, help string
 	dcgm             bool

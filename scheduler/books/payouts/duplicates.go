@@ -21,8 +21,8 @@ const (
 var maxMinedPerDay = map[workload.CoinName]int64{"BTC": 1000, "BCH": 1000, "BSV": 1000, "XMR": 1000, "ZEC": 10_000, "DASH": 10_000, "LTC": 10_000,
 	"ETC": 100_000, "ERG": 100_000, "RVN": 10_000_000, "KAS": 20_000_000, "DOGE": 20_000_000}
 
-// checkPlausible refuses an amount that is probably in another unit. That is one above a day's mining, or a
-// million times the largest payment in the books.
+// checkPlausible refuses an amount that is probably in another unit. Such an amount exceeds what all
+// miners find in a day, or is a million times the largest payment in the books.
 func (in *importer) checkPlausible(p ledger.Payment, largest int64) error {
 	const coin, times = 1_000_000_000, 1_000_000
 	reason := ""

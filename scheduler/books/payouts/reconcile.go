@@ -25,8 +25,8 @@ const (
 )
 
 const (
-	// A difference below negligibleShare of the mined coins is not explained. A worker is named if it loses at
-	// least minWorkerLoss, and at most maxWorkers are named.
+	// A report ignores a difference below negligibleShare of the mined coins. It lists up to maxWorkers
+	// workers that lose at least minWorkerLoss.
 	negligibleShare = workload.PPM(1000)
 	minWorkerLoss   = workload.PPM(20_000)
 	maxWorkers      = 20

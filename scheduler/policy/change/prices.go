@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// FeedReader reads what the constants and files of a policy's feeds say at an instant.
+// FeedReader reads the values of constant and file feeds at an instant.
 type FeedReader interface {
 	ReadAhead(set *config.Set, at workload.Instant) []feed.Reading
 }

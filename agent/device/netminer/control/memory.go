@@ -28,7 +28,7 @@ func MemoryIn(dataDir string) Memory { return Memory(filepath.Join(dataDir, "min
 // Of returns the directory of one miner.
 func (m Memory) Of(uuid string) string { return filepath.Join(string(m), parse.SafeName(uuid)) }
 
-// These are the names of the facts that Memory stores.
+// These are the keys under which Memory saves the state of a miner.
 const (
 	ModeFact  = "mode"  // It holds the mode in which a stock Antminer was last awake.
 	powerFact = "power" // It holds a savedPower.

@@ -169,7 +169,7 @@ func (f *Fleet) run(ctx context.Context) {
 	}
 }
 
-// The scan interval is a compromise. A miner that joins during a ban must be found soon, but each scan
+// The scan interval is a compromise. A miner that connects while mining is banned must be found soon, but each scan
 // costs packets for every empty address.
 const (
 	minScanInterval     = 30 * time.Second
