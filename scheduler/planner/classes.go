@@ -162,7 +162,7 @@ func findings(sites *sites, zs *zones, as *asides) []finding {
 			if last == nil || k != *last {
 				last = new(k)
 			}
-			dwells := sites.dwells(d) && !sites.remeasured(sites.refs[at], menu)
+			dwells := sites.dwells(d) && !menus.remeasured(sites.refs[at], menu)
 			out[at] = finding{key: last, menu: menu, zone: zone, undecided: sites.surplus(d), dwells: dwells}
 		}
 	})

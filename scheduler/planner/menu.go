@@ -25,6 +25,7 @@ type menuKey struct {
 // menus builds each menu once. It serves one goroutine.
 type menus struct {
 	*base
+	rater *state.Rater
 	known map[menuKey]*menu
 	last  *menu // Neighbours are mostly alike.
 }
@@ -78,12 +79,15 @@ func (b *base) rate(d state.Device) state.Rating { return b.View.Rate(b.Policy, 
 
 // remeasured reports whether a measurement contradicts the figures on which a device was set to
 // mine. Its dwell then ends, as a dwell guards only against the moves of prices.
-func (b *base) remeasured(d *state.Device, m *menu) bool {
-	o, offered := m.option(d.Assigned.Option)
-	if !offered || !b.View.Measures() {
+func (m *menus) remeasured(d *state.Device, menu *menu) bool {
+	o, offered := menu.option(d.Assigned.Option)
+	if !offered || !m.View.Measures() {
 		return false
 	}
-	rating := b.View.Rate(b.Policy, d)
+	if m.rater == nil {
+		m.rater = m.View.Rater(m.Policy)
+	}
+	rating := m.rater.Rate(d)
 	o = rating.Measure(o)
 	return o.HashrateMeasured && (o.Hash != d.Work.Hash || rating.AtMeter(o.Watts) != d.Work.Watts)
 }
