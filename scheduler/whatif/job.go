@@ -20,7 +20,8 @@ func (w *Service) Reserve(ctx context.Context, v *state.View, spec workload.Spec
 	if err != nil {
 		return nil, err
 	}
-	if currency := v.Policy.Cluster().Currency; int64(p.Pays) < p.First.Cost {
+	if int64(p.Pays) < p.First.Cost {
+		currency := v.Policy.Cluster().Currency
 		bid := workload.MulDiv(int64(market.Bid(v.Policy, spec.Default())), p.First.Cost, max(int64(p.Pays), 1), workload.Up)
 		err := workload.FieldErrorf(workload.Conflict, "reserve", "the job would pay %s %s, and its window costs the site %s %s in energy and mining",
 			workload.Decimal(int64(p.Pays), 4), currency, workload.Decimal(p.First.Cost, 4), currency).Hint("give it a value.bid; sluice plan job -f FILE shows the price")

@@ -146,7 +146,8 @@ func (b *builder) readAvalonModules(modules [][]bracket) {
 		b.avalonFields = append(b.avalonFields, one.avalonFields...)
 	}
 	for _, source := range slices.Sorted(maps.Keys(sums)) {
-		if c := sums[source]; reported[source] == len(modules) { // A partial sum would be too low.
+		if reported[source] == len(modules) { // A partial sum would be too low.
+			c := sums[source]
 			b.addRate(c.group, c.window, "H", source, textValue(strconv.FormatInt(c.milli/1000, 10)))
 		}
 	}
@@ -298,7 +299,8 @@ func (b *builder) readAvalonChips(list []bracket) {
 		for _, text := range strings.Fields(item.value) {
 			readings = append(readings, textValue(text))
 		}
-		if board := b.board(n); len(readings) < 10_000 {
+		board := b.board(n)
+		if len(readings) < 10_000 {
 			board.Chips = int64(len(readings))
 		}
 		if b.State == StateAsleep || b.State == StateIdle || (b.State == StateUnknown && b.Partial) {

@@ -186,8 +186,9 @@ func (b *builder) readBraiinsDetails(v lenient.Value) {
 	if f, unit := braiinsRate(v.Get("sticker_hashrate")); unit != "" && b.Nominal == nil {
 		b.Nominal = &Rate{Source: "sticker_hashrate", Text: f.Str(), Unit: unit}
 	}
-	if s := v.Get("status").Str(); v.Has("bos_version") || v.Has("miner_identity") {
-		if state, ok := braiinsStates[strings.ToLower(s)]; ok {
+	if v.Has("bos_version") || v.Has("miner_identity") {
+		status := v.Get("status").Str()
+		if state, ok := braiinsStates[strings.ToLower(status)]; ok {
 			b.State = state
 		}
 	}
