@@ -156,7 +156,13 @@ func waitFor(t *testing.T, what string, cond func() bool) {
 	}
 }
 
-func mining(c *Client) func() bool { return func() bool { _, ok := c.Assignment(); return ok } }
+// mining holds once the client has a job and has counted its session. The job may come first.
+func mining(c *Client) func() bool {
+	return func() bool {
+		_, ok := c.Assignment()
+		return ok && c.Stats().Connected
+	}
+}
 
 // The worked share through the client: what the pool receives is byte for byte
 // what the real miner sent.
