@@ -176,7 +176,7 @@ func (a *Agent) checked(name string, err error) {
 	a.call(a.ctx, func() {
 		old, known := a.care.checks[name]
 		switch {
-		case old.State == s.State || !known && err == nil && name != workload.CheckSite:
+		case old.State == s.State || (!known && err == nil && name != workload.CheckSite):
 			return
 		case err == nil && name != workload.CheckSite:
 			delete(a.care.checks, name)

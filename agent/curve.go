@@ -70,7 +70,7 @@ func (c *curve) text() []byte {
 		last = p.at
 	}
 	for len(lines) > 0 || len(saves) > 0 {
-		if len(saves) == 0 || len(lines) > 0 && lines[0].at < saves[0].at {
+		if len(saves) == 0 || (len(lines) > 0 && lines[0].at < saves[0].at) {
 			add(lines[0])
 			lines = lines[1:]
 		} else {

@@ -72,7 +72,8 @@ func (a *Agent) defied() map[workload.DeviceID]int64 {
 		if out == nil {
 			out = map[workload.DeviceID]int64{}
 		}
-		if out[d.ID] = is.Watts; is.Watts == 0 {
+		out[d.ID] = is.Watts
+		if is.Watts == 0 {
 			out[d.ID] = d.Kind.MostWatts()
 		}
 	}

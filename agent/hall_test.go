@@ -220,13 +220,15 @@ func (h *hall) plan(changed bool) {
 	load := workload.Load{PUE: workload.One, Largest: 3500}
 	for _, d := range h.set.Devices() {
 		a := workload.Assignment{Device: d.ID, Use: workload.Use{Kind: workload.Parked}, Rests: true}
-		if load.Watts += load.Largest; d.Code != codeGone && !h.parked(d.ID.Slot()) {
+		load.Watts += load.Largest
+		if d.Code != codeGone && !h.parked(d.ID.Slot()) {
 			a = workload.Assignment{Device: d.ID, Use: workload.Use{Kind: workload.Mining, Option: "BTC"}, Lease: 48 * time.Hour, StopGrace: 10 * time.Second,
 				Mine: &workload.MineOrder{Pool: "p", Endpoints: h.endpoints, Wallet: hallWallet, Watts: load.Largest,
 					Command: []string{"sluice", "agent", "steer", "--pool", "{pool.endpoint}", "--worker", "{wallet.address}.{device.address.x}"}}}
 		}
 		old := h.ordered[d.ID]
-		if a.Epoch = old.Epoch; old.Use != a.Use {
+		a.Epoch = old.Epoch
+		if old.Use != a.Use {
 			a.Epoch, changed = workload.Epoch(p.Serial), true
 		}
 		h.ordered[d.ID], p.Assignments = a, append(p.Assignments, a)
@@ -267,7 +269,8 @@ func (h *hall) measure() {
 }
 
 func (h *hall) alarm(format string, args ...any) {
-	if h.alarms++; h.alarms <= 10 {
+	h.alarms++
+	if h.alarms <= 10 {
 		h.Errorf("after %v a false alarm: %s", time.Since(h.began), fmt.Sprintf(format, args...))
 	}
 }
@@ -283,7 +286,8 @@ func (h *hall) second(busy bool) {
 	for _, e := range ended {
 		e := e.(reconcile.Exited)
 		d := h.state.Runs[e.Run].Devices[0]
-		if h.set.SetUse(d, device.Activity{Use: workload.Parked}); e.Cause == reconcile.CauseSelf {
+		h.set.SetUse(d, device.Activity{Use: workload.Parked})
+		if e.Cause == reconcile.CauseSelf {
 			h.alarm("the process of %s failed: %s", d, e.Said)
 		}
 		delete(h.runs, e.Run)
@@ -307,7 +311,8 @@ func (h *hall) second(busy bool) {
 			_, _, watts, _ := r.Seen()
 			rise += max(watts-r.drew, 0)
 			fell := watts < r.drew
-			if r.drew = watts; !fell || time.Since(r.touched) < 2*time.Minute {
+			r.drew = watts
+			if !fell || time.Since(r.touched) < 2*time.Minute {
 				continue
 			}
 			if d := h.idOf(r.UUID()); !h.parked(d.Slot()) {
@@ -405,7 +410,8 @@ func (h *hall) play() {
 		if s%int(h.poll/time.Second/2) == 0 {
 			h.measure()
 		}
-		if h.second(s < busy); s%act >= 840 && s%300 == 299 {
+		h.second(s < busy)
+		if s%act >= 840 && s%300 == 299 {
 			h.judge()
 		}
 	}

@@ -41,7 +41,7 @@ const (
 // lastWords adds to the end of a miner what it left in its log. A job's log is kept.
 func lastWords(e *reconcile.Exited, end runner.Ended) {
 	m, err := decodeMeta(end.Meta)
-	if err != nil || m.Run.Mine == nil || e.Cause != reconcile.CauseSelf && e.Cause != reconcile.CauseOOM {
+	if err != nil || m.Run.Mine == nil || (e.Cause != reconcile.CauseSelf && e.Cause != reconcile.CauseOOM) {
 		return
 	}
 	if e.Code == 0 && mining.Steers(*m.Run.Mine) { // it ends well only where its machine is not there to steer

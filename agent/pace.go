@@ -22,7 +22,7 @@ func (a *Agent) pace() time.Duration {
 func paceOf(wished time.Duration, c *Config, plan *workload.NodePlan) time.Duration {
 	pace := min(wished, c.Silence*2/5) // the leader answers every other heartbeat
 	short := func(as workload.Assignment) bool { return as.Lease > 0 && as.Lease < leasePaces*pace }
-	if pace <= c.Heartbeat || plan != nil && slices.ContainsFunc(plan.Assignments, short) {
+	if pace <= c.Heartbeat || (plan != nil && slices.ContainsFunc(plan.Assignments, short)) {
 		return 0
 	}
 	return pace

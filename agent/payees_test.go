@@ -160,7 +160,8 @@ func TestAStrangersUserIsSeen(t *testing.T) {
 	} {
 		at += c.after
 		next, strays, healed := p.seen(c.run, c.user, ours, at)
-		if p = next; strays != c.strays || healed != c.healthy {
+		p = next
+		if strays != c.strays || healed != c.healthy {
 			t.Errorf("look %d, %s works for %s: strays %v, healed %v", i, c.run, c.user, strays, healed)
 		}
 	}

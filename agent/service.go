@@ -180,7 +180,8 @@ func (a *Agent) testNode(order *workload.Service) {
 	if a.care.testing {
 		return
 	}
-	if a.care.testing = true; a.care.tested == 0 {
+	a.care.testing = true
+	if a.care.tested == 0 {
 		a.care.tested = a.config.Boottime()
 	}
 	a.wg.Go(func() {
@@ -207,7 +208,8 @@ func (a *Agent) testGPUs(ids []workload.DeviceID) error {
 }
 
 func (a *Agent) tested(order *workload.Service, err error) {
-	if a.care.testing = false; a.record.Service.Order != order.Order || a.record.Service.Step != workload.StepTesting {
+	a.care.testing = false
+	if a.record.Service.Order != order.Order || a.record.Service.Step != workload.StepTesting {
 		return
 	}
 	if err == nil {

@@ -29,7 +29,8 @@ func (a *Agent) tend(ctx context.Context, order *pb.DeviceTend) *pb.VisitEnd {
 		all.Go(func() {
 			places <- struct{}{}
 			defer func() { <-places }()
-			if out[i] = (&pb.TendedDevice{Id: id}); ctx.Err() != nil {
+			out[i] = (&pb.TendedDevice{Id: id})
+			if ctx.Err() != nil {
 				out[i].Error = "the caller has gone"
 			} else if err := do(workload.DeviceID(id)); err != nil {
 				out[i].Error = faultOf(err)

@@ -74,7 +74,7 @@ func (u *usage) heard(used map[reconcile.RunID]*shim.Usage, runs map[reconcile.R
 		sum := counted(before, *s)
 		u.set(id, sum)
 		// An idle job changes nothing that a shim counts, and the leader has to hear just that.
-		if sum != before || run.Train != nil && run.Train.Spec.Limits.Idle > 0 {
+		if sum != before || (run.Train != nil && run.Train.Spec.Limits.Idle > 0) {
 			job, attempt := run.Attempt()
 			u.waiting[id] = &pb.RunUsage{Job: uint64(job), Attempt: int32(attempt), Usage: wire.UsageToProto(sum)}
 		}

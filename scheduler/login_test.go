@@ -125,7 +125,7 @@ func TestLoginByPage(t *testing.T) {
 		p.is(c.claims)
 		b := newBrowser(t, s)
 		code, text := b.do("GET", "/login?to=/jobs%3Fall=1", "none")
-		if code != c.code || !strings.Contains(text, c.says) || c.code == 200 && !strings.HasPrefix(text, "/jobs?all=1 ") {
+		if code != c.code || !strings.Contains(text, c.says) || (c.code == 200 && !strings.HasPrefix(text, "/jobs?all=1 ")) {
 			t.Errorf("%v: %d %.400s", c.claims, code, text)
 			continue
 		}

@@ -127,7 +127,8 @@ func TestALeaderWithoutPolicyStoreHandsOver(t *testing.T) {
 	two.lead("")
 	told := &sluicev1.DescribeResponse{}
 	g.await("s2 notices", func() bool { store, _, _ := s2.policy.PolicyState(); return store.State != workload.ConditionOK })
-	if s1.policy.Tell(t.Context(), &sluicev1.DescribeRequest{Policy: true}, told); told.Policy {
+	s1.policy.Tell(t.Context(), &sluicev1.DescribeRequest{Policy: true}, told)
+	if told.Policy {
 		t.Error("s1 cannot read the store, and offers to lead")
 	}
 	one.lead(store)

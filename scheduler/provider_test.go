@@ -116,14 +116,15 @@ func (p *oidcProvider) token(w http.ResponseWriter, r *http.Request) {
 	grant, code := r.FormValue("grant_type"), r.FormValue("code")
 	if grant == "urn:ietf:params:oauth:grant-type:device_code" {
 		code = r.FormValue("device_code")
-		if p.polled++; !p.agreed {
+		p.polled++
+		if !p.agreed {
 			answerJSON(w, http.StatusBadRequest, map[string]string{"error": "authorization_pending"})
 			return
 		}
 	}
 	asked, known := p.codes[code]
 	challenge := sha256.Sum256([]byte(r.FormValue("code_verifier")))
-	if !known || grant == "authorization_code" && (asked.Get("code_challenge") != base64.RawURLEncoding.EncodeToString(challenge[:]) || asked.Get("redirect_uri") != r.FormValue("redirect_uri")) {
+	if !known || (grant == "authorization_code" && (asked.Get("code_challenge") != base64.RawURLEncoding.EncodeToString(challenge[:]) || asked.Get("redirect_uri") != r.FormValue("redirect_uri"))) {
 		answerJSON(w, http.StatusBadRequest, map[string]string{"error": "invalid_grant"})
 		return
 	}

@@ -54,7 +54,8 @@ func TestProvidersThatPeopleHave(t *testing.T) {
 		p.says, p.scopes, p.graph = c.says, c.scopes, c.graph
 		p.is(c.claims)
 		provider := s.authority.Login()
-		if provider.Config = usual; c.set != nil {
+		provider.Config = usual
+		if c.set != nil {
 			c.set(&provider.Config)
 		}
 		provider.Forget()

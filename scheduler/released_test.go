@@ -98,7 +98,8 @@ func releasedDataOpens(t *testing.T, release released.Release) {
 	for _, j := range v.Jobs.All() {
 		jobs = append(jobs, string(j.Spec.Name))
 	}
-	if slices.Sort(jobs); !slices.Equal(jobs, []string{"held", "kept", "small-sweep", "train-moons"}) {
+	slices.Sort(jobs)
+	if !slices.Equal(jobs, []string{"held", "kept", "small-sweep", "train-moons"}) {
 		t.Errorf("jobs: %q", jobs)
 	}
 	if o, ok := v.Policy.Get(config.Key{Kind: config.KindOverride, Name: "device-a01-0"}); !ok || o.Override.Reason != "its fan is changed" {

@@ -223,7 +223,7 @@ func TestARemovedServerStaysOut(t *testing.T) {
 		g.await(id+" is removed", func() bool {
 			g.elect(s1, s2)
 			_, err := s1.admin.RemoveServer(t.Context(), &sluicev1.RemoveServerRequest{Server: id})
-			return err == nil || len(s1.cluster.Servers()) < 3 && id == "s3"
+			return err == nil || (len(s1.cluster.Servers()) < 3 && id == "s3")
 		})
 	}
 	g.stop["s3"]()

@@ -94,7 +94,7 @@ func ParsePartWish(text string) (w PartWish, err error) {
 	} else {
 		w.Memory, err = ParseBytes(text)
 	}
-	if err != nil || w.Share <= 0 && w.Memory <= 0 {
+	if err != nil || (w.Share <= 0 && w.Memory <= 0) {
 		return PartWish{}, Errorf(Invalid, "%q is no part of a GPU: write a percentage, such as 25%%, or an amount of memory, such as 10GiB", text)
 	}
 	return w, nil

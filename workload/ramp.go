@@ -48,7 +48,8 @@ func Ramps(limit int64, loads []Load) []Ramp {
 		}
 		// About a second's worth of the node's share, in whole devices.
 		out[i].Step = l.Largest * max(MulDiv(limit/60, l.Watts, total, Down)/l.Largest, 1)
-		if meter[i] = l.PUE.Of(out[i].Step, Up); !alone(i) {
+		meter[i] = l.PUE.Of(out[i].Step, Up)
+		if !alone(i) {
 			most = max(most, meter[i])
 		}
 	}

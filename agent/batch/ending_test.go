@@ -122,7 +122,8 @@ func deafTasks(t *testing.T) {
 	}
 	k = &keeper{env: map[string]string{"SLUICE_ORDERS": orders + ".none"}}
 	k.atLast(func(time.Duration) { t.Error("killed without an order") })
-	if time.Sleep(time.Minute); len(rest) != 0 {
+	time.Sleep(time.Minute)
+	if len(rest) != 0 {
 		t.Error("killed twice")
 	}
 }

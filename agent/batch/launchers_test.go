@@ -222,7 +222,8 @@ func TestLaunchersFindRanksAndGPUs(t *testing.T) {
 						words = append(words, "x")
 					}
 					var program []string
-					if on, program = tasksOf(t, options, words, nodes, 4); !shell {
+					on, program = tasksOf(t, options, words, nodes, 4)
+					if !shell {
 						inner = strings.Join(program, " ")
 					}
 					command = strings.Trim(inner, "'")

@@ -226,7 +226,8 @@ func (k *keeper) fence(m message) {
 		s.pairs = map[string]string{}
 	}
 	maps.Copy(s.pairs, m.Pairs)
-	if s.fenced++; s.fenced < len(s.ranks) {
+	s.fenced++
+	if s.fenced < len(s.ranks) {
 		k.mu.Unlock()
 		return
 	}

@@ -72,7 +72,8 @@ func TestTheScriptIsInTheFirstPart(t *testing.T) {
 	for rank, want := range []string{"", "a,b,c", "a,b,c"} {
 		k.rank = rank
 		env := map[string]string{"CUDA_VISIBLE_DEVICES": "a,b,c,d"}
-		if k.narrow(env); env["CUDA_VISIBLE_DEVICES"] != want {
+		k.narrow(env)
+		if env["CUDA_VISIBLE_DEVICES"] != want {
 			t.Errorf("on node %d a process sees %q, want %q", rank, env["CUDA_VISIBLE_DEVICES"], want)
 		}
 	}

@@ -19,7 +19,7 @@ func ParseCut(entries []string) (Cut, error) {
 			uuid, count = "", entry
 		}
 		n, err := strconv.Atoi(count)
-		if err != nil || n < 1 || n > workload.MaxShares || named && uuid == "" {
+		if err != nil || n < 1 || n > workload.MaxShares || (named && uuid == "") {
 			return nil, workload.Errorf(workload.Invalid, "%q is neither a number from 1 to %d nor UUID=NUMBER", entry, workload.MaxShares)
 		}
 		if _, twice := cut[uuid]; twice {

@@ -94,7 +94,8 @@ func (c *card) shares(ctx context.Context, whole workload.Device, n int) []workl
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.memory = whole.Memory; c.uncapped != nil && whole.Health == workload.Healthy {
+	c.memory = whole.Memory
+	if c.uncapped != nil && whole.Health == workload.Healthy {
 		whole.Health, whole.Code, whole.Note = workload.Degraded, "share-uncapped", "a job may draw the power of the whole card: "+c.uncapped.Error()
 	}
 	share := whole
@@ -110,7 +111,8 @@ func (c *card) shares(ctx context.Context, whole workload.Device, n int) []workl
 func (c *card) SetUse(uuid string, a Activity) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.uses[uuid] = a; a.Use != workload.Training && a.Use != workload.Mining {
+	c.uses[uuid] = a
+	if a.Use != workload.Training && a.Use != workload.Mining {
 		delete(c.uses, uuid)
 	}
 	sum := Activity{Use: workload.Parked}
@@ -140,7 +142,7 @@ func (c *card) Sample(ctx context.Context, uuid string) (workload.Sample, error)
 	defer c.mu.Unlock()
 	_, shares := workload.CardOf(uuid)
 	n, working := int64(shares), int64(len(c.uses))
-	if s.Watts > 0 && (c.idle == 0 && working == 0 || s.Watts < c.idle) {
+	if s.Watts > 0 && ((c.idle == 0 && working == 0) || s.Watts < c.idle) {
 		c.idle = s.Watts
 	}
 	rest := c.idle
@@ -150,7 +152,8 @@ func (c *card) Sample(ctx context.Context, uuid string) (workload.Sample, error)
 	watts := (rest + n/2) / n
 	if _, works := c.uses[uuid]; works {
 		watts += (s.Watts - rest + working/2) / working
-		if s.MemoryUsed = -1; s.Hashrate > 0 {
+		s.MemoryUsed = -1
+		if s.Hashrate > 0 {
 			s.Hashrate /= working
 		}
 	} else {
@@ -182,7 +185,8 @@ func (c *card) limit(ctx context.Context) {
 	_, err := f.SetPowerCap(ctx, c.uuid, max(watts, f.LowestCap(c.uuid)))
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.uncapped = err; workload.KindOf(err) != workload.Unavailable && len(c.uses) > 0 { // else it is tried again
+	c.uncapped = err
+	if workload.KindOf(err) != workload.Unavailable && len(c.uses) > 0 { // else it is tried again
 		c.capped = watts
 	}
 }

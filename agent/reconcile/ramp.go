@@ -126,7 +126,7 @@ func (s *step) renew() {
 		if !known || run.Phase != RunRunning || run.Mine == nil || !mining.Steers(*run.Mine) {
 			continue
 		}
-		if run.Address == "" || !run.Woke && !m.Asleep { // an older agent stored no address
+		if run.Address == "" || (!run.Woke && !m.Asleep) { // an older agent stored no address
 			run.Woke = run.Woke || !m.Asleep
 			if run.Address == "" {
 				run.Address = m.Address

@@ -108,7 +108,7 @@ func (v containerView) follow(path string) (at string, in int, rest string, err 
 	for len(parts) > 0 {
 		part := parts[0]
 		parts = parts[1:]
-		if part == ".." && in >= 0 || links > mostLinks {
+		if (part == ".." && in >= 0) || links > mostLinks {
 			return "", 0, "", fmt.Errorf("the container's path %s cannot be followed", path)
 		}
 		next := filepath.Join(at, part)
@@ -125,7 +125,8 @@ func (v containerView) follow(path string) (at string, in int, rest string, err 
 			at = next
 			continue
 		}
-		if links++; filepath.IsAbs(to) {
+		links++
+		if filepath.IsAbs(to) {
 			at = "/"
 		}
 		parts = append(strings.Split(to, "/"), parts...)

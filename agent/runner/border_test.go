@@ -182,12 +182,14 @@ func TestRootOpensNothingForAJob(t *testing.T) {
 	b.write(filepath.Join(own, "open", "notes"), bluesNotes)
 	for _, way := range []func(*border, *Spec, string){ways["Argv"][0], ways["Env"][0], ways["Dir"][0], ways["Dir"][1], ways["Mounts"][0], ways["Mounts"][1]} {
 		s := b.job("red", "cat notes /m/notes "+own+"/open/notes")
-		if way(b, &s, own+"/open"); !strings.Contains(b.run(s), bluesNotes) {
+		way(b, &s, own+"/open")
+		if !strings.Contains(b.run(s), bluesNotes) {
 			t.Errorf("an open folder is not seen: %+v", s)
 		}
 	}
 	s := b.job("red", "")
-	if ways["Argv"][0](b, &s, b.places[1]); !strings.Contains(b.run(s), "Permission denied") {
+	ways["Argv"][0](b, &s, b.places[1])
+	if !strings.Contains(b.run(s), "Permission denied") {
 		t.Errorf("a closed folder is not told as such: %s", logOf(t, b.Runner, s.ID))
 	}
 }
@@ -223,7 +225,7 @@ func TestPathsOfAContainerFollowItsImage(t *testing.T) {
 	v := containerView{root: root, staged: map[string]int{"/m": 0, "/m/deep": 1}}
 	for path, want := range map[string]string{"/abs/new": "0 new", "/rel/b": "0 a/b", "/m/deep/c": "1 c", "/m": "0 ", "/other": "-1 ", "/loop": "error", "/m/a/../../etc": "error"} {
 		_, in, rest, err := v.follow(path)
-		if got := fmt.Sprint(in, " ", rest); err == nil && got != want || err != nil && want != "error" {
+		if got := fmt.Sprint(in, " ", rest); (err == nil && got != want) || (err != nil && want != "error") {
 			t.Errorf("%s: %s, %v; want %s", path, got, err, want)
 		}
 	}
@@ -265,7 +267,8 @@ func TestAJobResumesFromItsOwnCheckpointsAlone(t *testing.T) {
 		if earlier, _ := b.saving(&stranger, dir, 8, "epoch-2"); earlier != nil {
 			t.Errorf("%s: another tenant resumes from %v", dir, earlier)
 		}
-		if stranger.Argv = []string{"cat", first.Checkpoints + "/state"}; strings.Contains(b.run(stranger), bluesNotes) {
+		stranger.Argv = []string{"cat", first.Checkpoints + "/state"}
+		if strings.Contains(b.run(stranger), bluesNotes) {
 			t.Errorf("%s: another tenant reads it", dir)
 		}
 		colleague, again := b.job("blue", ""), b.job("blue", "")

@@ -280,7 +280,8 @@ func Pilot(ctx context.Context, orders io.Reader, answers io.Writer, work shim.W
 				break
 			}
 			runs.Add(1)
-			if begun++; begun == ManyDevices {
+			begun++
+			if begun == ManyDevices {
 				CollectSeldom()
 			}
 			answer := "ok"

@@ -251,7 +251,7 @@ func (s *Saves) Begin(epoch string) error {
 		if !errors.Is(err, fs.ErrExist) {
 			return err
 		}
-		if info, err := os.Lstat(dir); err != nil || !info.IsDir() || ownerOf(info) != s.owner && !s.roots {
+		if info, err := os.Lstat(dir); err != nil || !info.IsDir() || (ownerOf(info) != s.owner && !s.roots) {
 			return errors.New("it belongs to another account")
 		}
 		return nil

@@ -30,7 +30,7 @@ func LastWords(dir string) string {
 	for line := range strings.FieldsFuncSeq(string(tail(dir)), func(r rune) bool { return r == '\n' || r == '\r' }) {
 		indented := strings.HasPrefix(line, " ") || strings.HasPrefix(line, "\t") || strings.HasPrefix(line, "-")
 		line = workload.OneLine(line, tailBytes)
-		if line == "" || len(lines) > 0 && lines[len(lines)-1] == line {
+		if line == "" || (len(lines) > 0 && lines[len(lines)-1] == line) {
 			continue
 		}
 		if !indented && tells.MatchString(line) {
@@ -101,7 +101,7 @@ func secrets(spec shim.Spec) []string {
 		if name, value, ok := strings.Cut(arg, "="); ok && strings.HasPrefix(name, "-") && secretName.MatchString(name) {
 			add(value)
 		}
-		if flag := spec.Argv[i-1]; i > 1 && !strings.HasPrefix(arg, "-") && (flag == "-p" || strings.HasPrefix(flag, "-") && !strings.Contains(flag, "=") && secretName.MatchString(flag)) {
+		if flag := spec.Argv[i-1]; i > 1 && !strings.HasPrefix(arg, "-") && (flag == "-p" || (strings.HasPrefix(flag, "-") && !strings.Contains(flag, "=") && secretName.MatchString(flag))) {
 			add(arg)
 		}
 		if u, err := url.Parse(arg); err == nil && u.User != nil {

@@ -17,7 +17,8 @@ func (f *fakeServer) BeginLogin(context.Context, *sluicev1.BeginLoginRequest) (*
 func (f *fakeServer) FinishLogin(_ context.Context, req *sluicev1.FinishLoginRequest) (*sluicev1.FinishLoginResponse, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.asked["login "+req.GetDeviceCode()]++; f.asked["login "+req.GetDeviceCode()] < 2 {
+	f.asked["login "+req.GetDeviceCode()]++
+	if f.asked["login "+req.GetDeviceCode()] < 2 {
 		return &sluicev1.FinishLoginResponse{Pending: true}, nil
 	}
 	return &sluicev1.FinishLoginResponse{Token: adminToken, Name: "bob@example.org", ExpiresMs: base, Roles: []string{"operator", "viewer"}}, nil

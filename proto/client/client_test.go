@@ -141,7 +141,7 @@ func TestPersist(t *testing.T) {
 			if ids := s.calls(); len(ids) != c.calls || ids[0] == "" || len(slices.Compact(ids)) != 1 {
 				t.Errorf("calls with ids %q, want %d with one id", s.calls(), c.calls)
 			}
-			if e := ErrorOf(err); (e == nil) != (c.ends == "") || e != nil && e.Kind != c.ends {
+			if e := ErrorOf(err); (e == nil) != (c.ends == "") || (e != nil && e.Kind != c.ends) {
 				t.Errorf("ends with %v", err)
 			}
 		})

@@ -122,13 +122,14 @@ func (s *servers) each(ctx context.Context, call func(grpc.ClientConnInterface) 
 			leaderless = leaderless || workload.KindOf(err) == workload.NotLeader
 			failed = append(failed, err)
 		}
-		if s.CommandLine && !leaderless || !time.Now().Add(pause).Before(giveUp) {
+		if (s.CommandLine && !leaderless) || !time.Now().Add(pause).Before(giveUp) {
 			return join(failed)
 		}
 		if leaderless && lastRound == nil {
 			s.notice("no server leads yet; waiting for an election")
 		}
-		if lastRound = join(failed); !sleep(ctx, pause) {
+		lastRound = join(failed)
+		if !sleep(ctx, pause) {
 			return lastRound
 		}
 	}

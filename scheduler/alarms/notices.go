@@ -138,7 +138,7 @@ func incidentNotice(i incident.Incident) notify.Notice {
 // orderNotice tells of orders that bind a whole site: a call of the grid, a freeze.
 func orderNotice(d config.Document, now workload.Instant) (notify.Notice, bool) {
 	o := d.Override
-	if !o.ActiveAt(now) || o.Power == nil && !o.Freeze {
+	if !o.ActiveAt(now) || (o.Power == nil && !o.Freeze) {
 		return notify.Notice{}, false
 	}
 	where := "the cluster"

@@ -89,7 +89,7 @@ func (o *outbox) presume(v *state.View, standing []notify.Notice, wall workload.
 	o.see(standing, wall)
 	for key, m := range o.Matters { // each stands alone: order does not matter
 		_, known := v.Incident(strings.TrimPrefix(key, "incident/"))
-		if about := notify.About(m.About); about == notify.Orders || about == notify.Warning && known {
+		if about := notify.About(m.About); about == notify.Orders || (about == notify.Warning && known) {
 			m.Ripe, m.Told = true, map[string]state.Stand{}
 			for _, d := range o.desks {
 				m.Told[d.id] = m.Stand
@@ -110,7 +110,7 @@ func (o *outbox) see(standing []notify.Notice, wall workload.Instant) {
 		m, known := o.Matters[n.Key]
 		was, title := m.Stand, clip(n.Title)
 		switch {
-		case !known || was.Over || n.About == notify.Orders && title != m.Title:
+		case !known || was.Over || (n.About == notify.Orders && title != m.Title):
 			m.Stand = state.Stand{Began: max(wall, was.Began+1), By: n.By}
 		case n.By != "":
 			m.Stand.By = n.By
@@ -148,10 +148,10 @@ func clip(text string) string { return strings.ToValidUTF8(part.Clip(text), "") 
 // stays so. Something critical is told even then.
 func (d *desk) owed(key string, m state.Matter) bool {
 	told, heard := m.Told[d.id]
-	if !d.hears(key, notify.About(m.About)) || heard && told == m.Stand {
+	if !d.hears(key, notify.About(m.About)) || (heard && told == m.Stand) {
 		return false
 	}
-	return !m.Stand.Over || heard && !told.Over || notify.About(m.About) == notify.Critical
+	return !m.Stand.Over || (heard && !told.Over) || notify.About(m.About) == notify.Critical
 }
 
 // due returns the letters to send now. Each has to come back to sent.
@@ -171,7 +171,7 @@ func (o *outbox) due(v *state.View, wall workload.Instant) (out []letter) {
 				retry = firstRetry
 			}
 		}
-		if !ripe || within(o.Routes[d.id].Sent, every, wall) || d.tries > 0 && within(d.tried, retry, wall) {
+		if !ripe || within(o.Routes[d.id].Sent, every, wall) || (d.tries > 0 && within(d.tried, retry, wall)) {
 			continue
 		}
 		for key := range l.stands { // each stands alone: order does not matter
@@ -225,7 +225,7 @@ func (o *outbox) compose(d *desk, v *state.View, wall workload.Instant) (l lette
 // endedSince lists the jobs that ended after those that a route has heard of, the earliest first.
 func endedSince(v *state.View, served state.Route) []workload.JobID {
 	for i, id := range slices.Backward(v.Finished) {
-		if j, ok := v.Jobs.Get(id); !ok || id == served.Job && j.Ended == served.Ended || j.Ended < served.Ended {
+		if j, ok := v.Jobs.Get(id); !ok || (id == served.Job && j.Ended == served.Ended) || j.Ended < served.Ended {
 			return v.Finished[i+1:]
 		}
 	}
@@ -262,8 +262,10 @@ func rank(n notify.Notice) int {
 // sent notes how a letter went. After a failure all of it is owed as before.
 func (o *outbox) sent(l letter, err error, wall workload.Instant) {
 	d := l.desk
-	if d.busy, d.err = false, err; err != nil {
-		if d.tries++; d.tries == 1 {
+	d.busy, d.err = false, err
+	if err != nil {
+		d.tries++
+		if d.tries == 1 {
 			d.failed = wall
 		}
 		d.tried = wall

@@ -42,7 +42,8 @@ func TestOwnersHearOfTheirIdleJobs(t *testing.T) {
 				st.Outbox = st.Outbox.With(c)
 			}
 		}
-		if slices.Sort(got); !slices.Equal(got, want) {
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
@@ -62,7 +63,8 @@ func TestOwnersHearOfTheirIdleJobs(t *testing.T) {
 	pass("mail to ann@example.org: idle/1 of ann")
 	job(1, "ann", 0)
 	job(2, "bob@lab.example.org", 0)
-	if pass(); len(box.desks)+len(st.Outbox.Matters)+len(st.Outbox.Routes) > 0 {
+	pass()
+	if len(box.desks)+len(st.Outbox.Matters)+len(st.Outbox.Routes) > 0 {
 		t.Errorf("%d desks stay, and the log keeps %+v", len(box.desks), st.Outbox)
 	}
 }

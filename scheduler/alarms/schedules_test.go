@@ -142,8 +142,10 @@ func (w *world) take(to int, m notify.Message) {
 	for _, n := range m.Notices {
 		id := fmt.Sprint(to, n.ID)
 		last, again := w.arrived[id]
-		if w.arrived[id] = time.Now(); again {
-			if w.repeats++; w.doubt[to].Before(last) {
+		w.arrived[id] = time.Now()
+		if again {
+			w.repeats++
+			if w.doubt[to].Before(last) {
 				w.t.Errorf("%s is repeated, and no answer was lost", id)
 			}
 		}
@@ -212,7 +214,8 @@ func play(t *testing.T, seed uint64) (longest time.Duration, alarms, repeats int
 		}
 		for _, a := range w.broken {
 			for to := range a.told {
-				if a.could[to] += step; a.told[to] || !slices.ContainsFunc(w.ways[:], func(of [2]way) bool { return of[to] == open }) {
+				a.could[to] += step
+				if a.told[to] || !slices.ContainsFunc(w.ways[:], func(of [2]way) bool { return of[to] == open }) {
 					a.could[to] = 0
 				}
 				longest = max(longest, a.could[to])
@@ -243,7 +246,8 @@ func TestEveryAlarmArrives(t *testing.T) {
 	for seed := range uint64(n) {
 		synctest.Test(t, func(t *testing.T) {
 			longest, a, r := play(t, seed)
-			if worst, alarms, repeats = max(worst, longest), alarms+a, repeats+r; longest > 2*time.Minute {
+			worst, alarms, repeats = max(worst, longest), alarms+a, repeats+r
+			if longest > 2*time.Minute {
 				t.Errorf("an alarm waited for %s", longest)
 			}
 		})

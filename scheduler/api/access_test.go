@@ -159,7 +159,7 @@ func TestWhoMayWhatWithAJob(t *testing.T) {
 		may := identity.Authorize("/sluice.v1.Operator/"+r.method, identity.Caller{Name: name, Roles: []identity.Role{people[name].role}}) == nil
 		switch routes[r.method] {
 		case steers, reads:
-			if may = may && whole; (code == 403) == may || !may && !bytes.Equal(before, f.bytes()) {
+			if may = may && whole; (code == 403) == may || (!may && !bytes.Equal(before, f.bytes())) {
 				t.Errorf("%s %s by %s: %d, want allowed %v: %.300s", r.verb, path, name, code, may, body)
 			}
 		case shows:

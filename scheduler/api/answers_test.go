@@ -79,7 +79,7 @@ func misfit(doc, schema object, value any, where string) error {
 			}
 		}
 	}
-	if words, ok := schema["enum"].([]any); schema["type"] != kind || ok && !slices.Contains(words, value) {
+	if words, ok := schema["enum"].([]any); schema["type"] != kind || (ok && !slices.Contains(words, value)) {
 		return fmt.Errorf("%s is %v, and described as %v", where, value, schema)
 	}
 	return nil

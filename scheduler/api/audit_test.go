@@ -43,7 +43,8 @@ func TestListAudit(t *testing.T) {
 			t.Fatal(pages, err)
 		}
 		for _, c := range m.GetChanges() {
-			if seen++; c.GetLogIndex() != uint64(251-seen) || c.GetDocument() != "" {
+			seen++
+			if c.GetLogIndex() != uint64(251-seen) || c.GetDocument() != "" {
 				t.Fatalf("change %d is %v", seen, c)
 			}
 		}

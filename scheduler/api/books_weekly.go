@@ -28,7 +28,8 @@ func (o *operator) GetBridge(ctx context.Context, req *sluicev1.GetBridgeRequest
 	if today := date(kept.Until().Time().UTC().Truncate(24 * time.Hour)); days[1][0].number() <= today.number() && today.number() < days[1][1].number() {
 		days[1][1] = today // the days to come have nothing to compare
 	}
-	if days[0] = periodBefore(days[1]); req.GetAgainstFrom()+req.GetAgainstTo() != "" {
+	days[0] = periodBefore(days[1])
+	if req.GetAgainstFrom()+req.GetAgainstTo() != "" {
 		if days[0][0], days[0][1], err = o.daysOf(v, req.GetAgainstFrom(), req.GetAgainstTo()); err != nil {
 			return nil, err
 		}

@@ -59,7 +59,7 @@ func narrow(req any, caller identity.Caller) error {
 			req.Tenants = own
 		}
 	case *sluicev1.ListPoliciesRequest: // the error about a missing document would name all others
-		if req.Name != "" && (!slices.Contains(own, req.Name) || req.Kind != "" && !strings.EqualFold(req.Kind, string(config.KindTenant))) {
+		if req.Name != "" && (!slices.Contains(own, req.Name) || (req.Kind != "" && !strings.EqualFold(req.Kind, string(config.KindTenant)))) {
 			return caller.SeesFleet()
 		}
 	case *sluicev1.GetBooksRequest:

@@ -88,8 +88,8 @@ func TestNothingCrossesTheBorder(t *testing.T) {
 			}
 			before := n.bytes()
 			code, body := n.ask(name, r.verb, strings.NewReplacer("{id}", "1", "{node}", "n01", "{name}", "x").Replace(r.path), bodies[r.method])
-			own := bound && strings.HasSuffix(r.method, "Secret") || bound && (r.method == "ListSecrets" || r.method == "SubmitJob") // for their own tenant
-			if !own && (code == 200 || code == 503) != (bound && slices.Contains(answersTenants, r.method)) || !own && !bytes.Equal(before, n.bytes()) {
+			own := (bound && strings.HasSuffix(r.method, "Secret")) || (bound && (r.method == "ListSecrets" || r.method == "SubmitJob")) // for their own tenant
+			if (!own && (code == 200 || code == 503) != (bound && slices.Contains(answersTenants, r.method))) || (!own && !bytes.Equal(before, n.bytes())) {
 				t.Errorf("%s %s by %s: %d %.200s", r.verb, r.path, name, code, body)
 			}
 			for _, word := range []string{"research", "bob", "2345000", `"name":"canary"`, `"revenue":9`, `"job":"1"`} {
@@ -124,7 +124,8 @@ func TestATenantReadsItsOwnChargesAlone(t *testing.T) {
 		t.Errorf("another tenant: %v", err)
 	}
 	event := &sluicev1.WatchResponse{Jobs: []*sluicev1.JobEvent{{Tenant: "blue"}, {Tenant: "red"}}, Documents: []*sluicev1.DocumentEvent{{Name: "blue"}}}
-	if confine(event, rita); len(event.Jobs) != 1 || strings.Contains(event.String(), "blue") {
+	confine(event, rita)
+	if len(event.Jobs) != 1 || strings.Contains(event.String(), "blue") {
 		t.Errorf("hears %v", event)
 	}
 }

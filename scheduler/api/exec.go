@@ -191,7 +191,7 @@ func (o *operator) SignalJob(ctx context.Context, req *sluicev1.SignalJobRequest
 	if !slices.Contains([]string{"", "steps", "script", "all"}, req.GetScope()) {
 		return nil, workload.Errorf(workload.Invalid, "scope: %q is not one of steps, script, all", req.GetScope())
 	}
-	if req.GetStep() < 0 || req.Step != nil && req.GetScope() != "" && req.GetScope() != "steps" {
+	if req.GetStep() < 0 || (req.Step != nil && req.GetScope() != "" && req.GetScope() != "steps") {
 		return nil, workload.Errorf(workload.Invalid, "step: is a number from 0, and goes without a scope")
 	}
 	if ctx, leader, elsewhere := o.leader(ctx); elsewhere {

@@ -20,7 +20,8 @@ func TestAWaitingMinerNamesItsOwnRamp(t *testing.T) {
 		if got := rampSentence(v, d); got != " It waits for its turn: the ramp of "+want+" a minute." {
 			t.Errorf("hall %s: %q", hall, got)
 		}
-		if d.Use = d.Assigned; rampSentence(v, d) != "" {
+		d.Use = d.Assigned
+		if rampSentence(v, d) != "" {
 			t.Errorf("hall %s: a miner that runs waits", hall)
 		}
 	}

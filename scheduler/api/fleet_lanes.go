@@ -135,7 +135,8 @@ func openRacks(shown []*shownLane, chosen map[string]bool) (refused []string) {
 		if open && rows+n > mostRows {
 			open, refused = false, append(refused, s.key)
 		}
-		if s.open = open; open {
+		s.open = open
+		if open {
 			rows += n
 			if !asked {
 				free -= n

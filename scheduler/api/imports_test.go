@@ -66,7 +66,7 @@ func TestAWrongImportIsPutRight(t *testing.T) {
 		t.Helper()
 		req.Coin = "BTC"
 		m, err := op.ImportPayments(t.Context(), req)
-		if got := refusal(err); !strings.Contains(got, asks) || asks == "" && got != "" {
+		if got := refusal(err); !strings.Contains(got, asks) || (asks == "" && got != "") {
 			t.Fatalf("%q, want %q", got, asks)
 		}
 		l, err := op.ListPayments(t.Context(), &sluicev1.ListPaymentsRequest{From: "2026-11"})

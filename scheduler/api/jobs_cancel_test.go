@@ -35,7 +35,8 @@ func TestCancelSeveralJobs(t *testing.T) {
 		r := httptest.NewRequestWithContext(t.Context(), "POST", "/api/v1/jobs"+path, strings.NewReader(body))
 		r.Header.Set("Authorization", "Bearer "+shown[name])
 		w := httptest.NewRecorder()
-		if h.ServeHTTP(w, r); w.Code != want {
+		h.ServeHTTP(w, r)
+		if w.Code != want {
 			t.Fatalf("%.60s: %d, want %d: %s", path, w.Code, want, w.Body)
 		}
 	}
@@ -44,7 +45,8 @@ func TestCancelSeveralJobs(t *testing.T) {
 	}
 	before := f.bytes()
 	for query, want := range map[string]int{"ids=2&ids=4": 403, "ids=2&ids=9": 404, "ids=j": 400, "ids=2" + strings.Repeat("&ids=2", workload.MaxCancelled): 400} {
-		if post("eve", "/1/cancel?"+query, "", want); !bytes.Equal(before, f.bytes()) {
+		post("eve", "/1/cancel?"+query, "", want)
+		if !bytes.Equal(before, f.bytes()) {
 			t.Fatalf("%.60s has changed the state", query)
 		}
 	}

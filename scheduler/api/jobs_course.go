@@ -44,7 +44,7 @@ func (o *operator) silence(v *state.View, j state.Job) (s silence, is bool) {
 	}
 	for i, d := range a.Devices {
 		n := v.Nodes.Ref(d.Node())
-		if n == nil || !n.Silent || i < len(a.Done) && a.Done[i] || slices.Contains(s.nodes, string(n.ID)) {
+		if n == nil || !n.Silent || (i < len(a.Done) && a.Done[i]) || slices.Contains(s.nodes, string(n.ID)) {
 			continue
 		}
 		s.nodes = append(s.nodes, string(n.ID))
@@ -56,7 +56,8 @@ func (o *operator) silence(v *state.View, j state.Job) (s silence, is bool) {
 		return s, false
 	}
 	lease := j.Spec.Limits.Lease
-	if s.wait = lease + j.StopGrace(a, v.Policy.Cluster().MaxGrace) + nodeplan.Margin(lease); s.since != 0 {
+	s.wait = lease + j.StopGrace(a, v.Policy.Cluster().MaxGrace) + nodeplan.Margin(lease)
+	if s.since != 0 {
 		s.until = s.since.Add(s.wait)
 	}
 	return s, true

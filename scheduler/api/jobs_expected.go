@@ -30,7 +30,7 @@ func (o *operator) expect(ctx context.Context, v *state.View, jobs []*sluicev1.J
 
 func addExpected(m *sluicev1.Job, j state.Job, all map[workload.JobID]planner.Expected) {
 	e, known := all[j.ID]
-	if !known || j.Phase != workload.Queued && j.Phase != workload.Active {
+	if !known || (j.Phase != workload.Queued && j.Phase != workload.Active) {
 		return
 	}
 	m.ExpectedEndMs, m.ExpectedBy = int64(e.End), "its own time limit"

@@ -111,7 +111,8 @@ func TestArraysAreFoldedOnlyWhereTheyWaitAlike(t *testing.T) {
 	for i, id := range []workload.JobID{2, 3, 4, 6} { // as they are since arrays have groups; a person renamed two
 		j = f.state.Jobs.At(id)
 		j.Group, j.Phase, j.Reason = 2, workload.Queued, workload.Why(workload.CodeNew)
-		if j.Spec.Run.Env = maps.Clone(j.Spec.Run.Env); i%2 == 1 {
+		j.Spec.Run.Env = maps.Clone(j.Spec.Run.Env)
+		if i%2 == 1 {
 			j.Changes, j.Spec.Run.Env["SLURM_JOB_NAME"] = 1, "other"
 		}
 		f.state.Jobs.Put(id, j)
@@ -134,7 +135,8 @@ func TestPagesOfJobsMeetAndDoNotOverlap(t *testing.T) {
 			for _, j := range m.Jobs {
 				got = append(got, j.Id)
 			}
-			if req.After = m.Next; m.Next == "" {
+			req.After = m.Next
+			if m.Next == "" {
 				break
 			}
 		}

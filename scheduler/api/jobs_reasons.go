@@ -26,7 +26,8 @@ func (o *operator) renewReasons(v *state.View, jobs []*sluicev1.Job) {
 		if j == nil || !planner.Weighed(j.Reason) {
 			continue
 		}
-		if asked++; asked == 1 {
+		asked++
+		if asked == 1 {
 			if release, ok := o.core.WhatIf.TryAcquire(); ok {
 				defer release()
 				waiting = o.core.WhatIf.Waiting(v)

@@ -389,7 +389,7 @@ func TestWhoMayDoWhatWithWhose(t *testing.T) {
 					if d.may == "" || d.tells != "" {
 						want = role
 					}
-					if refused == want || refused && changed {
+					if refused == want || (refused && changed) {
 						t.Errorf("%s %s %s by %s: refused %v, changed %v, want allowed %v: %.200s", face, method, d.object, name, refused, changed, want, text)
 					}
 					if fine && d.tells != "" && strings.Contains(text, tells) != may {

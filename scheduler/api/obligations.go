@@ -28,7 +28,8 @@ func (o *operator) GetObligations(ctx context.Context, req *sluicev1.GetObligati
 	for d := range v.Policy.All() {
 		list := obligationsOf(v.Policy, d, now, workload.Instant(m.UntilMs))
 		list = slices.DeleteFunc(list, func(x *sluicev1.Obligation) bool { return only != "" && x.Site != "" && x.Site != string(only) })
-		if m.Obligations = append(m.Obligations, list...); len(list) > 0 || earnsCredit(v.Policy, d, only, now) {
+		m.Obligations = append(m.Obligations, list...)
+		if len(list) > 0 || earnsCredit(v.Policy, d, only, now) {
 			binding = append(binding, d.Key())
 		}
 		m.Allowances = append(m.Allowances, allowances(v.Policy, d, only, now)...)

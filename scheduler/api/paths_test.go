@@ -42,7 +42,7 @@ func TestWhoMayTakeWhichPath(t *testing.T) {
 			}
 			code, body, _ := s.do(method, address, role, "")
 			refused := code == 401 || code == 403
-			may := who == "nobody" || role != "" && (who == "token" || who == "reader" && role != identity.Metrics || who == "admin" && role == identity.Admin)
+			may := who == "nobody" || (role != "" && (who == "token" || (who == "reader" && role != identity.Metrics) || (who == "admin" && role == identity.Admin)))
 			if path == "/login" || path == "/login/callback" { // there is no provider here
 				refused = false
 			}

@@ -61,7 +61,7 @@ func overrideOrder(d config.Document) *sluicev1.PowerOrder {
 // nothing, or where it does not begin within a day.
 func calendarOrder(v *state.View, d, s config.Document, now workload.Instant) *sluicev1.PowerOrder {
 	c, name := d.Calendar, workload.SiteName(s.Name)
-	if c.Reduce == nil && len(c.Forbids) == 0 || !c.Applies(name, s.Site) {
+	if (c.Reduce == nil && len(c.Forbids) == 0) || !c.Applies(name, s.Site) {
 		return nil
 	}
 	m := &sluicev1.PowerOrder{Kind: string(d.Kind), Name: d.Name, Scope: s.Name, What: "ban", CapW: -1, Reason: c.Reference}

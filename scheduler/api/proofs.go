@@ -137,7 +137,7 @@ func (o *operator) GetQuarters(ctx context.Context, req *sluicev1.GetQuartersReq
 	var all []asked
 	rows, site, hall := int64(0), workload.SiteName(req.GetSite()), workload.HallName(req.GetHall())
 	for _, c := range places {
-		if c.Group != "" || site != "" && c.Site != site || hall != "" && c.Hall != hall || (c.Hall != "") != (req.GetHalls() || hall != "") {
+		if c.Group != "" || (site != "" && c.Site != site) || (hall != "" && c.Hall != hall) || (c.Hall != "") != (req.GetHalls() || hall != "") {
 			continue
 		}
 		a := asked{c, time.UTC}

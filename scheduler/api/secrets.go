@@ -85,7 +85,7 @@ func (o *operator) ListSecrets(ctx context.Context, _ *sluicev1.ListSecretsReque
 	r := rights(ctx, v)
 	for _, key := range slices.Sorted(maps.Keys(v.Secrets)) {
 		s := v.Secrets[key]
-		if s.Person == r.Actor() || r.Has(identity.Operator) || r.Has(identity.Admin) || s.Tenant != "" && r.Submits(s.Tenant, "") == nil {
+		if s.Person == r.Actor() || r.Has(identity.Operator) || r.Has(identity.Admin) || (s.Tenant != "" && r.Submits(s.Tenant, "") == nil) {
 			m.Secrets = append(m.Secrets, secret(s))
 		}
 	}

@@ -77,7 +77,7 @@ func (o *operator) quota(v *state.View, name workload.SiteName, watts int64, now
 		m.UsedWh = workload.MulDiv(v.Book.Drawn[name], 1, workload.HourMillis, workload.Up)
 	}
 	m.LeftWh = max(m.AmountWh-m.UsedWh, 0)
-	if lasts := workload.MulDiv(m.LeftWh, workload.HourMillis, max(watts, 1), workload.Down); m.LeftWh == 0 || watts > 0 && lasts < int64(until-now) {
+	if lasts := workload.MulDiv(m.LeftWh, workload.HourMillis, max(watts, 1), workload.Down); m.LeftWh == 0 || (watts > 0 && lasts < int64(until-now)) {
 		m.RunsOutAtMs = int64(now) + lasts
 	}
 	if r := o.core.Round().Round; r != nil {

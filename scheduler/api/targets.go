@@ -112,7 +112,7 @@ func targetText(t planner.Target, currency string) string {
 		}
 		text += "limited by " + strings.Join(t.Limits, ", ")
 	}
-	if len(t.Cost.Unpriced) > 0 || t.Cost.Known && t.Cost.Rate != 0 {
+	if len(t.Cost.Unpriced) > 0 || (t.Cost.Known && t.Cost.Rate != 0) {
 		text += "; " + costText(t.Cost, currency, false)
 	}
 	return text

@@ -78,7 +78,7 @@ func TestTargetsHaveADailyRecord(t *testing.T) {
 	sum := int64(0)
 	for i, d := range h.Days {
 		sum += d.Millis
-		if d.MinPpm != 200_000 || d.ReachedPpm != 250_000 || d.Code != "" || i > 0 && d.Date <= h.Days[i-1].Date {
+		if d.MinPpm != 200_000 || d.ReachedPpm != 250_000 || d.Code != "" || (i > 0 && d.Date <= h.Days[i-1].Date) {
 			t.Errorf("%v", d)
 		}
 		if want := int64(rate.Over(d.Millis, workload.Up)); d.Cost < want || d.Cost > want+100 || d.CostMillis != d.Millis {

@@ -171,7 +171,7 @@ func keys(s *state.State, c state.Command) func(state.Result) []Entry {
 	case c.Revoke != nil:
 		var ended []Entry
 		for _, id := range slices.Sorted(maps.Keys(s.Bearers)) {
-			if b := s.Bearers[id]; c.Revoke.ID == id || c.Revoke.Person != "" && c.Revoke.Person == b.Name {
+			if b := s.Bearers[id]; c.Revoke.ID == id || (c.Revoke.Person != "" && c.Revoke.Person == b.Name) {
 				ended = append(ended, one("revoked", "token", b.Name, "", bearer(b, true)...)...)
 			}
 		}

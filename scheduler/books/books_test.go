@@ -322,21 +322,24 @@ func TestPackedRowsSayTheSame(t *testing.T) {
 	}
 	pack()
 	all := packs()
-	if same("packed"); all < 2*60 {
+	same("packed")
+	if all < 2*60 {
 		t.Errorf("%d packs", all)
 	}
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}
 	b = opened(t, dir)
-	if same("opened again"); packs() != all {
+	same("opened again")
+	if packs() != all {
 		t.Errorf("%d packs are left of %d", packs(), all)
 	}
 	b.Applied(2, &ledger.Sheet{At: s.At, Corrections: []ledger.Correction{{Hour: late.Hour, Was: line, Got: ledger.Booked{Energy: 70, UnpricedWattMillis: -sum.WattMillis}}}})
 	if now := ask(t, b, Question{}); now[0].Energy != before[0][0].Energy+70 || packs() >= all {
 		t.Errorf("after a late price %+v, and %d packs", now, packs())
 	}
-	if pack(); packs() != all || ask(t, b, Question{})[0].Energy != before[0][0].Energy+70 {
+	pack()
+	if packs() != all || ask(t, b, Question{})[0].Energy != before[0][0].Energy+70 {
 		t.Errorf("packed again: %d of %d", packs(), all)
 	}
 	// A program that knows no packs has changed a row.

@@ -95,7 +95,8 @@ func (b *Books) Bridge(ctx context.Context, earlier, later Question) (out Bridge
 		}
 		sign := workload.Money(2*i - 1)
 		for _, r := range out.Rows[i] {
-			if difference += sign * r.Net(); r.Keys[5] != "" {
+			difference += sign * r.Net()
+			if r.Keys[5] != "" {
 				sums["corrections"] += float64(sign * r.Net())
 				continue
 			}

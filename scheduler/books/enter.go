@@ -177,10 +177,12 @@ func (l late) share(r unpricedRow) share {
 	}
 	if l.ms > 0 {
 		s.ms, s.mh = min(r.ms, l.ms), min(r.mh, l.mh)
-		if s.coins = r.coins; s.ms < r.ms {
+		s.coins = r.coins
+		if s.ms < r.ms {
 			s.coins = workload.MulDiv(r.coins, s.ms, r.ms, workload.Down)
 		}
-		if s.revenue = l.revenue; s.ms < l.ms { // by the work, and the last one takes the rest
+		s.revenue = l.revenue
+		if s.ms < l.ms { // by the work, and the last one takes the rest
 			s.revenue = workload.MulDiv(l.revenue, s.mh, l.mh, workload.Down)
 		}
 	}

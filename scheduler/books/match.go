@@ -56,7 +56,8 @@ func (b *Books) Match(ctx context.Context, payments []ledger.Payment, but string
 		c.Largest[u.coin] = max(c.Largest[u.coin], u.nano)
 	}
 	for i, p := range payments { // the certain ones first: their lots resemble no other payment
-		if c.Matches[i] = m.known(p); p.Kind != ledger.Sent {
+		c.Matches[i] = m.known(p)
+		if p.Kind != ledger.Sent {
 			continue
 		}
 		for _, l := range m.byTx[transferOf(p).tx] {
@@ -143,7 +144,7 @@ func (m *matcher) alike(p ledger.Payment) Match {
 	}
 	m.taken[KeyOf(p)] = true
 	for _, l := range m.byTx[transferOf(p).tx] {
-		if (l.Coin == p.Coin && !apart(p, l) || l.Coin != p.Coin && l.Nano == p.Nano) && m.take(l) {
+		if ((l.Coin == p.Coin && !apart(p, l)) || (l.Coin != p.Coin && l.Nano == p.Nano)) && m.take(l) {
 			return Match{Differs, l, p.Nth}
 		}
 	}

@@ -58,7 +58,7 @@ func (b *Books) mendRow(tx *sql.Tx, l late, r taker) error {
 	if err == nil {
 		err = amendDay(tx, who, l, r.share)
 	}
-	if err != nil || l.line.Tenant == "" && l.line.Use != workload.Training {
+	if err != nil || (l.line.Tenant == "" && l.line.Use != workload.Training) {
 		return err
 	}
 	jobs, err := takers(tx, "SELECT who, day, job, 0, wm, revenue, ms FROM jobs WHERE day = ? AND who = ? ORDER BY job", r.day, r.who)
@@ -116,7 +116,8 @@ func apportion(amount int64, weights []int64) []int64 {
 		left = workload.AddClamped(left, max(w, 0))
 	}
 	for i, w := range weights {
-		if w = max(w, 0); i == len(weights)-1 {
+		w = max(w, 0)
+		if i == len(weights)-1 {
 			out[i] = amount
 		} else if w > 0 {
 			out[i] = workload.MulDiv(amount, w, left, workload.Down)

@@ -213,7 +213,8 @@ func (g grain) read(ctx context.Context, tx *sql.Tx, from, to int64, each func(*
 		next = (span + 1) * g.span
 		e, u := entry{}, unpacker{rest: pack}
 		for len(u.rest) > 0 {
-			if e.take(&u); u.bad {
+			e.take(&u)
+			if u.bad {
 				return fmt.Errorf("the pack %d of the %s is damaged", span, g.table)
 			}
 			if from <= e.day && e.day <= to {
@@ -258,7 +259,8 @@ func (b *Books) Pack(ctx context.Context, rest func()) error {
 			if err := b.pack(ctx, g, span); err != nil {
 				return fmt.Errorf("packing the books: %w", err)
 			}
-			if rest(); ctx.Err() != nil {
+			rest()
+			if ctx.Err() != nil {
 				return ctx.Err()
 			}
 		}

@@ -230,7 +230,8 @@ func value(ctx context.Context, tx *sql.Tx, lots []Lot) error {
 			continue
 		}
 		err := find.QueryRowContext(ctx, l.Coin, l.At, priceLife, priceNext).Scan(&l.Hour, &l.Price.Micro, &l.Price.Exact, &l.Price.Feed)
-		if l.Priced = err == nil; err != nil && !errors.Is(err, sql.ErrNoRows) {
+		l.Priced = err == nil
+		if err != nil && !errors.Is(err, sql.ErrNoRows) {
 			return err
 		}
 	}

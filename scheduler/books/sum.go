@@ -123,7 +123,7 @@ func (a *adder) wants(values map[Key]string) bool {
 // add takes one row.
 func (a *adder) add(e *entry) error {
 	who, ours := a.owners[e.who]
-	if !ours || who.group < 0 || a.job != 0 && e.at != a.job {
+	if !ours || who.group < 0 || (a.job != 0 && e.at != a.job) {
 		return nil
 	}
 	day := e.day

@@ -84,7 +84,8 @@ func TestSharesAddUp(t *testing.T) {
 		amount, sum := rapid.Int64Range(-1e15, 1e15).Draw(t, "amount"), int64(0)
 		weights := rapid.SliceOfN(rapid.Int64Range(0, 1e15), 1, 9).Draw(t, "weights")
 		for i, part := range apportion(amount, weights) {
-			if sum += part; weights[i] == 0 && part != 0 && slices.Max(weights) > 0 {
+			sum += part
+			if weights[i] == 0 && part != 0 && slices.Max(weights) > 0 {
 				t.Fatalf("%d for no weight", part)
 			}
 		}
@@ -106,7 +107,7 @@ func TestUnusualDays(t *testing.T) {
 		}
 		day(s, c.days, workload.Mining, "", 10, 0, c.price)
 		b.Applied(1, s)
-		if got, err := b.Unusual(t.Context()); err != nil || len(got) == 1 != c.unusual || c.unusual && got[0] != (UnusualDay{"s", "2026-11-11", 5000, 550}) {
+		if got, err := b.Unusual(t.Context()); err != nil || len(got) == 1 != c.unusual || (c.unusual && got[0] != (UnusualDay{"s", "2026-11-11", 5000, 550})) {
 			t.Errorf("%+v: %+v, %v", c, got, err)
 		}
 	}

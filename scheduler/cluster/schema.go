@@ -61,7 +61,8 @@ func (s *Service) raiseSchema(ctx context.Context) error {
 	}
 	s.joining.Lock() // nobody older may come in between
 	defer s.joining.Unlock()
-	if s.lookBehind(ctx); len(s.behindNow()) > 0 {
+	s.lookBehind(ctx)
+	if len(s.behindNow()) > 0 {
 		return nil
 	}
 	if v.Schema != 0 && !s.Demo { // 0: nothing was ever agreed on

@@ -126,7 +126,7 @@ const (
 
 // AwaitLeader lets an election end that is on, a moment at most.
 func (s *Service) AwaitLeader(ctx context.Context) {
-	if leader, known := s.replica.Leader(); !known || leader.ID == s.Self && !s.Leads() {
+	if leader, known := s.replica.Leader(); !known || (leader.ID == s.Self && !s.Leads()) {
 		s.FindLeader(ctx)
 	}
 }

@@ -75,7 +75,7 @@ func (s *Set) ChecksByCoin() bool {
 // of two where it is greater. 20 bytes follow.
 func validVersion(s string, versions ...int) bool {
 	body, ok := fromBase58Check(s)
-	if !ok || len(body) != 21 && len(body) != 22 {
+	if !ok || (len(body) != 21 && len(body) != 22) {
 		return false
 	}
 	version := int(body[0])
@@ -106,7 +106,7 @@ func ethereumSum(s string) (string, bool) {
 // uncased explains an address of Ethereum that was written without its checksum.
 func uncased(s string) error {
 	sum, ok := ethereumSum(s)
-	if digits := strings.TrimPrefix(s, "0x"); !ok || digits != strings.ToLower(digits) && digits != strings.ToUpper(digits) {
+	if digits := strings.TrimPrefix(s, "0x"); !ok || (digits != strings.ToLower(digits) && digits != strings.ToUpper(digits)) {
 		return nil
 	}
 	return bad("address %q is written without the capitals that would show a wrong character: compare it with its wallet once more, and write %s", s, sum)
@@ -137,7 +137,7 @@ func validMonero(s string) bool {
 	}
 	body, sum := raw[:len(raw)-4], raw[len(raw)-4:]
 	// The network's byte: an address, one below an account, and one with a payment's number.
-	known := len(body) == 65 && (body[0] == 18 || body[0] == 42) || len(body) == 73 && body[0] == 19
+	known := (len(body) == 65 && (body[0] == 18 || body[0] == 42)) || (len(body) == 73 && body[0] == 19)
 	return known && slices.Equal(keccak(body)[:4], sum)
 }
 
@@ -153,14 +153,14 @@ func validErgo(s string) bool {
 	body, sum := raw[:len(raw)-4], raw[len(raw)-4:]
 	size, fixed := ergoSizes[body[0]]
 	whole := blake2b.Sum256(body)
-	return (fixed && len(body) == 1+size || body[0] == 3) && slices.Equal(whole[:4], sum)
+	return ((fixed && len(body) == 1+size) || body[0] == 3) && slices.Equal(whole[:4], sum)
 }
 
 // validKaspa checks the checksum, and that what the address pays to has its length: a key,
 // one of the other kind, or a script's digest.
 func validKaspa(s string) bool {
 	body, ok := fromCashAddr("kaspa", s)
-	return ok && len(body) > 0 && (body[0] == 0 && len(body) == 33 || body[0] == 1 && len(body) == 34 || body[0] == 8 && len(body) == 33)
+	return ok && len(body) > 0 && ((body[0] == 0 && len(body) == 33) || (body[0] == 1 && len(body) == 34) || (body[0] == 8 && len(body) == 33))
 }
 
 // validBitcoinCash takes addresses with their prefix and without, as wallets show both.

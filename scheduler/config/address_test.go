@@ -42,8 +42,8 @@ func TestAddressesOfCoins(t *testing.T) {
 				}
 			}
 			for other := range good { // Bitcoin Cash still takes what it had in common with Bitcoin
-				if other == format || strings.HasPrefix(string(other), "bitcoin") && strings.HasPrefix(string(format), "bitcoin") ||
-					strings.HasPrefix(address, "3") && other == AddressLitecoin {
+				if other == format || (strings.HasPrefix(string(other), "bitcoin") && strings.HasPrefix(string(format), "bitcoin")) ||
+					(strings.HasPrefix(address, "3") && other == AddressLitecoin) {
 					continue
 				}
 				if (&Address{Formats: []AddressFormat{other}}).Check(address) == nil {

@@ -71,7 +71,7 @@ func (c *Calendar) allHours(yield func(*Hours)) {
 
 // Lead is how long before a window its bound holds already.
 func (c *Calendar) Lead() time.Duration {
-	if c.Window == nil || c.Reduce == nil && c.Floor == nil {
+	if c.Window == nil || (c.Reduce == nil && c.Floor == nil) {
 		return 0
 	}
 	return c.Window.Ramp
@@ -117,14 +117,15 @@ func (c *Calendar) edgeWithin(at workload.Instant, days int, zone *time.Location
 				rest.Dates, earliest, latest = append(rest.Dates, e), min(earliest, begins), max(latest, ends)
 			}
 		}
-		if c, first = &rest, max(first, earliest); latest == "" {
+		c, first = &rest, max(first, earliest)
+		if latest == "" {
 			return 0, false
 		}
 		if last == "" || latest < last {
 			last = latest
 		}
 	}
-	if last != "" && last < yesterday || c.Calls != nil && len(c.Dates) == 0 {
+	if (last != "" && last < yesterday) || (c.Calls != nil && len(c.Dates) == 0) {
 		return 0, false
 	}
 	if begins, dated := Date(first).Begins(zone); dated { // nothing begins before the first day
@@ -132,7 +133,8 @@ func (c *Calendar) edgeWithin(at workload.Instant, days int, zone *time.Location
 	}
 	ends, dated := Date(last).Begins(zone)
 	if c.Annual == nil && c.Window == nil && len(c.Windows)+len(c.Dates)+len(c.Except) == 0 {
-		if days = 3; dated && ends-dayMillis > at && c.ActiveAt(at, zone) {
+		days = 3
+		if dated && ends-dayMillis > at && c.ActiveAt(at, zone) {
 			at = ends - dayMillis
 		}
 	}

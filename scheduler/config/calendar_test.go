@@ -52,7 +52,7 @@ func TestWindowsAsContractsHaveThem(t *testing.T) {
 		var got []string
 		for _, w := range cal.Spans(inParis(t, c.from+" 00:00"), until, paris) {
 			got = append(got, w.From.Time().In(paris).Format("01-02 15:04 ")+w.Until.Time().In(paris).Format("01-02 15:04"))
-			if edge, _ := cal.NextEdge(w.From, paris); w.Until < until && edge != w.Until || !cal.ActiveAt(w.Until-1, paris) {
+			if edge, _ := cal.NextEdge(w.From, paris); (w.Until < until && edge != w.Until) || !cal.ActiveAt(w.Until-1, paris) {
 				t.Errorf("%s: the window from %s ends at %s", c.keys, w.From.Time(), edge.Time())
 			}
 		}
@@ -76,7 +76,7 @@ func TestNoEdgeIsSkipped(t *testing.T) {
 		for want < until && c.ActiveAt(want, zone) == c.ActiveAt(at, zone) {
 			want += step
 		}
-		if got, more := c.NextEdge(at, zone); want < until && (!more || got != want) || want >= until && more && got < until {
+		if got, more := c.NextEdge(at, zone); (want < until && (!more || got != want)) || (want >= until && more && got < until) {
 			r.Fatalf("after %s comes %s (%t), want %s", at.Time(), got.Time(), more, want.Time())
 		}
 	})

@@ -64,7 +64,7 @@ func (c *Calendar) CalledIn(at workload.Instant, zone *time.Location) Called {
 
 // Exceeds reports whether more is called than the contract allows.
 func (n Called) Exceeds(most *Calls) bool {
-	return most.Count > 0 && n.Count > most.Count || most.Hours > 0 && n.Time > most.Hours
+	return (most.Count > 0 && n.Count > most.Count) || (most.Hours > 0 && n.Time > most.Hours)
 }
 
 // Lasting is the time that some windows cover together.

@@ -64,7 +64,7 @@ func (b *RoleBinding) Acts() bool { return b.Scope == nil || b.Scope.Site == "" 
 
 // Site is the one whose operators the binding names; empty: it is for no site.
 func (b *RoleBinding) Site() workload.SiteName {
-	if b.Scope == nil || b.Scope.Tenant != "" || b.Role != "operator" && b.Role != "admin" {
+	if b.Scope == nil || b.Scope.Tenant != "" || (b.Role != "operator" && b.Role != "admin") {
 		return ""
 	}
 	return b.Scope.Site

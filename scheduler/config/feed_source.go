@@ -22,7 +22,7 @@ func (s FeedSource) checkKey(at string, bad report) {
 		}
 	case s.Secret == "" && (placed || s.Header != ""):
 		bad(at+".secret", "is missing: it names the value for %s or header", SecretInURL)
-	case s.Secret != "" && (s.URL == "" || !placed && s.Header == ""):
+	case s.Secret != "" && (s.URL == "" || (!placed && s.Header == "")):
 		bad(at+".secret", "needs a url with %s in it, or a url and a header", SecretInURL)
 	case strings.ContainsAny(s.Header, ":"):
 		bad(at+".header", "%q is not the name of a header; its value is the secret", s.Header)
@@ -51,7 +51,7 @@ func (s *Set) ReadsSeries() bool {
 	for d := range s.OfKind(KindFeed) {
 		for _, src := range d.Feed.Sources {
 			src.Column = ""
-			if src.URL != "" && src.Path == "" || src.describes() {
+			if (src.URL != "" && src.Path == "") || src.describes() {
 				return true
 			}
 		}

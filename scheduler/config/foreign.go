@@ -82,7 +82,8 @@ func (c Calendar) converted(ours string, by Convert) *Calendar {
 	}
 	c.pay(func(_ string, a *Amount) {
 		micro := a.Micro
-		if *a = (Amount{Currency: ours}); by != nil {
+		*a = (Amount{Currency: ours})
+		if by != nil {
 			a.Micro = by(micro, false)
 		}
 	})

@@ -104,7 +104,7 @@ func (v *validator) poolScope(d Document) {
 	}
 	var sum workload.PPM
 	for other := range v.set.OfKind(KindPool) {
-		if o := other.Pool; o != nil && o.Coin == p.Coin && (o.Scope == p.Scope || o.Scope != nil && p.Scope != nil && *o.Scope == *p.Scope) {
+		if o := other.Pool; o != nil && o.Coin == p.Coin && (o.Scope == p.Scope || (o.Scope != nil && p.Scope != nil && *o.Scope == *p.Scope)) {
 			sum += o.Share
 		}
 	}

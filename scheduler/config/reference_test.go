@@ -53,7 +53,7 @@ func eachKey(kind Kind, see func(path string, f field, of reflect.Type)) {
 
 func TestEveryKeyIsDescribed(t *testing.T) {
 	for _, kind := range append(slices.Clone(Kinds), KindRig, KindJob) {
-		if a := AboutKind(kind); a.For == "" || a.Example == "" || a.Name == "" && kind != KindJob {
+		if a := AboutKind(kind); a.For == "" || a.Example == "" || (a.Name == "" && kind != KindJob) {
 			t.Errorf("kinds.go does not say what a %s is for, what its name means and how one looks", kind)
 		}
 		eachKey(kind, func(path string, f field, of reflect.Type) {

@@ -22,7 +22,7 @@ func (s *Set) RequiringBindings() *Set { return &Set{docs: s.documents(), requir
 // RequiresBindings reports whether a token needs a binding to have any right.
 func (s *Set) RequiresBindings() bool {
 	said := s.Cluster().Bindings
-	return said == BindingsRequired || said == "" && s != nil && s.requires
+	return said == BindingsRequired || (said == "" && s != nil && s.requires)
 }
 
 // Peers are the tenants whose jobs reach those of a tenant over the network: each names the other.
@@ -41,7 +41,7 @@ func (s *Set) Peers(name workload.TenantName) (peers []workload.TenantName) {
 func (v *validator) borders(t *Tenant) {
 	for i, text := range t.Mounts {
 		dir := strings.TrimSuffix(strings.TrimSuffix(text, ":ro"), ":rw")
-		if text == workload.NoMounts && len(t.Mounts) == 1 || path.IsAbs(dir) && path.Clean(dir) != "/" && !strings.Contains(dir, ":") {
+		if (text == workload.NoMounts && len(t.Mounts) == 1) || (path.IsAbs(dir) && path.Clean(dir) != "/" && !strings.Contains(dir, ":")) {
 			continue
 		}
 		v.issues = append(v.issues, Issue{Document: v.key, Path: fmt.Sprintf("mounts[%d]", i), Text: fmt.Sprintf("%q is not a folder of the nodes", text),

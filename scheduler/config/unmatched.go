@@ -36,7 +36,7 @@ func (d Document) Unmatched(s *Set) (notes []string) {
 		some := slices.ContainsFunc(d.algorithms(), func(a string) bool { return slices.Contains(known, a) })
 		for _, a := range d.algorithms() {
 			near := nearAlgorithm(a, known)
-			if len(known) == 0 || slices.Contains(known, a) || some && bare(near) != bare(a) {
+			if len(known) == 0 || slices.Contains(known, a) || (some && bare(near) != bare(a)) {
 				continue
 			}
 			note := d.Key().String() + ": " + fmt.Sprintf(format, a)

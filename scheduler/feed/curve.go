@@ -19,7 +19,7 @@ func (p *Poller) Curves(ctx context.Context, set *config.Set, quotes market.Quot
 		q, fresh := quotes.Fresh(set, name, now)
 		s, _, err := p.Series(ctx, set, name, now)
 		switch {
-		case err != nil || len(d.Feed.Sources) == 1 && d.Feed.Sources[0].Value != "":
+		case err != nil || (len(d.Feed.Sources) == 1 && d.Feed.Sources[0].Value != ""):
 		case s.Timeless || d.Feed.Gate.Agree > 1:
 			if fresh && q.Unit == market.UnitEnergy {
 				out[name] = market.Curve{From: hour, Micro: []int64{q.Value}}

@@ -49,7 +49,8 @@ func TestASourceNamesItsKey(t *testing.T) {
 	key = "second key"
 	got = append(got, read("/?key={secret}", ""))
 	key = "a wrong key"
-	if read("/?key={secret}", ""); strings.Join(got, " ") != "1 3 1 2" {
+	read("/?key={secret}", "")
+	if strings.Join(got, " ") != "1 3 1 2" {
 		t.Errorf("prices: %v", got)
 	}
 }

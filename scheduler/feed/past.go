@@ -83,7 +83,7 @@ func (r *Past) observed(d config.Document, s tabular.Series, at workload.Instant
 		return o, 0, ok
 	}
 	i := sort.Search(len(s.Points), func(i int) bool { return s.Points[i].At > at }) - 1
-	if o, ok = quote(i); !ok || r.poller.Replay && at >= s.Points[0].At+s.Span() { // a replay has begun anew there
+	if o, ok = quote(i); !ok || (r.poller.Replay && at >= s.Points[0].At+s.Span()) { // a replay has begun anew there
 		return o, 0, false
 	}
 	if (f.Gate.Min != "" || f.Gate.Max != "") && r.poller.gate(d, s.Points[i], o) != nil {

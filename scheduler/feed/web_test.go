@@ -118,7 +118,7 @@ func TestGate(t *testing.T) {
 			f.Sources = append(f.Sources, config.FeedSource{Value: v})
 		}
 		r := (&Poller{}).Poll(t.Context(), config.NewSet(config.Document{Kind: config.KindFeed, Name: "f", Feed: f}), 0)[0]
-		if r.Observation.Value != tt.micro || (r.Err == nil) != (tt.err == "") || tt.err != "" && !strings.Contains(r.Err.Error(), tt.err) {
+		if r.Observation.Value != tt.micro || (r.Err == nil) != (tt.err == "") || (tt.err != "" && !strings.Contains(r.Err.Error(), tt.err)) {
 			t.Errorf("%s: %+v", name, r)
 		}
 	}

@@ -46,7 +46,8 @@ func (w *world) Propose(_ context.Context, c state.Command) (uint64, state.Resul
 	c.At, c.Wall = part.Wall(), part.Wall()
 	tell := audit.Watch(w.state, c)
 	r := w.state.Apply(w.state.Index+1, c)
-	if w.changes = append(w.changes, tell(r)...); c.Metered != nil {
+	w.changes = append(w.changes, tell(r)...)
+	if c.Metered != nil {
 		w.spans = append(w.spans, c.Metered.Spans...)
 	}
 	return w.state.Index, r, r.Err()

@@ -39,7 +39,8 @@ func (s *Service) followMeter(ctx context.Context, name string, signal *config.S
 				watts, err := m.watts(message)
 				s.mu.Lock()
 				defer s.mu.Unlock()
-				if trouble = err; err == nil {
+				trouble = err
+				if err == nil {
 					m.read(time.Now(), watts)
 				}
 			}))

@@ -40,8 +40,8 @@ func (s *Service) record(ctx context.Context) error {
 		rest = min(max(lookEvery, lookRests*time.Since(began)), lookMost)
 
 		since := time.Since(committed)
-		soon := changed || since >= commitCalled && slices.ContainsFunc(holds, func(o proof.Obligation) bool { return o.Kind == proof.Called })
-		if soon || since >= commitLeast && now/60_000 != minute {
+		soon := changed || (since >= commitCalled && slices.ContainsFunc(holds, func(o proof.Obligation) bool { return o.Kind == proof.Called }))
+		if soon || (since >= commitLeast && now/60_000 != minute) {
 			waiting = s.commit(ctx, append(waiting, recorder.Take(soon)...))
 			minute, committed = now/60_000, time.Now()
 		}

@@ -154,7 +154,7 @@ func (m *surplus) bound(now time.Time, held, limit int64) (watts int64, why stri
 	}
 	why += ", and " + strconv.FormatInt(allowed, 10) + " W may come from the grid"
 	switch {
-	case held < 0 || down(high) < held && allowed+high < held:
+	case held < 0 || (down(high) < held && allowed+high < held):
 		m.moved = now
 		return down(high), why
 	case down(low) > held+held/50 && now.Sub(m.moved) >= cmp.Or(m.Hold, defaultHold):

@@ -60,7 +60,8 @@ func TestSurplusSettlesWithinTenSeconds(t *testing.T) {
 			}
 			held := bounds[second+1]
 			bound, _ := m.bound(now, held, -1)
-			if bounds = append(bounds, bound); bound != held {
+			bounds = append(bounds, bound)
+			if bound != held {
 				orders++
 			}
 			if spare := max(sun(second)-others, 0); second%60 >= 10 && (draw > spare || draw <= spare-device) {

@@ -19,7 +19,7 @@ func FoldName(name string) string {
 }
 
 // SameName reports whether two names mean one person.
-func SameName(a, b string) bool { return a == b || len(a) == len(b) && FoldName(a) == FoldName(b) }
+func SameName(a, b string) bool { return a == b || (len(a) == len(b) && FoldName(a) == FoldName(b)) }
 
 // RoleNamed reads the name of a role. "user" is an older name of Submitter.
 func RoleNamed(word string) Role { return bindingRole(word) }

@@ -88,7 +88,7 @@ func RightsOf(c Caller, policy *config.Set) Rights {
 		}
 		tenant, role := b.Tenant(), bindingRole(b.Role)
 		submits := slices.Contains(role.covers(), Submitter)
-		r.taken[tenant] = r.taken[tenant] || submits && b.Site() == ""
+		r.taken[tenant] = r.taken[tenant] || (submits && b.Site() == "")
 		if !c.among(b.Subjects) {
 			continue
 		}
@@ -102,7 +102,7 @@ func RightsOf(c Caller, policy *config.Set) Rights {
 		}
 		if submits {
 			p := r.places[tenant]
-			r.places[tenant] = place{leads: p.leads || tenant != "" && role != Submitter, users: slices.Concat(p.users, b.Users)}
+			r.places[tenant] = place{leads: p.leads || (tenant != "" && role != Submitter), users: slices.Concat(p.users, b.Users)}
 		}
 		if tenant != "" && submits {
 			role = Submitter // in the cluster as a whole a tenant's lead is that
@@ -113,10 +113,12 @@ func RightsOf(c Caller, policy *config.Set) Rights {
 		keepsBooks = keepsBooks || role == Finance || role == Admin
 	}
 	if r.required {
-		if r.named = true; !c.Login {
+		r.named = true
+		if !c.Login {
 			given = append(given, Metrics)
 		}
-		if slices.Sort(tenants); !slices.Contains(tenants, "") {
+		slices.Sort(tenants)
+		if !slices.Contains(tenants, "") {
 			r.Tenants = slices.Compact(tenants)
 		}
 	}
@@ -138,7 +140,7 @@ const GroupPrefix = "group:"
 func (c Caller) among(subjects []string) bool {
 	return slices.ContainsFunc(subjects, func(s string) bool {
 		group, is := strings.CutPrefix(s, GroupPrefix)
-		return SameName(s, c.Name) || is && c.Login && slices.Contains(c.Groups, group)
+		return SameName(s, c.Name) || (is && c.Login && slices.Contains(c.Groups, group))
 	})
 }
 
@@ -199,12 +201,12 @@ func (r Rights) operates() bool { return r.Has(Operator) || r.Has(Admin) }
 
 // Can reports whether the caller may do something with a job.
 func (r Rights) Can(do Deed, j Job) bool {
-	if do == See || r.Tenant != "" && r.Tenant != j.Tenant {
+	if do == See || (r.Tenant != "" && r.Tenant != j.Tenant) {
 		return do == See && r.Sees(j.Tenant)
 	}
 	// A job has its tenant's account and secrets: its owner keeps it only while they belong there.
 	owns := j.Owner != "" && SameName(j.Owner, r.Actor()) && (!r.required || r.Submits(j.Tenant, "") == nil)
-	return owns || r.operates() || r.places[j.Tenant].leads && r.Has(Submitter)
+	return owns || r.operates() || (r.places[j.Tenant].leads && r.Has(Submitter))
 }
 
 // Check is Can with an error of kind Denied that says whose the job is. A job that the caller may
@@ -228,7 +230,7 @@ func (r Rights) Check(do Deed, j Job) error {
 // the tenant's users; an empty user is the tenant's own account. The error is of kind
 // Denied and names the field of the job's document that it is about.
 func (r Rights) Submits(tenant workload.TenantName, user string) error {
-	if r.operates() || !r.named && !r.taken[tenant] {
+	if r.operates() || (!r.named && !r.taken[tenant]) {
 		return nil
 	}
 	here, some := r.places[tenant]
@@ -251,7 +253,7 @@ func (r Rights) Keeps(tenant workload.TenantName) error {
 	if err := r.Submits(tenant, ""); err != nil {
 		return err
 	}
-	if r.operates() || r.places[tenant].leads || !r.required && !r.taken[tenant] && !r.taken[""] {
+	if r.operates() || r.places[tenant].leads || (!r.required && !r.taken[tenant] && !r.taken[""]) {
 		return nil
 	}
 	return workload.Errorf(workload.Denied, "tenant: %s may not change the secrets of tenant %s", r.Actor(), tenant).

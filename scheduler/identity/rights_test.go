@@ -48,7 +48,7 @@ func TestSubmits(t *testing.T) {
 		{"oscar", Operator, "lab", "zoe", ""}, {"lea", Operator, "open", "", "tenant: "},
 	} {
 		err := RightsOf(Caller{Name: c.name, Roles: []Role{c.role}, TokenID: "t"}, policy).Submits(c.tenant, c.user)
-		if (err == nil) != (c.want == "") || err != nil && (workload.KindOf(err) != workload.Denied || !strings.HasPrefix(err.Error(), c.want) || workload.NextOf(err) == "") {
+		if (err == nil) != (c.want == "") || (err != nil && (workload.KindOf(err) != workload.Denied || !strings.HasPrefix(err.Error(), c.want) || workload.NextOf(err) == "")) {
 			t.Errorf("%s (%s) for %s as %q: %v, want %q", c.name, c.role, c.tenant, c.user, err, c.want)
 		}
 	}

@@ -74,7 +74,8 @@ func TestAStreamEndsWithItsRight(t *testing.T) {
 	defer g.open.add(open)()
 	looks := 0
 	While(context.WithValue(ctx, streamKey{}, open), func(c Caller) error {
-		if looks++; looks == 1 {
+		looks++
+		if looks == 1 {
 			return nil
 		}
 		return workload.Errorf(workload.Denied, "%s leads no more", c.Name)

@@ -225,7 +225,7 @@ func (l *list) loop(d state.Device, f fault) fault {
 // what it books as earned or pays for power nothing comes back.
 func (l *list) defies(d state.Device, lasts workload.Instant, f *fault) bool {
 	seen, cause := l.Seen(d), d.Defies.Cause
-	if seen == "" || (cause == "" || cause == workload.StillAwake) && lasts < l.real(warmUp)+l.turn(d) {
+	if seen == "" || ((cause == "" || cause == workload.StillAwake) && lasts < l.real(warmUp)+l.turn(d)) {
 		return false
 	}
 	if cause == "" && l.hasNoPool(d) {
@@ -257,7 +257,7 @@ func Ends(past []ledger.Interval, since workload.Instant) int {
 		if iv.From < since || iv.Use.Kind != workload.Draining || was.Use.Kind != workload.Mining || was.Plan != iv.Plan {
 			continue
 		}
-		if i+1 == len(past) || past[i+1].Use == was.Use && past[i+1].Plan == iv.Plan {
+		if i+1 == len(past) || (past[i+1].Use == was.Use && past[i+1].Plan == iv.Plan) {
 			n++
 		}
 	}

@@ -216,7 +216,7 @@ func Remember(list []Incident, v *state.View) []Incident {
 	for n := range out {
 		i := &out[n]
 		i.Log, _ = v.Incident(i.Key)
-		if i.Since == 0 || i.Log.Since != 0 && i.Log.Since < i.Since {
+		if i.Since == 0 || (i.Log.Since != 0 && i.Log.Since < i.Since) {
 			i.Since = i.Log.Since
 		}
 	}
@@ -245,7 +245,7 @@ func key(kind Kind, names ...string) string {
 	for _, name := range names {
 		b.WriteByte('/')
 		for _, c := range []byte(name) {
-			if c == '-' || c == '.' || c == '_' || '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' {
+			if c == '-' || c == '.' || c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') {
 				b.WriteByte(c)
 			} else {
 				fmt.Fprintf(&b, "%%%02X", c)

@@ -182,7 +182,7 @@ func (l *list) orders() {
 	}
 	for d := range l.View.Policy.OfKind(config.KindOverride) {
 		o := d.Override
-		if o.Power != nil || l.Now < o.From || o.Until != 0 && l.Now >= o.Until {
+		if o.Power != nil || l.Now < o.From || (o.Until != 0 && l.Now >= o.Until) {
 			continue // what is presumed of silent devices counts for caps
 		}
 		deaf := slices.DeleteFunc(slices.Clone(l.silent), func(d state.Device) bool { return !d.In(o.Scope) || !contradicts(o, d.Assigned.Kind) })

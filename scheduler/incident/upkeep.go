@@ -70,7 +70,7 @@ func (l *list) expected(i Incident) bool {
 		return false
 	}
 	step := l.View.StepOf(n)
-	return overdue[step] > 0 || step == workload.StepDrained && i.Kind == NotHeard && !n.Drain.Serviced()
+	return overdue[step] > 0 || (step == workload.StepDrained && i.Kind == NotHeard && !n.Drain.Serviced())
 }
 
 func (l *list) maintenance(n state.Node, i Incident) {
@@ -121,10 +121,11 @@ var slowNext = map[string]string{
 // so that GPU wastes its share of what the whole gang pays.
 func (l *list) slow(d state.Device, f *fault) {
 	f.kind, f.next = Degraded, slowNext[d.Code]+"; jobs with several GPUs avoid it meanwhile"
-	if d.Code == workload.FaultRowsPending || d.Use.Kind != workload.Training && (d.Use.Kind != workload.Mining || d.Pace == 0) {
+	if d.Code == workload.FaultRowsPending || (d.Use.Kind != workload.Training && (d.Use.Kind != workload.Mining || d.Pace == 0)) {
 		return // it costs what others of its model earn more
 	}
-	if f.cost = Unpriced; d.Pace == 0 {
+	f.cost = Unpriced
+	if d.Pace == 0 {
 		return
 	}
 	gang := []workload.DeviceID{d.ID}
@@ -135,11 +136,12 @@ func (l *list) slow(d state.Device, f *fault) {
 	for _, id := range gang {
 		revenue, _ := l.Money(id)
 		paid += revenue
-		if o := l.View.Devices.At(id); o.Slow() && o.Pace != 0 && (o.Pace < d.Pace || o.Pace == d.Pace && id.Less(d.ID)) {
+		if o := l.View.Devices.At(id); o.Slow() && o.Pace != 0 && (o.Pace < d.Pace || (o.Pace == d.Pace && id.Less(d.ID))) {
 			slowest = id
 		}
 	}
-	if f.cost = 0; slowest == d.ID {
+	f.cost = 0
+	if slowest == d.ID {
 		f.cost = workload.Rate(workload.MulDiv(int64(max(paid, 0)), int64(workload.One-d.Pace), int64(workload.One), workload.Down))
 	}
 }

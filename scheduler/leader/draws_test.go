@@ -45,7 +45,7 @@ func TestDrawsAreBookedAsMeasured(t *testing.T) {
 		if told := look(tt.looks, tt.watts); told != tt.told {
 			t.Errorf("%d: told of %d devices, want %d", i, told, tt.told)
 		}
-		if now := c.s.Book.Open.Of("n1/0"); now.Estimated != tt.estimated || tt.booked >= 0 && now.Watts != tt.booked {
+		if now := c.s.Book.Open.Of("n1/0"); now.Estimated != tt.estimated || (tt.booked >= 0 && now.Watts != tt.booked) {
 			t.Errorf("%d: %d W, estimated %v", i, now.Watts, now.Estimated)
 		}
 		if c.s.Book.Open.Of("n1/1").Estimated {

@@ -45,13 +45,14 @@ func TestWhoSpeaksForANode(t *testing.T) {
 		if tt.refused {
 			speaks = "first"
 		}
-		if (err != nil) != tt.refused || err != nil && workload.KindOf(err) != workload.Conflict || replaced != (err == nil) || replaced && old != "first" {
+		if (err != nil) != tt.refused || (err != nil && workload.KindOf(err) != workload.Conflict) || replaced != (err == nil) || (replaced && old != "first") {
 			t.Errorf("%s: %q, %v, %v", name, old, replaced, err)
 		}
 		if !n.Heard("n1", speaks, time.Hour) || n.Heard("n1", map[string]string{"first": "second", "second": "first"}[speaks], time.Hour) {
 			t.Errorf("%s: %q does not speak for the node, or not alone", name, speaks)
 		}
-		if n.Leave("n1", "neither"); n.Len() != 1 {
+		n.Leave("n1", "neither")
+		if n.Len() != 1 {
 			t.Errorf("%s: a session that is not the node's ends the node's", name)
 		}
 		if end := n.Depose(); !slices.Equal(end, []string{speaks}) || n.Leads() || n.Len() != 0 {
@@ -87,7 +88,8 @@ func TestWhomAChangeConcerns(t *testing.T) {
 			t.Errorf("%s: %v, want %v", tt.name, got, tt.want)
 		}
 	}
-	if n.Leave("n2", "n2"); !slices.Equal(n.All(), []string{"n1", "n3"}) {
+	n.Leave("n2", "n2")
+	if !slices.Equal(n.All(), []string{"n1", "n3"}) {
 		t.Errorf("once n2 has gone: %v", n.All())
 	}
 }

@@ -26,7 +26,7 @@ func takeOver(v *state.View, s config.Snapshot) (out []state.TakenOrder) {
 func awaited(v *state.View, o config.PostedOrder) bool {
 	_, known := v.Order(o.Name)
 	_, inForce := v.Policy.Get(o.Key())
-	return o.Revision > v.Revision && !o.Unreadable || inForce && !known
+	return (o.Revision > v.Revision && !o.Unreadable) || (inForce && !known)
 }
 
 // Done lists the Overrides that may leave the store. An unreadable text stays for its author.

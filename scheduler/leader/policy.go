@@ -25,7 +25,7 @@ func Policy(v *state.View, s config.Snapshot) (state.Command, bool) {
 		changed.Documents, changed.Orders = changed.Documents.Without(config.KindOverride), takeOver(v, s)
 	}
 	// Others who write to the same etcd move its revision, not the policy.
-	same := s.Revision == v.Revision || v.Revision != 0 && s.Batch <= v.Revision && changed.Documents.Equal(v.Stored())
+	same := s.Revision == v.Revision || (v.Revision != 0 && s.Batch <= v.Revision && changed.Documents.Equal(v.Stored()))
 	if same && changed.Orders == nil {
 		return state.Command{}, false
 	}
@@ -42,7 +42,7 @@ func words(v *state.View, s config.Snapshot) []config.Word {
 	for _, w := range s.Words {
 		old, was := v.Policy.Get(w.Key)
 		now, is := after.Get(w.Key)
-		if is && (!was || !old.Equal(now)) || was && !is && s.Batch > v.Revision {
+		if (is && (!was || !old.Equal(now))) || (was && !is && s.Batch > v.Revision) {
 			out = append(out, w)
 		}
 	}
@@ -65,7 +65,7 @@ func Quotes(v *state.View, readings []market.Observation, now workload.Instant) 
 		if seen && o.At < old.At && v.Measures() && !v.Quotes.Misquoted(v.Policy, o.Feed) {
 			continue // The state would drop it, at every poll.
 		}
-		if !seen || old.Observation != o && (old.Pending == nil || *old.Pending != o) {
+		if !seen || (old.Observation != o && (old.Pending == nil || *old.Pending != o)) {
 			q.Observations = append(q.Observations, o)
 		}
 	}
@@ -172,7 +172,7 @@ func peakTerms(v *state.View, now workload.Instant) map[workload.SiteName][2]led
 	for d := range policy.OfKind(config.KindSite) {
 		site := workload.SiteName(d.Name)
 		want, have := planner.PeakTerms(policy, site, now), v.Book.Peaks[site]
-		if !have.Charges() && !want[0].Charges() || have.PeakTerms == want[0] && have.Next == want[1] {
+		if (!have.Charges() && !want[0].Charges()) || (have.PeakTerms == want[0] && have.Next == want[1]) {
 			continue
 		}
 		if out == nil {

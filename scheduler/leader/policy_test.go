@@ -61,7 +61,7 @@ func TestTheLogFollowsThePolicyStore(t *testing.T) {
 		"of a restored store": {config.Snapshot{Revision: 9, Regressed: true}, false},
 	} {
 		cmd, some := Policy(&state.View{Revision: 3}, tt.snap)
-		if some != tt.want || some && cmd.Policy.Revision != tt.snap.Revision {
+		if some != tt.want || (some && cmd.Policy.Revision != tt.snap.Revision) {
 			t.Errorf("%s: copied %v: %+v", name, some, cmd.Policy)
 		}
 	}

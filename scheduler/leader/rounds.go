@@ -53,7 +53,7 @@ func (r *Rounds) Enact(round *planner.Round, plan *state.Plan, changes bool, v *
 // what the last round left. The others are the next round's, and so are all where the
 // plan is not committed.
 func (r *Rounds) StartArrivals(v *state.View, now Now) (state.Command, bool) {
-	if r.open == nil || r.next == v.NextJob && !r.open.Owes() || frozen(v, now) {
+	if r.open == nil || (r.next == v.NextJob && !r.open.Owes()) || frozen(v, now) {
 		return state.Command{}, false
 	}
 	var fresh []workload.JobID

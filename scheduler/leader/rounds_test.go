@@ -132,7 +132,8 @@ func TestARoundOvertakenByAnArrivalIsDropped(t *testing.T) {
 	if c.carryOut(&rounds, r) || c.phase(queued) != workload.Queued {
 		t.Errorf("the tenant may hold one device; its other job is %s", c.phase(queued))
 	}
-	if c.submit(1, ""); c.insert(&rounds) || !rounds.Hurry() {
+	c.submit(1, "")
+	if c.insert(&rounds) || !rounds.Hurry() {
 		t.Error("something is inserted before the next round")
 	}
 }

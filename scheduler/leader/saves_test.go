@@ -56,7 +56,8 @@ func TestTheLogTakesTheNewestCheckpointOnceInAWhile(t *testing.T) {
 	if got := due(3 * saveEvery); len(got) != 0 {
 		t.Errorf("committed twice: %+v", got)
 	}
-	if s.Take("n1", saved(7, 1, 30, 0), at(0)); s.parts[part{7, "n1"}].progress.Step != 20 {
+	s.Take("n1", saved(7, 1, 30, 0), at(0))
+	if s.parts[part{7, "n1"}].progress.Step != 20 {
 		t.Error("an earlier attempt is heard")
 	}
 }
@@ -91,7 +92,7 @@ func TestNewsOfAnImageLastsUntilItsJobRuns(t *testing.T) {
 	expect := func(what string, step int64, want ...workload.ImagePull) {
 		t.Helper()
 		p, pulls := s.Of(7, state.Attempt{Number: 2, Devices: []workload.DeviceID{"n1/0", "n2/0", "n1/1", "n3/0"}})
-		if !slices.Equal(pulls, want) || (p == nil) != (step == 0) || p != nil && p.Step != step {
+		if !slices.Equal(pulls, want) || (p == nil) != (step == 0) || (p != nil && p.Step != step) {
 			t.Errorf("%s: %+v, %+v", what, p, pulls)
 		}
 	}

@@ -81,10 +81,12 @@ func TestPlansFollowThePolicy(t *testing.T) {
 		t.Fatalf("%+v", first)
 	}
 	kept := p.ahead
-	if p.Plan(c.s.View(), "c", "n1", at(outlookLife)); p.ahead != kept {
+	p.Plan(c.s.View(), "c", "n1", at(outlookLife))
+	if p.ahead != kept {
 		t.Error("the calendars are asked for each node")
 	}
-	if p.Plan(c.s.View(), "c", "n1", at(outlookLife+1)); p.ahead == kept {
+	p.Plan(c.s.View(), "c", "n1", at(outlookLife+1))
+	if p.ahead == kept {
 		t.Error("the calendars are not asked again")
 	}
 	c.write(2, policy+"---\nkind: Calendar\nname: noon\nsite: north\nforbids: [mine]\nwindow: {hours: \"13:00-14:00\"}\n")

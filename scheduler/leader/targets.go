@@ -54,7 +54,7 @@ func due(v *state.View, list []planner.Target, market workload.Instant) bool {
 		}
 		moved := max(t.Actual-r.Now.Reached, r.Now.Reached-t.Actual)
 		missed := state.TargetStood{Min: t.Min, Max: t.Max, Reached: t.Actual}.Missed() > 0
-		return market >= r.Now.Ends || market-r.Since >= standingEvery || t.Min != r.Now.Min || t.Max != r.Now.Max || moved > noted && missed != (r.Now.Missed() > 0)
+		return market >= r.Now.Ends || market-r.Since >= standingEvery || t.Min != r.Now.Min || t.Max != r.Now.Max || (moved > noted && missed != (r.Now.Missed() > 0))
 	})
 }
 

@@ -46,7 +46,7 @@ window: {days: sat, hours: "06:00-07:00"}
 // The second call begins while gangs still wait after the first.
 func rampedCall(at time.Time) bool {
 	m := at.Hour()*60 + at.Minute()
-	return at.Weekday() == time.Monday && (m >= 600 && m < 660 || m >= 662 && m < 720)
+	return at.Weekday() == time.Monday && ((m >= 600 && m < 660) || (m >= 662 && m < 720))
 }
 
 func rampedBan(at time.Time) bool { return at.Weekday() == time.Saturday && at.Hour() == 6 }
@@ -148,7 +148,8 @@ func (r *ramped) round(now workload.Instant) {
 		r.apply(now, cmd)
 	}
 	round, warm, err := leader.Decide(r.s.View(), r.warm, leader.Now{Market: now, Real: now})
-	if r.warm = warm; err != nil {
+	r.warm = warm
+	if err != nil {
 		r.t.Fatal(err)
 	}
 	if plan, some := round.Plan(); some {
@@ -168,7 +169,7 @@ func (r *ramped) play(from, until workload.Instant) {
 			r.renew(at)
 		}
 		if at%(perDay*minute) == 0 || rampedCall(now) != rampedCall(before) || rampedBan(now) != rampedBan(before) ||
-			at == r.allowed+minute || r.moving && at/minute%3 == 0 {
+			at == r.allowed+minute || (r.moving && at/minute%3 == 0) {
 			r.round(at)
 			r.moving = true
 		}
@@ -198,7 +199,8 @@ func (r *ramped) judgeMinute(at workload.Instant) {
 }
 
 func (r *ramped) fail(count *int, at workload.Instant, format string, args ...any) {
-	if *count++; r.outside+r.untrue+r.steep <= 10 {
+	*count++
+	if r.outside+r.untrue+r.steep <= 10 {
 		r.t.Errorf("ramped at %s: "+format, append([]any{at.Time().UTC().Format("Mon 01-02 15:04:05")}, args...)...)
 	}
 }
@@ -267,7 +269,8 @@ func (r *ramped) judgeSecond(now workload.Instant) {
 			if !slices.Contains(limit.halls, s.hall) {
 				continue
 			}
-			if rise += s.watts; newest.at == 0 {
+			rise += s.watts
+			if newest.at == 0 {
 				newest = s
 			} else if s.watts > 0 {
 				alone = alone && s.job != 0 && s.job == newest.job && s.at == newest.at
@@ -286,7 +289,8 @@ func (r *ramped) judgeSecond(now workload.Instant) {
 		if waits != (j.Reason.Code == workload.CodeRamp) {
 			r.fail(&r.untrue, now, "job %d is %s: %s", id, a.Phase, j.Reason.Sentence("USD"))
 		} else if waits {
-			if r.waited++; j.Reason.Figures[0].Text != choose(r.s.Devices.At(a.Devices[0]).Hall == "east", "hall east", "transformer t1") {
+			r.waited++
+			if j.Reason.Figures[0].Text != choose(r.s.Devices.At(a.Devices[0]).Hall == "east", "hall east", "transformer t1") {
 				r.fail(&r.untrue, now, "job %d on %s %s", id, a.Devices[0], j.Reason.Sentence("USD"))
 			}
 		}

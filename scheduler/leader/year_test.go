@@ -254,7 +254,8 @@ func (y *year) round(at int) int {
 		y.do(at, cmd)
 	}
 	r, warm, err := leader.Decide(y.s.View(), y.warm, leader.Now{Market: now, Real: now})
-	if y.warm = warm; err != nil {
+	y.warm = warm
+	if err != nil {
 		y.t.Fatal(err)
 	}
 	if plan, some := r.Plan(); some {
@@ -263,7 +264,8 @@ func (y *year) round(at int) int {
 			seq := uint64(y.s.Index) * 2
 			e := state.WorkloadEvent{Kind: state.EventFreed, Device: m.Device, Epoch: y.s.Devices.At(m.Device).Epoch, Seq: seq}
 			events := []state.WorkloadEvent{e}
-			if e.Kind, e.Seq = state.EventStarted, seq+1; m.Use.Kind == workload.Mining {
+			e.Kind, e.Seq = state.EventStarted, seq+1
+			if m.Use.Kind == workload.Mining {
 				events = append(events, e)
 			}
 			y.do(at, state.Command{Events: &state.WorkloadsReported{Node: m.Device.Node(), Events: events}})
@@ -304,7 +306,8 @@ func (y *year) judge(s yearSite, from, until int) {
 	for at := from; at < until; at++ {
 		wall, holds, banned := s.wall(at), map[string]contract{}, false
 		fail := func(count *int, format string, args ...any) {
-			if *count++; y.outside+y.untrue <= 10 {
+			*count++
+			if y.outside+y.untrue <= 10 {
 				y.t.Errorf("%s at %s: %s", s.name, time.Unix(int64(wall)*60, 0).UTC().Format("Mon 01-02 15:04"), fmt.Sprintf(format, args...))
 			}
 		}
@@ -313,7 +316,7 @@ func (y *year) judge(s yearSite, from, until int) {
 				continue
 			}
 			holds[c.name], banned = c, banned || c.kind == "ban"
-			if c.kind == "cap" && watts > c.watts || c.kind == "floor" && watts < c.watts || (c.kind == "ban" || c.kind == "offer") && mining > 0 {
+			if (c.kind == "cap" && watts > c.watts) || (c.kind == "floor" && watts < c.watts) || ((c.kind == "ban" || c.kind == "offer") && mining > 0) {
 				fail(&y.outside, "draws %d W under %s", watts, c.name)
 			}
 		}

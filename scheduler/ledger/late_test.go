@@ -68,7 +68,8 @@ func TestTheRunningHourIsNotPricedLate(t *testing.T) {
 	b.Set("n/0", mining(1000, 0))
 	b.Advance(b.At + workload.HourMillis/2)
 	b.Set("n/0", mining(500, 0))
-	if b.PriceLate("s", hourOf(start), 100_000); b.Totals().Energy != 0 || len(b.Unpriced(0)) != 0 {
+	b.PriceLate("s", hourOf(start), 100_000)
+	if b.Totals().Energy != 0 || len(b.Unpriced(0)) != 0 {
 		t.Errorf("%+v", b.Totals())
 	}
 }
@@ -85,7 +86,8 @@ func TestLateEarnings(t *testing.T) {
 			price := workload.Hashprice{MicroPerHour: rapid.Int64Range(0, 300_000_000).Draw(t, "price"), Scale: 12}
 			prices[known.At] = price
 			known.SetYield("c", price, true)
-			if late.SetYield("c", price, true); rapid.Bool().Draw(t, "gone") {
+			late.SetYield("c", price, true)
+			if rapid.Bool().Draw(t, "gone") {
 				late.SetYield("c", workload.Hashprice{}, false)
 			}
 			for range rapid.IntRange(0, 3).Draw(t, "changes") {

@@ -83,11 +83,11 @@ func (b *Book) BookedAt(site workload.SiteName, coin workload.CoinName, hour wor
 	}
 	var drawn Booked
 	for _, l := range b.Hours[i].Lines {
-		if site != "" && l.Site == site && l.WattMillis > 0 || coin != "" && l.Coin == coin {
+		if (site != "" && l.Site == site && l.WattMillis > 0) || (coin != "" && l.Coin == coin) {
 			drawn.add(l.Booked)
 		}
 	}
-	if site != "" && (drawn.WattMillis == 0 || drawn.UnpricedWattMillis > 0) || coin != "" && (drawn.Revenue == 0 || drawn.UnpricedMining > 0) {
+	if (site != "" && (drawn.WattMillis == 0 || drawn.UnpricedWattMillis > 0)) || (coin != "" && (drawn.Revenue == 0 || drawn.UnpricedMining > 0)) {
 		return m, false
 	}
 	if j, noted := slices.BinarySearchFunc(b.Hours[i].Means, m, Mean.compare); noted {
@@ -108,7 +108,7 @@ func (b *Book) Mend(hour workload.Instant, to Mean) []Correction {
 	}
 	to.Micro = max(-maxPrice, min(to.Micro, maxPrice))
 	was, known := b.BookedAt(to.Site, to.Coin, hour)
-	if !known || was.Exact().Cmp(to.Exact()) == 0 || to.Coin != "" && (was.Micro == 0 || to.Micro == 0) { // no revenue could be scaled back from 0
+	if !known || was.Exact().Cmp(to.Exact()) == 0 || (to.Coin != "" && (was.Micro == 0 || to.Micro == 0)) { // no revenue could be scaled back from 0
 		return nil
 	}
 	i, _ := b.hourOver(hour)
@@ -122,7 +122,8 @@ func (b *Book) Mend(hour workload.Instant, to Mean) []Correction {
 		case to.Coin != "" && l.Coin == to.Coin:
 			r := new(big.Rat).Quo(to.Exact(), was.Exact())
 			n := new(big.Int).Mul(big.NewInt(int64(l.Revenue)), r.Num())
-			if n.Quo(n, r.Denom()); n.IsInt64() {
+			n.Quo(n, r.Denom())
+			if n.IsInt64() {
 				got.Revenue = workload.Money(n.Int64()) - l.Revenue
 			}
 		}

@@ -36,7 +36,7 @@ func (t PeakTerms) Charges() bool { return t.MicroPerKW != 0 || t.Fixed != 0 }
 
 // Counts reports whether the draw of an instant counts.
 func (t PeakTerms) Counts(at workload.Instant) bool {
-	return t.Closes == 0 || at >= t.Opens && at < t.Closes
+	return t.Closes == 0 || (at >= t.Opens && at < t.Closes)
 }
 
 // Owes is what a highest draw costs in all.
@@ -128,7 +128,8 @@ func (b *Book) SetPeak(site workload.SiteName, now, next PeakTerms) {
 			b.charge(site, p)
 		}
 		p = b.beginPeak(now).after(p)
-		if p.Next = next; now.Closes == 0 {
+		p.Next = next
+		if now.Closes == 0 {
 			p.Watts = b.highestHour(site, now.From)
 		}
 	}

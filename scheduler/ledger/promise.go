@@ -25,7 +25,8 @@ func (b *Book) SetPromise(site workload.SiteName, rate workload.Rate) {
 	if b.Promises == nil {
 		b.Promises = map[workload.SiteName]Promise{}
 	}
-	if b.Promises[site] = (Promise{Rate: rate, Mark: b.At}); rate == 0 {
+	b.Promises[site] = (Promise{Rate: rate, Mark: b.At})
+	if rate == 0 {
 		delete(b.Promises, site)
 	}
 }

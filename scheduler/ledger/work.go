@@ -38,7 +38,8 @@ func (w Work) plus(o Work) Work {
 // Mega is the work in millions of hashes, rounded down.
 func (w Work) Mega() int64 {
 	n := w.big()
-	if n.Quo(n, big.NewInt(1_000_000_000_000)); !n.IsInt64() {
+	n.Quo(n, big.NewInt(1_000_000_000_000))
+	if !n.IsInt64() {
 		return math.MaxInt64
 	}
 	return n.Int64()
@@ -58,7 +59,8 @@ func (w Work) Units(perHash *big.Rat) int64 {
 	n := w.big() // millionths of hashes
 	n.Mul(n.Mul(n, perHash.Num()), big.NewInt(1000))
 	d := perHash.Denom()
-	if n.Quo(n.Add(n, new(big.Int).Rsh(d, 1)), d); !n.IsInt64() {
+	n.Quo(n.Add(n, new(big.Int).Rsh(d, 1)), d)
+	if !n.IsInt64() {
 		return math.MaxInt64
 	}
 	return n.Int64()

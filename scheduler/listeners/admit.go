@@ -45,7 +45,8 @@ func (d *doors) count(conn net.Conn) net.Conn {
 	return &guest{Conn: conn, leave: sync.OnceFunc(func() {
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		if d.by[from]--; d.by[from] == 0 {
+		d.by[from]--
+		if d.by[from] == 0 {
 			delete(d.by, from)
 		}
 	})}
@@ -117,7 +118,7 @@ func (a *admission) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthIn
 		return nil, nil, err
 	}
 	safe, info, err := a.TransportCredentials.ServerHandshake(&begun{Conn: conn, first: first})
-	if t, ok := info.(credentials.TLSInfo); err != nil || ok && len(t.State.PeerCertificates) > 0 {
+	if t, ok := info.(credentials.TLSInfo); err != nil || (ok && len(t.State.PeerCertificates) > 0) {
 		return safe, info, err
 	}
 	in := a.doors.count(safe)

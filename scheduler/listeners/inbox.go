@@ -88,7 +88,7 @@ func (b *inbox) received(f *frames, data []byte) {
 }
 
 func (b *inbox) sent(f *frames, _ []byte) {
-	if f.left == 0 && (f.Type == http2.FrameRSTStream || f.Type <= http2.FrameHeaders && f.Flags.Has(http2.FlagDataEndStream)) {
+	if f.left == 0 && (f.Type == http2.FrameRSTStream || (f.Type <= http2.FrameHeaders && f.Flags.Has(http2.FlagDataEndStream))) {
 		b.answered(f.StreamID)
 	}
 }

@@ -74,7 +74,7 @@ func New(c Config) (*Provider, error) {
 	}
 	u, err := url.Parse(c.Issuer)
 	switch {
-	case err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !Loopback(u.Host)):
+	case err != nil || u.Host == "" || (u.Scheme != "https" && (u.Scheme != "http" || !Loopback(u.Host))):
 		return nil, workload.Errorf(workload.Invalid, "--oidc-issuer %q is no https address", c.Issuer).Hint("it is the issuer as the provider names it, such as https://login.example.org/realms/main")
 	case c.Client == "":
 		return nil, workload.Errorf(workload.Invalid, "--oidc-client is missing").Hint("it is the id under which the provider knows this cluster")
@@ -82,7 +82,7 @@ func New(c Config) (*Provider, error) {
 		return nil, workload.Errorf(workload.Invalid, "--oidc-life must be from 1m to 720h, not %s", c.Life)
 	}
 	if c.URL != "" {
-		if u, err = url.Parse(c.URL); err != nil || u.Scheme != "https" && (u.Scheme != "http" || !Loopback(u.Host)) {
+		if u, err = url.Parse(c.URL); err != nil || (u.Scheme != "https" && (u.Scheme != "http" || !Loopback(u.Host))) {
 			return nil, workload.Errorf(workload.Invalid, "--public-url %q is no https address", c.URL)
 		}
 		c.URL = strings.TrimSuffix(c.URL, "/")
@@ -108,7 +108,7 @@ func Loopback(host string) bool {
 		host = h
 	}
 	ip := net.ParseIP(strings.Trim(host, "[]"))
-	return host == "localhost" || ip != nil && ip.IsLoopback()
+	return host == "localhost" || (ip != nil && ip.IsLoopback())
 }
 
 // ask runs one exchange with the provider, whose description is read first where it is not

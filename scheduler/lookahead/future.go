@@ -100,7 +100,8 @@ func (f *Future) Guess(s Span, by *Forecast, hourOfDay int) {
 	f.Spans = append(f.Spans, s)
 	for i := range f.guesses {
 		if old := &f.guesses[i]; old.hour == hourOfDay {
-			if g.Seconds = old.Seconds; g == *old {
+			g.Seconds = old.Seconds
+			if g == *old {
 				old.Seconds += s.Seconds
 				return
 			}

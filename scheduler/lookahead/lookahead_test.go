@@ -102,7 +102,8 @@ func TestAPeakIsSpreadOverTheHoursThatPay(t *testing.T) {
 	}
 	free := hourAt(0)
 	free.Metered = false // a draw that does not count earns nothing by a higher line
-	if f.Add(free); f.Outcomes().Peak(90, 5, 0) != 75 {
+	f.Add(free)
+	if f.Outcomes().Peak(90, 5, 0) != 75 {
 		t.Errorf("under a quota at 5: %d, want 75", f.Outcomes().Peak(90, 5, 0))
 	}
 }

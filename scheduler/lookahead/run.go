@@ -123,7 +123,7 @@ func (c *Costs) Cheapest(earliest, latest, seconds, delay int64, guesses bool) (
 	lowest, blocked := best.Cost, -1 // the newest curtailed span that a run has reached
 	for i, last := 0, 0; i < len(c.spans) && c.begin[i] <= latest; i++ {
 		r, fits := c.From(c.begin[i], seconds)
-		if !fits || r.Guessed && !guesses {
+		if !fits || (r.Guessed && !guesses) {
 			break
 		}
 		for ; last < len(c.spans) && c.begin[last] < r.End; last++ {

@@ -24,7 +24,7 @@ func TestACurveLearnsWhatIsRead(t *testing.T) {
 				if !known && at < read.Until() {
 					want, known = before.At(at)
 				}
-				if got, ok := c.At(at); ok != known || ok && got != want {
+				if got, ok := c.At(at); ok != known || (ok && got != want) {
 					t.Fatalf("hour %d of %v after %v: %v", at/workload.HourMillis, before, read, c)
 				}
 			}

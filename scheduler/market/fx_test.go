@@ -59,7 +59,7 @@ func TestConvert(t *testing.T) {
 			}
 			continue
 		}
-		if err != nil || got.Value != tt.want || tt.feed != "dollars" && (got.FX.Value != tt.value || got.FX.Currency == "" || got.FX.At != now) {
+		if err != nil || got.Value != tt.want || (tt.feed != "dollars" && (got.FX.Value != tt.value || got.FX.Currency == "" || got.FX.At != now)) {
 			t.Errorf("%s %d: %+v, %v, want %d", tt.feed, tt.value, got, err, tt.want)
 		}
 	}

@@ -45,8 +45,8 @@ func PoolsOf(set *config.Set, d workload.Device, site workload.SiteName, seat wo
 				}
 				owner = cmp.Or(owner, s.Tenant)
 			}
-			if s.Site != "" && s.Site != site || s.Hall != "" && s.Hall != seat.Hall || s.Model != "" && s.Model != d.Model ||
-				s.Node != "" && s.Node != d.ID.Node() || s.Device != "" && s.Device != d.ID {
+			if (s.Site != "" && s.Site != site) || (s.Hall != "" && s.Hall != seat.Hall) || (s.Model != "" && s.Model != d.Model) ||
+				(s.Node != "" && s.Node != d.ID.Node()) || (s.Device != "" && s.Device != d.ID) {
 				continue
 			}
 		}
@@ -62,7 +62,7 @@ func PoolsOf(set *config.Set, d workload.Device, site workload.SiteName, seat wo
 	var names []string
 	served, shared := map[workload.CoinName]bool{}, map[workload.CoinName]workload.PPM{}
 	for _, p := range list {
-		if served[p.Coin] || owner != "" && (p.Scope == nil || p.Scope.Tenant != owner) {
+		if served[p.Coin] || (owner != "" && (p.Scope == nil || p.Scope.Tenant != owner)) {
 			continue
 		}
 		from := shared[p.Coin]
@@ -82,7 +82,8 @@ func narrowness(s *config.Scope) (rank int) {
 		return 0
 	}
 	for _, named := range []bool{s.Tenant != "", s.Device != "", s.Node != "", s.Hall != "", s.Site != "", s.Model != ""} {
-		if rank *= 2; named {
+		rank *= 2
+		if named {
 			rank++
 		}
 	}

@@ -21,7 +21,8 @@ func Solo(set *config.Set, coin workload.CoinName) bool {
 	}
 	for d := range set.OfKind(config.KindPool) {
 		if d.Pool != nil && d.Pool.Coin == coin && scoped(d.Pool) {
-			if some = true; d.Pool.Scheme != config.SchemeSOLO {
+			some = true
+			if d.Pool.Scheme != config.SchemeSOLO {
 				return false
 			}
 		}

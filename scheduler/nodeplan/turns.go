@@ -82,7 +82,8 @@ func gaugesOf(v *state.View, site workload.SiteName, told workload.Instant) []ga
 			d := v.Devices.Ref(id)
 			for i := 0; i < len(gauges) && d.Assigned.Kind == workload.Mining; i++ {
 				if g := &gauges[i]; g.Covers(d.Hall, d.Rack) {
-					if g.step = max(g.step, step); d.Settled() {
+					g.step = max(g.step, step)
+					if d.Settled() {
 						_, after := workload.Room(g.Limit, step)
 						g.free = max(g.free, min(d.Since, told)+after)
 					}

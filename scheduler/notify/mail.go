@@ -142,7 +142,7 @@ func (r Route) logIn(ctx context.Context, c *smtp.Client, host string) error {
 		// A refusal comes as a challenge, and its verdict after an empty answer.
 		return c.Auth(&answers{way: "XOAUTH2", first: "user=" + r.User + "\x01auth=Bearer " + token + "\x01\x01", later: []string{""}})
 	}
-	if r.OAuth != nil || !offers("PLAIN") && !offers("LOGIN") {
+	if r.OAuth != nil || (!offers("PLAIN") && !offers("LOGIN")) {
 		return workload.Errorf(workload.Unavailable, "its ways to log in are: %s", cmp.Or(list, "none")).
 			Hint("passwordFile needs PLAIN or LOGIN, oauth needs XOAUTH2; leave user out where the server takes mail without a login")
 	}

@@ -98,7 +98,7 @@ func TestMail(t *testing.T) {
 
 func TestMailLogsIn(t *testing.T) {
 	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if _, key, _ := r.BasicAuth(); key != "secret" || r.FormValue("scope") != "mail" && r.FormValue("refresh_token") != "secret" {
+		if _, key, _ := r.BasicAuth(); key != "secret" || (r.FormValue("scope") != "mail" && r.FormValue("refresh_token") != "secret") {
 			http.Error(w, "who?", http.StatusUnauthorized)
 			return
 		}
@@ -125,7 +125,7 @@ func TestMailLogsIn(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = Sender{}.Send(t.Context(), conf.Routes()[0], Message{Notices: hostile})
-		if (len(letters) == 1) != (c.fails == "") || (err == nil) != (c.fails == "") || err != nil && !strings.Contains(err.Error(), c.fails) {
+		if (len(letters) == 1) != (c.fails == "") || (err == nil) != (c.fails == "") || (err != nil && !strings.Contains(err.Error(), c.fails)) {
 			t.Errorf("%s with %s: %d letters, %v", c.ways, c.login, len(letters), err)
 		}
 	}

@@ -191,7 +191,7 @@ func Read(file string) (*Config, error) {
 
 func address(text string) (*url.URL, error) {
 	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" {
+	if err != nil || (u.Scheme != "https" && u.Scheme != "http") || u.Host == "" {
 		return nil, workload.Errorf(workload.Invalid, "an address such as https://host/path is needed") // not what was given: it may hold a secret
 	}
 	return u, nil
@@ -244,7 +244,7 @@ func (r *Route) check() error {
 			return bad("hello: %q is not the name of a host", r.Hello)
 		}
 		if o := r.OAuth; o != nil {
-			if u, err := address(o.URL); err != nil || u.Scheme != "https" && !local(u.Hostname()) {
+			if u, err := address(o.URL); err != nil || (u.Scheme != "https" && !local(u.Hostname())) {
 				return bad("oauth.url: the https address of the provider's token endpoint is needed")
 			}
 			if o.Client == "" || o.SecretFile == "" {

@@ -38,8 +38,10 @@ func offered(p *decide.Problem) int64 {
 	sum, best := int64(0), int64(0)
 	for i, o := range p.Offers {
 		kill := p.Jobs[o.Job].KillMicro * 60 / p.Policy.HorizonMinutes
-		if best = max(best, o.NetMicroPerHour, kill); i+1 == len(p.Offers) || p.Offers[i+1].Job != o.Job {
-			if sum, best = sum+best, 0; sum > maxOffersMicro {
+		best = max(best, o.NetMicroPerHour, kill)
+		if i+1 == len(p.Offers) || p.Offers[i+1].Job != o.Job {
+			sum, best = sum+best, 0
+			if sum > maxOffersMicro {
 				return sum
 			}
 		}
@@ -50,7 +52,8 @@ func offered(p *decide.Problem) int64 {
 func mined(p *decide.Problem) int64 {
 	sum, best := int64(0), int64(0)
 	for i, m := range p.Mining {
-		if best = max(best, m.GrossMicroPerHour, m.EnterMicro); i+1 == len(p.Mining) || p.Mining[i+1].Class != m.Class {
+		best = max(best, m.GrossMicroPerHour, m.EnterMicro)
+		if i+1 == len(p.Mining) || p.Mining[i+1].Class != m.Class {
 			n := max(p.Classes[m.Class].Devices, 1)
 			if best > (maxMiningMicro-sum)/n {
 				return maxMiningMicro + 1

@@ -52,7 +52,7 @@ func (b *base) drains(d state.Device) (workload.Reason, bool) {
 		return c.why, c.emptied
 	}
 	j, a, runs := b.attempt(d.Assigned.Job)
-	return c.why, runs && (a.Phase == workload.Reserved || c.deadline != 0 && b.Wall.Add(j.StopGrace(a, b.Cluster.MaxGrace)) >= c.deadline)
+	return c.why, runs && (a.Phase == workload.Reserved || (c.deadline != 0 && b.Wall.Add(j.StopGrace(a, b.Cluster.MaxGrace)) >= c.deadline))
 }
 
 // finishes says why the job on a closed node's device is left alone. A person's order to mine

@@ -48,7 +48,8 @@ func Conflicts(v *state.View, policy *config.Set, about []config.Key, now worklo
 		}
 		for _, core := range p.cores(about) {
 			c := p.describe(core)
-			if c.From = day.date; !slices.ContainsFunc(out, func(o Conflict) bool { return slices.Equal(o.Documents, c.Documents) }) {
+			c.From = day.date
+			if !slices.ContainsFunc(out, func(o Conflict) bool { return slices.Equal(o.Documents, c.Documents) }) {
 				out = append(out, c)
 			}
 		}
@@ -184,7 +185,7 @@ func addGround(list []ground, policy *config.Set, site workload.SiteName, hall w
 }
 
 func (g ground) in(s *config.Scope) bool {
-	return s == nil || (s.Site == "" || s.Site == g.site) && (s.Hall == "" || s.Hall == g.hall) && (s.Model == "" || s.Model == g.model)
+	return s == nil || ((s.Site == "" || s.Site == g.site) && (s.Hall == "" || s.Hall == g.hall) && (s.Model == "" || s.Model == g.model))
 }
 
 // demand is what one rule asks.
@@ -233,7 +234,7 @@ const (
 
 // isPart tells whether one use is the other or a part of it.
 func isPart(use, of string) bool {
-	return of == "" || use == of || of == allMine && strings.HasPrefix(use, ofCoin) || of == allTrain && strings.HasPrefix(use, ofTenant)
+	return of == "" || use == of || (of == allMine && strings.HasPrefix(use, ofCoin)) || (of == allTrain && strings.HasPrefix(use, ofTenant))
 }
 
 // fewTenants is up to how many guarantees are looked at beside those that the
@@ -430,7 +431,7 @@ func (p *puzzle) holds(demands []demand) bool {
 		row, atWork := p.rowsOf(&m, c)
 		for i := range cells {
 			x := &cells[i]
-			if !x.g.in(c.scope) || c.unit == inDevices && !x.g.trains {
+			if !x.g.in(c.scope) || (c.unit == inDevices && !x.g.trains) {
 				continue
 			}
 			v := 0.0
@@ -502,7 +503,8 @@ func (p *puzzle) describe(core []demand) Conflict {
 			continue
 		}
 		tier := TierOf(x.target)
-		if low = min(low, tier); tier > high {
+		low = min(low, tier)
+		if tier > high {
 			high, yields = tier, x.doc.String()
 		}
 		others := slices.Delete(slices.Clone(core), i, i+1)
@@ -537,7 +539,8 @@ func (p *puzzle) would(x demand, others []demand) workload.PPM {
 	}
 	for good-bad > 1 || bad-good > 1 {
 		mid := (good + bad) / 2
-		if x.share = mid * step; p.holds(append(slices.Clone(others), x)) {
+		x.share = mid * step
+		if p.holds(append(slices.Clone(others), x)) {
 			good = mid
 		} else {
 			bad = mid

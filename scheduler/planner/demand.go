@@ -106,7 +106,7 @@ func (eb *energyBuilder) jobLoad(site workload.SiteName, until workload.Instant)
 		for f, o := range eb.offering.offers {
 			c, width := &eb.stock.classes[o.class], int64(o.width)
 			if c.site != site || counted[o.job] || running != (eb.problem.Jobs[o.job].Current == f) ||
-				!running && (width > free[o.class] || o.money.Net() <= eb.values.others[o.class]) {
+				(!running && (width > free[o.class] || o.money.Net() <= eb.values.others[o.class])) {
 				continue
 			}
 			counted[o.job], free[o.class] = true, free[o.class]-width

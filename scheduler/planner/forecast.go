@@ -62,7 +62,7 @@ func (r *Round) Forecast() map[workload.JobID]Expected {
 	slices.SortFunc(queue, stronger)
 	for _, m := range queue {
 		pos, on := b.offering.jobAt[m.id]
-		if on && len(r.Jobs[pos]) > 0 || !dated(b.View.Jobs.At(m.id).Reason.Code) {
+		if (on && len(r.Jobs[pos]) > 0) || !dated(b.View.Jobs.At(m.id).Reason.Code) {
 			continue
 		}
 		if e, ok := b.stock.expect(m.id, classes); ok {

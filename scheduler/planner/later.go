@@ -95,7 +95,7 @@ func (l *later) waits(j *state.Job) (workload.Reason, bool) {
 			best, gain, gross = ci, m.Net()-l.values.others[ci], m.Gross
 		}
 	}
-	if best == decide.None || l.costs[best] == nil || j.Reason.Code != workload.CodeLater && (l.tight || l.free[best] < 2*width) {
+	if best == decide.None || l.costs[best] == nil || (j.Reason.Code != workload.CodeLater && (l.tight || l.free[best] < 2*width)) {
 		return workload.Reason{}, false
 	}
 	left := runLeft(j, l.Wall)

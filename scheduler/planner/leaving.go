@@ -34,7 +34,7 @@ func (r *Round) spared(budget decide.Budget) (*Round, *solve.Warm, bool) {
 	s, next := compose(b.View, b.Policy, b.Now, b.Wall, t).decide(r.warm, budget)
 	left := 0
 	for pos, id := range b.offering.jobs {
-		if at, ok := s.Board.offering.jobAt[id]; len(r.Jobs[pos]) == 0 || ok && len(s.Jobs[at]) >= len(r.Jobs[pos]) {
+		if at, ok := s.Board.offering.jobAt[id]; len(r.Jobs[pos]) == 0 || (ok && len(s.Jobs[at]) >= len(r.Jobs[pos])) {
 			continue
 		}
 		if b.Problem.Jobs[pos].Current != decide.None {

@@ -14,7 +14,7 @@ import (
 
 // machines gives a row about mining devices the classes that it counts.
 func (rb *rowBuilder) machines(t *config.Target, row decide.Row) decide.Row {
-	if t.Measure != config.MeasureDevices || row.Part != decide.PartMining && row.Part != decide.PartCoin && row.Part != decide.PartTenant {
+	if t.Measure != config.MeasureDevices || (row.Part != decide.PartMining && row.Part != decide.PartCoin && row.Part != decide.PartTenant) {
 		return row
 	}
 	classes := row.Classes
@@ -72,7 +72,7 @@ func (r *Round) markEmpty(targets []Target) {
 		row := b.Problem.Rows[rep.Row]
 		i := slices.IndexFunc(targets, func(t Target) bool { return t.Name == b.rows[rep.Row].name })
 		if b.rows[rep.Row].kind != config.KindTarget || rep.AchievedPPM > 0 || rank(decide.TargetCode(targets[i].Code)) > rank(decide.TargetMet) ||
-			row.Sense == decide.AtMost && targets[i].Code != string(decide.TargetNotBinding) {
+			(row.Sense == decide.AtMost && targets[i].Code != string(decide.TargetNotBinding)) {
 			continue
 		}
 		if why := r.ofNothing(row); why != "" {

@@ -47,7 +47,7 @@ func (c *Capacity) Parted(spec workload.Spec) (_ workload.Spec, found bool) {
 		d := group.kind
 		part, is := workload.PartOf(d.Model)
 		if !is || !group.listed || part.Share() < least || !state.Eligible(anyModel, d) ||
-			len(g.Models) > 0 && !slices.Contains(g.Models, part.Card) && !slices.Contains(g.Models, d.Model) {
+			(len(g.Models) > 0 && !slices.Contains(g.Models, part.Card) && !slices.Contains(g.Models, d.Model)) {
 			continue
 		}
 		if p := c.policy.Profile(d.Model); p == nil || p.Training == nil {

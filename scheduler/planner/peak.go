@@ -111,7 +111,8 @@ func (eb *energyBuilder) addPeaks() {
 		if !p.Charges() {
 			continue
 		}
-		if p.line, p.steep = p.Watts, p.Micro; charged && p.Counts(eb.Now) {
+		p.line, p.steep = p.Watts, p.Micro
+		if charged && p.Counts(eb.Now) {
 			eb.shave(name, &p)
 		}
 		if s, set := eb.terms.sides[name]; set {

@@ -67,7 +67,7 @@ func (b *base) looker(name workload.SiteName) *looker {
 		if d.Calendar != nil && d.Calendar.Applies(name, l.site) {
 			l.calendars = append(l.calendars, d.Calendar)
 		}
-		l.timed = l.timed || d.Calendar != nil && d.Calendar.Reduce != nil || d.Override != nil && d.Override.Power != nil
+		l.timed = l.timed || (d.Calendar != nil && d.Calendar.Reduce != nil) || (d.Override != nil && d.Override.Power != nil)
 	}
 	return l
 }
@@ -78,7 +78,8 @@ func (l *looker) until(end workload.Instant, guess bool) *lookahead.Future {
 	yieldNow, hindsight := l.terms.rule.Yields.At(l.Now)
 	var next workload.Instant
 	for at := l.Now; at < end; at = next {
-		if next = market.HourOf(at) + workload.HourMillis; at < l.Now+fineSight {
+		next = market.HourOf(at) + workload.HourMillis
+		if at < l.Now+fineSight {
 			next = at - at%quarter + quarter
 		}
 		next = min(next, end)
@@ -111,13 +112,14 @@ func (l *looker) until(end workload.Instant, guess bool) *lookahead.Future {
 		pay := int64(0) // for power left undrawn
 		for _, c := range l.calendars {
 			if (c.Reduce == nil || c.Offer != nil) && c.ActiveAt(at, zone) {
-				s.Banned = s.Banned || c.Forbidding(config.ActivityMine) || c.Forbidding(config.ActivityPool) && !l.minesSolo()
+				s.Banned = s.Banned || c.Forbidding(config.ActivityMine) || (c.Forbidding(config.ActivityPool) && !l.minesSolo())
 				if c.Offer != nil {
 					pay = max(pay, min(c.Offer.Pay.Micro, maxEnergyMicro))
 				}
 			}
 		}
-		if s.Price = min(max(s.Price, -maxEnergyMicro), maxEnergyMicro) + pay; by != nil {
+		s.Price = min(max(s.Price, -maxEnergyMicro), maxEnergyMicro) + pay
+		if by != nil {
 			f.Guess(s, by, hourOfDay(at))
 		} else {
 			f.Add(s)
@@ -131,7 +133,7 @@ func hourOfDay(at workload.Instant) int { return int((at/workload.HourMillis%24 
 // price is the published price of a kWh. A feed's present value holds to the end of the hour.
 func (l *looker) price(t *config.Tariff, at workload.Instant) (micro int64, published bool) {
 	switch {
-	case at == l.Now || t != nil && t.Feed != "" && market.HourOf(at) <= l.Now:
+	case at == l.Now || (t != nil && t.Feed != "" && market.HourOf(at) <= l.Now):
 		return l.now.micro, true
 	case t == nil:
 		return 0, false

@@ -80,7 +80,8 @@ func (b *base) siteNow(name workload.SiteName) siteNow {
 		s.micro, s.known = 0, false
 	}
 	doc := b.Policy.Site(name)
-	if s.doc = doc; doc == nil {
+	s.doc = doc
+	if doc == nil {
 		return s
 	}
 	for d := range b.Policy.OfKind(config.KindCalendar) {

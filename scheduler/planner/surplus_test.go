@@ -20,7 +20,8 @@ func TestARaisedOrderWakesWhatItParked(t *testing.T) {
 	}{{40, 0}, {5000, 2}} {
 		o := &config.Override{Scope: &config.Scope{Site: "north"}, Power: &config.PowerTo{To: c.watts}, Reason: "surplus"}
 		w.do(state.Command{Orders: &state.OrdersGiven{Orders: []state.GivenOrder{{Name: "signal-roof", Override: o}}}})
-		if w.run(); w.uses()["KAS"] != c.mine {
+		w.run()
+		if w.uses()["KAS"] != c.mine {
 			t.Errorf("under %d W: %v", c.watts, w.uses())
 		}
 		w.pass(5 * time.Second)

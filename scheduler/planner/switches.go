@@ -34,7 +34,7 @@ func (e *energy) lasting(cells []decide.MiningCell) []decide.MiningCell {
 		mode := lookahead.Mode{Watts: m.WattsMeter, Gross: workload.MulDiv(m.GrossMicroPerHour, decide.PPM-m.HaircutPPM, decide.PPM, workload.Down)}
 		seconds, known := ahead.future.Lasts(c.idle.Watts, mode, e.quotas[c.site].MicroPerKWh, int64(longestSwitch.Seconds()))
 		lasts := minutes(time.Duration(min(seconds, int64(longestSwitch.Seconds()))) * time.Second)
-		if known && (lasts < m.HorizonMinutes || !fixed && mines[m.Class] == m.Current) {
+		if known && (lasts < m.HorizonMinutes || (!fixed && mines[m.Class] == m.Current)) {
 			m.HorizonMinutes = lasts
 		}
 	}

@@ -30,7 +30,8 @@ func TestABudgetIsNotPassed(t *testing.T) {
 	w.settled()
 	w.pass(5 * time.Hour)
 	u := w.round.Board.budgets.byTenant["lab"]
-	if w.decide(); w.round.Board.budgets.byTenant["lab"].Spent != 1_000_000 || w.round.Board.budgets.byTenant["lab"].Committed() != 390*100_000+500_000 {
+	w.decide()
+	if w.round.Board.budgets.byTenant["lab"].Spent != 1_000_000 || w.round.Board.budgets.byTenant["lab"].Committed() != 390*100_000+500_000 {
 		t.Errorf("the board knows %+v, before %+v", w.round.Board.budgets.byTenant["lab"], u)
 	}
 	if x := w.round.ExplainJob(second); len(x.Reasons) == 0 || x.Reasons[0].Code != workload.CodeBudget || x.Reasons[0].Figures[0].Value != 745*100_000 {

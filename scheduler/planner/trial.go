@@ -51,7 +51,7 @@ func costOf(without, with *Round) Cost {
 	c.Known = len(c.Unpriced) == 0
 	plans := without.worth() - with.worth()
 	bounds := without.Result.BoundMicroPerHour + without.Board.energy.relieved() - with.Result.BoundMicroPerHour - with.Board.energy.relieved()
-	c.Unclear = c.Rate != 0 && (plans > 0 && bounds < 0 || plans < 0 && bounds > 0)
+	c.Unclear = c.Rate != 0 && ((plans > 0 && bounds < 0) || (plans < 0 && bounds > 0))
 	return c
 }
 
@@ -61,7 +61,7 @@ func costOf(without, with *Round) Cost {
 func unpriced(a, b *Round) []workload.SiteName {
 	dark := map[workload.SiteName]bool{}
 	for name, s := range b.Board.sites.byName { // a set: order does not matter
-		if was, seen := a.Board.sites.byName[name]; !s.known || seen && !was.known {
+		if was, seen := a.Board.sites.byName[name]; !s.known || (seen && !was.known) {
 			dark[name] = s.known != was.known
 		}
 	}
@@ -171,7 +171,7 @@ func (s *Trial) Stakes(concerns func(id workload.DeviceID, use, instead workload
 	for name, without := range s.without { // sums, sorted below
 		for _, id := range s.With.Board.ids {
 			use, instead := s.With.uses(id), without.uses(id)
-			if use == instead || concerns != nil && !concerns(id, use, instead) {
+			if use == instead || (concerns != nil && !concerns(id, use, instead)) {
 				continue
 			}
 			key := Stake{Target: name, Model: s.With.Board.View.Devices.At(id).Model, Use: use, Instead: instead}

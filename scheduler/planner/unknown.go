@@ -123,7 +123,8 @@ func HourYield(set *config.Set, name workload.CoinName, hour workload.Instant, r
 			if !ok {
 				return price, nil, false
 			}
-			if quotes[ref.Feed] = (market.Quote{Observation: o}); i == 0 {
+			quotes[ref.Feed] = (market.Quote{Observation: o})
+			if i == 0 {
 				from = append(from, o)
 			}
 		}

@@ -213,7 +213,8 @@ func TestBrokenJobsCloseNoNode(t *testing.T) {
 		w.pass(5 * time.Second)
 	}
 	for _, id := range jobs {
-		if w.wantJob(id, workload.Failed, workload.CodeRetries); w.current(id).Number != 3 {
+		w.wantJob(id, workload.Failed, workload.CodeRetries)
+		if w.current(id).Number != 3 {
 			t.Errorf("job %d had %d attempts", id, w.current(id).Number)
 		}
 	}
@@ -372,7 +373,8 @@ func TestGPUsThatTheirNodeCannotSee(t *testing.T) {
 	}
 	gone := device("n1", other.Slot(), "g1")
 	gone.Health, gone.Code = workload.Failing, workload.FaultGone
-	if hello(workload.DriverOK, device("n1", held.Slot(), "g1"), gone); len(w.s.DeviceIDs()) != 1 {
+	hello(workload.DriverOK, device("n1", held.Slot(), "g1"), gone)
+	if len(w.s.DeviceIDs()) != 1 {
 		t.Error("the agent's memory of the card brings it back")
 	}
 	w.wantOn(job, "n1")

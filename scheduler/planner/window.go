@@ -134,7 +134,8 @@ func (ws *windows) seatAll() {
 			if w := &ws.list[n]; w.job.Spec.Gang.PerNode > 0 == bound {
 				ws.seat(w, taken)
 				for _, i := range ws.covered(w) {
-					if taken[i] = append(taken[i], n); ws.keptFor[i] == decide.None || n < ws.keptFor[i] {
+					taken[i] = append(taken[i], n)
+					if ws.keptFor[i] == decide.None || n < ws.keptFor[i] {
 						ws.keptFor[i] = n
 					}
 				}
@@ -159,7 +160,8 @@ func (ws *windows) seat(w *window, taken [][]int) {
 	granted := map[int]bool{} // nodes
 	for _, dev := range w.job.Reserved {
 		if i, inside := ws.stock.place[dev]; inside {
-			if granted[ws.stock.units[i].node] = true; !slices.Contains(order, ws.stock.units[i].class) {
+			granted[ws.stock.units[i].node] = true
+			if !slices.Contains(order, ws.stock.units[i].class) {
 				order = append(order, ws.stock.units[i].class)
 			}
 		}
@@ -175,7 +177,8 @@ func (ws *windows) seat(w *window, taken [][]int) {
 			continue
 		}
 		if devices, nodes := ws.choose(w, c, taken, granted); len(devices) > len(w.devices) {
-			if w.class, w.devices, w.nodes = ci, devices, nodes; w.whole() {
+			w.class, w.devices, w.nodes = ci, devices, nodes
+			if w.whole() {
 				return
 			}
 		}
@@ -267,7 +270,7 @@ func (ws *windows) room(j *state.Job, ci int) (n int, w *window) {
 	w = &ws.list[at]
 	for _, i := range ws.stock.classes[ci].devices {
 		t, kept := ws.tenures[i], ws.keptFor[i]
-		if (t.job == 0 || t.firm <= ws.Wall && t.clear < w.from) && (kept == decide.None || ws.list[kept].from >= clear) {
+		if (t.job == 0 || (t.firm <= ws.Wall && t.clear < w.from)) && (kept == decide.None || ws.list[kept].from >= clear) {
 			n++
 		}
 	}

@@ -26,7 +26,7 @@ func (b *Board) onSeats(now decide.Placement, plan decide.Plan) decide.Placement
 		}
 		unfit := func(i int) bool {
 			local := b.Inventory.Local
-			return now.Uses[i].Kind == decide.UseJob || pos < len(local) && local[pos] != nil && !contains(local[pos], b.stock.units[i].node)
+			return now.Uses[i].Kind == decide.UseJob || (pos < len(local) && local[pos] != nil && !contains(local[pos], b.stock.units[i].node))
 		}
 		if o := b.offering.offers[plan.Jobs[pos]]; o.class != w.class || o.width != len(w.devices) || slices.ContainsFunc(w.devices, unfit) {
 			continue

@@ -134,7 +134,8 @@ func (r *Round) Rents(hours int64) []Rent {
 		}
 		rent := Rent{Site: c.site, Hall: c.key.hall, Model: c.key.model, Devices: len(c.devices), Instead: "rest"}
 		rent.Price, rent.Guessed = mean(b.stock.modesOf(ci))
-		if rent.Energy, _ = mean(lookahead.Device{}); len(b.stock.modesOf(ci).Modes) > 0 {
+		rent.Energy, _ = mean(lookahead.Device{})
+		if len(b.stock.modesOf(ci).Modes) > 0 {
 			if resting, _ := mean(lookahead.Device{Idle: c.idle.Watts}); rent.Price > resting {
 				rent.Instead = "mining"
 			}

@@ -24,7 +24,8 @@ func TestRelayBacksOff(t *testing.T) {
 		t.Errorf("%d times in a day", handed)
 	}
 	now = now.Add(3 * relayMax)
-	if r.handed(now); r.may(now.Add(relayMin-1)) || !r.may(now.Add(relayMin)) {
+	r.handed(now)
+	if r.may(now.Add(relayMin-1)) || !r.may(now.Add(relayMin)) {
 		t.Errorf("after a quiet time the pause is %s", r.pause)
 	}
 }

@@ -416,7 +416,7 @@ func (c orderGroup) CaughtUp(ctx context.Context) error {
 	w.mu.Lock()
 	leader, index := w.leader, w.state.Index
 	w.mu.Unlock()
-	if leader == nil || leader != c.s && c.s.group.closed() != nil || leader.group.closed() != nil {
+	if leader == nil || (leader != c.s && c.s.group.closed() != nil) || leader.group.closed() != nil {
 		return workload.Errorf(workload.Unavailable, "no server leads")
 	}
 	return c.WaitApplied(ctx, index)

@@ -222,7 +222,8 @@ func plain(micro int64, scale uint8) float64 { return float64(micro) / math.Pow1
 // price is the mean of an hour, and slack by how much the books may differ from it with the same
 // files.
 func (r reader) price(site workload.SiteName, coin workload.CoinName, at workload.Instant) (h state.EarnedHour, slack float64, ok bool) {
-	if h.At = at; r.past == nil {
+	h.At = at
+	if r.past == nil {
 		return h, 0, false
 	}
 	type moves struct{ low, high, part float64 }
@@ -240,7 +241,8 @@ func (r reader) price(site workload.SiteName, coin workload.CoinName, at workloa
 			}
 		}
 		m := seen[name]
-		if m.low, m.high = min(m.low, v), max(m.high, v); until%grid != 0 { // the samples miss some values
+		m.low, m.high = min(m.low, v), max(m.high, v)
+		if until%grid != 0 { // the samples miss some values
 			m.part = 1
 		}
 		return o, true
@@ -327,7 +329,7 @@ func (m *mender) worth(at workload.Instant, missing bool) (ledger.CoinPrice, boo
 		}
 		if r := m.reader(i); r.past != nil {
 			o, _, ok := r.past.At(name, end)
-			if dated := o.Source != "constant" || m.terms[i].Backdated != 0 && i == m.at(end); ok && dated && o.Unit == market.UnitPrice && end-o.At <= valueLife {
+			if dated := o.Source != "constant" || (m.terms[i].Backdated != 0 && i == m.at(end)); ok && dated && o.Unit == market.UnitPrice && end-o.At <= valueLife {
 				o = forLog(m.view, []market.Observation{o})[0]
 				return ledger.CoinPrice{Micro: o.Value, Exact: o.Exact, Feed: name}, true
 			}

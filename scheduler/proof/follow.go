@@ -66,12 +66,13 @@ func (f *Follower) Applied(s *state.State, c state.Command) []Entry {
 	for f.next != 0 && f.next <= s.At {
 		f.look(f.next)
 	}
-	if s.At > 0 && (s.Policy != f.policy || f.energy != nil && c.Quotes != nil) {
+	if s.At > 0 && (s.Policy != f.policy || (f.energy != nil && c.Quotes != nil)) {
 		f.take(s)
 	}
 	f.index = s.Index
 	e := Entry{Index: s.Index, Edges: f.edges}
-	if f.edges = nil; c.Metered != nil {
+	f.edges = nil
+	if c.Metered != nil {
 		e.Spans = c.Metered.Spans
 	}
 	if len(e.Edges)+len(e.Spans) == 0 {
@@ -114,7 +115,7 @@ func (f *Follower) look(at workload.Instant) {
 		}
 	}
 	for _, o := range now {
-		if old := was[o.Subject]; old == nil || old.Terms != o.Terms || old.doc.Body() != o.doc.Body() && !old.doc.Equal(o.doc) {
+		if old := was[o.Subject]; old == nil || old.Terms != o.Terms || (old.doc.Body() != o.doc.Body() && !old.doc.Equal(o.doc)) {
 			f.edges = append(f.edges, f.edge(o, at))
 		}
 	}

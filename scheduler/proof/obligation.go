@@ -155,7 +155,7 @@ func (l *listing) calendar(d config.Document, price Prices) {
 
 // mayCall reports whether the grid calls at a price of energy. Where that is not known, it may.
 func mayCall(s *config.Strike, price *int64) bool {
-	return s == nil || price == nil || *price >= s.Low.Micro && *price <= s.High.Micro
+	return s == nil || price == nil || (*price >= s.Low.Micro && *price <= s.High.Micro)
 }
 
 func (l *listing) override(d config.Document) {
@@ -163,7 +163,7 @@ func (l *listing) override(d config.Document) {
 	if o.Scope != nil {
 		scope = *o.Scope
 	}
-	if o.Power == nil || !o.ActiveAt(l.at) || scope.Node != "" || scope.Device != "" || scope.Site != "" && scope.Site != l.name {
+	if o.Power == nil || !o.ActiveAt(l.at) || scope.Node != "" || scope.Device != "" || (scope.Site != "" && scope.Site != l.name) {
 		return
 	}
 	// A meter's order is no obligation: it is how the site keeps the others.
@@ -189,7 +189,7 @@ func (t Terms) broken(kind Kind, s state.Span) bool {
 	case Offer:
 		return s.High > t.Baseline
 	case Ban:
-		return s.Pooled > 0 || s.Mining > 0 && !t.Pools
+		return s.Pooled > 0 || (s.Mining > 0 && !t.Pools)
 	}
 	return false
 }

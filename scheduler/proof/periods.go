@@ -72,7 +72,8 @@ func Fill(periods []Period, spans iter.Seq[state.Span], each func(int, state.Spa
 			p := &periods[i]
 			if from, until := max(s.From, p.From, done), min(s.Until(), p.Until); from < until {
 				piece := pieceOf(s, from, until)
-				if p.add(piece); each != nil {
+				p.add(piece)
+				if each != nil {
 					each(i, piece)
 				}
 				done = until // no time counts twice, whatever the clocks of two leaders said
@@ -107,7 +108,7 @@ func Lowest(periods []Period, calls []Call) []int64 {
 			if n+1 < len(c.Steps) {
 				until = c.Steps[n+1].At
 			}
-			if step.Kind != Called && step.Kind != Cap || until == step.At {
+			if (step.Kind != Called && step.Kind != Cap) || until == step.At {
 				continue
 			}
 			i, _ := slices.BinarySearchFunc(periods, step.At, func(p Period, at workload.Instant) int { return int(min(max(p.Until-at-1, -1), 1)) })

@@ -43,7 +43,8 @@ func TestSpansKeepEveryMinute(t *testing.T) {
 				spans = append(spans, r.Take(take == 0)...)
 			}
 			for range seconds {
-				if want[at-at%minute] += watts * 1000; watts > 500 {
+				want[at-at%minute] += watts * 1000
+				if watts > 500 {
 					above += 1000
 				}
 				at += 1000
@@ -119,7 +120,8 @@ func TestVerdicts(t *testing.T) {
 			call.Steps = append(call.Steps, Edge{Subject: Subject{Kind: c.kind}, Terms: terms, At: noon + workload.Instant(i)*30*minute})
 		}
 		r, _ := Plan(call, 0, 15)
-		if r.Measure(of(c.spans)); r.Verdict() != c.want {
+		r.Measure(of(c.spans))
+		if r.Verdict() != c.want {
 			t.Errorf("%s %+v: %q, want %q", c.kind, c.terms, r.Verdict(), c.want)
 		}
 	}

@@ -110,7 +110,8 @@ func (r *Report) Measure(spans Spans) {
 		if int64(s.From-step.At)-r.Reached[row.Step] < steadyMillis {
 			r.Reached[row.Step] = -1
 		}
-		if row.Outside += s.Millis; r.wasWithin(row.Step) {
+		row.Outside += s.Millis
+		if r.wasWithin(row.Step) {
 			r.Relapsed += s.Millis
 		}
 	})
@@ -122,7 +123,7 @@ func (r *Report) Measure(spans Spans) {
 // wasWithin reports whether the draw has been within a step's bound. Only a step that tightens
 // the bound gives new time to reach it.
 func (r *Report) wasWithin(step int) bool {
-	return r.Reached[step] >= 0 || step > 0 && !r.tightens(step) && r.wasWithin(step-1)
+	return r.Reached[step] >= 0 || (step > 0 && !r.tightens(step) && r.wasWithin(step-1))
 }
 
 func (r *Report) tightens(step int) bool {

@@ -47,7 +47,7 @@ func (c *Census) Add(d *state.Device) bool {
 		count, c.anyGPU = &c.gpus, true
 	}
 	works := d.Use.Kind == workload.Mining || d.Use.Kind == workload.Training
-	if works || d.Usable() && c.Target.Of != config.OfActive {
+	if works || (d.Usable() && c.Target.Of != config.OfActive) {
 		count.Counted++
 	}
 	if string(d.Use.Kind) == c.Target.Use {

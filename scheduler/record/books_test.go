@@ -98,7 +98,8 @@ func TestClosedMonthsAreProvenByTheHistory(t *testing.T) {
 		if text, err := p.compare(t.Context()); text != want || err != nil {
 			t.Errorf("%q, %v, want %q", text, err, want)
 		}
-		if p.close(); !os.IsNotExist(dirOf(p)) {
+		p.close()
+		if !os.IsNotExist(dirOf(p)) {
 			t.Errorf("%s is left", p.dir)
 		}
 	}

@@ -82,7 +82,7 @@ func (s *Service) fetchHistory(ctx context.Context, after uint64) error {
 	err := error(workload.Errorf(workload.Unavailable, "no other server is known"))
 	for _, addr := range s.group.Others() {
 		var added int
-		if added, err = s.fetchHistoryFrom(ctx, addr, after); added > 0 || err == nil && s.historyComplete() {
+		if added, err = s.fetchHistoryFrom(ctx, addr, after); added > 0 || (err == nil && s.historyComplete()) {
 			return nil
 		}
 		if err == nil {

@@ -82,7 +82,7 @@ func (p *play) checkDraw() {
 		}
 		for doc := range p.Policy.OfKind(config.KindCalendar) {
 			c, l := doc.Calendar, loads[place{site: site}]
-			if (l.mines && c.Forbidding(config.ActivityMine) || l.pooled && c.Forbidding(config.ActivityPool)) && c.Applies(site, d.Site) && c.ActiveAt(p.now, d.Site.Location()) {
+			if ((l.mines && c.Forbidding(config.ActivityMine)) || (l.pooled && c.Forbidding(config.ActivityPool))) && c.Applies(site, d.Site) && c.ActiveAt(p.now, d.Site.Location()) {
 				p.out.Broken.Bans++
 			}
 		}
@@ -112,7 +112,8 @@ func (p *play) checkQuotas() {
 					}
 				}
 			}
-			if at = until; worked && drawn/3600 > amount {
+			at = until
+			if worked && drawn/3600 > amount {
 				p.out.Broken.Quotas++
 			}
 		}

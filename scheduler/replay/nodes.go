@@ -115,9 +115,11 @@ func (p *play) end(j state.Job, a state.Attempt) {
 	if deadline := j.Spec.Value.Deadline; deadline != 0 && p.now > deadline {
 		p.out.Broken.Deadlines++
 	}
-	if p.forget(); p.Again && !j.Spec.Reserve {
+	p.forget()
+	if p.Again && !j.Spec.Reserve {
 		spec := j.Spec
-		if spec.After, spec.Group, spec.NotBefore = nil, nil, 0; spec.Value.Deadline != 0 {
+		spec.After, spec.Group, spec.NotBefore = nil, nil, 0
+		if spec.Value.Deadline != 0 {
 			spec.Value.Deadline += p.now - j.Submitted
 		}
 		p.submit(Job{Spec: spec})
@@ -181,7 +183,7 @@ func (p *play) carryOut(v *state.View, plan *state.Plan) {
 // obey reports that devices are free of their last work, and then that the new work runs.
 func (p *play) obey(ids []workload.DeviceID) {
 	p.report(ids, func(d *state.Device) (state.WorkloadEvent, bool) {
-		return state.WorkloadEvent{Kind: state.EventFreed}, d.Leaving != 0 || !d.Settled() && d.Assigned.Kind != workload.Mining
+		return state.WorkloadEvent{Kind: state.EventFreed}, d.Leaving != 0 || (!d.Settled() && d.Assigned.Kind != workload.Mining)
 	})
 	p.report(ids, func(d *state.Device) (state.WorkloadEvent, bool) {
 		e := state.WorkloadEvent{Kind: state.EventStarted, Job: d.Assigned.Job}

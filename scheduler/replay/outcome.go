@@ -120,7 +120,8 @@ func useName(u workload.Use) string {
 func (p *play) count(v *state.View, plan *state.Plan) {
 	h := p.hour(p.now)
 	moved := func(d *state.Device, to workload.Use, why workload.Reason) {
-		if p.out.Moves++; p.Turns {
+		p.out.Moves++
+		if p.Turns {
 			p.turn(Turn{Devices: 1, Model: d.Model, From: useName(d.Assigned), To: useName(to), Reason: why})
 		}
 	}

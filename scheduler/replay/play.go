@@ -55,11 +55,13 @@ func Play(scene Scene, strategy Strategy, each func() error) (*Outcome, error) {
 	p.adopt()
 	for hour := workload.Instant(0); p.now < p.Until && p.err == nil; p.now = p.next() {
 		if h := market.HourOf(p.now); h != hour {
-			if hour, p.err = h, each(); p.err != nil {
+			hour, p.err = h, each()
+			if p.err != nil {
 				break
 			}
 		}
-		if p.happen(); p.now >= p.due {
+		p.happen()
+		if p.now >= p.due {
 			p.quote()
 			p.round()
 		}
@@ -108,7 +110,8 @@ func (p *play) quote() {
 		p.do(cmd)
 	}
 	if until := p.Prices.publishedAt(p.now, p.Policy.Zone()); until != p.published {
-		if p.published = until; p.Alone { // no job waits for an hour that is not played
+		p.published = until
+		if p.Alone { // no job waits for an hour that is not played
 			until = min(until, p.Until)
 		}
 		read := map[string]market.Curve{}
@@ -126,7 +129,8 @@ func (p *play) round() {
 	for len(p.edges) > 0 && p.edges[0] <= p.now {
 		p.edges = p.edges[1:]
 	}
-	if p.due = market.HourOf(p.now) + workload.HourMillis; len(p.edges) > 0 {
+	p.due = market.HourOf(p.now) + workload.HourMillis
+	if len(p.edges) > 0 {
 		p.due = min(p.due, p.edges[0])
 	}
 	v := p.s.View()
@@ -137,7 +141,8 @@ func (p *play) round() {
 	}
 	var plan state.Plan
 	var changes bool
-	if p.warm = warm; r != nil {
+	p.warm = warm
+	if r != nil {
 		plan, changes = r.Plan()
 	} else { // frozen
 		plan, changes = planner.Owed(v, v.Policy, p.now, p.wall())

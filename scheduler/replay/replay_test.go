@@ -154,7 +154,8 @@ func TestBrokenRulesAreCounted(t *testing.T) {
 	p.checkDraw()
 	p.now += workload.HourMillis
 	p.do(state.Command{Noted: &state.DeedNoted{}})
-	if p.checkQuotas(); p.out.Broken != (Broken{Caps: 1, Quotas: 1, Bans: 1, Dwells: 1}) {
+	p.checkQuotas()
+	if p.out.Broken != (Broken{Caps: 1, Quotas: 1, Bans: 1, Dwells: 1}) {
 		t.Errorf("%+v", p.out.Broken)
 	}
 }

@@ -68,7 +68,8 @@ func (p Prices) at(policy *config.Set, now workload.Instant) []market.Observatio
 				o, known = list[i-1], true
 			}
 		}
-		if o.Feed, o.At, o.FX = d.Name, now, (market.Conversion{}); known {
+		o.Feed, o.At, o.FX = d.Name, now, (market.Conversion{})
+		if known {
 			out = append(out, o)
 		}
 	}

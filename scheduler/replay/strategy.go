@@ -59,7 +59,8 @@ func (s Scene) yields() market.Curve {
 	counts, options := map[kind]int64{}, map[kind][]market.Option{}
 	for _, d := range s.Start.Devices.Refs() { // counts: order does not matter
 		k := kind{d.Model, market.DeviceClassOf(d.Device)}
-		if counts[k]++; counts[k] == 1 {
+		counts[k]++
+		if counts[k] == 1 {
 			options[k] = market.Options(s.Policy, k.model, k.class)
 		}
 	}

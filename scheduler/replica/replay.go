@@ -31,7 +31,7 @@ func (r *Replica) Replay(m Machine) (Found, error) {
 // holds no log, Conflict while a server uses it.
 func ReplayDir(dir string, m Machine) (_ Found, err error) {
 	text, err := os.ReadFile(filepath.Join(dir, lifeFile))
-	if errors.Is(err, os.ErrNotExist) || err == nil && !HasState(dir) {
+	if errors.Is(err, os.ErrNotExist) || (err == nil && !HasState(dir)) {
 		return Found{}, workload.Errorf(workload.NotFound, "%s holds no log of a server", dir).
 			Hint("--data-dir names the directory of a stopped server; with every disk lost, restore a backup: sluice cluster snapshot restore")
 	}
@@ -115,7 +115,8 @@ func replay(snaps *sealedSnapshots, log store, f *fsm, upTo uint64) (found Found
 		if err := log.GetLog(i, l); err != nil {
 			return found, fmt.Errorf("entry %d: %w", i, err)
 		}
-		if found.Last, found.Term = i, l.Term; l.Type == raft.LogConfiguration {
+		found.Last, found.Term = i, l.Term
+		if l.Type == raft.LogConfiguration {
 			found.Servers = serversOf(raft.DecodeConfiguration(l.Data))
 		}
 		if batch = append(batch, l); len(batch) == replayBatch || i == upTo {

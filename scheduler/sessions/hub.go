@@ -69,7 +69,8 @@ const (
 
 func (c *nodeClock) hear(off time.Duration, now time.Time) {
 	if now.Sub(c.begun) > clockFresh {
-		if c.before = c.best; c.words == 0 {
+		c.before = c.best
+		if c.words == 0 {
 			c.before = off
 		}
 		c.best, c.begun = off, now

@@ -25,7 +25,8 @@ func (s *Service) JobLog(ctx context.Context, id workload.JobID, attempt int, of
 			return err
 		}
 	}
-	if s.group.AwaitLeader(ctx); !s.group.Leads() {
+	s.group.AwaitLeader(ctx)
+	if !s.group.Leads() {
 		return s.proxyLog(ctx, &sluicev1.JobLogsRequest{Id: id.String(), Attempt: int32(attempt), Offset: offset, Follow: follow, Progress: progress}, send)
 	}
 	j, ok := s.group.View().Jobs.Get(id)
@@ -37,7 +38,7 @@ func (s *Service) JobLog(ctx context.Context, id workload.JobID, attempt int, of
 		// An attempt that is still to start has no log; what the last one said is
 		// of more use, except to who waits for more.
 		begun := a.Started != 0 || a.Ended != 0 || of.Number == 0 || follow
-		if a.Number == attempt || attempt == 0 && begun {
+		if a.Number == attempt || (attempt == 0 && begun) {
 			of = a
 		}
 	}
@@ -107,7 +108,7 @@ func awaitLog(ctx context.Context, log part.Log, id workload.JobID, attempt int)
 	return part.Await(ctx, log, func(v *state.View) bool {
 		j, known := v.Jobs.Get(id)
 		newest, _ := j.Current()
-		return !known || j.Phase.Final() || attempt != 0 && attempt != newest.Number || newest.Started != 0 || newest.Ended != 0
+		return !known || j.Phase.Final() || (attempt != 0 && attempt != newest.Number) || newest.Started != 0 || newest.Ended != 0
 	})
 }
 

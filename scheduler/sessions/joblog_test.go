@@ -40,7 +40,7 @@ func TestALogThatIsCutOffIsNotWhole(t *testing.T) {
 	} {
 		read := ""
 		err := copyLog(&someLog{end: c.end}, func(data []byte, _ int64) error { read += string(data); return nil })
-		if (err == nil) != (c.end == io.EOF) || err != nil && workload.KindOf(err) != c.want || read != "step 1\n" {
+		if (err == nil) != (c.end == io.EOF) || (err != nil && workload.KindOf(err) != c.want) || read != "step 1\n" {
 			t.Errorf("%s: %q, %v", text, read, err)
 		}
 	}

@@ -30,7 +30,8 @@ func TestOnlyALargeFleetIsSlowedDown(t *testing.T) {
 	if nodeplan.Awake(nodeplan.SuspectAfter - pace - pace/8) {
 		t.Error("a leader that counts as awake would suspect nodes that keep the pace")
 	}
-	if h.leave(last); h.pace.Load() != 0 {
+	h.leave(last)
+	if h.pace.Load() != 0 {
 		t.Error("the fleet has shrunk, and the pace stays")
 	}
 }

@@ -31,7 +31,8 @@ func excusable(v *state.View, e state.WorkloadEvent) state.WorkloadEvent {
 	if v.Agreed() >= state.Version11 {
 		return e
 	}
-	if e.Wait = 0; e.Cause == workload.CauseNode && e.Kind == state.EventStopped {
+	e.Wait = 0
+	if e.Cause == workload.CauseNode && e.Kind == state.EventStopped {
 		e.Cause = "order"
 	}
 	return e

@@ -48,7 +48,7 @@ func (b *usageBook) tidy(v *state.View) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for id := range b.parts { // each alone: order does not matter
-		if a, ok := v.Jobs.At(id.Job).Current(); !ok || a.Number > id.Attempt || a.Number == id.Attempt && a.Phase.Final() {
+		if a, ok := v.Jobs.At(id.Job).Current(); !ok || a.Number > id.Attempt || (a.Number == id.Attempt && a.Phase.Final()) {
 			delete(b.parts, id)
 		}
 	}

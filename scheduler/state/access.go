@@ -43,7 +43,7 @@ func (s *State) applyBearer(c BearerIssued) Result {
 }
 
 func (c TokensRevoked) ends(b BearerIssued) bool {
-	return c.ID != "" && b.ID == c.ID || c.Person != "" && b.Name == c.Person
+	return (c.ID != "" && b.ID == c.ID) || (c.Person != "" && b.Name == c.Person)
 }
 
 // applyRevoke leaves an admin: nobody else could ever make a token again.
@@ -83,7 +83,7 @@ func (s *State) ShutOut(id workload.NodeID) workload.Instant { return s.Shut[id]
 func (s *State) applyRemove(c NodeRemoved) Result {
 	node, known := s.Nodes.Get(c.Node)
 	switch {
-	case !workload.ValidName(string(c.Node)) || !known && !c.Revoke:
+	case !workload.ValidName(string(c.Node)) || (!known && !c.Revoke):
 		return refuse(workload.Errorf(workload.NotFound, "there is no node %.80q", c.Node).Hint("sluice node list"))
 	case !c.Revoke && !node.Silent:
 		return refuse(workload.Errorf(workload.Conflict, "node %s still answers, and would come back at once", c.Node).

@@ -48,7 +48,7 @@ func (s *State) applyChanged(c JobChanged) Result {
 		}
 		spec.After = after
 	}
-	if spec.Group != nil != (j.Spec.Group != nil) || spec.Group != nil && spec.Group.First != j.Spec.Group.First {
+	if spec.Group != nil != (j.Spec.Group != nil) || (spec.Group != nil && spec.Group.First != j.Spec.Group.First) {
 		return refuse(workload.Errorf(workload.Invalid, "group: job %d cannot join or leave one; only group.parallel can be changed", c.Job))
 	}
 	if spec.NotBefore != j.Spec.NotBefore {
@@ -121,7 +121,7 @@ func (s *State) throttle(first workload.JobID, parallel int) {
 	g := Group{Parallel: parallel}
 	for _, id := range s.JobIDs() {
 		j := s.Jobs.At(id)
-		if j.Group != first || j.Spec.Group == nil || j.Phase.Final() && !j.Completing() {
+		if j.Group != first || j.Spec.Group == nil || (j.Phase.Final() && !j.Completing()) {
 			continue
 		}
 		if j.Spec.Group.Parallel != parallel {

@@ -80,7 +80,7 @@ func (s *State) wholeGroup(after workload.After, first Job) (how stand, from wor
 			succeeded, other = false, j
 		}
 	}
-	if after.On == workload.OnFailure && succeeded || (after.On == workload.OnSuccess || after.On == "") && !succeeded {
+	if (after.On == workload.OnFailure && succeeded) || ((after.On == workload.OnSuccess || after.On == "") && !succeeded) {
 		return never, 0, other
 	}
 	return met, from, other
@@ -134,7 +134,7 @@ func (s *State) conditions(j *Job) verdict {
 			continue // that way was looked at
 		}
 		v := s.way(j, after.Way)
-		if i == 0 || v.stand != never && best.stand == never || v.stand == met && (best.stand != met || v.from < best.from) {
+		if i == 0 || (v.stand != never && best.stand == never) || (v.stand == met && (best.stand != met || v.from < best.from)) {
 			best = v
 		}
 	}
@@ -149,7 +149,7 @@ func (s *State) way(j *Job, n int) verdict {
 			continue
 		}
 		switch how, from, other := s.condition(after); {
-		case how == never || how == open && j.Spec.Unmet != workload.UnmetWait:
+		case how == never || (how == open && j.Spec.Unmet != workload.UnmetWait):
 			return verdict{stand: how, by: after, other: other}
 		case how == open && v.stand == met: // a later one may be past hope
 			v = verdict{stand: open, by: after, other: other}
@@ -212,7 +212,8 @@ func (s *State) settleDependents() {
 			}
 			if j.Phase == workload.Waiting && j.Reason.Code != workload.CodeNever && (judged == nil || !waitsAlike(j, judged)) {
 				s.settleDependency(id)
-				if j, judged = s.Jobs.Ref(id), nil; j.Phase == workload.Waiting && j.Reason.Code == workload.CodeWaitsOn {
+				j, judged = s.Jobs.Ref(id), nil
+				if j.Phase == workload.Waiting && j.Reason.Code == workload.CodeWaitsOn {
 					judged = j
 				}
 			}

@@ -62,7 +62,7 @@ func (s *State) findIndex(text string) (workload.JobID, *workload.Error) {
 	array, err := workload.ParseJobID(first)
 	found := workload.JobID(0)
 	for id, j := range s.Jobs.Refs() { // a minimum: order does not matter
-		if err != nil || id < array || j.Group != 0 && j.Group != array || found != 0 && id > found {
+		if err != nil || id < array || (j.Group != 0 && j.Group != array) || (found != 0 && id > found) {
 			continue
 		}
 		if env := j.Spec.Run.Env; index != "" && env["SLURM_ARRAY_TASK_ID"] == index && cmp.Or(env["SLURM_ARRAY_JOB_ID"], id.String()) == first {

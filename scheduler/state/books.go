@@ -74,7 +74,8 @@ func (c *clerk) Entered(hour workload.Instant, id workload.DeviceID, do *ledger.
 		if w := (mined{s.memo.sheets, s.memo.quoted, do.Coin, do.Hash, millis}); p.work != w {
 			p.work, p.coins = w, market.Mined(s.Policy, do.Coin, s.Quotes, ledger.WorkOf(do.Hash, millis))
 		}
-		if sum.Coins = p.coins; got.UnpricedMining > 0 {
+		sum.Coins = p.coins
+		if got.UnpricedMining > 0 {
 			sum.UnpricedCoins = workload.MulDiv(sum.Coins, got.UnpricedMining, max(millis, 1), workload.Down)
 		}
 	}

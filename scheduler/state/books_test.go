@@ -59,7 +59,8 @@ func TestSheetsAddUpToTheAccounts(t *testing.T) {
 		}
 	}
 	for round := range rounds(10) { // few draws meet a correction
-		if rapid.Check(t, anew(round, property)); reached["lines"] > 0 && reached["corrections"] > 0 {
+		rapid.Check(t, anew(round, property))
+		if reached["lines"] > 0 && reached["corrections"] > 0 {
 			return
 		}
 	}

@@ -46,7 +46,8 @@ func behind(after []workload.After, id workload.JobID) []workload.After {
 		return []workload.After{end}
 	}
 	for _, a := range after { // in each of its ways
-		if end.Way = a.Way; !slices.Contains(after, end) {
+		end.Way = a.Way
+		if !slices.Contains(after, end) {
 			after = append(after, end)
 		}
 	}

@@ -168,7 +168,8 @@ func TestASuspensionDoesNotCountAsRunTime(t *testing.T) {
 	c.run(job, "n1/0")
 	for _, s := range []JobSteered{{Suspend: true}, {Suspend: true}, {Resume: true}, {Suspend: true}, {Requeue: true}} {
 		c.pass(1000)
-		if s.Job = job; c.steer(s).Error != "" {
+		s.Job = job
+		if c.steer(s).Error != "" {
 			t.Fatalf("%+v is refused", s)
 		}
 	}

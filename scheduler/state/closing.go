@@ -62,7 +62,8 @@ func (s *State) sign(c ClosedMonth) Result {
 		s.Closing = append(others, c)
 		return Result{}
 	}
-	if s.Closing = others; len(others) == 0 {
+	s.Closing = others
+	if len(others) == 0 {
 		s.Closing = nil
 	}
 	s.Closed = append(slices.Clip(s.Closed), c)

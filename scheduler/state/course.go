@@ -83,7 +83,7 @@ type Idleness struct {
 func (s *State) applyIdle(j Job, c Idleness) Result {
 	a, _ := j.Current()
 	limits := j.Spec.Limits
-	if j.Phase != workload.Active || a.Number != c.Attempt || a.Phase != workload.Running || a.Suspended != 0 || limits.Idle == 0 || c.Over && a.IdleUntil == 0 {
+	if j.Phase != workload.Active || a.Number != c.Attempt || a.Phase != workload.Running || a.Suspended != 0 || limits.Idle == 0 || (c.Over && a.IdleUntil == 0) {
 		return refuse(workload.Errorf(workload.Conflict, "attempt %d of job %d has changed meanwhile", c.Attempt, j.ID))
 	}
 	why := workload.Why(workload.CodeIdle, workload.Span("limit", limits.Idle))
@@ -120,7 +120,8 @@ func (s *State) requeueEnded(j Job, c JobSteered, actor string) Result {
 	s.Finished = slices.DeleteFunc(slices.Clone(s.Finished), func(id workload.JobID) bool { return id == j.ID })
 	j.Phase, j.Reason, j.Queued = workload.Queued, workload.Why(workload.CodeRequeued, workload.Name("by", actor)), s.At
 	j.Ended, j.ExitCode, j.Failures, j.Key, j.NotBefore = 0, 0, 0, c.Key, max(j.Spec.NotBefore, s.Wall.Add(requeuePause))
-	if j.Held, j.HeldBy = c.Hold, ""; c.Hold {
+	j.Held, j.HeldBy = c.Hold, ""
+	if c.Hold {
 		j.HeldBy = actor
 	}
 	s.putJob(j)

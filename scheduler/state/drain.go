@@ -70,7 +70,8 @@ func (n Node) Service() *workload.Service {
 
 // inherit keeps what a node's own account does not tell. A reboot may have cured it.
 func (n *Node) inherit(old Node) {
-	if n.Drain = old.Drain; old.Boot == n.Boot {
+	n.Drain = old.Drain
+	if old.Boot == n.Boot {
 		n.Strikes = old.Strikes
 	}
 }
@@ -220,7 +221,7 @@ func (s *State) takeTurns() {
 	for _, id := range waiting {
 		n := s.Nodes.At(id)
 		d := *n.Drain
-		if halted[d.Order] || d.AtOnce > 0 && out[d.Order] >= d.AtOnce {
+		if halted[d.Order] || (d.AtOnce > 0 && out[d.Order] >= d.AtOnce) {
 			continue
 		}
 		out[d.Order]++

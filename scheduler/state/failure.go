@@ -122,7 +122,7 @@ const steadyRun = 60_000
 func (d Device) parkedBroken(wall workload.Instant) bool {
 	f := d.Failed
 	return d.Assigned.Kind == workload.Parked && d.Reason.Code != workload.CodeOverride && wall-f.At < healed &&
-		(d.Failures > 1 || f.Kind == EventExited && f.Again == 0 && f.Ran < steadyRun)
+		(d.Failures > 1 || (f.Kind == EventExited && f.Again == 0 && f.Ran < steadyRun))
 }
 
 // Looping reports whether a failure is worth a person's look: it is not the first in a

@@ -116,7 +116,7 @@ func (s *State) applyOrders(c OrdersGiven, actor string, at workload.Instant) Re
 	if c.After != nil {
 		checked.Order = *c.After
 	}
-	if c.Check != 0 && c.Check != s.Revision || c.After != nil && *c.After != s.newestOrder {
+	if (c.Check != 0 && c.Check != s.Revision) || (c.After != nil && *c.After != s.newestOrder) {
 		return refuse(Overtaken(checked.Number()))
 	}
 	seen := map[string]bool{}
@@ -152,7 +152,7 @@ func (s *State) applyOrders(c OrdersGiven, actor string, at workload.Instant) Re
 func (s *State) takeOrders(words []TakenOrder) {
 	var orders []Order
 	for _, w := range words {
-		if old, _ := s.Order(w.Name); old.Index <= w.Seen || old.Posted && old.Override != nil {
+		if old, _ := s.Order(w.Name); old.Index <= w.Seen || (old.Posted && old.Override != nil) {
 			orders = append(orders, Order{Name: w.Name, Override: w.Override, Index: s.Index, At: cmp.Or(w.At, s.Wall), Actor: w.Actor, Comment: w.Comment, Basis: s.Revision, Posted: true})
 		}
 	}

@@ -29,7 +29,7 @@ func (s *State) applyPayments(c PaymentsTold, by string) Result {
 		return refuse(workload.Errorf(workload.Invalid, "%d payments are more than the %d of one command", len(c.Payments), MostPayments))
 	}
 	for _, p := range c.Payments {
-		if p.Coin == "" || p.Nano <= 0 || p.Kind != ledger.Credited && p.Kind != ledger.Paid && (p.Kind != ledger.Sent || p.Import == "") {
+		if p.Coin == "" || p.Nano <= 0 || (p.Kind != ledger.Credited && p.Kind != ledger.Paid && (p.Kind != ledger.Sent || p.Import == "")) {
 			return refuse(workload.Errorf(workload.Invalid, "%q of %d billionths of %q is no payment", p.Kind, p.Nano, p.Coin))
 		}
 	}

@@ -45,7 +45,7 @@ func (s *State) arrive(c NodeRegistered) {
 func (s *State) MayStand(c NodeRegistered) error {
 	old, known := s.Nodes.Get(c.Node)
 	p, told := s.Placed[c.Node]
-	if s.Agreed() < Version11 || !known && !told || known && old.Site == c.Site && old.Hall == c.Hall || told && p.covers(c) {
+	if s.Agreed() < Version11 || (!known && !told) || (known && old.Site == c.Site && old.Hall == c.Hall) || (told && p.covers(c)) {
 		return nil
 	}
 	if !told {

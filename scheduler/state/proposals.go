@@ -91,7 +91,8 @@ func (s *State) applyJudged(c ProposalJudged, by string) Result {
 	case p.Approved != "" && s.Wall < p.ApprovedAt+storing:
 		return refuse(workload.Errorf(workload.Conflict, "%s has approved change %d, and it is being stored", p.Approved, c.ID).Hint("sluice policy get shows the policy in force; revert from there"))
 	}
-	if s.Proposals = others; len(others) == 0 {
+	s.Proposals = others
+	if len(others) == 0 {
 		s.Proposals = nil
 	}
 	return Result{}

@@ -40,8 +40,8 @@ func (s *State) ReservedSince(first workload.JobID) bool {
 // keepsWindow refuses a change of the terms on which a reservation was granted.
 func (j Job) keepsWindow(to workload.Spec) *workload.Error {
 	was := j.Spec
-	if j.Reserved == nil || to.Tenant == was.Tenant && to.NotBefore == was.NotBefore && to.Limits.Time == was.Limits.Time &&
-		to.Value.Bid == was.Value.Bid && reflect.DeepEqual(to.Gang, was.Gang) {
+	if j.Reserved == nil || (to.Tenant == was.Tenant && to.NotBefore == was.NotBefore && to.Limits.Time == was.Limits.Time &&
+		to.Value.Bid == was.Value.Bid && reflect.DeepEqual(to.Gang, was.Gang)) {
 		return nil
 	}
 	return workload.Errorf(workload.Conflict, "job %d has a reservation, so its tenant, GPUs, begin, time limit and bid are fixed", j.ID).

@@ -16,7 +16,7 @@ func lastWhole(attempts []Attempt) (whole Attempt, found bool) {
 			continue
 		}
 		nodes := len(training.Nodes(a.Devices))
-		if len(a.Saves) == nodes || !all && len(a.Saves) >= need {
+		if len(a.Saves) == nodes || (!all && len(a.Saves) >= need) {
 			whole, found, need, all = a, true, len(a.Saves), nodes > 1 && len(a.Saves) == nodes
 		}
 	}

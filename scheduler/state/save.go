@@ -20,7 +20,7 @@ func (s *State) Save(w io.Writer) error {
 	for i := range v.NumField() {
 		f := v.Type().Field(i)
 		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if !f.IsExported() || name == "-" || strings.Contains(options, "omitempty") && empty(v.Field(i)) || strings.Contains(options, "omitzero") && v.Field(i).IsZero() {
+		if !f.IsExported() || name == "-" || (strings.Contains(options, "omitempty") && empty(v.Field(i))) || (strings.Contains(options, "omitzero") && v.Field(i).IsZero()) {
 			continue
 		}
 		fmt.Fprintf(out, "%s%q:", next, name)

@@ -15,6 +15,6 @@ func (d Device) Pools(set *config.Set) market.Pools {
 // In reports whether a document with a scope speaks of the device. Nothing belongs to a
 // tenant.
 func (d Device) In(s *config.Scope) bool {
-	return s == nil || (s.Site == "" || s.Site == d.Site) && (s.Hall == "" || s.Hall == d.Hall) &&
-		(s.Model == "" || s.Model == d.Model) && (s.Node == "" || s.Node == d.Node) && (s.Device == "" || s.Device == d.ID) && s.Tenant == ""
+	return s == nil || ((s.Site == "" || s.Site == d.Site) && (s.Hall == "" || s.Hall == d.Hall) &&
+		(s.Model == "" || s.Model == d.Model) && (s.Node == "" || s.Node == d.Node) && (s.Device == "" || s.Device == d.ID) && s.Tenant == "")
 }

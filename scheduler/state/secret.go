@@ -50,7 +50,7 @@ func (s *State) applySecret(c SecretChanged, by string) Result {
 	n := Secret{Name: c.Name, Tenant: c.Tenant, Person: c.Person, Sealed: c.Sealed, By: by, At: s.Wall}
 	old, known := s.Secrets[n.Key()]
 	switch {
-	case !workload.ValidName(c.Name) || c.Tenant != "" && c.Person != "" || c.Policy != (c.Tenant == "" && c.Person == ""):
+	case !workload.ValidName(c.Name) || (c.Tenant != "" && c.Person != "") || c.Policy != (c.Tenant == "" && c.Person == ""):
 		return refuse(workload.Errorf(workload.Invalid, "%q is not a secret of one tenant or one person", c.Name))
 	case !known && (c.Sealed == nil || c.Over != 0):
 		return refuse(workload.Errorf(workload.NotFound, "there is no secret %s", c.Name).Hint("sluice secret list"))

@@ -54,10 +54,11 @@ func (s *State) Verdict(n Node, wall workload.Instant) Verdict {
 	for _, strike := range n.Strikes {
 		j, known := s.Jobs.Get(strike.Job)
 		well, ill := j.elsewhere(n.ID, strike, wall)
-		if !known || ill && !well {
+		if !known || (ill && !well) {
 			continue
 		}
-		if v.Strikes++; well {
+		v.Strikes++
+		if well {
 			v.Proven++
 		}
 		if !slices.Contains(v.Jobs, j.ID) {
@@ -71,7 +72,7 @@ func (s *State) Verdict(n Node, wall workload.Instant) Verdict {
 	case v.Proven >= provenToHold:
 		v.Closed, v.Until = true, 0
 	default:
-		v.Closed = wall < v.Until && (v.Proven > 0 || len(owners) > 1 && s.Nodes.Len() > 1)
+		v.Closed = wall < v.Until && (v.Proven > 0 || (len(owners) > 1 && s.Nodes.Len() > 1))
 	}
 	return v
 }
@@ -90,7 +91,7 @@ func (j Job) elsewhere(node workload.NodeID, strike Strike, wall workload.Instan
 		switch {
 		case a.struck():
 			ill = true
-		case a.Number > strike.Attempt && (a.Phase == workload.Exited && a.Code == 0 || ran > 3*strike.Ran+10_000):
+		case a.Number > strike.Attempt && ((a.Phase == workload.Exited && a.Code == 0) || ran > 3*strike.Ran+10_000):
 			well = true
 		}
 	}
@@ -141,7 +142,7 @@ func (j Job) SavedOn() []workload.NodeID {
 // excuse takes a node's word that an attempt ends through no fault of its job. The job waits
 // for as long as the node says, and longer with each such end in a row.
 func (s *State) excuse(e WorkloadEvent) {
-	if e.Cause != workload.CauseNode && e.Cause != workload.CauseImage || s.Agreed() < Version11 {
+	if (e.Cause != workload.CauseNode && e.Cause != workload.CauseImage) || s.Agreed() < Version11 {
 		return
 	}
 	j := s.Jobs.At(e.Job)
@@ -168,7 +169,8 @@ func (s *State) excuse(e WorkloadEvent) {
 		why.Code = workload.CodeImage
 		why.Figures = append(why.Figures, workload.When("next try", s.Wall+wait))
 	}
-	if j.NotBefore = s.Wall + wait; j.brokeNodes() >= nodesToHold {
+	j.NotBefore = s.Wall + wait
+	if j.brokeNodes() >= nodesToHold {
 		j.Held, j.HeldBy = true, "scheduler, as node after node got a fault while it ran"
 	}
 	s.putJob(j)
@@ -207,7 +209,8 @@ func (s *State) blame(id workload.JobID, a Attempt, phase workload.AttemptPhase,
 	if phase == workload.Exited && (why.Code == workload.CodeNodeFault || why.Code == workload.CodeImage) {
 		return workload.Lost, why
 	}
-	if a.Phase, a.Reason = phase, why; a.Started != 0 {
+	a.Phase, a.Reason = phase, why
+	if a.Started != 0 {
 		a.Ran = s.Wall - a.Began
 	}
 	if a.FailedOn() != "" && phase == workload.Exited {
@@ -226,7 +229,7 @@ func (s *State) blame(id workload.JobID, a Attempt, phase workload.AttemptPhase,
 			strikes = slices.Delete(strikes, strikesKept/2, strikesKept/2+1)
 		}
 		s.setStrikes(n.ID, append(strikes, Strike{Job: id, Attempt: a.Number, At: s.Wall, Ran: a.Ran}))
-	} else if phase == workload.Exited && a.Code == 0 || a.Ran >= quickly {
+	} else if (phase == workload.Exited && a.Code == 0) || a.Ran >= quickly {
 		s.acquit(a)
 	}
 	if phase == workload.Exited && a.Code != 0 {

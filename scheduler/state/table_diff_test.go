@@ -31,7 +31,8 @@ func TestSinceListsEveryChange(t *testing.T) {
 		steps := change()
 		got := maps.Collect(earlier.All())
 		for before, now := range table.Clone().Since(earlier) {
-			if steps--; now == nil {
+			steps--
+			if now == nil {
 				delete(got, before.key)
 			} else {
 				got[now.key] = *now

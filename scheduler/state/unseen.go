@@ -26,7 +26,7 @@ func (s *State) Complete(c *NodeRegistered) []workload.Device {
 			continue
 		}
 		i := slices.IndexFunc(c.Drivers, func(x workload.DriverStatus) bool { return x.Driver == d.Driver })
-		if i < 0 || c.Drivers[i].State == workload.DriverOK || c.Drivers[i].State == workload.DriverPartial && !running[id] {
+		if i < 0 || c.Drivers[i].State == workload.DriverOK || (c.Drivers[i].State == workload.DriverPartial && !running[id]) {
 			continue
 		}
 		if d.Health != workload.InQuarantine {

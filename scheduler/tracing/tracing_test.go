@@ -86,7 +86,8 @@ func TestACollectorGetsTheSpans(t *testing.T) {
 			t.Errorf("%v", s)
 		}
 	}
-	if slices.Sort(names); !slices.Equal(names, []string{"grpc.health.v1.Health/Check", "grpc.health.v1.Health/Check", "propose"}) {
+	slices.Sort(names)
+	if !slices.Equal(names, []string{"grpc.health.v1.Health/Check", "grpc.health.v1.Health/Check", "propose"}) {
 		t.Errorf("spans: %q", names)
 	}
 }

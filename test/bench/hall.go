@@ -544,7 +544,7 @@ func (h *hallRun) cpu() (agents, started time.Duration) {
 	for _, p := range procs {
 		text, err := os.ReadFile(p)
 		pid, _ := strconv.Atoi(filepath.Base(filepath.Dir(p)))
-		if args := strings.Split(string(text), "\x00"); err != nil || mine[pid] || len(args) < 3 || args[0] != h.sluice || args[1] != "shim" && args[2] != "steer" && args[2] != "pilot" {
+		if args := strings.Split(string(text), "\x00"); err != nil || mine[pid] || len(args) < 3 || args[0] != h.sluice || (args[1] != "shim" && args[2] != "steer" && args[2] != "pilot") {
 			continue
 		}
 		started += used(pid)

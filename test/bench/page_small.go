@@ -97,7 +97,8 @@ func (t *tab) measureSmall(url, token string) (out []row, err error) {
 		if err := t.eval(fmt.Sprintf(pagePress, target, step[1]), &ms); err != nil {
 			return out, fmt.Errorf("a click on %s: %w", step[0], err)
 		}
-		if clicks = append(clicks, fromMillis(ms)); ms > 150 {
+		clicks = append(clicks, fromMillis(ms))
+		if ms > 150 {
 			fmt.Fprintf(os.Stderr, "bench: a click on %s takes %.0f ms\n", step[0], ms)
 		}
 		if err := t.until("the answer to "+step[0], pageSettled); err != nil {

@@ -52,7 +52,8 @@ func scale(sluice string) (out []row, err error) {
 			continue
 		}
 		rows, err := parts[name]()
-		if out = told(out, rows...); err != nil {
+		out = told(out, rows...)
+		if err != nil {
 			return out, fmt.Errorf("%s: %w", name, err)
 		}
 		debug.FreeOSMemory()
@@ -111,7 +112,8 @@ func solverAlone(devices, jobs int) (out []row, err error) {
 			m := &p.Mining[k]
 			m.GrossMicroPerHour += m.GrossMicroPerHour * wobble(m.Coin, tick) / 1000
 		}
-		if ticks = append(ticks, timed(warm, decide.Budget{})); r.GapPPM > worst.GapPPM {
+		ticks = append(ticks, timed(warm, decide.Budget{}))
+		if r.GapPPM > worst.GapPPM {
 			worst = r
 		}
 	}

@@ -72,7 +72,8 @@ func newEstate(devices, jobs int) (*estate, error) {
 			d.UUID = "sim-" + string(d.ID)
 			n.Devices = append(n.Devices, d)
 		}
-		if e.do(state.Command{Node: n}); d.Kind == workload.GPU {
+		e.do(state.Command{Node: n})
+		if d.Kind == workload.GPU {
 			hosts = append(hosts, n.Devices)
 		}
 	}

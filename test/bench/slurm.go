@@ -35,7 +35,8 @@ func besideSlurm(sluice string) (out []row, err error) {
 	defer func() { err = errors.Join(err, t.close()) }()
 	for _, part := range []func(context.Context) ([]row, error){t.starts, t.aroundAJob, t.commands} {
 		rows, err := part(ctx)
-		if out = append(out, rows...); err != nil {
+		out = append(out, rows...)
+		if err != nil {
 			return out, err
 		}
 	}

@@ -58,7 +58,7 @@ func abuseMain(text string) int {
 		gigabyte() // takes longer to pack than to send
 	}
 	fmt.Println(true)
-	for began := time.Now(); sum.All == 0 || sum.Why == "" && time.Since(began) < abuseTime; {
+	for began := time.Now(); sum.All == 0 || (sum.Why == "" && time.Since(began) < abuseTime); {
 		r := do()
 		sum.Refused, sum.All, sum.Why = sum.Refused+r.Refused, sum.All+r.All, r.Why
 	}
@@ -280,7 +280,8 @@ func (a abused) smuggled() (r abuseResult) {
 		_ = conn.SetReadDeadline(time.Now().Add(2 * time.Second))
 		said, _ := io.ReadAll(conn) // until it is closed or the time is over
 		conn.Close()
-		if r.All++; strings.Count(string(said), "HTTP/1.1 ") == 1 && !strings.Contains(string(said), "HTTP/1.1 200") {
+		r.All++
+		if strings.Count(string(said), "HTTP/1.1 ") == 1 && !strings.Contains(string(said), "HTTP/1.1 200") {
 			r.Refused++
 		} else {
 			r.Why = fmt.Sprintf("%q is answered with %.300q", head, said)

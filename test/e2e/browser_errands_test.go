@@ -301,7 +301,8 @@ func (u *pageUser) threeClicks(t *testing.T) {
 		},
 	} {
 		u.visit("/")
-		if errand(); u.clicks > 3 {
+		errand()
+		if u.clicks > 3 {
 			t.Errorf("%s takes %d clicks", name, u.clicks)
 		}
 		t.Logf("%s: %d clicks", name, u.clicks)

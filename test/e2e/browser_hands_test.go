@@ -58,7 +58,8 @@ func (u *pageUser) point(element string) {
 			addEventListener('click', (c) => { if (!(window.landed = e.contains(c.target))) { c.stopPropagation(); c.preventDefault(); } }, { capture: true, once: true, signal: aim.signal });
 			return { X, Y }; })()`, &at)
 		if at != nil {
-			if u.click(at.X, at.Y); u.text("(aim.abort(), landed)") == "true" {
+			u.click(at.X, at.Y)
+			if u.text("(aim.abort(), landed)") == "true" {
 				return true, ""
 			}
 		}

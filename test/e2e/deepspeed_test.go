@@ -24,7 +24,8 @@ srun -n "$n" --comment tuning --export=ALL,PYTHONPATH=/src,NCCL_DEBUG=INFO bash 
 	for _, m := range regexp.MustCompile(`rank (\d)/4 /src meets (\S+) on (\S+)`).FindAllStringSubmatch(out, -1) {
 		ranks, meets[m[2]], gpus[m[3]] = append(ranks, m[1]), true, true
 	}
-	if slices.Sort(ranks); phase != "succeeded" || strings.Join(ranks, "") != "0123" || len(meets) != 1 || len(gpus) != 4 {
+	slices.Sort(ranks)
+	if phase != "succeeded" || strings.Join(ranks, "") != "0123" || len(meets) != 1 || len(gpus) != 4 {
 		t.Errorf("%s:\n%s", phase, out)
 	}
 }

@@ -42,7 +42,8 @@ func TestARefusedLoginIsTold(t *testing.T) {
 	}
 	list := func() gpu {
 		var out []gpu
-		if c.cli().json(&out, "gpu", "list"); len(out) != 1 {
+		c.cli().json(&out, "gpu", "list")
+		if len(out) != 1 {
 			return gpu{}
 		}
 		return out[0]

@@ -211,7 +211,7 @@ func TestGuideToMaintenance(t *testing.T) {
 		s.running(id, time.Minute)
 		attempts := s.attempts(t, id)
 		for _, a := range attempts[:len(attempts)-1] {
-			if a.GetReason().GetCode() != "DRAIN" || a.GetLost().GetDeviceMs() > 0 && a.GetCheckpoint() != nil {
+			if a.GetReason().GetCode() != "DRAIN" || (a.GetLost().GetDeviceMs() > 0 && a.GetCheckpoint() != nil) {
 				t.Errorf("job %s: %v", id, a)
 			}
 		}
@@ -379,7 +379,8 @@ func (n *gpuNode) trouble(model string, seed int, played map[string]int) {
 			}
 		}
 		played[event]++
-		if story = append(story, event); event == "reboot" {
+		story = append(story, event)
+		if event == "reboot" {
 			break
 		}
 	}

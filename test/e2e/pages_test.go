@@ -168,7 +168,8 @@ func (p *page) draw(name string, width int64) {
 func (p *page) check(t *testing.T, name, checker string) {
 	t.Helper()
 	var loaded bool
-	if p.eval("typeof axe === 'object'", &loaded); !loaded {
+	p.eval("typeof axe === 'object'", &loaded)
+	if !loaded {
 		p.eval(checker+"\n;0", nil)
 	}
 	var found []struct {

@@ -123,7 +123,7 @@ func TestPythonExampleSurvivesARestart(t *testing.T) {
 	}}
 	var submissions, logs atomic.Int32
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method == "POST" && submissions.Add(1) == 1 || strings.HasSuffix(r.URL.Path, "/logs") && logs.Add(1) == 1 {
+		if (r.Method == "POST" && submissions.Add(1) == 1) || (strings.HasSuffix(r.URL.Path, "/logs") && logs.Add(1) == 1) {
 			w.Header().Set("Retry-After", "1")
 			http.Error(w, `{"error": {"kind": "exhausted", "text": "too many calls", "next": "come back in 1s"}}`, http.StatusTooManyRequests)
 			return

@@ -157,11 +157,11 @@ func releasedProgramGoesOn(t *testing.T, release released.Release) {
 	for _, read := range [][]string{{"status"}, {"job", "list"}, {"job", "show", long}, {"job", "logs", done}, {"node", "list"}, {"node", "show", "n1"}, {"gpu", "list"},
 		{"explain", "gpu", "n1/0"}, {"explain", "job", long}, {"cluster", "members"}, {"site", "list"}, {"ledger", "verify"}, {"slurm", "squeue"}} {
 		for _, format := range [][]string{nil, {"-o", "json"}} {
-			if format != nil && read[0] == "slurm" || format != nil && read[1%len(read)] == "logs" {
+			if (format != nil && read[0] == "slurm") || (format != nil && read[1%len(read)] == "logs") {
 				continue
 			}
 			a := person.run("", append(append([]string{}, read...), format...)...)
-			if a.code != 0 || a.out == "" && read[1%len(read)] != "logs" || format != nil && !json.Valid([]byte(a.out)) {
+			if a.code != 0 || (a.out == "" && read[1%len(read)] != "logs") || (format != nil && !json.Valid([]byte(a.out))) {
 				t.Errorf("sluice %s: exit code %d\n%s%s", strings.Join(append(read, format...), " "), a.code, a.out, a.err)
 			}
 		}
@@ -227,7 +227,8 @@ func upgradeAndBack(t *testing.T, release released.Release) {
 			case <-time.After(100 * time.Millisecond):
 			}
 			person := c.cli()
-			if person.program = today; n%2 == 0 {
+			person.program = today
+			if n%2 == 0 {
 				person.program = old
 			}
 			writes.Add(1)

@@ -94,7 +94,7 @@ func TestSecretsAreNowhere(t *testing.T) {
 	look("an answer", []byte(strings.Join(answers, "\n")))
 
 	me.must("", "secret", "delete", "hf-token")
-	if a := me.run(secretJob, "job", "submit", "-"); a.code == 0 || !strings.Contains(a.err, "run.secrets[0]") && !strings.Contains(a.err, "hf-token") {
+	if a := me.run(secretJob, "job", "submit", "-"); a.code == 0 || (!strings.Contains(a.err, "run.secrets[0]") && !strings.Contains(a.err, "hf-token")) {
 		t.Errorf("a job that names no secret: %+v", a)
 	}
 }

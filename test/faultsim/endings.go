@@ -69,7 +69,7 @@ func (p *proc) signalled(signal string) {
 		return
 	}
 	kind := t.Spec.Checkpoint.Grace / time.Second % 3
-	if kind == 2 || kind == 1 && signal == "SIGTERM" {
+	if kind == 2 || (kind == 1 && signal == "SIGTERM") {
 		return
 	}
 	spec := w.state.Jobs.At(t.Job).Spec
@@ -149,7 +149,7 @@ func (w *world) checkChains(c state.Command, r state.Result) {
 		if j.Reason.Code == workload.CodeContinued && !was.Phase.Final() {
 			w.cover["chain continued"]++
 		}
-		if j.Phase.Final() || j.Phase == workload.Active && a.Successor != 0 {
+		if j.Phase.Final() || (j.Phase == workload.Active && a.Successor != 0) {
 			continue
 		}
 		if other, twice := going[j.Spec.Run.Script]; twice {

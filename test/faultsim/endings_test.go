@@ -19,7 +19,8 @@ func TestEndings(t *testing.T) {
 	}
 	want := *endingsWanted
 	if want == 0 {
-		if want = 2000; testing.Short() {
+		want = 2000
+		if testing.Short() {
 			want = 400
 		}
 	}
@@ -34,7 +35,8 @@ func TestEndings(t *testing.T) {
 		}
 	}
 	for _, what := range []string{"runs", "endings", "chain continued", "successor refused", "gang resumed", "cancelled while it ran", "preemptions", "node silent", "ending: RUN_MISSING"} {
-		if t.Logf("%6d %s", total[what], what); total[what] == 0 {
+		t.Logf("%6d %s", total[what], what)
+		if total[what] == 0 {
 			t.Errorf("never happened: %s", what)
 		}
 	}

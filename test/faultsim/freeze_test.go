@@ -41,7 +41,7 @@ func TestAGridCallInAFreeze(t *testing.T) {
 			t.Errorf("seed %d: %d of %d mine in a freeze", seed+1, still, before)
 		}
 		called, watts := run(80 * time.Second)
-		if watts > 900 || called == 0 && drew > 900 {
+		if watts > 900 || (called == 0 && drew > 900) {
 			t.Errorf("seed %d: %d of %d mine with %d W under a call to 900 W", seed+1, called, before, watts)
 		}
 		if drew > 900 {

@@ -22,7 +22,7 @@ const (
 // Keep adds a checkpoint to a list, the newest last. An older one at the same path is
 // overwritten, and leaves the list.
 func Keep(list []Kept, k Kept) []Kept {
-	list = slices.DeleteFunc(slices.Clone(list), func(old Kept) bool { return old.Step == k.Step || k.Path != "" && old.Path == k.Path })
+	list = slices.DeleteFunc(slices.Clone(list), func(old Kept) bool { return old.Step == k.Step || (k.Path != "" && old.Path == k.Path) })
 	list = append(list, k)
 	from, size := len(list)-1, 0
 	for from > 0 && len(list)-from <= maxKept {

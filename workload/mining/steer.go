@@ -19,7 +19,7 @@ func withAllPools(argv []string, order workload.MineOrder, local Local) ([]strin
 	var out []string
 	for i, arg := range order.Command {
 		apart := i > 0 && order.Command[i-1] == "--pool"
-		if !strings.Contains(arg, "{pool.") || !apart && !strings.HasPrefix(arg, "--pool=") {
+		if !strings.Contains(arg, "{pool.") || (!apart && !strings.HasPrefix(arg, "--pool=")) {
 			out = append(out, argv[i])
 			continue
 		}

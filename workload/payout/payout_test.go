@@ -44,7 +44,8 @@ func TestSignatureCoversAllItSays(t *testing.T) {
 		},
 	} {
 		wrong := terms
-		if change(&wrong); Signed(Public(k), wrong) {
+		change(&wrong)
+		if Signed(Public(k), wrong) {
 			t.Errorf("%s: still signed", name)
 		}
 	}
@@ -96,7 +97,8 @@ func TestJudge(t *testing.T) {
 		{func(o *workload.MineOrder) { o.Command = append(slices.Clone(o.Command), "--proxy=evil.example:3333") }, `has "evil.example:3333" in it`},
 	} {
 		o := order
-		if c.change(&o); !strings.Contains(Judge(Good(p.Key, p), o), c.want) || (c.want == "") != (Judge(Good(p.Key, p), o) == "") {
+		c.change(&o)
+		if !strings.Contains(Judge(Good(p.Key, p), o), c.want) || (c.want == "") != (Judge(Good(p.Key, p), o) == "") {
 			t.Errorf("%+v: %q, want %q", o, Judge(Good(p.Key, p), o), c.want)
 		}
 	}

@@ -30,7 +30,8 @@ func leadsAway(word string) bool {
 	}
 	run := 0
 	for _, r := range word {
-		if run++; !alphanumeric(r) {
+		run++
+		if !alphanumeric(r) {
 			run = 0
 		}
 		if run >= shortest {
@@ -41,7 +42,7 @@ func leadsAway(word string) bool {
 }
 
 func alphanumeric(r rune) bool {
-	return '0' <= r && r <= '9' || 'A' <= r && r <= 'Z' || 'a' <= r && r <= 'z'
+	return ('0' <= r && r <= '9') || ('A' <= r && r <= 'Z') || ('a' <= r && r <= 'z')
 }
 
 // leads reports whether a word names another machine and a port of it.
@@ -62,7 +63,7 @@ func leads(word string) bool {
 		return !ip.IsLoopback() && !ip.IsUnspecified() && (schemed || port != "")
 	}
 	named := host != "" && host != "localhost"
-	return named && (schemed || numeral(port) && strings.Contains(host, "."))
+	return named && (schemed || (numeral(port) && strings.Contains(host, ".")))
 }
 
 func numeral(s string) bool {

@@ -14,14 +14,14 @@ import (
 // asks for the same --signal and as many GPUs. An evaluation or a copy of files is none of these.
 func Succeeds(next, job workload.Spec) bool {
 	if job.Run.Script == "" || next.Run.Script == "" {
-		return next.Name == job.Name || next.Run.Script == job.Run.Script && slices.Equal(next.Run.Command, job.Run.Command)
+		return next.Name == job.Name || (next.Run.Script == job.Run.Script && slices.Equal(next.Run.Command, job.Run.Command))
 	}
 	same := func(variable string, unnamed ...string) bool {
 		v := job.Run.Env[variable]
 		return v != "" && v == next.Run.Env[variable] && !slices.Contains(unnamed, v)
 	}
 	return next.Run.Script == job.Run.Script || same(VarCommand, "(null)") || same("SLURM_JOB_NAME", "wrap", "sbatch") ||
-		same(VarSignal) && next.Gang.GPUs == job.Gang.GPUs
+		(same(VarSignal) && next.Gang.GPUs == job.Gang.GPUs)
 }
 
 // Lead is how long before its time limit a script gets its --signal; false where it asks for none.

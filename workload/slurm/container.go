@@ -42,7 +42,7 @@ func (c Container) String() string {
 
 // containerOption reports the options that Container.take knows.
 func containerOption(name string) bool {
-	return strings.HasPrefix(name, "container-") && name != "container-id" || strings.HasPrefix(name, "no-container-")
+	return (strings.HasPrefix(name, "container-") && name != "container-id") || strings.HasPrefix(name, "no-container-")
 }
 
 // take reads one option. dir is what relative paths count from. The note says what of it has

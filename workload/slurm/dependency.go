@@ -83,10 +83,10 @@ func splitDependency(s string) (parts []string, any bool, err error) {
 		switch {
 		case i < len(s) && (s[i] == '[' || s[i] == ']'):
 			inside = s[i] == '['
-		case i == len(s) || !inside && (s[i] == ',' || s[i] == '?'):
+		case i == len(s) || (!inside && (s[i] == ',' || s[i] == '?')):
 			parts = append(parts, strings.TrimSpace(s[start:i]))
 			start = i + 1
-			any, all = any || i < len(s) && s[i] == '?', all || i < len(s) && s[i] == ','
+			any, all = any || (i < len(s) && s[i] == '?'), all || (i < len(s) && s[i] == ',')
 		}
 	}
 	if any && all {

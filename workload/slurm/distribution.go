@@ -26,7 +26,7 @@ func parseDistribution(v string) (d Distribution, within bool, err error) {
 		nodes, pack, packed = "*", nodes, true
 	}
 	parts := strings.Split(nodes, ":")
-	if packed && pack != "pack" && pack != "nopack" || len(parts) > 3 {
+	if (packed && pack != "pack" && pack != "nopack") || len(parts) > 3 {
 		return d, false, bad
 	}
 	for _, part := range parts[1:] {

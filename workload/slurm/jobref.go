@@ -24,7 +24,7 @@ func JobRefs(list string) []JobRef {
 		switch {
 		case i < len(list) && (list[i] == '[' || list[i] == ']'):
 			inside = list[i] == '['
-		case i == len(list) || list[i] == ',' && !inside:
+		case i == len(list) || (list[i] == ',' && !inside):
 			if text := strings.TrimSpace(list[start:i]); text != "" {
 				out = append(out, parseRef(text))
 			}

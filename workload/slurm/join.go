@@ -133,7 +133,7 @@ func Line(options []string) (wrapped bool, err error) {
 func (c *compiler) differs(first *compiler) error {
 	for _, k := range kinds {
 		o, given := c.set[k.name]
-		if !given || o.kind.hint != "" || o.value == first.set[k.name].value && first.set[k.name].at != "" || slices.Contains(anew, k.name) || slices.Contains(ofEach, k.name) {
+		if !given || o.kind.hint != "" || (o.value == first.set[k.name].value && first.set[k.name].at != "") || slices.Contains(anew, k.name) || slices.Contains(ofEach, k.name) {
 			continue
 		}
 		switch {

@@ -21,7 +21,7 @@ func (c *compiler) secrets(j *Job) error {
 			continue
 		}
 		for name := range strings.SplitSeq(o.value, ",") {
-			if _, err := workload.ParseSecretUse(name); list.option == "secret" && err != nil || list.option != "secret" && !workload.ValidName(name) {
+			if _, err := workload.ParseSecretUse(name); (list.option == "secret" && err != nil) || (list.option != "secret" && !workload.ValidName(name)) {
 				// Not the text itself: it may be a value that somebody took for the name.
 				return o.bad("names no secret: write NAME, or VARIABLE=NAME for --secret").Hint("sluice secret list shows the names")
 			}

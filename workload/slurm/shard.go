@@ -23,7 +23,7 @@ const onePart = " gives whole GPUs here: a part is for a job that needs less tha
 func parseShard(text string) (shard, bool) {
 	f := strings.Split(text, ":")
 	s := shard{text: text, count: 1, percent: f[0] == "mps"}
-	if f[0] != "shard" && !s.percent || len(f) > 3 {
+	if (f[0] != "shard" && !s.percent) || len(f) > 3 {
 		return s, false
 	}
 	if len(f) == 1 {
@@ -45,7 +45,7 @@ func (c *compiler) part(j *Job, want *request, nodes int) {
 	switch {
 	case s.count == 0:
 		return
-	case nodes > 1 || want.node+want.task+want.total > 0 || s.percent && s.count > 100:
+	case nodes > 1 || want.node+want.task+want.total > 0 || (s.percent && s.count > 100):
 		c.warn(s.at.at, "--"+s.at.kind.name, s.text+onePart)
 		return
 	case s.percent:

@@ -27,7 +27,7 @@ var ofSrun = map[string][]string{
 func (c *compiler) variables(k kind) []string {
 	suffix, ok := strings.CutPrefix(k.env, "SBATCH_")
 	switch {
-	case c.in.Tool == "" || k.env != "" && !ok: // pyxis reads the same everywhere
+	case c.in.Tool == "" || (k.env != "" && !ok): // pyxis reads the same everywhere
 		return []string{k.env}
 	case c.in.Tool == Srun && ofSrun[k.name] != nil:
 		return ofSrun[k.name]
@@ -50,7 +50,7 @@ func (c *compiler) environment() {
 		for _, name := range c.variables(k) {
 			v, given := have[name]
 			pyxis := strings.HasPrefix(name, "PYXIS_CONTAINER_")
-			if !given || name == "" || k.name == "verbose" && v == "0" || pyxis && (c.set[k.name].at != "" || v == "") {
+			if !given || name == "" || (k.name == "verbose" && v == "0") || (pyxis && (c.set[k.name].at != "" || v == "")) {
 				continue // pyxis looks there for what nobody has said
 			}
 			if k.takes == nothing && !pyxis {

@@ -56,7 +56,7 @@ func TestDeadline(t *testing.T) {
 		"--deadline=now":                                 "Requested time limit is invalid",
 	} {
 		_, err := Compile(Input{File: "job.sh", Script: []byte("#!/bin/sh\n"), Options: strings.Fields("-G1 " + options), Now: now})
-		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: %v, want %q", options, err, want)
 		}
 	}

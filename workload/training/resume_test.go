@@ -48,7 +48,7 @@ func TestEveryNodeGoesOnAtTheLeadersStep(t *testing.T) {
 		if !p.Saved {
 			got = "none"
 		}
-		if err == nil && got != tt.want || err != nil && !strings.Contains(err.Error(), tt.want) {
+		if (err == nil && got != tt.want) || (err != nil && !strings.Contains(err.Error(), tt.want)) {
 			t.Errorf("%s: %s, %v; want %s", name, got, err, tt.want)
 		}
 	}

@@ -64,13 +64,14 @@ func (d *Driver) took(g *gpu, r reading) {
 		}
 		p.free, p.last = time.Time{}, now
 		// Each new verdict is an entry of the log: ripple makes none.
-		changed := p.code == "" || share != 0 && (p.share == 0 || max(share-p.share, p.share-share) > workload.One/5)
+		changed := p.code == "" || (share != 0 && (p.share == 0 || max(share-p.share, p.share-share) > workload.One/5))
 		if changed && now.Sub(p.held) >= d.config.SlowAfter {
 			p.code, p.note, p.share = b.code, b.name+" holds its clock down"+figures, share
 		}
 		return
 	}
-	if p.held = (time.Time{}); !works {
+	p.held = (time.Time{})
+	if !works {
 		p.free = time.Time{}
 	} else if p.free.IsZero() {
 		p.free = now
@@ -78,7 +79,7 @@ func (d *Driver) took(g *gpu, r reading) {
 	if works && r.CoreMHz != nil && *r.Throttle&anyBrake == 0 {
 		p.full = *r.CoreMHz
 	}
-	if works && now.Sub(p.free) >= d.config.SlowAfter || now.Sub(p.last) >= restClears {
+	if (works && now.Sub(p.free) >= d.config.SlowAfter) || now.Sub(p.last) >= restClears {
 		p.code, p.note, p.share = "", "", 0
 	}
 }
@@ -107,12 +108,13 @@ func (d *Driver) dueLinks(g *gpu) int {
 		if o.facts.Name != g.facts.Name || o.facts.Parent != "" {
 			continue
 		}
-		if equals++; o.pace.links > 0 {
+		equals++
+		if o.pace.links > 0 {
 			linked++
 		}
 		most = max(most, o.pace.links)
 	}
-	if g.pace.links == 0 && (2*linked <= equals || linked%2 == 0 && linked == equals-1) {
+	if g.pace.links == 0 && (2*linked <= equals || (linked%2 == 0 && linked == equals-1)) {
 		return 0
 	}
 	return most
@@ -128,7 +130,8 @@ func (d *Driver) slowed(devices []workload.Device) {
 		if !known || g.facts.Parent != "" {
 			continue
 		}
-		if g.pace.due = d.dueLinks(g); dev.Health != workload.Healthy {
+		g.pace.due = d.dueLinks(g)
+		if dev.Health != workload.Healthy {
 			continue
 		}
 		if due := g.pace.due; g.facts.Links < due {

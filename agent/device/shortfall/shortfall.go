@@ -69,7 +69,7 @@ func (w *Watch) Judge(s workload.Sample, order *workload.MineOrder, now time.Dur
 	rate := s.Hashrate
 	if mining.Steers(*order) && s.Watts >= 0 && order.Watts > 0 && order.Hashrate > 0 {
 		explained := workload.MulDiv(order.Hashrate, min(s.Watts, order.Watts*100), order.Watts, workload.Down)
-		if rate/unexplained > explained || rate < 0 && s.Watts < order.Watts/unexplained {
+		if rate/unexplained > explained || (rate < 0 && s.Watts < order.Watts/unexplained) {
 			s.Hashrate, rate = -1, explained
 		}
 	}
@@ -84,10 +84,12 @@ func (w *Watch) Judge(s workload.Sample, order *workload.MineOrder, now time.Dur
 		*w = Watch{setting: is, last: now}
 	}
 	passed := now - w.last
-	if w.last = now; passed > gap {
+	w.last = now
+	if passed > gap {
 		w.window, w.since, passed = mean{}, 0, 0
 	}
-	if w.window.add(rate, passed); w.window.over >= Lasts {
+	w.window.add(rate, passed)
+	if w.window.over >= Lasts {
 		w.best, w.window = max(w.best, w.window.rate), mean{}
 	}
 	usual := max(w.best, s.Rated)
@@ -96,14 +98,16 @@ func (w *Watch) Judge(s workload.Sample, order *workload.MineOrder, now time.Dur
 	}
 	bound := lowBelow.Of(usual, workload.Down)
 	if rate < bound {
-		if w.dipped = now; w.since == 0 {
+		w.dipped = now
+		if w.since == 0 {
 			w.since, w.low, passed = max(s.At, 1), mean{}, 0
 		}
 	}
 	if w.since == 0 {
 		return s
 	}
-	if w.low.add(rate, passed); w.low.rate >= bound || now-w.dipped >= wellAfter {
+	w.low.add(rate, passed)
+	if w.low.rate >= bound || now-w.dipped >= wellAfter {
 		w.since = 0
 	} else if w.low.over >= Lasts && rate < usual {
 		s.Shortfall = workload.Shortfall{Usual: usual, Missing: usual - rate, Since: w.since}

@@ -31,7 +31,7 @@ const shortPause = 3 * time.Second
 
 func (heeding) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := http.DefaultTransport.RoundTrip(req)
-	if err != nil || resp.StatusCode != http.StatusTooManyRequests && resp.StatusCode != http.StatusServiceUnavailable {
+	if err != nil || (resp.StatusCode != http.StatusTooManyRequests && resp.StatusCode != http.StatusServiceUnavailable) {
 		return resp, err
 	}
 	if wait := retryAfter(resp.Header.Get("Retry-After"), time.Now()); wait > shortPause {

@@ -110,7 +110,7 @@ func (r Reach) open(path string, flags int) (*os.File, error) {
 	// Links and .. may have led anywhere: the place where it really lies counts.
 	at := Place(f)
 	inside := func(dir string) bool { return Below(at, resolved(dir)) }
-	if at == "" || !slices.ContainsFunc(r.Doors, inside) && (door != "" || slices.ContainsFunc(r.Closed, inside)) {
+	if at == "" || (!slices.ContainsFunc(r.Doors, inside) && (door != "" || slices.ContainsFunc(r.Closed, inside))) {
 		f.Close()
 		return nil, unix.EACCES
 	}

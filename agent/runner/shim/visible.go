@@ -52,7 +52,7 @@ func openGPUs(root string) (uuids []string) {
 			}
 		}
 		err := unix.Access(filepath.Join(root, "dev/nvidia"+minor), unix.R_OK|unix.W_OK)
-		if minor == "" || err != unix.EPERM && err != unix.EACCES {
+		if minor == "" || (err != unix.EPERM && err != unix.EACCES) {
 			uuids = append(uuids, uuid)
 		}
 	}

@@ -165,7 +165,8 @@ func ProbeAddresses(ctx context.Context, args []string, ports control.Ports, log
 	for i, f := range found {
 		list[i] = ProbeResult{Address: f.Addr.String()}
 		if f.Err != nil {
-			if list[i].Error, list[i].Silent = f.Err.Error(), workload.KindOf(f.Err) == workload.Unavailable; list[i].Silent {
+			list[i].Error, list[i].Silent = f.Err.Error(), workload.KindOf(f.Err) == workload.Unavailable
+			if list[i].Silent {
 				silent++
 			}
 			continue

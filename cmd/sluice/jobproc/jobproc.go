@@ -55,7 +55,7 @@ func scriptOf(args []string) (script []string, ok bool) {
 // visitOf returns what a process in the place of a batch script is called for: to enter it
 // with a command, to run one in its container, or to send a signal to what it runs.
 func visitOf(args []string) (verb string, rest []string) {
-	if len(args) < 5 || args[1] != "slurm" || args[2] != "enter" && args[2] != "within" && args[2] != "signal" || args[3] != "--" || slices.Contains(slurm.Tools, filepath.Base(args[0])) {
+	if len(args) < 5 || args[1] != "slurm" || (args[2] != "enter" && args[2] != "within" && args[2] != "signal") || args[3] != "--" || slices.Contains(slurm.Tools, filepath.Base(args[0])) {
 		return "", nil
 	}
 	return args[2], args[4:]

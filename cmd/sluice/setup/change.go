@@ -44,7 +44,8 @@ func (m Machine) Installed() (in Installed, ok bool, err error) {
 	in = Installed{Server: Server{cmp.Or(set["SLUICE_ID"], "s1"), host}, Dir: m.at(cmp.Or(set["SLUICE_DATA_DIR"], ServerData)), Etcd: set["SLUICE_ETCD_ENDPOINTS"] != "", set: set}
 	_, in.Raft = reached("SLUICE_RAFT", "127.0.0.1:7071")
 	in.Addresses = append([]string{own}, list(set["SLUICE_JOIN"])...)
-	if in.CADir = filepath.Join(in.Dir, "ca"); set["SLUICE_CA_DIR"] != "" {
+	in.CADir = filepath.Join(in.Dir, "ca")
+	if set["SLUICE_CA_DIR"] != "" {
 		in.CADir = m.at(set["SLUICE_CA_DIR"])
 	}
 	return in, true, nil
@@ -174,7 +175,7 @@ func (in Installed) movedTo(me Server) []setting {
 	for _, s := range []setting{{"SLUICE_GRPC", ":7070"}, {"SLUICE_RAFT", ":7071"}, {"SLUICE_HTTP", ""}, {"SLUICE_METRICS", ""}} {
 		host, port, err := net.SplitHostPort(cmp.Or(in.set[s.key], s.value))
 		ip := net.ParseIP(host)
-		if err == nil && (s.value != "" || host != "" && !ip.IsLoopback() && !ip.IsUnspecified()) {
+		if err == nil && (s.value != "" || (host != "" && !ip.IsLoopback() && !ip.IsUnspecified())) {
 			set = append(set, setting{s.key, me.listen(port)})
 		}
 	}

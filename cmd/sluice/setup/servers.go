@@ -23,7 +23,7 @@ func (s Server) listen(port string) string {
 	if ip := net.ParseIP(s.Host); ip != nil {
 		if own, err := net.InterfaceAddrs(); err == nil && slices.ContainsFunc(own, func(a net.Addr) bool {
 			n, ok := a.(*net.IPNet)
-			return ok && (n.IP.Equal(ip) || ip.IsLoopback() && n.IP.IsLoopback())
+			return ok && (n.IP.Equal(ip) || (ip.IsLoopback() && n.IP.IsLoopback()))
 		}) {
 			return net.JoinHostPort(s.Host, port)
 		}

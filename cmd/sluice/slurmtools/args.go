@@ -86,7 +86,8 @@ func (a *app) slurmArgs(tool string, args []string, known []slurmOption) (given 
 			case joined && o.takes == noValue:
 				return nil, nil, bad("option '--%s' doesn't allow an argument", o.name())
 			case !joined && o.takes == hasValue:
-				if i++; i >= len(args) {
+				i++
+				if i >= len(args) {
 					return nil, nil, bad("option '--%s' requires an argument", o.name())
 				}
 				value = args[i]
@@ -105,7 +106,8 @@ func (a *app) slurmArgs(tool string, args []string, known []slurmOption) (given 
 			if o.takes != noValue {
 				value = arg[k+1:]
 				if value == "" && o.takes == hasValue {
-					if i++; i >= len(args) {
+					i++
+					if i >= len(args) {
 						return nil, nil, bad("option requires an argument -- '%c'", arg[k])
 					}
 					value = args[i]

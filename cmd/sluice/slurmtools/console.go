@@ -33,7 +33,8 @@ func (a *app) scontrolLines(ctx context.Context) error {
 		if len(words) > 0 && slices.Contains([]string{"exit", "quit"}, strings.ToLower(words[0])) {
 			break
 		}
-		if last = words; len(words) == 0 {
+		last = words
+		if len(words) == 0 {
 			continue
 		}
 		if err := a.scontrol(ctx, words); err != nil {

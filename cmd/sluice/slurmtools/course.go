@@ -43,7 +43,8 @@ func (a *app) tellTroubles(tool string, jobs []slurmJob) {
 	told := 0
 	for _, j := range jobs {
 		if text := j.trouble(); text != "" && j.part <= 1 {
-			if told++; told <= troublesTold {
+			told++
+			if told <= troublesTold {
 				fmt.Fprintf(a.err, "%s: warning: job %s: %s\n", tool, j.id(), clean(text))
 			}
 		}

@@ -20,7 +20,7 @@ func closed(n *sluicev1.Node) bool {
 func mayHaveGPUs(n *sluicev1.Node) bool {
 	return n.GetDevices().GetTrainable() == 0 && n.GetDevices().GetTotal() > 0 && (len(n.GetDrivers()) == 0 || closed(n) ||
 		slices.ContainsFunc(n.GetDrivers(), func(d *sluicev1.NodeDriver) bool {
-			return (d.Devices > 0 || d.State != "absent" && d.State != "not-built") && (d.Driver == "nvml" || d.Driver == "sim")
+			return (d.Devices > 0 || (d.State != "absent" && d.State != "not-built")) && (d.Driver == "nvml" || d.Driver == "sim")
 		}))
 }
 

@@ -27,7 +27,8 @@ func TestListsOutliveAServer(t *testing.T) {
 		var out, errs bytes.Buffer
 		a, calls := &app{out: &out, err: &errs}, 0
 		err := a.every(ctx, "squeue", time.Millisecond, func() error {
-			if calls++; calls == len(tt.answers) {
+			calls++
+			if calls == len(tt.answers) {
 				cancel()
 			}
 			return tt.answers[calls-1]

@@ -95,7 +95,7 @@ func (j slurmJob) of(user string) bool { return user == j.user() || user == j.Ge
 func (j slurmJob) is(typed slurm.JobRef) bool {
 	first, index := j.array()
 	part := typed.Part()
-	return typed.Names(j.GetId(), first, index) && (part < 0 || part < len(j.parts) && (j.part == 0 || j.part == part+1))
+	return typed.Names(j.GetId(), first, index) && (part < 0 || (part < len(j.parts) && (j.part == 0 || j.part == part+1)))
 }
 
 // everyJob asks for those that have ended as well.

@@ -87,7 +87,7 @@ func (a *app) scontrolReboot(ctx context.Context, words []string) error {
 	for _, stay := range []bool{false, true} {
 		these := slices.DeleteFunc(slices.Clone(nodes), func(n *sluicev1.Node) bool {
 			m := n.GetMaintenance()
-			return stay != (next == "DOWN" || next == "" && !asap && m.GetBy() != "" && !m.GetReturns())
+			return stay != (next == "DOWN" || (next == "" && !asap && m.GetBy() != "" && !m.GetReturns()))
 		})
 		if len(these) == 0 {
 			continue

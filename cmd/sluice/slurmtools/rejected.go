@@ -17,7 +17,7 @@ var rejections = map[string]string{
 // has written, says less than Slurm's words for it, in front of which head stands.
 func rejected(head, name string, err error) error {
 	e, ok := errors.AsType[*workload.Error](err)
-	if !ok || e.Kind != workload.Invalid && e.Kind != workload.NotFound {
+	if !ok || (e.Kind != workload.Invalid && e.Kind != workload.NotFound) {
 		return err
 	}
 	first, _, _ := strings.Cut(e.Text, "\n") // behind it the document is quoted

@@ -535,7 +535,7 @@ func (a *app) sacctFilter(given slurmGiven) (has []func(slurmJob) bool, err erro
 	}
 	if users := commas(given.all("user")); len(users) > 0 && !given.has("allusers") && !slices.Contains(users, "-1") {
 		add(func(j slurmJob) bool {
-			return slices.ContainsFunc(users, func(u string) bool { return j.of(u) || accountOf(j.user()).uid == u && u != nobody })
+			return slices.ContainsFunc(users, func(u string) bool { return j.of(u) || (accountOf(j.user()).uid == u && u != nobody) })
 		})
 	}
 	states, any, err := stateFilter("sacct", given.all("state"))

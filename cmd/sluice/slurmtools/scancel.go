@@ -58,7 +58,7 @@ type cancelled struct {
 }
 
 func (c cancelled) has(j slurmJob) bool {
-	if workload.Phase(j.GetPhase()).Final() || len(c.refs) > 0 && !slices.ContainsFunc(c.refs, j.is) || c.user != "" && !j.of(c.user) || c.state != "" && !j.in(c.state) {
+	if workload.Phase(j.GetPhase()).Final() || (len(c.refs) > 0 && !slices.ContainsFunc(c.refs, j.is)) || (c.user != "" && !j.of(c.user)) || (c.state != "" && !j.in(c.state)) {
 		return false
 	}
 	for option, of := range c.is { // all have to hold: their order says nothing
@@ -66,7 +66,7 @@ func (c cancelled) has(j slurmJob) bool {
 			return false
 		}
 	}
-	return len(c.nodes) == 0 || j.nodelist() != "" && slices.ContainsFunc(j.nodes, func(n string) bool { return slices.Contains(c.nodes, n) })
+	return len(c.nodes) == 0 || (j.nodelist() != "" && slices.ContainsFunc(j.nodes, func(n string) bool { return slices.Contains(c.nodes, n) }))
 }
 
 // scancel cancels jobs by id, part of an array, name, user, account or state. It acts on
@@ -102,7 +102,7 @@ func (a *app) scancel(ctx context.Context, args []string) error {
 	if err := wholly("scancel", want.refs); err != nil {
 		return err
 	}
-	filters := slices.ContainsFunc([]string{"account", "me", "name", "nodelist", "partition", "qos", "reservation", "state", "user"}, func(o string) bool { return given.last(o) != "" || o == "me" && given.has(o) })
+	filters := slices.ContainsFunc([]string{"account", "me", "name", "nodelist", "partition", "qos", "reservation", "state", "user"}, func(o string) bool { return given.last(o) != "" || (o == "me" && given.has(o)) })
 	switch {
 	case want.state != "" && !slices.Contains(liveStates, want.state):
 		return workload.Errorf(workload.Invalid, "scancel: Invalid job state specified: %s", given.last("state")).Hint("Valid job states are PENDING, RUNNING, and SUSPENDED")
@@ -233,5 +233,5 @@ var liveStates = []string{"PENDING", "PD", "RUNNING", "R", "SUSPENDED", "S", "CO
 // in reports whether a job is in a state; to Slurm's filters one that starts or stops runs.
 func (j slurmJob) in(state string) bool {
 	long := j.queued()
-	return state == long || state == shortState(long) || (state == "RUNNING" || state == "R") && workload.Phase(j.GetPhase()) == workload.Active
+	return state == long || state == shortState(long) || ((state == "RUNNING" || state == "R") && workload.Phase(j.GetPhase()) == workload.Active)
 }

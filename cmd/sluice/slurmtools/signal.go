@@ -43,7 +43,7 @@ func (g slurmGiven) signals(refs []slurm.JobRef, j slurmJob) []*sluicev1.SignalJ
 		}
 		orders = append(orders, order)
 	}
-	ends := whole.Signal == "" || whole.Scope != "script" && slices.Contains([]string{"KILL", "9"}, strings.TrimPrefix(strings.ToUpper(name), "SIG"))
+	ends := whole.Signal == "" || (whole.Scope != "script" && slices.Contains([]string{"KILL", "9"}, strings.TrimPrefix(strings.ToUpper(name), "SIG")))
 	switch all := len(refs) == 0 || slices.ContainsFunc(refs, func(r slurm.JobRef) bool { return j.is(r) && !strings.Contains(r.Text, ".") }); {
 	case all && ends:
 		return nil

@@ -316,8 +316,8 @@ func (a *app) sinfoOnce(ctx context.Context, given slurmGiven) error {
 	}
 	partitions := commas(cmpOr(given.last("partition"), a.env("SINFO_PARTITION")))
 	nodes = slices.DeleteFunc(nodes, func(n slurmNode) bool {
-		return len(wanted) > 0 && !slices.Contains(wanted, n.GetId()) || typed != "" && !slices.Contains(states, n.state()) ||
-			len(partitions) > 0 && !slices.Contains(partitions, slurmPartition) || given.has("dead") && n.state() != "down" || given.has("responding") && n.state() == "down"
+		return (len(wanted) > 0 && !slices.Contains(wanted, n.GetId())) || (typed != "" && !slices.Contains(states, n.state())) ||
+			(len(partitions) > 0 && !slices.Contains(partitions, slurmPartition)) || (given.has("dead") && n.state() != "down") || (given.has("responding") && n.state() == "down")
 	})
 	columns, apart, err := a.sinfoColumns(given, nodes)
 	if err != nil {

@@ -73,7 +73,7 @@ func (a *app) sprio(ctx context.Context, args []string) error {
 	case given.has("helpformat"):
 		helpFields(a, true, sprioFields())
 		return nil
-	case len(ids) > 1 || len(ids) == 1 && !given.has("jobs"):
+	case len(ids) > 1 || (len(ids) == 1 && !given.has("jobs")):
 		return workload.Errorf(workload.Invalid, "sprio: Unrecognized option: %s", ids[len(ids)-1]).Hint("sprio -j JOB,JOB")
 	case given.has("weights"):
 		if !given.has("noheader") {
@@ -100,8 +100,8 @@ func (a *app) sprio(ctx context.Context, args []string) error {
 	users, partitions := userNames(given.all("user")), commas(given.all("partition"))
 	jobs = slices.DeleteFunc(jobs, func(j slurmJob) bool {
 		eligible := workload.Phase(j.GetPhase()) == workload.Queued || j.code() == workload.CodeGroup
-		return !eligible || len(refs) > 0 && !slices.ContainsFunc(refs, j.is) || len(users) > 0 && !slices.ContainsFunc(users, j.of) ||
-			len(partitions) > 0 && !slices.Contains(partitions, j.partition())
+		return !eligible || (len(refs) > 0 && !slices.ContainsFunc(refs, j.is)) || (len(users) > 0 && !slices.ContainsFunc(users, j.of)) ||
+			(len(partitions) > 0 && !slices.Contains(partitions, j.partition()))
 	})
 	if len(jobs) == 0 && len(refs) > 0 {
 		fmt.Fprintln(a.out, "Unable to find jobs matching user/id(s) specified")

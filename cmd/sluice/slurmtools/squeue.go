@@ -390,7 +390,7 @@ type queueFilter struct {
 func (f queueFilter) shows(j slurmJob) bool {
 	state := j.queued()
 	_, ended := j.ended()
-	return (f.any || slices.Contains(f.states, state) || f.states == nil && (!ended || state == "COMPLETING")) &&
+	return (f.any || slices.Contains(f.states, state) || (f.states == nil && (!ended || state == "COMPLETING"))) &&
 		(len(f.refs) == 0 || slices.ContainsFunc(f.refs, j.is)) && !slices.ContainsFunc(f.has, func(has func(slurmJob) bool) bool { return !has(j) })
 }
 
@@ -444,7 +444,8 @@ func (a *app) squeueFilter(given slurmGiven) (queueFilter, error) {
 	if err != nil {
 		return f, err
 	}
-	if f.nodes = nodes; len(nodes) > 0 {
+	f.nodes = nodes
+	if len(nodes) > 0 {
 		f.has = append(f.has, func(j slurmJob) bool {
 			return j.nodelist() != "" && slices.ContainsFunc(j.nodes, func(n string) bool { return slices.Contains(nodes, n) })
 		})
@@ -507,7 +508,8 @@ func (a *app) squeueOnce(ctx context.Context, given slurmGiven, want queueFilter
 	slices.SortStableFunc(jobs, func(x, y slurmJob) int { return cmp.Compare(y.began(), x.began()) }) // what is else alike: the newest first
 	order := cmpOr(given.last("sort"), a.env("SQUEUE_SORT"))
 	if order == "" {
-		if order = squeueOrder; given.has("start") {
+		order = squeueOrder
+		if given.has("start") {
 			order = "S"
 		}
 	}

@@ -131,7 +131,7 @@ func (j slurmJob) recorded() string {
 	if state, ended := j.ended(); ended {
 		return state
 	}
-	if at := j.attempt(); workload.Phase(j.GetPhase()) != workload.Active || at != nil && at.GetStartedMs() == 0 && !j.asks {
+	if at := j.attempt(); workload.Phase(j.GetPhase()) != workload.Active || (at != nil && at.GetStartedMs() == 0 && !j.asks) {
 		return "PENDING"
 	}
 	return j.running()
@@ -256,7 +256,8 @@ func (j slurmJob) startMs() int64 {
 		return 0
 	}
 	if start := j.clock.real(j.attempt().GetStartedMs()); start != 0 {
-		if start = max(start, j.since); j.until != 0 {
+		start = max(start, j.since)
+		if j.until != 0 {
 			return min(start, j.until)
 		}
 		return start

@@ -73,7 +73,8 @@ func (a *app) slurm(ctx context.Context, name string, args []string) error {
 	}
 	code := cli.ExitFailed
 	if coded, ok := err.(*cli.Exit); ok {
-		if code, err = coded.Code, coded.Err; err == nil {
+		code, err = coded.Code, coded.Err
+		if err == nil {
 			return &cli.Exit{Code: code}
 		}
 	}
@@ -322,7 +323,7 @@ func (a *app) actAs(ctx context.Context, c *client.Client, j *slurm.Job) (found 
 // squeezed keeps letters and digits, so that rtx3080 finds RTX 3080.
 func squeezed(s string) string {
 	return strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' {
+		if (r >= 'a' && r <= 'z') || (r >= '0' && r <= '9') {
 			return r
 		}
 		return -1

@@ -38,7 +38,7 @@ func (a *app) scontrolUpdate(ctx context.Context, words []string) error {
 	found := 0
 	var live []slurmJob
 	for _, j := range jobs {
-		if u.Named != "" && j.name() == u.Named || slices.ContainsFunc(refs, j.is) {
+		if (u.Named != "" && j.name() == u.Named) || slices.ContainsFunc(refs, j.is) {
 			found++
 			if !workload.Phase(j.GetPhase()).Final() {
 				live = append(live, j)

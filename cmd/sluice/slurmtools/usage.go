@@ -87,7 +87,7 @@ func slurmCPU(ms int64) string {
 func ofStep(cell func(record, *sluicev1.Usage) string) func(record) string {
 	return func(r record) string {
 		u := r.attempt().GetUsage()
-		if u == nil || u.GetNodes() == 0 || !r.batch && r.spec.Run.Script != "" {
+		if u == nil || u.GetNodes() == 0 || (!r.batch && r.spec.Run.Script != "") {
 			return ""
 		}
 		return cell(r, u)

@@ -91,5 +91,5 @@ func (j slurmJob) wasIn(state string, from, to int64) bool {
 
 // slurmDated reports whether a time names its day.
 func slurmDated(text string) bool {
-	return strings.ContainsAny(text, "-/") || !strings.Contains(text, ":") && !slices.Contains([]string{"noon", "fika", "teatime", "elevenses"}, strings.ToLower(text))
+	return strings.ContainsAny(text, "-/") || (!strings.Contains(text, ":") && !slices.Contains([]string{"noon", "fika", "teatime", "elevenses"}, strings.ToLower(text)))
 }

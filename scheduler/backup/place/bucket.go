@@ -73,7 +73,8 @@ func (s *store) do(ctx context.Context, method, address string, body *content) (
 	if body != nil {
 		// A bucket with Object Lock demands a checksum. Every store knows this one.
 		req.Header.Set("Content-MD5", base64.StdEncoding.EncodeToString(body.md5))
-		if payload, req.ContentLength = hex.EncodeToString(body.sha256), body.size; body.size > 0 {
+		payload, req.ContentLength = hex.EncodeToString(body.sha256), body.size
+		if body.size > 0 {
 			req.Body = io.NopCloser(body)
 		}
 	}

@@ -85,7 +85,7 @@ func Open(address string, access Access) (Place, error) {
 		rest = "https://s3." + access.Region + ".amazonaws.com/" + path
 	}
 	u, err := url.Parse(rest)
-	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" || u.Scheme != "https" && u.Scheme != "http" {
+	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" || (u.Scheme != "https" && u.Scheme != "http") {
 		return nil, bad("this is no address") // which is not repeated: people put keys into it
 	}
 	if u.Scheme == "http" && !loopback(u.Hostname()) {
@@ -107,5 +107,5 @@ func Open(address string, access Access) (Place, error) {
 
 func loopback(host string) bool {
 	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
+	return host == "localhost" || (ip != nil && ip.IsLoopback())
 }

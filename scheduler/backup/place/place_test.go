@@ -227,7 +227,7 @@ func TestTemporaryKeys(t *testing.T) {
 		if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := p.List(t.Context(), ""); (err == nil) != (c.fails == "") || err != nil && !strings.Contains(err.Error(), c.fails) {
+		if _, err := p.List(t.Context(), ""); (err == nil) != (c.fails == "") || (err != nil && !strings.Contains(err.Error(), c.fails)) {
 			t.Errorf("%q: %v, want %q", c.text, err, c.fails)
 		}
 	}

@@ -136,7 +136,7 @@ func quoted(text string, most int) string {
 // voucher is a number with the few signs that DATEV allows in it.
 func voucher(number string) string {
 	return strings.Map(func(r rune) rune {
-		if r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' {
+		if (r >= '0' && r <= '9') || (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') {
 			return r
 		}
 		return '-'

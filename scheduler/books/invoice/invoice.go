@@ -128,10 +128,12 @@ func (in Readings) add(meter tabular.Meter, hours map[int64]*hour, sums map[*slu
 			left++
 			continue
 		}
-		if v.Mul(v, size); power {
+		v.Mul(v, size)
+		if power {
 			v.Mul(v, big.NewRat(span, workload.HourMillis))
 		}
-		if h.read = true; sums[h.day] == nil {
+		h.read = true
+		if sums[h.day] == nil {
 			sums[h.day] = new(big.Rat)
 		}
 		sums[h.day].Add(sums[h.day], v)
@@ -149,7 +151,7 @@ var readingUnits = []struct {
 func (in Readings) size(meter tabular.Meter) (*big.Rat, bool, error) {
 	text := cmp.Or(in.Unit, meter.Column+" "+meter.Unit)
 	for _, u := range readingUnits {
-		if in.Unit != "" && strings.EqualFold(in.Unit, u.name) || in.Unit == "" && strings.Contains(strings.ToLower(text), strings.ToLower(u.name)) {
+		if (in.Unit != "" && strings.EqualFold(in.Unit, u.name)) || (in.Unit == "" && strings.Contains(strings.ToLower(text), strings.ToLower(u.name))) {
 			return big.NewRat(u.size, 1), u.power, nil
 		}
 	}

@@ -103,7 +103,8 @@ func (q *Reading) rows(query string, values []any, into ...any) func(yield func(
 			return
 		}
 		rows, err := q.db.QueryContext(q.ctx, query, values...)
-		if q.err = err; err != nil {
+		q.err = err
+		if err != nil {
 			return
 		}
 		defer rows.Close()
@@ -147,7 +148,8 @@ func (q *Reading) Places() (all []Covered) {
 			[]any{after.Site, after.Hall, after.Group}, &c.Site, &c.Hall, &c.Group, &c.From, &c.Until) {
 			all = append(all, c)
 		}
-		if after = c.Place; c.Site == "" {
+		after = c.Place
+		if c.Site == "" {
 			return all
 		}
 	}

@@ -168,7 +168,8 @@ func (y *year) check(q *Reading, c proof.Call, minutes int64) (rows int, worst f
 	compare := func(cell string, from, until time.Time) float64 {
 		wh, err := strconv.ParseFloat(cell, 64)
 		off := math.Abs(wh - float64(m.read(until)-m.read(from))/3600)
-		if worst = max(worst, off); err != nil || off > 0.0011 {
+		worst = max(worst, off)
+		if err != nil || off > 0.0011 {
 			y.t.Fatalf("%s of %s, %s to %s: %q Wh are %f off the meter", first.Kind, first.Document, from, until, cell, off)
 		}
 		return wh

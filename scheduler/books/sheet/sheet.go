@@ -35,7 +35,8 @@ func WriteCSV(out io.Writer, rows [][]Cell) error {
 	for _, cells := range rows {
 		row := make([]string, len(cells))
 		for i, f := range cells {
-			if row[i] = f.Text; !f.Number {
+			row[i] = f.Text
+			if !f.Number {
 				row[i] = guard(f.Text)
 			}
 		}

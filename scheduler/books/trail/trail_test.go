@@ -99,7 +99,8 @@ func TestWhatIsMissing(t *testing.T) {
 		t.Fatal(err)
 	}
 	kept = open()
-	if kept.From(8); kept.Missing() != 7 {
+	kept.From(8)
+	if kept.Missing() != 7 {
 		t.Errorf("after a restart missing up to %d", kept.Missing())
 	}
 	if err := kept.Fill([]audit.Entry{entry(3, 0, "ann", "job", "1"), entry(6, 0, "ann", "job", "2")}); err != nil {
@@ -119,7 +120,8 @@ func TestWhatIsMissing(t *testing.T) {
 	}
 	kept = open()
 	defer kept.Close()
-	if kept.From(8); kept.Missing() != 8 {
+	kept.From(8)
+	if kept.Missing() != 8 {
 		t.Errorf("after a damage missing up to %d", kept.Missing())
 	}
 	kept.Applied(9, make([]audit.Entry, books.MaxWaiting+1))

@@ -26,7 +26,7 @@ func schemeOf(endpoint string) (string, error) {
 		return schemeAny, nil
 	}
 	u, err := url.Parse(endpoint)
-	if err != nil || u.Scheme != schemeTLS && u.Scheme != schemeClear || u.Host == "" {
+	if err != nil || (u.Scheme != schemeTLS && u.Scheme != schemeClear) || u.Host == "" {
 		return "", workload.Errorf(workload.Invalid, "%q is no endpoint of etcd", endpoint).Hint("write https://HOST:2379")
 	}
 	return u.Scheme, nil

@@ -169,7 +169,7 @@ func TestManyDocumentsArePutBackTogether(t *testing.T) {
 		return observed{kv, func() {
 			parts++
 			snap, err := s.Load(t.Context())
-			if err != nil || !snap.Regressed && len(snap.Documents) != 120 && len(snap.Documents) != 121 {
+			if err != nil || (!snap.Regressed && len(snap.Documents) != 120 && len(snap.Documents) != 121) {
 				t.Errorf("%d documents are followed, %v", len(snap.Documents), err)
 			}
 		}}

@@ -76,7 +76,7 @@ func Join(ctx context.Context, endpoints []string, conf *tls.Config, seat Seat) 
 	for _, m := range members {
 		here, started := slices.Contains(m.PeerURLs, peer), m.Name != ""
 		switch {
-		case here && (!started || m.Name == name && !seat.Blank):
+		case here && (!started || (m.Name == name && !seat.Blank)):
 			seated, fresh = true, !started
 		case here || m.Name == name:
 			if err := ask(func(ctx context.Context) error { _, err := client.MemberRemove(ctx, m.ID); return err }); err != nil {
@@ -134,7 +134,8 @@ func (s *Source) Dismiss(ctx context.Context, name string) error {
 		if err == nil || errors.Is(rpctypes.Error(err), rpctypes.ErrMemberNotFound) {
 			return nil
 		}
-		if pause(ctx, time.Second/2); ctx.Err() != nil { // the member that goes may have answered, or led
+		pause(ctx, time.Second/2)
+		if ctx.Err() != nil { // the member that goes may have answered, or led
 			return s.failure("remove member "+name, err)
 		}
 	}

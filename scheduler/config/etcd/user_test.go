@@ -52,7 +52,7 @@ func TestEndpointsAgreeOnTLS(t *testing.T) {
 		if err == nil {
 			s.Close()
 		}
-		if (err == nil) != (c.wrong == "") || err != nil && (!strings.Contains(err.Error(), c.wrong) || workload.KindOf(err) != workload.Invalid || workload.NextOf(err) == "") {
+		if (err == nil) != (c.wrong == "") || (err != nil && (!strings.Contains(err.Error(), c.wrong) || workload.KindOf(err) != workload.Invalid || workload.NextOf(err) == "")) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -191,7 +191,8 @@ func (r *reader) repetitions(e *ics.VEvent, start time.Time) ([]time.Time, error
 		if option.Freq > rrule.DAILY {
 			return nil, errors.New("RRULE repeats more often than daily: write such hours as a window")
 		}
-		if option.Dtstart = start; option.Until.IsZero() || option.Until.After(end) {
+		option.Dtstart = start
+		if option.Until.IsZero() || option.Until.After(end) {
 			option.Until = end
 		}
 		rule, err := rrule.NewRRule(*option)
@@ -203,7 +204,8 @@ func (r *reader) repetitions(e *ics.VEvent, start time.Time) ([]time.Time, error
 			if !more {
 				break
 			}
-			if out = append(out, t); r.steps > mostSteps {
+			out = append(out, t)
+			if r.steps > mostSteps {
 				return nil, fmt.Errorf("the events repeat more than %d times", mostSteps)
 			}
 		}
@@ -229,7 +231,8 @@ func (r *reader) add(from, until time.Time, whole bool, summary string) error {
 		case from.After(midnight):
 			entry, next = entry+from.Format(" 15:04")+"-24:00", midnight.AddDate(0, 0, 1)
 		default:
-			if next = from.AddDate(0, 0, days); days > 1 {
+			next = from.AddDate(0, 0, days)
+			if days > 1 {
 				entry += "/" + day(next.Add(-1))
 			}
 		}
@@ -237,7 +240,8 @@ func (r *reader) add(from, until time.Time, whole bool, summary string) error {
 		if err != nil {
 			return err
 		}
-		if r.out, from = append(r.out, Entry{parsed, summary}), next; len(r.out) > most {
+		r.out, from = append(r.out, Entry{parsed, summary}), next
+		if len(r.out) > most {
 			return fmt.Errorf("the file has more than %d entries in these days: ask for fewer", most)
 		}
 	}

@@ -26,7 +26,8 @@ func TestProcessorsDoNotChangeThePlan(t *testing.T) {
 		got[0], w = Solve(&p, nil, decide.Budget{Pivots: 16_000, Moves: 2000})
 		got[1], _ = Solve(&q, w, decide.Budget{Pivots: 1000, Moves: 2000})
 		if processors == 1 {
-			if want = got; w.s.Basis == nil {
+			want = got
+			if w.s.Basis == nil {
 				t.Fatalf("the relaxation was not solved: %+v", got[0].Work)
 			}
 			mustVerify(t, &p, &got[0])

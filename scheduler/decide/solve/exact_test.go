@@ -24,7 +24,7 @@ func TestExactSearchIsBounded(t *testing.T) {
 			if r.Work.Nodes > limit {
 				t.Errorf("%d jobs: %d nodes of %d", jobs, r.Work.Nodes, limit)
 			}
-			if r.Cert.Enumerated && nodes == 1 || jobs == 4 && nodes == 0 && !r.Cert.Enumerated {
+			if (r.Cert.Enumerated && nodes == 1) || (jobs == 4 && nodes == 0 && !r.Cert.Enumerated) {
 				t.Errorf("%d jobs, budget %d: enumerated is %v", jobs, nodes, r.Cert.Enumerated)
 			}
 		}

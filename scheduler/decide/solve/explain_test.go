@@ -105,7 +105,7 @@ func TestWhatIfPairsPlans(t *testing.T) {
 		if a.Feasible != c.feasible {
 			t.Errorf("%s: feasible %v", c.name, a.Feasible)
 		}
-		if c.sign > 0 && a.ValueDeltaMicro <= 0 || c.sign < 0 && a.ValueDeltaMicro >= 0 {
+		if (c.sign > 0 && a.ValueDeltaMicro <= 0) || (c.sign < 0 && a.ValueDeltaMicro >= 0) {
 			t.Errorf("%s: value changes by %d", c.name, a.ValueDeltaMicro)
 		}
 		if a.ValueDeltaMicro != a.After.ObjectiveMicroPerHour-a.Before.ObjectiveMicroPerHour && a.Feasible {

@@ -76,7 +76,7 @@ func checkPlacement(t *testing.T, p *decide.Problem, inv decide.Inventory, cur, 
 				t.Fatalf("device %d changes without its move", d)
 			}
 			n++
-			if inv.Devices[d].Dwell && (was.Kind == decide.UseParked || was.Kind == decide.UseMining && !p.Mining[was.Index].Banned) {
+			if inv.Devices[d].Dwell && (was.Kind == decide.UseParked || (was.Kind == decide.UseMining && !p.Mining[was.Index].Banned)) {
 				t.Fatalf("device %d left inside its dwell", d)
 			}
 		}

@@ -68,7 +68,7 @@ func (in *instance) floors() (all []*most, seeing [][]*most) {
 	seeing = make([][]*most, len(p.Classes))
 	for r, pr := range p.Rows {
 		cr, owned := &in.rows[r], pr.Measure == decide.MeasureOwned
-		if !cr.soft || cr.special || cr.coin != decide.None || pr.Sense != decide.AtLeast || !owned && cr.c+locked[r] >= 0 {
+		if !cr.soft || cr.special || cr.coin != decide.None || pr.Sense != decide.AtLeast || (!owned && cr.c+locked[r] >= 0) {
 			continue
 		}
 		m := &most{at: r, jobDev: cr.jobDev, jobW: cr.jobW, locked: locked[r], want: -cr.c, byClass: make([]int64, len(p.Classes)),

@@ -21,7 +21,7 @@ func (a *audit) covers(r, class int) bool {
 	for z := p.Classes[class].Zone; z != decide.None && !in; z = p.Zones[z].Parent {
 		in = slices.Contains(row.Zones, z)
 	}
-	if !in || len(row.Classes) > 0 && !slices.Contains(row.Classes, class) {
+	if !in || (len(row.Classes) > 0 && !slices.Contains(row.Classes, class)) {
 		return false
 	}
 	byCount := row.Measure == decide.MeasureOwned || row.Measure == decide.MeasureActive

@@ -106,7 +106,8 @@ func (t *tierAudit) mined(k int) *big.Int {
 		stay = t.a.hold[k]
 	}
 	sum := new(big.Int).Mul(x, bi(stay))
-	if x.Sub(x, mul(d.Moves, fine)); x.Sign() > 0 {
+	x.Sub(x, mul(d.Moves, fine))
+	if x.Sign() > 0 {
 		sum.Add(sum, x.Mul(x, bi(cl.Devices)))
 	}
 	return sum

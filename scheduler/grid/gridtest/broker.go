@@ -56,7 +56,8 @@ func (b *Broker) answer(conn net.Conn, p packets.ControlPacket) (goesOn bool) {
 	switch p := p.(type) {
 	case *packets.ConnectPacket:
 		ack := packets.NewControlPacket(packets.Connack).(*packets.ConnackPacket)
-		if ack.ReturnCode = p.Validate(); p.Username != User || string(p.Password) != Password {
+		ack.ReturnCode = p.Validate()
+		if p.Username != User || string(p.Password) != Password {
 			ack.ReturnCode = packets.ErrRefusedNotAuthorised
 		}
 		b.clients[conn] = ""

@@ -109,7 +109,7 @@ func (v *VTN) search(w http.ResponseWriter, r *http.Request) {
 		}
 		named := json.Unmarshal([]byte(text), &e) == nil && len(e.Targets) > 0
 		asked := slices.ContainsFunc(e.Targets, func(t string) bool { return slices.Contains(q["targets"], t) })
-		if e.ProgramID == q.Get("programID") && (asked || !named && !q.Has("targets")) {
+		if e.ProgramID == q.Get("programID") && (asked || (!named && !q.Has("targets"))) {
 			found = append(found, json.RawMessage(text))
 		}
 	}

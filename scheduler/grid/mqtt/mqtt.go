@@ -40,7 +40,8 @@ func Listen(ctx context.Context, b Broker, topic string, subscribed func(), each
 		SetCustomOpenConnectionFn(func(u *url.URL, _ paho.ClientOptions) (net.Conn, error) { return b.open(ctx, u) }).
 		SetConnectionLostHandler(func(_ paho.Client, err error) { lost <- err }))
 	connected := client.Connect()
-	if connected.Wait(); connected.Error() != nil { // open and the connect timeout bound the wait
+	connected.Wait()
+	if connected.Error() != nil { // open and the connect timeout bound the wait
 		return workload.Errorf(workload.Unavailable, "%s: %w", b.URL, connected.Error())
 	}
 	defer client.Disconnect(250)

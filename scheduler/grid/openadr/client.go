@@ -107,7 +107,8 @@ func (c *Client) search(ctx context.Context, query url.Values) (all []Event, err
 		if err := c.get(ctx, "/events", q, &some); err != nil {
 			return nil, err
 		}
-		if all = append(all, some...); len(some) < page {
+		all = append(all, some...)
+		if len(some) < page {
 			return all, nil
 		}
 	}

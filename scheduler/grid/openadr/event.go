@@ -181,7 +181,7 @@ func (e *Event) stretches(levels []int64, from, until workload.Instant) ([]stret
 			if !read(p.Type) || end == start {
 				continue
 			}
-			if len(p.Values) == 0 || len(p.Values) > 1 && end == never || len(all)+len(p.Values) > maxStretches {
+			if len(p.Values) == 0 || (len(p.Values) > 1 && end == never) || len(all)+len(p.Values) > maxStretches {
 				return nil, fmt.Errorf("%s has %d values", p.Type, len(p.Values))
 			}
 			for k, value := range p.Values { // several values divide the interval evenly
@@ -216,7 +216,8 @@ func (e *Event) repeated(once []stretch, first, last, from, until workload.Insta
 	}
 	for ; first+shift < end; shift += cycle {
 		for _, s := range once {
-			if s.from, s.until = s.from+shift, min(s.until+shift, end); s.from < s.until {
+			s.from, s.until = s.from+shift, min(s.until+shift, end)
+			if s.from < s.until {
 				all = append(all, s)
 			}
 		}

@@ -43,7 +43,7 @@ func Limits(events []Event, conf *config.OpenADR, now workload.Instant) (limits 
 	var claims []claim
 	for i := range events {
 		e := &events[i]
-		if !e.concerns(conf) || e.malformed == nil && !e.has(bounds) && !e.has(asks) {
+		if !e.concerns(conf) || (e.malformed == nil && !e.has(bounds) && !e.has(asks)) {
 			continue
 		}
 		stretches, err := e.stretches(conf.Levels, now, now+horizon)

@@ -117,7 +117,7 @@ func FuzzLimits(f *testing.F) {
 		}
 		limits, _ := Limits(events, &conf, noon)
 		for i, l := range limits {
-			if l.Watts < 0 || l.From < 0 || l.Until != 0 && (l.Until <= max(l.From, noon) || l.Until.Time().Year() > 9999) || i > 0 && (limits[i-1].Until == 0 || limits[i-1].Until > l.From) {
+			if l.Watts < 0 || l.From < 0 || (l.Until != 0 && (l.Until <= max(l.From, noon) || l.Until.Time().Year() > 9999)) || (i > 0 && (limits[i-1].Until == 0 || limits[i-1].Until > l.From)) {
 				t.Fatalf("%+v", limits)
 			}
 		}

@@ -180,7 +180,8 @@ func (c Chart) PNG(w io.Writer) error {
 			d.DrawString(m.text)
 			continue
 		}
-		if r.Reset(width*scale, height*scale); m.filled {
+		r.Reset(width*scale, height*scale)
+		if m.filled {
 			polygon(m.points...)
 		}
 		for i := 1; !m.filled && i < len(m.points); i++ {

@@ -60,7 +60,8 @@ func fleetOf(t *table) (fleet, error) {
 		if seen, mines := t.reading(row); mines && r.kind == workload.ASIC {
 			read[d.Model] = append(read[d.Model], seen)
 		}
-		if d.Kind = r.kind; t.text(row, t.column("memory_bytes")) != "" {
+		d.Kind = r.kind
+		if t.text(row, t.column("memory_bytes")) != "" {
 			if d.Memory, err = t.whole(row, t.column("memory_bytes"), 1<<50); err != nil {
 				return f, err
 			}
@@ -73,7 +74,8 @@ func fleetOf(t *table) (fleet, error) {
 		for i := range n {
 			key := cmp.Or(t.text(row, node), fmt.Sprint(row, " ", i/nodeSize))
 			if _, seen := at[key]; !seen {
-				if where.Node = workload.NodeID(key); !workload.ValidName(key) {
+				where.Node = workload.NodeID(key)
+				if !workload.ValidName(key) {
 					where.Node = workload.NodeID(fmt.Sprintf("replayed-%06d", len(f.nodes)))
 				}
 				at[key], f.nodes = len(f.nodes), append(f.nodes, where)

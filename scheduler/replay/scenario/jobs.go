@@ -19,7 +19,7 @@ var submitColumns = []string{"submit_s", "arrival_s", "creation_time"}
 func jobsOf(t *table) ([]replay.Job, error) {
 	submit, duration, gpus := t.column(submitColumns...), t.column("duration_s"), t.column("gpus", "num_gpu")
 	ends, begins, bid, deadline, tenant := t.column("deletion_time"), t.column("scheduled_time"), t.column("bid"), t.column("deadline_s"), t.column("tenant")
-	if gpus < 0 || duration < 0 && ends < 0 {
+	if gpus < 0 || (duration < 0 && ends < 0) {
 		return nil, workload.Errorf(workload.Invalid, "%s does not say how many GPUs each job needs, and for how long", t.name).Hint("give it the columns submit_s, duration_s and gpus")
 	}
 	var jobs []replay.Job
@@ -67,7 +67,8 @@ func jobsOf(t *table) ([]replay.Job, error) {
 
 func shift(jobs []replay.Job, by workload.Instant) {
 	for i := range jobs {
-		if jobs[i].At += by; jobs[i].Spec.Value.Deadline != 0 {
+		jobs[i].At += by
+		if jobs[i].Spec.Value.Deadline != 0 {
 			jobs[i].Spec.Value.Deadline += by
 		}
 	}

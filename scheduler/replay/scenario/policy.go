@@ -95,7 +95,8 @@ func (l *loader) contract() error {
 	}
 	for d := range l.policy.OfKind(config.KindTariff) {
 		t := *d.Tariff
-		if t.DemandCharge, d.Tariff = cmp.Or(charge, t.DemandCharge), &t; l.Power != "" {
+		t.DemandCharge, d.Tariff = cmp.Or(charge, t.DemandCharge), &t
+		if l.Power != "" {
 			if len(t.Bands) > 0 {
 				l.note("--power takes the place of the bands of Tariff/%s", d.Name)
 			}
@@ -105,13 +106,15 @@ func (l *loader) contract() error {
 	}
 	for d := range l.policy.OfKind(config.KindSite) {
 		site, most := *d.Site, l.couldDraw(workload.SiteName(d.Name))
-		if d.Site = &site; most == 0 {
+		d.Site = &site
+		if most == 0 {
 			continue
 		}
 		if site.Tariff == "" && l.Power == "" {
 			return workload.Errorf(workload.Invalid, "energy has no price at site %s", d.Name).Hint("give --power FILE, or a Site with a Tariff in --policy")
 		}
-		if site.Tariff = cmp.Or(site.Tariff, own); l.Quota != "" {
+		site.Tariff = cmp.Or(site.Tariff, own)
+		if l.Quota != "" {
 			amount, err := workload.ParseWattHours(l.Quota)
 			if share, wrong := workload.ParseShare(l.Quota); wrong == nil && strings.HasSuffix(l.Quota, "%") {
 				amount, err = share.Of(most*monthHours, workload.Down), nil

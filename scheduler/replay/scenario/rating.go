@@ -109,7 +109,8 @@ func (r rating) profile(model workload.ModelName) (d config.Document, words stri
 		mines := max(watts*2/3, 1)
 		text = fmt.Sprintf("modes: [{algorithm: sha256d, hashrate: %dH/s, power: %dW}]\ntraining: {speed: 1, power: %dW}\nidle: %dW\nswitch: {warmup: 40s}",
 			cmp.Or(r.hash/1000, mines*(terahash/1000/gpuJoules)), mines, watts, watts/14)
-		if words = workload.FormatWatts(watts) + " for jobs"; r.hash == 0 {
+		words = workload.FormatWatts(watts) + " for jobs"
+		if r.hash == 0 {
 			words += fmt.Sprintf(", mines like an ASIC of %d J/TH", gpuJoules)
 		}
 	}

@@ -178,12 +178,14 @@ func (l *loader) period(all []series) (from, until workload.Instant, err error) 
 	from = market.HourOf(from + workload.HourMillis - 1)
 	var shortest string
 	if l.record != nil {
-		if until, shortest = l.record.last.At, "the history"; from < l.record.begins {
+		until, shortest = l.record.last.At, "the history"
+		if from < l.record.begins {
 			return 0, 0, workload.Errorf(workload.Invalid, "--from %s lies before the history, which begins at %s", l.From, clock(l.record.begins))
 		}
 	}
 	for _, s := range timed {
-		if l.begin(s, from); until == 0 || s.until < until {
+		l.begin(s, from)
+		if until == 0 || s.until < until {
 			until, shortest = s.until, s.source
 		}
 	}

@@ -135,7 +135,7 @@ func clock(at workload.Instant) string { return at.Time().Format("2006-01-02 15:
 // begin lets a series that does not hold an instant begin then. Whole days keep the hours of the day.
 func (l *loader) begin(s *series, from workload.Instant) {
 	first := s.Points[0].At
-	if s.constant || s.recorded != nil || first <= from && from < s.until {
+	if s.constant || s.recorded != nil || (first <= from && from < s.until) {
 		return
 	}
 	by := from - first - ((from-first)%day+day)%day

@@ -242,7 +242,7 @@ func (m *Model) vnishOrder(w http.ResponseWriter, r *http.Request, what string, 
 				Overclock *struct{ Preset string }
 			}
 		}
-		if json.Unmarshal(body, &in) != nil || in.Miner.Pools != nil && len(in.Miner.Pools) != 3 {
+		if json.Unmarshal(body, &in) != nil || (in.Miner.Pools != nil && len(in.Miner.Pools) != 3) {
 			w.WriteHeader(http.StatusBadRequest)
 			return
 		}

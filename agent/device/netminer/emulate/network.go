@@ -44,7 +44,7 @@ func (n *Network) Dial(ctx context.Context, network, address string) (net.Conn, 
 	s := &Server{}
 	switch {
 	case m == nil:
-	case (port == "80" || port == "4028" && m.Family() == parse.EPIC) && m.Web() != nil:
+	case (port == "80" || (port == "4028" && m.Family() == parse.EPIC)) && m.Web() != nil:
 		serve = func(c net.Conn) { answerOnce(c, m.Web()) }
 	case port == "4028" && m.RPC() != nil:
 		serve = func(c net.Conn) { s.rpc(c, m.RPC()) }
