@@ -1,6 +1,6 @@
-// Command sluice-slurm is the part of sluice that starts by the thousand: Slurm's tools and the
-// processes around a job. It starts in a fraction of the time, as it has no server in it. It
-// leaves everything else, srun too, to the program sluice beside it.
+// Command sluice-slurm holds the parts of sluice that start thousands of times: Slurm's tools and the
+// processes around a job. It has no server in it, so it starts in a fraction of the time. It leaves
+// everything else, srun included, to the program sluice beside it.
 package main
 
 import (
@@ -31,23 +31,23 @@ func main() {
 	}
 	args := os.Args
 	if filepath.Base(args[0]) == "sluice-slurm" && len(args) > 1 {
-		if args = args[1:]; !slices.Contains(slurm.Tools, args[0]) { // it is as sluice with the same words
+		if args = args[1:]; !slices.Contains(slurm.Tools, args[0]) { // Other arguments mean what they mean to sluice.
 			args = append([]string{"sluice"}, args...)
 		}
 	}
 	name := filepath.Base(args[0])
 	if slurmtools.Has(name) {
-		debug.SetGCPercent(400) // most tools end before there is garbage worth collecting
-		os.Exit(slurmtools.Process(release.Version(), pin, name, args[1:]))
+		debug.SetGCPercent(400) // Most tools exit before there is garbage worth collecting.
+		os.Exit(slurmtools.Process(release.Version(), pinImage, name, args[1:]))
 	}
-	err := whole(name, args)
+	err := execSluice(name, args)
 	fmt.Fprintf(os.Stderr, "%s: error: %v\n", name, err)
 	os.Exit(1)
 }
 
-// pin has the whole program ask a registry, which takes more than this one has.
-func pin(ctx context.Context, image string) (string, error) {
-	path, err := program()
+// pinImage runs sluice to resolve an image's tag, because this program has no registry client.
+func pinImage(ctx context.Context, image string) (string, error) {
+	path, err := findSluice()
 	if err != nil {
 		return "", err
 	}
@@ -60,16 +60,16 @@ func pin(ctx context.Context, image string) (string, error) {
 	return strings.TrimSpace(out.String()), nil
 }
 
-// whole has the whole program take this one's place. It returns where there is none.
-func whole(name string, args []string) error {
-	path, err := program()
+// execSluice replaces this process with sluice. It returns only on failure.
+func execSluice(name string, args []string) error {
+	path, err := findSluice()
 	if err != nil {
 		return fmt.Errorf("%s is the program sluice's, which is neither beside this one nor on PATH", name)
 	}
 	return syscall.Exec(path, args, os.Environ())
 }
 
-func program() (string, error) {
+func findSluice() (string, error) {
 	if self, err := os.Executable(); err == nil {
 		beside := filepath.Join(filepath.Dir(self), "sluice")
 		if _, err := os.Stat(beside); err == nil {

@@ -12,7 +12,7 @@ import (
 // errGone ends the watch of Await.
 var errGone = errors.New("the job is gone")
 
-// Await returns a job once it is gone.
+// Await waits until a job and its processes have ended, and returns the job.
 func Await(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
 	var j *sluicev1.Job
 	err := c.Repeat(ctx, func() (err error) {
@@ -27,8 +27,8 @@ func Await(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, err
 	return j, nil
 }
 
-// Gone tells whether a job has ended and its processes with it. A cancelled job may still
-// save what the next of a chain will read.
+// Gone reports whether a job and its processes have ended. A cancelled job may still be saving what
+// the next job of a chain will read.
 func Gone(j *sluicev1.Job) bool {
 	n := len(j.GetAttempts())
 	return workload.Phase(j.GetPhase()).Final() && (n == 0 || workload.AttemptPhase(j.GetAttempts()[n-1].GetPhase()).Final())

@@ -24,7 +24,7 @@ const (
 	ExitInterrupted = 130
 )
 
-// Exit ends the program with a code of its own. Err is nil where the program has said everything.
+// Exit is an error that carries an exit code. Err is nil if there is nothing left to print.
 type Exit struct {
 	Code int
 	Err  error

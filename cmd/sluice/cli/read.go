@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// MaxDocument is what servers accept, in bytes.
+// MaxDocument is the size in bytes of the largest document that the servers accept.
 const MaxDocument = 1 << 20
 
 // Stdin is standard input. Where it is a terminal, Prompt gets a line that says how to end the text.
@@ -35,8 +35,8 @@ func Read(stdin Stdin, file string, limit int64) (data []byte, err error) {
 	return data, nil
 }
 
-// Stream hands the same text to read as it arrives. Where the text itself is at fault, its error
-// takes the place of the one from read.
+// Stream is like Read, but passes the text to read as it arrives. If the input itself is bad, that
+// error replaces the one from read.
 func Stream(stdin Stdin, file string, limit int64, read func(io.Reader) error) error {
 	in := stdin.In
 	if file != "-" {
@@ -56,9 +56,9 @@ func Stream(stdin Stdin, file string, limit int64, read func(io.Reader) error) e
 	} else if stdin.TTY {
 		fmt.Fprintln(stdin.Prompt, "reading the document from the terminal; end it with Ctrl-D")
 	}
-	// What Windows calls Unicode says so by the mark at its beginning.
+	// A byte order mark identifies UTF-16, which Windows calls Unicode.
 	limited := &io.LimitedReader{R: transform.NewReader(in, unicode.BOMOverride(transform.Nop)), N: limit + 1}
-	text := &watched{from: transform.NewReader(limited, encoding.UTF8Validator)}
+	text := &errorRecorder{from: transform.NewReader(limited, encoding.UTF8Validator)}
 	err := read(text)
 	switch {
 	case limited.N == 0:
@@ -71,13 +71,13 @@ func Stream(stdin Stdin, file string, limit int64, read func(io.Reader) error) e
 	return err
 }
 
-// watched remembers how a reader ended.
-type watched struct {
+// errorRecorder is a reader that keeps the error of its last read.
+type errorRecorder struct {
 	from io.Reader
 	err  error
 }
 
-func (w *watched) Read(p []byte) (n int, err error) {
+func (w *errorRecorder) Read(p []byte) (n int, err error) {
 	n, w.err = w.from.Read(p)
 	return n, w.err
 }

@@ -13,7 +13,7 @@ import (
 // DefaultTimeout is the longest wait for one answer.
 const DefaultTimeout = 10 * time.Second
 
-// Remote is a command line's words about the servers.
+// Remote holds the flags that say how to reach the servers.
 type Remote struct {
 	client.Settings
 	Timeout time.Duration
@@ -39,8 +39,8 @@ func (r Remote) Dial(env func(string) string, version string, terminal io.Writer
 	return c, nil
 }
 
-// Misconfigured gives an error of client.Settings its exit code: wrong words are an error of
-// usage, and a file that cannot be read is a failure.
+// Misconfigured gives an error of client.Settings its exit code: a wrong value is a usage error, and
+// an unreadable file is a failure.
 func Misconfigured(err error) error {
 	if unread := new(*fs.PathError); errors.As(err, unread) {
 		return &Exit{Code: ExitFailed, Err: err}

@@ -6,8 +6,8 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-// FromHere has a submission name the job in which this process runs, if any: the servers then
-// know a job's successor.
+// FromHere adds to a request the job in which this process runs, if any. This lets the servers
+// recognise a job's successor.
 func FromHere(env func(string) string, req *sluicev1.SubmitJobRequest) *sluicev1.SubmitJobRequest {
 	if attempt, err := strconv.ParseInt(env("SLUICE_ATTEMPT"), 10, 32); err == nil {
 		req.FromJob, req.FromAttempt = env("SLUICE_JOB"), int32(attempt)

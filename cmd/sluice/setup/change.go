@@ -15,13 +15,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Installed is the server of a machine, as its settings have it.
+// Installed describes a machine's server as its settings configure it.
 type Installed struct {
 	Server
 	Dir, CADir string
-	Raft       string   // where the other servers reach its log
-	Addresses  []string // for gRPC: its own, then those of the others
-	Etcd       bool     // it uses an etcd outside itself
+	Raft       string   // Raft is the address at which the other servers reach its log.
+	Addresses  []string // Addresses lists its own gRPC address, then those of the others.
+	Etcd       bool     // Etcd is true if it uses an external etcd.
 
 	set map[string]string
 }
@@ -33,7 +33,7 @@ func (m Machine) Installed() (in Installed, ok bool, err error) {
 		return in, false, err
 	}
 	reached := func(key, usual string) (host, addr string) {
-		host, port, _ := net.SplitHostPort(cmp.Or(set[key], usual)) // the server reports what is no address
+		host, port, _ := net.SplitHostPort(cmp.Or(set[key], usual)) // The server reports a bad address itself.
 		if ip := net.ParseIP(host); host == "" || ip.IsUnspecified() {
 			host = "127.0.0.1"
 		}
@@ -41,55 +41,55 @@ func (m Machine) Installed() (in Installed, ok bool, err error) {
 		return host, net.JoinHostPort(host, port)
 	}
 	host, own := reached("SLUICE_GRPC", "127.0.0.1:7070")
-	in = Installed{Server: Server{cmp.Or(set["SLUICE_ID"], "s1"), host}, Dir: m.at(cmp.Or(set["SLUICE_DATA_DIR"], ServerData)), Etcd: set["SLUICE_ETCD_ENDPOINTS"] != "", set: set}
+	in = Installed{Server: Server{cmp.Or(set["SLUICE_ID"], "s1"), host}, Dir: m.rooted(cmp.Or(set["SLUICE_DATA_DIR"], ServerData)), Etcd: set["SLUICE_ETCD_ENDPOINTS"] != "", set: set}
 	_, in.Raft = reached("SLUICE_RAFT", "127.0.0.1:7071")
-	in.Addresses = append([]string{own}, list(set["SLUICE_JOIN"])...)
+	in.Addresses = append([]string{own}, splitList(set["SLUICE_JOIN"])...)
 	in.CADir = filepath.Join(in.Dir, "ca")
 	if set["SLUICE_CA_DIR"] != "" {
-		in.CADir = m.at(set["SLUICE_CA_DIR"])
+		in.CADir = m.rooted(set["SLUICE_CA_DIR"])
 	}
 	return in, true, nil
 }
 
-func list(text string) []string {
+func splitList(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })
 }
 
-// Identity is where this machine keeps its certificate, and the servers that its settings name: of
-// its server where it has one, and else of its agent. dirs is empty on any other machine.
+// Identity returns this machine's certificate folders and the servers that its settings name. Those of
+// its server come before those of its agent. dirs is empty if the machine has neither.
 func (m Machine) Identity() (dirs, servers []string) {
-	if in, ok, _ := m.Installed(); ok { // only root may read the settings
+	if in, ok, _ := m.Installed(); ok { // Only root may read the settings.
 		dirs, servers = []string{filepath.Join(in.Dir, "identity")}, in.Addresses
 	}
 	if set, _ := m.Settings(AgentSettings); len(set) > 0 {
-		dirs = append(dirs, m.at(filepath.Join(cmp.Or(set["SLUICE_DATA_DIR"], AgentData), "identity")))
-		servers = append(servers, list(cmp.Or(set["SLUICE_SERVERS"], "127.0.0.1:7070"))...)
+		dirs = append(dirs, m.rooted(filepath.Join(cmp.Or(set["SLUICE_DATA_DIR"], AgentData), "identity")))
+		servers = append(servers, splitList(cmp.Or(set["SLUICE_SERVERS"], "127.0.0.1:7070"))...)
 	}
 	return dirs, servers
 }
 
-// Alone sets a server up as the only one of its cluster, after a restore. The cluster's own etcd
-// begins anew with one member: its majority was lost with the same machines. It returns the units
-// to restart, in order.
+// Alone makes a server the only one of its cluster, after a restore. The cluster's own etcd is reset
+// to one member, since its majority was lost with the same machines. It returns the units to restart,
+// in order.
 func (m Machine) Alone(in Installed, now time.Time) (units []string, err error) {
 	set := []setting{{"SLUICE_JOIN", ""}, {"SLUICE_JOIN_TOKEN", ""}}
 	var files []file
 	if ca, err := identity.LoadCA(in.CADir); err == nil && m.ownsEtcd(ca, in.set) {
 		var more []setting
-		if files, more, err = m.member(ca, in.Server, []Server{in.Server}, m.firstSeat(ca, in.Server, now), m.rewrite); err != nil {
+		if files, more, err = m.configureEtcd(ca, in.Server, []Server{in.Server}, m.newEtcdCluster(ca, in.Server, now), m.replaceSettings); err != nil {
 			return nil, err
 		}
 		set, units = append(set, more...), []string{"etcd"}
 	}
-	settings, err := m.rewrite(ServerSettings, set...)
+	settings, err := m.replaceSettings(ServerSettings, set...)
 	if err != nil {
 		return nil, err
 	}
 	return append(units, "sluice-server"), m.write(append(files, settings))
 }
 
-// Move gives the settings of this machine's server and agent the servers as they are now. With
-// newEtcd the cluster's own etcd begins anew here. It returns the units to restart, in order.
+// Move writes the servers' current addresses into the settings of this machine's server and agent.
+// With newEtcd, the cluster's own etcd is reset here. It returns the units to restart, in order.
 func (m Machine) Move(ctx context.Context, all []Server, newEtcd bool, now time.Time) (units []string, err error) {
 	in, server, err := m.Installed()
 	if err != nil {
@@ -112,7 +112,7 @@ func (m Machine) Move(ctx context.Context, all []Server, newEtcd bool, now time.
 		return nil, workload.Errorf(workload.Invalid, "--new-etcd is for a server, and this machine is a node")
 	}
 	if len(agent) > 0 && agent["SLUICE_SERVERS"] != Addresses(all) {
-		settings, err := m.rewrite(AgentSettings, setting{"SLUICE_SERVERS", Addresses(all)})
+		settings, err := m.replaceSettings(AgentSettings, setting{"SLUICE_SERVERS", Addresses(all)})
 		if err != nil {
 			return nil, err
 		}
@@ -137,13 +137,13 @@ func (m Machine) moveServer(ctx context.Context, in Installed, all []Server, new
 		return nil, nil, workload.Errorf(workload.Invalid, "--new-etcd is for the etcd that was set up beside the servers, and this cluster uses another").
 			Hint("SLUICE_ETCD_ENDPOINTS in %s names it", ServerSettings)
 	case newEtcd:
-		if err := m.has(true); err != nil {
+		if err := m.checkAccounts(true); err != nil {
 			return nil, nil, err
 		}
 		units = []string{"etcd"}
-		files, more, err = m.member(ca, me, []Server{me}, m.firstSeat(ca, me, now), m.rewrite)
+		files, more, err = m.configureEtcd(ca, me, []Server{me}, m.newEtcdCluster(ca, me, now), m.replaceSettings)
 	case own:
-		var seat seat
+		var seat etcdStart
 		var fresh bool
 		if seat, fresh, err = m.joinEtcd(ctx, ca, me, append(slices.Clone(others), me)); errors.Is(err, etcd.ErrNoMajority) {
 			return nil, nil, workload.Errorf(workload.Unavailable, "no etcd with a majority answers at these addresses; nothing was changed").
@@ -153,7 +153,7 @@ func (m Machine) moveServer(ctx context.Context, in Installed, all []Server, new
 			units = []string{"etcd"}
 		}
 		if err == nil {
-			files, more, err = m.member(ca, me, all, seat, m.rewrite)
+			files, more, err = m.configureEtcd(ca, me, all, seat, m.replaceSettings)
 		}
 	case !in.Etcd && len(others) > 0:
 		return nil, nil, workload.Errorf(workload.Invalid, "this server keeps its etcd inside, which others cannot use").Hint("add --new-etcd")
@@ -161,22 +161,22 @@ func (m Machine) moveServer(ctx context.Context, in Installed, all []Server, new
 	if err != nil {
 		return nil, nil, err
 	}
-	settings, err := m.rewrite(ServerSettings, slices.Concat(in.movedTo(me), []setting{{"SLUICE_JOIN", Addresses(others)}}, more)...)
-	if me.Host != in.Host || len(units) > 0 { // else it learns of the others by itself
+	settings, err := m.replaceSettings(ServerSettings, slices.Concat(in.movedTo(me), []setting{{"SLUICE_JOIN", Addresses(others)}}, more)...)
+	if me.Host != in.Host || len(units) > 0 { // Otherwise it discovers the others without a restart.
 		units = append(units, "sluice-server")
 	}
 	return append(files, settings), units, err
 }
 
-// movedTo are the settings by which a server is reached at another host. Ports stay, and so does a
-// page that listens on loopback or everywhere.
+// movedTo returns the settings that make a server reachable at a new host. Ports do not change, nor
+// does a web page that listens on loopback or on all interfaces.
 func (in Installed) movedTo(me Server) []setting {
 	set := []setting{{"SLUICE_ADVERTISE", me.Host}}
 	for _, s := range []setting{{"SLUICE_GRPC", ":7070"}, {"SLUICE_RAFT", ":7071"}, {"SLUICE_HTTP", ""}, {"SLUICE_METRICS", ""}} {
 		host, port, err := net.SplitHostPort(cmp.Or(in.set[s.key], s.value))
 		ip := net.ParseIP(host)
 		if err == nil && (s.value != "" || (host != "" && !ip.IsLoopback() && !ip.IsUnspecified())) {
-			set = append(set, setting{s.key, me.listen(port)})
+			set = append(set, setting{s.key, me.listenAddr(port)})
 		}
 	}
 	return set

@@ -15,19 +15,19 @@ import (
 	"github.com/sluice-project/sluice/scheduler/identity"
 )
 
-// Etcd is an etcd that is there already. The zero value asks for one beside the servers.
+// Etcd describes an existing etcd. The zero value asks for a new one beside the servers.
 type Etcd struct {
-	Endpoints         string // URLs, with commas between them
-	CACert, Cert, Key string // names of files; each may be empty
+	Endpoints         string // Endpoints holds URLs separated by commas.
+	CACert, Cert, Key string // These are file names; each may be empty.
 	// Read returns the text of one of those files.
 	Read func(name string) ([]byte, error)
 }
 
-func (e Etcd) own() bool { return e.Endpoints == "" }
+func (e Etcd) besideServers() bool { return e.Endpoints == "" }
 
-// theirs are the settings for an etcd that was there before. Its files become readable by
-// the server's account, as copies.
-func (e Etcd) theirs() (files []file, set []setting, err error) {
+// externalConfig returns the files and settings for an existing etcd. Its files are copied, so that
+// the server's account can read them.
+func (e Etcd) externalConfig() (files []file, set []setting, err error) {
 	set = []setting{{"SLUICE_ETCD_ENDPOINTS", e.Endpoints}}
 	for _, f := range []struct{ from, to, key string }{{e.CACert, "etcd-ca.pem", "SLUICE_ETCD_CACERT"}, {e.Cert, "etcd.pem", "SLUICE_ETCD_CERT"}, {e.Key, "etcd.key", "SLUICE_ETCD_KEY"}} {
 		if f.from == "" {
@@ -43,24 +43,24 @@ func (e Etcd) theirs() (files []file, set []setting, err error) {
 	return files, set, nil
 }
 
-// seat is how this machine's etcd starts.
-type seat struct {
-	cluster, state string // as ETCD_INITIAL_CLUSTER and its _STATE have them
-	token          string // tells a new etcd from an earlier one at the same address
+// etcdStart holds the values with which this machine's etcd starts.
+type etcdStart struct {
+	cluster, state string // These are ETCD_INITIAL_CLUSTER and ETCD_INITIAL_CLUSTER_STATE.
+	token          string // token tells a new etcd from an earlier one at the same address.
 	dir            string
 }
 
 const etcdData = "/var/lib/etcd/sluice"
 
-// etcdDir is where this machine's member keeps its data, and whether it has any.
+// etcdDir returns the data directory of this machine's etcd, and whether it is still empty.
 func (m Machine) etcdDir() (dir string, blank bool) {
-	set, _ := m.Settings(EtcdSettings) // member reports a file that cannot be read
+	set, _ := m.Settings(EtcdSettings) // configureEtcd reports an unreadable file.
 	dir = cmp.Or(set["ETCD_DATA_DIR"], etcdData)
-	_, err := os.Stat(m.at(filepath.Join(dir, "member")))
+	_, err := os.Stat(m.rooted(filepath.Join(dir, "member")))
 	return dir, err != nil
 }
 
-// freshEtcdDir is a directory without data. The former one stays as it is: etcd may still run on it.
+// freshEtcdDir returns a directory without data. The old one is left alone, as etcd may still run on it.
 func (m Machine) freshEtcdDir(now time.Time) string {
 	if dir, blank := m.etcdDir(); blank && strings.HasPrefix(dir, etcdData) {
 		return dir
@@ -70,9 +70,9 @@ func (m Machine) freshEtcdDir(now time.Time) string {
 
 func stamp(now time.Time) string { return now.UTC().Format("20060102T150405.000Z") }
 
-// firstSeat begins an etcd of one member. The leader fills it with the policy in force.
-func (m Machine) firstSeat(ca *identity.CA, s Server, now time.Time) seat {
-	return seat{s.ID + "=" + peerURL(s), "new", ca.Cluster + "-" + stamp(now), m.freshEtcdDir(now)}
+// newEtcdCluster describes a new etcd of one member. The leader fills it with the policy in force.
+func (m Machine) newEtcdCluster(ca *identity.CA, s Server, now time.Time) etcdStart {
+	return etcdStart{s.ID + "=" + peerURL(s), "new", ca.Cluster + "-" + stamp(now), m.freshEtcdDir(now)}
 }
 
 // ownsEtcd reports whether a server's settings name the etcd that was set up beside the servers.
@@ -81,12 +81,12 @@ func (m Machine) ownsEtcd(ca *identity.CA, set map[string]string) bool {
 	if err != nil || set["SLUICE_ETCD_ENDPOINTS"] == "" {
 		return false
 	}
-	text, err := os.ReadFile(m.at(set["SLUICE_ETCD_CACERT"]))
+	text, err := os.ReadFile(m.rooted(set["SLUICE_ETCD_CACERT"]))
 	return err == nil && bytes.Equal(text, authority.PEM())
 }
 
-// member sets up this machine's etcd, and the server's way to it.
-func (m Machine) member(ca *identity.CA, s Server, all []Server, at seat, edit edit) (files []file, set []setting, err error) {
+// configureEtcd returns the files of this machine's etcd and the settings with which the server reaches it.
+func (m Machine) configureEtcd(ca *identity.CA, s Server, all []Server, at etcdStart, edit editFunc) (files []file, set []setting, err error) {
 	authority, err := ca.Etcd()
 	if err != nil {
 		return nil, nil, err
@@ -102,9 +102,9 @@ func (m Machine) member(ca *identity.CA, s Server, all []Server, at seat, edit e
 	own, err := edit(EtcdSettings,
 		setting{"ETCD_NAME", s.ID},
 		setting{"ETCD_DATA_DIR", at.dir},
-		setting{"ETCD_LISTEN_CLIENT_URLS", "https://" + everywhere(s.listen("2379"))},
+		setting{"ETCD_LISTEN_CLIENT_URLS", "https://" + withAnyHost(s.listenAddr("2379"))},
 		setting{"ETCD_ADVERTISE_CLIENT_URLS", clientURL(s)},
-		setting{"ETCD_LISTEN_PEER_URLS", "https://" + everywhere(s.listen("2380"))},
+		setting{"ETCD_LISTEN_PEER_URLS", "https://" + withAnyHost(s.listenAddr("2380"))},
 		setting{"ETCD_INITIAL_ADVERTISE_PEER_URLS", peerURL(s)},
 		setting{"ETCD_INITIAL_CLUSTER", at.cluster},
 		setting{"ETCD_INITIAL_CLUSTER_STATE", at.state},
@@ -145,28 +145,28 @@ func (m Machine) member(ca *identity.CA, s Server, all []Server, at seat, edit e
 func clientURL(s Server) string { return "https://" + net.JoinHostPort(s.Host, "2379") }
 func peerURL(s Server) string   { return "https://" + net.JoinHostPort(s.Host, "2380") }
 
-// everywhere writes an address without a host as etcd takes it.
-func everywhere(addr string) string {
+// withAnyHost adds the host 0.0.0.0 to an address without one, as etcd requires.
+func withAnyHost(addr string) string {
 	if strings.HasPrefix(addr, ":") {
 		return "0.0.0.0" + addr
 	}
 	return addr
 }
 
-// joinEtcd gives this machine a seat in the etcd that one of some servers runs. They are asked one
-// by one, as the etcd of a server that has moved or come back may be a leftover without a majority.
-// fresh says that this machine's etcd has to start anew.
-func (m Machine) joinEtcd(ctx context.Context, ca *identity.CA, s Server, ask []Server) (_ seat, fresh bool, err error) {
+// joinEtcd adds this machine to the etcd that one of the given servers runs. It tries them one by one,
+// as the etcd of a server that has moved or come back may be a leftover without a majority. fresh is
+// true if this machine's etcd must start without data.
+func (m Machine) joinEtcd(ctx context.Context, ca *identity.CA, s Server, ask []Server) (_ etcdStart, fresh bool, err error) {
 	authority, err := ca.Etcd()
 	if err != nil {
-		return seat{}, false, err
+		return etcdStart{}, false, err
 	}
 	conf, err := authority.Client()
 	if err != nil {
-		return seat{}, false, err
+		return etcdStart{}, false, err
 	}
 	dir, blank := m.etcdDir()
-	at := seat{state: "existing", token: ca.Cluster, dir: dir}
+	at := etcdStart{state: "existing", token: ca.Cluster, dir: dir}
 	for _, o := range ask {
 		if at.cluster, fresh, err = etcd.Join(ctx, []string{clientURL(o)}, conf, etcd.Seat{Name: s.ID, Peer: peerURL(s), Blank: blank}); !errors.Is(err, etcd.ErrNoMajority) {
 			break

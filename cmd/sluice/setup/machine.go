@@ -18,20 +18,20 @@ import (
 // for this machine. Below another root, files keep their owner and no account has to exist.
 type Machine struct{ Root string }
 
-// The places and accounts that the packaged units use.
+// These are the paths and accounts that the packaged units use.
 const (
 	ServerSettings = "/etc/sluice/server.env"
 	AgentSettings  = "/etc/sluice/agent.env"
-	EtcdSettings   = "/etc/default/etcd" // as Debian's unit of etcd reads them
+	EtcdSettings   = "/etc/default/etcd" // Debian's etcd unit reads this file.
 	ServerData     = "/var/lib/sluice/server"
 	AgentData      = "/var/lib/sluice/agent"
 	ServerAccount  = "sluice"
 	etcdAccount    = "etcd"
 )
 
-func (m Machine) at(path string) string { return filepath.Join(m.Root, path) }
+func (m Machine) rooted(path string) string { return filepath.Join(m.Root, path) }
 
-// Writable refuses a caller who may not write there. It precedes every step.
+// Writable returns an error if the caller may not set up the machine. It precedes every step.
 func (m Machine) Writable() error {
 	if m.Root == "" && os.Geteuid() != 0 {
 		return workload.Errorf(workload.Denied, "this sets up the machine: only root may").Hint("type it with sudo")
@@ -39,8 +39,8 @@ func (m Machine) Writable() error {
 	return nil
 }
 
-// give makes a file or folder an account's own, with all that is in it.
-func (m Machine) give(path, account string) error {
+// chown gives a file, or a folder with its contents, to an account.
+func (m Machine) chown(path, account string) error {
 	if m.Root != "" || account == "" {
 		return nil
 	}
@@ -64,8 +64,8 @@ func (m Machine) give(path, account string) error {
 	})
 }
 
-// has checks that there are the accounts under which a server's units run.
-func (m Machine) has(etcd bool) error {
+// checkAccounts checks that the accounts of a server's units exist.
+func (m Machine) checkAccounts(etcd bool) error {
 	accounts := []string{ServerAccount}
 	if etcd {
 		accounts = append(accounts, etcdAccount)
@@ -86,19 +86,19 @@ func noAccount(name string) error {
 	return e.Hint("install the package sluice-server first")
 }
 
-// file is one that a machine is set up with.
+// file is a file that the setup writes.
 type file struct {
 	path, text string
-	account    string // whose it is, and who alone reads it; empty: root's
+	account    string // account is the owner and only reader; empty means root.
 	public     bool
-	settings   bool // it keeps its mode
+	settings   bool // A settings file keeps its existing mode.
 }
 
 // write makes all files, or leaves everything as it was.
 func (m Machine) write(files []file) (err error) {
 	type kept struct {
 		path string
-		text []byte // nil: there was none
+		text []byte // text is nil if the file did not exist.
 		mode fs.FileMode
 	}
 	var before []kept
@@ -115,7 +115,7 @@ func (m Machine) write(files []file) (err error) {
 		}
 	}()
 	for _, f := range files {
-		path, mode, text := m.at(f.path), fs.FileMode(0o600), []byte(f.text)
+		path, mode, text := m.rooted(f.path), fs.FileMode(0o600), []byte(f.text)
 		if f.public {
 			mode = 0o644
 		}
@@ -139,7 +139,7 @@ func (m Machine) write(files []file) (err error) {
 			return err
 		}
 		before = append(before, was)
-		if err := errors.Join(durable.WriteFile(path, text, mode), os.Chmod(path, mode), m.give(path, f.account)); err != nil {
+		if err := errors.Join(durable.WriteFile(path, text, mode), os.Chmod(path, mode), m.chown(path, f.account)); err != nil {
 			return err
 		}
 	}
@@ -149,32 +149,32 @@ func (m Machine) write(files []file) (err error) {
 // setting is a line of a unit's settings.
 type setting struct{ key, value string }
 
-func settingIn(line string) (setting, bool) {
+func parseSetting(line string) (setting, bool) {
 	key, value, ok := strings.Cut(strings.TrimSpace(line), "=")
 	return setting{key, strings.Trim(value, `"'`)}, ok && !strings.HasPrefix(key, "#")
 }
 
 // Settings reads a file of a unit's settings. A file that is not there has none.
 func (m Machine) Settings(path string) (map[string]string, error) {
-	text, err := os.ReadFile(m.at(path))
+	text, err := os.ReadFile(m.rooted(path))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	set := map[string]string{}
 	for line := range strings.Lines(string(text)) {
-		if s, ok := settingIn(line); ok {
+		if s, ok := parseSetting(line); ok {
 			set[s.key] = s.value
 		}
 	}
 	return set, nil
 }
 
-// edit is settings or rewrite.
-type edit func(path string, set ...setting) (file, error)
+// editFunc is the type of addSettings and replaceSettings.
+type editFunc func(path string, set ...setting) (file, error)
 
-// settings adds lines to a file of them. Where another value stands already a person has to
-// decide: it may be in use.
-func (m Machine) settings(path string, add ...setting) (file, error) {
+// addSettings adds lines to a settings file. It refuses a key that has another value already, because
+// that value may be in use.
+func (m Machine) addSettings(path string, add ...setting) (file, error) {
 	have, err := m.Settings(path)
 	if err != nil {
 		return file{}, err
@@ -185,19 +185,19 @@ func (m Machine) settings(path string, add ...setting) (file, error) {
 			return file{}, workload.Errorf(workload.Conflict, "%s sets %s to %q already", path, s.key, old).Hint("take that line out if this machine is to be set up again")
 		}
 	}
-	return m.rewrite(path, add...)
+	return m.replaceSettings(path, add...)
 }
 
-// rewrite gives settings other values, and takes out those whose value is empty. All other lines stay.
-func (m Machine) rewrite(path string, set ...setting) (file, error) {
+// replaceSettings overwrites settings and removes those with an empty value. All other lines stay.
+func (m Machine) replaceSettings(path string, set ...setting) (file, error) {
 	f := file{path: path, settings: true, public: path == EtcdSettings}
-	text, err := os.ReadFile(m.at(path))
+	text, err := os.ReadFile(m.rooted(path))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return f, err
 	}
 	stays := map[string]bool{}
 	for line := range strings.Lines(string(text)) {
-		old, ok := settingIn(line)
+		old, ok := parseSetting(line)
 		if ok && slices.ContainsFunc(set, func(s setting) bool { return s.key == old.key && s != old }) {
 			continue
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The files that only a rig has, and the folder in which the catalogue expects miners.
+// These are the files that only a rig has, and the folder in which the catalogue expects miners.
 const (
 	PolicyFile  = "/etc/sluice/policy.yaml"
 	MinerLogins = "/etc/sluice/miner-logins"
@@ -28,21 +28,21 @@ type Rig struct {
 // CanBeRig reports what would keep Init from setting up a rig. It lets a caller refuse before it
 // asks its questions.
 func (m Machine) CanBeRig() error {
-	if err := m.notServer(); err != nil {
+	if err := m.checkNotServer(); err != nil {
 		return err
 	}
-	if err := m.notNode(); err != nil {
+	if err := m.checkNotNode(); err != nil {
 		return err
 	}
-	if _, err := os.Lstat(m.at(PolicyFile)); err == nil {
+	if _, err := os.Lstat(m.rooted(PolicyFile)); err == nil {
 		return workload.Errorf(workload.Conflict, "%s exists already", PolicyFile).Hint("to start over, move that file away")
 	}
-	return m.has(false)
+	return m.checkAccounts(false)
 }
 
 // rigFiles returns the policy file and the agent's files.
 func (m Machine) rigFiles(c Cluster, token string) ([]file, error) {
-	if old, err := os.ReadFile(m.at(MinerLogins)); err == nil && c.Rig.Logins != "" && string(old) != c.Rig.Logins {
+	if old, err := os.ReadFile(m.rooted(MinerLogins)); err == nil && c.Rig.Logins != "" && string(old) != c.Rig.Logins {
 		return nil, workload.Errorf(workload.Conflict, "%s holds other logins already", MinerLogins).Hint("use them with --miner-logins %s, or move that file away", MinerLogins)
 	}
 	files := []file{{path: PolicyFile, text: c.Policy}}
@@ -81,14 +81,14 @@ func (m Machine) InstalledMiners(devices string, dirs []string) ([]config.Docume
 func (m Machine) findProgram(name string, dirs []string) string {
 	for _, dir := range dirs {
 		paths := []string{filepath.Join(dir, name)}
-		entries, _ := os.ReadDir(m.at(dir)) // A missing folder holds no miner.
+		entries, _ := os.ReadDir(m.rooted(dir)) // A missing folder holds no miner.
 		for _, e := range entries {
 			paths = append(paths, filepath.Join(dir, e.Name(), name))
 		}
 		var newest os.FileInfo
 		var found string
 		for _, path := range paths {
-			info, err := os.Stat(m.at(path))
+			info, err := os.Stat(m.rooted(path))
 			if err != nil || !info.Mode().IsRegular() || info.Mode()&0o111 == 0 {
 				continue
 			}

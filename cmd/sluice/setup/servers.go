@@ -13,13 +13,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Server is one server of a cluster that is being set up: each machine works it out alike from
+// Server is one server of a cluster that is being set up. Every machine derives the same value from
 // the same list.
 type Server struct{ ID, Host string }
 
-// listen is where this machine listens for a port: at the address it is known by, where that
-// is one of its own, else at all.
-func (s Server) listen(port string) string {
+// listenAddr returns the address to listen on: the server's host if that is an address of this
+// machine, and otherwise all interfaces.
+func (s Server) listenAddr(port string) string {
 	if ip := net.ParseIP(s.Host); ip != nil {
 		if own, err := net.InterfaceAddrs(); err == nil && slices.ContainsFunc(own, func(a net.Addr) bool {
 			n, ok := a.(*net.IPNet)
@@ -31,7 +31,7 @@ func (s Server) listen(port string) string {
 	return ":" + port
 }
 
-// HostError refuses a text that names no host.
+// HostError reports a text that is neither a host name nor an address.
 type HostError struct{ Text string }
 
 func (e *HostError) Error() string {
@@ -76,7 +76,7 @@ func Servers(hosts []string) ([]Server, error) {
 	return list, nil
 }
 
-// Addresses are the servers as clients and nodes name them.
+// Addresses returns the servers' gRPC addresses, separated by commas.
 func Addresses(list []Server) string {
 	all := make([]string, len(list))
 	for i, s := range list {
@@ -94,7 +94,7 @@ func IDs(list []Server) []string {
 	return names
 }
 
-// listening are the settings by which a server is reached.
-func listening(s Server) []setting {
-	return []setting{{"SLUICE_GRPC", s.listen("7070")}, {"SLUICE_RAFT", s.listen("7071")}, {"SLUICE_HTTP", s.listen("7080")}, {"SLUICE_ADVERTISE", s.Host}}
+// listenSettings returns the settings for a server's addresses.
+func listenSettings(s Server) []setting {
+	return []setting{{"SLUICE_GRPC", s.listenAddr("7070")}, {"SLUICE_RAFT", s.listenAddr("7071")}, {"SLUICE_HTTP", s.listenAddr("7080")}, {"SLUICE_ADVERTISE", s.Host}}
 }

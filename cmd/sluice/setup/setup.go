@@ -20,27 +20,27 @@ import (
 // Cluster describes a new cluster.
 type Cluster struct {
 	Name, Admin string
-	Servers     []Server // this machine first
+	Servers     []Server // This machine comes first.
 	Nodes       []string
 	Etcd        Etcd
-	Policy      string        // the first documents
-	TokenLife   time.Duration // of the tokens with which the others join
-	Rig         *Rig          // nil unless this machine is a node too
+	Policy      string        // Policy holds the first policy documents.
+	TokenLife   time.Duration // This is how long the join tokens are valid.
+	Rig         *Rig          // Rig is nil unless this machine is a node too.
 }
 
-// RunsEtcd reports whether each server gets an etcd beside it. A lone server has its own inside.
-func (c Cluster) RunsEtcd() bool { return c.Etcd.own() && len(c.Servers) > 1 }
+// RunsEtcd reports whether each server gets an etcd beside it. A lone server uses its embedded one.
+func (c Cluster) RunsEtcd() bool { return c.Etcd.besideServers() && len(c.Servers) > 1 }
 
-// Tokens let the other machines in, each by its name.
+// Tokens holds the join tokens of the other machines, by name.
 type Tokens struct {
 	Servers, Nodes map[string]string
 	Until          time.Time
 }
 
-// Init makes the authority and all files of a cluster's first server, or leaves nothing.
+// Init creates the certificate authority and all files of the first server. On failure it leaves nothing.
 func (m Machine) Init(c Cluster, now time.Time) (_ Tokens, err error) {
-	me, data := c.Servers[0], m.at(ServerData)
-	if err := m.notServer(); err != nil {
+	me, data := c.Servers[0], m.rooted(ServerData)
+	if err := m.checkNotServer(); err != nil {
 		return Tokens{}, err
 	}
 	if c.Rig != nil {
@@ -51,10 +51,10 @@ func (m Machine) Init(c Cluster, now time.Time) (_ Tokens, err error) {
 			c.Nodes = slices.Concat(c.Nodes, []string{c.Rig.Node})
 		}
 	}
-	if err := m.has(c.RunsEtcd()); err != nil {
+	if err := m.checkAccounts(c.RunsEtcd()); err != nil {
 		return Tokens{}, err
 	}
-	if err := os.MkdirAll(filepath.Dir(data), 0o755); err != nil { // units of other accounts pass through it
+	if err := os.MkdirAll(filepath.Dir(data), 0o755); err != nil { // Units of other accounts must traverse it.
 		return Tokens{}, err
 	}
 	ca, err := identity.CreateCA(filepath.Join(data, "ca"), c.Name, now)
@@ -71,14 +71,14 @@ func (m Machine) Init(c Cluster, now time.Time) (_ Tokens, err error) {
 	var more []setting
 	switch {
 	case c.RunsEtcd():
-		files, more, err = m.member(ca, me, c.Servers, seat{me.ID + "=" + peerURL(me), "new", ca.Cluster, etcdData}, m.settings)
-	case !c.Etcd.own():
-		files, more, err = c.Etcd.theirs()
+		files, more, err = m.configureEtcd(ca, me, c.Servers, etcdStart{me.ID + "=" + peerURL(me), "new", ca.Cluster, etcdData}, m.addSettings)
+	case !c.Etcd.besideServers():
+		files, more, err = c.Etcd.externalConfig()
 	}
 	if err != nil {
 		return Tokens{}, err
 	}
-	settings, err := m.settings(ServerSettings, slices.Concat(set, listening(me), more)...)
+	settings, err := m.addSettings(ServerSettings, slices.Concat(set, listenSettings(me), more)...)
 	if err != nil {
 		return Tokens{}, err
 	}
@@ -107,46 +107,46 @@ func (m Machine) Init(c Cluster, now time.Time) (_ Tokens, err error) {
 	if err := first.Save(data); err != nil {
 		return Tokens{}, err
 	}
-	if err := errors.Join(m.give(data, ServerAccount), m.write(append(files, settings))); err != nil {
+	if err := errors.Join(m.chown(data, ServerAccount), m.write(append(files, settings))); err != nil {
 		return Tokens{}, err
 	}
 	return tokens, nil
 }
 
-// notServer refuses a machine that is a server already.
-func (m Machine) notServer() error {
-	if _, err := os.Stat(filepath.Join(m.at(ServerData), "ca")); err == nil {
+// checkNotServer refuses a machine that is a server already.
+func (m Machine) checkNotServer() error {
+	if _, err := os.Stat(filepath.Join(m.rooted(ServerData), "ca")); err == nil {
 		return workload.Errorf(workload.Conflict, "this machine is a server already: %s contains an authority", ServerData).
 			Hint("sluice cluster status; to start over, move that directory away")
 	}
 	return nil
 }
 
-// startsWithin is how long a server may take to answer that somebody has just started.
-const startsWithin = 20 * time.Second
+// startTimeout is how long a server that has just been started may take to answer.
+const startTimeout = 20 * time.Second
 
-// JoinServer sets up all[at] as one more server, and returns the name of its cluster. One of the
-// other servers has to run. A machine that was this server before gets its settings anew.
+// JoinServer sets up all[at] as one more server, and returns the name of its cluster. One of the other
+// servers has to run. On a machine that was this server before, the settings are overwritten.
 func (m Machine) JoinServer(ctx context.Context, all []Server, at int, token string, etcd Etcd) (cluster string, err error) {
-	if err := m.has(etcd.own()); err != nil {
+	if err := m.checkAccounts(etcd.besideServers()); err != nil {
 		return "", err
 	}
 	me, others := all[at], slices.Delete(slices.Clone(all), at, at+1)
-	data, join := m.at(ServerData), strings.Split(Addresses(others), ",")
+	data, join := m.rooted(ServerData), strings.Split(Addresses(others), ",")
 	caDir := filepath.Join(data, "ca")
-	set := slices.Concat([]setting{{"SLUICE_ID", me.ID}, {"SLUICE_JOIN", strings.Join(join, ",")}}, listening(me))
+	set := slices.Concat([]setting{{"SLUICE_ID", me.ID}, {"SLUICE_JOIN", strings.Join(join, ",")}}, listenSettings(me))
 	have, err := m.Settings(ServerSettings)
 	if err != nil {
 		return "", err
 	}
-	edit := m.settings
+	edit := m.addSettings
 	if have["SLUICE_ID"] == me.ID && have["SLUICE_JOIN"]+have["SLUICE_BOOTSTRAP"] != "" {
-		edit, set = m.rewrite, append(set, setting{"SLUICE_BOOTSTRAP", ""}, setting{"SLUICE_JOIN_TOKEN", ""})
+		edit, set = m.replaceSettings, append(set, setting{"SLUICE_BOOTSTRAP", ""}, setting{"SLUICE_JOIN_TOKEN", ""})
 	}
-	if _, err := edit(ServerSettings, set...); err != nil { // before the token is spent
+	if _, err := edit(ServerSettings, set...); err != nil { // Find conflicts before the token is spent.
 		return "", err
 	}
-	if etcd.own() { // and before etcd counts on this machine
+	if etcd.besideServers() { // Find conflicts before etcd counts this machine as a member.
 		if _, err := edit(EtcdSettings, setting{"ETCD_NAME", me.ID}); err != nil {
 			return "", err
 		}
@@ -154,12 +154,12 @@ func (m Machine) JoinServer(ctx context.Context, all []Server, at int, token str
 	if err := scheduler.SetAside(data); err != nil {
 		return "", err
 	}
-	if err := os.MkdirAll(filepath.Dir(data), 0o755); err != nil { // units of other accounts pass through it
+	if err := os.MkdirAll(filepath.Dir(data), 0o755); err != nil { // Units of other accounts must traverse it.
 		return "", err
 	}
 	ca, err := identity.LoadCA(caDir)
-	if workload.KindOf(err) == workload.NotFound { // else a start before this one had come so far
-		for until := time.Now().Add(startsWithin); ; time.Sleep(time.Second / 2) {
+	if workload.KindOf(err) == workload.NotFound { // Otherwise an earlier attempt has fetched it.
+		for until := time.Now().Add(startTimeout); ; time.Sleep(time.Second / 2) {
 			ca, err = authority.Fetch(me.ID, join, token, filepath.Join(data, "identity"), caDir)
 			if workload.KindOf(err) != workload.Unavailable || time.Now().After(until) {
 				break
@@ -171,22 +171,22 @@ func (m Machine) JoinServer(ctx context.Context, all []Server, at int, token str
 	}
 	var files []file
 	var more []setting
-	if etcd.own() {
+	if etcd.besideServers() {
 		at, _, err := m.joinEtcd(ctx, ca, me, others)
 		if err != nil {
 			return "", err
 		}
-		if files, more, err = m.member(ca, me, all, at, edit); err != nil {
+		if files, more, err = m.configureEtcd(ca, me, all, at, edit); err != nil {
 			return "", err
 		}
-	} else if files, more, err = etcd.theirs(); err != nil {
+	} else if files, more, err = etcd.externalConfig(); err != nil {
 		return "", err
 	}
 	settings, err := edit(ServerSettings, append(set, more...)...)
 	if err != nil {
 		return "", err
 	}
-	if err := errors.Join(m.give(data, ServerAccount), m.write(append(files, settings))); err != nil {
+	if err := errors.Join(m.chown(data, ServerAccount), m.write(append(files, settings))); err != nil {
 		return "", err
 	}
 	return ca.Cluster, nil
@@ -201,7 +201,7 @@ type Node struct {
 
 // JoinNode writes the settings of a node's agent.
 func (m Machine) JoinNode(n Node) error {
-	if err := m.notNode(); err != nil {
+	if err := m.checkNotNode(); err != nil {
 		return err
 	}
 	settings, err := m.nodeSettings(n)
@@ -211,9 +211,9 @@ func (m Machine) JoinNode(n Node) error {
 	return m.write([]file{settings})
 }
 
-// notNode refuses a machine that is a node already.
-func (m Machine) notNode() error {
-	if _, err := os.Stat(m.at(AgentData + "/identity")); err == nil {
+// checkNotNode refuses a machine that is a node already.
+func (m Machine) checkNotNode() error {
+	if _, err := os.Stat(m.rooted(AgentData + "/identity")); err == nil {
 		return workload.Errorf(workload.Conflict, "this machine is a node already").
 			Hint("a new token goes into %s, as SLUICE_JOIN_TOKEN; to start over, move /var/lib/sluice/agent away", AgentSettings)
 	}
@@ -224,5 +224,5 @@ func (m Machine) notNode() error {
 func (m Machine) nodeSettings(n Node, more ...setting) (file, error) {
 	set := []setting{{"SLUICE_NODE", n.Name}, {"SLUICE_SERVERS", Addresses(n.Servers)},
 		{"SLUICE_SITE", n.Site}, {"SLUICE_HALL", n.Hall}, {"SLUICE_RACK", n.Rack}, {"SLUICE_JOIN_TOKEN", n.Token}}
-	return m.settings(AgentSettings, append(set, more...)...)
+	return m.addSettings(AgentSettings, append(set, more...)...)
 }

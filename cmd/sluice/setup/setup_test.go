@@ -43,10 +43,10 @@ func TestInitIsWholeOrNothing(t *testing.T) {
 	if err != nil || len(tokens.Servers) != 1 || tokens.Nodes["b"] == "" || tokens.Nodes["b"] == tokens.Servers["b"] {
 		t.Fatalf("%+v, %v", tokens, err)
 	}
-	if key, err := os.ReadFile(m.at("/etc/sluice/etcd.key")); err != nil || string(key) != "secret" {
+	if key, err := os.ReadFile(m.rooted("/etc/sluice/etcd.key")); err != nil || string(key) != "secret" {
 		t.Errorf("the copy of the key: %q, %v", key, err)
 	}
-	if _, err := os.Stat(m.at(EtcdSettings)); err == nil {
+	if _, err := os.Stat(m.rooted(EtcdSettings)); err == nil {
 		t.Error("a second etcd is set up beside the one that was named")
 	}
 }
@@ -58,7 +58,7 @@ func TestMove(t *testing.T) {
 	if _, err := m.Init(c, time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	own, err := m.rewrite(ServerSettings, setting{"SLUICE_METRICS", "192.0.2.1:7090"}, setting{"SLUICE_BACKUP_TO", "/backup"})
+	own, err := m.replaceSettings(ServerSettings, setting{"SLUICE_METRICS", "192.0.2.1:7090"}, setting{"SLUICE_BACKUP_TO", "/backup"})
 	if err = errors.Join(err, m.write([]file{own}), m.JoinNode(Node{Name: "n1", Token: "t", Servers: c.Servers})); err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestMove(t *testing.T) {
 		t.Fatalf("%v, %v", units, err)
 	}
 	for path, want := range map[string]string{ServerSettings: "SLUICE_BACKUP_TO=/backup", AgentSettings: "198.51.100.2:7070", EtcdSettings: "CLUSTER=s1=https://198.51.100.1:2380\n"} {
-		if text, err := os.ReadFile(m.at(path)); err != nil || strings.Contains(string(text), "192.0.2.") || !strings.Contains(string(text), want) {
+		if text, err := os.ReadFile(m.rooted(path)); err != nil || strings.Contains(string(text), "192.0.2.") || !strings.Contains(string(text), want) {
 			t.Errorf("%s: %v\n%s", path, err, text)
 		}
 	}

@@ -8,61 +8,59 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// slurmTakes says whether an option has a value.
-type slurmTakes uint8
+// valueMode says whether an option takes a value.
+type valueMode uint8
 
 const (
-	noValue slurmTakes = iota
+	noValue valueMode = iota
 	hasValue
-	mayHaveValue // only joined to it
+	mayHaveValue // The value is optional and must be attached to the option.
 )
 
-// slurmOption is one option of a tool that lists or steers jobs. Under each name that
-// Slurm has for it, it is the same option.
+// slurmOption is one option of a tool that lists or controls jobs, with all of Slurm's names for it.
 type slurmOption struct {
-	names string // the first is the one by which it is known here
+	names string // The first name is the one that the code uses.
 	short byte
-	takes slurmTakes
-	// idle says why an option changes nothing here. It is told on standard error.
-	idle string
-	// refuse says why an option ends the command: without it the answer would be wrong.
-	refuse string
+	takes valueMode
+	// warning says why the option has no effect here. It is printed on standard error.
+	warning string
+	// refusal says why the option is an error: ignoring it would give a wrong answer.
+	refusal string
 }
 
 func (o slurmOption) name() string { return strings.Fields(o.names)[0] }
 
-// slurmGiven are the options of a command line, each with its values in order.
-type slurmGiven map[string][]string
+// givenOptions maps the options of a command line to their values, in order.
+type givenOptions map[string][]string
 
-func (g slurmGiven) has(name string) bool { return len(g[name]) > 0 }
+func (g givenOptions) has(name string) bool { return len(g[name]) > 0 }
 
-// last is what counts where a tool of Slurm takes an option anew each time.
-func (g slurmGiven) last(name string) string {
+// last returns the value of an option whose last occurrence wins.
+func (g givenOptions) last(name string) string {
 	if v := g[name]; len(v) > 0 {
 		return v[len(v)-1]
 	}
 	return ""
 }
 
-// all is what counts where it adds them up.
-func (g slurmGiven) all(name string) string { return strings.Join(g[name], ",") }
+// all returns the joined values of an option whose occurrences add up.
+func (g givenOptions) all(name string) string { return strings.Join(g[name], ",") }
 
-// slurmArgs reads a command line as getopt_long does for Slurm's tools: beginnings of
-// long names that mean one option, values joined or apart, letters in a row, and options
-// behind other words.
-func (a *app) slurmArgs(tool string, args []string, known []slurmOption) (given slurmGiven, rest []string, err error) {
-	given = slurmGiven{}
+// parseArgs reads a command line as getopt_long does for Slurm's tools. It accepts unique prefixes of
+// long names, attached or separate values, bundled letters, and options after other arguments.
+func (a *app) parseArgs(tool string, args []string, known []slurmOption) (given givenOptions, rest []string, err error) {
+	given = givenOptions{}
 	bad := func(format string, args ...any) error {
 		return workload.Errorf(workload.Invalid, "%s: %s", tool, fmt.Sprintf(format, args...)).Hint("%s --help", tool)
 	}
-	told := map[string]bool{}
+	warned := map[string]bool{}
 	take := func(o slurmOption, typed, value string) error {
-		if o.refuse != "" {
-			return bad("%s: %s", typed, o.refuse)
+		if o.refusal != "" {
+			return bad("%s: %s", typed, o.refusal)
 		}
-		if o.idle != "" && !told[o.name()] && !(o.name() == "clusters" && value == "all") {
-			told[o.name()] = true
-			fmt.Fprintf(a.err, "%s: warning: %s %s\n", tool, clean(typed), o.idle)
+		if o.warning != "" && !warned[o.name()] && !(o.name() == "clusters" && value == "all") {
+			warned[o.name()] = true
+			fmt.Fprintf(a.err, "%s: warning: %s %s\n", tool, clean(typed), o.warning)
 		}
 		given[o.name()] = append(given[o.name()], value)
 		return nil
@@ -124,7 +122,7 @@ func (a *app) slurmArgs(tool string, args []string, known []slurmOption) (given 
 	return given, rest, nil
 }
 
-// longOption finds an option by its name or by a beginning that means no other.
+// longOption finds an option by its name or by a unique prefix.
 func longOption(known []slurmOption, typed string) (slurmOption, string) {
 	var fits []slurmOption
 	var names []string
@@ -151,8 +149,8 @@ func longOption(known []slurmOption, typed string) (slurmOption, string) {
 	return slurmOption{}, fmt.Sprintf("option '--%s' is ambiguous; possibilities: %s", typed, strings.Join(names, " "))
 }
 
-// slurmHelp lists the options of a tool and what those change here that do less.
-func (a *app) slurmHelp(tool string, known []slurmOption) {
+// printHelp lists the options of a tool, with a note on each that is ignored or refused.
+func (a *app) printHelp(tool string, known []slurmOption) {
 	fmt.Fprintf(a.out, "Usage: %s [OPTIONS]\n", tool)
 	fmt.Fprintf(a.out, "%s as Sluice answers it. Its manual is Slurm's; what differs is in docs/from-slurm.md.\n\n", tool)
 	for _, o := range known {
@@ -166,12 +164,12 @@ func (a *app) slurmHelp(tool string, known []slurmOption) {
 		case mayHaveValue:
 			text += "[=VALUE]"
 		}
-		if why := cmpOr(o.idle, o.refuse); why != "" {
+		if why := cmpOr(o.warning, o.refusal); why != "" {
 			text += "  " + why
 		}
 		fmt.Fprintln(a.out, "  "+text)
 	}
 }
 
-// oneCluster is why no tool chooses between clusters.
+// oneCluster is the warning for options that select a cluster.
 const oneCluster = "is not looked at: the servers that are asked are one cluster"

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// foldArrays puts one entry in the place of the indices of an array that wait together,
-// as Slurm's tools list them: 155_[1-4,7]. Each keeps the place of its first.
+// foldArrays merges the pending indices of an array into one entry, as Slurm's tools list them:
+// 155_[1-4,7]. The entry takes the position of the first index.
 func foldArrays(jobs []slurmJob, waits func(slurmJob) bool) []slurmJob {
 	type array struct{ first, name, partition, qos string }
 	at := map[array]int{}
@@ -19,7 +19,7 @@ func foldArrays(jobs []slurmJob, waits func(slurmJob) bool) []slurmJob {
 			out = append(out, j)
 			continue
 		}
-		if j.tasks == nil { // a newer server has put those together that wait alike
+		if j.tasks == nil { // A newer server has already merged indices that wait alike.
 			j.tasks = []int{n}
 		}
 		key := array{first, j.name(), j.partition(), j.qos()}
@@ -30,15 +30,15 @@ func foldArrays(jobs []slurmJob, waits func(slurmJob) bool) []slurmJob {
 			continue
 		}
 		out[i].tasks = append(out[i].tasks, j.tasks...)
-		if why := j.why(); !slices.Contains(out[i].reasons, why) && why != out[i].why() {
+		if why := j.slurmReason(); !slices.Contains(out[i].reasons, why) && why != out[i].slurmReason() {
 			out[i].reasons = append(out[i].reasons, why)
 		}
 	}
 	return out
 }
 
-// spans writes indices as Slurm does: 0-3,7.
-func spans(indices []int) string {
+// formatRanges writes indices as Slurm does: 0-3,7.
+func formatRanges(indices []int) string {
 	indices = slices.Compact(slices.Sorted(slices.Values(indices)))
 	var parts []string
 	for i := 0; i < len(indices); {
@@ -56,14 +56,16 @@ func spans(indices []int) string {
 	return strings.Join(parts, ",")
 }
 
-// indices are those of an array that an entry stands for.
+// indices formats the array indices that an entry stands for.
 func (j slurmJob) indices() string {
 	if len(j.tasks) > 1 {
-		return spans(j.tasks)
+		return formatRanges(j.tasks)
 	}
 	_, index := j.array()
 	return cmpOr(index, "N/A")
 }
 
-// whys are what an entry waits for, each word once.
-func (j slurmJob) whys() string { return strings.Join(append([]string{j.why()}, j.reasons...), ",") }
+// allReasons lists the distinct reasons for which an entry waits.
+func (j slurmJob) allReasons() string {
+	return strings.Join(append([]string{j.slurmReason()}, j.reasons...), ",")
+}

@@ -2,8 +2,8 @@ package slurmtools
 
 import "strings"
 
-// blanks are fields of a document that have nothing to say here. Programs look for each of
-// them, and read what Slurm writes where it has nothing either.
+// blanks are JSON fields for which Sluice has no data. Programs expect each of them, so they get the
+// value that Slurm writes when it has no data either.
 type blanks struct {
 	value any
 	names []string
@@ -11,7 +11,7 @@ type blanks struct {
 
 func blank(value any, names string) blanks { return blanks{value, strings.Fields(names)} }
 
-// fill gives a document those of the fields that it lacks.
+// fill adds the fields that a document lacks.
 func (m object) fill(lists ...blanks) object {
 	for _, list := range lists {
 		for _, name := range list.names {
@@ -23,12 +23,12 @@ func (m object) fill(lists ...blanks) object {
 	return m
 }
 
-func nothing() (text, number, zero, no, list any) {
+func blankValues() (text, number, zero, no, list any) {
 	return "", numberOf(0, false), 0, false, []string{}
 }
 
 func jobBlanks() []blanks {
-	text, number, zero, no, list := nothing()
+	text, number, zero, no, list := blankValues()
 	return []blanks{
 		blank(text, "admin_comment batch_features burst_buffer burst_buffer_state cluster_features container_id cpus_per_tres cron extra failed_node federation_origin federation_siblings_active "+
 			"federation_siblings_viable licenses_allocated mail_user mcs_label memory_per_tres network prefer selinux_context system_comment tres_bind tres_freq tres_per_job tres_per_socket tres_per_task"),
@@ -41,7 +41,7 @@ func jobBlanks() []blanks {
 }
 
 func nodeBlanks() []blanks {
-	text, number, zero, _, list := nothing()
+	text, number, zero, _, list := blankValues()
 	return []blanks{
 		blank(text, "burstbuffer_network_address cluster_name gpu_spec instance_id instance_type mcs_label specialized_cpus topology"),
 		blank(number, "resume_after tls_cert_last_renewal"),

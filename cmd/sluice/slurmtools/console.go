@@ -14,8 +14,8 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// scontrolLines asks for one command after the other, as scontrol does that is given none.
-func (a *app) scontrolLines(ctx context.Context) error {
+// scontrolInteractive prompts for one command after another, as scontrol does without arguments.
+func (a *app) scontrolInteractive(ctx context.Context) error {
 	lines, last, failed := bufio.NewScanner(a.in), []string(nil), false
 	for {
 		fmt.Fprint(a.out, "scontrol: ")
@@ -39,7 +39,7 @@ func (a *app) scontrolLines(ctx context.Context) error {
 		}
 		if err := a.scontrol(ctx, words); err != nil {
 			failed = true
-			a.reportSlurm("scontrol", err)
+			a.printError("scontrol", err)
 		}
 	}
 	if failed {
@@ -48,8 +48,8 @@ func (a *app) scontrolLines(ctx context.Context) error {
 	return lines.Err()
 }
 
-// scontrolPing says who leads.
-func (a *app) scontrolPing(ctx context.Context, given slurmGiven) error {
+// scontrolPing prints which server is the leader.
+func (a *app) scontrolPing(ctx context.Context, given givenOptions) error {
 	c, err := a.connect()
 	if err != nil {
 		return err
@@ -59,7 +59,7 @@ func (a *app) scontrolPing(ctx context.Context, given slurmGiven) error {
 	if err != nil {
 		return err
 	}
-	if given.documented() {
+	if given.wantsDocument() {
 		return a.printSlurmDocument(given, "scontrol", "pings", []object{{"hostname": s.GetLeader(), "pinged": "UP", "responding": true, "latency": time.Since(began).Microseconds(), "mode": "primary", "primary": true}})
 	}
 	fmt.Fprintf(a.out, "Slurmctld(primary) at %s is UP\n", clean(s.GetLeader()))
@@ -68,10 +68,10 @@ func (a *app) scontrolPing(ctx context.Context, given slurmGiven) error {
 
 // scontrolCompleting lists the jobs that have ended and whose processes have not.
 func (a *app) scontrolCompleting(ctx context.Context) error {
-	jobs, err := a.slurmJobs(ctx, everyJob())
+	jobs, err := a.fetchJobs(ctx, everyJob())
 	for _, j := range jobs {
-		if j.queued() == "COMPLETING" {
-			since := max(time.Duration(j.wall()-first2(j.endMs(), j.wall()))*time.Millisecond, 0)
+		if j.queueState() == "COMPLETING" {
+			since := max(time.Duration(j.wall()-firstNonZero(j.endMs(), j.wall()))*time.Millisecond, 0)
 			fmt.Fprintf(a.out, "JobId=%s EndTime=%s CompletingTime=%s Nodes(COMPLETING)=%s\n", j.GetId(), j.stamp(j.endMs(), "Unknown"), slurmTime(since, true), slurm.Compress(j.nodes))
 		}
 	}
@@ -87,16 +87,16 @@ func (a *app) scontrolWait(ctx context.Context, words []string) error {
 	if err := checkJobs("scontrol", refs); err != nil {
 		return err
 	}
-	for told := false; ; told = true {
-		jobs, err := a.slurmJobs(ctx, everyJob(), refs...)
+	for warned := false; ; warned = true {
+		jobs, err := a.fetchJobs(ctx, everyJob(), refs...)
 		if err != nil {
 			return err
 		}
-		at := slices.IndexFunc(jobs, func(j slurmJob) bool { return j.is(refs[0]) })
+		at := slices.IndexFunc(jobs, func(j slurmJob) bool { return j.matches(refs[0]) })
 		if at < 0 {
 			return workload.Errorf(workload.NotFound, "scontrol wait_job: Invalid job id specified: %s", refs[0].Text)
 		}
-		switch state := jobs[at].queued(); state {
+		switch state := jobs[at].queueState(); state {
 		case "RUNNING":
 			fmt.Fprintf(a.err, "scontrol: Nodes are ready for job %s\n", jobs[at].id())
 			return nil
@@ -104,7 +104,7 @@ func (a *app) scontrolWait(ctx context.Context, words []string) error {
 		default:
 			return workload.Errorf(workload.Conflict, "scontrol wait_job: Job %s no longer running", jobs[at].id())
 		}
-		if !told {
+		if !warned {
 			fmt.Fprintln(a.err, "scontrol: Waiting for nodes to boot")
 		}
 		select {

@@ -13,7 +13,7 @@ import (
 
 var scontrolOptions = []slurmOption{
 	{names: "all", short: 'a'},
-	{names: "cluster clusters", short: 'M', takes: hasValue, idle: oneCluster},
+	{names: "cluster clusters", short: 'M', takes: hasValue, warning: oneCluster},
 	{names: "details", short: 'd'},
 	{names: "federation"},
 	{names: "future", short: 'F'},
@@ -24,36 +24,35 @@ var scontrolOptions = []slurmOption{
 	{names: "oneliner", short: 'o'},
 	{names: "quiet", short: 'Q'},
 	{names: "sibling"},
-	{names: "uid", short: 'u', takes: hasValue, refuse: "acts for nobody else: who may what goes by the token"},
+	{names: "uid", short: 'u', takes: hasValue, refusal: "acts for nobody else: who may what goes by the token"},
 	{names: "verbose", short: 'v'},
 	{names: "yaml", takes: mayHaveValue},
 }
 
-// scontrolVerbs are those that have an answer here, each with the fewest letters that mean
-// it, in the order in which Slurm looks for them.
-var scontrolVerbs = []shortWord{{"cancel_reboot", 3}, {"completing", 2}, {"help", 2}, {"ping", 3}, {"reboot_nodes", 3}, {"requeue", 3}, {"requeuehold", 11}, {"hold", 4}, {"holdu", 5}, {"uhold", 5}, {"release", 3}, {"suspend", 2}, {"resume", 3}, {"top", 3},
+// scontrolVerbs are the supported verbs, in the order in which Slurm matches them.
+var scontrolVerbs = []keyword{{"cancel_reboot", 3}, {"completing", 2}, {"help", 2}, {"ping", 3}, {"reboot_nodes", 3}, {"requeue", 3}, {"requeuehold", 11}, {"hold", 4}, {"holdu", 5}, {"uhold", 5}, {"release", 3}, {"suspend", 2}, {"resume", 3}, {"top", 3},
 	{"wait_job", 2}, {"show", 3}, {"write", 5}, {"update", 1}, {"version", 4}, {"notify", 1}}
 
-// shortWord is a word that may be typed as its beginning.
-type shortWord struct {
-	word  string
-	least int
+// keyword is a word that may be shortened to a prefix of at least minLen letters.
+type keyword struct {
+	word   string
+	minLen int
 }
 
-// wholeWord finds what a beginning means; "" where it means nothing.
-func wholeWord(words []shortWord, typed string) string {
+// matchKeyword returns the keyword that a prefix stands for, or "".
+func matchKeyword(words []keyword, typed string) string {
 	typed = strings.ToLower(typed)
 	for _, w := range words {
-		if len(typed) >= w.least && strings.HasPrefix(w.word, typed) {
+		if len(typed) >= w.minLen && strings.HasPrefix(w.word, typed) {
 			return w.word
 		}
 	}
 	return ""
 }
 
-// scontrol has the verbs that scripts use.
+// scontrol implements the verbs that scripts use.
 func (a *app) scontrol(ctx context.Context, args []string) error {
-	given, words, err := a.slurmArgs("scontrol", args, scontrolOptions)
+	given, words, err := a.parseArgs("scontrol", args, scontrolOptions)
 	if err != nil {
 		return err
 	}
@@ -63,15 +62,15 @@ func (a *app) scontrol(ctx context.Context, args []string) error {
 		}
 		return ""
 	}
-	verb := wholeWord(scontrolVerbs, at(0))
+	verb := matchKeyword(scontrolVerbs, at(0))
 	if given.has("help") || verb == "help" {
-		a.slurmHelp("scontrol", scontrolOptions)
+		a.printHelp("scontrol", scontrolOptions)
 		return nil
 	}
 	switch verb {
 	case "":
 		if len(words) == 0 {
-			return a.scontrolLines(ctx)
+			return a.scontrolInteractive(ctx)
 		}
 	case "completing":
 		return a.scontrolCompleting(ctx)
@@ -90,7 +89,7 @@ func (a *app) scontrol(ctx context.Context, args []string) error {
 	case "cancel_reboot":
 		return a.scontrolCancelReboot(ctx, words[1:])
 	case "update":
-		if ofNodes(words[1:]) {
+		if namesNodes(words[1:]) {
 			return a.scontrolUpdateNodes(ctx, words[1:])
 		}
 		return a.scontrolUpdate(ctx, words[1:])
@@ -105,8 +104,8 @@ func (a *app) scontrol(ctx context.Context, args []string) error {
 	return workload.Errorf(workload.Invalid, "scontrol %s: is not built", at(0)).Hint("scontrol show, update, hold, release, requeue, requeuehold, wait_job, completing, reboot, write or ping")
 }
 
-// scontrolJobs holds, releases or requeues jobs: ids, arrays or parts of them, in lists
-// with commas, or all that wait or run under a name. Slurm's "requeue Incomplete," and
+// scontrolJobs holds, releases or requeues jobs. It takes a comma-separated list of ids, arrays or
+// parts of arrays, or a name that selects all its unfinished jobs. Slurm's "requeue Incomplete," and
 // the like are errors.
 func (a *app) scontrolJobs(ctx context.Context, verb string, args []string) error {
 	list := strings.Join(args, ",")
@@ -122,13 +121,13 @@ func (a *app) scontrolJobs(ctx context.Context, verb string, args []string) erro
 	if err := checkJobs("scontrol "+verb, refs); err != nil {
 		return err
 	}
-	if err := wholly("scontrol "+verb, refs); err != nil {
+	if err := checkWholeJobs("scontrol "+verb, refs); err != nil {
 		return err
 	}
 	if len(refs) == 0 && name == "" {
 		return usagef("scontrol %s: too few arguments", verb).Hint("scontrol %s JOB...", verb)
 	}
-	jobs, err := a.slurmJobs(ctx, everyJob(), refs...)
+	jobs, err := a.fetchJobs(ctx, everyJob(), refs...)
 	if err != nil {
 		return err
 	}
@@ -150,7 +149,7 @@ func (a *app) scontrolJobs(ctx context.Context, verb string, args []string) erro
 		}
 	}
 	for _, ref := range refs {
-		do(ref.Text, func(j slurmJob) bool { return j.is(ref) })
+		do(ref.Text, func(j slurmJob) bool { return j.matches(ref) })
 	}
 	if name != "" {
 		do(name, func(j slurmJob) bool { return j.name() == name && !workload.Phase(j.GetPhase()).Final() })

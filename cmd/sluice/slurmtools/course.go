@@ -10,9 +10,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// suspend stops the processes of a job where they are, or lets them go on.
-func suspend(ctx context.Context, c *client.Client, id string, still bool) error {
-	if !still {
+// suspend pauses the processes of a job, or resumes them.
+func suspend(ctx context.Context, c *client.Client, id string, pause bool) error {
+	if !pause {
 		_, err := c.ReleaseJob(ctx, &sluicev1.ReleaseJobRequest{Id: id, Resume: true})
 		return err
 	}
@@ -23,48 +23,48 @@ func suspend(ctx context.Context, c *client.Client, id string, still bool) error
 	return err
 }
 
-// code is the reason for which a job is where it is.
+// code returns the reason code of the job's current state.
 func (j slurmJob) code() workload.Code { return workload.Code(j.GetReason().GetCode()) }
 
-// trouble says what is wrong with a job that counts as running; "" where nothing is.
-func (j slurmJob) trouble() string {
+// problem says what is wrong with a job that counts as running, or returns "".
+func (j slurmJob) problem() string {
 	if workload.Phase(j.GetPhase()) == workload.Active && (j.code() == workload.CodeSilent || j.code() == workload.CodeIdle) {
 		return j.GetReason().GetText()
 	}
 	return ""
 }
 
-// troublesTold bounds the warnings under a list.
-const troublesTold = 5
+// maxProblemWarnings limits the warnings below a list.
+const maxProblemWarnings = 5
 
-// tellTroubles warns of the jobs of a list that have lost a node or are idle: its usual columns
-// have no place for that.
-func (a *app) tellTroubles(tool string, jobs []slurmJob) {
-	told := 0
+// warnProblems warns of listed jobs that have lost a node or are idle, which the usual columns do not
+// show.
+func (a *app) warnProblems(tool string, jobs []slurmJob) {
+	count := 0
 	for _, j := range jobs {
-		if text := j.trouble(); text != "" && j.part <= 1 {
-			told++
-			if told <= troublesTold {
+		if text := j.problem(); text != "" && j.part <= 1 {
+			count++
+			if count <= maxProblemWarnings {
 				fmt.Fprintf(a.err, "%s: warning: job %s: %s\n", tool, j.id(), clean(text))
 			}
 		}
 	}
-	if told > troublesTold {
-		fmt.Fprintf(a.err, "%s: warning: and %d more; -o '%%i %%r' has all\n", tool, told-troublesTold)
+	if count > maxProblemWarnings {
+		fmt.Fprintf(a.err, "%s: warning: and %d more; -o '%%i %%r' has all\n", tool, count-maxProblemWarnings)
 	}
 }
 
-// fieldWords are the keys of a job document by the names that scontrol update has for them.
-var fieldWords = map[string]string{"notBefore": "StartTime", "after": "Dependency", "tenant": "Account", "gang": "NumNodes or TresPerNode"}
+// updateFieldNames maps the keys of a job document to their names in scontrol update.
+var updateFieldNames = map[string]string{"notBefore": "StartTime", "after": "Dependency", "tenant": "Account", "gang": "NumNodes or TresPerNode"}
 
-// inSlurmsWords has a refused change name the field that the person typed.
-func inSlurmsWords(err error) error {
+// withSlurmFieldName makes the error of a refused update name the field as the user typed it.
+func withSlurmFieldName(err error) error {
 	if workload.KindOf(err) != workload.Conflict {
 		return err
 	}
 	key, text := wire.RemoteFieldOf(err)
-	if fieldWords[key] == "" {
+	if updateFieldNames[key] == "" {
 		return err
 	}
-	return workload.Errorf(workload.Conflict, "%s: %s", fieldWords[key], text).Hint("scontrol requeuehold JOB lets it save and leave; change it then, and release it")
+	return workload.Errorf(workload.Conflict, "%s: %s", updateFieldNames[key], text).Hint("scontrol requeuehold JOB lets it save and leave; change it then, and release it")
 }

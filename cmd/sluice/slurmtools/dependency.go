@@ -12,19 +12,19 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// likeMark stands before the job of a condition that means, for each index of an array, the
-// same index of the other; likeIndex puts the job there.
-const likeMark = "like "
+// sameIndexPrefix marks a condition under which each index of an array waits for the same index of
+// another array. resolveSameIndex replaces the mark with that job.
+const sameIndexPrefix = "like "
 
-// jobsBefore asks for the jobs that conditions name, and for singleton for those of the user
-// that have not ended: there may be a hundred thousand others.
-func (a *app) jobsBefore(ctx context.Context, after []workload.After, singleton bool, user string) (jobs []slurmJob, err error) {
+// fetchDependencies fetches the jobs that the conditions name and, for singleton, the user's
+// unfinished jobs. It fetches no others, as there may be a hundred thousand.
+func (a *app) fetchDependencies(ctx context.Context, after []workload.After, singleton bool, user string) (jobs []slurmJob, err error) {
 	var refs []slurm.JobRef
 	for _, x := range after {
 		refs = append(refs, slurm.JobRefs(x.Job)...)
 	}
 	if len(refs) > 0 {
-		if jobs, err = a.slurmJobs(ctx, everyJob(), refs...); err != nil {
+		if jobs, err = a.fetchJobs(ctx, everyJob(), refs...); err != nil {
 			return nil, err
 		}
 	}
@@ -35,7 +35,7 @@ func (a *app) jobsBefore(ctx context.Context, after []workload.After, singleton 
 	for _, j := range jobs {
 		known[j.GetId()] = true
 	}
-	own, err := a.slurmJobs(ctx, &sluicev1.ListJobsRequest{Users: []string{user}})
+	own, err := a.fetchJobs(ctx, &sluicev1.ListJobsRequest{Users: []string{user}})
 	for _, j := range own {
 		if !known[j.GetId()] {
 			jobs = append(jobs, j)
@@ -44,26 +44,26 @@ func (a *app) jobsBefore(ctx context.Context, after []workload.After, singleton 
 	return jobs, err
 }
 
-// unlikened names the jobs of conditions that likeIndex has yet to settle.
-func unlikened(after []workload.After) []workload.After {
+// trimSameIndex returns a copy of the conditions without sameIndexPrefix.
+func trimSameIndex(after []workload.After) []workload.After {
 	out := slices.Clone(after)
 	for i := range out {
-		out[i].Job = strings.TrimPrefix(out[i].Job, likeMark)
+		out[i].Job = strings.TrimPrefix(out[i].Job, sameIndexPrefix)
 	}
 	return out
 }
 
-// waitsFor puts jobs in the place of what --dependency names: an array as a whole, one or
-// some of its indices, and for singleton the earlier jobs of that name and user.
-func waitsFor(j slurm.Job, jobs []slurmJob) []workload.After {
+// resolveDependencies turns what --dependency names into conditions on jobs: a whole array, some of
+// its indices, or for singleton the earlier jobs with the same name and user.
+func resolveDependencies(j slurm.Job, jobs []slurmJob) []workload.After {
 	var out []workload.After
 	for i, x := range j.Spec.After {
 		if slices.Contains(j.Like, i) && j.Array != nil {
-			x.Job = likeMark + x.Job
+			x.Job = sameIndexPrefix + x.Job
 			out = append(out, x)
 			continue
 		}
-		out = append(out, jobsOf(x, jobs)...)
+		out = append(out, expandCondition(x, jobs)...)
 	}
 	if !j.Singleton {
 		return out
@@ -75,13 +75,13 @@ func waitsFor(j slurm.Job, jobs []slurmJob) []workload.After {
 		}
 	}
 	if n == len(out) && slices.ContainsFunc(out, func(x workload.After) bool { return x.Way > 0 || j.SingletonWay > 0 }) {
-		return nil // one condition is enough, and this one holds
+		return nil // One condition is enough, and singleton already holds.
 	}
 	return out
 }
 
-// jobsOf lists the conditions that one on a job, an array or some indices of it comes to.
-func jobsOf(x workload.After, jobs []slurmJob) []workload.After {
+// expandCondition turns a condition on a job, an array or some of its indices into conditions on job ids.
+func expandCondition(x workload.After, jobs []slurmJob) []workload.After {
 	refs := slurm.JobRefs(x.Job)
 	if len(refs) != 1 {
 		return []workload.After{x}
@@ -90,7 +90,7 @@ func jobsOf(x workload.After, jobs []slurmJob) []workload.After {
 	var out []workload.After
 	for _, j := range jobs {
 		first, index := j.array()
-		if index == "" || !j.is(refs[0]) {
+		if index == "" || !j.matches(refs[0]) {
 			continue
 		}
 		if (!some || indices == "*") && first == id && j.spec.Group != nil {
@@ -107,12 +107,12 @@ func jobsOf(x workload.After, jobs []slurmJob) []workload.After {
 	return out
 }
 
-// likeIndex settles the conditions of one index of an array. Where the other has no such
-// index, all of it counts, as under Slurm.
-func likeIndex(after []workload.After, index int, jobs []slurmJob) []workload.After {
+// resolveSameIndex resolves the conditions of one array index. If the other array has no such index,
+// the whole array counts, as under Slurm.
+func resolveSameIndex(after []workload.After, index int, jobs []slurmJob) []workload.After {
 	var out []workload.After
 	for _, x := range after {
-		other, like := strings.CutPrefix(x.Job, likeMark)
+		other, like := strings.CutPrefix(x.Job, sameIndexPrefix)
 		if !like {
 			out = append(out, x)
 			continue
@@ -127,7 +127,7 @@ func likeIndex(after []workload.After, index int, jobs []slurmJob) []workload.Af
 			out = append(out, x)
 			continue
 		}
-		out = append(out, jobsOf(x, jobs)...)
+		out = append(out, expandCondition(x, jobs)...)
 	}
 	return out
 }

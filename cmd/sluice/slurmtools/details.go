@@ -15,7 +15,7 @@ import (
 func (j slurmJob) gresDetail() []string {
 	out := []string{}
 	for _, node := range j.nodes {
-		if j.gpuCount() == 0 { // a part without any
+		if j.gpuCount() == 0 { // A part may have no GPUs.
 			out = append(out, "")
 			continue
 		}
@@ -25,12 +25,12 @@ func (j slurmJob) gresDetail() []string {
 				slots = append(slots, id.Slot())
 			}
 		}
-		out = append(out, fmt.Sprintf("gpu:%d(IDX:%s)", len(slots), spans(slots)))
+		out = append(out, fmt.Sprintf("gpu:%d(IDX:%s)", len(slots), formatRanges(slots)))
 	}
 	return out
 }
 
-// addDetails are the lines of scontrol --details: which GPUs a job has on which nodes.
+// addDetails adds the lines of scontrol --details, which say which GPUs a job has on which nodes.
 func (j slurmJob) addDetails(e *entry) {
 	if !j.allocated() {
 		return
@@ -48,8 +48,8 @@ func (j slurmJob) addDetails(e *entry) {
 	}
 }
 
-// typedNodes reads a list of nodes that is typed, or stands in a file or on standard input.
-func (a *app) typedNodes(typed string) ([]string, error) {
+// readNodeList reads a list of nodes from the argument itself, from a file or from standard input.
+func (a *app) readNodeList(typed string) ([]string, error) {
 	if typed == "" {
 		return nil, workload.Errorf(workload.Invalid, "scontrol show hostlist: names no nodes").Hint("scontrol show hostlist n01,n02")
 	}
@@ -72,8 +72,8 @@ func (a *app) typedNodes(typed string) ([]string, error) {
 	return slurm.Expand(typed)
 }
 
-// byNumber orders nodes by name and number, so that n2 comes before n10.
-func byNumber(x, y string) int {
+// compareNodeNames orders nodes by name and number, so that n2 comes before n10.
+func compareNodeNames(x, y string) int {
 	name := func(s string) string { return strings.TrimRight(s, "0123456789") }
 	if by := strings.Compare(name(x), name(y)); by != 0 {
 		return by

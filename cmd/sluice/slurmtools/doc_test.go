@@ -28,9 +28,9 @@ func answersTable() string {
 				text = "`-" + string(o.short) + "` " + text
 			}
 			switch {
-			case o.refuse != "":
+			case o.refusal != "":
 				refused = append(refused, text)
-			case o.idle != "":
+			case o.warning != "":
 				idle = append(idle, text)
 			default:
 				works = append(works, text)
@@ -69,7 +69,7 @@ func fieldsOf[T any](fields []slurmField[T]) (letters, names, none string) {
 		}
 		name := strings.Fields(f.name)[0]
 		var zero T
-		if _, nodes := any(zero).(nodeGroup); nodes && f.cell(any(nodeGroup{[]slurmNode{newSlurmNode(&sluicev1.Node{Processors: 1, Memory: 1 << 30})}}).(T)) == unknownHere {
+		if _, nodes := any(zero).(nodeGroup); nodes && f.cell(any(nodeGroup{[]slurmNode{newSlurmNode(&sluicev1.Node{Processors: 1, Memory: 1 << 30})}}).(T)) == notAvailable {
 			e = append(e, name)
 			continue
 		}

@@ -8,27 +8,27 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-// Of nodes the servers tell how many devices a job can be given now. One that a person keeps
-// jobs off, or that is not well, has none, just as one of ASICs, and is a drained node to Slurm.
+// The servers report how many devices of a node a job can get now. The count is zero for a node of
+// ASICs, but also for a GPU node that is unhealthy or kept from jobs. Slurm calls the latter drained.
 
-// closed reports a node that takes no new job. The decision may still count its GPUs for a moment.
-func closed(n *sluicev1.Node) bool {
+// inMaintenance reports whether a node takes no new job. The plan may still count its GPUs for a moment.
+func inMaintenance(n *sluicev1.Node) bool {
 	return n.GetMaintenance() != nil && n.GetMaintenance().GetState() != "waiting"
 }
 
-// mayHaveGPUs reports whether a node that no job can be given may be one of GPUs all the same.
+// mayHaveGPUs reports whether a node that offers no device to jobs may have GPUs all the same.
 func mayHaveGPUs(n *sluicev1.Node) bool {
-	return n.GetDevices().GetTrainable() == 0 && n.GetDevices().GetTotal() > 0 && (len(n.GetDrivers()) == 0 || closed(n) ||
+	return n.GetDevices().GetTrainable() == 0 && n.GetDevices().GetTotal() > 0 && (len(n.GetDrivers()) == 0 || inMaintenance(n) ||
 		slices.ContainsFunc(n.GetDrivers(), func(d *sluicev1.NodeDriver) bool {
 			return (d.Devices > 0 || (d.State != "absent" && d.State != "not-built")) && (d.Driver == "nvml" || d.Driver == "sim")
 		}))
 }
 
-// addDrained asks for the devices of nodes that may be drained: of few by name, of many at once.
+// addDrained fetches the devices of nodes that may be drained: node by node for a few, otherwise in one call.
 func (a *app) addDrained(ctx context.Context, c *client.Client, nodes []slurmNode) ([]slurmNode, error) {
 	var asked []string
 	for _, n := range nodes {
-		if closed(n.Node) {
+		if inMaintenance(n.Node) {
 			n.Devices.Trainable = 0
 		}
 		if mayHaveGPUs(n.Node) {
@@ -46,19 +46,19 @@ func (a *app) addDrained(ctx context.Context, c *client.Client, nodes []slurmNod
 		}
 		gpus = append(gpus, resp.GetGpus()...)
 	}
-	return drained(nodes, gpus), nil
+	return markDrained(nodes, gpus), nil
 }
 
-// drained marks the nodes whose GPUs no job can be given, and leaves out those without any.
-func drained(nodes []slurmNode, gpus []*sluicev1.Gpu) []slurmNode {
-	return slices.DeleteFunc(nodes, func(n slurmNode) bool { return n.GetDevices().GetTrainable() == 0 && !n.drain(gpus) })
+// markDrained marks the nodes whose GPUs no job can get, and drops the nodes without GPUs.
+func markDrained(nodes []slurmNode, gpus []*sluicev1.Gpu) []slurmNode {
+	return slices.DeleteFunc(nodes, func(n slurmNode) bool { return n.GetDevices().GetTrainable() == 0 && !n.markIfDrained(gpus) })
 }
 
-// drain counts a node's GPUs, and finds why they are kept from jobs.
-func (n slurmNode) drain(gpus []*sluicev1.Gpu) bool {
+// markIfDrained counts a node's GPUs and records why jobs cannot use them. It reports whether there are any.
+func (n slurmNode) markIfDrained(gpus []*sluicev1.Gpu) bool {
 	count := int64(0)
-	if closed(n.Node) {
-		n.kept.why = n.GetMaintenance().GetReason()
+	if inMaintenance(n.Node) {
+		n.draining.why = n.GetMaintenance().GetReason()
 	}
 	for _, g := range gpus {
 		if g.GetNode() != n.GetId() || g.GetKind() != "gpu" {
@@ -66,29 +66,29 @@ func (n slurmNode) drain(gpus []*sluicev1.Gpu) bool {
 		}
 		count++
 		switch {
-		case n.kept.why != "":
+		case n.draining.why != "":
 		case g.GetHealth() != "" && g.GetHealth() != "healthy":
-			n.kept.why = "GPUs are " + g.GetHealth()
+			n.draining.why = "GPUs are " + g.GetHealth()
 		case g.GetReason() == "OVERRIDE":
-			n.kept.why = g.GetReasonText()
+			n.draining.why = g.GetReasonText()
 			for _, f := range g.GetReasonFigures() {
-				if f.GetName() == "because" { // what the person said
-					n.kept.why = cmpOr(f.GetText(), n.kept.why)
+				if f.GetName() == "because" { // This is the reason that the operator gave.
+					n.draining.why = cmpOr(f.GetText(), n.draining.why)
 				}
 			}
 		}
 	}
 	if count > 0 {
-		n.Devices.Trainable, n.kept.drained = count, true
-		n.kept.why = cmpOr(n.kept.why, "kept off jobs")
+		n.Devices.Trainable, n.draining.drained = count, true
+		n.draining.why = cmpOr(n.draining.why, "kept off jobs")
 	}
 	return count > 0
 }
 
 func (n slurmNode) drainedBy() string { return cmpOr(n.GetMaintenance().GetBy(), "Unknown") }
 
-// kept is what keeps jobs off a node.
-type kept struct {
+// drainState says whether a node is drained, and why.
+type drainState struct {
 	drained bool
 	why     string
 }

@@ -16,7 +16,7 @@ func TestNodesThatAreKeptFromJobsAreDrained(t *testing.T) {
 	gpu := func(node, kind, health, why string) *sluicev1.Gpu {
 		return &sluicev1.Gpu{Node: node, Kind: kind, Health: health, Reason: why, ReasonText: "a person decided", ReasonFigures: []*sluicev1.Figure{{Name: "because", Text: "new fans"}}}
 	}
-	nodes := drained([]slurmNode{node("n1", "ready", 2, 0), node("n2", "ready", 0, 0), node("n3", "ready", 0, 1), node("a1", "ready", 0, 0), node("n4", "lost", 0, 0), node("n5", "ready", 0, 0)}, []*sluicev1.Gpu{
+	nodes := markDrained([]slurmNode{node("n1", "ready", 2, 0), node("n2", "ready", 0, 0), node("n3", "ready", 0, 1), node("a1", "ready", 0, 0), node("n4", "lost", 0, 0), node("n5", "ready", 0, 0)}, []*sluicev1.Gpu{
 		gpu("n2", "gpu", "healthy", "OVERRIDE"), gpu("n2", "gpu", "healthy", "OVERRIDE"), gpu("n3", "gpu", "healthy", "PRICE"), gpu("a1", "asic", "healthy", "PRICE"), gpu("n4", "gpu", "healthy", ""), gpu("n5", "gpu", "quarantined", "PRICE")})
 	var got []string
 	for _, n := range nodes {

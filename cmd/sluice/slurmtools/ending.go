@@ -15,16 +15,16 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// ending is a job that a scancel has chosen: with signals it is sent those, and without any
-// it is cancelled.
-type ending struct {
+// cancelTarget is a job that scancel has selected. It is sent the signals, or cancelled if there are
+// none.
+type cancelTarget struct {
 	slurmJob
 	signals []*sluicev1.SignalJobRequest
 }
 
-// scancelVariables takes options that are not given from the environment. A filter that is
-// left out would cancel more than was meant, so that none is passed over.
-func (a *app) scancelVariables(given slurmGiven) error {
+// scancelVariables takes options that are not given from the environment. It ignores no variable,
+// because a missing filter would cancel more than was meant.
+func (a *app) scancelVariables(given givenOptions) error {
 	for _, o := range scancelOptions {
 		if !slices.Contains([]string{"account", "batch", "cron", "ctld", "full", "hurry", "interactive", "name", "partition", "qos", "state", "user", "verbose", "wckey"}, o.name()) {
 			continue
@@ -33,8 +33,8 @@ func (a *app) scancelVariables(given slurmGiven) error {
 		value := a.env(variable)
 		switch {
 		case value == "" || given.has(o.name()):
-		case o.refuse != "":
-			return workload.Errorf(workload.Invalid, "scancel: %s: %s", variable, o.refuse).Hint("unset %s", variable)
+		case o.refusal != "":
+			return workload.Errorf(workload.Invalid, "scancel: %s: %s", variable, o.refusal).Hint("unset %s", variable)
 		case o.takes == hasValue:
 			given[o.name()] = []string{value}
 		case slices.Contains([]string{"false", "f"}, strings.ToLower(value)):
@@ -47,7 +47,7 @@ func (a *app) scancelVariables(given slurmGiven) error {
 	return nil
 }
 
-// checkJobs refuses what names no job whatever there is, before anything is done.
+// checkJobs refuses references that cannot name any job, before anything is done.
 func checkJobs(tool string, refs []slurm.JobRef) error {
 	for _, ref := range refs {
 		if strings.Trim(ref.Job(), "0") == "" {
@@ -57,14 +57,14 @@ func checkJobs(tool string, refs []slurm.JobRef) error {
 	return nil
 }
 
-// stranger reports whether nobody knows a name: no account here has it, nor any of the jobs.
-func (a *app) stranger(name string, jobs []slurmJob) bool {
+// isUnknownUser reports whether a name belongs to no local account and to none of the jobs.
+func (a *app) isUnknownUser(name string, jobs []slurmJob) bool {
 	return accountOf(name).uid == nobody && !slices.Contains([]string{a.env("USER"), a.env("LOGNAME"), nobody, "nobody", callerName()}, name) &&
-		!slices.ContainsFunc(jobs, func(j slurmJob) bool { return j.of(name) })
+		!slices.ContainsFunc(jobs, func(j slurmJob) bool { return j.belongsTo(name) })
 }
 
-// sure asks about a job, or about each of the steps that are named, as --interactive does.
-func (a *app) sure(e *ending) bool {
+// confirmCancel prompts for a job, or for each named step, as --interactive does.
+func (a *app) confirmCancel(e *cancelTarget) bool {
 	ask := func(what, id string) bool {
 		fmt.Fprintf(a.out, "Cancel %s=%s name=%s partition=%s [y/n]? ", what, id, clean(e.name()), clean(e.partition()))
 		var answer string
@@ -85,8 +85,8 @@ func (j slurmJob) stepID(s *sluicev1.SignalJobRequest) string {
 	return j.id() + "." + strconv.Itoa(int(s.GetStep()))
 }
 
-// tellEndings says what a scancel is about to do, in Slurm's words.
-func (a *app) tellEndings(given slurmGiven, want cancelled, jobs []slurmJob, chosen []ending) {
+// reportTargets prints what scancel is about to do, in Slurm's wording.
+func (a *app) reportTargets(given givenOptions, want cancelFilter, jobs []slurmJob, chosen []cancelTarget) {
 	say := func(format string, args ...any) {
 		fmt.Fprintln(a.err, "scancel: "+clean(fmt.Sprintf(format, args...)))
 	}
@@ -100,11 +100,11 @@ func (a *app) tellEndings(given slurmGiven, want cancelled, jobs []slurmJob, cho
 	for _, e := range chosen {
 		for _, s := range e.signals {
 			if s.Step != nil {
-				say("%s step %s", signalled(s.GetSignal()), e.stepID(s))
+				say("%s step %s", signalPrefix(s.GetSignal()), e.stepID(s))
 			}
 		}
 		if len(e.signals) == 0 || e.signals[0].Step == nil {
-			say("%s %sjob %s", signalled(given.last("signal")), kind, e.id())
+			say("%s %sjob %s", signalPrefix(given.last("signal")), kind, e.id())
 		}
 	}
 	if len(chosen) > 0 {
@@ -124,14 +124,14 @@ func (a *app) tellEndings(given slurmGiven, want cancelled, jobs []slurmJob, cho
 		return
 	}
 	for _, j := range jobs {
-		if slices.ContainsFunc(want.refs, j.is) {
+		if slices.ContainsFunc(want.refs, j.matches) {
 			say("error: Kill job error on job id %s: Job/step already completing or completed", j.id())
 		}
 	}
 }
 
-// signalled begins the line that tells of a signal; "" is none that was asked for.
-func signalled(name string) string {
+// signalPrefix returns the start of the line that announces a signal. An empty name means a plain cancel.
+func signalPrefix(name string) string {
 	if name == "" {
 		return "Terminating"
 	}

@@ -7,16 +7,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// slurmUnreachable is how each tool says that no server answers, word by word: clients
-// look for it to tell an outage from a job that is gone.
+// slurmUnreachable holds each tool's exact prefix for the error that no server answers. Clients look
+// for it to tell an outage from a job that is gone.
 var slurmUnreachable = map[string]string{
 	"squeue": "slurm_load_jobs error: ", "scontrol": "slurm_load_jobs error: ", "sinfo": "slurm_load_partitions: ", "sbatch": "sbatch: error: Batch job submission failed: ",
 	"scancel": "scancel: error: ", "sacct": "sacct: error: ", "sacctmgr": "sacctmgr: error: ",
 }
 
-// reportSlurm prints an error as Slurm's tools do: their name, and what they were told by
-// the servers without it.
-func (a *app) reportSlurm(tool string, err error) {
+// printError prints an error as Slurm's tools do, with the tool's name once at the start of each line.
+func (a *app) printError(tool string, err error) {
 	kind := workload.KindOf(err)
 	if head := slurmUnreachable[tool]; head != "" && (kind == workload.Unavailable || kind == workload.NotLeader) {
 		fmt.Fprintf(a.err, "%sUnable to contact slurm controller (connect failure)\n", head)
@@ -24,7 +23,7 @@ func (a *app) reportSlurm(tool string, err error) {
 	for line := range strings.Lines(err.Error()) {
 		line = strings.TrimRight(line, "\n")
 		switch {
-		case strings.HasPrefix(line, " "), line == "", strings.HasPrefix(line, "slurm_"): // a quoted line, or Slurm's own
+		case strings.HasPrefix(line, " "), line == "", strings.HasPrefix(line, "slurm_"): // Quoted lines and Slurm's own stay as they are.
 		default:
 			line = tool + ": error: " + strings.TrimPrefix(line, tool+": ")
 		}

@@ -26,7 +26,7 @@ func TestListsOutliveAServer(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var out, errs bytes.Buffer
 		a, calls := &app{out: &out, err: &errs}, 0
-		err := a.every(ctx, "squeue", time.Millisecond, func() error {
+		err := a.repeatList(ctx, "squeue", time.Millisecond, func() error {
 			calls++
 			if calls == len(tt.answers) {
 				cancel()

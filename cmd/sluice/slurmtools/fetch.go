@@ -10,10 +10,9 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// slurmJobs asks for jobs as Slurm's tools show them, and of them for those that refs
-// name where there are any. An older server sends all and each one's document, so
-// callers look again at what they get.
-func (a *app) slurmJobs(ctx context.Context, req *sluicev1.ListJobsRequest, refs ...slurm.JobRef) ([]slurmJob, error) {
+// fetchJobs fetches jobs, limited to refs if there are any. An older server sends all jobs with their
+// documents, so callers must filter the result again.
+func (a *app) fetchJobs(ctx context.Context, req *sluicev1.ListJobsRequest, refs ...slurm.JobRef) ([]slurmJob, error) {
 	c, err := a.connect()
 	if err != nil {
 		return nil, err
@@ -27,13 +26,13 @@ func (a *app) slurmJobs(ctx context.Context, req *sluicev1.ListJobsRequest, refs
 	for _, m := range resp.GetJobs() {
 		j := newSlurmJob(m, a.now())
 		j.clock = slurmClock{market: resp.GetMarketMs(), speed: resp.GetMarketSpeed(), wall: resp.GetWallMs(), form: a.env("SLURM_TIME_FORMAT")}
-		j.asks = j.GetId() == a.env("SLURM_JOB_ID")
+		j.callerInside = j.GetId() == a.env("SLURM_JOB_ID")
 		jobs = append(jobs, j)
 	}
 	return jobs, err
 }
 
-// specOf reads what a job asks for. One that was not submitted by us reads the same.
+// specOf parses a job's spec, whether or not these tools submitted the job.
 func specOf(j *sluicev1.Job) workload.Spec {
 	var s workload.Spec
 	if j.GetSpec() == "" || json.Unmarshal([]byte(j.GetSpec()), &s) != nil {

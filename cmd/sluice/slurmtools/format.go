@@ -10,20 +10,20 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// slurmField is one field of a list: under a letter in -o, under a name in -O, and as a
-// key to sort by.
+// slurmField is one field of a list. It is selected by its letter in -o and by its name in -O, and can
+// be a sort key.
 type slurmField[T any] struct {
-	letter byte // 0: it has none
-	name   string
-	head   string
-	whole  bool         // never cut to a width, as times and nodes are
-	wide   bool         // nor is its head
-	cut    func(T) bool // tells what of it is cut all the same
-	cell   func(T) string
-	number func(T) int64 // sorts by it; nil: by the text
+	letter    byte // letter is 0 if the field has none.
+	name      string
+	head      string
+	keepValue bool         // The value is never cut to the width, as with times and nodes.
+	keepHead  bool         // The header is never cut to the width.
+	cut       func(T) bool // cut selects the items that are cut despite keepValue.
+	cell      func(T) string
+	number    func(T) int64 // number is the sort key; nil sorts by the text.
 }
 
-// slurmColumn is a field as a format asks for it, or the text between two.
+// slurmColumn is a field with the layout that a format gives it, or the text between two fields.
 type slurmColumn[T any] struct {
 	text  string
 	field *slurmField[T]
@@ -31,8 +31,8 @@ type slurmColumn[T any] struct {
 	right bool
 }
 
-// letterFormat reads %[.][width]letter as -o of squeue and sinfo has it. The minus of printf
-// means what goes without saying: to the left.
+// letterFormat parses %[.][width]letter, the -o format of squeue and sinfo. A minus is accepted as in
+// printf, and means the default, left alignment.
 func letterFormat[T any](tool, format string, fields []slurmField[T]) ([]slurmColumn[T], error) {
 	if strings.EqualFold(format, "%all") {
 		var all []string
@@ -41,13 +41,13 @@ func letterFormat[T any](tool, format string, fields []slurmField[T]) ([]slurmCo
 				all = append(all, "%"+string(f.letter))
 			}
 		}
-		slices.SortStableFunc(all, func(x, y string) int { return cmp.Compare(x[1]^' ', y[1]^' ') }) // small letters first
+		slices.SortStableFunc(all, func(x, y string) int { return cmp.Compare(x[1]^' ', y[1]^' ') }) // Lower case comes first.
 		format = strings.Join(all, "|")
 	}
 	var columns []slurmColumn[T]
 	for format != "" {
 		text, token, field := strings.Cut(format, "%")
-		token = strings.TrimLeft(token, "%") // several count as one
+		token = strings.TrimLeft(token, "%") // Repeated signs count as one.
 		if text != "" {
 			columns = append(columns, slurmColumn[T]{text: text})
 		}
@@ -71,8 +71,8 @@ func letterFormat[T any](tool, format string, fields []slurmField[T]) ([]slurmCo
 	return columns, nil
 }
 
-// nameFormat reads name[:[.]width[text]] with commas as -O has it: 20 wide where it says
-// nothing, and as wide as it is for 0.
+// nameFormat parses a comma-separated list of name[:[.]width[text]], the -O format. The default width
+// is 20, and 0 means the width of the value.
 func nameFormat[T any](tool, format string, fields []slurmField[T]) ([]slurmColumn[T], error) {
 	var columns []slurmColumn[T]
 	for item := range strings.SplitSeq(format, ",") {
@@ -101,7 +101,7 @@ func nameFormat[T any](tool, format string, fields []slurmField[T]) ([]slurmColu
 	return columns, nil
 }
 
-// boundedWidth keeps a width that was typed within what a line may have.
+// boundedWidth parses a column width and limits it to 4096.
 func boundedWidth(digits string) int {
 	if digits == "" {
 		return 0
@@ -126,7 +126,7 @@ func badField[T any](tool, typed string, fields []slurmField[T]) error {
 		Hint("known: %s", strings.Join(slices.Compact(known), " "))
 }
 
-// helpFields lists what a format may have: letters of -o, or names of -O.
+// helpFields lists the letters that -o accepts, or the names that -O accepts.
 func helpFields[T any](a *app, letters bool, fields []slurmField[T]) {
 	for _, f := range fields {
 		name := strings.Fields(f.name)[0]
@@ -139,24 +139,24 @@ func helpFields[T any](a *app, letters bool, fields []slurmField[T]) {
 	}
 }
 
-// headCluster is the line by which squeue and sinfo begin where clusters are named: who names
-// them leaves it out.
-func (a *app) headCluster(given slurmGiven) {
+// printClusterHeader prints the first line of squeue and sinfo with --clusters. Callers that pass the
+// option skip that line.
+func (a *app) printClusterHeader(given givenOptions) {
 	if given.has("clusters") && !given.has("noheader") {
 		fmt.Fprintln(a.out, "CLUSTER: "+slurmPartition)
 	}
 }
 
-// headDate is the line above a long list, and above each of several.
-func (a *app) headDate(given slurmGiven) {
+// printDateHeader prints the date above a long, verbose or repeated list.
+func (a *app) printDateHeader(given givenOptions) {
 	if !given.has("noheader") && (given.has("long") || given.has("iterate") || given.has("verbose")) {
 		fmt.Fprintln(a.out, a.now().Format("Mon Jan 02 15:04:05 2006"))
 	}
 }
 
-// tellOptions lists above the answer how it was asked for, as squeue and sinfo do with --verbose.
-func (a *app) tellOptions(given slurmGiven, known []slurmOption) {
-	if !given.has("verbose") || given.documented() {
+// printOptions lists the options above the output, as squeue and sinfo do with --verbose.
+func (a *app) printOptions(given givenOptions, known []slurmOption) {
+	if !given.has("verbose") || given.wantsDocument() {
 		return
 	}
 	rule := strings.Repeat("-", 29)
@@ -180,7 +180,7 @@ func (a *app) tellOptions(given slurmGiven, known []slurmOption) {
 	fmt.Fprint(a.out, rule, "\n\n\n")
 }
 
-// printColumns writes a line for the heads and one for each item.
+// printColumns prints a header line and one line for each item.
 func printColumns[T any](a *app, columns []slurmColumn[T], head bool, items []T) {
 	line := func(get func(*slurmField[T]) (text string, whole bool)) {
 		var b strings.Builder
@@ -204,15 +204,17 @@ func printColumns[T any](a *app, columns []slurmColumn[T], head bool, items []T)
 		fmt.Fprintln(a.out, b.String())
 	}
 	if head {
-		line(func(f *slurmField[T]) (string, bool) { return f.head, f.wide })
+		line(func(f *slurmField[T]) (string, bool) { return f.head, f.keepHead })
 	}
 	for _, item := range items {
-		line(func(f *slurmField[T]) (string, bool) { return f.cell(item), f.whole && (f.cut == nil || !f.cut(item)) })
+		line(func(f *slurmField[T]) (string, bool) {
+			return f.cell(item), f.keepValue && (f.cut == nil || !f.cut(item))
+		})
 	}
 }
 
-// sortBy orders by a list of letters, each with - before it for the other way round. What
-// is equal in all of them stays as it is.
+// sortBy sorts by a list of field letters. A minus before a letter reverses its order. The sort is
+// stable.
 func sortBy[T any](tool, keys string, fields []slurmField[T], items []T) error {
 	type key struct {
 		field *slurmField[T]
@@ -221,7 +223,7 @@ func sortBy[T any](tool, keys string, fields []slurmField[T], items []T) error {
 	var order []key
 	for item := range strings.SplitSeq(keys, ",") {
 		if strings.EqualFold(strings.TrimLeft(strings.TrimSpace(item), "+-"), "cluster") {
-			continue // there is one
+			continue // There is only one cluster.
 		}
 		sign := 1
 		for _, r := range strings.TrimSpace(item) {
@@ -229,7 +231,7 @@ func sortBy[T any](tool, keys string, fields []slurmField[T], items []T) error {
 			switch {
 			case r == '-':
 				sign = -1
-			case r == '+', r == '#': // #P is the order of the partitions, of which there is one
+			case r == '+', r == '#': // #P sorts by partition, and there is only one.
 				sign = 1
 			case at < 0:
 				return workload.Errorf(workload.Invalid, "%s: Invalid sort specification: %c", tool, r)

@@ -13,21 +13,21 @@ import (
 // slurmJob is a job as Slurm's tools show it.
 type slurmJob struct {
 	*sluicev1.Job
-	spec  workload.Spec
-	nodes []string // of the live, else the last attempt
-	now   int64
-	clock slurmClock
-	sizes slurmUnits
-	asks  bool // who asks is a process of this job: it runs, whether the servers have heard or not
+	spec         workload.Spec
+	nodes        []string // These are the nodes of the latest attempt.
+	now          int64
+	clock        slurmClock
+	sizes        slurmUnits
+	callerInside bool // The caller runs inside this job, so it runs even if the servers do not know yet.
 
-	since, until int64 // times are cut to these; 0: they are not
+	since, until int64 // Times are clamped to these; 0 means no limit.
 
-	// Of an array whose indices wait together, what the first of them stands for.
+	// An entry for several pending indices of an array lists them and their further reasons.
 	tasks   []int
 	reasons []string
 
-	parts []slurm.Part // of a job of unlike ones
-	part  int          // which of them this entry is, from 1; 0: the whole job
+	parts []slurm.Part // Only a heterogeneous job has parts.
+	part  int          // part is the part that this entry shows, from 1; 0 means the whole job.
 }
 
 func newSlurmJob(j *sluicev1.Job, now time.Time) slurmJob {
@@ -46,7 +46,7 @@ func newSlurmJob(j *sluicev1.Job, now time.Time) slurmJob {
 	}
 	if text := s.env(slurm.VarParts, ""); text != "" {
 		if p := s.spec.Gang.PerNode; p > 0 {
-			s.parts, _ = slurm.Parts(text, s.spec.Gang.GPUs/p, p) // one that a person made up names none
+			s.parts, _ = slurm.Parts(text, s.spec.Gang.GPUs/p, p) // A malformed value yields no parts.
 		}
 	}
 	for _, n := range j.GetTasks() {
@@ -65,7 +65,7 @@ func (j slurmJob) env(name, otherwise string) string {
 func (j slurmJob) name() string { return j.env("SLURM_JOB_NAME", j.GetName()) }
 func (j slurmJob) user() string { return j.env("SLURM_JOB_USER", j.GetActor()) }
 
-// array is the id of the array's first job, and the index; "" outside one.
+// array returns the id of the array's first job and this job's index. Both are empty outside an array.
 func (j slurmJob) array() (first, index string) {
 	if index = j.env("SLURM_ARRAY_TASK_ID", ""); index == "" {
 		return "", ""
@@ -73,7 +73,7 @@ func (j slurmJob) array() (first, index string) {
 	return j.env("SLURM_ARRAY_JOB_ID", j.GetId()), index
 }
 
-// id is as squeue prints it: 12, or 12_3 for index 3 of an array.
+// id returns the id as squeue prints it: 12, or 12_3 for index 3 of an array.
 func (j slurmJob) id() string {
 	first, index := j.array()
 	switch {
@@ -82,21 +82,21 @@ func (j slurmJob) id() string {
 	case index == "":
 		return j.GetId()
 	case len(j.tasks) > 1:
-		return first + "_[" + j.waiting() + "]"
+		return first + "_[" + j.pendingIndices() + "]"
 	}
 	return first + "_" + index
 }
 
-// of reports whether a job is a user's: by the account that called sbatch, as squeue
-// shows it, or by the name of the token with which the job was submitted.
-func (j slurmJob) of(user string) bool { return user == j.user() || user == j.GetActor() }
+// belongsTo reports whether a job is a user's. The name may be the account that called sbatch, which
+// squeue shows, or that of the token with which the job was submitted.
+func (j slurmJob) belongsTo(user string) bool { return user == j.user() || user == j.GetActor() }
 
-// is reports whether what a person typed names this job.
-func (j slurmJob) is(typed slurm.JobRef) bool {
+// matches reports whether a reference names this job.
+func (j slurmJob) matches(typed slurm.JobRef) bool {
 	first, index := j.array()
 	part := typed.Part()
 	return typed.Names(j.GetId(), first, index) && (part < 0 || (part < len(j.parts) && (j.part == 0 || j.part == part+1)))
 }
 
-// everyJob asks for those that have ended as well.
+// everyJob returns a request that includes ended jobs.
 func everyJob() *sluicev1.ListJobsRequest { return &sluicev1.ListJobsRequest{All: true} }

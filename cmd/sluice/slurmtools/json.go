@@ -15,19 +15,19 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// slurmForm is the version of Slurm's documents that --json writes.
-const slurmForm = "v0.0.43"
+// dataParserVersion is the version of Slurm's documents that --json writes.
+const dataParserVersion = "v0.0.43"
 
 type object map[string]any
 
-// numberOf is how the documents write a number that may be missing.
+// numberOf encodes a number that may be missing, as Slurm's documents do.
 func numberOf(n int64, set bool) object {
 	return object{"set": set, "infinite": false, "number": n}
 }
 
 func stampOf(ms int64) object { return numberOf(ms/1000, ms != 0) }
 
-// minutesOf is a time limit.
+// minutesOf encodes a time limit; 0 means unlimited.
 func minutesOf(d time.Duration) object {
 	if d == 0 {
 		return object{"set": false, "infinite": true, "number": 0}
@@ -35,7 +35,7 @@ func minutesOf(d time.Duration) object {
 	return numberOf(int64(d/time.Minute), true)
 }
 
-// envNumber is a number of the job's environment, as the documents write it.
+// envNumber encodes a number from the job's environment.
 func (j slurmJob) envNumber(name string) object {
 	n, err := strconv.ParseInt(j.env(name, ""), 10, 64)
 	return numberOf(n, err == nil)
@@ -61,22 +61,22 @@ func signalName(n int) string {
 	return cmpOr(strings.TrimPrefix(unix.SignalName(syscall.Signal(n)), "SIG"), strconv.Itoa(n))
 }
 
-// documented reports whether a document is asked for in the place of lines.
-func (g slurmGiven) documented() bool { return g.has("json") || g.has("yaml") }
+// wantsDocument reports whether --json or --yaml is given.
+func (g givenOptions) wantsDocument() bool { return g.has("json") || g.has("yaml") }
 
 // printSlurmDocument writes the document of a tool's --json or --yaml.
-func (a *app) printSlurmDocument(given slurmGiven, tool, key string, items []object) error {
+func (a *app) printSlurmDocument(given givenOptions, tool, key string, items []object) error {
 	option := "json"
 	if given.has("yaml") {
 		option = "yaml"
 	}
 	if given.last(option) == "list" {
 		fmt.Fprintln(a.err, "Possible data_parser plugins:")
-		fmt.Fprintln(a.out, "data_parser/"+slurmForm)
+		fmt.Fprintln(a.out, "data_parser/"+dataParserVersion)
 		return nil
 	}
-	if form := given.last(option); form != "" && form != slurmForm && form != "data_parser/"+slurmForm {
-		fmt.Fprintf(a.err, "%s: warning: --%s=%s: the form is %s\n", tool, option, clean(form), slurmForm)
+	if form := given.last(option); form != "" && form != dataParserVersion && form != "data_parser/"+dataParserVersion {
+		fmt.Fprintf(a.err, "%s: warning: --%s=%s: the form is %s\n", tool, option, clean(form), dataParserVersion)
 	}
 	if items == nil {
 		items = []object{}
@@ -86,8 +86,8 @@ func (a *app) printSlurmDocument(given slurmGiven, tool, key string, items []obj
 	e.SetEscapeHTML(false)
 	e.SetIndent("", "  ")
 	document := object{key: items, "errors": []string{}, "warnings": []string{}, "meta": object{
-		"plugin":  object{"type": "", "name": "", "data_parser": "data_parser/" + slurmForm, "accounting_storage": "accounting_storage/sluice"},
-		"command": a.typed,
+		"plugin":  object{"type": "", "name": "", "data_parser": "data_parser/" + dataParserVersion, "accounting_storage": "accounting_storage/sluice"},
+		"command": a.argv,
 		"client":  object{"source": "", "user": callerName(), "group": accountOf(callerName()).group},
 		"slurm":   object{"version": object{"major": "25", "micro": "0", "minor": "05"}, "release": "sluice " + a.world.Version, "cluster": slurmPartition},
 	}}
@@ -111,15 +111,15 @@ func (a *app) printSlurmDocument(given slurmGiven, tool, key string, items []obj
 	return err
 }
 
-// jobsJSON are jobs as squeue and scontrol write them.
+// jobsJSON converts jobs to the JSON of squeue and scontrol.
 func jobsJSON(jobs []slurmJob) []object {
 	var out []object
 	rest := jobBlanks()
 	for _, j := range jobs {
-		state := []string{j.queued()}
-		switch state[0] { // flags stand behind the state that they belong to
+		state := []string{j.queueState()}
+		switch state[0] { // A flag follows the base state to which it belongs.
 		case "COMPLETING":
-			if base, ended := j.ended(); ended {
+			if base, ended := j.endState(); ended {
 				state = []string{base, "COMPLETING"}
 			} else {
 				state = []string{"RUNNING", "COMPLETING"}
@@ -130,7 +130,7 @@ func jobsJSON(jobs []slurmJob) []object {
 		first, index := j.array()
 		arrayJob, _ := strconv.ParseInt(first, 10, 64)
 		task, _ := strconv.ParseInt(index, 10, 64)
-		_, ended := j.ended()
+		_, ended := j.endState()
 		stdout, stderr := j.outputs()
 		who := accountOf(j.user())
 		uid, _ := strconv.ParseInt(who.uid, 10, 64)
@@ -146,12 +146,12 @@ func jobsJSON(jobs []slurmJob) []object {
 			"comment": j.env("SLURM_JOB_COMMENT", ""), "container": j.spec.Run.Image, "cpus": numberOf(int64(j.cpuCount()), true), "cpus_per_task": numberOf(perTask, err == nil),
 			"current_working_directory": j.spec.Run.Workdir, "dependency": none(j.dependency()), "derived_exit_code": exitOf(int(j.GetExitCode()), ended),
 			"eligible_time": stampOf(j.eligibleMs()), "end_time": stampOf(j.endMs()), "exit_code": exitOf(int(j.GetExitCode()), ended), "excluded_nodes": "", "features": "",
-			"flags": []string{}, "group_id": gid, "group_name": who.group, "het_job_id": numberOf(j.idNumber()*int64(oneIf(j.part > 0)), true), "het_job_id_set": j.set(), "het_job_offset": numberOf(int64(j.offset()), true),
+			"flags": []string{}, "group_id": gid, "group_name": who.group, "het_job_id": numberOf(j.idNumber()*int64(oneIf(j.part > 0)), true), "het_job_id_set": j.partIDs(), "het_job_offset": numberOf(int64(j.offset()), true),
 			"hold": j.priority() == 0, "job_id": j.idNumber(), "job_resources": j.resources(), "job_state": state, "licenses": j.env("SLURM_JOB_LICENSES", ""),
 			"max_nodes": numberOf(0, true), "name": j.name(), "nice": 0, "node_count": numberOf(int64(j.nodeCount()), true), "nodes": j.nodelist(), "partition": j.partition(),
 			"priority": numberOf(j.priority(), true), "qos": j.qos(), "requeue": j.env(slurm.VarNoRequeue, "") == "", "required_nodes": "", "restart_cnt": j.restarts(),
 			"resv_name": j.env("SLURM_JOB_RESERVATION", ""), "scheduled_nodes": "", "standard_error": stderr, "standard_input": "/dev/null", "standard_output": stdout,
-			"stderr_expanded": stderr, "stdin_expanded": "/dev/null", "stdout_expanded": stdout, "start_time": stampOf(j.startMs()), "state_description": "", "state_reason": j.why(),
+			"stderr_expanded": stderr, "stdin_expanded": "/dev/null", "stdout_expanded": stdout, "start_time": stampOf(j.startMs()), "state_description": "", "state_reason": j.slurmReason(),
 			"submit_time": stampOf(j.submitMs()), "tasks": numberOf(tasks, true), "time_limit": minutesOf(j.spec.Limits.Time),
 			"tres_alloc_str": "", "tres_per_node": strings.TrimPrefix(j.gres(), "N/A"), "tres_req_str": j.tres(), "user_id": uid, "user_name": j.user(), "wckey": "",
 		}
@@ -166,7 +166,7 @@ func jobsJSON(jobs []slurmJob) []object {
 	return out
 }
 
-// resources is what a job holds; null while it waits.
+// resources describes what a job holds. It is nil while the job waits.
 func (j slurmJob) resources() any {
 	if j.nodelist() == "" || j.pending() {
 		return nil

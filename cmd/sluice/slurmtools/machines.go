@@ -21,37 +21,37 @@ func (a *app) fitMachines(ctx context.Context, c *client.Client, j *slurm.Job) e
 	if err != nil {
 		return err
 	}
-	most := int64(0)
+	largest := int64(0)
 	for _, n := range resp.GetNodes() {
-		most = max(most, n.GetProcessors())
+		largest = max(largest, n.GetProcessors())
 	}
 	warn := func(text string, args ...any) {
 		j.Warnings = append(j.Warnings, slurm.Warning{At: "fleet", Option: "--nodes", Text: fmt.Sprintf(text, args...)})
 	}
-	if most == 0 {
+	if largest == 0 {
 		warn("is not given: all tasks run on one node, whose processors nobody has told yet")
 		return nil
 	}
 	for n := 1; n <= len(resp.GetNodes()); n++ {
 		shaped, err := j.With("--nodes=" + strconv.Itoa(n))
 		if err != nil {
-			return nil // of the options, one asks for a certain number
+			return nil // Another option fixes the number of nodes.
 		}
-		if roomy(resp.GetNodes(), shaped) < n {
+		if countFittingNodes(resp.GetNodes(), shaped) < n {
 			continue
 		}
 		if n > 1 {
 			*j = shaped
-			warn("is taken as %d: the tasks need %d processors, and a node has %d", n, processors, most)
+			warn("is taken as %d: the tasks need %d processors, and a node has %d", n, processors, largest)
 		}
 		return nil
 	}
-	warn("is not given, and the fleet is too small for %d processors: the tasks share those of one node, which has up to %d", processors, most)
+	warn("is not given, and the fleet is too small for %d processors: the tasks share those of one node, which has up to %d", processors, largest)
 	return nil
 }
 
-// roomy counts the nodes that have what a job of this shape needs of each.
-func roomy(nodes []*sluicev1.Node, j slurm.Job) (count int) {
+// countFittingNodes counts the nodes that have what the job needs on each node.
+func countFittingNodes(nodes []*sluicev1.Node, j slurm.Job) (count int) {
 	gpus := j.Spec.Gang.PerNode
 	for _, n := range nodes {
 		if n.GetProcessors() >= int64(j.Processors()) && n.GetMemory() >= j.Spec.Run.Memory.On(gpus) && n.GetDevices().GetTotal() >= int64(gpus) {

@@ -12,15 +12,15 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// ofNodes reports whether the words of scontrol update name nodes.
-func ofNodes(words []string) bool {
+// namesNodes reports whether the arguments of scontrol update name nodes.
+func namesNodes(words []string) bool {
 	return slices.ContainsFunc(words, func(word string) bool {
 		key, _, _ := strings.Cut(strings.ToLower(word), "=")
 		return key == "nodename" || key == "node"
 	})
 }
 
-// scontrolUpdateNodes drains nodes or gives them back. DOWN also has their jobs save and leave.
+// scontrolUpdateNodes drains or resumes nodes. DOWN also makes their jobs save and stop.
 func (a *app) scontrolUpdateNodes(ctx context.Context, words []string) error {
 	var list, state, reason string
 	for _, word := range words {
@@ -42,7 +42,7 @@ func (a *app) scontrolUpdateNodes(ctx context.Context, words []string) error {
 	case !drains && !slices.Contains([]string{"RESUME", "UNDRAIN", "IDLE"}, state):
 		return workload.Errorf(workload.Invalid, "scontrol update: State=%s: is not a state that a node can be given here; nothing was changed", state).Hint("State=DRAIN, DOWN or RESUME")
 	}
-	c, nodes, err := a.nodesNamed(ctx, "scontrol update", list)
+	c, nodes, err := a.findNodes(ctx, "scontrol update", list)
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (a *app) scontrolUpdateNodes(ctx context.Context, words []string) error {
 	}
 	req := &sluicev1.DrainNodesRequest{Nodes: idsOf(nodes), Reason: reason}
 	if state == "DOWN" {
-		req.WithinMs = count64(0)
+		req.WithinMs = int64Ptr(0)
 	}
 	_, err = c.DrainNodes(ctx, req)
 	return err
@@ -77,7 +77,7 @@ func (a *app) scontrolReboot(ctx context.Context, words []string) error {
 			list = word
 		}
 	}
-	c, nodes, err := a.nodesNamed(ctx, "scontrol reboot", list)
+	c, nodes, err := a.findNodes(ctx, "scontrol reboot", list)
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (a *app) scontrolReboot(ctx context.Context, words []string) error {
 
 // scontrolCancelReboot takes back reboots that have not begun.
 func (a *app) scontrolCancelReboot(ctx context.Context, words []string) error {
-	c, nodes, err := a.nodesNamed(ctx, "scontrol cancel_reboot", strings.Join(words, ","))
+	c, nodes, err := a.findNodes(ctx, "scontrol cancel_reboot", strings.Join(words, ","))
 	if err != nil {
 		return err
 	}
@@ -126,8 +126,8 @@ func (a *app) scontrolCancelReboot(ctx context.Context, words []string) error {
 	return nil
 }
 
-// nodesNamed finds the nodes of a list. ALL are those that sinfo shows.
-func (a *app) nodesNamed(ctx context.Context, verb, list string) (*client.Client, []*sluicev1.Node, error) {
+// findNodes resolves a list of nodes. ALL means those that sinfo shows.
+func (a *app) findNodes(ctx context.Context, verb, list string) (*client.Client, []*sluicev1.Node, error) {
 	names, err := slurm.Expand(list)
 	if err != nil || len(names) == 0 {
 		return nil, nil, usagef("%s: %q is no list of nodes", verb, list).Hint("n07, n[01-10] or ALL")
@@ -136,7 +136,7 @@ func (a *app) nodesNamed(ctx context.Context, verb, list string) (*client.Client
 	if err != nil {
 		return nil, nil, err
 	}
-	all, err := a.slurmNodes(ctx)
+	all, err := a.fetchNodes(ctx)
 	if err != nil {
 		return nil, nil, err
 	}

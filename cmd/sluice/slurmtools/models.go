@@ -7,12 +7,12 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-// Models of GPUs are the types of Slurm's GRES, and the features of nodes: what a list shows,
-// --gres and --constraint take.
+// GPU models serve as Slurm's GRES types and as node features. Lists show them, and --gres and
+// --constraint accept them.
 
-// owned has a node's counts say whom its GPUs belong to. Under Slurm a node stays allocated while
-// its job starts or leaves, and after its own tasks have ended. An older server does not tell.
-func owned(n *sluicev1.Node) {
+// countHeldGPUs recomputes a node's counts from the GPUs that jobs hold. Under Slurm a node stays allocated while
+// its job starts or stops, and after its own tasks have ended. An older server does not report this.
+func countHeldGPUs(n *sluicev1.Node) {
 	if len(n.GetGpus()) == 0 || n.GetDevices() == nil {
 		return
 	}
@@ -23,11 +23,11 @@ func owned(n *sluicev1.Node) {
 	}
 }
 
-// typed writes a count for each model: gpu:rtx3080:4. It is "" where the server names no models.
-func (n slurmNode) typed(count func(*sluicev1.NodeGpus) int64) string {
+// gresByModel formats a count for each model: gpu:rtx3080:4. It is "" if the server names no models.
+func (n slurmNode) gresByModel(count func(*sluicev1.NodeGpus) int64) string {
 	var parts []string
 	for _, g := range n.GetGpus() {
-		parts = append(parts, fmt.Sprintf("gpu:%s:%d", squeezed(g.GetModel()), count(g)))
+		parts = append(parts, fmt.Sprintf("gpu:%s:%d", normalizeModel(g.GetModel()), count(g)))
 	}
 	return strings.Join(parts, ",")
 }
@@ -35,17 +35,17 @@ func (n slurmNode) typed(count func(*sluicev1.NodeGpus) int64) string {
 func (n slurmNode) features() []string {
 	names := []string{}
 	for _, g := range n.GetGpus() {
-		names = append(names, squeezed(g.GetModel()))
+		names = append(names, normalizeModel(g.GetModel()))
 	}
 	return names
 }
 
 func (n slurmNode) featureList() string { return cmpOr(strings.Join(n.features(), ","), "(null)") }
 
-// gpuType is the type of GPU that a job asks for, with a colon before it; "" where several will do.
+// gpuType returns a colon and the GPU type that a job requests, or "" if several types will do.
 func (j slurmJob) gpuType() string {
 	if models := j.GetModels(); len(models) == 1 {
-		return ":" + squeezed(models[0])
+		return ":" + normalizeModel(models[0])
 	}
 	return ""
 }

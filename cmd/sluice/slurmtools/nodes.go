@@ -9,11 +9,11 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// Processors and memory are what a node tells of its machine. Jobs reserve none of either, so
-// of those that a node shares among jobs and miners as many count as taken as of its GPUs.
+// A node reports the processors and memory of its machine. Jobs reserve neither, so both count as
+// allocated in the same proportion as the node's GPUs.
 
-// taken is the part of an amount that the node's jobs have, as they have its GPUs.
-func (n slurmNode) taken(amount int64) int64 {
+// allocatedShare scales an amount by the share of the node's GPUs that jobs hold.
+func (n slurmNode) allocatedShare(amount int64) int64 {
 	if d := n.GetDevices(); d.GetTrainable() > 0 {
 		return amount * min(d.GetTraining(), d.GetTrainable()) / d.GetTrainable()
 	}
@@ -22,26 +22,26 @@ func (n slurmNode) taken(amount int64) int64 {
 
 func (n slurmNode) memory() int64 { return n.GetMemory() >> 20 }
 
-// cpus are the processors of a line's nodes: taken, free, of nodes that are down, and all.
+// cpus counts the group's processors: allocated, free, on nodes that are down or drained, and all.
 func (g nodeGroup) cpus() (taken, free, other, all int64) {
 	for _, n := range g.nodes {
 		switch has := n.GetProcessors(); {
 		case n.state() == "down" || n.state() == "drain":
 			other += has
 		default:
-			taken += n.taken(has)
-			free += has - n.taken(has)
+			taken += n.allocatedShare(has)
+			free += has - n.allocatedShare(has)
 		}
 		all += n.GetProcessors()
 	}
 	return taken, free, other, all
 }
 
-// machine is a figure of the first node's machine, which may not have told it yet.
-func machine(format string, get func(slurmNode) int64) func(nodeGroup) string {
-	return ofFirst(func(n slurmNode) string {
+// machineCell returns a cell for a figure of the first node's machine, or N/A until the node has reported it.
+func machineCell(format string, get func(slurmNode) int64) func(nodeGroup) string {
+	return firstNodeCell(func(n slurmNode) string {
 		if get(n) == 0 {
-			return unknownHere
+			return notAvailable
 		}
 		return fmt.Sprintf(format, get(n))
 	})
@@ -56,42 +56,42 @@ func processorsOf(n slurmNode) int64 { return n.GetProcessors() }
 
 // gresUsed is how many of a node's GPUs jobs have.
 func (n slurmNode) gresUsed() string {
-	return cmpOr(n.typed((*sluicev1.NodeGpus).GetHeld), "gpu:"+strconv.FormatInt(n.GetDevices().GetTraining(), 10))
+	return cmpOr(n.gresByModel((*sluicev1.NodeGpus).GetHeld), "gpu:"+strconv.FormatInt(n.GetDevices().GetTraining(), 10))
 }
 
-// statesJSON are a node's state and its flags.
+// statesJSON returns a node's state and its flags.
 func (n slurmNode) statesJSON() []string {
 	if n.state() == "down" {
 		return []string{"DOWN", "NOT_RESPONDING"}
 	}
-	if n.kept.drained {
+	if n.draining.drained {
 		base := n
-		base.kept = &kept{}
+		base.draining = &drainState{}
 		return []string{longState(base.state()), "DRAIN"}
 	}
 	return []string{longState(n.state())}
 }
 
-// tres is what a node has, or what jobs have of it.
+// tres formats a node's total or allocated resources.
 func (n slurmNode) tres(cpus, mib, gpus int64) string {
 	return fmt.Sprintf("cpu=%d,mem=%s,billing=%d,gres/gpu=%d", cpus, slurmUnits{}.mebibytes(mib), gpus, gpus)
 }
 
-// ends are the least and the most of a figure on one node.
-func (g nodeGroup) ends(get func(slurmNode) int64) (least, most int64) {
-	least, most = get(g.nodes[0]), get(g.nodes[0])
+// minMax returns the smallest and the largest value of a figure among the nodes.
+func (g nodeGroup) minMax(get func(slurmNode) int64) (smallest, largest int64) {
+	smallest, largest = get(g.nodes[0]), get(g.nodes[0])
 	for _, n := range g.nodes[1:] {
-		least, most = min(least, get(n)), max(most, get(n))
+		smallest, largest = min(smallest, get(n)), max(largest, get(n))
 	}
-	return least, most
+	return smallest, largest
 }
 
 func (g nodeGroup) rangeOf(get func(slurmNode) int64) object {
-	least, most := g.ends(get)
-	return object{"minimum": least, "maximum": most}
+	smallest, largest := g.minMax(get)
+	return object{"minimum": smallest, "maximum": largest}
 }
 
-// sinfoJSON are the lines of sinfo as its documents have them.
+// sinfoJSON converts the lines of sinfo to its JSON.
 func sinfoJSON(groups []nodeGroup, all []slurmNode) []object {
 	one := func(slurmNode) int64 { return 1 }
 	none := func(slurmNode) int64 { return 0 }
@@ -104,7 +104,7 @@ func sinfoJSON(groups []nodeGroup, all []slurmNode) []object {
 		cpus["allocated"], cpus["idle"], cpus["other"], cpus["total"] = busy, idle, down, total
 		cpus["load"], cpus["per_node"] = object{"minimum": 0, "maximum": 0}, object{"max": minutesOf(0)}
 		memory := g.rangeOf(slurmNode.memory)
-		memory["free"], memory["allocated"] = object{"minimum": numberOf(0, false), "maximum": numberOf(0, false)}, n.taken(n.memory())
+		memory["free"], memory["allocated"] = object{"minimum": numberOf(0, false), "maximum": numberOf(0, false)}, n.allocatedShare(n.memory())
 		reason := object{"description": n.reason(), "time": 0, "user": ""}
 		reason["time"] = n.reasonMs() / 1000
 		var addresses []string
@@ -122,7 +122,7 @@ func sinfoJSON(groups []nodeGroup, all []slurmNode) []object {
 	return out
 }
 
-// nodesJSON are nodes as scontrol writes them.
+// nodesJSON converts nodes to the JSON of scontrol.
 func nodesJSON(nodes []slurmNode) []object {
 	var out []object
 	rest := nodeBlanks()
@@ -131,9 +131,9 @@ func nodesJSON(nodes []slurmNode) []object {
 		out = append(out, object{
 			"name": n.GetId(), "hostname": n.GetId(), "address": cmpOr(n.GetAddress(), n.GetId()), "port": 0, "version": n.GetVersion(), "state": n.statesJSON(),
 			"architecture": "", "operating_system": "", "boards": 1, "sockets": cpus, "cores": 1, "threads": 1, "cpus": cpus, "effective_cpus": cpus, "cpu_load": 0,
-			"alloc_cpus": n.taken(cpus), "alloc_idle_cpus": cpus - n.taken(cpus), "real_memory": mib, "alloc_memory": n.taken(mib), "free_mem": numberOf(0, false), "temporary_disk": 0,
+			"alloc_cpus": n.allocatedShare(cpus), "alloc_idle_cpus": cpus - n.allocatedShare(cpus), "real_memory": mib, "alloc_memory": n.allocatedShare(mib), "free_mem": numberOf(0, false), "temporary_disk": 0,
 			"features": n.features(), "active_features": n.features(), "gres": strings.TrimPrefix(n.gres(), "(null)"), "gres_used": n.gresUsed(), "gres_drained": "N/A",
-			"tres": n.tres(cpus, mib, d.GetTrainable()), "tres_used": n.tres(n.taken(cpus), n.taken(mib), d.GetTraining()),
+			"tres": n.tres(cpus, mib, d.GetTrainable()), "tres_used": n.tres(n.allocatedShare(cpus), n.allocatedShare(mib), d.GetTraining()),
 			"partitions": []string{slurmPartition}, "weight": 1, "comment": "", "extra": "", "owner": "", "reservation": "",
 			"reason": n.reason(), "reason_changed_at": stampOf(n.reasonMs()), "reason_set_by_user": "",
 			"boot_time": numberOf(0, false), "slurmd_start_time": numberOf(0, false), "last_busy": numberOf(0, false),
@@ -142,7 +142,7 @@ func nodesJSON(nodes []slurmNode) []object {
 	return out
 }
 
-// partitionJSON is the one partition that there is.
+// partitionJSON describes the only partition.
 func partitionJSON(nodes []slurmNode) object {
 	cpus, gpus := int64(0), int64(0)
 	for _, n := range nodes {

@@ -19,10 +19,10 @@ func TestProcessorsOfNodes(t *testing.T) {
 	for _, f := range sinfoFields() {
 		cells[f.head] = f.cell(g)
 	}
-	if cells["CPUS"] != "16+" || cells["MEMORY"] != "65536+" || cells["S:C:T"] != "64:1:1" || cells["CPU_LOAD"] != unknownHere {
+	if cells["CPUS"] != "16+" || cells["MEMORY"] != "65536+" || cells["S:C:T"] != "64:1:1" || cells["CPU_LOAD"] != notAvailable {
 		t.Errorf("%v", cells)
 	}
-	if untold := (nodeGroup{[]slurmNode{node("ready", 0, 0, 1, 0)}}); machine("%d", processorsOf)(untold) != unknownHere {
+	if untold := (nodeGroup{[]slurmNode{node("ready", 0, 0, 1, 0)}}); machineCell("%d", processorsOf)(untold) != notAvailable {
 		t.Error("a node that has not told its processors has some")
 	}
 }

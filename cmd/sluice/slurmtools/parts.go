@@ -15,11 +15,11 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A job of unlike parts is one job here. Lists have a line for each part, as Slurm's do, and
-// what changes a job changes all of it.
+// A heterogeneous job is one job in Sluice. Lists show a line for each part, as Slurm's do, but a
+// change applies to the whole job.
 
-// unlike puts one entry for each part in the place of a job that has some.
-func unlike(jobs []slurmJob) []slurmJob {
+// expandParts replaces each heterogeneous job with one entry per part.
+func expandParts(jobs []slurmJob) []slurmJob {
 	if !slices.ContainsFunc(jobs, func(j slurmJob) bool { return len(j.parts) > 0 }) {
 		return jobs
 	}
@@ -29,19 +29,19 @@ func unlike(jobs []slurmJob) []slurmJob {
 			out = append(out, j)
 		}
 		for n := range j.parts {
-			out = append(out, j.only(n))
+			out = append(out, j.partEntry(n))
 		}
 	}
 	return out
 }
 
-// only is what a list shows of one part.
-func (j slurmJob) only(n int) slurmJob {
+// partEntry returns the list entry of part n.
+func (j slurmJob) partEntry(n int) slurmJob {
 	p, env := j.parts[n], maps.Clone(j.spec.Run.Env)
 	for _, name := range slurm.PartVars {
 		if v := env[name+slurm.OfPart+strconv.Itoa(n)]; v != "" {
 			env[name] = v
-		} else if !slices.Contains(slurm.Listed, name) { // else somebody else's job, which says no more
+		} else if !slices.Contains(slurm.Listed, name) { // Listed variables stay, as another user's job shows no others.
 			delete(env, name)
 		}
 	}
@@ -61,7 +61,7 @@ func (j slurmJob) only(n int) slurmJob {
 	return one
 }
 
-// rawID is the number of a job, and behind a plus that of the part for all but the first.
+// rawID returns the job's number. For every part but the first, a plus and the part's offset follow.
 func (j slurmJob) rawID() string {
 	if j.part > 1 {
 		return j.id()
@@ -69,8 +69,8 @@ func (j slurmJob) rawID() string {
 	return j.GetId()
 }
 
-// set lists the ids of all parts; "" of a job without.
-func (j slurmJob) set() string {
+// partIDs lists the ids of all parts. It is "" for a job without parts.
+func (j slurmJob) partIDs() string {
 	var ids []string
 	for n := range j.parts {
 		j.part = n + 1
@@ -79,7 +79,7 @@ func (j slurmJob) set() string {
 	return strings.Join(ids, ",")
 }
 
-// leader and offset name a part as fields do of which each has one.
+// leader returns Slurm's HetJobId, or 0 for a job without parts.
 func (j slurmJob) leader() string {
 	if j.part == 0 {
 		return "0"
@@ -89,7 +89,7 @@ func (j slurmJob) leader() string {
 
 func (j slurmJob) offset() int { return max(j.part-1, 0) }
 
-// gres is what the job has on each node, where that is as much.
+// gres returns the job's GPUs per node, or N/A if they do not divide evenly.
 func (j slurmJob) gres() string {
 	each := j.spec.Gang.PerNode
 	if n := len(j.nodes); each == 0 && j.part == 0 && n > 0 && j.spec.Gang.GPUs%n == 0 {
@@ -101,8 +101,8 @@ func (j slurmJob) gres() string {
 	return "gres/gpu" + j.gpuType() + ":" + strconv.Itoa(each)
 }
 
-// wholly refuses to change a part of a job alone.
-func wholly(tool string, refs []slurm.JobRef) error {
+// checkWholeJobs refuses a reference to a single part of a job.
+func checkWholeJobs(tool string, refs []slurm.JobRef) error {
 	for _, ref := range refs {
 		if ref.Part() >= 0 {
 			return workload.Errorf(workload.Invalid, "%s: %s: the parts of a job start, change and end together", tool, ref.Text).Hint("%s is all of it", ref.Job())
@@ -111,7 +111,7 @@ func wholly(tool string, refs []slurm.JobRef) error {
 	return nil
 }
 
-// fitParts fits each part of a job to the fleet, and joins them by what its nodes have.
+// fitParts fits each part of a job to the fleet, and joins the parts according to the size of its nodes.
 func (a *app) fitParts(ctx context.Context, c *client.Client, j *slurm.Job) error {
 	for i := range j.Parts {
 		if err := a.fitMachines(ctx, c, &j.Parts[i]); err != nil {
@@ -131,7 +131,7 @@ func (a *app) fitParts(ctx context.Context, c *client.Client, j *slurm.Job) erro
 			f.add(g.GetModel(), g.GetNode())
 		}
 	}
-	joined, err := slurm.Join(j.Parts, f.widest)
+	joined, err := slurm.Join(j.Parts, f.maxPerNode)
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func partedJob(running bool) slurmJob {
 
 func TestPartsAreListed(t *testing.T) {
 	row := func(j slurmJob) string {
-		cells := []string{j.id(), j.rawID(), j.name(), j.partition(), j.taskCount(), fmt.Sprint(j.cpuCount()), fmt.Sprint(j.nodeCount()), j.gres(), j.memory(), j.nodelist(), j.set()}
+		cells := []string{j.id(), j.rawID(), j.name(), j.partition(), j.taskCount(), fmt.Sprint(j.cpuCount()), fmt.Sprint(j.nodeCount()), j.gres(), j.memory(), j.nodelist(), j.partIDs()}
 		return strings.Join(cells, " ")
 	}
 	for running, want := range map[bool][]string{
@@ -33,7 +33,7 @@ func TestPartsAreListed(t *testing.T) {
 		true:  {"155+0 155 head sluice 1 2 1 N/A 0 n1 155,155+1", "155+1 155+1 work gpu 8 24 2 gres/gpu:4 0 n[1-2] 155,155+1"},
 	} {
 		var got []string
-		for _, j := range unlike([]slurmJob{partedJob(running)}) {
+		for _, j := range expandParts([]slurmJob{partedJob(running)}) {
 			got = append(got, row(j))
 		}
 		if !slices.Equal(got, want) {
@@ -46,8 +46,8 @@ func TestPartsAreListed(t *testing.T) {
 func TestPartsAreNamed(t *testing.T) {
 	for typed, want := range map[string]string{"155": "155+0 155+1", "155+0": "155+0", "155+1": "155+1", "155+1.batch": "155+1", "155+2": "", "155+x": "", "156+1": "", "155+": ""} {
 		var got []string
-		for _, j := range unlike([]slurmJob{partedJob(true)}) {
-			if slices.ContainsFunc(slurm.JobRefs(typed), j.is) {
+		for _, j := range expandParts([]slurmJob{partedJob(true)}) {
+			if slices.ContainsFunc(slurm.JobRefs(typed), j.matches) {
 				got = append(got, j.id())
 			}
 		}
@@ -58,7 +58,7 @@ func TestPartsAreNamed(t *testing.T) {
 	// What --whole-hetjob makes of it.
 	for line, want := range map[string]string{"-j 155": "155+0 155+1", "-j 155 --whole-hetjob=no": "155+0", "-j 155+1": "155+1", "-j 155+1 --whole-hetjob": "155+0 155+1", "-j 155+1 --whole-hetjob=no": "155+1"} {
 		a := newApp(World{Env: func(string) string { return "" }, Now: time.Now})
-		given, _, err := a.slurmArgs("sacct", strings.Fields(line), sacctOptions)
+		given, _, err := a.parseArgs("sacct", strings.Fields(line), sacctOptions)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -67,7 +67,7 @@ func TestPartsAreNamed(t *testing.T) {
 			t.Fatal(err)
 		}
 		var got []string
-		for _, j := range unlike([]slurmJob{partedJob(true)}) {
+		for _, j := range expandParts([]slurmJob{partedJob(true)}) {
 			if !slices.ContainsFunc(has, func(has func(slurmJob) bool) bool { return !has(j) }) {
 				got = append(got, j.id())
 			}
@@ -76,7 +76,7 @@ func TestPartsAreNamed(t *testing.T) {
 			t.Errorf("sacct %s shows %q, want %q", line, text, want)
 		}
 	}
-	if err := wholly("scancel", slurm.JobRefs("12,155+1")); err == nil || !strings.Contains(err.Error(), "155+1") {
+	if err := checkWholeJobs("scancel", slurm.JobRefs("12,155+1")); err == nil || !strings.Contains(err.Error(), "155+1") {
 		t.Errorf("a part is cancelled alone: %v", err)
 	}
 }

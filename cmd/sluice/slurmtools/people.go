@@ -10,64 +10,64 @@ import (
 	"time"
 )
 
-// nobody is the number of who has no account on this machine.
+// nobody is the uid and gid of a user without an account on this machine.
 const nobody = "65534"
 
-// account is a person's on this machine.
+// account is a user's account on this machine.
 type account struct {
 	uid, gid, group string
-	until           time.Time // it is looked up again
+	until           time.Time // The cached entry expires at this time.
 }
 
-// accounts are those that were looked up: a directory service may take its time for each.
-var accounts sync.Map
+// accountCache holds the accounts that were looked up, as a directory service can be slow.
+var accountCache sync.Map
 
-// accountOf looks a person up; nobody is who has no account here.
+// accountOf looks up a user. An unknown user gets the account nobody.
 func accountOf(name string) account {
-	if known, ok := accounts.Load(name); ok && time.Now().Before(known.(account).until) {
+	if known, ok := accountCache.Load(name); ok && time.Now().Before(known.(account).until) {
 		return known.(account)
 	}
 	a := account{uid: nobody, gid: nobody, group: "nogroup"}
 	u, err := user.Lookup(name)
 	if err != nil {
-		u = directory("passwd", name)
+		u = getent("passwd", name)
 	}
 	if u != nil {
 		a = account{uid: u.Uid, gid: u.Gid, group: u.Gid}
 		if g, err := user.LookupGroupId(u.Gid); err == nil {
 			a.group = g.Name
-		} else if g := directory("group", u.Gid); g != nil {
+		} else if g := getent("group", u.Gid); g != nil {
 			a.group = g.Username
 		}
 	}
 	a.until = time.Now().Add(10 * time.Second)
-	accounts.Store(name, a)
+	accountCache.Store(name, a)
 	return a
 }
 
-// userNames reads a list of people, each by name or by number.
+// userNames turns a list of user names or uids into names.
 func userNames(list string) []string {
-	names := commas(list)
+	names := splitCommas(list)
 	for i, name := range names {
 		if _, err := strconv.ParseUint(name, 10, 32); err != nil {
 			continue
 		}
 		if u, err := user.LookupId(name); err == nil {
 			names[i] = u.Username
-		} else if u := directory("passwd", name); u != nil {
+		} else if u := getent("passwd", name); u != nil {
 			names[i] = u.Username
 		}
 	}
 	return names
 }
 
-// callerName is who calls, as this machine names them.
+// callerName returns the local name of the calling user.
 func callerName() string {
 	uid := strconv.Itoa(os.Getuid())
 	if u, err := user.LookupId(uid); err == nil {
 		return u.Username
 	}
-	if u := directory("passwd", uid); u != nil {
+	if u := getent("passwd", uid); u != nil {
 		return u.Username
 	}
 	if u, err := user.Current(); err == nil {
@@ -76,9 +76,9 @@ func callerName() string {
 	return ""
 }
 
-// directory asks the machine's directory services, which a program without the C library
-// does not know: sites have their people in LDAP.
-func directory(database, key string) *user.User {
+// getent queries the machine's directory services, which a program without the C library cannot reach
+// itself. Many sites keep their users in LDAP.
+func getent(database, key string) *user.User {
 	if key == "" || strings.HasPrefix(key, "-") {
 		return nil
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-project/sluice/proto/client"
 )
 
-// Process is a process that is nothing but one call of a tool; it returns its exit code.
+// Process runs one tool with the streams and environment of this process, and returns its exit code.
 func Process(version string, pin func(context.Context, string) (string, error), name string, args []string) int {
 	w := World{Pin: pin, In: os.Stdin, Out: os.Stdout, Err: os.Stderr, InTTY: cli.IsTerminal(os.Stdin), Env: os.Getenv, Now: time.Now, Version: version}
 	w.Connect = sync.OnceValues(func() (*client.Client, error) {

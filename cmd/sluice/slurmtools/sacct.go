@@ -23,17 +23,17 @@ var sacctOptions = []slurmOption{
 	{names: "array"},
 	{names: "batch-script", short: 'B'},
 	{names: "brief", short: 'b'},
-	{names: "clusters cluster", short: 'M', takes: hasValue, idle: oneCluster},
-	{names: "completion", short: 'c', refuse: "there is no second file of ended jobs"},
-	{names: "constraints", short: 'C', takes: hasValue, refuse: "features are not recorded"},
+	{names: "clusters cluster", short: 'M', takes: hasValue, warning: oneCluster},
+	{names: "completion", short: 'c', refusal: "there is no second file of ended jobs"},
+	{names: "constraints", short: 'C', takes: hasValue, refusal: "features are not recorded"},
 	{names: "delimiter", takes: hasValue},
-	{names: "duplicates", short: 'D', idle: "changes nothing: a job that was started again has one entry, with the count in Restarts"},
+	{names: "duplicates", short: 'D', warning: "changes nothing: a job that was started again has one entry, with the count in Restarts"},
 	{names: "endtime", short: 'E', takes: hasValue},
 	{names: "env-vars"},
 	{names: "expand-patterns"},
 	{names: "federation"},
-	{names: "file", short: 'f', takes: hasValue, refuse: "records are read from the servers alone"},
-	{names: "flags", short: 'F', takes: hasValue, refuse: "flags of the scheduler are not recorded"},
+	{names: "file", short: 'f', takes: hasValue, refusal: "records are read from the servers alone"},
+	{names: "flags", short: 'F', takes: hasValue, refusal: "flags of the scheduler are not recorded"},
 	{names: "format fields", short: 'o', takes: hasValue},
 	{names: "group gid", short: 'g', takes: hasValue},
 	{names: "help", short: 'h'},
@@ -65,9 +65,9 @@ var sacctOptions = []slurmOption{
 	{names: "use-local-uid"},
 	{names: "user uid", short: 'u', takes: hasValue},
 	{names: "verbose", short: 'v'},
-	{names: "wckeys", short: 'W', takes: hasValue, refuse: "wckeys are not recorded"},
+	{names: "wckeys", short: 'W', takes: hasValue, refusal: "wckeys are not recorded"},
 	{names: "whole-hetjob", takes: mayHaveValue},
-	{names: "associations", short: 'x', takes: hasValue, refuse: "there are no associations; --accounts and --user choose"},
+	{names: "associations", short: 'x', takes: hasValue, refusal: "there are no associations; --accounts and --user choose"},
 	{names: "yaml", takes: mayHaveValue},
 }
 
@@ -88,16 +88,16 @@ type record struct {
 	units slurmUnits
 }
 
-// sacctField is a field of the records with the width that Slurm gives it; a negative one
-// stands to the left. Without cell nothing is recorded for it here.
+// sacctField is a field of sacct with Slurm's width for it. A negative width aligns left. cell is nil
+// if Sluice records nothing for the field.
 type sacctField struct {
 	name  string
 	width int
 	cell  func(record) string
 }
 
-// ofJob is a field that steps leave empty.
-func ofJob(cell func(slurmJob) string) func(record) string {
+// jobCell returns a cell that is empty on the line of a step.
+func jobCell(cell func(slurmJob) string) func(record) string {
 	return func(r record) string {
 		if r.batch {
 			return ""
@@ -106,40 +106,40 @@ func ofJob(cell func(slurmJob) string) func(record) string {
 	}
 }
 
-func ofBoth(cell func(slurmJob) string) func(record) string {
+func sharedCell(cell func(slurmJob) string) func(record) string {
 	return func(r record) string { return cell(r.slurmJob) }
 }
 
-// sacctFields are in Slurm's order: what is typed means the first that begins with it.
+// sacctFields returns the fields in Slurm's order, since a prefix selects the first that matches.
 func sacctFields() []sacctField {
 	return []sacctField{
-		{"Account", 10, ofBoth(func(j slurmJob) string { return j.GetTenant() })},
-		{"AdminComment", 15, ofJob(fixed[slurmJob](""))},
-		{"AllocCPUS", 10, ofBoth(func(j slurmJob) string { return strconv.Itoa(oneIf(j.allocated()) * j.cpuCount()) })},
+		{"Account", 10, sharedCell(func(j slurmJob) string { return j.GetTenant() })},
+		{"AdminComment", 15, jobCell(fixed[slurmJob](""))},
+		{"AllocCPUS", 10, sharedCell(func(j slurmJob) string { return strconv.Itoa(oneIf(j.allocated()) * j.cpuCount()) })},
 		{"AllocNodes", 10, record.allocNodes},
 		{"AllocTRES", 10, record.allocTRES},
 		{"AssocID", 7, nil}, {"AveCPU", 10, aveCPU}, {"AveCPUFreq", 10, nil}, {"AveDiskRead", 14, nil}, {"AveDiskWrite", 14, nil}, {"AvePages", 10, nil}, {"AveRSS", 10, aveRSS}, {"AveVMSize", 10, nil},
 		{"BlockID", 16, nil},
-		{"Cluster", 10, ofBoth(fixed[slurmJob](slurmPartition))},
-		{"Comment", 14, ofJob(func(j slurmJob) string { return j.env("SLURM_JOB_COMMENT", "") })},
-		{"Constraints", 19, ofJob(fixed[slurmJob](""))},
+		{"Cluster", 10, sharedCell(fixed[slurmJob](slurmPartition))},
+		{"Comment", 14, jobCell(func(j slurmJob) string { return j.env("SLURM_JOB_COMMENT", "") })},
+		{"Constraints", 19, jobCell(fixed[slurmJob](""))},
 		{"ConsumedEnergy", 14, consumed}, {"ConsumedEnergyRaw", 17, consumedRaw},
-		{"Container", 19, ofJob(func(j slurmJob) string { return j.spec.Run.Image })},
-		{"CPUTime", 10, ofBoth(func(j slurmJob) string { return slurmTime(j.elapsed()*time.Duration(j.cpuCount()), true) })},
-		{"CPUTimeRAW", 10, ofBoth(func(j slurmJob) string { return seconds(j.elapsed() * time.Duration(j.cpuCount())) })},
+		{"Container", 19, jobCell(func(j slurmJob) string { return j.spec.Run.Image })},
+		{"CPUTime", 10, sharedCell(func(j slurmJob) string { return slurmTime(j.elapsed()*time.Duration(j.cpuCount()), true) })},
+		{"CPUTimeRAW", 10, sharedCell(func(j slurmJob) string { return seconds(j.elapsed() * time.Duration(j.cpuCount())) })},
 		{"DBIndex", -21, nil},
-		{"DerivedExitCode", 15, ofJob(func(j slurmJob) string { return slurmExit(int(j.GetExitCode())) })},
-		{"Elapsed", 10, ofBoth(func(j slurmJob) string { return slurmTime(j.elapsed(), true) })},
-		{"ElapsedRaw", 10, ofBoth(func(j slurmJob) string { return seconds(j.elapsed()) })},
-		{"Eligible", 19, ofBoth(func(j slurmJob) string { return j.stamp(j.eligibleMs(), "Unknown") })},
-		{"End", 19, ofBoth(func(j slurmJob) string { return j.stamp(j.finishedMs(), "Unknown") })},
+		{"DerivedExitCode", 15, jobCell(func(j slurmJob) string { return slurmExit(int(j.GetExitCode())) })},
+		{"Elapsed", 10, sharedCell(func(j slurmJob) string { return slurmTime(j.elapsed(), true) })},
+		{"ElapsedRaw", 10, sharedCell(func(j slurmJob) string { return seconds(j.elapsed()) })},
+		{"Eligible", 19, sharedCell(func(j slurmJob) string { return j.stamp(j.eligibleMs(), "Unknown") })},
+		{"End", 19, sharedCell(func(j slurmJob) string { return j.stamp(j.finishedMs(), "Unknown") })},
 		{"Exclusive", 14, nil},
-		{"ExitCode", 8, ofBoth(func(j slurmJob) string { return slurmExit(int(j.GetExitCode())) })},
+		{"ExitCode", 8, sharedCell(func(j slurmJob) string { return slurmExit(int(j.GetExitCode())) })},
 		{"Extra", 14, nil},
-		{"FailedNode", 8, ofJob(slurmJob.failedNode)},
+		{"FailedNode", 8, jobCell(slurmJob.failedNode)},
 		{"Flags", 19, nil},
-		{"GID", 6, ofJob(func(j slurmJob) string { return accountOf(j.user()).gid })},
-		{"Group", 9, ofJob(func(j slurmJob) string { return accountOf(j.user()).group })},
+		{"GID", 6, jobCell(func(j slurmJob) string { return accountOf(j.user()).gid })},
+		{"Group", 9, jobCell(func(j slurmJob) string { return accountOf(j.user()).group })},
 		{"JobID", -12, func(r record) string { return r.id() + r.step() }},
 		{"JobIDRaw", -12, func(r record) string { return r.rawID() + r.step() }},
 		{"JobName", 10, func(r record) string {
@@ -149,11 +149,11 @@ func sacctFields() []sacctField {
 			return r.name()
 		}},
 		{"Layout", 9, nil},
-		{"Licenses", 10, ofJob(func(j slurmJob) string { return j.env("SLURM_JOB_LICENSES", "") })},
+		{"Licenses", 10, jobCell(func(j slurmJob) string { return j.env("SLURM_JOB_LICENSES", "") })},
 		{"MaxDiskRead", 12, nil}, {"MaxDiskReadNode", 15, nil}, {"MaxDiskReadTask", 15, nil}, {"MaxDiskWrite", 12, nil}, {"MaxDiskWriteNode", 16, nil}, {"MaxDiskWriteTask", 16, nil}, {"MaxPages", 8, nil}, {"MaxPagesNode", 12, nil}, {"MaxPagesTask", 14, nil},
 		{"MaxRSS", 10, maxRSS}, {"MaxRSSNode", 10, onlyNode}, {"MaxRSSTask", 10, onlyTask}, {"MaxVMSize", 10, nil}, {"MaxVMSizeNode", 14, nil}, {"MaxVMSizeTask", 14, nil}, {"McsLabel", 12, nil}, {"MinCPU", 10, minCPU},
 		{"MinCPUNode", 10, onlyNode}, {"MinCPUTask", 10, onlyTask},
-		{"NCPUS", 10, ofBoth(func(j slurmJob) string { return strconv.Itoa(j.cpuCount()) })},
+		{"NCPUS", 10, sharedCell(func(j slurmJob) string { return strconv.Itoa(j.cpuCount()) })},
 		{"NNodes", 8, record.nnodes},
 		{"NodeList", 15, func(r record) string {
 			if r.batch {
@@ -168,48 +168,48 @@ func sacctFields() []sacctField {
 			return ""
 		}},
 		{"OriginalSLUID", 14, nil}, {"OverSubscribe", 14, nil},
-		{"Partition", 10, ofJob(slurmJob.partition)},
-		{"Planned", 10, ofJob(func(j slurmJob) string { return slurmTime(j.waited(), true) })},
+		{"Partition", 10, jobCell(slurmJob.partition)},
+		{"Planned", 10, jobCell(func(j slurmJob) string { return slurmTime(j.waited(), true) })},
 		{"PlannedCPU", 10, nil}, {"PlannedCPURAW", 13, nil},
-		{"Priority", 10, ofJob(func(j slurmJob) string { return strconv.FormatInt(j.priority(), 10) })},
-		{"QOS", 10, ofJob(slurmJob.qos)},
-		{"QOSRAW", 6, nil}, {"QOSREQ", 10, ofJob(slurmJob.qos)},
-		{"Reason", 22, ofJob(slurmJob.whys)},
+		{"Priority", 10, jobCell(func(j slurmJob) string { return strconv.FormatInt(j.priority(), 10) })},
+		{"QOS", 10, jobCell(slurmJob.qos)},
+		{"QOSRAW", 6, nil}, {"QOSREQ", 10, jobCell(slurmJob.qos)},
+		{"Reason", 22, jobCell(slurmJob.allReasons)},
 		{"ReqCPUFreq", 10, nil}, {"ReqCPUFreqGov", 13, nil}, {"ReqCPUFreqMax", 13, nil}, {"ReqCPUFreqMin", 13, nil},
-		{"ReqCPUS", 8, ofBoth(func(j slurmJob) string { return strconv.Itoa(j.cpuCount()) })},
-		{"ReqMem", 10, ofJob(slurmJob.memory)},
-		{"ReqNodes", 8, ofJob(func(j slurmJob) string { return strconv.Itoa(j.nodeCount()) })},
-		{"ReqTRES", 10, ofJob(slurmJob.tres)},
-		{"Reservation", 20, ofJob(func(j slurmJob) string { return j.env("SLURM_JOB_RESERVATION", "") })},
+		{"ReqCPUS", 8, sharedCell(func(j slurmJob) string { return strconv.Itoa(j.cpuCount()) })},
+		{"ReqMem", 10, jobCell(slurmJob.memory)},
+		{"ReqNodes", 8, jobCell(func(j slurmJob) string { return strconv.Itoa(j.nodeCount()) })},
+		{"ReqTRES", 10, jobCell(slurmJob.tres)},
+		{"Reservation", 20, jobCell(func(j slurmJob) string { return j.env("SLURM_JOB_RESERVATION", "") })},
 		{"ReservationId", 8, nil}, {"ReqReservation", 20, nil},
-		{"Restarts", 8, ofJob(func(j slurmJob) string { return strconv.Itoa(j.restarts()) })},
+		{"Restarts", 8, jobCell(func(j slurmJob) string { return strconv.Itoa(j.restarts()) })},
 		{"SegmentSize", 11, nil}, {"SLUID", 14, nil},
-		{"Start", 19, ofBoth(func(j slurmJob) string { return j.stamp(j.startMs(), "Unknown") })},
-		{"State", 10, ofBoth(slurmJob.recorded)},
-		{"StdErr", 20, ofJob(func(j slurmJob) string { _, err := j.outputs(); return err })},
-		{"StdIn", 20, ofJob(fixed[slurmJob]("/dev/null"))},
-		{"StdOut", 20, ofJob(func(j slurmJob) string { out, _ := j.outputs(); return out })},
-		{"Submit", 19, ofBoth(func(j slurmJob) string { return j.stamp(j.submitMs(), "Unknown") })},
+		{"Start", 19, sharedCell(func(j slurmJob) string { return j.stamp(j.startMs(), "Unknown") })},
+		{"State", 10, sharedCell(slurmJob.accountingState)},
+		{"StdErr", 20, jobCell(func(j slurmJob) string { _, err := j.outputs(); return err })},
+		{"StdIn", 20, jobCell(fixed[slurmJob]("/dev/null"))},
+		{"StdOut", 20, jobCell(func(j slurmJob) string { out, _ := j.outputs(); return out })},
+		{"Submit", 19, sharedCell(func(j slurmJob) string { return j.stamp(j.submitMs(), "Unknown") })},
 		{"SubmitLine", 20, nil},
-		{"Suspended", 10, ofBoth(fixed[slurmJob]("00:00:00"))},
+		{"Suspended", 10, sharedCell(fixed[slurmJob]("00:00:00"))},
 		{"SystemComment", 15, nil},
-		{"SystemCPU", 10, ofTime((*sluicev1.Usage).GetSystemMs)},
-		{"Timelimit", 10, ofJob(func(j slurmJob) string { return j.limit(true) })},
-		{"TimelimitRaw", 10, ofJob(func(j slurmJob) string {
+		{"SystemCPU", 10, cpuTimeCell((*sluicev1.Usage).GetSystemMs)},
+		{"Timelimit", 10, jobCell(func(j slurmJob) string { return j.limit(true) })},
+		{"TimelimitRaw", 10, jobCell(func(j slurmJob) string {
 			if j.spec.Limits.Time == 0 {
 				return "UNLIMITED"
 			}
 			return strconv.FormatInt(int64(j.spec.Limits.Time/time.Minute), 10)
 		})},
-		{"TotalCPU", 10, ofTime(cpuTime)}, {"TRESUsageInAve", 14, usedInAve}, {"TRESUsageInMax", 14, usedInMax}, {"TRESUsageInMaxNode", 18, nil}, {"TRESUsageInMaxTask", 18, nil}, {"TRESUsageInMin", 14, nil}, {"TRESUsageInMinNode", 18, nil}, {"TRESUsageInMinTask", 18, nil}, {"TRESUsageInTot", 14, usedInTot},
+		{"TotalCPU", 10, cpuTimeCell(cpuTime)}, {"TRESUsageInAve", 14, usedInAve}, {"TRESUsageInMax", 14, usedInMax}, {"TRESUsageInMaxNode", 18, nil}, {"TRESUsageInMaxTask", 18, nil}, {"TRESUsageInMin", 14, nil}, {"TRESUsageInMinNode", 18, nil}, {"TRESUsageInMinTask", 18, nil}, {"TRESUsageInTot", 14, usedInTot},
 		{"TRESUsageOutAve", 15, nil}, {"TRESUsageOutMax", 15, nil},
 		{"TRESUsageOutMaxNode", 19, nil}, {"TRESUsageOutMaxTask", 19, nil}, {"TRESUsageOutMin", 15, nil}, {"TRESUsageOutMinNode", 19, nil}, {"TRESUsageOutMinTask", 19, nil}, {"TRESUsageOutTot", 15, nil},
-		{"UID", 6, ofJob(func(j slurmJob) string { return accountOf(j.user()).uid })},
-		{"User", 9, ofJob(slurmJob.user)},
-		{"UserCPU", 10, ofTime((*sluicev1.Usage).GetUserMs)},
-		{"WCKey", 10, ofJob(fixed[slurmJob](""))},
+		{"UID", 6, jobCell(func(j slurmJob) string { return accountOf(j.user()).uid })},
+		{"User", 9, jobCell(slurmJob.user)},
+		{"UserCPU", 10, cpuTimeCell((*sluicev1.Usage).GetUserMs)},
+		{"WCKey", 10, jobCell(fixed[slurmJob](""))},
 		{"WCKeyID", 10, nil},
-		{"WorkDir", 20, ofJob(func(j slurmJob) string { return j.spec.Run.Workdir })},
+		{"WorkDir", 20, jobCell(func(j slurmJob) string { return j.spec.Run.Workdir })},
 	}
 }
 
@@ -243,9 +243,9 @@ func (r record) allocTRES() string {
 	return r.tres()
 }
 
-// finishedMs is when a job ended; 0 before.
+// finishedMs returns when a job ended, or 0 before then. With --truncate it is at most the window's end.
 func (j slurmJob) finishedMs() int64 {
-	if _, ended := j.ended(); !ended {
+	if _, ended := j.endState(); !ended {
 		return j.until
 	}
 	if end := j.endMs(); j.until == 0 || end < j.until {
@@ -266,7 +266,7 @@ func (j slurmJob) waited() time.Duration {
 }
 
 func (j slurmJob) failedNode() string {
-	if state, _ := j.ended(); state == "NODE_FAIL" {
+	if state, _ := j.endState(); state == "NODE_FAIL" {
 		return slurm.Compress(j.nodes)
 	}
 	return ""
@@ -278,11 +278,11 @@ type sacctColumn struct {
 	width int
 }
 
-// recordColumns reads a list of a tool's fields, each perhaps with %width.
+// recordColumns parses a list of field names, each with an optional %width.
 func (a *app) recordColumns(tool string, known []sacctField, format string) ([]sacctColumn, error) {
 	var columns []sacctColumn
 	var empty []string
-	for _, item := range commas(format) {
+	for _, item := range splitCommas(format) {
 		name, size, sized := strings.Cut(item, "%")
 		fits := known
 		if !strings.EqualFold(name, "all") {
@@ -318,12 +318,12 @@ func (a *app) recordColumns(tool string, known []sacctField, format string) ([]s
 
 // sacct lists jobs, ended ones too.
 func (a *app) sacct(ctx context.Context, args []string) error {
-	given, rest, err := a.slurmArgs("sacct", args, sacctOptions)
+	given, rest, err := a.parseArgs("sacct", args, sacctOptions)
 	switch {
 	case err != nil:
 		return err
 	case given.has("help"), given.has("usage"):
-		a.slurmHelp("sacct", sacctOptions)
+		a.printHelp("sacct", sacctOptions)
 		return nil
 	case given.has("helpstate"):
 		a.helpStates()
@@ -364,13 +364,13 @@ func (a *app) sacct(ctx context.Context, args []string) error {
 	}
 	every := everyJob()
 	// The server folds waiting arrays, unless the answer shows single jobs or picks by what an update may change.
-	every.Fold = !given.documented() && !slices.ContainsFunc([]string{"array", "jobs", "batch-script", "env-vars", "timelimit-min", "timelimit-max", "qos", "nnodes", "ncpus"}, given.has)
-	every.Spent = given.documented() || slices.ContainsFunc(columns, func(c sacctColumn) bool { return strings.HasPrefix(c.name, "ConsumedEnergy") })
-	all, err := a.slurmJobs(ctx, every, slurm.JobRefs(given.all("jobs"))...)
+	every.Fold = !given.wantsDocument() && !slices.ContainsFunc([]string{"array", "jobs", "batch-script", "env-vars", "timelimit-min", "timelimit-max", "qos", "nnodes", "ncpus"}, given.has)
+	every.Spent = given.wantsDocument() || slices.ContainsFunc(columns, func(c sacctColumn) bool { return strings.HasPrefix(c.name, "ConsumedEnergy") })
+	all, err := a.fetchJobs(ctx, every, slurm.JobRefs(given.all("jobs"))...)
 	if err != nil {
 		return err
 	}
-	jobs := slices.DeleteFunc(unlike(all), func(j slurmJob) bool {
+	jobs := slices.DeleteFunc(expandParts(all), func(j slurmJob) bool {
 		return slices.ContainsFunc(has, func(has func(slurmJob) bool) bool { return !has(j) })
 	})
 	if given.has("truncate") {
@@ -381,15 +381,15 @@ func (a *app) sacct(ctx context.Context, args []string) error {
 	if given.has("batch-script") || given.has("env-vars") {
 		return a.printScripts(ctx, given, jobs)
 	}
-	if given.documented() {
+	if given.wantsDocument() {
 		return a.printSlurmDocument(given, "sacct", "jobs", recordsJSON(jobs, !given.has("allocations")))
 	}
 	if !given.has("array") {
-		jobs = foldArrays(jobs, func(j slurmJob) bool { return j.recorded() == "PENDING" && j.pending() })
+		jobs = foldArrays(jobs, func(j slurmJob) bool { return j.accountingState() == "PENDING" && j.pending() })
 	}
 	records := recordsOf(jobs, !given.has("allocations"))
 	if !given.has("allocations") {
-		records = a.stepsOf(records, slurm.JobRefs(given.all("jobs")))
+		records = a.filterSteps(records, slurm.JobRefs(given.all("jobs")))
 	}
 	for i := range records {
 		records[i].units, records[i].sizes = units, units
@@ -398,7 +398,7 @@ func (a *app) sacct(ctx context.Context, args []string) error {
 	return nil
 }
 
-// recordsOf gives each job its line, and its script one of its own.
+// recordsOf returns a record for each job and, with steps, another for its batch script.
 func recordsOf(jobs []slurmJob, steps bool) []record {
 	var out []record
 	for _, j := range jobs {
@@ -410,9 +410,9 @@ func recordsOf(jobs []slurmJob, steps bool) []record {
 	return out
 }
 
-// stepsOf keeps of the records those of the steps that are named, such as 12.batch. A job
-// without a step stands for all it has.
-func (a *app) stepsOf(records []record, refs []slurm.JobRef) []record {
+// filterSteps keeps the records of the named steps, such as 12.batch. A reference without a step
+// selects all records of its job.
+func (a *app) filterSteps(records []record, refs []slurm.JobRef) []record {
 	if !slices.ContainsFunc(refs, func(r slurm.JobRef) bool { return r.Step() != "" }) {
 		return records
 	}
@@ -420,10 +420,10 @@ func (a *app) stepsOf(records []record, refs []slurm.JobRef) []record {
 	records = slices.DeleteFunc(records, func(r record) bool {
 		return !slices.ContainsFunc(refs, func(ref slurm.JobRef) bool {
 			step := ref.Step()
-			if _, err := strconv.Atoi(step); err == nil && r.is(ref) {
+			if _, err := strconv.Atoi(step); err == nil && r.matches(ref) {
 				unknown[ref.Text] = true
 			}
-			return r.is(ref) && (step == "" || "."+step == r.step())
+			return r.matches(ref) && (step == "" || "."+step == r.step())
 		})
 	})
 	if len(unknown) > 0 {
@@ -432,7 +432,7 @@ func (a *app) stepsOf(records []record, refs []slurm.JobRef) []record {
 	return records
 }
 
-func (a *app) printRecords(given slurmGiven, columns []sacctColumn, records []record) {
+func (a *app) printRecords(given givenOptions, columns []sacctColumn, records []record) {
 	var heads []wideColumn
 	for _, c := range columns {
 		heads = append(heads, wideColumn{c.name, c.width})
@@ -448,15 +448,15 @@ func (a *app) printRecords(given slurmGiven, columns []sacctColumn, records []re
 	a.printWide(given, heads, rows)
 }
 
-// wideColumn is the head of a column, which stands to the left where its width is negative.
+// wideColumn is a column's header and width. A negative width aligns left.
 type wideColumn struct {
 	name  string
 	width int
 }
 
-// printWide writes what the tools of the records do: in columns, where + stands for what
-// was cut, or whole with | between.
-func (a *app) printWide(given slurmGiven, columns []wideColumn, rows [][]string) {
+// printWide prints a table as the accounting tools do: in columns, where + marks a cut value, or uncut
+// and separated by |.
+func (a *app) printWide(given givenOptions, columns []wideColumn, rows [][]string) {
 	separator := "|"
 	if given.has("delimiter") {
 		separator = given.last("delimiter")
@@ -492,8 +492,8 @@ func (a *app) printWide(given slurmGiven, columns []wideColumn, rows [][]string)
 	}
 }
 
-// sacctFilter is what a job must meet. Each option that is given more than once adds up.
-func (a *app) sacctFilter(given slurmGiven) (has []func(slurmJob) bool, err error) {
+// sacctFilter returns the conditions that a job must meet. Repeated options add up.
+func (a *app) sacctFilter(given givenOptions) (has []func(slurmJob) bool, err error) {
 	add := func(f func(slurmJob) bool) { has = append(has, f) }
 	if refs := slurm.JobRefs(given.all("jobs")); len(refs) > 0 {
 		if err := checkJobs("sacct", refs); err != nil {
@@ -506,17 +506,17 @@ func (a *app) sacctFilter(given slurmGiven) (has []func(slurmJob) bool, err erro
 		add(func(j slurmJob) bool {
 			return slices.ContainsFunc(refs, func(ref slurm.JobRef) bool {
 				switch {
-				case j.part > 0 && given.has("whole-hetjob") && whole != "no": // all parts, whichever is named
+				case j.part > 0 && given.has("whole-hetjob") && whole != "no": // Any part selects all parts.
 					j.part = 0
-				case j.part > 1 && whole == "no" && ref.Part() < 0: // an id is that of the first
+				case j.part > 1 && whole == "no" && ref.Part() < 0: // A plain id selects only the first part.
 					return false
 				}
-				return j.is(ref)
+				return j.matches(ref)
 			})
 		})
 	}
 	one := func(option string, of func(slurmJob) string) {
-		if set := commas(given.all(option)); len(set) > 0 {
+		if set := splitCommas(given.all(option)); len(set) > 0 {
 			add(func(j slurmJob) bool {
 				return slices.ContainsFunc(set, func(v string) bool { return strings.EqualFold(v, of(j)) })
 			})
@@ -526,16 +526,16 @@ func (a *app) sacctFilter(given slurmGiven) (has []func(slurmJob) bool, err erro
 	one("accounts", func(j slurmJob) string { return j.GetTenant() })
 	one("partition", slurmJob.partition)
 	one("qos", slurmJob.qos)
-	one("reason", slurmJob.why)
-	if groups := commas(given.all("group")); len(groups) > 0 {
+	one("reason", slurmJob.slurmReason)
+	if groups := splitCommas(given.all("group")); len(groups) > 0 {
 		add(func(j slurmJob) bool {
 			who := accountOf(j.user())
 			return slices.Contains(groups, who.group) || slices.Contains(groups, who.gid)
 		})
 	}
-	if users := commas(given.all("user")); len(users) > 0 && !given.has("allusers") && !slices.Contains(users, "-1") {
+	if users := splitCommas(given.all("user")); len(users) > 0 && !given.has("allusers") && !slices.Contains(users, "-1") {
 		add(func(j slurmJob) bool {
-			return slices.ContainsFunc(users, func(u string) bool { return j.of(u) || (accountOf(j.user()).uid == u && u != nobody) })
+			return slices.ContainsFunc(users, func(u string) bool { return j.belongsTo(u) || (accountOf(j.user()).uid == u && u != nobody) })
 		})
 	}
 	states, any, err := stateFilter("sacct", given.all("state"))
@@ -575,7 +575,7 @@ func (a *app) sacctFilter(given slurmGiven) (has []func(slurmJob) bool, err erro
 	return has, a.windowFilter(given, states, add)
 }
 
-func limitFilter(given slurmGiven, add func(func(slurmJob) bool)) error {
+func limitFilter(given givenOptions, add func(func(slurmJob) bool)) error {
 	for _, option := range []string{"timelimit-min", "timelimit-max"} {
 		if !given.has(option) {
 			continue
@@ -601,14 +601,14 @@ func limitFilter(given slurmGiven, add func(func(slurmJob) bool)) error {
 	return nil
 }
 
-// recordsJSON are jobs as the records write them.
+// recordsJSON converts jobs to the JSON of sacct.
 func recordsJSON(jobs []slurmJob, steps bool) []object {
 	var out []object
 	for _, j := range jobs {
 		first, index := j.array()
 		arrayJob, _ := strconv.ParseInt(first, 10, 64)
 		task, _ := strconv.ParseInt(index, 10, 64)
-		_, ended := j.ended()
+		_, ended := j.endState()
 		stdout, stderr := j.outputs()
 		seconds := int64(j.elapsed() / time.Second)
 		used := j.attempt().GetUsage()
@@ -619,7 +619,7 @@ func recordsJSON(jobs []slurmJob, steps bool) []object {
 		}
 		parts := []object{}
 		if steps && j.part <= 1 && j.spec.Run.Script != "" && j.startMs() != 0 {
-			parts = append(parts, object{"step": object{"id": j.GetId() + ".batch", "name": "batch", "stdin": "/dev/null", "stdout": stdout, "stderr": stderr, "stdin_expanded": "/dev/null", "stdout_expanded": stdout, "stderr_expanded": stderr}, "state": []string{j.recorded()},
+			parts = append(parts, object{"step": object{"id": j.GetId() + ".batch", "name": "batch", "stdin": "/dev/null", "stdout": stdout, "stderr": stderr, "stdin_expanded": "/dev/null", "stdout_expanded": stdout, "stderr_expanded": stderr}, "state": []string{j.accountingState()},
 				"exit_code": exitOf(int(j.GetExitCode()), ended), "nodes": object{"count": 1, "range": j.batchHost(), "list": []string{j.batchHost()}}, "tasks": object{"count": 1},
 				"tres": object{"requested": usedJSON(used), "consumed": usedJSON(nil)}, "statistics": object{"CPU": object{"actual_frequency": 0}, "energy": object{"consumed": numberOf(j.GetSpent().GetWh()*3600, true)}},
 				"CPU": object{"requested_frequency": object{"min": numberOf(0, false), "max": numberOf(0, false)}, "governor": "0"}, "kill_request_user": "", "pid": "", "task": object{"distribution": "Unknown"},
@@ -639,7 +639,7 @@ func recordsJSON(jobs []slurmJob, steps bool) []object {
 			"required": object{"CPUs": j.cpuCount(), "memory_per_cpu": j.envNumber("SLURM_MEM_PER_CPU"), "memory_per_node": j.envNumber("SLURM_MEM_PER_NODE")}, "qosreq": j.qos(), "hold": j.priority() == 0,
 			"tres": object{"requested": j.tresJSON(), "allocated": allocated}, "container": j.spec.Run.Image, "licenses": j.env("SLURM_JOB_LICENSES", ""), "reservation": object{"id": 0, "name": j.env("SLURM_JOB_RESERVATION", ""), "requested": ""},
 			"block": "", "constraints": "", "extra": "", "kill_request_user": "", "mcs": object{"label": ""}, "script": "", "segment_size": 0, "submit_line": "", "used_gres": "", "wckey": object{"wckey": "", "flags": []string{}},
-			"restart_cnt": j.restarts(), "state": object{"current": []string{j.recorded()}, "reason": j.why()}, "steps": parts,
+			"restart_cnt": j.restarts(), "state": object{"current": []string{j.accountingState()}, "reason": j.slurmReason()}, "steps": parts,
 			"stdout": stdout, "stderr": stderr, "stdin": "/dev/null", "stdin_expanded": "/dev/null", "stdout_expanded": stdout, "stderr_expanded": stderr, "time": times(), "user": j.user(),
 			"working_directory": j.spec.Run.Workdir,
 		})

@@ -16,7 +16,7 @@ var sacctmgrOptions = []slurmOption{
 	{names: "associations", short: 's'},
 	{names: "help", short: 'h'},
 	{names: "immediate", short: 'i'},
-	{names: "json", takes: mayHaveValue, refuse: "is not built; sluice policy get has the documents"},
+	{names: "json", takes: mayHaveValue, refusal: "is not built; sluice policy get has the documents"},
 	{names: "noheader", short: 'n'},
 	{names: "oneliner", short: 'o'},
 	{names: "parsable", short: 'p'},
@@ -24,15 +24,15 @@ var sacctmgrOptions = []slurmOption{
 	{names: "quiet", short: 'Q'},
 	{names: "readonly", short: 'r'},
 	{names: "verbose", short: 'v'},
-	{names: "yaml", takes: mayHaveValue, refuse: "is not built; sluice policy get has the documents"},
+	{names: "yaml", takes: mayHaveValue, refusal: "is not built; sluice policy get has the documents"},
 }
 
-// sacctmgrShows are the fields that each thing has where none are asked for.
-var sacctmgrShows = map[string]string{
+// sacctmgrFormats holds the default fields of each entity.
+var sacctmgrFormats = map[string]string{
 	"account": "account,descr,org", "association": "cluster,account,user,qos", "cluster": "cluster", "qos": "name", "user": "user,defaultaccount,admin",
 }
 
-// sacctmgrFields are the widths of fields, in the order in which a beginning finds them.
+// sacctmgrFields lists the fields and their widths, in the order in which a prefix is matched.
 var sacctmgrFields = []wideColumn{
 	{"Account", 10}, {"Admin", 9}, {"Cluster", 10}, {"DefaultAccount", 10}, {"DefaultQOS", 9}, {"Descr", 20}, {"Name", 10}, {"Org", 20}, {"Partition", 10}, {"QOS", 20}, {"User", 10},
 }
@@ -46,7 +46,7 @@ const sacctmgrLimits = "ControlHost ControlPort Coordinators DefaultWCKey Fairsh
 	"Action Actor Allocated Allowed Associations Classification Comment Count CPUCount Duration Eligible End Event Extra Features Federation FedState Info InstanceId InstanceType " +
 	"LastConsumed Lineage NodeCount NodeInx NodeNames Problem Reason Server Start State Submit TimeEligible TimeEnd TimeStamp TimeStart TimeSubmit TRES Type Where"
 
-// sacctmgrField finds a field by its whole name, else by its beginning, else by a longer form of it.
+// sacctmgrField finds a field by its whole name, else by a prefix, else by a longer form of its name.
 func sacctmgrField(fields []wideColumn, typed string) int {
 	typed = strings.ToLower(typed)
 	if typed == "acct" {
@@ -64,15 +64,15 @@ func sacctmgrField(fields []wideColumn, typed string) int {
 	return -1
 }
 
-// sacctmgr lists accounts, which are tenants, and who may use them: everybody, as far as
-// this tells. Clients ask it whether an account is there.
+// sacctmgr lists accounts, which are tenants. It shows every account as open to everybody. Clients use
+// it to check that an account exists.
 func (a *app) sacctmgr(ctx context.Context, args []string) error {
-	given, words, err := a.slurmArgs("sacctmgr", args, sacctmgrOptions)
+	given, words, err := a.parseArgs("sacctmgr", args, sacctmgrOptions)
 	if err != nil {
 		return err
 	}
 	if given.has("help") || len(words) == 0 {
-		a.slurmHelp("sacctmgr", sacctmgrOptions)
+		a.printHelp("sacctmgr", sacctmgrOptions)
 		return nil
 	}
 	if verb := strings.ToLower(words[0]); verb != "show" && verb != "list" {
@@ -91,7 +91,7 @@ func (a *app) sacctmgr(ctx context.Context, args []string) error {
 		a.printWide(given, []wideColumn{{"Type", 8}, {"Name", 15}, {"ID", 6}}, [][]string{{"cpu", "", "1"}, {"mem", "", "2"}, {"energy", "", "3"}, {"node", "", "4"}, {"billing", "", "5"}, {"gres", "gpu", "1001"}})
 		return nil
 	}
-	format, known := sacctmgrShows[thing]
+	format, known := sacctmgrFormats[thing]
 	if !known {
 		return workload.Errorf(workload.Invalid, "sacctmgr %s: is not built", strings.Join(words, " ")).Hint("sacctmgr show account, association, cluster, qos or user")
 	}
@@ -106,7 +106,7 @@ func (a *app) sacctmgr(ctx context.Context, args []string) error {
 		case !assigned && thing == "user", key == "user", key == "name" && thing == "user":
 			user = cmpOr(value, word)
 		case !assigned && (thing == "account" || thing == "qos"), key == "account" && thing != "qos", key == "name" && (thing == "account" || thing == "qos"):
-			wanted = append(wanted, commas(cmpOr(value, word))...)
+			wanted = append(wanted, splitCommas(cmpOr(value, word))...)
 		case key == "format":
 			format = value
 		default:
@@ -118,7 +118,7 @@ func (a *app) sacctmgr(ctx context.Context, args []string) error {
 		fields = append(fields, wideColumn{limit, 10})
 	}
 	var columns []wideColumn
-	for _, item := range commas(format) {
+	for _, item := range splitCommas(format) {
 		name, size, sized := strings.Cut(item, "%")
 		at := sacctmgrField(fields, name)
 		if at < 0 {
@@ -142,7 +142,7 @@ func (a *app) sacctmgr(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	// Of the caller the servers tell which accounts are theirs.
+	// The servers report which accounts belong to the caller.
 	usual := "default"
 	if c, err := a.connect(); err == nil && (thing == "user" || thing == "association") {
 		if me := callerOf(ctx, c); len(me.GetTenants()) > 0 && (user == me.GetName() || user == callerName()) {
@@ -172,7 +172,7 @@ func (a *app) sacctmgr(ctx context.Context, args []string) error {
 		rows = append(rows, cells)
 	}
 	for i, c := range columns {
-		switch c.name { // their heads are others
+		switch c.name { // These headers differ from the field names.
 		case "DefaultAccount":
 			columns[i].name = "Def Acct"
 		case "DefaultQOS":

@@ -18,15 +18,15 @@ import (
 const (
 	// slurmDenied is what Slurm's tools say of a job of somebody else.
 	slurmDenied = "Access/permission denied"
-	// exitOthersJob is how scancel then ends: its error, 2002, as far as an exit code holds it.
+	// exitOthersJob is scancel's exit code in that case: the low byte of Slurm's error 2002.
 	exitOthersJob = 2002 & 0xff
 )
 
 var scancelOptions = []slurmOption{
 	{names: "account", short: 'A', takes: hasValue},
-	{names: "admin-comment", takes: hasValue, refuse: "comments are not kept; the records name who cancelled"},
+	{names: "admin-comment", takes: hasValue, refusal: "comments are not kept; the records name who cancelled"},
 	{names: "batch", short: 'b'},
-	{names: "clusters cluster", short: 'M', takes: hasValue, idle: oneCluster},
+	{names: "clusters cluster", short: 'M', takes: hasValue, warning: oneCluster},
 	{names: "cron", short: 'c'},
 	{names: "ctld"},
 	{names: "full", short: 'f'},
@@ -40,28 +40,28 @@ var scancelOptions = []slurmOption{
 	{names: "qos", short: 'q', takes: hasValue},
 	{names: "quiet", short: 'Q'},
 	{names: "reservation", short: 'R', takes: hasValue},
-	{names: "sibling", takes: hasValue, refuse: "there is one cluster"},
+	{names: "sibling", takes: hasValue, refusal: "there is one cluster"},
 	{names: "signal", short: 's', takes: hasValue},
 	{names: "state", short: 't', takes: hasValue},
 	{names: "user", short: 'u', takes: hasValue},
 	{names: "verbose", short: 'v'},
-	{names: "wckey", takes: hasValue, refuse: "wckeys are not recorded"},
+	{names: "wckey", takes: hasValue, refusal: "wckeys are not recorded"},
 }
 
-// cancelled says which jobs a scancel means: those that all its filters let through.
-type cancelled struct {
+// cancelFilter selects the jobs that pass all filters of a scancel.
+type cancelFilter struct {
 	refs        []slurm.JobRef
 	user, state string
 	nodes       []string
-	is          map[string]func(slurmJob) string
-	given       slurmGiven
+	fieldOf     map[string]func(slurmJob) string
+	given       givenOptions
 }
 
-func (c cancelled) has(j slurmJob) bool {
-	if workload.Phase(j.GetPhase()).Final() || (len(c.refs) > 0 && !slices.ContainsFunc(c.refs, j.is)) || (c.user != "" && !j.of(c.user)) || (c.state != "" && !j.in(c.state)) {
+func (c cancelFilter) selects(j slurmJob) bool {
+	if workload.Phase(j.GetPhase()).Final() || (len(c.refs) > 0 && !slices.ContainsFunc(c.refs, j.matches)) || (c.user != "" && !j.belongsTo(c.user)) || (c.state != "" && !j.inState(c.state)) {
 		return false
 	}
-	for option, of := range c.is { // all have to hold: their order says nothing
+	for option, of := range c.fieldOf { // All must hold, so their order does not matter.
 		if c.given.has(option) && c.given.last(option) != of(j) {
 			return false
 		}
@@ -73,19 +73,19 @@ func (c cancelled) has(j slurmJob) bool {
 // those that are the caller's to cancel, and names the others. An ended job is no error,
 // as under Slurm.
 func (a *app) scancel(ctx context.Context, args []string) error {
-	given, ids, err := a.slurmArgs("scancel", args, scancelOptions)
+	given, ids, err := a.parseArgs("scancel", args, scancelOptions)
 	if err != nil {
 		return err
 	}
 	if given.has("help") {
-		a.slurmHelp("scancel", scancelOptions)
+		a.printHelp("scancel", scancelOptions)
 		return nil
 	}
 	if err := a.scancelVariables(given); err != nil {
 		return err
 	}
-	want := cancelled{refs: slurm.JobRefs(strings.Join(ids, ",")), user: strings.Join(userNames(given.last("user")), ","), state: strings.ToUpper(given.last("state")), given: given,
-		is: map[string]func(slurmJob) string{"name": slurmJob.name, "account": func(j slurmJob) string { return j.GetTenant() }, "partition": slurmJob.partition,
+	want := cancelFilter{refs: slurm.JobRefs(strings.Join(ids, ",")), user: strings.Join(userNames(given.last("user")), ","), state: strings.ToUpper(given.last("state")), given: given,
+		fieldOf: map[string]func(slurmJob) string{"name": slurmJob.name, "account": func(j slurmJob) string { return j.GetTenant() }, "partition": slurmJob.partition,
 			"qos": slurmJob.qos, "reservation": func(j slurmJob) string { return j.env("SLURM_JOB_RESERVATION", "") }}}
 	if given.has("me") {
 		want.user = callerName()
@@ -99,7 +99,7 @@ func (a *app) scancel(ctx context.Context, args []string) error {
 	if err := checkSteps(want.refs); err != nil {
 		return err
 	}
-	if err := wholly("scancel", want.refs); err != nil {
+	if err := checkWholeJobs("scancel", want.refs); err != nil {
 		return err
 	}
 	filters := slices.ContainsFunc([]string{"account", "me", "name", "nodelist", "partition", "qos", "reservation", "state", "user"}, func(o string) bool { return given.last(o) != "" || (o == "me" && given.has(o)) })
@@ -109,11 +109,11 @@ func (a *app) scancel(ctx context.Context, args []string) error {
 	case len(want.refs) == 0 && !filters:
 		return workload.Errorf(workload.Invalid, "scancel: No job identification provided").Hint("scancel JOB...")
 	}
-	jobs, err := a.slurmJobs(ctx, everyJob(), want.refs...)
+	jobs, err := a.fetchJobs(ctx, everyJob(), want.refs...)
 	if err != nil {
 		return err
 	}
-	if want.user != "" && len(want.refs) == 0 && a.stranger(want.user, jobs) {
+	if want.user != "" && len(want.refs) == 0 && a.isUnknownUser(want.user, jobs) {
 		return workload.Errorf(workload.NotFound, "scancel: Invalid user name: %s", want.user).Hint("squeue -o %%u lists who has jobs")
 	}
 	c, err := a.connect()
@@ -122,27 +122,27 @@ func (a *app) scancel(ctx context.Context, args []string) error {
 	}
 	var failed []error
 	for _, ref := range want.refs {
-		if !slices.ContainsFunc(jobs, func(j slurmJob) bool { return j.is(ref) }) {
+		if !slices.ContainsFunc(jobs, func(j slurmJob) bool { return j.matches(ref) }) {
 			failed = append(failed, workload.Errorf(workload.NotFound, "scancel: Kill job error on job id %s: Invalid job id specified", ref.Text))
 		}
 	}
-	var chosen []ending
+	var chosen []cancelTarget
 	for _, j := range slices.Backward(jobs) {
-		if !want.has(j) {
+		if !want.selects(j) {
 			continue
 		}
-		e := ending{j, given.signals(want.refs, j)}
-		if given.has("interactive") && !a.sure(&e) {
+		e := cancelTarget{j, given.signals(want.refs, j)}
+		if given.has("interactive") && !a.confirmCancel(&e) {
 			continue
 		}
 		chosen = append(chosen, e)
 	}
 	if given.has("verbose") {
-		a.tellEndings(given, want, jobs, chosen)
+		a.reportTargets(given, want, jobs, chosen)
 	}
-	// Those that wait come first, or the jobs of a throttled array would start in turn.
-	slices.SortStableFunc(chosen, func(a, b ending) int { return cmp.Compare(oneIf(!a.pending()), oneIf(!b.pending())) })
-	waiting := slices.IndexFunc(chosen, func(j ending) bool { return !j.pending() })
+	// Pending jobs come first, or the jobs of a throttled array would start one after another.
+	slices.SortStableFunc(chosen, func(a, b cancelTarget) int { return cmp.Compare(oneIf(!a.pending()), oneIf(!b.pending())) })
+	waiting := slices.IndexFunc(chosen, func(j cancelTarget) bool { return !j.pending() })
 	if waiting < 0 {
 		waiting = len(chosen)
 	}
@@ -151,8 +151,8 @@ func (a *app) scancel(ctx context.Context, args []string) error {
 		for ; from < to; from += workload.MaxCancelled {
 			end := min(from+workload.MaxCancelled, to)
 			done := cancelTogether(ctx, c, chosen[from:end])
-			atOnce(from, end, func(i int) {
-				if !done || !chosen[i].plain() {
+			forEachParallel(from, end, func(i int) {
+				if !done || !chosen[i].cancelsOnly() {
 					ended[i] = a.scancelJob(ctx, c, chosen[i].slurmJob, chosen[i].signals)
 				}
 			})
@@ -166,7 +166,7 @@ func (a *app) scancel(ctx context.Context, args []string) error {
 		case workload.Denied:
 			code = exitOthersJob
 			failed = append(failed, workload.Errorf(workload.Denied, "scancel: Kill job error on job id %s: %s", j.id(), slurmDenied))
-		case workload.Conflict: // it has just ended
+		case workload.Conflict: // The job has just ended.
 		default:
 			failed = append(failed, err)
 		}
@@ -177,15 +177,15 @@ func (a *app) scancel(ctx context.Context, args []string) error {
 	return nil
 }
 
-// plain reports a job that is to be cancelled, not signalled, and is not known to be somebody else's.
-func (e ending) plain() bool { return e.signals == nil && !e.GetWithheld() }
+// cancelsOnly reports whether a job is to be cancelled, not signalled, and is not known to be somebody else's.
+func (e cancelTarget) cancelsOnly() bool { return e.signals == nil && !e.GetWithheld() }
 
-// cancelTogether cancels the plain ones of some jobs by one call, and reports whether it has. A server
-// refuses all where it refuses one, and an older server finds no id: single calls then tell each job's error.
-func cancelTogether(ctx context.Context, c *client.Client, jobs []ending) bool {
+// cancelTogether cancels in one call the jobs for which cancelsOnly holds, and reports success. A server refuses
+// all if it refuses one, and an older server finds no id. Single calls then yield each job's error.
+func cancelTogether(ctx context.Context, c *client.Client, jobs []cancelTarget) bool {
 	var ids []string
 	for _, j := range jobs {
-		if j.plain() {
+		if j.cancelsOnly() {
 			ids = append(ids, j.GetId())
 		}
 	}
@@ -196,23 +196,23 @@ func cancelTogether(ctx context.Context, c *client.Client, jobs []ending) bool {
 	return err == nil
 }
 
-// atOnce does something for each of some numbers, for a few of them at a time: a server writes
-// down together what comes together.
-func atOnce(from, to int, do func(int)) {
-	turns := make(chan struct{}, 32)
+// forEachParallel calls do for each number of a range, several at a time, because a server commits
+// concurrent requests together.
+func forEachParallel(from, to int, do func(int)) {
+	slots := make(chan struct{}, 32)
 	var all sync.WaitGroup
 	for i := from; i < to; i++ {
-		turns <- struct{}{}
+		slots <- struct{}{}
 		all.Go(func() {
-			defer func() { <-turns }()
+			defer func() { <-slots }()
 			do(i)
 		})
 	}
 	all.Wait()
 }
 
-// scancelJob asks for no job that the server has shown to be somebody else's: there may be
-// thousands.
+// scancelJob cancels or signals one job. It sends no request for a job that is known to be somebody
+// else's, as there may be thousands.
 func (a *app) scancelJob(ctx context.Context, c *client.Client, j slurmJob, signals []*sluicev1.SignalJobRequest) error {
 	if j.GetWithheld() {
 		return workload.Errorf(workload.Denied, "%s", slurmDenied)
@@ -221,7 +221,7 @@ func (a *app) scancelJob(ctx context.Context, c *client.Client, j slurmJob, sign
 		return a.signalJob(ctx, c, j, signals)
 	}
 	_, err := c.CancelJob(ctx, &sluicev1.CancelJobRequest{Id: j.GetId()})
-	if workload.KindOf(err) == workload.NotFound { // it has ended since it was listed, and is forgotten
+	if workload.KindOf(err) == workload.NotFound { // The job has ended and been removed since it was listed.
 		return nil
 	}
 	return err
@@ -230,8 +230,8 @@ func (a *app) scancelJob(ctx context.Context, c *client.Client, j slurmJob, sign
 // liveStates are the states of jobs that have not ended, as Slurm names them.
 var liveStates = []string{"PENDING", "PD", "RUNNING", "R", "SUSPENDED", "S", "CONFIGURING", "CF", "COMPLETING", "CG"}
 
-// in reports whether a job is in a state; to Slurm's filters one that starts or stops runs.
-func (j slurmJob) in(state string) bool {
-	long := j.queued()
+// inState reports whether a job is in a state. For Slurm's filters, a starting or stopping job is running.
+func (j slurmJob) inState(state string) bool {
+	long := j.queueState()
 	return state == long || state == shortState(long) || ((state == "RUNNING" || state == "R") && workload.Phase(j.GetPhase()) == workload.Active)
 }

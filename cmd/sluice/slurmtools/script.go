@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// whole is what a job was submitted with, script and environment too, which no list has.
-func (a *app) whole(ctx context.Context, c *client.Client, j slurmJob) (workload.Run, error) {
+// fetchRun fetches what a job was submitted with, including the script and environment that lists omit.
+func (a *app) fetchRun(ctx context.Context, c *client.Client, j slurmJob) (workload.Run, error) {
 	if j.GetWithheld() {
 		return workload.Run{}, workload.Errorf(workload.Denied, "%s for job %s", slurmDenied, j.id())
 	}
@@ -28,15 +28,15 @@ func (a *app) whole(ctx context.Context, c *client.Client, j slurmJob) (workload
 	return spec.Run, err
 }
 
-// printScripts is sacct --batch-script and --env-vars.
-func (a *app) printScripts(ctx context.Context, given slurmGiven, jobs []slurmJob) error {
+// printScripts implements sacct --batch-script and --env-vars.
+func (a *app) printScripts(ctx context.Context, given givenOptions, jobs []slurmJob) error {
 	c, err := a.connect()
 	if err != nil {
 		return err
 	}
 	var failed []error
 	for _, j := range jobs {
-		run, err := a.whole(ctx, c, j)
+		run, err := a.fetchRun(ctx, c, j)
 		if err != nil {
 			failed = append(failed, err)
 			continue
@@ -45,7 +45,7 @@ func (a *app) printScripts(ctx context.Context, given slurmGiven, jobs []slurmJo
 		if given.has("env-vars") {
 			title = "Environment used for " + j.id() + " (must be batch to display)"
 			var lines []string
-			for name, v := range run.Env { // sorted below
+			for name, v := range run.Env { // The lines are sorted below.
 				if text != "" && !strings.HasPrefix(name, "SLUICE_") {
 					lines = append(lines, name+"="+v+"\n")
 				}
@@ -61,17 +61,17 @@ func (a *app) printScripts(ctx context.Context, given slurmGiven, jobs []slurmJo
 	return errors.Join(failed...)
 }
 
-// scontrolWrite is scontrol write batch_script JOB [FILE], whose FILE - is standard output.
-func (a *app) scontrolWrite(ctx context.Context, given slurmGiven, words []string) error {
+// scontrolWrite implements scontrol write batch_script JOB [FILE]. The FILE - is standard output.
+func (a *app) scontrolWrite(ctx context.Context, given givenOptions, words []string) error {
 	if len(words) < 2 || words[0] != "batch_script" {
 		return workload.Errorf(workload.Invalid, "scontrol write %s: is not built", strings.Join(words, " ")).Hint("scontrol write batch_script JOB [FILE]")
 	}
 	refs := slurm.JobRefs(words[1])
-	jobs, err := a.slurmJobs(ctx, everyJob(), refs...)
+	jobs, err := a.fetchJobs(ctx, everyJob(), refs...)
 	if err != nil {
 		return err
 	}
-	jobs = slices.DeleteFunc(jobs, func(j slurmJob) bool { return len(refs) != 1 || !j.is(refs[0]) })
+	jobs = slices.DeleteFunc(jobs, func(j slurmJob) bool { return len(refs) != 1 || !j.matches(refs[0]) })
 	if len(jobs) == 0 {
 		return workload.Errorf(workload.NotFound, "job script retrieval failed: Invalid job id specified")
 	}
@@ -79,7 +79,7 @@ func (a *app) scontrolWrite(ctx context.Context, given slurmGiven, words []strin
 	if err != nil {
 		return err
 	}
-	run, err := a.whole(ctx, c, jobs[0])
+	run, err := a.fetchRun(ctx, c, jobs[0])
 	if err == nil && run.Script == "" {
 		err = workload.Errorf(workload.NotFound, "job %s has no script", jobs[0].id())
 	}
@@ -94,7 +94,7 @@ func (a *app) scontrolWrite(ctx context.Context, given slurmGiven, words []strin
 		_, err = fmt.Fprint(a.out, run.Script)
 		return err
 	}
-	if err := os.WriteFile(file, []byte(run.Script), 0o666); err != nil { // as the umask has it
+	if err := os.WriteFile(file, []byte(run.Script), 0o666); err != nil { // The umask narrows the mode.
 		return workload.Errorf(workload.Invalid, "scontrol write: %w", err)
 	}
 	if !given.has("quiet") {

@@ -13,14 +13,14 @@ import (
 
 var seffOptions = []slurmOption{
 	{names: "help", short: 'h'},
-	{names: "debug", short: 'd', idle: "changes nothing: sluice job show -o json has the figures"},
-	{names: "format", short: 'f', takes: hasValue, idle: "is not looked at, as in Slurm's"},
+	{names: "debug", short: 'd', warning: "changes nothing: sluice job show -o json has the figures"},
+	{names: "format", short: 'f', takes: hasValue, warning: "is not looked at, as in Slurm's"},
 }
 
-// seff says how much of what a job held it used, line by line as Slurm's script does, and
-// below that what it has no lines for: GPUs, energy and money.
+// seff prints how much of its allocation a job used, in the lines of Slurm's script. It adds lines for
+// GPUs, energy and money.
 func (a *app) seff(ctx context.Context, args []string) error {
-	given, rest, err := a.slurmArgs("seff", args, seffOptions)
+	given, rest, err := a.parseArgs("seff", args, seffOptions)
 	if err != nil {
 		return err
 	}
@@ -31,18 +31,18 @@ func (a *app) seff(ctx context.Context, args []string) error {
 		}
 		return workload.Errorf(workload.Invalid, "seff: takes one job").Hint("seff 12")
 	}
-	jobs, err := a.spendingJobs(ctx, rest[0])
+	jobs, err := a.fetchJobsWithCosts(ctx, rest[0])
 	if err != nil {
 		return err
 	}
 	if len(jobs) == 0 {
 		return &cli.Exit{Code: 2, Err: workload.Errorf(workload.NotFound, "Job not found.").Hint("sacct lists those that are remembered")}
 	}
-	a.efficiency(jobs[0])
+	a.printEfficiency(jobs[0])
 	return nil
 }
 
-func (a *app) efficiency(j slurmJob) {
+func (a *app) printEfficiency(j slurmJob) {
 	say := func(format string, args ...any) { fmt.Fprintln(a.out, clean(fmt.Sprintf(format, args...))) }
 	say("Job ID: %s", j.GetId())
 	if first, index := j.array(); index != "" {
@@ -50,7 +50,7 @@ func (a *app) efficiency(j slurmJob) {
 	}
 	say("Cluster: %s", slurmPartition)
 	say("User/Group: %s/%s", j.user(), accountOf(j.user()).group)
-	state := j.recorded()
+	state := j.accountingState()
 	if state == "PENDING" || state == "RUNNING" {
 		say("State: %s", state)
 	} else {

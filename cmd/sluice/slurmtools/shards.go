@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// fitShards turns a number of shards into a fraction: a shard is the smallest part that the fleet
-// has. The server then finds the part.
+// fitShards converts a number of shards to a fraction of a GPU. A shard is the smallest part that the
+// fleet has. The server then finds a matching part.
 func fitShards(j *slurm.Job, fleet []*sluicev1.Gpu) {
 	if j.Spec.Gang.Part == (workload.PartWish{}) {
 		return
@@ -29,7 +29,8 @@ func fitShards(j *slurm.Job, fleet []*sluicev1.Gpu) {
 	}
 }
 
-// typeOf is the model by which a job's type finds a device. A job that asks for a part names the card.
+// typeOf returns the model against which a job's GPU type is matched. If the job asks for a part, that is the
+// model of the whole card.
 func typeOf(j *slurm.Job, model string) string {
 	if p, is := workload.PartOf(workload.ModelName(model)); is && j.Spec.Gang.Part != (workload.PartWish{}) {
 		return string(p.Card)
@@ -37,9 +38,9 @@ func typeOf(j *slurm.Job, model string) string {
 	return model
 }
 
-// namesPart reports whether a squeezed type ends in the name of a part, perhaps behind that of its
-// card: 1g.10gb, or nvidia_a100_3g.20gb as Slurm detects it. A card's type alone means no part.
+// namesPart reports whether a normalised GPU type names a part, with or without its card: 1g.10gb, or
+// nvidia_a100_3g.20gb as Slurm detects it. A card's type alone names no part.
 func namesPart(kind string, p workload.Part) bool {
-	card, ok := strings.CutSuffix(kind, squeezed(p.Name))
-	return ok && strings.Contains(squeezed(string(p.Card)), strings.TrimSuffix(card, "mig"))
+	card, ok := strings.CutSuffix(kind, normalizeModel(p.Name))
+	return ok && strings.Contains(normalizeModel(string(p.Card)), strings.TrimSuffix(card, "mig"))
 }

@@ -13,22 +13,21 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// scontrolThings are what scontrol shows, each with the fewest letters that mean it, in the
-// order in which Slurm looks for them.
-var scontrolThings = []shortWord{{"config", 1}, {"hostnames", 5}, {"hostlist", 5}, {"hostlistsorted", 9}, {"jobs", 1}, {"jobid", 1}, {"licenses", 2}, {"nodes", 1}, {"nodename", 5},
+// scontrolEntities are the arguments of scontrol show, in the order in which Slurm matches them.
+var scontrolEntities = []keyword{{"config", 1}, {"hostnames", 5}, {"hostlist", 5}, {"hostlistsorted", 9}, {"jobs", 1}, {"jobid", 1}, {"licenses", 2}, {"nodes", 1}, {"nodename", 5},
 	{"partitions", 2}, {"partitionname", 2}, {"reservations", 1}, {"reservationname", 1}}
 
-// scontrolShow is scontrol show THING [NAME].
-func (a *app) scontrolShow(ctx context.Context, given slurmGiven, words []string) error {
+// scontrolShow implements scontrol show ENTITY [NAME].
+func (a *app) scontrolShow(ctx context.Context, given givenOptions, words []string) error {
 	if len(words) == 0 {
 		return workload.Errorf(workload.Invalid, "scontrol show: too few arguments").Hint("scontrol show job, node, partition, config or hostnames")
 	}
 	typed, names := words[0], strings.Join(words[1:], ",")
-	if key, name, ok := strings.Cut(typed, "="); ok { // show job=12
+	if key, name, ok := strings.Cut(typed, "="); ok { // This is the form show job=12.
 		typed, names = key, name
 	}
-	thing := wholeWord(scontrolThings, typed)
-	if given.documented() && slices.Contains([]string{"hostnames", "hostname", "hostlist", "hostlistsorted", "config"}, thing) {
+	thing := matchKeyword(scontrolEntities, typed)
+	if given.wantsDocument() && slices.Contains([]string{"hostnames", "hostname", "hostlist", "hostlistsorted", "config"}, thing) {
 		return workload.Errorf(workload.Invalid, "scontrol show %s: has no document; --json is for jobs, nodes and partitions", typed)
 	}
 	switch thing {
@@ -45,12 +44,12 @@ func (a *app) scontrolShow(ctx context.Context, given slurmGiven, words []string
 		}
 		return nil
 	case "hostlist", "hostlistsorted":
-		nodes, err := a.typedNodes(names)
+		nodes, err := a.readNodeList(names)
 		if err != nil {
 			return err
 		}
 		if thing == "hostlistsorted" {
-			slices.SortFunc(nodes, byNumber)
+			slices.SortFunc(nodes, compareNodeNames)
 		}
 		fmt.Fprintln(a.out, slurm.Compress(nodes))
 		return nil
@@ -75,14 +74,14 @@ func (a *app) scontrolShow(ctx context.Context, given slurmGiven, words []string
 	return workload.Errorf(workload.Invalid, "scontrol show %s: is not built", words[0]).Hint("scontrol show job, node, partition, config or hostnames")
 }
 
-// entry is one thing of scontrol show: lines of KEY=value, or all on one.
+// entry is one item of scontrol show, as lines of KEY=value.
 type entry struct{ lines []string }
 
 func (e *entry) add(format string, args ...any) {
 	e.lines = append(e.lines, clean(fmt.Sprintf(format, args...)))
 }
 
-func (a *app) printEntry(given slurmGiven, e entry) {
+func (a *app) printEntry(given givenOptions, e entry) {
 	if given.has("oneliner") {
 		fmt.Fprintln(a.out, strings.Join(e.lines, " "))
 		return
@@ -90,58 +89,58 @@ func (a *app) printEntry(given slurmGiven, e entry) {
 	fmt.Fprint(a.out, strings.Join(e.lines, "\n   "), "\n\n")
 }
 
-func (a *app) showSlurmJobs(ctx context.Context, given slurmGiven, ids string) error {
+func (a *app) showSlurmJobs(ctx context.Context, given givenOptions, ids string) error {
 	refs := slurm.JobRefs(ids)
 	req := everyJob()
-	req.Fold = !given.documented()
-	jobs, err := a.slurmJobs(ctx, req, refs...)
+	req.Fold = !given.wantsDocument()
+	jobs, err := a.fetchJobs(ctx, req, refs...)
 	if err != nil {
 		return err
 	}
-	jobs = unlike(jobs)
+	jobs = expandParts(jobs)
 	if len(refs) > 0 {
-		jobs = slices.DeleteFunc(jobs, func(j slurmJob) bool { return !slices.ContainsFunc(refs, j.is) })
+		jobs = slices.DeleteFunc(jobs, func(j slurmJob) bool { return !slices.ContainsFunc(refs, j.matches) })
 	}
 	switch {
 	case len(jobs) == 0 && ids != "":
 		return noSuchJob()
-	case given.documented():
+	case given.wantsDocument():
 		return a.printSlurmDocument(given, "scontrol", "jobs", jobsJSON(jobs))
 	case len(jobs) == 0:
 		fmt.Fprintln(a.out, "No jobs in the system")
 	}
-	for _, j := range foldArrays(jobs, slurmJob.pending) { // those that wait are one entry, as in squeue
-		a.printEntry(given, j.shown(given.has("details")))
+	for _, j := range foldArrays(jobs, slurmJob.pending) { // Pending indices form one entry, as in squeue.
+		a.printEntry(given, j.showEntry(given.has("details")))
 	}
 	for _, ref := range refs {
-		if !slices.ContainsFunc(jobs, func(j slurmJob) bool { return j.is(ref) }) {
+		if !slices.ContainsFunc(jobs, func(j slurmJob) bool { return j.matches(ref) }) {
 			return workload.Errorf(workload.NotFound, "%w: %s", noSuchJob(), ref.Text)
 		}
 	}
 	return nil
 }
 
-// shown is a job as scontrol show job has it.
-func (j slurmJob) shown(details bool) entry {
+// showEntry returns the entry that scontrol show job prints.
+func (j slurmJob) showEntry(details bool) entry {
 	var e entry
 	head := fmt.Sprintf("JobId=%s ", j.rawID())
 	if j.part > 0 {
 		head += fmt.Sprintf("HetJobId=%s HetJobOffset=%d ", j.leader(), j.offset())
 	}
 	if first, index := j.array(); index != "" {
-		head += fmt.Sprintf("ArrayJobId=%s ArrayTaskId=%s ", first, j.waiting())
+		head += fmt.Sprintf("ArrayJobId=%s ArrayTaskId=%s ", first, j.pendingIndices())
 		if n := j.throttle(); n > 0 {
 			head += fmt.Sprintf("ArrayTaskThrottle=%d ", n)
 		}
 	}
 	e.add("%sJobName=%s", head, j.name())
 	if j.part > 0 {
-		e.add("HetJobIdSet=%s", j.set())
+		e.add("HetJobIdSet=%s", j.partIDs())
 	}
 	who := accountOf(j.user())
 	e.add("UserId=%s(%s) GroupId=%s(%s) MCS_label=N/A", j.user(), who.uid, who.group, who.gid)
 	e.add("Priority=%d Nice=0 Account=%s QOS=%s", j.priority(), j.GetTenant(), j.qos())
-	e.add("JobState=%s Reason=%s Dependency=%s", j.queued(), j.why(), j.dependency())
+	e.add("JobState=%s Reason=%s Dependency=%s", j.queueState(), j.slurmReason(), j.dependency())
 	e.add("Requeue=%d Restarts=%d BatchFlag=%d Reboot=0 ExitCode=%s", oneIf(j.env(slurm.VarNoRequeue, "") == ""), j.restarts(), oneIf(j.spec.Run.Script != ""), slurmExit(int(j.GetExitCode())))
 	if details {
 		e.add("DerivedExitCode=%s", slurmExit(int(j.GetExitCode())))
@@ -183,7 +182,7 @@ func (j slurmJob) shown(details bool) entry {
 	if comment := j.env("SLURM_JOB_COMMENT", ""); comment != "" {
 		e.add("Comment=%s", comment)
 	}
-	if text := j.trouble(); text != "" {
+	if text := j.problem(); text != "" {
 		e.add("SystemComment=%s", text)
 	}
 	if output, errors := j.outputs(); output != "" {
@@ -204,8 +203,8 @@ func oneIf(b bool) int {
 	return 0
 }
 
-func (a *app) showSlurmNodes(ctx context.Context, given slurmGiven, list string) error {
-	nodes, err := a.slurmNodes(ctx)
+func (a *app) showSlurmNodes(ctx context.Context, given givenOptions, list string) error {
+	nodes, err := a.fetchNodes(ctx)
 	if err != nil {
 		return err
 	}
@@ -219,25 +218,25 @@ func (a *app) showSlurmNodes(ctx context.Context, given slurmGiven, list string)
 		}
 	}
 	nodes = slices.DeleteFunc(nodes, func(n slurmNode) bool { return len(wanted) > 0 && !slices.Contains(wanted, n.GetId()) })
-	if given.documented() {
+	if given.wantsDocument() {
 		return a.printSlurmDocument(given, "scontrol", "nodes", nodesJSON(nodes))
 	}
 	for _, n := range nodes {
 		var e entry
 		d, cpus, mib := n.GetDevices(), n.GetProcessors(), n.memory()
 		e.add("NodeName=%s NodeAddr=%s NodeHostName=%s Version=%s", n.GetId(), cmpOr(n.GetAddress(), n.GetId()), n.GetId(), n.GetVersion())
-		e.add("CPUAlloc=%d CPUEfctv=%d CPUTot=%d CPULoad=N/A", n.taken(cpus), cpus, cpus)
+		e.add("CPUAlloc=%d CPUEfctv=%d CPUTot=%d CPULoad=N/A", n.allocatedShare(cpus), cpus, cpus)
 		e.add("AvailableFeatures=%s", n.featureList())
 		e.add("ActiveFeatures=%s", n.featureList())
 		e.add("Gres=%s", n.gres())
 		e.add("GresUsed=%s", n.gresUsed())
-		e.add("RealMemory=%d AllocMem=%d FreeMem=N/A Sockets=%d Boards=1 CoresPerSocket=1", mib, n.taken(mib), cpus)
+		e.add("RealMemory=%d AllocMem=%d FreeMem=N/A Sockets=%d Boards=1 CoresPerSocket=1", mib, n.allocatedShare(mib), cpus)
 		e.add("State=%s ThreadsPerCore=1 TmpDisk=0 Weight=1 Owner=N/A MCS_label=N/A", strings.Join(n.statesJSON(), "+"))
 		e.add("Partitions=%s", slurmPartition)
 		e.add("CfgTRES=%s", n.tres(cpus, mib, d.GetTrainable()))
 		used := ""
 		if d.GetTraining() > 0 {
-			used = n.tres(n.taken(cpus), n.taken(mib), d.GetTraining())
+			used = n.tres(n.allocatedShare(cpus), n.allocatedShare(mib), d.GetTraining())
 		}
 		e.add("AllocTRES=%s", used)
 		if why := n.reason(); why != "" {
@@ -248,15 +247,15 @@ func (a *app) showSlurmNodes(ctx context.Context, given slurmGiven, list string)
 	return nil
 }
 
-func (a *app) showSlurmPartition(ctx context.Context, given slurmGiven, name string) error {
-	nodes, err := a.slurmNodes(ctx)
+func (a *app) showSlurmPartition(ctx context.Context, given givenOptions, name string) error {
+	nodes, err := a.fetchNodes(ctx)
 	if err != nil {
 		return err
 	}
 	if name != "" && name != slurmPartition {
 		return workload.Errorf(workload.NotFound, "Partition %s not found", name).Hint("there is one: %s. sbatch takes any name", slurmPartition)
 	}
-	if given.documented() {
+	if given.wantsDocument() {
 		return a.printSlurmDocument(given, "scontrol", "partitions", []object{partitionJSON(nodes)})
 	}
 	gpus, processors := int64(0), int64(0)
@@ -265,7 +264,7 @@ func (a *app) showSlurmPartition(ctx context.Context, given slurmGiven, name str
 		processors += n.GetProcessors()
 	}
 	total := fmt.Sprintf("TotalNodes=%d", len(nodes))
-	if processors > 0 { // else it would be taken for a bound
+	if processors > 0 { // Clients would take 0 for a limit.
 		total = fmt.Sprintf("TotalCPUs=%d %s", processors, total)
 	}
 	var e entry
@@ -285,7 +284,7 @@ func (a *app) showSlurmPartition(ctx context.Context, given slurmGiven, name str
 	return nil
 }
 
-// showSlurmConfig has the settings that tools ask for.
+// showSlurmConfig prints the settings that tools ask for.
 func (a *app) showSlurmConfig(ctx context.Context) error {
 	c, err := a.connect()
 	if err != nil {

@@ -17,10 +17,10 @@ import (
 // batchStep is how Slurm names the step that is the script itself.
 const batchStep = "batch"
 
-// signals are what a scancel sends to a job that it does not end: none where it cancels the
-// job. As under Slurm a signal goes to the steps of srun, with --batch to the script's shell
-// alone, and with --full to both and all that the script runs. KILL to a whole job cancels it.
-func (g slurmGiven) signals(refs []slurm.JobRef, j slurmJob) []*sluicev1.SignalJobRequest {
+// signals returns the signals that scancel sends to a job, or nil if it cancels the job. As under
+// Slurm, a signal goes to the steps of srun, with --batch to the script's shell alone, and with --full
+// to both and to all that the script runs. KILL to a whole job cancels it.
+func (g givenOptions) signals(refs []slurm.JobRef, j slurmJob) []*sluicev1.SignalJobRequest {
 	name := g.last("signal")
 	whole := &sluicev1.SignalJobRequest{Id: j.GetId(), Signal: name}
 	switch {
@@ -32,7 +32,7 @@ func (g slurmGiven) signals(refs []slurm.JobRef, j slurmJob) []*sluicev1.SignalJ
 	var orders []*sluicev1.SignalJobRequest
 	for _, ref := range refs {
 		_, step, some := strings.Cut(ref.Text, ".")
-		if !some || !j.is(ref) {
+		if !some || !j.matches(ref) {
 			continue
 		}
 		order := &sluicev1.SignalJobRequest{Id: j.GetId(), Signal: name}
@@ -44,7 +44,7 @@ func (g slurmGiven) signals(refs []slurm.JobRef, j slurmJob) []*sluicev1.SignalJ
 		orders = append(orders, order)
 	}
 	ends := whole.Signal == "" || (whole.Scope != "script" && slices.Contains([]string{"KILL", "9"}, strings.TrimPrefix(strings.ToUpper(name), "SIG")))
-	switch all := len(refs) == 0 || slices.ContainsFunc(refs, func(r slurm.JobRef) bool { return j.is(r) && !strings.Contains(r.Text, ".") }); {
+	switch all := len(refs) == 0 || slices.ContainsFunc(refs, func(r slurm.JobRef) bool { return j.matches(r) && !strings.Contains(r.Text, ".") }); {
 	case all && ends:
 		return nil
 	case all:
@@ -53,7 +53,7 @@ func (g slurmGiven) signals(refs []slurm.JobRef, j slurmJob) []*sluicev1.SignalJ
 	return orders
 }
 
-// checkSteps refuses a step that has no number, but for the script's own.
+// checkSteps refuses a step that is neither a number nor "batch".
 func checkSteps(refs []slurm.JobRef) error {
 	for _, ref := range refs {
 		if _, step, some := strings.Cut(ref.Text, "."); some && step != batchStep {

@@ -16,7 +16,7 @@ import (
 
 var sinfoOptions = []slurmOption{
 	{names: "all", short: 'a'},
-	{names: "clusters cluster", short: 'M', takes: hasValue, idle: oneCluster},
+	{names: "clusters cluster", short: 'M', takes: hasValue, warning: oneCluster},
 	{names: "dead", short: 'd'},
 	{names: "exact", short: 'e'},
 	{names: "federation"},
@@ -38,7 +38,7 @@ var sinfoOptions = []slurmOption{
 	{names: "nodes", short: 'n', takes: hasValue},
 	{names: "noheader", short: 'h'},
 	{names: "partition", short: 'p', takes: hasValue},
-	{names: "reservation", short: 'T', refuse: "Sluice has no reservations"},
+	{names: "reservation", short: 'T', refusal: "Sluice has no reservations"},
 	{names: "responding", short: 'r'},
 	{names: "sort", short: 'S', takes: hasValue},
 	{names: "states", short: 't', takes: hasValue},
@@ -50,12 +50,12 @@ var sinfoOptions = []slurmOption{
 // slurmNode is a node as Slurm's tools show it.
 type slurmNode struct {
 	*sluicev1.Node
-	kept *kept
+	draining *drainState
 }
 
 func newSlurmNode(n *sluicev1.Node) slurmNode {
-	owned(n)
-	return slurmNode{n, &kept{}}
+	countHeldGPUs(n)
+	return slurmNode{n, &drainState{}}
 }
 
 func (n slurmNode) state() string {
@@ -63,27 +63,27 @@ func (n slurmNode) state() string {
 	switch {
 	case n.GetState() != "ready":
 		return "down"
-	case n.kept.drained && d.GetTraining() == 0:
+	case n.draining.drained && d.GetTraining() == 0:
 		return "drain"
-	case n.kept.drained:
+	case n.draining.drained:
 		return "drng"
 	case d.GetTraining() == 0:
-		return "idle" // a node that mines is free to whoever needs it
+		return "idle" // A mining node is free for any job that needs it.
 	case d.GetTraining() >= d.GetTrainable():
 		return "alloc"
 	}
 	return "mix"
 }
 
-// reason is why a node is down or drained; "" of one that works.
+// reason says why a node is down or drained. It is "" for a working node.
 func (n slurmNode) reason() string {
 	if n.state() == "down" {
 		return "Not responding"
 	}
-	return n.kept.why
+	return n.draining.why
 }
 
-// reasonMs is since when a node is down or drained; 0 where nobody tells it.
+// reasonMs returns since when a node has been down or drained, or 0 if that is unknown.
 func (n slurmNode) reasonMs() int64 {
 	if n.state() == "down" {
 		return n.GetLastSeenMs()
@@ -93,12 +93,12 @@ func (n slurmNode) reasonMs() int64 {
 
 func (n slurmNode) gres() string {
 	if g := n.GetDevices().GetTrainable(); g > 0 {
-		return cmpOr(n.typed((*sluicev1.NodeGpus).GetTotal), "gpu:"+strconv.FormatInt(g, 10))
+		return cmpOr(n.gresByModel((*sluicev1.NodeGpus).GetTotal), "gpu:"+strconv.FormatInt(g, 10))
 	}
 	return "(null)"
 }
 
-func (a *app) slurmNodes(ctx context.Context) ([]slurmNode, error) {
+func (a *app) fetchNodes(ctx context.Context) ([]slurmNode, error) {
 	c, err := a.connect()
 	if err != nil {
 		return nil, err
@@ -131,7 +131,7 @@ func (g nodeGroup) names() []string {
 	return names
 }
 
-// counts are the nodes that are taken, free, neither, and all.
+// counts returns how many nodes are allocated, free, and neither.
 func (g nodeGroup) counts() (taken, free, other int) {
 	for _, n := range g.nodes {
 		switch n.state() {
@@ -146,111 +146,111 @@ func (g nodeGroup) counts() (taken, free, other int) {
 	return taken, free, other
 }
 
-// ranged is the least of a figure, with + where some of the nodes have more.
-func ranged(get func(slurmNode) int64) func(nodeGroup) string {
+// rangeCell returns a cell with the smallest value of a figure, followed by + if some nodes have more.
+func rangeCell(get func(slurmNode) int64) func(nodeGroup) string {
 	return func(g nodeGroup) string {
-		least, most := g.ends(get)
-		if most == 0 {
-			return unknownHere
+		smallest, largest := g.minMax(get)
+		if largest == 0 {
+			return notAvailable
 		}
-		if most > least {
-			return strconv.FormatInt(least, 10) + "+"
+		if largest > smallest {
+			return strconv.FormatInt(smallest, 10) + "+"
 		}
-		return strconv.FormatInt(least, 10)
+		return strconv.FormatInt(smallest, 10)
 	}
 }
 
-func ofFirst(get func(slurmNode) string) func(nodeGroup) string {
+func firstNodeCell(get func(slurmNode) string) func(nodeGroup) string {
 	return func(g nodeGroup) string { return get(g.nodes[0]) }
 }
 
-// unknownHere stands where Sluice keeps no figure.
-const unknownHere = "N/A"
+// notAvailable is printed for a figure that Sluice does not keep.
+const notAvailable = "N/A"
 
 func sinfoFields() []slurmField[nodeGroup] {
 	return []slurmField[nodeGroup]{
 		{letter: 'a', name: "Available", head: "AVAIL", cell: fixed[nodeGroup]("up")},
 		{letter: 'A', name: "NodeAI", head: "NODES(A/I)", cell: func(g nodeGroup) string { taken, free, _ := g.counts(); return fmt.Sprintf("%d/%d", taken, free) }},
 		{letter: 'B', name: "MaxCPUsPerNode", head: "MAX_CPUS_PER_NODE", cell: fixed[nodeGroup]("UNLIMITED")},
-		{letter: 'b', name: "features_act", head: "ACTIVE_FEATURES", cell: ofFirst(slurmNode.featureList)},
-		{letter: 'c', name: "CPUs", head: "CPUS", cell: ranged(processorsOf), number: func(g nodeGroup) int64 { return g.nodes[0].GetProcessors() }},
+		{letter: 'b', name: "features_act", head: "ACTIVE_FEATURES", cell: firstNodeCell(slurmNode.featureList)},
+		{letter: 'c', name: "CPUs", head: "CPUS", cell: rangeCell(processorsOf), number: func(g nodeGroup) int64 { return g.nodes[0].GetProcessors() }},
 		{letter: 'C', name: "CPUsState", head: "CPUS(A/I/O/T)", cell: nodeGroup.cpuStates},
 		{letter: 'd', name: "Disk", head: "TMP_DISK", cell: fixed[nodeGroup]("0")},
 		{letter: 'D', name: "Nodes", head: "NODES", cell: func(g nodeGroup) string { return strconv.Itoa(len(g.nodes)) }, number: func(g nodeGroup) int64 { return int64(len(g.nodes)) }},
-		{letter: 'e', name: "FreeMem", head: "FREE_MEM", cell: fixed[nodeGroup](unknownHere)},
-		{letter: 'E', name: "Reason", head: "REASON", cell: ofFirst(func(n slurmNode) string { return cmpOr(n.reason(), "none") })},
-		{letter: 'f', name: "Features", head: "AVAIL_FEATURES", cell: ofFirst(slurmNode.featureList)},
+		{letter: 'e', name: "FreeMem", head: "FREE_MEM", cell: fixed[nodeGroup](notAvailable)},
+		{letter: 'E', name: "Reason", head: "REASON", cell: firstNodeCell(func(n slurmNode) string { return cmpOr(n.reason(), "none") })},
+		{letter: 'f', name: "Features", head: "AVAIL_FEATURES", cell: firstNodeCell(slurmNode.featureList)},
 		{letter: 'F', name: "NodeAIOT", head: "NODES(A/I/O/T)", cell: func(g nodeGroup) string {
 			taken, free, other := g.counts()
 			return fmt.Sprintf("%d/%d/%d/%d", taken, free, other, len(g.nodes))
 		}},
 		{letter: 'g', name: "Groups", head: "GROUPS", cell: fixed[nodeGroup]("all")},
-		{letter: 'G', name: "Gres", head: "GRES", cell: ofFirst(slurmNode.gres)},
+		{letter: 'G', name: "Gres", head: "GRES", cell: firstNodeCell(slurmNode.gres)},
 		{letter: 'h', name: "OverSubscribe Share", head: "OVERSUBSCRIBE", cell: fixed[nodeGroup]("NO")},
-		{letter: 'H', name: "TimeStamp", head: "TIMESTAMP", cell: ofFirst(func(n slurmNode) string {
+		{letter: 'H', name: "TimeStamp", head: "TIMESTAMP", cell: firstNodeCell(func(n slurmNode) string {
 			return slurmStamp(n.reasonMs(), "Unknown")
 		})},
 		{letter: 'i', name: "Reservation", head: "RESERVATION", cell: fixed[nodeGroup]("")},
 		{letter: 'I', name: "PriorityJobFactor", head: "PRIO_JOB_FACTOR", cell: fixed[nodeGroup]("1")},
 		{letter: 'l', name: "Time", head: "TIMELIMIT", cell: fixed[nodeGroup]("infinite")},
 		{letter: 'L', name: "DefaultTime", head: "DEFAULTTIME", cell: fixed[nodeGroup]("n/a")},
-		{letter: 'm', name: "Memory", head: "MEMORY", cell: ranged(slurmNode.memory), number: func(g nodeGroup) int64 { return g.nodes[0].memory() }},
+		{letter: 'm', name: "Memory", head: "MEMORY", cell: rangeCell(slurmNode.memory), number: func(g nodeGroup) int64 { return g.nodes[0].memory() }},
 		{letter: 'M', name: "PreemptMode", head: "PREEMPT_MODE", cell: fixed[nodeGroup]("REQUEUE")},
-		{letter: 'n', name: "NodeHost", head: "HOSTNAMES", wide: true, cell: func(g nodeGroup) string { return slurm.Compress(g.names()) }},
-		{letter: 'N', name: "NodeList", head: "NODELIST", wide: true, cell: func(g nodeGroup) string { return slurm.Compress(g.names()) }},
-		{letter: 'o', name: "NodeAddr", head: "NODE_ADDR", cell: ofFirst(func(n slurmNode) string { return cmpOr(n.GetAddress(), n.GetId()) })},
-		{letter: 'O', name: "CPUsLoad", head: "CPU_LOAD", cell: fixed[nodeGroup](unknownHere)},
+		{letter: 'n', name: "NodeHost", head: "HOSTNAMES", keepHead: true, cell: func(g nodeGroup) string { return slurm.Compress(g.names()) }},
+		{letter: 'N', name: "NodeList", head: "NODELIST", keepHead: true, cell: func(g nodeGroup) string { return slurm.Compress(g.names()) }},
+		{letter: 'o', name: "NodeAddr", head: "NODE_ADDR", cell: firstNodeCell(func(n slurmNode) string { return cmpOr(n.GetAddress(), n.GetId()) })},
+		{letter: 'O', name: "CPUsLoad", head: "CPU_LOAD", cell: fixed[nodeGroup](notAvailable)},
 		{letter: 'p', name: "PriorityTier", head: "PRIO_TIER", cell: fixed[nodeGroup]("1")},
 		{letter: 'P', name: "Partition", head: "PARTITION", cell: fixed[nodeGroup](slurmPartition + "*")},
 		{letter: 'r', name: "Root", head: "ROOT", cell: fixed[nodeGroup]("no")},
 		{letter: 'R', name: "PartitionName", head: "PARTITION", cell: fixed[nodeGroup](slurmPartition)},
 		{letter: 's', name: "Size", head: "JOB_SIZE", cell: fixed[nodeGroup]("1-infinite")},
 		{letter: 'S', name: "AllocNodes", head: "ALLOCNODES", cell: fixed[nodeGroup]("all")},
-		{letter: 't', name: "StateCompact", head: "STATE", cell: ofFirst(func(n slurmNode) string { return starred(n, n.state()) }), number: nodeGroup.rank},
-		{letter: 'T', name: "StateLong", head: "STATE", cell: ofFirst(func(n slurmNode) string { return starred(n, strings.ToLower(longState(n.state()))) }), number: nodeGroup.rank},
-		{letter: 'u', name: "User", head: "USER", cell: ofFirst(slurmNode.drainedBy)},
-		{letter: 'U', name: "UserLong", head: "USER", cell: ofFirst(slurmNode.drainedBy)},
-		{letter: 'v', name: "Version", head: "VERSION", cell: ofFirst(func(n slurmNode) string { return n.GetVersion() })},
+		{letter: 't', name: "StateCompact", head: "STATE", cell: firstNodeCell(func(n slurmNode) string { return starIfDown(n, n.state()) }), number: nodeGroup.rank},
+		{letter: 'T', name: "StateLong", head: "STATE", cell: firstNodeCell(func(n slurmNode) string { return starIfDown(n, strings.ToLower(longState(n.state()))) }), number: nodeGroup.rank},
+		{letter: 'u', name: "User", head: "USER", cell: firstNodeCell(slurmNode.drainedBy)},
+		{letter: 'U', name: "UserLong", head: "USER", cell: firstNodeCell(slurmNode.drainedBy)},
+		{letter: 'v', name: "Version", head: "VERSION", cell: firstNodeCell(func(n slurmNode) string { return n.GetVersion() })},
 		{letter: 'w', name: "Weight", head: "WEIGHT", cell: fixed[nodeGroup]("1")},
-		{letter: 'X', name: "Sockets", head: "SOCKETS", cell: machine("%d", processorsOf)},
+		{letter: 'X', name: "Sockets", head: "SOCKETS", cell: machineCell("%d", processorsOf)},
 		{letter: 'Y', name: "Cores", head: "CORES", cell: fixed[nodeGroup]("1")},
-		{letter: 'z', name: "SocketCoreThread", head: "S:C:T", cell: machine("%d:1:1", processorsOf)},
+		{letter: 'z', name: "SocketCoreThread", head: "S:C:T", cell: machineCell("%d:1:1", processorsOf)},
 		{letter: 'Z', name: "Threads", head: "THREADS", cell: fixed[nodeGroup]("1")},
-		{name: "GresUsed", head: "GRES_USED", cell: ofFirst(slurmNode.gresUsed)},
-		{name: "AllocMem", head: "ALLOCMEM", cell: ofFirst(func(n slurmNode) string { return strconv.FormatInt(n.taken(n.memory()), 10) })},
+		{name: "GresUsed", head: "GRES_USED", cell: firstNodeCell(slurmNode.gresUsed)},
+		{name: "AllocMem", head: "ALLOCMEM", cell: firstNodeCell(func(n slurmNode) string { return strconv.FormatInt(n.allocatedShare(n.memory()), 10) })},
 		{name: "Comment", head: "COMMENT", cell: fixed[nodeGroup]("(null)")},
 		{name: "Extra", head: "EXTRA", cell: fixed[nodeGroup]("(null)")},
-		{name: "Port", head: "PORT", cell: fixed[nodeGroup](unknownHere)},
+		{name: "Port", head: "PORT", cell: fixed[nodeGroup](notAvailable)},
 		{letter: 'V', name: "Cluster", head: "CLUSTER", cell: fixed[nodeGroup](slurmPartition)},
-		{name: "StateComplete", head: "STATE", cell: ofFirst(func(n slurmNode) string { return strings.ToLower(strings.Join(n.statesJSON(), "+")) })},
+		{name: "StateComplete", head: "STATE", cell: firstNodeCell(func(n slurmNode) string { return strings.ToLower(strings.Join(n.statesJSON(), "+")) })},
 	}
 }
 
-// nodeStates are what --states takes, each with the states here that it means.
+// nodeStates maps each value of --states to the node states that it selects.
 var nodeStates = map[string][]string{
 	"all": {"down", "idle", "alloc", "mix", "drain", "drng"}, "alloc": {"alloc"}, "allocated": {"alloc"}, "idle": {"idle"}, "mix": {"mix"}, "mixed": {"mix"}, "down": {"down"},
 	"no_respond": {"down"}, "unk": nil, "unknown": nil, "drain": {"drain", "drng"}, "drained": {"drain"}, "drng": {"drng"}, "draining": {"drng"}, "fail": nil, "failing": nil, "comp": nil, "completing": nil,
 	"maint": nil, "resv": nil, "reserved": nil, "future": nil, "futr": nil, "planned": nil, "reboot": nil, "power_down": nil, "powering_down": nil, "powered_down": nil, "powering_up": nil,
 }
 
-// rank is the place of a state in Slurm's order.
+// rank returns the position of the group's state in Slurm's order.
 func (g nodeGroup) rank() int64 {
 	return int64(slices.Index([]string{"idle", "alloc", "mix", "drain", "drng", "down"}, g.nodes[0].state()))
 }
 
-// starred marks a state as that of a node which does not respond.
-func starred(n slurmNode, state string) string {
+// starIfDown appends * to the state of a node that does not respond.
+func starIfDown(n slurmNode, state string) string {
 	if n.state() == "down" {
 		return state + "*"
 	}
 	return state
 }
 
-// nodeStateFilter reads states, each perhaps by its beginning: ~idle is every other, and behind & a
-// node has to be in all of them.
+// nodeStateFilter parses a list of states or their prefixes. ~idle means every other state, and &
+// requires a node to be in all of them.
 func nodeStateFilter(typed string) (states []string, err error) {
 	all := nodeStates["all"]
-	for i, item := range commas(strings.ToLower(strings.NewReplacer("&", ",", "+", ",").Replace(typed))) {
+	for i, item := range splitCommas(strings.ToLower(strings.NewReplacer("&", ",", "+", ",").Replace(typed))) {
 		name := strings.TrimLeft(item, "~!")
 		means, known := nodeStates[name]
 		if at := slices.IndexFunc([]string{"down", "idle", "allocated", "mixed"}, func(s string) bool { return strings.HasPrefix(s, name) }); !known && at >= 0 && name != "" {
@@ -271,12 +271,12 @@ func nodeStateFilter(typed string) (states []string, err error) {
 
 // sinfo lists the nodes that can train, by state.
 func (a *app) sinfo(ctx context.Context, args []string) error {
-	given, rest, err := a.slurmArgs("sinfo", args, sinfoOptions)
+	given, rest, err := a.parseArgs("sinfo", args, sinfoOptions)
 	switch {
 	case err != nil:
 		return err
 	case given.has("help"):
-		a.slurmHelp("sinfo", sinfoOptions)
+		a.printHelp("sinfo", sinfoOptions)
 		return nil
 	case given.has("helpstate"):
 		fmt.Fprintln(a.out, strings.ToUpper(strings.Join(slices.Sorted(maps.Keys(nodeStates)), "\n")))
@@ -289,15 +289,15 @@ func (a *app) sinfo(ctx context.Context, args []string) error {
 	case given.has("format") && given.has("Format"):
 		return workload.Errorf(workload.Invalid, "sinfo: -O (--Format) is incompatible with -o (--format)")
 	}
-	pause, err := a.everySeconds("sinfo", given)
+	pause, err := a.iterateInterval("sinfo", given)
 	if err != nil {
 		return err
 	}
-	a.tellOptions(given, sinfoOptions)
-	return a.every(ctx, "sinfo", pause, func() error { return a.sinfoOnce(ctx, given) })
+	a.printOptions(given, sinfoOptions)
+	return a.repeatList(ctx, "sinfo", pause, func() error { return a.sinfoOnce(ctx, given) })
 }
 
-func (a *app) sinfoOnce(ctx context.Context, given slurmGiven) error {
+func (a *app) sinfoOnce(ctx context.Context, given givenOptions) error {
 	typed := given.last("states")
 	if typed == "" && given.has("list-reasons") {
 		typed = "down,fail,drain"
@@ -306,7 +306,7 @@ func (a *app) sinfoOnce(ctx context.Context, given slurmGiven) error {
 	if err != nil {
 		return err
 	}
-	nodes, err := a.slurmNodes(ctx)
+	nodes, err := a.fetchNodes(ctx)
 	if err != nil {
 		return err
 	}
@@ -314,7 +314,7 @@ func (a *app) sinfoOnce(ctx context.Context, given slurmGiven) error {
 	if err != nil {
 		return err
 	}
-	partitions := commas(cmpOr(given.last("partition"), a.env("SINFO_PARTITION")))
+	partitions := splitCommas(cmpOr(given.last("partition"), a.env("SINFO_PARTITION")))
 	nodes = slices.DeleteFunc(nodes, func(n slurmNode) bool {
 		return (len(wanted) > 0 && !slices.Contains(wanted, n.GetId())) || (typed != "" && !slices.Contains(states, n.state())) ||
 			(len(partitions) > 0 && !slices.Contains(partitions, slurmPartition)) || (given.has("dead") && n.state() != "down") || (given.has("responding") && n.state() == "down")
@@ -330,25 +330,25 @@ func (a *app) sinfoOnce(ctx context.Context, given slurmGiven) error {
 			return err
 		}
 	}
-	if given.documented() {
+	if given.wantsDocument() {
 		return a.printSlurmDocument(given, "sinfo", "sinfo", sinfoJSON(groups, nodes))
 	}
-	if order == "" { // what needs somebody stands first, or all by name
+	if order == "" { // By default, nodes that need attention come first; --Node sorts by name.
 		slices.SortStableFunc(groups, func(x, y nodeGroup) int {
 			if given.has("Node") {
-				return byNumber(x.nodes[0].GetId(), y.nodes[0].GetId())
+				return compareNodeNames(x.nodes[0].GetId(), y.nodes[0].GetId())
 			}
 			return cmp.Compare(y.rank(), x.rank())
 		})
 	}
-	a.headDate(given)
-	a.headCluster(given)
+	a.printDateHeader(given)
+	a.printClusterHeader(given)
 	printColumns(a, columns, !given.has("noheader"), groups)
 	return nil
 }
 
-// sinfoColumns is what each line has, and what tells nodes apart that share no line.
-func (a *app) sinfoColumns(given slurmGiven, nodes []slurmNode) ([]slurmColumn[nodeGroup], func(slurmNode) string, error) {
+// sinfoColumns returns the columns and a key function. Nodes with the same key share a line.
+func (a *app) sinfoColumns(given givenOptions, nodes []slurmNode) ([]slurmColumn[nodeGroup], func(slurmNode) string, error) {
 	wide := len("NODELIST")
 	for _, n := range nodes {
 		wide = max(wide, len(n.GetId()))

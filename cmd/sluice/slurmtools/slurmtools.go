@@ -1,5 +1,5 @@
-// Package slurmtools answers as Slurm's tools do. The program sluice answers with it, and so
-// does sluice-slurm, which starts sooner as it imports little else.
+// Package slurmtools implements Slurm's command-line tools. Both sluice and sluice-slurm use it; the
+// latter starts sooner because it imports little else.
 package slurmtools
 
 import (
@@ -15,33 +15,32 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// World is what the tools may use of what is around them.
+// World is the environment in which a tool runs.
 type World struct {
 	In       io.Reader
 	Out, Err io.Writer
 	InTTY    bool
 	Env      func(string) string
 	Now      func() time.Time
-	Version  string // of Sluice
-	// Connect returns the client of the servers. The world keeps it, and closes it.
+	Version  string // Version is Sluice's version.
+	// Connect returns the client of the servers. The caller owns the client and closes it.
 	Connect func() (*client.Client, error)
 	// Pin finds the digest that an image's tag names now.
 	Pin func(ctx context.Context, image string) (string, error)
-	// Other is the tool of this call where this package has none of its name. A *cli.Exit
-	// ends it with that code.
+	// Other, if set, runs a tool that this package does not implement. A *cli.Exit sets the exit code.
 	Other func(context.Context, []string) error
 }
 
-// app is the world as the tools see it.
+// app holds the state of one call of a tool.
 type app struct {
 	world    World
 	in       io.Reader
 	out, err io.Writer
 	env      func(string) string
 	now      func() time.Time
-	typed    []string // the tool and its words
-	// tested takes the answer to a dry run where --test-only asks when the job would start.
-	tested *sluicev1.Job
+	argv     []string // argv holds the tool's name and arguments.
+	// dryRunJob receives the result of the dry run with which --test-only asks when the job would start.
+	dryRunJob *sluicev1.Job
 }
 
 func newApp(w World) *app {
@@ -50,21 +49,20 @@ func newApp(w World) *app {
 
 func (a *app) connect() (*client.Client, error) { return a.world.Connect() }
 
-// Has reports whether this package answers as a tool.
+// Has reports whether this package implements a tool.
 func Has(name string) bool { return slurmTools()[name] != nil }
 
-// Run is one call of a tool. What went wrong has been said when it returns the exit code.
+// Run runs a tool, prints its errors and returns its exit code.
 func Run(ctx context.Context, w World, name string, args []string) int {
-	return cli.CodeOf(newApp(w).slurm(ctx, name, args))
+	return cli.CodeOf(newApp(w).runTool(ctx, name, args))
 }
 
-// Input describes the submission of a script from here.
+// Input describes a script's submission from this process.
 func Input(w World, file string, script []byte, options, args []string) (slurm.Input, error) {
 	return newApp(w).slurmInput(file, script, options, args)
 }
 
-// Submit hands a compiled script in and returns the ids: one, or one for each index of its
-// array.
+// Submit submits a compiled script and returns its id, or one id for each index of its array.
 func Submit(ctx context.Context, w World, j slurm.Job) ([]string, error) {
 	a := newApp(w)
 	c, err := a.connect()
@@ -75,27 +73,27 @@ func Submit(ctx context.Context, w World, j slurm.Job) ([]string, error) {
 	return ids, rejected("Unable to allocate resources", j.Spec.Name, err)
 }
 
-// Test is --test-only: it tells when a job would start, and submits nothing.
+// Test implements --test-only: it prints when a job would start, and submits nothing.
 func Test(ctx context.Context, w World, j slurm.Job) error {
 	a := newApp(w)
 	c, err := a.connect()
 	if err != nil {
 		return err
 	}
-	return rejected("Unable to allocate resources", j.Spec.Name, a.test(ctx, c, j))
+	return rejected("Unable to allocate resources", j.Spec.Name, a.testOnly(ctx, c, j))
 }
 
-// Confirm finds the one job that runs, or waits, under an id as people type it, and returns
-// its own. Its errors are srun's.
+// Confirm resolves a typed reference to the id of exactly one unfinished job. Its errors are worded as
+// srun's.
 func Confirm(ctx context.Context, w World, typed string) (string, error) {
 	a := newApp(w)
 	refs := slurm.JobRefs(typed)
-	jobs, err := a.slurmJobs(ctx, everyJob(), refs...)
+	jobs, err := a.fetchJobs(ctx, everyJob(), refs...)
 	if err != nil {
 		return "", err
 	}
 	jobs = slices.DeleteFunc(jobs, func(j slurmJob) bool {
-		return len(refs) != 1 || !j.is(refs[0]) || workload.Phase(j.GetPhase()).Final()
+		return len(refs) != 1 || !j.matches(refs[0]) || workload.Phase(j.GetPhase()).Final()
 	})
 	switch {
 	case len(jobs) == 0:
@@ -108,10 +106,10 @@ func Confirm(ctx context.Context, w World, typed string) (string, error) {
 	return jobs[0].GetId(), nil
 }
 
-// Path is a script as Slurm shows it.
+// Path returns a script's path as Slurm shows it.
 func Path(w World, file string) string { return newApp(w).scriptPath(file) }
 
-// Warn tells what the options change less than under Slurm.
+// Warn prints the job's warnings about options that do less than under Slurm.
 func Warn(w World, j slurm.Job) { newApp(w).warnSlurm(j) }
 
 // Document writes a spec as a Job document.
@@ -132,7 +130,7 @@ func dash(s string) string {
 	return s
 }
 
-func first2(a, b int64) int64 {
+func firstNonZero(a, b int64) int64 {
 	if a != 0 {
 		return a
 	}

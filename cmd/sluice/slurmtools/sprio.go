@@ -12,7 +12,7 @@ import (
 )
 
 var sprioOptions = []slurmOption{
-	{names: "clusters cluster", short: 'M', takes: hasValue, idle: oneCluster},
+	{names: "clusters cluster", short: 'M', takes: hasValue, warning: oneCluster},
 	{names: "federation"},
 	{names: "format", short: 'o', takes: hasValue},
 	{names: "help usage"},
@@ -30,8 +30,8 @@ var sprioOptions = []slurmOption{
 	{names: "weights", short: 'w'},
 }
 
-// sprioFields are Slurm's factors. The one that a job has here is its priority, which Slurm calls
-// QOS; what it bids and how long it has waited count in money, which sluice explain job tells.
+// sprioFields returns Slurm's priority factors. The only one here is the job's priority, which Slurm
+// calls QOS. Its bid and waiting time count in money, which sluice explain job shows.
 func sprioFields() []slurmField[slurmJob] {
 	whole := func(j slurmJob) string { return strconv.FormatInt(j.priority(), 10) }
 	part := func(of int64, digits int) func(slurmJob) string {
@@ -63,12 +63,12 @@ func sprioFields() []slurmField[slurmJob] {
 
 // sprio lists the priorities of the jobs that wait for devices.
 func (a *app) sprio(ctx context.Context, args []string) error {
-	given, ids, err := a.slurmArgs("sprio", args, sprioOptions)
+	given, ids, err := a.parseArgs("sprio", args, sprioOptions)
 	switch {
 	case err != nil:
 		return err
 	case given.has("help"):
-		a.slurmHelp("sprio", sprioOptions)
+		a.printHelp("sprio", sprioOptions)
 		return nil
 	case given.has("helpformat"):
 		helpFields(a, true, sprioFields())
@@ -93,14 +93,14 @@ func (a *app) sprio(ctx context.Context, args []string) error {
 	if err := checkJobs("sprio", refs); err != nil {
 		return err
 	}
-	jobs, err := a.slurmJobs(ctx, &sluicev1.ListJobsRequest{Phases: []string{string(workload.Queued), string(workload.Waiting)}}, refs...)
+	jobs, err := a.fetchJobs(ctx, &sluicev1.ListJobsRequest{Phases: []string{string(workload.Queued), string(workload.Waiting)}}, refs...)
 	if err != nil {
 		return err
 	}
-	users, partitions := userNames(given.all("user")), commas(given.all("partition"))
+	users, partitions := userNames(given.all("user")), splitCommas(given.all("partition"))
 	jobs = slices.DeleteFunc(jobs, func(j slurmJob) bool {
 		eligible := workload.Phase(j.GetPhase()) == workload.Queued || j.code() == workload.CodeGroup
-		return !eligible || (len(refs) > 0 && !slices.ContainsFunc(refs, j.is)) || (len(users) > 0 && !slices.ContainsFunc(users, j.of)) ||
+		return !eligible || (len(refs) > 0 && !slices.ContainsFunc(refs, j.matches)) || (len(users) > 0 && !slices.ContainsFunc(users, j.belongsTo)) ||
 			(len(partitions) > 0 && !slices.Contains(partitions, j.partition()))
 	})
 	if len(jobs) == 0 && len(refs) > 0 {
@@ -114,8 +114,8 @@ func (a *app) sprio(ctx context.Context, args []string) error {
 	return nil
 }
 
-// sprioFormat is Slurm's where QOS is the only factor with a weight.
-func sprioFormat(given slurmGiven) string {
+// sprioFormat returns Slurm's default format for a cluster in which only QOS has a weight.
+func sprioFormat(given givenOptions) string {
 	user := ""
 	if given.has("user") {
 		user = " %.8u"

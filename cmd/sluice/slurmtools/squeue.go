@@ -20,7 +20,7 @@ var squeueOptions = []slurmOption{
 	{names: "accounts", short: 'A', takes: hasValue},
 	{names: "all", short: 'a'},
 	{names: "array", short: 'r'},
-	{names: "clusters cluster", short: 'M', takes: hasValue, idle: oneCluster},
+	{names: "clusters cluster", short: 'M', takes: hasValue, warning: oneCluster},
 	{names: "expand-patterns"},
 	{names: "federation"},
 	{names: "Format", short: 'O', takes: hasValue},
@@ -53,7 +53,7 @@ var squeueOptions = []slurmOption{
 	{names: "sort", short: 'S', takes: hasValue},
 	{names: "start"},
 	{names: "states", short: 't', takes: hasValue},
-	{names: "steps", short: 's', takes: mayHaveValue, refuse: "the servers keep no list of steps; sluice job logs shows what they write"},
+	{names: "steps", short: 's', takes: mayHaveValue, refusal: "the servers keep no list of steps; sluice job logs shows what they write"},
 	{names: "user users", short: 'u', takes: hasValue},
 	{names: "verbose", short: 'v'},
 	{names: "yaml", takes: mayHaveValue},
@@ -68,8 +68,8 @@ const (
 
 func fixed[T any](text string) func(T) string { return func(T) string { return text } }
 
-// squeueFields are in the order of -o %all. Where Slurm would name something that is not
-// here, it says what Slurm says of a job without it.
+// squeueFields returns the fields in the order of -o %all. A field that Sluice lacks prints what Slurm
+// prints for a job without it.
 func squeueFields() []slurmField[slurmJob] {
 	return append([]slurmField[slurmJob]{
 		{letter: 'a', name: "Account", head: "ACCOUNT", cell: func(j slurmJob) string { return j.GetTenant() }},
@@ -87,16 +87,16 @@ func squeueFields() []slurmField[slurmJob] {
 		{letter: 'j', name: "Name", head: "NAME", cell: slurmJob.name},
 		{letter: 'J', name: "Threads", head: "THREADS_PER_CORE", cell: fixed[slurmJob]("*")},
 		{letter: 'k', name: "Comment", head: "COMMENT", cell: func(j slurmJob) string { return j.env("SLURM_JOB_COMMENT", "(null)") }},
-		{letter: 'l', name: "TimeLimit", head: "TIME_LIMIT", whole: true, cell: func(j slurmJob) string { return j.limit(false) }, number: func(j slurmJob) int64 { return int64(j.spec.Limits.Time) }},
+		{letter: 'l', name: "TimeLimit", head: "TIME_LIMIT", keepValue: true, cell: func(j slurmJob) string { return j.limit(false) }, number: func(j slurmJob) int64 { return int64(j.spec.Limits.Time) }},
 		{letter: 'm', name: "MinMemory", head: "MIN_MEMORY", cell: slurmJob.memory},
 		{letter: 'n', name: "ReqNodes", head: "REQ_NODES", cell: fixed[slurmJob]("")},
 		{letter: 'o', name: "Command", head: "COMMAND", cell: slurmJob.command},
 		{letter: 'O', name: "Contiguous", head: "CONTIGUOUS", cell: fixed[slurmJob]("0")},
 		{letter: 'p', name: "Priority", head: "PRIORITY", cell: func(j slurmJob) string { return fmt.Sprintf("%.14f", float64(j.priority())/(1<<32-1)) }, number: slurmJob.priority},
 		{letter: 'q', name: "QOS", head: "QOS", cell: slurmJob.qos},
-		{letter: 'r', name: "Reason", head: "REASON", cell: slurmJob.whys},
+		{letter: 'r', name: "Reason", head: "REASON", cell: slurmJob.allReasons},
 		{letter: 's', name: "SLUID", head: "SLUID", cell: fixed[slurmJob]("N/A")},
-		{letter: 't', name: "StateCompact", head: "ST", cell: func(j slurmJob) string { return shortState(j.queued()) }},
+		{letter: 't', name: "StateCompact", head: "ST", cell: func(j slurmJob) string { return shortState(j.queueState()) }},
 		{letter: 'u', name: "UserName", head: "USER", cell: slurmJob.user},
 		{letter: 'v', name: "Reservation", head: "RESERVATION", cell: func(j slurmJob) string { return j.env("SLURM_JOB_RESERVATION", "(null)") }},
 		{letter: 'w', name: "WCKey", head: "WCKEY", cell: fixed[slurmJob]("(null)")},
@@ -109,22 +109,22 @@ func squeueFields() []slurmField[slurmJob] {
 		{letter: 'D', name: "NumNodes", head: "NODES", cell: func(j slurmJob) string { return strconv.Itoa(j.nodeCount()) }, number: func(j slurmJob) int64 { return int64(j.nodeCount()) }},
 		{letter: 'E', name: "Dependency", head: "DEPENDENCY", cell: slurmJob.dependency},
 		{letter: 'F', name: "ArrayJobId", head: "ARRAY_JOB_ID", cell: func(j slurmJob) string { first, _ := j.array(); return cmpOr(first, j.GetId()) }},
-		{letter: 'K', name: "ArrayTaskId", head: "ARRAY_TASK_ID", cell: slurmJob.waiting},
-		{letter: 'L', name: "TimeLeft", head: "TIME_LEFT", whole: true, cell: slurmJob.left},
-		{letter: 'M', name: "TimeUsed", head: "TIME", whole: true, cell: func(j slurmJob) string { return slurmTime(j.elapsed(), false) }, number: func(j slurmJob) int64 { return int64(j.elapsed()) }},
-		{letter: 'N', name: "NodeList", head: "NODELIST", whole: true, wide: true, cell: slurmJob.nodelist},
+		{letter: 'K', name: "ArrayTaskId", head: "ARRAY_TASK_ID", cell: slurmJob.pendingIndices},
+		{letter: 'L', name: "TimeLeft", head: "TIME_LEFT", keepValue: true, cell: slurmJob.timeLeft},
+		{letter: 'M', name: "TimeUsed", head: "TIME", keepValue: true, cell: func(j slurmJob) string { return slurmTime(j.elapsed(), false) }, number: func(j slurmJob) int64 { return int64(j.elapsed()) }},
+		{letter: 'N', name: "NodeList", head: "NODELIST", keepValue: true, keepHead: true, cell: slurmJob.nodelist},
 		{letter: 'P', name: "Partition", head: "PARTITION", cell: slurmJob.partition},
 		{letter: 'Q', name: "PriorityLong", head: "PRIORITY", cell: func(j slurmJob) string { return strconv.FormatInt(j.priority(), 10) }, number: slurmJob.priority},
-		{letter: 'R', name: "ReasonList", head: "NODELIST(REASON)", whole: true, wide: true, cut: slurmJob.explained, cell: slurmJob.nodesOrReason},
+		{letter: 'R', name: "ReasonList", head: "NODELIST(REASON)", keepValue: true, keepHead: true, cut: slurmJob.showsReason, cell: slurmJob.nodesOrReason},
 		{letter: 'S', name: "StartTime", head: "START_TIME", cell: func(j slurmJob) string { return j.stamp(j.beginMs(), "N/A") }, number: func(j slurmJob) int64 {
-			return cmp.Or(j.startMs(), j.expectedMs(), math.MaxInt64) // those of which nothing is known stand last
+			return cmp.Or(j.startMs(), j.expectedMs(), math.MaxInt64) // Jobs without a known start come last.
 		}},
-		{letter: 'T', name: "State", head: "STATE", cell: slurmJob.queued},
+		{letter: 'T', name: "State", head: "STATE", cell: slurmJob.queueState},
 		{letter: 'U', name: "UserId", head: "UID", cell: func(j slurmJob) string { return accountOf(j.user()).uid }},
 		{letter: 'V', name: "SubmitTime", head: "SUBMIT_TIME", cell: func(j slurmJob) string { return j.stamp(j.submitMs(), "N/A") }, number: slurmJob.submitMs},
 		{letter: 'W', name: "Licenses", head: "LICENSES", cell: func(j slurmJob) string { return j.env("SLURM_JOB_LICENSES", "(null)") }},
 		{letter: 'X', name: "CoreSpec", head: "CORE_SPEC", cell: fixed[slurmJob]("N/A")},
-		{letter: 'Y', name: "SchedNodes", head: "SCHEDNODES", whole: true, wide: true, cell: fixed[slurmJob]("(null)")},
+		{letter: 'Y', name: "SchedNodes", head: "SCHEDNODES", keepValue: true, keepHead: true, cell: fixed[slurmJob]("(null)")},
 		{letter: 'Z', name: "WorkDir", head: "WORK_DIR", cell: func(j slurmJob) string { return j.spec.Run.Workdir }},
 
 		{name: "AllocNodes", head: "ALLOC_NODES", cell: func(j slurmJob) string { return j.env("SLURM_SUBMIT_HOST", "N/A") }},
@@ -155,21 +155,21 @@ func squeueFields() []slurmField[slurmJob] {
 		{name: "AccrueTime", head: "ACCRUE_TIME", cell: func(j slurmJob) string { return j.stamp(j.eligibleMs(), "N/A") }},
 		{name: "DerivedEC", head: "DERIVED_EC", cell: func(j slurmJob) string { return slurmExit(int(j.GetExitCode())) }},
 		{name: "Exclusive", head: "EXCLUSIVE", cell: fixed[slurmJob]("NO")},
-		{name: "HetJobId PackJobId", head: "HET_JOB_ID", cell: ofPart(slurmJob.leader)},
-		{name: "HetJobOffset PackJobOffset", head: "HET_JOB_OFFSET", cell: ofPart(func(j slurmJob) string { return strconv.Itoa(j.offset()) })},
-		{name: "HetJobIdSet PackJobIdSet", head: "HET_JOB_ID_SET", cell: ofPart(slurmJob.set)},
+		{name: "HetJobId PackJobId", head: "HET_JOB_ID", cell: partCell(slurmJob.leader)},
+		{name: "HetJobOffset PackJobOffset", head: "HET_JOB_OFFSET", cell: partCell(func(j slurmJob) string { return strconv.Itoa(j.offset()) })},
+		{name: "HetJobIdSet PackJobIdSet", head: "HET_JOB_ID_SET", cell: partCell(slurmJob.partIDs)},
 	}, slices.Concat(
-		always("0", "AllocSID=ALLOC_SID", "AssocId=ASSOC_ID", "MaxCPUs=MAX_CPUS", "Reboot", "ReqSwitch=REQ_SWITCH", "SegmentSize=SEGMENT_SIZE"),
-		always("(null)", "admin_comment", "BurstBuffer=BURST_BUFFER", "BurstBufferState=BURST_BUFFER_STATE", "ClusterFeature=CLUSTER_FEATURES", "ContainerId", "MCSLabel", "Network", "Prefer", "system_comment"),
-		always("N/A", "BoardsPerNode=BOARDS_PER_NODE", "cpus-per-tres", "CronJob=CRON_JOB", "Deadline", "DelayBoot=DELAY_BOOT", "LastSchedEval=LAST_SCHED_EVAL", "LicensesAlloc=LICENSES_ALLOC", "mem-per-tres", "MinTime=TIME_MIN",
+		constantFields("0", "AllocSID=ALLOC_SID", "AssocId=ASSOC_ID", "MaxCPUs=MAX_CPUS", "Reboot", "ReqSwitch=REQ_SWITCH", "SegmentSize=SEGMENT_SIZE"),
+		constantFields("(null)", "admin_comment", "BurstBuffer=BURST_BUFFER", "BurstBufferState=BURST_BUFFER_STATE", "ClusterFeature=CLUSTER_FEATURES", "ContainerId", "MCSLabel", "Network", "Prefer", "system_comment"),
+		constantFields("N/A", "BoardsPerNode=BOARDS_PER_NODE", "cpus-per-tres", "CronJob=CRON_JOB", "Deadline", "DelayBoot=DELAY_BOOT", "LastSchedEval=LAST_SCHED_EVAL", "LicensesAlloc=LICENSES_ALLOC", "mem-per-tres", "MinTime=TIME_MIN",
 			"NTPerBoard=NTASKS_PER_BOARD", "NTPerCore=NTASKS_PER_CORE", "NTPerSocket=NTASKS_PER_SOCKET", "Origin", "OriginRaw=ORIGIN_RAW", "PreemptTime=PREEMPT_TIME", "Profile", "ResizeTime=RESIZE_TIME", "Runtime",
 			"SiblingsActive=ACTIVE_SIBLINGS", "SiblingsActiveRaw=ACTIVE_SIBLINGS_RAW", "SiblingsViable=VIABLE_SIBLINGS", "SiblingsViableRaw=VIABLE_SIBLINGS_RAW", "SPerBoard=SOCKETS_PER_BOARD",
 			"tres-bind", "tres-freq", "tres-per-socket", "Wait4Switch"))...)
 }
 
-// always are fields of what no job here has: they say what Slurm says of a job without it.
-// The head stands behind the name where it is another.
-func always(text string, names ...string) (out []slurmField[slurmJob]) {
+// constantFields returns fields that always print text. A name may be followed by =HEADER if the
+// header differs from it.
+func constantFields(text string, names ...string) (out []slurmField[slurmJob]) {
 	for _, item := range names {
 		name, head, apart := strings.Cut(item, "=")
 		if !apart {
@@ -180,8 +180,8 @@ func always(text string, names ...string) (out []slurmField[slurmJob]) {
 	return out
 }
 
-// ofPart is a field that only a job of unlike parts has.
-func ofPart(cell func(slurmJob) string) func(slurmJob) string {
+// partCell returns a cell that is N/A except for a part of a heterogeneous job.
+func partCell(cell func(slurmJob) string) func(slurmJob) string {
 	return func(j slurmJob) string {
 		if j.part == 0 {
 			return "N/A"
@@ -201,26 +201,26 @@ func (j slurmJob) command() string {
 
 func (j slurmJob) restarts() int { return max(len(j.GetAttempts())-1, 0) }
 
-func (j slurmJob) left() string {
+func (j slurmJob) timeLeft() string {
 	if j.spec.Limits.Time == 0 {
 		return "UNLIMITED"
 	}
 	return slurmTime(max(j.spec.Limits.Time-j.elapsed(), 0), false)
 }
 
-// explained reports whether a reason stands in the place of a job's nodes.
-func (j slurmJob) explained() bool {
-	return slices.Contains([]string{"PENDING", "FAILED", "TIMEOUT", "OUT_OF_MEMORY"}, j.queued())
+// showsReason reports whether squeue prints a reason instead of the job's nodes.
+func (j slurmJob) showsReason() bool {
+	return slices.Contains([]string{"PENDING", "FAILED", "TIMEOUT", "OUT_OF_MEMORY"}, j.queueState())
 }
 
 func (j slurmJob) nodesOrReason() string {
-	if j.explained() {
-		return "(" + j.whys() + ")"
+	if j.showsReason() {
+		return "(" + j.allReasons() + ")"
 	}
 	return j.nodelist()
 }
 
-// endOrNone is when a job ends; one that may run for ever has no end.
+// endOrNone formats a job's end time, or NONE if the job may run for ever.
 func (j slurmJob) endOrNone() string {
 	if j.endMs() == 0 && !j.pending() {
 		return "NONE"
@@ -240,7 +240,7 @@ func (j slurmJob) memory() string {
 
 // dependency is what a job still waits for.
 func (j slurmJob) dependency() string {
-	if why := j.why(); why != "Dependency" && why != "DependencyNeverSatisfied" {
+	if why := j.slurmReason(); why != "Dependency" && why != "DependencyNeverSatisfied" {
 		return "(null)"
 	}
 	return j.env("SLURM_JOB_DEPENDENCY", "(null)")
@@ -266,7 +266,7 @@ func (j slurmJob) tres() string {
 	return text
 }
 
-// outputs are the files that a script writes.
+// outputs returns the files of a script's standard output and standard error.
 func (j slurmJob) outputs() (output, errors string) {
 	if j.spec.Run.Script == "" {
 		return "", ""
@@ -278,13 +278,13 @@ func (j slurmJob) outputs() (output, errors string) {
 
 // squeue lists the jobs that have not ended.
 func (a *app) squeue(ctx context.Context, args []string) error {
-	given, rest, err := a.slurmArgs("squeue", args, squeueOptions)
+	given, rest, err := a.parseArgs("squeue", args, squeueOptions)
 	if err != nil {
 		return err
 	}
 	switch {
 	case given.has("help"):
-		a.slurmHelp("squeue", squeueOptions)
+		a.printHelp("squeue", squeueOptions)
 		return nil
 	case given.has("helpstate"):
 		a.helpStates()
@@ -293,7 +293,7 @@ func (a *app) squeue(ctx context.Context, args []string) error {
 		helpFields(a, given.has("helpformat"), squeueFields())
 		return nil
 	}
-	if given.has("jobs") && len(rest) > 0 { // -j 12, whose value is joined only by chance
+	if given.has("jobs") && len(rest) > 0 { // In -j 12, the optional value is a separate argument.
 		given["jobs"], rest = append(given["jobs"], rest[0]), rest[1:]
 	}
 	if len(rest) > 0 {
@@ -310,16 +310,16 @@ func (a *app) squeue(ctx context.Context, args []string) error {
 	if err := checkJobs("squeue", want.refs); err != nil {
 		return err
 	}
-	pause, err := a.everySeconds("squeue", given)
+	pause, err := a.iterateInterval("squeue", given)
 	if err != nil {
 		return err
 	}
-	a.tellOptions(given, squeueOptions)
-	return a.every(ctx, "squeue", pause, func() error { return a.squeueOnce(ctx, given, want, columns) })
+	a.printOptions(given, squeueOptions)
+	return a.repeatList(ctx, "squeue", pause, func() error { return a.squeueOnce(ctx, given, want, columns) })
 }
 
-// everySeconds is the pause of --iterate; 0 where it is not given.
-func (a *app) everySeconds(tool string, given slurmGiven) (time.Duration, error) {
+// iterateInterval returns the interval of --iterate, or 0 if it is not given.
+func (a *app) iterateInterval(tool string, given givenOptions) (time.Duration, error) {
 	if !given.has("iterate") {
 		return 0, nil
 	}
@@ -330,13 +330,13 @@ func (a *app) everySeconds(tool string, given slurmGiven) (time.Duration, error)
 	return time.Duration(seconds) * time.Second, nil
 }
 
-// every shows a list once, or again after each pause. A list that was there once waits for
-// servers that do not answer.
-func (a *app) every(ctx context.Context, tool string, pause time.Duration, show func() error) error {
+// repeatList shows a list once, or again after each pause. After the first list, unreachable servers
+// are reported and tried again.
+func (a *app) repeatList(ctx context.Context, tool string, pause time.Duration, show func() error) error {
 	for shown := false; ; shown = true {
 		err := show()
 		if kind := workload.KindOf(err); shown && ctx.Err() == nil && (kind == workload.Unavailable || kind == workload.NotLeader) {
-			a.reportSlurm(tool, err)
+			a.printError(tool, err)
 			err = nil
 		}
 		if err != nil || pause == 0 {
@@ -351,8 +351,8 @@ func (a *app) every(ctx context.Context, tool string, pause time.Duration, show 
 	}
 }
 
-// squeueColumns is what each line has.
-func (a *app) squeueColumns(given slurmGiven) ([]slurmColumn[slurmJob], error) {
+// squeueColumns returns the columns that the options and the environment select.
+func (a *app) squeueColumns(given givenOptions) ([]slurmColumn[slurmJob], error) {
 	letters, names := given.last("format"), given.last("Format")
 	switch {
 	case given.has("format") && given.has("Format"):
@@ -380,21 +380,21 @@ func (a *app) squeueColumns(given slurmGiven) ([]slurmColumn[slurmJob], error) {
 // queueFilter says which jobs a squeue shows.
 type queueFilter struct {
 	refs   []slurm.JobRef
-	states []string // none: those that have not ended
-	nodes  []string // none: all
-	users  []string // none: everybody's
+	states []string // Empty means all unfinished jobs.
+	nodes  []string // Empty means all nodes.
+	users  []string // Empty means all users.
 	any    bool
 	has    []func(slurmJob) bool
 }
 
 func (f queueFilter) shows(j slurmJob) bool {
-	state := j.queued()
-	_, ended := j.ended()
+	state := j.queueState()
+	_, ended := j.endState()
 	return (f.any || slices.Contains(f.states, state) || (f.states == nil && (!ended || state == "COMPLETING"))) &&
-		(len(f.refs) == 0 || slices.ContainsFunc(f.refs, j.is)) && !slices.ContainsFunc(f.has, func(has func(slurmJob) bool) bool { return !has(j) })
+		(len(f.refs) == 0 || slices.ContainsFunc(f.refs, j.matches)) && !slices.ContainsFunc(f.has, func(has func(slurmJob) bool) bool { return !has(j) })
 }
 
-func (a *app) squeueFilter(given slurmGiven) (queueFilter, error) {
+func (a *app) squeueFilter(given givenOptions) (queueFilter, error) {
 	f := queueFilter{refs: slurm.JobRefs(given.last("jobs"))}
 	value := func(option, variable string) string {
 		if given.has(option) {
@@ -411,7 +411,7 @@ func (a *app) squeueFilter(given slurmGiven) (queueFilter, error) {
 		return f, err
 	}
 	one := func(list string, of func(slurmJob) string) {
-		if set := commas(list); len(set) > 0 {
+		if set := splitCommas(list); len(set) > 0 {
 			f.has = append(f.has, func(j slurmJob) bool { return slices.Contains(set, of(j)) })
 		}
 	}
@@ -420,9 +420,9 @@ func (a *app) squeueFilter(given slurmGiven) (queueFilter, error) {
 	one(value("partitions", "SQUEUE_PARTITION"), slurmJob.partition)
 	one(value("qos", "SQUEUE_QOS"), slurmJob.qos)
 	one(given.last("reservation"), func(j slurmJob) string { return j.env("SLURM_JOB_RESERVATION", "") })
-	if set := commas(value("licenses", "SQUEUE_LICENSES")); len(set) > 0 {
+	if set := splitCommas(value("licenses", "SQUEUE_LICENSES")); len(set) > 0 {
 		f.has = append(f.has, func(j slurmJob) bool {
-			return slices.ContainsFunc(commas(j.env("SLURM_JOB_LICENSES", "")), func(l string) bool {
+			return slices.ContainsFunc(splitCommas(j.env("SLURM_JOB_LICENSES", "")), func(l string) bool {
 				name, _, _ := strings.Cut(l, ":")
 				return slices.Contains(set, name)
 			})
@@ -434,11 +434,11 @@ func (a *app) squeueFilter(given slurmGiven) (queueFilter, error) {
 	}
 	if len(users) > 0 {
 		f.users = users
-		f.has = append(f.has, func(j slurmJob) bool { return slices.ContainsFunc(users, j.of) })
+		f.has = append(f.has, func(j slurmJob) bool { return slices.ContainsFunc(users, j.belongsTo) })
 	}
 	if given.has("notme") {
 		me := callerName()
-		f.has = append(f.has, func(j slurmJob) bool { return !j.of(me) })
+		f.has = append(f.has, func(j slurmJob) bool { return !j.belongsTo(me) })
 	}
 	nodes, err := slurm.Expand(given.last("nodelist"))
 	if err != nil {
@@ -468,44 +468,44 @@ func (a *app) squeueFilter(given slurmGiven) (queueFilter, error) {
 	return f, nil
 }
 
-func (a *app) squeueOnce(ctx context.Context, given slurmGiven, want queueFilter, columns []slurmColumn[slurmJob]) error {
-	fold := !given.documented() && !given.has("array") && a.env("SQUEUE_ARRAY") == ""
+func (a *app) squeueOnce(ctx context.Context, given givenOptions, want queueFilter, columns []slurmColumn[slurmJob]) error {
+	fold := !given.wantsDocument() && !given.has("array") && a.env("SQUEUE_ARRAY") == ""
 	req := &sluicev1.ListJobsRequest{All: want.any || want.states != nil || len(want.refs) == 1, Expected: given.has("start"), Fold: fold}
-	if len(want.refs) == 0 { // else a job of somebody else would be one that never was
+	if len(want.refs) == 0 { // With ids, this filter would make another user's job look nonexistent.
 		req.Users = want.users
 		if want.states != nil && !want.any && !req.Expected {
 			req.Phases, req.All = phasesOf(want.states)
 		}
 	}
-	all, err := a.slurmJobs(ctx, req, want.refs...)
+	all, err := a.fetchJobs(ctx, req, want.refs...)
 	if err != nil {
 		return err
 	}
-	all = unlike(all)
-	// As Slurm: an id alone that never was is an error. One that has ended is none until the
-	// queue has forgotten it: that tells those who ask for nothing else that it is over.
+	all = expandParts(all)
+	// As under Slurm, a single unknown id is an error. An ended job becomes one only once the queue has
+	// forgotten it, which tells clients that only poll squeue that it is over.
 	if len(want.refs) == 1 && !slices.ContainsFunc(all, func(j slurmJob) bool {
-		return j.is(want.refs[0]) && (want.states != nil || want.any || !j.forgotten())
+		return j.matches(want.refs[0]) && (want.states != nil || want.any || !j.forgotten())
 	}) {
 		return noSuchJob()
 	}
-	if err := a.knownNodes(ctx, "squeue", want.nodes, all); err != nil {
+	if err := a.checkNodes(ctx, "squeue", want.nodes, all); err != nil {
 		return err
 	}
-	if err := a.tellStrangers(ctx, want, all); err != nil {
+	if err := a.reportUnknownUsers(ctx, want, all); err != nil {
 		return err
 	}
 	jobs := slices.DeleteFunc(all, func(j slurmJob) bool { return !want.shows(j) })
 	for i := range jobs {
 		jobs[i].sizes.raw = given.has("noconvert")
 	}
-	if given.documented() {
+	if given.wantsDocument() {
 		return a.printSlurmDocument(given, "squeue", "jobs", jobsJSON(jobs))
 	}
 	if fold {
 		jobs = foldArrays(jobs, slurmJob.pending)
 	}
-	slices.SortStableFunc(jobs, func(x, y slurmJob) int { return cmp.Compare(y.began(), x.began()) }) // what is else alike: the newest first
+	slices.SortStableFunc(jobs, func(x, y slurmJob) int { return cmp.Compare(y.marketStartMs(), x.marketStartMs()) }) // Ties list the newest first.
 	order := cmpOr(given.last("sort"), a.env("SQUEUE_SORT"))
 	if order == "" {
 		order = squeueOrder
@@ -516,42 +516,41 @@ func (a *app) squeueOnce(ctx context.Context, given slurmGiven, want queueFilter
 	if err := sortBy("squeue", order, squeueFields(), jobs); err != nil {
 		return err
 	}
-	a.headDate(given)
-	a.headCluster(given)
+	a.printDateHeader(given)
+	a.printClusterHeader(given)
 	printColumns(a, columns, !given.has("noheader"), jobs)
-	if !given.has("noheader") { // programs leave the head out, and may read both outputs as one
-		a.tellTroubles("squeue", jobs)
+	if !given.has("noheader") { // Programs omit the header, and may read both outputs as one.
+		a.warnProblems("squeue", jobs)
 	}
 	return nil
 }
 
-// tellStrangers names the users that squeue looked for and nobody knows: they have no account
-// here, and never had a job.
-func (a *app) tellStrangers(ctx context.Context, want queueFilter, jobs []slurmJob) error {
+// reportUnknownUsers names the requested users that have no local account and never had a job.
+func (a *app) reportUnknownUsers(ctx context.Context, want queueFilter, jobs []slurmJob) error {
 	for _, user := range want.users {
-		if len(want.refs) > 0 || !a.stranger(user, jobs) {
+		if len(want.refs) > 0 || !a.isUnknownUser(user, jobs) {
 			continue
 		}
-		ended, err := a.slurmJobs(ctx, &sluicev1.ListJobsRequest{All: true, Users: []string{user}})
+		ended, err := a.fetchJobs(ctx, &sluicev1.ListJobsRequest{All: true, Users: []string{user}})
 		if err != nil {
 			return err
 		}
-		if a.stranger(user, ended) {
+		if a.isUnknownUser(user, ended) {
 			fmt.Fprintf(a.err, "squeue: error: Invalid user: %s\n", clean(user))
 		}
 	}
 	return nil
 }
 
-// knownNodes refuses a node that neither a job has nor the fleet: a filter by it finds nothing for ever.
-func (a *app) knownNodes(ctx context.Context, tool string, typed []string, jobs []slurmJob) error {
+// checkNodes refuses a node that is unknown to both the jobs and the fleet, as its filter could never match.
+func (a *app) checkNodes(ctx context.Context, tool string, typed []string, jobs []slurmJob) error {
 	unknown := slices.DeleteFunc(slices.Clone(typed), func(n string) bool {
 		return slices.ContainsFunc(jobs, func(j slurmJob) bool { return slices.Contains(j.nodes, n) })
 	})
 	if len(unknown) == 0 {
 		return nil
 	}
-	nodes, err := a.slurmNodes(ctx)
+	nodes, err := a.fetchNodes(ctx)
 	if err != nil {
 		return err
 	}
@@ -563,8 +562,8 @@ func (a *app) knownNodes(ctx context.Context, tool string, typed []string, jobs 
 	return nil
 }
 
-// began is when a job started, by the market clock: enough to tell which of two did later.
-func (j slurmJob) began() int64 {
+// marketStartMs returns when a job started by the market clock, which suffices for sorting.
+func (j slurmJob) marketStartMs() int64 {
 	if p := workload.Phase(j.GetPhase()); p != workload.Active && !p.Final() {
 		return 0
 	}
@@ -579,7 +578,7 @@ func (j slurmJob) forgotten() bool {
 	return end != 0 && cli.Gone(j.Job) && j.wall()-end > minJobAge.Milliseconds()
 }
 
-// noSuchJob is how Slurm's tools say it, word by word: scripts look for it.
+// noSuchJob returns Slurm's exact message, which scripts look for.
 func noSuchJob() error {
 	return workload.Errorf(workload.NotFound, "slurm_load_jobs error: Invalid job id specified")
 }

@@ -22,12 +22,12 @@ var sstatOptions = []slurmOption{
 	{names: "noheader", short: 'n'},
 	{names: "parsable", short: 'p'},
 	{names: "parsable2", short: 'P'},
-	{names: "pidformat", short: 'i', refuse: "the pids of a job are not told"},
+	{names: "pidformat", short: 'i', refusal: "the pids of a job are not told"},
 	{names: "usage"},
 	{names: "verbose", short: 'v'},
 }
 
-// sstatFields are in Slurm's order.
+// sstatFields returns the fields in Slurm's order.
 func sstatFields() []sacctField {
 	return []sacctField{
 		{"AllocTRES", 10, record.allocTRES},
@@ -50,21 +50,21 @@ func sstatFields() []sacctField {
 
 const sstatFormat = "jobid,maxrss,maxrssnode,maxrsstask,averss,mincpu,mincpunode,mincputask,avecpu,ntasks,consumedenergy"
 
-// spendingJobs are those that a person names, with what the books have of them.
-func (a *app) spendingJobs(ctx context.Context, named string) ([]slurmJob, error) {
+// fetchJobsWithCosts fetches the named jobs with their energy and costs.
+func (a *app) fetchJobsWithCosts(ctx context.Context, named string) ([]slurmJob, error) {
 	refs := slurm.JobRefs(named)
-	all, err := a.slurmJobs(ctx, &sluicev1.ListJobsRequest{All: true, Spent: true}, refs...)
-	return slices.DeleteFunc(all, func(j slurmJob) bool { return !slices.ContainsFunc(refs, j.is) }), err
+	all, err := a.fetchJobs(ctx, &sluicev1.ListJobsRequest{All: true, Spent: true}, refs...)
+	return slices.DeleteFunc(all, func(j slurmJob) bool { return !slices.ContainsFunc(refs, j.matches) }), err
 }
 
-// sstat tells what running jobs use. All that a job runs counts as its script's step.
+// sstat prints what running jobs use. Everything that a job runs counts as its batch step.
 func (a *app) sstat(ctx context.Context, args []string) error {
-	given, rest, err := a.slurmArgs("sstat", args, sstatOptions)
+	given, rest, err := a.parseArgs("sstat", args, sstatOptions)
 	switch {
 	case err != nil:
 		return err
 	case given.has("help") || given.has("usage"):
-		a.slurmHelp("sstat", sstatOptions)
+		a.printHelp("sstat", sstatOptions)
 		return nil
 	case given.has("helpformat"):
 		for _, f := range sstatFields() {
@@ -84,13 +84,13 @@ func (a *app) sstat(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	all, err := a.spendingJobs(ctx, refs)
+	all, err := a.fetchJobsWithCosts(ctx, refs)
 	if err != nil {
 		return err
 	}
 	var running []record
 	for _, j := range all {
-		if j.recorded() == "RUNNING" {
+		if j.accountingState() == "RUNNING" {
 			running = append(running, record{slurmJob: j, batch: true, units: units})
 			continue
 		}

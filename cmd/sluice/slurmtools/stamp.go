@@ -10,12 +10,12 @@ import (
 // slurmStamp writes a time as Slurm does, without a zone.
 func slurmStamp(ms int64, none string) string { return stampAs("", ms, time.Time{}, none) }
 
-// stamp writes a time of a job in the form that its reader asks for.
+// stamp formats a time of a job as SLURM_TIME_FORMAT asks.
 func (j slurmJob) stamp(ms int64, none string) string {
 	return stampAs(j.clock.form, ms, time.UnixMilli(j.wall()), none)
 }
 
-// stampAs writes a time by SLURM_TIME_FORMAT: standard, relative, or as strftime has it.
+// stampAs formats a time by a value of SLURM_TIME_FORMAT: standard, relative, or a strftime format.
 func stampAs(form string, ms int64, now time.Time, none string) string {
 	if ms == 0 {
 		return none
@@ -30,7 +30,7 @@ func stampAs(form string, ms int64, now time.Time, none string) string {
 	return strftime(form, t)
 }
 
-// relativeForm leaves out of a time what is near anyhow.
+// relativeForm returns a strftime format that is shorter the closer t is to now.
 func relativeForm(t, now time.Time) string {
 	midnight := func(t time.Time) time.Time {
 		year, month, day := t.Date()
@@ -51,8 +51,8 @@ func relativeForm(t, now time.Time) string {
 	return "%a %H:%M"
 }
 
-// strftimes are the conversions of strftime in Go's words.
-var strftimes = map[byte]string{
+// strftimeLayouts maps the conversions of strftime to Go's layouts.
+var strftimeLayouts = map[byte]string{
 	'a': "Mon", 'A': "Monday", 'b': "Jan", 'B': "January", 'h': "Jan", 'c': "Mon Jan _2 15:04:05 2006", 'd': "02", 'D': "01/02/06", 'e': "_2", 'F': "2006-01-02", 'H': "15", 'I': "03", 'j': "002",
 	'm': "01", 'M': "04", 'p': "PM", 'r': "03:04:05 PM", 'R': "15:04", 'S': "05", 'T': "15:04:05", 'x': "01/02/06", 'X': "15:04:05", 'y': "06", 'Y': "2006", 'z': "-0700", 'Z': "MST",
 }
@@ -65,7 +65,7 @@ func strftime(form string, t time.Time) string {
 			continue
 		}
 		i++
-		bare := form[i] == '-' && i+1 < len(form) // without what fills up to the width
+		bare := form[i] == '-' && i+1 < len(form) // A minus turns padding off.
 		if bare {
 			i++
 		}
@@ -74,7 +74,7 @@ func strftime(form string, t time.Time) string {
 		case c == '%':
 			text = "%"
 		case c == 'n', c == 't':
-			text = " " // lines are of jobs
+			text = " " // Each job must stay on one line.
 		case c == 's':
 			text = strconv.FormatInt(t.Unix(), 10)
 		case c == 'u':
@@ -84,8 +84,8 @@ func strftime(form string, t time.Time) string {
 		case c == 'V':
 			_, week := t.ISOWeek()
 			text = fmt.Sprintf("%02d", week)
-		case strftimes[c] != "":
-			text = t.Format(strftimes[c])
+		case strftimeLayouts[c] != "":
+			text = t.Format(strftimeLayouts[c])
 		default:
 			text = "%" + string(c)
 		}

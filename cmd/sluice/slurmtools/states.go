@@ -23,9 +23,9 @@ var slurmStates = [][2]string{
 	{"SPECIAL_EXIT", "SE"}, {"STOPPED", "ST"}, {"REVOKED", "RV"}, {"SIGNALING", "SI"}, {"STAGE_OUT", "SO"},
 }
 
-// stateFilter reads a list of states; nil for none, and for all of them with any.
+// stateFilter parses a list of states. any is true if the list contains "all".
 func stateFilter(tool, list string) (states []string, any bool, err error) {
-	for _, typed := range commas(list) {
+	for _, typed := range splitCommas(list) {
 		if strings.EqualFold(typed, "all") {
 			any = true
 			continue
@@ -44,7 +44,7 @@ func stateFilter(tool, list string) (states []string, any bool, err error) {
 	return states, any, nil
 }
 
-// slurmReasons are the words of why.
+// slurmReasons lists the values that slurmReason returns.
 var slurmReasons = []string{"None", "AssocGrpBillingMinutes", "AssocGrpGRES", "BeginTime", "Dependency", "DependencyNeverSatisfied", "InactiveLimit", "JobArrayTaskLimit", "JobHeldUser", "JobLaunchFailure", "NodeDown",
 	"NonZeroExitCode", "OutOfMemory", "Priority", "ReqNodeNotAvail", "Resources", "TimeLimit"}
 
@@ -73,8 +73,8 @@ func (j slurmJob) attempt() *sluicev1.Attempt {
 	return nil
 }
 
-// ended is the state of a job that has ended, and whether it has.
-func (j slurmJob) ended() (string, bool) {
+// endState returns a job's final state, and whether it has ended.
+func (j slurmJob) endState() (string, bool) {
 	switch workload.Phase(j.GetPhase()) {
 	case workload.Succeeded:
 		return "COMPLETED", true
@@ -103,9 +103,9 @@ func (j slurmJob) ended() (string, bool) {
 	return "FAILED", true
 }
 
-// queued is the state in the queue, which a job leaves with its last process.
-func (j slurmJob) queued() string {
-	if state, ended := j.ended(); ended {
+// queueState returns the state that squeue shows. A job leaves the queue with its last process.
+func (j slurmJob) queueState() string {
+	if state, ended := j.endState(); ended {
 		if !cli.Gone(j.Job) {
 			return "COMPLETING"
 		}
@@ -116,37 +116,37 @@ func (j slurmJob) queued() string {
 	}
 	switch workload.AttemptPhase(j.attempt().GetPhase()) {
 	case workload.Reserved, workload.Starting:
-		if !j.asks {
+		if !j.callerInside {
 			return "CONFIGURING"
 		}
 	case workload.Stopping:
 		return "COMPLETING"
 	}
-	return j.running()
+	return j.runningState()
 }
 
-// recorded is the state in the records, which know neither coming nor going: a job waits
-// until it is started and runs until it has ended.
-func (j slurmJob) recorded() string {
-	if state, ended := j.ended(); ended {
+// accountingState returns the state that sacct shows, which knows no starting or stopping. A job is
+// pending until it has started, and running until it has ended.
+func (j slurmJob) accountingState() string {
+	if state, ended := j.endState(); ended {
 		return state
 	}
-	if at := j.attempt(); workload.Phase(j.GetPhase()) != workload.Active || (at != nil && at.GetStartedMs() == 0 && !j.asks) {
+	if at := j.attempt(); workload.Phase(j.GetPhase()) != workload.Active || (at != nil && at.GetStartedMs() == 0 && !j.callerInside) {
 		return "PENDING"
 	}
-	return j.running()
+	return j.runningState()
 }
 
-// running is the state of a job whose processes are there.
-func (j slurmJob) running() string {
+// runningState returns the state of a job whose processes exist.
+func (j slurmJob) runningState() string {
 	if j.code() == workload.CodeSuspended && workload.AttemptPhase(j.attempt().GetPhase()) == workload.Running {
 		return "SUSPENDED"
 	}
 	return "RUNNING"
 }
 
-// phasesOf lists the phases in which a job may be in one of these states, as queued has them,
-// and whether some of them are of jobs whose processes have gone.
+// phasesOf returns the phases of jobs whose queueState may be one of states. gone is true if that
+// includes jobs whose processes have exited.
 func phasesOf(states []string) (phases []string, gone bool) {
 	var in []workload.Phase
 	for _, state := range states {
@@ -174,11 +174,11 @@ func phasesOf(states []string) (phases []string, gone bool) {
 	return phases, gone
 }
 
-// pending reports whether it has no devices yet.
-func (j slurmJob) pending() bool { return j.queued() == "PENDING" }
+// pending reports whether the job has no devices yet.
+func (j slurmJob) pending() bool { return j.queueState() == "PENDING" }
 
-// why is the word for what a waiting job waits for, and for how another ended.
-func (j slurmJob) why() string {
+// slurmReason returns Slurm's word for why a job waits, or for how it ended.
+func (j slurmJob) slurmReason() string {
 	switch workload.Phase(j.GetPhase()) {
 	case workload.Waiting:
 		switch workload.Code(j.GetReason().GetCode()) {
@@ -201,7 +201,7 @@ func (j slurmJob) why() string {
 			return "Priority"
 		case workload.CodeGroup:
 			return "JobArrayTaskLimit"
-		case workload.CodeWaitsOn: // for a time after its start
+		case workload.CodeWaitsOn: // The job waits for a delay after another job's start.
 			return "Dependency"
 		case workload.CodeQuota:
 			return "AssocGrpGRES"
@@ -212,9 +212,9 @@ func (j slurmJob) why() string {
 		}
 		return "Resources"
 	}
-	switch state, _ := j.ended(); state {
+	switch state, _ := j.endState(); state {
 	case "CANCELLED":
-		if workload.Code(j.GetReason().GetCode()) == workload.CodeWaitsOn { // in vain
+		if workload.Code(j.GetReason().GetCode()) == workload.CodeWaitsOn { // The job waited in vain.
 			return "DependencyNeverSatisfied"
 		}
 		if j.code() == workload.CodeIdle {
@@ -234,28 +234,28 @@ func (j slurmJob) why() string {
 	return "None"
 }
 
-// slurmClock turns the market's times, which dev runs faster, into those of this world.
-// An older server names neither: there they are the same.
+// slurmClock converts market time, which runs faster in dev, to wall time. An older server reports
+// neither clock, and the two are then the same.
 type slurmClock struct {
 	market, speed, wall int64
-	form                string // SLURM_TIME_FORMAT
+	form                string // form is the value of SLURM_TIME_FORMAT.
 }
 
-func (c slurmClock) real(ms int64) int64 {
+func (c slurmClock) toWall(ms int64) int64 {
 	if ms == 0 || c.speed <= 1 {
 		return ms
 	}
 	return c.wall - (c.market-ms)/c.speed
 }
 
-func (j slurmJob) submitMs() int64 { return j.clock.real(j.GetSubmittedMs()) }
+func (j slurmJob) submitMs() int64 { return j.clock.toWall(j.GetSubmittedMs()) }
 
 // startMs is when the newest run began; 0 for a job that waits.
 func (j slurmJob) startMs() int64 {
 	if j.pending() {
 		return 0
 	}
-	if start := j.clock.real(j.attempt().GetStartedMs()); start != 0 {
+	if start := j.clock.toWall(j.attempt().GetStartedMs()); start != 0 {
 		start = max(start, j.since)
 		if j.until != 0 {
 			return min(start, j.until)
@@ -265,23 +265,23 @@ func (j slurmJob) startMs() int64 {
 	return 0
 }
 
-// beginMs is when a job started or will, and of one whose nodes get ready when it got them. One that ended before has its end for it, as under
-// Slurm: clients reckon with both.
+// beginMs returns when a job started or is expected to. A configuring job reports when it got its nodes. A job
+// that ended without starting reports its end, as under Slurm, since clients compute with both.
 func (j slurmJob) beginMs() int64 {
-	if start := first2(j.startMs(), j.expectedMs()); start != 0 {
+	if start := firstNonZero(j.startMs(), j.expectedMs()); start != 0 {
 		return start
 	}
-	if j.queued() == "CONFIGURING" {
-		return j.clock.real(j.attempt().GetCreatedMs())
+	if j.queueState() == "CONFIGURING" {
+		return j.clock.toWall(j.attempt().GetCreatedMs())
 	}
 	return j.finishedMs()
 }
 
-// expectedMs is when a job that waits starts at the latest, as far as that can be said, or
-// at the earliest where it asks for a time.
+// expectedMs returns the latest start of a pending job if that is known, or else the earliest start
+// that it requested.
 func (j slurmJob) expectedMs() int64 {
 	if at := j.GetExpectedStartMs(); at != 0 {
-		return j.clock.real(at)
+		return j.clock.toWall(at)
 	}
 	if begin := int64(j.spec.NotBefore); j.pending() && begin > j.wall() {
 		return begin
@@ -289,16 +289,16 @@ func (j slurmJob) expectedMs() int64 {
 	return 0
 }
 
-// eligibleMs is from when on a job could start: --begin, or when it was submitted.
+// eligibleMs returns the earliest time at which a job could start: --begin, or its submission.
 func (j slurmJob) eligibleMs() int64 { return max(j.submitMs(), int64(j.spec.NotBefore)) }
 
-// wall is now by the server's clock where it tells, as clocks differ between machines.
+// wall returns the current time, by the server's clock if it is reported, since machines' clocks differ.
 func (j slurmJob) wall() int64 { return cmp.Or(j.clock.wall, j.now) }
 
-// endMs is when a job ended, or will at the latest; 0 where nothing says so.
+// endMs returns when a job ended or must end, or 0 if that is unknown.
 func (j slurmJob) endMs() int64 {
-	if _, ended := j.ended(); ended {
-		return j.clock.real(j.GetEndedMs())
+	if _, ended := j.endState(); ended {
+		return j.clock.toWall(j.GetEndedMs())
 	}
 	if start := j.startMs(); start != 0 && j.spec.Limits.Time > 0 {
 		return start + j.spec.Limits.Time.Milliseconds() + j.attempt().GetSuspendedMs()
@@ -314,7 +314,7 @@ func (j slurmJob) elapsed() time.Duration {
 	}
 	end := j.wall()
 	if at := j.attempt().GetEndedMs(); at != 0 {
-		end = j.clock.real(at)
+		end = j.clock.toWall(at)
 	}
 	if j.until != 0 {
 		end = min(end, j.until)
@@ -322,7 +322,7 @@ func (j slurmJob) elapsed() time.Duration {
 	return max(time.Duration(end-start-j.attempt().GetSuspendedMs())*time.Millisecond, 0)
 }
 
-// nodeCount is what it has, or will have.
+// nodeCount returns how many nodes the job has, or will have.
 func (j slurmJob) nodeCount() int {
 	if j.part > 0 {
 		return len(j.parts[j.part-1].Seats)
@@ -336,7 +336,7 @@ func (j slurmJob) nodeCount() int {
 	return 1
 }
 
-// taskCount is how many srun starts: one on each node where the script names no number.
+// taskCount returns how many tasks srun starts. The default is one on each node.
 func (j slurmJob) taskCount() string { return j.env("SLURM_NTASKS", strconv.Itoa(j.nodeCount())) }
 
 func (j slurmJob) cpuCount() int {
@@ -345,8 +345,8 @@ func (j slurmJob) cpuCount() int {
 	return n * c
 }
 
-// allocated reports whether a job has devices, or had some when it ended: what one that was
-// cancelled while it waited had before counts no more.
+// allocated reports whether a job has devices, or had some when it ended. Earlier attempts do not
+// count for a job that was cancelled while it waited.
 func (j slurmJob) allocated() bool {
 	at := j.attempt()
 	return at != nil && !j.pending() && (workload.Phase(j.GetPhase()) != workload.Cancelled || at.GetEndedMs() == 0 || at.GetEndedMs() >= j.GetEndedMs())
@@ -373,7 +373,7 @@ func (j slurmJob) qos() string {
 	return j.env("SLURM_JOB_QOS", cmpOr(string(j.spec.Value.Priority), "normal"))
 }
 
-// slurmPartition is the one queue that there is.
+// slurmPartition is the name of the only partition.
 const slurmPartition = "sluice"
 
 // priority is 0 for a job that is held, and else the weight of its bid: 1, 2 or 4.
@@ -422,8 +422,8 @@ func cmpOr(a, b string) string {
 	return b
 }
 
-// commas splits a list, in which empty parts say nothing.
-func commas(s string) []string {
+// splitCommas splits a comma-separated list and drops empty items.
+func splitCommas(s string) []string {
 	var out []string
 	for part := range strings.SplitSeq(s, ",") {
 		if part = strings.TrimSpace(part); part != "" {

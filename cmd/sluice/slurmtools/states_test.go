@@ -37,12 +37,12 @@ func TestSlurmStates(t *testing.T) {
 			m.Attempts = []*sluicev1.Attempt{{Phase: string(tt.attempt), StartedMs: int64(oneIf(tt.attempt != workload.Reserved)), Reason: &sluicev1.Reason{Code: string(tt.why)}}}
 		}
 		j := newSlurmJob(m, time.Now())
-		queue, records := shortState(j.queued()), j.recorded()
+		queue, records := shortState(j.queueState()), j.accountingState()
 		if queue != tt.queue || records != tt.records {
 			t.Errorf("%s, attempt %q (%s): %s and %s, want %s and %s", tt.phase, tt.attempt, tt.why, queue, records, tt.queue, tt.records)
 		}
-		_, ended := j.ended()
-		if phases, over := phasesOf([]string{j.queued()}); !slices.Contains(phases, string(tt.phase)) || over != (ended && cli.Gone(m)) {
+		_, ended := j.endState()
+		if phases, over := phasesOf([]string{j.queueState()}); !slices.Contains(phases, string(tt.phase)) || over != (ended && cli.Gone(m)) {
 			t.Errorf("who asks for %s asks the server for %v, ended ones too: %t, which leaves out %s", queue, phases, over, tt.phase)
 		}
 	}
@@ -75,8 +75,8 @@ func TestSlurmReasonsAndTimesOfWaitingJobs(t *testing.T) {
 		// An earlier run's node is not where it waits.
 		j := newSlurmJob(&sluicev1.Job{Id: "8", Phase: string(tt.phase), SubmittedMs: slurmNow - 1000, EndedMs: slurmNow, Spec: spec(tt.begin), Reason: &sluicev1.Reason{Code: string(tt.code)},
 			Attempts: []*sluicev1.Attempt{{Phase: string(workload.Exited), EndedMs: slurmNow - 500, Devices: []string{"n04/6"}, Reason: &sluicev1.Reason{}}}}, now)
-		if j.why() != tt.why || j.dependency() != tt.needs || j.expectedMs() != tt.start || j.eligibleMs() != tt.from || j.nodelist() != "" {
-			t.Errorf("%s for %s: %s, %s, starts %d, eligible %d, on %q; want %+v", tt.phase, tt.code, j.why(), j.dependency(), j.expectedMs(), j.eligibleMs(), j.nodelist(), tt)
+		if j.slurmReason() != tt.why || j.dependency() != tt.needs || j.expectedMs() != tt.start || j.eligibleMs() != tt.from || j.nodelist() != "" {
+			t.Errorf("%s for %s: %s, %s, starts %d, eligible %d, on %q; want %+v", tt.phase, tt.code, j.slurmReason(), j.dependency(), j.expectedMs(), j.eligibleMs(), j.nodelist(), tt)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func (a *app) sbatch(ctx context.Context, args []string) error {
 			file = "-"
 		}
 		if script, err = a.readDocument(file); err != nil {
-			return noScript(file, err)
+			return scriptError(file, err)
 		}
 		if file == "-" {
 			file = "sbatch"
@@ -61,12 +61,12 @@ func (a *app) sbatch(ctx context.Context, args []string) error {
 		return err
 	}
 	if j.Array != nil || j.Hold || j.Wait {
-		var stop context.CancelFunc // half an array is taken back
+		var stop context.CancelFunc // An interrupt cancels a half-submitted array.
 		ctx, stop = signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 		defer stop()
 	}
 	if j.TestOnly {
-		return rejected("Batch job submission failed", j.Spec.Name, a.test(ctx, c, j))
+		return rejected("Batch job submission failed", j.Spec.Name, a.testOnly(ctx, c, j))
 	}
 	ids, err := a.submitSlurm(ctx, c, j, false)
 	switch {
@@ -94,8 +94,8 @@ func (a *app) sbatch(ctx context.Context, args []string) error {
 	return nil
 }
 
-// noScript says why a file cannot be submitted.
-func noScript(file string, err error) error {
+// scriptError explains why a file cannot be submitted.
+func scriptError(file string, err error) error {
 	if workload.KindOf(err) == workload.NotFound {
 		return workload.Errorf(workload.NotFound, "Unable to open file %s: no such file", file)
 	}
@@ -109,30 +109,30 @@ func noScript(file string, err error) error {
 	return err
 }
 
-// test tells in Slurm's words when a job would start, or why no time can be named. It gets no number.
-func (a *app) test(ctx context.Context, c *client.Client, j slurm.Job) error {
-	a.tested = &sluicev1.Job{}
+// testOnly prints in Slurm's wording when a job would start, or why that is unknown. The job gets no id.
+func (a *app) testOnly(ctx context.Context, c *client.Client, j slurm.Job) error {
+	a.dryRunJob = &sluicev1.Job{}
 	if _, err := a.submitSlurm(ctx, c, j, true); err != nil {
 		return err
 	}
-	shown := newSlurmJob(a.tested, a.now())
+	shown := newSlurmJob(a.dryRunJob, a.now())
 	shown.spec = j.Spec
 	text := "nothing was submitted; the job could be, in partition " + shown.partition()
-	if start := a.tested.GetExpectedStartMs(); start != 0 {
-		start = max(shown.now+start-a.tested.GetSubmittedMs(), int64(j.Spec.NotBefore))
+	if start := a.dryRunJob.GetExpectedStartMs(); start != 0 {
+		start = max(shown.now+start-a.dryRunJob.GetSubmittedMs(), int64(j.Spec.NotBefore))
 		text = fmt.Sprintf("Job 0 to start at %s using %d processors on nodes %s in partition %s", slurmStamp(start, ""), shown.cpuCount(), cmpOr(slurm.Compress(shown.nodes), "(any)"), shown.partition())
 	} else if shown.code() != "" && shown.code() != workload.CodeNew {
-		text += "; no start time is known: " + a.tested.GetReason().GetText()
+		text += "; no start time is known: " + a.dryRunJob.GetReason().GetText()
 	}
 	fmt.Fprintf(a.err, "%s: %s\n", cmpOr(j.Tool(), "sbatch"), clean(text))
 	return nil
 }
 
-// submit hands in one document.
+// submit submits one document.
 func (a *app) submit(ctx context.Context, c *client.Client, document, name string, dry bool) (*sluicev1.SubmitJobResponse, error) {
-	resp, err := c.SubmitJob(ctx, cli.FromHere(a.env, &sluicev1.SubmitJobRequest{Document: document, File: name, DryRun: dry, Expected: a.tested != nil}))
-	if a.tested != nil && resp.GetJob() != nil {
-		a.tested = resp.GetJob()
+	resp, err := c.SubmitJob(ctx, cli.FromHere(a.env, &sluicev1.SubmitJobRequest{Document: document, File: name, DryRun: dry, Expected: a.dryRunJob != nil}))
+	if a.dryRunJob != nil && resp.GetJob() != nil {
+		a.dryRunJob = resp.GetJob()
 	}
 	if wire.GetsWholeGPU(resp) {
 		fmt.Fprintln(a.err, "warning: --gres: the fleet has no part that fits, so the job gets a whole GPU and pays for it")
@@ -140,8 +140,7 @@ func (a *app) submit(ctx context.Context, c *client.Client, document, name strin
 	return resp, err
 }
 
-// scriptPath is a script as Slurm shows it, which is how scripts find the
-// directory they came from.
+// scriptPath returns a script's path as Slurm shows it. Scripts use it to find their own directory.
 func (a *app) scriptPath(file string) string {
 	if file == "" || file == "-" {
 		return "(null)"
@@ -152,9 +151,8 @@ func (a *app) scriptPath(file string) string {
 	return filepath.Clean(file)
 }
 
-// submitSlurm hands a compiled script in and returns the ids: one, or one for
-// each index of its array. A failure in the middle of an array cancels what was
-// submitted of it.
+// submitSlurm submits a compiled script and returns its id, or one id for each index of its array. A
+// failure in the middle of an array cancels the indices that were already submitted.
 func (a *app) submitSlurm(ctx context.Context, c *client.Client, j slurm.Job, dry bool) (ids []string, err error) {
 	if err := a.fitSlurm(ctx, c, &j); err != nil {
 		return nil, err
@@ -181,7 +179,7 @@ func (a *app) submitSlurm(ctx context.Context, c *client.Client, j slurm.Job, dr
 		return []string{id}, err
 	}
 	if !j.Hold && len(j.Like) == 0 {
-		// An older server knows no arrays. What else is wrong it says again below.
+		// An older server knows no arrays. Any other invalid input is reported again below.
 		if ids, err := a.submitArray(ctx, c, j, dry); workload.KindOf(err) != workload.Invalid {
 			return ids, err
 		}
@@ -190,7 +188,7 @@ func (a *app) submitSlurm(ctx context.Context, c *client.Client, j slurm.Job, dr
 	j.Spec.Group = &workload.Group{Parallel: j.Array.Parallel}
 	var others []slurmJob
 	if len(j.Like) > 0 {
-		if others, err = a.jobsBefore(ctx, unlikened(after), false, ""); err != nil {
+		if others, err = a.fetchDependencies(ctx, trimSameIndex(after), false, ""); err != nil {
 			return nil, err
 		}
 	}
@@ -208,7 +206,7 @@ func (a *app) submitSlurm(ctx context.Context, c *client.Client, j slurm.Job, dr
 			first = ids[0]
 		}
 		s := slurm.Task(j.Spec, index, first)
-		s.After = likeIndex(after, index, others)
+		s.After = resolveSameIndex(after, index, others)
 		submit := func() (string, error) { return a.submitSpec(ctx, c, s, dry) }
 		if j.Hold && !dry {
 			submit = func() (string, error) { return a.submitHeld(ctx, c, s) }
@@ -227,10 +225,10 @@ func (a *app) submitSlurm(ctx context.Context, c *client.Client, j slurm.Job, dr
 	return ids, nil
 }
 
-// submitArray hands in all jobs of an array at once. They are numbered one after the other.
+// submitArray submits all jobs of an array in one call. They get consecutive ids.
 func (a *app) submitArray(ctx context.Context, c *client.Client, j slurm.Job, dry bool) ([]string, error) {
 	doc := documentOf(j.Spec)
-	doc["array"] = fields{"indices": spans(j.Array.Indices), "parallel": j.Array.Parallel}
+	doc["array"] = fields{"indices": formatRanges(j.Array.Indices), "parallel": j.Array.Parallel}
 	resp, err := a.submit(ctx, c, doc.String(), j.Spec.Name, dry)
 	if err != nil {
 		return nil, err
@@ -246,8 +244,8 @@ func (a *app) submitArray(ctx context.Context, c *client.Client, j slurm.Job, dr
 	return ids, err
 }
 
-// oneStream reports whether a program reads both outputs as one, as by 2>&1. Whoever asks it
-// for a job's id alone takes for that id all that comes.
+// oneStream reports whether a program reads both outputs as one, as with 2>&1. With --parsable, such a
+// program takes all that it reads for the job's id.
 func oneStream(out, err io.Writer) bool {
 	type file interface{ Stat() (fs.FileInfo, error) }
 	o, ok1 := out.(file)
@@ -260,14 +258,14 @@ func oneStream(out, err io.Writer) bool {
 	return err1 == nil && err2 == nil && os.SameFile(first, second) && first.Mode()&os.ModeCharDevice == 0
 }
 
-// holdWithin is how long a job waits by itself for the hold that follows it. Else it would
-// start where devices are free, and its script run for a moment.
-const holdWithin = 20 * time.Second
+// holdDelay postpones a job's start until the hold that follows its submission arrives. Otherwise the
+// job would start on free devices, and its script would run for a moment.
+const holdDelay = 20 * time.Second
 
-// submitHeld hands a job in and holds it. One that was quicker is taken back.
+// submitHeld submits a job and holds it. A job that has already started is requeued.
 func (a *app) submitHeld(ctx context.Context, c *client.Client, s workload.Spec) (string, error) {
 	begin := s.NotBefore
-	s.NotBefore = max(begin, workload.InstantOf(a.now().Add(holdWithin)))
+	s.NotBefore = max(begin, workload.InstantOf(a.now().Add(holdDelay)))
 	id, err := a.submitSpec(ctx, c, s, false)
 	if err != nil {
 		return "", err
@@ -278,9 +276,9 @@ func (a *app) submitHeld(ctx context.Context, c *client.Client, s workload.Spec)
 	case workload.Phase(j.GetPhase()) == workload.Active:
 		_, err = a.requeue(ctx, c, id, true)
 	case s.NotBefore != begin:
-		// A cluster that still has an older server changes no jobs: one that is released at
-		// once starts a little later there.
-		c.UpdateJob(ctx, &sluicev1.UpdateJobRequest{Id: id, NotBeforeMs: count64(int64(begin))})
+		// A cluster with an older server refuses this update. There, a job that is released at once starts a
+		// little later.
+		c.UpdateJob(ctx, &sluicev1.UpdateJobRequest{Id: id, NotBeforeMs: int64Ptr(int64(begin))})
 	}
 	return id, err
 }
@@ -300,7 +298,7 @@ func (f fields) String() string {
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
 	e.SetIndent("", "  ")
-	e.Encode(f) // of strings and numbers: it cannot fail
+	e.Encode(f) // Encoding strings and numbers cannot fail.
 	return b.String()
 }
 

@@ -18,14 +18,13 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// slurmVersion names the Slurm whose answers these are: clients choose options by it, and
-// read it word by word. Which Sluice it is, sluice --version says.
+// slurmVersion is the Slurm release that the tools imitate. Clients parse it to choose their options.
+// Sluice's own version comes from sluice --version.
 const slurmVersion = "slurm " + slurmRelease
 
 const slurmRelease = "25.05.0"
 
-// slurmTools are Slurm's commands as this package answers to them. Others are the whole
-// program's.
+// slurmTools returns the commands that this package implements. The program sluice has the others.
 func slurmTools() map[string]func(*app, context.Context, []string) error {
 	return map[string]func(*app, context.Context, []string) error{
 		"sbatch": (*app).sbatch, "squeue": (*app).squeue, "scancel": (*app).scancel,
@@ -34,8 +33,8 @@ func slurmTools() map[string]func(*app, context.Context, []string) error {
 	}
 }
 
-// slurmOptions are those of the tools that list and steer jobs. What sbatch and srun take
-// is in workload/slurm.
+// slurmOptions returns the options of the tools that list and control jobs. Those of sbatch and srun
+// are in workload/slurm.
 func slurmOptions() map[string][]slurmOption {
 	return map[string][]slurmOption{
 		"squeue": squeueOptions, "scancel": scancelOptions, "sinfo": sinfoOptions, "sacct": sacctOptions, "scontrol": scontrolOptions, "sacctmgr": sacctmgrOptions,
@@ -43,9 +42,9 @@ func slurmOptions() map[string][]slurmOption {
 	}
 }
 
-// slurm runs one tool. Slurm's tools end with 1 on every error of their own.
-func (a *app) slurm(ctx context.Context, name string, args []string) error {
-	a.typed = append([]string{name}, args...)
+// runTool runs one tool. Slurm's tools exit with 1 on every error of their own.
+func (a *app) runTool(ctx context.Context, name string, args []string) error {
+	a.argv = append([]string{name}, args...)
 	if slices.Equal(args, []string{"--version"}) || slices.Equal(args, []string{"-V"}) {
 		fmt.Fprintln(a.out, slurmVersion)
 		return nil
@@ -69,7 +68,7 @@ func (a *app) slurm(ctx context.Context, name string, args []string) error {
 		return nil
 	}
 	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
-		return &cli.Exit{Code: cli.ExitInterrupted} // who pressed Ctrl-C knows
+		return &cli.Exit{Code: cli.ExitInterrupted} // Ctrl-C needs no message.
 	}
 	code := cli.ExitFailed
 	if coded, ok := err.(*cli.Exit); ok {
@@ -78,11 +77,11 @@ func (a *app) slurm(ctx context.Context, name string, args []string) error {
 			return &cli.Exit{Code: code}
 		}
 	}
-	a.reportSlurm(name, err)
+	a.printError(name, err)
 	return &cli.Exit{Code: code}
 }
 
-// slurmInput describes the submission of a script from here.
+// slurmInput describes a script's submission from this process.
 func (a *app) slurmInput(file string, script []byte, options, args []string) (slurm.Input, error) {
 	dir, err := os.Getwd()
 	if err != nil {
@@ -94,23 +93,22 @@ func (a *app) slurmInput(file string, script []byte, options, args []string) (sl
 	return in, nil
 }
 
-// Umask is that of this process, octal.
+// Umask returns the umask of this process in octal.
 func Umask() string {
-	mask := syscall.Umask(0) // there is no way to read it alone
+	mask := syscall.Umask(0) // The umask can only be read by setting it.
 	syscall.Umask(mask)
 	return fmt.Sprintf("%04o", mask)
 }
 
-// warnSlurm tells what the options change less than under Slurm.
+// warnSlurm prints the job's warnings about options that do less than under Slurm.
 func (a *app) warnSlurm(j slurm.Job) {
 	for _, w := range j.Warnings {
 		fmt.Fprintf(a.err, "warning: %s\n", clean(w.String()))
 	}
 }
 
-// fitSlurm puts what the cluster has in the place of what the script could only
-// name: models for the type of GPU, jobs for an array, and a tenant for the
-// account.
+// fitSlurm resolves the script's names against the cluster: the GPU type to models, an array to its
+// jobs, and the account to a tenant.
 func (a *app) fitSlurm(ctx context.Context, c *client.Client, j *slurm.Job) error {
 	if len(j.Parts) > 0 {
 		if err := a.fitParts(ctx, c, j); err != nil {
@@ -122,15 +120,15 @@ func (a *app) fitSlurm(ctx context.Context, c *client.Client, j *slurm.Job) erro
 		return err
 	}
 	if len(j.Spec.After) > 0 || j.Singleton {
-		jobs, err := a.jobsBefore(ctx, j.Spec.After, j.Singleton, j.Spec.Run.Env["SLURM_JOB_USER"])
+		jobs, err := a.fetchDependencies(ctx, j.Spec.After, j.Singleton, j.Spec.Run.Env["SLURM_JOB_USER"])
 		if err != nil {
 			return err
 		}
-		j.Spec.After = waitsFor(*j, jobs)
+		j.Spec.After = resolveDependencies(*j, jobs)
 	}
 	named := j.Spec.Tenant != ""
 	if named {
-		if found, err := a.actAs(ctx, c, j); err != nil || found {
+		if found, err := a.setRunUser(ctx, c, j); err != nil || found {
 			return err
 		}
 	}
@@ -143,12 +141,12 @@ func (a *app) fitSlurm(ctx context.Context, c *client.Client, j *slurm.Job) erro
 	if named && string(j.Spec.Tenant) != j.Account {
 		j.Warnings = append(j.Warnings, slurm.Warning{At: "account", Option: "--account", Text: fmt.Sprintf("%q is no tenant here; %s pays", j.Account, pays)})
 	}
-	_, err := a.actAs(ctx, c, j)
+	_, err := a.setRunUser(ctx, c, j)
 	return err
 }
 
-// callerOf is who the servers take the caller for; nil where they do not say. The next call then
-// tells what is wrong.
+// callerOf returns the caller's identity on the servers, or nil on an error, which the next call
+// reports.
 func callerOf(ctx context.Context, c *client.Client) *sluicev1.Caller {
 	me, err := c.GetCaller(ctx, &sluicev1.GetCallerRequest{})
 	if err != nil {
@@ -157,7 +155,7 @@ func callerOf(ctx context.Context, c *client.Client) *sluicev1.Caller {
 	return me
 }
 
-// defaultAccount is the tenant of a person's jobs that name none; "" where they have to choose.
+// defaultAccount returns the tenant of a user's jobs that name none, or "" if the user has to choose.
 func defaultAccount(me *sluicev1.Caller) string {
 	switch own := me.GetTenants(); {
 	case len(own) == 0, slices.Contains(own, "default"):
@@ -187,12 +185,12 @@ func (a *app) fitGPUs(ctx context.Context, c *client.Client, j *slurm.Job) error
 			real = real || !g.GetSim()
 		}
 	}
-	fit := f.named(j.GPUType)
+	fit := f.matchModels(j.GPUType)
 	switch {
 	case j.GPUType == "":
-		// Features of nodes are a site's own words; those that are GPUs are known.
+		// Each site invents its own node features. Only those that name GPUs are recognised.
 		for _, word := range strings.FieldsFunc(j.Constraint, func(r rune) bool { return strings.ContainsRune("|&,[]()*", r) }) {
-			fit = append(fit, f.named(word)...)
+			fit = append(fit, f.matchModels(word)...)
 		}
 	case len(fit) == 0 && !real && len(f) > 0:
 		j.Warnings = append(j.Warnings, slurm.Warning{At: "fleet", Option: "--gres", Text: fmt.Sprintf("%q is no GPU here; the fleet is simulated, and any of it plays the part", j.GPUType)})
@@ -206,12 +204,12 @@ func (a *app) fitGPUs(ctx context.Context, c *client.Client, j *slurm.Job) error
 		_, part := workload.PartOf(workload.ModelName(model))
 		return (len(fit) > 0 || part) && !slices.Contains(fit, model)
 	})
-	if option := f.shape(*j); option != "" {
+	if option := f.shapeOption(*j); option != "" {
 		shaped, err := j.With(option)
 		if err != nil {
 			return err
 		}
-		if j.Whole || shaped.Spec.Gang.PerNode < j.Spec.Gang.PerNode { // else it asks for so many on each
+		if j.Whole || shaped.Spec.Gang.PerNode < j.Spec.Gang.PerNode { // Otherwise the job asks for that many on each node.
 			shaped.Warnings = append(shaped.Warnings, slurm.Warning{At: "fleet", Option: option, Text: "is what its nodes have room for"})
 			*j = shaped
 		}
@@ -233,10 +231,10 @@ func (f fleetGPUs) add(model, node string) {
 	f[model][node]++
 }
 
-// named lists the models that a type of Slurm stands for: a part of the name, or the whole
-// as the driver says it, nvidia_geforce_rtx_3080, of which an agent keeps RTX 3080.
-func (f fleetGPUs) named(kind string) []string {
-	want := squeezed(kind)
+// matchModels lists the models that a Slurm GPU type stands for. The type is a part of the name, or
+// the driver's full name, such as nvidia_geforce_rtx_3080, which an agent shortens to RTX 3080.
+func (f fleetGPUs) matchModels(kind string) []string {
+	want := normalizeModel(kind)
 	for _, maker := range []string{"nvidia", "geforce", "amd", "radeon"} {
 		if rest := strings.TrimPrefix(want, maker); rest != "" {
 			want = rest
@@ -250,42 +248,42 @@ func (f fleetGPUs) named(kind string) []string {
 			}
 			continue
 		}
-		if want != "" && strings.Contains(squeezed(model), want) {
+		if want != "" && strings.Contains(normalizeModel(model), want) {
 			fit = append(fit, model)
 		}
-		if squeezed(model) == want {
+		if normalizeModel(model) == want {
 			whole = append(whole, model)
 		}
 	}
-	if want != squeezed(kind) && whole != nil {
-		return whole // the driver's name means one model, not its larger sisters
+	if want != normalizeModel(kind) && whole != nil {
+		return whole // The driver's name means one model, not its larger variants.
 	}
 	return fit
 }
 
-// widest is the most GPUs of one model that so many nodes have each.
-func (f fleetGPUs) widest(nodes int) int {
-	most := 0
+// maxPerNode returns the most GPUs of one model that each of the given number of nodes can offer.
+func (f fleetGPUs) maxPerNode(nodes int) int {
+	largest := 0
 	for _, counts := range f {
 		if sizes := slices.Sorted(maps.Values(counts)); len(sizes) >= nodes {
-			most = max(most, sizes[len(sizes)-nodes])
+			largest = max(largest, sizes[len(sizes)-nodes])
 		}
 	}
-	return most
+	return largest
 }
 
-// shape is the option that gives a job which did not say it a shape the fleet
-// has; empty where there is nothing to say.
-func (f fleetGPUs) shape(j slurm.Job) string {
+// shapeOption returns the option that fits a job without a stated shape to the fleet, or "" if none is
+// needed.
+func (f fleetGPUs) shapeOption(j slurm.Job) string {
 	g := j.Spec.Gang
 	switch {
 	case j.Whole:
-		if n := f.widest(g.GPUs / g.PerNode); n > 0 {
+		if n := f.maxPerNode(g.GPUs / g.PerNode); n > 0 {
 			return fmt.Sprintf("--gpus-per-node=%d", n)
 		}
-	case j.Spreads && g.GPUs > f.widest(1):
+	case j.Spreads && g.GPUs > f.maxPerNode(1):
 		for n := 2; n <= g.GPUs; n++ {
-			if (g.GPUs+n-1)/n <= f.widest(n) {
+			if (g.GPUs+n-1)/n <= f.maxPerNode(n) {
 				return fmt.Sprintf("--nodes=%d", n)
 			}
 		}
@@ -293,10 +291,9 @@ func (f fleetGPUs) shape(j slurm.Job) string {
 	return ""
 }
 
-// actAs has a script run as the person who hands it in, as under Slurm, where
-// the tenant's policy lists that name; elsewhere it runs under the tenant's own
-// account. It reports whether there is such a tenant.
-func (a *app) actAs(ctx context.Context, c *client.Client, j *slurm.Job) (found bool, err error) {
+// setRunUser makes a script run as its submitter, as under Slurm, if the tenant's policy lists that
+// name. Otherwise it runs under the tenant's own account. It reports whether the tenant exists.
+func (a *app) setRunUser(ctx context.Context, c *client.Client, j *slurm.Job) (found bool, err error) {
 	tenant := j.Spec.Default().Tenant
 	resp, err := c.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{Kind: string(config.KindTenant), Name: string(tenant)})
 	if err != nil && workload.KindOf(err) != workload.NotFound && workload.KindOf(err) != workload.Denied {
@@ -305,11 +302,11 @@ func (a *app) actAs(ctx context.Context, c *client.Client, j *slurm.Job) (found 
 	me := j.Spec.Run.Env["SLURM_JOB_USER"]
 	for _, p := range resp.GetPolicies() {
 		if !strings.Contains(p.GetYaml(), me) && !strings.Contains(p.GetYaml(), `\`) {
-			continue // reading it takes longer than all else, and it does not name the caller
+			continue // Parsing is the slowest step, and this policy does not name the caller.
 		}
 		docs, err := config.Parse("tenant", []byte(p.GetYaml()))
 		if err != nil {
-			continue // the server has told who wrote it
+			continue // The server has reported the error to the policy's author.
 		}
 		for _, d := range docs {
 			if u, ok := d.Tenant.User(me); ok {
@@ -320,8 +317,8 @@ func (a *app) actAs(ctx context.Context, c *client.Client, j *slurm.Job) (found 
 	return len(resp.GetPolicies()) > 0, nil
 }
 
-// squeezed keeps letters and digits, so that rtx3080 finds RTX 3080.
-func squeezed(s string) string {
+// normalizeModel keeps only letters and digits, in lower case, so that rtx3080 matches RTX 3080.
+func normalizeModel(s string) string {
 	return strings.Map(func(r rune) rune {
 		if (r >= 'a' && r <= 'z') || (r >= '0' && r <= '9') {
 			return r

@@ -20,7 +20,7 @@ func TestSlurmNamesOfGPUs(t *testing.T) {
 		"rtx3080": "RTX 3080,RTX 3080 Ti", "nvidia_geforce_rtx_3080": "RTX 3080", "NVIDIA-GeForce-RTX-3080-Ti": "RTX 3080 Ti", "nvidia_a100-sxm4-40gb": "A100-SXM4-40GB",
 		"a100": "A100-SXM4-40GB", "tesla_v100-sxm2-16gb": "Tesla V100-SXM2-16GB", "nvidia": "", "h100": "",
 	} {
-		got := f.named(typed)
+		got := f.matchModels(typed)
 		if len(got) == 2 && got[0] > got[1] {
 			got[0], got[1] = got[1], got[0]
 		}
@@ -40,7 +40,7 @@ func TestFoldedArraysShowTheSame(t *testing.T) {
 	show := func(jobs ...slurmJob) string {
 		var out []string
 		for _, j := range foldArrays(jobs, slurmJob.pending) {
-			out = append(out, j.id()+" "+j.whys()+" "+j.indices())
+			out = append(out, j.id()+" "+j.allReasons()+" "+j.indices())
 		}
 		return strings.Join(out, "\n")
 	}

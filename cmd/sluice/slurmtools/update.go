@@ -14,9 +14,9 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// scontrolUpdate changes jobs that have not ended. Each takes all of a change or nothing.
+// scontrolUpdate changes jobs that have not ended. Each job gets the whole change or none of it.
 func (a *app) scontrolUpdate(ctx context.Context, words []string) error {
-	if err := notOfJobs(words); err != nil {
+	if err := checkUpdateTarget(words); err != nil {
 		return err
 	}
 	u, err := slurm.ParseUpdate(words, a.now())
@@ -24,21 +24,21 @@ func (a *app) scontrolUpdate(ctx context.Context, words []string) error {
 		return err
 	}
 	refs := slurm.JobRefs(u.Jobs)
-	if err := wholly("scontrol update", refs); err != nil {
+	if err := checkWholeJobs("scontrol update", refs); err != nil {
 		return err
 	}
 	asked := refs
 	if u.Named != "" {
 		asked = nil
 	}
-	jobs, err := a.slurmJobs(ctx, everyJob(), asked...)
+	jobs, err := a.fetchJobs(ctx, everyJob(), asked...)
 	if err != nil {
 		return err
 	}
 	found := 0
 	var live []slurmJob
 	for _, j := range jobs {
-		if (u.Named != "" && j.name() == u.Named) || slices.ContainsFunc(refs, j.is) {
+		if (u.Named != "" && j.name() == u.Named) || slices.ContainsFunc(refs, j.matches) {
 			found++
 			if !workload.Phase(j.GetPhase()).Final() {
 				live = append(live, j)
@@ -59,15 +59,15 @@ func (a *app) scontrolUpdate(ctx context.Context, words []string) error {
 		return err
 	}
 	var failed []error
-	before := map[string][]slurmJob{} // by user
+	before := map[string][]slurmJob{} // The key is the user.
 	for i, j := range live {
 		if _, asked := before[j.user()]; u.After != nil && !asked {
-			if before[j.user()], err = a.jobsBefore(ctx, *u.After, u.Singleton, j.user()); err != nil {
+			if before[j.user()], err = a.fetchDependencies(ctx, *u.After, u.Singleton, j.user()); err != nil {
 				return err
 			}
 		}
 		req := updateOf(u, j, before[j.user()])
-		if i > 0 { // one job speaks for its whole array
+		if i > 0 { // One job's update sets the limit for its whole array.
 			req.Parallel = nil
 		}
 		_, err := c.UpdateJob(ctx, req)
@@ -77,13 +77,13 @@ func (a *app) scontrolUpdate(ctx context.Context, words []string) error {
 		if workload.KindOf(err) == workload.Denied && j.GetWithheld() {
 			err = workload.Errorf(workload.Denied, "%s for job %s", slurmDenied, j.id()).Hint("%s", workload.NextOf(err))
 		}
-		failed = append(failed, inSlurmsWords(err))
+		failed = append(failed, withSlurmFieldName(err))
 	}
 	return errors.Join(failed...)
 }
 
-// notOfJobs refuses to update what is no job, and says what does the same here.
-func notOfJobs(words []string) error {
+// checkUpdateTarget refuses to update partitions, reservations, steps and the topology.
+func checkUpdateTarget(words []string) error {
 	for _, word := range words {
 		key, _, _ := strings.Cut(word, "=")
 		switch key = strings.ToLower(key); key {
@@ -94,10 +94,10 @@ func notOfJobs(words []string) error {
 	return nil
 }
 
-// updateOf is a change as one job takes it.
+// updateOf builds the request that applies an update to one job.
 func updateOf(u slurm.Update, j slurmJob, jobs []slurmJob) *sluicev1.UpdateJobRequest {
 	req := &sluicev1.UpdateJobRequest{Id: j.GetId(), Name: u.Name, Tenant: u.Account, Env: map[string]string{}}
-	for name, value := range u.Env { // a copy: order does not matter
+	for name, value := range u.Env { // Order does not matter in a copy.
 		req.Env[name] = value
 	}
 	if u.Priority != nil {
@@ -109,23 +109,23 @@ func updateOf(u slurm.Update, j slurmJob, jobs []slurmJob) *sluicev1.UpdateJobRe
 		if u.By {
 			limit = max(j.spec.Limits.Time+limit, time.Minute)
 		}
-		req.TimeMs = count64(limit.Milliseconds())
+		req.TimeMs = int64Ptr(limit.Milliseconds())
 		req.Env[slurm.VarTimeLimit] = ""
 		if limit > 0 {
 			req.Env[slurm.VarTimeLimit] = strconv.FormatInt(int64(limit/time.Second), 10)
 		}
 	}
 	if u.Begin != nil {
-		req.NotBeforeMs = count64(0)
+		req.NotBeforeMs = int64Ptr(0)
 		if u.Begin.After(time.UnixMilli(j.now)) {
-			req.NotBeforeMs = count64(u.Begin.UnixMilli())
+			req.NotBeforeMs = int64Ptr(u.Begin.UnixMilli())
 		}
 	}
 	if u.Deadline != nil {
-		req.DeadlineMs = count64(u.Deadline.UnixMilli())
+		req.DeadlineMs = int64Ptr(u.Deadline.UnixMilli())
 	}
 	if u.Throttle != nil {
-		req.Parallel = count64(int64(*u.Throttle))
+		req.Parallel = int64Ptr(int64(*u.Throttle))
 	}
 	if u.Nodes != nil || u.PerNode != nil {
 		each := max(j.spec.Gang.PerNode, 1)
@@ -136,7 +136,7 @@ func updateOf(u slurm.Update, j slurmJob, jobs []slurmJob) *sluicev1.UpdateJobRe
 		if u.PerNode != nil {
 			each = *u.PerNode
 		}
-		req.Gpus, req.PerNode = count64(int64(nodes)*int64(each)), count64(int64(each))
+		req.Gpus, req.PerNode = int64Ptr(int64(nodes)*int64(each)), int64Ptr(int64(each))
 	}
 	if u.After != nil {
 		req.After = conditionsOf(u, j, jobs)
@@ -144,14 +144,14 @@ func updateOf(u slurm.Update, j slurmJob, jobs []slurmJob) *sluicev1.UpdateJobRe
 	return req
 }
 
-func count64(n int64) *int64 { return &n }
+func int64Ptr(n int64) *int64 { return &n }
 
-// conditionsOf puts jobs in the place of what a new dependency names.
+// conditionsOf resolves a new dependency to conditions on jobs.
 func conditionsOf(u slurm.Update, j slurmJob, jobs []slurmJob) *sluicev1.JobConditions {
 	own, _ := strconv.ParseUint(j.GetId(), 10, 64)
 	as := slurm.Job{Spec: workload.Spec{After: *u.After, Run: workload.Run{Env: map[string]string{"SLURM_JOB_NAME": j.name(), "SLURM_JOB_USER": j.user()}}},
 		Like: u.Like, Singleton: u.Singleton, SingletonWay: u.SingletonWay}
-	if u.Singleton { // it waits for the elder ones alone
+	if u.Singleton { // A singleton waits only for older jobs.
 		jobs = slices.DeleteFunc(slices.Clone(jobs), func(o slurmJob) bool {
 			id, _ := strconv.ParseUint(o.GetId(), 10, 64)
 			return id >= own
@@ -163,7 +163,7 @@ func conditionsOf(u slurm.Update, j slurmJob, jobs []slurmJob) *sluicev1.JobCond
 		as.Array = &slurm.Array{Indices: []int{index}}
 	}
 	m := &sluicev1.JobConditions{Unmet: j.spec.Unmet}
-	for _, x := range likeIndex(waitsFor(as, jobs), index, jobs) {
+	for _, x := range resolveSameIndex(resolveDependencies(as, jobs), index, jobs) {
 		m.Conditions = append(m.Conditions, &sluicev1.JobCondition{Job: x.Job, On: x.On, DelayMs: x.Delay.Milliseconds(), Whole: x.Whole, Way: int64(x.Way)})
 	}
 	return m

@@ -10,16 +10,16 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// slurmUnits is how sizes are written: to a unit that was asked for, as they are, or in the
-// largest unit that is exact to a half, as Slurm does.
+// slurmUnits selects how sizes are formatted: in a requested unit, unconverted, or as Slurm does by
+// default, in the largest unit that is exact to a half.
 type slurmUnits struct {
-	to  string // one of K, M, G, T, P; "" = none was asked for
+	to  string // to is K, M, G, T or P, or "" if no unit was requested.
 	raw bool
 }
 
 const unitLetters = "KMGTP"
 
-func (a *app) slurmUnits(tool string, given slurmGiven) (slurmUnits, error) {
+func (a *app) slurmUnits(tool string, given givenOptions) (slurmUnits, error) {
 	u := slurmUnits{to: strings.ToUpper(given.last("units")), raw: given.has("noconvert")}
 	if given.has("units") && (len(u.to) != 1 || !strings.Contains(unitLetters, u.to)) {
 		return u, workload.Errorf(workload.Invalid, "%s: Invalid --units=%s", tool, given.last("units")).Hint("one of K, M, G, T and P")
@@ -45,7 +45,7 @@ func (u slurmUnits) size(bytes int64) string {
 	return inUnit(n, unit)
 }
 
-// mebibytes writes a size that Slurm keeps in these: 4096M or 4G.
+// mebibytes formats a size that Slurm keeps in MiB: 4096M or 4G.
 func (u slurmUnits) mebibytes(n int64) string {
 	if u.raw && u.to == "" {
 		return strconv.FormatInt(n, 10) + "M"
@@ -53,7 +53,7 @@ func (u slurmUnits) mebibytes(n int64) string {
 	return u.size(n << 20)
 }
 
-// energy writes joules, in thousands where they are many.
+// energy formats joules, with a decimal prefix for large values.
 func (u slurmUnits) energy(joules int64) string {
 	n, unit := float64(joules), 0
 	for n >= 1000 && !u.raw && unit < len(unitLetters) {
@@ -82,9 +82,9 @@ func slurmCPU(ms int64) string {
 	return fmt.Sprintf("%02d:%02d.%03d", ms/60_000, ms/1000%60, ms%1000)
 }
 
-// ofStep is a figure that Slurm has of steps alone. A job without a script has none here,
-// and its own line tells.
-func ofStep(cell func(record, *sluicev1.Usage) string) func(record) string {
+// stepCell returns a cell for a figure that Slurm keeps only for steps. A job without a script has no
+// step here, so its own line shows the figure.
+func stepCell(cell func(record, *sluicev1.Usage) string) func(record) string {
 	return func(r record) string {
 		u := r.attempt().GetUsage()
 		if u == nil || u.GetNodes() == 0 || (!r.batch && r.spec.Run.Script != "") {
@@ -94,16 +94,16 @@ func ofStep(cell func(record, *sluicev1.Usage) string) func(record) string {
 	}
 }
 
-// ofTime is processor time, which a job's line has as well.
-func ofTime(ms func(*sluicev1.Usage) int64) func(record) string {
+// cpuTimeCell returns a cell for processor time, which a job's line shows too.
+func cpuTimeCell(ms func(*sluicev1.Usage) int64) func(record) string {
 	return func(r record) string { return slurmCPU(ms(r.attempt().GetUsage())) }
 }
 
 func cpuTime(u *sluicev1.Usage) int64 { return u.GetUserMs() + u.GetSystemMs() }
 
-// ofOne is a figure that is known where one node told alone.
-func ofOne(cell func(record, *sluicev1.Usage) string) func(record) string {
-	return ofStep(func(r record, u *sluicev1.Usage) string {
+// singleNodeCell returns a cell for a figure that is known only if a single node reported.
+func singleNodeCell(cell func(record, *sluicev1.Usage) string) func(record) string {
+	return stepCell(func(r record, u *sluicev1.Usage) string {
 		if u.GetNodes() > 1 {
 			return ""
 		}
@@ -123,37 +123,37 @@ func (r record) tresUsed(u *sluicev1.Usage, cpuMs, memory int64) string {
 }
 
 var (
-	aveCPU = ofStep(func(_ record, u *sluicev1.Usage) string {
+	aveCPU = stepCell(func(_ record, u *sluicev1.Usage) string {
 		return slurmTime(time.Duration(cpuTime(u)/int64(u.GetNodes()))*time.Millisecond, true)
 	})
-	minCPU = ofOne(func(_ record, u *sluicev1.Usage) string {
+	minCPU = singleNodeCell(func(_ record, u *sluicev1.Usage) string {
 		return slurmTime(time.Duration(cpuTime(u))*time.Millisecond, true)
 	})
-	aveRSS = ofStep(func(r record, u *sluicev1.Usage) string {
+	aveRSS = stepCell(func(r record, u *sluicev1.Usage) string {
 		return r.units.size(u.GetPeakMemorySum() / int64(u.GetNodes()))
 	})
-	maxRSS = ofStep(func(r record, u *sluicev1.Usage) string { return r.units.size(u.GetPeakMemory()) })
+	maxRSS = stepCell(func(r record, u *sluicev1.Usage) string { return r.units.size(u.GetPeakMemory()) })
 
-	onlyNode = ofOne(func(r record, _ *sluicev1.Usage) string { return r.batchHost() })
-	onlyTask = ofOne(func(record, *sluicev1.Usage) string { return "0" })
+	onlyNode = singleNodeCell(func(r record, _ *sluicev1.Usage) string { return r.batchHost() })
+	onlyTask = singleNodeCell(func(record, *sluicev1.Usage) string { return "0" })
 
-	usedInAve = ofStep(func(r record, u *sluicev1.Usage) string {
+	usedInAve = stepCell(func(r record, u *sluicev1.Usage) string {
 		return r.tresUsed(u, cpuTime(u)/int64(u.GetNodes()), u.GetPeakMemorySum()/int64(u.GetNodes()))
 	})
-	usedInMax = ofOne(func(r record, u *sluicev1.Usage) string { return r.tresUsed(u, cpuTime(u), u.GetPeakMemory()) })
-	usedInTot = ofStep(func(r record, u *sluicev1.Usage) string { return r.tresUsed(u, cpuTime(u), u.GetPeakMemorySum()) })
+	usedInMax = singleNodeCell(func(r record, u *sluicev1.Usage) string { return r.tresUsed(u, cpuTime(u), u.GetPeakMemory()) })
+	usedInTot = stepCell(func(r record, u *sluicev1.Usage) string { return r.tresUsed(u, cpuTime(u), u.GetPeakMemorySum()) })
 
 	consumed    = func(r record) string { return r.units.energy(joules(r)) }
 	consumedRaw = func(r record) string { return strconv.FormatInt(joules(r), 10) }
 )
 
-// cpuJSON is processor time as the records' JSON has it.
+// cpuJSON converts processor time to the JSON of sacct.
 func cpuJSON(u *sluicev1.Usage) (user, system, total object) {
 	of := func(ms int64) object { return object{"seconds": ms / 1000, "microseconds": ms % 1000 * 1000} }
 	return of(u.GetUserMs()), of(u.GetSystemMs()), of(cpuTime(u))
 }
 
-// usedJSON is what a step used, as the records' JSON has it.
+// usedJSON converts a step's usage to the JSON of sacct.
 func usedJSON(u *sluicev1.Usage) object {
 	if u.GetNodes() == 0 {
 		return object{"max": []object{}, "min": []object{}, "average": []object{}, "total": []object{}}
@@ -165,7 +165,7 @@ func usedJSON(u *sluicev1.Usage) object {
 	return object{"max": list(cpuTime(u), u.GetPeakMemory()), "min": []object{}, "average": list(cpuTime(u)/n, u.GetPeakMemorySum()/n), "total": list(cpuTime(u), u.GetPeakMemorySum())}
 }
 
-// tresJSON is what a job asks for, as the records list it.
+// tresJSON converts a job's requested resources to the JSON of sacct.
 func (j slurmJob) tresJSON() []object {
 	gpus := j.gpuCount()
 	return []object{{"type": "cpu", "name": "", "id": 1, "count": j.cpuCount()}, {"type": "mem", "name": "", "id": 2, "count": j.memoryBytes() >> 20}, {"type": "node", "name": "", "id": 4, "count": j.nodeCount()},

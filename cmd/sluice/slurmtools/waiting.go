@@ -6,9 +6,9 @@ import (
 	"strconv"
 )
 
-// waiting are the indices of an array that an entry stands for, as Slurm writes those that
-// wait: 1-21:2 where all are as far apart, and %2 behind them where so many may run at once.
-func (j slurmJob) waiting() string {
+// pendingIndices formats an entry's array indices as Slurm does for pending ones: 1-21:2 if they are
+// evenly spaced, followed by %2 if at most two may run at once.
+func (j slurmJob) pendingIndices() string {
 	if len(j.tasks) < 2 {
 		return j.indices()
 	}
@@ -24,7 +24,7 @@ func (j slurmJob) waiting() string {
 	return text
 }
 
-// throttle is how many of an array's indices may run at once; 0 for all.
+// throttle returns how many of an array's indices may run at once, or 0 for no limit.
 func (j slurmJob) throttle() int {
 	if j.spec.Group == nil {
 		return 0

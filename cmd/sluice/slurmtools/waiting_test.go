@@ -20,7 +20,7 @@ func TestSlurmWritesWaitingIndices(t *testing.T) {
 		{[]int{1, 3, 5, 7, 9, 11, 14}, 0, "1,3,5,7,9,11,14"}, {[]int{0, 2, 4}, 0, "0,2,4"}, {[]int{9, 1, 3, 5, 7, 11, 13, 13}, 0, "1-13:2"},
 	} {
 		j := slurmJob{tasks: tt.tasks, spec: workload.Spec{Group: &workload.Group{Parallel: tt.parallel}}}
-		if got := j.waiting(); got != tt.want {
+		if got := j.pendingIndices(); got != tt.want {
 			t.Errorf("%v, %d at once: %s, want %s", tt.tasks, tt.parallel, got, tt.want)
 		}
 	}
@@ -30,8 +30,8 @@ func TestSlurmWritesWaitingIndices(t *testing.T) {
 func TestSlurmStartOfAJobThatGetsReady(t *testing.T) {
 	t.Parallel()
 	j := newSlurmJob(&sluicev1.Job{Id: "8", Phase: string(workload.Active), Reason: &sluicev1.Reason{}, Attempts: []*sluicev1.Attempt{{Phase: string(workload.Reserved), CreatedMs: slurmNow - 3000, Reason: &sluicev1.Reason{}}}}, time.UnixMilli(slurmNow))
-	if j.beginMs() != slurmNow-3000 || j.startMs() != 0 || j.recorded() != "PENDING" {
-		t.Errorf("begins %d, started %d, %s", j.beginMs(), j.startMs(), j.recorded())
+	if j.beginMs() != slurmNow-3000 || j.startMs() != 0 || j.accountingState() != "PENDING" {
+		t.Errorf("begins %d, started %d, %s", j.beginMs(), j.startMs(), j.accountingState())
 	}
 }
 
@@ -41,8 +41,8 @@ func TestSlurmStateForTheJobItself(t *testing.T) {
 	m := &sluicev1.Job{Id: "8", Phase: string(workload.Active), Reason: &sluicev1.Reason{}, Attempts: []*sluicev1.Attempt{{Phase: string(workload.Starting), CreatedMs: slurmNow, Reason: &sluicev1.Reason{}}}}
 	for asks, want := range map[bool]string{false: "CONFIGURING PENDING", true: "RUNNING RUNNING"} {
 		j := newSlurmJob(m, time.UnixMilli(slurmNow))
-		j.asks = asks
-		if got := j.queued() + " " + j.recorded(); got != want {
+		j.callerInside = asks
+		if got := j.queueState() + " " + j.accountingState(); got != want {
 			t.Errorf("asked by itself, %v: %s, want %s", asks, got, want)
 		}
 	}

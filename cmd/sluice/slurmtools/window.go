@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// window is the time that --starttime and --endtime name; one that is not given is zero.
-func (a *app) window(given slurmGiven) (from, to time.Time, err error) {
+// window returns the times of --starttime and --endtime. One that is not given is zero.
+func (a *app) window(given givenOptions) (from, to time.Time, err error) {
 	for option, at := range map[string]*time.Time{"starttime": &from, "endtime": &to} {
 		if !given.has(option) {
 			continue
@@ -19,8 +19,8 @@ func (a *app) window(given slurmGiven) (from, to time.Time, err error) {
 		if err != nil {
 			return from, to, workload.Errorf(workload.Invalid, "sacct: --%s: %w", option, err).Hint("%s", workload.NextOf(err))
 		}
-		// A time of day is one of today, also one that is to come: 00:00 to 23:59 is this day.
-		if today := t.AddDate(0, 0, 1); given.has("endtime") && !slurmDated(given.last(option)) && today.Format(time.DateOnly) == a.now().Format(time.DateOnly) {
+		// A time of day means today, even in the future, so that 00:00 to 23:59 covers this day.
+		if today := t.AddDate(0, 0, 1); given.has("endtime") && !namesDay(given.last(option)) && today.Format(time.DateOnly) == a.now().Format(time.DateOnly) {
 			t = today
 		}
 		*at = t
@@ -31,8 +31,8 @@ func (a *app) window(given slurmGiven) (from, to time.Time, err error) {
 	return from, to, nil
 }
 
-// truncate cuts the times of jobs to the window, so that what they sum up to is of it alone.
-func (a *app) truncate(given slurmGiven, jobs []slurmJob) error {
+// truncate clamps the times of jobs to the window, so that sums cover only the window.
+func (a *app) truncate(given givenOptions, jobs []slurmJob) error {
 	from, to, err := a.window(given)
 	for i := range jobs {
 		jobs[i].until = jobs[i].wall()
@@ -48,7 +48,7 @@ func (a *app) truncate(given slurmGiven, jobs []slurmJob) error {
 
 // windowFilter lets those jobs through that waited or ran at some time of the window, or were
 // in one of the states then.
-func (a *app) windowFilter(given slurmGiven, states []string, add func(func(slurmJob) bool)) error {
+func (a *app) windowFilter(given givenOptions, states []string, add func(func(slurmJob) bool)) error {
 	from, to, err := a.window(given)
 	if err != nil {
 		return err
@@ -57,39 +57,39 @@ func (a *app) windowFilter(given slurmGiven, states []string, add func(func(slur
 	case len(states) == 0:
 	case given.has("endtime"):
 		until := to
-		if !to.Before(a.now().Add(-time.Minute)) { // clocks differ
+		if !to.Before(a.now().Add(-time.Minute)) { // Allow for clock skew.
 			until = to.Add(time.Minute)
 		}
 		add(func(j slurmJob) bool {
 			return slices.ContainsFunc(states, func(state string) bool { return j.wasIn(state, from.UnixMilli(), until.UnixMilli()) })
 		})
 	default:
-		add(func(j slurmJob) bool { return slices.Contains(states, j.recorded()) })
+		add(func(j slurmJob) bool { return slices.Contains(states, j.accountingState()) })
 	}
 	if !from.IsZero() {
 		add(func(j slurmJob) bool { end := j.finishedMs(); return end == 0 || end >= from.UnixMilli() })
 	}
-	// What was handed in a moment ago is in "now", though clocks differ.
+	// A job submitted a moment ago counts as before "now", even if clocks differ.
 	if !to.IsZero() && to.Before(a.now().Add(-time.Minute)) {
 		add(func(j slurmJob) bool { return j.submitMs() <= to.UnixMilli() })
 	}
 	return nil
 }
 
-// wasIn reports whether a job was in a state at some time between two, or came to its end in it.
+// wasIn reports whether a job was in a state, or ended in it, at some time between from and to.
 func (j slurmJob) wasIn(state string, from, to int64) bool {
 	start, end := j.startMs(), j.finishedMs()
 	switch state {
 	case "PENDING":
-		until := first2(start, end)
+		until := firstNonZero(start, end)
 		return j.eligibleMs() <= to && (until == 0 || until >= from)
 	case "RUNNING":
 		return start != 0 && start <= to && (end == 0 || end >= from)
 	}
-	return j.recorded() == state && end >= from && end <= to
+	return j.accountingState() == state && end >= from && end <= to
 }
 
-// slurmDated reports whether a time names its day.
-func slurmDated(text string) bool {
+// namesDay reports whether a typed time includes a date.
+func namesDay(text string) bool {
 	return strings.ContainsAny(text, "-/") || (!strings.Contains(text, ":") && !slices.Contains([]string{"noon", "fika", "teatime", "elevenses"}, strings.ToLower(text)))
 }
