@@ -1,12 +1,12 @@
 package workload
 
-// Defiance is that a device works, or may, though nothing of ours has it work and
-// nothing of ours can make it stop. Power caps count what it draws and have the others
-// make room for it. The zero value is a device that obeys.
+// Defiance describes a device that works, or may work, although Sluice did not start it and cannot
+// stop it. Power caps count its draw and make other devices leave room for it. The zero value is a
+// device that obeys.
 type Defiance struct {
 	Cause DefianceCause `json:"cause,omitempty"`
-	// Watts is about what it draws at the board, and rather more than less; 0 where
-	// nobody tells. It moves by steps, as each goes through the log.
+	// Watts is a high estimate of its draw at the board, or 0 if that is unknown. It changes in steps,
+	// because each change goes through the log.
 	Watts int64 `json:"watts,omitempty"`
 }
 
@@ -14,19 +14,19 @@ type Defiance struct {
 type DefianceCause string
 
 const (
-	ReadOnly     DefianceCause = "read-only"     // its firmware takes no orders from us
-	NoLogin      DefianceCause = "no-login"      // the agent was given none for it
-	WrongLogin   DefianceCause = "login-refused" // the one it was given is wrong
-	SleepRefused DefianceCause = "sleep-refused" // it was ordered to sleep and keeps working
-	StillAwake   DefianceCause = "awake"         // it was working when it joined, and is being put to sleep
-	NoAnswer     DefianceCause = "no-answer"     // it worked when it was last heard
-	OthersWork   DefianceCause = "others-work"   // processes that are not ours use it
+	ReadOnly     DefianceCause = "read-only"     // Its firmware takes no orders from Sluice.
+	NoLogin      DefianceCause = "no-login"      // The agent has no login for it.
+	WrongLogin   DefianceCause = "login-refused" // The agent's login for it is wrong.
+	SleepRefused DefianceCause = "sleep-refused" // It was ordered to sleep and keeps working.
+	StillAwake   DefianceCause = "awake"         // It was working when it joined, and is being put to sleep.
+	NoAnswer     DefianceCause = "no-answer"     // It was working when it last answered.
+	OthersWork   DefianceCause = "others-work"   // Processes that are not Sluice's use it.
 )
 
-// DefianceCauses are all of them.
+// DefianceCauses lists every cause.
 var DefianceCauses = []DefianceCause{ReadOnly, NoLogin, WrongLogin, SleepRefused, StillAwake, NoAnswer, OthersWork}
 
-// Text says what is wrong, after the device's name.
+// Text says what is wrong, worded to follow the device's name.
 func (c DefianceCause) Text() string {
 	switch c {
 	case "":
@@ -66,16 +66,16 @@ func (c DefianceCause) Next() string {
 	return ""
 }
 
-// What a device draws at the board is reckoned by these where neither it nor a
-// profile of its model tells: the supply of a usual rack miner, that of a large GPU, and
-// what a sleeping miner's controller and fans take.
+// These board watts are assumed if neither the device nor a profile of its model gives a figure. They
+// match the power supply of a typical rack miner, a large GPU, and a sleeping miner's controller and
+// fans.
 const (
 	unknownASIC  = 3600
 	unknownGPU   = 600
 	unknownSleep = 50
 )
 
-// MostWatts is what a device of a kind may draw of which nothing is known.
+// MostWatts returns the worst-case draw of an unknown device of this kind.
 func (k DeviceKind) MostWatts() int64 {
 	if k == ASIC {
 		return unknownASIC
@@ -83,5 +83,5 @@ func (k DeviceKind) MostWatts() int64 {
 	return unknownGPU
 }
 
-// RestWatts is what a resting device of a kind draws of which nothing is known.
+// RestWatts returns the draw at rest of an unknown device of this kind.
 func (k DeviceKind) RestWatts() int64 { return unknownSleep }

@@ -8,7 +8,7 @@ import (
 // maxDecimals keeps the text of a number below 1 within the 40 characters that ParseDecimal reads.
 const maxDecimals = 37
 
-// Digits writes a number as a plain decimal, rounded to so many significant digits and without
+// Digits formats a number as a plain decimal, rounded to the given significant digits and without
 // trailing zeros. It keeps all digits before the point.
 func Digits(r *big.Rat, significant int) string {
 	decimals := significant - len(new(big.Int).Quo(new(big.Int).Abs(r.Num()), r.Denom()).String())
@@ -32,7 +32,7 @@ func FormatPrice(r *big.Rat) string {
 	return r.FloatString(4)
 }
 
-// ExactOr returns the number that a decimal states, or else so many millionths.
+// ExactOr returns the value of the decimal exact or, if that is empty or invalid, micro millionths.
 func ExactOr(exact string, micro int64) *big.Rat {
 	if exact != "" {
 		if r, err := ParseDecimal(exact); err == nil {

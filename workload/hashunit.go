@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// hashUnits are the units in which the trade quotes hashprices, where that is not MH.
+// hashUnits holds the unit in which the market quotes each algorithm's hashprice, unless it is MH.
 var hashUnits = map[string]string{
 	"sha256": "PH", "sha256d": "PH", "sha256asicboost": "PH",
 	"kheavyhash": "TH", "eaglesong": "TH", "blake2s": "TH", "blake3": "TH", "x11": "TH",

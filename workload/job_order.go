@@ -6,17 +6,17 @@ import (
 	"time"
 )
 
-// Group bounds how many of several jobs run at once, as of the indices of an array.
-// Those beyond wait for any of the others to end.
+// Group limits how many of several jobs run at once, such as the indices of an array. The others wait
+// until one ends.
 type Group struct {
-	First    string `json:"first,omitempty"`    // number of the group's first job; empty: this one
-	Parallel int    `json:"parallel,omitempty"` // at most so many at once; 0 = all
+	First    string `json:"first,omitempty"`    // First is the id of the first job; empty means this one.
+	Parallel int    `json:"parallel,omitempty"` // Parallel is the limit; 0 means none.
 }
 
-// What Spec.Unmet may be: what becomes of a job once what it waits for can no longer come.
+// These values of Spec.Unmet say what happens to a job whose dependency can no longer be met.
 const (
-	UnmetCancel = "cancel" // the default
-	UnmetWait   = "wait"   // until a person changes what it waits for, or cancels it
+	UnmetCancel = "cancel" // The job is cancelled. This is the default.
+	UnmetWait   = "wait"   // The job waits until a person changes or cancels it.
 )
 
 // MaxDelay bounds After.Delay.

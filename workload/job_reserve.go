@@ -1,6 +1,6 @@
 package workload
 
-// Window is the time for which a job with Reserve asks for its GPUs, by the real clock.
+// Window returns the wall-clock period for which a job with Reserve asks for its GPUs.
 func (s Spec) Window() (from, until Instant) { return s.NotBefore, s.NotBefore.Add(s.Limits.Time) }
 
 // reserveProblems refuses a reservation whose GPUs or time are not definite.

@@ -3,19 +3,19 @@ package workload
 // Service is the work that a drained node does once its own devices are empty. A node carries
 // out each order once.
 type Service struct {
-	Order  uint64 `json:"order"` // log index of the drain
+	Order  uint64 `json:"order"` // Order is the log index of the drain.
 	Update bool   `json:"update,omitempty"`
 	Reboot bool   `json:"reboot,omitempty"`
-	// GPUs were well before, and have to pass their test afterwards.
+	// GPUs lists those that were healthy before, and must pass their test afterwards.
 	GPUs []DeviceID `json:"gpus,omitempty"`
 }
 
-// ServiceStep says how far the maintenance of a node is.
+// ServiceStep is the stage that a node's maintenance has reached.
 type ServiceStep string
 
 const (
-	StepWaiting   ServiceStep = "waiting"  // other nodes of the same order go first
-	StepDraining  ServiceStep = "draining" // workloads still run
+	StepWaiting   ServiceStep = "waiting"  // Other nodes of the same order go first.
+	StepDraining  ServiceStep = "draining" // Workloads are still running.
 	StepDrained   ServiceStep = "drained"
 	StepUpdating  ServiceStep = "updating"
 	StepRebooting ServiceStep = "rebooting"
@@ -24,13 +24,13 @@ const (
 	StepFailed    ServiceStep = "failed"
 )
 
-// Causes of an attempt's end that are no fault of its job, as events name them.
+// Events name these causes when an attempt ends through no fault of its job.
 const (
-	CauseNode  = "node"  // the node found a fault of its own
-	CauseImage = "image" // the registry, or the node's support for containers, may work later
+	CauseNode  = "node"  // The node found a fault of its own.
+	CauseImage = "image" // The registry, or the node's support for containers, may work later.
 )
 
-// Checks of a whole node, which it reports among its drivers. A node starts no job while
+// These checks cover a whole node, which reports them among its drivers. A node starts no job while
 // CheckSite or CheckDisk fails.
 const (
 	CheckSite = "health-check"
@@ -38,18 +38,18 @@ const (
 	CheckCDI  = "cdi"
 )
 
-// Stops reports a failed check that keeps new jobs off a node.
+// Stops reports whether this is a failed check that keeps new jobs off a node.
 func (s DriverStatus) Stops() bool {
 	return (s.Driver == CheckSite || s.Driver == CheckDisk) && s.State == DriverFailed
 }
 
-// Codes of failing devices that their node cannot see.
+// These codes mark failing devices that their node cannot see.
 const (
-	FaultGone   = "gone"   // the driver works, and no longer lists the device
-	FaultDriver = "driver" // the driver does not work
+	FaultGone   = "gone"   // The driver works, but no longer lists the device.
+	FaultDriver = "driver" // The driver does not work.
 )
 
-// Codes of degraded GPUs that work more slowly than their equals.
+// These codes mark degraded GPUs that are slower than others of their model.
 const (
 	FaultPowerBrake  = "power-brake"
 	FaultThermal     = "thermal"
@@ -67,5 +67,5 @@ func (d Device) Slow() bool {
 	return false
 }
 
-// Local reports whether a device stands in its node, and so stops with it.
+// Local reports whether a device is installed in its node, and so stops with it.
 func (d Device) Local() bool { return d.Seat.Address == "" }

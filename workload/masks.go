@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// Masked stands in the place of a key.
+// Masked replaces a secret in text that is shown.
 const Masked = "***"
 
 var (
@@ -18,8 +18,8 @@ var (
 	dateField  = pattern.New(`\{(?:yyyy|mm|dd)\}[^,]*`)
 )
 
-// WithoutKeys masks all that may be a key in the addresses of a text: passwords, values of the
-// query other than short words and dates, and parts of the path that look random.
+// WithoutKeys masks whatever may be a secret in the URLs of a text: passwords, query values other than
+// short words and dates, and path segments that look random.
 func WithoutKeys(text string) string {
 	return addressInText.Get().ReplaceAllStringFunc(text, func(address string) string {
 		end := len(strings.TrimRight(address, ",]"))
@@ -32,7 +32,7 @@ func maskAddress(address string) string {
 	rest, query, asks := strings.Cut(rest, "?")
 	parts := strings.Split(rest, "/")
 	if at := strings.LastIndexByte(parts[0], '@'); at >= 0 {
-		hidden := Masked // a name alone is often a token
+		hidden := Masked // A user name without a password is often a token.
 		if user, _, both := strings.Cut(parts[0][:at], ":"); both && !looksRandom(user) {
 			hidden = user + ":" + Masked
 		}

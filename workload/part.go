@@ -10,16 +10,16 @@ import (
 // A part of a GPU is a device like any other. Its model names the card and the fraction:
 // "H100 80GB HBM3 MIG 2g.20gb" as the driver has it, and "RTX 3090 1of4" for a share.
 
-// MaxShares bounds into how many shares a GPU is divided.
+// MaxShares is the largest number of shares into which a GPU can be divided.
 const MaxShares = 16
 
-// Part is what the model of a part says.
+// Part describes a part of a GPU, as parsed from its model name.
 type Part struct {
 	Card ModelName
-	Name string // "2g.20gb", "1of4"
-	// N of the card's Of slices are the part's.
+	Name string // Name is for example "2g.20gb" or "1of4".
+	// The part has N of the card's Of slices.
 	N, Of int64
-	// Shared tells a share, which takes turns on the card, from a MIG instance.
+	// Shared is true for a time-sliced share, and false for a MIG instance.
 	Shared bool
 }
 
@@ -33,7 +33,7 @@ var migSlices = []struct {
 	slices int64
 }{{"A30", 4}, {"RTX PRO 6000", 4}, {"A100", 7}, {"A800", 7}, {"H100", 7}, {"H800", 7}, {"H20", 7}, {"H200", 7}, {"GH200", 7}, {"B200", 7}, {"GB200", 7}}
 
-// PartOf reads a model; false for a whole device.
+// PartOf parses the model name of a part. It returns false for a whole device.
 func PartOf(model ModelName) (Part, bool) {
 	at := strings.LastIndexByte(string(model), ' ')
 	if at <= 0 {
@@ -41,11 +41,11 @@ func PartOf(model ModelName) (Part, bool) {
 	}
 	card, name := string(model[:at]), string(model[at+1:])
 	if digits, ok := strings.CutPrefix(name, "1of"); ok {
-		n := sharesIn(digits)
+		n := parseShareCount(digits)
 		return Part{Card: ModelName(card), Name: name, N: 1, Of: int64(n), Shared: true}, n > 1
 	}
 	card, mig := strings.CutSuffix(card, " MIG")
-	if !mig || len(name) < 3 || !slices.Contains([]string{"g.", "c."}, name[1:3]) { // 1c.3g.40gb has one slice of three
+	if !mig || len(name) < 3 || !slices.Contains([]string{"g.", "c."}, name[1:3]) { // 1c.3g.40gb has one slice of three.
 		return Part{}, false
 	}
 	n := int64(name[0]) - '0'
@@ -57,8 +57,8 @@ func PartOf(model ModelName) (Part, bool) {
 	return Part{}, false
 }
 
-// sharesIn reads a number of shares; 1 where the text is none.
-func sharesIn(digits string) int {
+// parseShareCount parses a number of shares. It returns 1 for any other text.
+func parseShareCount(digits string) int {
 	if n, err := strconv.Atoi(digits); err == nil && n > 1 && n <= MaxShares && strconv.Itoa(n) == digits {
 		return n
 	}
@@ -68,20 +68,20 @@ func sharesIn(digits string) int {
 // ShareModel names the model of each of the n shares of a card.
 func ShareModel(card ModelName, n int) ModelName { return ModelName(fmt.Sprintf("%s 1of%d", card, n)) }
 
-// ShareUUID names the ith of n shares. Another division of the card makes other devices.
+// ShareUUID returns the UUID of share i of n. Dividing the card differently yields different devices.
 func ShareUUID(card string, i, n int) string { return fmt.Sprintf("%s::%02d-%d", card, i+1, n) }
 
 // CardOf returns the UUID by which a driver and CUDA know a device, and into how many shares
 // that hardware is divided: 1 unless the device is a share.
 func CardOf(uuid string) (card string, shares int) {
 	card, share, _ := strings.Cut(uuid, "::")
-	if _, digits, _ := strings.Cut(share, "-"); sharesIn(digits) > 1 {
-		return card, sharesIn(digits)
+	if _, digits, _ := strings.Cut(share, "-"); parseShareCount(digits) > 1 {
+		return card, parseShareCount(digits)
 	}
 	return uuid, 1
 }
 
-// PartWish is the least that a job needs of one GPU: a fraction, or bytes of memory.
+// PartWish is the smallest part of one GPU that a job needs: a fraction, or bytes of memory.
 type PartWish struct {
 	Share  PPM
 	Memory int64
@@ -100,7 +100,7 @@ func ParsePartWish(text string) (w PartWish, err error) {
 	return w, nil
 }
 
-// String is what ParsePartWish reads; empty for no wish.
+// String returns the text that ParsePartWish reads, or "" for the zero value.
 func (w PartWish) String() string {
 	switch {
 	case w.Share > 0:

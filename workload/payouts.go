@@ -1,11 +1,11 @@
 package workload
 
-// Payouts are whom miners pay by the word of those who own the wallets, as a node gets it.
-// Package workload/payout signs and judges it.
+// Payouts tell a node whom miners may pay, as signed by the owners of the wallets. Package
+// workload/payout signs and validates them.
 type Payouts struct {
-	Key string `json:"key"` // in force: base64 of an Ed25519 public key
-	// Before are the keys before it, the newest first, each with its signature over the one
-	// that followed: a node that was away goes from the key that it knows to Key.
+	Key string `json:"key"` // Key is the Ed25519 public key in force, in base64.
+	// Before lists the earlier keys, newest first, each with its signature over its successor. A node that
+	// was offline follows them from the key that it knows to Key.
 	Before []PayoutKey   `json:"before,omitempty"`
 	Terms  []PayoutTerms `json:"terms,omitempty"`
 }
@@ -21,8 +21,8 @@ type PayoutKey struct {
 type PayoutTerms struct {
 	Coin      CoinName `json:"coin"`
 	Address   string   `json:"address"`
-	Endpoints []string `json:"endpoints"`        // of all pools that pay to it
-	Miners    []string `json:"miners,omitempty"` // see payout.Miner; empty in signatures of older releases
+	Endpoints []string `json:"endpoints"`        // These are the endpoints of all pools that pay to Address.
+	Miners    []string `json:"miners,omitempty"` // See payout.Miner. Signatures of older releases have none.
 	// Logins bind each endpoint to its password; see payout.Login. They are empty if no pool has one.
 	Logins    []string `json:"logins,omitempty"`
 	Signature string   `json:"signature,omitempty"`

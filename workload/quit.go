@@ -7,42 +7,40 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// Quit is what a node knows of mining that ended by itself, or never began. It is
-// what people ask first when a device earns nothing, and the miner's own log is gone
-// by then.
+// Quit is what a node knows of mining that ended by itself, or never began. People ask for it first
+// when a device earns nothing, and by then the miner's own log is gone.
 type Quit struct {
-	Miner   string  `json:"miner,omitempty"`   // entry of the catalogue
-	Said    string  `json:"said,omitempty"`    // its last lines as one; see OneLine
-	Refused Refusal `json:"refused,omitempty"` // by the device that it steers
-	Ran     Instant `json:"ran,omitempty"`     // milliseconds; 0 = not known
-	Wait    Instant `json:"wait,omitempty"`    // milliseconds until the node tries again
+	Miner   string  `json:"miner,omitempty"`   // Miner is the catalogue entry.
+	Said    string  `json:"said,omitempty"`    // Said is the miner's last output; see OneLine.
+	Refused Refusal `json:"refused,omitempty"` // Refused is what the controlled device refused.
+	Ran     Instant `json:"ran,omitempty"`     // Ran is the run time in milliseconds, or 0 if unknown.
+	Wait    Instant `json:"wait,omitempty"`    // Wait is the milliseconds until the node tries again.
 }
 
-// Refusal is what a device does not take from the process that steers it. Another try
-// changes nothing: it waits for a person.
+// Refusal is what a device refuses from the process that controls it. Retrying does not help; a person
+// has to act.
 type Refusal string
 
 const (
 	LoginRefused Refusal = "login"
-	OrderRefused Refusal = "order" // its API takes no orders, or its firmware not this one
+	OrderRefused Refusal = "order" // Its API takes no orders, or its firmware refuses this one.
 )
 
-// KeptRunning is the note of a start that started nothing: a newer grant of equal work
-// took the process over.
+// KeptRunning is the note for a start that needed no new process, because a newer grant for the same
+// work took over the running one.
 const KeptRunning = "kept running"
 
-// RefusesLogin is how a process that steers a device says that it is the login.
+// RefusesLogin is the message with which a device's controlling process reports a refused login.
 const RefusesLogin = "the login is refused"
 
-// MaxSaid bounds the last words of a workload, in bytes. They are in the log of the
-// cluster, once for each failure.
+// MaxSaid limits a workload's last output, in bytes. The cluster's log stores it once for each
+// failure.
 const MaxSaid = 400
 
 var escapes = pattern.New(`\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)?|[@-Z\\-_])`)
 
-// OneLine makes a text of a workload fit to be stored and shown: valid UTF-8 of at most
-// limit bytes, without colours, control characters and what hides or reorders text. What
-// is too long loses its end.
+// OneLine makes a workload's output safe to store and show: valid UTF-8 of at most limit bytes,
+// without colours, control characters, or characters that hide or reorder text. Longer text is cut.
 func OneLine(s string, limit int) string {
 	s = escapes.ReplaceAllString(strings.ToValidUTF8(s, "?"), "")
 	s = strings.Map(func(r rune) rune {

@@ -11,20 +11,20 @@ type Ramp struct {
 	At    Instant `json:"at"`
 }
 
-// TurnLasts is how long after its turn a node may still use it. A node looks at the clock at
-// least once a second.
+// TurnLasts is how long after the start of its turn a node may still use it. A node checks the clock
+// at least once a second.
 const TurnLasts = 1500 * time.Millisecond
 
 // Load is what the miners of one node can draw.
 type Load struct {
-	Watts   int64 // all together, at the boards
-	Largest int64 // of one device
-	PUE     PPM   // turns watts at the boards into watts at the meter
+	Watts   int64 // Watts is the total at the boards.
+	Largest int64 // Largest is the draw of the largest device.
+	PUE     PPM   // PUE converts watts at the boards to watts at the meter.
 }
 
 const (
 	minuteMillis = 60_000
-	quiet        = minuteMillis * 11 / 10 // keeps a step in a minute of its own
+	isolatedGap  = minuteMillis * 11 / 10 // This gap keeps a step in a minute of its own.
 )
 
 // Ramps lays out the turns of a site's nodes under a limit in watts a minute at the meter. The
@@ -40,21 +40,21 @@ func Ramps(limit int64, loads []Load) []Ramp {
 		return nil
 	}
 	out, meter := make([]Ramp, len(loads)), make([]int64, len(loads))
-	alone := func(i int) bool { return meter[i] > limit*2/5 } // its step needs a minute of its own
+	alone := func(i int) bool { return meter[i] > limit*2/5 } // Its step needs a minute of its own.
 	var most int64
 	for i, l := range loads {
 		if l.Largest <= 0 {
 			continue
 		}
-		// About a second's worth of the node's share, in whole devices.
+		// A step is about a second's worth of the node's share, in whole devices.
 		out[i].Step = l.Largest * max(MulDiv(limit/60, l.Watts, total, Down)/l.Largest, 1)
 		meter[i] = l.PUE.Of(out[i].Step, Up)
 		if !alone(i) {
 			most = max(most, meter[i])
 		}
 	}
-	// A minute may hold one step more than its pace brings. A tenth is left for turns that are
-	// used late, and for devices that follow late.
+	// A minute may contain one step more than the pace allows. A tenth is reserved for turns that are used
+	// late, and for devices that respond late.
 	pace := max(limit*9/10-most, 1)
 	var at Instant
 	for i := range loads {
@@ -67,10 +67,10 @@ func Ramps(limit int64, loads []Load) []Ramp {
 	for i := range loads {
 		if meter[i] > 0 && alone(i) {
 			if shared {
-				at, shared = at+quiet, false
+				at, shared = at+isolatedGap, false
 			}
 			out[i].At = at
-			at += Instant(max(MulDiv(meter[i], minuteMillis, limit, Up), quiet))
+			at += Instant(max(MulDiv(meter[i], minuteMillis, limit, Up), isolatedGap))
 		}
 	}
 	for i := range out {
@@ -81,24 +81,24 @@ func Ramps(limit int64, loads []Load) []Ramp {
 	return out
 }
 
-// Room is how long nothing else may start before and after a step that has no turn of a node, such
-// as a gang. Steps with that room add up to nine tenths of the limit in any minute. A larger step
-// has a minute to itself, and the site then waits until the limit has paid for it.
+// Room returns how long nothing else may start before and after a step outside the nodes' turns, such
+// as a gang. Steps with that gap add up to nine tenths of the limit in any minute. A larger step has a
+// minute to itself, and the site then waits until the limit has paid for it.
 func Room(limit, watts int64) (before, after Instant) {
 	pace := max(limit*8/10, 1)
-	before = Instant(min(MulDiv(max(watts-limit/10, 0), minuteMillis, pace, Up), quiet))
-	after = Instant(min(MulDiv(watts, minuteMillis, pace, Up), max(MulDiv(watts, minuteMillis, limit, Up), quiet)))
+	before = Instant(min(MulDiv(max(watts-limit/10, 0), minuteMillis, pace, Up), isolatedGap))
+	after = Instant(min(MulDiv(watts, minuteMillis, pace, Up), max(MulDiv(watts, minuteMillis, limit, Up), isolatedGap)))
 	return before, after
 }
 
-// Turn numbers the newest turn that has begun by an instant.
+// Turn returns the number of the latest turn that has begun by now.
 func (r Ramp) Turn(now Instant) int64 { return int64((now - r.At + r.Every) / r.Every) }
 
-// Takes is how many milliseconds a node may need to start all of a load.
+// Takes returns how many milliseconds a node may need to start a whole load.
 func (r Ramp) Takes(l Load) Instant {
 	if r.Step == 0 {
 		return 0
 	}
-	surely := max(r.Step-l.Largest, r.Step/2, 1) // devices of several sizes do not fill a step
+	surely := max(r.Step-l.Largest, r.Step/2, 1) // Devices of mixed sizes may not fill a step.
 	return Instant(l.Watts/surely+2) * r.Every
 }

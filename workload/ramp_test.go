@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Whichever minute is looked at, and however late within its time each turn is used.
+// The limit holds in every minute, however late each turn is used.
 func TestNoMinuteExceedsTheRamp(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		limit := rapid.Int64Range(1000, 3_000_000).Draw(t, "limit")

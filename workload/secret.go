@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// SecretUse is how a job gets a secret: under the name of a variable.
+// SecretUse names a secret and the environment variable in which a job gets it.
 type SecretUse struct{ Variable, Name string }
 
 var variable = pattern.New(`^[A-Za-z_][A-Za-z0-9_]*$`)
@@ -28,13 +28,12 @@ func ParseSecretUse(text string) (SecretUse, error) {
 	return u, nil
 }
 
-// SecretVariable is the variable in which a secret arrives that a job gives no other:
-// HF_TOKEN for hf-token.
+// SecretVariable returns the default variable of a secret: HF_TOKEN for hf-token.
 func SecretVariable(name string) string {
 	return strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
 }
 
-// SecretNames lists the secrets that the job names, in order. Its spec is valid.
+// SecretNames lists the secrets that the job names, in order. The spec must be valid.
 func (r Run) SecretNames() []string {
 	var names []string
 	for _, text := range r.Secrets {
@@ -45,9 +44,8 @@ func (r Run) SecretNames() []string {
 	return append(names, r.SecretFiles...)
 }
 
-// MaxSecret bounds a secret in bytes: with its name it fits in a variable, which Linux
-// bounds at 128 KiB, and many fit in a node's memory. MaxSecrets bounds how many a job
-// names.
+// MaxSecret limits a secret's size in bytes, so that it fits with its name into a variable, which
+// Linux limits to 128 KiB, and many fit into a node's memory. MaxSecrets limits how many a job names.
 const (
 	MaxSecret  = 32 << 10
 	MaxSecrets = 32

@@ -6,16 +6,16 @@ import (
 	"strings"
 )
 
-// Accounts without a name lie above those that service managers hand out: first one for each
-// slot of a miner, then one for each tenant.
+// These nameless uids lie above those that service managers allocate. First comes one for each miner
+// slot, then one for each tenant.
 const (
 	MinerAccounts  = 1_900_000_000
 	TenantAccounts = MinerAccounts + 1<<16
 	EndOfAccounts  = TenantAccounts + 1<<24
 )
 
-// Account is the number under which the tenant's jobs run. It is the same on every node, as it
-// owns checkpoints that nodes share.
+// Account returns the uid under which the tenant's jobs run. It is the same on every node, as it owns
+// checkpoints that nodes share.
 func (t TenantName) Account() uint32 {
 	h := fnv.New32a()
 	h.Write([]byte(t))
@@ -39,7 +39,7 @@ func (list Mountable) Permits(m Mount, resolve func(string) string) error {
 	for _, text := range list {
 		allowed, err := ParseMount(text)
 		if err != nil {
-			continue // NoMounts
+			continue // The entry is NoMounts.
 		}
 		dir := path.Clean(allowed.Host)
 		if resolve != nil {
@@ -59,6 +59,6 @@ func (list Mountable) Permits(m Mount, resolve func(string) string) error {
 	return Errorf(Denied, "the tenant may not mount %s", host).Hint("its Tenant document lists under mounts: %s", strings.Join(list, ", "))
 }
 
-// RegistrySecret is the name under which a node gets a tenant's credentials for registries among
-// a job's secrets. No secret of a person can have this name.
+// RegistrySecret is the name under which a node gets a tenant's registry credentials, along with a
+// job's secrets. No user's secret can have this name.
 const RegistrySecret = "@registry"

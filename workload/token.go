@@ -2,12 +2,11 @@ package workload
 
 import "strings"
 
-// TokenIn finds a person's token in what they saved: editors and shells put marks, quotes,
-// another encoding or the name of a variable around it. Text with none, or with several, is
-// returned as it is.
+// TokenIn extracts a user's token from saved text. Editors and shells add byte order marks, quotes,
+// another encoding or a variable's name. Text with no token, or with several, is only trimmed.
 func TokenIn(text string) string {
 	const begin = "sluice_"
-	text = strings.TrimSpace(strings.ReplaceAll(text, "\x00", "")) // as UTF-16 has them
+	text = strings.TrimSpace(strings.ReplaceAll(text, "\x00", "")) // UTF-16 adds NULs.
 	_, rest, ok := strings.Cut(text, begin)
 	if !ok || strings.Contains(rest, begin) {
 		return text

@@ -1,31 +1,30 @@
 package workload
 
-// Usage is what an attempt of a job used, or its part on one node: the processes by what
-// the kernel counts, the GPUs by what their samples say.
+// Usage is what an attempt used, in total or on one node. The figures for processes come from the
+// kernel, and those for GPUs from samples.
 type Usage struct {
-	User   Instant `json:"user,omitempty"`   // processor time in milliseconds
-	System Instant `json:"system,omitempty"` // the same, in the kernel
-	Memory int64   `json:"memory,omitempty"` // resident now, bytes; 0 after the end
-	// Peak is the most memory at once on one node, in bytes, Peaks the sum of that over
-	// all nodes, Nodes how many of them have told.
+	User   Instant `json:"user,omitempty"`   // User is processor time in milliseconds.
+	System Instant `json:"system,omitempty"` // System is the same for time in the kernel.
+	Memory int64   `json:"memory,omitempty"` // Memory is the resident bytes now, and 0 after the end.
+	// Peak is the highest memory use of one node, in bytes. Peaks is the sum of the nodes' peaks, and
+	// Nodes is how many nodes have reported.
 	Peak  int64 `json:"peak,omitempty"`
 	Peaks int64 `json:"peaks,omitempty"`
 	Nodes int   `json:"nodes,omitempty"`
-	// Busy is for how many milliseconds of a GPU the GPUs computed, of Watched in which
-	// that was measured.
+	// Busy is the GPU-milliseconds spent computing, out of the Watched ones that were measured.
 	Busy    Instant `json:"busy,omitempty"`
 	Watched Instant `json:"watched,omitempty"`
 	// GPUMemory is the most memory that was in use on one GPU, in bytes.
 	GPUMemory int64 `json:"gpu_memory,omitempty"`
 }
 
-// Plus is what two parts of one attempt used.
+// Plus combines the usage of two parts of one attempt.
 func (u Usage) Plus(o Usage) Usage {
 	return Usage{User: u.User + o.User, System: u.System + o.System, Memory: AddClamped(u.Memory, o.Memory), Peak: max(u.Peak, o.Peak), Peaks: AddClamped(u.Peaks, o.Peaks),
 		Nodes: u.Nodes + o.Nodes, Busy: u.Busy + o.Busy, Watched: u.Watched + o.Watched, GPUMemory: max(u.GPUMemory, o.GPUMemory)}
 }
 
-// Utilisation is how much of the time the GPUs computed; false where nobody measured it.
+// Utilisation returns the share of time in which the GPUs computed, or false if it was not measured.
 func (u Usage) Utilisation() (PPM, bool) {
 	if u.Watched <= 0 {
 		return 0, false
@@ -37,7 +36,7 @@ func (u Usage) Utilisation() (PPM, bool) {
 // as many bytes as an address has.
 const maxUsed = 1 << 55
 
-// Believed bounds the figures of a node, so that sums of them cannot overflow.
+// Believed clamps a node's figures, so that their sums cannot overflow.
 func (u Usage) Believed() Usage {
 	within := func(v int64) int64 { return max(0, min(v, maxUsed)) }
 	for _, v := range []*Instant{&u.User, &u.System, &u.Busy, &u.Watched} {

@@ -7,7 +7,7 @@ type Vitals struct {
 	// Throttle has the bits of nvmlClocksEventReasons.
 	Throttle   int64 `json:"throttle"`
 	FanPercent int64 `json:"fan_percent"`
-	LimitMW    int64 `json:"limit_mw"` // the power limit in force
+	LimitMW    int64 `json:"limit_mw"` // LimitMW is the power limit in force.
 	// EnergyMJ and the first two counts of memory errors begin when the driver is loaded.
 	EnergyMJ        int64 `json:"energy_mj"`
 	Corrected       int64 `json:"corrected"`
@@ -16,10 +16,10 @@ type Vitals struct {
 	EverUncorrected int64 `json:"ever_uncorrected"`
 	RowsCorrected   int64 `json:"rows_corrected"`
 	RowsUncorrected int64 `json:"rows_uncorrected"`
-	RowsPending     int64 `json:"rows_pending"` // 0 or 1, as is RowsFailed
+	RowsPending     int64 `json:"rows_pending"` // It is 0 or 1, as is RowsFailed.
 	RowsFailed      int64 `json:"rows_failed"`
-	Links           int64 `json:"links"` // NVLinks that are up
-	// Xid is the newest since the agent started, or 0; Xids counts them.
+	Links           int64 `json:"links"` // Links counts the NVLinks that are up.
+	// Xid is the latest Xid error since the agent started, or 0. Xids counts those errors.
 	Xid  int64 `json:"xid"`
 	Xids int64 `json:"xids"`
 }

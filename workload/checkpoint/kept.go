@@ -6,21 +6,21 @@ import (
 	"strings"
 )
 
-// Kept is a checkpoint that a node had before its newest. A gang goes on at the step of its
-// slowest node, which the others have passed.
+// Kept is one of a node's earlier checkpoints. A gang resumes at the step of its slowest node, which
+// the others have already passed.
 type Kept struct {
 	Step int64  `json:"step"`
 	Path string `json:"path,omitempty"`
 }
 
-// A marker remembers so many earlier checkpoints, with so many bytes of paths.
+// These limit the number of earlier checkpoints in a marker, and the total bytes of their paths.
 const (
 	maxKept      = 32
 	maxKeptBytes = 2 << 10
 )
 
-// Keep adds a checkpoint to a list, the newest last. An older one at the same path is
-// overwritten, and leaves the list.
+// Keep appends a checkpoint to a list that ends with the newest. An older one with the same step or
+// path was overwritten, and is dropped.
 func Keep(list []Kept, k Kept) []Kept {
 	list = slices.DeleteFunc(slices.Clone(list), func(old Kept) bool { return old.Step == k.Step || (k.Path != "" && old.Path == k.Path) })
 	list = append(list, k)
@@ -37,7 +37,7 @@ func Keep(list []Kept, k Kept) []Kept {
 // All lists the checkpoints of a marker, the newest last.
 func (s Saved) All() []Kept { return append(slices.Clone(s.Earlier), Kept{s.Step, s.Path}) }
 
-// At is the path of a step; false where the marker does not have the step.
+// At returns the path of a step, and whether the marker has that step.
 func (s Saved) At(step int64) (path string, ok bool) {
 	for _, k := range slices.Backward(s.All()) {
 		if k.Step == step {
@@ -47,13 +47,13 @@ func (s Saved) At(step int64) (path string, ok bool) {
 	return "", false
 }
 
-// Present leaves out of a marker what the job has deleted or moved since. The newest step stays
-// without its path: the job knows its own directory.
+// Present removes from a marker the checkpoints that the job has since deleted or moved. The newest
+// step stays, without its path, because the job knows its own directory.
 func (s Saved) Present(exists func(path string) bool) Saved {
 	if s.Path != "" && !exists(s.Path) {
 		s.Path = ""
 	}
-	earlier := s.Earlier[max(len(s.Earlier)-maxKept, 0):] // the job could have written it
+	earlier := s.Earlier[max(len(s.Earlier)-maxKept, 0):] // The job may have written a longer list.
 	s.Earlier = nil
 	for _, k := range earlier {
 		if k.Path == "" || exists(k.Path) {
@@ -63,7 +63,7 @@ func (s Saved) Present(exists func(path string) bool) Saved {
 	return s
 }
 
-// MarkerRank is the rank of the node whose marker a file is; false for other files.
+// MarkerRank returns the rank of the node that wrote a marker file, or false for other files.
 func MarkerRank(name string) (int, bool) {
 	rank, err := strconv.Atoi(strings.TrimSuffix(strings.TrimPrefix(name, ".sluice-saved-"), ".json"))
 	return rank, err == nil && IsMarker(name)

@@ -10,7 +10,7 @@ import (
 // DefaultPassword is what miners send to a pool that has no password.
 const DefaultPassword = "x"
 
-// NamesPassword reports whether a command has a place for the pool's password.
+// NamesPassword reports whether a command has a placeholder for the pool's password.
 func NamesPassword(command []string) bool { return uses(command, "{pool.password") }
 
 func passwordOf(order workload.MineOrder) string { return cmp.Or(order.Password, DefaultPassword) }

@@ -149,7 +149,7 @@ func (r *Reader) Why(body []byte) map[string]string {
 	out := map[string]string{}
 	for i, name := range []string{"hashrate", "accepted", "rejected", "stale", "work", "power", "uptime", "pool", "difficulty"} {
 		if f := r.fields[i]; f != nil && f.eval(doc) < 0 {
-			out[name] = f.why(doc)
+			out[name] = f.explainFailure(doc)
 		}
 	}
 	return out

@@ -7,14 +7,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Steers reports whether an order runs `sluice agent steer`, by whatever path: the device mines
-// by itself, and the process only holds it to its settings.
+// Steers reports whether an order runs `sluice agent steer`, under any path. Such a device mines by
+// itself, and the process only enforces its settings.
 func Steers(order workload.MineOrder) bool {
 	return len(order.Command) > 2 && order.Command[1] == "agent" && order.Command[2] == "steer"
 }
 
-// withAllPools repeats the option --pool of an expanded command line for each endpoint. An ASIC
-// fails over by itself, also while no agent is there.
+// withAllPools repeats the option --pool of an expanded command line for each endpoint. This lets an
+// ASIC fail over by itself, even while no agent runs.
 func withAllPools(argv []string, order workload.MineOrder, local Local) ([]string, error) {
 	var out []string
 	for i, arg := range order.Command {
@@ -44,14 +44,14 @@ func withAllPools(argv []string, order workload.MineOrder, local Local) ([]strin
 	return out, nil
 }
 
-// notKnown stands for a place or an address that a device does not have.
-const notKnown = "none"
+// unknownPart replaces a location or an address that a device does not have.
+const unknownPart = "none"
 
-// word makes a part of a worker's name. Pools take letters, digits, - and _; an x joins what
-// anything else divides, as miners write 10x0x3x17.
-func word(text string) string {
+// workerNamePart makes a text fit for a worker's name. Pools accept letters, digits, - and _. An x
+// replaces any other separator, as miners write 10x0x3x17.
+func workerNamePart(text string) string {
 	parts := strings.FieldsFunc(text, func(c rune) bool {
 		return c != '-' && c != '_' && (c < '0' || c > '9') && (c < 'a' || c > 'z') && (c < 'A' || c > 'Z')
 	})
-	return cmp.Or(strings.Join(parts, "x"), notKnown)
+	return cmp.Or(strings.Join(parts, "x"), unknownPart)
 }

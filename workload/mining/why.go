@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// why says what keeps an expression from a figure: the reason of its first alternative that has
-// something in its place, else of the first.
-func (e *expr) why(doc any) string {
+// explainFailure says why an expression yields no number. It prefers the first path that leads to a
+// wrong value, and otherwise names the first path that is missing.
+func (e *expr) explainFailure(doc any) string {
 	missing := ""
 	for _, a := range e.alternatives {
 		for _, s := range a {
@@ -17,7 +17,7 @@ func (e *expr) why(doc any) string {
 				if _, ok := t.value(doc); ok {
 					continue
 				}
-				reason, there := t.why(doc)
+				reason, there := t.explainFailure(doc)
 				if there {
 					return reason
 				}
@@ -33,8 +33,8 @@ func (e *expr) why(doc any) string {
 	return missing
 }
 
-// why finds what stands where a path leads, or the key at which it ends.
-func (t term) why(doc any) (reason string, there bool) {
+// explainFailure describes the wrong value at a path, or the key at which the path breaks off.
+func (t term) explainFailure(doc any) (reason string, there bool) {
 	var bad any
 	found := false
 	walk(doc, t.steps, func(leaf any) bool {
@@ -70,18 +70,18 @@ func (t term) why(doc any) (reason string, there bool) {
 		}
 		next, known := object[s.key]
 		if !known {
-			return fmt.Sprintf("there is no %s%s", term{steps: t.steps[:i+1]}, near(s.key, object)), false
+			return fmt.Sprintf("there is no %s%s", term{steps: t.steps[:i+1]}, suggestKey(s.key, object)), false
 		}
 		at = next
 	}
 	return fmt.Sprintf("%s has no figure yet", t), false
 }
 
-// near names the key that was perhaps meant.
-func near(key string, object map[string]any) string {
+// suggestKey names the key that was perhaps meant.
+func suggestKey(key string, object map[string]any) string {
 	best, least := "", 3
 	for _, k := range slices.Sorted(maps.Keys(object)) {
-		if d := distance(strings.ToLower(key), strings.ToLower(k)); d < least {
+		if d := editDistance(strings.ToLower(key), strings.ToLower(k)); d < least {
 			best, least = k, d
 		}
 	}
@@ -91,8 +91,8 @@ func near(key string, object map[string]any) string {
 	return "; perhaps " + best + " is meant"
 }
 
-// distance is how many letters have to change to make one word of the other.
-func distance(a, b string) int {
+// editDistance returns the Levenshtein distance of two words, or 64 if one is longer than that.
+func editDistance(a, b string) int {
 	if len(a) > 64 || len(b) > 64 {
 		return 64
 	}

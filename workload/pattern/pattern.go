@@ -1,6 +1,5 @@
-// Package pattern has regular expressions that are compiled when they are first used. The
-// program has some hundred, most of which one of its processes never looks at, and compiling
-// them took a tenth of the time in which a command starts.
+// Package pattern provides regular expressions that are compiled on first use. The program has a few
+// hundred, and a process uses few of them. Compiling all took a tenth of a command's start-up time.
 package pattern
 
 import (
@@ -10,18 +9,18 @@ import (
 
 // Pattern is a regular expression. Its methods are those of package regexp.
 type Pattern struct {
-	text string
-	once sync.Once
-	is   *regexp.Regexp
+	text     string
+	once     sync.Once
+	compiled *regexp.Regexp
 }
 
-// New returns a pattern. One that cannot be compiled panics where it is used.
+// New returns a pattern. An invalid one panics on first use.
 func New(text string) *Pattern { return &Pattern{text: text} }
 
-// Get is the expression itself.
+// Get returns the compiled expression.
 func (p *Pattern) Get() *regexp.Regexp {
-	p.once.Do(func() { p.is = regexp.MustCompile(p.text) })
-	return p.is
+	p.once.Do(func() { p.compiled = regexp.MustCompile(p.text) })
+	return p.compiled
 }
 
 func (p *Pattern) String() string { return p.text }
@@ -49,5 +48,5 @@ func (p *Pattern) FindAllStringSubmatch(s string, n int) [][]string {
 	return p.Get().FindAllStringSubmatch(s, n)
 }
 
-// ReplaceAllString puts with in the place of each match, with its parts for $1 and so on.
+// ReplaceAllString replaces each match, and expands $1 and so on in the replacement.
 func (p *Pattern) ReplaceAllString(s, with string) string { return p.Get().ReplaceAllString(s, with) }

@@ -12,13 +12,13 @@ func TestTheKeySignsWhatRuns(t *testing.T) {
 	older := workload.PayoutTerms{Coin: order.Coin, Address: order.Wallet, Endpoints: order.Endpoints}
 	terms := older
 	terms.Miners = []string{Miner(order)}
-	if string(text(older)) == string(text(terms)) {
+	if string(signedText(older)) == string(signedText(terms)) {
 		t.Fatal("the signature leaves the miners out")
 	}
 	shell := []string{"sh", "-c", "miner --user kaspa:qqotherother'other'otherother'other'other00; : {wallet.address}"}
 	for name, c := range map[string]struct {
 		change func(*workload.MineOrder)
-		older  bool // a signature without miners refuses it too
+		older  bool // A signature without miners refuses it too.
 	}{
 		"a shell":       {func(o *workload.MineOrder) { o.Command = shell }, true},
 		"a wrapper":     {func(o *workload.MineOrder) { o.Command = []string{"/usr/bin/env", "miner", "{wallet.address}"} }, true},

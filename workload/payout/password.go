@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Login names an endpoint with its password, as terms list it. Some pools read the payout coin or
+// Login returns the entry under which terms list an endpoint with its password. Some pools read the payout coin or
 // address from the password. It is a digest, as the terms reach nodes that do not use that pool.
 func Login(endpoint, password string) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "sluice login 1\npool %q\npassword %q\n", endpoint, password))

@@ -1,5 +1,5 @@
-// Package payout signs whom miners pay, and judges orders by it. The key that signs is on
-// no server: who rules the servers can stop the mining, not redirect it.
+// Package payout signs whom miners pay, and validates orders against those signatures. No server holds
+// the signing key, so whoever controls the servers can stop the mining but not redirect it.
 package payout
 
 import (
@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// NewKey makes a pair of keys: the private one as PEM, the public one as policy and nodes
-// write it.
+// NewKey generates a key pair. The private key is PEM, and the public key is in the form that policy
+// and nodes use.
 func NewKey() (private []byte, public string, err error) {
 	pub, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -46,7 +46,7 @@ func ReadKey(text []byte) (ed25519.PrivateKey, error) {
 	return own, nil
 }
 
-// Public is the public half of a key, as policy and nodes write it.
+// Public returns the public half of a key, in the form that policy and nodes use.
 func Public(key ed25519.PrivateKey) string {
 	public, _ := key.Public().(ed25519.PublicKey)
 	return encode(public)
@@ -68,18 +68,18 @@ func parse(public string) (ed25519.PublicKey, error) {
 	return data, nil
 }
 
-// Sign puts the signature of a private key under terms.
+// Sign returns the terms with a private key's signature.
 func Sign(key ed25519.PrivateKey, t workload.PayoutTerms) workload.PayoutTerms {
-	t.Signature = encode(ed25519.Sign(key, text(t)))
+	t.Signature = encode(ed25519.Sign(key, signedText(t)))
 	return t
 }
 
 // Signed reports whether terms bear the signature of a public key.
 func Signed(public string, t workload.PayoutTerms) bool {
-	return verified(public, text(t), t.Signature)
+	return verified(public, signedText(t), t.Signature)
 }
 
-// Succeed signs the key that follows one's own.
+// Succeed signs the public key that replaces key.
 func Succeed(key ed25519.PrivateKey, next string) workload.PayoutKey {
 	return workload.PayoutKey{Key: Public(key), Signature: encode(ed25519.Sign(key, succession(next)))}
 }
@@ -90,9 +90,9 @@ func verified(public string, text []byte, signature string) bool {
 	return err == nil && wrong == nil && ed25519.Verify(key, text, sum)
 }
 
-// text is what is signed. Each value is quoted, so that none can pass for two; endpoints
-// have no order.
-func text(t workload.PayoutTerms) []byte {
+// signedText returns the bytes that are signed. Each value is quoted, so that none can pass for two.
+// Endpoints are sorted, as their order does not matter.
+func signedText(t workload.PayoutTerms) []byte {
 	endpoints := slices.Clone(t.Endpoints)
 	slices.Sort(endpoints)
 	out := fmt.Appendf(nil, "sluice payout 1\ncoin %q\naddress %q\n", t.Coin, t.Address)
@@ -110,8 +110,7 @@ func text(t workload.PayoutTerms) []byte {
 
 func succession(next string) []byte { return fmt.Appendf(nil, "sluice payout key 1\nnext %q\n", next) }
 
-// Follow goes from a key that is known to the one in force, by the signatures of those in
-// between. It reports false where they do not lead there.
+// Follow reports whether a chain of signatures leads from a known key to the key in force.
 func Follow(known string, p *workload.Payouts) bool {
 	if p == nil {
 		return false
@@ -132,7 +131,7 @@ func Follow(known string, p *workload.Payouts) bool {
 	return at >= 0
 }
 
-// Good are the terms that a key has signed.
+// Good returns the terms that a key has signed.
 func Good(key string, p *workload.Payouts) []workload.PayoutTerms {
 	if p == nil {
 		return nil
@@ -140,11 +139,11 @@ func Good(key string, p *workload.Payouts) []workload.PayoutTerms {
 	return slices.DeleteFunc(slices.Clone(p.Terms), func(t workload.PayoutTerms) bool { return !Signed(key, t) })
 }
 
-// Judge says why a miner must not be run by an order: no good terms are for whom it pays or
-// for what it runs, or its command line has an address of its own. It returns "" where all is well.
+// Judge says why an order must not run, or returns "". It refuses an order whose payee or miner no
+// signed terms cover, and one whose command line contains an address of its own.
 func Judge(good []workload.PayoutTerms, order workload.MineOrder) string {
 	good = slices.DeleteFunc(slices.Clone(good), func(t workload.PayoutTerms) bool {
-		return t.Coin != order.Coin || t.Address != order.Wallet || !within(order.Endpoints, t.Endpoints)
+		return t.Coin != order.Coin || t.Address != order.Wallet || !isSubset(order.Endpoints, t.Endpoints)
 	})
 	paid := len(good) > 0
 	good = slices.DeleteFunc(good, func(t workload.PayoutTerms) bool { return !coversPassword(t, order) })
@@ -153,32 +152,32 @@ func Judge(good []workload.PayoutTerms, order workload.MineOrder) string {
 		return fmt.Sprintf("the payout key has not signed this password for pool %s", order.Pool)
 	case len(good) == 0:
 		return fmt.Sprintf("it would pay %s to %s at %s, which the payout key has not signed", order.Coin, order.Wallet, strings.Join(order.Endpoints, " and "))
-	case !plainName(order.Algorithm) || !plainName(string(order.Pool)):
+	case !isPlainName(order.Algorithm) || !isPlainName(string(order.Pool)):
 		return fmt.Sprintf("the command line of miner %s would get %q as its algorithm and %q as its pool's name", order.Miner, order.Algorithm, order.Pool)
 	case slices.ContainsFunc(good, func(t workload.PayoutTerms) bool { return slices.Contains(t.Miners, Miner(order)) }):
-		return "" // the owners have read this very command line
+		return "" // The owners have signed this exact command line.
 	case !slices.ContainsFunc(good, func(t workload.PayoutTerms) bool { return len(t.Miners) == 0 }):
 		return fmt.Sprintf("the payout key has not signed miner %s with this program and these arguments", order.Miner)
 	}
-	return judgeWords(order)
+	return checkUnsignedCommand(order)
 }
 
-// judgeWords reads a command line that nobody has signed.
-func judgeWords(order workload.MineOrder) string {
+// checkUnsignedCommand validates a command line that nobody has signed.
+func checkUnsignedCommand(order workload.MineOrder) string {
 	if !slices.ContainsFunc(order.Command, func(arg string) bool { return strings.Contains(arg, "{wallet.address}") }) {
 		return fmt.Sprintf("the command line of miner %s does not name the wallet", order.Miner)
 	}
 	for _, arg := range order.Command[min(1, len(order.Command)):] {
-		if word := stray(arg); word != "" {
+		if word := findRedirect(arg); word != "" {
 			return fmt.Sprintf("the command line of miner %s has %q in it: an address belongs into a Wallet, a server into a Pool", order.Miner, word)
 		}
 	}
-	if why := unreadable(order.Command); why != "" {
+	if why := explainOpaque(order.Command); why != "" {
 		return fmt.Sprintf("the command line of miner %s %s, and the payout key has not signed it: sluice wallet sign", order.Miner, why)
 	}
 	return ""
 }
 
-func within(some, all []string) bool {
+func isSubset(some, all []string) bool {
 	return len(some) > 0 && !slices.ContainsFunc(some, func(e string) bool { return !slices.Contains(all, e) })
 }

@@ -110,13 +110,13 @@ func TestJudge(t *testing.T) {
 func TestStray(t *testing.T) {
 	for _, fine := range []string{"--api-bind-http", "127.0.0.1:{api.port}", "--http-host=127.0.0.1", "{pool.host}:{pool.port}", "0.0.0.0:{api.port}", "R:127.0.0.1", "[::1]:4028", "http://127.0.0.1:1/x", "--algo", "x", "12:30", "{{a}}",
 		"stratum+tcp://{pool.host}:{pool.port}", "{wallet.address}.{node}-{device.slot}", "--config=/opt/miners/a.json", "localhost:80", "/var/lib/miners0123456789012345678901234567/a"} {
-		if word := stray(fine); word != "" {
+		if word := findRedirect(fine); word != "" {
 			t.Errorf("%q leads elsewhere by %q", fine, word)
 		}
 	}
 	for _, bad := range []string{"stratum+ssl://evil.example:1", "http://evil/", "192.0.2.1:3333", "-o=a.example:443", "RUvFyDuZGMixC3Wav6WbTpssby27B9GrYU", "kaspa:qrv7p0t9pfrvsy44tq9hp6lss2vrtczmav3vefa3y6r8lp6dqq4lsw0afea28",
 		"{wallet.address},1BvBMSEYstWetqTFn5Au4m4GFg7xJaNVN2", "user@evil.example:22"} {
-		if stray(bad) == "" {
+		if findRedirect(bad) == "" {
 			t.Errorf("%q passes", bad)
 		}
 	}

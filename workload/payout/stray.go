@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// shortest is how many letters and digits in a row may be an address: one of Bitcoin has
-// 26 at least. No option of a miner is that long.
-const shortest = 26
+// minAddressLen is the shortest run of letters and digits that may be an address: a Bitcoin address
+// has at least 26. No option of a miner is that long.
+const minAddressLen = 26
 
-// stray finds, in an argument as its Miner document has it, what could lead money
-// elsewhere: a text as long as an address, or a server that is not this machine.
-func stray(arg string) string {
-	for _, word := range words(literal(arg)) {
-		if leadsAway(word) {
+// findRedirect returns a word of an unexpanded Miner argument that could send money elsewhere: a text
+// as long as an address, or a server other than this machine.
+func findRedirect(arg string) string {
+	for _, word := range words(withoutPlaceholders(arg)) {
+		if mayRedirect(word) {
 			return word
 		}
 	}
@@ -24,9 +24,9 @@ func words(arg string) []string {
 	return strings.FieldsFunc(arg, func(r rune) bool { return strings.ContainsRune(" \x00=,;\"'", r) })
 }
 
-func leadsAway(word string) bool {
+func mayRedirect(word string) bool {
 	if strings.HasPrefix(word, "/") {
-		return false // a file
+		return false // It is a file.
 	}
 	run := 0
 	for _, r := range word {
@@ -34,19 +34,19 @@ func leadsAway(word string) bool {
 		if !alphanumeric(r) {
 			run = 0
 		}
-		if run >= shortest {
+		if run >= minAddressLen {
 			return true
 		}
 	}
-	return leads(word)
+	return namesRemoteServer(word)
 }
 
 func alphanumeric(r rune) bool {
 	return ('0' <= r && r <= '9') || ('A' <= r && r <= 'Z') || ('a' <= r && r <= 'z')
 }
 
-// leads reports whether a word names another machine and a port of it.
-func leads(word string) bool {
+// namesRemoteServer reports whether a word names another machine, with a scheme or a port.
+func namesRemoteServer(word string) bool {
 	_, rest, schemed := strings.Cut(word, "://")
 	if !schemed {
 		rest = word
@@ -70,8 +70,8 @@ func numeral(s string) bool {
 	return s != "" && strings.Trim(s, "0123456789") == ""
 }
 
-// literal is an argument without its placeholders, with a NUL for each.
-func literal(arg string) string {
+// withoutPlaceholders replaces each placeholder of an argument with a NUL.
+func withoutPlaceholders(arg string) string {
 	var b strings.Builder
 	for arg != "" {
 		open := strings.IndexByte(arg, '{')

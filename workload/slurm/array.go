@@ -7,18 +7,18 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// ParseArray reads the indices of an array as --array has them: 0-15, 0-15:4 or 1,3,5, each
-// perhaps with %8 for so many at once.
+// ParseArray parses the value of --array: 0-15, 0-15:4 or 1,3,5, optionally with %8 to run at most
+// eight at once.
 func ParseArray(text string) (*Array, error) { return parseArray(text) }
 
-// Vars are what all jobs of an array find in their environment.
+// Vars returns the environment variables that all jobs of an array share.
 func (a Array) Vars() map[string]string {
 	return map[string]string{"SLURM_ARRAY_TASK_COUNT": strconv.Itoa(len(a.Indices)), "SLURM_ARRAY_TASK_MIN": strconv.Itoa(a.Indices[0]),
 		"SLURM_ARRAY_TASK_MAX": strconv.Itoa(a.Indices[len(a.Indices)-1]), "SLURM_ARRAY_TASK_STEP": strconv.Itoa(a.Step)}
 }
 
-// Task is the job of one index of an array whose jobs are else like s. first is the number of
-// the array's first job, and empty for that itself.
+// Task returns the spec for one index of an array, based on s. first is the id of the array's first
+// job, and is empty for that job itself.
 func Task(s workload.Spec, index int, first string) workload.Spec {
 	suffix := "-" + strconv.Itoa(index)
 	s.Name = s.Name[:min(len(s.Name), 63-len(suffix))] + suffix

@@ -9,13 +9,13 @@ import (
 
 // Bind says which GPUs of its node a task of a step sees: --gpu-bind.
 type Bind struct {
-	Kind  string   `json:"kind,omitempty"`  // a name below; empty = by --gpus-per-task
-	Tasks int      `json:"tasks,omitempty"` // for each GPU, of BindSingle
-	GPUs  int      `json:"gpus,omitempty"`  // for each task, of BindPerTask
-	Masks []uint64 `json:"masks,omitempty"` // GPUs of each task, of BindMap
+	Kind  string   `json:"kind,omitempty"`  // Empty means binding by --gpus-per-task.
+	Tasks int      `json:"tasks,omitempty"` // Tasks is the tasks per GPU, for BindSingle.
+	GPUs  int      `json:"gpus,omitempty"`  // GPUs is the GPUs per task, for BindPerTask.
+	Masks []uint64 `json:"masks,omitempty"` // Masks holds each task's GPUs, for BindMap.
 }
 
-// What Bind.Kind may be.
+// These are the values of Bind.Kind.
 const (
 	BindNone    = "none"
 	BindSingle  = "single"
@@ -23,7 +23,7 @@ const (
 	BindMap     = "map"
 )
 
-// parseBind reads [verbose,]TYPE. The second result is what has no effect.
+// parseBind parses [verbose,]TYPE. The second result is a warning if the type has no effect.
 func parseBind(v string) (Bind, string, error) {
 	v = strings.TrimPrefix(v, "verbose,")
 	kind, rest, _ := strings.Cut(v, ":")
@@ -48,7 +48,7 @@ func parseBind(v string) (Bind, string, error) {
 	return Bind{}, "", fmt.Errorf("%q is none of closest, map:LIST, mask:LIST, none, per_task:N and single:N", v)
 }
 
-// maxMasks bounds a list, with the repetitions that it names.
+// maxMasks limits the length of a list after its repetitions are expanded.
 const maxMasks = 4096
 
 // parseMasks reads GPU numbers, or hexadecimal masks of them, with repetitions as in
@@ -81,8 +81,7 @@ func parseMasks(list string, hex bool) ([]uint64, error) {
 	return masks, nil
 }
 
-// Fits refuses a binding by which a task sees none of the n GPUs that its step has on
-// a node.
+// Fits returns an error if the binding leaves a task without any of the step's n GPUs on a node.
 func (b Bind) Fits(n int) error {
 	for i := range b.Masks {
 		if len(b.Visible(i, n, 0)) == 0 {
@@ -92,8 +91,8 @@ func (b Bind) Fits(n int) error {
 	return nil
 }
 
-// Visible are the places, of the n GPUs that a step has on a node, that one of its
-// tasks there sees. perTask is what --gpus-per-task asks for; 0 = all.
+// Visible returns the indices, among the step's n GPUs on a node, that a task sees. perTask is the
+// value of --gpus-per-task; 0 means all.
 func (b Bind) Visible(task, n, perTask int) []int {
 	var all []int
 	for i := range n {

@@ -24,15 +24,15 @@ func Succeeds(next, job workload.Spec) bool {
 		(same(VarSignal) && next.Gang.GPUs == job.Gang.GPUs)
 }
 
-// Lead is how long before its time limit a script gets its --signal; false where it asks for none.
+// Lead returns how long before its time limit a script gets its --signal, or false if it asks for none.
 func Lead(job workload.Spec) (time.Duration, bool) {
 	_, text, asked := strings.Cut(job.Run.Env[VarSignal], "@")
 	seconds, err := strconv.ParseInt(text, 10, 32)
 	return time.Duration(seconds) * time.Second, asked && err == nil
 }
 
-// EndGrace is how long a job that ends for good has between SIGTERM and SIGKILL. The longer time
-// that --signal asks for is for saving and going on.
+// EndGrace returns the time between SIGTERM and SIGKILL for a job that ends for good. The longer time
+// of --signal applies only to a job that saves and resumes.
 func EndGrace(job workload.Spec, grace time.Duration) time.Duration {
 	if _, asked := Lead(job); asked {
 		return min(grace, killWait)

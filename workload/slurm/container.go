@@ -10,15 +10,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Container is what the options of pyxis ask for, with which Slurm's users start
-// containers: --container-image and those beside it.
+// Container holds --container-image and the related options of pyxis, the plugin with which Slurm's
+// users start containers.
 type Container struct {
-	Image  string   `json:"image,omitempty"`  // as docker names it; empty = none
-	Mounts []string `json:"mounts,omitempty"` // as workload.ParseMount reads them
+	Image  string   `json:"image,omitempty"`  // Image is a docker reference, or empty for none.
+	Mounts []string `json:"mounts,omitempty"` // Each is in the form that workload.ParseMount reads.
 	Dir    string   `json:"workdir,omitempty"`
-	Env    []string `json:"env,omitempty"` // variables that go before the image's own
+	Env    []string `json:"env,omitempty"` // These variables override the image's own.
 	Home   bool     `json:"home,omitempty"`
-	Name   string   `json:"name,omitempty"` // by which later steps of the job mean this one
+	Name   string   `json:"name,omitempty"` // Later steps of the job refer to it by this name.
 }
 
 // VarContainer is the variable by which a script and its steps know their container.
@@ -27,7 +27,7 @@ const VarContainer = "SLUICE_CONTAINER"
 // VarWithin is set inside of a container.
 const VarWithin = "SLUICE_WITHIN"
 
-// ContainerOf reads the container that an environment names; one without an image is none.
+// ContainerOf reads the container from an environment. A result without an image means none.
 func ContainerOf(env func(string) string) (c Container, err error) {
 	if text := env(VarContainer); text != "" {
 		err = json.Unmarshal([]byte(text), &c)
@@ -36,18 +36,18 @@ func ContainerOf(env func(string) string) (c Container, err error) {
 }
 
 func (c Container) String() string {
-	text, _ := json.Marshal(c) // of texts: it cannot fail
+	text, _ := json.Marshal(c) // Encoding strings cannot fail.
 	return string(text)
 }
 
-// containerOption reports the options that Container.take knows.
+// containerOption reports whether Container.setOption handles an option.
 func containerOption(name string) bool {
 	return (strings.HasPrefix(name, "container-") && name != "container-id") || strings.HasPrefix(name, "no-container-")
 }
 
-// take reads one option. dir is what relative paths count from. The note says what of it has
-// no effect here.
-func (c *Container) take(option, v, dir string) (note string, err *workload.Error) {
+// setOption applies one option. Relative paths are resolved against dir. The note says what has no
+// effect here.
+func (c *Container) setOption(option, v, dir string) (note string, err *workload.Error) {
 	switch option {
 	case "container-image":
 		c.Image, note, err = parseImage(v)
@@ -114,8 +114,8 @@ func parseImage(text string) (image, note string, err *workload.Error) {
 	return image, note, nil
 }
 
-// holds are flags of mounts that are so here anyway.
-var holds = []string{"rw", "bind", "rbind", "private", "rprivate", "slave", "rslave", "nosuid", "nodev", "x-create=auto", "x-create=dir", "x-create=file"}
+// impliedMountFlags are the mount flags that always apply here.
+var impliedMountFlags = []string{"rw", "bind", "rbind", "private", "rprivate", "slave", "rslave", "nosuid", "nodev", "x-create=auto", "x-create=dir", "x-create=file"}
 
 // parseMounts reads SRC[:DST[:FLAG+FLAG]],...
 func parseMounts(text, dir string) (mounts []string, note string, err *workload.Error) {
@@ -129,7 +129,7 @@ func parseMounts(text, dir string) (mounts []string, note string, err *workload.
 		if len(parts) > 2 {
 			flags = parts[2]
 		}
-		if len(parts) == 2 && (to == "ro" || to == "rw") { // as docker takes it
+		if len(parts) == 2 && (to == "ro" || to == "rw") { // Docker accepts this form too.
 			to, flags = from, to
 		}
 		switch {
@@ -150,7 +150,7 @@ func parseMounts(text, dir string) (mounts []string, note string, err *workload.
 			switch {
 			case flag == "ro":
 				mount += ":ro"
-			case flag != "" && !slices.Contains(holds, flag):
+			case flag != "" && !slices.Contains(impliedMountFlags, flag):
 				notes = append(notes, fmt.Sprintf("the flag %s of %q has no effect", flag, item))
 			}
 		}
@@ -164,11 +164,11 @@ func parseMounts(text, dir string) (mounts []string, note string, err *workload.
 	return mounts, strings.Join(notes, "; "), nil
 }
 
-// container takes the options of a script's own container.
+// container applies the options of the script's own container.
 func (c *compiler) container(j *Job) error {
 	var box Container
 	var given option
-	for _, k := range kinds { // in this order: what denies stands behind what it denies
+	for _, k := range kinds { // In this order, a --no- option follows the one that it negates.
 		o, ok := c.set[k.name]
 		if !ok || !containerOption(k.name) {
 			continue
@@ -177,7 +177,7 @@ func (c *compiler) container(j *Job) error {
 		if d, moved := c.set["chdir"]; moved && path.IsAbs(d.value) {
 			dir = d.value
 		}
-		note, err := box.take(k.name, o.value, dir)
+		note, err := box.setOption(k.name, o.value, dir)
 		if err != nil {
 			return o.bad("%w", err)
 		}
@@ -196,7 +196,7 @@ func (c *compiler) container(j *Job) error {
 	}
 	j.Container = &box
 	rest := box
-	rest.Image, rest.Mounts = "", nil // those are the job's own
+	rest.Image, rest.Mounts = "", nil // The job's spec carries these.
 	c.env(j, VarContainer, rest.String())
 	return nil
 }
@@ -204,9 +204,9 @@ func (c *compiler) container(j *Job) error {
 // ContainerOption is one option of a step about its container.
 type ContainerOption struct{ Name, Value string }
 
-// With is the container of a step that says so much of it: one of its own where it names an
-// image or an earlier container, else the job's with what it changes. dir is where srun was
-// called; the notes say what has no effect.
+// With returns a step's container. It is a new one if the options name an image or an earlier
+// container, and otherwise the job's with the options applied. dir is where srun was called. The notes
+// say what has no effect.
 func (c Container) With(options []ContainerOption, dir string) (Container, []string, error) {
 	own := func(o ContainerOption) bool { return o.Name == "container-image" || o.Name == "container-name" }
 	if slices.ContainsFunc(options, own) {
@@ -214,7 +214,7 @@ func (c Container) With(options []ContainerOption, dir string) (Container, []str
 	}
 	var notes []string
 	for _, o := range options {
-		note, err := c.take(o.Name, o.Value, dir)
+		note, err := c.setOption(o.Name, o.Value, dir)
 		if err != nil {
 			return c, nil, workload.Errorf(workload.Invalid, "srun: --%s: %w", o.Name, err)
 		}

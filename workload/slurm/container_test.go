@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The forms in which people write images for enroot and for docker.
+// Images are accepted in the forms of both enroot and docker.
 func TestImagesAsPeopleWriteThem(t *testing.T) {
 	digest := "@sha256:" + strings.Repeat("a", 64)
 	for text, want := range map[string]string{
@@ -65,7 +65,7 @@ func TestMountsOfContainers(t *testing.T) {
 	}
 }
 
-// A script's container is its steps', unless they name another; the last word counts.
+// Steps inherit the script's container unless they name another. The last option wins.
 func TestContainersOfScriptAndSteps(t *testing.T) {
 	j, err := Compile(Input{File: "job.sh", Dir: "/run", Env: []string{"PYXIS_CONTAINER_IMAGE=unused", "PYXIS_CONTAINER_WORKDIR=/w"},
 		Script:  []byte("#!/bin/bash\n" + gpu + "#SBATCH --container-image=a:1 --container-mounts=/x --container-writable\n"),

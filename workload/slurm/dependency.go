@@ -9,12 +9,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// dependency is --dependency as read: conditions in their order, of which those named by
-// like mean, for each index of an array, the same index of the other.
+// dependency is a parsed --dependency. Under the conditions listed in sameIndex, each index of an
+// array waits for the same index of the other array.
 type dependency struct {
-	after  []workload.After
-	like   []int // positions in after
-	single int   // way of singleton; noWay: it is not asked for
+	after        []workload.After
+	sameIndex    []int // These are positions in after.
+	singletonWay int   // This is the After.Way of singleton, or noWay if it is not given.
 }
 
 const noWay = -1
@@ -24,12 +24,12 @@ var conditions = map[string]string{
 	"after": workload.OnStart, "afterany": workload.OnEnd, "afterok": workload.OnSuccess, "aftercorr": workload.OnSuccess, "afternotok": workload.OnFailure,
 }
 
-// parseDependency reads TYPE:JOB[:JOB...][,TYPE:JOB...], where all must hold, or the same
-// with ?, where one is enough. JOB may be that of an array, JOB_INDEX or JOB_[INDICES]:
-// whoever knows the jobs puts the ids they stand for in their place.
+// parseDependency parses TYPE:JOB[:JOB...][,TYPE:JOB...], where all must hold, or the same with ?,
+// where one is enough. JOB may be an array's id, JOB_INDEX or JOB_[INDICES]; the caller resolves these
+// to job ids.
 func parseDependency(s string) (dependency, error) {
-	d := dependency{single: noWay}
-	if s = strings.TrimSpace(s); s == "" || s == "0" { // a chain's first job, in a script that fills in the one before
+	d := dependency{singletonWay: noWay}
+	if s = strings.TrimSpace(s); s == "" || s == "0" { // A script that chains jobs passes this for the first.
 		return d, nil
 	}
 	parts, any, err := splitDependency(s)
@@ -41,7 +41,7 @@ func parseDependency(s string) (dependency, error) {
 		kind, list, named := strings.Cut(part, ":")
 		kind = strings.ToLower(kind)
 		if kind == "singleton" && !named {
-			d.single = way
+			d.singletonWay = way
 		} else {
 			if kind != "" && kind[0] >= '0' && kind[0] <= '9' {
 				kind, list, named = "afterany", part, true
@@ -59,7 +59,7 @@ func parseDependency(s string) (dependency, error) {
 					return d, err
 				}
 				if kind == "aftercorr" {
-					d.like = append(d.like, len(d.after))
+					d.sameIndex = append(d.sameIndex, len(d.after))
 				}
 				if any {
 					a.Way = way

@@ -10,15 +10,15 @@ import (
 // Distribution says in which order the nodes of a step take its tasks: --distribution. The
 // zero value is block, by which the first node has the first tasks.
 type Distribution struct {
-	// Plane tasks at a time go to each node in turn: 1 is cyclic. Below 0 the size is that of
+	// Plane is how many tasks go to each node in turn; 1 is cyclic. A negative value means the size in
 	// SLURM_DIST_PLANESIZE.
 	Plane int `json:"plane,omitempty"`
-	// Listed: --nodelist, or the file of SLURM_HOSTFILE, names a node for each task.
+	// Listed is true if --nodelist, or the file SLURM_HOSTFILE, names a node for each task.
 	Listed bool `json:"listed,omitempty"`
 }
 
-// parseDistribution reads the value of --distribution. Within reports that it also says how
-// tasks lie within a node.
+// parseDistribution parses the value of --distribution. within is true if the value also says how
+// tasks are placed within a node.
 func parseDistribution(v string) (d Distribution, within bool, err error) {
 	bad := fmt.Errorf("%q is no distribution: write block, cyclic, plane=N or arbitrary, and :block, :cyclic or :fcyclic behind it", v)
 	nodes, pack, packed := strings.Cut(strings.ToLower(v), ",")
@@ -54,7 +54,7 @@ func parseDistribution(v string) (d Distribution, within bool, err error) {
 	return d, packed || len(parts) > 1, nil
 }
 
-// Sized puts the size of SLURM_DIST_PLANESIZE in its place.
+// Sized fills in a missing plane size from SLURM_DIST_PLANESIZE.
 func (d Distribution) Sized(env func(string) string) Distribution {
 	if d.Plane < 0 {
 		n, _ := strconv.Atoi(env("SLURM_DIST_PLANESIZE"))
@@ -63,7 +63,7 @@ func (d Distribution) Sized(env func(string) string) Distribution {
 	return d
 }
 
-// Counts shares tasks out where planes go to the nodes in turn.
+// Counts returns each node's number of tasks when planes go to the nodes in turn.
 func (d Distribution) Counts(tasks, nodes int) []int {
 	counts := make([]int, nodes)
 	for i := 0; tasks > 0; i = (i + 1) % nodes {
@@ -74,7 +74,7 @@ func (d Distribution) Counts(tasks, nodes int) []int {
 	return counts
 }
 
-// Order lists for each task the place of its node, of which each takes as many as counts says.
+// Order returns the index of each task's node. counts holds each node's number of tasks.
 func (d Distribution) Order(counts []int) []int {
 	var order []int
 	left := slices.Clone(counts)

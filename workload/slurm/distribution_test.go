@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Which node each task of a step goes to.
+// The distribution decides which node gets each task of a step.
 func TestDistribution(t *testing.T) {
 	for value, want := range map[string]string{
 		"block": "[0 0 0 1 1]", "*": "[0 0 0 1 1]", "block:cyclic": "[0 0 0 1 1]", "pack": "[0 0 0 1 1]", "block:*:fcyclic,NoPack": "[0 0 0 1 1]",

@@ -2,7 +2,7 @@ package slurm
 
 import "strings"
 
-// exclusions are options of which a job can have one: two say different things of the same.
+// exclusions are the groups of mutually exclusive options.
 var exclusions = [][]string{
 	{"mem", "mem-per-cpu", "mem-per-gpu"},
 	{"cpus-per-task", "cpus-per-gpu"},
@@ -11,16 +11,16 @@ var exclusions = [][]string{
 	{"ntasks-per-gpu", "ntasks-per-node"},
 }
 
-// exclude leaves one of the options that exclude each other. As under Slurm those that are
-// written go before those of variables, and here also before those of an earlier part; two
-// that are written, or two variables, are an error.
-func (c *compiler) exclude() error {
+// resolveExclusions keeps one option of each exclusive group. As under Slurm, a written option
+// overrides a variable, and here both override an option inherited from an earlier part. Two written
+// options, or two variables, are an error.
+func (c *compiler) resolveExclusions() error {
 	rank := func(o option) int {
 		switch {
 		case !c.own[o.kind.name]:
 			return 1
 		case o.at != commandLine && !strings.Contains(o.at, ":"):
-			return 2 // a variable
+			return 2 // It comes from a variable.
 		}
 		return 3
 	}

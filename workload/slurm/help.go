@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// calls is how the tools that submit are called, behind their options.
-var calls = map[string]string{"sbatch": "script [args...]", Srun: "executable [args...]", Salloc: "[command [args...]]"}
+// usageArgs holds the arguments that follow the options of each submitting tool.
+var usageArgs = map[string]string{"sbatch": "script [args...]", Srun: "executable [args...]", Salloc: "[command [args...]]"}
 
-// options are those that a tool takes, by name.
+// options returns the options that a tool accepts, sorted by name.
 func options(tool string) []kind {
 	all := slices.Clone(kinds)
 	if tool != "sbatch" {
@@ -20,8 +20,8 @@ func options(tool string) []kind {
 	return all
 }
 
-// written is an option with the place of its value.
-func (k kind) written() string {
+// synopsis formats an option with a placeholder for its value.
+func (k kind) synopsis() string {
 	switch k.takes {
 	case value:
 		return "--" + k.name + "=VALUE"
@@ -31,25 +31,25 @@ func (k kind) written() string {
 	return "--" + k.name
 }
 
-// Usage is --usage of a tool that submits, and Help its --help: programs look there for the
-// options that they may use.
+// Usage returns the --usage text of a submitting tool. Programs search it, and Help, for the options
+// that they may use.
 func Usage(tool string) string {
 	text := "Usage: " + tool
 	for _, k := range options(tool) {
-		text += " [" + k.written() + "]"
+		text += " [" + k.synopsis() + "]"
 	}
-	return text + " " + calls[tool] + "\n"
+	return text + " " + usageArgs[tool] + "\n"
 }
 
-// Help lists the options, each with what it lacks here.
+// Help returns the --help text, which lists the options and their limits here.
 func Help(tool string) string {
-	text := "Usage: " + tool + " [OPTIONS...] " + calls[tool] + "\n\nOptions, as Slurm's manual has them; docs/from-slurm.md says what differs:\n"
+	text := "Usage: " + tool + " [OPTIONS...] " + usageArgs[tool] + "\n\nOptions, as Slurm's manual has them; docs/from-slurm.md says what differs:\n"
 	for _, k := range options(tool) {
 		short := "    "
 		if k.short != 0 {
 			short = "-" + string(k.short) + ", "
 		}
-		text += strings.TrimRight(fmt.Sprintf("  %s%-32s %s", short, k.written(), k.hint), " ") + "\n"
+		text += strings.TrimRight(fmt.Sprintf("  %s%-32s %s", short, k.synopsis(), k.hint), " ") + "\n"
 	}
 	return text
 }

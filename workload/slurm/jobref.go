@@ -6,20 +6,20 @@ import (
 	"strings"
 )
 
-// JobRef is what people and squeue write for jobs: 12 for a job or a whole array,
-// 12_3 for one index, 12_* and 12_[1,4-6%2] for several, 12+1 for one of unlike parts.
+// JobRef is a reference to jobs, as people and squeue write it: 12 for a job or a whole array, 12_3
+// for one index, 12_* and 12_[1,4-6%2] for several, and 12+1 for a part of a heterogeneous job.
 type JobRef struct {
-	Text string
-	job  string
-	unit int    // the part from 1; 0 = all
-	some bool   // only the indices of spans
-	part []span // in which
+	Text       string
+	job        string
+	partNumber int  // This counts from 1; 0 means all parts.
+	hasIndices bool // If set, only the indices in spans are meant.
+	spans      []span
 }
 
-// JobRefs reads a list with commas. What is no reference names no job.
+// JobRefs parses a comma-separated list. An invalid item yields a reference that matches no job.
 func JobRefs(list string) []JobRef {
 	var out []JobRef
-	start, inside := 0, false // brackets, where a comma stands between indices
+	start, inside := 0, false // Inside brackets, a comma separates indices.
 	for i := range len(list) + 1 {
 		switch {
 		case i < len(list) && (list[i] == '[' || list[i] == ']'):
@@ -36,14 +36,14 @@ func JobRefs(list string) []JobRef {
 
 func parseRef(text string) JobRef {
 	r := JobRef{Text: text}
-	bare, _, _ := strings.Cut(text, ".") // a step is its job
+	bare, _, _ := strings.Cut(text, ".") // A step refers to its job.
 	bare, unit, parted := strings.Cut(bare, "+")
 	if parted {
 		n, err := strconv.ParseUint(unit, 10, 16)
 		if err != nil {
 			return r
 		}
-		r.unit = int(n) + 1
+		r.partNumber = int(n) + 1
 	}
 	id, indices, some := strings.Cut(bare, "_")
 	if _, err := strconv.ParseUint(id, 10, 64); err != nil {
@@ -58,43 +58,43 @@ func parseRef(text string) JobRef {
 			return r
 		}
 	}
-	indices, _, _ = strings.Cut(indices, "%") // how many may run at once names none
+	indices, _, _ = strings.Cut(indices, "%") // The throttle selects no index.
 	for part := range strings.SplitSeq(indices, ",") {
 		s, why := parseSpan(part)
 		if why != "" {
 			return r
 		}
-		r.part = append(r.part, s)
+		r.spans = append(r.spans, s)
 	}
-	r.job, r.some = id, true
+	r.job, r.hasIndices = id, true
 	return r
 }
 
-// Job is the id before the indices; "" where the text is no reference.
+// Job returns the id before the indices, or "" if the reference is invalid.
 func (r JobRef) Job() string { return r.job }
 
-// Part is which of a job's unlike parts it names, from 0; -1 for all of them.
-func (r JobRef) Part() int { return r.unit - 1 }
+// Part returns the part of a heterogeneous job that is named, from 0, or -1 for all parts.
+func (r JobRef) Part() int { return r.partNumber - 1 }
 
-// Whole names the same without its part, which is no job of its own.
+// Whole returns the reference without its part, since a part is not a job of its own.
 func (r JobRef) Whole() string {
 	job, _, _ := strings.Cut(r.Text, "+")
 	return job
 }
 
-// Step is what stands behind the job: 0 or batch; "" for all of it.
+// Step returns the step that is named, such as 0 or batch, or "" for the whole job.
 func (r JobRef) Step() string {
 	_, step, _ := strings.Cut(r.Text, ".")
 	return step
 }
 
-// Names reports whether it names a job: by the job's own id, or by the id of its array,
-// which is that of the array's first job, with its index or without. Outside an array
-// both are empty.
+// Names reports whether the reference matches a job, either by its own id or by its array's id, with
+// or without the index. An array's id is that of its first job. Outside an array, array and index are
+// empty.
 func (r JobRef) Names(id, array, index string) bool {
-	if !r.some {
+	if !r.hasIndices {
 		return r.job != "" && (r.job == id || r.job == array)
 	}
 	i, err := strconv.ParseUint(index, 10, 31)
-	return err == nil && r.job == array && slices.ContainsFunc(r.part, func(s span) bool { return i >= s.from && i <= s.to && (i-s.from)%s.step == 0 })
+	return err == nil && r.job == array && slices.ContainsFunc(r.spans, func(s span) bool { return i >= s.from && i <= s.to && (i-s.from)%s.step == 0 })
 }

@@ -9,26 +9,25 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Unlike parts of one job stand in a script between lines of "#SBATCH hetjob", and on a
-// command line between words that are a colon. They become one gang, so that all start
-// together or none does. All its nodes have as many GPUs; which of them are whose, the job's
-// keeper knows by VarParts.
+// The parts of a heterogeneous job are separated by "#SBATCH hetjob" in a script, and by a colon on a
+// command line. They become one gang, so that all start together or none does. Every node of the gang
+// has the same number of GPUs. VarParts tells the job's keeper which of them belong to which part.
 
 // separator stands between the options of two parts on a command line.
 const separator = ":"
 
-// anew are the options that a part does not take over from the one before it, as Slurm's
-// table of options has it.
-var anew = []string{"bb", "consolidate-segments", "constraint", "contiguous", "core-spec", "cores-per-socket", "cpu-freq", "cpus-per-gpu", "cpus-per-task", "distribution", "exclusive", "external",
+// notInherited lists the options that a part does not inherit from the one before it, following
+// Slurm's table of options.
+var notInherited = []string{"bb", "consolidate-segments", "constraint", "contiguous", "core-spec", "cores-per-socket", "cpu-freq", "cpus-per-gpu", "cpus-per-task", "distribution", "exclusive", "external",
 	"extra-node-info", "gpu-bind", "tres-bind", "gpu-freq", "gpus", "gpus-per-node", "gpus-per-socket", "gpus-per-task", "tres-per-task", "gres", "gres-flags", "hint", "licenses", "mail-type", "mail-user",
 	"mem-bind", "mem-per-cpu", "mem-per-gpu", "mincpus", "network", "nodefile", "nodelist", "nodes", "ntasks", "ntasks-per-core", "ntasks-per-node", "ntasks-per-socket", "ntasks-per-tres", "ntasks-per-gpu",
 	"overcommit", "oversubscribe", "partition", "resv-ports", "segment", "sockets-per-node", "spread-job", "spread-segments", "switches", "thread-spec", "threads-per-core", "tmp", "use-min-nodes"}
 
-// ofEach are others that count for each part by itself.
-var ofEach = []string{"mem", "job-name"}
+// perPartOptions lists further options that may differ between parts.
+var perPartOptions = []string{"mem", "job-name"}
 
-// sections splits what stands between separators.
-func sections(words []string) [][]string {
+// splitSections splits a command line at its separators.
+func splitSections(words []string) [][]string {
 	out := [][]string{nil}
 	for _, w := range words {
 		if w == separator {
@@ -42,7 +41,7 @@ func sections(words []string) [][]string {
 
 // inSection puts options in front of those of one part.
 func inSection(words []string, part int, options []string) []string {
-	all := sections(words)
+	all := splitSections(words)
 	for len(all) <= part {
 		all = append(all, nil)
 	}
@@ -65,7 +64,7 @@ func compileParts(in Input) ([]Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	line := sections(in.Options)
+	line := splitSections(in.Options)
 	if max(len(script), len(line)) > maxParts {
 		return nil, workload.Errorf(workload.Invalid, "%s: has more than %d parts", in.File, maxParts)
 	}
@@ -92,10 +91,10 @@ func compileParts(in Input) ([]Job, error) {
 		}
 		if i == 0 {
 			first = c
-		} else if err := c.differs(first); err != nil {
+		} else if err := c.checkPartOptions(first); err != nil {
 			return nil, err
 		}
-		if err := c.exclude(); err != nil {
+		if err := c.resolveExclusions(); err != nil {
 			return nil, err
 		}
 		j, err := c.job()
@@ -105,17 +104,17 @@ func compileParts(in Input) ([]Job, error) {
 		j.part = i
 		jobs = append(jobs, j)
 		set = maps.Clone(c.set)
-		for _, name := range anew {
+		for _, name := range notInherited {
 			delete(set, name)
 		}
 	}
 	return jobs, nil
 }
 
-// Line reads the options of sbatch alone, so that one that is wrong is told before the script
-// is waited for. It reports whether --wrap is among them.
+// Line parses only the options of sbatch, so that a wrong one is reported before waiting for the
+// script. It reports whether --wrap is among them.
 func Line(options []string) (wrapped bool, err error) {
-	for _, section := range sections(options) {
+	for _, section := range splitSections(options) {
 		c := &compiler{set: map[string]option{}, own: map[string]bool{}}
 		var words []word
 		for _, o := range section {
@@ -129,11 +128,11 @@ func Line(options []string) (wrapped bool, err error) {
 	return wrapped, nil
 }
 
-// differs says what a part asks for that only a whole job can have.
-func (c *compiler) differs(first *compiler) error {
+// checkPartOptions refuses, or warns of, a part's options that only a whole job can have.
+func (c *compiler) checkPartOptions(first *compiler) error {
 	for _, k := range kinds {
 		o, given := c.set[k.name]
-		if !given || o.kind.hint != "" || (o.value == first.set[k.name].value && first.set[k.name].at != "") || slices.Contains(anew, k.name) || slices.Contains(ofEach, k.name) {
+		if !given || o.kind.hint != "" || (o.value == first.set[k.name].value && first.set[k.name].at != "") || slices.Contains(notInherited, k.name) || slices.Contains(perPartOptions, k.name) {
 			continue
 		}
 		switch {
@@ -146,8 +145,8 @@ func (c *compiler) differs(first *compiler) error {
 	return nil
 }
 
-// Join makes one job of its parts. room is how many GPUs so many nodes of the fleet have
-// each; nil where that is not known.
+// Join merges the parts into one job. room returns how many GPUs each of the given number of nodes can
+// offer; it is nil if the fleet is unknown.
 func Join(parts []Job, room func(nodes int) int) (Job, error) {
 	if len(parts) == 1 {
 		return parts[0], nil
@@ -165,16 +164,16 @@ func Join(parts []Job, room func(nodes int) int) (Job, error) {
 		}
 		g := p.Spec.Gang
 		if g.Part != (workload.PartWish{}) {
-			j.Warnings = append(j.Warnings, Warning{At: file, Option: "--gres", Text: "shard or mps" + onePart})
+			j.Warnings = append(j.Warnings, Warning{At: file, Option: "--gres", Text: "shard or mps" + wholeGPUWarning})
 		}
 		c := claim{nodes: g.GPUs / g.PerNode, gpus: g.PerNode}
 		if p.bare {
 			c.gpus = 0
 		}
 		asked = append(asked, c)
-		models, fits := sameModels(j.Spec.Gang.Models, g.Models)
+		models, fits := commonModels(j.Spec.Gang.Models, g.Models)
 		if !bare && p.bare {
-			continue // its words for nodes are no wish for GPUs
+			continue // Its node constraints do not request a GPU model.
 		}
 		if !fits {
 			return Job{}, workload.Errorf(workload.Invalid, "%s: the parts ask for unlike GPUs, %s and %s: all that a job gets are of one kind", file, modelList(j.Spec.Gang.Models), modelList(g.Models)).
@@ -182,7 +181,7 @@ func Join(parts []Job, room func(nodes int) int) (Job, error) {
 		}
 		j.Spec.Gang.Models, j.GPUType = models, cmpOr(j.GPUType, p.GPUType)
 	}
-	seats, nodes, perNode := packed(asked, room)
+	seats, nodes, perNode := packParts(asked, room)
 	if nodes*perNode > workload.MaxGang {
 		return Job{}, workload.Errorf(workload.Invalid, "%s: asks for %d GPUs; a job may have %d", file, nodes*perNode, workload.MaxGang)
 	}
@@ -194,8 +193,8 @@ func Join(parts []Job, room func(nodes int) int) (Job, error) {
 		}
 	}
 	j.Spec.Gang.GPUs, j.Spec.Gang.PerNode = nodes*perNode, perNode
-	j.Spec.Run.CPUs = bound(parts, asked, seats, nodes, func(r workload.Run) workload.HostShare { return r.CPUs })
-	j.Spec.Run.Memory = bound(parts, asked, seats, nodes, func(r workload.Run) workload.HostShare { return r.Memory })
+	j.Spec.Run.CPUs = hostLimit(parts, asked, seats, nodes, func(r workload.Run) workload.HostShare { return r.CPUs })
+	j.Spec.Run.Memory = hostLimit(parts, asked, seats, nodes, func(r workload.Run) workload.HostShare { return r.Memory })
 	env, all := maps.Clone(j.Spec.Run.Env), make([]Part, len(parts))
 	idle := nodes * perNode
 	for i, p := range parts {
@@ -213,7 +212,7 @@ func Join(parts []Job, room func(nodes int) int) (Job, error) {
 	if idle > 0 && !bare {
 		j.Warnings = append(j.Warnings, Warning{At: file, Option: "hetjob", Text: "all nodes of a job have as many GPUs: it gets " + strconv.Itoa(nodes*perNode) + ", of which " + strconv.Itoa(idle) + " are in no part"})
 	}
-	env[VarHetSize], env[VarParts] = strconv.Itoa(len(parts)), partsText(all)
+	env[VarHetSize], env[VarParts] = strconv.Itoa(len(parts)), formatParts(all)
 	j.Spec.Run.Env = env
 	if ps := j.Spec.Validate(); len(ps) > 0 {
 		return Job{}, workload.Errorf(workload.Invalid, "%s: %s %s", file, ps[0].Path, ps[0].Text)
@@ -221,10 +220,9 @@ func Join(parts []Job, room func(nodes int) int) (Job, error) {
 	return j, nil
 }
 
-// bound is what the processes of the job may use of a node at most, as it has one bound for
-// all of them: that of the node whose parts ask for the most. Where one of those names none,
-// there is none.
-func bound(parts []Job, asked []claim, seats [][]Seat, nodes int, of func(workload.Run) workload.HostShare) workload.HostShare {
+// hostLimit returns the job's limit of processors or memory on a node. One limit applies to all nodes,
+// so it is that of the node whose parts ask for the most. If any part has no limit, the job has none.
+func hostLimit(parts []Job, asked []claim, seats [][]Seat, nodes int, of func(workload.Run) workload.HostShare) workload.HostShare {
 	sums, free := make([]int64, nodes), false
 	for i, p := range parts {
 		n := of(p.Spec.Run).On(asked[i].gpus)
@@ -239,8 +237,8 @@ func bound(parts []Job, asked []claim, seats [][]Seat, nodes int, of func(worklo
 	return workload.HostShare{Amount: slices.Max(sums)}
 }
 
-// sameModels are those that both lists have; an empty one stands for all.
-func sameModels(a, b []workload.ModelName) (both []workload.ModelName, some bool) {
+// commonModels returns the models that are in both lists. An empty list stands for all models.
+func commonModels(a, b []workload.ModelName) (both []workload.ModelName, some bool) {
 	switch {
 	case len(a) == 0:
 		return b, true

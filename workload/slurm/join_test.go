@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// What a job of unlike parts asks of the cluster, and which part has what of it.
+// A heterogeneous job asks for one gang, and each part gets its share of it.
 func TestUnlikeParts(t *testing.T) {
 	for _, tt := range []struct{ script, options, gang, parts, err string }{
 		{"-n1 --gpus=1\n#SBATCH hetjob\n#SBATCH -N2 --gpus-per-node=1", "", "3/1", "1x1@0-0:0+1;2x1@1-2:0+1", ""},
@@ -38,14 +38,14 @@ func TestUnlikeParts(t *testing.T) {
 			t.Errorf("%s %s: %s %s, want %s %s", tt.script, tt.options, gang, parts, tt.gang, tt.parts)
 		}
 		read, err := Parts(parts, j.Spec.Gang.GPUs/j.Spec.Gang.PerNode, j.Spec.Gang.PerNode)
-		if err != nil || partsText(read) != parts || fmt.Sprint(len(read)) != j.Spec.Run.Env[VarHetSize] {
+		if err != nil || formatParts(read) != parts || fmt.Sprint(len(read)) != j.Spec.Run.Env[VarHetSize] {
 			t.Errorf("%s is read as %v, %v", parts, read, err)
 		}
 	}
 }
 
-// What a part takes over from the one before it, what it has for itself, and what is said of
-// the rest.
+// A part inherits some options from the one before it and sets some itself. The rest are warned of or
+// refused.
 func TestWhatPartsShare(t *testing.T) {
 	j, err := compile(t, "#SBATCH -J head -t 5 --mem=4G -c 4 --gpus=1 -o head.out\n#SBATCH hetjob\n#SBATCH -J work -n 6 -t 9 --gpus=4 -o work.out\n", "--parsable")
 	if err != nil {
@@ -91,7 +91,7 @@ func TestSeats(t *testing.T) {
 		for range 1 + r.IntN(5) {
 			asked = append(asked, claim{1 + r.IntN(4), r.IntN(9)})
 		}
-		seats, nodes, perNode := packed(asked, func(int) int { return 8 })
+		seats, nodes, perNode := packParts(asked, func(int) int { return 8 })
 		taken := make([][]bool, nodes)
 		for i := range taken {
 			taken[i] = make([]bool, perNode)
@@ -126,9 +126,9 @@ func FuzzParts(f *testing.F) {
 		if err != nil {
 			return
 		}
-		again, err := Parts(partsText(parts), 8, 4)
+		again, err := Parts(formatParts(parts), 8, 4)
 		if err != nil || !reflect.DeepEqual(parts, again) {
-			t.Errorf("%q is %v, and written %q read as %v, %v", text, parts, partsText(parts), again, err)
+			t.Errorf("%q is %v, and written %q read as %v, %v", text, parts, formatParts(parts), again, err)
 		}
 	})
 }

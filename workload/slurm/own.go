@@ -7,9 +7,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Options that Slurm does not have: what else only a job document could ask for.
+// This file handles the options that Slurm lacks. They ask for what otherwise needs a job document.
 
-// secrets takes the names of secrets, whose values reach the job's nodes alone.
+// secrets applies --secret and --secret-file. The values of the secrets reach only the job's nodes.
 func (c *compiler) secrets(j *Job) error {
 	run := &j.Spec.Run
 	for _, list := range []struct {
@@ -22,7 +22,7 @@ func (c *compiler) secrets(j *Job) error {
 		}
 		for name := range strings.SplitSeq(o.value, ",") {
 			if _, err := workload.ParseSecretUse(name); (list.option == "secret" && err != nil) || (list.option != "secret" && !workload.ValidName(name)) {
-				// Not the text itself: it may be a value that somebody took for the name.
+				// Do not quote the text: it may be a secret's value, given in place of its name.
 				return o.bad("names no secret: write NAME, or VARIABLE=NAME for --secret").Hint("sluice secret list shows the names")
 			}
 			if !slices.Contains(*list.to, name) {
@@ -41,7 +41,7 @@ func fromSecret(run workload.Run, variable string) bool {
 	})
 }
 
-// idle takes how long the job's GPUs may do nothing, and what happens then.
+// idle applies --idle and --on-idle: how long the job's GPUs may do nothing, and what happens then.
 func (c *compiler) idle(j *Job) error {
 	limits := &j.Spec.Limits
 	if o, ok := c.set["idle"]; ok {

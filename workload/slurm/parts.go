@@ -11,23 +11,23 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Part is one of the unlike parts of a job, which Slurm calls components: its tasks, and its
-// share of the job's nodes.
+// Part is one part of a heterogeneous job, which Slurm calls a component. It holds the part's tasks
+// and its share of the job's nodes.
 type Part struct {
-	Tasks int // in all
-	CPUs  int // for each task
+	Tasks int // Tasks is the total.
+	CPUs  int // CPUs is the number per task.
 	Seats []Seat
 }
 
-// Seat is a part's share of one node. Nodes and their GPUs go by their places in the job.
+// Seat is a part's share of one node. Node and First are indices among the job's nodes and GPUs.
 type Seat struct{ Node, First, GPUs int }
 
-// Variables of a job of unlike parts.
+// These name the variables of a heterogeneous job.
 const (
-	VarParts    = "SLUICE_BATCH_PARTS" // as Parts reads it
-	VarHetSize  = "SLURM_HET_SIZE"     // how many there are
-	OfPart      = "_HET_GROUP_"        // between the name of a variable and the part whose value it has
-	OldOfPart   = "_PACK_GROUP_"       // the same under Slurm's former name
+	VarParts    = "SLUICE_BATCH_PARTS" // Parts parses its value.
+	VarHetSize  = "SLURM_HET_SIZE"     // It holds the number of parts.
+	OfPart      = "_HET_GROUP_"        // It joins a variable's name and a part's number.
+	OldOfPart   = "_PACK_GROUP_"       // This is Slurm's former spelling.
 	VarPackSize = "SLURM_PACK_SIZE"
 )
 
@@ -36,12 +36,12 @@ var PartVars = []string{"SLURM_JOB_NAME", "SLURM_NTASKS", "SLURM_NPROCS", "SLURM
 	"SLURM_JOB_CPUS_PER_NODE", "SLURM_GPUS", "SLURM_GPUS_PER_NODE", "SLURM_GPUS_PER_TASK", "SLURM_GPU_BIND", "SLURM_MEM_PER_NODE", "SLURM_MEM_PER_CPU", "SLURM_MEM_PER_GPU",
 	"SLURM_JOB_PARTITION", "SLURM_JOB_ACCOUNT", "SLURM_JOB_QOS", "SLURM_JOB_RESERVATION"}
 
-// maxParts is as many as Slurm takes.
+// maxParts is Slurm's limit on the parts of a job.
 const maxParts = 128
 
-// partsText writes parts without quotes, as every list of jobs has it:
-// TASKSxCPUS@NODES:FIRST+GPUS,... for each.
-func partsText(parts []Part) string {
+// formatParts encodes parts compactly and without quotes, because every list of jobs carries the text.
+// Each part is TASKSxCPUS@NODES:FIRST+GPUS,...
+func formatParts(parts []Part) string {
 	var b strings.Builder
 	for i, p := range parts {
 		if i > 0 {
@@ -63,7 +63,7 @@ func partsText(parts []Part) string {
 	return b.String()
 }
 
-// Parts reads the value of VarParts, for a job of so many nodes with so many GPUs each.
+// Parts parses the value of VarParts for a job with the given nodes and GPUs per node.
 func Parts(text string, nodes, gpus int) ([]Part, error) {
 	if text == "" {
 		return nil, nil
@@ -102,20 +102,20 @@ func Parts(text string, nodes, gpus int) ([]Part, error) {
 	return parts, nil
 }
 
-// claim is what a part asks of the job's nodes: so many GPUs on each of so many.
+// claim is a part's request: a number of nodes, and the GPUs on each.
 type claim struct{ nodes, gpus int }
 
-// seated gives each part its places on nodes that have perNode GPUs each, and says how many
-// nodes that takes. A part lies on as many nodes as it asks for; different ones share a node
-// that has room for them. The first node is the first part's.
-func seated(asked []claim, perNode int) (seats [][]Seat, nodes int) {
+// placeParts places the parts on nodes with perNode GPUs each, and returns how many nodes that takes.
+// A part spans as many nodes as it asks for, and different parts share a node that has room. The first
+// node belongs to the first part.
+func placeParts(asked []claim, perNode int) (seats [][]Seat, nodes int) {
 	order := make([]int, len(asked))
 	for i := range order {
 		order[i] = i
 	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(asked[b].gpus, asked[a].gpus) }) // the large ones fit badly later
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(asked[b].gpus, asked[a].gpus) }) // Large parts are hard to fit later.
 	seats = make([][]Seat, len(asked))
-	var taken []int // GPUs of each node
+	var taken []int // This counts the used GPUs of each node.
 	for _, i := range order {
 		at := 0
 		for range asked[i].nodes {
@@ -148,21 +148,20 @@ func seated(asked []claim, perNode int) (seats [][]Seat, nodes int) {
 	return seats, nodes
 }
 
-// packed chooses how many GPUs each node of the job has, as all have the same: the number by
-// which the job gets the fewest in all, of those that the fleet has. room is how many GPUs so
-// many of its nodes have; nil where nobody knows.
-func packed(asked []claim, room func(nodes int) int) (seats [][]Seat, nodes, perNode int) {
+// packParts chooses the job's GPUs per node, which is the same on all nodes. Among the sizes that the
+// fleet has, it picks the one with the fewest GPUs in total. room is as for Join.
+func packParts(asked []claim, room func(nodes int) int) (seats [][]Seat, nodes, perNode int) {
 	widest, sum := 1, 0
 	for _, c := range asked {
 		widest, sum = max(widest, c.gpus), sum+c.gpus
 	}
-	seats, nodes = seated(asked, widest)
+	seats, nodes = placeParts(asked, widest)
 	perNode = widest
 	if room == nil {
 		return seats, nodes, perNode
 	}
 	for each := widest + 1; each <= min(sum, room(1)); each++ {
-		if s, n := seated(asked, each); n*each < nodes*perNode && room(n) >= each {
+		if s, n := placeParts(asked, each); n*each < nodes*perNode && room(n) >= each {
 			seats, nodes, perNode = s, n, each
 		}
 	}
@@ -175,8 +174,8 @@ func NodeVars(nodes []string) map[string]string {
 	return map[string]string{"SLURM_JOB_NODELIST": list, "SLURM_NODELIST": list, "SLURM_JOB_NUM_NODES": n, "SLURM_NNODES": n}
 }
 
-// PartNodes are the variables that name the nodes of a job of unlike parts: those of the
-// first part, in which its script runs, and those of each under its number.
+// PartNodes returns the variables that name the nodes of a heterogeneous job. The plain ones describe
+// the first part, in which the script runs, and each part has its own under its number.
 func PartNodes(parts []Part, job string, nodes []string) map[string]string {
 	env := map[string]string{VarHetSize: strconv.Itoa(len(parts))}
 	for i, p := range parts {

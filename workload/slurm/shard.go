@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// shard is --gres=shard:N, so many of the smallest parts, or --gres=mps:N, so many percent.
+// shard is a parsed --gres=shard:N, which asks for N of the smallest parts, or --gres=mps:N, for N percent.
 type shard struct {
 	text    string
 	model   string
@@ -16,10 +16,10 @@ type shard struct {
 	at      option
 }
 
-// onePart is said of a wish for a part that the job does not get.
-const onePart = " gives whole GPUs here: a part is for a job that needs less than one GPU in all"
+// wholeGPUWarning is the warning for a job that asks for a part of a GPU and gets whole ones.
+const wholeGPUWarning = " gives whole GPUs here: a part is for a job that needs less than one GPU in all"
 
-// parseShard reads name[[:type]:count]; false for any other resource.
+// parseShard parses name[[:type]:count]. It returns false for any other resource.
 func parseShard(text string) (shard, bool) {
 	f := strings.Split(text, ":")
 	s := shard{text: text, count: 1, percent: f[0] == "mps"}
@@ -39,19 +39,19 @@ func parseShard(text string) (shard, bool) {
 	return s, s.count > 0 && (err == nil || len(f) == 2)
 }
 
-// part has a job of one node that asks for a shard, and for no GPU, ask for a part.
-func (c *compiler) part(j *Job, want *request, nodes int) {
+// applyShard requests a part of a GPU for a single-node job that asks for a shard and no whole GPU.
+func (c *compiler) applyShard(j *Job, want *request, nodes int) {
 	s := want.shard
 	switch {
 	case s.count == 0:
 		return
 	case nodes > 1 || want.node+want.task+want.total > 0 || (s.percent && s.count > 100):
-		c.warn(s.at.at, "--"+s.at.kind.name, s.text+onePart)
+		c.warn(s.at.at, "--"+s.at.kind.name, s.text+wholeGPUWarning)
 		return
 	case s.percent:
 		j.Spec.Gang.Part.Share = workload.PPM(s.count) * workload.One / 100
 	default:
-		j.Spec.Gang.Part.Share, j.Shards = workload.One/100, s.count // no part is smaller
+		j.Spec.Gang.Part.Share, j.Shards = workload.One/100, s.count // No part is smaller.
 	}
 	want.node, want.model, want.at = 1, cmpOr(want.model, s.model), s.at
 }

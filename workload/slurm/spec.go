@@ -263,7 +263,7 @@ func (c *compiler) dependencies(j *Job) error {
 		if err != nil {
 			return o.bad("%v", err).Hint("afterany:JOB waits for a job's end, whatever it is")
 		}
-		j.Singleton, j.SingletonWay, j.Spec.After, j.Like = d.single != noWay, max(d.single, 0), d.after, d.like
+		j.Singleton, j.SingletonWay, j.Spec.After, j.Like = d.singletonWay != noWay, max(d.singletonWay, 0), d.after, d.sameIndex
 		c.env(j, "SLURM_JOB_DEPENDENCY", o.value)
 	}
 	if o, ok := c.set["kill-on-invalid-dep"]; ok {

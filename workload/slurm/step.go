@@ -145,7 +145,7 @@ const noProlog = "is not built: let the program's own script do it"
 // *workload.Error.
 func ParseStep(args []string) (Step, error) {
 	var steps []Step
-	for _, section := range sections(args) {
+	for _, section := range splitSections(args) {
 		s, err := parseStep(section)
 		if err != nil {
 			return s, err

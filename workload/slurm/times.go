@@ -10,8 +10,8 @@ import (
 // no limit.
 func ParseTime(text string) (time.Duration, error) { return parseTime(text) }
 
-// ParsePast reads a time for the records of jobs: the forms of --begin, now-2days among
-// them. A time of day is the last there was.
+// ParsePast parses a time for sacct, in the forms of --begin, such as now-2days. A time of day means
+// its latest occurrence.
 func ParsePast(text string, now time.Time) (time.Time, error) {
 	if t, ok := parseMoment(text, now, true); ok {
 		return t, nil

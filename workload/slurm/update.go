@@ -10,10 +10,10 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Update is what scontrol update is asked to change; nil is left as it is.
+// Update holds the changes of one scontrol update. A nil field stays unchanged.
 type Update struct {
-	Jobs    string // as typed
-	Named   string // instead of Jobs
+	Jobs    string // Jobs is the list of ids as typed.
+	Named   string // Named selects jobs by name instead.
 	Name    *string
 	Account *string
 	// Time is the new limit, 0 for none, or, with By, what is added to the old one.
@@ -23,19 +23,19 @@ type Update struct {
 	Hold     bool
 	Begin    *time.Time
 	Deadline *time.Time
-	// Throttle is the %N of an array; 0 = all at once.
+	// Throttle is the %N of an array; 0 means no limit.
 	Throttle       *int
 	Nodes, PerNode *int
-	// After, with the rest as Job has it, is what Dependency says.
+	// These four fields hold Dependency, and mean the same as in Job.
 	After        *[]workload.After
 	Like         []int
 	Singleton    bool
 	SingletonWay int
-	Env          map[string]string // an empty value takes one away
-	Notes        []string          // what changes less than it would under Slurm
+	Env          map[string]string // An empty value removes the variable.
+	Notes        []string          // Notes warn of changes that do less than under Slurm.
 }
 
-// updates are the fields of scontrol update by their names in small letters.
+// updates maps the lower-case field names of scontrol update to their setters.
 var updates = map[string]func(u *Update, value string, now time.Time) error{
 	"jobid": func(u *Update, v string, _ time.Time) error { u.Jobs = v; return nil },
 	"job":   func(u *Update, v string, _ time.Time) error { u.Jobs = v; return nil },
@@ -47,7 +47,7 @@ var updates = map[string]func(u *Update, value string, now time.Time) error{
 		u.Name, u.Env["SLURM_JOB_NAME"] = &name, v
 		return nil
 	},
-	"timelimit": (*Update).time,
+	"timelimit": (*Update).setTimeLimit,
 	"priority": func(u *Update, v string, _ time.Time) error {
 		p := workload.Priority(strings.ToLower(v))
 		switch {
@@ -102,7 +102,7 @@ var updates = map[string]func(u *Update, value string, now time.Time) error{
 		if err != nil {
 			return err
 		}
-		u.After, u.Like, u.Singleton, u.SingletonWay, u.Env["SLURM_JOB_DEPENDENCY"] = &d.after, d.like, d.single != noWay, max(d.single, 0), v
+		u.After, u.Like, u.Singleton, u.SingletonWay, u.Env["SLURM_JOB_DEPENDENCY"] = &d.after, d.sameIndex, d.singletonWay != noWay, max(d.singletonWay, 0), v
 		return nil
 	},
 	"arraytaskthrottle": func(u *Update, v string, _ time.Time) error { return number(&u.Throttle, v, 0) },
@@ -132,14 +132,14 @@ var updates = map[string]func(u *Update, value string, now time.Time) error{
 	},
 }
 
-// updateAlias are other names of the same.
+// updateAlias maps alternative field names to those of updates.
 var updateAlias = map[string]string{"name": "jobname", "eligibletime": "starttime", "minnodes": "numnodes", "reqnodes": "numnodes", "gres": "trespernode"}
 
 // Updatable are the fields that can be changed, as people write them.
 var Updatable = []string{"JobName", "TimeLimit", "Priority", "Nice", "QOS", "Partition", "Account", "Comment", "Dependency", "ArrayTaskThrottle", "StartTime", "Deadline", "NumNodes", "TresPerNode", "Requeue"}
 
-// ParseUpdate reads the words behind scontrol update: JobId=12 TimeLimit=2:00:00. All is
-// read before anything is changed.
+// ParseUpdate parses the arguments of scontrol update, such as JobId=12 TimeLimit=2:00:00. It reads
+// all of them before anything is changed.
 func ParseUpdate(words []string, now time.Time) (Update, error) {
 	u := Update{Env: map[string]string{}}
 	if len(words) > 1 && (strings.EqualFold(words[0], "job") || strings.EqualFold(words[0], "jobid")) && !strings.Contains(words[1], "=") {
@@ -159,7 +159,7 @@ func ParseUpdate(words []string, now time.Time) (Update, error) {
 		if full, other := updateAlias[name]; other {
 			name = full
 		}
-		if name == "jobname" && !named { // without an id it says which jobs are meant
+		if name == "jobname" && !named { // Without an id, the name selects the jobs.
 			u.Named, named = value, true
 			continue
 		}
@@ -188,8 +188,8 @@ func ParseUpdate(words []string, now time.Time) (Update, error) {
 	return u, nil
 }
 
-// time takes a limit, or with + or - before it a difference, as TimeLimit+=30 has it.
-func (u *Update) time(v string, _ time.Time) error {
+// setTimeLimit parses a limit, or a difference with a leading + or -, as in TimeLimit+=30.
+func (u *Update) setTimeLimit(v string, _ time.Time) error {
 	bare := strings.TrimLeft(v, "+-")
 	if v == "-1" {
 		bare = v

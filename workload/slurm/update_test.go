@@ -82,7 +82,7 @@ func TestParseUpdate(t *testing.T) {
 	}
 }
 
-// FuzzParseUpdate: whatever is typed is read or refused, and names jobs where it is read.
+// FuzzParseUpdate checks that any input is parsed or refused, and that a parsed update names jobs.
 func FuzzParseUpdate(f *testing.F) {
 	f.Add("JobId=12 TimeLimit+=2:00:00 Dependency=afterok:7?after:8+5")
 	f.Add("Job 3_[1-4%2] Nice ArrayTaskThrottle=0")

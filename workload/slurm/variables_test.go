@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Each tool reads variables of its own, behind the command line.
+// Each tool reads its own variables, which the command line overrides.
 func TestVariablesOfEachTool(t *testing.T) {
 	env := []string{"SBATCH_TIMELIMIT=3", "SALLOC_TIMELIMIT=4", "SLURM_TIMELIMIT=5", "SLURM_NTASKS=2", "SLURM_NPROCS=7", "SLURM_JOB_NAME=zebra", "SBATCH_JOB_NAME=gnu"}
 	for tool, want := range map[string]string{"": "3m0s  gnu", Salloc: "4m0s  prog", Srun: "5m0s 2 zebra"} {
@@ -22,8 +22,7 @@ func TestVariablesOfEachTool(t *testing.T) {
 	}
 }
 
-// Of options that exclude each other what is written goes before variables, and two that are
-// written are an error.
+// Among mutually exclusive options, a written one overrides a variable. Two written ones are an error.
 func TestOptionsThatExcludeEachOther(t *testing.T) {
 	for _, tt := range []struct{ script, env, line, want string }{
 		{"", "SBATCH_MEM_PER_CPU=64", "--mem=1G", "mem=1024 cpu="},
@@ -73,7 +72,7 @@ func TestExports(t *testing.T) {
 	}
 }
 
-// Letters of srun may stand in a row, as those of any program.
+// srun accepts bundled single-letter options, like any other program.
 func TestLettersInARow(t *testing.T) {
 	for line, want := range map[string]string{
 		"-vvlN2 prog": "2 true 2 false", "-lK prog": "0 true 0 true", "-K1 prog": "0 false 0 true", "-lN 3 prog": "3 true 0 false",
@@ -83,7 +82,7 @@ func TestLettersInARow(t *testing.T) {
 			t.Errorf("%s: %s %q, %v; want %s", line, got, s.Argv, err, want)
 		}
 	}
-	// As variables give them, which have a value always.
+	// Options from variables always have a value.
 	if s, err := ParseStep(strings.Fields("--label=1 --container-mount-home=1 prog")); err != nil || fmt.Sprint(s.Own, s.Options) != "[--label] [--container-mount-home]" {
 		t.Errorf("%q %q, %v", s.Own, s.Options, err)
 	}

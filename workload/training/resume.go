@@ -13,9 +13,9 @@ import (
 // that wrote each. A shared directory shows those of all nodes, a local one the node's own.
 type Markers map[int]checkpoint.Saved
 
-// Point is where a node goes on.
+// Point is the checkpoint from which a node resumes.
 type Point struct {
-	Dir string // name of the epoch's directory; empty where the node has none
+	Dir string // Dir names the epoch's directory; it is empty if the node has none.
 	// Saved says that Step and Path are known. Path lies below Dir, and may be empty.
 	Saved bool
 	Step  int64
@@ -30,18 +30,18 @@ func ResumeFrom(decided *workload.Resume, local Local, rank int) (Point, error) 
 		return decidedPoint(*decided, local, rank)
 	}
 	before := local.Epoch
-	if decided != nil { // the job's own markers are of saves that not all nodes have
+	if decided != nil { // The job's own markers are from saves that not all nodes completed.
 		before = decided.First
 	}
 	if e, ok := newestBefore(slices.Collect(maps.Keys(local.Saved)), before); ok {
 		markers := local.Saved[EpochDir(e)]
-		steps := markers.common()
+		steps := markers.commonSteps()
 		if len(steps) == 0 {
 			return Point{}, workload.Errorf(workload.Conflict, "the nodes that saved in %s have no step in common", EpochDir(e)).Hint(keepMore)
 		}
 		return markers.point(EpochDir(e), slices.Max(steps), rank), nil
 	}
-	if e, ok := newestBefore(local.Earlier, local.Epoch); ok { // of a job that tells nothing
+	if e, ok := newestBefore(local.Earlier, local.Epoch); ok { // The job writes no markers.
 		return Point{Dir: EpochDir(e)}, nil
 	}
 	return Point{}, nil
@@ -58,20 +58,20 @@ func decidedPoint(r workload.Resume, local Local, rank int) (Point, error) {
 		}
 		return Point{Dir: dir, Saved: true, Step: r.Step}, nil
 	}
-	steps := markers.common()
+	steps := markers.commonSteps()
 	if slices.Contains(steps, r.Step) {
 		return markers.point(dir, r.Step, rank), nil
 	}
-	// The leader hears of saves some seconds late, and a lost node tells nothing more: the job
-	// may have deleted the step since. Nodes that see every marker all find the same other one.
+	// The leader learns of saves some seconds late, and a lost node reports nothing more, so the job may
+	// have deleted the step since. Nodes that see every marker all choose the same substitute.
 	if len(steps) > 0 && !slices.ContainsFunc(r.Savers, func(saver int) bool { _, seen := markers[saver]; return !seen }) {
 		return markers.point(dir, slices.Max(steps), rank), nil
 	}
 	return Point{}, workload.Errorf(workload.Conflict, "the job goes on at step %d, which node %s does not find whole in %s: %s", r.Step, local.Node, dir, keepMore)
 }
 
-// common lists the steps that all markers have.
-func (m Markers) common() []int64 {
+// commonSteps lists the steps that all markers have.
+func (m Markers) commonSteps() []int64 {
 	var steps []int64
 	for i, rank := range slices.Sorted(maps.Keys(m)) {
 		if i == 0 {
@@ -84,7 +84,7 @@ func (m Markers) common() []int64 {
 	return steps
 }
 
-// point is a common step for a rank: its own shard, or else that of the first node that saved.
+// point returns a rank's checkpoint at a common step: its own shard, or else that of the first node that saved.
 func (m Markers) point(dir string, step int64, rank int) Point {
 	own, saved := m[rank]
 	if !saved {

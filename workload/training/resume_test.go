@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
 
-// marker is that of a rank that has saved at some steps, each under the name that a format gives it.
+// marker returns the marker of a rank that has saved at some steps, each under a name from the format.
 func marker(name string, steps ...int64) checkpoint.Saved {
 	var kept []checkpoint.Kept
 	for _, step := range steps {

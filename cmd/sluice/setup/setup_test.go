@@ -12,7 +12,7 @@ import (
 func TestServers(t *testing.T) {
 	for list, want := range map[string]string{
 		"s1.example.org,s2.example.org":      "s1 s2",
-		"gpu.eu.example.org,gpu.example.org": "s1 s2", // one name for two
+		"gpu.eu.example.org,gpu.example.org": "s1 s2", // Both would get the same name.
 		"10.0.0.1,10.0.0.2,[2001:db8::1]":    "s1 s2 s3",
 		"Rack7.example.org,b":                "rack7 b",
 		"s1=10.0.0.1,s4=10.0.0.4":            "s1 s4",

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// answersTable is the table of what the listing and steering tools take.
+// answersTable returns the table of options of the tools that list and control jobs.
 func answersTable() string {
 	var b strings.Builder
 	row := func(head string, cells ...string) {

@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-// A node that no job can be given is drained where it has GPUs, and none of Slurm's where it has not.
+// A node that offers no device to jobs is drained if it has GPUs, and is not listed otherwise.
 func TestNodesThatAreKeptFromJobsAreDrained(t *testing.T) {
 	t.Parallel()
 	node := func(id, state string, trainable, training int64) slurmNode {

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A list that is shown again and again outlives a server that is away for a while; one that
-// never was there ends with what is wrong.
+// A repeated list survives a short outage of the servers. If the first list fails, the tool exits with
+// the error.
 func TestListsOutliveAServer(t *testing.T) {
 	t.Parallel()
 	away := workload.Errorf(workload.Unavailable, "nobody is there")

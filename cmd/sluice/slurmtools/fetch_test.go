@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A list of jobs is read from their specs, which say the same as their documents at a part
-// of the cost. That is counted in allocations, as times say little on a busy machine.
+// Jobs are read from their specs, which match their documents but are cheaper to parse. The cost is
+// counted in allocations, as timings say little on a busy machine.
 func TestListsAreReadFromSpecs(t *testing.T) {
 	s := workload.Spec{Name: "train", Tenant: "research", Gang: workload.Gang{GPUs: 8, PerNode: 4}, Limits: workload.Limits{Attempts: 1},
 		Run: workload.Run{Command: []string{"sluice", "slurm", "batch", "--"}, Workdir: "/data", Script: "#!/bin/sh", Env: map[string]string{}}}

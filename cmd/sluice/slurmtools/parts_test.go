@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// partedJob is a head and two workers that share its node, as a list of the servers has it.
+// partedJob returns a job with a head and two workers that share its node, as the servers list it.
 func partedJob(running bool) slurmJob {
 	m := &sluicev1.Job{Id: "155", Name: "head", Phase: "queued", Gpus: 8,
 		Spec: `{"name":"head","gang":{"gpus":8,"per_node":4},"run":{"command":["sluice"],"script":"#!/bin/sh","env":{"SLURM_JOB_NAME":"head","SLURM_JOB_USER":"ann","SLURM_NTASKS":"1","SLURM_MEM_PER_NODE":"4096",` +
@@ -42,7 +42,7 @@ func TestPartsAreListed(t *testing.T) {
 	}
 }
 
-// Which lines an id means.
+// An id selects these lines.
 func TestPartsAreNamed(t *testing.T) {
 	for typed, want := range map[string]string{"155": "155+0 155+1", "155+0": "155+0", "155+1": "155+1", "155+1.batch": "155+1", "155+2": "", "155+x": "", "156+1": "", "155+": ""} {
 		var got []string
@@ -55,7 +55,7 @@ func TestPartsAreNamed(t *testing.T) {
 			t.Errorf("%s means %q, want %q", typed, text, want)
 		}
 	}
-	// What --whole-hetjob makes of it.
+	// --whole-hetjob changes the selection.
 	for line, want := range map[string]string{"-j 155": "155+0 155+1", "-j 155 --whole-hetjob=no": "155+0", "-j 155+1": "155+1", "-j 155+1 --whole-hetjob": "155+0 155+1", "-j 155+1 --whole-hetjob=no": "155+1"} {
 		a := newApp(World{Env: func(string) string { return "" }, Now: time.Now})
 		given, _, err := a.parseArgs("sacct", strings.Fields(line), sacctOptions)

@@ -11,8 +11,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The state in the queue and the one in the records differ while a job's last processes
-// save, and the reason of the end counts.
+// The states in squeue and sacct differ while a job's last processes save. Both depend on why the job
+// ended.
 func TestSlurmStates(t *testing.T) {
 	for _, tt := range []struct {
 		phase   workload.Phase
@@ -72,7 +72,7 @@ func TestSlurmReasonsAndTimesOfWaitingJobs(t *testing.T) {
 		{workload.Cancelled, workload.CodeWaitsOn, 0, "DependencyNeverSatisfied", "after:7+5", 0, slurmNow - 1000},
 		{workload.Cancelled, workload.CodeCancelled, 0, "None", "(null)", 0, slurmNow - 1000},
 	} {
-		// An earlier run's node is not where it waits.
+		// A waiting job does not show the node of an earlier run.
 		j := newSlurmJob(&sluicev1.Job{Id: "8", Phase: string(tt.phase), SubmittedMs: slurmNow - 1000, EndedMs: slurmNow, Spec: spec(tt.begin), Reason: &sluicev1.Reason{Code: string(tt.code)},
 			Attempts: []*sluicev1.Attempt{{Phase: string(workload.Exited), EndedMs: slurmNow - 500, Devices: []string{"n04/6"}, Reason: &sluicev1.Reason{}}}}, now)
 		if j.slurmReason() != tt.why || j.dependency() != tt.needs || j.expectedMs() != tt.start || j.eligibleMs() != tt.from || j.nodelist() != "" {

@@ -30,7 +30,7 @@ func TestSlurmNamesOfGPUs(t *testing.T) {
 	}
 }
 
-// An array shows the same whether the server has put its indices together or not.
+// An array looks the same whether or not the server has folded its indices.
 func TestFoldedArraysShowTheSame(t *testing.T) {
 	t.Parallel()
 	job := func(id, index, why string, tasks ...int32) slurmJob {
