@@ -65,7 +65,7 @@ func read(from io.Reader, into any, docs []Field) error {
 	}
 	switch {
 	case err != nil:
-	case r.skip():
+	case r.skipSpace():
 		err = defect("goes on after its end")
 	case !errors.Is(r.err, io.EOF):
 		err = r.err

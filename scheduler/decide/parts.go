@@ -2,12 +2,9 @@ package decide
 
 import "runtime"
 
-// InParts calls do for ranges that together cover 0 to n, side by side on all processors, and
-// returns when all calls have. A range is no shorter than least, so small jobs stay on the
-// caller's processor.
-//
-// The ranges depend on the machine. A result does not, as long as do reads only figures that no
-// call writes, and writes only to the places of its own range.
+// InParts calls do in parallel for ranges that together cover 0 to n, and waits for all calls. No range is shorter
+// than least, so small tasks stay on the caller's goroutine. The ranges depend on the machine. The result does
+// not, as long as do reads nothing that another call writes, and writes only within its own range.
 func InParts(n, least int, do func(from, to int)) {
 	parts := n / max(1, least)
 	if parts > 1 {

@@ -9,27 +9,26 @@ package decide
 type Certificate struct {
 	ValueNano  int64       `json:"value_nano_per_hour"`
 	BoundNano  int64       `json:"bound_nano_per_hour"`
-	ScaleNano  int64       `json:"scale_nano_per_hour"` // gross revenue + absolute energy cost of the plan
+	ScaleNano  int64       `json:"scale_nano_per_hour"` // It is the plan's gross revenue plus its absolute energy cost.
 	Enumerated bool        `json:"enumerated"`
 	Duals      Duals       `json:"duals"`
 	Tiers      []TierProof `json:"tiers"`
-	Tree       []TreeNode  `json:"tree,omitempty"` // a tighter proof than Duals alone, see TreeNode
+	Tree       []TreeNode  `json:"tree,omitempty"` // It proves a tighter bound than Duals alone.
 }
 
 // Duals are the prices of the certificate, all non-negative.
 type Duals struct {
-	Class []int64 `json:"class"` // nano per device and hour
-	Zone  []int64 `json:"zone"`  // 1e-6 nano per watt
-	Row   []int64 `json:"row"`   // tenant: nano per device; others: 1e-9 nano per row unit (ppm x measure)
-	Place []int64 `json:"place"` // nano per place of a place row, see solve/places.go
-	Moves int64   `json:"moves"` // nano per move
+	Class []int64 `json:"class"` // The unit is nano per device and hour.
+	Zone  []int64 `json:"zone"`  // The unit is 1e-6 nano per watt.
+	Row   []int64 `json:"row"`   // The unit is nano per device for a tenant's row, else 1e-9 nano per row unit (ppm x measure).
+	Place []int64 `json:"place"` // The unit is nano per place of a place row; see solve/places.go.
+	Moves int64   `json:"moves"` // The unit is nano per move.
 }
 
-// TierProof states the shortfall that the plan leaves in one tier of soft rows
-// and the least that any plan could leave which misses the stronger tiers by no
-// more than this one, both in row units (ppm x devices, ppm x watts, ppm x micro,
-// ppm x jobs). Duals, where present, are the prices that prove ShortBound, with
-// one row unit in the place of one nano; see DESIGN.md, "Proof".
+// TierProof states the plan's shortfall in one tier of soft rows, and a lower bound on the shortfall of any plan
+// that does no worse in the stronger tiers. Both are in row units (ppm x devices, ppm x watts, ppm x micro, ppm x
+// jobs). Duals, if present, are the prices that prove ShortBound, with one row unit in place of one nano; see
+// DESIGN.md, "Proof".
 type TierProof struct {
 	Tier       int    `json:"tier"`
 	Short      int64  `json:"short"`
@@ -48,19 +47,17 @@ type TierProof struct {
 // left in it: what has to run does not fit.
 type TreeNode struct {
 	Offers     []int   `json:"offers,omitempty"`
-	BoundNano  int64   `json:"bound_nano_per_hour"`  // leaf: proven for its case
-	Impossible bool    `json:"impossible,omitempty"` // leaf: no plan is left
-	Duals      *Duals  `json:"duals,omitempty"`      // leaf, not when Impossible; as the rest
-	Quota      []int64 `json:"quota,omitempty"`      // nano per place of a tenant, see solve/quotas.go
-	Job        []int64 `json:"job,omitempty"`        // nano per job; of a job that may not run at least what not running brings
-	Packs      []int64 `json:"packs,omitempty"`      // per class: nano that its best set of jobs gains at most
+	BoundNano  int64   `json:"bound_nano_per_hour"`  // A leaf proves this bound for its case.
+	Impossible bool    `json:"impossible,omitempty"` // No plan is left in this leaf.
+	Duals      *Duals  `json:"duals,omitempty"`      // This and the fields below are set in a leaf that is not Impossible.
+	Quota      []int64 `json:"quota,omitempty"`      // The unit is nano per place of a tenant; see solve/quotas.go.
+	Job        []int64 `json:"job,omitempty"`        // It is in nano per job. For a job that may stay off, it is at least the value of not running.
+	Packs      []int64 `json:"packs,omitempty"`      // Each class's best set of jobs gains at most this many nano.
 }
 
-// MaxEnumeration bounds what Verify does for one enumerated proof, in steps: one
-// for each choice looked at, PackSteps for each set of jobs whose nodes are
-// counted, JudgeSteps for each complete plan that is added up. It is a fraction
-// of a second. The proof has the same limit: a search that takes more steps is
-// no proof (see Certificate.Enumerated).
+// MaxEnumeration limits the steps that Verify takes for one enumerated proof, to a fraction of a second. Each
+// choice counts one step, each set of jobs whose nodes are counted PackSteps, and each complete plan that is
+// evaluated JudgeSteps. A search that takes more steps is no proof (see Certificate.Enumerated).
 const (
 	MaxEnumeration = 1_000_000
 	PackSteps      = 10

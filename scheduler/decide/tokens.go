@@ -13,37 +13,37 @@ import (
 // encoding/json allocates for every token, and a large problem has thirty million.
 type tokens struct {
 	from io.Reader
-	buf  []byte // arrived and not split yet
+	buf  []byte // buf has been read but not split yet.
 	room []byte
-	size int64 // bytes so far
-	line int   // of the last token, from 1
-	err  error // io.EOF, or why nothing more arrives
+	size int64 // size counts the bytes read so far.
+	line int   // line is the last token's line, from 1.
+	err  error // err is io.EOF, or the error that ended the input.
 
-	// The last token. Its kind is its first byte, but '0' for all numbers. Its text is that of a
-	// number or the content of a string, and is valid until the next token.
+	// kind and text describe the last token. kind is its first byte, or '0' for any number. text is the number or the
+	// content of the string, and is valid until the next token.
 	kind byte
 	text []byte
 }
 
 const (
-	tokenRoom = 64 << 10 // no token of a sound file is longer than a hundred bytes
-	number    = '0'
+	tokenBufferSize = 64 << 10 // No token of a valid file is longer than a hundred bytes.
+	number          = '0'
 )
 
-// defect is a fault of the text, which is not yet given its place.
+// defect is a syntax error that does not have its position yet.
 type defect string
 
 func (d defect) Error() string { return string(d) }
 
-const errCut = defect("the file ends here, in the middle")
+const errTruncated = defect("the file ends here, in the middle")
 
-// more adds to buf, or reports that nothing is left to add.
-func (t *tokens) more() bool {
+// fill reads more into buf, and reports whether it got anything.
+func (t *tokens) fill() bool {
 	if t.room == nil {
-		t.room = make([]byte, tokenRoom)
+		t.room = make([]byte, tokenBufferSize)
 	}
 	if t.err == nil && len(t.buf) == len(t.room) {
-		t.err = defect(fmt.Sprintf("is longer than %d KiB", tokenRoom>>10))
+		t.err = defect(fmt.Sprintf("is longer than %d KiB", tokenBufferSize>>10))
 	}
 	if t.err != nil {
 		return false
@@ -57,17 +57,17 @@ func (t *tokens) more() bool {
 	return len(t.buf) > kept
 }
 
-// ended is the error for text that stops where more belongs.
-func (t *tokens) ended() error {
+// endError returns the error for input that ends too early.
+func (t *tokens) endError() error {
 	if errors.Is(t.err, io.EOF) {
-		return errCut
+		return errTruncated
 	}
 	return t.err
 }
 
-// skip passes blanks and reports whether something follows.
-func (t *tokens) skip() bool {
-	for len(t.buf) > 0 || t.more() {
+// skipSpace skips white space and reports whether something follows.
+func (t *tokens) skipSpace() bool {
+	for len(t.buf) > 0 || t.fill() {
 		switch t.buf[0] {
 		case '\n':
 			t.line++
@@ -82,26 +82,26 @@ func (t *tokens) skip() bool {
 
 // next reads a token.
 func (t *tokens) next() error {
-	if !t.skip() {
-		return t.ended()
+	if !t.skipSpace() {
+		return t.endError()
 	}
 	switch t.kind = t.buf[0]; t.kind {
 	case '{', '}', '[', ']', ',', ':':
 		t.buf = t.buf[1:]
 		return nil
 	case '"':
-		return t.quoted()
+		return t.readString()
 	}
-	return t.bare()
+	return t.readLiteral()
 }
 
-// quoted reads a string.
-func (t *tokens) quoted() error {
+// readString reads a string.
+func (t *tokens) readString() error {
 	plain := true
 	for n := 1; ; n++ {
 		for n >= len(t.buf) {
-			if !t.more() {
-				return t.ended()
+			if !t.fill() {
+				return t.endError()
 			}
 		}
 		switch c := t.buf[n]; {
@@ -135,10 +135,10 @@ func (t *tokens) unquote(whole []byte) error {
 	return nil
 }
 
-// bare reads a number, true, false or null.
-func (t *tokens) bare() error {
+// readLiteral reads a number, true, false or null.
+func (t *tokens) readLiteral() error {
 	n, digits := 0, true
-	for ; n < len(t.buf) || t.more(); n++ {
+	for ; n < len(t.buf) || t.fill(); n++ {
 		c := t.buf[n]
 		if '0' <= c && c <= '9' {
 			continue
@@ -151,8 +151,8 @@ func (t *tokens) bare() error {
 	cut := n == len(t.buf)
 	t.text, t.buf = t.buf[:n], t.buf[n:]
 	switch {
-	case cut: // a file ends with a brace
-		return t.ended()
+	case cut: // A valid file ends with a brace.
+		return t.endError()
 	case digits && (n == 1 || t.kind != '0'):
 		t.kind = number
 	case !json.Valid(t.text):

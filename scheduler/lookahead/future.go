@@ -18,23 +18,23 @@ const hour = 3600
 type Span struct {
 	Seconds int64
 	Price   int64
-	Yield   workload.PPM // of mining, against now
-	Cap     int64        // of the site; negative: none
-	Banned  bool         // mining is
-	Metered bool         // the draw counts for the demand charge
-	Guessed bool         // the price is not published
+	Yield   workload.PPM // Yield is the mining yield relative to now.
+	Cap     int64        // Cap is the site's cap, or negative without one.
+	Banned  bool         // Mining is banned.
+	Metered bool         // The draw counts for the demand charge.
+	Guessed bool         // The price is not published.
 }
 
 // Forecast is the prices of the last weeks by the hour of the day, in UTC.
 type Forecast struct {
 	seen [24][]int64
 	mean [24]int64
-	all  []int64 // stands in for an hour that was never seen
-	// Error is the mean by which a day's price missed that of the week before it.
+	all  []int64 // all stands in for an hour that was never seen.
+	// Error is the mean difference between a day's median price and that of the week before it.
 	Error int64
 }
 
-// NewForecast learns from hourly prices, the first of which is of that hour of the day.
+// NewForecast learns from hourly prices. first is the hour of the day of the first price.
 func NewForecast(first int, prices []int64, missing int64) *Forecast {
 	f := &Forecast{}
 	for i, p := range prices {
@@ -77,14 +77,14 @@ func median(list []int64) int64 { return slices.Sorted(slices.Values(list))[len(
 type Future struct {
 	// Spans follow each other from now on. A guessed span has the expected price.
 	Spans []Span
-	// known and guesses are the same time for sums, to which the spread of a guess matters.
+	// known and guesses cover the same time as Spans. They serve sums that depend on the spread of a guess.
 	known   []Span
 	guesses []guess
 }
 
-// guess is all guessed time with one hour of the day and one set of rules.
+// guess groups all guessed time with one hour of the day and one set of rules.
 type guess struct {
-	Span // its Price is what the tariff adds
+	Span // Its Price is what the tariff adds.
 	by   *Forecast
 	hour int
 }
@@ -92,7 +92,7 @@ type guess struct {
 // Add appends a span whose price is known.
 func (f *Future) Add(s Span) { f.Spans, f.known = append(f.Spans, s), append(f.known, s) }
 
-// Guess appends a span that costs s.Price more than a forecast says of an hour of the day.
+// Guess appends a span that costs s.Price more than the forecast for an hour of the day.
 func (f *Future) Guess(s Span, by *Forecast, hourOfDay int) {
 	s.Guessed = true
 	g := guess{s, by, hourOfDay}
@@ -111,14 +111,14 @@ func (f *Future) Guess(s Span, by *Forecast, hourOfDay int) {
 	f.guesses = append(f.guesses, g)
 }
 
-// Outcomes is the time ahead in no order, but for the present span, which comes first. Guessed
-// time is shared out evenly among the prices that its hour of the day has had.
+// Outcomes holds the future spans in no order, except that the present span comes first. Guessed time is divided
+// evenly among the prices that its hour of the day has had.
 type Outcomes struct {
-	spans []Span
-	doubt int64 // the error of the forecasts, by the share of the time that rests on them
+	spans         []Span
+	forecastError int64 // It is weighted by the share of the time that is guessed.
 }
 
-// Outcomes spreads the guesses.
+// Outcomes expands each guess into the prices that it may have.
 func (f *Future) Outcomes() Outcomes {
 	o := Outcomes{spans: slices.Clone(f.known)}
 	var all, doubted int64
@@ -134,7 +134,7 @@ func (f *Future) Outcomes() Outcomes {
 			o.spans = append(o.spans, s)
 		}
 	}
-	o.doubt = doubted / max(all, 1)
+	o.forecastError = doubted / max(all, 1)
 	return o
 }
 
@@ -145,8 +145,8 @@ type Use struct{ Watts, Worth int64 }
 type Demand struct {
 	idle   int64
 	jobs   Use
-	worth  []int64 // of mining, descending
-	summed []int64 // summed[i] is the watts of the first i
+	worth  []int64 // worth lists the ways to mine, descending.
+	summed []int64 // summed[i] is the watts of the first i of them.
 }
 
 // maxWorth keeps worth x yield within 64 bits.
@@ -169,18 +169,18 @@ func NewDemand(idle int64, jobs Use, mining []Use) Demand {
 // margin is what a kWh of mining of that worth leaves in a span.
 func (s *Span) margin(worth int64) int64 { return worth*int64(s.Yield)/int64(workload.One) - s.Price }
 
-// paying counts the ways of mining that leave more than a price in a span.
-func (d *Demand) paying(s *Span, price int64) int {
+// countPaying counts the ways to mine whose margin in a span exceeds a price.
+func (d *Demand) countPaying(s *Span, price int64) int {
 	if s.Banned {
 		return 0
 	}
 	return sort.Search(len(d.worth), func(i int) bool { return s.margin(d.worth[i]) <= price })
 }
 
-// draw is the watts above the idle draw that leave more than a price. line bounds metered spans, unless
-// it is negative.
+// draw returns the watts above idle whose margin exceeds a price. line limits metered spans, unless it is
+// negative.
 func (d *Demand) draw(s *Span, price, line int64) int64 {
-	watts := d.summed[d.paying(s, price)]
+	watts := d.summed[d.countPaying(s, price)]
 	if d.jobs.Worth-s.Price > price {
 		watts += d.jobs.Watts
 	}
@@ -198,8 +198,8 @@ func (d *Demand) Above(worth int64) int64 {
 	return d.idle + d.draw(&Span{Yield: workload.One, Cap: -1}, worth, -1)
 }
 
-// least finds the smallest number from low to high that passes a test which all above it pass.
-func least(low, high int64, passes func(int64) bool) int64 {
+// searchMin returns the smallest number from low to high that passes a monotonic test.
+func searchMin(low, high int64, passes func(int64) bool) int64 {
 	for low < high {
 		if mid := low + (high-low)/2; passes(mid) {
 			high = mid

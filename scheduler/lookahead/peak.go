@@ -6,18 +6,18 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// coinHope is by how much mining may earn more than today in hours without a published price.
-const coinHope = workload.One / 10
+// yieldOptimism is how much more than today mining may earn in hours without a published price.
+const yieldOptimism = workload.One / 10
 
-// earns is what one kW above the line earns with a use of that worth, in micro-units x seconds an
-// hour: in the metered hours in which the use would run. quota makes every kWh dearer.
-// Guessed hours get the benefit of the doubt: a kW that barely misses its charge saves next to
-// nothing if it is held back, and loses much if prices fall.
-func (o Outcomes) earns(worth, quota, line int64) (sum int64) {
-	hope := coinHope.Of(worth, workload.Down) + o.doubt/doubtPart
+// peakEarnings returns what one kW above the line earns with a use of that worth, over the metered hours in which
+// the use would run. The unit is micro-units per hour times seconds. quota is added to the price of every kWh.
+// Guessed hours get the benefit of the doubt: holding back a kW that barely misses its charge saves next to
+// nothing, and loses much if prices fall.
+func (o Outcomes) peakEarnings(worth, quota, line int64) (sum int64) {
+	hope := yieldOptimism.Of(worth, workload.Down) + o.forecastError/errorDivisor
 	for i := range o.spans {
 		s := &o.spans[i]
-		// Under a ban only jobs ask, and no ban stops them.
+		// Under a present ban only jobs want power, and no ban stops them.
 		if s.Metered && (!s.Banned || o.spans[0].Banned) && (s.Cap < 0 || s.Cap > line) {
 			margin := s.margin(worth) - quota
 			if s.Guessed {
@@ -35,24 +35,24 @@ func (o Outcomes) Peak(microPerKW, quota, line int64) (worth int64) {
 		return maxWorth
 	}
 	charge := workload.MulDiv(microPerKW, hour, 1, workload.Up)
-	pays := func(worth int64) bool { return o.earns(worth, quota, line) >= charge }
+	pays := func(worth int64) bool { return o.peakEarnings(worth, quota, line) >= charge }
 	high := int64(1 << 18)
 	for high < maxWorth && !pays(high) {
 		high *= 4
 	}
-	return least(0, min(high, maxWorth), pays)
+	return searchMin(0, min(high, maxWorth), pays)
 }
 
 // Line is the highest draw that earns its charge. Each demand stands for an equal share of the time,
 // so a kW that only the busiest hours of jobs need earns in those alone. loses is the part of its
 // charge that the next kW would not earn, above that draw and the line so far.
 func (o Outcomes) Line(demands []Demand, microPerKW, quota, line int64) (watts, loses int64) {
-	earned := map[int64]int64{} // by worth
+	earned := map[int64]int64{} // The key is the worth.
 	next := func(watts int64) (micro int64) {
 		for i := range demands {
-			if worth, some := demands[i].at(watts); some {
+			if worth, some := demands[i].worthAt(watts); some {
 				if _, known := earned[worth]; !known {
-					earned[worth] = o.earns(worth, quota, line) / hour
+					earned[worth] = o.peakEarnings(worth, quota, line) / hour
 				}
 				micro += earned[worth]
 			}
@@ -63,12 +63,12 @@ func (o Outcomes) Line(demands []Demand, microPerKW, quota, line int64) (watts, 
 	for i := range demands {
 		most = max(most, demands[i].Above(0))
 	}
-	watts = least(0, most, func(watts int64) bool { return next(watts) < microPerKW })
+	watts = searchMin(0, most, func(watts int64) bool { return next(watts) < microPerKW })
 	return watts, max(microPerKW-next(max(watts, line)), 0)
 }
 
-// at is the worth of the use that gets the next watt above a draw, where the best uses go first.
-func (d *Demand) at(watts int64) (worth int64, some bool) {
+// worthAt returns the worth of the use that gets the next watt above a draw, where the best uses go first.
+func (d *Demand) worthAt(watts int64) (worth int64, some bool) {
 	if watts -= d.idle; watts < 0 {
 		return maxWorth, true
 	}

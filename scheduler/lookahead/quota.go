@@ -6,8 +6,8 @@ import "github.com/sluice-project/sluice/workload"
 type Quota struct {
 	// Price is what a kWh has to earn beyond its tariff to be among those that fit.
 	Price int64
-	// Shared says that the present span is among the last to fit, and fits in part only.
-	// Watts is then its share above the idle draw: no price tells equal hours apart.
+	// Shared says that the present span is among the last to fit, and fits only in part. Watts is then its share above
+	// the idle draw, as no price can tell equal hours apart.
 	Shared bool
 	Watts  int64
 }
@@ -25,14 +25,14 @@ func (o Outcomes) Quota(d Demand, leftWh, line int64) Quota {
 	if len(o.spans) == 0 || need(0) <= left {
 		return Quota{}
 	}
-	last := least(1, o.marginBelow(d, 1<<62), func(price int64) bool { return need(price) <= left })
+	last := searchMin(1, o.marginBelow(d, 1<<62), func(price int64) bool { return need(price) <= left })
 	var q Quota
-	if next := o.marginBelow(d, last); next > 0 { // between the two, so that the last to fit is still worth a start
+	if next := o.marginBelow(d, last); next > 0 { // A price between the two keeps the last use that fits worth a start.
 		q.Price = (next + last + 1) / 2
 	}
 	// A quota that is held back for hours that never come is lost, so an uncertain price shrinks.
-	if q.Price > 0 && o.doubt > 0 {
-		q.Price = workload.MulDiv(q.Price, q.Price, q.Price+o.doubt/doubtPart, workload.Up)
+	if q.Price > 0 && o.forecastError > 0 {
+		q.Price = workload.MulDiv(q.Price, q.Price, q.Price+o.forecastError/errorDivisor, workload.Up)
 		return q
 	}
 	sure, all := d.draw(&o.spans[0], last, line), d.draw(&o.spans[0], last-1, line)
@@ -43,15 +43,15 @@ func (o Outcomes) Quota(d Demand, leftWh, line int64) Quota {
 	return q
 }
 
-// doubtPart says that a price gives way by up to a quarter of the forecast's error.
-const doubtPart = 4
+// errorDivisor lets a price give way by up to a quarter of the forecast's error.
+const errorDivisor = 4
 
 // marginBelow is the greatest margin of any use in any span that lies below a price, or 0.
 func (o Outcomes) marginBelow(d Demand, price int64) int64 {
 	best := int64(0)
 	for i := range o.spans {
 		s := &o.spans[i]
-		if n := d.paying(s, price-1); n < len(d.worth) && !s.Banned {
+		if n := d.countPaying(s, price-1); n < len(d.worth) && !s.Banned {
 			best = max(best, s.margin(d.worth[n]))
 		}
 		if m := d.jobs.Worth - s.Price; d.jobs.Watts > 0 && m < price {

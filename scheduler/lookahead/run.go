@@ -36,9 +36,9 @@ func (d Device) Uses() []Use {
 	}
 }
 
-// Lasts is the expected duration of a switch from rest to a mode: the time in which today's gain
-// adds up to that of all hours until the next known turn. ok is false where nothing is known that
-// differs from now, or where the mode gains nothing. quota makes every kWh dearer.
+// Lasts returns the expected duration of a switch from rest to a mode: the time in which today's gain adds up to
+// the gain of all hours until the mode is known to stop paying. ok is false if no known hour differs from now, or
+// if the mode gains nothing. quota is added to the price of every kWh.
 func (f *Future) Lasts(idle int64, m Mode, quota, most int64) (seconds int64, ok bool) {
 	gain := func(s *Span) int64 {
 		return s.Yield.Of(m.Gross, workload.Down) - workload.MulDiv(m.Watts-idle, s.Price+quota, 1000, workload.Up)
@@ -62,12 +62,12 @@ func (f *Future) Lasts(idle int64, m Mode, quota, most int64) (seconds int64, ok
 // best use that it displaces.
 type Costs struct {
 	spans []Span
-	rate  []int64 // micro-units an hour
-	begin []int64 // seconds from now; one more than spans
-	sum   []int64 // micro-units up to begin
+	rate  []int64 // rate is in micro-units an hour.
+	begin []int64 // begin is in seconds from now, and has one entry more than spans.
+	sum   []int64 // sum is the cost up to each begin, in micro-units.
 }
 
-// Costs prices a job that draws so many watts on a device. quota makes every kWh dearer.
+// Costs prices a job that draws so many watts on a device. quota is added to the price of every kWh.
 func (f *Future) Costs(d Device, watts, quota int64) *Costs {
 	c := &Costs{spans: f.Spans, begin: []int64{0}, sum: []int64{0}}
 	for i, s := range f.Spans {
@@ -87,11 +87,11 @@ func (f *Future) Costs(d Device, watts, quota int64) *Costs {
 // Run is a job's time, in seconds from now, and its cost.
 type Run struct {
 	Start, End, Cost int64
-	Guessed          bool // some of its prices are
+	Guessed          bool // Some of its prices are not published.
 }
 
-// until is the cost up to an instant, and the span that ends with it or later.
-func (c *Costs) until(at int64) (cost int64, span int) {
+// costUntil returns the cost up to an instant, and the first span that ends then or later.
+func (c *Costs) costUntil(at int64) (cost int64, span int) {
 	i, _ := slices.BinarySearch(c.begin, at)
 	i = max(i-1, 0)
 	return c.sum[i] + workload.MulDiv(c.rate[i], at-c.begin[i], hour, workload.Up), i
@@ -102,12 +102,12 @@ func (c *Costs) From(start, seconds int64) (r Run, ok bool) {
 	if len(c.spans) == 0 || start+seconds > c.begin[len(c.spans)] {
 		return Run{}, false
 	}
-	before, _ := c.until(start)
-	after, last := c.until(start + seconds)
+	before, _ := c.costUntil(start)
+	after, last := c.costUntil(start + seconds)
 	return Run{Start: start, End: start + seconds, Cost: after - before, Guessed: c.spans[last].Guessed}, true
 }
 
-// curtailed reports a span with a lower cap than that of now.
+// curtailed reports whether a span has a lower cap than the present one.
 func (c *Costs) curtailed(i int) bool {
 	now, then := c.spans[0].Cap, c.spans[i].Cap
 	return then >= 0 && (now < 0 || then < now)
@@ -120,7 +120,7 @@ func (c *Costs) Cheapest(earliest, latest, seconds, delay int64, guesses bool) (
 	if best, ok = c.From(earliest, seconds); !ok {
 		return best, false
 	}
-	lowest, blocked := best.Cost, -1 // the newest curtailed span that a run has reached
+	lowest, blocked := best.Cost, -1 // blocked is the latest curtailed span that a run has reached.
 	for i, last := 0, 0; i < len(c.spans) && c.begin[i] <= latest; i++ {
 		r, fits := c.From(c.begin[i], seconds)
 		if !fits || (r.Guessed && !guesses) {

@@ -23,7 +23,7 @@ type Choice struct {
 	Miner, Algorithm string
 }
 
-// Avoid records that a choice fails on a device. Its times are of the real clock.
+// Avoid records that a choice fails on a device. Its times use the real clock.
 type Avoid struct {
 	Pool      workload.PoolName `json:"pool,omitempty"`
 	Miner     string            `json:"miner,omitempty"`
@@ -47,9 +47,9 @@ type Avoid struct {
 // Choice returns what is avoided.
 func (a Avoid) Choice() Choice { return Choice{a.Pool, a.Miner, a.Algorithm} }
 
-// without returns the fleet's pools less the avoided choices. Causes, times and order leave no
+// poolsWithout returns the fleet's pools less the avoided choices. Causes, times and order leave no
 // trace, so that devices with equal choices stay alike.
-func without(avoids []Avoid) Pools {
+func poolsWithout(avoids []Avoid) Pools {
 	var pools, miners []string
 	for _, a := range avoids {
 		switch {

@@ -53,8 +53,8 @@ func TestTheNextPoolReplacesAnAvoidedOne(t *testing.T) {
 }
 
 func TestEqualChoicesMakeEqualPools(t *testing.T) {
-	one := without([]Avoid{{Miner: "a", At: 1}, {Miner: "b", Algorithm: "kawpow"}, {Pool: "p", Retry: 5}})
-	if other := without([]Avoid{{Miner: "b", Algorithm: "kawpow", Detail: "other words"}, {Miner: "a", At: 2}}); one != other {
+	one := poolsWithout([]Avoid{{Miner: "a", At: 1}, {Miner: "b", Algorithm: "kawpow"}, {Pool: "p", Retry: 5}})
+	if other := poolsWithout([]Avoid{{Miner: "b", Algorithm: "kawpow", Detail: "other words"}, {Miner: "a", At: 2}}); one != other {
 		t.Errorf("got %+v, want %+v", one, other)
 	}
 	got := fmt.Sprint(one.allows("a", "kawpow"), one.allows("b", "kawpow"), one.allows("b", "etchash"), one.allows("c", "kawpow"))

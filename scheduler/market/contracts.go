@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Converted is a policy with its tariffs and pay in the accounting currency, at the last rates
-// that are known. A stale rate is nearer to the truth than a demand charge of nothing.
+// Converted returns a policy with its tariffs and pay in the accounting currency, at the last known rates. A stale
+// rate is closer to the truth than a demand charge of zero.
 func Converted(set *config.Set, quotes Quotes) *config.Set {
 	return set.Converted(func(feed, currency string) config.Convert {
 		by, _ := Exchange(set, quotes, feed, currency, 0)
@@ -27,7 +27,7 @@ func Exchange(set *config.Set, quotes Quotes, feed, currency string, now workloa
 	rates := Quotes{}
 	for _, l := range legs {
 		rates[l.Feed] = quotes[l.Feed]
-		// A change that brings a constant is priced before the log has heard it.
+		// A change that adds a constant is priced before the log holds its quote.
 		if sources := set.Feed(l.Feed).Sources; len(sources) == 1 && sources[0].Value != "" {
 			if micro, err := workload.ParseMicro(sources[0].Value); err == nil {
 				rate := Observation{Value: micro, Unit: UnitPrice, At: now}
@@ -46,7 +46,7 @@ func Exchange(set *config.Set, quotes Quotes, feed, currency string, now workloa
 	return func(micro int64, paid bool) int64 {
 		r := c.ratio()
 		r.Mul(r, new(big.Rat).SetInt64(micro))
-		v, rest := new(big.Int).DivMod(r.Num(), r.Denom(), new(big.Int)) // Euclidean: the floor
+		v, rest := new(big.Int).DivMod(r.Num(), r.Denom(), new(big.Int)) // Euclidean division rounds down.
 		if paid && rest.Sign() > 0 {
 			v.Add(v, big.NewInt(1))
 		}

@@ -7,10 +7,10 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Curve is a price by the hour: the hours that were seen, and those that are published ahead.
-// Of an energy feed it holds the hour's mean, in micro-units per kWh.
+// Curve holds hourly prices, both past and published ahead. For an energy feed each is the hour's mean, in
+// micro-units per kWh.
 type Curve struct {
-	From  workload.Instant `json:"from"` // a full hour
+	From  workload.Instant `json:"from"` // From is a full hour.
 	Micro []int64          `json:"micro,omitempty"`
 }
 
@@ -42,7 +42,7 @@ func (c Curve) At(at workload.Instant) (micro int64, known bool) {
 	return micro, micro != NoPrice
 }
 
-// Between cuts the curve to the hours from one full hour to another. It shares their prices.
+// Between cuts the curve to the time between two full hours. The result shares the slice of prices.
 func (c Curve) Between(from, until workload.Instant) Curve {
 	from, until = max(from, c.From), min(until, c.Until())
 	if from >= until {
@@ -51,8 +51,8 @@ func (c Curve) Between(from, until workload.Instant) Curve {
 	return Curve{From: from, Micro: slices.Clip(c.Micro[(from-c.From)/workload.HourMillis : (until-c.From)/workload.HourMillis])}
 }
 
-// With is the curve whose hours from the beginning of news on are those of news. It forgets
-// what lies more than CurvePast before now.
+// With returns the curve with all hours from news.From on replaced by news. It drops the hours more than CurvePast
+// before now.
 func (c Curve) With(news Curve, now workload.Instant) Curve {
 	oldest := HourOf(now) - CurvePast
 	news.From = HourOf(news.From)
@@ -64,8 +64,8 @@ func (c Curve) With(news Curve, now workload.Instant) Curve {
 	return Curve{From: kept.From, Micro: slices.Concat(kept.Micro, gap, news.Micro)}
 }
 
-// News is the part of a reading that the curve lacks, for With. An hour that the reading has
-// no price for keeps the price that it had.
+// News returns the part of a fetched curve that differs from this one, for With. An hour without a fetched price
+// keeps its old one.
 func (c Curve) News(read Curve) (news Curve, some bool) {
 	if len(read.Micro) == 0 {
 		return Curve{}, false

@@ -29,8 +29,8 @@ func (u Unit) number(value int64, exact string) *big.Rat {
 	return workload.ExactOr(exact, value)
 }
 
-// fixed splits a number into its value, rounded down, and its exact form where the value differs.
-func (u Unit) fixed(number *big.Rat) (value int64, exact string) {
+// toFixed splits a number into its value, rounded down, and its exact form where the value differs.
+func (u Unit) toFixed(number *big.Rat) (value int64, exact string) {
 	r := new(big.Rat).Mul(number, u.steps())
 	floor := new(big.Int).Div(r.Num(), r.Denom())
 	switch {
@@ -48,7 +48,7 @@ func (o Observation) Number() *big.Rat { return o.Unit.number(o.Value, o.Exact) 
 // set stores a price, difficulty or block reward that is not negative. It reports whether the
 // number fits: a price or reward must fit Value, and a number above 0 must stay above 0.
 func (o *Observation) set(number *big.Rat) bool {
-	o.Value, o.Exact = o.Unit.fixed(number)
+	o.Value, o.Exact = o.Unit.toFixed(number)
 	if o.Exact == "" {
 		return true
 	}

@@ -9,17 +9,16 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Conversion is what a converted value was before, and the exchange rate that was in
-// force when it was converted.
+// Conversion records a converted value's original amount, and the exchange rate that was applied.
 type Conversion struct {
-	Currency string `json:"currency"` // of Value
-	Value    int64  `json:"value"`    // in the unit of the observation, for 10^Scale hashes/s
+	Currency string `json:"currency"` // Currency is the currency of Value.
+	Value    int64  `json:"value"`    // It is in the observation's unit, for 10^Scale hashes/s.
 	Scale    uint8  `json:"scale,omitempty"`
 	// Rate is millionths of the accounting currency for one unit of Currency or, where
 	// PerOurs is set, of Currency for one unit of the accounting currency.
 	Rate    int64            `json:"rate"`
 	PerOurs bool             `json:"per_ours,omitempty"`
-	Feed    string           `json:"feed"` // that gave the rate, from Source
+	Feed    string           `json:"feed"` // This feed gave the rate, from Source.
 	At      workload.Instant `json:"at"`
 	Source  string           `json:"source,omitempty"`
 	// Exact and ExactRate are Value and Rate as decimals, where those cannot hold them.
@@ -30,7 +29,7 @@ type Conversion struct {
 // RateNumber returns the exchange rate with all its digits.
 func (c Conversion) RateNumber() *big.Rat { return UnitPrice.number(c.Rate, c.ExactRate) }
 
-// ratio is how much of the accounting currency one unit of the other is.
+// ratio returns the value of one foreign unit in the accounting currency.
 func (c Conversion) ratio() *big.Rat {
 	r := c.RateNumber()
 	if c.PerOurs {
@@ -56,24 +55,24 @@ func rateOf(set *config.Set, quotes Quotes, feed, currency string, now workload.
 		if !fresh || q.Unit != UnitPrice {
 			return c, workload.Errorf(workload.Unavailable, "%q gives no fresh exchange rate, so that prices in %s are not known in %s", l.Feed, c.Currency, set.Cluster().Currency)
 		}
-		if err := plausible(l, q.Observation); err != nil {
+		if err := checkRate(l, q.Observation); err != nil {
 			return c, workload.Errorf(workload.Invalid, "%q says %w", l.Feed, err)
 		}
 		if i == 0 {
 			c.Rate, c.ExactRate, c.PerOurs, c.At, c.Source = q.Value, q.Exact, l.Inverse, q.At, q.Source
 		} else {
-			c.then(Conversion{Rate: q.Value, ExactRate: q.Exact, PerOurs: l.Inverse, Feed: l.Feed})
+			c.chain(Conversion{Rate: q.Value, ExactRate: q.Exact, PerOurs: l.Inverse, Feed: l.Feed})
 		}
 	}
 	return c, nil
 }
 
-// plausible refuses a rate that cannot be right. A small rate with all its digits is checked by
-// its reciprocal, as millionths would leave too little of it.
-func plausible(l config.Leg, rate Observation) error {
+// checkRate refuses an implausible rate. A small exact rate is checked by its reciprocal, as millionths would keep
+// too few of its digits.
+func checkRate(l config.Leg, rate Observation) error {
 	err := l.Plausible(rate.Value)
 	if r := rate.Number(); err != nil && rate.Exact != "" && r.Sign() > 0 {
-		reciprocal, _ := UnitPrice.fixed(r.Inv(r))
+		reciprocal, _ := UnitPrice.toFixed(r.Inv(r))
 		l.Inverse = !l.Inverse
 		if l.Plausible(reciprocal) == nil {
 			return nil
@@ -82,9 +81,9 @@ func plausible(l config.Leg, rate Observation) error {
 	return err
 }
 
-// then adds a second step. The rate of both is rounded to the nearest millionth, in the direction
-// in which it is at least 1 and so keeps seven digits.
-func (c *Conversion) then(second Conversion) {
+// chain adds a second conversion. The combined rate is rounded to the nearest millionth, in the direction in which
+// it is at least 1 and so keeps seven digits.
+func (c *Conversion) chain(second Conversion) {
 	r := c.ratio()
 	r.Mul(r, second.ratio())
 	if c.PerOurs = r.Cmp(big.NewRat(1, 1)) < 0; c.PerOurs {
@@ -98,9 +97,8 @@ func (c *Conversion) then(second Conversion) {
 	c.Source += ", via " + second.Feed
 }
 
-// Convert brings an observation into the accounting currency at the exchange rate in
-// force, as feeds in another currency ask for: what is paid is rounded up, what is
-// earned down. Other observations stay as they are.
+// Convert brings an observation of a foreign-currency feed into the accounting currency, at the present rate. It
+// rounds costs up and income down. Other observations stay as they are.
 func Convert(set *config.Set, quotes Quotes, o Observation, now workload.Instant) (Observation, error) {
 	f := set.Feed(o.Feed)
 	if f == nil || !o.Unit.IsMoney() || set.Foreign(f) == "" {
@@ -123,7 +121,7 @@ func Convert(set *config.Set, quotes Quotes, o Observation, now workload.Instant
 		price := o.Number()
 		fits = o.set(price.Mul(price, c.ratio()))
 	default:
-		v, rest := new(big.Int).DivMod(r.Num(), r.Denom(), new(big.Int)) // Euclidean: the floor
+		v, rest := new(big.Int).DivMod(r.Num(), r.Denom(), new(big.Int)) // Euclidean division rounds down.
 		if o.Unit == UnitEnergy && rest.Sign() > 0 {
 			v.Add(v, big.NewInt(1))
 		}
@@ -136,8 +134,8 @@ func Convert(set *config.Set, quotes Quotes, o Observation, now workload.Instant
 	return o, nil
 }
 
-// Rates are the quotes in force with what feeds in the accounting currency, exchange
-// rates among them, have said since: what others are converted by.
+// Rates returns the quotes by which other feeds are converted: the present quotes, updated with fresh observations
+// of the feeds that need no conversion, such as exchange rates.
 func Rates(set *config.Set, quotes Quotes, fresh []Observation) Quotes {
 	rates := maps.Clone(quotes)
 	if rates == nil {
@@ -152,7 +150,7 @@ func Rates(set *config.Set, quotes Quotes, fresh []Observation) Quotes {
 	return rates
 }
 
-// Words say a conversion's exchange rate: "1 EUR = 1.0850 USD".
+// Words formats a conversion's exchange rate, such as "1 EUR = 1.0850 USD".
 func (c Conversion) Words(ours string) string {
 	money, of := ours, c.Currency
 	if c.PerOurs {
@@ -161,8 +159,8 @@ func (c Conversion) Words(ours string) string {
 	return "1 " + of + " = " + workload.FormatPrice(c.RateNumber()) + " " + money
 }
 
-// Misquoted reports whether a feed's quote is in another currency than the feed says: it
-// changed since, or was counted one for one before prices were converted.
+// Misquoted reports whether a feed's quote is in another currency than the feed says. Either the feed has changed
+// since, or the quote was counted one for one before prices were converted.
 func (quotes Quotes) Misquoted(set *config.Set, name string) bool {
 	q, seen := quotes[name]
 	f := set.Feed(name)

@@ -10,14 +10,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// CoinHashprice is what a coin's work earns, in the unit of its trade.
+// CoinHashprice is what a coin's work earns, in the unit that is usual for the coin.
 type CoinHashprice struct {
 	Coin      workload.CoinName
 	Algorithm string
 	Merged    []workload.CoinName
-	Unit      string           // Such as USD/PH/day.
+	Unit      string           // An example is USD/PH/day.
 	PerDay    *big.Rat         // It is nil while the hashprice is unknown.
-	At        workload.Instant // The instant of its oldest quote.
+	At        workload.Instant // At is the time of its oldest quote.
 	HeldUntil workload.Instant // It is 0 unless the hashprice rests on a stale quote.
 }
 
@@ -78,8 +78,8 @@ func coinOf(set *config.Set, feed string) *config.Coin {
 	return nil
 }
 
-// HashUnitOf returns the hashrate for which people read a hashprice feed: that of its coin's
-// trade, or else the feed's own. It is empty for other feeds.
+// HashUnitOf returns the hashrate unit in which a hashprice feed is shown: the usual one of its coin, or else the
+// feed's own. It is empty for other feeds.
 func HashUnitOf(set *config.Set, feed string) string {
 	f := set.Feed(feed)
 	if f == nil || f.Figure() != config.FigureHashprice {

@@ -49,7 +49,7 @@ func (r Rating) Options(pools Pools) []Option {
 	var out []Option
 	for doc := range r.Policy.OfKind(config.KindCoin) {
 		coin := workload.CoinName(doc.Name)
-		pool, _, ok := pools.of(r.Policy, coin)
+		pool, _, ok := pools.poolFor(r.Policy, coin)
 		if !ok || doc.Coin == nil {
 			continue
 		}

@@ -13,8 +13,8 @@ import (
 // Pools says which pools a device mines for, beyond those of the whole fleet. Devices with equal
 // Pools are alike to the decision. The zero value uses the fleet's pools alone.
 type Pools struct {
-	names string // of pools with a scope or a share, with spaces; at most one for a coin
-	// owned: the device is a tenant's, and must not pay anybody else with another coin.
+	names string // names lists pools with a scope or a share, at most one per coin, separated by spaces.
+	// owned says that a tenant owns the device, which must not mine another coin for anybody else.
 	owned bool
 	// badPools and badMiners list what fails on the device, one a line. A tab and an algorithm
 	// may follow a miner.
@@ -26,7 +26,7 @@ func scoped(p *config.Pool) bool { return p.Scope != nil || p.Share > 0 }
 // PoolsOf finds the pools of a device. Its seat holds the hall and rack of its node where it has
 // none of its own. The next pool takes the place of an avoided one.
 func PoolsOf(set *config.Set, d workload.Device, site workload.SiteName, seat workload.Seat, avoids ...Avoid) Pools {
-	pools := without(avoids)
+	pools := poolsWithout(avoids)
 	type named struct {
 		*config.Pool
 		name string
@@ -67,7 +67,7 @@ func PoolsOf(set *config.Set, d workload.Device, site workload.SiteName, seat wo
 		}
 		from := shared[p.Coin]
 		shared[p.Coin] += p.Share
-		drawn := p.Share == 0 || (from <= lot(d.ID) && lot(d.ID) < shared[p.Coin])
+		drawn := p.Share == 0 || (from <= shareOffset(d.ID) && shareOffset(d.ID) < shared[p.Coin])
 		if drawn && !pools.avoids(p.name) {
 			names, served[p.Coin] = append(names, p.name), true
 		}
@@ -90,18 +90,18 @@ func narrowness(s *config.Scope) (rank int) {
 	return rank
 }
 
-// lot is a device's lasting place between 0 and 100 %. Steps of the golden ratio spread any run of
-// slots evenly, so a tenth of thirty machines is two to four, and not none by chance.
-func lot(id workload.DeviceID) workload.PPM {
+// shareOffset returns a device's fixed position between 0 and 100 %. Steps of the golden ratio spread any run of
+// slots evenly, so a tenth of thirty machines is two to four, and never none by chance.
+func shareOffset(id workload.DeviceID) workload.PPM {
 	const golden = 618_034
 	h := fnv.New32a()
 	h.Write([]byte(id.Node()))
 	return workload.PPM((int64(h.Sum32()) + int64(id.Slot())*golden) % int64(workload.One))
 }
 
-// of picks a coin's pool: the device's own, else the fleet's with the lowest fee, by name where
+// poolFor picks a coin's pool: the device's own, else the fleet's with the lowest fee, by name where
 // fees are equal. The next one replaces a pool that is avoided.
-func (p Pools) of(set *config.Set, coin workload.CoinName) (best workload.PoolName, fee workload.PPM, found bool) {
+func (p Pools) poolFor(set *config.Set, coin workload.CoinName) (best workload.PoolName, fee workload.PPM, found bool) {
 	for name := range strings.FieldsSeq(p.names) {
 		if pool := set.Pool(workload.PoolName(name)); pool != nil && pool.Coin == coin {
 			return workload.PoolName(name), pool.Fee, true

@@ -7,15 +7,14 @@ import (
 
 // PoolOf is the pool that devices with these pools mine a coin for.
 func PoolOf(set *config.Set, pools Pools, coin workload.CoinName) (workload.PoolName, bool) {
-	name, _, ok := pools.of(set, coin)
+	name, _, ok := pools.poolFor(set, coin)
 	return name, ok
 }
 
-// Solo reports whether a coin is mined for the blocks that one finds oneself, with no
-// part in a pool: its expectation is that of a pool, and months may bring nothing. Every
-// pool of the coin that some device may use has to be of that kind.
+// Solo reports whether a coin is mined solo, which requires that every pool of it that a device may use is a solo
+// pool. The expected income equals that of a pool, but months may bring nothing.
 func Solo(set *config.Set, coin workload.CoinName) bool {
-	name, _, some := Pools{}.of(set, coin)
+	name, _, some := Pools{}.poolFor(set, coin)
 	if some && set.Pool(name).Scheme != config.SchemeSOLO {
 		return false
 	}

@@ -6,8 +6,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Mined is how many billionths of a coin some work finds by the newest difficulty, however
-// old; 0 where none is known. Pools pay about as many.
+// Mined returns how many billionths of a coin some work finds at the latest difficulty, however old, or 0 if none
+// is known. Pools pay about as many.
 func Mined(set *config.Set, coin workload.CoinName, quotes Quotes, work ledger.Work) int64 {
 	c := set.Coin(coin)
 	if c == nil {

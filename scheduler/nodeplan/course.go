@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// ending lists the attempts that leave a node and will not go on.
-func ending(v *state.View, node state.Node) []workload.AttemptID {
+// endingAttempts lists the attempts that leave a node and will not resume.
+func endingAttempts(v *state.View, node state.Node) []workload.AttemptID {
 	var out []workload.AttemptID
 	for _, dev := range node.Devices {
 		id := v.Devices.At(dev).Leaving
@@ -27,7 +27,7 @@ func ending(v *state.View, node state.Node) []workload.AttemptID {
 	return out
 }
 
-// course is what the device with a rank is told of its attempt.
+// course returns the state of an attempt that is sent to the device with the given rank.
 func course(j state.Job, a state.Attempt, rank int) workload.Course {
 	return workload.Course{Resume: j.Resume(), Freed: a.Freed[rank], Started: a.Up[rank], Suspended: a.Suspended != 0, Paused: time.Duration(a.Paused) * time.Millisecond}
 }

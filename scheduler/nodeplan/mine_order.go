@@ -20,9 +20,9 @@ func mineOrder(set *config.Set, o market.Option) *workload.MineOrder {
 	order.PowerCap, order.Hashrate, order.Watts = o.Mode.PowerCap, o.Mode.Hashrate, o.Mode.Power
 	order.Clocks = workload.Clocks(o.Mode.Clocks)
 	if len(wallet.Miners) > 0 {
-		return order // the node compares the command with what was signed
+		return order // The node compares the command with what was signed.
 	}
-	if command, err := mining.Resolved(*order); err == nil { // else the node says what is wrong with it
+	if command, err := mining.Resolved(*order); err == nil { // Otherwise the node reports the error.
 		order.Command = command
 	}
 	return order

@@ -37,7 +37,7 @@ func For(v *state.View, ahead *Outlook, cluster string, id workload.NodeID, wall
 			p.Assignments = append(p.Assignments, assignment(v, d))
 		}
 	}
-	p.Ending = ending(v, node)
+	p.Ending = endingAttempts(v, node)
 	p.Bans = ahead.bansOn(node.Site, p.Assignments)
 	p.Caps = ahead.caps(node, p.Assignments)
 	if slices.ContainsFunc(p.Assignments, func(a workload.Assignment) bool { return a.Mine != nil || a.AsFound }) {

@@ -9,24 +9,24 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The ramp of a site that names none: half of what its miners can draw a minute, and at least a
-// kilowatt a second. A site that one ordinary three-phase circuit can feed starts at once.
+// A site without a configured ramp may add half of its miners' maximum draw per minute, and at least a kilowatt
+// per second. A site that one ordinary three-phase circuit can feed starts at once.
 const (
-	leastRamp = 60_000
+	minRamp   = 60_000
 	smallSite = 10_000
 )
 
-// Ramps are the turns of one site's nodes. They rest on the devices that the site has and not on
-// what those do, so that plans drawn up at different times agree.
-type Ramps map[workload.NodeID]turns
+// Ramps holds the start slots of one site's nodes. They depend on the site's devices and not on their uses, so
+// that plans made at different times agree.
+type Ramps map[workload.NodeID]nodeRamp
 
-type turns struct {
+type nodeRamp struct {
 	ramp    workload.Ramp
 	load    workload.Load
 	devices int
 }
 
-// RampsOf lays out the turns of a site.
+// RampsOf computes the start slots of a site.
 func RampsOf(v *state.View, site workload.SiteName) Ramps {
 	most := map[workload.ModelName]int64{}
 	var nodes []workload.NodeID
@@ -34,7 +34,7 @@ func RampsOf(v *state.View, site workload.SiteName) Ramps {
 	var under [][]int
 	var total int64
 	doc := v.Policy.Site(site)
-	limits, inner := []int64{0}, slices.DeleteFunc(doc.Ramps(site), config.Ramp.Whole) // the site's own comes first
+	limits, inner := []int64{0}, slices.DeleteFunc(doc.Ramps(site), config.Ramp.Whole) // The site's own limit comes first.
 	for _, t := range inner {
 		limits = append(limits, t.Limit)
 	}
@@ -74,19 +74,19 @@ func RampsOf(v *state.View, site workload.SiteName) Ramps {
 	if doc != nil && doc.Power.Ramp > 0 {
 		limits[0] = doc.Power.Ramp
 	} else if total > smallSite {
-		limits[0] = max(total/2, leastRamp)
+		limits[0] = max(total/2, minRamp)
 	}
 	for i := 0; limits[0] > 0 && i < len(under); i++ {
 		under[i] = slices.Insert(under[i], 0, 0)
 	}
 	out := make(Ramps, len(nodes))
 	for i, ramp := range layOut(limits, under, loads) {
-		out[nodes[i]] = turns{ramp: ramp, load: loads[i], devices: len(v.Nodes.At(nodes[i]).Devices)}
+		out[nodes[i]] = nodeRamp{ramp: ramp, load: loads[i], devices: len(v.Nodes.At(nodes[i]).Devices)}
 	}
 	return out
 }
 
-// Takes is how long a miner of a node may wait for its turn, by the market clock.
+// Takes returns how long a node's miner may wait for its slot, by the market clock.
 func (r Ramps) Takes(node workload.NodeID) workload.Instant { return r[node].ramp.Takes(r[node].load) }
 
 // ramp is a node's part of its site's ramp. The view may be newer than the outlook: a hall that

@@ -7,22 +7,21 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A node may stand under several ramps: those of its site, its halls and its transformers. Nodes
-// under the same ones form a group, and each group gets a part of each of them. Groups then take
-// their turns side by side.
+// A node may be under several ramps: those of its site, its halls and its transformers. Nodes under the same ramps
+// form a group, which gets a part of each. Groups then ramp up in parallel.
 
 type group struct {
-	under   []int // positions of its limits, ascending
+	under   []int // under lists the positions of its limits, ascending.
 	nodes   []int
-	watts   int64 // all that its miners draw, at the meter
-	largest int64 // of one device
+	watts   int64 // watts is the total draw of its miners, at the meter.
+	largest int64 // largest is the highest draw of one device.
 }
 
-// layOut finds the turns of nodes under limits in watts a minute. under lists each node's limits.
+// layOut computes the start slots of nodes under limits in watts per minute. under lists each node's limits.
 func layOut(limits []int64, under [][]int, loads []workload.Load) []workload.Ramp {
-	groups := joined(limits, groupsOf(under, loads))
+	groups := mergeGroups(limits, groupsOf(under, loads))
 	left, unserved := slices.Clone(limits), make([]int64, len(limits))
-	for _, g := range groups { // each may always start one device
+	for _, g := range groups { // Each group may always start one device.
 		for _, l := range g.under {
 			left[l], unserved[l] = left[l]-g.largest, unserved[l]+g.watts
 		}
@@ -56,7 +55,7 @@ func layOut(limits []int64, under [][]int, loads []workload.Load) []workload.Ram
 	return out
 }
 
-// groupsOf leaves out the nodes that mine nothing or have no limit.
+// groupsOf groups the nodes by their limits. It leaves out those that mine nothing or have no limit.
 func groupsOf(under [][]int, loads []workload.Load) []group {
 	var groups []group
 	for n, l := range loads {
@@ -67,18 +66,18 @@ func groupsOf(under [][]int, loads []workload.Load) []group {
 		if i < 0 {
 			i, groups = len(groups), append(groups, group{under: under[n]})
 		}
-		groups[i].take(group{nodes: []int{n}, watts: l.PUE.Of(l.Watts, workload.Up), largest: l.PUE.Of(l.Largest, workload.Up)})
+		groups[i].merge(group{nodes: []int{n}, watts: l.PUE.Of(l.Watts, workload.Up), largest: l.PUE.Of(l.Largest, workload.Up)})
 	}
 	return groups
 }
 
-func (g *group) take(o group) {
+func (g *group) merge(o group) {
 	g.nodes, g.watts, g.largest = append(g.nodes, o.nodes...), g.watts+o.watts, max(g.largest, o.largest)
 }
 
-// joined makes one group of those under a limit that cannot start a device of each in a minute.
-// They take turns, at the pace of the lowest of their limits.
-func joined(limits []int64, groups []group) []group {
+// mergeGroups merges the groups under a limit that is too low to start one device of each per minute. They then
+// take turns, at the pace of their lowest limit.
+func mergeGroups(limits []int64, groups []group) []group {
 	for l := 0; l < len(limits); l++ {
 		var one group
 		var others []group
@@ -88,13 +87,13 @@ func joined(limits []int64, groups []group) []group {
 				others = append(others, g)
 				continue
 			}
-			one.take(g)
+			one.merge(g)
 			one.under, need = append(one.under, g.under...), need+g.largest
 		}
 		if need > limits[l] && len(others) < len(groups)-1 {
 			slices.Sort(one.under)
 			one.under = slices.Compact(one.under)
-			groups, l = append(others, one), -1 // the joined group weighs on more limits
+			groups, l = append(others, one), -1 // Start over, as the merged group falls under more limits.
 		}
 	}
 	return groups

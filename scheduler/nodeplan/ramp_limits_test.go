@@ -14,7 +14,8 @@ func started(ramps []workload.Ramp, loads []workload.Load, in func(node int) boo
 	for from := workload.Instant(0); from < workload.HourMillis; from += 7_001 {
 		var sum int64
 		for n, r := range ramps {
-			if watts := loads[n].Watts; in(n) {
+			if in(n) {
+				watts := loads[n].Watts
 				if r.Step > 0 {
 					watts = min(watts, (r.Turn(from+60_000)-r.Turn(from))*r.Step)
 				}

@@ -9,29 +9,29 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A gang starts on all its nodes at once, so no node's turn can carry it. The leader gives it a
-// turn of its own, and the site's miners skip theirs meanwhile. A job never starts without a leader.
+// A gang starts on all its nodes at once, so it fits no single node's start slot. The leader gives it a slot of
+// its own, and the site's miners skip theirs meanwhile. A job never starts without a leader.
 
 // restAhead is how much longer miners are told to rest while gangs wait, so that they need no new
 // plan for each gang.
 const restAhead = time.Minute
 
-// gauge is one ramp of the policy with the miners under it.
-type gauge struct {
+// rampState is one ramp of the policy with the state of the miners under it.
+type rampState struct {
 	config.Ramp
-	step int64            // the largest that a node takes, at the meter
-	free workload.Instant // the ramp has paid for the miners' last step by then
+	step int64            // step is the largest step of a node, in watts at the meter.
+	free workload.Instant // The ramp has absorbed the miners' last step by then.
 }
 
-// Turns says which gangs of a site's line start now, and until when its miners rest. It reports
-// false where the log knows that already. late is how long a word to a node may take, by the market clock.
+// Turns says which of a site's waiting gangs start now, and until when its miners rest. It reports false if the
+// log already knows that. late is how long a message to a node may take, by the market clock.
 func Turns(v *state.View, site workload.SiteName, now, late workload.Instant) (state.TurnsGiven, bool) {
 	line := v.Lines[site]
 	if len(line.Waiting) == 0 {
 		return state.TurnsGiven{}, false
 	}
 	given := state.TurnsGiven{Site: site, Paid: line.Paid}
-	gauges := gaugesOf(v, site, line.Since+late)
+	gauges := rampStates(v, site, line.Since+late)
 	for _, id := range line.Waiting {
 		a, waits := v.InLine(id)
 		if !waits {
@@ -50,7 +50,7 @@ func Turns(v *state.View, site workload.SiteName, now, late workload.Instant) (s
 			}
 			return given, given.Start != nil || given.Rest != line.Rest
 		}
-		// A leader that looks a moment late loses nothing by it, and an idle ramp saves up no more.
+		// A leader that is delayed by at most late loses no time, and an idle ramp saves up no more than that.
 		given.Start, given.Paid = append(given.Start, id), max(given.Paid, max(turn, now-late)+lasts)
 	}
 	for _, g := range gauges {
@@ -60,7 +60,7 @@ func Turns(v *state.View, site workload.SiteName, now, late workload.Instant) (s
 	return given, true
 }
 
-func (g gauge) rise(v *state.View, a state.Attempt) (watts int64) {
+func (g rampState) rise(v *state.View, a state.Attempt) (watts int64) {
 	for _, id := range a.Devices {
 		if d := v.Devices.Ref(id); g.Covers(d.Hall, d.Rack) {
 			watts += d.Work.Watts
@@ -69,14 +69,14 @@ func (g gauge) rise(v *state.View, a state.Attempt) (watts int64) {
 	return watts
 }
 
-// gaugesOf lists the ramps of a site. Miners were told to rest by an instant: a miner that began
-// later took up a draw that it had, and must not keep gangs waiting.
-func gaugesOf(v *state.View, site workload.SiteName, told workload.Instant) []gauge {
-	var gauges []gauge
+// rampStates lists the ramps of a site. Miners were ordered to rest by the instant told. A miner that began later
+// only resumed its earlier draw, and must not keep gangs waiting.
+func rampStates(v *state.View, site workload.SiteName, told workload.Instant) []rampState {
+	var gauges []rampState
 	for _, r := range v.Policy.Site(site).Ramps(site) {
-		gauges = append(gauges, gauge{Ramp: r})
+		gauges = append(gauges, rampState{Ramp: r})
 	}
-	for node, t := range RampsOf(v, site) { // maxima: order does not matter
+	for node, t := range RampsOf(v, site) { // Order does not matter for maxima.
 		step := t.load.PUE.Of(min(max(t.ramp.Step, t.load.Largest), t.load.Watts), workload.Up)
 		for _, id := range v.Nodes.At(node).Devices {
 			d := v.Devices.Ref(id)
@@ -94,7 +94,8 @@ func gaugesOf(v *state.View, site workload.SiteName, told workload.Instant) []ga
 	return gauges
 }
 
-// RestsUntil is the instant before which a node's miners skip their turns; 0 where they share no ramp with jobs.
+// RestsUntil returns the instant before which a node's miners skip their slots, or 0 if they share no ramp with
+// jobs.
 func RestsUntil(v *state.View, node state.Node) workload.Instant {
 	rest := v.Lines[node.Site].Rest
 	if rest == 0 {

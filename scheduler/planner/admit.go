@@ -43,7 +43,7 @@ func (rb *reservationBuilder) admit() {
 func (rb *reservationBuilder) admitOne(k *kin, m member, free []int) {
 	done := map[int]bool{}
 	for _, h := range rb.holds {
-		if done[h.class] || stronger(h.by, m) >= 0 || !rb.stock.suits(k.spec, rb.stock.classes[h.class]) {
+		if done[h.class] || stronger(h.by, m) >= 0 || !rb.inventory.suits(k.spec, rb.inventory.classes[h.class]) {
 			continue
 		}
 		done[h.class] = true
@@ -87,18 +87,18 @@ func widest(g workload.Gang) int {
 
 // freeDevices counts by class the devices that no job holds.
 func (rb *reservationBuilder) freeDevices() []int {
-	free := make([]int, len(rb.stock.classes))
-	for i, c := range rb.stock.classes {
+	free := make([]int, len(rb.inventory.classes))
+	for i, c := range rb.inventory.classes {
 		free[i] = len(c.devices)
 	}
 	for _, id := range rb.active {
 		_, a, runs := rb.attempt(id)
-		if _, ends := rb.asides.ends[id]; !runs || ends {
+		if _, ends := rb.excluded.ends[id]; !runs || ends {
 			continue
 		}
 		for _, dev := range a.Devices {
-			if i, inside := rb.stock.place[dev]; inside {
-				free[rb.stock.units[i].class]--
+			if i, inside := rb.inventory.place[dev]; inside {
+				free[rb.inventory.units[i].class]--
 			}
 		}
 	}
@@ -137,8 +137,8 @@ func (ob *offerBuilder) keepOff(pos int, id workload.JobID) {
 				off[node] = true
 			}
 		}
-		rest := make([]int, 0, len(ob.stock.nodes))
-		for node := range ob.stock.nodes {
+		rest := make([]int, 0, len(ob.inventory.nodes))
+		for node := range ob.inventory.nodes {
 			if !off[node] {
 				rest = append(rest, node)
 			}

@@ -14,29 +14,26 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A target may count from a later date, or ask for more then. What it costs on
-// that day is decided with the calendars and tariffs of the day and with what
-// feeds are known to say then; where they say nothing, with the prices of today.
+// A target may begin at a later date, or ask for more then. Its cost on that day is computed with the day's
+// calendars, tariffs and published feed values. Today's prices stand in for those that are not published.
 
-// Ahead is what feeds say at instants for which the log has no quotes: now, of
-// those that a change adds or edits, and in days to come. It has to be read before
-// anything is decided.
+// Ahead holds feed values that the log has no quotes for: future values, and the present values of feeds that a
+// change adds or edits. The caller must read them before anything is decided.
 type Ahead map[workload.Instant][]market.Observation
 
-// Basis says whose prices a figure rests on.
+// Basis says which prices a figure uses.
 type Basis struct {
-	Energy, Coins bool // of that day; else of today
+	Energy, Coins bool // True means the prices of that day, and false today's.
 }
 
-// view is the cluster as it would be at an instant if only prices and the calendar
-// moved until then.
-func (a Ahead) view(v *state.View, policy *config.Set, now, at workload.Instant) (*state.View, Basis) {
+// viewAt returns the cluster as it would be at an instant if only prices and the calendar changed until then.
+func (a Ahead) viewAt(v *state.View, policy *config.Set, now, at workload.Instant) (*state.View, Basis) {
 	out := *v
 	out.Quotes = market.Quotes{}
 	hour := at - at%workload.HourMillis
-	for name, q := range v.Quotes { // each alone: order does not matter
+	for name, q := range v.Quotes { // Each quote is independent, so order does not matter.
 		if at > now && !q.Stale(policy.Feed(name), now) {
-			q.At = max(q.At, hour) // so that a constant, which is stamped to the hour, still follows
+			q.At = max(q.At, hour) // This lets a constant, which is stamped to the hour, replace it.
 		}
 		out.Quotes[name] = q
 	}
@@ -45,16 +42,16 @@ func (a Ahead) view(v *state.View, policy *config.Set, now, at workload.Instant)
 		if q := (market.Quote{Observation: o}); at == now || !q.Stale(policy.Feed(o.Feed), at) {
 			q.At = min(max(q.At, hour), at)
 			if at == now {
-				q.At = o.At // how old it is now matters
+				q.At = o.At // The age of a present value matters.
 			}
 			out.Quotes[o.Feed], told[o.Feed] = q, true
 		}
 	}
-	return reprice(&out, policy, at), basisOf(policy, told)
+	return reprice(&out, policy, at), priceBasis(policy, told)
 }
 
-// basisOf tells whether all energy and all coins have the prices of the day.
-func basisOf(policy *config.Set, told map[string]bool) Basis {
+// priceBasis reports whether all energy and all coins have the prices of the day.
+func priceBasis(policy *config.Set, told map[string]bool) Basis {
 	basis := Basis{Energy: true, Coins: true}
 	for d := range policy.OfKind(config.KindSite) {
 		if t := policy.Tariff(d.Site.Tariff); t != nil && t.Feed != "" && !told[t.Feed] {
@@ -71,19 +68,17 @@ func basisOf(policy *config.Set, told map[string]bool) Basis {
 	return basis
 }
 
-// TargetDate is a day from which on a target counts, or asks for more, and what
-// it then comes to.
+// TargetDate is a day on which a target begins or changes its bounds, with the outcome on that day.
 type TargetDate struct {
 	Date   config.Date
-	At     workload.Instant // when the day begins
-	Target Target           // its cost is the mean of the day
-	Moved  int              // devices that do something else because of it
+	At     workload.Instant // At is the start of the day.
+	Target Target           // Its cost is the mean of the day.
+	Moved  int              // Moved counts the devices whose use the target changes.
 	Prices Basis
 }
 
-// datesOf lists the days ahead on which a target begins to count, or has a point
-// of its path.
-func datesOf(policy *config.Set, t *config.Target, now workload.Instant) []TargetDate {
+// targetDates lists the future days on which a target begins or its glide path has a point.
+func targetDates(policy *config.Set, t *config.Target, now workload.Instant) []TargetDate {
 	zone := TargetZone(policy, t)
 	today := config.Date(now.Time().In(zone).Format(time.DateOnly))
 	days := []config.Date{t.From}
@@ -100,23 +95,23 @@ func datesOf(policy *config.Set, t *config.Target, now workload.Instant) []Targe
 	return out
 }
 
-// maxDates and maxSpells bound how much of the time to come is decided: the last
-// dates of a path count most, and prices that change all day are sampled.
+// maxDates and maxPeriods limit how much of the future is solved. The last dates of a glide path matter most, and
+// prices that change all day are sampled.
 const (
-	maxDates  = 12
-	maxSpells = 8
-	hours     = 24
+	maxDates    = 12
+	maxPeriods  = 8
+	hoursPerDay = 24
 )
 
-// effort is how many dates of a target are priced, and in how many spells each.
-func effort(devices int) (dates, spells int) {
+// pricingEffort returns how many dates of a target are priced, and in how many periods each.
+func pricingEffort(devices int) (dates, spells int) {
 	if devices > QuickFleet {
 		return 2, 1
 	}
-	return maxDates, maxSpells
+	return maxDates, maxPeriods
 }
 
-// PricedAt lists the instants to come whose prices a preview of a change asks for.
+// PricedAt lists the future instants whose prices the preview of a change needs.
 func PricedAt(v *state.View, changed *config.Set, now workload.Instant) []workload.Instant {
 	var out []workload.Instant
 	names, _ := editedTargets(v.Policy, changed)
@@ -127,39 +122,38 @@ func PricedAt(v *state.View, changed *config.Set, now workload.Instant) []worklo
 	return slices.Compact(out)
 }
 
-// HoursAhead lists those that the price of one target asks for.
+// HoursAhead lists the future instants whose prices one target needs.
 func HoursAhead(v *state.View, policy *config.Set, name string, now workload.Instant) []workload.Instant {
 	var out []workload.Instant
-	most, _ := effort(v.Devices.Len())
+	most, _ := pricingEffort(v.Devices.Len())
 	d, _ := policy.Get(config.Key{Kind: config.KindTarget, Name: name})
-	dates := datesOf(policy, d.Target, now)
+	dates := targetDates(policy, d.Target, now)
 	for _, date := range dates[max(0, len(dates)-most):] {
-		for h := range workload.Instant(hours) {
+		for h := range workload.Instant(hoursPerDay) {
 			out = append(out, date.At+h*workload.HourMillis)
 		}
 	}
 	return out
 }
 
-// Idle describes a target that counts for nothing now: it is still to come, over,
-// or about what is not there.
+// Idle describes a target that has no effect now: it has not begun, is over, or has an empty scope.
 func Idle(policy *config.Set, d config.Document, now workload.Instant) Target {
 	t := Target{Name: d.Name, Use: d.Target.Use, Min: -1, Max: -1, Code: TargetEmpty}
 	if _, _, hasMin, hasMax := d.Target.BoundsAt(now, TargetZone(policy, d.Target)); hasMin || hasMax {
 		return t
 	}
 	t.Code = TargetOver
-	if dates := datesOf(policy, d.Target, now); len(dates) > 0 {
+	if dates := targetDates(policy, d.Target, now); len(dates) > 0 {
 		t.Code, t.From = TargetAhead, dates[0].Date
 	}
 	return t
 }
 
-// Price works out what a target comes to on its dates.
+// Price computes the outcome and cost of a target on each of its dates.
 func (a Ahead) Price(v *state.View, policy *config.Set, name string, now, wall workload.Instant) []TargetDate {
 	d, _ := policy.Get(config.Key{Kind: config.KindTarget, Name: name})
-	dates := datesOf(policy, d.Target, now)
-	most, _ := effort(v.Devices.Len())
+	dates := targetDates(policy, d.Target, now)
+	most, _ := pricingEffort(v.Devices.Len())
 	for i := range dates {
 		date := &dates[i]
 		date.Target = Target{Name: name, Use: d.Target.Use, Min: -1, Max: -1}
@@ -178,13 +172,13 @@ func (a Ahead) Price(v *state.View, policy *config.Set, name string, now, wall w
 	return dates
 }
 
-// priceDay decides each spell of a day with the target and without.
+// priceDay solves each period of a day with and without the target.
 func (a Ahead) priceDay(date *TargetDate, v *state.View, policy *config.Set, now, wall workload.Instant) {
 	name := date.Target.Name
 	cost := Cost{Known: true}
 	var sum, reached int64
-	for _, sp := range a.spells(v, policy, now, date.At) {
-		s := try(sp.view, policy, sp.at, wall, nil, []string{name})
+	for _, sp := range a.pricePeriods(v, policy, now, date.At) {
+		s := runTrial(sp.view, policy, sp.at, wall, nil, []string{name})
 		c := s.Cost(name)
 		sum += int64(c.Rate) * sp.hours
 		cost.Known, cost.Unclear = cost.Known && c.Known, cost.Unclear || c.Unclear
@@ -209,36 +203,36 @@ func (a Ahead) priceDay(date *TargetDate, v *state.View, policy *config.Set, now
 		}
 		date.Moved = max(date.Moved, moved)
 	}
-	date.Target.Actual = workload.PPM(reached / hours)
-	cost.Rate = workload.Rate(workload.MulDiv(sum, 1, hours, workload.Up))
+	date.Target.Actual = workload.PPM(reached / hoursPerDay)
+	cost.Rate = workload.Rate(workload.MulDiv(sum, 1, hoursPerDay, workload.Up))
 	date.Target.Price(cost)
 }
 
-// spell is all hours of a day in which the same prices and the same rules hold.
-type spell struct {
+// pricePeriod groups the hours of a day that have the same prices and rules.
+type pricePeriod struct {
 	view  *state.View
-	at    workload.Instant // the first of them
+	at    workload.Instant // at is the first of these hours.
 	hours int64
 	basis Basis
 }
 
-func (a Ahead) spells(v *state.View, policy *config.Set, now, from workload.Instant) []spell {
-	_, most := effort(v.Devices.Len())
+func (a Ahead) pricePeriods(v *state.View, policy *config.Set, now, from workload.Instant) []pricePeriod {
+	_, most := pricingEffort(v.Devices.Len())
 	for step := int64(1); ; step++ {
-		if out := a.sample(v, policy, now, from, step); len(out) <= most || step == hours {
+		if out := a.samplePeriods(v, policy, now, from, step); len(out) <= most || step == hoursPerDay {
 			return out
 		}
 	}
 }
 
-// sample looks at a day every so many hours.
-func (a Ahead) sample(v *state.View, policy *config.Set, now, from workload.Instant, step int64) []spell {
-	var out []spell
+// samplePeriods samples a day every step hours, and groups equal samples.
+func (a Ahead) samplePeriods(v *state.View, policy *config.Set, now, from workload.Instant, step int64) []pricePeriod {
+	var out []pricePeriod
 	at := map[string]int{}
-	for h := int64(0); h < hours; h += step {
-		s := spell{at: from + workload.Instant(h*workload.HourMillis), hours: min(step, hours-h)}
-		s.view, s.basis = a.view(v, policy, now, s.at)
-		key := conditions(s.view, policy, s.at)
+	for h := int64(0); h < hoursPerDay; h += step {
+		s := pricePeriod{at: from + workload.Instant(h*workload.HourMillis), hours: min(step, hoursPerDay-h)}
+		s.view, s.basis = a.viewAt(v, policy, now, s.at)
+		key := conditionsKey(s.view, policy, s.at)
 		if i, seen := at[key]; seen {
 			out[i].hours += s.hours
 			continue
@@ -249,8 +243,8 @@ func (a Ahead) sample(v *state.View, policy *config.Set, now, from workload.Inst
 	return out
 }
 
-// conditions spells out what a decision depends on that changes with the clock.
-func conditions(v *state.View, policy *config.Set, at workload.Instant) string {
+// conditionsKey encodes the inputs of a decision that change with time.
+func conditionsKey(v *state.View, policy *config.Set, at workload.Instant) string {
 	s := newSites(&base{View: v, Policy: policy, Now: at})
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(s.byName)) {

@@ -6,9 +6,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// asides are what the decision is not asked about: devices and jobs that it must
+// excluded are what the decision is not asked about: devices and jobs that it must
 // leave alone, and those that stop whatever it says.
-type asides struct {
+type excluded struct {
 	*base
 	sites *sites
 	zones *zones
@@ -29,9 +29,9 @@ type asides struct {
 	outside map[workload.TenantName]int64 // devices of jobs that stand aside
 }
 
-// newAsides looks at devices one by one, then at the caps above frozen ones, then at gangs.
-func newAsides(in *base, s *sites, zs *zones) *asides {
-	as := &asides{base: in, sites: s, zones: zs, asFound: map[workload.DeviceID]bool{}, menus: &menus{base: in}}
+// newExcluded looks at devices one by one, then at the caps above frozen ones, then at gangs.
+func newExcluded(in *base, s *sites, zs *zones) *excluded {
+	as := &excluded{base: in, sites: s, zones: zs, asFound: map[workload.DeviceID]bool{}, menus: &menus{base: in}}
 	as.setAside()
 	as.yieldToCaps()
 	as.setAsideGangs()
@@ -40,25 +40,25 @@ func newAsides(in *base, s *sites, zs *zones) *asides {
 
 // setAside fixes what the decision must leave alone, and forces what must park
 // whatever it nets.
-func (as *asides) setAside() {
+func (as *excluded) setAside() {
 	as.forced, as.fixed = map[workload.DeviceID]workload.Reason{}, map[workload.DeviceID]workload.Reason{}
 	for i, id := range as.ids {
 		d := *as.refs[i]
 		if d.Use.Kind == workload.Unknown || d.Use.Kind == workload.Offline {
-			as.fixed[id] = as.unheard(d)
+			as.fixed[id] = as.whyUnreachable(d)
 			continue
 		}
 		if d.Health == workload.InQuarantine { // what runs there is moved, and nothing follows it
 			as.forced[id] = unhealthy(d)
 			continue
 		}
-		if why, stops := as.drains(d); stops {
+		if why, stops := as.whyDrained(d); stops {
 			as.forced[id] = why
 			continue
 		}
 		why, aside := as.unfit(d)
 		if !aside {
-			why, aside = as.sites.finishes(d)
+			why, aside = as.sites.whyFinishing(d)
 		}
 		if !aside && as.terms.spared && beingLeft(d) {
 			why, aside = d.Reason, true
@@ -96,7 +96,7 @@ func (as *asides) setAside() {
 				as.forced[id] = why
 				continue
 			}
-			if loss, stops := as.sites.atLoss(d); stops && !frozen {
+			if loss, stops := as.sites.whyUnprofitable(d); stops && !frozen {
 				as.forced[id] = loss
 				continue
 			}
@@ -107,14 +107,14 @@ func (as *asides) setAside() {
 				continue
 			}
 			as.asFound[id] = true
-			why = undescribed(as.Policy, d.Model) // Any other reason would put it to sleep.
+			why = whyNoProfile(as.Policy, d.Model) // Any other reason would put it to sleep.
 		}
 		as.fixed[id] = why
 	}
 }
 
 // unfit says why a device can be given no work, if so.
-func (as *asides) unfit(d state.Device) (workload.Reason, bool) {
+func (as *excluded) unfit(d state.Device) (workload.Reason, bool) {
 	switch {
 	case d.Foreign != "":
 		return workload.Why(workload.CodeForeign, workload.Name("by", d.Foreign)), true
@@ -123,7 +123,7 @@ func (as *asides) unfit(d state.Device) (workload.Reason, bool) {
 	case d.Defies.Cause == workload.NoAnswer:
 		return workload.Why(workload.CodeUnhealthy, workload.Name("fault", string(d.Defies.Cause)), workload.Name("note", d.Defies.Cause.Text())), true
 	case as.Policy.Profile(d.Model) == nil && len(as.menus.of(&d, d.AllPools(as.Policy)).options) == 0:
-		return undescribed(as.Policy, d.Model), true
+		return whyNoProfile(as.Policy, d.Model), true
 	case d.NotBefore > as.Wall && d.Assigned.Kind == workload.Parked:
 		why := workload.Why(workload.CodeStartFailed, workload.Count("failures", int64(d.Failures)))
 		if d.Reason.Code == workload.CodeStartFailed {
@@ -145,7 +145,7 @@ func unhealthy(d state.Device) workload.Reason {
 // setAsideGangs treats every gang as one: it ends as a whole where a time limit
 // or a forced device ends it, and is left alone as a whole where one device is,
 // or where no single class describes it.
-func (as *asides) setAsideGangs() {
+func (as *excluded) setAsideGangs() {
 	as.mates, as.ends, as.outside = map[workload.DeviceID]bool{}, map[workload.JobID]workload.Reason{}, map[workload.TenantName]int64{}
 	for _, id := range as.active {
 		j, a, ok := as.attempt(id)
@@ -170,7 +170,7 @@ func (as *asides) setAsideGangs() {
 }
 
 // endOf says why a running job must stop whatever the decision.
-func (as *asides) endOf(j state.Job, a state.Attempt) (workload.Reason, bool) {
+func (as *excluded) endOf(j state.Job, a state.Attempt) (workload.Reason, bool) {
 	for _, dev := range a.Devices {
 		if why, ok := as.forced[dev]; ok {
 			return why, true
@@ -183,7 +183,7 @@ func (as *asides) endOf(j state.Job, a state.Attempt) (workload.Reason, bool) {
 	return workload.Reason{}, false
 }
 
-func (as *asides) standsAside(a state.Attempt) (workload.Reason, bool) {
+func (as *excluded) standsAside(a state.Attempt) (workload.Reason, bool) {
 	for _, dev := range a.Devices {
 		if why, ok := as.fixed[dev]; ok {
 			return why, true
@@ -221,7 +221,7 @@ func ranFor(j state.Job, wall workload.Instant) workload.Instant {
 }
 
 // draw is what a device outside the decision takes from its zone.
-func (as *asides) draw(id workload.DeviceID) int64 {
+func (as *excluded) draw(id workload.DeviceID) int64 {
 	d := as.View.Devices.At(id)
 	rating := as.View.Rate(as.Policy, &d)
 	watts := rating.Ordered()
@@ -230,10 +230,10 @@ func (as *asides) draw(id workload.DeviceID) int64 {
 	} else if as.asFound[id] {
 		watts = rating.Working()
 	}
-	return max(watts, as.defied(d))
+	return max(watts, as.disobedientWatts(d))
 }
 
-func (as *asides) has(id workload.DeviceID) bool {
+func (as *excluded) has(id workload.DeviceID) bool {
 	if _, fixed := as.fixed[id]; fixed {
 		return true
 	}
@@ -242,7 +242,7 @@ func (as *asides) has(id workload.DeviceID) bool {
 }
 
 // watts is what the devices of a site draw whatever is decided.
-func (as *asides) watts(site workload.SiteName) int64 {
+func (as *excluded) watts(site workload.SiteName) int64 {
 	var watts int64
 	for _, id := range as.ids {
 		switch d := as.View.Devices.At(id); {
@@ -250,7 +250,7 @@ func (as *asides) watts(site workload.SiteName) int64 {
 		case as.has(id):
 			watts += as.draw(id)
 		default:
-			watts += as.sites.surplus(d)
+			watts += as.sites.excessWatts(d)
 		}
 	}
 	return watts

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// base is what every step reads: the cluster, its policy, the clocks and the terms of the question.
+// base holds what every step reads: the cluster, its policy, the clocks and the terms of the problem.
 type base struct {
 	View    *state.View
 	Policy  *config.Set
@@ -17,26 +17,25 @@ type base struct {
 	// Now is the market clock, Wall the real one.
 	Now, Wall workload.Instant
 
-	refs   []*state.Device     // as ids
-	ids    []workload.DeviceID // of the view, in natural order
-	active []workload.JobID    // jobs that have an attempt, ascending
-	// reserved are the jobs with a window that is not over, ascending.
+	refs   []*state.Device     // refs is parallel to ids.
+	ids    []workload.DeviceID // ids lists the view's devices in natural order.
+	active []workload.JobID    // active lists the jobs that have an attempt, ascending.
+	// reserved lists the jobs whose window is not over, ascending.
 	reserved []workload.JobID
 	terms    terms
 	closed   closures
 }
 
-// newBase lists the jobs that a decision can concern: of the ten thousand that
-// a state remembers most have ended. It looks at each job once, since a queue
-// may be long, so it returns those that wait as well.
+// newBase lists the jobs that a decision can affect; most of the ten thousand in a state have ended. It also
+// returns the waiting jobs, so that a long queue is read only once.
 func newBase(v *state.View, policy *config.Set, now, wall workload.Instant, t terms) (*base, lineup) {
 	b := &base{View: v, Policy: policy, Cluster: policy.Cluster(), Now: now, Wall: wall, ids: v.DeviceIDs(), terms: t, closed: closuresOf(v, wall)}
 	b.refs = refsOf(v, b.ids)
-	if t.sights == nil {
-		b.terms.sights = b.sights()
+	if t.forecasts == nil {
+		b.terms.forecasts = b.forecastSites()
 	}
 	waiting := lineup{at: map[kinKey]int{}}
-	for id, j := range v.Jobs.All() { // sorted below, kinds and their members in newQueue
+	for id, j := range v.Jobs.All() { // The lists are sorted below and in newQueue.
 		if j.Reserved != nil && wall < j.Spec.NotBefore.Add(j.Spec.Limits.Time) {
 			b.reserved = append(b.reserved, id)
 		}
@@ -45,7 +44,7 @@ func newBase(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 			b.active = append(b.active, id)
 			waiting.topBid = max(waiting.topBid, market.Bid(policy, j.Spec))
 		case j.Phase == workload.Queued && j.NotBefore <= wall && !t.withheld[id]:
-			waiting.add(b, &j) // others back off or have no placement: their reason says so
+			waiting.add(b, &j) // Other queued jobs back off or have no placement, as their reason says.
 		}
 	}
 	slices.Sort(b.active)
@@ -53,26 +52,25 @@ func newBase(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 	return b, waiting
 }
 
-// terms narrow a question after an answer was found wanting.
+// terms modify the problem when a round has to solve it again.
 type terms struct {
-	withheld map[workload.JobID]bool            // queued jobs that are left out
-	lent     map[workload.DeviceID]bool         // the only devices that jobs may take from their dwell; nil: any
-	because  map[workload.JobID]workload.Reason // of those withheld, where it is no lack of room
-	evicted  map[workload.JobID]workload.Reason // running jobs in the way of a window; see window.go
-	declined map[workload.SiteName]bool         // sites that leave an offer
-	pace     map[workload.SiteName]pace         // see pace.go; nil: as it stands
-	sides    map[workload.SiteName]side         // see peak.go; absent: that of the standing draw
-	// later asks what a policy comes to in the end: nothing is too new to move, and
-	// what may change in one round bounds nothing.
+	withheld map[workload.JobID]bool            // These queued jobs are left out.
+	lent     map[workload.DeviceID]bool         // Jobs may end the dwell of these devices only; nil allows any.
+	because  map[workload.JobID]workload.Reason // It says why a job is withheld, unless for lack of room.
+	evicted  map[workload.JobID]workload.Reason // These running jobs block a reservation; see window.go.
+	declined map[workload.SiteName]bool         // These sites decline an offer to draw less.
+	pace     map[workload.SiteName]pace         // Nil keeps the present paces; see pace.go.
+	sides    map[workload.SiteName]side         // A missing site keeps the side of its present draw; see peak.go.
+	// later asks for the long-run outcome of a policy: it ignores dwell and the limits on changes per round.
 	later bool
-	// sunk leaves out what a change costs once. A target would else look free as
-	// soon as what it holds has run for long.
+	// sunk leaves out the one-time costs of a change. Otherwise a target would look free once its work has run for
+	// long.
 	sunk bool
 	// spared leaves out the devices that a stopped job has yet to leave; see leaving.go.
 	spared bool
 
-	rule   Rule
-	sights map[workload.SiteName]sight // see sight.go; nil: not looked yet
+	rule      Rule
+	forecasts map[workload.SiteName]siteForecast // Nil means not computed yet; see site_forecast.go.
 }
 
 // attempt returns a job's attempt if it holds devices that may be decided on.

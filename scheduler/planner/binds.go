@@ -13,7 +13,7 @@ import (
 func (r *Round) Binds() []string {
 	b := r.Board
 	var out []string
-	for name, s := range b.sites.byName { // sorted below
+	for name, s := range b.sites.byName { // The result is sorted below.
 		for _, ban := range []string{s.ban, s.pools} {
 			if ban != "" {
 				out = append(out, "Calendar/"+ban)
@@ -52,5 +52,5 @@ func (r *Round) Binds() []string {
 	return slices.Compact(out)
 }
 
-// RunLeft is how many milliseconds a job's time limit leaves it; 0 without a limit.
+// RunLeft returns the milliseconds left of a job's time limit, or 0 if it has none.
 func RunLeft(j *state.Job, wall workload.Instant) workload.Instant { return runLeft(j, wall) }

@@ -25,8 +25,8 @@ type Board struct {
 	sites        *sites
 	zones        *zones
 	budgets      *budgets
-	asides       *asides
-	stock        *stock
+	excluded     *excluded
+	inventory    *inventory
 	windows      *windows
 	headroom     *headroom
 	paces        *paces
@@ -64,36 +64,36 @@ func compose(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 	b.budgets = &budgets{base: in, byTenant: Budgets(v, policy, now, wall)}
 
 	// 2. The devices that are decided on, and the power that is left for them.
-	b.asides = newAsides(in, b.sites, b.zones)
-	b.asides.addEvicted()
-	b.stock = newStock(in, b.sites, b.zones, b.asides)
-	if b.windows = newWindows(in, b.asides, b.stock); b.windows.evicted != nil && t.evicted == nil {
-		t.evicted, t.sights = b.windows.evicted, in.terms.sights
+	b.excluded = newExcluded(in, b.sites, b.zones)
+	b.excluded.addEvicted()
+	b.inventory = newInventory(in, b.sites, b.zones, b.excluded)
+	if b.windows = newWindows(in, b.excluded, b.inventory); b.windows.evicted != nil && t.evicted == nil {
+		t.evicted, t.forecasts = b.windows.evicted, in.terms.forecasts
 		return compose(v, policy, now, wall, t)
 	}
-	b.headroom = newHeadroom(b.zones, b.stock)
-	b.paces = newPaces(in, b.sites, b.stock)
+	b.headroom = newHeadroom(b.zones, b.inventory)
+	b.paces = newPaces(in, b.sites, b.inventory)
 	p.Zones = b.headroom.problemZones(b.sites)
 
 	// 3. The queue, and the dwells that give way to it.
-	b.queue = newQueue(in, waiting, b.asides, b.stock)
-	b.dwell = newDwell(in, b.sites, b.asides, b.stock, b.queue)
-	p.Classes, b.Inventory.Devices = b.dwell.problemClasses(), b.dwell.inventory()
+	b.queue = newQueue(in, waiting, b.excluded, b.inventory)
+	b.dwell = newDwell(in, b.sites, b.excluded, b.inventory, b.queue)
+	p.Classes, b.Inventory.Devices = b.dwell.problemClasses(), b.dwell.placeDevices()
 
 	// 4. What each class could mine, which a job has to beat.
-	b.mining, p.Mining = newMining(in, b.sites, b.stock, b.dwell)
-	b.values = newValues(b.stock, b.paces, b.mining, b.queue.topBid)
+	b.mining, p.Mining = newMining(in, b.sites, b.inventory, b.dwell)
+	b.values = newValues(b.inventory, b.paces, b.mining, b.queue.topBid)
 
 	// 5. Jobs and where they could run.
-	b.later = newLater(in, b.stock, b.paces, b.queue, b.values)
-	b.calls = newCalls(in, b.stock)
-	reserve := reservationBuilder{base: in, asides: b.asides, stock: b.stock, headroom: b.headroom, paces: b.paces,
+	b.later = newLater(in, b.inventory, b.paces, b.queue, b.values)
+	b.calls = newCalls(in, b.inventory)
+	reserve := reservationBuilder{base: in, excluded: b.excluded, inventory: b.inventory, headroom: b.headroom, paces: b.paces,
 		queue: b.queue, values: b.values}
 	b.reservations = reserve.build()
-	match := exchangeBuilder{base: in, asides: b.asides, stock: b.stock, headroom: b.headroom, paces: b.paces,
+	match := exchangeBuilder{base: in, excluded: b.excluded, inventory: b.inventory, headroom: b.headroom, paces: b.paces,
 		queue: b.queue, dwell: b.dwell, values: b.values}
 	b.exchanges = match.build()
-	offers := offerBuilder{base: in, budgets: b.budgets, asides: b.asides, stock: b.stock, paces: b.paces, queue: b.queue,
+	offers := offerBuilder{base: in, budgets: b.budgets, excluded: b.excluded, inventory: b.inventory, paces: b.paces, queue: b.queue,
 		dwell: b.dwell, values: b.values, later: b.later, calls: b.calls, windows: b.windows, reservations: b.reservations, exchanges: b.exchanges}
 	var jobs jobNumbers
 	b.offering, jobs = offers.build()
@@ -101,10 +101,10 @@ func compose(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 
 	// 6. What a kWh costs beyond its tariff, and the rules that couple all of it.
 	prices := energyBuilder{headroom: b.headroom, values: b.values, offering: b.offering, problem: p,
-		energy: &energy{base: in, sites: b.sites, zones: b.zones, asides: b.asides, stock: b.stock}}
+		energy: &energy{base: in, sites: b.sites, zones: b.zones, excluded: b.excluded, inventory: b.inventory}}
 	b.energy, p.Zones = prices.build()
-	p.Mining = b.energy.lasting(p.Mining)
-	rows := rowBuilder{base: in, zones: b.zones, asides: b.asides, stock: b.stock, energy: b.energy}
+	p.Mining = b.energy.withHorizons(p.Mining)
+	rows := rowBuilder{base: in, zones: b.zones, excluded: b.excluded, inventory: b.inventory, energy: b.energy}
 	rules := rows.build(b.mining.coins, jobs.tenants)
 	p.Rows, p.Coins, p.Tenants = rules.rows, len(rules.coins), len(rules.tenants)
 	b.tenants = rules.tenants
@@ -115,7 +115,7 @@ func compose(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 		p.Policy.HoldGapPPM = 0
 	}
 	clamp(p)
-	b.rows, p.Rows = countable(rules.names, p)
+	b.rows, p.Rows = countableRows(rules.names, p)
 	return b
 }
 

@@ -10,45 +10,46 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A tenant's budget bounds what its jobs pay in a month. Nothing that runs is ever
-// stopped for it, so that no work is lost: a job starts only where all that it can
-// still cost fits what is left beside the jobs that run, in this month and in any
-// later one. That is its price until its time limit ends, or for good without one.
+// A tenant's budget limits what its jobs pay in a month. No running job is stopped for it, so no work is lost.
+// Instead, a job starts only if its highest possible cost fits what the running jobs leave, in this month and
+// every later one. That cost is its price until its time limit, or forever if it has none.
 
-// dues are what something can cost in this month, and at most in a later one.
-type dues struct{ now, later workload.Money }
+// budgetCost is the highest possible cost in this month, and in any later one.
+type budgetCost struct{ now, later workload.Money }
 
-func (d dues) times(n int) dues {
-	return dues{workload.Money(workload.MulDiv(int64(d.now), int64(n), 1, workload.Up)), workload.Money(workload.MulDiv(int64(d.later), int64(n), 1, workload.Up))}
+func (d budgetCost) times(n int) budgetCost {
+	return budgetCost{workload.Money(workload.MulDiv(int64(d.now), int64(n), 1, workload.Up)), workload.Money(workload.MulDiv(int64(d.later), int64(n), 1, workload.Up))}
 }
 
-func (d dues) plus(o dues) dues {
-	return dues{workload.Money(workload.AddClamped(int64(d.now), int64(o.now))), workload.Money(workload.AddClamped(int64(d.later), int64(o.later)))}
+func (d budgetCost) plus(o budgetCost) budgetCost {
+	return budgetCost{workload.Money(workload.AddClamped(int64(d.now), int64(o.now))), workload.Money(workload.AddClamped(int64(d.later), int64(o.later)))}
 }
 
-func (d dues) less(o dues) dues { return dues{d.now - o.now, d.later - o.later} }
+func (d budgetCost) less(o budgetCost) budgetCost {
+	return budgetCost{d.now - o.now, d.later - o.later}
+}
 
-// fits reports whether dues can be paid from what is left; what costs nothing always can.
-func (d dues) fits(left dues) bool {
+// fits reports whether the cost can be paid from what is left. A cost of zero always fits.
+func (d budgetCost) fits(left budgetCost) bool {
 	return (d.now == 0 || d.now <= left.now) && (d.later == 0 || d.later <= left.later)
 }
 
-// Budget is how a tenant stands this month.
+// Budget is the state of a tenant's budget in this month.
 type Budget struct {
 	Amount workload.Money
 	Spent  workload.Money
 	Until  workload.Instant
 
-	committed dues // what the jobs that run can still cost
+	committed budgetCost // committed is what the running jobs can still cost.
 }
 
 // Committed is what the jobs that run can still cost this month.
 func (u Budget) Committed() workload.Money { return u.committed.now }
 
-// left is what jobs that start may cost.
-func (u Budget) left() dues { return dues{u.Amount - u.Spent, u.Amount}.less(u.committed) }
+// left returns what new jobs may cost.
+func (u Budget) left() budgetCost { return budgetCost{u.Amount - u.Spent, u.Amount}.less(u.committed) }
 
-// Budgets are those of all tenants that have one.
+// Budgets returns the budget of every tenant that has one.
 func Budgets(v *state.View, policy *config.Set, now, wall workload.Instant) map[workload.TenantName]Budget {
 	var out map[workload.TenantName]Budget
 	from, until := policy.Month(now)
@@ -69,76 +70,74 @@ func Budgets(v *state.View, policy *config.Set, now, wall workload.Instant) map[
 		return nil
 	}
 	hour := max(now-now%workload.HourMillis, from)
-	for _, d := range v.Devices.All() { // sums: order does not matter
+	for _, d := range v.Devices.All() { // Order does not matter for sums.
 		u, has := out[d.Work.Tenant]
 		if !has || d.Assigned.Kind != workload.Training {
 			continue
 		}
-		if d.Use.Kind == workload.Training { // the accounts have what it cost before
+		if d.Use.Kind == workload.Training { // The books already hold the earlier cost.
 			u.Spent += d.Work.Rate.Over(int64(max(now-max(hour, d.Since), 0)), workload.Down)
 		}
 		j := v.Jobs.At(d.Assigned.Job)
-		u.committed = u.committed.plus(duesOf(&j, d.Work.Rate, now, until, wall))
+		u.committed = u.committed.plus(deviceCost(&j, d.Work.Rate, now, until, wall))
 		out[d.Work.Tenant] = u
 	}
-	for _, j := range v.Jobs.Refs() { // sums: order does not matter
+	for _, j := range v.Jobs.Refs() { // Order does not matter for sums.
 		if u, has := out[j.Spec.Tenant]; has && j.Phase != workload.Active && prepaid(j, wall) {
 			rate := market.Bid(policy, j.Spec)
 			if p := policy.Profile(v.Devices.At(j.Reserved[0]).Model); p != nil && p.Training != nil {
 				rate = workload.Rate(p.Training.Speed.Of(int64(rate), workload.Up))
 			}
-			u.committed = u.committed.plus(windowDues(j, rate, now, until, wall))
+			u.committed = u.committed.plus(reservationCost(j, rate, now, until, wall))
 			out[j.Spec.Tenant] = u
 		}
 	}
 	return out
 }
 
-// prepaid reports whether a budget holds a job's cost back before it starts: that of a reservation.
+// prepaid reports whether a job has a reservation, whose cost the budget sets aside before it starts.
 func prepaid(j *state.Job, wall workload.Instant) bool {
 	_, until := j.Spec.Window()
 	return len(j.Reserved) > 0 && wall < until
 }
 
-// windowDues is what the devices of a reservation can cost, each at a rate.
-func windowDues(j *state.Job, rate workload.Rate, now, until, wall workload.Instant) dues {
-	return duesOf(j, rate, min(now+max(j.Spec.NotBefore-wall, 0), until), until, wall).times(j.Spec.Gang.GPUs)
+// reservationCost returns what the devices of a reservation can cost, each at the given rate.
+func reservationCost(j *state.Job, rate workload.Rate, now, until, wall workload.Instant) budgetCost {
+	return deviceCost(j, rate, min(now+max(j.Spec.NotBefore-wall, 0), until), until, wall).times(j.Spec.Gang.GPUs)
 }
 
-// longestMonth has a clock change in it.
+// longestMonth includes the extra hour of a clock change.
 const longestMonth = (31*24 + 1) * workload.HourMillis
 
-// duesOf is what a device can still cost a job that pays a rate for it.
-func duesOf(j *state.Job, rate workload.Rate, now, until, wall workload.Instant) dues {
+// deviceCost returns what one device can still cost a job at the given rate.
+func deviceCost(j *state.Job, rate workload.Rate, now, until, wall workload.Instant) budgetCost {
 	rest, later := int64(until-now), int64(longestMonth)
 	if j.Spec.Limits.Time > 0 {
 		left := int64(runLeft(j, wall))
 		later = min(later, max(left-rest, 0))
 		rest = min(rest, left)
 	}
-	return dues{rate.Over(max(rest, 0), workload.Up), rate.Over(later, workload.Up)}
+	return budgetCost{rate.Over(max(rest, 0), workload.Up), rate.Over(later, workload.Up)}
 }
 
-// budgets is how the tenants that have one stand in this round.
+// budgets holds the tenants' budgets in this round.
 type budgets struct {
 	*base
 
 	byTenant map[workload.TenantName]Budget
 }
 
-// costOf is what a job can cost its tenant on devices that bring so much; nothing
-// where that has no budget.
-func (bs *budgets) costOf(j *state.Job, money market.Money, width int) dues {
+// costOf returns what a job can cost on width devices, or zero if its tenant has no budget.
+func (bs *budgets) costOf(j *state.Job, money market.Money, width int) budgetCost {
 	u, has := bs.byTenant[j.Spec.Tenant]
 	if !has || prepaid(j, bs.Wall) {
-		return dues{}
+		return budgetCost{}
 	}
-	return duesOf(j, money.Gross, bs.Now, u.Until, bs.Wall).times(width)
+	return deviceCost(j, money.Gross, bs.Now, u.Until, bs.Wall).times(width)
 }
 
-// whyBudget says that a job could pass its tenant's budget, of which so much is left
-// for it.
-func (bs *budgets) whyBudget(j *state.Job, cost, left dues) workload.Reason {
+// whyBudget returns the reason for a job whose cost could exceed what is left of its tenant's budget.
+func (bs *budgets) whyBudget(j *state.Job, cost, left budgetCost) workload.Reason {
 	u := bs.byTenant[j.Spec.Tenant]
 	month, could, has := "this month", cost.now, left.now
 	if cost.now <= left.now {
@@ -152,23 +151,23 @@ func (bs *budgets) whyBudget(j *state.Job, cost, left dues) workload.Reason {
 	return workload.Why(workload.CodeBudget, figures...)
 }
 
-// leastCost is the least that a job can cost on any class that suits it.
-func (b *Board) leastCost(j *state.Job) dues {
-	least := dues{}
-	for ci, c := range b.stock.classes {
-		if !b.stock.trains(j.Spec, c) {
+// minCost returns a job's lowest cost among the classes that suit it.
+func (b *Board) minCost(j *state.Job) budgetCost {
+	least := budgetCost{}
+	for ci, c := range b.inventory.classes {
+		if !b.inventory.trains(j.Spec, c) {
 			continue
 		}
 		money, _ := b.paces.training(ci, market.Bid(b.Policy, j.Spec), b.flexOf(j.Spec))
-		if cost := b.budgets.costOf(j, money, narrowest(j.Spec.Gang)); least == (dues{}) || cost.now+cost.later < least.now+least.later {
+		if cost := b.budgets.costOf(j, money, narrowest(j.Spec.Gang)); least == (budgetCost{}) || cost.now+cost.later < least.now+least.later {
 			least = cost
 		}
 	}
 	return least
 }
 
-// starting lists the queued jobs that the round starts, by position, the strongest first.
-func (r *Round) starting() []int {
+// startingJobs lists the positions of the queued jobs that the round starts, strongest claim first.
+func (r *Round) startingJobs() []int {
 	b := r.Board
 	var out []int
 	for pos := range b.offering.jobs {
@@ -182,19 +181,18 @@ func (r *Round) starting() []int {
 	return out
 }
 
-// overspent finds the tenants whose budgets do not carry together what the round
-// would start. The strongest of those jobs start; the tenant's others wait for the
-// next round, which knows what is left then.
-func (r *Round) overspent() map[workload.JobID]workload.Reason {
+// jobsOverBudget finds the jobs that must wait because a tenant's budget cannot pay for all that the round would
+// start. The strongest claims start. The tenant's other jobs wait for the next round, which knows what is left.
+func (r *Round) jobsOverBudget() map[workload.JobID]workload.Reason {
 	b := r.Board
 	if len(b.budgets.byTenant) == 0 {
 		return nil
 	}
-	left, kept, over := map[workload.TenantName]dues{}, map[workload.JobID]bool{}, map[workload.TenantName]bool{}
-	for tenant, u := range b.budgets.byTenant { // a map again: order does not matter
+	left, kept, over := map[workload.TenantName]budgetCost{}, map[workload.JobID]bool{}, map[workload.TenantName]bool{}
+	for tenant, u := range b.budgets.byTenant { // Order does not matter for a map.
 		left[tenant] = u.left()
 	}
-	for _, pos := range r.starting() {
+	for _, pos := range r.startingJobs() {
 		j := b.View.Jobs.At(b.offering.jobs[pos])
 		rest, has := left[j.Spec.Tenant]
 		if !has {
@@ -209,24 +207,25 @@ func (r *Round) overspent() map[workload.JobID]workload.Reason {
 	out := map[workload.JobID]workload.Reason{}
 	for pos, id := range b.offering.jobs {
 		if j := b.View.Jobs.At(id); over[j.Spec.Tenant] && !kept[id] && b.Problem.Jobs[pos].Current == decide.None {
-			out[id] = b.budgets.whyBudget(&j, b.leastCost(&j), left[j.Spec.Tenant])
+			out[id] = b.budgets.whyBudget(&j, b.minCost(&j), left[j.Spec.Tenant])
 		}
 	}
 	return out
 }
 
-// purse is what the round's starts leave of the budgets.
-func (r *Round) purse() map[workload.TenantName]dues {
+// remainingBudgets returns what is left of each budget after the round's starts.
+func (r *Round) remainingBudgets() map[workload.TenantName]budgetCost {
 	b := r.Board
-	var out map[workload.TenantName]dues
-	for tenant, u := range b.budgets.byTenant { // a map again: order does not matter
+	var out map[workload.TenantName]budgetCost
+	for tenant, u := range b.budgets.byTenant { // Order does not matter for a map.
 		if out == nil {
-			out = map[workload.TenantName]dues{}
+			out = map[workload.TenantName]budgetCost{}
 		}
 		out[tenant] = u.left()
 	}
 	for pos, id := range b.offering.jobs {
-		if j := b.View.Jobs.At(id); len(r.Jobs[pos]) > 0 && b.Problem.Jobs[pos].Current == decide.None {
+		if len(r.Jobs[pos]) > 0 && b.Problem.Jobs[pos].Current == decide.None {
+			j := b.View.Jobs.At(id)
 			if left, has := out[j.Spec.Tenant]; has {
 				out[j.Spec.Tenant] = left.less(b.budgets.costOf(&j, b.offering.offers[r.Placed.Uses[r.Jobs[pos][0]].Index].money, len(r.Jobs[pos])))
 			}

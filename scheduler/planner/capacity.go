@@ -10,9 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Capacity is what the fleet could carry if nothing else ran: the devices that are
-// registered, under the caps that stand in the documents of sites. What passes is left
-// out: orders of people, calendars, faults, and whatever else uses devices or power now.
+// Capacity is what the registered devices could run under the sites' configured caps if nothing else ran. It
+// ignores whatever is temporary: overrides, calendars, faults and present work.
 type Capacity struct {
 	view   *state.View
 	policy *config.Set
@@ -20,13 +19,13 @@ type Capacity struct {
 	zones  map[zoneKey]zonePower
 }
 
-// group is devices that one gang may have together.
+// group is a set of devices that one gang may use together.
 type group struct {
 	key    groupKey
-	kind   state.Device // one of them
+	kind   state.Device // kind is a sample device.
 	nodes  map[workload.NodeID]int
 	n      int
-	listed bool // a node still lists one of them
+	listed bool // listed says that a node still reports one of the devices.
 }
 
 type groupKey struct {
@@ -38,12 +37,12 @@ type groupKey struct {
 	nodeSize int
 }
 
-// zonePower is a cap and what stands below it draws at rest.
+// zonePower is a zone's cap and the idle draw of its devices.
 type zonePower struct {
 	cap, idle int64
 }
 
-// CapacityOf counts a fleet under a policy.
+// CapacityOf computes the capacity of a fleet under a policy.
 func CapacityOf(v *state.View, policy *config.Set) *Capacity {
 	c := &Capacity{view: v, policy: policy, zones: map[zoneKey]zonePower{}}
 	at := map[groupKey]int{}
@@ -67,11 +66,11 @@ func CapacityOf(v *state.View, policy *config.Set) *Capacity {
 	return c
 }
 
-// add counts a device under the caps above it and returns the smallest zone with one.
+// add counts a device's idle draw in its capped zones, and returns the smallest of them.
 func (c *Capacity) add(d state.Device) zoneKey {
 	idle := c.view.Rate(c.policy, &d).Rest()
 	lowest := zoneKey{site: d.Site}
-	for _, z := range c.above(d) {
+	for _, z := range c.cappedZones(d) {
 		p := c.zones[z.key]
 		c.zones[z.key] = zonePower{cap: z.capW, idle: p.idle + idle}
 		lowest = z.key
@@ -79,8 +78,8 @@ func (c *Capacity) add(d state.Device) zoneKey {
 	return lowest
 }
 
-// above lists the zones with a cap that a device stands in, the largest first.
-func (c *Capacity) above(d state.Device) []zone {
+// cappedZones lists the capped zones that contain a device, the largest first.
+func (c *Capacity) cappedZones(d state.Device) []zone {
 	site := c.policy.Site(d.Site)
 	if site == nil {
 		return nil
@@ -104,18 +103,18 @@ func (c *Capacity) above(d state.Device) []zone {
 	return out
 }
 
-// shortage is why a gang can never start in a group, and how wide one could be.
+// shortage says why a gang can never start in a group, and how wide a gang could be.
 type shortage struct {
 	widest int
 	group  *group
-	zone   zoneKey // of the cap; no site: it is the devices that are too few
-	needs  int64   // watts at the meter
-	left   int64   // what the rest leaves of the cap at rest
+	zone   zoneKey // zone has the cap. Without a site, the devices are too few.
+	needs  int64   // needs is in watts at the meter.
+	left   int64   // left is the cap less the idle draw of all other devices.
 	cap    int64
 }
 
-// Holds refuses a job that could not start if all else stood still, and says what would
-// fit. state.Fits has found enough devices in all.
+// Holds refuses a job that could not start even in an idle fleet, and says what would fit. It assumes that
+// state.Fits has found enough devices in total.
 func (c *Capacity) Holds(spec workload.Spec) *workload.Error {
 	width := narrowest(spec.Gang)
 	if t := c.policy.Tenant(spec.Tenant); t != nil && t.Guarantee+t.Borrow > 0 && width > t.Guarantee+t.Borrow {
@@ -128,7 +127,7 @@ func (c *Capacity) Holds(spec workload.Spec) *workload.Error {
 		if !mayHave(c.policy, spec, c.groups[i].kind) {
 			continue
 		}
-		s, ok := c.room(spec, &c.groups[i], width)
+		s, ok := c.fitGang(spec, &c.groups[i], width)
 		if ok {
 			return nil
 		}
@@ -137,16 +136,16 @@ func (c *Capacity) Holds(spec workload.Spec) *workload.Error {
 		}
 	}
 	if best == nil {
-		return c.onlyParts(spec) // else state.Fits says it
+		return c.refuseOnlyParts(spec) // state.Fits reports any other cause.
 	}
 	return best.refusal(c, spec, width)
 }
 
-// room finds how wide a gang could be in a group, and whether it could start.
-func (c *Capacity) room(spec workload.Spec, g *group, width int) (shortage, bool) {
+// fitGang finds how wide a gang could be in a group, and whether this one could start.
+func (c *Capacity) fitGang(spec workload.Spec, g *group, width int) (shortage, bool) {
 	share := min(max(spec.Gang.PerNode, 1), width)
 	s := shortage{group: g}
-	for _, n := range g.nodes { // a sum: order does not matter
+	for _, n := range g.nodes { // Order does not matter for a sum.
 		s.widest += n / share * share
 	}
 	if s.widest < width {
@@ -154,7 +153,7 @@ func (c *Capacity) room(spec workload.Spec, g *group, width int) (shortage, bool
 	}
 	profile := c.policy.Profile(g.kind.Model)
 	if profile == nil || profile.Training == nil {
-		return s, true // what it draws is not known: a round says NO_PROFILE
+		return s, true // The draw is unknown, so a round reports NO_PROFILE.
 	}
 	board := profile.Training.Power
 	for _, step := range profile.Training.Steps {
@@ -162,8 +161,8 @@ func (c *Capacity) room(spec workload.Spec, g *group, width int) (shortage, bool
 	}
 	rating := c.view.Rate(c.policy, &g.kind)
 	watts, rest := rating.AtMeter(board), rating.Rest()
-	for _, z := range c.above(g.kind) {
-		left := z.capW - c.zones[z.key].idle // beyond what all draw at rest
+	for _, z := range c.cappedZones(g.kind) {
+		left := z.capW - c.zones[z.key].idle
 		if more := watts - rest; more > 0 && int64(width)*more > left {
 			if fit := int(max(left, 0)/more) / share * share; fit < s.widest {
 				s.widest, s.zone, s.cap, s.needs = fit, z.key, z.capW, int64(width)*watts
@@ -195,10 +194,10 @@ func (s *shortage) refusal(c *Capacity, spec workload.Spec, width int) *workload
 		Hint("%s, or have an admin raise the cap: sluice policy get site/%s", fits, s.zone.site)
 }
 
-// name is a zone as people are told of it.
+// name returns the zone's name for messages.
 func (k zoneKey) name() string {
 	if own := cmp.Or(string(k.device), string(k.node)); own != "" {
-		return own // it gives its state
+		return own // The zone is a single node or device.
 	}
 	name := string(k.site)
 	if k.hall != "" {
@@ -210,26 +209,26 @@ func (k zoneKey) name() string {
 	return name
 }
 
-// widestUnder is how many devices of a class a gang could have now under a cap, if all
-// else below it stood still; by whole shares of nodes.
+// widestUnder returns how many devices of a class a gang could have under a zone's cap if all others in the zone
+// idled. It rounds down to a multiple of perNode.
 func (b *Board) widestUnder(zone, ci int, watts int64, perNode int) int64 {
-	limit, more, share := b.Problem.Zones[zone].CapW, watts-b.stock.classes[ci].idle.Watts, int64(max(perNode, 1))
+	limit, more, share := b.Problem.Zones[zone].CapW, watts-b.inventory.classes[ci].idle.Watts, int64(max(perNode, 1))
 	if limit < 0 || more <= 0 {
-		return int64(len(b.stock.classes[ci].devices))
+		return int64(len(b.inventory.classes[ci].devices))
 	}
 	return max(limit-b.headroom.idle[zone], 0) / more / share * share
 }
 
-// WouldFit names, in a reason, how many devices a cap leaves power for.
+// WouldFit names the figure of a reason that says how many devices a cap leaves power for.
 const WouldFit = "would fit"
 
-// whyCapped says which cap keeps a job from starting, by the figures: what the gang
-// draws, what the cap is and leaves, and since when or until when it is lower than usual.
+// whyCapped returns the reason for a job that a cap keeps from starting. It gives the gang's draw, the cap, the
+// power left, and the period for which the cap is lowered.
 func (b *Board) whyCapped(zone int, o offer) workload.Reason {
-	watts := max(o.money.Watts, b.stock.classes[o.class].idle.Watts)
+	watts := max(o.money.Watts, b.inventory.classes[o.class].idle.Watts)
 	figures := []workload.Figure{workload.Name("zone", b.zones.name(zone)), workload.Power("needs", watts*int64(o.width))}
 	if limit := b.Problem.Zones[zone].CapW; limit >= 0 {
-		left := limit - b.headroom.idle[zone] + int64(o.width)*b.stock.classes[o.class].idle.Watts
+		left := limit - b.headroom.idle[zone] + int64(o.width)*b.inventory.classes[o.class].idle.Watts
 		figures = append(figures, workload.Power("may draw", b.zones.list[zone].capW), workload.Power("left for it", max(left, 0)),
 			workload.Count(WouldFit, b.widestUnder(zone, o.class, watts, b.View.Jobs.At(b.offering.jobs[o.job]).Spec.Gang.PerNode)))
 	}
@@ -246,8 +245,7 @@ func (b *Board) whyCapped(zone int, o offer) workload.Reason {
 	return workload.Why(workload.CodeCap, figures...)
 }
 
-// cappedBy is what lowers a zone's cap below its own, and from when to when; 0 where that
-// is not known.
+// cappedBy returns the document that lowers a zone's cap, and the period. An unknown instant is 0.
 func (zs *zones) cappedBy(z int) (by string, from, until workload.Instant) {
 	k := zs.list[z].key
 	for _, doc := range zs.sites.overrides {
@@ -262,7 +260,7 @@ func (zs *zones) cappedBy(z int) (by string, from, until workload.Instant) {
 	if by = zs.sites.byName[k.site].by; by == "" || k.hall != "" {
 		return "", 0, 0
 	}
-	for _, at := range zs.Policy.CapEdges(k.site, zs.Now, zs.Now+yearAhead) { // in order
+	for _, at := range zs.Policy.CapEdges(k.site, zs.Now, zs.Now+yearAhead) { // The edges ascend.
 		if limit, _ := zs.Policy.SiteCap(k.site, at, nil); limit < 0 || limit > zs.list[z].capW {
 			return by, 0, at
 		}

@@ -6,17 +6,17 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decide"
 )
 
-// What a decision can count has an end (decide.Validate): figures beyond are
-// cut, so that one absurd bid or price cannot end all deciding.
+// The solver's figures have limits (decide.Validate). Larger ones are clamped, so that one absurd bid or price
+// cannot stop all decisions.
 const (
-	maxBidMicro    = 1_000_000_000_000   // per device and hour
-	maxOffersMicro = 100_000_000_000_000 // of all jobs together
-	maxMiningMicro = 3_000_000_000_000   // gross of the fleet per hour
+	maxBidMicro    = 1_000_000_000_000   // This limits one device for one hour.
+	maxOffersMicro = 100_000_000_000_000 // This limits all jobs together.
+	maxMiningMicro = 3_000_000_000_000   // This limits the fleet's gross per hour.
 )
 
-// clamp lowers the ceiling on single figures until their sums can be counted.
+// clamp lowers the ceiling on single figures until their sums are within the limits.
 func clamp(p *decide.Problem) {
-	for ceiling := int64(maxBidMicro); offered(p) > maxOffersMicro && ceiling > 1; ceiling /= 10 {
+	for ceiling := int64(maxBidMicro); maxJobValue(p) > maxOffersMicro && ceiling > 1; ceiling /= 10 {
 		for i := range p.Offers {
 			o := &p.Offers[i]
 			o.NetMicroPerHour = min(o.NetMicroPerHour, ceiling*o.Width)
@@ -25,7 +25,7 @@ func clamp(p *decide.Problem) {
 			}
 		}
 	}
-	for ceiling := int64(maxMiningMicro); mined(p) > maxMiningMicro && ceiling > 1; ceiling /= 10 {
+	for ceiling := int64(maxMiningMicro); maxMiningValue(p) > maxMiningMicro && ceiling > 1; ceiling /= 10 {
 		for i := range p.Mining {
 			m := &p.Mining[i]
 			m.GrossMicroPerHour, m.EnterMicro = min(m.GrossMicroPerHour, ceiling), min(m.EnterMicro, ceiling)
@@ -33,8 +33,8 @@ func clamp(p *decide.Problem) {
 	}
 }
 
-// offered is the most that all jobs together could bring or cost.
-func offered(p *decide.Problem) int64 {
+// maxJobValue returns the most that all jobs together could earn or cost.
+func maxJobValue(p *decide.Problem) int64 {
 	sum, best := int64(0), int64(0)
 	for i, o := range p.Offers {
 		kill := p.Jobs[o.Job].KillMicro * 60 / p.Policy.HorizonMinutes
@@ -49,7 +49,7 @@ func offered(p *decide.Problem) int64 {
 	return sum
 }
 
-func mined(p *decide.Problem) int64 {
+func maxMiningValue(p *decide.Problem) int64 {
 	sum, best := int64(0), int64(0)
 	for i, m := range p.Mining {
 		best = max(best, m.GrossMicroPerHour, m.EnterMicro)
@@ -64,10 +64,9 @@ func mined(p *decide.Problem) int64 {
 	return sum
 }
 
-// countable returns a problem's rows and their names. It leaves out those that add up
-// money where there is too much of it to count in parts per million: one absurd figure
-// must not end all deciding.
-func countable(names []rowName, p *decide.Problem) ([]rowName, []decide.Row) {
+// countableRows returns a problem's rows and their names. It leaves out the rows about money if the sums are too
+// large to count in parts per million, so that one absurd figure cannot stop all decisions.
+func countableRows(names []rowName, p *decide.Problem) ([]rowName, []decide.Row) {
 	money := func(r decide.Row) bool { return r.Kind == decide.RowCash || r.Measure == decide.MeasureRevenue }
 	if !slices.ContainsFunc(p.Rows, money) || len(decide.Validate(p)) == 0 {
 		return names, p.Rows

@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// stock is the devices that are decided on, by class, node, rack and island.
-type stock struct {
+// inventory is the devices that are decided on, by class, node, rack and island.
+type inventory struct {
 	*base
 
 	classes   []class
@@ -44,10 +44,10 @@ type classKey struct {
 	noMine   bool // a person's override
 	noTrain  bool
 	slow     bool // it would hold up a gang
-	// figures tells devices apart that mine at other rates or draws; see figuresOf.
+	// figures tells devices apart that mine at other rates or draws; see optionsKey.
 	figures string
 	// awake is whether they work on though they are told to rest, and fails how they
-	// are to mine and cannot; see defied.go.
+	// are to mine and cannot; see disobedient.go.
 	awake bool
 	fails workload.OptionID
 }
@@ -60,7 +60,7 @@ type class struct {
 	options []market.Option
 	pools   market.Pools // The options are those of its first device, which has these pools.
 	idle    market.Money
-	devices []int // positions in stock.devices
+	devices []int // positions in inventory.devices
 	banned  string
 	priced  bool            // the energy price of its site is known, or one is assumed
 	blind   bool            // there is nothing to price its energy by
@@ -71,7 +71,7 @@ type class struct {
 func (s *sites) classKey(d *state.Device, zone int, menus *menus) (classKey, *menu) {
 	m := menus.of(d, d.Pools(s.Policy))
 	k := classKey{zone: zone, hall: d.Hall, model: d.Model, devices: m.key.class, memory: d.Memory,
-		pools: m.key.pools, awake: sleepless(*d), fails: s.failing(*d)}
+		pools: m.key.pools, awake: refusesSleep(*d), fails: s.failingOption(*d)}
 	if len(d.Avoids) > 0 {
 		k.pools = d.AllPools(s.Policy)
 	}
@@ -83,7 +83,7 @@ func (s *sites) classKey(d *state.Device, zone int, menus *menus) (classKey, *me
 	switch {
 	case k.noMine:
 	case len(d.Measured)+len(d.Readings) > 0:
-		k.figures = figuresOf(m.options, s.View.Rate(s.Policy, d).Rating)
+		k.figures = optionsKey(m.options, s.View.Rate(s.Policy, d).Rating)
 	default:
 		k.figures = m.figures
 	}
@@ -107,7 +107,7 @@ type islandKey struct {
 // of. Out of that are GPUs that are broken or silent, and those that a person parked, froze
 // or gave to mining.
 func (b *Board) Trainable(id workload.DeviceID) bool {
-	i, inside := b.stock.place[id]
+	i, inside := b.inventory.place[id]
 	return inside && b.Problem.Classes[b.Inventory.Devices[i].Class].Trainable
 }
 
@@ -120,7 +120,7 @@ func (s *sites) restriction(d state.Device) (noMine, noTrain bool, by workload.R
 		noTrain, by = true, c.why
 	}
 	if d.Trainable() && s.View.Measures() && s.Policy.Profile(d.Model) == nil { // No reading tells its speed for jobs.
-		noTrain, by = true, undescribed(s.Policy, d.Model)
+		noTrain, by = true, whyNoProfile(s.Policy, d.Model)
 	}
 	if d.Slow() && !noTrain {
 		by = unhealthy(d)
@@ -136,7 +136,7 @@ func (s *sites) restriction(d state.Device) (noMine, noTrain bool, by workload.R
 	return noMine, noTrain, by
 }
 
-// finding is the part of the stock that follows from one device alone.
+// finding is the part of the inventory that follows from one device alone.
 type finding struct {
 	key       *classKey // nil: it stands aside. Neighbours that are alike share one.
 	menu      *menu
@@ -146,7 +146,7 @@ type finding struct {
 }
 
 // findings looks at every device, on all processors. The list is as base.ids.
-func findings(sites *sites, zs *zones, as *asides) []finding {
+func findings(sites *sites, zs *zones, as *excluded) []finding {
 	out := make([]finding, len(sites.ids))
 	decide.InParts(len(out), partDevices, func(from, to int) {
 		var last *classKey
@@ -163,14 +163,14 @@ func findings(sites *sites, zs *zones, as *asides) []finding {
 				last = new(k)
 			}
 			dwells := sites.dwells(d) && !menus.remeasured(sites.refs[at], menu)
-			out[at] = finding{key: last, menu: menu, zone: zone, undecided: sites.surplus(d), dwells: dwells}
+			out[at] = finding{key: last, menu: menu, zone: zone, undecided: sites.excessWatts(d), dwells: dwells}
 		}
 	})
 	return out
 }
 
-func newStock(in *base, sites *sites, zs *zones, as *asides) *stock {
-	s := &stock{base: in, devices: make([]workload.DeviceID, 0, len(in.ids)), units: make([]unit, 0, len(in.ids)),
+func newInventory(in *base, sites *sites, zs *zones, as *excluded) *inventory {
+	s := &inventory{base: in, devices: make([]workload.DeviceID, 0, len(in.ids)), units: make([]unit, 0, len(in.ids)),
 		place: make(map[workload.DeviceID]int, len(in.ids)), nodeAt: map[workload.NodeID]int{}, undecided: make([]int64, len(zs.list))}
 	racks, islands := map[zoneKey]int{}, map[islandKey]int{}
 	byKey := map[classKey]int{}
@@ -235,7 +235,7 @@ func (s *sites) newClass(k classKey, d state.Device) class {
 	c := class{key: k, site: d.Site, pue: pue, kind: d.Kind, banned: site.ban, priced: site.known || site.micro > 0,
 		idle: s.atRest(d)}
 	_, _, c.by = s.restriction(d)
-	if c.blind = !c.priced && tariffOf(s.Policy, d.Site); c.blind && !k.noTrain {
+	if c.blind = !c.priced && hasTariff(s.Policy, d.Site); c.blind && !k.noTrain {
 		c.by = noEnergyPrice(d.Site)
 	}
 	if !k.noMine {
@@ -246,17 +246,17 @@ func (s *sites) newClass(k classKey, d state.Device) class {
 }
 
 // suits reports whether a class's devices are of the kind that a spec asks for.
-func (s *stock) suits(spec workload.Spec, c class) bool {
+func (s *inventory) suits(spec workload.Spec, c class) bool {
 	return mayHave(s.Policy, spec, s.View.Devices.At(s.devices[c.devices[0]]))
 }
 
 // trains reports whether a job may run on a class: its devices suit, and nothing keeps them from training.
-func (s *stock) trains(spec workload.Spec, c class) bool {
+func (s *inventory) trains(spec workload.Spec, c class) bool {
 	return c.trainable() && !c.blind && (!c.key.slow || widest(spec.Gang) == 1) && s.suits(spec, c)
 }
 
 // idleWatts is what the devices of a site that are decided on draw at rest.
-func (s *stock) idleWatts(site workload.SiteName) int64 {
+func (s *inventory) idleWatts(site workload.SiteName) int64 {
 	sum := int64(0)
 	for _, c := range s.classes {
 		if c.site == site {

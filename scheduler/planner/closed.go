@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A closed node takes no new job: it is drained, or has a fault. Its jobs stand aside and go
-// on, and its other GPUs mine.
+// A closed node takes no new job, because it is drained or has a fault. Its jobs are excluded from the decision
+// and keep running, and its other GPUs mine.
 
 // closures are the closed nodes of a view.
 type closures map[workload.NodeID]closure
@@ -24,7 +24,7 @@ type closure struct {
 
 func closuresOf(v *state.View, wall workload.Instant) closures {
 	var out closures
-	for id, n := range v.Nodes.Refs() { // each stands alone: order does not matter
+	for id, n := range v.Nodes.Refs() { // Each node is independent, so order does not matter.
 		why, closed := v.NodeClosed(*n, wall)
 		if !closed {
 			continue
@@ -41,9 +41,9 @@ func closuresOf(v *state.View, wall workload.Instant) closures {
 	return out
 }
 
-// drains says why a drain stops the work on a device now. Miners stop with the last job. A job
-// leaves when only its grace is left, and at once where it has not started.
-func (b *base) drains(d state.Device) (workload.Reason, bool) {
+// whyDrained reports whether a drain stops a device's work now, and why. Miners stop with the last job. A job
+// stops when only its grace time is left, or at once if it has not started.
+func (b *base) whyDrained(d state.Device) (workload.Reason, bool) {
 	c := b.closed[d.Node]
 	switch {
 	case !c.drained || !d.Local():
@@ -55,25 +55,26 @@ func (b *base) drains(d state.Device) (workload.Reason, bool) {
 	return c.why, runs && (a.Phase == workload.Reserved || (c.deadline != 0 && b.Wall.Add(j.StopGrace(a, b.Cluster.MaxGrace)) >= c.deadline))
 }
 
-// finishes says why the job on a closed node's device is left alone. A person's order to mine
+// whyFinishing reports whether the job on a closed node's device may keep running, and why. An override to mine
 // still ends it.
-func (s *sites) finishes(d state.Device) (workload.Reason, bool) {
+func (s *sites) whyFinishing(d state.Device) (workload.Reason, bool) {
 	c, closed := s.closed[d.Node]
 	return c.why, closed && d.Assigned.Kind == workload.Training && !slices.ContainsFunc(s.overrides, func(doc config.Document) bool {
 		return doc.Override.Use == config.OverrideMine && inScope(doc.Override.Scope, d)
 	})
 }
 
-// unheard says why nobody hears an order for a device.
-func (b *base) unheard(d state.Device) workload.Reason {
+// whyUnreachable says why no order reaches a device.
+func (b *base) whyUnreachable(d state.Device) workload.Reason {
 	if d.Use.Kind == workload.Offline && b.View.Agreed() >= state.Version11 {
 		return workload.Why(workload.CodeAbsent)
 	}
 	return workload.Why(workload.CodeSilent)
 }
 
-// atLoss says why a miner on an unfit device stops: rest costs less. An unknown price leaves it alone.
-func (s *sites) atLoss(d state.Device) (workload.Reason, bool) {
+// whyUnprofitable reports whether a miner on an unfit device stops because rest costs less. It keeps running if a
+// price is unknown.
+func (s *sites) whyUnprofitable(d state.Device) (workload.Reason, bool) {
 	site := s.byName[d.Site]
 	price, _, known := market.Yield(s.Policy, d.Work.Coin, s.View.Quotes, s.Now)
 	rating := s.rate(d)
@@ -86,12 +87,12 @@ func (s *sites) atLoss(d state.Device) (workload.Reason, bool) {
 	return workload.Why(workload.CodeUnprofit, workload.RateOf("loses", loss)), known && site.known && loss > 0
 }
 
-// booked is the money of a device that stands aside, as the accounts have it.
-func (s *sites) booked(d state.Device) market.Money {
+// bookedMoney returns the revenue and cost of an excluded device, as the books record them.
+func (s *sites) bookedMoney(d state.Device) market.Money {
 	watts, _ := s.rate(d).Booked()
-	money := market.Money{Watts: max(watts, s.defied(d)), PerHour: market.PerHour{Gross: d.Work.Rate}}
+	money := market.Money{Watts: max(watts, s.disobedientWatts(d)), PerHour: market.PerHour{Gross: d.Work.Rate}}
 	if d.Assigned.Kind == workload.Mining {
-		money.Gross, money.Levy = s.earns(d), s.byName[d.Site].levy
+		money.Gross, money.Levy = s.miningRevenue(d), s.byName[d.Site].levy
 	}
 	money.Energy = market.EnergyRate(money.Watts, s.byName[d.Site].micro+money.Levy)
 	return money

@@ -15,38 +15,35 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A target may be missed for want of jobs or of a good price: time may mend that.
-// Others no jobs and no prices can satisfy together, such as a floor above
-// another's ceiling. Whether that is so is a small linear program: may every group
-// of like devices be shared out among the uses such that each rule holds? Where
-// the answer is no, leaving out one rule after the other finds those that cannot
-// hold together though each can without the rest.
+// A target may be missed for lack of jobs or good prices, which can change. Other rules contradict each other
+// whatever the jobs and prices, such as a floor above another target's ceiling. A small linear program finds
+// these: can each group of like devices be divided among the uses so that every rule holds? If not, dropping one
+// rule after another yields a minimal set of rules in conflict.
 
-// Conflict is documents that cannot all hold.
+// Conflict is a set of documents that cannot all hold.
 type Conflict struct {
 	Documents []config.Key
-	From      config.Date // since when; empty: now
+	From      config.Date // From is the first day, or empty for now.
 	Text      string
-	Next      string // what would do
-	// Settled: it is clear who yields, by tier or because a rule that is no target
-	// does not.
+	Next      string // Next suggests a fix.
+	// Settled says that it is clear which rule yields: the tiers differ, or one rule is no target and never yields.
 	Settled bool
 }
 
-// Conflicts finds what cannot hold together, on any day from now on, among the
-// rules of a policy; only what concerns one of the documents is reported.
+// Conflicts finds the rules of a policy that cannot hold together, today or later. It reports only conflicts that
+// involve a document in about.
 func Conflicts(v *state.View, policy *config.Set, about []config.Key, now workload.Instant) []Conflict {
 	var out []Conflict
-	fleet := groundsOf(v, policy)
-	for _, day := range turningDays(policy, now) {
-		p := newPuzzle(policy, fleet, about, day.at)
-		if len(fleet) == 0 { // a policy may come before its first node: of nobody knows how many, only shares can be compared
-			p.demands = slices.DeleteFunc(p.demands, func(c demand) bool { return c.target == nil })
+	fleet := deviceGroups(v, policy)
+	for _, day := range changeDays(policy, now) {
+		p := newFeasibility(policy, fleet, about, day.at)
+		if len(fleet) == 0 { // Before the first node joins, only shares can be compared.
+			p.constraints = slices.DeleteFunc(p.constraints, func(c constraint) bool { return c.target == nil })
 		}
-		if len(p.demands) == 0 {
+		if len(p.constraints) == 0 {
 			continue
 		}
-		for _, core := range p.cores(about) {
+		for _, core := range p.minimalConflicts(about) {
 			c := p.describe(core)
 			c.From = day.date
 			if !slices.ContainsFunc(out, func(o Conflict) bool { return slices.Equal(o.Documents, c.Documents) }) {
@@ -57,8 +54,8 @@ func Conflicts(v *state.View, policy *config.Set, about []config.Key, now worklo
 	return out
 }
 
-// nameRivals tells of missed targets which others they cannot hold beside.
-func (r *Round) nameRivals(list []Target) {
+// markConflicts gives each missed target the names of the targets that it conflicts with.
+func (r *Round) markConflicts(list []Target) {
 	b := r.Board
 	var missed []config.Key
 	for _, t := range list {
@@ -69,13 +66,13 @@ func (r *Round) nameRivals(list []Target) {
 	if len(missed) == 0 || len(list) < 2 {
 		return
 	}
-	var fleet []ground
-	for _, c := range b.stock.classes {
-		fleet = addGround(fleet, b.Policy, c.site, c.key.hall, c.key.model, c.kind, len(c.devices))
+	var fleet []deviceGroup
+	for _, c := range b.inventory.classes {
+		fleet = addDeviceGroup(fleet, b.Policy, c.site, c.key.hall, c.key.model, c.kind, len(c.devices))
 	}
-	for _, core := range newPuzzle(b.Policy, fleet, missed, b.Now).cores(missed) {
-		if slices.ContainsFunc(core, func(c demand) bool { return c.target == nil }) {
-			continue // what the decision itself says of caps and quotas is closer
+	for _, core := range newFeasibility(b.Policy, fleet, missed, b.Now).minimalConflicts(missed) {
+		if slices.ContainsFunc(core, func(c constraint) bool { return c.target == nil }) {
+			continue // The decision itself explains caps and quotas more precisely.
 		}
 		for i := range list {
 			var others []string
@@ -91,19 +88,18 @@ func (r *Round) nameRivals(list []Target) {
 	}
 }
 
-// turningDay is one on which some target begins, ends or has a point of its path.
-// In between all bounds move evenly, so that what holds on two of them in a row
-// holds on the days between.
-type turningDay struct {
-	date config.Date // empty: today
+// changeDay is a day on which a target begins, ends or has a point of its glide path. Bounds change linearly in
+// between, so rules that hold on two successive such days also hold between them.
+type changeDay struct {
+	date config.Date // It is empty for today.
 	at   workload.Instant
 }
 
-// maxTurns bounds the days that are looked at, the nearest first.
-const maxTurns = 100
+// maxChangeDays limits how many days are checked, the nearest first.
+const maxChangeDays = 100
 
-func turningDays(policy *config.Set, now workload.Instant) []turningDay {
-	out := []turningDay{{at: now}}
+func changeDays(policy *config.Set, now workload.Instant) []changeDay {
+	out := []changeDay{{at: now}}
 	for d := range policy.OfKind(config.KindTarget) {
 		zone := TargetZone(policy, d.Target)
 		days := []config.Date{d.Target.From, d.Target.Until}
@@ -112,27 +108,27 @@ func turningDays(policy *config.Set, now workload.Instant) []turningDay {
 		}
 		for _, day := range days {
 			if begins, err := time.ParseInLocation(time.DateOnly, string(day), zone); err == nil && workload.InstantOf(begins) > now {
-				out = append(out, turningDay{day, workload.InstantOf(begins)})
+				out = append(out, changeDay{day, workload.InstantOf(begins)})
 			}
 		}
 	}
-	slices.SortFunc(out, func(a, b turningDay) int { return cmp.Compare(a.at, b.at) })
+	slices.SortFunc(out, func(a, b changeDay) int { return cmp.Compare(a.at, b.at) })
 	out = slices.Compact(out)
-	return out[:min(len(out), maxTurns)]
+	return out[:min(len(out), maxChangeDays)]
 }
 
-// ground is devices that all rules see alike, as a part of the fleet.
-type ground struct {
+// deviceGroup is a set of devices that all rules treat alike.
+type deviceGroup struct {
 	site   workload.SiteName
 	hall   workload.HallName
 	model  workload.ModelName
 	trains bool
 	n      float64
-	// What one draws at the meter, in kW, by use: the least and the most.
+	// These are one device's minimum and maximum draw in each use, in kW at the meter.
 	rests, mines, jobs [2]float64
 }
 
-func groundsOf(v *state.View, policy *config.Set) []ground {
+func deviceGroups(v *state.View, policy *config.Set) []deviceGroup {
 	type place struct {
 		site  workload.SiteName
 		hall  workload.HallName
@@ -140,25 +136,25 @@ func groundsOf(v *state.View, policy *config.Set) []ground {
 		kind  workload.DeviceKind
 	}
 	counts := map[place]int{}
-	for _, d := range v.Devices.All() { // counts, sorted below
+	for _, d := range v.Devices.All() { // The groups are sorted below.
 		counts[place{d.Site, d.Hall, d.Model, d.Kind}]++
 	}
-	var out []ground
+	var out []deviceGroup
 	for p, n := range counts {
-		out = addGround(out, policy, p.site, p.hall, p.model, p.kind, n)
+		out = addDeviceGroup(out, policy, p.site, p.hall, p.model, p.kind, n)
 	}
-	slices.SortFunc(out, func(a, b ground) int {
+	slices.SortFunc(out, func(a, b deviceGroup) int {
 		return cmp.Or(cmp.Compare(a.site, b.site), cmp.Compare(a.hall, b.hall), cmp.Compare(a.model, b.model), cmp.Compare(a.n, b.n))
 	})
 	return out
 }
 
-// anyWatts is for models without a profile: they may draw anything.
+// anyWatts is the range for a model without a profile, which may draw anything.
 var anyWatts = [2]float64{0, 100}
 
-func addGround(list []ground, policy *config.Set, site workload.SiteName, hall workload.HallName, model workload.ModelName, kind workload.DeviceKind, n int) []ground {
-	g := ground{site: site, hall: hall, model: model, trains: kind == workload.GPU, n: float64(n), rests: anyWatts, mines: anyWatts, jobs: anyWatts}
-	i := slices.IndexFunc(list, func(o ground) bool {
+func addDeviceGroup(list []deviceGroup, policy *config.Set, site workload.SiteName, hall workload.HallName, model workload.ModelName, kind workload.DeviceKind, n int) []deviceGroup {
+	g := deviceGroup{site: site, hall: hall, model: model, trains: kind == workload.GPU, n: float64(n), rests: anyWatts, mines: anyWatts, jobs: anyWatts}
+	i := slices.IndexFunc(list, func(o deviceGroup) bool {
 		return o.site == site && o.hall == hall && o.model == model && o.trains == g.trains
 	})
 	if i >= 0 {
@@ -171,7 +167,8 @@ func addGround(list []ground, policy *config.Set, site workload.SiteName, hall w
 		}
 		g.rests = [2]float64{kW(profile.Idle), kW(profile.Idle)}
 		for i, m := range profile.Modes {
-			if w := kW(m.Power); i == 0 {
+			w := kW(m.Power)
+			if i == 0 {
 				g.mines = [2]float64{w, w}
 			} else {
 				g.mines = [2]float64{min(g.mines[0], w), max(g.mines[1], w)}
@@ -184,44 +181,44 @@ func addGround(list []ground, policy *config.Set, site workload.SiteName, hall w
 	return append(list, g)
 }
 
-func (g ground) in(s *config.Scope) bool {
+func (g deviceGroup) in(s *config.Scope) bool {
 	return s == nil || ((s.Site == "" || s.Site == g.site) && (s.Hall == "" || s.Hall == g.hall) && (s.Model == "" || s.Model == g.model))
 }
 
-// demand is what one rule asks.
-type demand struct {
+// constraint is one bound that a rule sets.
+type constraint struct {
 	doc    config.Key
-	target *config.Target // nil: a rule of another kind
+	target *config.Target // It is nil if the rule is no target.
 	text   string
-	use    string // "": all that draws power
+	use    string // An empty use stands for all that draws power.
 	scope  *config.Scope
-	unit   int // inDevices, inPower or inMoney
-	least  bool
-	share  workload.PPM // of a target, and of a coin's own ceiling
-	amount float64      // of the others: devices or kW
-	// ofMining: the share is one of what mining brings.
+	unit   int // It is inDevices, inPower or inMoney.
+	isMin  bool
+	share  workload.PPM // Targets and a coin's own ceiling set a share.
+	amount float64      // Other rules set an amount of devices or kW.
+	// ofMining says that the share refers to the revenue of mining.
 	ofMining bool
 }
 
-// isShareOf tells whether a use is part of the total that the demand asks a share of.
-func (c demand) isShareOf(use string) bool {
+// isShareOf reports whether a use is part of the total that the share refers to.
+func (c constraint) isShareOf(use string) bool {
 	switch {
 	case c.ofMining:
 		return isPart(use, allMine)
-	case c.target == nil: // it asks for an amount
+	case c.target == nil: // The rule sets an amount.
 		return false
-	case use == allRest: // only a share of all owned devices counts those that rest
+	case use == allRest: // Only a share of all owned devices counts those at rest.
 		return c.target.Measure == config.MeasureDevices && c.target.Of != config.OfActive
 	}
 	return true
 }
 
-// puzzle asks whether rules can hold together on one day.
-type puzzle struct {
-	grounds []ground
-	all     float64
-	uses    []string
-	demands []demand
+// feasibility checks whether rules can hold together on one day.
+type feasibility struct {
+	groups      []deviceGroup
+	all         float64
+	uses        []string
+	constraints []constraint
 }
 
 const (
@@ -232,19 +229,17 @@ const (
 	ofTenant = "tenant/"
 )
 
-// isPart tells whether one use is the other or a part of it.
+// isPart reports whether one use equals the other or is a part of it.
 func isPart(use, of string) bool {
 	return of == "" || use == of || (of == allMine && strings.HasPrefix(use, ofCoin)) || (of == allTrain && strings.HasPrefix(use, ofTenant))
 }
 
-// fewTenants is up to how many guarantees are looked at beside those that the
-// question is about.
+// fewTenants is the number of tenants up to which all guarantees are checked, and not only those in question.
 const fewTenants = 16
 
-// newPuzzle lists the rules of a day. Those named in about stand last, so that a
-// conflict is put down to them.
-func newPuzzle(policy *config.Set, fleet []ground, about []config.Key, at workload.Instant) *puzzle {
-	p := &puzzle{grounds: slices.Clone(fleet), uses: []string{allRest, allMine, allTrain}}
+// newFeasibility lists the rules of a day. Those in about come last, so that a conflict is attributed to them.
+func newFeasibility(policy *config.Set, fleet []deviceGroup, about []config.Key, at workload.Instant) *feasibility {
+	p := &feasibility{groups: slices.Clone(fleet), uses: []string{allRest, allMine, allTrain}}
 	for d := range policy.OfKind(config.KindTarget) {
 		if Unsupported(d) == "" {
 			p.addTarget(policy, d, at)
@@ -261,13 +256,13 @@ func newPuzzle(policy *config.Set, fleet []ground, about []config.Key, at worklo
 	}
 	for d := range policy.OfKind(config.KindCoin) {
 		if limit := d.Coin.Risk.MaxShare; limit != nil && slices.Contains(p.uses, ofCoin+d.Name) {
-			p.demands = append(p.demands, demand{doc: d.Key(), text: "at most " + showShare(*limit) + " of what mining brings", use: ofCoin + d.Name, unit: inMoney, share: *limit, ofMining: true})
+			p.constraints = append(p.constraints, constraint{doc: d.Key(), text: "at most " + showShare(*limit) + " of what mining brings", use: ofCoin + d.Name, unit: inMoney, share: *limit, ofMining: true})
 		}
 	}
-	for _, g := range p.grounds {
+	for _, g := range p.groups {
 		p.all += g.n
 	}
-	weight := func(c demand) int {
+	weight := func(c constraint) int {
 		switch {
 		case slices.Contains(about, c.doc):
 			return 2
@@ -276,53 +271,53 @@ func newPuzzle(policy *config.Set, fleet []ground, about []config.Key, at worklo
 		}
 		return 0
 	}
-	slices.SortStableFunc(p.demands, func(a, b demand) int { return weight(a) - weight(b) })
+	slices.SortStableFunc(p.constraints, func(a, b constraint) int { return weight(a) - weight(b) })
 	return p
 }
 
-func (p *puzzle) addUse(use string) {
+func (p *feasibility) addUse(use string) {
 	if !slices.Contains(p.uses, use) {
 		p.uses = append(p.uses, use)
 	}
 }
 
-func (p *puzzle) addTarget(policy *config.Set, d config.Document, at workload.Instant) {
+func (p *feasibility) addTarget(policy *config.Set, d config.Document, at workload.Instant) {
 	t := d.Target
 	lo, hi, hasMin, hasMax := t.BoundsAt(at, TargetZone(policy, t))
 	if !hasMin && !hasMax {
 		return
 	}
 	p.addUse(t.Use)
-	if !slices.ContainsFunc(p.grounds, func(g ground) bool { return g.in(t.Scope) && g.trains }) { // its devices are still to come
-		g := ground{trains: true, n: 1, rests: anyWatts, mines: anyWatts, jobs: anyWatts}
+	if !slices.ContainsFunc(p.groups, func(g deviceGroup) bool { return g.in(t.Scope) && g.trains }) { // Its devices have yet to join.
+		g := deviceGroup{trains: true, n: 1, rests: anyWatts, mines: anyWatts, jobs: anyWatts}
 		if t.Scope != nil {
 			g.site, g.hall, g.model = t.Scope.Site, t.Scope.Hall, t.Scope.Model
 		}
-		p.grounds = append(p.grounds, g)
+		p.groups = append(p.groups, g)
 	}
-	c := demand{doc: d.Key(), target: t, use: t.Use, scope: t.Scope, unit: unitOf(t.Measure)}
+	c := constraint{doc: d.Key(), target: t, use: t.Use, scope: t.Scope, unit: unitOf(t.Measure)}
 	of := " of " + string(t.Measure)
 	if t.Scope != nil {
 		of += " in " + strings.Trim(fmt.Sprintf("%s/%s/%s", t.Scope.Site, t.Scope.Hall, t.Scope.Model), "/")
 	}
 	if hasMin {
-		c.least, c.share, c.text = true, lo, t.Use+" at least "+showShare(lo)+of
-		p.demands = append(p.demands, c)
+		c.isMin, c.share, c.text = true, lo, t.Use+" at least "+showShare(lo)+of
+		p.constraints = append(p.constraints, c)
 	}
 	if hasMax {
-		c.least, c.share, c.text = false, hi, t.Use+" at most "+showShare(hi)+of
+		c.isMin, c.share, c.text = false, hi, t.Use+" at most "+showShare(hi)+of
 		c.ofMining = c.unit == inMoney && t.Scope == nil && strings.HasPrefix(t.Use, ofCoin)
-		p.demands = append(p.demands, c)
+		p.constraints = append(p.constraints, c)
 	}
 }
 
 func showShare(s workload.PPM) string { return workload.Share("", s).Show("") }
 
-// addSite adds the caps of a site and its halls, and the even pace of its quota.
-func (p *puzzle) addSite(d config.Document, at workload.Instant) {
+// addSite adds the caps of a site and its halls, and the mean draw that its quota allows.
+func (p *feasibility) addSite(d config.Document, at workload.Instant) {
 	limit := func(hall workload.HallName, watts int64, of string) {
 		if watts > 0 {
-			p.demands = append(p.demands, demand{doc: d.Key(), text: of + " " + workload.FormatWatts(watts), scope: &config.Scope{Site: workload.SiteName(d.Name), Hall: hall},
+			p.constraints = append(p.constraints, constraint{doc: d.Key(), text: of + " " + workload.FormatWatts(watts), scope: &config.Scope{Site: workload.SiteName(d.Name), Hall: hall},
 				unit: inPower, amount: float64(watts) / 1000})
 		}
 	}
@@ -336,8 +331,8 @@ func (p *puzzle) addSite(d config.Document, at workload.Instant) {
 	}
 }
 
-// addTenant adds what a tenant has for sure and what it may have at most.
-func (p *puzzle) addTenant(d config.Document) {
+// addTenant adds a tenant's guarantee and limit.
+func (p *feasibility) addTenant(d config.Document) {
 	t := d.Tenant
 	if t.Guarantee+t.Borrow == 0 {
 		return
@@ -345,33 +340,33 @@ func (p *puzzle) addTenant(d config.Document) {
 	use := ofTenant + d.Name
 	p.addUse(use)
 	able := 0.0
-	for _, g := range p.grounds {
+	for _, g := range p.groups {
 		if g.trains {
 			able += g.n
 		}
 	}
-	p.demands = append(p.demands, demand{doc: d.Key(), text: fmt.Sprintf("at most %d GPUs", t.Guarantee+t.Borrow), use: use, unit: inDevices, amount: float64(t.Guarantee + t.Borrow)})
+	p.constraints = append(p.constraints, constraint{doc: d.Key(), text: fmt.Sprintf("at most %d GPUs", t.Guarantee+t.Borrow), use: use, unit: inDevices, amount: float64(t.Guarantee + t.Borrow)})
 	if t.Guarantee > 0 {
-		p.demands = append(p.demands, demand{doc: d.Key(), text: fmt.Sprintf("%d GPUs guaranteed", t.Guarantee), use: use, unit: inDevices, least: true, amount: min(float64(t.Guarantee), able)})
+		p.constraints = append(p.constraints, constraint{doc: d.Key(), text: fmt.Sprintf("%d GPUs guaranteed", t.Guarantee), use: use, unit: inDevices, isMin: true, amount: min(float64(t.Guarantee), able)})
 	}
 }
 
-// cores lists sets of rules that cannot hold together, though any part of them
-// can, as far as they concern one of the documents.
-func (p *puzzle) cores(about []config.Key) [][]demand {
-	var out [][]demand
-	demands := p.demands
-	for len(demands) > 0 && !p.holds(demands) {
+// minimalConflicts lists the sets of rules that cannot hold together although every smaller part can. It keeps the
+// sets that involve a document in about.
+func (p *feasibility) minimalConflicts(about []config.Key) [][]constraint {
+	var out [][]constraint
+	demands := p.constraints
+	for len(demands) > 0 && !p.feasible(demands) {
 		core := slices.Clone(demands)
 		for i := 0; i < len(core); {
-			if rest := slices.Delete(slices.Clone(core), i, i+1); p.holds(rest) {
+			if rest := slices.Delete(slices.Clone(core), i, i+1); p.feasible(rest) {
 				i++
 			} else {
 				core = rest
 			}
 		}
 		if len(core) == 0 {
-			return out // not even the devices themselves fit
+			return out // The program is infeasible even without rules.
 		}
 		docs := map[config.Key]bool{}
 		concerns := false
@@ -383,31 +378,30 @@ func (p *puzzle) cores(about []config.Key) [][]demand {
 			out = append(out, core)
 		}
 		last := core[len(core)-1]
-		demands = slices.DeleteFunc(slices.Clone(demands), func(c demand) bool { return c.doc == last.doc && c.text == last.text })
+		demands = slices.DeleteFunc(slices.Clone(demands), func(c constraint) bool { return c.doc == last.doc && c.text == last.text })
 	}
 	return out
 }
 
-// leastAtWork is what is at work, for each device, where a share is one of that:
-// else all would rest, and any share of nothing would do.
-const leastAtWork = 0.001
+// minActiveShare is the minimum work per device where a share refers to active work. Without it all devices would
+// rest, and any share of nothing would hold.
+const minActiveShare = 0.001
 
-// slack is what a share of devices may be off by, being counted in millionths.
+// slack is the tolerance of a share, which is counted in millionths.
 const slack = 2e-6
 
-// holds tells whether the devices can be shared out such that the demands hold.
-// Its unknowns are, by ground and use, devices, their kilowatts and what they
-// bring, all as parts of the fleet.
-func (p *puzzle) holds(demands []demand) bool {
+// feasible reports whether the devices can be divided so that the constraints hold. The unknowns are devices,
+// kilowatts and revenue for each group and use, all as fractions of the fleet.
+func (p *feasibility) feasible(demands []constraint) bool {
 	var m lp.Model
 	type cell struct {
-		g      ground
+		g      deviceGroup
 		use    string
 		rows   [3][]int32
 		values [3][]float64
 	}
-	cells := make([]cell, 0, len(p.grounds)*len(p.uses))
-	for _, g := range p.grounds {
+	cells := make([]cell, 0, len(p.groups)*len(p.uses))
+	for _, g := range p.groups {
 		sharedOut := m.AddRow(g.n/p.all, g.n/p.all)
 		for _, use := range p.uses {
 			if !g.trains && isPart(use, allTrain) {
@@ -428,7 +422,7 @@ func (p *puzzle) holds(demands []demand) bool {
 		}
 	}
 	for _, c := range demands {
-		row, atWork := p.rowsOf(&m, c)
+		row, atWork := p.addRows(&m, c)
 		for i := range cells {
 			x := &cells[i]
 			if !x.g.in(c.scope) || (c.unit == inDevices && !x.g.trains) {
@@ -457,28 +451,28 @@ func (p *puzzle) holds(demands []demand) bool {
 	return lp.Solve(&m, nil, 0).Status != lp.Infeasible
 }
 
-// rowsOf adds the row of a demand, and one that keeps some of its devices at work
-// where its share is of those; -1 where it needs none.
-func (p *puzzle) rowsOf(m *lp.Model, c demand) (row, atWork int) {
+// addRows adds the row of a constraint. If its share refers to active work, a second row keeps some devices
+// working; otherwise atWork is -1.
+func (p *feasibility) addRows(m *lp.Model, c constraint) (row, atWork int) {
 	limit, atWork := c.amount/p.all, -1
-	if c.least {
+	if c.isMin {
 		row = m.AddRow(limit-slack, lp.Inf)
 	} else {
 		row = m.AddRow(-lp.Inf, limit+slack)
 	}
 	if c.target != nil && !c.ofMining && (c.unit != inDevices || c.target.Of == config.OfActive) {
 		n := 0.0
-		for _, g := range p.grounds {
+		for _, g := range p.groups {
 			if g.in(c.scope) {
 				n += g.n
 			}
 		}
-		atWork = m.AddRow(leastAtWork*n/p.all, lp.Inf)
+		atWork = m.AddRow(minActiveShare*n/p.all, lp.Inf)
 	}
 	return row, atWork
 }
 
-func (g ground) drawsAt(use string) [2]float64 {
+func (g deviceGroup) drawsAt(use string) [2]float64 {
 	switch {
 	case use == allRest:
 		return g.rests
@@ -488,9 +482,8 @@ func (g ground) drawsAt(use string) [2]float64 {
 	return g.jobs
 }
 
-// describe names the rules of a core, and for each target what it could ask for
-// beside the others.
-func (p *puzzle) describe(core []demand) Conflict {
+// describe names the rules of a conflict, and suggests for each target a share that fits the other rules.
+func (p *feasibility) describe(core []constraint) Conflict {
 	c := Conflict{}
 	var names, ways []string
 	low, high := 101, 0
@@ -509,10 +502,10 @@ func (p *puzzle) describe(core []demand) Conflict {
 		}
 		others := slices.Delete(slices.Clone(core), i, i+1)
 		word := "max"
-		if x.least {
+		if x.isMin {
 			word = "min"
 		}
-		ways = append(ways, fmt.Sprintf("%s %s in %s", word, showShare(p.would(x, others)), x.doc))
+		ways = append(ways, fmt.Sprintf("%s %s in %s", word, showShare(p.nearestShare(x, others)), x.doc))
 	}
 	slices.SortFunc(c.Documents, func(a, b config.Key) int { return cmp.Compare(a.String(), b.String()) })
 	c.Documents = slices.Compact(c.Documents)
@@ -530,17 +523,17 @@ func (p *puzzle) describe(core []demand) Conflict {
 	return c
 }
 
-// would is the share nearest to what a target asks for that can hold beside others.
-func (p *puzzle) would(x demand, others []demand) workload.PPM {
-	const step = 100 // shown with two decimals of a percent
+// nearestShare returns the share closest to a target's bound that can hold with the other constraints.
+func (p *feasibility) nearestShare(x constraint, others []constraint) workload.PPM {
+	const step = 100 // Shares are shown with two decimals of a percent.
 	good, bad := workload.PPM(0), x.share/step
-	if !x.least {
+	if !x.isMin {
 		good = workload.One / step
 	}
 	for good-bad > 1 || bad-good > 1 {
 		mid := (good + bad) / 2
 		x.share = mid * step
-		if p.holds(append(slices.Clone(others), x)) {
+		if p.feasible(append(slices.Clone(others), x)) {
 			good = mid
 		} else {
 			bad = mid

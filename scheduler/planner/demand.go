@@ -11,19 +11,19 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// demand is what a site could do with power until an instant. bursts is the watts by which its
-// jobs exceed their mean now, as some end before then.
+// demand returns how a site could use power until an instant. bursts is the watts by which its jobs now exceed
+// their mean, as some end before then.
 func (eb *energyBuilder) demand(site workload.SiteName, until workload.Instant) (d lookahead.Demand, bursts int64) {
 	load, bursts := eb.jobLoad(site, until)
-	// A job pays many times what mining does, so too much kept for jobs costs less than too little.
+	// A job pays many times what mining does, so reserving too much for jobs costs less than too little.
 	if past := eb.aboveIdle(site, eb.View.JobLoads[site]); past.Watts > load.Watts {
 		load, bursts = past, max(bursts+load.Watts-past.Watts, 0)
 	}
 	return eb.demandWith(site, load), bursts
 }
 
-// demands is what a site could do with power in the quiet and in the busy hours of its jobs, as the
-// last week had them; nil where that week had no job.
+// demands returns how a site could use power at each level of last week's job load, from quiet to busy. It returns
+// nil if that week had no job.
 func (eb *energyBuilder) demands(site workload.SiteName, until workload.Instant) (out []lookahead.Demand) {
 	levels := eb.View.JobLoads[site].Levels
 	if len(levels) == 0 {
@@ -39,17 +39,17 @@ func (eb *energyBuilder) demands(site workload.SiteName, until workload.Instant)
 	return out
 }
 
-// aboveIdle takes the idle draw of its devices off a load of the past.
+// aboveIdle subtracts the idle draw of its devices from a past load.
 func (eb *energyBuilder) aboveIdle(site workload.SiteName, load state.JobLoad) state.JobLoad {
-	i := slices.IndexFunc(eb.stock.classes, func(c class) bool { return c.site == site && c.trainable() })
+	i := slices.IndexFunc(eb.inventory.classes, func(c class) bool { return c.site == site && c.trainable() })
 	if i < 0 {
 		return state.JobLoad{}
 	}
-	load.Watts -= load.Devices * eb.stock.classes[i].idle.Watts
+	load.Watts -= load.Devices * eb.inventory.classes[i].idle.Watts
 	return load
 }
 
-// demandWith is what a site could do with power beside a load of jobs.
+// demandWith returns how a site could use power under a given job load.
 func (eb *energyBuilder) demandWith(site workload.SiteName, load state.JobLoad) lookahead.Demand {
 	type use struct {
 		lookahead.Use
@@ -57,7 +57,7 @@ func (eb *energyBuilder) demandWith(site workload.SiteName, load state.JobLoad) 
 	}
 	var uses []use
 	taken := load.Devices
-	for ci, c := range eb.stock.classes {
+	for ci, c := range eb.inventory.classes {
 		if c.site != site {
 			continue
 		}
@@ -65,11 +65,11 @@ func (eb *energyBuilder) demandWith(site workload.SiteName, load state.JobLoad) 
 		if c.trainable() {
 			n, taken = max(n-taken, 0), max(taken-n, 0)
 		}
-		for _, u := range eb.stock.modesOf(ci).Uses() {
+		for _, u := range eb.inventory.modesOf(ci).Uses() {
 			uses = append(uses, use{lookahead.Use{Watts: u.Watts * n, Worth: u.Worth}, c.key.zone})
 		}
 	}
-	// Halls and racks carry their best uses. The site's own cap changes with the hour.
+	// The caps of halls and racks go to the best uses. The site's own cap changes with the hour.
 	slices.SortStableFunc(uses, func(a, b use) int { return cmp.Compare(b.Worth, a.Worth) })
 	used := slices.Clone(eb.headroom.idle)
 	mining := make([]lookahead.Use, len(uses))
@@ -85,26 +85,26 @@ func (eb *energyBuilder) demandWith(site workload.SiteName, load state.JobLoad) 
 		mining[i] = u.Use
 	}
 	jobs := lookahead.Use{Watts: load.Watts, Worth: workload.MulDiv(int64(load.Pays), 1000, max(load.Watts, 1), workload.Down)}
-	return lookahead.NewDemand(eb.floor(site), jobs, mining)
+	return lookahead.NewDemand(eb.baseLoad(site), jobs, mining)
 }
 
-// floor is what a site draws whatever is decided.
-func (eb *energyBuilder) floor(site workload.SiteName) int64 {
-	return eb.aside(site) + eb.stock.idleWatts(site)
+// baseLoad returns what a site draws under any plan.
+func (eb *energyBuilder) baseLoad(site workload.SiteName) int64 {
+	return eb.fixedWatts(site) + eb.inventory.idleWatts(site)
 }
 
-// jobLoad is the mean load of the jobs that run, could start or have a window, above the idle draw.
+// jobLoad returns the mean load above idle of the jobs that run, could start or have a reservation.
 func (eb *energyBuilder) jobLoad(site workload.SiteName, until workload.Instant) (load state.JobLoad, bursts int64) {
 	rest := max(int64(until-eb.Now), 1)
-	free := make([]int64, len(eb.stock.classes))
-	for i, c := range eb.stock.classes {
+	free := make([]int64, len(eb.inventory.classes))
+	for i, c := range eb.inventory.classes {
 		free[i] = int64(len(c.devices))
 	}
 	counted := make([]bool, len(eb.offering.jobs))
-	var held int64 // thousandths of devices
+	var held int64 // It counts thousandths of devices.
 	for _, running := range []bool{true, false} {
 		for f, o := range eb.offering.offers {
-			c, width := &eb.stock.classes[o.class], int64(o.width)
+			c, width := &eb.inventory.classes[o.class], int64(o.width)
 			if c.site != site || counted[o.job] || running != (eb.problem.Jobs[o.job].Current == f) ||
 				(!running && (width > free[o.class] || o.money.Net() <= eb.values.others[o.class])) {
 				continue
@@ -120,12 +120,12 @@ func (eb *energyBuilder) jobLoad(site workload.SiteName, until workload.Instant)
 			load.Pays += workload.Rate(mean(min(int64(o.money.Gross), maxBidMicro)))
 		}
 	}
-	for _, id := range eb.reserved { // windows that are still to begin
+	for _, id := range eb.reserved { // Add the windows that have yet to begin.
 		j := eb.View.Jobs.Ref(id)
 		lasts := min(j.Spec.Limits.Time.Milliseconds(), rest-int64(j.Spec.NotBefore-eb.Wall))
 		for _, dev := range j.Reserved {
-			if i, inside := eb.stock.place[dev]; inside && j.Spec.NotBefore > eb.Wall && lasts > 0 {
-				c := &eb.stock.classes[eb.stock.units[i].class]
+			if i, inside := eb.inventory.place[dev]; inside && j.Spec.NotBefore > eb.Wall && lasts > 0 {
+				c := &eb.inventory.classes[eb.inventory.units[i].class]
 				if p := eb.Policy.Profile(c.key.model); c.site == site && p != nil && p.Training != nil {
 					watts := workload.MulDiv(max(market.MeterWatts(p.Training.Power, c.pue)-c.idle.Watts, 0), lasts, rest, workload.Up)
 					held, load.Watts = held+workload.MulDiv(1000, lasts, rest, workload.Down), load.Watts+watts

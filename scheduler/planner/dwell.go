@@ -14,10 +14,10 @@ import (
 // queued jobs need.
 type dwell struct {
 	*base
-	sites  *sites
-	asides *asides
-	stock  *stock
-	queue  *queue
+	sites     *sites
+	excluded  *excluded
+	inventory *inventory
+	queue     *queue
 
 	locked []bool        // by device: it keeps its dwell
 	lifted []bool        // by class: a newly queued job may break the dwell of its devices
@@ -96,8 +96,8 @@ func (s *sites) curtailedBy(d state.Device) string {
 // let a job wait. Once the job has been answered, it holds again, but for jobs
 // that go before all bids, and for those that found no room and would have it
 // now. Where terms.lent is set, only the devices named there are freed.
-func newDwell(in *base, sites *sites, as *asides, s *stock, q *queue) *dwell {
-	dw := &dwell{base: in, sites: sites, asides: as, stock: s, queue: q, locked: make([]bool, len(s.units)),
+func newDwell(in *base, sites *sites, as *excluded, s *inventory, q *queue) *dwell {
+	dw := &dwell{base: in, sites: sites, excluded: as, inventory: s, queue: q, locked: make([]bool, len(s.units)),
 		lifted: make([]bool, len(s.classes)), roomy: make([]bool, len(q.kins)), vacant: make([]map[int]int, len(s.classes))}
 	for i, u := range s.units {
 		dw.locked[i] = u.dwells
@@ -129,14 +129,14 @@ func newDwell(in *base, sites *sites, as *asides, s *stock, q *queue) *dwell {
 // while the gang waited for the last. Jobs that run keep what protects them.
 // It marks the classes whose vacant devices it has counted.
 func (dw *dwell) openForRoom(counted []bool) []bool {
-	opened := make([]bool, len(dw.stock.classes))
+	opened := make([]bool, len(dw.inventory.classes))
 	for i := range dw.queue.kins {
 		k := &dw.queue.kins[i]
 		if k.asked == 0 || dw.View.Jobs.At(k.members[0].id).Reason.Code != workload.CodeNoFit {
 			continue
 		}
-		for ci, c := range dw.stock.classes {
-			if !dw.stock.trains(k.spec, c) {
+		for ci, c := range dw.inventory.classes {
+			if !dw.inventory.trains(k.spec, c) {
 				continue
 			}
 			if !counted[ci] {
@@ -153,8 +153,8 @@ func (dw *dwell) openForRoom(counted []bool) []bool {
 // inTheWay reports whether some class would have room for a queued gang if nothing
 // there kept its dwell.
 func (dw *dwell) inTheWay(spec workload.Spec) bool {
-	for ci, c := range dw.stock.classes {
-		if dw.stock.trains(spec, c) && hasRoom(dw.vacant[ci], spec.Gang) {
+	for ci, c := range dw.inventory.classes {
+		if dw.inventory.trains(spec, c) && hasRoom(dw.vacant[ci], spec.Gang) {
 			return true
 		}
 	}
@@ -169,8 +169,8 @@ func (dw *dwell) countVacant(c class) map[int]int {
 	}
 	out := map[int]int{}
 	for _, i := range c.devices {
-		if dw.View.Devices.At(dw.stock.devices[i]).Assigned.Kind != workload.Training {
-			out[dw.stock.units[i].node]++
+		if dw.View.Devices.At(dw.inventory.devices[i]).Assigned.Kind != workload.Training {
+			out[dw.inventory.units[i].node]++
 		}
 	}
 	return out
@@ -199,7 +199,7 @@ func (r *Round) strays() bool {
 	}
 	now := b.placement().Uses
 	return slices.ContainsFunc(b.ids, func(id workload.DeviceID) bool {
-		i, ok := b.stock.place[id]
+		i, ok := b.inventory.place[id]
 		return ok && r.Placed.Uses[i] != now[i] && r.Placed.Uses[i].Kind != decide.UseJob && b.sites.dwells(b.View.Devices.At(id))
 	})
 }
@@ -209,7 +209,7 @@ func (r *Round) taken() map[workload.DeviceID]bool {
 	out := map[workload.DeviceID]bool{}
 	for i, use := range r.Placed.Uses {
 		if use.Kind == decide.UseJob {
-			out[r.Board.stock.devices[i]] = true
+			out[r.Board.inventory.devices[i]] = true
 		}
 	}
 	return out

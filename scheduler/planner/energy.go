@@ -7,31 +7,31 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// energy is what makes a site's power dearer or scarcer than its tariff and its cap say.
+// energy holds what makes a site's power more expensive or scarcer than its tariff and cap say.
 type energy struct {
 	*base
-	sites  *sites
-	zones  *zones
-	asides *asides
-	stock  *stock
+	sites     *sites
+	zones     *zones
+	excluded  *excluded
+	inventory *inventory
 
-	quotas  map[workload.SiteName]Quota  // quota.go
-	reliefs map[workload.SiteName]relief // relief.go: offers taken up
-	peaks   map[workload.SiteName]Peak   // peak.go
+	quotas  map[workload.SiteName]Quota  // See quota.go.
+	reliefs map[workload.SiteName]relief // These are the accepted offers; see relief.go.
+	peaks   map[workload.SiteName]Peak   // See peak.go.
 }
 
-// energyBuilder puts quotas, offers and highest draws into the prices and caps of zones.
+// energyBuilder turns quotas, offers and demand charges into the prices and caps of zones.
 type energyBuilder struct {
 	headroom *headroom
 	values   *values
 	offering *offering
-	problem  *decide.Problem // read only: what could mine and run
+	problem  *decide.Problem // The builder only reads it.
 
 	*energy
 	priced []decide.Zone
 }
 
-// build returns the zones of the problem anew, with those prices and caps.
+// build returns a copy of the problem's zones with those prices and caps.
 func (eb *energyBuilder) build() (*energy, []decide.Zone) {
 	eb.priced = slices.Clone(eb.problem.Zones)
 	if eb.terms.rule.Heedless {
@@ -45,9 +45,9 @@ func (eb *energyBuilder) build() (*energy, []decide.Zone) {
 	return eb.energy, eb.priced
 }
 
-// aside is what the devices of a site draw whatever is decided.
-func (e *energy) aside(site workload.SiteName) (watts int64) {
-	for z, w := range e.stock.undecided {
+// fixedWatts returns the part of a site's draw that the decision cannot change.
+func (e *energy) fixedWatts(site workload.SiteName) (watts int64) {
+	for z, w := range e.inventory.undecided {
 		if e.zones.list[z].key.site == site {
 			watts += w
 		}
@@ -55,18 +55,18 @@ func (e *energy) aside(site workload.SiteName) (watts int64) {
 	return watts
 }
 
-// lower bounds the draw of a site's zone, for money's sake: so not below what its floors need.
-func (eb *energyBuilder) lower(zone int, watts int64) {
+// lowerCap lowers the cap of a site's zone to save money, but never below what the site's floors need.
+func (eb *energyBuilder) lowerCap(zone int, watts int64) {
 	if site := eb.zones.list[zone].key.site; len(eb.sites.byName[site].floors) > 0 && !eb.terms.rule.Myopic {
-		watts = max(watts, eb.stock.idleWatts(site)+eb.promisedWatts(site))
+		watts = max(watts, eb.inventory.idleWatts(site)+eb.promisedWatts(site))
 	}
 	if limit := &eb.priced[zone].CapW; *limit < 0 || *limit > watts {
 		*limit = max(watts, 0)
 	}
 }
 
-// raise makes each kWh of a site dearer.
-func (eb *energyBuilder) raise(site workload.SiteName, micro int64) {
+// raisePrice adds to the price of each kWh at a site.
+func (eb *energyBuilder) raisePrice(site workload.SiteName, micro int64) {
 	for z := range eb.priced {
 		if eb.zones.list[z].key.site == site {
 			eb.priced[z].EnergyMicroPerKWh = min(eb.priced[z].EnergyMicroPerKWh+micro, maxEnergyMicro)

@@ -31,13 +31,13 @@ type exchanges []exchange
 // exchangeBuilder matches bound jobs with their victims.
 type exchangeBuilder struct {
 	*base
-	asides   *asides
-	stock    *stock
-	headroom *headroom
-	paces    *paces
-	queue    *queue
-	dwell    *dwell
-	values   *values
+	excluded  *excluded
+	inventory *inventory
+	headroom  *headroom
+	paces     *paces
+	queue     *queue
+	dwell     *dwell
+	values    *values
 
 	gone map[workload.JobID]bool // victims of earlier exchanges
 	used map[int]bool            // devices of earlier exchanges
@@ -77,8 +77,8 @@ func (xb *exchangeBuilder) exchangeFor(j *state.Job, m member) (exchange, bool) 
 	if !xb.withinLimit(j.Spec.Tenant, width) {
 		return exchange{}, false
 	}
-	for ci, c := range xb.stock.classes {
-		if !xb.stock.trains(j.Spec, c) || xb.dwell.room(ci, local, share) >= width {
+	for ci, c := range xb.inventory.classes {
+		if !xb.inventory.trains(j.Spec, c) || xb.dwell.room(ci, local, share) >= width {
 			continue // where there is room the decision offers it
 		}
 		money, ok := xb.paces.training(ci, xb.queue.claims[m.id].bid, xb.flexOf(j.Spec))
@@ -96,7 +96,7 @@ func (xb *exchangeBuilder) exchangeFor(j *state.Job, m member) (exchange, bool) 
 			loss += v.loss
 		}
 		for _, i := range devices {
-			watts += xb.View.Devices.At(xb.stock.devices[i]).Work.Watts
+			watts += xb.View.Devices.At(xb.inventory.devices[i]).Work.Watts
 		}
 		if m.level != guaranteed && gain <= loss || xb.headroom.capped(ci) && money.Watts*int64(width) > watts {
 			continue
@@ -124,12 +124,12 @@ func (xb *exchangeBuilder) onNodes(ci int, nodes []workload.NodeID) (free []int,
 	at := map[workload.JobID]int{}
 	for _, n := range nodes {
 		for _, dev := range xb.View.Nodes.At(n).Devices {
-			i, inside := xb.stock.place[dev]
-			if !inside || xb.stock.units[i].class != ci || xb.used[i] {
+			i, inside := xb.inventory.place[dev]
+			if !inside || xb.inventory.units[i].class != ci || xb.used[i] {
 				continue
 			}
 			use := xb.View.Devices.At(dev).Assigned
-			_, ends := xb.asides.ends[use.Job]
+			_, ends := xb.excluded.ends[use.Job]
 			if use.Kind != workload.Training || ends || xb.gone[use.Job] {
 				if !xb.dwell.locked[i] {
 					free = append(free, i)
@@ -175,7 +175,7 @@ func (xb *exchangeBuilder) cheapest(free []int, running []victim, width, share i
 		for _, v := range victims {
 			open = append(open, v.frees...)
 		}
-		return xb.stock.pack(open, width, share)
+		return xb.inventory.pack(open, width, share)
 	}
 	n := 0
 	for n < len(running) && fit(running[:n]) == nil {
@@ -192,7 +192,7 @@ func (xb *exchangeBuilder) cheapest(free []int, running []victim, width, share i
 }
 
 // pack picks width devices, in shares of nodes where share is not 0, or nil.
-func (s *stock) pack(open []int, width, share int) []int {
+func (s *inventory) pack(open []int, width, share int) []int {
 	slices.Sort(open)
 	byNode := map[int][]int{}
 	var nodes []int
@@ -225,7 +225,7 @@ func (s *stock) pack(open []int, width, share int) []int {
 func (ob *offerBuilder) addExchanged(x *exchange) {
 	on := map[int]int64{}
 	for _, i := range x.devices {
-		on[ob.stock.units[i].node]++
+		on[ob.inventory.units[i].node]++
 	}
 	j := ob.View.Jobs.At(x.job)
 	pos := ob.addJob(j, decide.Job{Current: len(ob.offers), On: nodeUses(on), Protected: true})

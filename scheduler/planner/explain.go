@@ -53,15 +53,15 @@ func (r *Round) ExplainDevice(id workload.DeviceID) (DeviceExplanation, error) {
 	site := b.sites.byName[d.Site]
 	x := DeviceExplanation{Device: id, ParksBelow: -1, ParksAbove: -1, Micro: site.micro, Priced: site.known,
 		PUE: market.PUE(b.Policy, d.Site, d.Hall), Horizon: b.Cluster.Horizon}
-	i, inside := b.stock.place[id]
+	i, inside := b.inventory.place[id]
 	if !inside {
 		why := d.Reason
-		if forced, ok := b.asides.forced[id]; ok {
+		if forced, ok := b.excluded.forced[id]; ok {
 			why = forced
-		} else if fixed, ok := b.asides.fixed[id]; ok {
+		} else if fixed, ok := b.excluded.fixed[id]; ok {
 			why = fixed
 		}
-		x.Now = Alternative{Use: d.Assigned, Now: true, Reason: why, Money: b.sites.booked(d)}
+		x.Now = Alternative{Use: d.Assigned, Now: true, Reason: why, Money: b.sites.bookedMoney(d)}
 		_, estimated := b.rate(d).Booked()
 		x.Now.WattsMeasured = !estimated && !d.Sim
 		if d.Hashing != nil {
@@ -71,11 +71,11 @@ func (r *Round) ExplainDevice(id workload.DeviceID) (DeviceExplanation, error) {
 		return x, nil
 	}
 	ci := b.Inventory.Devices[i].Class
-	c := b.stock.classes[ci]
+	c := b.inventory.classes[ci]
 	parked := Alternative{Use: workload.Use{Kind: workload.Parked}, Money: c.idle}
 	rating := b.rate(d)
 	parked.WattsMeasured = rating.RestMeasured()
-	if more := b.sites.surplus(d); more > 0 { // it costs what it draws, though it be told to rest
+	if more := b.sites.excessWatts(d); more > 0 { // it costs what it draws, though it be told to rest
 		parked.Money.Watts += more
 		parked.Money.Energy = market.EnergyRate(parked.Money.Watts, site.micro)
 	}
@@ -108,12 +108,12 @@ func (r *Round) miningAlternative(x *DeviceExplanation, k int, rating market.Rat
 	}
 	alt := Alternative{Use: workload.Use{Kind: workload.Mining, Option: cl.option.ID}, Money: cl.money}
 	alt.Hashrate = cl.option.Hashrate
-	if own, ok := b.stock.units[b.stock.place[x.Device]].menu.option(cl.option.ID); ok {
+	if own, ok := b.inventory.units[b.inventory.place[x.Device]].menu.option(cl.option.ID); ok {
 		alt.Sources = rating.Measure(own).Sources
 	}
 	if b.Problem.Mining[k].Banned {
 		alt.Reason = workload.Why(workload.CodeNoPrice, workload.Name("coin", string(cl.option.Coin)))
-		if ban := b.sites.banOn(b.stock.classes[cl.class].site, cl.option.Coin); ban != "" {
+		if ban := b.sites.banOn(b.inventory.classes[cl.class].site, cl.option.Coin); ban != "" {
 			alt.Reason = workload.Why(workload.CodeBan, workload.Name("calendar", ban))
 		}
 	}
@@ -146,7 +146,7 @@ func (r *Round) jobAlternatives(ci int, assigned workload.Use) []Alternative {
 		case len(out) >= maxJobsShown:
 			continue
 		case len(r.Jobs[o.job]) > 0:
-			alt.Reason = workload.Why(workload.CodeJob, workload.Name("placed on", string(b.stock.devices[r.Jobs[o.job][0]])))
+			alt.Reason = workload.Why(workload.CodeJob, workload.Name("placed on", string(b.inventory.devices[r.Jobs[o.job][0]])))
 		default:
 			if x == nil {
 				x = solve.NewExplainer(&b.Problem, &r.Result)
@@ -181,7 +181,7 @@ func (r *Round) settleNow(x *DeviceExplanation, i int, assigned workload.Use, re
 	x.Alternatives[now].Now, x.Alternatives[now].Reason = true, recorded
 	own := x.Alternatives[now].Money
 	if parked := &x.Alternatives[0]; !parked.Now { // rest would earn an offer's pay
-		parked.Money.Gross, _ = b.energy.paid(b.stock.classes[ci].site, own.Watts-parked.Money.Watts)
+		parked.Money.Gross, _ = b.energy.paid(b.inventory.classes[ci].site, own.Watts-parked.Money.Watts)
 	}
 	var power []PowerPrice // asked for once, when a cap is the reason
 	for k := range x.Alternatives {
@@ -234,13 +234,13 @@ func (r *Round) whyNot(ci int, own market.Money, assigned workload.Use, alt Alte
 	if gain <= 0 {
 		return workload.Why(workload.CodePrice, workload.RateOf("nets less by", -gain))
 	}
-	if why, ok := r.needed(ci, own.Watts-alt.Money.Watts, workload.RateOf("gain", gain)); ok {
+	if why, ok := r.whyNeededForFloor(ci, own.Watts-alt.Money.Watts, workload.RateOf("gain", gain)); ok {
 		return why
 	}
 	if why, ok := r.dearer(ci, alt.Money.Watts-own.Watts, gain, workload.RateOf("gain", gain)); ok {
 		return why
 	}
-	pays, _ := b.energy.paid(b.stock.classes[ci].site, alt.Money.Watts-own.Watts)
+	pays, _ := b.energy.paid(b.inventory.classes[ci].site, alt.Money.Watts-own.Watts)
 	cell := decide.None
 	for k, cl := range b.mining.cells {
 		if cl.class == ci && alt.Use.Kind == workload.Mining && cl.option.ID == alt.Use.Option {
@@ -343,7 +343,7 @@ func (r *Round) explainWaiting(x *JobExplanation, pos int) {
 			}
 		}
 	}
-	if len(b.stock.devices) <= whatIfLimit {
+	if len(b.inventory.devices) <= whatIfLimit {
 		a := solve.WhatIf(&b.Problem, r.warm, decide.Budget{}, decide.Delta{Kind: decide.ForceIn, Job: pos, Offer: decide.None})
 		if a.Feasible {
 			for _, e := range a.Evicted {

@@ -259,7 +259,7 @@ func (w *world) checkCaps() {
 			draw = d.Work.Watts
 		}
 		least := idle
-		if _, fixed := w.round.Board.asides.fixed[id]; fixed {
+		if _, fixed := w.round.Board.excluded.fixed[id]; fixed {
 			least = draw
 		}
 		keys := []zoneKey{{site: d.Site}}

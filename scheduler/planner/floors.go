@@ -8,20 +8,19 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A calendar may ask for a least draw. That is a row, which yields to caps, bans and the quota of
-// energy. The quota keeps energy back for the floors to come, and the line of the highest draw
-// makes room for those that hold.
+// A calendar may require a minimum draw, called a floor. Its row yields to caps, bans and the energy quota. The
+// quota reserves energy for future floors, and the peak line makes room for present ones.
 
-// floorTier lies behind the quota's row and before the targets that name no tier.
+// floorTier ranks after the quota's row and before the targets that name no tier.
 var floorTier = tierOf(quotaTier, inJobs)
 
-// Floor is a calendar's least draw.
+// Floor is a calendar's minimum draw.
 type Floor struct {
 	Calendar string
 	config.Floor
 }
 
-// Floors are those that bind a site at an instant.
+// Floors returns the floors that bind a site at an instant.
 func Floors(set *config.Set, name workload.SiteName, at workload.Instant) []Floor {
 	site := set.Site(name)
 	var out []Floor
@@ -33,20 +32,20 @@ func Floors(set *config.Set, name workload.SiteName, at workload.Instant) []Floo
 	return out
 }
 
-// addFloors adds a row for each floor that the devices which stand aside do not reach alone.
+// addFloors adds a row for each floor that the excluded devices do not reach alone.
 func (rb *rowBuilder) addFloors() {
 	for d := range rb.Policy.OfKind(config.KindSite) {
 		site := workload.SiteName(d.Name)
 		for _, f := range rb.energy.sites.byName[site].floors {
 			zone, there := rb.zones.at[zoneKey{site: site, hall: f.Hall}]
-			classes, some := rb.stock.scopeOf(&config.Scope{Site: site, Hall: f.Hall})
+			classes, some := rb.inventory.scopeOf(&config.Scope{Site: site, Hall: f.Hall})
 			if some {
-				classes, some = rb.stock.fruitful(classes)
+				classes, some = rb.inventory.withoutFailing(classes)
 			}
 			if !there || !some {
 				continue
 			}
-			if need := min(f.Power, decide.MaxCount*1000) - rb.stock.undecidedIn(rb.zones, zone); need > 0 {
+			if need := min(f.Power, decide.MaxCount*1000) - rb.inventory.undecidedIn(rb.zones, zone); need > 0 {
 				rb.row(rowName{kind: config.KindCalendar, name: f.Calendar},
 					decide.Row{Kind: decide.RowPower, Tier: floorTier, Sense: decide.AtLeast, Limit: need, Zones: []int{zone}, Classes: classes})
 			}
@@ -54,29 +53,29 @@ func (rb *rowBuilder) addFloors() {
 	}
 }
 
-// above is by how much a floor may take a site above its draw at rest. Devices come whole, so the
+// floorExtraWatts returns how far a floor may raise a site above its draw at rest. Devices are indivisible, so the
 // last one may overshoot.
-func (eb *energyBuilder) above(site workload.SiteName, f config.Floor) int64 {
+func (eb *energyBuilder) floorExtraWatts(site workload.SiteName, f config.Floor) int64 {
 	step := int64(0)
 	for _, m := range eb.problem.Mining {
-		if c := &eb.stock.classes[m.Class]; c.site == site {
+		if c := &eb.inventory.classes[m.Class]; c.site == site {
 			step = max(step, m.WattsMeter-c.idle.Watts)
 		}
 	}
 	if f.Hall != "" {
 		return f.Power + step
 	}
-	return max(f.Power+step-eb.floor(site), 0)
+	return max(f.Power+step-eb.baseLoad(site), 0)
 }
 
-// promisedWatts is what the floors that hold now may add to a site's draw at rest.
+// promisedWatts returns what the present floors may add to a site's draw at rest.
 func (eb *energyBuilder) promisedWatts(site workload.SiteName) int64 {
 	var whole, halls int64
 	for _, f := range eb.sites.byName[site].floors {
 		if f.Hall == "" {
-			whole = max(whole, eb.above(site, f.Floor))
+			whole = max(whole, eb.floorExtraWatts(site, f.Floor))
 		} else {
-			halls += eb.above(site, f.Floor)
+			halls += eb.floorExtraWatts(site, f.Floor)
 		}
 	}
 	return max(whole, halls)
@@ -93,28 +92,28 @@ func (eb *energyBuilder) promisedEnergy(name workload.SiteName, site *config.Sit
 		for i := range spans {
 			spans[i].From = max(spans[i].From.Add(-c.Lead()), eb.Now)
 		}
-		wattHours = workload.AddClamped(wattHours, workload.MulDiv(eb.above(name, *c.Floor), config.Lasting(spans).Milliseconds(), workload.HourMillis, workload.Up))
+		wattHours = workload.AddClamped(wattHours, workload.MulDiv(eb.floorExtraWatts(name, *c.Floor), config.Lasting(spans).Milliseconds(), workload.HourMillis, workload.Up))
 	}
 	return wattHours
 }
 
-// needed says that a floor would be missed if a device of a class drew so much less, if so.
-func (r *Round) needed(ci int, less int64, figures ...workload.Figure) (workload.Reason, bool) {
+// whyNeededForFloor reports whether a floor would be missed if a device of a class cut its draw by less watts.
+func (r *Round) whyNeededForFloor(ci int, less int64, figures ...workload.Figure) (workload.Reason, bool) {
 	b := r.Board
 	for i, row := range b.Problem.Rows {
-		if less <= 0 || b.rows[i].kind != config.KindCalendar || !b.sees(row, ci) || r.draw[row.Zones[0]]-less >= row.Limit {
+		if less <= 0 || b.rows[i].kind != config.KindCalendar || !b.inRowScope(row, ci) || r.draw[row.Zones[0]]-less >= row.Limit {
 			continue
 		}
-		floors := b.sites.byName[b.stock.classes[ci].site].floors
+		floors := b.sites.byName[b.inventory.classes[ci].site].floors
 		f := floors[slices.IndexFunc(floors, func(f Floor) bool { return f.Calendar == b.rows[i].name })]
 		return workload.Why(workload.CodeFloor, append(slices.Clip(figures), workload.Name("calendar", f.Calendar), workload.Power("at least", f.Power))...), true
 	}
 	return workload.Reason{}, false
 }
 
-// sees reports whether a class stands in a row's scope.
-func (b *Board) sees(row decide.Row, ci int) bool {
-	zone := b.stock.classes[ci].key.zone
+// inRowScope reports whether a class is in a row's scope.
+func (b *Board) inRowScope(row decide.Row, ci int) bool {
+	zone := b.inventory.classes[ci].key.zone
 	return (len(row.Classes) == 0 || slices.Contains(row.Classes, ci)) &&
 		(len(row.Zones) == 0 || slices.ContainsFunc(row.Zones, func(top int) bool { return b.zones.below(zone, top) }))
 }
@@ -123,11 +122,11 @@ func (b *Board) sees(row decide.Row, ci int) bool {
 type MissedFloor struct {
 	Floor
 	Site  workload.SiteName
-	Watts int64  // that the plan draws there
-	Why   string // what stands in the way
+	Watts int64  // Watts is the plan's draw in the floor's zone.
+	Why   string // Why names the obstacle.
 }
 
-// MissedFloors lists them by site and calendar.
+// MissedFloors lists the floors that the plan misses, by site and calendar.
 func (r *Round) MissedFloors() []MissedFloor {
 	b := r.Board
 	var out []MissedFloor
@@ -137,7 +136,7 @@ func (r *Round) MissedFloors() []MissedFloor {
 		for _, f := range now.floors {
 			m := MissedFloor{Floor: f, Site: site, Why: "too few devices can work"}
 			if zone, there := b.zones.at[zoneKey{site: site, hall: f.Hall}]; there {
-				m.Watts = r.draw[zone] + b.stock.undecidedIn(b.zones, zone)
+				m.Watts = r.draw[zone] + b.inventory.undecidedIn(b.zones, zone)
 			}
 			q, rationed := b.energy.quotas[site]
 			switch step := b.greatestStep(site); {
@@ -156,8 +155,8 @@ func (r *Round) MissedFloors() []MissedFloor {
 	return out
 }
 
-// undecidedIn is what a zone and those inside it draw whatever is decided.
-func (s *stock) undecidedIn(zs *zones, zone int) (sum int64) {
+// undecidedIn returns the draw in a zone and its subzones that the decision cannot change.
+func (s *inventory) undecidedIn(zs *zones, zone int) (sum int64) {
 	for z, watts := range s.undecided {
 		if zs.below(z, zone) {
 			sum += watts
@@ -166,7 +165,7 @@ func (s *stock) undecidedIn(zs *zones, zone int) (sum int64) {
 	return sum
 }
 
-// floored reports whether a floor has a row. A job may draw less than the miner that it displaces.
-func (b *Board) floored() bool {
+// hasFloorRow reports whether any floor has a row. A job may draw less than the miner that it displaces.
+func (b *Board) hasFloorRow() bool {
 	return slices.ContainsFunc(b.rows, func(n rowName) bool { return n.kind == config.KindCalendar })
 }

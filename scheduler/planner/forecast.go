@@ -9,29 +9,27 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Expected is when a job starts and ends at the latest if the jobs before it run no longer
-// than their time limits and no stronger one comes. Start is 0 for one that runs; End is 0
-// for one without a limit of its own.
+// Expected is a job's latest start and end, provided that earlier jobs keep their time limits and no stronger
+// claim arrives. Start is 0 for a running job, and End is 0 for a job without a time limit.
 type Expected struct {
 	Start, End workload.Instant
-	Before     int // jobs on whose time limits the start rests
+	Before     int // Before counts the jobs whose time limits the start depends on.
 }
 
 // slot is a device and when it will be free of jobs.
 type slot struct {
 	at  workload.Instant
 	dev int
-	job workload.JobID // which leaves it then
+	job workload.JobID // This job leaves the device then.
 }
 
-// Forecast plays the queue on, each class of devices by itself: the strongest claim takes
-// what comes free first. Left out are jobs that wait for something that has no date, such
-// as a price, a cap or a tenant's limit, those behind one of an unknown length, and those
-// that the round did not ask about.
+// Forecast simulates the queue for each class of devices: the strongest claim takes what comes free first. It
+// leaves out jobs that wait for something without a date (a price, a cap or a tenant's limit), jobs behind one of
+// unknown length, and jobs that the round did not consider.
 func (r *Round) Forecast() map[workload.JobID]Expected {
 	b := r.Board
 	out := map[workload.JobID]Expected{}
-	free := make([]slot, len(b.stock.devices))
+	free := make([]slot, len(b.inventory.devices))
 	for i := range free {
 		free[i].dev = i
 	}
@@ -48,8 +46,8 @@ func (r *Round) Forecast() map[workload.JobID]Expected {
 			out[j.ID] = Expected{End: end}
 		}
 	}
-	classes := make([][]slot, len(b.stock.classes))
-	for ci, c := range b.stock.classes {
+	classes := make([][]slot, len(b.inventory.classes))
+	for ci, c := range b.inventory.classes {
 		for _, i := range c.devices {
 			classes[ci] = append(classes[ci], free[i])
 		}
@@ -62,18 +60,18 @@ func (r *Round) Forecast() map[workload.JobID]Expected {
 	slices.SortFunc(queue, stronger)
 	for _, m := range queue {
 		pos, on := b.offering.jobAt[m.id]
-		if (on && len(r.Jobs[pos]) > 0) || !dated(b.View.Jobs.At(m.id).Reason.Code) {
+		if (on && len(r.Jobs[pos]) > 0) || !hasKnownEnd(b.View.Jobs.At(m.id).Reason.Code) {
 			continue
 		}
-		if e, ok := b.stock.expect(m.id, classes); ok {
+		if e, ok := b.inventory.forecastJob(m.id, classes); ok {
 			out[m.id] = e
 		}
 	}
 	return out
 }
 
-// dated tells whether what a job waits for ends with the jobs before it.
-func dated(c workload.Code) bool {
+// hasKnownEnd reports whether a job's wait ends when the jobs before it end.
+func hasKnownEnd(c workload.Code) bool {
 	switch c {
 	case workload.CodeNoFit, workload.CodeReserved, workload.CodeHeld, workload.CodeIntegrality, workload.CodeDwell, workload.CodeNew, workload.CodeQueue:
 		return true
@@ -81,8 +79,8 @@ func dated(c workload.Code) bool {
 	return false
 }
 
-// expect seats a waiting job where it could start first, and has it leave at its limit.
-func (s *stock) expect(id workload.JobID, classes [][]slot) (Expected, bool) {
+// forecastJob places a waiting job where it could start first, and frees its devices at its time limit.
+func (s *inventory) forecastJob(id workload.JobID, classes [][]slot) (Expected, bool) {
 	j := s.View.Jobs.At(id)
 	width := narrowest(j.Spec.Gang)
 	best, seats := decide.None, []int(nil)
@@ -90,7 +88,7 @@ func (s *stock) expect(id workload.JobID, classes [][]slot) (Expected, bool) {
 		if _, bound := s.localTo(j); bound || !s.trains(j.Spec, s.classes[ci]) {
 			continue
 		}
-		on := s.seats(classes[ci], width, min(j.Spec.Gang.PerNode, width))
+		on := s.earliestSlots(classes[ci], width, min(j.Spec.Gang.PerNode, width))
 		if on != nil && (best == decide.None || classes[ci][on[width-1]].at < classes[best][seats[width-1]].at) {
 			best, seats = ci, on
 		}
@@ -117,9 +115,9 @@ func (s *stock) expect(id workload.JobID, classes [][]slot) (Expected, bool) {
 	return e, known
 }
 
-// seats picks the devices that come free first, by whole shares of nodes where there are
-// any; slots ascend. nil: there are too few.
-func (s *stock) seats(slots []slot, width, share int) []int {
+// earliestSlots picks the devices that come free first, in groups of share per node. slots must ascend. It returns
+// nil if there are too few.
+func (s *inventory) earliestSlots(slots []slot, width, share int) []int {
 	if len(slots) < width {
 		return nil
 	}
@@ -131,7 +129,7 @@ func (s *stock) seats(slots []slot, width, share int) []int {
 		} else if share > 1 {
 			n := s.units[free.dev].node
 			if byNode[n] = append(byNode[n], i); len(byNode[n]) == share {
-				out = append(out, byNode[n]...) // complete with its last, so that these ascend
+				out = append(out, byNode[n]...) // A group is added with its last slot, so the groups ascend.
 			}
 		}
 		if len(out) >= width {

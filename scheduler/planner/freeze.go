@@ -10,19 +10,18 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A freeze holds what prices, jobs and targets would change. It does not hold what is owed
-// to others: bans, caps and people's orders to rest are kept. What stopped for them stays
-// at rest until the thaw.
+// A freeze blocks the changes that prices, jobs and targets would cause. Bans, caps and overrides to rest still
+// apply, and the devices that they stop stay at rest until the freeze ends.
 
-// stageFrozen marks a plan that was made while all is frozen.
+// stageFrozen marks a plan that was made while the whole fleet was frozen.
 const stageFrozen = "frozen"
 
-// Owed is what has to stop though the whole fleet is frozen; false where that is nothing.
+// Owed returns a plan of what must stop although the whole fleet is frozen, and whether there is any such work.
 func Owed(v *state.View, policy *config.Set, now, wall workload.Instant) (state.Plan, bool) {
 	policy = v.Acting(policy)
 	in, _ := newBase(v, policy, now, wall, terms{})
 	s := newSites(in)
-	as := newAsides(in, s, newZones(in, s))
+	as := newExcluded(in, s, newZones(in, s))
 	p := state.Plan{Basis: v.Index, PlanSummary: state.PlanSummary{Stage: stageFrozen}}
 	as.addEnds(&p)
 	as.addForced(&p)
@@ -35,21 +34,21 @@ func Owed(v *state.View, policy *config.Set, now, wall workload.Instant) (state.
 	return p, len(p.Stops)+len(p.Moves)+len(p.Reasons) > 0
 }
 
-// yielder is work on frozen devices that can give way to a cap: a miner, or a job whole.
-type yielder struct {
+// stoppable is work on frozen devices that a cap can stop: a miner, or a whole job.
+type stoppable struct {
 	devices []workload.DeviceID
 	job     workload.JobID
 	worth   workload.Rate
-	frees   int64 // watts
+	frees   int64 // frees is in watts.
 }
 
-// yieldToCaps forces frozen and unmanaged devices to rest where all others together cannot keep
-// a cap: miners first, who earn least for their power first.
-func (as *asides) yieldToCaps() {
+// yieldToCaps forces frozen and unmanaged devices to rest if stopping all others cannot keep a cap. Miners go
+// before jobs, and the lowest revenue per watt goes first.
+func (as *excluded) yieldToCaps() {
 	if len(as.frozen)+len(as.asFound) == 0 {
 		return
 	}
-	must := make([]int64, len(as.zones.list)) // what each zone draws at least
+	must := make([]int64, len(as.zones.list)) // It holds each zone's minimum draw.
 	add := func(zone int, watts int64) {
 		for z := zone; z != decide.None; z = as.zones.parent[z] {
 			must[z] += watts
@@ -60,17 +59,17 @@ func (as *asides) yieldToCaps() {
 		if as.has(id) {
 			add(as.zones.of(d), as.draw(id))
 		} else {
-			add(as.zones.of(d), as.sites.atRest(d).Watts+as.sites.surplus(d))
+			add(as.zones.of(d), as.sites.atRest(d).Watts+as.sites.excessWatts(d))
 		}
 	}
-	var order []yielder
-	for z := len(as.zones.list) - 1; z >= 0; z-- { // a parent stands before its children
+	var order []stoppable
+	for z := len(as.zones.list) - 1; z >= 0; z-- { // A parent comes before its children in the list.
 		limit := as.zones.list[z].capW
 		if limit < 0 || must[z] <= limit {
 			continue
 		}
 		if order == nil {
-			order = as.yielders()
+			order = as.stoppables()
 		}
 		for i := 0; i < len(order) && must[z] > limit; i++ {
 			y := order[i]
@@ -89,7 +88,7 @@ func (as *asides) yieldToCaps() {
 	}
 }
 
-func (as *asides) whyYields(d state.Device, z int) workload.Reason {
+func (as *excluded) whyYields(d state.Device, z int) workload.Reason {
 	figures := []workload.Figure{workload.Name("zone", as.zones.name(z)), workload.Power("may draw", as.zones.list[z].capW)}
 	if by := as.sites.curtailedBy(d); by != "" {
 		figures = append(figures, workload.Name(capBy, by))
@@ -97,42 +96,42 @@ func (as *asides) whyYields(d state.Device, z int) workload.Reason {
 	return workload.Why(workload.CodeCap, figures...)
 }
 
-// yielders lists what frozen and unmanaged devices do, in the order in which it gives way.
-func (as *asides) yielders() []yielder {
-	var out []yielder
+// stoppables lists the work of frozen and unmanaged devices, in the order in which it is stopped.
+func (as *excluded) stoppables() []stoppable {
+	var out []stoppable
 	jobs := map[workload.JobID]int{}
 	for _, id := range as.ids {
 		d := as.View.Devices.At(id)
 		if _, fixed := as.fixed[id]; !fixed || (!as.frozen[id] && !as.asFound[id]) {
 			continue
 		}
-		frees := as.draw(id) - max(as.defied(d), as.rate(d).Rest())
+		frees := as.draw(id) - max(as.disobedientWatts(d), as.rate(d).Rest())
 		switch d.Assigned.Kind {
 		case workload.Mining, workload.Parked:
 			if frees > 0 {
-				out = append(out, yielder{devices: []workload.DeviceID{id}, worth: as.earns(d), frees: frees})
+				out = append(out, stoppable{devices: []workload.DeviceID{id}, worth: as.miningRevenue(d), frees: frees})
 			}
 		case workload.Training:
 			i, known := jobs[d.Assigned.Job]
 			if !known {
 				i = len(out)
 				jobs[d.Assigned.Job] = i
-				out = append(out, yielder{job: d.Assigned.Job})
+				out = append(out, stoppable{job: d.Assigned.Job})
 			}
 			out[i].devices = append(out[i].devices, id)
 			out[i].worth += d.Work.Rate
 			out[i].frees += max(frees, 0)
 		}
 	}
-	out = slices.DeleteFunc(out, func(y yielder) bool { return y.frees <= 0 }) // to stop it would free nothing
-	slices.SortStableFunc(out, func(x, y yielder) int {
+	out = slices.DeleteFunc(out, func(y stoppable) bool { return y.frees <= 0 })
+	slices.SortStableFunc(out, func(x, y stoppable) int {
 		return cmp.Or(cmp.Compare(min(x.job, 1), min(y.job, 1)), cmp.Compare(x.perWatt(), y.perWatt()), cmp.Compare(x.job, y.job))
 	})
 	return out
 }
 
-// earns is what a device mines, at today's price.
-func (b *base) earns(d state.Device) workload.Rate {
+// miningRevenue returns what a device earns by mining at the present price.
+func (b *base) miningRevenue(d state.Device) workload.Rate {
 	if b.View.Book == nil {
 		return 0
 	}
@@ -140,7 +139,7 @@ func (b *base) earns(d state.Device) workload.Rate {
 	return b.View.Book.Yields[d.Work.Coin].Now.Gross(hash)
 }
 
-// perWatt is what a thousand watts of it earn.
-func (y yielder) perWatt() int64 {
+// perWatt returns the revenue per kilowatt freed.
+func (y stoppable) perWatt() int64 {
 	return workload.MulDiv(int64(y.worth), 1000, y.frees, workload.Down)
 }

@@ -24,10 +24,10 @@ func (b *Board) Decide(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm
 		next = r.warm
 	}
 	if len(r.Board.energy.peaks) > 0 {
-		r = r.cross(budget)
+		r = r.tryOtherSides(budget)
 		next = r.warm
 	}
-	if s := r.pacing(func(t terms) *Round {
+	if s := r.choosePaces(func(t terms) *Round {
 		o, _ := compose(b.View, b.Policy, b.Now, b.Wall, t).decide(r.warm, budget)
 		return o
 	}); s != r {
@@ -41,16 +41,16 @@ func (b *Board) decide(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm
 		result, next := solve.Solve(&b.Problem, w, budget)
 		r := b.settle(result)
 		r.warm = next
-		vain, because := r.vain(), r.overspent()
+		vain, because := r.vain(), r.jobsOverBudget()
 		if len(because) == 0 {
-			because = r.unkept()
+			because = r.jobsBreakingPromises()
 		}
 		if len(because) == 0 {
-			because = r.intruding()
+			because = r.jobsInWindows()
 		}
 		if len(vain)+len(because) == 0 {
-			if !b.terms.spared && r.waiters() > 0 {
-				if s, after, ok := r.spared(budget); ok {
+			if !b.terms.spared && r.countWaiters() > 0 {
+				if s, after, ok := r.decideWithoutLeaving(budget); ok {
 					return s, after
 				}
 			}

@@ -6,19 +6,19 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decide"
 )
 
-// headroom is the power that each zone leaves to the devices that are decided on.
+// headroom is the power that each zone leaves to the decision. Its slices are indexed by zone.
 type headroom struct {
-	zones *zones
-	stock *stock
+	zones     *zones
+	inventory *inventory
 
-	capW  []int64 // by zone; negative: no cap
-	spare []int64 // by zone: taken off capW, see spare.go
-	idle  []int64 // by zone: idle draw of all classes below it
+	capW  []int64 // A negative value means no cap.
+	spare []int64 // This much was taken off capW; see spare.go.
+	idle  []int64 // This is the idle draw of all classes in the zone.
 }
 
-func newHeadroom(zs *zones, s *stock) *headroom {
+func newHeadroom(zs *zones, s *inventory) *headroom {
 	n := len(zs.list)
-	h := &headroom{zones: zs, stock: s, capW: make([]int64, n), spare: make([]int64, n), idle: make([]int64, n)}
+	h := &headroom{zones: zs, inventory: s, capW: make([]int64, n), spare: make([]int64, n), idle: make([]int64, n)}
 	for z := range zs.list {
 		h.capW[z] = zs.list[z].capW
 	}
@@ -43,7 +43,7 @@ func (h *headroom) problemZones(s *sites) []decide.Zone {
 	return out
 }
 
-// deduct takes a draw that is not decided on out of the caps above it.
+// deduct subtracts a fixed draw from the caps of a zone and its parents.
 func (h *headroom) deduct(zone int, watts int64) {
 	for z := zone; z != decide.None; z = h.zones.parent[z] {
 		if limit := &h.capW[z]; *limit >= 0 {
@@ -52,11 +52,10 @@ func (h *headroom) deduct(zone int, watts int64) {
 	}
 }
 
-// powers reports whether the caps above a class could carry a gang if all else
-// below them idled.
-func (h *headroom) powers(ci int, width, watts int64) bool {
-	for z := h.stock.classes[ci].key.zone; z != decide.None; z = h.zones.parent[z] {
-		if limit := h.capW[z]; limit >= 0 && h.idle[z]+width*(watts-h.stock.classes[ci].idle.Watts) > limit {
+// canPower reports whether the caps above a class could supply a gang if all other devices under them idled.
+func (h *headroom) canPower(ci int, width, watts int64) bool {
+	for z := h.inventory.classes[ci].key.zone; z != decide.None; z = h.zones.parent[z] {
+		if limit := h.capW[z]; limit >= 0 && h.idle[z]+width*(watts-h.inventory.classes[ci].idle.Watts) > limit {
 			return false
 		}
 	}
@@ -65,7 +64,7 @@ func (h *headroom) powers(ci int, width, watts int64) bool {
 
 // capped reports whether any power cap stands above a class.
 func (h *headroom) capped(ci int) bool {
-	for z := h.stock.classes[ci].key.zone; z != decide.None; z = h.zones.parent[z] {
+	for z := h.inventory.classes[ci].key.zone; z != decide.None; z = h.zones.parent[z] {
 		if h.capW[z] >= 0 {
 			return true
 		}

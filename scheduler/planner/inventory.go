@@ -8,13 +8,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// inventory lists the devices as Place needs them.
-func (dw *dwell) inventory() []decide.Device {
-	out := slices.Grow([]decide.Device(nil), len(dw.stock.units))
-	for i, u := range dw.stock.units {
+// placeDevices lists the devices in the form that Place needs.
+func (dw *dwell) placeDevices() []decide.Device {
+	out := slices.Grow([]decide.Device(nil), len(dw.inventory.units))
+	for i, u := range dw.inventory.units {
 		out = append(out, decide.Device{Class: u.class, Node: u.node, Rack: u.rack, Island: u.island, Dwell: dw.locked[i]})
 	}
-	for i, job := range dw.survivors() { // each stands alone: order does not matter
+	for i, job := range dw.survivors() { // Each device is independent, so order does not matter.
 		out[i].Was = job
 	}
 	return out
@@ -22,10 +22,10 @@ func (dw *dwell) inventory() []decide.Device {
 
 // problemClasses lists the classes with the devices that may move.
 func (dw *dwell) problemClasses() []decide.Class {
-	out := slices.Grow([]decide.Class(nil), len(dw.stock.classes))
-	for i, c := range dw.stock.classes {
+	out := slices.Grow([]decide.Class(nil), len(dw.inventory.classes))
+	for i, c := range dw.inventory.classes {
 		out = append(out, decide.Class{Zone: c.key.zone, NodeSize: int64(c.key.nodeSize), Devices: int64(len(c.devices)),
-			Resting: dw.resting(c), IdleWatts: c.idle.Watts, Trainable: c.trainable(), Nodes: dw.shapes(i)})
+			Resting: dw.resting(c), IdleWatts: c.idle.Watts, Trainable: c.trainable(), Nodes: dw.nodeShapes(i)})
 	}
 	return out
 }
@@ -34,18 +34,18 @@ func (dw *dwell) problemClasses() []decide.Class {
 func (dw *dwell) resting(c class) int64 {
 	n := int64(0)
 	for _, i := range c.devices {
-		if dw.locked[i] && dw.stock.states[i].Assigned.Kind == workload.Parked {
+		if dw.locked[i] && dw.inventory.states[i].Assigned.Kind == workload.Parked {
 			n++
 		}
 	}
 	return n
 }
 
-func (dw *dwell) shapes(i int) []decide.NodeShape {
+func (dw *dwell) nodeShapes(i int) []decide.NodeShape {
 	var out []decide.NodeShape
 	at := map[int]int{}
-	for _, dev := range dw.stock.classes[i].devices {
-		node := dw.stock.units[dev].node
+	for _, dev := range dw.inventory.classes[i].devices {
+		node := dw.inventory.units[dev].node
 		j, ok := at[node]
 		if !ok {
 			j = len(out)

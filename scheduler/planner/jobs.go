@@ -32,8 +32,8 @@ type jobNumbers struct {
 type offerBuilder struct {
 	*base
 	budgets      *budgets
-	asides       *asides
-	stock        *stock
+	excluded     *excluded
+	inventory    *inventory
 	paces        *paces
 	queue        *queue
 	dwell        *dwell
@@ -46,7 +46,7 @@ type offerBuilder struct {
 
 	*offering
 	numbers   jobNumbers
-	vacancies map[int]vacancy // by class; see shun.go
+	vacancies map[int]vacancy // by class; see avoid.go
 	outsideOf [][]int         // nodes that the first n reservations leave
 }
 
@@ -90,8 +90,8 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 			workload.Count("needs", int64(narrowest(j.Spec.Gang))), workload.Count("may have", int64(t.Guarantee+t.Borrow)))
 		return
 	}
-	own := ob.windows.own(&j)
-	if why, waits := ob.later.waits(&j); waits && own == nil {
+	own := ob.windows.windowOf(&j)
+	if why, waits := ob.later.whyWait(&j); waits && own == nil {
 		ob.waits[j.ID] = why
 		return
 	}
@@ -99,13 +99,13 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 	pos := -1
 	why := obstacle{j: j}
 	local, bound := ob.localTo(j)
-	var away shunned
+	var away avoidance
 	if own == nil {
-		away = ob.shuns(j, local, bound)
+		away = ob.avoidanceOf(j, local, bound)
 	}
-	for ci := range ob.stock.classes {
-		c := ob.stock.classes[ci]
-		if !ob.stock.trains(j.Spec, c) || away.class(ci) {
+	for ci := range ob.inventory.classes {
+		c := ob.inventory.classes[ci]
+		if !ob.inventory.trains(j.Spec, c) || away.avoidsClass(ci) {
 			continue
 		}
 		money, ok := ob.paces.training(ci, bid, ob.flexOf(j.Spec))
@@ -132,7 +132,7 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 				why.dear(cost)
 				continue
 			}
-			if unready, is := ob.calls.unready(&j, ci, money.Watts*int64(w), w); is {
+			if unready, is := ob.calls.whyBreaksPromise(&j, ci, money.Watts*int64(w), w); is {
 				why.unready = unready
 				continue
 			}
@@ -152,14 +152,14 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 	}
 	switch {
 	case bound:
-		ob.setLocal(pos, ob.stock.positions(local))
+		ob.setLocal(pos, ob.inventory.positions(local))
 		ob.bound[pos] = true
 	case own == nil:
 		ob.keepOff(pos, j.ID)
 	case own.nodes != nil:
 		ob.setLocal(pos, own.nodes)
 	}
-	ob.keepAway(pos, shunned{nodes: ob.windows.closedTo(&j)})
+	ob.keepAway(pos, avoidance{nodes: ob.windows.closedTo(&j)})
 	ob.keepAway(pos, away)
 }
 
@@ -172,11 +172,11 @@ type obstacle struct {
 	reserved   bool
 	window     *window         // that needs the devices
 	unready    workload.Reason // a promise to the grid that could not be kept
-	cost       dues            // the least that its tenant's budget does not carry
+	cost       budgetCost      // the least that its tenant's budget does not carry
 }
 
-func (o *obstacle) dear(cost dues) {
-	if o.cost == (dues{}) || cost.now+cost.later < o.cost.now+o.cost.later {
+func (o *obstacle) dear(cost budgetCost) {
+	if o.cost == (budgetCost{}) || cost.now+cost.later < o.cost.now+o.cost.later {
 		o.cost = cost
 	}
 }
@@ -189,7 +189,7 @@ func (o *obstacle) place(need, have int) {
 
 func (ob *offerBuilder) whyWaits(o *obstacle) workload.Reason {
 	switch {
-	case o.cost != dues{}:
+	case o.cost != budgetCost{}:
 		return ob.budgets.whyBudget(&o.j, o.cost, ob.budgets.byTenant[o.j.Spec.Tenant].left())
 	case o.unready.Code != "":
 		return o.unready
@@ -210,7 +210,7 @@ func (ob *offerBuilder) whyWaits(o *obstacle) workload.Reason {
 	case o.noProfile != "":
 		return workload.Why(workload.CodeNoProfile, workload.Name("model", string(o.noProfile)))
 	}
-	for _, d := range ob.stock.asideKind { // there are such devices, but they stand aside
+	for _, d := range ob.inventory.asideKind { // there are such devices, but they stand aside
 		if state.Eligible(o.j.Spec, d) {
 			if c, closed := ob.closed[d.Node]; closed {
 				return c.why
@@ -218,8 +218,8 @@ func (ob *offerBuilder) whyWaits(o *obstacle) workload.Reason {
 			return workload.Why(workload.CodeNoFit, workload.Count("needs", int64(o.j.Spec.Gang.GPUs)), workload.Count("best place has", 0))
 		}
 	}
-	for _, c := range ob.stock.classes {
-		if (c.key.noTrain || c.blind || c.key.slow) && ob.stock.suits(o.j.Spec, c) {
+	for _, c := range ob.inventory.classes {
+		if (c.key.noTrain || c.blind || c.key.slow) && ob.inventory.suits(o.j.Spec, c) {
 			return c.by
 		}
 	}
@@ -278,18 +278,18 @@ func widths(g workload.Gang, room int) []int {
 // addRunning offers a running job what it holds, and nothing else: it is kept
 // or stopped, never moved under way.
 func (ob *offerBuilder) addRunning(j state.Job) {
-	if _, ends := ob.asides.ends[j.ID]; ends || ob.exchanges.yields(j.ID) {
+	if _, ends := ob.excluded.ends[j.ID]; ends || ob.exchanges.yields(j.ID) {
 		return
 	}
 	a, _ := j.Current()
 	on := map[int]int64{}
 	ci := decide.None
 	for _, dev := range a.Devices {
-		i, inside := ob.stock.place[dev]
+		i, inside := ob.inventory.place[dev]
 		if !inside {
 			return // left alone as a whole
 		}
-		u := ob.stock.units[i]
+		u := ob.inventory.units[i]
 		ci = u.class
 		on[u.node]++
 	}
@@ -320,7 +320,7 @@ func nodeUses(on map[int]int64) []decide.NodeUse {
 // any better idea of the next round.
 func (dw *dwell) protected(j state.Job, a state.Attempt, class int) bool {
 	young := dw.Now-a.Started < workload.Instant(dw.Cluster.MinDwell.Milliseconds())
-	return !dw.queue.preemptible(&j, a) || !dw.terms.later && !dw.lifted[class] && (young || dw.sites.byName[dw.stock.classes[class].site].lost)
+	return !dw.queue.preemptible(&j, a) || !dw.terms.later && !dw.lifted[class] && (young || dw.sites.byName[dw.inventory.classes[class].site].lost)
 }
 
 // preemptible is what the job itself allows, whatever the dwell says.
@@ -355,7 +355,7 @@ func (ob *offerBuilder) addJob(j state.Job, job decide.Job) int {
 }
 
 func (ob *offerBuilder) addOffer(job int, cl claim, ci, width, perNode int, money market.Money) {
-	c := ob.stock.classes[ci]
+	c := ob.inventory.classes[ci]
 	ob.offers = append(ob.offers, offer{job: job, class: ci, width: width, money: money, flex: ob.flexOf(ob.View.Jobs.At(ob.jobs[job]).Spec)})
 	if perNode > width {
 		perNode = width

@@ -15,28 +15,29 @@ const (
 	// delayCost is what an hour of delay costs the owner, as a share of all that the job pays.
 	// A job of low priority waits for any saving.
 	delayCost workload.PPM = 200
-	// laterMargin is the least time that a job which has waited keeps before its latest start.
+	// laterMargin is the minimum time that a delayed job keeps in hand before its latest start.
 	laterMargin = time.Hour
 )
 
-// later finds the jobs that had better wait for cheaper hours.
+// later finds the jobs that should wait for cheaper hours.
 type later struct {
 	*base
-	stock  *stock
-	paces  *paces
-	values *values
+	inventory *inventory
+	paces     *paces
+	values    *values
 
-	free  []int // by class: devices that no job holds; nil where no job may wait
+	free  []int // free counts each class's devices without a job. It is nil if no job may wait.
 	costs []*lookahead.Costs
-	// tight: no more jobs begin to wait. Those that do go on, or all would start in the dear hours.
+	// tight says that no further job may begin to wait. Waiting jobs keep waiting, or all would start in the expensive
+	// hours.
 	tight bool
 }
 
-// newLater lets jobs wait only while devices are plenty and no target asks for jobs: a job that
-// waits then finds room, and takes none from another.
-func newLater(in *base, s *stock, ps *paces, q *queue, v *values) *later {
-	l := &later{base: in, stock: s, paces: ps, values: v}
-	if len(in.terms.sights) == 0 || in.terms.later {
+// newLater lets jobs wait only while devices are plentiful and no target asks for jobs. A waiting job then finds
+// room later, and takes none from another.
+func newLater(in *base, s *inventory, ps *paces, q *queue, v *values) *later {
+	l := &later{base: in, inventory: s, paces: ps, values: v}
+	if len(in.terms.forecasts) == 0 || in.terms.later {
 		return l
 	}
 	for d := range in.Policy.OfKind(config.KindTarget) {
@@ -68,7 +69,7 @@ func newLater(in *base, s *stock, ps *paces, q *queue, v *values) *later {
 	l.tight = 3*wanted > 2*all
 	l.free, l.costs = free, make([]*lookahead.Costs, len(s.classes))
 	for ci, c := range s.classes {
-		ahead, sees := in.terms.sights[c.site]
+		ahead, sees := in.terms.forecasts[c.site]
 		if money, trains := ps.training(ci, 0, 0); sees && trains && c.trainable() {
 			l.costs[ci] = ahead.future.Costs(s.modesOf(ci), money.Watts, 0)
 		}
@@ -76,19 +77,19 @@ func newLater(in *base, s *stock, ps *paces, q *queue, v *values) *later {
 	return l
 }
 
-// waits says why a queued job had better start later, if so. Its deadline and its time limit
-// tell how long it may; published prices alone tell what that saves.
-func (l *later) waits(j *state.Job) (workload.Reason, bool) {
+// whyWait reports whether a queued job should start later, and why. Its deadline and time limit bound the delay.
+// Only published prices count for the saving.
+func (l *later) whyWait(j *state.Job) (workload.Reason, bool) {
 	spec := &j.Spec
 	if l.free == nil || spec.Value.Deadline == 0 || spec.Limits.Time == 0 || spec.Value.Priority == workload.High {
 		return workload.Reason{}, false
 	}
 	if t := l.Policy.Tenant(spec.Tenant); t != nil && (t.Guarantee > 0 || t.Borrow > 0) {
-		return workload.Reason{}, false // its jobs could all want the same hours of a limit
+		return workload.Reason{}, false // Its jobs could all compete for its limit in the same hours.
 	}
 	best, gain, gross, width := decide.None, workload.Rate(0), workload.Rate(0), narrowest(spec.Gang)
-	for ci, c := range l.stock.classes {
-		if l.free[ci] < width || !l.stock.trains(*spec, c) {
+	for ci, c := range l.inventory.classes {
+		if l.free[ci] < width || !l.inventory.trains(*spec, c) {
 			continue
 		}
 		if m, ok := l.paces.training(ci, market.Bid(l.Policy, *spec), 0); ok && (best == decide.None || m.Net()-l.values.others[ci] > gain) {

@@ -9,25 +9,24 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// beingLeft reports whether a stopped job may still be saving on a device that no other has yet.
+// beingLeft reports whether a stopped job may still be saving on a device that has no new job yet.
 func beingLeft(d state.Device) bool { return d.Leaving != 0 && d.Assigned.Kind != workload.Training }
 
-// waiters counts the jobs that the round gives a device which is being left: each would wait for
-// as long as the other job takes to save.
-func (r *Round) waiters() (n int) {
+// countWaiters counts the jobs that the round places on a device which is being left. Each would have to wait
+// until the stopped job has saved.
+func (r *Round) countWaiters() (n int) {
 	b := r.Board
 	for _, on := range r.Jobs {
-		if slices.ContainsFunc(on, func(i int) bool { return beingLeft(*b.View.Devices.Ref(b.stock.devices[i])) }) {
+		if slices.ContainsFunc(on, func(i int) bool { return beingLeft(*b.View.Devices.Ref(b.inventory.devices[i])) }) {
 			n++
 		}
 	}
 	return n
 }
 
-// spared decides anew without the devices that are being left. The answer stands if it stops no
-// further job, and more jobs start at once. A job that it leaves without a place takes such a
-// device in the next round, where nothing else is left.
-func (r *Round) spared(budget decide.Budget) (*Round, *solve.Warm, bool) {
+// decideWithoutLeaving solves again without the devices that are being left. The result is accepted if it stops no
+// further job and more jobs start at once. A job that it cannot place takes such a device in the next round.
+func (r *Round) decideWithoutLeaving(budget decide.Budget) (*Round, *solve.Warm, bool) {
 	b := r.Board
 	t := b.terms
 	t.spared = true
@@ -42,11 +41,11 @@ func (r *Round) spared(budget decide.Budget) (*Round, *solve.Warm, bool) {
 		}
 		left++
 	}
-	return s, next, left < r.waiters()
+	return s, next, left < r.countWaiters()
 }
 
-// survivors names the devices that queued jobs had when they lost a node, by the job. Each goes
-// back there, to its data and caches, and takes a spare node for the lost one alone.
+// survivors maps devices to the queued jobs that had them before losing a node. Each job returns there, to its
+// data and caches, and replaces only the lost node.
 func (dw *dwell) survivors() map[int]uint64 {
 	out := map[int]uint64{}
 	for _, id := range dw.queue.asked {
@@ -55,7 +54,7 @@ func (dw *dwell) survivors() map[int]uint64 {
 			continue
 		}
 		for _, dev := range a.Devices {
-			if i, inside := dw.stock.place[dev]; inside {
+			if i, inside := dw.inventory.place[dev]; inside {
 				out[i] = uint64(id)
 			}
 		}

@@ -8,10 +8,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// PriceLine is how devices of one model in one hall answer to the price of
-// energy, in micro-units per kWh: above Parks nothing that they may mine nets
-// more than resting, and below Starts one that rests takes up mining again. The
-// cost of starting lies between the two.
+// PriceLine gives the break-even energy prices of one model in one hall, in micro-units per kWh. Above Parks no
+// mining nets more than rest, and below Starts a resting device starts to mine. The cost of starting makes the
+// difference.
 type PriceLine struct {
 	Site          workload.SiteName
 	Hall          workload.HallName
@@ -20,8 +19,8 @@ type PriceLine struct {
 	Parks, Starts int64
 }
 
-// PriceLines lists them at the coins' prices now, those of most devices first.
-// What may mine nothing now has none.
+// PriceLines lists the lines at the present coin prices, the largest group first. Devices that may not mine now
+// have no line.
 func (b *Board) PriceLines() []PriceLine {
 	type place struct {
 		site  workload.SiteName
@@ -36,7 +35,7 @@ func (b *Board) PriceLines() []PriceLine {
 		if b.Problem.Mining[k].Banned || parks < 0 {
 			continue
 		}
-		c := b.stock.classes[cl.class]
+		c := b.inventory.classes[cl.class]
 		p := place{c.site, c.key.hall, c.key.model}
 		i, ok := at[p]
 		if !ok {
@@ -57,8 +56,8 @@ func (b *Board) PriceLines() []PriceLine {
 	return out
 }
 
-// startsBelow is the threshold of a cell for a device that is not on it: its
-// start has to pay back within the horizon.
+// startsBelow returns the energy price below which a device enters a cell. The start must pay back within the
+// horizon.
 func (b *Board) startsBelow(k int) int64 {
 	m := b.Problem.Mining[k]
 	watts := m.WattsMeter - b.Problem.Classes[m.Class].IdleWatts

@@ -64,12 +64,12 @@ func (dw *dwell) room(ci int, nodes []workload.NodeID, perNode int) int {
 	for _, n := range nodes {
 		here := 0
 		for _, dev := range dw.View.Nodes.At(n).Devices {
-			i, inside := dw.stock.place[dev]
-			if !inside || dw.stock.units[i].class != ci || dw.locked[i] {
+			i, inside := dw.inventory.place[dev]
+			if !inside || dw.inventory.units[i].class != ci || dw.locked[i] {
 				continue
 			}
 			use := dw.View.Devices.At(dev).Assigned
-			if _, ends := dw.asides.ends[use.Job]; use.Kind != workload.Training || ends {
+			if _, ends := dw.excluded.ends[use.Job]; use.Kind != workload.Training || ends {
 				here++
 			}
 		}
@@ -92,7 +92,7 @@ func (ob *offerBuilder) setLocal(pos int, nodes []int) {
 }
 
 // positions translates nodes into those of the inventory, ascending.
-func (s *stock) positions(nodes []workload.NodeID) []int {
+func (s *inventory) positions(nodes []workload.NodeID) []int {
 	at := []int{}
 	for _, n := range nodes {
 		if i, ok := s.nodeAt[n]; ok {

@@ -11,11 +11,11 @@ import (
 // An option on trial is an ordinary cell that counts as slightly better than all else that its
 // class could do without a job. Trials therefore obey bans and caps, and yield to any job that pays.
 
-// minTrialLead is the least lead of a trial over the next best use.
+// minTrialLead is the minimum lead of a trial over the next best use.
 const minTrialLead workload.Rate = 1000
 
-// favourTrials raises the value of the trials among a class's cells, which begin at from. A trial
-// that runs leads once more, so that it ends before the next begins.
+// favourTrials raises the value of the trials among a class's cells, which begin at from. A running trial gets the
+// lead twice, so that it ends before the next begins.
 func (mb *miningBuilder) favourTrials(c *class, from int) {
 	var trials []int
 	best, bestTrial := -c.idle.Energy, workload.Rate(-1<<62)
@@ -42,11 +42,11 @@ func (mb *miningBuilder) favourTrials(c *class, from int) {
 	}
 }
 
-// measuring reports whether a trial is due or has just ended. No standing plan is held then, or a
-// few new devices beside a large fleet would never finish their trials.
+// measuring reports whether a trial is due or has just ended. The present plan is not held then, or a few new
+// devices in a large fleet would never finish their trials.
 func (m *mining) measuring() bool {
-	return m.stock.onTrial || slices.ContainsFunc(m.cells, func(c cell) bool {
-		return c.option.Trial && !c.banned && m.stock.classes[c.class].kind == workload.GPU
+	return m.inventory.onTrial || slices.ContainsFunc(m.cells, func(c cell) bool {
+		return c.option.Trial && !c.banned && m.inventory.classes[c.class].kind == workload.GPU
 	})
 }
 

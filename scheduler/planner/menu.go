@@ -9,11 +9,11 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A menu lists how like devices can mine, before the measurements of any single one.
+// A menu lists the mining options of like devices, before any device's own measurements apply.
 type menu struct {
 	key     menuKey
 	options []market.Option
-	figures string // See figuresOf.
+	figures string // See optionsKey.
 }
 
 type menuKey struct {
@@ -22,7 +22,7 @@ type menuKey struct {
 	pools                     market.Pools
 }
 
-// menus builds each menu once. It serves one goroutine.
+// menus builds each menu once. It is not safe for concurrent use.
 type menus struct {
 	*base
 	rater *state.Rater
@@ -42,7 +42,7 @@ func (m *menus) of(d *state.Device, pools market.Pools) *menu {
 		rating := m.rate(*d).Rating
 		rating.Own, rating.Shares = nil, nil
 		options := rating.Options(pools)
-		m.known[key] = &menu{key: key, options: options, figures: figuresOf(options, rating)}
+		m.known[key] = &menu{key: key, options: options, figures: optionsKey(options, rating)}
 	}
 	m.last = m.known[key]
 	return m.last
@@ -57,9 +57,9 @@ func (m *menu) option(id workload.OptionID) (market.Option, bool) {
 	return m.options[i], true
 }
 
-// figuresOf spells out what a device does on each option. It leaves out pools and miners, so a
-// device that needs a second choice stays in its class, where gangs can have it.
-func figuresOf(options []market.Option, rating market.Rating) string {
+// optionsKey encodes a device's hashrate and draw on each option. It leaves out pools and miners, so a device that
+// needs a fallback stays in its class, where gangs can use it.
+func optionsKey(options []market.Option, rating market.Rating) string {
 	text := make([]byte, 0, 64)
 	for _, o := range options {
 		o = rating.Measure(o)
@@ -77,8 +77,8 @@ func figuresOf(options []market.Option, rating market.Rating) string {
 // rate rates a device under the board's policy.
 func (b *base) rate(d state.Device) state.Rating { return b.View.Rate(b.Policy, &d) }
 
-// remeasured reports whether a measurement contradicts the figures on which a device was set to
-// mine. Its dwell then ends, as a dwell guards only against the moves of prices.
+// remeasured reports whether a measurement contradicts the figures by which a device was assigned to mine. Its
+// dwell then ends, as a dwell guards only against price changes.
 func (m *menus) remeasured(d *state.Device, menu *menu) bool {
 	o, offered := menu.option(d.Assigned.Option)
 	if !offered || !m.View.Measures() {

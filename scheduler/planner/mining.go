@@ -12,7 +12,7 @@ import (
 
 // mining is what the classes could mine.
 type mining struct {
-	stock *stock
+	inventory *inventory
 
 	cells []cell
 	coins []workload.CoinName
@@ -38,8 +38,8 @@ type miningBuilder struct {
 
 // newMining makes a cell per class and option that may be mined now, and banned
 // cells for options that devices run but may not keep.
-func newMining(in *base, sites *sites, s *stock, dw *dwell) (*mining, []decide.MiningCell) {
-	mb := miningBuilder{base: in, sites: sites, dwell: dw, mining: &mining{stock: s}, optionIDs: map[workload.OptionID]int{}}
+func newMining(in *base, sites *sites, s *inventory, dw *dwell) (*mining, []decide.MiningCell) {
+	mb := miningBuilder{base: in, sites: sites, dwell: dw, mining: &mining{inventory: s}, optionIDs: map[workload.OptionID]int{}}
 	for ci := range s.classes {
 		mb.addClass(ci)
 	}
@@ -47,7 +47,7 @@ func newMining(in *base, sites *sites, s *stock, dw *dwell) (*mining, []decide.M
 }
 
 func (mb *miningBuilder) addClass(ci int) {
-	c := &mb.stock.classes[ci]
+	c := &mb.inventory.classes[ci]
 	current, locked := mb.onOptions(c)
 	var runs []market.Option
 	first := len(mb.cells)
@@ -77,7 +77,7 @@ func (mb *miningBuilder) addStray(ci int, offered []market.Option, current map[w
 		}
 	}
 	slices.Sort(ids)
-	c := mb.stock.classes[ci]
+	c := mb.inventory.classes[ci]
 	for _, id := range ids {
 		stray := market.Option{ID: id, Coin: id.Coin()}
 		mb.addCell(ci, stray, market.Money{Watts: c.idle.Watts, PerHour: market.PerHour{Energy: c.idle.Energy}}, current[id], 0, true)
@@ -85,7 +85,7 @@ func (mb *miningBuilder) addStray(ci int, offered []market.Option, current map[w
 }
 
 func (mb *miningBuilder) addCell(ci int, o market.Option, money market.Money, current, locked int64, banned bool) {
-	c := mb.stock.classes[ci]
+	c := mb.inventory.classes[ci]
 	id, ok := mb.optionIDs[o.ID]
 	if !ok {
 		id = len(mb.optionIDs)
@@ -106,7 +106,7 @@ func (mb *miningBuilder) addCell(ci int, o market.Option, money market.Money, cu
 	haircut := market.Haircut(mb.Policy, o.Coin, mb.View.Quotes)
 	gross := money.Gross
 	if o.ID == c.key.fails { // to try again is worth as much as to rest, and yields to everything else
-		money = c.fruitless(money)
+		money = c.failedMoney(money)
 		gross, haircut, enter = max(market.EnergyRate(money.Watts, mb.sites.byName[c.site].micro)-c.idle.Energy, 0), 0, 0
 	} else if money.Levy = mb.sites.byName[c.site].levy; money.Levy > 0 && gross > 0 {
 		// A decision has one price for a zone's energy, so the levy comes off the gross as the haircut does.
@@ -129,7 +129,7 @@ func (mb *miningBuilder) addCell(ci int, o market.Option, money market.Money, cu
 func (mb *miningBuilder) onOptions(c *class) (current, locked map[workload.OptionID]int64) {
 	current, locked = map[workload.OptionID]int64{}, map[workload.OptionID]int64{}
 	for _, i := range c.devices {
-		d := mb.stock.states[i]
+		d := mb.inventory.states[i]
 		if d.Assigned.Kind == workload.Mining {
 			current[d.Assigned.Option]++
 			if mb.dwell.locked[i] {
@@ -156,38 +156,40 @@ func (b *Board) Baseline() (allMining, allParked workload.Rate) {
 
 // Counterfactuals are the totals of both rules.
 func (b *Board) Counterfactuals() (allMining, allParked market.PerHour) {
-	best, watts := make([]market.PerHour, len(b.stock.classes)), make([]int64, len(b.stock.classes))
-	for i, c := range b.stock.classes {
+	best, watts := make([]market.PerHour, len(b.inventory.classes)), make([]int64, len(b.inventory.classes))
+	for i, c := range b.inventory.classes {
 		best[i], watts[i] = market.PerHour{Energy: c.idle.Energy}, c.idle.Watts // what cannot mine is parked
 	}
-	seen := make([]bool, len(b.stock.classes))
+	seen := make([]bool, len(b.inventory.classes))
 	for _, c := range b.mining.cells {
 		f := market.PerHour{Gross: c.money.Gross, Energy: c.money.Energy}
 		if !c.banned && c.option.Hash > 0 && (!seen[c.class] || f.Net() > best[c.class].Net()) {
 			best[c.class], seen[c.class], watts[c.class] = f, true, c.money.Watts
 		}
 	}
-	mine := b.mayMine(best, watts) // a rule that breaks the caps would be no comparison
-	for i, c := range b.stock.classes {
+	mine := b.minersUnderCaps(best, watts) // a rule that breaks the caps would be no comparison
+	for i, c := range b.inventory.classes {
 		n, on := workload.Rate(len(c.devices)), workload.Rate(mine[i])
 		allParked.Energy += n * c.idle.Energy
 		allMining.Gross += on * best[i].Gross
 		allMining.Energy += on*best[i].Energy + (n-on)*c.idle.Energy
 	}
-	rest := func(i int) int64 { return int64(len(b.stock.classes[i].devices)) * b.stock.classes[i].idle.Watts }
-	allMining.Gross += b.energy.undrawn(func(i int) int64 { return rest(i) + mine[i]*(watts[i]-b.stock.classes[i].idle.Watts) })
+	rest := func(i int) int64 {
+		return int64(len(b.inventory.classes[i].devices)) * b.inventory.classes[i].idle.Watts
+	}
+	allMining.Gross += b.energy.undrawn(func(i int) int64 { return rest(i) + mine[i]*(watts[i]-b.inventory.classes[i].idle.Watts) })
 	allParked.Gross += b.energy.undrawn(rest)
 	paid := b.sites.gridPay()
 	allMining.Gross, allParked.Gross = allMining.Gross+paid, allParked.Gross+paid
 	for name, p := range b.energy.peaks { // sums: order does not matter
 		resting, working := p.aside, p.aside
-		for i, c := range b.stock.classes {
+		for i, c := range b.inventory.classes {
 			if c.site == name {
 				resting, working = resting+rest(i), working+rest(i)+mine[i]*(watts[i]-c.idle.Watts)
 			}
 		}
-		allMining.Peaks += b.energy.peakOf(name, working)
-		allParked.Peaks += b.energy.peakOf(name, resting)
+		allMining.Peaks += b.energy.steadyPeakCost(name, working)
+		allParked.Peaks += b.energy.steadyPeakCost(name, resting)
 	}
 	return allMining, allParked
 }
@@ -231,7 +233,7 @@ func EnergySteps(set *config.Set, quotes market.Quotes, name workload.SiteName, 
 // bestOther is the best a device of a class could net on another use than the
 // given one, among those that are open now.
 func (m *mining) bestOther(ci int, use decide.Use) (other decide.Use, net workload.Rate) {
-	other, net = decide.Use{Kind: decide.UseParked, Index: decide.None}, -m.stock.classes[ci].idle.Energy
+	other, net = decide.Use{Kind: decide.UseParked, Index: decide.None}, -m.inventory.classes[ci].idle.Energy
 	if use.Kind == decide.UseParked {
 		net = -1 << 62
 	}

@@ -23,11 +23,11 @@ func (r *Round) Money() (revenue, energy workload.Rate) {
 // moneyOf is what one device would earn and pay per hour.
 func (r *Round) moneyOf(id workload.DeviceID) (revenue, energy workload.Rate) {
 	b := r.Board
-	i, inside := b.stock.place[id]
-	if _, fixed := b.asides.fixed[id]; !inside || fixed {
-		return b.asides.money(id)
+	i, inside := b.inventory.place[id]
+	if _, fixed := b.excluded.fixed[id]; !inside || fixed {
+		return b.excluded.money(id)
 	}
-	money := b.stock.classes[b.Inventory.Devices[i].Class].idle
+	money := b.inventory.classes[b.Inventory.Devices[i].Class].idle
 	switch use := r.Placed.Uses[i]; use.Kind {
 	case decide.UseMining:
 		money = b.mining.cells[use.Index].money
@@ -38,7 +38,7 @@ func (r *Round) moneyOf(id workload.DeviceID) (revenue, energy workload.Rate) {
 	return money.Gross, market.EnergyRate(money.Watts, b.sites.byName[b.View.Devices.At(id).Site].micro+money.Levy)
 }
 
-func (as *asides) money(id workload.DeviceID) (revenue, energy workload.Rate) {
+func (as *excluded) money(id workload.DeviceID) (revenue, energy workload.Rate) {
 	d := as.View.Devices.At(id)
 	energy = market.EnergyRate(as.draw(id), as.sites.byName[d.Site].micro)
 	if _, forced := as.forced[id]; forced {

@@ -9,26 +9,26 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A share of devices is one of the GPUs that jobs can be given. In a scope without GPUs a share of
-// mining is one of its machines. A share of nothing neither holds nor is missed.
+// A share of devices refers to the GPUs that can run jobs. In a scope without GPUs, a share of mining refers to
+// the mining machines. A share of an empty total is neither met nor missed.
 
-// machines gives a row about mining devices the classes that it counts.
-func (rb *rowBuilder) machines(t *config.Target, row decide.Row) decide.Row {
+// scopeToMachines sets the classes that a row about mining devices counts.
+func (rb *rowBuilder) scopeToMachines(t *config.Target, row decide.Row) decide.Row {
 	if t.Measure != config.MeasureDevices || (row.Part != decide.PartMining && row.Part != decide.PartCoin && row.Part != decide.PartTenant) {
 		return row
 	}
 	classes := row.Classes
-	for ci := 0; len(row.Classes) == 0 && ci < len(rb.stock.classes); ci++ {
+	for ci := 0; len(row.Classes) == 0 && ci < len(rb.inventory.classes); ci++ {
 		classes = append(classes, ci)
 	}
-	if slices.ContainsFunc(classes, func(ci int) bool { return rb.stock.classes[ci].trainable() }) {
+	if slices.ContainsFunc(classes, func(ci int) bool { return rb.inventory.classes[ci].trainable() }) {
 		return row
 	}
-	gpus := slices.ContainsFunc(classes, func(ci int) bool { return rb.stock.classes[ci].kind == workload.GPU }) ||
-		slices.ContainsFunc(rb.stock.asideKind, func(d state.Device) bool { return d.Kind == workload.GPU && d.In(t.Scope) })
+	gpus := slices.ContainsFunc(classes, func(ci int) bool { return rb.inventory.classes[ci].kind == workload.GPU }) ||
+		slices.ContainsFunc(rb.inventory.asideKind, func(d state.Device) bool { return d.Kind == workload.GPU && d.In(t.Scope) })
 	switch {
 	case row.Part == decide.PartTenant && len(row.Classes) == 0:
-	case gpus || row.Part == decide.PartTenant: // a row that counts nothing, so that the target is reported
+	case gpus || row.Part == decide.PartTenant: // The row counts nothing, but the target is still reported.
 		row.Kind, row.Part = decide.RowAIShare, ""
 	default:
 		row.Classes = classes
@@ -36,13 +36,13 @@ func (rb *rowBuilder) machines(t *config.Target, row decide.Row) decide.Row {
 	return row
 }
 
-// ofNothing says why a share has no whole in this plan; "" where it has one.
-func (r *Round) ofNothing(row decide.Row) string {
+// whyEmpty says why the total of a share is empty in this plan, or returns "" if it is not.
+func (r *Round) whyEmpty(row decide.Row) string {
 	b := r.Board
 	byCount := row.Measure == decide.MeasureOwned || row.Measure == decide.MeasureActive
-	counts := func(ci int) bool { return b.sees(row, ci) && (!byCount || decide.Counts(&b.Problem, row, ci)) }
+	counts := func(ci int) bool { return b.inRowScope(row, ci) && (!byCount || decide.Counts(&b.Problem, row, ci)) }
 	some := false
-	for ci := range b.stock.classes {
+	for ci := range b.inventory.classes {
 		some = some || counts(ci)
 	}
 	if !some {
@@ -65,7 +65,8 @@ func (r *Round) ofNothing(row decide.Row) string {
 	return "no device in its scope works"
 }
 
-// markEmpty tells the targets that would hold only as 0 of 0. A ceiling that keeps all at rest holds.
+// markEmpty marks the targets that would hold only as 0 of 0. A ceiling that keeps all devices at rest counts as
+// met.
 func (r *Round) markEmpty(targets []Target) {
 	b := r.Board
 	for _, rep := range r.Result.Targets {
@@ -75,7 +76,7 @@ func (r *Round) markEmpty(targets []Target) {
 			(row.Sense == decide.AtMost && targets[i].Code != string(decide.TargetNotBinding)) {
 			continue
 		}
-		if why := r.ofNothing(row); why != "" {
+		if why := r.whyEmpty(row); why != "" {
 			targets[i].Code, targets[i].Why = TargetEmpty, why
 		}
 	}

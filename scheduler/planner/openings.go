@@ -18,14 +18,14 @@ import (
 // it displaces is mining, never a job. See DESIGN.md, Insertion.
 type Openings struct {
 	round   *Round
-	draw    []int64                      // by zone, with what was inserted since
-	classes []opening                    // as on the board
-	held    map[workload.TenantName]int  // devices of each tenant's jobs
-	elders  map[kinKey]workload.Rate     // jobs that wait, see peers: the best bid of them
-	owed    []workload.JobID             // see Owe
-	purse   map[workload.TenantName]dues // what is left of budgets
-	ridge   map[int]int64                // by zone of a site: the draw above which only a round may go
-	closed  bool                         // one of them did not fit
+	draw    []int64                            // by zone, with what was inserted since
+	classes []opening                          // as on the board
+	held    map[workload.TenantName]int        // devices of each tenant's jobs
+	elders  map[kinKey]workload.Rate           // jobs that wait, see peers: the best bid of them
+	owed    []workload.JobID                   // see Owe
+	purse   map[workload.TenantName]budgetCost // what is left of budgets
+	ridge   map[int]int64                      // by zone of a site: the draw above which only a round may go
+	closed  bool                               // one of them did not fit
 }
 
 // opening is what is left of one class: devices that stand together on a node and
@@ -52,11 +52,11 @@ func (o *opening) put(together []int) {
 // round's plan must not be carried out.
 func (r *Round) Openings(v *state.View) (o *Openings, fits bool) {
 	b := r.Board
-	o = &Openings{round: r, draw: slices.Clone(r.draw), classes: make([]opening, len(b.stock.classes)), held: map[workload.TenantName]int{}, elders: map[kinKey]workload.Rate{}, ridge: r.ridge(), purse: r.purse()}
+	o = &Openings{round: r, draw: slices.Clone(r.draw), classes: make([]opening, len(b.inventory.classes)), held: map[workload.TenantName]int{}, elders: map[kinKey]workload.Rate{}, ridge: r.peakLimits(), purse: r.remainingBudgets()}
 	for pos, id := range b.offering.jobs {
 		o.held[b.View.Jobs.At(id).Spec.Tenant] += len(r.Jobs[pos])
 	}
-	for tenant, n := range b.asides.outside { // sums: order does not matter
+	for tenant, n := range b.excluded.outside { // sums: order does not matter
 		o.held[tenant] += int(n)
 	}
 	off := map[int]bool{} // nodes of which gangs wait for whole shares
@@ -81,9 +81,9 @@ func (r *Round) Openings(v *state.View) (o *Openings, fits bool) {
 		if use.Kind == decide.UseJob {
 			continue
 		}
-		if d := v.Devices.At(b.stock.devices[i]); d.Assigned.Kind == workload.Training && d.Epoch > workload.Epoch(b.View.Index) { // inserted
+		if d := v.Devices.At(b.inventory.devices[i]); d.Assigned.Kind == workload.Training && d.Epoch > workload.Epoch(b.View.Index) { // inserted
 			o.held[d.Work.Tenant]++
-			zone, more := b.stock.classes[dev.Class].key.zone, d.Work.Watts-r.watts(i)
+			zone, more := b.inventory.classes[dev.Class].key.zone, d.Work.Watts-r.watts(i)
 			fits = fits && o.carries(zone, more) && o.held[d.Work.Tenant] <= b.limit(d.Work.Tenant)
 			o.add(zone, more)
 			continue
@@ -177,7 +177,7 @@ func (b *Board) coupled() bool {
 			return true
 		}
 	}
-	return b.floored()
+	return b.hasFloorRow()
 }
 
 // add notes that more is drawn in a zone and all above it.
@@ -240,8 +240,8 @@ func (o *Openings) Insert(v *state.View, arrived []workload.JobID, wall workload
 func (o *Openings) leave(spec workload.Spec) {
 	b, n := o.round.Board, widest(spec.Gang)
 	o.held[spec.Tenant] += n
-	for ci, c := range b.stock.classes {
-		if p := b.Policy.Profile(c.key.model); p != nil && p.Training != nil && b.stock.suits(spec, c) {
+	for ci, c := range b.inventory.classes {
+		if p := b.Policy.Profile(c.key.model); p != nil && p.Training != nil && b.inventory.suits(spec, c) {
 			o.classes[ci].kept += n
 			o.add(c.key.zone, int64(n)*max(market.MeterWatts(p.Training.Power, c.pue)-c.idle.Watts, 0))
 		}
@@ -256,18 +256,18 @@ const StageInserted = "inserted"
 // it on devices of one node there.
 func (o *Openings) place(v *state.View, j state.Job) (state.Start, bool) {
 	b, g := o.round.Board, j.Spec.Gang
-	if j.Reserved != nil || g.Elastic != nil || g.PerNode > 0 && g.PerNode < g.GPUs || len(j.CheckpointNodes) > 0 || len(b.failedOn(j)) > 0 || o.passes(&j) || b.calls.lingers(&j) {
+	if j.Reserved != nil || g.Elastic != nil || g.PerNode > 0 && g.PerNode < g.GPUs || len(j.CheckpointNodes) > 0 || len(b.failedOn(j)) > 0 || o.passes(&j) || b.calls.mayMissCall(&j) {
 		return state.Start{}, false
 	}
-	if _, waits := b.later.waits(&j); waits || o.held[j.Spec.Tenant]+g.GPUs > b.limit(j.Spec.Tenant) {
+	if _, waits := b.later.whyWait(&j); waits || o.held[j.Spec.Tenant]+g.GPUs > b.limit(j.Spec.Tenant) {
 		return state.Start{}, false
 	}
 	bid, flex := market.Bid(b.Policy, j.Spec), b.flexOf(j.Spec)
 	budget, bounded := o.purse[j.Spec.Tenant]
 	var places []offer
 	gain := func(f offer) workload.Rate { return f.money.Net() - b.values.others[f.class] }
-	for ci, c := range b.stock.classes {
-		if o.classes[ci].free-o.classes[ci].kept < g.GPUs || !b.stock.trains(j.Spec, c) || c.key.slow {
+	for ci, c := range b.inventory.classes {
+		if o.classes[ci].free-o.classes[ci].kept < g.GPUs || !b.inventory.trains(j.Spec, c) || c.key.slow {
 			continue
 		}
 		if _, kept := b.windows.room(&j, ci); kept != nil {
@@ -299,7 +299,7 @@ func (o *Openings) place(v *state.View, j state.Job) (state.Start, bool) {
 // ones stay whole.
 func (o *Openings) take(v *state.View, f offer) []state.Device {
 	b, c := o.round.Board, &o.classes[f.class]
-	zone := b.stock.classes[f.class].key.zone
+	zone := b.inventory.classes[f.class].key.zone
 	for n := f.width; n < len(c.of); n++ {
 		for last := len(c.of[n]) - 1; last >= 0; last = len(c.of[n]) - 1 {
 			together := c.of[n][last]
@@ -325,7 +325,7 @@ func (o *Openings) take(v *state.View, f offer) []state.Device {
 			c.free -= f.width
 			var on []state.Device
 			for _, i := range together[len(rest):] {
-				on = append(on, v.Devices.At(b.stock.devices[i]))
+				on = append(on, v.Devices.At(b.inventory.devices[i]))
 			}
 			c.put(rest)
 			return on
@@ -336,7 +336,7 @@ func (o *Openings) take(v *state.View, f offer) []state.Device {
 
 // stands reports whether a device is still what the round knew it to be.
 func (o *Openings) stands(v *state.View, i int) bool {
-	id := o.round.Board.stock.devices[i]
+	id := o.round.Board.inventory.devices[i]
 	was, d := o.round.Board.View.Devices.At(id), v.Devices.At(id)
 	_, closed := v.NodeClosed(v.Nodes.At(d.Node), v.Wall)
 	return !closed && d.Usable() && d.Leaving == 0 && d.Health == was.Health && d.Failures == was.Failures && d.Assigned.Kind != workload.Training

@@ -28,9 +28,9 @@ func mayHave(policy *config.Set, spec workload.Spec, d state.Device) bool {
 	return named || policy.Describes(d.Model)
 }
 
-// Parted turns a job's wish for a part into models: the smallest part of each card that is large
-// enough. A decision would take the largest, for which the job pays most. Where there is none the
-// job asks for a whole GPU, and found is false.
+// Parted turns a job's request for a part into models: the smallest sufficient part of each card. The decision
+// would otherwise pick the largest, for which the job pays most. If no part fits, the job asks for a whole GPU and
+// found is false.
 func (c *Capacity) Parted(spec workload.Spec) (_ workload.Spec, found bool) {
 	g := &spec.Gang
 	least := g.Part.Share
@@ -68,8 +68,8 @@ func (c *Capacity) Parted(spec workload.Spec) (_ workload.Spec, found bool) {
 	return spec, true
 }
 
-// onlyParts refuses a job that nothing but parts would fit, of which it gets none.
-func (c *Capacity) onlyParts(spec workload.Spec) *workload.Error {
+// refuseOnlyParts refuses a job that asks for whole GPUs where only parts fit.
+func (c *Capacity) refuseOnlyParts(spec workload.Spec) *workload.Error {
 	for _, group := range c.groups {
 		if state.Eligible(spec, group.kind) {
 			return workload.FieldErrorf(workload.Invalid, "gang.gpus", "the job asks for whole GPUs, and only parts fit, such as %s", group.kind.Model).
@@ -79,8 +79,8 @@ func (c *Capacity) onlyParts(spec workload.Spec) *workload.Error {
 	return nil
 }
 
-// undescribed says why a model has no profile.
-func undescribed(policy *config.Set, model workload.ModelName) workload.Reason {
+// whyNoProfile says why a model has no profile.
+func whyNoProfile(policy *config.Set, model workload.ModelName) workload.Reason {
 	figures := []workload.Figure{workload.Name("model", string(model))}
 	if part, is := workload.PartOf(model); is {
 		figures = append(figures, workload.Name("needs", "parts: true in DeviceProfile "+string(part.Card)))

@@ -5,8 +5,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// PayOf is what one calendar earns a site per hour at an instant, for its promise and for a call,
-// in the money of its contract. The plan and the books count the same, converted.
+// PayOf returns what one calendar pays a site per hour at an instant, for its promise and for a call, in the
+// contract's currency. The plan and the books count the same amounts after conversion.
 func PayOf(site, calendar config.Document, at workload.Instant) (promised, called workload.Rate) {
 	own := *calendar.Calendar
 	own.FX, calendar.Calendar = "", &own

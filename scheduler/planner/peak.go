@@ -11,50 +11,45 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A tariff may charge for the highest draw of a period. Up to the highest so far
-// power costs no more for it; each kW above costs the charge of the whole period, and
-// earns in the hours that pay until it ends. Spread over those the charge makes a kWh above
-// the line dearer, and the profit stays concave in the draw. So there are two
-// questions: under the line, as if it were a cap, or above it, with every kWh dearer
-// by that much and the line's worth of it given back. The price of the cap says which
-// one holds the answer: while a kW is worth no more than the charge, its proof holds
-// for all draws. Board asks the one that the standing draw suggests, Decide the other
-// where the answer asks for it. Neither sees the device or gang that exceeds the line
-// by a part of itself: small fleets are asked about that, too.
+// A tariff may charge for the peak draw of a period. Power up to the peak so far, the line, costs nothing extra.
+// Each kW above it costs the whole period's charge, and earns only in the profitable hours that remain. Spread
+// over those hours, the charge raises the price of a kWh above the line, and profit stays concave in the draw.
+// That gives two problems. One treats the line as a cap. The other raises the price of every kWh and refunds the
+// part below the line. The cap's shadow price says which has the optimum: while a kW is worth no more than the
+// charge, the first problem's proof holds for all draws. Board poses the one that the present draw suggests, and
+// Decide the other if the result points there. Neither sees a device or gang that straddles the line, so small
+// fleets try that too.
 
-// side is where a site's draw is looked for: beyond its highest so far, or up to it
-// and as much more as one device or gang may cross it by.
+// side selects the problem for a site: beyond the line, or below it with an allowance for one device or gang.
 type side struct {
 	beyond bool
-	across int64 // watts
+	across int64 // across is the allowance in watts.
 }
 
 const (
-	// fewDevices is the fleet up to which a single device or gang is worth asking
-	// about, crossings how often that is done.
-	fewDevices = 200
-	crossings  = 6
+	// fewDevices is the largest fleet for which straddling the line is tried, at most maxCrossings times.
+	fewDevices   = 200
+	maxCrossings = 6
 )
 
-// Peak is how a site stands to its highest draw of the period.
+// Peak is a site's position against its peak draw of the period.
 type Peak struct {
 	ledger.PeakTerms
-	Watts int64 // the highest draw so far, which may be repeated for nothing
-	// Micro is what each kWh above costs beyond its tariff now: a use that carries it earns
-	// the charge in the hours to come.
+	Watts int64 // Watts is the peak so far, which costs nothing to reach again.
+	// Micro is the present surcharge on each kWh above the peak. A use that can pay it earns the demand charge in the
+	// remaining hours.
 	Micro int64
 
-	worth int64 // what a kWh of such a use earns
-	line  int64 // up to this draw a kWh costs no more: Watts, or a higher draw that will earn its charge
-	steep int64 // what each kWh costs by which a device or gang crosses the line
-	open  bool  // it could be exceeded
+	worth int64 // worth is what a kWh of such a use earns.
+	line  int64 // No surcharge applies up to line: Watts, or a higher draw that will earn its charge.
+	steep int64 // steep is the surcharge on each kWh by which a device or gang straddles the line.
+	open  bool  // open says that the site could exceed the line.
 	side  side
-	root  int // zone of the site
+	root  int // root is the site's zone.
 	aside int64
 }
 
-// PeakTerms is what a site pays for its highest draw of the period that an instant
-// lies in, and of the next.
+// PeakTerms returns a site's demand charge for the period of an instant, and for the next period.
 func PeakTerms(set *config.Set, name workload.SiteName, at workload.Instant) [2]ledger.PeakTerms {
 	site := set.Site(name)
 	if site == nil {
@@ -103,7 +98,7 @@ func PeakPrice(t ledger.PeakTerms, now workload.Instant) int64 {
 	return min(workload.MulDiv(t.MicroPerKW, 1, max(hours, 1), workload.Up), maxEnergyMicro)
 }
 
-// addPeaks lets the highest draw of a period count where a site could exceed it.
+// addPeaks adds the demand charge to the problem for each site that could exceed its peak.
 func (eb *energyBuilder) addPeaks() {
 	eb.peaks = map[workload.SiteName]Peak{}
 	for _, name := range slices.Sorted(maps.Keys(eb.sites.byName)) {
@@ -113,29 +108,29 @@ func (eb *energyBuilder) addPeaks() {
 		}
 		p.line, p.steep = p.Watts, p.Micro
 		if charged && p.Counts(eb.Now) {
-			eb.shave(name, &p)
+			eb.shavePeak(name, &p)
 		}
 		if s, set := eb.terms.sides[name]; set {
 			p.side = s
 		}
-		if p.open = charged && p.Counts(eb.Now) && eb.stock.most(eb.problem, name, p.root)+p.aside > p.line; p.open {
-			eb.pose(name, p)
+		if p.open = charged && p.Counts(eb.Now) && eb.inventory.most(eb.problem, name, p.root)+p.aside > p.line; p.open {
+			eb.applyPeak(name, p)
 		}
 		eb.peaks[name] = p
 	}
 }
 
-// peak is how a site stands to its highest draw where a quota makes each kWh so much dearer.
-// charged is false where the draw decides nothing.
+// peak returns a site's position against its peak, given the quota's price per kWh. charged is false if the demand
+// charge does not affect the decision.
 func (eb *energyBuilder) peak(name workload.SiteName, quota int64) (p Peak, charged bool) {
 	root, ok := eb.zones.at[zoneKey{site: name}]
 	terms := PeakTerms(eb.Policy, name, eb.Now)[0]
 	if !ok || !terms.Charges() {
 		return p, false
 	}
-	p = Peak{PeakTerms: terms, root: root, aside: eb.aside(name), Micro: PeakPrice(terms, eb.Now)}
-	standing := eb.asides.standingWatts(name)
-	p.Watts = standing // of a charge that the book does not have yet
+	p = Peak{PeakTerms: terms, root: root, aside: eb.fixedWatts(name), Micro: PeakPrice(terms, eb.Now)}
+	standing := eb.excluded.standingWatts(name)
+	p.Watts = standing // This applies until the books know the period.
 	if eb.View.Book != nil {
 		if known := eb.View.Book.Peaks[name]; known.From == terms.From && known.Until == terms.Until {
 			p.Watts = known.Billed()
@@ -145,55 +140,55 @@ func (eb *energyBuilder) peak(name workload.SiteName, quota int64) (p Peak, char
 	if terms.MicroPerKW == 0 || eb.terms.rule.Myopic {
 		return p, false
 	}
-	if ahead, sees := eb.terms.sights[name]; sees {
+	if ahead, sees := eb.terms.forecasts[name]; sees {
 		p.worth = ahead.peak.Peak(terms.MicroPerKW, quota, p.Watts)
 		p.Micro = min(max(p.worth-ahead.future.Spans[0].Price-quota, 1), maxEnergyMicro)
 	}
 	return p, true
 }
 
-// shave lets miners give way in the busy hours of jobs. A miner that earns its charge in a whole month
-// does not earn it in those few hours, so the line is the draw that pays, and only jobs go beyond it.
-func (eb *energyBuilder) shave(name workload.SiteName, p *Peak) {
-	ahead, sees := eb.terms.sights[name]
+// shavePeak makes miners pause in the busy hours of jobs. A miner that earns its charge in a whole month does not
+// earn it in those few hours, so the line is the draw that pays, and only jobs exceed it.
+func (eb *energyBuilder) shavePeak(name workload.SiteName, p *Peak) {
+	ahead, sees := eb.terms.forecasts[name]
 	demands := eb.demands(name, p.Until)
 	if !sees || demands == nil {
 		return
 	}
 	quota := eb.quotas[name].MicroPerKWh
 	line, loses := ahead.peak.Line(demands, p.MicroPerKW, quota, p.Watts)
-	// A miner pauses as a whole, so a line that busy hours pass by a part of one would cost more than it saves.
+	// A miner pauses as a whole, so a line that busy hours exceed by a part of one would cost more than it saves.
 	step := int64(0)
 	for _, m := range eb.problem.Mining {
-		if c := eb.stock.classes[m.Class]; c.site == name {
+		if c := eb.inventory.classes[m.Class]; c.site == name {
 			step = max(step, m.WattsMeter-c.idle.Watts)
 		}
 	}
 	line = max(line, min(line+step/2, demands[len(demands)-1].Above(p.worth)), p.Watts)
-	p.line, p.side.beyond = line, eb.asides.standingWatts(name) > line
+	p.line, p.side.beyond = line, eb.excluded.standingWatts(name) > line
 	p.Micro = min(max(p.Micro, demands[0].BestMining()-ahead.future.Spans[0].Price-quota+1), maxEnergyMicro)
 	p.steep = min(max(p.Micro, loses), maxEnergyMicro)
 }
 
-// pose puts a site's question to the problem.
-func (eb *energyBuilder) pose(name workload.SiteName, p Peak) {
+// applyPeak caps a site at its line or raises its price, depending on the side.
+func (eb *energyBuilder) applyPeak(name workload.SiteName, p Peak) {
 	if !p.side.beyond {
-		eb.lower(p.root, p.line+p.side.across-p.aside)
+		eb.lowerCap(p.root, p.line+p.side.across-p.aside)
 		return
 	}
-	eb.raise(name, p.Micro)
+	eb.raisePrice(name, p.Micro)
 }
 
 // greatestStep is the most that one device or gang of a site adds to its draw.
 func (b *Board) greatestStep(site workload.SiteName) int64 {
 	step := int64(0)
 	for _, m := range b.Problem.Mining {
-		if c := b.stock.classes[m.Class]; c.site == site && !m.Banned {
+		if c := b.inventory.classes[m.Class]; c.site == site && !m.Banned {
 			step = max(step, m.WattsMeter-c.idle.Watts)
 		}
 	}
 	for _, o := range b.Problem.Offers {
-		if c := b.stock.classes[o.Class]; c.site == site {
+		if c := b.inventory.classes[o.Class]; c.site == site {
 			step = max(step, o.WattsMeter-o.Width*c.idle.Watts)
 		}
 	}
@@ -201,7 +196,7 @@ func (b *Board) greatestStep(site workload.SiteName) int64 {
 }
 
 // standingWatts is what a site's devices are ordered to draw now.
-func (as *asides) standingWatts(site workload.SiteName) int64 {
+func (as *excluded) standingWatts(site workload.SiteName) int64 {
 	sum := int64(0)
 	for _, id := range as.ids {
 		if as.View.Devices.Ref(id).Site == site {
@@ -211,29 +206,28 @@ func (as *asides) standingWatts(site workload.SiteName) int64 {
 	return sum
 }
 
-// Peaks are the sites that pay for their highest draw.
+// Peaks returns the sites that pay a demand charge.
 func (b *Board) Peaks() map[workload.SiteName]Peak { return b.energy.peaks }
 
-// crossed is what the problem leaves out of the charges, in micro per hour: above the
-// line the draw below it was charged, too, and under it nothing was, though the idle
-// draw alone may exceed it.
-func (e *energy) crossed() int64 {
+// peakCorrection corrects the problem's demand charges, in micro-units per hour. Beyond the line, the problem also
+// charged the draw below it. Below the line it charged nothing, though the idle draw alone may exceed it.
+func (e *energy) peakCorrection() int64 {
 	sum := int64(0)
-	for name, p := range e.peaks { // a sum: order does not matter
+	for name, p := range e.peaks { // Order does not matter for a sum.
 		if p.open && p.side.beyond {
 			sum += workload.MulDiv(p.Micro, p.line-p.aside, 1000, workload.Down)
 		} else if p.open && p.side.across == 0 {
-			sum -= workload.MulDiv(p.Micro, max(0, e.stock.idleWatts(name)+p.aside-p.line), 1000, workload.Up)
+			sum -= workload.MulDiv(p.Micro, max(0, e.inventory.idleWatts(name)+p.aside-p.line), 1000, workload.Up)
 		}
 	}
 	return sum
 }
 
-// missed is what the answer owes beyond what its question charged: above the line
-// where it stays below it after all, astride where it crosses it.
-func (r *Round) missed() int64 {
+// unchargedPeakCost returns what the plan owes beyond what its problem charged. That happens if it was solved
+// beyond the line but stays below, or if it straddles the line.
+func (r *Round) unchargedPeakCost() int64 {
 	sum := int64(0)
-	for _, p := range r.Board.energy.peaks { // a sum: order does not matter
+	for _, p := range r.Board.energy.peaks { // Order does not matter for a sum.
 		switch over := r.draw[p.root] + p.aside - p.line; {
 		case p.open && p.side.beyond && over < 0:
 			sum += workload.MulDiv(p.Micro, -over, 1000, workload.Up)
@@ -244,40 +238,40 @@ func (r *Round) missed() int64 {
 	return sum
 }
 
-// cross asks the other question of the sites whose answer points across the line,
-// and keeps the better answer.
-func (r *Round) cross(budget decide.Budget) *Round {
+// tryOtherSides solves the other side of the line for the sites whose result points there, and keeps the better
+// round.
+func (r *Round) tryOtherSides(budget decide.Budget) *Round {
 	if r = r.crossForTargets(budget); r.Result.Stage == decide.StageHeld {
-		return r // a price that moves ends the hold
+		return r // A change of price ends the hold.
 	}
-	few := len(r.Board.stock.devices) <= fewDevices
+	few := len(r.Board.inventory.devices) <= fewDevices
 	sides := map[workload.SiteName]side{}
 	for _, name := range slices.Sorted(maps.Keys(r.Board.energy.peaks)) {
 		p := r.Board.energy.peaks[name]
 		switch {
 		case !p.open:
 		case few:
-			r = r.better(r.asked(map[workload.SiteName]side{name: {beyond: !p.side.beyond}}, budget))
-			for most, n := r.Board.greatestStep(name), 0; most > 0 && n < crossings; n++ {
-				o := r.asked(map[workload.SiteName]side{name: {across: most}}, budget)
+			r = r.better(r.decideWithSides(map[workload.SiteName]side{name: {beyond: !p.side.beyond}}, budget))
+			for most, n := r.Board.greatestStep(name), 0; most > 0 && n < maxCrossings; n++ {
+				o := r.decideWithSides(map[workload.SiteName]side{name: {across: most}}, budget)
 				most = o.draw[p.root] + p.aside - p.line - 1
 				r = r.better(o)
 			}
-		case r.points(p):
+		case r.favoursOtherSide(p):
 			sides[name] = side{beyond: !p.side.beyond}
 		}
 	}
 	if len(sides) > 0 {
-		r = r.better(r.asked(sides, budget))
+		r = r.better(r.decideWithSides(sides, budget))
 	}
 	return r
 }
 
-// crossForTargets goes beyond the lines where that brings a missed target closer. A line is a
-// matter of money, and targets go before money.
+// crossForTargets exceeds the lines if that brings a missed target closer. A line only saves money, and targets
+// come before money.
 func (r *Round) crossForTargets(budget decide.Budget) *Round {
 	sides := map[workload.SiteName]side{}
-	for name, p := range r.Board.energy.peaks { // a set: order does not matter
+	for name, p := range r.Board.energy.peaks { // Order does not matter for a set.
 		if p.open && !p.side.beyond {
 			sides[name] = side{beyond: true}
 		}
@@ -285,7 +279,7 @@ func (r *Round) crossForTargets(budget decide.Budget) *Round {
 	if len(sides) == 0 || !slices.ContainsFunc(r.Result.Targets, func(t decide.TargetReport) bool { return t.Short > 0 }) {
 		return r
 	}
-	if o := r.asked(sides, budget); o.compareShort(r) < 0 {
+	if o := r.decideWithSides(sides, budget); o.compareShort(r) < 0 {
 		return o
 	}
 	return r
@@ -315,9 +309,8 @@ func (r *Round) better(o *Round) *Round {
 	return r
 }
 
-// points reports whether the answer to one question says that the other has a
-// better one.
-func (r *Round) points(p Peak) bool {
+// favoursOtherSide reports whether the result suggests a better plan on the other side of the line.
+func (r *Round) favoursOtherSide(p Peak) bool {
 	if p.side.beyond {
 		return r.draw[p.root]+p.aside < p.line
 	}
@@ -329,12 +322,12 @@ func (r *Round) points(p Peak) bool {
 	return false
 }
 
-// asked is the round's answer where some sites are asked about another side.
-func (r *Round) asked(sides map[workload.SiteName]side, budget decide.Budget) *Round {
+// decideWithSides solves the round again with other sides for some sites.
+func (r *Round) decideWithSides(sides map[workload.SiteName]side, budget decide.Budget) *Round {
 	b := r.Board
 	t := b.terms
 	t.sides = maps.Clone(sides)
-	for name, p := range b.energy.peaks { // a set: order does not matter
+	for name, p := range b.energy.peaks { // Order does not matter for a set.
 		if _, changed := sides[name]; !changed {
 			t.sides[name] = p.side
 		}
@@ -343,16 +336,16 @@ func (r *Round) asked(sides map[workload.SiteName]side, budget decide.Budget) *R
 	return o
 }
 
-// tooHigh says that a use which draws so much more per device would raise the
-// highest draw of the period by more than it gains, if that is what stops it.
-func (r *Round) tooHigh(ci int, more int64, gain workload.Rate) ([]workload.Figure, bool) {
+// whyPeakTooHigh reports whether the demand charge blocks a use that draws more watts per device: the higher peak
+// would cost more than the use gains.
+func (r *Round) whyPeakTooHigh(ci int, more int64, gain workload.Rate) ([]workload.Figure, bool) {
 	b := r.Board
-	p, ok := b.energy.peaks[b.stock.classes[ci].site]
+	p, ok := b.energy.peaks[b.inventory.classes[ci].site]
 	if !ok || !p.open || more <= 0 || r.draw[p.root]+p.aside+more <= p.line {
 		return nil, false
 	}
 	cost := workload.Rate(workload.MulDiv(p.Micro, more, 1000, workload.Up))
-	if p.side.beyond && cost < gain { // something else stops it
+	if p.side.beyond && cost < gain { // Something else blocks it.
 		return nil, false
 	}
 	return p.figures(), true
@@ -362,8 +355,8 @@ func (p Peak) figures() []workload.Figure {
 	return []workload.Figure{workload.Power("highest draw so far", p.Watts), workload.Price("each kWh above costs", p.Micro), workload.When("until", p.Until)}
 }
 
-// peakCost is what a site's highest draw costs per hour if it draws so much, as the
-// ledger books it: what is owed and not booked yet, over what is left of the period.
+// peakCost returns a site's demand charge per hour at a given draw. Like the ledger, it spreads what is owed and
+// not yet booked over the rest of the period.
 func (e *energy) peakCost(name workload.SiteName, watts int64) workload.Rate {
 	p, ok := e.peaks[name]
 	if !ok {
@@ -382,19 +375,18 @@ func (e *energy) peakCost(name workload.SiteName, watts int64) workload.Rate {
 	return workload.Rate(workload.MulDiv(owed, workload.HourMillis, max(int64(p.Until-e.Now), workload.HourMillis), workload.Up))
 }
 
-// peakOf is what a steady draw would cost per hour in a whole period.
-func (e *energy) peakOf(name workload.SiteName, watts int64) workload.Rate {
+// steadyPeakCost returns the demand charge per hour of a draw that lasts a whole period.
+func (e *energy) steadyPeakCost(name workload.SiteName, watts int64) workload.Rate {
 	p := e.peaks[name]
 	return workload.Rate(workload.MulDiv(int64(p.Owes(watts)+p.Fixed), workload.HourMillis, max(int64(p.Until-p.From), 1), workload.Up))
 }
 
-// ridge is, by zone of a site, the draw up to which arrivals change nothing about its
-// highest.
-func (r *Round) ridge() map[int]int64 {
+// peakLimits returns, for each site's zone, the draw up to which new jobs do not change the peak.
+func (r *Round) peakLimits() map[int]int64 {
 	var out map[int]int64
-	for _, p := range r.Board.energy.peaks { // a map again: order does not matter
+	for _, p := range r.Board.energy.peaks { // Order does not matter for a map.
 		if !p.open || p.side == (side{}) {
-			continue // the cap holds
+			continue // The zone's cap already enforces the line.
 		}
 		if out == nil {
 			out = map[int]int64{}

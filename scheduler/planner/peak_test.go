@@ -95,7 +95,7 @@ func TestPeaksAreWeighedExactly(t *testing.T) {
 		// What starts is charged for nothing here: no profile names a warm-up.
 		// A standing plan is held while its proven gap is small, on either side of the line.
 		held := int64(0)
-		for _, r := range []*Round{w.round, w.round.asked(map[workload.SiteName]side{"north": {beyond: true}}, decide.Budget{})} {
+		for _, r := range []*Round{w.round, w.round.decideWithSides(map[workload.SiteName]side{"north": {beyond: true}}, decide.Budget{})} {
 			if r.Result.Stage == decide.StageHeld {
 				held = max(held, r.Result.GapMicroPerHour)
 			}

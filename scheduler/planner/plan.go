@@ -27,7 +27,7 @@ type Round struct {
 // settle maps the counts of an answer to devices.
 func (b *Board) settle(result decide.Result) *Round {
 	r := &Round{Board: b, Result: result, Jobs: make([][]int, len(b.offering.jobs))}
-	r.Placed, _ = solve.Place(b.Inventory, b.onSeats(b.placement(), result.Plan), &b.Problem, result.Plan)
+	r.Placed, _ = solve.Place(b.Inventory, b.placeOnReserved(b.placement(), result.Plan), &b.Problem, result.Plan)
 	for i, use := range r.Placed.Uses {
 		if use.Kind == decide.UseJob {
 			job := b.offering.offers[use.Index].job
@@ -43,7 +43,7 @@ func (r *Round) drawn() []int64 {
 	b := r.Board
 	draw := make([]int64, len(b.zones.list))
 	for i := range r.Placed.Uses {
-		draw[b.stock.classes[b.Inventory.Devices[i].Class].key.zone] += r.watts(i)
+		draw[b.inventory.classes[b.Inventory.Devices[i].Class].key.zone] += r.watts(i)
 	}
 	for z := len(draw) - 1; z >= 0; z-- { // a parent stands before its children
 		if up := b.Problem.Zones[z].Parent; up != decide.None {
@@ -62,7 +62,7 @@ const QuickFleet = 2_000
 // time; the round after it improves on that in full. From a warm start the full
 // round is as fast.
 func (b *Board) Budget(w *solve.Warm) decide.Budget {
-	if w == nil && len(b.stock.devices) > QuickFleet && slices.ContainsFunc(b.Problem.Jobs, func(j decide.Job) bool { return j.Arrived }) {
+	if w == nil && len(b.inventory.devices) > QuickFleet && slices.ContainsFunc(b.Problem.Jobs, func(j decide.Job) bool { return j.Arrived }) {
 		return solve.Quick
 	}
 	return decide.Budget{}
@@ -70,12 +70,12 @@ func (b *Board) Budget(w *solve.Warm) decide.Budget {
 
 // placement is what the inventory is ordered to do now.
 func (b *Board) placement() decide.Placement {
-	uses := make([]decide.Use, len(b.stock.devices))
+	uses := make([]decide.Use, len(b.inventory.devices))
 	cellOf := map[classOption]int{}
 	for i, c := range b.mining.cells {
 		cellOf[classOption{c.class, c.option.ID}] = i
 	}
-	for i, d := range b.stock.states {
+	for i, d := range b.inventory.states {
 		uses[i] = decide.Use{Kind: decide.UseParked, Index: decide.None}
 		switch d.Assigned.Kind {
 		case workload.Mining:
@@ -107,7 +107,7 @@ func (r *Round) watts(i int) int64 {
 	case decide.UseJob:
 		return b.Problem.Offers[use.Index].WattsMeter / b.Problem.Offers[use.Index].Width
 	}
-	return b.stock.classes[b.Inventory.Devices[i].Class].idle.Watts
+	return b.inventory.classes[b.Inventory.Devices[i].Class].idle.Watts
 }
 
 type classOption struct {
@@ -157,7 +157,7 @@ func (r *Round) addStops(p *state.Plan) map[workload.DeviceID]int {
 		a, _ := b.View.Jobs.At(id).Current()
 		group := len(p.Stops) + 1
 		why := workload.Why(workload.CodePreempted, workload.RateOf("bid", market.Bid(b.Policy, b.View.Jobs.At(id).Spec)))
-		if c := b.stock.classes[b.offering.offers[b.Problem.Jobs[pos].Current].class]; c.key.noTrain {
+		if c := b.inventory.classes[b.offering.offers[b.Problem.Jobs[pos].Current].class]; c.key.noTrain {
 			why = c.by
 		}
 		p.Stops = append(p.Stops, state.Stop{Group: group, Job: id, Attempt: a.Number, Reason: why})
@@ -176,13 +176,13 @@ func (r *Round) addStops(p *state.Plan) map[workload.DeviceID]int {
 			}
 		}
 	}
-	b.asides.addEnds(p)
+	b.excluded.addEnds(p)
 	return groups
 }
 
 // addEnds stops the jobs that end whatever is decided. They stand in no group: nothing
 // that takes the devices may hinder it.
-func (as *asides) addEnds(p *state.Plan) {
+func (as *excluded) addEnds(p *state.Plan) {
 	for _, id := range as.active {
 		if why, ends := as.ends[id]; ends {
 			a, _ := as.View.Jobs.At(id).Current()
@@ -194,12 +194,12 @@ func (as *asides) addEnds(p *state.Plan) {
 func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
 	b := r.Board
 	known := map[reasonKey]workload.Reason{}
-	for i, id := range b.stock.devices {
+	for i, id := range b.inventory.devices {
 		use := r.Placed.Uses[i]
 		if use.Kind == decide.UseJob {
 			continue
 		}
-		d := *b.stock.states[i]
+		d := *b.inventory.states[i]
 		want, work := b.useOf(i, use)
 		key := r.keyOf(i, d, use)
 		why, ok := known[key]
@@ -219,15 +219,15 @@ func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
 			p.Reasons = append(p.Reasons, state.DeviceReason{Device: id, Epoch: d.Epoch, Reason: why})
 		}
 	}
-	b.asides.addForced(p)
+	b.excluded.addForced(p)
 	for _, id := range b.ids {
-		if !b.asides.has(id) {
+		if !b.excluded.has(id) {
 			continue
 		}
 		d := b.View.Devices.At(id)
-		why, forced := b.asides.forced[id]
+		why, forced := b.excluded.forced[id]
 		if !forced {
-			if why, forced = b.asides.fixed[id]; !forced || b.asides.mates[id] {
+			if why, forced = b.excluded.fixed[id]; !forced || b.excluded.mates[id] {
 				continue
 			}
 		} else if d.Assigned.Kind != workload.Parked {
@@ -238,7 +238,7 @@ func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
 }
 
 // addForced parks what must park whatever is decided.
-func (as *asides) addForced(p *state.Plan) {
+func (as *excluded) addForced(p *state.Plan) {
 	for _, id := range as.ids {
 		why, forced := as.forced[id]
 		if !forced {
@@ -253,7 +253,7 @@ func (as *asides) addForced(p *state.Plan) {
 
 // note records why a device that is not moved does what it does.
 func (r *Round) note(p *state.Plan, d state.Device, why workload.Reason) {
-	if d.Reason.Code == workload.CodeNew && r.Board.asides.frozen[d.ID] {
+	if d.Reason.Code == workload.CodeNew && r.Board.excluded.frozen[d.ID] {
 		return // nothing is decided: what it does by itself goes on
 	}
 	if tellsOtherwise(d.Reason, why) {
@@ -263,13 +263,13 @@ func (r *Round) note(p *state.Plan, d state.Device, why workload.Reason) {
 
 // useOf translates a use back into names, with the work it comes to.
 func (b *Board) useOf(i int, use decide.Use) (workload.Use, state.Work) {
-	c := b.stock.classes[b.Inventory.Devices[i].Class]
+	c := b.inventory.classes[b.Inventory.Devices[i].Class]
 	if use.Kind != decide.UseMining {
 		return workload.Use{Kind: workload.Parked}, state.Work{Watts: c.idle.Watts}
 	}
 	cell := b.mining.cells[use.Index]
 	option := cell.option
-	if menu := b.stock.units[i].menu; menu.key.pools != c.pools { // Other choices fail on this device.
+	if menu := b.inventory.units[i].menu; menu.key.pools != c.pools { // Other choices fail on this device.
 		if own, ok := menu.option(option.ID); ok {
 			option.Miner, option.Pool = own.Miner, own.Pool
 			option.Hash = market.AfterFees(b.Policy, own.Pool, own.Miner, option.Hashrate)
@@ -297,7 +297,7 @@ func (r *Round) addStarts(p *state.Plan, groups map[workload.DeviceID]int) {
 		o := b.offering.offers[f]
 		st := state.Start{Job: id, Reason: r.whyTrains(f)}
 		for _, i := range r.Jobs[pos] {
-			dev := b.stock.devices[i]
+			dev := b.inventory.devices[i]
 			if g := groups[dev]; g > 0 {
 				st.Group = merge(p, groups, st.Group, g)
 			}

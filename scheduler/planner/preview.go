@@ -39,7 +39,7 @@ type PreviewMove struct {
 // has not heard yet. Both are what comes out once nothing is too new to move.
 func PlanChange(v *state.View, changed *config.Set, ahead Ahead, now, wall workload.Instant) Preview {
 	before := compose(reprice(v, v.Policy, now), v.Policy, now, wall, terms{later: true})
-	then, _ := ahead.view(v, changed, now, now)
+	then, _ := ahead.viewAt(v, changed, now, now)
 	after := compose(then, changed, now, wall, terms{later: true})
 	p := Preview{}
 	var warm *solve.Warm
@@ -61,7 +61,7 @@ func PlanChange(v *state.View, changed *config.Set, ahead Ahead, now, wall workl
 func (r *Round) stops(id workload.JobID) bool {
 	b := r.Board
 	pos, on := b.offering.jobAt[id]
-	_, ends := b.asides.ends[id]
+	_, ends := b.excluded.ends[id]
 	return ends || on && b.Problem.Jobs[pos].Current != decide.None && len(r.Jobs[pos]) == 0
 }
 
@@ -71,7 +71,7 @@ func (p *Preview) priceTargets(v *state.View, changed *config.Set, ahead Ahead, 
 	p.Targets = p.After.Targets()
 	b := p.After.Board
 	names, alone := editedTargets(v.Policy, changed)
-	if len(names) == 0 || len(b.stock.devices) > costLimit {
+	if len(names) == 0 || len(b.inventory.devices) > costLimit {
 		return
 	}
 	var s *Trial
@@ -84,7 +84,7 @@ func (p *Preview) priceTargets(v *state.View, changed *config.Set, ahead Ahead, 
 			t.Price(p.Cost)
 			continue
 		case s == nil:
-			s = try(b.View, changed, b.Now, b.Wall, warm, names)
+			s = runTrial(b.View, changed, b.Now, b.Wall, warm, names)
 		}
 		t.Price(s.Cost(t.Name))
 	}
@@ -116,7 +116,7 @@ func (p *Preview) countMoves(v *state.View) {
 	counts := map[place]int{}
 	for _, id := range v.DeviceIDs() {
 		d := v.Devices.At(id)
-		from, to, now := p.Before.uses(id), p.After.uses(id), d.Assigned
+		from, to, now := p.Before.plannedUse(id), p.After.plannedUse(id), d.Assigned
 		now.Rank = 0
 		switch m := (place{d.Site, d.Hall, PreviewMove{Model: d.Model, From: from, To: to}}); {
 		case from != to:
@@ -232,7 +232,7 @@ func (r *Round) Targets() []Target {
 		}
 	}
 	slices.SortFunc(out, func(a, b Target) int { return cmp.Compare(a.Name, b.Name) })
-	r.nameRivals(out)
+	r.markConflicts(out)
 	r.markEmpty(out)
 	return out
 }
@@ -241,7 +241,7 @@ func (r *Round) Targets() []Target {
 func (r *Round) addCeiling(t *Target, row int) {
 	b := r.Board
 	tenant := b.Problem.Rows[row].Tenant
-	has, all := b.asides.outside[b.tenants[tenant]], int64(0)
+	has, all := b.excluded.outside[b.tenants[tenant]], int64(0)
 	for pos, f := range r.Result.Plan.Jobs {
 		if f != decide.None && b.Problem.Jobs[pos].Tenant == tenant {
 			has += b.Problem.Offers[f].Width

@@ -34,12 +34,12 @@ func powerStep(capW int64) int64 {
 // Fleets too large to decide again while a person waits have none.
 func (r *Round) PowerPrices(class int) []PowerPrice {
 	b := r.Board
-	if len(b.stock.devices) > whatIfLimit {
+	if len(b.inventory.devices) > whatIfLimit {
 		return nil
 	}
 	var out []PowerPrice
 	for _, bind := range r.Result.Binding {
-		if bind.Scope != "zone" || class >= 0 && !b.zones.below(b.stock.classes[class].key.zone, bind.Index) {
+		if bind.Scope != "zone" || class >= 0 && !b.zones.below(b.inventory.classes[class].key.zone, bind.Index) {
 			continue
 		}
 		asked := r.Result
@@ -90,7 +90,7 @@ func (r *Round) limits(rep decide.TargetReport) []string {
 			out = append(out, "Cluster.maxMoves")
 		}
 	}
-	if slices.ContainsFunc(b.Inventory.Devices, func(d decide.Device) bool { return d.Dwell && b.sees(b.Problem.Rows[rep.Row], d.Class) }) {
+	if slices.ContainsFunc(b.Inventory.Devices, func(d decide.Device) bool { return d.Dwell && b.inRowScope(b.Problem.Rows[rep.Row], d.Class) }) {
 		out = append(out, "Cluster.minDwell")
 	}
 	if classes > 0 {

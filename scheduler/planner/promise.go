@@ -8,41 +8,40 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A site that has promised the grid to draw less when it is called earns for the
-// promise, called or not, for as long as its calendar holds. What it promised is the
-// part of its cap above the bound. And it has to be able to keep it: jobs that take
-// longer to save themselves than the notice gives may draw no more together than the
-// bound, unless they certainly end before the window.
+// A site may promise the grid to draw less when called. It is paid for the promise while its calendar holds,
+// called or not. The promised power is its cap less the bound. The site must be able to keep the promise: jobs
+// that need longer to save than the notice allows may together draw no more than the bound, unless they are sure
+// to end before the window.
 
-// Promise is one calendar's for a site.
+// Promise is what a site has promised under one calendar.
 type Promise struct {
 	Calendar string
-	Watts    int64 // by which the site stays below its cap when it is called
+	Watts    int64 // A call keeps the site this far below its cap.
 	Rate     workload.Rate
-	// From and Until are of the window that is open or comes next.
+	// From and Until bound the present or next window.
 	From, Until workload.Instant
 }
 
 const yearMillis = 365 * 24 * workload.HourMillis
 
-// Promises are those that a site is paid for at an instant, by a policy that is converted
-// (state.Acting).
+// Promises returns the promises that a site is paid for at an instant. The policy must be converted to the
+// accounting currency (state.Acting).
 func Promises(set *config.Set, name workload.SiteName, at workload.Instant) []Promise {
 	var out []Promise
-	promises(set, name, at, func(p Promise, c *config.Calendar) {
+	forEachPromise(set, name, at, func(p Promise, c *config.Calendar) {
 		p.From, p.Until = nextWindow(c, set.Site(name), at)
 		out = append(out, p)
 	})
 	return out
 }
 
-// Promised is what they earn together.
+// Promised returns what a site's promises earn together.
 func Promised(set *config.Set, name workload.SiteName, at workload.Instant) (sum workload.Rate) {
-	promises(set, name, at, func(p Promise, _ *config.Calendar) { sum += p.Rate })
+	forEachPromise(set, name, at, func(p Promise, _ *config.Calendar) { sum += p.Rate })
 	return sum
 }
 
-func promises(set *config.Set, name workload.SiteName, at workload.Instant, visit func(Promise, *config.Calendar)) {
+func forEachPromise(set *config.Set, name workload.SiteName, at workload.Instant, visit func(Promise, *config.Calendar)) {
 	site := set.Site(name)
 	for d := range set.OfKind(config.KindCalendar) {
 		c := d.Calendar
@@ -51,7 +50,7 @@ func promises(set *config.Set, name workload.SiteName, at workload.Instant, visi
 		}
 		bound, bounded := c.Bound(site)
 		if !bounded || site.Power.Cap <= bound {
-			continue // what it would free is not known
+			continue // The freed power is unknown.
 		}
 		p := Promise{Calendar: d.Name, Watts: site.Power.Cap - bound}
 		p.Rate = workload.Rate(workload.MulDiv(workload.MulDiv(c.Credit.Micro, p.Watts, 1_000_000, workload.Down), workload.HourMillis, yearMillis, workload.Down))
@@ -65,7 +64,7 @@ type callPay struct {
 	rate workload.Rate
 }
 
-// callPays lists those near the time between two instants.
+// callPays lists the paid calls in or near a period.
 func callPays(set *config.Set, name workload.SiteName, from, until workload.Instant) []callPay {
 	site := set.Site(name)
 	var out []callPay
@@ -95,13 +94,13 @@ func paidAt(pays []callPay, at workload.Instant) (sum workload.Rate) {
 
 // gridPay is what promises and calls earn per hour, whatever the devices do.
 func (s *sites) gridPay() (sum workload.Rate) {
-	for name := range s.byName { // a sum: order does not matter
+	for name := range s.byName { // Order does not matter for a sum.
 		sum += Promised(s.Policy, name, s.Now) + paidAt(callPays(s.Policy, name, s.Now, s.Now), s.Now)
 	}
 	return sum
 }
 
-// nextWindow is when a calendar holds next, or does already; zero where it never will.
+// nextWindow returns a calendar's present or next window, or zeros if there is none.
 func nextWindow(c *config.Calendar, site *config.Site, at workload.Instant) (from, until workload.Instant) {
 	from = at
 	if !c.ActiveAt(at, site.Location()) {
@@ -115,15 +114,15 @@ func nextWindow(c *config.Calendar, site *config.Site, at workload.Instant) (fro
 	return from, until
 }
 
-// call is a promise with a notice, as it bounds the jobs that a site may start.
+// call is a promise with a notice period, which limits the jobs that a site may start.
 type call struct {
 	calendar string
 	boundW   int64
-	from     workload.Instant // when the draw has to be down
-	inTime   workload.Instant // ms that a stop may take after the grid has called
+	from     workload.Instant // The draw must be down by then.
+	inTime   workload.Instant // A stop may take this many milliseconds after the call.
 }
 
-// callsAhead are the windows for which a site has to be ready.
+// callsAhead lists the calls for which a site has to be ready.
 func (b *base) callsAhead(name workload.SiteName, site *config.Site) []call {
 	var out []call
 	for d := range b.Policy.OfKind(config.KindCalendar) {
@@ -140,8 +139,8 @@ func (b *base) callsAhead(name workload.SiteName, site *config.Site) []call {
 	return out
 }
 
-// slow reports whether a job could still run, and not stop in time, when a call comes.
-func (b *base) slow(j *state.Job, c call) bool {
+// stopsTooSlowly reports whether a job could still be running at a call, and could not stop in time.
+func (b *base) stopsTooSlowly(j *state.Job, c call) bool {
 	grace := j.Grace(b.Cluster.MaxGrace)
 	if a, ok := j.Current(); ok && j.Phase == workload.Active {
 		grace = j.StopGrace(a, b.Cluster.MaxGrace)
@@ -152,24 +151,24 @@ func (b *base) slow(j *state.Job, c call) bool {
 	return j.Spec.Limits.Time == 0 || b.Now+runLeft(j, b.Wall)+workload.Instant(startMargin.Milliseconds()) > c.from
 }
 
-// lingers reports whether a job might not stop in time for some site's call, so that
-// only a round may start it.
-func (cs *calls) lingers(j *state.Job) bool {
-	for _, list := range cs.bySite { // any of them: order does not matter
-		if slices.ContainsFunc(list, func(l ahead) bool { return cs.slow(j, l.call) }) {
+// mayMissCall reports whether a job might not stop in time for some site's call. Only a round may start such a
+// job.
+func (cs *calls) mayMissCall(j *state.Job) bool {
+	for _, list := range cs.bySite { // Any match will do, so order does not matter.
+		if slices.ContainsFunc(list, func(l pendingCall) bool { return cs.stopsTooSlowly(j, l.call) }) {
 			return true
 		}
 	}
 	return false
 }
 
-// stuck is what a site would draw in spite of a call: what rests, and jobs that do not
-// stop in time.
-func (cs *calls) stuck(site workload.SiteName, c call) int64 {
-	sum := cs.stock.idleWatts(site)
+// unstoppableWatts returns what a site would draw despite a call: its idle draw, and the jobs that cannot stop in
+// time.
+func (cs *calls) unstoppableWatts(site workload.SiteName, c call) int64 {
+	sum := cs.inventory.idleWatts(site)
 	for _, id := range cs.active {
 		j := cs.View.Jobs.At(id)
-		if !cs.slow(&j, c) {
+		if !cs.stopsTooSlowly(&j, c) {
 			continue
 		}
 		a, _ := j.Current()
@@ -182,12 +181,12 @@ func (cs *calls) stuck(site workload.SiteName, c call) int64 {
 	return sum
 }
 
-// unready says why a job may not start on a class: with it the site could not keep a
-// promise. draw is what its devices draw together.
-func (cs *calls) unready(j *state.Job, ci int, draw int64, width int) (workload.Reason, bool) {
-	c := cs.stock.classes[ci]
+// whyBreaksPromise reports whether starting a job on a class would keep the site from honouring a promise. draw is
+// the total of the job's devices.
+func (cs *calls) whyBreaksPromise(j *state.Job, ci int, draw int64, width int) (workload.Reason, bool) {
+	c := cs.inventory.classes[ci]
 	for _, l := range cs.bySite[c.site] {
-		if !cs.slow(j, l.call) {
+		if !cs.stopsTooSlowly(j, l.call) {
 			continue
 		}
 		if more := draw - int64(width)*c.idle.Watts; l.stuck+more > l.boundW {
@@ -198,8 +197,8 @@ func (cs *calls) unready(j *state.Job, ci int, draw int64, width int) (workload.
 	return workload.Reason{}, false
 }
 
-// ahead is a call with what the site could not stop in time already.
-type ahead struct {
+// pendingCall is a call with the draw that the site already could not stop in time.
+type pendingCall struct {
 	call
 	stuck int64
 }
@@ -207,37 +206,38 @@ type ahead struct {
 // calls are the windows for which sites have to be ready for the grid.
 type calls struct {
 	*base
-	stock *stock
+	inventory *inventory
 
-	bySite map[workload.SiteName][]ahead
+	bySite map[workload.SiteName][]pendingCall
 }
 
-func newCalls(in *base, s *stock) *calls {
-	cs := &calls{base: in, stock: s, bySite: map[workload.SiteName][]ahead{}}
+func newCalls(in *base, s *inventory) *calls {
+	cs := &calls{base: in, inventory: s, bySite: map[workload.SiteName][]pendingCall{}}
 	for d := range in.Policy.OfKind(config.KindSite) {
 		name := workload.SiteName(d.Name)
 		for _, c := range in.callsAhead(name, d.Site) {
-			cs.bySite[name] = append(cs.bySite[name], ahead{c, cs.stuck(name, c)})
+			cs.bySite[name] = append(cs.bySite[name], pendingCall{c, cs.unstoppableWatts(name, c)})
 		}
 	}
 	return cs
 }
 
-// unkept finds the queued jobs that the round would start though they could not stop
-// in time together: the strongest start.
-func (r *Round) unkept() map[workload.JobID]workload.Reason {
+// jobsBreakingPromises finds the starting jobs that must wait because together they could not stop in time for a
+// call. The strongest claims start.
+func (r *Round) jobsBreakingPromises() map[workload.JobID]workload.Reason {
 	b := r.Board
 	if len(b.calls.bySite) == 0 {
 		return nil
 	}
 	out := map[workload.JobID]workload.Reason{}
-	more := map[string]int64{} // by site and calendar
-	for _, pos := range r.starting() {
+	more := map[string]int64{} // The key is the site and the calendar.
+	for _, pos := range r.startingJobs() {
 		j, o := b.View.Jobs.At(b.offering.jobs[pos]), b.offering.offers[r.Placed.Uses[r.Jobs[pos][0]].Index]
-		c := b.stock.classes[o.class]
+		c := b.inventory.classes[o.class]
 		draw := (o.money.Watts - c.idle.Watts) * int64(o.width)
 		for _, l := range b.calls.bySite[c.site] {
-			if key := string(c.site) + "/" + l.calendar; b.slow(&j, l.call) {
+			if b.stopsTooSlowly(&j, l.call) {
+				key := string(c.site) + "/" + l.calendar
 				if more[key] += draw; l.stuck+more[key] > l.boundW {
 					more[key] -= draw
 					out[j.ID] = workload.Why(workload.CodeNotice, workload.Name("calendar", l.calendar), workload.When("from", l.from),

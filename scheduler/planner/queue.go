@@ -95,7 +95,7 @@ func (l *lineup) add(in *base, j *state.Job) {
 // could start if every device it may use were free, and of all kinds no more
 // than a decision can weigh in good time, the strongest first but each kind once
 // before any kind twice.
-func newQueue(in *base, waiting lineup, as *asides, s *stock) *queue {
+func newQueue(in *base, waiting lineup, as *excluded, s *inventory) *queue {
 	q := &queue{base: in, kins: waiting.kins, topBid: waiting.topBid}
 	q.addGuarantees()
 	for i := range q.kins {
@@ -114,7 +114,7 @@ func newQueue(in *base, waiting lineup, as *asides, s *stock) *queue {
 	return q
 }
 
-func (q *queue) ask(as *asides, s *stock) {
+func (q *queue) ask(as *excluded, s *inventory) {
 	q.kinAt, q.claims = map[workload.JobID]int{}, map[workload.JobID]claim{}
 	left := maxAsked
 	for i := range q.kins {
@@ -157,7 +157,7 @@ func (q *queue) ask(as *asides, s *stock) {
 
 // couldStart is how many of a kind the devices that no protected job holds
 // could carry, each class on its own.
-func (q *queue) couldStart(k *kin, s *stock, open []int) int {
+func (q *queue) couldStart(k *kin, s *inventory, open []int) int {
 	n, width := 0, max(narrowest(k.spec.Gang), 1)
 	for ci, c := range s.classes {
 		if s.trains(k.spec, c) {
@@ -172,7 +172,7 @@ func (q *queue) couldStart(k *kin, s *stock, open []int) int {
 
 // openDevices counts by class the devices that a queued job could have: all but
 // those of jobs that nothing may preempt now.
-func (q *queue) openDevices(as *asides, s *stock) []int {
+func (q *queue) openDevices(as *excluded, s *inventory) []int {
 	open := make([]int, len(s.classes))
 	for i, c := range s.classes {
 		open[i] = len(c.devices)

@@ -35,8 +35,8 @@ func (eb *energyBuilder) addQuotas() {
 			eb.quotas = map[workload.SiteName]Quota{}
 		}
 		eb.quotas[name] = q
-		if eb.raise(name, q.MicroPerKWh); eb.terms.rule.Myopic { // it runs into the quota as into a cap
-			eb.lower(eb.zones.at[zoneKey{site: name}], q.LimitW-eb.aside(name))
+		if eb.raisePrice(name, q.MicroPerKWh); eb.terms.rule.Myopic { // it runs into the quota as into a cap
+			eb.lowerCap(eb.zones.at[zoneKey{site: name}], q.LimitW-eb.fixedWatts(name))
 		}
 	}
 }
@@ -47,7 +47,7 @@ func (rb *rowBuilder) addQuotas() {
 		name := workload.SiteName(d.Name)
 		if q, ok := rb.energy.quotas[name]; ok && !rb.terms.rule.Myopic {
 			rb.row(rowName{kind: config.KindSite, name: d.Name}, decide.Row{Kind: decide.RowPower, Tier: tierOf(quotaTier, inPower), Sense: decide.AtMost,
-				Limit: max(q.LimitW-rb.energy.aside(name), 0), Zones: []int{rb.zones.at[zoneKey{site: name}]}})
+				Limit: max(q.LimitW-rb.energy.fixedWatts(name), 0), Zones: []int{rb.zones.at[zoneKey{site: name}]}})
 		}
 	}
 }
@@ -64,7 +64,7 @@ func (eb *energyBuilder) quota(name workload.SiteName, site *config.Site) Quota 
 		used = workload.MulDiv(amount, int64(eb.Now-from), int64(until-from), workload.Down)
 	}
 	q := Quota{Until: until, LeftWh: max(amount-used, 0)}
-	rest, floor := max(int64(until-eb.Now), 1), eb.floor(name)
+	rest, floor := max(int64(until-eb.Now), 1), eb.baseLoad(name)
 	over := func(wattHours, millis int64) int64 {
 		return min(workload.MulDiv(wattHours, workload.HourMillis, millis, workload.Down), decide.MaxCount*1000)
 	}
@@ -73,7 +73,7 @@ func (eb *energyBuilder) quota(name workload.SiteName, site *config.Site) Quota 
 	promised := eb.promisedEnergy(name, site, until)
 	spare -= promised
 	q.LimitW = floor + over(spare, min(rest, workload.HourMillis))
-	ahead, sees := eb.terms.sights[name]
+	ahead, sees := eb.terms.forecasts[name]
 	switch {
 	case spare <= 0 || !sees && !eb.terms.rule.Myopic: // without a price an even pace is all that can be said
 		q.LimitW = over(max(q.LeftWh-promised, 0), rest)

@@ -41,8 +41,8 @@ func (r *Round) keyOf(i int, d state.Device, use decide.Use) reasonKey {
 	} else {
 		k.kept = d.Assigned.Kind == workload.Parked
 		k.cap = r.Board.sites.curtailedBy(d)
-		if _, avoids := d.WhyAvoided(); avoids && len(r.Board.stock.classes[k.class].options) == 0 {
-			k.avoids = r.Board.stock.states[i]
+		if _, avoids := d.WhyAvoided(); avoids && len(r.Board.inventory.classes[k.class].options) == 0 {
+			k.avoids = r.Board.inventory.states[i]
 		}
 	}
 	k.dwell = k.kept && r.Board.Inventory.Devices[i].Dwell
@@ -62,7 +62,7 @@ func (r *Round) reason(k reasonKey) workload.Reason {
 func (r *Round) whyMining(k reasonKey, other decide.Use, otherNet workload.Rate) workload.Reason {
 	b := r.Board
 	own := b.mining.cells[k.use.Index].money.Net()
-	c := b.stock.classes[k.class]
+	c := b.inventory.classes[k.class]
 	if o := b.mining.cells[k.use.Index].option; o.Trial {
 		return whyOnTrial(&c, o)
 	}
@@ -78,10 +78,10 @@ func (r *Round) whyMining(k reasonKey, other decide.Use, otherNet workload.Rate)
 	if other.Kind == decide.UseMining {
 		more = b.mining.cells[other.Index].money.Watts - b.mining.cells[k.use.Index].money.Watts
 	}
-	if why, ok := r.needed(k.class, -more, figures...); ok {
+	if why, ok := r.whyNeededForFloor(k.class, -more, figures...); ok {
 		return why
 	}
-	if site := b.stock.classes[k.class].site; k.dwell && b.sites.byName[site].lost {
+	if site := b.inventory.classes[k.class].site; k.dwell && b.sites.byName[site].lost {
 		return workload.Why(workload.CodeDwell, append(figures, noEnergyPrice(site).Figures...)...)
 	}
 	if k.dwell {
@@ -116,7 +116,7 @@ func noEnergyPrice(site workload.SiteName) workload.Reason {
 
 func (r *Round) whyParked(k reasonKey, other decide.Use, otherNet workload.Rate) workload.Reason {
 	b, ci := r.Board, k.class
-	c := b.stock.classes[ci]
+	c := b.inventory.classes[ci]
 	idle := -c.idle.Energy
 	switch {
 	case c.key.noMine:
@@ -164,7 +164,7 @@ func (r *Round) whyParked(k reasonKey, other decide.Use, otherNet workload.Rate)
 // dearer says that an offer, a quota or the highest draw takes the gain of a use that draws so
 // much more, if so.
 func (r *Round) dearer(ci int, more int64, gain workload.Rate, figures ...workload.Figure) (workload.Reason, bool) {
-	site, figures := r.Board.stock.classes[ci].site, slices.Clip(figures)
+	site, figures := r.Board.inventory.classes[ci].site, slices.Clip(figures)
 	pays, offer := r.Board.energy.paid(site, more)
 	if pays >= gain {
 		return workload.Why(workload.CodeOffer, append(figures, workload.Name(offerBy, offer), workload.RateOf("pays to leave it", pays))...), true
@@ -172,7 +172,7 @@ func (r *Round) dearer(ci int, more int64, gain workload.Rate, figures ...worklo
 	if quota, ok := r.Board.energy.saves(site, more, gain-pays); ok {
 		return workload.Why(workload.CodeEnergyQuota, append(figures, quota...)...), true
 	}
-	peak, ok := r.tooHigh(ci, more, gain-pays)
+	peak, ok := r.whyPeakTooHigh(ci, more, gain-pays)
 	return workload.Why(workload.CodePeak, append(figures, peak...)...), ok
 }
 
@@ -181,7 +181,7 @@ func (r *Round) dearer(ci int, more int64, gain workload.Rate, figures ...worklo
 func (r *Round) fullZone(ci int) (full int, by string) {
 	b := r.Board
 	full = decide.None
-	for z := b.stock.classes[ci].key.zone; z != decide.None; z = b.Problem.Zones[z].Parent {
+	for z := b.inventory.classes[ci].key.zone; z != decide.None; z = b.Problem.Zones[z].Parent {
 		if limit := b.Problem.Zones[z].CapW; limit < 0 || r.draw[z]+b.headroomStep(ci) <= limit {
 			continue
 		}
@@ -197,7 +197,7 @@ func (r *Round) fullZone(ci int) (full int, by string) {
 
 // lowers names the calendar or order that sets the cap of a zone above a class, or "".
 func (b *Board) lowers(z, ci int) string {
-	k, d := b.zones.list[z].key, b.View.Devices.At(b.stock.devices[b.stock.classes[ci].devices[0]])
+	k, d := b.zones.list[z].key, b.View.Devices.At(b.inventory.devices[b.inventory.classes[ci].devices[0]])
 	at := ofHall
 	switch {
 	case b.zones.parent[z] == decide.None:
@@ -256,7 +256,7 @@ func (b *Board) headroomStep(ci int) int64 {
 	step := int64(-1)
 	for i, c := range b.mining.cells {
 		if c.class == ci && !b.Problem.Mining[i].Banned {
-			if more := b.Problem.Mining[i].WattsMeter - b.stock.classes[ci].idle.Watts; step < 0 || more < step {
+			if more := b.Problem.Mining[i].WattsMeter - b.inventory.classes[ci].idle.Watts; step < 0 || more < step {
 				step = more
 			}
 		}
@@ -324,7 +324,7 @@ func (r *Round) whyJob(x *solve.Explainer, pos int) workload.Reason {
 func (b *Board) bidFor(l solve.Line) workload.Rate {
 	speed := workload.One
 	if l.Offer != decide.None {
-		if p := b.Policy.Profile(b.stock.classes[b.offering.offers[l.Offer].class].key.model); p != nil && p.Training != nil {
+		if p := b.Policy.Profile(b.inventory.classes[b.offering.offers[l.Offer].class].key.model); p != nil && p.Training != nil {
 			speed = p.Training.Speed
 			if s := b.paces.step(b.offering.offers[l.Offer].class, b.offering.offers[l.Offer].flex); s.Cap > 0 {
 				speed = workload.PPM(s.Speed.Of(int64(speed), workload.Down))
@@ -365,7 +365,7 @@ func (r *Round) whyQuota(l solve.Line, pos int) workload.Reason {
 	figures := []workload.Figure{workload.Name("rule", string(b.rows[l.Row].kind)+"/"+b.rows[l.Row].name)}
 	if b.rows[l.Row].kind == config.KindTenant {
 		tenant := b.View.Jobs.At(b.offering.jobs[pos]).Spec.Tenant
-		used := b.asides.outside[tenant]
+		used := b.excluded.outside[tenant]
 		for other, id := range b.offering.jobs {
 			if b.View.Jobs.At(id).Spec.Tenant == tenant {
 				used += int64(len(r.Jobs[other]))
@@ -392,7 +392,7 @@ func (r *Round) whyTrains(f int) workload.Reason {
 
 // figures are what an offer brings and costs, as parts of a reason.
 func (ps *paces) figures(o offer) []workload.Figure {
-	return append([]workload.Figure{workload.RateOf("pays", o.money.Gross), workload.RateOf("energy", o.money.Energy), workload.Count("devices", int64(o.width))}, ps.paced(o)...)
+	return append([]workload.Figure{workload.RateOf("pays", o.money.Gross), workload.RateOf("energy", o.money.Energy), workload.Count("devices", int64(o.width))}, ps.limitFigures(o)...)
 }
 
 // whyRuns says why a running job goes on: it pays best where it is, or why it
@@ -496,7 +496,7 @@ func (r *Round) decidingRow(ci, cell int, works bool) int {
 	first := decide.None
 	for _, i := range rows {
 		switch row := b.Problem.Rows[i]; {
-		case empty[i] || !b.sees(row, ci) || row.Kind == decide.RowPower && (row.Sense == decide.AtLeast || !works):
+		case empty[i] || !b.inRowScope(row, ci) || row.Kind == decide.RowPower && (row.Sense == decide.AtLeast || !works):
 		case cell != decide.None && row.Kind == decide.RowCoin && row.Coin == b.Problem.Mining[cell].Coin:
 			return i
 		case first == decide.None:

@@ -15,7 +15,7 @@ type Waiting struct {
 	known     map[workload.JobID]workload.Reason
 }
 
-// Why is false for a job that the round did not weigh, or starts.
+// Why returns a queued job's reason. It reports false for a job that the round starts or did not consider.
 func (w *Waiting) Why(id workload.JobID) (workload.Reason, bool) {
 	r, b := w.Round, w.Round.Board
 	if why, ok := w.known[id]; ok {
@@ -39,10 +39,10 @@ func (w *Waiting) Why(id workload.JobID) (workload.Reason, bool) {
 	return why, true
 }
 
-// WhyDevice is the reason of a device at the round's prices. It is the log's reason where the round
-// has another cause for the device, or did not weigh it.
+// WhyDevice returns a device's reason at the round's prices. It returns the logged reason if the round has another
+// cause for the device, or did not consider it.
 func (r *Round) WhyDevice(d state.Device) workload.Reason {
-	i, inside := r.Board.stock.place[d.ID]
+	i, inside := r.Board.inventory.place[d.ID]
 	if !inside {
 		return d.Reason
 	}

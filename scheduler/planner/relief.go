@@ -93,12 +93,12 @@ func (eb *energyBuilder) addReliefs() {
 		if r.micro == 0 || !ok || eb.terms.declined[name] {
 			continue
 		}
-		r.root, r.aside = root, eb.asides.watts(name)
+		r.root, r.aside = root, eb.excluded.watts(name)
 		if eb.reliefs == nil {
 			eb.reliefs = map[workload.SiteName]relief{}
 		}
 		eb.reliefs[name] = r
-		eb.raise(name, r.micro)
+		eb.raisePrice(name, r.micro)
 	}
 }
 
@@ -106,7 +106,7 @@ func (eb *energyBuilder) addReliefs() {
 // draws, add to the objective, in micro per hour. It counts each once: the rest of it
 // is in the price of energy.
 func (e *energy) relieved() int64 {
-	sum := e.crossed()
+	sum := e.peakCorrection()
 	for _, r := range e.reliefs {
 		sum += r.worth()
 	}
@@ -119,10 +119,10 @@ func (e *energy) undrawn(watts func(class int) int64) workload.Rate {
 	left := map[workload.SiteName]int64{}
 	for name, s := range e.sites.byName { // each alone: order does not matter
 		if s.offer.micro > 0 {
-			left[name] = s.offer.baseline - e.asides.watts(name)
+			left[name] = s.offer.baseline - e.excluded.watts(name)
 		}
 	}
-	for i, c := range e.stock.classes {
+	for i, c := range e.inventory.classes {
 		if _, ok := left[c.site]; ok {
 			left[c.site] -= watts(i)
 		}
@@ -136,7 +136,7 @@ func (e *energy) undrawn(watts func(class int) int64) workload.Rate {
 
 // worth is the round's objective with what the offers pay and highest draws cost.
 func (r *Round) worth() int64 {
-	return r.Result.ObjectiveMicroPerHour + r.Board.energy.relieved() - r.missed()
+	return r.Result.ObjectiveMicroPerHour + r.Board.energy.relieved() - r.unchargedPeakCost()
 }
 
 // weigh asks of each offer taken up whether its site had better decline it: it
@@ -146,7 +146,7 @@ func (r *Round) weigh(budget decide.Budget) *Round {
 	for _, name := range slices.Sorted(maps.Keys(r.Board.energy.reliefs)) {
 		b, offer := r.Board, r.Board.energy.reliefs[name]
 		over := r.draw[offer.root]+offer.aside > offer.baseline
-		if !over && (r.Result.Stage == decide.StageHeld || b.stock.most(&b.Problem, name, offer.root)+offer.aside <= offer.baseline) {
+		if !over && (r.Result.Stage == decide.StageHeld || b.inventory.most(&b.Problem, name, offer.root)+offer.aside <= offer.baseline) {
 			continue
 		}
 		t := b.terms
@@ -165,7 +165,7 @@ func (r *Round) weigh(budget decide.Budget) *Round {
 
 // most is what the devices of a site that are decided on could draw together;
 // root is the zone of the site.
-func (s *stock) most(p *decide.Problem, name workload.SiteName, root int) int64 {
+func (s *inventory) most(p *decide.Problem, name workload.SiteName, root int) int64 {
 	peak := make([]int64, len(s.classes))
 	for i, c := range s.classes {
 		peak[i] = c.idle.Watts

@@ -17,12 +17,12 @@ type reservations struct {
 // reservationBuilder works the reservations out.
 type reservationBuilder struct {
 	*base
-	asides   *asides
-	stock    *stock
-	headroom *headroom
-	paces    *paces
-	queue    *queue
-	values   *values
+	excluded  *excluded
+	inventory *inventory
+	headroom  *headroom
+	paces     *paces
+	queue     *queue
+	values    *values
 
 	*reservations
 }
@@ -105,22 +105,22 @@ func (b *base) withinLimit(name workload.TenantName, width int) bool {
 
 // releases says when each device of the inventory will be free of jobs.
 type releases struct {
-	stock *stock
-	at    []workload.Instant // 0: now
-	taken []bool             // by a reservation
-	order [][]int            // by class: devices, the earliest free first
+	inventory *inventory
+	at        []workload.Instant // 0: now
+	taken     []bool             // by a reservation
+	order     [][]int            // by class: devices, the earliest free first
 }
 
 func (rb *reservationBuilder) releases() *releases {
-	r := &releases{stock: rb.stock, at: make([]workload.Instant, len(rb.stock.devices)), taken: make([]bool, len(rb.stock.devices)), order: make([][]int, len(rb.stock.classes))}
+	r := &releases{inventory: rb.inventory, at: make([]workload.Instant, len(rb.inventory.devices)), taken: make([]bool, len(rb.inventory.devices)), order: make([][]int, len(rb.inventory.classes))}
 	for _, id := range rb.active {
 		j, a, runs := rb.attempt(id)
-		if _, ends := rb.asides.ends[id]; !runs || ends {
+		if _, ends := rb.excluded.ends[id]; !runs || ends {
 			continue
 		}
 		end := rb.endOfRun(&j)
 		for _, dev := range a.Devices {
-			if i, inside := rb.stock.place[dev]; inside {
+			if i, inside := rb.inventory.place[dev]; inside {
 				r.at[i] = end
 			}
 		}
@@ -138,7 +138,7 @@ func (b *base) endOfRun(j *state.Job) workload.Instant {
 
 func (r *releases) byRelease(ci int) []int {
 	if r.order[ci] == nil {
-		r.order[ci] = slices.Clone(r.stock.classes[ci].devices)
+		r.order[ci] = slices.Clone(r.inventory.classes[ci].devices)
 		slices.SortStableFunc(r.order[ci], func(x, y int) int { return cmp.Compare(r.at[x], r.at[y]) })
 	}
 	return r.order[ci]
@@ -156,8 +156,8 @@ func (r *releases) kept(h chosen) int {
 	n := h.free
 	if h.perNode > 0 {
 		n = 0
-		for _, i := range r.stock.classes[h.class].devices {
-			if r.at[i] == 0 && contains(h.nodes, r.stock.units[i].node) {
+		for _, i := range r.inventory.classes[h.class].devices {
+			if r.at[i] == 0 && contains(h.nodes, r.inventory.units[i].node) {
 				n++
 			}
 		}
@@ -177,13 +177,13 @@ func (rb *reservationBuilder) holdFor(r *releases, k *kin, width int) (chosen, b
 	nodes := rb.boundTo(k)
 	m := k.members[0]
 	own := rb.queue.claims[m.id]
-	for ci := range rb.stock.classes {
-		c := &rb.stock.classes[ci]
-		if len(c.devices) < width || !rb.stock.trains(k.spec, *c) {
+	for ci := range rb.inventory.classes {
+		c := &rb.inventory.classes[ci]
+		if len(c.devices) < width || !rb.inventory.trains(k.spec, *c) {
 			continue
 		}
 		money, ok := rb.paces.training(ci, own.bid, rb.flexOf(k.spec))
-		if !ok || money.Net() < rb.values.others[ci] && m.level != guaranteed || !rb.headroom.powers(ci, int64(width), money.Watts) {
+		if !ok || money.Net() < rb.values.others[ci] && m.level != guaranteed || !rb.headroom.canPower(ci, int64(width), money.Watts) {
 			continue
 		}
 		h := chosen{hold: hold{by: m, class: ci, width: width, perNode: min(k.spec.Gang.PerNode, width)}}
@@ -208,7 +208,7 @@ func (rb *reservationBuilder) boundTo(k *kin) []int {
 		return nil
 	}
 	local, _ := rb.localTo(rb.View.Jobs.At(k.members[0].id))
-	return rb.stock.positions(local)
+	return rb.inventory.positions(local)
 }
 
 // choose picks a gang's devices: those that are free first, by whole shares of
@@ -217,7 +217,7 @@ func (r *releases) choose(h *chosen, nodes []int) bool {
 	share := max(h.perNode, 1)
 	byNode := map[int][]int{}
 	for _, i := range r.byRelease(h.class) {
-		n := r.stock.units[i].node
+		n := r.inventory.units[i].node
 		if r.taken[i] || nodes != nil && !contains(nodes, n) {
 			continue
 		}

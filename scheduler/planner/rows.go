@@ -25,10 +25,10 @@ type rules struct {
 // rowBuilder turns the documents into rules.
 type rowBuilder struct {
 	*base
-	zones  *zones
-	asides *asides
-	stock  *stock
-	energy *energy
+	zones     *zones
+	excluded  *excluded
+	inventory *inventory
+	energy    *energy
 
 	rules
 }
@@ -140,7 +140,7 @@ func (rb *rowBuilder) addBudgets() {
 // left is what a tenant's limit leaves beside its jobs that stand outside the
 // decision.
 func (rb *rowBuilder) left(name workload.TenantName, limit int64) int64 {
-	return min(max(limit-rb.asides.outside[name], 0), decide.MaxCount)
+	return min(max(limit-rb.excluded.outside[name], 0), decide.MaxCount)
 }
 
 func (rb *rowBuilder) row(n rowName, r decide.Row) {
@@ -153,9 +153,9 @@ func (rb *rowBuilder) addTarget(name string, t *config.Target) {
 	}
 	lo, hi, hasMin, hasMax := t.BoundsAt(rb.Now, TargetZone(rb.Policy, t))
 	n := rowName{kind: config.KindTarget, name: name, target: t}
-	classes, ok := rb.stock.scopeOf(t.Scope)
+	classes, ok := rb.inventory.scopeOf(t.Scope)
 	if ok && t.Use != "training" {
-		classes, ok = rb.stock.fruitful(classes)
+		classes, ok = rb.inventory.withoutFailing(classes)
 	}
 	if !ok {
 		return
@@ -164,7 +164,7 @@ func (rb *rowBuilder) addTarget(name string, t *config.Target) {
 	if !ok {
 		return
 	}
-	row = rb.machines(t, row)
+	row = rb.scopeToMachines(t, row)
 	if hasMin {
 		row.Sense, row.SharePPM = decide.AtLeast, int64(lo)
 		rb.row(n, row)
@@ -176,7 +176,7 @@ func (rb *rowBuilder) addTarget(name string, t *config.Target) {
 	if row.Part == decide.PartTenant && row.Measure == decide.MeasureOwned && t.Scope == nil {
 		// A plain ceiling on a tenant is a contract and does not yield.
 		trainable := int64(0)
-		for _, c := range rb.stock.classes {
+		for _, c := range rb.inventory.classes {
 			if c.trainable() {
 				trainable += int64(len(c.devices))
 			}
@@ -267,7 +267,7 @@ func TargetZone(set *config.Set, t *config.Target) *time.Location {
 
 // scopeOf translates a target's scope into classes, where empty means all; ok is
 // false when the scope holds nothing, which must not turn into all.
-func (s *stock) scopeOf(in *config.Scope) (classes []int, ok bool) {
+func (s *inventory) scopeOf(in *config.Scope) (classes []int, ok bool) {
 	if in == nil {
 		return nil, len(s.classes) > 0
 	}

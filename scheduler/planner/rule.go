@@ -7,11 +7,11 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Rule is a way to decide that a replay compares the leader's with. The zero value is the
-// leader's own. Every rule keeps caps, bans, quotas, targets and dwell.
+// Rule is a strategy that a replay compares with the leader's. The zero value is the leader's own. Every rule
+// keeps caps, bans, quotas, targets and dwell.
 type Rule struct {
-	// Myopic takes what pays in this hour: quotas, highest draws and switches have no price,
-	// and no job waits for cheaper hours.
+	// Myopic takes what pays in this hour: quotas, peaks and switches have no price, and no job waits for cheaper
+	// hours.
 	Myopic bool
 	// Threshold is the gain, as a share of its gross, for which a myopic rule takes up mining.
 	Threshold workload.PPM
@@ -19,16 +19,16 @@ type Rule struct {
 	Heedless bool
 	// Yields is hindsight: what the fleet's mining earns in each hour, in any unit.
 	Yields market.Curve
-	// From and Until bound a replay. A period of a quota that they cut keeps its share of it.
+	// From and Until bound a replay. A quota period that they cut short gets a proportional amount.
 	From, Until workload.Instant
 }
 
-// Compose builds the question as the rule asks it.
+// Compose builds the problem under the rule.
 func (r Rule) Compose(v *state.View, now, wall workload.Instant) *Board {
 	return compose(v, v.Policy, now, wall, terms{rule: r})
 }
 
-// Quota is the period of a site's quota that an instant lies in, and its watt-hours.
+// Quota returns the quota period of a site that contains an instant, and its watt-hours.
 func (r Rule) Quota(site *config.Site, at workload.Instant) (from, until workload.Instant, wattHours int64) {
 	begin, end := site.QuotaPeriod(at)
 	from, until = max(begin, r.From), end

@@ -7,29 +7,28 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// shunned is where a queued job does not go while it has room elsewhere: the nodes that have
-// just failed it, and slow GPUs. The zero value shuns nothing.
-type shunned struct {
-	open  map[int]bool // the classes that are left; nil: all
-	nodes []int        // the nodes that it keeps off, ascending
+// avoidance is what a queued job avoids while it has room elsewhere: the nodes that have just failed it, and slow
+// GPUs. The zero value avoids nothing.
+type avoidance struct {
+	open  map[int]bool // These classes remain; nil means all.
+	nodes []int        // These nodes are avoided, in ascending order.
 }
 
-func (s shunned) class(ci int) bool { return s.open != nil && !s.open[ci] }
+func (s avoidance) avoidsClass(ci int) bool { return s.open != nil && !s.open[ci] }
 
-// shuns finds what a job keeps off. Room is no promise, as a price or a cap may keep the job
-// from it. So a job shuns a node for state.StrikeLife only, and slow GPUs until a round has
-// told it to wait.
-func (ob *offerBuilder) shuns(j state.Job, local []workload.NodeID, bound bool) shunned {
+// avoidanceOf finds what a job avoids. A price or a cap may still keep the job from the room elsewhere. It
+// therefore avoids a node only for state.StrikeLife, and slow GPUs only until a round has made it wait.
+func (ob *offerBuilder) avoidanceOf(j state.Job, local []workload.NodeID, bound bool) avoidance {
 	failed := ob.failedOn(j)
-	picky := !answered(j.Reason.Code) && slices.ContainsFunc(ob.stock.classes, func(c class) bool { return c.key.slow && ob.stock.trains(j.Spec, c) })
+	picky := !answered(j.Reason.Code) && slices.ContainsFunc(ob.inventory.classes, func(c class) bool { return c.key.slow && ob.inventory.trains(j.Spec, c) })
 	if len(failed) == 0 && !picky {
-		return shunned{}
+		return avoidance{}
 	}
-	only := ob.stock.positions(local)
-	for { // where all nodes have failed it, the oldest failure is forgotten first
-		s, off := shunned{open: map[int]bool{}}, ob.stock.positions(failed)
-		for ci, c := range ob.stock.classes {
-			if ob.stock.trains(j.Spec, c) && !(picky && c.key.slow) && ob.vacancy(ci).seats(j.Spec.Gang, only, bound, off) {
+	only := ob.inventory.positions(local)
+	for { // If all nodes have failed it, the oldest failure is forgotten first.
+		s, off := avoidance{open: map[int]bool{}}, ob.inventory.positions(failed)
+		for ci, c := range ob.inventory.classes {
+			if ob.inventory.trains(j.Spec, c) && !(picky && c.key.slow) && ob.vacancy(ci).fitsGang(j.Spec.Gang, only, bound, off) {
 				s.open[ci] = true
 			}
 		}
@@ -38,7 +37,7 @@ func (ob *offerBuilder) shuns(j state.Job, local []workload.NodeID, bound bool) 
 			s.nodes = off
 			return s
 		case len(failed) == 0:
-			return shunned{}
+			return avoidance{}
 		case picky:
 			picky = false
 		default:
@@ -68,7 +67,7 @@ func (b *base) failedOn(j state.Job) (nodes []workload.NodeID) {
 // vacancy counts the devices of a class that no job holds.
 type vacancy struct {
 	byNode map[int]int
-	nodes  map[int]int // by such a count: how many nodes have it
+	nodes  map[int]int // nodes[n] is the number of nodes with n free devices.
 }
 
 // vacancy is counted once a round, for the classes that some job asks about.
@@ -77,12 +76,12 @@ func (ob *offerBuilder) vacancy(ci int) vacancy {
 		return v
 	}
 	v := vacancy{byNode: map[int]int{}, nodes: map[int]int{}}
-	for _, i := range ob.stock.classes[ci].devices {
-		if ob.View.Devices.At(ob.stock.devices[i]).Assigned.Kind != workload.Training {
-			v.byNode[ob.stock.units[i].node]++
+	for _, i := range ob.inventory.classes[ci].devices {
+		if ob.View.Devices.At(ob.inventory.devices[i]).Assigned.Kind != workload.Training {
+			v.byNode[ob.inventory.units[i].node]++
 		}
 	}
-	for _, n := range v.byNode { // counts: order does not matter
+	for _, n := range v.byNode { // Order does not matter for counts.
 		v.nodes[n]++
 	}
 	if ob.vacancies == nil {
@@ -92,8 +91,8 @@ func (ob *offerBuilder) vacancy(ci int) vacancy {
 	return v
 }
 
-// seats reports whether a gang finds room outside of some nodes; a bound one only on others.
-func (v vacancy) seats(g workload.Gang, only []int, bound bool, off []int) bool {
+// fitsGang reports whether a gang fits outside the nodes in off. A bound gang may use only the nodes in only.
+func (v vacancy) fitsGang(g workload.Gang, only []int, bound bool, off []int) bool {
 	width := max(narrowest(g), 1)
 	share := func(vacant int) int {
 		switch perNode := min(g.PerNode, width); {
@@ -110,7 +109,7 @@ func (v vacancy) seats(g workload.Gang, only []int, bound bool, off []int) bool 
 			room += share(v.byNode[node])
 		}
 	} else {
-		for vacant, nodes := range v.nodes { // a sum: order does not matter
+		for vacant, nodes := range v.nodes { // Order does not matter for a sum.
 			room += nodes * share(vacant)
 		}
 	}
@@ -122,8 +121,8 @@ func (v vacancy) seats(g workload.Gang, only []int, bound bool, off []int) bool 
 	return room >= width
 }
 
-// keepAway narrows the nodes on which Place may seat a job to those that it does not shun.
-func (ob *offerBuilder) keepAway(pos int, s shunned) {
+// keepAway restricts Place to the nodes that a job does not avoid.
+func (ob *offerBuilder) keepAway(pos int, s avoidance) {
 	if len(s.nodes) == 0 {
 		return
 	}
@@ -131,7 +130,7 @@ func (ob *offerBuilder) keepAway(pos int, s shunned) {
 	if pos < len(ob.numbers.local) && ob.numbers.local[pos] != nil {
 		left = slices.Clone(ob.numbers.local[pos])
 	} else {
-		for node := range ob.stock.nodes {
+		for node := range ob.inventory.nodes {
 			left = append(left, node)
 		}
 	}

@@ -7,40 +7,40 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// sight is the time ahead of one site. All questions of a round share it.
-type sight struct {
+// siteForecast holds one site's future prices and rules. All problems of a round share it.
+type siteForecast struct {
 	future      *lookahead.Future
-	quota, peak lookahead.Outcomes // each to the end of its period
+	quota, peak lookahead.Outcomes // Each reaches to the end of its period.
 }
 
 const (
-	// nearSight is how far switches and jobs look ahead.
-	nearSight = 72 * workload.HourMillis
-	// The first hours are looked at by the quarter, as bans and bands may begin within an hour.
-	fineSight = 2 * workload.HourMillis
-	quarter   = workload.HourMillis / 4
+	// nearHorizon is how far switches and jobs look ahead.
+	nearHorizon = 72 * workload.HourMillis
+	// The first hours are split into quarters, as bans and tariff bands may begin within an hour.
+	fineHorizon = 2 * workload.HourMillis
+	quarter     = workload.HourMillis / 4
 )
 
-// sights looks ahead at every site whose energy has a price now.
-func (b *base) sights() map[workload.SiteName]sight {
-	out := map[workload.SiteName]sight{}
+// forecastSites builds a forecast for every site whose energy has a price now.
+func (b *base) forecastSites() map[workload.SiteName]siteForecast {
+	out := map[workload.SiteName]siteForecast{}
 	for d := range b.Policy.OfKind(config.KindSite) {
 		name := workload.SiteName(d.Name)
 		if b.terms.rule.Myopic || !b.siteNow(name).known {
 			continue
 		}
-		l := b.looker(name)
-		s := sight{future: l.until(b.Now+nearSight, false)}
+		l := b.newForecaster(name)
+		s := siteForecast{future: l.futureUntil(b.Now+nearHorizon, false)}
 		var end workload.Instant
 		if d.Site.EnergyQuota != nil {
 			_, end, _ = b.terms.rule.Quota(d.Site, b.Now)
-			s.quota = l.until(end, true).Outcomes()
+			s.quota = l.futureUntil(end, true).Outcomes()
 		}
 		if t := b.Policy.TariffAt(d.Site, b.Now); t != nil && t.DemandCharge != nil {
 			if _, until := config.PeriodOf(t.DemandCharge.Per, b.Now, l.site.Location()); until == end {
 				s.peak = s.quota
 			} else {
-				s.peak = l.until(until, true).Outcomes()
+				s.peak = l.futureUntil(until, true).Outcomes()
 			}
 		}
 		out[name] = s
@@ -48,20 +48,20 @@ func (b *base) sights() map[workload.SiteName]sight {
 	return out
 }
 
-// looker lists the spans ahead of a site.
-type looker struct {
+// forecaster lists the future spans of a site.
+type forecaster struct {
 	*base
 	name      workload.SiteName
 	site      *config.Site
 	now       siteNow
 	contracts []*config.Tariff
 	calendars []*config.Calendar
-	timed     bool // calendars or orders may change its cap
+	timed     bool // timed says that calendars or overrides may change the cap.
 	forecasts map[string]*lookahead.Forecast
 }
 
-func (b *base) looker(name workload.SiteName) *looker {
-	l := &looker{base: b, name: name, site: b.Policy.Site(name), now: b.siteNow(name), forecasts: map[string]*lookahead.Forecast{}}
+func (b *base) newForecaster(name workload.SiteName) *forecaster {
+	l := &forecaster{base: b, name: name, site: b.Policy.Site(name), now: b.siteNow(name), forecasts: map[string]*lookahead.Forecast{}}
 	l.contracts = b.Policy.Contracts(l.site)
 	for d := range b.Policy.All() {
 		if d.Calendar != nil && d.Calendar.Applies(name, l.site) {
@@ -72,14 +72,14 @@ func (b *base) looker(name workload.SiteName) *looker {
 	return l
 }
 
-// until lists the spans up to an instant. Without guess they end with the published prices.
-func (l *looker) until(end workload.Instant, guess bool) *lookahead.Future {
+// futureUntil lists the spans up to an instant. Without guess they end with the published prices.
+func (l *forecaster) futureUntil(end workload.Instant, guess bool) *lookahead.Future {
 	f, zone := &lookahead.Future{}, l.site.Location()
 	yieldNow, hindsight := l.terms.rule.Yields.At(l.Now)
 	var next workload.Instant
 	for at := l.Now; at < end; at = next {
 		next = market.HourOf(at) + workload.HourMillis
-		if at < l.Now+fineSight {
+		if at < l.Now+fineHorizon {
 			next = at - at%quarter + quarter
 		}
 		next = min(next, end)
@@ -103,13 +103,13 @@ func (l *looker) until(end workload.Instant, guess bool) *lookahead.Future {
 			s.Price, sure = price, &price
 		case by != nil:
 			s.Price, _ = tariff.PriceAt(at, zone, new(int64))
-		default: // nothing is known: the price stays
+		default: // Nothing is known, so the present price stays.
 			s.Price, s.Guessed, sure = l.now.micro, true, &l.now.micro
 		}
 		if l.timed {
 			s.Cap, _ = l.Policy.SiteCap(l.name, at, sure)
 		}
-		pay := int64(0) // for power left undrawn
+		pay := int64(0) // Offers pay this for power that is not drawn.
 		for _, c := range l.calendars {
 			if (c.Reduce == nil || c.Offer != nil) && c.ActiveAt(at, zone) {
 				s.Banned = s.Banned || c.Forbidding(config.ActivityMine) || (c.Forbidding(config.ActivityPool) && !l.minesSolo())
@@ -131,7 +131,7 @@ func (l *looker) until(end workload.Instant, guess bool) *lookahead.Future {
 func hourOfDay(at workload.Instant) int { return int((at/workload.HourMillis%24 + 24) % 24) }
 
 // price is the published price of a kWh. A feed's present value holds to the end of the hour.
-func (l *looker) price(t *config.Tariff, at workload.Instant) (micro int64, published bool) {
+func (l *forecaster) price(t *config.Tariff, at workload.Instant) (micro int64, published bool) {
 	switch {
 	case at == l.Now || (t != nil && t.Feed != "" && market.HourOf(at) <= l.Now):
 		return l.now.micro, true
@@ -147,10 +147,11 @@ func (l *looker) price(t *config.Tariff, at workload.Instant) (micro int64, publ
 	return t.PriceAt(at, l.site.Location(), &value)
 }
 
-// forecast learns from the newest weeks of a feed; nil where it has less than a day.
-func (l *looker) forecast(feed string) *lookahead.Forecast {
+// forecast learns from the latest weeks of a feed. It returns nil if the feed has less than a day of prices.
+func (l *forecaster) forecast(feed string) *lookahead.Forecast {
 	f, made := l.forecasts[feed]
-	if c := l.View.Curves[feed]; !made {
+	if !made {
+		c := l.View.Curves[feed]
 		end := min(c.Until(), market.HourOf(l.Now)+market.CurveAhead)
 		if c = c.Between(max(end, market.HourOf(l.Now))-market.CurvePast, end); len(c.Micro) >= 24 {
 			f = lookahead.NewForecast(hourOfDay(c.From), c.Micro, market.NoPrice)
@@ -160,8 +161,8 @@ func (l *looker) forecast(feed string) *lookahead.Forecast {
 	return f
 }
 
-// minesSolo reports whether a ban on pools leaves some coin.
-func (l *looker) minesSolo() bool {
+// minesSolo reports whether some coin can still be mined under a ban on pools.
+func (l *forecaster) minesSolo() bool {
 	for d := range l.Policy.OfKind(config.KindCoin) {
 		if market.Solo(l.Policy, workload.CoinName(d.Name)) {
 			return true
@@ -170,8 +171,8 @@ func (l *looker) minesSolo() bool {
 	return false
 }
 
-// modesOf lists how a device of a class could mine, also where a ban holds now.
-func (s *stock) modesOf(ci int) lookahead.Device {
+// modesOf lists how a device of a class could mine, ignoring present bans.
+func (s *inventory) modesOf(ci int) lookahead.Device {
 	c := &s.classes[ci]
 	d := lookahead.Device{Idle: c.idle.Watts}
 	for _, o := range c.options {

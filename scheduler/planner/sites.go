@@ -11,21 +11,21 @@ type sites struct {
 	*base
 
 	byName    map[workload.SiteName]siteNow
-	overrides []config.Document // those in force
+	overrides []config.Document // Only overrides in force are listed.
 }
 
 type siteNow struct {
-	doc   *config.Site // nil: none describes it
+	doc   *config.Site // It is nil if the site has no document.
 	micro int64
-	known bool   // else micro is what is assumed, see EnergyAhead; 0: nothing to go by
-	lost  bool   // it has not been known for less than lostFor
-	ban   string // calendar that forbids mining now
-	pools string // calendar that forbids to take part in pools now
-	cap   int64  // -1 = none
-	by    string // what set the cap: "", calendar or override
-	offer relief // the best that pays for what is not drawn; micro 0: none
+	known bool   // If false, micro is assumed (see EnergyAhead), or 0 without any basis.
+	lost  bool   // The price became unknown less than lostFor ago.
+	ban   string // This calendar forbids mining now.
+	pools string // This calendar forbids pools now.
+	cap   int64  // It is -1 without a cap.
+	by    string // This calendar or override set the cap, if any.
+	offer relief // This is the best offer for undrawn power. Its micro is 0 if there is none.
 
-	levy   int64 // per kWh of mining, beyond micro
+	levy   int64 // Each kWh of mining costs this on top of micro.
 	floors []Floor
 }
 
@@ -56,18 +56,18 @@ func newSites(in *base) *sites {
 	for _, n := range in.View.Nodes.Refs() {
 		names[n.Site] = true
 	}
-	for name := range names { // each site stands alone: order does not matter
+	for name := range names { // Each site is independent, so order does not matter.
 		s.byName[name] = in.siteNow(name)
 	}
 	return s
 }
 
-// lostFor is how long what runs goes on when the price of its energy is lost, whatever
-// is assumed meanwhile: a feed that is an hour late shall not turn a hall upside down.
+// lostFor is how long running work continues after its energy price is lost, whatever price is assumed meanwhile.
+// A feed that is an hour late must not reshuffle a hall.
 const lostFor = 24 * workload.HourMillis
 
-// maxEnergyMicro is the energy price, per kWh and of either sign, beyond which
-// it is not believed: it would leave the figures that a decision can count.
+// maxEnergyMicro is the largest plausible energy price per kWh, of either sign. A larger one would exceed the
+// solver's range.
 const maxEnergyMicro = 10_000_000_000
 
 func (b *base) siteNow(name workload.SiteName) siteNow {
@@ -108,7 +108,7 @@ func (b *base) siteNow(name workload.SiteName) siteNow {
 	return s
 }
 
-// banOn is the calendar that forbids to mine a coin at a site now, or "".
+// banOn returns the calendar that forbids mining a coin at a site now, or "".
 func (s *sites) banOn(site workload.SiteName, coin workload.CoinName) string {
 	now := s.byName[site]
 	if now.ban == "" && now.pools != "" && !market.Solo(s.Policy, coin) {

@@ -13,21 +13,21 @@ import (
 // longestSwitch bounds the time in which a start may earn back its cost.
 const longestSwitch = 12 * time.Hour
 
-// lasting gives each cell the time for which a start is expected to pay. A known turn always
-// shortens it. Known cheap hours lengthen it, unless the operator has set the horizon or
-// devices would come from another coin, whose lead no price of energy tells.
-func (e *energy) lasting(cells []decide.MiningCell) []decide.MiningCell {
+// withHorizons gives each cell the time for which a start is expected to pay. A known end of profit always
+// shortens it. Known cheap hours lengthen it, unless the operator has set the horizon or devices would come from
+// another coin, as energy prices say nothing about how long a coin's lead lasts.
+func (e *energy) withHorizons(cells []decide.MiningCell) []decide.MiningCell {
 	doc, _ := e.Policy.Get(config.Key{Kind: config.KindCluster, Name: config.ClusterName})
 	fixed := doc.Cluster != nil && doc.Cluster.Horizon != 0
-	mines := make([]int64, len(e.stock.classes))
+	mines := make([]int64, len(e.inventory.classes))
 	for _, m := range cells {
 		mines[m.Class] += m.Current
 	}
 	cells = slices.Clone(cells)
 	for i := range cells {
 		m := &cells[i]
-		c := &e.stock.classes[m.Class]
-		ahead, sees := e.terms.sights[c.site]
+		c := &e.inventory.classes[m.Class]
+		ahead, sees := e.terms.forecasts[c.site]
 		if !sees || m.EnterMicro == 0 || m.Banned {
 			continue
 		}

@@ -12,33 +12,31 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A target costs what the fleet nets without it less what it nets with it, by the
-// accounts: no bound, no risk and no cost of changing over. Both plans are what
-// the policy comes to in the end, so that the figure is the same before a target
-// is set, on its first day and on its hundredth.
+// The cost of a target is the fleet's net without it less the net with it, as the books count them: without
+// bounds, risk or switching costs. Both plans are the policy's long-run outcome, so the figure is the same before
+// a target is set, on its first day and on its hundredth.
 
 // Cost is what something takes from the fleet's net per hour.
 type Cost struct {
 	Rate workload.Rate
-	// Known is false where nobody worked it out, or where it hangs on the energy of
-	// the Unpriced sites.
+	// Known is false if the cost was not computed, or depends on the energy price of the Unpriced sites.
 	Known    bool
 	Unpriced []workload.SiteName
-	// Unclear: it cannot be told from zero. The plans differ by it, but what could
-	// be proven best says the opposite.
+	// Unclear says that the cost cannot be told from zero: the plans differ by it, but their proven bounds differ in
+	// the opposite direction.
 	Unclear bool
 }
 
-// earns is what the books would enter per hour under the plan.
-func (r *Round) earns() workload.Rate {
+// bookedNet returns the net per hour that the books would record under the plan.
+func (r *Round) bookedNet() workload.Rate {
 	revenue, energy := r.Money()
-	return revenue - energy + r.undrawn() + r.Board.sites.gridPay()
+	return revenue - energy + r.reliefPay() + r.Board.sites.gridPay()
 }
 
-// undrawn is what the offers now open pay for the power that the plan leaves.
-func (r *Round) undrawn() workload.Rate {
+// reliefPay returns what the open offers pay for the power that the plan leaves undrawn.
+func (r *Round) reliefPay() workload.Rate {
 	b := r.Board
-	watts := make([]int64, len(b.stock.classes))
+	watts := make([]int64, len(b.inventory.classes))
 	for i := range r.Placed.Uses {
 		watts[b.Inventory.Devices[i].Class] += r.watts(i)
 	}
@@ -47,7 +45,7 @@ func (r *Round) undrawn() workload.Rate {
 
 // costOf is what the second plan costs against the first.
 func costOf(without, with *Round) Cost {
-	c := Cost{Rate: without.earns() - with.earns(), Unpriced: unpriced(without, with)}
+	c := Cost{Rate: without.bookedNet() - with.bookedNet(), Unpriced: unpricedSites(without, with)}
 	c.Known = len(c.Unpriced) == 0
 	plans := without.worth() - with.worth()
 	bounds := without.Result.BoundMicroPerHour + without.Board.energy.relieved() - with.Result.BoundMicroPerHour - with.Board.energy.relieved()
@@ -55,12 +53,11 @@ func costOf(without, with *Round) Cost {
 	return c
 }
 
-// unpriced names the sites where two plans differ in what devices do, or in
-// whether energy has a price, and one of them has none. What happens there costs
-// something, and nobody knows how much.
-func unpriced(a, b *Round) []workload.SiteName {
+// unpricedSites names the sites where one of two plans has no energy price, and the plans differ in their uses or
+// in having a price. The cost there is unknown.
+func unpricedSites(a, b *Round) []workload.SiteName {
 	dark := map[workload.SiteName]bool{}
-	for name, s := range b.Board.sites.byName { // a set: order does not matter
+	for name, s := range b.Board.sites.byName { // Order does not matter for a set.
 		if was, seen := a.Board.sites.byName[name]; !s.known || (seen && !was.known) {
 			dark[name] = s.known != was.known
 		}
@@ -71,7 +68,7 @@ func unpriced(a, b *Round) []workload.SiteName {
 	out := map[workload.SiteName]bool{}
 	for _, id := range b.Board.ids {
 		if site := b.Board.View.Devices.At(id).Site; !out[site] {
-			if differ, is := dark[site]; is && (differ || a.uses(id) != b.uses(id)) {
+			if differ, is := dark[site]; is && (differ || a.plannedUse(id) != b.plannedUse(id)) {
 				out[site] = true
 			}
 		}
@@ -79,12 +76,12 @@ func unpriced(a, b *Round) []workload.SiteName {
 	return slices.Sorted(maps.Keys(out))
 }
 
-// uses is what a device does by the plan, whatever its rank.
-func (r *Round) uses(id workload.DeviceID) workload.Use {
+// plannedUse returns a device's use under the plan, without its rank.
+func (r *Round) plannedUse(id workload.DeviceID) workload.Use {
 	b := r.Board
-	i, inside := b.stock.place[id]
-	if _, fixed := b.asides.fixed[id]; !inside || fixed {
-		if _, forced := b.asides.forced[id]; forced {
+	i, inside := b.inventory.place[id]
+	if _, fixed := b.excluded.fixed[id]; !inside || fixed {
+		if _, forced := b.excluded.forced[id]; forced {
 			return workload.Use{Kind: workload.Parked}
 		}
 		use := b.View.Devices.At(id).Assigned
@@ -99,16 +96,15 @@ func (r *Round) uses(id workload.DeviceID) workload.Use {
 	return named
 }
 
-// Trial is how the fleet comes out under all targets, and how without each of
-// some of them.
+// Trial holds the fleet's outcome under all targets, and without each of some targets.
 type Trial struct {
 	With    *Round
-	without map[string]*Round // by target
+	without map[string]*Round // The key is the target that is left out.
 }
 
-// try decides a policy for good, and again without each target named. warm is
-// that of any round on the same fleet, or nil.
-func try(v *state.View, policy *config.Set, now, wall workload.Instant, warm *solve.Warm, names []string) *Trial {
+// runTrial solves for a policy's long-run outcome, and again without each named target. warm comes from any round
+// on the same fleet, or is nil.
+func runTrial(v *state.View, policy *config.Set, now, wall workload.Instant, warm *solve.Warm, names []string) *Trial {
 	s := &Trial{without: map[string]*Round{}}
 	inTheEnd := terms{later: true, sunk: true}
 	s.With, warm = compose(v, policy, now, wall, inTheEnd).Decide(warm, decide.Budget{})
@@ -119,24 +115,23 @@ func try(v *state.View, policy *config.Set, now, wall workload.Instant, warm *so
 	return s
 }
 
-// costLimit bounds the fleets for which every target is left out in turn.
+// costLimit is the largest fleet for which every target is left out in turn.
 const costLimit = 20_000
 
-// Trial prices the targets that may decide something in this round; nil where the
-// fleet is too large for it. Gangs come whole, so that a target may decide though
-// the relaxation finds it slack: a small fleet is asked about all of them.
+// Trial prices the targets that may affect this round. It returns nil if the fleet is too large. Gangs are
+// indivisible, so a target may matter although it is slack in the relaxation. A small fleet therefore tries all.
 func (r *Round) Trial() *Trial {
 	b := r.Board
-	if len(b.stock.devices) > costLimit {
+	if len(b.inventory.devices) > costLimit {
 		return nil
 	}
 	var names []string
 	for _, t := range r.Targets() {
-		if t.Code != string(decide.TargetNotBinding) || len(b.stock.devices) <= QuickFleet {
+		if t.Code != string(decide.TargetNotBinding) || len(b.inventory.devices) <= QuickFleet {
 			names = append(names, t.Name)
 		}
 	}
-	return try(b.View, b.Policy, b.Now, b.Wall, r.warm, names)
+	return runTrial(b.View, b.Policy, b.Now, b.Wall, r.warm, names)
 }
 
 // Cost is what a target costs.
@@ -145,14 +140,13 @@ func (s *Trial) Cost(name string) Cost {
 		return Cost{}
 	}
 	without, asked := s.without[name]
-	if !asked { // it decides nothing
+	if !asked { // The target affects nothing.
 		return Cost{Known: true}
 	}
 	return costOf(without, s.With)
 }
 
-// Stake is what a target has devices do that would do something else without it,
-// and what that takes from their net.
+// Stake is a set of devices whose use a target changes, and the net that they lose by it.
 type Stake struct {
 	Target       string
 	Devices      int
@@ -161,16 +155,16 @@ type Stake struct {
 	Cost         workload.Rate
 }
 
-// Stakes lists what the targets decide at the devices that concern someone, those
-// of most money first; with nil at all of them.
+// Stakes lists what the targets change on the devices that concerns accepts, the highest cost first. A nil
+// concerns accepts all.
 func (s *Trial) Stakes(concerns func(id workload.DeviceID, use, instead workload.Use) bool) []Stake {
 	if s == nil {
 		return nil
 	}
 	sums := map[Stake]Stake{}
-	for name, without := range s.without { // sums, sorted below
+	for name, without := range s.without { // The sums are sorted below.
 		for _, id := range s.With.Board.ids {
-			use, instead := s.With.uses(id), without.uses(id)
+			use, instead := s.With.plannedUse(id), without.plannedUse(id)
 			if use == instead || (concerns != nil && !concerns(id, use, instead)) {
 				continue
 			}
@@ -182,7 +176,7 @@ func (s *Trial) Stakes(concerns func(id workload.DeviceID, use, instead workload
 		}
 	}
 	out := make([]Stake, 0, len(sums))
-	for key, sum := range sums { // sorted below
+	for key, sum := range sums {
 		key.Devices, key.Cost = sum.Devices, sum.Cost
 		out = append(out, key)
 	}
@@ -198,13 +192,12 @@ func (r *Round) netOf(id workload.DeviceID) workload.Rate {
 	return revenue - energy
 }
 
-// OfDevice are the stakes at one device.
+// OfDevice returns the stakes of one device.
 func (s *Trial) OfDevice(id workload.DeviceID) []Stake {
 	return s.Stakes(func(at workload.DeviceID, _, _ workload.Use) bool { return at == id })
 }
 
-// OfJob are the stakes at the devices that a job has because of a target, or would
-// have without it.
+// OfJob returns the stakes of the devices that a job has because of a target, or would have without it.
 func (s *Trial) OfJob(id workload.JobID) []Stake {
 	return s.Stakes(func(_ workload.DeviceID, use, instead workload.Use) bool { return use.Job == id || instead.Job == id })
 }

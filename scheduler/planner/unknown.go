@@ -8,13 +8,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// EnergyAhead is EnergySteps with what is decided by wherever no price is known: the
-// highest price of the site's last day, be it from before the price was lost or the
-// feed's own last word. A site that never had a price borrows that of the dearest
-// other. What pays even then pays; what would pay only with free energy is not begun.
+// EnergyAhead is EnergySteps with an assumed price wherever none is known. It assumes the highest price of the
+// site's last day, from before the price was lost or from the feed's last value. A site that never had a price
+// takes the highest of the other sites. Thus work that pays only with free energy does not start.
 func EnergyAhead(v *state.View, set *config.Set, quotes market.Quotes, name workload.SiteName, from, until workload.Instant) []Step {
 	steps := EnergySteps(set, quotes, name, from, until)
-	if !tariffOf(set, name) || v.Book == nil {
+	if !hasTariff(set, name) || v.Book == nil {
 		return steps
 	}
 	highest := int64(0)
@@ -23,29 +22,27 @@ func EnergyAhead(v *state.View, set *config.Set, quotes market.Quotes, name work
 			continue
 		}
 		if highest == 0 {
-			highest = highestOf(v.Book, name)
+			highest = highestPrice(v.Book, name)
 		}
 		steps[i].Assumed = max(steps[i].Assumed, highest)
 		if steps[i].Assumed == 0 {
-			for other := range v.Book.Energy { // the highest of all: order does not matter
-				steps[i].Assumed = max(steps[i].Assumed, highestOf(v.Book, other))
+			for other := range v.Book.Energy { // Order does not matter for a maximum.
+				steps[i].Assumed = max(steps[i].Assumed, highestPrice(v.Book, other))
 			}
 		}
 	}
 	return steps
 }
 
-// tariffOf reports whether a site has a tariff. Without one its energy is nobody's
-// affair.
-func tariffOf(set *config.Set, name workload.SiteName) bool {
+// hasTariff reports whether a site has a tariff. Without one its energy is not priced.
+func hasTariff(set *config.Set, name workload.SiteName) bool {
 	site := set.Site(name)
 	return site != nil && set.Tariff(site.Tariff) != nil
 }
 
-// highestOf is the highest energy price of a site that its book remembers, a day, and
-// at least a millionth; 0 where it knows of none. While a price is unknown it stays
-// what it was when the price was lost.
-func highestOf(b *ledger.Book, name workload.SiteName) int64 {
+// highestPrice returns a site's highest energy price in the day that the books remember. It is at least one
+// micro-unit, or 0 if none is known. It does not change while the price is lost.
+func highestPrice(b *ledger.Book, name workload.SiteName) int64 {
 	e := b.Energy[name]
 	highest := e.Now.Assumed
 	for _, s := range e.Past {
@@ -56,21 +53,20 @@ func highestOf(b *ledger.Book, name workload.SiteName) int64 {
 	return highest
 }
 
-// samples is how often an hour's price is looked at: exchanges change it every 5, 15,
-// 30 or 60 minutes.
-const samples = 12
+// samplesPerHour is how often an hour's price is sampled. Exchanges change it every 5, 15, 30 or 60 minutes.
+const samplesPerHour = 12
 
 // HourPrice is the mean price of a kWh at a site in an hour of the past, rounded up.
 // read tells what the tariff's feed or exchange rate said at an instant; ok is false unless all of
 // the hour has a price.
 func HourPrice(set *config.Set, name workload.SiteName, hour workload.Instant, read func(feed string, at workload.Instant) (market.Observation, bool)) (microPerKWh int64, ok bool) {
-	if !tariffOf(set, name) {
+	if !hasTariff(set, name) {
 		return 0, false
 	}
 	site := set.Site(name)
 	sum := int64(0)
-	for i := range workload.Instant(samples) {
-		at := hour + i*workload.HourMillis/samples
+	for i := range workload.Instant(samplesPerHour) {
+		at := hour + i*workload.HourMillis/samplesPerHour
 		tariff := set.TariffAt(site, at)
 		if tariff == nil {
 			return 0, false
@@ -101,7 +97,7 @@ func HourPrice(set *config.Set, name workload.SiteName, hour workload.Instant, r
 		}
 		sum += micro
 	}
-	return workload.MulDiv(sum, 1, samples, workload.Up), true
+	return workload.MulDiv(sum, 1, samplesPerHour, workload.Up), true
 }
 
 // HourYield is the mean that a coin's work earned in an hour of the past, rounded down,
@@ -112,8 +108,8 @@ func HourYield(set *config.Set, name workload.CoinName, hour workload.Instant, r
 		return price, nil, false
 	}
 	var yields []workload.Hashprice
-	for i := range workload.Instant(samples) {
-		at := hour + i*workload.HourMillis/samples
+	for i := range workload.Instant(samplesPerHour) {
+		at := hour + i*workload.HourMillis/samplesPerHour
 		quotes := market.Quotes{}
 		for _, ref := range set.Earns(name) {
 			if ref == nil {

@@ -5,13 +5,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// values are the marks against which claims of jobs are measured.
+// values are the baselines against which the claims of jobs are measured.
 type values struct {
-	others []workload.Rate // by class: the best net of a device without a job
-	top    workload.Rate   // the greatest surplus that a job could bring over that
+	others []workload.Rate // others is each class's best net of a device without a job.
+	top    workload.Rate   // top is the greatest surplus that a job could bring over that.
 }
 
-func newValues(s *stock, ps *paces, m *mining, topBid workload.Rate) *values {
+func newValues(s *inventory, ps *paces, m *mining, topBid workload.Rate) *values {
 	v := &values{others: make([]workload.Rate, len(s.classes))}
 	for ci := range s.classes {
 		_, v.others[ci] = m.bestOther(ci, decide.Use{Kind: decide.UseJob, Index: decide.None})

@@ -11,27 +11,27 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A job with a reservation has its GPUs for a window of time. Until then they mine, or run jobs
-// that can leave in time. Three rules keep the promise: a job that could not leave in time gets
-// only the GPUs that no window needs, jobs in the way are stopped early enough to save, and inside
-// its window the job goes before all others. All times here are of the real clock.
+// A job with a reservation has its GPUs for a window of time. Until then they mine, or run jobs that can leave in
+// time. Three rules keep the promise. A job that could not leave in time gets only GPUs that no window needs. Jobs
+// in the way are stopped early enough to save. Inside its window the job goes before all others. All times here
+// use the real clock.
 
 const (
 	// clearMargin is the time that a stop may take beyond the job's grace.
 	clearMargin = time.Minute
-	// windowLift is added to each device of a job that starts in its window, in micro-units an hour.
-	// No price of a quota or of a highest draw comes near it.
+	// windowLift is added to the value of each device of a job that starts in its window, in micro-units an hour. It
+	// far exceeds any price of a quota or a peak.
 	windowLift = 1_000_000_000
 )
 
 // windows are the reservations that are not over, with the devices that this round keeps for them.
 type windows struct {
 	*base
-	stock *stock
+	inventory *inventory
 
-	list    []window // by begin
-	tenures []tenure // by device
-	// keptFor is, by device, the first window that needs it; decide.None: none does.
+	list    []window // The list is ordered by start.
+	tenures []tenure // tenures is indexed by device.
+	// keptFor gives each device the first window that needs it, or decide.None.
 	keptFor []int
 	evicted map[workload.JobID]workload.Reason
 }
@@ -40,19 +40,19 @@ type windows struct {
 type window struct {
 	job         *state.Job
 	from, until workload.Instant
-	class       int   // decide.None: no class has any room
-	devices     []int // fewer than the gang where the promise cannot be kept
-	nodes       []int // of a gang that asks for shares of nodes, ascending
+	class       int   // It is decide.None if no class has room.
+	devices     []int // They are fewer than the gang if the promise cannot be kept.
+	nodes       []int // They ascend, and are set only for a gang with PerNode.
 }
 
-func (w *window) whole() bool { return len(w.devices) == w.job.Spec.Gang.GPUs }
+func (w *window) complete() bool { return len(w.devices) == w.job.Spec.Gang.GPUs }
 
 // tenure is how long a job has a device. The zero value is a device without a job.
 type tenure struct {
 	job   workload.JobID
-	firm  workload.Instant // until then the job cannot be stopped
-	clear workload.Instant // the device is free by then if the job is stopped as early as may be
-	end   workload.Instant // the device is free by then without a stop
+	firm  workload.Instant // The job cannot be stopped before then.
+	clear workload.Instant // The device is free by then if the job is stopped as early as allowed.
+	end   workload.Instant // The device is free by then without a stop.
 }
 
 // inWindow reports whether a job's window is open.
@@ -61,14 +61,14 @@ func (b *base) inWindow(j *state.Job) bool {
 	return j.Reserved != nil && from <= b.Wall && b.Wall < until
 }
 
-// tenureOf is that of a running job, or of a queued one if it started now.
+// tenureOf returns the tenure of a running job, or of a queued one if it started now.
 func (b *base) tenureOf(j *state.Job) tenure {
 	t := tenure{job: j.ID, end: never}
 	protected := b.Wall.Add(j.Spec.Limits.Protected)
 	grace, begins := j.Grace(b.Cluster.MaxGrace), b.Wall.Add(startMargin)
 	if a, ok := j.Current(); ok && j.Phase == workload.Active && a.Started != 0 {
 		protected, grace, begins = protected-(b.Now-a.Started), j.StopGrace(a, b.Cluster.MaxGrace), b.Wall
-	} else if j.Phase != workload.Active || j.Spec.Limits.Protected > 0 { // no job starts only to be stopped
+	} else if j.Phase != workload.Active || j.Spec.Limits.Protected > 0 { // No job starts only to be stopped.
 		protected = protected.Add(startMargin)
 	}
 	if j.Spec.Limits.Time > 0 {
@@ -76,13 +76,13 @@ func (b *base) tenureOf(j *state.Job) tenure {
 	}
 	tenant, limit := b.Policy.Tenant(j.Spec.Tenant), j.Spec.Limits.Preemptions
 	switch _, until := j.Spec.Window(); {
-	case j.Reserved != nil && b.Wall < until: // the next window may begin where this one ends
+	case j.Reserved != nil && b.Wall < until: // The next window may begin where this one ends.
 		t.firm, t.clear = until, until
 		return t
 	case j.Reserved != nil:
 		t.firm = b.Wall
 	case tenant != nil && tenant.Guarantee > 0, limit > 0 && preemptions(j) >= limit:
-		t.firm = never // a guarantee may come to cover any job of its tenant
+		t.firm = never // A guarantee may come to cover any job of its tenant.
 	default:
 		t.firm = max(protected, b.Wall)
 	}
@@ -90,9 +90,9 @@ func (b *base) tenureOf(j *state.Job) tenure {
 	return t
 }
 
-// newWindows seats the reservations of the view, and those of more jobs.
-func newWindows(in *base, as *asides, s *stock, more ...*state.Job) *windows {
-	ws := &windows{base: in, stock: s}
+// newWindows places the view's reservations, and those of the jobs in more.
+func newWindows(in *base, as *excluded, s *inventory, more ...*state.Job) *windows {
+	ws := &windows{base: in, inventory: s}
 	var jobs []*state.Job
 	for _, id := range in.reserved {
 		if j, _, runs := in.attempt(id); !runs {
@@ -120,19 +120,19 @@ func newWindows(in *base, as *asides, s *stock, more ...*state.Job) *windows {
 		}
 	}
 	slices.SortStableFunc(ws.list, func(x, y window) int { return cmp.Compare(x.from, y.from) })
-	ws.seatAll()
+	ws.placeAll()
 	return ws
 }
 
-// seatAll gives each window its devices. Gangs that are bound to nodes choose first. The others
-// follow by their begin, in which order like devices always suffice if their number does.
-func (ws *windows) seatAll() {
-	ws.keptFor = slices.Repeat([]int{decide.None}, len(ws.stock.devices))
-	taken := make([][]int, len(ws.stock.devices)) // by device: the windows that have it
+// placeAll gives each window its devices. Gangs that are bound to nodes choose first. The others follow by start
+// time; in that order, like devices always suffice if their number does.
+func (ws *windows) placeAll() {
+	ws.keptFor = slices.Repeat([]int{decide.None}, len(ws.inventory.devices))
+	taken := make([][]int, len(ws.inventory.devices)) // It lists the windows of each device.
 	for _, bound := range []bool{true, false} {
 		for n := range ws.list {
 			if w := &ws.list[n]; w.job.Spec.Gang.PerNode > 0 == bound {
-				ws.seat(w, taken)
+				ws.placeWindow(w, taken)
 				for _, i := range ws.covered(w) {
 					taken[i] = append(taken[i], n)
 					if ws.keptFor[i] == decide.None || n < ws.keptFor[i] {
@@ -145,48 +145,48 @@ func (ws *windows) seatAll() {
 	}
 }
 
-// covered lists the devices that a window keeps from others: whole nodes where its gang asks for shares of nodes.
+// covered lists the devices that a window keeps from others. A gang with PerNode covers whole nodes.
 func (ws *windows) covered(w *window) []int {
 	if len(w.nodes) == 0 {
 		return w.devices
 	}
-	return slices.DeleteFunc(slices.Clone(ws.stock.classes[w.class].devices), func(i int) bool { return !contains(w.nodes, ws.stock.units[i].node) })
+	return slices.DeleteFunc(slices.Clone(ws.inventory.classes[w.class].devices), func(i int) bool { return !contains(w.nodes, ws.inventory.units[i].node) })
 }
 
-// seat keeps a window in the class where it was granted, as later windows count on that. It takes
-// another class where devices have failed.
-func (ws *windows) seat(w *window, taken [][]int) {
+// placeWindow keeps a window in the class where it was granted, as later windows rely on that. It takes another
+// class if devices have failed.
+func (ws *windows) placeWindow(w *window, taken [][]int) {
 	var order []int
-	granted := map[int]bool{} // nodes
+	granted := map[int]bool{} // The keys are nodes.
 	for _, dev := range w.job.Reserved {
-		if i, inside := ws.stock.place[dev]; inside {
-			granted[ws.stock.units[i].node] = true
-			if !slices.Contains(order, ws.stock.units[i].class) {
-				order = append(order, ws.stock.units[i].class)
+		if i, inside := ws.inventory.place[dev]; inside {
+			granted[ws.inventory.units[i].node] = true
+			if !slices.Contains(order, ws.inventory.units[i].class) {
+				order = append(order, ws.inventory.units[i].class)
 			}
 		}
 	}
-	for ci := range ws.stock.classes {
+	for ci := range ws.inventory.classes {
 		if !slices.Contains(order, ci) {
 			order = append(order, ci)
 		}
 	}
 	for _, ci := range order {
-		c := ws.stock.classes[ci]
-		if p := ws.Policy.Profile(c.key.model); p == nil || p.Training == nil || !ws.stock.trains(w.job.Spec, c) {
+		c := ws.inventory.classes[ci]
+		if p := ws.Policy.Profile(c.key.model); p == nil || p.Training == nil || !ws.inventory.trains(w.job.Spec, c) {
 			continue
 		}
-		if devices, nodes := ws.choose(w, c, taken, granted); len(devices) > len(w.devices) {
+		if devices, nodes := ws.chooseDevices(w, c, taken, granted); len(devices) > len(w.devices) {
 			w.class, w.devices, w.nodes = ci, devices, nodes
-			if w.whole() {
+			if w.complete() {
 				return
 			}
 		}
 	}
 }
 
-// choose picks as many devices of a class as the window needs or finds.
-func (ws *windows) choose(w *window, c class, taken [][]int, granted map[int]bool) (devices, nodes []int) {
+// chooseDevices picks as many devices of a class as the window needs, or as are available.
+func (ws *windows) chooseDevices(w *window, c class, taken [][]int, granted map[int]bool) (devices, nodes []int) {
 	gang, from := w.job.Spec.Gang, max(w.from, ws.Wall)
 	overlaps := func(n int) bool { return ws.list[n].from < w.until && w.from < ws.list[n].until }
 	open := slices.DeleteFunc(slices.Clone(c.devices), func(i int) bool { return ws.tenures[i].firm > from || slices.ContainsFunc(taken[i], overlaps) })
@@ -201,7 +201,7 @@ func (ws *windows) choose(w *window, c class, taken [][]int, granted map[int]boo
 		return 0
 	}
 	elsewhere := func(i int) int {
-		if gang.PerNode > 0 && !granted[ws.stock.units[i].node] {
+		if gang.PerNode > 0 && !granted[ws.inventory.units[i].node] {
 			return 1
 		}
 		return 0
@@ -224,7 +224,7 @@ func (ws *windows) choose(w *window, c class, taken [][]int, granted map[int]boo
 	}
 	byNode := map[int][]int{}
 	for _, i := range open {
-		n := ws.stock.units[i].node
+		n := ws.inventory.units[i].node
 		if byNode[n] = append(byNode[n], i); len(byNode[n]) == gang.PerNode && len(devices) < gang.GPUs {
 			devices, nodes = append(devices, byNode[n]...), append(nodes, n)
 		}
@@ -236,7 +236,7 @@ func (ws *windows) choose(w *window, c class, taken [][]int, granted map[int]boo
 // evict stops the jobs that have to save now to be gone when a window begins. No job is stopped
 // for a gang that could not start.
 func (ws *windows) evict(w *window) {
-	if !w.whole() || w.job.Held {
+	if !w.complete() || w.job.Held {
 		return
 	}
 	for _, i := range w.devices {
@@ -249,14 +249,14 @@ func (ws *windows) evict(w *window) {
 	}
 }
 
-// room is how many devices of a class a queued job may have, and the first window that is in its
-// way there. It is not bounded where w is nil.
+// room returns how many devices of a class a queued job may have, and the first window in its way. There is no
+// limit if w is nil.
 func (ws *windows) room(j *state.Job, ci int) (n int, w *window) {
 	if len(ws.list) == 0 {
 		return 0, nil
 	}
-	if own := ws.own(j); own != nil {
-		if own.whole() && own.class == ci {
+	if own := ws.windowOf(j); own != nil {
+		if own.complete() && own.class == ci {
 			return 0, nil
 		}
 		return 0, own
@@ -268,7 +268,7 @@ func (ws *windows) room(j *state.Job, ci int) (n int, w *window) {
 	}
 	// A device with a job counts if the window could take it in the place of a free one.
 	w = &ws.list[at]
-	for _, i := range ws.stock.classes[ci].devices {
+	for _, i := range ws.inventory.classes[ci].devices {
 		t, kept := ws.tenures[i], ws.keptFor[i]
 		if (t.job == 0 || (t.firm <= ws.Wall && t.clear < w.from)) && (kept == decide.None || ws.list[kept].from >= clear) {
 			n++
@@ -277,8 +277,8 @@ func (ws *windows) room(j *state.Job, ci int) (n int, w *window) {
 	return n, w
 }
 
-// own is the window of a job; nil where it has none.
-func (ws *windows) own(j *state.Job) *window {
+// windowOf returns a job's window, or nil.
+func (ws *windows) windowOf(j *state.Job) *window {
 	if j.Reserved == nil {
 		return nil
 	}
@@ -293,13 +293,13 @@ func (ws *windows) closedTo(j *state.Job) (nodes []int) {
 	if len(ws.list) == 0 {
 		return nil
 	}
-	clear, own := ws.tenureOf(j).clear, ws.own(j)
+	clear, own := ws.tenureOf(j).clear, ws.windowOf(j)
 	for n := range ws.list {
 		if w := &ws.list[n]; w != own && w.from < clear {
 			nodes = append(nodes, w.nodes...)
 		}
 	}
-	if own != nil { // a later window may have its nodes too
+	if own != nil { // A later window may have its nodes too.
 		nodes = slices.DeleteFunc(nodes, func(n int) bool { return contains(own.nodes, n) })
 	}
 	slices.Sort(nodes)
@@ -315,31 +315,31 @@ func (ws *windows) why(id workload.JobID, w *window) workload.Reason {
 		workload.When("from", w.from+ws.Now-ws.Wall), workload.When("until", w.until+ws.Now-ws.Wall))
 }
 
-// intruding finds the queued jobs that the round would start though together they take the GPUs of
-// a window. The strongest start. Jobs that would take the place of the others are named too.
-func (r *Round) intruding() map[workload.JobID]workload.Reason {
+// jobsInWindows finds the starting jobs that must wait because together they would take a window's GPUs. The
+// strongest claims start. It also names the jobs that would replace those which wait.
+func (r *Round) jobsInWindows() map[workload.JobID]workload.Reason {
 	b, ws := r.Board, r.Board.windows
 	if len(ws.list) == 0 {
 		return nil
 	}
-	out, taken := map[workload.JobID]workload.Reason{}, make([]int, len(b.stock.classes))
+	out, taken := map[workload.JobID]workload.Reason{}, make([]int, len(b.inventory.classes))
 	trespasses := func(j *state.Job, on []int) bool {
 		closed := ws.closedTo(j)
-		return slices.ContainsFunc(on, func(i int) bool { return contains(closed, b.stock.units[i].node) })
+		return slices.ContainsFunc(on, func(i int) bool { return contains(closed, b.inventory.units[i].node) })
 	}
 	for pos, id := range b.offering.jobs {
 		if b.exchanges.of(id) == nil || len(r.Jobs[pos]) == 0 {
 			continue
 		}
-		j, ci := b.View.Jobs.Ref(id), b.stock.units[r.Jobs[pos][0]].class
-		if n, w := ws.room(j, ci); w != nil { // an exchange has passed no filter
+		j, ci := b.View.Jobs.Ref(id), b.inventory.units[r.Jobs[pos][0]].class
+		if n, w := ws.room(j, ci); w != nil { // Exchanges have not been checked against windows yet.
 			if taken[ci] += len(r.Jobs[pos]); taken[ci] > n || trespasses(j, r.Jobs[pos]) {
 				return map[workload.JobID]workload.Reason{id: ws.why(id, w)}
 			}
 		}
 	}
-	for _, pos := range r.starting() {
-		j, ci, width := b.View.Jobs.Ref(b.offering.jobs[pos]), b.stock.units[r.Jobs[pos][0]].class, len(r.Jobs[pos])
+	for _, pos := range r.startingJobs() {
+		j, ci, width := b.View.Jobs.Ref(b.offering.jobs[pos]), b.inventory.units[r.Jobs[pos][0]].class, len(r.Jobs[pos])
 		switch n, w := ws.room(j, ci); {
 		case w == nil:
 		case taken[ci]+width > n || trespasses(j, r.Jobs[pos]):
@@ -356,10 +356,10 @@ func (r *Round) intruding() map[workload.JobID]workload.Reason {
 		}
 	}
 	if len(out) == 0 {
-		return r.unseating()
+		return r.jobDisplacingWindow()
 	}
 	return out
 }
 
-// addEvicted ends the jobs that an earlier look found in the way of a window.
-func (as *asides) addEvicted() { maps.Copy(as.ends, as.terms.evicted) }
+// addEvicted ends the jobs that an earlier pass found in the way of a window.
+func (as *excluded) addEvicted() { maps.Copy(as.ends, as.terms.evicted) }

@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// mixed reports whether a class has windows with and without a wish for nodes. Its devices are
-// then not alike: the nodes of one window are closed to others that reach into its time.
+// mixed reports whether a class has windows both with and without fixed nodes. Its devices are then not
+// interchangeable: the nodes of one window are closed to the windows that overlap it.
 func (ws *windows) mixed(ci int) bool {
 	has := func(bound bool) bool {
 		return slices.ContainsFunc(ws.list, func(w window) bool { return w.class == ci && len(w.nodes) > 0 == bound })
@@ -16,9 +16,9 @@ func (ws *windows) mixed(ci int) bool {
 	return has(true) && has(false)
 }
 
-// onSeats puts the jobs that start in their windows on the devices that were kept for them, in
-// classes where other devices would not do. Place leaves a gang where it finds it.
-func (b *Board) onSeats(now decide.Placement, plan decide.Plan) decide.Placement {
+// placeOnReserved puts the jobs that start in their windows on the devices that were kept for them, in classes
+// where other devices would not do. Place leaves a gang where it finds it.
+func (b *Board) placeOnReserved(now decide.Placement, plan decide.Plan) decide.Placement {
 	for _, w := range b.windows.list {
 		pos, offered := b.offering.jobAt[w.job.ID]
 		if !offered || pos >= len(plan.Jobs) || plan.Jobs[pos] == decide.None || b.Problem.Jobs[pos].Current != decide.None || !b.windows.mixed(w.class) {
@@ -26,7 +26,7 @@ func (b *Board) onSeats(now decide.Placement, plan decide.Plan) decide.Placement
 		}
 		unfit := func(i int) bool {
 			local := b.Inventory.Local
-			return now.Uses[i].Kind == decide.UseJob || (pos < len(local) && local[pos] != nil && !contains(local[pos], b.stock.units[i].node))
+			return now.Uses[i].Kind == decide.UseJob || (pos < len(local) && local[pos] != nil && !contains(local[pos], b.inventory.units[i].node))
 		}
 		if o := b.offering.offers[plan.Jobs[pos]]; o.class != w.class || o.width != len(w.devices) || slices.ContainsFunc(w.devices, unfit) {
 			continue
@@ -38,16 +38,16 @@ func (b *Board) onSeats(now decide.Placement, plan decide.Plan) decide.Placement
 	return now
 }
 
-// unseating seats the windows again as they would stand after the round. If a window of a mixed
-// class loses a device, it names the weakest job that starts there and could not leave in time.
-func (r *Round) unseating() map[workload.JobID]workload.Reason {
+// jobDisplacingWindow places the windows again as they would be after the round. If a window of a mixed class
+// loses a device, it names the weakest job that starts there and could not leave in time.
+func (r *Round) jobDisplacingWindow() map[workload.JobID]workload.Reason {
 	b, ws := r.Board, r.Board.windows
-	after := &windows{base: ws.base, stock: ws.stock, tenures: slices.Clone(ws.tenures)}
-	starts := r.starting()
+	after := &windows{base: ws.base, inventory: ws.inventory, tenures: slices.Clone(ws.tenures)}
+	starts := r.startingJobs()
 	for _, x := range b.exchanges {
 		starts = slices.Insert(starts, 0, b.offering.jobAt[x.job])
 	}
-	weakest, started := map[int]workload.JobID{}, map[workload.JobID]bool{} // by class; by job
+	weakest, started := map[int]workload.JobID{}, map[workload.JobID]bool{} // weakest is keyed by class.
 	for _, pos := range starts {
 		j := b.View.Jobs.Ref(b.offering.jobs[pos])
 		if len(r.Jobs[pos]) == 0 {
@@ -57,7 +57,7 @@ func (r *Round) unseating() map[workload.JobID]workload.Reason {
 		for _, i := range r.Jobs[pos] {
 			after.tenures[i] = ws.tenureOf(j)
 		}
-		ci := b.stock.units[r.Jobs[pos][0]].class
+		ci := b.inventory.units[r.Jobs[pos][0]].class
 		if _, w := ws.room(j, ci); w != nil && ws.mixed(ci) {
 			weakest[ci] = j.ID
 		}
@@ -70,10 +70,10 @@ func (r *Round) unseating() map[workload.JobID]workload.Reason {
 			after.list = append(after.list, window{job: w.job, from: w.from, until: w.until, class: decide.None})
 		}
 	}
-	after.seatAll()
+	after.placeAll()
 	for _, is := range after.list {
-		was := ws.own(is.job)
-		if id, some := weakest[was.class]; some && was.whole() && (!is.whole() || is.class != was.class) {
+		was := ws.windowOf(is.job)
+		if id, some := weakest[was.class]; some && was.complete() && (!is.complete() || is.class != was.class) {
 			return map[workload.JobID]workload.Reason{id: ws.why(id, was)}
 		}
 	}

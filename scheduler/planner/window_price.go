@@ -23,40 +23,40 @@ func priceWindow(v *state.View, spec workload.Spec, now, wall workload.Instant) 
 	}
 	b := Compose(v, v.Policy, now, wall)
 	j := state.Job{ID: v.NextJob, Spec: spec, Phase: workload.Queued}
-	w, money, err := b.seatWindow(j)
+	w, money, err := b.placeNewWindow(j)
 	if err == nil {
-		err = b.leavesGuarantees(spec)
+		err = b.checkGuarantees(spec)
 	}
 	if err != nil {
 		return JobPrice{}, err
 	}
 	if u, has := b.budgets.byTenant[spec.Tenant]; has {
-		if cost := windowDues(&j, money.Gross, now, u.Until, wall); !cost.fits(u.left()) {
+		if cost := reservationCost(&j, money.Gross, now, u.Until, wall); !cost.fits(u.left()) {
 			return JobPrice{}, workload.FieldErrorf(workload.Conflict, "reserve", "%s", b.budgets.whyBudget(&j, cost, u.left()).Sentence(b.Cluster.Currency)).
 				Hint("reserve less, or have an admin raise the budget: sluice policy get tenant/%s", spec.Tenant)
 		}
 	}
-	costs, err := b.costs(w.class, b.stock.modesOf(w.class), money.Watts, now+until-wall+workload.HourMillis)
+	costs, err := b.costs(w.class, b.inventory.modesOf(w.class), money.Watts, now+until-wall+workload.HourMillis)
 	if err != nil {
 		return JobPrice{}, err
 	}
-	p := JobPrice{Devices: spec.Gang.GPUs, Model: b.stock.classes[w.class].key.model, StartsBy: now + from - wall,
+	p := JobPrice{Devices: spec.Gang.GPUs, Model: b.inventory.classes[w.class].key.model, StartsBy: now + from - wall,
 		Pays: money.Gross.Over(int64(until-from), workload.Up) * workload.Money(spec.Gang.GPUs)}
 	p.First, _ = costs.From(int64(from-wall)/1000, max(int64(until-from)/1000, 1))
 	p.First.Cost *= int64(p.Devices)
 	for _, i := range w.devices {
-		p.Reserved = append(p.Reserved, b.stock.devices[i])
+		p.Reserved = append(p.Reserved, b.inventory.devices[i])
 	}
 	return p, nil
 }
 
 const windowTime = "2006-01-02 15:04 UTC"
 
-// seatWindow tries the classes on which a job gains most first. Every earlier window has to stay where it is.
-func (b *Board) seatWindow(j state.Job) (window, market.Money, error) {
+// placeNewWindow first tries the classes on which a job gains most. Every earlier window has to stay where it is.
+func (b *Board) placeNewWindow(j state.Job) (window, market.Money, error) {
 	var offers []offer
-	for ci, c := range b.stock.classes {
-		if money, ok := b.paces.training(ci, market.Bid(b.Policy, j.Spec), 0); ok && b.stock.trains(j.Spec, c) {
+	for ci, c := range b.inventory.classes {
+		if money, ok := b.paces.training(ci, market.Bid(b.Policy, j.Spec), 0); ok && b.inventory.trains(j.Spec, c) {
 			offers = append(offers, offer{class: ci, money: money})
 		}
 	}
@@ -65,16 +65,16 @@ func (b *Board) seatWindow(j state.Job) (window, market.Money, error) {
 	from, until := j.Spec.Window()
 	most := 0
 	for _, o := range offers {
-		j.Reserved = []workload.DeviceID{b.stock.devices[b.stock.classes[o.class].devices[0]]}
-		with := newWindows(b.base, b.asides, b.stock, &j)
-		own := with.own(&j)
+		j.Reserved = []workload.DeviceID{b.inventory.devices[b.inventory.classes[o.class].devices[0]]}
+		with := newWindows(b.base, b.excluded, b.inventory, &j)
+		own := with.windowOf(&j)
 		displaces := slices.ContainsFunc(b.windows.list, func(was window) bool {
-			is := with.own(was.job)
-			return was.whole() && (!is.whole() || is.class != was.class || !slices.Equal(is.nodes, was.nodes))
+			is := with.windowOf(was.job)
+			return was.complete() && (!is.complete() || is.class != was.class || !slices.Equal(is.nodes, was.nodes))
 		})
 		switch {
 		case own.class != o.class:
-		case own.whole() && !displaces:
+		case own.complete() && !displaces:
 			return *own, o.money, nil
 		case !displaces:
 			most = max(most, len(own.devices))
@@ -88,10 +88,10 @@ func (b *Board) seatWindow(j state.Job) (window, market.Money, error) {
 	return window{}, market.Money{}, err.Hint("ask for fewer GPUs or for another time; sluice job list shows the other jobs")
 }
 
-// leavesGuarantees refuses a window that needs GPUs which are guaranteed to other tenants.
-func (b *Board) leavesGuarantees(spec workload.Spec) error {
+// checkGuarantees refuses a window that needs GPUs which are guaranteed to other tenants.
+func (b *Board) checkGuarantees(spec workload.Spec) error {
 	gpus := 0
-	for _, c := range b.stock.classes {
+	for _, c := range b.inventory.classes {
 		if c.trainable() {
 			gpus += len(c.devices)
 		}
@@ -101,7 +101,7 @@ func (b *Board) leavesGuarantees(spec workload.Spec) error {
 		specs = append(specs, b.View.Jobs.Ref(id).Spec)
 	}
 	from, until := spec.Window()
-	for _, first := range specs { // the need is greatest where some window begins
+	for _, first := range specs { // The need is greatest where some window begins.
 		at, needs := max(first.NotBefore, from), map[workload.TenantName]int{}
 		for _, s := range specs {
 			if begins, ends := s.Window(); begins <= at && at < ends {
@@ -111,12 +111,12 @@ func (b *Board) leavesGuarantees(spec workload.Spec) error {
 		for d := range b.Policy.OfKind(config.KindTenant) {
 			name := workload.TenantName(d.Name)
 			if name == spec.Tenant && needs[name] <= d.Tenant.Guarantee {
-				at = until // it takes nothing beyond its own guarantee
+				at = until // The tenant stays within its own guarantee.
 			}
 			needs[name] = max(needs[name], d.Tenant.Guarantee)
 		}
 		sum := 0
-		for _, n := range needs { // a sum: order does not matter
+		for _, n := range needs { // Order does not matter for a sum.
 			sum += n
 		}
 		if at < until && sum > gpus {

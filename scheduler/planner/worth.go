@@ -16,12 +16,12 @@ type JobPrice struct {
 	Devices  int
 	Model    workload.ModelName
 	Pays     workload.Money
-	StartsBy workload.Instant // 0: not known
-	Waits    workload.Reason  // empty: it starts at once
+	StartsBy workload.Instant // It is 0 if unknown.
+	Waits    workload.Reason  // It is empty if the job starts at once.
 	// First, Cheapest and Pausing are its runs, in seconds from now, with the cost of all its
 	// devices. A run with End 0 does not fit before the deadline.
 	First, Cheapest, Pausing lookahead.Run
-	Reserved                 []workload.DeviceID // of a job that asks for a window; First is that window
+	Reserved                 []workload.DeviceID // It is set for a reservation, whose window is First.
 }
 
 const dayMillis = 24 * workload.HourMillis
@@ -42,9 +42,9 @@ func PriceJob(v *state.View, spec workload.Spec, now, wall workload.Instant) (Jo
 		class, money, p.Devices = o.class, o.money, o.width
 	} else {
 		p.StartsBy, p.Waits = r.startOf(id)
-		for ci, c := range b.stock.classes {
+		for ci, c := range b.inventory.classes {
 			m, ok := b.paces.training(ci, market.Bid(b.Policy, spec), 0)
-			if ok && b.stock.trains(spec, c) && len(c.devices) >= p.Devices && (class == decide.None || m.Net()-b.values.others[ci] > money.Net()-b.values.others[class]) {
+			if ok && b.inventory.trains(spec, c) && len(c.devices) >= p.Devices && (class == decide.None || m.Net()-b.values.others[ci] > money.Net()-b.values.others[class]) {
 				class, money = ci, m
 			}
 		}
@@ -63,11 +63,11 @@ func PriceJob(v *state.View, spec workload.Spec, now, wall workload.Instant) (Jo
 		return p, workload.Errorf(workload.Invalid, "the job would end in more than %d days, for which no price is known", market.CurveAhead/dayMillis)
 	}
 	end = min(end, market.CurveAhead)
-	costs, err := b.costs(class, b.stock.modesOf(class), money.Watts, now+end+workload.HourMillis)
+	costs, err := b.costs(class, b.inventory.modesOf(class), money.Watts, now+end+workload.HourMillis)
 	if err != nil {
 		return p, err
 	}
-	p.Model, p.Pays = b.stock.classes[class].key.model, money.Gross.Over(int64(run), workload.Up)*workload.Money(p.Devices)
+	p.Model, p.Pays = b.inventory.classes[class].key.model, money.Gross.Over(int64(run), workload.Up)*workload.Money(p.Devices)
 	start, seconds := int64(earliest/1000), max(int64(run/1000), 1)
 	p.First, _ = costs.From(start, seconds)
 	p.Cheapest, _ = costs.Cheapest(start, int64((end-run)/1000), seconds, 0, true)
@@ -78,7 +78,7 @@ func PriceJob(v *state.View, spec workload.Spec, now, wall workload.Instant) (Jo
 	return p, nil
 }
 
-// startOf is why a queued job waits, and until when as far as that is known.
+// startOf returns when a queued job starts, or 0 if that is unknown, and why it waits.
 func (r *Round) startOf(id workload.JobID) (at workload.Instant, why workload.Reason) {
 	var plan state.Plan
 	r.addWaits(&plan)
@@ -91,7 +91,7 @@ func (r *Round) startOf(id workload.JobID) (at workload.Instant, why workload.Re
 	switch {
 	case why.Code == workload.CodeLater:
 		return workload.Instant(why.Figures[0].Value), why
-	case dated(why.Code):
+	case hasKnownEnd(why.Code):
 		return r.Forecast()[id].Start, why
 	}
 	return 0, why
@@ -99,32 +99,32 @@ func (r *Round) startOf(id workload.JobID) (at workload.Instant, why workload.Re
 
 // costs prices the time of one device of a class, with guesses beyond the published prices.
 func (b *Board) costs(class int, d lookahead.Device, watts int64, until workload.Instant) (*lookahead.Costs, error) {
-	site := b.stock.classes[class].site
-	if _, sees := b.terms.sights[site]; !sees {
+	site := b.inventory.classes[class].site
+	if _, sees := b.terms.forecasts[site]; !sees {
 		return nil, workload.Errorf(workload.Unavailable, "energy has no price at site %s now", site).Hint("sluice feed check")
 	}
-	return b.looker(site).until(until, true).Costs(d, watts, b.energy.quotas[site].MicroPerKWh), nil
+	return b.newForecaster(site).futureUntil(until, true).Costs(d, watts, b.energy.quotas[site].MicroPerKWh), nil
 }
 
-// Rent is the least price an hour at which renting one GPU out beats its best use.
+// Rent is the minimum hourly price at which renting out one GPU beats its best use.
 type Rent struct {
 	Site          workload.SiteName
 	Hall          workload.HallName
 	Model         workload.ModelName
 	Devices       int
 	Price, Energy workload.Rate
-	Instead       string // mining, job or rest
+	Instead       string // It is "mining", "job" or "rest".
 	Guessed       bool
 }
 
-// Rents lists them for the next hours. A renter draws as much as a job. Where jobs hold every GPU of
-// a kind, the price is at least that of the job that pays least.
+// Rents lists the rents for the next hours. A renter draws as much as a job. Where jobs hold every GPU of a kind,
+// the price is at least that of the job that pays least.
 func (r *Round) Rents(hours int64) []Rent {
 	b := r.Board
 	var out []Rent
-	for ci, c := range b.stock.classes {
+	for ci, c := range b.inventory.classes {
 		money, trains := b.paces.training(ci, 0, 0)
-		if _, sees := b.terms.sights[c.site]; !sees || !trains || !c.trainable() {
+		if _, sees := b.terms.forecasts[c.site]; !sees || !trains || !c.trainable() {
 			continue
 		}
 		mean := func(d lookahead.Device) (workload.Rate, bool) {
@@ -133,9 +133,9 @@ func (r *Round) Rents(hours int64) []Rent {
 			return workload.Rate(workload.MulDiv(run.Cost, 1, hours, workload.Up)), run.Guessed
 		}
 		rent := Rent{Site: c.site, Hall: c.key.hall, Model: c.key.model, Devices: len(c.devices), Instead: "rest"}
-		rent.Price, rent.Guessed = mean(b.stock.modesOf(ci))
+		rent.Price, rent.Guessed = mean(b.inventory.modesOf(ci))
 		rent.Energy, _ = mean(lookahead.Device{})
-		if len(b.stock.modesOf(ci).Modes) > 0 {
+		if len(b.inventory.modesOf(ci).Modes) > 0 {
 			if resting, _ := mean(lookahead.Device{Idle: c.idle.Watts}); rent.Price > resting {
 				rent.Instead = "mining"
 			}

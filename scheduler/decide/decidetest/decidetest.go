@@ -1,5 +1,4 @@
-// Package decidetest has the problems that the tests of words, solver and
-// checker share.
+// Package decidetest holds the problems that the tests of decide, solve and verify share.
 package decidetest
 
 import (
@@ -22,10 +21,10 @@ func Hall() decide.Problem {
 		},
 		Jobs: []decide.Job{{Tenant: 0, Current: decide.None}, {Tenant: 0, Current: decide.None}, {Tenant: 1, Current: decide.None}, {Tenant: 0, Current: decide.None}},
 		Offers: []decide.Offer{
-			{Job: 0, Class: 0, Width: 2, NetMicroPerHour: 400_000, WattsMeter: 600},              // runs
-			{Job: 1, Class: 0, Width: 8, PerNode: 8, NetMicroPerHour: 100_000, WattsMeter: 2400}, // too big beside job 0
-			{Job: 2, Class: 0, Width: 2, NetMicroPerHour: 500_000, WattsMeter: 600},              // over its tenant's limit
-			{Job: 3, Class: 0, Width: 2, NetMicroPerHour: 40_000, WattsMeter: 600},               // bids too little
+			{Job: 0, Class: 0, Width: 2, NetMicroPerHour: 400_000, WattsMeter: 600},              // This job runs.
+			{Job: 1, Class: 0, Width: 8, PerNode: 8, NetMicroPerHour: 100_000, WattsMeter: 2400}, // It is too big beside job 0.
+			{Job: 2, Class: 0, Width: 2, NetMicroPerHour: 500_000, WattsMeter: 600},              // It exceeds its tenant's limit.
+			{Job: 3, Class: 0, Width: 2, NetMicroPerHour: 40_000, WattsMeter: 600},               // It bids too little.
 		},
 		Rows: []decide.Row{{Kind: decide.RowTenant, Sense: decide.AtMost, Tenant: 1, Limit: 1}},
 	}
@@ -39,9 +38,8 @@ func Sample() decide.Problem {
 	return p
 }
 
-// Capped is a fleet of five devices under a cap that holds three of them up, and
-// more jobs that are nearly as good as one another than a search can tell apart:
-// plans of more value than the best are many, and all break the cap.
+// Capped returns five devices under a cap that can supply three, and more nearly equal jobs than a search can tell
+// apart. Many plans are worth more than the optimum, and all of them break the cap.
 func Capped(jobs int) decide.Problem {
 	p := decide.Problem{Zones: []decide.Zone{{Parent: decide.None, CapW: 900, EnergyMicroPerKWh: 100_000}}, Tenants: 1, Coins: 3, Policy: decide.Policy{HorizonMinutes: 60}}
 	for c := range 2 {

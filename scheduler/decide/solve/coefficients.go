@@ -39,7 +39,7 @@ type instance struct {
 	places   []placeRow
 	kind     []int32    // per offer: position in kinds
 	kinds    []kind     // what offers of one class, width and spread share
-	mostRow  []int64    // see mostFor; nil until asked for
+	mostRow  []int64    // see maxForFloor; nil until asked for
 	first    layout     // where rows stand in lists of all of them
 	quotas   []quotaRow // of the tree's leaves, once compileQuotas was called
 	tenQuota [][]int    // per tenant: its quota rows

@@ -12,13 +12,13 @@ import (
 // A pivot costs more with every job that has a row in the program. A crowd of jobs therefore
 // takes turns: a few choose between offers while the others stay where they are.
 const (
-	crowdJobs = 2000 // with a choice of offers, from which on they take turns
-	turnJobs  = 2000 // that get new offers in one round
-	turnKept  = 1000 // unused offers that stay for the next round
-	turnPPM   = 1500 // gap at which the turns end and all jobs come in
-	turnsMost = 60
+	crowdJobs = 2000 // Jobs take turns once this many have a choice of offers.
+	turnJobs  = 2000 // This many jobs get new offers in one turn.
+	turnKept  = 1000 // This many unused offers stay for the next turn.
+	turnPPM   = 1500 // At this gap the turns end and all jobs come in.
+	maxTurns  = 60
 
-	// steadiness is the weight of the best prices so far beside those of a program that sees few jobs.
+	// steadiness is the weight of the best prices so far against those of a program that sees only a few jobs.
 	steadiness = 0.8
 )
 
@@ -33,7 +33,7 @@ func (in *instance) crowded() bool {
 	return n >= crowdJobs
 }
 
-// partOffers is the least number of offers that is worth a processor of its own.
+// partOffers is the minimum number of offers that is worth a processor of its own.
 const partOffers = 25_000
 
 // eachJob is decide.InParts over n of the jobs.
@@ -52,7 +52,7 @@ func (in *instance) widest(list []candidate) []candidate {
 // round solves, takes out what is not used, and gives new offers to the jobs that gain most.
 func (x *relaxation) takeTurns(limit int64) {
 	g := x.g
-	for range turnsMost {
+	for range maxTurns {
 		if x.solve(limit-x.pivots) != lp.Optimal {
 			return
 		}
@@ -66,11 +66,11 @@ func (x *relaxation) takeTurns(limit int64) {
 		}
 		list := x.gainers()
 		if len(list) == 0 || float64((g.best-x.value)*decide.PPM) <= float64(turnPPM*math.Abs(x.value)) {
-			x.invite(list)
+			x.addOffers(list)
 			return
 		}
-		x.shed()
-		x.invite(list[:min(len(list), turnJobs)])
+		x.dropUnusedOffers()
+		x.addOffers(list[:min(len(list), turnJobs)])
 	}
 }
 
@@ -80,7 +80,7 @@ type gainer struct {
 	gain float64
 }
 
-// gainers lists them at the prices of the last sweep, the largest gain first.
+// gainers lists the jobs that would gain at the prices of the last sweep, the largest gain first.
 func (x *relaxation) gainers() []gainer {
 	in := x.in
 	x.weigh()
@@ -97,9 +97,9 @@ func (x *relaxation) gainers() []gainer {
 	return list
 }
 
-// invite brings in two offers that pay for each of the jobs. Gains are blurred by up to a half:
+// addOffers adds two profitable offers of each job to the program. Gains are randomised by up to a half, as
 // otherwise all jobs would choose the one class that is cheapest just now.
-func (x *relaxation) invite(list []gainer) {
+func (x *relaxation) addOffers(list []gainer) {
 	in, g := x.in, x.g
 	best := make([]mover, len(list))
 	in.eachJob(len(list), func(from, to int) {
@@ -121,10 +121,10 @@ func (x *relaxation) invite(list []gainer) {
 	}
 }
 
-// shed takes the unused offers out of the program, but for those closest to paying. They keep the
-// prices of the next round from running wild. Of two that tie the wider stays.
-func (x *relaxation) shed() {
-	const tie = 1e5 // nano per device
+// dropUnusedOffers removes the unused offers from the program, except those closest to paying, which keep the next
+// turn's prices stable. The wider offer wins a tie.
+func (x *relaxation) dropUnusedOffers() {
+	const tie = 1e5 // The unit is nano per device.
 	in, p, g := x.in, x.in.p, x.g
 	var idle []scored
 	for _, f := range x.work {

@@ -7,12 +7,11 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decide/lp"
 )
 
-// layout is the order of the rows that couple jobs and mining, which the price
-// walk, the linear programs and the proofs share: classes first, then these. Each
-// field is the position of the first of its kind.
+// layout is the order of the rows that couple jobs and mining. The price search, the linear programs and the
+// proofs share it. Classes come first, and each field is the position of the first row of its kind.
 type layout struct {
 	zone, place, row, moves int
-	tier, coin              int // of linear programs alone: a vector ends before them
+	tier, coin              int // Only linear programs have these; a vector ends before them.
 }
 
 func (in *instance) compileLayout() {
@@ -28,27 +27,27 @@ func (in *instance) compileLayout() {
 // vector has a figure for each coupling row: its price, its slack, or the step
 // that its price takes. Prices are in nano for a unit of the row.
 type vector struct {
-	all   []float64 // the parts below, one after another
-	class []float64 // devices
-	zone  []float64 // watts
-	place []float64 // places
-	row   []float64 // row units; devices of a tenant
-	moves []float64 // one figure, for devices that move
+	all   []float64 // all holds the parts below, one after another.
+	class []float64 // These rows count devices.
+	zone  []float64 // These rows count watts.
+	place []float64 // These rows count places.
+	row   []float64 // These count row units, or the devices of a tenant.
+	moves []float64 // This single row counts the devices that move.
 
 	// Cases of a proof have prices for these as well.
-	quota []float64 // places of a contract
-	job   []float64 // what the job pays for running
+	quota []float64 // These rows count the places of a contract.
+	job   []float64 // Each job pays this for running.
 }
 
-// vector is one of zeroes, without quotas and jobs.
+// vector returns a zero vector without quotas and jobs.
 func (in *instance) vector() vector { return in.parts(make([]float64, in.first.tier)) }
 
-// caseVector is one of zeroes, with quotas and jobs.
+// caseVector returns a zero vector with quotas and jobs.
 func (in *instance) caseVector() vector {
 	return in.parts(make([]float64, in.first.tier+len(in.quotas)+len(in.p.Jobs)))
 }
 
-// parts names the parts of a list of figures.
+// parts splits a list of figures into the parts of a vector.
 func (in *instance) parts(all []float64) vector {
 	at := &in.first
 	v := vector{all: all, class: all[:at.zone], zone: all[at.zone:at.place], place: all[at.place:at.row], row: all[at.row:at.moves], moves: all[at.moves:at.tier]}
@@ -79,7 +78,7 @@ func (v *vector) readDuals(in *instance, d *decide.Duals) {
 	for z := range v.zone {
 		v.zone[z] = float64(d.Zone[z]) / 1e6
 	}
-	if len(d.Place) == len(v.place) { // offers may have become unusable since
+	if len(d.Place) == len(v.place) { // Offers may have become unusable since.
 		for i, x := range d.Place {
 			v.place[i] = float64(x)
 		}

@@ -13,43 +13,43 @@ import (
 type pricer struct {
 	in     *instance
 	price  vector
-	best   float64 // the least bound yet, and the prices that gave it
+	best   float64 // best is the lowest bound so far, and bestAt holds its prices.
 	bestAt vector
-	slack  vector // rhs - use
+	slack  vector // slack is each row's right-hand side less its use.
 	scale  vector
-	mom    []float64 // as price.all: the slack of late, and its size
+	mom    []float64 // mom is the recent slack and sq its size, both parallel to price.all.
 	sq     []float64
-	relax  []float64 // per row: shortfall that the plan may have
+	relax  []float64 // relax is the shortfall that each row may have.
 
-	// Of the last sweep, per class.
-	floor    []float64 // what the best cell to enter pays
-	top      []int     // that cell, or -1
-	perDev   []float64 // what targets pay for a device and for a watt of jobs
+	// These hold the results of the last sweep for each class.
+	floor    []float64 // floor is what the best cell to enter pays.
+	top      []int     // top is that cell, or -1.
+	perDev   []float64 // perDev and perW are what targets pay for a device and a watt of jobs.
 	perW     []float64
-	mineDev  []float64 // and of miners
+	mineDev  []float64 // mineDev and mineW are the same for miners.
 	mineW    []float64
-	zprice   []float64 // of a watt, under all caps
-	useC     []float64 // devices and watts in use, then those of jobs and of miners
+	zprice   []float64 // zprice is the price of a watt under all caps.
+	useC     []float64 // These are the devices and watts in use: in all, by jobs and by miners.
 	wattC    []float64
 	jobDevC  []float64
 	jobWC    []float64
 	mineDevC []float64
 	mineWC   []float64
 
-	gross  []float64 // per coin
-	cellRC []float64 // per cell: what all rows but its class make of a device there
-	keepF  []float64 // figures of the cells as floats
+	gross  []float64 // gross is indexed by coin.
+	cellRC []float64 // cellRC is the value of a device in each cell under all rows but its class's.
+	keepF  []float64 // These are the figures of the cells as floats.
 	enterF []float64
 	cellWF []float64
 	meterF []float64
 	grossF []float64
 
 	kinds  []kindPrice
-	chosen []float32 // per offer: share of the late sweeps that chose it
-	pick   []choice  // per job, at the prices of the last sweep
-	sample []sampled // the jobs that a sweep visits; nil: all
-	slackK []float64 // per kind: how far from paying an offer is still looked at
-	movers []mover   // room for spread
+	chosen []float32 // chosen is the share of the late sweeps that chose each offer.
+	pick   []choice  // pick is each job's choice at the prices of the last sweep.
+	sample []sampled // A sweep visits these jobs; nil means all.
+	slackK []float64 // An offer of each kind is still considered this far from paying.
+	movers []mover   // movers is scratch space for spread.
 }
 
 // choice is a job's best offer, or None, with its reduced value and what booking it needs to know.
@@ -109,7 +109,7 @@ func (g *pricer) scales() {
 			watt[m.Class] = math.Max(watt[m.Class], g.enterF[k]/math.Max(1, g.cellWF[k]))
 		}
 	}
-	// Of a kind with one draw the dearest offer says it all.
+	// Among the offers of a kind with equal draw, only the most valuable matters.
 	tops := make([]struct{ value, watts int64 }, len(in.kinds))
 	for f, k := range in.kind {
 		t := &tops[k]
@@ -216,7 +216,7 @@ func (g *pricer) sweep(late float64) float64 {
 	for i := range g.gross {
 		g.gross[i] = 0
 	}
-	coinOwn := g.gross // reused: first own price per coin, then gross use
+	coinOwn := g.gross // The slice first holds each coin's own price, and then its gross.
 	for _, r := range in.coins {
 		coinShare += float64(g.price.row[r] * float64(in.rows[r].share))
 		coinOwn[in.rows[r].coin] += float64(g.price.row[r] * decide.PPM)
@@ -274,7 +274,7 @@ func (g *pricer) sweep(late float64) float64 {
 			g.sweepJob(int(g.visited(i).job))
 		}
 	})
-	for i := range n { // in order, so that the sums are the same on any number of processors
+	for i := range n { // Summing in order gives the same result on any number of processors.
 		x := g.visited(i)
 		total += float64(g.pick[x.job].value * x.weight)
 		moved += g.choose(int(x.job), late, x.weight)
@@ -406,7 +406,7 @@ func (g *pricer) choose(j int, late, weight float64) float64 {
 	if f == decide.None {
 		return 0
 	}
-	k := &in.kinds[g.pick[j].kind] // and not the offer, which is out of reach of the caches
+	k := &in.kinds[g.pick[j].kind] // The kind is in the processor's cache, unlike the offer.
 	w := float64(k.width) * weight
 	if late != 0 {
 		g.chosen[f] += float32(late)
@@ -502,5 +502,5 @@ func (g *pricer) slacks(moved float64) float64 {
 // duals rounds the best prices to the certificate's integers.
 func (g *pricer) duals() decide.Duals { return g.bestAt.duals(g.in) }
 
-// start takes integer prices as the point to go on from.
+// start sets the prices from which the search continues.
 func (g *pricer) start(d *decide.Duals) { g.price.readDuals(g.in, d) }

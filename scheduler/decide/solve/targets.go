@@ -15,7 +15,7 @@ func (in *instance) leastShort(r int) int64 {
 	if in.p.Rows[r].Kind != decide.RowAIShare || in.p.Rows[r].Sense != decide.AtLeast {
 		return 0
 	}
-	return max(0, -(cr.c + in.mostFor(r)))
+	return max(0, -(cr.c + in.maxForFloor(r)))
 }
 
 // mulStick is a*b for non-negative values, limited to 1<<62.
@@ -187,7 +187,7 @@ func ratio(part, base int64) int64 {
 	return int64(q)
 }
 
-// bestShare is the row's proven limit: for owned floors from mostFor, for
+// bestShare is the row's proven limit: for owned floors from maxForFloor, for
 // active and power floors everything unless nothing can run; ceilings can
 // always go to zero but for promises.
 func (in *instance) bestShare(r int) int64 {
@@ -212,5 +212,5 @@ func (in *instance) bestShare(r int) int64 {
 			owned += p.Classes[c].Devices
 		}
 	}
-	return min(decide.PPM, ratio(in.mostFor(r)/decide.PPM, owned))
+	return min(decide.PPM, ratio(in.maxForFloor(r)/decide.PPM, owned))
 }

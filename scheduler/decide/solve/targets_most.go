@@ -2,32 +2,31 @@ package solve
 
 import "github.com/sluice-project/sluice/scheduler/decide"
 
-// mostFor bounds what jobs can add to floor r: by class size and by job and
-// tenant, whichever is less. Locked mining in scope counts against it. All rows
-// are worked out together the first time one is asked for, because each needs
-// to see every offer.
-func (in *instance) mostFor(r int) int64 {
+// maxForFloor bounds what jobs can add to floor r, by class size or by job and tenant, whichever is less. Locked
+// mining in scope counts against it. The first call computes all rows together, because each needs to see every
+// offer.
+func (in *instance) maxForFloor(r int) int64 {
 	if in.mostRow == nil {
-		in.mostRow = in.mostRows()
+		in.mostRow = in.maxForFloors()
 	}
 	return in.mostRow[r]
 }
 
-// most collects what bounds one floor.
-type most struct {
-	at                  int // the row
+// floorBound collects the sums that bound one floor.
+type floorBound struct {
+	at                  int // at is the index of the row.
 	jobDev, jobW        int64
-	byClass, classTop   []int64 // classTop: the most one device of a class adds
-	byTenant, perDevice []int64 // perDevice: the most one device of a tenant adds
-	best                int64   // of the job at hand
+	byClass, classTop   []int64 // classTop is the most that one device of a class adds.
+	byTenant, perDevice []int64 // perDevice is the most that one device of a tenant adds.
+	best                int64   // best belongs to the job at hand.
 	locked              int64
-	want                int64 // beyond this nobody asks
+	want                int64 // No caller needs a bound above want.
 }
 
-func (in *instance) mostRows() []int64 {
+func (in *instance) maxForFloors() []int64 {
 	floors, seeing := in.floors()
 	for j := range in.p.Jobs {
-		if j%enoughEvery == enoughEvery-1 && in.enough(floors) {
+		if j%saturationInterval == saturationInterval-1 && in.floorsSaturated(floors) {
 			break
 		}
 		tenant := in.p.Jobs[j].Tenant
@@ -47,15 +46,14 @@ func (in *instance) mostRows() []int64 {
 	}
 	out := make([]int64, len(in.p.Rows))
 	for _, m := range floors {
-		out[m.at] = in.mostOf(m)
+		out[m.at] = in.maxOf(m)
 	}
 	return out
 }
 
-// floors lists the rows that anybody asks about, all of them and per class. A floor
-// that starts out met cannot be missed for want of jobs, and only shares of owned
-// devices report how far jobs could take them.
-func (in *instance) floors() (all []*most, seeing [][]*most) {
+// floors lists the rows that need a bound, in all and for each class. A floor that starts out met cannot be missed
+// for lack of jobs, and only shares of owned devices report how far jobs could take them.
+func (in *instance) floors() (all []*floorBound, seeing [][]*floorBound) {
 	p := in.p
 	locked := make([]int64, len(p.Rows))
 	for k, n := range in.lock {
@@ -65,13 +63,13 @@ func (in *instance) floors() (all []*most, seeing [][]*most) {
 			}
 		}
 	}
-	seeing = make([][]*most, len(p.Classes))
+	seeing = make([][]*floorBound, len(p.Classes))
 	for r, pr := range p.Rows {
 		cr, owned := &in.rows[r], pr.Measure == decide.MeasureOwned
 		if !cr.soft || cr.special || cr.coin != decide.None || pr.Sense != decide.AtLeast || (!owned && cr.c+locked[r] >= 0) {
 			continue
 		}
-		m := &most{at: r, jobDev: cr.jobDev, jobW: cr.jobW, locked: locked[r], want: -cr.c, byClass: make([]int64, len(p.Classes)),
+		m := &floorBound{at: r, jobDev: cr.jobDev, jobW: cr.jobW, locked: locked[r], want: -cr.c, byClass: make([]int64, len(p.Classes)),
 			classTop: make([]int64, len(p.Classes)), byTenant: make([]int64, p.Tenants), perDevice: make([]int64, p.Tenants)}
 		whole := int64(0)
 		for c := range p.Classes {
@@ -89,9 +87,9 @@ func (in *instance) floors() (all []*most, seeing [][]*most) {
 }
 
 // add counts an offer of kind k.
-func (m *most) add(k *kind, tenant int, watts int64) {
+func (m *floorBound) add(k *kind, tenant int, watts int64) {
 	sum, each := m.jobDev*k.width, m.jobDev
-	if m.jobW != 0 { // only then do devices of one kind differ
+	if m.jobW != 0 { // Only then do devices of one kind differ.
 		sum += m.jobW * watts
 		each = ceilDiv(sum, k.width)
 	}
@@ -101,23 +99,22 @@ func (m *most) add(k *kind, tenant int, watts int64) {
 	m.best = max(m.best, sum)
 }
 
-// enoughEvery is after how many jobs it is asked whether the others matter.
-const enoughEvery = 256
+// saturationInterval is the number of jobs between two calls of floorsSaturated.
+const saturationInterval = 256
 
-// enough tells whether what the jobs seen so far could add already fills all
-// that each row could ask for. Sums only grow, and nobody looks at them beyond
-// that.
-func (in *instance) enough(floors []*most) bool {
+// floorsSaturated reports whether the jobs seen so far could already add all that each row wants. Sums only grow,
+// so the remaining jobs cannot matter then.
+func (in *instance) floorsSaturated(floors []*floorBound) bool {
 	for _, m := range floors {
-		if in.mostOf(m) < m.want {
+		if in.maxOf(m) < m.want {
 			return false
 		}
 	}
 	return true
 }
 
-// mostOf draws the sums of one row together.
-func (in *instance) mostOf(m *most) int64 {
+// maxOf combines the sums of one row into its bound.
+func (in *instance) maxOf(m *floorBound) int64 {
 	p := in.p
 	var classes, jobs int64
 	for c := range p.Classes {

@@ -114,7 +114,7 @@ func (a *audit) tierProofs(r *decide.Result) error {
 		}
 		proof := r.Cert.Tiers[i]
 		if proof.Duals != nil {
-			proven, err := a.leastMissed(tier, proof.Duals)
+			proven, err := a.minShortfall(tier, proof.Duals)
 			if err != nil {
 				return err
 			}

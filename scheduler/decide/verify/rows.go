@@ -7,10 +7,10 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decide"
 )
 
-// The checker's own reading of soft rows. Each is "constant + what the columns
-// add >= 0" in ppm of its unit; a ceiling is turned round.
+// This is the checker's own reading of soft rows. Each has the form "constant + what the columns add >= 0", in ppm
+// of its unit. A ceiling is negated.
 
-func (a *audit) counted(kind decide.RowKind) bool { // by columns, not by the sums of shares
+func (a *audit) counted(kind decide.RowKind) bool { // These kinds are summed column by column.
 	return kind == decide.RowShare || kind == decide.RowPower || kind == decide.RowCash || kind == decide.RowPreempt
 }
 
@@ -29,8 +29,8 @@ func (a *audit) covers(r, class int) bool {
 	return p.Classes[class].Trainable || !byCount || machines
 }
 
-// watt is what one watt adds to a row of power.
-func watt(row decide.Row) int64 {
+// wattCoefficient is what one watt adds to a row of power.
+func wattCoefficient(row decide.Row) int64 {
 	if row.Sense == decide.AtLeast {
 		return decide.PPM
 	}
@@ -45,7 +45,7 @@ func (a *audit) constant(r int) *big.Int {
 	c := new(big.Int)
 	switch row.Kind {
 	case decide.RowPower:
-		c = mul(row.Limit, -watt(row))
+		c = mul(row.Limit, -wattCoefficient(row))
 	case decide.RowPreempt:
 		c = mul(row.Limit, decide.PPM)
 	case decide.RowCash:
@@ -66,7 +66,7 @@ func (a *audit) constant(r int) *big.Int {
 		case row.Measure == decide.MeasureOwned:
 			c.Sub(c, mul(cl.Devices, row.SharePPM))
 		case row.Kind == decide.RowPower:
-			c.Add(c, mul(cl.Devices, cl.IdleWatts, watt(row)))
+			c.Add(c, mul(cl.Devices, cl.IdleWatts, wattCoefficient(row)))
 		case row.Kind == decide.RowCash:
 			c.Sub(c, mul(cl.Devices, cl.IdleWatts, a.price(i), 1000))
 		}
@@ -85,7 +85,7 @@ func (a *audit) cellAdds(r, k int) *big.Int {
 	unit := int64(1)
 	switch row.Kind {
 	case decide.RowPower:
-		return mul(watt(row), above)
+		return mul(wattCoefficient(row), above)
 	case decide.RowPreempt:
 		return new(big.Int)
 	case decide.RowCash:
@@ -112,7 +112,7 @@ func (a *audit) offerAdds(r, f int) *big.Int {
 	above := o.WattsMeter - o.Width*a.p.Classes[o.Class].IdleWatts
 	switch row.Kind {
 	case decide.RowPower:
-		return mul(watt(row), above)
+		return mul(wattCoefficient(row), above)
 	case decide.RowPreempt:
 		if job.Current == decide.None {
 			return new(big.Int)
@@ -123,14 +123,13 @@ func (a *audit) offerAdds(r, f int) *big.Int {
 		return x.Add(x, mul(o.NetMicroPerHour, decide.PPM))
 	}
 	if row.Part == decide.PartCoin {
-		return new(big.Int) // of mining alone
+		return new(big.Int) // A coin's share refers to mining alone.
 	}
 	counts := row.Kind == decide.RowAIShare || row.Part == decide.PartJobs || (row.Part == decide.PartTenant && row.Tenant == job.Tenant)
 	return a.adds(row, counts, o.Width, o.WattsMeter, o.NetMicroPerHour)
 }
 
-// adds is unit x (1e6 if it counts, less the share if the unit is part of the
-// whole), turned round for a ceiling.
+// adds returns unit x (1e6 if it counts, less the share if the unit is part of the total), negated for a ceiling.
 func (a *audit) adds(row decide.Row, counts bool, unit, watts, money int64) *big.Int {
 	switch row.Measure {
 	case decide.MeasurePower:
@@ -151,7 +150,7 @@ func (a *audit) adds(row decide.Row, counts bool, unit, watts, money int64) *big
 	return mul(rate, unit)
 }
 
-// countRow adds a row of those kinds up column by column.
+// countRow sums a row of a counted kind column by column.
 func (a *audit) countRow(r int) {
 	p, row := a.p, a.p.Rows[r]
 	left := a.constant(r)
@@ -159,7 +158,7 @@ func (a *audit) countRow(r int) {
 	if row.Sense == decide.AtMost {
 		sign = bi(-1)
 	}
-	share := row // what counts, and what it is a share of, both as floors of nothing
+	share := row // As a floor with share 0, the row yields the plain part and total.
 	share.SharePPM, share.Sense, share.Measure = 0, decide.AtLeast, row.Measure
 	part, base := new(big.Int), new(big.Int)
 	whole := func(class int, counts bool, n, unit, watts, money int64) {

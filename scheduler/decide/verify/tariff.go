@@ -13,9 +13,9 @@ type tariff struct {
 	a       *audit
 	d       *decide.Duals
 	slots   []slotRow
-	watt    []*big.Int // per class
-	tenant  []big.Int  // nano for a device of its contracts
-	counted []int      // priced rows that have a figure of their own for each offer
+	watt    []*big.Int // watt is indexed by class.
+	tenant  []big.Int  // Each tenant's contracts charge this many nano for a device.
+	counted []int      // These priced rows have a figure of their own for each offer.
 	charges map[offerShape]*big.Int
 
 	x, y, z big.Int

@@ -7,40 +7,38 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decide"
 )
 
-// tierAudit is what the prices of one tier's proof say. They are those of row units
-// in the place of nanos: no plan has a value, and every column is worth what it adds
-// to the priced rows, less what it takes of the priced limits.
+// tierAudit evaluates the prices of one tier's proof, which are in row units instead of nanos. Plans have no value
+// here: a column is worth what it adds to the priced rows, less what it takes of the priced limits.
 type tierAudit struct {
 	a     *audit
 	d     *decide.Duals
 	slots []slotRow
-	watt  []*big.Int // per class
+	watt  []*big.Int // watt is indexed by class.
 }
 
-// leastMissed is what the prices of a tier's proof show that every plan misses
-// which misses no more than this one of the stronger tiers: minus the largest
-// value, over all choices of columns, of the priced slacks.
-func (a *audit) leastMissed(tier int, d *decide.Duals) (*big.Int, error) {
+// minShortfall returns the shortfall that a tier's prices prove for every plan that does no worse than this one in
+// the stronger tiers. It is minus the largest value of the priced slacks over all choices of columns.
+func (a *audit) minShortfall(tier int, d *decide.Duals) (*big.Int, error) {
 	t := tierAudit{a: a, d: d, slots: a.slotRows()}
-	if err := t.fits(tier); err != nil {
+	if err := t.checkDuals(tier); err != nil {
 		return nil, fmt.Errorf("tier %d: %w", tier, err)
 	}
 	t.watt = a.wattPrices(d)
 	total := t.limits(tier)
 	for k, m := range a.p.Mining {
 		if !m.Banned {
-			total.Add(total, t.mined(k))
+			total.Add(total, t.cellValue(k))
 		}
 	}
 	stopped := func(int) *big.Int { return new(big.Int) }
-	for _, x := range a.jobsBest(stopped, t.offer) {
+	for _, x := range a.jobsBest(stopped, t.offerValue) {
 		total.Add(total, x)
 	}
 	return new(big.Int).Neg(roundUp(total, fine)), nil
 }
 
-// fits refuses prices that would prove something else than what the tier misses.
-func (t *tierAudit) fits(tier int) error {
+// checkDuals refuses prices that would prove something other than the tier's shortfall.
+func (t *tierAudit) checkDuals(tier int) error {
 	if err := t.a.fitDuals(t.d, t.slots); err != nil {
 		return err
 	}
@@ -72,7 +70,7 @@ func (t *tierAudit) limits(tier int) *big.Int {
 			top[row.Tier] = max(top[row.Tier], d.Row[r])
 		}
 	}
-	for stronger, x := range top { // a sum: order does not matter
+	for stronger, x := range top { // Order does not matter for a sum.
 		total.Add(total, mul(x, a.short[stronger]))
 	}
 	for c, cl := range p.Classes {
@@ -89,9 +87,8 @@ func (t *tierAudit) limits(tier int) *big.Int {
 	return total
 }
 
-// mined is the most that devices on cell k are worth: those that stay there and
-// those that come.
-func (t *tierAudit) mined(k int) *big.Int {
+// cellValue returns the most that the devices on cell k are worth, both those that stay and those that enter.
+func (t *tierAudit) cellValue(k int) *big.Int {
 	p, d, m := t.a.p, t.d, t.a.p.Mining[k]
 	cl := p.Classes[m.Class]
 	x := mul(-d.Class[m.Class], fine)
@@ -113,8 +110,8 @@ func (t *tierAudit) mined(k int) *big.Int {
 	return sum
 }
 
-// offer is what offer f is worth.
-func (t *tierAudit) offer(f int) *big.Int {
+// offerValue returns what offer f is worth.
+func (t *tierAudit) offerValue(f int) *big.Int {
 	p, d, o := t.a.p, t.d, t.a.p.Offers[f]
 	job := p.Jobs[o.Job]
 	each := d.Class[o.Class]
