@@ -1,6 +1,5 @@
-// Package audit says in people's words what a command of the log changed, who gave it and
-// why. What the cluster decides by itself is no change of anybody's: plans, prices and
-// reports have no entry.
+// Package audit describes what a log command changed, who gave it and why. The cluster's own decisions
+// have no author, so plans, prices and reports get no entry.
 //
 // An entry is a function of the command and of the state to which it was applied, so that
 // the history gives the same entries on every server and at any later time.
@@ -16,24 +15,24 @@ import (
 
 // Entry is one thing that somebody changed.
 type Entry struct {
-	Index uint64           `json:"index"` // of the command in the log
-	Part  int              `json:"part"`  // of a command that changed several things, from 0
-	At    workload.Instant `json:"at"`    // real clock
-	// Actor is who it was; empty: somebody who wrote into the policy store by hand.
+	Index uint64           `json:"index"` // It is the command's log index.
+	Part  int              `json:"part"`  // It numbers the entries of one command from 0.
+	At    workload.Instant `json:"at"`    // It uses the real clock.
+	// Actor made the change. It is empty if somebody edited the policy store by hand.
 	Actor  string  `json:"actor"`
-	From   string  `json:"from,omitempty"`   // address
-	Client string  `json:"client,omitempty"` // see identity.Caller
-	What   string  `json:"what"`             // added, changed, removed, cancelled ...
-	Kind   string  `json:"kind"`             // of the object: job, node, token, or a kind of policy
-	Name   string  `json:"name"`             // of the object
+	From   string  `json:"from,omitempty"`   // It is the caller's address.
+	Client string  `json:"client,omitempty"` // See identity.Caller.
+	What   string  `json:"what"`             // It is a verb, such as added or cancelled.
+	Kind   string  `json:"kind"`             // The object is a job, a node, a token or a policy kind.
+	Name   string  `json:"name"`             // It names the object.
 	Fields []Field `json:"fields,omitempty"`
 	Why    string  `json:"why,omitempty"`
-	// Document is what a document of policy said before, to be put back; empty where there
-	// was none, or where it holds keys.
+	// Document is the previous text of a policy document, for a revert. It is empty if there was none,
+	// or if it holds credentials.
 	Document string `json:"document,omitempty"`
 }
 
-// Field is one value of the object before and after; empty is one that is not there.
+// Field is one value of the object before and after the change. An absent value is empty.
 type Field struct {
 	Name   string `json:"name"`
 	Before string `json:"before,omitempty"`
@@ -41,20 +40,20 @@ type Field struct {
 }
 
 const (
-	maxFields = 200 // of one entry
-	maxText   = 400 // bytes of one value
+	maxFields = 200 // It limits the fields of one entry.
+	maxText   = 400 // It limits the bytes of one value.
 )
 
-// Watch looks at a state before a command is applied to it, and returns what tells the
-// changes afterwards.
+// Watch inspects a state before a command is applied. Call the returned function afterwards to get the
+// command's entries.
 func Watch(s *state.State, c state.Command) func(state.Result) []Entry {
-	tell := teller(s, c)
-	if tell == nil { // nobody has to answer for it
+	tell := describer(s, c)
+	if tell == nil { // Nobody is accountable for this command.
 		return func(state.Result) []Entry { return nil }
 	}
 	return func(r state.Result) []Entry {
 		if r.Error != "" || r.Repeat {
-			return nil // it changed nothing
+			return nil // The command changed nothing.
 		}
 		out := tell(r)
 		for i := range out {
@@ -63,16 +62,16 @@ func Watch(s *state.State, c state.Command) func(state.Result) []Entry {
 			if c.Policy == nil {
 				e.Actor, e.From, e.Client = c.Actor, c.Via.From, c.Via.Client
 			}
-			if c.Noted == nil { // a command in a job stands there whole
+			if c.Noted == nil { // A command that was run in a job is kept in full.
 				e.Why = clip(e.Why)
 			}
-			e.Fields = bounded(e.Fields)
+			e.Fields = limitFields(e.Fields)
 		}
 		return out
 	}
 }
 
-func bounded(fields []Field) []Field {
+func limitFields(fields []Field) []Field {
 	if len(fields) > maxFields {
 		fields = append(fields[:maxFields:maxFields], Field{Name: "and more"})
 	}
@@ -82,7 +81,7 @@ func bounded(fields []Field) []Field {
 	return fields
 }
 
-// clip ends a long text between two characters.
+// clip truncates a long text at a character boundary.
 func clip(s string) string {
 	if len(s) <= maxText {
 		return s
@@ -90,8 +89,8 @@ func clip(s string) string {
 	return strings.ToValidUTF8(s[:maxText], "") + "..."
 }
 
-// one is an entry about one object.
-func one(what, kind, name, why string, fields ...Field) []Entry {
+// newEntry returns a single entry, with only the fields that changed.
+func newEntry(what, kind, name, why string, fields ...Field) []Entry {
 	var some []Field
 	for _, f := range fields {
 		if f.Before != f.After {
@@ -103,10 +102,10 @@ func one(what, kind, name, why string, fields ...Field) []Entry {
 
 var opWords = map[config.Op]string{config.Added: "added", config.Changed: "changed", config.Removed: "removed"}
 
-// documents tells how two policies differ.
-func documents(before, after *config.Set, words []config.Word, why string) []Entry {
+// describeDocuments returns an entry for each document that differs between two policies.
+func describeDocuments(before, after *config.Set, words []config.Word, why string) []Entry {
 	var out []Entry
-	var told config.Foreseen // of a batch it stands with each document
+	var told config.Foreseen // A batch repeats its preview with each document.
 	for _, d := range config.Diff(before, after) {
 		e := Entry{What: opWords[d.Op], Kind: string(d.Key.Kind), Name: d.Key.Name, Why: why}
 		for _, f := range d.Fields {
@@ -117,7 +116,7 @@ func documents(before, after *config.Set, words []config.Word, why string) []Ent
 				e.Actor, e.From, e.Client, e.Why = w.Actor, w.From, w.Client, w.Comment
 				if w.Foreseen != nil && *w.Foreseen != told {
 					told = *w.Foreseen
-					e.Fields = append(e.Fields, foreseen(told)...)
+					e.Fields = append(e.Fields, previewFields(told)...)
 				}
 			}
 		}

@@ -116,7 +116,7 @@ func TestEveryChangeHasOneEntry(t *testing.T) {
 // What a document said before can be put back, unless that would bring stars in place of keys.
 func TestDocumentBefore(t *testing.T) {
 	before, after := policy(t, "kind: Site\nname: north\nzone: UTC\npower: {cap: 1MW}\n---\n"+feed), config.NewSet()
-	for _, e := range documents(before, after, nil, "") {
+	for _, e := range describeDocuments(before, after, nil, "") {
 		switch {
 		case e.Kind == "Feed" && e.Document != "":
 			t.Errorf("%s", e.Document)
@@ -135,7 +135,7 @@ func TestEveryKindIsToldOrNobodys(t *testing.T) {
 		}
 		var c state.Command
 		reflect.ValueOf(&c).Elem().FieldByIndex(f.Index).Set(reflect.New(f.Type.Elem()))
-		if told := teller(state.New(), c) != nil; told == strings.Contains(" "+strings.Join(nobodys, " ")+" ", " "+f.Name+" ") {
+		if told := describer(state.New(), c) != nil; told == strings.Contains(" "+strings.Join(nobodys, " ")+" ", " "+f.Name+" ") {
 			t.Errorf("%s: told %v", f.Name, told)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func maintenance(s *state.State, c state.Command) func(state.Result) []Entry {
+func describeMaintenance(s *state.State, c state.Command) func(state.Result) []Entry {
 	var entries []Entry
 	switch {
 	case c.Drain != nil:
@@ -16,18 +16,18 @@ func maintenance(s *state.State, c state.Command) func(state.Result) []Entry {
 			fields = append(fields, Field{"within", "", workload.FormatSpan(*c.Drain.Within)})
 		}
 		for _, id := range c.Drain.Nodes {
-			entries = append(entries, one("drained", "node", string(id), c.Drain.Reason, fields...)...)
+			entries = append(entries, newEntry("drained", "node", string(id), c.Drain.Reason, fields...)...)
 		}
 	case c.Resume != nil:
 		for _, id := range c.Resume.Nodes {
-			entries = append(entries, one("resumed", "node", string(id), c.Resume.Reason)...)
+			entries = append(entries, newEntry("resumed", "node", string(id), c.Resume.Reason)...)
 		}
 	case c.Serviced != nil:
-		entries = one("maintained", "node", string(c.Serviced.Node), c.Serviced.Text, Field{"step", "", string(c.Serviced.Step)})
+		entries = newEntry("maintained", "node", string(c.Serviced.Node), c.Serviced.Text, Field{"step", "", string(c.Serviced.Step)})
 	default:
 		for _, id := range c.Forget.Devices {
-			entries = append(entries, one("forgotten", "device", string(id), c.Forget.Because, Field{"uuid", s.Devices.At(id).UUID, ""})...)
+			entries = append(entries, newEntry("forgotten", "device", string(id), c.Forget.Because, Field{"uuid", s.Devices.At(id).UUID, ""})...)
 		}
 	}
-	return told(entries)
+	return fixedEntries(entries)
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// proposals tells of changes of policy that take a second person. That such a change is in
-// force, its documents tell.
-func proposals(s *state.State, c state.Command) func(state.Result) []Entry {
+// describeProposals describes policy changes that need a second person. The entries of their documents show
+// when they took effect.
+func describeProposals(s *state.State, c state.Command) func(state.Result) []Entry {
 	if c.Proposed != nil {
 		var fields []Field
 		for _, d := range c.Proposed.Changes {
@@ -23,27 +23,27 @@ func proposals(s *state.State, c state.Command) func(state.Result) []Entry {
 			}
 		}
 		if c.Proposed.Foreseen != nil {
-			fields = append(fields, foreseen(*c.Proposed.Foreseen)...)
+			fields = append(fields, previewFields(*c.Proposed.Foreseen)...)
 		}
 		return func(state.Result) []Entry {
-			return one("proposed", "change", strconv.FormatUint(s.Index, 10), c.Proposed.Comment, fields...)
+			return newEntry("proposed", "change", strconv.FormatUint(s.Index, 10), c.Proposed.Comment, fields...)
 		}
 	}
 	p, _ := s.Proposal(c.Judged.ID)
 	what := "rejected"
 	switch {
 	case c.Judged.Stored:
-		return told(nil)
+		return fixedEntries(nil)
 	case c.Judged.Approve:
 		what = "approved"
 	case c.Actor == p.By:
 		what = "withdrawn"
 	}
-	return told(one(what, "change", strconv.FormatUint(c.Judged.ID, 10), c.Judged.Why, Field{Name: "proposed by", After: p.By}))
+	return fixedEntries(newEntry(what, "change", strconv.FormatUint(c.Judged.ID, 10), c.Judged.Why, Field{Name: "proposed by", After: p.By}))
 }
 
-// foreseen says what a change was to do by its preview.
-func foreseen(f config.Foreseen) []Field {
+// previewFields returns the effects that a change's preview predicted.
+func previewFields(f config.Foreseen) []Field {
 	cost := workload.Decimal(f.Cost, 2) + " " + f.Currency + "/h"
 	if f.Unclear {
 		cost = "too small to measure"

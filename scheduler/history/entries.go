@@ -4,9 +4,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Each passes the entries in a folder to a function, oldest first, and writes nothing: a server
-// may be using the folder. A line that is still being written ends them. A Command is good until
-// the function returns. NotFound: the folder holds no history.
+// Each calls f for every entry in a folder, oldest first. It writes nothing, as a server may be using
+// the folder, and it stops at a line that is still being written. An entry's Command is valid only
+// during the call. The error is NotFound if the folder holds no history.
 func Each(dir string, f func(Entry) error) error {
 	names, err := segmentNames(dir)
 	if err != nil || len(names) == 0 {

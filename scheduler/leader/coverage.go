@@ -9,7 +9,7 @@ import (
 // Coverage is what one server knows of the time in which some leader watched the fleet. The state
 // cannot infer that, because the log is also quiet while all is well. The zero value is ready.
 type Coverage struct {
-	until workload.Instant // market clock
+	until workload.Instant // It uses the market clock.
 }
 
 // Observe notes that a leader is at work now. It does not hide a lapse before now.

@@ -12,39 +12,37 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Decide is one round of the leader: compose the problem, validate it, decide, and
-// verify the result, so that nothing reaches the log that a second program has not
-// found right. The round is nil where nothing may be decided. What it returns beside
-// it makes the next round faster.
+// Decide runs one round: it composes the problem, validates it, solves it and verifies the result. So
+// nothing reaches the log without an independent check. The round is nil if nothing may be decided. The
+// warm start that it also returns speeds up the next round.
 func Decide(v *state.View, warm *solve.Warm, now Now) (*planner.Round, *solve.Warm, error) {
 	if !decidable(v) || frozen(v, now) {
 		return nil, warm, nil
 	}
 	board := planner.Compose(v, v.Policy, now.Market, now.Real)
-	return proven(board, warm, board.Budget(warm))
+	return solveAndVerify(board, warm, board.Budget(warm))
 }
 
-// Explain is the round that a leader would reach from this view if it had all the
-// time it wants: for those who ask a server that does not lead. It is nil where there
-// is nothing to decide about.
+// Explain returns the round that a leader would reach from this view without a time limit. A follower
+// uses it to answer requests. It returns nil if there is nothing to decide.
 func Explain(v *state.View, now Now) (*planner.Round, error) {
 	if !decidable(v) {
 		return nil, nil
 	}
-	r, _, err := proven(planner.Compose(v, v.Policy, now.Market, now.Real), nil, decide.Budget{})
+	r, _, err := solveAndVerify(planner.Compose(v, v.Policy, now.Market, now.Real), nil, decide.Budget{})
 	return r, err
 }
 
-// decidable reports whether there is a policy to go by and a fleet to direct.
+// decidable reports whether the cluster has a policy and at least one node.
 func decidable(v *state.View) bool { return v.Revision != 0 && v.Nodes.Len() > 0 }
 
-// proven solves a board whose problem is valid and whose result stands up to the checker.
-func proven(board *planner.Board, warm *solve.Warm, budget decide.Budget) (*planner.Round, *solve.Warm, error) {
+// solveAndVerify validates a board's problem, solves it and verifies the result.
+func solveAndVerify(board *planner.Board, warm *solve.Warm, budget decide.Budget) (*planner.Round, *solve.Warm, error) {
 	if issues := decide.Validate(&board.Problem); len(issues) > 0 {
 		return nil, nil, fmt.Errorf("the problem to decide is not valid: %s: %s (%d issues)", issues[0].Path, issues[0].Problem, len(issues))
 	}
 	r, next := board.Decide(warm, budget)
-	if r.Result.Stage != decide.StageHeld { // a held plan was checked when it was new
+	if r.Result.Stage != decide.StageHeld { // A held plan was verified when it was new.
 		if err := verify.Verify(&r.Board.Problem, &r.Result); err != nil {
 			return nil, nil, fmt.Errorf("the plan did not pass its own check: %w", err)
 		}
@@ -52,8 +50,8 @@ func proven(board *planner.Board, warm *solve.Warm, budget decide.Budget) (*plan
 	return r, next, nil
 }
 
-// Freezer is the document by which a person froze the whole cluster, if one did:
-// nothing is decided then but what is owed, and no job inserted.
+// Freezer returns the Override that freezes the whole cluster, if any. A frozen cluster carries out
+// only required stops, and starts no job.
 func Freezer(v *state.View, market workload.Instant) (config.Document, bool) {
 	for d := range v.Policy.OfKind(config.KindOverride) {
 		if o := d.Override; o.Freeze && o.Scope == nil && o.ActiveAt(market) {
@@ -63,9 +61,9 @@ func Freezer(v *state.View, market workload.Instant) (config.Document, bool) {
 	return config.Document{}, false
 }
 
-// owed is the plan that a frozen cluster carries out all the same: what caps, bans and
-// people have stop. Nothing else is decided then, and nothing starts.
-func owed(v *state.View, now Now) (state.Command, bool) {
+// requiredStops returns the plan that a frozen cluster still carries out: the stops that caps, bans and people
+// require. Nothing starts.
+func requiredStops(v *state.View, now Now) (state.Command, bool) {
 	if !decidable(v) || !frozen(v, now) {
 		return state.Command{}, false
 	}

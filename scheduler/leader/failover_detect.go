@@ -20,8 +20,8 @@ const (
 	noWorkAfter = 45 * time.Second
 	// bootingNoWorkAfter replaces it for an ASIC that has not hashed for the pool yet.
 	bootingNoWorkAfter = 90 * time.Second
-	// endpointTurn is how long the watchdog leaves a GPU's miner with one endpoint.
-	endpointTurn = 65 * time.Second
+	// endpointTimeout is how long the watchdog leaves a GPU's miner with one endpoint.
+	endpointTimeout = 65 * time.Second
 	// shareFresh is how long an accepted share proves that the pool works.
 	shareFresh = 30 * time.Second
 	// sharesStopped is after how long without a share a miner may be hashing on old work.
@@ -46,11 +46,11 @@ type run struct {
 	rejects int64
 	hashed  bool
 	// Each of these is 0 while its state does not hold.
-	working  workload.Instant // since when it hashes for a pool
-	noPool   workload.Instant // since when it gets no work
-	noHash   workload.Instant // since when its hashrate is 0
-	shared   workload.Instant // when a share was last accepted
-	crashing workload.Instant // since when its miner is in a crash loop
+	working  workload.Instant // It has hashed for a pool since then.
+	noPool   workload.Instant // It has had no work since then.
+	noHash   workload.Instant // Its hashrate has been 0 since then.
+	shared   workload.Instant // A share was last accepted then.
+	crashing workload.Instant // Its miner has been in a crash loop since then.
 }
 
 // takeSamples follows the devices that are ordered to mine. It keeps the run of a device that its
@@ -200,7 +200,7 @@ func (c *nodeCheck) noWorkLimit(d state.Device, r *run) time.Duration {
 	case remote(d):
 		return bootingNoWorkAfter
 	}
-	return noWorkAfter + time.Duration(c.endpoints(r.pool)-1)*endpointTurn
+	return noWorkAfter + time.Duration(c.endpoints(r.pool)-1)*endpointTimeout
 }
 
 func (c *nodeCheck) endpoints(name workload.PoolName) int {
@@ -264,7 +264,7 @@ func (c *nodeCheck) checkMiners() {
 			continue
 		}
 		coin := c.view.Policy.Coin(f.Coin)
-		if coin == nil || !c.loops(d, f) {
+		if coin == nil || !c.inCrashLoop(d, f) {
 			continue
 		}
 		if r == nil {
@@ -273,16 +273,16 @@ func (c *nodeCheck) checkMiners() {
 		}
 		r.crashing = cmp.Or(r.crashing, c.now)
 		a.Algorithm = coin.Algorithm
-		if c.lasted(r.crashing, blameAfter) && c.blames(d, f, a) {
+		if c.lasted(r.crashing, blameAfter) && c.minerAtFault(d, f, a) {
 			a.Cause, a.Detail = market.MinerCrashes, crashDetail(f)
 			c.avoid(a, func(other state.Device) bool { return other.ID == d.ID })
 		}
 	}
 }
 
-// loops reports whether a miner has failed often enough. A short run may be the fault of one
+// inCrashLoop reports whether a miner has failed often enough. A short run may be the fault of one
 // endpoint, so each gets its turn first.
-func (c *nodeCheck) loops(d state.Device, f *state.Failure) bool {
+func (c *nodeCheck) inCrashLoop(d state.Device, f *state.Failure) bool {
 	ran := f.Ran.Sub(0)
 	if f.Kind == state.EventExited && ran < shortRun {
 		return d.Failures >= max(3, c.endpoints(f.Pool))
@@ -290,8 +290,8 @@ func (c *nodeCheck) loops(d state.Device, f *state.Failure) bool {
 	return ran < longRun && d.Failures >= 2
 }
 
-// blames reports whether a crash loop is the program's fault, and avoiding it can help.
-func (c *nodeCheck) blames(d state.Device, f *state.Failure, a market.Avoid) bool {
+// minerAtFault reports whether a crash loop is the program's fault, and avoiding it can help.
+func (c *nodeCheck) minerAtFault(d state.Device, f *state.Failure, a market.Avoid) bool {
 	if pool, holds := avoidOf(d, market.Choice{Pool: f.Pool}); holds && pool.Retry == 0 {
 		return false
 	}

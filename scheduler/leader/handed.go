@@ -10,33 +10,33 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Handed makes of samples what the books shall know of the work that miners hand in to
-// their pools: hour by hour, and in large fleets more seldom, so that it stays a small part
-// of the log. The zero value has looked at nothing yet.
+// Handed adds up, from samples, the work that miners deliver to their pools. It reports to the books
+// hourly, and less often in large fleets, so that it stays a small part of the log. The zero value is
+// ready.
 type Handed struct {
-	seen map[workload.DeviceID]handing
-	over []state.MinerHanded // of what devices no longer do
-	told workload.Instant
+	seen       map[workload.DeviceID]workTally
+	finished   []state.MinerHanded // These finished rows wait for the next report.
+	reportedAt workload.Instant
 }
 
-// handing adds up looks at one device while it does one thing.
-type handing struct {
+// workTally accumulates the samples of one device during one use.
+type workTally struct {
 	since              workload.Instant
 	miner              string
-	at                 workload.Instant // of the last look
-	accepted, rejected int64            // as the miner counted then
+	at                 workload.Instant // It is the time of the last sample.
+	accepted, rejected int64            // They are the miner's counters at that sample.
 	row                state.MinerHanded
-	real               int64 // the mean of what it computed, without fees
-	measured           int64 // the time that real is of, in ms
+	real               int64 // It is the mean reported hashrate, before fees.
+	measured           int64 // It is the milliseconds that the mean covers.
 }
 
-// handedRows is how many devices are told of in an hour at most.
-const handedRows = 10_000
+// maxRowsPerHour is the number of devices per hour up to which reports are hourly.
+const maxRowsPerHour = 10_000
 
-// Look takes the newest samples and returns what is news to the log.
+// Look takes the newest samples, and returns the commands that are due.
 func (h *Handed) Look(v *state.View, now workload.Instant, sample func(workload.DeviceID) (workload.Sample, bool)) []state.Command {
 	if h.seen == nil {
-		h.seen = map[workload.DeviceID]handing{}
+		h.seen = map[workload.DeviceID]workTally{}
 	}
 	for _, id := range v.DeviceIDs() {
 		d := v.Devices.At(id)
@@ -50,24 +50,24 @@ func (h *Handed) Look(v *state.View, now workload.Instant, sample func(workload.
 		}
 		old, was := h.seen[id]
 		if !was || old.since != d.Since || old.row.Hash != hash || old.at > now {
-			h.end(v.Policy, old)
+			h.finishRow(v.Policy, old)
 			option, _ := v.Rate(v.Policy, &d).Option()
-			old = handing{since: d.Since, miner: option.Miner, at: now, accepted: s.Accepted, rejected: max(s.Rejected, 0), row: state.MinerHanded{Device: id, Coin: d.Work.Coin, Pool: option.Pool, Hash: hash}}
+			old = workTally{since: d.Since, miner: option.Miner, at: now, accepted: s.Accepted, rejected: max(s.Rejected, 0), row: state.MinerHanded{Device: id, Coin: d.Work.Coin, Pool: option.Pool, Hash: hash}}
 		}
-		old.look(now, s)
+		old.addSample(now, s)
 		h.seen[id] = old
 	}
-	for id, old := range h.seen { // each alone, and they are sorted before they are told
+	for id, old := range h.seen { // The rows are sorted before they are reported.
 		if old.at != now {
-			h.end(v.Policy, old)
+			h.finishRow(v.Policy, old)
 			delete(h.seen, id)
 		}
 	}
-	return h.tell(v, now)
+	return h.report(v, now)
 }
 
-// look adds the time since the last one. A miner that counts less than it did has begun anew.
-func (h *handing) look(now workload.Instant, s workload.Sample) {
+// addSample adds the time and shares since the last sample. A lower counter means that the miner restarted.
+func (h *workTally) addSample(now workload.Instant, s workload.Sample) {
 	span := int64(now - h.at)
 	h.row.Millis += span
 	for _, c := range []struct {
@@ -91,8 +91,8 @@ func (h *handing) look(now workload.Instant, s workload.Sample) {
 	h.at = now
 }
 
-// end keeps what a device did until it is told.
-func (h *Handed) end(policy *config.Set, old handing) {
+// finishRow keeps a device's finished row for the next report.
+func (h *Handed) finishRow(policy *config.Set, old workTally) {
 	row := old.row
 	if row.Millis <= 0 {
 		return
@@ -100,30 +100,30 @@ func (h *Handed) end(policy *config.Set, old handing) {
 	if old.measured*2 >= row.Millis {
 		row.Real = market.AfterFees(policy, row.Pool, old.miner, old.real)
 	}
-	h.over = append(h.over, row)
+	h.finished = append(h.finished, row)
 }
 
-func (h *Handed) tell(v *state.View, now workload.Instant) []state.Command {
-	every := workload.Instant(workload.HourMillis * int64(1+len(h.seen)/handedRows))
-	if h.told == 0 || h.told > now {
-		h.told = now
+func (h *Handed) report(v *state.View, now workload.Instant) []state.Command {
+	every := workload.Instant(workload.HourMillis * int64(1+len(h.seen)/maxRowsPerHour))
+	if h.reportedAt == 0 || h.reportedAt > now {
+		h.reportedAt = now
 	}
-	if now/every == h.told/every {
+	if now/every == h.reportedAt/every {
 		return nil
 	}
-	h.told = now
-	for id, old := range h.seen { // each alone, and they are sorted below
-		h.end(v.Policy, old)
+	h.reportedAt = now
+	for id, old := range h.seen { // The rows are sorted below.
+		h.finishRow(v.Policy, old)
 		old.row.Millis, old.row.Accepted, old.row.Rejected, old.real, old.measured = 0, 0, 0, 0, 0
 		h.seen[id] = old
 	}
-	slices.SortStableFunc(h.over, func(a, b state.MinerHanded) int {
+	slices.SortStableFunc(h.finished, func(a, b state.MinerHanded) int {
 		return cmp.Or(cmp.Compare(a.Device.Node(), b.Device.Node()), cmp.Compare(a.Device.Slot(), b.Device.Slot()))
 	})
 	var out []state.Command
-	for some := range slices.Chunk(h.over, state.MostHanded) {
+	for some := range slices.Chunk(h.finished, state.MostHanded) {
 		out = append(out, state.Command{Actor: "scheduler", Handed: &state.MinersHanded{Miners: some}})
 	}
-	h.over = nil
+	h.finished = nil
 	return out
 }

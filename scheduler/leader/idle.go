@@ -9,26 +9,27 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Idlers watches the GPUs of jobs with Limits.Idle. It counts measured time alone, so a silent
-// node or a driver that tells no utilisation never makes a job idle. A new leader counts anew.
+// Idlers watches the GPUs of jobs with Limits.Idle. It counts only measured time, so a silent node or a
+// driver without utilisation never makes a job idle. A new leader counts from zero.
 type Idlers struct {
-	seen map[workload.AttemptID]idler
+	seen map[workload.AttemptID]idleState
 }
 
-// idler is one attempt at the last look.
-type idler struct {
+// idleState is the state of one attempt at the last check.
+type idleState struct {
 	used workload.Usage
-	idle workload.Instant // milliseconds for which all its GPUs were measured to do nothing
-	busy bool             // they have worked since the log last had a warning
+	idle workload.Instant // All its GPUs were measured as idle for this many milliseconds.
+	busy bool             // They have worked since the last warning.
 }
 
-// busyFrom is the part of one GPU's time from which a job works: a monitor that asks the driver
-// stays below it.
-const busyFrom = 50 // one in so many
+// busyDivisor makes a job busy once it uses 1/50 of one GPU's time. A monitor that only polls the driver
+// stays below that.
+const busyDivisor = 50
 
-// Due lists the findings that the log is to be told now. The map has what running attempts have used.
+// Due returns the idle warnings, withdrawals and stops to log now. used holds the usage of running
+// attempts.
 func (w *Idlers) Due(v *state.View, used map[workload.AttemptID]workload.Usage, now Now) []state.JobSteered {
-	seen := map[workload.AttemptID]idler{}
+	seen := map[workload.AttemptID]idleState{}
 	var out []state.JobSteered
 	for _, id := range slices.SortedFunc(maps.Keys(used), func(a, b workload.AttemptID) int { return int(a.Job) - int(b.Job) }) {
 		j := v.Jobs.At(id.Job)
@@ -40,16 +41,16 @@ func (w *Idlers) Due(v *state.View, used map[workload.AttemptID]workload.Usage, 
 		watched, busy := (used[id].Watched-x.used.Watched)/workload.Instant(len(a.Devices)), used[id].Busy-x.used.Busy
 		unheard := slices.ContainsFunc(a.Devices, func(d workload.DeviceID) bool { return v.Nodes.At(d.Node()).Silent })
 		switch {
-		case !known, unheard, watched < 0, busy < 0: // an agent that restarts counts from 0
+		case !known, unheard, watched < 0, busy < 0: // A restarted agent counts from 0.
 			x.idle = 0
-		case busy*busyFrom > watched:
+		case busy*busyDivisor > watched:
 			x.idle, x.busy = 0, true
 		default:
 			x.idle += watched
 		}
 		x.used, x.busy = used[id], x.busy && a.IdleUntil != 0
 		seen[id] = x
-		if found, is := x.finding(j.Spec.Limits.Idle, a, now); is {
+		if found, is := x.check(j.Spec.Limits.Idle, a, now); is {
 			out = append(out, state.JobSteered{Job: id.Job, Idle: &found})
 		}
 	}
@@ -57,8 +58,9 @@ func (w *Idlers) Due(v *state.View, used map[workload.AttemptID]workload.Usage, 
 	return out
 }
 
-// finding warns when three quarters of the limit are over, and leaves the owner the last quarter.
-func (x idler) finding(limit time.Duration, a state.Attempt, now Now) (state.Idleness, bool) {
+// check warns after three quarters of the idle limit, which leaves the owner the last quarter to
+// react.
+func (x idleState) check(limit time.Duration, a state.Attempt, now Now) (state.Idleness, bool) {
 	idle := time.Duration(x.idle) * time.Millisecond
 	found := state.Idleness{Attempt: a.Number}
 	switch {

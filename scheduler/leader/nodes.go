@@ -10,59 +10,57 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Nodes is who speaks for which node, and when each was last heard. Only the leader
-// knows, and nobody needs it after it: it is never logged. S is one session as its
-// server holds it, and is only told from others here. Instants are of the steady clock.
+// Nodes tracks the session of each node, and when the node was last heard. Only the current leader
+// needs that, so it is never logged. S is the server's session type, which is only compared here. Times
+// use the steady clock.
 type Nodes[S comparable] struct {
 	leading  bool
-	since    time.Duration // silence of who was not heard is counted from here
-	edition  state.Edition // of the policy that all sessions were looked at for
-	speakers map[workload.NodeID]*speaker[S]
-	order    []*speaker[S] // the same, by node: a large fleet is gone through each second
+	since    time.Duration // The silence of a node that was never heard counts from here.
+	edition  state.Edition // All sessions were checked against this policy.
+	sessions map[workload.NodeID]*nodeSession[S]
+	order    []*nodeSession[S] // It is sorted by node, as a large fleet is scanned every second.
 	heard    map[workload.NodeID]time.Duration
 }
 
-type speaker[S comparable] struct {
+type nodeSession[S comparable] struct {
 	node     workload.NodeID
-	instance string // the agent process
+	instance string // It identifies the agent process.
 	session  S
 }
 
-// Lead lets agents in: a term begins, with nobody heard yet.
+// Lead begins a term: agents are accepted, and none has been heard yet.
 func (n *Nodes[S]) Lead(at time.Duration) {
-	*n = Nodes[S]{leading: true, since: at, speakers: map[workload.NodeID]*speaker[S]{}, heard: map[workload.NodeID]time.Duration{}}
+	*n = Nodes[S]{leading: true, since: at, sessions: map[workload.NodeID]*nodeSession[S]{}, heard: map[workload.NodeID]time.Duration{}}
 }
 
-// Depose closes it and returns the sessions, all of which end: an agent must never
-// take a word of a server that no longer leads.
+// Depose ends the term and returns all sessions, which the caller must close. An agent must never take
+// orders from a server that no longer leads.
 func (n *Nodes[S]) Depose() []S {
 	all := n.All()
 	*n = Nodes[S]{}
 	return all
 }
 
-// Leads reports whether agents are taken in.
+// Leads reports whether agents are accepted.
 func (n *Nodes[S]) Leads() bool { return n.leading }
 
-// Woke counts everyone's silence anew, after this server did not run for a while: of
-// those who are connected what they said meanwhile has yet to be read, the others are
-// on their way as after a takeover.
+// Woke restarts every node's silence timer after this server was paused. Messages of connected nodes
+// have yet to be read, and the others need time to reconnect, as after a takeover.
 func (n *Nodes[S]) Woke(at time.Duration) {
 	n.since = at
 	clear(n.heard)
-	for id := range n.speakers {
+	for id := range n.sessions {
 		n.heard[id] = at
 	}
 }
 
-// Join enters a session and returns the one that it replaces, which ends. Another agent
-// process that speaks for the same node is refused while the first is alive; the same
-// process may connect anew.
+// Join adds a session and returns the one that it replaces, which the caller must close. A second agent
+// process for the same node is refused while the first is alive. The same process may reconnect.
 func (n *Nodes[S]) Join(id workload.NodeID, instance string, s S, at time.Duration) (old S, replaced bool, err error) {
 	if !n.leading {
 		return old, false, workload.Errorf(workload.NotLeader, "this server does not lead")
 	}
-	was, replaced := n.speakers[id]
+	was, replaced := n.sessions[id]
 	if replaced && was.instance != instance && at-n.heard[id] < nodeplan.SuspectAfter {
 		return old, false, workload.Errorf(workload.Conflict, "another agent already speaks for node %s", id).
 			Hint("stop one of the two, or give it another node name")
@@ -72,35 +70,35 @@ func (n *Nodes[S]) Join(id workload.NodeID, instance string, s S, at time.Durati
 		old, was.instance, was.session = was.session, instance, s
 		return old, true, nil
 	}
-	is := &speaker[S]{id, instance, s}
-	n.speakers[id] = is
-	n.order = slices.Insert(n.order, n.place(id), is)
+	is := &nodeSession[S]{id, instance, s}
+	n.sessions[id] = is
+	n.order = slices.Insert(n.order, n.indexOf(id), is)
 	return old, false, nil
 }
 
-// place is where a node stands in order, or would.
-func (n *Nodes[S]) place(id workload.NodeID) int {
-	i, _ := slices.BinarySearchFunc(n.order, id, func(s *speaker[S], id workload.NodeID) int { return cmp.Compare(s.node, id) })
+// indexOf returns the index at which a node is, or would be, in the sorted list.
+func (n *Nodes[S]) indexOf(id workload.NodeID) int {
+	i, _ := slices.BinarySearchFunc(n.order, id, func(s *nodeSession[S], id workload.NodeID) int { return cmp.Compare(s.node, id) })
 	return i
 }
 
 // Leave forgets a session that has ended, unless its node has another by now.
 func (n *Nodes[S]) Leave(id workload.NodeID, s S) {
 	if n.Speaks(id, s) {
-		delete(n.speakers, id)
-		i := n.place(id)
+		delete(n.sessions, id)
+		i := n.indexOf(id)
 		n.order = slices.Delete(n.order, i, i+1)
 	}
 }
 
-// Speaks reports whether a session is its node's.
+// Speaks reports whether a session is its node's current one.
 func (n *Nodes[S]) Speaks(id workload.NodeID, s S) bool {
-	is := n.speakers[id]
+	is := n.sessions[id]
 	return is != nil && is.session == s
 }
 
-// Heard notes a sign of life. It reports false on a session that is not its node's any
-// more, whose word counts for nothing.
+// Heard records a sign of life. It reports false for a replaced session, whose messages must be
+// ignored.
 func (n *Nodes[S]) Heard(id workload.NodeID, s S, at time.Duration) bool {
 	if !n.Speaks(id, s) {
 		return false
@@ -109,8 +107,8 @@ func (n *Nodes[S]) Heard(id workload.NodeID, s S, at time.Duration) bool {
 	return true
 }
 
-// LastHeard is when a node was last heard, or from when its silence counts if it has
-// not been in this term; the second result tells which.
+// LastHeard returns when a node was last heard. If it was not heard in this term, LastHeard returns the
+// start of its silence and false.
 func (n *Nodes[S]) LastHeard(id workload.NodeID) (time.Duration, bool) {
 	if at, ok := n.heard[id]; ok {
 		return at, true
@@ -118,9 +116,9 @@ func (n *Nodes[S]) LastHeard(id workload.NodeID) (time.Duration, bool) {
 	return n.since, false
 }
 
-// Session is a node's, if it has one.
+// Session returns a node's current session, if it has one.
 func (n *Nodes[S]) Session(id workload.NodeID) (s S, ok bool) {
-	if is := n.speakers[id]; is != nil {
+	if is := n.sessions[id]; is != nil {
 		return is.session, true
 	}
 	return s, false
@@ -129,7 +127,7 @@ func (n *Nodes[S]) Session(id workload.NodeID) (s S, ok bool) {
 // Len is the number of sessions.
 func (n *Nodes[S]) Len() int { return len(n.order) }
 
-// All lists the sessions by their nodes.
+// All lists the sessions, sorted by node.
 func (n *Nodes[S]) All() []S {
 	out := make([]S, len(n.order))
 	for i, s := range n.order {
@@ -138,9 +136,9 @@ func (n *Nodes[S]) All() []S {
 	return out
 }
 
-// Concerned lists the sessions to look at after a change, see Session.Due: those of
-// the nodes whose orders were touched, so that a change does not ask the whole fleet.
-// All of them where the policy is new, and where the clock alone has moved on.
+// Concerned lists the sessions to check with Session.Due after a change. These are the sessions of the
+// touched nodes, so that a change does not scan the whole fleet. After a policy change or a clock tick
+// it lists all sessions.
 func (n *Nodes[S]) Concerned(v *state.View, touched []workload.NodeID, clock bool) []S {
 	if clock || v.Edition() != n.edition {
 		n.edition = v.Edition()
@@ -155,17 +153,16 @@ func (n *Nodes[S]) Concerned(v *state.View, touched []workload.NodeID, clock boo
 	return out
 }
 
-// Conclusion is what follows from silence: a command, and the nodes whose sessions end
-// once it is committed.
+// Conclusion is a command that follows from silence, with the nodes whose sessions end once it is
+// committed.
 type Conclusion struct {
 	Command state.Command
 	End     []workload.NodeID
 }
 
-// Conclude turns silence into what the log shall know, in this order: nodes of which
-// nothing is known any more, then attempts whose lease has certainly run out. A silent
-// node is known again only by registering, so that one that was merely stopped for a
-// while must open a new session.
+// Conclude returns the commands that follow from silence: first for nodes that are now silent, then for
+// attempts whose lease has certainly expired. A silent node returns only by registering, so one that
+// was merely paused must open a new session.
 func Conclude(v *state.View, silence nodeplan.Silence) []Conclusion {
 	var out []Conclusion
 	if silent := nodeplan.Suspect(v, silence); len(silent) > 0 {

@@ -8,41 +8,41 @@ import (
 	"github.com/sluice-project/sluice/scheduler/state"
 )
 
-// Orders live in the log. An Override in etcd is on its way there, with the other documents of
-// its folder or from somebody's hand: the log takes it once, and the leader removes it.
+// Orders live in the log. An Override in etcd is only in transit: it was applied with the other
+// documents of its folder, or written by hand. The log takes it once, and the leader removes it.
 
-// takeOver lists the Overrides of the store that the log has not dealt with.
-func takeOver(v *state.View, s config.Snapshot) (out []state.TakenOrder) {
+// pendingOrders lists the store's Overrides that the log has not processed.
+func pendingOrders(v *state.View, s config.Snapshot) (out []state.TakenOrder) {
 	for _, o := range s.Orders {
-		if awaited(v, o) {
+		if isPending(v, o) {
 			out = append(out, state.TakenOrder{Name: o.Name, Override: o.Override, Seen: o.Seen, Actor: o.Actor, Comment: o.Comment, At: o.At})
 		}
 	}
 	return out
 }
 
-// awaited reports an Override that is new to the log, or in force since before the cluster was
-// raised. Any other is an old copy.
-func awaited(v *state.View, o config.PostedOrder) bool {
+// isPending reports whether an Override is new to the log, or has been in force since before the
+// cluster's version was raised. Any other is a stale copy.
+func isPending(v *state.View, o config.PostedOrder) bool {
 	_, known := v.Order(o.Name)
 	_, inForce := v.Policy.Get(o.Key())
 	return (o.Revision > v.Revision && !o.Unreadable) || (inForce && !known)
 }
 
-// Done lists the Overrides that may leave the store. An unreadable text stays for its author.
+// Done lists the Overrides that may be deleted from the store. An unreadable one stays for its author.
 func Done(v *state.View, s config.Snapshot) []config.PostedOrder {
 	if !v.HoldsOrders() || s.Regressed {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(s.Orders), func(o config.PostedOrder) bool { return o.Unreadable || awaited(v, o) })
+	return slices.DeleteFunc(slices.Clone(s.Orders), func(o config.PostedOrder) bool { return o.Unreadable || isPending(v, o) })
 }
 
-// endedKept is how many orders that were taken back the log remembers at least.
-const endedKept = 1000
+// withdrawnKept is the minimum number of withdrawn orders that the log remembers.
+const withdrawnKept = 1000
 
-// ForgetOrders returns the command that forgets the oldest orders that were taken back. They
-// outrank older words that may still wait in the store, so the leader must have read the store
-// since: seen is the log's index then.
+// ForgetOrders returns the command that deletes the oldest withdrawn orders. They outrank older orders
+// that may still wait in the store, so the leader must have read the store after them. seen is the log
+// index at that read.
 func ForgetOrders(v *state.View, seen uint64) (state.Command, bool) {
 	var ended []state.StoredOrder
 	for _, o := range v.Orders {
@@ -50,9 +50,9 @@ func ForgetOrders(v *state.View, seen uint64) (state.Command, bool) {
 			ended = append(ended, state.StoredOrder{Name: o.Name, Index: o.Index})
 		}
 	}
-	if !v.HoldsOrders() || len(ended) < 2*endedKept {
+	if !v.HoldsOrders() || len(ended) < 2*withdrawnKept {
 		return state.Command{}, false
 	}
 	slices.SortStableFunc(ended, func(a, b state.StoredOrder) int { return cmp.Compare(a.Index, b.Index) })
-	return state.Command{Actor: "scheduler", Stored: &state.OrdersStored{Orders: ended[:endedKept]}}, true
+	return state.Command{Actor: "scheduler", Stored: &state.OrdersStored{Orders: ended[:withdrawnKept]}}, true
 }

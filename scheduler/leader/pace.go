@@ -2,33 +2,31 @@ package leader
 
 import "time"
 
-// Rounds share the machine with everything else a leader does. How much of the time
-// they may take depends on who would notice: one round, and then a rest of so many
-// times as long.
+// Rounds share the machine with the leader's other work. After each round the leader pauses for a
+// multiple of the round's duration, which depends on who would notice.
 const (
-	restHurried   = 1  // a job waits for a round: half of the time
-	restChanged   = 4  // something has changed: a fifth
-	restUnchanged = 50 // nothing has, but dwell, calendars and tariffs move with the clock
+	pauseHurried   = 1  // A job waits, so rounds take half of the time.
+	pauseChanged   = 4  // The state has changed, so they take a fifth.
+	pauseUnchanged = 50 // Only dwell, calendars and tariffs can have changed.
 )
 
-// Whatever a round takes, changes that come together share one, and none waits for
-// longer than a person would.
+// The minimum pause lets simultaneous changes share a round. The maximum pauses keep people from
+// waiting long.
 const (
-	restLeast     = 50 * time.Millisecond
-	restMost      = time.Second     // once something has changed
-	unchangedMost = 5 * time.Second // while nothing has
+	minPause          = 50 * time.Millisecond
+	maxPause          = time.Second     // It applies once the state has changed.
+	maxUnchangedPause = 5 * time.Second // It applies while nothing has changed.
 )
 
-// RestAfter is how long the leader lets its rounds rest after one that took so long,
-// for as long as no more is known: whether the state has changed since the round began,
-// and whether some job waits for the next.
+// RestAfter returns the pause after a round that took the given time. changed says that the state has
+// changed since the round began, and hurried that a job waits for the next round.
 func RestAfter(took time.Duration, changed, hurried bool) time.Duration {
-	rest := min(max(took, restLeast), restMost)
+	rest := min(max(took, minPause), maxPause)
 	switch {
 	case !changed:
-		return min(max(restUnchanged*took, restMost), unchangedMost)
+		return min(max(pauseUnchanged*took, maxPause), maxUnchangedPause)
 	case !hurried:
-		return min(restChanged*rest, restMost)
+		return min(pauseChanged*rest, maxPause)
 	}
-	return restHurried * rest
+	return pauseHurried * rest
 }

@@ -8,31 +8,31 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// fewParts of a plan fit one command, whatever they say.
-const fewParts = 1500
+// maxUnsplitParts is the number of plan parts that always fit into one command.
+const maxUnsplitParts = 1500
 
-// The order in which the pieces of a long plan are committed: whatever lowers the draw
-// comes first, so that no cap is passed between two of them.
+// The pieces of a long plan are committed in this order. Whatever lowers the draw comes first, so that
+// no cap is exceeded between two pieces.
 const (
-	pieceEnds   = iota // of jobs; their devices come free
-	pieceLowers        // moves that draw no more than before
-	pieceGroups        // gangs with what makes room for them
+	pieceStops  = iota // Jobs stop, and free their devices.
+	pieceLowers        // These moves draw no more than before.
+	pieceGroups        // Gangs start, with the changes that make room for them.
 	pieceRaises
-	pieceTells // why something stays as it is
+	pieceReasons // Only the reasons change.
 )
 
-// atom is what may not be told apart: a group, or a part that stands in none.
+// atom is an indivisible unit of a plan: a group, or a part without a group.
 type atom struct{ order, size, piece int }
 
-// Pieces splits a plan that is too long for one command into several of about `most`
-// bytes, to be committed one after the other: a price may move every device of a large
-// fleet. v is the view that the plan is committed on.
+// Pieces splits a plan that is too long for one command into plans of about `most` bytes, which are
+// committed in order. One price change may move every device of a large fleet. v is the view on which
+// the plan is committed.
 func Pieces(p *state.Plan, v *state.View, most int) []*state.Plan {
 	parts := len(p.Stops) + len(p.Moves) + len(p.Starts) + len(p.Waits) + len(p.Reasons)
 	for _, st := range p.Starts {
 		parts += len(st.Devices)
 	}
-	if parts <= fewParts {
+	if parts <= maxUnsplitParts {
 		return []*state.Plan{p}
 	}
 	var atoms []*atom
@@ -47,7 +47,7 @@ func Pieces(p *state.Plan, v *state.View, most int) []*state.Plan {
 				groups[group] = a
 			}
 		}
-		text, _ := json.Marshal(part) // as the command is; what cannot be written is refused there
+		text, _ := json.Marshal(part) // This only measures. The commit reports any error.
 		a.size += len(text) + 1
 		return a
 	}
@@ -57,9 +57,9 @@ func Pieces(p *state.Plan, v *state.View, most int) []*state.Plan {
 		}
 		return pieceRaises
 	}
-	var of []*atom // of each part, in the order of the fields
+	var of []*atom // It holds each part's atom, in the order of the plan's fields.
 	for _, s := range p.Stops {
-		of = append(of, enter(s.Group, pieceEnds, s))
+		of = append(of, enter(s.Group, pieceStops, s))
 	}
 	for _, m := range p.Moves {
 		of = append(of, enter(m.Group, draws(m.Device, m.Work), m))
@@ -68,10 +68,10 @@ func Pieces(p *state.Plan, v *state.View, most int) []*state.Plan {
 		of = append(of, enter(s.Group, pieceGroups, s))
 	}
 	for _, w := range p.Waits {
-		of = append(of, enter(0, pieceTells, w))
+		of = append(of, enter(0, pieceReasons, w))
 	}
 	for _, r := range p.Reasons {
-		order := pieceTells
+		order := pieceReasons
 		if r.Work != nil {
 			order = draws(r.Device, *r.Work)
 		}

@@ -13,30 +13,31 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Policy returns the command that copies the policy store's newest revision into the
-// log, whose copy alone is obeyed; none where the log has it, or where the store has
-// gone back in time and has to be put right first.
+// Policy returns the command that copies the store's newest policy into the log, as only the log's copy
+// is obeyed. It reports false if the log is up to date, or if the store has regressed and must be
+// repaired first.
 func Policy(v *state.View, s config.Snapshot) (state.Command, bool) {
 	if s.Regressed || s.Revision < v.Revision {
 		return state.Command{}, false
 	}
 	changed := &state.PolicyChanged{Revision: s.Revision, Documents: s.Set()}
 	if v.HoldsOrders() {
-		changed.Documents, changed.Orders = changed.Documents.Without(config.KindOverride), takeOver(v, s)
+		changed.Documents, changed.Orders = changed.Documents.Without(config.KindOverride), pendingOrders(v, s)
 	}
-	// Others who write to the same etcd move its revision, not the policy.
+	// Other users of the same etcd raise its revision without changing the policy.
 	same := s.Revision == v.Revision || (v.Revision != 0 && s.Batch <= v.Revision && changed.Documents.Equal(v.Stored()))
 	if same && changed.Orders == nil {
 		return state.Command{}, false
 	}
 	if !v.AtVersion4() {
-		changed.Batch, changed.Over, changed.Words = s.Batch, &v.Revision, words(v, s)
+		changed.Batch, changed.Over, changed.Words = s.Batch, &v.Revision, changeNotes(v, s)
 	}
 	return state.Command{Actor: "scheduler", Policy: changed}, true
 }
 
-// words are those on documents that the store has otherwise than the policy in force.
-func words(v *state.View, s config.Snapshot) []config.Word {
+// changeNotes returns the authors' notes for the documents that differ between the store and the policy in
+// force.
+func changeNotes(v *state.View, s config.Snapshot) []config.Word {
 	var out []config.Word
 	after := s.Set()
 	for _, w := range s.Words {
@@ -49,14 +50,13 @@ func words(v *state.View, s config.Snapshot) []config.Word {
 	return out
 }
 
-// Quotes returns the command that tells the log what has changed of the market: of the
-// newest reading of each feed those that it does not have, and the energy prices and
-// payments for undrawn power that follow.
+// Quotes returns the command that logs market changes: new feed readings, and the resulting energy
+// prices and payments for undrawn power.
 func Quotes(v *state.View, readings []market.Observation, now workload.Instant) (state.Command, bool) {
 	q := state.QuotesObserved{}
 	for _, o := range readings {
 		if v.AtVersion4() && o.FX != (market.Conversion{}) {
-			continue // older servers could not read it
+			continue // Older servers could not read it.
 		}
 		if !v.Measures() {
 			o = o.Rounded()
@@ -70,7 +70,7 @@ func Quotes(v *state.View, readings []market.Observation, now workload.Instant) 
 		}
 	}
 	if !v.AtVersion4() {
-		q.Gone = gone(v, readings)
+		q.Gone = misquotedFeeds(v, readings)
 	}
 	q.Energy, q.Offers, q.Peaks = energySteps(v, q, now), offerSteps(v, now), peakTerms(v, now)
 	q.Promises = promises(v, now)
@@ -93,10 +93,10 @@ func booksStalePrice(v *state.View, now workload.Instant) bool {
 	return false
 }
 
-// Curves returns the command that tells the log the hours of energy feeds that it lacks.
+// Curves returns the command that logs the hourly energy prices that the log lacks.
 func Curves(v *state.View, read map[string]market.Curve) (state.Command, bool) {
 	q := state.QuotesObserved{Curves: map[string]market.Curve{}}
-	for name, c := range read { // each alone: order does not matter
+	for name, c := range read { // Entries are independent, so order does not matter.
 		if news, some := v.Curves[name].News(c); some && v.Agreed() >= state.Version11 {
 			q.Curves[name] = news
 		}
@@ -104,8 +104,8 @@ func Curves(v *state.View, read map[string]market.Curve) (state.Command, bool) {
 	return state.Command{Actor: "scheduler", Quotes: &q}, len(q.Curves) > 0
 }
 
-// gone lists the feeds whose quote is in the wrong currency and that were not read anew.
-func gone(v *state.View, readings []market.Observation) []string {
+// misquotedFeeds lists the feeds whose quote is in the wrong currency and that have no new reading.
+func misquotedFeeds(v *state.View, readings []market.Observation) []string {
 	var out []string
 	for d := range v.Policy.OfKind(config.KindFeed) {
 		if v.Quotes.Misquoted(v.Policy, d.Name) && !slices.ContainsFunc(readings, func(o market.Observation) bool { return o.Feed == d.Name }) {
@@ -115,8 +115,8 @@ func gone(v *state.View, readings []market.Observation) []string {
 	return out
 }
 
-// energySteps returns the sites whose price, now or within a day, is not what
-// the book holds.
+// energySteps returns the energy prices of the sites for which the book is out of date, now or within a
+// day.
 func energySteps(v *state.View, news state.QuotesObserved, now workload.Instant) map[workload.SiteName][]ledger.Step {
 	quotes := maps.Clone(v.Quotes)
 	for _, name := range news.Gone {
@@ -134,7 +134,7 @@ func energySteps(v *state.View, news state.QuotesObserved, now workload.Instant)
 		site := workload.SiteName(d.Name)
 		want := planner.EnergyAhead(v, v.Policy, quotes, site, now, now+nodeplan.BanHorizon)
 		for i := range want {
-			if v.AtVersion4() { // older servers know of no assumptions
+			if v.AtVersion4() { // Older servers do not know assumed prices.
 				want[i].Assumed = 0
 			}
 		}
@@ -145,8 +145,8 @@ func energySteps(v *state.View, news state.QuotesObserved, now workload.Instant)
 	return out
 }
 
-// offerSteps returns the sites that are paid for undrawn power, now or within a
-// day, otherwise than the book holds.
+// offerSteps returns the payments for undrawn power of the sites for which the book is out of date, now
+// or within a day.
 func offerSteps(v *state.View, now workload.Instant) map[workload.SiteName][]ledger.OfferStep {
 	out := map[workload.SiteName][]ledger.OfferStep{}
 	soon := func(list []ledger.OfferStep) []ledger.OfferStep {
@@ -164,8 +164,7 @@ func offerSteps(v *state.View, now workload.Instant) map[workload.SiteName][]led
 	return out
 }
 
-// peakTerms returns the sites that pay otherwise for their highest draw than the book
-// holds.
+// peakTerms returns the demand charges of the sites for which the book is out of date.
 func peakTerms(v *state.View, now workload.Instant) map[workload.SiteName][2]ledger.PeakTerms {
 	var out map[workload.SiteName][2]ledger.PeakTerms
 	policy := v.Acted()
@@ -183,8 +182,7 @@ func peakTerms(v *state.View, now workload.Instant) map[workload.SiteName][2]led
 	return out
 }
 
-// promises returns the sites that earn otherwise by promises to the grid than the book
-// holds.
+// promises returns the pay for promises to the grid of the sites for which the book is out of date.
 func promises(v *state.View, now workload.Instant) map[workload.SiteName]workload.Rate {
 	var out map[workload.SiteName]workload.Rate
 	policy := v.Acted()

@@ -41,7 +41,7 @@ type owner struct {
 	device workload.DeviceID
 }
 
-// subject is what one reading is of.
+// subject identifies what one reading measures.
 type subject struct {
 	owner
 	setting market.Setting
@@ -56,14 +56,14 @@ type series struct {
 
 // watch remembers what a device is being measured for, which takes some work to find.
 type watch struct {
-	premises
+	watchInputs
 	subjects []subject
 	expected int64 // It is the hashrate of the mode.
 	warm     bool  // The previous sample already showed the device at this use.
 }
 
-// premises are all that a watch depends on.
-type premises struct {
+// watchInputs are the inputs of a watch. A change in them rebuilds it.
+type watchInputs struct {
 	since   workload.Instant
 	edition state.Edition
 	work    state.Work
@@ -116,12 +116,12 @@ func (r *Readings) collect(v *state.View, now Now, sample Sampler) map[subject][
 }
 
 func (r *Readings) watchOf(v *state.View, d *state.Device) *watch {
-	now := premises{d.Since, v.Edition(), d.Work, d.Reason.Code, d.Version}
+	now := watchInputs{d.Since, v.Edition(), d.Work, d.Reason.Code, d.Version}
 	old := r.devices[d.ID]
-	if old != nil && old.premises == now {
+	if old != nil && old.watchInputs == now {
 		return old
 	}
-	p := &watch{premises: now, warm: old != nil && old.since == d.Since && old.warm}
+	p := &watch{watchInputs: now, warm: old != nil && old.since == d.Since && old.warm}
 	r.devices[d.ID] = p
 	rating := v.Rate(v.Policy, d)
 	model, device := owner{model: d.Model}, owner{device: d.ID}

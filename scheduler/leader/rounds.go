@@ -6,31 +6,29 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Rounds joins the two speeds at which jobs start. A round weighs everything against
-// everything and takes its time; what it leaves to mine or to park is open to jobs
-// that arrive before the next. Both write plans, and the state takes of either what
-// still applies. What the state does not check is held here: caps and tenants' limits
-// bind both together, and a job that a round has promised devices gets them before
-// jobs that came later.
+// Rounds coordinates the two ways in which jobs start. A round is slow and decides for the whole fleet.
+// The devices that it leaves mining or parked are open to jobs that arrive before the next round. Both
+// ways write plans, and the state accepts the parts that still apply. Rounds enforces what the state
+// does not check: caps and tenant limits cover both ways together, and a job that a round promised
+// devices gets them before later jobs.
 //
-// Enact and StartArrivals return a command; its outcome belongs to Done. In between nobody
-// may call either: what is being committed is in no view yet. The zero value has
-// nothing open.
+// Enact and StartArrivals return a command, whose outcome must be passed to Done. Neither may be called
+// in between, because no view shows the pending command yet. The zero value has no openings.
 type Rounds struct {
-	open *planner.Openings // what the last round left; nil while jobs have to wait for the next
-	next workload.JobID    // the first that was not looked at yet
-	left *planner.Openings // open as soon as the round's plan is committed
+	open *planner.Openings // The last round left these. It is nil while jobs must wait for the next.
+	next workload.JobID    // It is the first job that was not considered yet.
+	left *planner.Openings // These open once the round's plan is committed.
 }
 
-// Enact returns the command that makes a round's plan true; none where it changes
-// nothing, or where jobs that were inserted while it was decided take what it counted
-// on: the next round then has the fleet to itself. plan and changes are Round.Plan's,
-// drawn up before anybody has to wait for this. v is the newest view. Without a round it
-// is what a frozen cluster owes.
+// Enact returns the command that carries out a round's plan. It reports false if the plan changes
+// nothing, or if jobs that started meanwhile took what it counted on; no job then starts before the
+// next round. plan and changes come from Round.Plan, which the caller runs beforehand so that nobody
+// waits for it. v is the newest view. For a nil round, Enact returns the required stops of a frozen
+// cluster.
 func (r *Rounds) Enact(round *planner.Round, plan *state.Plan, changes bool, v *state.View, now Now) (state.Command, bool) {
 	r.open, r.left = nil, nil
 	if round == nil {
-		return owed(v, now)
+		return requiredStops(v, now)
 	}
 	left, fits := round.Openings(v)
 	if !fits {
@@ -49,9 +47,8 @@ func (r *Rounds) Enact(round *planner.Round, plan *state.Plan, changes bool, v *
 	return state.Command{}, false
 }
 
-// StartArrivals returns the plan that starts those of the jobs not looked at yet that fit
-// what the last round left. The others are the next round's, and so are all where the
-// plan is not committed.
+// StartArrivals returns the plan that starts the new jobs that fit the last round's openings. The
+// others wait for the next round, as do all if the plan is not committed.
 func (r *Rounds) StartArrivals(v *state.View, now Now) (state.Command, bool) {
 	if r.open == nil || (r.next == v.NextJob && !r.open.Owes()) || frozen(v, now) {
 		return state.Command{}, false
@@ -64,8 +61,8 @@ func (r *Rounds) StartArrivals(v *state.View, now Now) (state.Command, bool) {
 	return state.Command{Actor: "scheduler", Plan: &plan}, some
 }
 
-// Done takes the outcome of the command returned last. A job whose devices were no
-// longer its own when the plan was committed is owed others.
+// Done takes the outcome of the last command. A job that lost its devices before the plan was committed
+// is owed others.
 func (r *Rounds) Done(result state.Result, err error) {
 	left := r.left
 	r.left = nil

@@ -13,5 +13,5 @@ func DecideBy(rule planner.Rule, v *state.View, warm *solve.Warm, now Now) (*pla
 	if !decidable(v) || frozen(v, now) {
 		return nil, warm, nil
 	}
-	return proven(rule.Compose(v, now.Market, now.Real), warm, decide.Budget{})
+	return solveAndVerify(rule.Compose(v, now.Market, now.Real), warm, decide.Budget{})
 }

@@ -10,12 +10,11 @@ import (
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
 
-// Saves is what the nodes of running jobs last said of them. It is the leader's alone;
-// of it the log is told acknowledged checkpoints, so that the next leader knows them
-// and stopping a job is priced by what it would lose. The zero value knows nothing:
-// agents tell a new leader all.
+// Saves holds the latest progress that nodes reported for running jobs. Only the leader keeps it. It
+// logs acknowledged checkpoints, so that the next leader knows them and a stop is priced by the work
+// that it would lose. The zero value is ready, as agents report everything to a new leader.
 type Saves struct {
-	parts map[part]news
+	parts map[part]partReport
 }
 
 // part is one node's share of a running job.
@@ -24,18 +23,18 @@ type part struct {
 	node workload.NodeID
 }
 
-// news is what a part last said.
-type news struct {
+// partReport is the latest report on one part of a job.
+type partReport struct {
 	attempt  int
-	image    *workload.ImageProgress // on its way to the node; nothing runs there yet
-	progress checkpoint.Progress     // its instants by this server's real clock
-	at       workload.Instant        // of progress.Saved, market clock
-	recorded int64                   // AtMs of the checkpoint that the log was told last
-	next     time.Duration           // when it may be told another, steady clock
+	image    *workload.ImageProgress // The node is pulling the image, and runs nothing yet.
+	progress checkpoint.Progress     // Its instants use this server's real clock.
+	at       workload.Instant        // It is the market time of progress.Saved.
+	recorded int64                   // It is the AtMs of the last logged checkpoint.
+	next     time.Duration           // Another may be logged from this steady time on.
 }
 
-// Run is what a node says of its part of an attempt: how far its image is, or how far
-// the job is, by the clock of who hears it. Neither means that nothing runs any more.
+// Run is a node's report on its part of an attempt: the progress of its image pull, or of the job by
+// the receiver's clock. If both are nil, nothing runs any more.
 type Run struct {
 	Job      workload.JobID
 	Attempt  int
@@ -43,31 +42,32 @@ type Run struct {
 	Progress *checkpoint.Progress
 }
 
-// sameSave is by how much one checkpoint may seem to be of two instants: ages travel.
-const sameSave = 1000 // milliseconds
+// saveToleranceMillis is how far two reports of one checkpoint may differ in time. Nodes send ages, which latency
+// distorts.
+const saveToleranceMillis = 1000
 
-// Take keeps what a node says of one run.
+// Take stores a node's report on one run.
 func (s *Saves) Take(node workload.NodeID, r Run, now Now) {
 	if s.parts == nil {
-		s.parts = map[part]news{}
+		s.parts = map[part]partReport{}
 	}
 	key := part{r.Job, node}
 	n := s.parts[key]
 	switch {
-	case r.Attempt <= 0, r.Attempt < n.attempt: // the next one waits for its image already
+	case r.Attempt <= 0, r.Attempt < n.attempt: // A newer attempt already waits for its image.
 		return
 	case r.Image != nil:
-		s.parts[key] = news{attempt: r.Attempt, image: r.Image}
+		s.parts[key] = partReport{attempt: r.Attempt, image: r.Image}
 		return
 	case r.Progress == nil:
 		delete(s.parts, key)
 		return
 	}
 	if n.attempt != r.Attempt {
-		n = news{attempt: r.Attempt}
+		n = partReport{attempt: r.Attempt}
 	}
 	p := *r.Progress.Clone()
-	if old := n.progress.Saved; p.Saved != nil && old != nil && old.Step == p.Saved.Step && old.Path == p.Saved.Path && p.Saved.AtMs-old.AtMs < sameSave {
+	if old := n.progress.Saved; p.Saved != nil && old != nil && old.Step == p.Saved.Step && old.Path == p.Saved.Path && p.Saved.AtMs-old.AtMs < saveToleranceMillis {
 		p.Saved.AtMs = old.AtMs
 	} else if p.Saved != nil {
 		n.at = now.ago(int64(now.Real) - p.Saved.AtMs)
@@ -76,14 +76,13 @@ func (s *Saves) Take(node workload.NodeID, r Run, now Now) {
 	s.parts[key] = n
 }
 
-// saveEvery is how often the log is told a checkpoint of one part, always the newest.
+// saveEvery is the minimum time between two logged checkpoints of one part. The newest is logged.
 const saveEvery = 5 * time.Second
 
-// Due lists the checkpoints that the log is to be told now, and forgets parts that have
-// ended.
+// Due returns the checkpoints to log now, and forgets the parts that have ended.
 func (s *Saves) Due(v *state.View, now Now) []state.JobSave {
 	var out []state.JobSave
-	for key, n := range s.parts { // sorted below
+	for key, n := range s.parts { // The result is sorted below.
 		a, ok := v.Jobs.At(key.job).Current()
 		if !ok || a.Phase.Final() || a.Number > n.attempt {
 			delete(s.parts, key)
@@ -105,12 +104,12 @@ func savedOn(node workload.NodeID, s *checkpoint.Saved, at workload.Instant) sta
 	return state.Save{Node: node, Step: s.Step, Path: s.Path, Bytes: s.Bytes, Proof: s.Proof, At: at}
 }
 
-// Told turns the last words of a run into what the log keeps of them.
+// Told converts a run's final progress into its form in the log.
 func Told(node workload.NodeID, p *checkpoint.Progress, now Now) *state.Told {
 	if p == nil {
 		return nil
 	}
-	t := &state.Told{Lost: workload.Instant(now.market(p.LostMs, workload.Up))}
+	t := &state.Told{Lost: workload.Instant(now.toMarket(p.LostMs, workload.Up))}
 	if p.Saved != nil {
 		save := savedOn(node, p.Saved, now.ago(int64(now.Real)-p.Saved.AtMs))
 		t.Save, t.SaveMs = &save, p.Saved.SaveMs
@@ -118,8 +117,8 @@ func Told(node workload.NodeID, p *checkpoint.Progress, now Now) *state.Told {
 	return t
 }
 
-// Of is what an attempt last said, by the first of its nodes in rank order that says
-// anything, and the nodes that still bring its image, the furthest behind first.
+// Of returns an attempt's progress, from the first node in rank order that reports any. It also lists
+// the nodes that still pull the image, the slowest first.
 func (s *Saves) Of(job workload.JobID, a state.Attempt) (first *checkpoint.Progress, pulls []workload.ImagePull) {
 	seen := map[workload.NodeID]bool{}
 	for _, d := range a.Devices {

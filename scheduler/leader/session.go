@@ -8,36 +8,36 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Session is what the leader remembers of one conversation with an agent: which orders
-// the node was sent last, and which of its reports the log has yet to take.
+// Session is the leader's state for one agent connection: the plan that it sent last, and the reports
+// that it has yet to log.
 type Session struct {
-	told    bool          // a first plan was sent: the node has registered
-	touched uint64        // the node's Touched as it was then
-	edition state.Edition // and the policy's
-	at      time.Duration // steady clock
+	sent    bool          // The node has registered, and got a first plan.
+	touched uint64        // It is the node's Touched in the last plan.
+	edition state.Edition // It is the policy's edition in the last plan.
+	at      time.Duration // It uses the steady clock.
 
 	reports    []state.WorkloadEvent
 	committing bool
 }
 
-// renewPlan is how often a plan is sent though nothing has changed, so that its expiry
-// and its bans stay far ahead.
-const renewPlan = nodeplan.PlanLife / 8
+// planRenewal is how often an unchanged plan is sent again, so that its expiry and its bans stay far
+// ahead.
+const planRenewal = nodeplan.PlanLife / 8
 
-// Due reports whether the node is to be sent a new plan: its orders have changed, or
-// the policy, whose bans and caps stand in every plan, or the last is getting old. The
-// first plan answers the node's registration and is not asked for here.
+// Due reports whether the node needs a new plan: its orders have changed, the last plan is old, or the
+// policy has changed, whose bans and caps are part of every plan. The first plan answers the node's
+// registration, and is never due here.
 func (s *Session) Due(v *state.View, id workload.NodeID, now Now) bool {
-	return s.told && (v.Nodes.At(id).Touched != s.touched || v.Edition() != s.edition || now.Steady-s.at > renewPlan/time.Duration(max(now.Speed, 1)))
+	return s.sent && (v.Nodes.At(id).Touched != s.touched || v.Edition() != s.edition || now.Steady-s.at > planRenewal/time.Duration(max(now.Speed, 1)))
 }
 
-// Told notes that the node is sent its plan of this view.
+// Told records that the node is sent its plan for this view.
 func (s *Session) Told(v *state.View, id workload.NodeID, now Now) {
-	s.told, s.touched, s.edition, s.at = true, v.Nodes.At(id).Touched, v.Edition(), now.Steady
+	s.sent, s.touched, s.edition, s.at = true, v.Nodes.At(id).Touched, v.Edition(), now.Steady
 }
 
-// Report takes an event of the node. Where it returns true nobody commits the events of
-// this session: the caller then does, for as long as Uncommitted returns any.
+// Report queues an event of the node. If it returns true, nobody is committing this session's events,
+// and the caller must do so until Uncommitted returns none.
 func (s *Session) Report(e state.WorkloadEvent) (commit bool) {
 	s.reports = append(s.reports, e)
 	commit = !s.committing
@@ -45,17 +45,15 @@ func (s *Session) Report(e state.WorkloadEvent) (commit bool) {
 	return commit
 }
 
-// Uncommitted takes all events that wait, for one entry of the log. Only once that is
-// committed may the newest of them be acknowledged: the agent keeps an event until it
-// is certain.
+// Uncommitted removes and returns all queued events, for one log entry. The newest may be acknowledged
+// only after that entry is committed, because the agent keeps an event only until then.
 func (s *Session) Uncommitted() []state.WorkloadEvent {
 	events := s.reports
 	s.reports, s.committing = nil, len(events) > 0
 	return events
 }
 
-// Changed lists those of a node's devices that are not as the log has them: it need not
-// hear of the others.
+// Changed returns the devices that differ from the log. The others need no log entry.
 func Changed(v *state.View, devices []workload.Device) []workload.Device {
 	var out []workload.Device
 	for _, d := range devices {
@@ -66,22 +64,21 @@ func Changed(v *state.View, devices []workload.Device) []workload.Device {
 	return out
 }
 
-// Plans draws up what nodes are told. It keeps what lies ahead of the sites for a
-// moment, so that a fleet that comes back as one does not ask every calendar for each
-// of its nodes.
+// Plans builds node plans. It briefly caches the sites' outlook, so that a fleet that reconnects at
+// once does not evaluate every calendar for each node.
 type Plans struct {
-	ahead *nodeplan.Outlook
-	drawn time.Duration // steady clock
+	outlook  *nodeplan.Outlook
+	cachedAt time.Duration // It uses the steady clock.
 }
 
-// outlookLife is how old it may be: what a node is told of its share of a cap is
-// that much behind what others are ordered to draw.
-const outlookLife = time.Second
+// outlookTTL is the maximum age of the cached outlook. A node's share of a cap may lag this far behind
+// the orders to other nodes.
+const outlookTTL = time.Second
 
-// Plan is everything that a node shall do.
+// Plan returns the complete plan of a node.
 func (p *Plans) Plan(v *state.View, cluster string, id workload.NodeID, now Now) workload.NodePlan {
-	if p.ahead == nil || p.ahead.Edition != v.Edition() || now.Steady-p.drawn > outlookLife {
-		p.ahead, p.drawn = nodeplan.NewOutlook(v, now.Market), now.Steady
+	if p.outlook == nil || p.outlook.Edition != v.Edition() || now.Steady-p.cachedAt > outlookTTL {
+		p.outlook, p.cachedAt = nodeplan.NewOutlook(v, now.Market), now.Steady
 	}
-	return nodeplan.For(v, p.ahead, cluster, id, now.Real)
+	return nodeplan.For(v, p.outlook, cluster, id, now.Real)
 }

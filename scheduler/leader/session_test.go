@@ -22,9 +22,9 @@ func TestWhoIsDueANewPlan(t *testing.T) {
 		"nothing has changed":                          {v: view(3, 40), after: time.Minute},
 		"the node's orders have":                       {v: view(3, 41), want: true},
 		"the policy has, with its bans":                {v: view(4, 40), want: true},
-		"the last is getting old":                      {v: view(3, 40), after: renewPlan + 1, want: true},
-		"it is, by a market that runs faster":          {v: view(3, 40), after: renewPlan/60 + 1, speed: 60, want: true},
-		"its node has not registered: it gets a first": {first: true, v: view(4, 41), after: 2 * renewPlan},
+		"the last is getting old":                      {v: view(3, 40), after: planRenewal + 1, want: true},
+		"it is, by a market that runs faster":          {v: view(3, 40), after: planRenewal/60 + 1, speed: 60, want: true},
+		"its node has not registered: it gets a first": {first: true, v: view(4, 41), after: 2 * planRenewal},
 	} {
 		var s Session
 		if !tt.first {
@@ -80,17 +80,17 @@ func TestPlansFollowThePolicy(t *testing.T) {
 	if len(first.Bans) != 0 || first.Cluster != "c" || len(first.Assignments) != 1 {
 		t.Fatalf("%+v", first)
 	}
-	kept := p.ahead
-	p.Plan(c.s.View(), "c", "n1", at(outlookLife))
-	if p.ahead != kept {
+	kept := p.outlook
+	p.Plan(c.s.View(), "c", "n1", at(outlookTTL))
+	if p.outlook != kept {
 		t.Error("the calendars are asked for each node")
 	}
-	p.Plan(c.s.View(), "c", "n1", at(outlookLife+1))
-	if p.ahead == kept {
+	p.Plan(c.s.View(), "c", "n1", at(outlookTTL+1))
+	if p.outlook == kept {
 		t.Error("the calendars are not asked again")
 	}
 	c.write(2, policy+"---\nkind: Calendar\nname: noon\nsite: north\nforbids: [mine]\nwindow: {hours: \"13:00-14:00\"}\n")
-	if got := p.Plan(c.s.View(), "c", "n1", at(outlookLife+2)); len(got.Bans) == 0 {
+	if got := p.Plan(c.s.View(), "c", "n1", at(outlookTTL+2)); len(got.Bans) == 0 {
 		t.Errorf("a ban of the new policy is not in the plan: %+v", got)
 	}
 }

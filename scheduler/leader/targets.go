@@ -10,19 +10,19 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The log hears how the targets stand when one begins, ends or is met no longer, and
-// else as often as a day's mean needs it: prices move all the time.
+// The leader logs the targets' status when a target begins, ends or is no longer met. Prices change all
+// the time, so it otherwise logs only as often as a daily mean requires.
 const (
-	standingEvery = 15 * 60_000 // market milliseconds
-	noted         = 1_000       // ppm of a share
+	statusEvery    = 15 * 60_000 // It is in market milliseconds.
+	minShareChange = 1_000       // A share must move by more than this many ppm.
 )
 
-// Targets returns the command that tells the log how the targets stand after a round;
-// none where it knows, or where an older server could not read it. To price them takes
-// some rounds' time.
+// Targets returns the command that logs the targets' status after a round. It reports false if the log
+// is up to date, or if an older server could not read the command. Pricing the targets takes as long as
+// several rounds.
 func Targets(v *state.View, r *planner.Round, market workload.Instant) (state.Command, bool) {
 	list := r.Targets()
-	if v.AtVersion4() || !due(v, list, market) {
+	if v.AtVersion4() || !statusOutdated(v, list, market) {
 		return state.Command{}, false
 	}
 	trial := r.Trial()
@@ -36,10 +36,10 @@ func Targets(v *state.View, r *planner.Round, market workload.Instant) (state.Co
 	return state.Command{Actor: "scheduler", Targets: &told}, true
 }
 
-// due reports whether what the log has of the targets is no longer about right.
-func due(v *state.View, list []planner.Target, market workload.Instant) bool {
+// statusOutdated reports whether the logged status of the targets is out of date.
+func statusOutdated(v *state.View, list []planner.Target, market workload.Instant) bool {
 	known := 0
-	for _, r := range v.Targets { // any or none: order does not matter
+	for _, r := range v.Targets { // The loop only counts, so order does not matter.
 		if r.Now != nil {
 			known++
 		}
@@ -54,11 +54,11 @@ func due(v *state.View, list []planner.Target, market workload.Instant) bool {
 		}
 		moved := max(t.Actual-r.Now.Reached, r.Now.Reached-t.Actual)
 		missed := state.TargetStood{Min: t.Min, Max: t.Max, Reached: t.Actual}.Missed() > 0
-		return market >= r.Now.Ends || market-r.Since >= standingEvery || t.Min != r.Now.Min || t.Max != r.Now.Max || (moved > noted && missed != (r.Now.Missed() > 0))
+		return market >= r.Now.Ends || market-r.Since >= statusEvery || t.Min != r.Now.Min || t.Max != r.Now.Max || (moved > minShareChange && missed != (r.Now.Missed() > 0))
 	})
 }
 
-// dayOf is the day of a target at an instant, and when it ends.
+// dayOf returns a target's date at an instant, and the end of that day.
 func dayOf(policy *config.Set, name string, at workload.Instant) (day string, ends workload.Instant) {
 	d, _ := policy.Get(config.Key{Kind: config.KindTarget, Name: name})
 	now := at.Time().In(planner.TargetZone(policy, d.Target))

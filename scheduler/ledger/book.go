@@ -195,10 +195,10 @@ func (b *Book) integrate(to workload.Instant) {
 		b.Yields[coin] = y
 	}
 	b.leave(to)
-	b.climb(to)
+	b.accruePeakEnergy(to)
 	b.At = to
 	b.turn()
-	b.crest()
+	b.closePeakSpans()
 }
 
 func clampPrice(r workload.Rate) int64 { return max(-maxPrice, min(int64(r), maxPrice)) }
@@ -206,15 +206,15 @@ func clampPrice(r workload.Rate) int64 { return max(-maxPrice, min(int64(r), max
 // closeHour books every open interval up to now and starts the integrals anew,
 // which keeps them small. Sums commute, so no order shows.
 func (b *Book) closeHour() {
-	b.noteMeans()
+	b.recordMeans()
 	for site, o := range b.Offers {
 		b.Offers[site] = b.payOut(site, o)
 	}
 	for site, p := range b.Peaks {
-		b.Peaks[site] = b.charge(site, p)
+		b.Peaks[site] = b.bookPeakCharge(site, p)
 	}
 	for site, p := range b.Promises {
-		b.Promises[site] = b.keepPromise(site, p)
+		b.Promises[site] = b.bookPromise(site, p)
 	}
 	for id, iv := range b.Open.All() {
 		b.book(id, iv)
@@ -345,7 +345,7 @@ func (b *Book) Set(id workload.DeviceID, do Doing) {
 		b.close(id, *iv)
 		draw[iv.Site] -= iv.Watts
 	} else {
-		iv = b.Open.join(id)
+		iv = b.Open.add(id)
 		if _, seen := b.Joined[id]; !seen {
 			b.Joined[id] = b.At
 		}

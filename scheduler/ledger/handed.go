@@ -2,27 +2,27 @@ package ledger
 
 import "github.com/sluice-project/sluice/workload"
 
-// Handed is what one worker really did for a pool in a part of a day, beside what the
-// accounts counted for it. Coins are in billionths, after the fees that policy knows.
+// Handed compares the work that one worker delivered to a pool, in a part of a day, with the booked
+// work. Coins are in billionths, after the fees that the policy lists.
 type Handed struct {
-	Day    int               `json:"day"` // yyyymmdd, where the worker is
+	Day    int               `json:"day"` // It is the worker's local date, as yyyymmdd.
 	Coin   workload.CoinName `json:"coin"`
 	Pool   workload.PoolName `json:"pool"`
-	Worker string            `json:"worker,omitempty"` // as pools see it; empty: all of them
+	Worker string            `json:"worker,omitempty"` // It is the name at the pool, or empty for all workers.
 	Figures
 }
 
-// Figures are what is measured of it.
+// Figures are the measurements of delivered work.
 type Figures struct {
-	Millis   int64 `json:"ms"`                // that somebody looked
-	Expected int64 `json:"expected"`          // as the accounts counted in that time
-	Slow     int64 `json:"slow,omitempty"`    // that miners did less than counted; negative: more
-	Refused  int64 `json:"refused,omitempty"` // that shares would have brought which the pool refused, stale ones among them
-	Accepted int64 `json:"accepted"`          // shares
+	Millis   int64 `json:"ms"`                // It is the observed time.
+	Expected int64 `json:"expected"`          // These coins were booked for that time.
+	Slow     int64 `json:"slow,omitempty"`    // Miners fell short by these coins. It is negative for a surplus.
+	Refused  int64 `json:"refused,omitempty"` // Rejected and stale shares would have earned these coins.
+	Accepted int64 `json:"accepted"`          // Accepted and Rejected count shares.
 	Rejected int64 `json:"rejected,omitempty"`
 }
 
-// Add adds another to it.
+// Add adds o to f.
 func (f *Figures) Add(o Figures) {
 	f.Millis = workload.AddClamped(f.Millis, o.Millis)
 	f.Expected = workload.AddClamped(f.Expected, o.Expected)

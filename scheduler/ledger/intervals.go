@@ -9,18 +9,18 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Intervals are the open ones, one for each device. They lie side by side: an hour ends for
-// all of them at once, and readers take copies of the whole. As JSON they are a map.
+// Intervals holds the open interval of each device. They share one slice, because an hour ends for all
+// at once and readers copy them all. Their JSON form is a map.
 type Intervals struct {
 	at  map[workload.DeviceID]int32
-	ids []workload.DeviceID // only ever appended to
+	ids []workload.DeviceID // It is only ever appended to.
 	all []Interval
 }
 
-// Len is the number of them.
+// Len returns the number of intervals.
 func (o *Intervals) Len() int { return len(o.all) }
 
-// Of returns a device's, or nil. It is good until another device joins.
+// Of returns a device's interval, or nil. The pointer is valid until another device is added.
 func (o *Intervals) Of(id workload.DeviceID) *Interval {
 	if i, ok := o.at[id]; ok {
 		return &o.all[i]
@@ -28,8 +28,8 @@ func (o *Intervals) Of(id workload.DeviceID) *Interval {
 	return nil
 }
 
-// All goes through them in the order in which their devices joined, which copies of the
-// state need not share.
+// All yields the intervals in the order of their addition, which may differ between copies of the
+// state.
 func (o *Intervals) All() iter.Seq2[workload.DeviceID, *Interval] {
 	return func(yield func(workload.DeviceID, *Interval) bool) {
 		for i, id := range o.ids {
@@ -40,8 +40,8 @@ func (o *Intervals) All() iter.Seq2[workload.DeviceID, *Interval] {
 	}
 }
 
-// join opens one for a device that has none.
-func (o *Intervals) join(id workload.DeviceID) *Interval {
+// add adds an interval for a device that has none.
+func (o *Intervals) add(id workload.DeviceID) *Interval {
 	if o.at == nil {
 		o.at = map[workload.DeviceID]int32{}
 	}
@@ -71,7 +71,7 @@ func (o *Intervals) UnmarshalJSON(text []byte) error {
 	}
 	*o = Intervals{}
 	for _, id := range slices.Sorted(maps.Keys(m)) {
-		*o.join(id) = m[id]
+		*o.add(id) = m[id]
 	}
 	return nil
 }

@@ -13,13 +13,12 @@ type SiteHour struct {
 	At   workload.Instant
 }
 
-// Unpriced lists the hours since an instant that are over and whose energy has no
-// price yet, by time and site.
+// Unpriced lists the past hours since an instant whose energy has no price yet, by time and site.
 func (b *Book) Unpriced(since workload.Instant) []SiteHour {
 	var out []SiteHour
 	for i := len(b.Hours) - 1; i >= 0 && b.Hours[i].At >= since; i-- {
 		if h := &b.Hours[i]; b.over(h.At) {
-			for _, l := range h.Lines { // in order of site
+			for _, l := range h.Lines { // The lines are sorted by site.
 				if l.UnpricedWattMillis > 0 && (len(out) == 0 || out[len(out)-1] != SiteHour{l.Site, h.At}) {
 					out = append(out, SiteHour{l.Site, h.At})
 				}
@@ -33,15 +32,15 @@ func (b *Book) Unpriced(since workload.Instant) []SiteHour {
 // over reports whether an hour is booked to its end.
 func (b *Book) over(hour workload.Instant) bool { return hour+workload.HourMillis <= b.At }
 
-// PriceLate books what a site's energy cost in an hour that is over, as far as it
-// was booked without a price. It does so once: what has a price keeps it.
+// PriceLate books the cost of a site's unpriced energy in a past hour. Energy that has a price keeps
+// it.
 func (b *Book) PriceLate(site workload.SiteName, hour workload.Instant, microPerKWh int64) {
 	i, ok := slices.BinarySearchFunc(b.Hours, hour, func(h Hour, at workload.Instant) int { return cmp.Compare(h.At, at) })
 	if !ok || !b.over(hour) {
 		return
 	}
 	price := max(-maxPrice, min(microPerKWh, maxPrice))
-	lines := slices.Clone(b.Hours[i].Lines) // copies of the book share them
+	lines := slices.Clone(b.Hours[i].Lines) // Copies of the book share this slice.
 	for j := range lines {
 		if l := &lines[j]; l.Site == site && l.UnpricedWattMillis > 0 {
 			cost := workload.MulDiv(l.UnpricedWattMillis, price, 1000*workload.HourMillis, workload.Up)

@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Mean is the price of an hour, averaged over its time: of a kWh at a Site, or of an hour of
-// 10^Scale hashes/s for a Coin. Micro is in micro-units.
+// Mean is the time-weighted price of an hour in micro-units: per kWh for a Site, or per hour of
+// 10^Scale hashes/s for a Coin.
 type Mean struct {
 	Site  workload.SiteName `json:"site,omitempty"`
 	Coin  workload.CoinName `json:"coin,omitempty"`
@@ -25,25 +25,25 @@ func (m Mean) compare(o Mean) int {
 	return cmp.Or(cmp.Compare(m.Site, o.Site), cmp.Compare(m.Coin, o.Coin))
 }
 
-// Exact is the price without its scale.
+// Exact returns the price with its scale applied, as an exact fraction.
 func (m Mean) Exact() *big.Rat {
 	return new(big.Rat).SetFrac(big.NewInt(m.Micro), new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(m.Scale)), nil))
 }
 
-// noteMeans keeps the prices of the hour that ends, where they were known throughout.
-func (b *Book) noteMeans() {
-	i, ok := b.hourOver(b.At - workload.HourMillis)
+// recordMeans stores the mean prices of the hour that ends, if they were known throughout.
+func (b *Book) recordMeans() {
+	i, ok := b.pastHourIndex(b.At - workload.HourMillis)
 	if !b.Noting || !ok || b.Hours[i].Millis == 0 {
 		return
 	}
 	span := b.Hours[i].Millis
 	var means []Mean
-	for site, e := range b.Energy { // sorted below
+	for site, e := range b.Energy { // The result is sorted below.
 		if site != "" && e.Unknown == 0 {
 			means = append(means, Mean{Site: site, Micro: e.Integral / span})
 		}
 	}
-	for coin, y := range b.Yields { // likewise
+	for coin, y := range b.Yields { // The result is sorted below.
 		if y.Unknown == 0 && !y.Before.Unknown {
 			before := rescale(y.Before.Mean, y.Now.Scale).MicroPerHour
 			means = append(means, Mean{Coin: coin, Micro: workload.AddClamped(y.Integral/span, before), Scale: y.Now.Scale})
@@ -57,7 +57,7 @@ func (b *Book) setMean(hour int, m Mean) {
 	if !b.Noting {
 		return
 	}
-	means := slices.Clone(b.Hours[hour].Means) // copies of the book share them
+	means := slices.Clone(b.Hours[hour].Means) // Copies of the book share this slice.
 	if j, ok := slices.BinarySearchFunc(means, m, Mean.compare); ok {
 		means[j] = m
 	} else {
@@ -66,18 +66,17 @@ func (b *Book) setMean(hour int, m Mean) {
 	b.Hours[hour].Means = means
 }
 
-// hourOver finds an hour that is booked to its end.
-func (b *Book) hourOver(hour workload.Instant) (int, bool) {
+// pastHourIndex returns the index of an hour that is booked to its end.
+func (b *Book) pastHourIndex(hour workload.Instant) (int, bool) {
 	i, ok := slices.BinarySearchFunc(b.Hours, hour, func(h Hour, at workload.Instant) int { return cmp.Compare(h.At, at) })
 	return i, ok && b.over(hour)
 }
 
-// BookedAt is the price of a site's energy, or of a coin's work, in an hour that is over. It is
-// not known while a price is missing. An hour that noted no mean tells that of its energy by
-// its lines.
+// BookedAt returns the price of a site's energy, or of a coin's work, in a past hour. It reports false
+// while a price is missing. Without a stored mean, it derives the energy price from the hour's lines.
 func (b *Book) BookedAt(site workload.SiteName, coin workload.CoinName, hour workload.Instant) (Mean, bool) {
 	m := Mean{Site: site, Coin: coin}
-	i, ok := b.hourOver(hour)
+	i, ok := b.pastHourIndex(hour)
 	if !ok {
 		return m, false
 	}
@@ -100,19 +99,19 @@ func (b *Book) BookedAt(site workload.SiteName, coin workload.CoinName, hour wor
 	return m, true
 }
 
-// Mend books an hour that is over at another price, and returns what its lines became more.
-// Energy costs its kWh at the new mean. Mining earns in proportion to the new mean and the old.
+// Mend reprices a past hour, and returns the changes of its lines. Energy costs its kWh at the new
+// mean. Mining revenue is scaled by the ratio of the new mean to the old.
 func (b *Book) Mend(hour workload.Instant, to Mean) []Correction {
 	if to.Coin != "" {
 		to = meanOf(to.Coin, workload.Hashprice{MicroPerHour: to.Micro, Scale: to.Scale})
 	}
 	to.Micro = max(-maxPrice, min(to.Micro, maxPrice))
 	was, known := b.BookedAt(to.Site, to.Coin, hour)
-	if !known || was.Exact().Cmp(to.Exact()) == 0 || (to.Coin != "" && (was.Micro == 0 || to.Micro == 0)) { // no revenue could be scaled back from 0
+	if !known || was.Exact().Cmp(to.Exact()) == 0 || (to.Coin != "" && (was.Micro == 0 || to.Micro == 0)) { // Revenue cannot be scaled back from 0.
 		return nil
 	}
-	i, _ := b.hourOver(hour)
-	lines := slices.Clone(b.Hours[i].Lines) // copies of the book share them
+	i, _ := b.pastHourIndex(hour)
+	lines := slices.Clone(b.Hours[i].Lines) // Copies of the book share this slice.
 	var out []Correction
 	for j, l := range lines {
 		var got Booked
@@ -137,13 +136,13 @@ func (b *Book) Mend(hour workload.Instant, to Mean) []Correction {
 	return out
 }
 
-// Rebased is what a coin's integral had come to when it began anew within the hour.
+// Rebased holds a coin's price integral from before it was reset within the hour.
 type Rebased struct {
-	Mean    workload.Hashprice `json:"mean,omitzero"` // its part of the hour's mean
+	Mean    workload.Hashprice `json:"mean,omitzero"` // It is that time's part of the hour's mean.
 	Unknown bool               `json:"unknown,omitempty"`
 }
 
-// rebased is Before with the present integral.
+// rebased returns Before plus the current integral.
 func (y Yield) rebased() Rebased {
 	before := rescale(y.Before.Mean, y.Now.Scale)
 	before.MicroPerHour = workload.AddClamped(before.MicroPerHour, y.Integral/workload.HourMillis)

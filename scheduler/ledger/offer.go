@@ -124,7 +124,7 @@ func (b *Book) payOut(site workload.SiteName, o Offer) Offer {
 			b.Hours = slices.Insert(b.Hours, i, Hour{At: at})
 		}
 		b.Hours[i].Lines = b.paid(b.Hours[i].Lines, site, o)
-		b.tell(at, site, Undrawn, o.paid())
+		b.reportSiteEntry(at, site, Undrawn, o.paid())
 	}
 	o.WattMillis, o.Millis = 0, 0
 	return o
@@ -135,7 +135,7 @@ func (b *Book) paid(lines []Line, site workload.SiteName, o Offer) []Line {
 	if o.WattMillis == 0 && o.Millis == 0 {
 		return lines
 	}
-	return b.enter(lines, site, Undrawn, o.paid())
+	return b.addSiteLine(lines, site, Undrawn, o.paid())
 }
 
 // paid is what was left undrawn and is not booked yet brings, rounded down.

@@ -7,27 +7,26 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Peaked is the use of a line that no device has: what a site's highest draw of a
-// period costs.
+// Peaked is the use of the line that holds a site's demand charge. No device has it.
 const Peaked workload.UseKind = "peak"
 
-// PeakTerms are what a site pays for its highest draw of one period, the draw
-// being the mean over each Span of it. The zero value charges nothing.
+// PeakTerms define a demand charge: the price of a site's highest draw in one period. The draw is
+// averaged over each Span. The zero value charges nothing.
 type PeakTerms struct {
 	From       workload.Instant `json:"from,omitempty"`
 	Until      workload.Instant `json:"until,omitempty"`
-	Span       int64            `json:"span,omitempty"` // ms
+	Span       int64            `json:"span,omitempty"` // It is in milliseconds.
 	MicroPerKW int64            `json:"micro_per_kw,omitempty"`
-	// Opens and Closes are the present or next window in which the draw counts; the leader
-	// names another when it has closed. Closes 0: the draw always counts.
+	// Opens and Closes bound the current or next window in which the draw counts. The leader sets the
+	// next window when one has closed. If Closes is 0, the draw always counts.
 	Opens  workload.Instant `json:"opens,omitempty" since:"11"`
 	Closes workload.Instant `json:"closes,omitempty" since:"11"`
-	// Minimum is the least draw that is billed, in watts. So is the share Ratchet of the
-	// highest draw of the last Months periods.
+	// Minimum is the lowest billed draw in watts. The share Ratchet of the highest draw of the last
+	// Months periods is another lower bound.
 	Minimum int64        `json:"minimum,omitempty" since:"11"`
 	Ratchet workload.PPM `json:"ratchet,omitempty" since:"11"`
 	Months  int          `json:"months,omitempty" since:"11"`
-	// Fixed is owed for the period whatever is drawn.
+	// Fixed is charged for the period regardless of the draw.
 	Fixed workload.Money `json:"fixed,omitempty" since:"11"`
 }
 
@@ -39,23 +38,23 @@ func (t PeakTerms) Counts(at workload.Instant) bool {
 	return t.Closes == 0 || (at >= t.Opens && at < t.Closes)
 }
 
-// Owes is what a highest draw costs in all.
+// Owes returns the total charge for a peak draw.
 func (t PeakTerms) Owes(watts int64) workload.Money {
 	return workload.Money(workload.MulDiv(t.MicroPerKW, max(watts, t.Minimum), 1000, workload.Up))
 }
 
-// Peak is how one site's period stands. What it owes is booked evenly over what is
-// left of the period: a draw is paid for as long as it may be repeated for nothing.
+// Peak is the state of one site's billing period. The charge is booked evenly over the rest of the
+// period, which is the time in which the same draw may be repeated at no extra cost.
 type Peak struct {
 	PeakTerms
 	Next  PeakTerms `json:"next,omitzero"`
-	Watts int64     `json:"watts,omitempty"` // the highest draw so far
-	// SpanAt is the beginning of the span under way, WattMillis what was drawn in it.
+	Watts int64     `json:"watts,omitempty"` // It is the highest draw so far.
+	// SpanAt is the start of the current span, and WattMillis the energy drawn in it.
 	SpanAt     workload.Instant `json:"span_at,omitempty"`
 	WattMillis int64            `json:"watt_millis,omitempty"`
 	BookedAt   workload.Instant `json:"booked_at,omitempty"`
 	Booked     workload.Money   `json:"booked,omitempty"`
-	// Earlier are the highest draws of the periods before, the newest first; under a ratchet only.
+	// Earlier holds the peaks of previous periods, newest first. It is kept only under a ratchet.
 	Earlier [11]int64 `json:"earlier,omitzero"`
 }
 
@@ -71,8 +70,8 @@ func (p Peak) Billed() int64 {
 // Bill is all that the period costs so far.
 func (p Peak) Bill() workload.Money { return p.Owes(p.Billed()) + p.Fixed }
 
-// after lets a period remember the draws of those before it.
-func (p Peak) after(old Peak) Peak {
+// withEarlier returns p with the peaks of the earlier periods, taken from old.
+func (p Peak) withEarlier(old Peak) Peak {
 	switch {
 	case p.Ratchet == 0:
 	case old.From == p.From:
@@ -84,11 +83,11 @@ func (p Peak) after(old Peak) Peak {
 	return p
 }
 
-// CarryPeak lets a new book go on with the period of another.
+// CarryPeak continues another book's billing period in a new book.
 func (b *Book) CarryPeak(site workload.SiteName, old Peak) {
 	p := b.beginPeak(old.PeakTerms)
 	p.Next, p.Watts, p.Booked, p.Earlier = old.Next, old.Watts, old.Booked, old.Earlier
-	if b.At >= old.Until { // the next terms begin a period of their own
+	if b.At >= old.Until { // The next terms begin a period of their own.
 		p.Booked = p.Bill()
 	}
 	if b.Peaks == nil {
@@ -97,37 +96,37 @@ func (b *Book) CarryPeak(site workload.SiteName, old Peak) {
 	b.Peaks[site] = p
 }
 
-// spanEnd is when the span under way is over.
+// spanEnd returns the end of the current span.
 func (p Peak) spanEnd() workload.Instant { return min(p.SpanAt+workload.Instant(p.Span), p.Until) }
 
-// due is what the time since the last booking adds to it.
+// due returns the charge for the time since the last booking.
 func (p Peak) due(now workload.Instant) workload.Money {
 	left := p.Bill() - p.Booked
-	if !p.Charges() || now <= p.BookedAt { // a charge that was lifted leaves what is booked
+	if !p.Charges() || now <= p.BookedAt { // Lifting a charge does not undo earlier bookings.
 		return 0
 	}
 	return workload.Money(workload.MulDiv(int64(left), int64(now-p.BookedAt), int64(max(p.Until-p.BookedAt, now-p.BookedAt)), workload.Up))
 }
 
-// SetPeak says what a site pays for the highest draw of this period and of the
-// next. Of a period that has begun the draw so far counts, by the means of its
-// hours where nothing finer was kept; under a window it counts from now on.
+// SetPeak sets a site's demand charge for this period and the next. In a period that has begun, the
+// draw so far counts, by hourly means if nothing finer was kept. With a window, only the draw from now
+// on counts.
 func (b *Book) SetPeak(site workload.SiteName, now, next PeakTerms) {
 	p, known := b.Peaks[site]
 	switch {
 	case !now.Charges() && !known:
 		return
-	case !now.Charges(): // the period goes on, should the charge come back
-		p = b.charge(site, p)
+	case !now.Charges(): // The period continues, in case the charge returns.
+		p = b.bookPeakCharge(site, p)
 		p.MicroPerKW, p.Fixed, p.Next = 0, 0, PeakTerms{}
 	case known && p.From == now.From && p.Until == now.Until && p.Span == now.Span:
-		p = b.charge(site, p)
+		p = b.bookPeakCharge(site, p)
 		p.PeakTerms, p.Next = now, next
 	default:
 		if known {
-			b.charge(site, p)
+			b.bookPeakCharge(site, p)
 		}
-		p = b.beginPeak(now).after(p)
+		p = b.beginPeak(now).withEarlier(p)
 		p.Next = next
 		if now.Closes == 0 {
 			p.Watts = b.highestHour(site, now.From)
@@ -139,15 +138,14 @@ func (b *Book) SetPeak(site workload.SiteName, now, next PeakTerms) {
 	b.Peaks[site] = p
 }
 
-// beginPeak opens the period that the book's time lies in.
+// beginPeak opens the period that contains the book's time.
 func (b *Book) beginPeak(t PeakTerms) Peak {
 	t.Span = max(t.Span, 60_000)
 	gone := max(int64(b.At-t.From), 0)
 	return Peak{PeakTerms: t, SpanAt: t.From + workload.Instant(gone/t.Span*t.Span), BookedAt: b.At}
 }
 
-// highestHour is the highest mean draw of a site over an hour that has ended since
-// an instant.
+// highestHour returns a site's highest hourly mean draw among the complete hours since an instant.
 func (b *Book) highestHour(site workload.SiteName, since workload.Instant) int64 {
 	highest := int64(0)
 	for _, h := range b.Hours {
@@ -165,13 +163,13 @@ func (b *Book) highestHour(site workload.SiteName, since workload.Instant) int64
 	return highest
 }
 
-// climb counts what sites with a charge draw in a span in which nothing changes.
-func (b *Book) climb(to workload.Instant) {
+// accruePeakEnergy adds the energy that sites with a demand charge draw up to an instant, at constant power.
+func (b *Book) accruePeakEnergy(to workload.Instant) {
 	if len(b.Peaks) == 0 {
 		return
 	}
 	draw := b.drawing()
-	for site, p := range b.Peaks { // each alone: order does not matter
+	for site, p := range b.Peaks { // Entries are independent, so order does not matter.
 		counted := to - b.At
 		if p.Closes != 0 {
 			counted = max(min(to, p.Closes)-max(b.At, p.Opens), 0)
@@ -181,45 +179,45 @@ func (b *Book) climb(to workload.Instant) {
 	}
 }
 
-// crest ends the spans and periods that are over.
-func (b *Book) crest() {
-	for site, p := range b.Peaks { // each alone: order does not matter
+// closePeakSpans closes the spans and periods that have ended.
+func (b *Book) closePeakSpans() {
+	for site, p := range b.Peaks { // Entries are independent, so order does not matter.
 		if b.At < p.spanEnd() {
 			continue
 		}
 		p.Watts = max(p.Watts, p.WattMillis/p.Span)
 		p.WattMillis, p.SpanAt = 0, p.spanEnd()
 		if b.At >= p.Until {
-			b.charge(site, p)
+			b.bookPeakCharge(site, p)
 			if !p.Next.Charges() {
 				delete(b.Peaks, site)
 				continue
 			}
-			p = b.beginPeak(p.Next).after(p)
+			p = b.beginPeak(p.Next).withEarlier(p)
 		}
 		b.Peaks[site] = p
 	}
 }
 
-// charge books what is due, to the hour in which it fell due. closeHour sees to it
-// that none lies an hour back.
-func (b *Book) charge(site workload.SiteName, p Peak) Peak {
+// bookPeakCharge books the due demand charge to the hour in which it accrued. closeHour ensures that none is
+// left from an earlier hour.
+func (b *Book) bookPeakCharge(site workload.SiteName, p Peak) Peak {
 	if due := p.due(b.At); due != 0 {
 		at := hourOf(b.At - 1)
 		i, ok := slices.BinarySearchFunc(b.Hours, at, func(h Hour, at workload.Instant) int { return cmp.Compare(h.At, at) })
 		if !ok {
 			b.Hours = slices.Insert(b.Hours, i, Hour{At: at})
 		}
-		b.Hours[i].Lines = b.enter(b.Hours[i].Lines, site, Peaked, Booked{Energy: due})
-		b.tell(at, site, Peaked, Booked{Energy: due})
+		b.Hours[i].Lines = b.addSiteLine(b.Hours[i].Lines, site, Peaked, Booked{Energy: due})
+		b.reportSiteEntry(at, site, Peaked, Booked{Energy: due})
 		p.Booked += due
 	}
 	p.BookedAt = b.At
 	return p
 }
 
-// enter adds to an hour's lines what a site as a whole earned or owes.
-func (b *Book) enter(lines []Line, site workload.SiteName, use workload.UseKind, got Booked) []Line {
+// addSiteLine adds the revenue or cost of a whole site to an hour's lines.
+func (b *Book) addSiteLine(lines []Line, site workload.SiteName, use workload.UseKind, got Booked) []Line {
 	line := Line{Site: site, Use: use, Sim: b.simulated(site)}
 	j, ok := slices.BinarySearchFunc(lines, line, Line.compare)
 	if !ok {

@@ -7,20 +7,20 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Promised is the use of a line that no device has: what a site earned by a promise to
-// draw less when it is called.
+// Promised is the use of the line that holds a site's pay for promising to draw less on call. No device
+// has it.
 const Promised workload.UseKind = "promised"
 
-// Promise is what one site earns so, per hour, and since when that is not booked.
+// Promise is a site's hourly pay for such promises. It is booked up to Mark.
 type Promise struct {
 	Rate workload.Rate    `json:"rate"`
 	Mark workload.Instant `json:"mark"`
 }
 
-// SetPromise says what a site earns by its promises from now on.
+// SetPromise sets what a site earns by its promises from now on.
 func (b *Book) SetPromise(site workload.SiteName, rate workload.Rate) {
 	if p, known := b.Promises[site]; known {
-		b.keepPromise(site, p)
+		b.bookPromise(site, p)
 	}
 	if b.Promises == nil {
 		b.Promises = map[workload.SiteName]Promise{}
@@ -31,22 +31,22 @@ func (b *Book) SetPromise(site workload.SiteName, rate workload.Rate) {
 	}
 }
 
-// earned is what a promise brought since its mark, rounded down.
+// earned returns the pay since the mark, rounded down.
 func (p Promise) earned(now workload.Instant) Booked {
 	return Booked{Revenue: p.Rate.Over(int64(now-p.Mark), workload.Down)}
 }
 
-// keepPromise books it to the hour in which it was earned. closeHour sees to it that
-// none lies an hour back.
-func (b *Book) keepPromise(site workload.SiteName, p Promise) Promise {
+// bookPromise books the pay to the hour in which it was earned. closeHour ensures that none is left
+// from an earlier hour.
+func (b *Book) bookPromise(site workload.SiteName, p Promise) Promise {
 	if got := p.earned(b.At); got.Revenue != 0 {
 		at := hourOf(b.At - 1)
 		i, ok := slices.BinarySearchFunc(b.Hours, at, func(h Hour, at workload.Instant) int { return cmp.Compare(h.At, at) })
 		if !ok {
 			b.Hours = slices.Insert(b.Hours, i, Hour{At: at})
 		}
-		b.Hours[i].Lines = b.enter(b.Hours[i].Lines, site, Promised, got)
-		b.tell(at, site, Promised, got)
+		b.Hours[i].Lines = b.addSiteLine(b.Hours[i].Lines, site, Promised, got)
+		b.reportSiteEntry(at, site, Promised, got)
 	}
 	p.Mark = b.At
 	return p

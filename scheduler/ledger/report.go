@@ -52,12 +52,12 @@ func (b *Book) HoursSince(since workload.Instant) []Hour {
 	}
 	for _, site := range slices.Sorted(maps.Keys(b.Peaks)) {
 		if due := b.Peaks[site].due(b.At); due != 0 {
-			last.Lines = b.enter(last.Lines, site, Peaked, Booked{Energy: due})
+			last.Lines = b.addSiteLine(last.Lines, site, Peaked, Booked{Energy: due})
 		}
 	}
 	for _, site := range slices.Sorted(maps.Keys(b.Promises)) {
 		if got := b.Promises[site].earned(b.At); got.Revenue != 0 {
-			last.Lines = b.enter(last.Lines, site, Promised, got)
+			last.Lines = b.addSiteLine(last.Lines, site, Promised, got)
 		}
 	}
 	for _, id := range b.openIDs() {

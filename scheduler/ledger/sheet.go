@@ -6,19 +6,18 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Whose says of whom, where and what for an entry is: all that a company asks its
-// books by, but for the time and the job.
+// Whose holds the dimensions by which reports group entries, except for the time and the job.
 type Whose struct {
 	Site   workload.SiteName
 	Hall   workload.HallName
-	Entity string // the legal entity whose money the site's is
+	Entity string // It is the legal entity that the site's money belongs to.
 	Use    workload.UseKind
 	Coin   workload.CoinName
 	Model  workload.ModelName
 	Tenant workload.TenantName
-	Person string // who submitted the job
+	Person string // This person submitted the job.
 	Sim    bool
-	Fix    int // yyyymm: it corrects a month that was closed; or InMonth
+	Fix    int // It is the closed month (yyyymm) that the entry corrects, or InMonth.
 }
 
 // InMonth is the Fix of an entry that corrects its own hour, as its month was open.
@@ -32,19 +31,19 @@ type Key struct {
 	Whose
 }
 
-// Sum is what a row comes to. Lost is work that no checkpoint held, in device-ms, and
-// what it would have been paid.
+// Sum holds the amounts of a row. Lost is the work that no checkpoint saved, in device-milliseconds,
+// and LostMoney is what it would have earned.
 type Sum struct {
 	Millis int64
 	Booked
 	Lost      int64
 	LostMoney workload.Money
-	// Coins is what was mined, in billionths of a coin, as the difficulty tells, and
-	// UnpricedCoins the part of it that had no price.
+	// Coins is the mined amount in billionths of a coin, estimated from the difficulty. UnpricedCoins
+	// is the part that had no price.
 	Coins, UnpricedCoins int64
 }
 
-// Add adds another to it.
+// Add adds o to s.
 func (s *Sum) Add(o Sum) {
 	s.Millis += o.Millis
 	s.Booked.add(o.Booked)
@@ -54,8 +53,8 @@ func (s *Sum) Add(o Sum) {
 	s.UnpricedCoins = workload.AddClamped(s.UnpricedCoins, o.UnpricedCoins)
 }
 
-// Correction is what a line of an hour that is over has become more. Into says by hour, day
-// and Fix where it is booked: there, or on the day on which it is known.
+// Correction is a change to a line of a past hour. The hour, day and Fix of Into say where it is
+// booked: in that hour, or on the day on which it became known.
 type Correction struct {
 	Hour workload.Instant
 	Was  Line
@@ -63,22 +62,22 @@ type Correction struct {
 	Into Key
 }
 
-// Sheet is what was entered between two moments, by all keys. Where entries went into
-// it in another order it is the same.
+// Sheet holds the entries between two moments, with all dimensions. The order of entry does not affect
+// it.
 type Sheet struct {
-	At          workload.Instant // the book's time at its end
+	At          workload.Instant // It is the book's time at the sheet's end.
 	Rows        map[Key]*Sum
 	Corrections []Correction
 	Payments    []Payment
 	Imports     []Import
-	Prices      map[CoinHour]CoinPrice // of coins, the newest of each hour
+	Prices      map[CoinHour]CoinPrice // It holds each coin's newest price of each hour.
 	Handed      []Handed
 }
 
-// Add enters a sum.
+// Add adds a sum to the row of a key.
 func (s *Sheet) Add(k Key, sum Sum) { s.Row(k).Add(sum) }
 
-// Row is the sum of a key, to add to.
+// Row returns the row of a key, and creates it if needed.
 func (s *Sheet) Row(k Key) *Sum {
 	row := s.Rows[k]
 	if row == nil {
@@ -91,9 +90,9 @@ func (s *Sheet) Row(k Key) *Sum {
 	return row
 }
 
-// Join adds what was entered after it.
+// Join adds a later sheet to s.
 func (s *Sheet) Join(o *Sheet) {
-	for k, sum := range o.Rows { // sums: order does not matter
+	for k, sum := range o.Rows { // The loop only adds, so order does not matter.
 		s.Add(k, *sum)
 	}
 	s.Corrections = append(s.Corrections, o.Corrections...)

@@ -8,28 +8,27 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Told is what others have told the books, and no state keeps: payments, and what coins
-// were worth. It goes with every snapshot, as who starts from one may have no history of
-// before.
+// Told holds the external data of the books, which the state does not keep: payments, coin prices and
+// delivered work. Every snapshot includes it, because a server that starts from one may have no earlier
+// history.
 type Told struct {
 	Payments []Payment    `json:"payments,omitempty"`
 	Imports  []Import     `json:"imports,omitempty"`
 	Prices   []CoinPrices `json:"prices,omitempty"`
-	Handed   []Handed     `json:"handed,omitempty"` // of all workers together
+	Handed   []Handed     `json:"handed,omitempty"` // It is summed over all workers.
 }
 
-// CoinPrices are what one coin was worth by one feed, hour by hour since 1970, in
-// micro-units.
+// CoinPrices are one feed's prices of one coin in micro-units. Hours are counted from 1970.
 type CoinPrices struct {
 	Coin  workload.CoinName `json:"coin"`
 	Feed  string            `json:"feed"`
 	Hours []int64           `json:"hours"`
 	Micro []int64           `json:"micro"`
-	// Exact has the decimals of the prices that Micro cuts, by hour.
+	// Exact holds, by hour, the decimal prices that Micro truncates.
 	Exact map[int64]string `json:"exact,omitempty" since:"12"`
 }
 
-// TellPrices brings the prices of hours into the form of a snapshot.
+// TellPrices converts hourly prices to their form in a snapshot.
 func TellPrices(prices map[CoinHour]CoinPrice) []CoinPrices {
 	type source struct {
 		coin workload.CoinName
@@ -60,7 +59,7 @@ func TellPrices(prices map[CoinHour]CoinPrice) []CoinPrices {
 	return out
 }
 
-// Enter adds it to a sheet.
+// Enter adds the data to a sheet.
 func (t Told) Enter(s *Sheet) {
 	s.Payments = append(s.Payments, t.Payments...)
 	s.Imports = append(s.Imports, t.Imports...)

@@ -51,8 +51,8 @@ type Recovered struct {
 	Booked Booked
 }
 
-// Recover books what a device did in a span that the book holds as unknown, at the prices of
-// those hours. The device's interval of that span must be closed. The clerk is not told.
+// Recover books what a device did in a span that the book holds as unknown, at the prices of those
+// hours. The device's interval of that span must be closed. The clerk is not called.
 func (b *Book) Recover(id workload.DeviceID, from, to workload.Instant, do Doing) []Recovered {
 	var out []Recovered
 	unknown := Doing{Site: do.Site, Use: workload.Use{Kind: workload.Unknown}, Sim: do.Sim}
@@ -63,9 +63,9 @@ func (b *Book) Recover(id workload.DeviceID, from, to workload.Instant, do Doing
 	for at := from; at < to; {
 		end := min(to, hourOf(at)+workload.HourMillis)
 		i, found := b.hourIndex(hourOf(at))
-		if found && b.Hours[i].take(unknown, int64(end-at)) {
+		if found && b.Hours[i].removeTime(unknown, int64(end-at)) {
 			got := b.valuePast(i, at, end, do)
-			b.Hours[i].give(do, int64(end-at), got)
+			b.Hours[i].addToLine(do, int64(end-at), got)
 			out = append(out,
 				Recovered{Hour: hourOf(at), Device: id, Doing: unknown, Millis: int64(at - end)},
 				Recovered{Hour: hourOf(at), Device: id, Doing: do, Millis: int64(end - at), Booked: got})
@@ -89,8 +89,8 @@ func lineOf(do Doing) Line {
 	return Line{Site: do.Site, Use: do.Use.Kind, Coin: do.Coin, Tenant: do.Tenant, Sim: do.Sim}
 }
 
-// take removes time from a line, if the line has so much.
-func (h *Hour) take(do Doing, millis int64) bool {
+// removeTime removes time from a line, if the line has that much.
+func (h *Hour) removeTime(do Doing, millis int64) bool {
 	j, found := slices.BinarySearchFunc(h.Lines, lineOf(do), Line.compare)
 	if !found || h.Lines[j].Millis < millis {
 		return false
@@ -103,8 +103,8 @@ func (h *Hour) take(do Doing, millis int64) bool {
 	return true
 }
 
-// give adds to a line. It follows take, which has cloned the lines.
-func (h *Hour) give(do Doing, millis int64, got Booked) {
+// addToLine adds to a line. It follows take, which has cloned the lines.
+func (h *Hour) addToLine(do Doing, millis int64, got Booked) {
 	j, found := slices.BinarySearchFunc(h.Lines, lineOf(do), Line.compare)
 	if !found {
 		h.Lines = slices.Insert(h.Lines, j, lineOf(do))

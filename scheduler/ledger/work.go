@@ -10,14 +10,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Work is a number of hashes, in millionths. What a large hall does in an hour is more
-// than 64 bits hold.
+// Work is a number of hashes, in millionths. It has 128 bits, because a large hall overflows 64 in an
+// hour.
 type Work struct {
 	High uint64 `json:"high,omitempty"`
 	Low  uint64 `json:"low,omitempty"`
 }
 
-// WorkOf is what a hashrate in milli-hashes/s does in so many ms.
+// WorkOf returns the work of a hashrate in milli-hashes/s over a number of milliseconds.
 func WorkOf(milliHash, millis int64) Work {
 	if milliHash <= 0 || millis <= 0 {
 		return Work{}
@@ -50,13 +50,13 @@ func (w Work) big() *big.Int {
 	return n.Lsh(n, 64).Or(n, new(big.Int).SetUint64(w.Low))
 }
 
-// Units is how many billionths of a coin the work finds, to the nearest, where one hash
-// finds so many coins.
+// Units returns the coins that the work yields at perHash coins per hash, in billionths, rounded to the
+// nearest.
 func (w Work) Units(perHash *big.Rat) int64 {
 	if perHash.Sign() <= 0 {
 		return 0
 	}
-	n := w.big() // millionths of hashes
+	n := w.big() // It counts millionths of hashes.
 	n.Mul(n.Mul(n, perHash.Num()), big.NewInt(1000))
 	d := perHash.Denom()
 	n.Quo(n.Add(n, new(big.Int).Rsh(d, 1)), d)
@@ -84,8 +84,8 @@ type CoinHour struct {
 	At   workload.Instant
 }
 
-// Unearned lists the hours since an instant that are over and in which a coin was mined
-// whose price is not known yet, by time and coin.
+// Unearned lists the past hours since an instant in which a coin was mined without a price, by time and
+// coin.
 func (b *Book) Unearned(since workload.Instant) []CoinHour {
 	var out []CoinHour
 	if b.Worked == 0 {
@@ -104,14 +104,13 @@ func (b *Book) Unearned(since workload.Instant) []CoinHour {
 	return out
 }
 
-// EarnLate books what a coin's work earned in an hour that is over, as far as it was
-// booked without a price. It does so once: what has a price keeps it.
+// EarnLate books the revenue of a coin's unpriced work in a past hour. Work that has a price keeps it.
 func (b *Book) EarnLate(coin workload.CoinName, hour workload.Instant, price workload.Hashprice) {
 	i, ok := slices.BinarySearchFunc(b.Hours, hour, func(h Hour, at workload.Instant) int { return cmp.Compare(h.At, at) })
 	if !ok || !b.over(hour) || b.Worked == 0 || hour < b.Worked {
 		return
 	}
-	lines := slices.Clone(b.Hours[i].Lines) // copies of the book share them
+	lines := slices.Clone(b.Hours[i].Lines) // Copies of the book share this slice.
 	for j := range lines {
 		if l := &lines[j]; l.Coin == coin && l.UnpricedWork != (Work{}) {
 			earned := l.UnpricedWork.worth(price)
@@ -129,8 +128,8 @@ func (b *Book) EarnLate(coin workload.CoinName, hour workload.Instant, price wor
 	b.Hours[i].Lines = lines
 }
 
-// CountWork has the book count what is mined without a price, so that it can be priced
-// later. Hours count that begin from now on.
+// CountWork makes the book count unpriced mining work, so that it can be priced later. Counting starts
+// with the next hour.
 func (b *Book) CountWork() {
 	if b.Worked == 0 {
 		b.Worked = max(hourOf(b.At)+workload.HourMillis, 1)

@@ -17,19 +17,19 @@ import (
 // Origin says where a proof comes from.
 type Origin struct {
 	Cluster, Server string
-	At              workload.Instant // real clock
-	Index           uint64           // of the newest entry of the history
-	Hash            string           // of that entry
-	// Orders are the changes that wrote each step's document; zero where the history lacks one.
+	At              workload.Instant // It uses the real clock.
+	Index           uint64           // It is the index of the newest history entry.
+	Hash            string           // It is the hash of that entry.
+	// Orders are the changes that wrote each step's document. One is zero if the history lacks it.
 	Orders []audit.Entry
 	// Partial says that the server lacks the history of the call's beginning.
 	Partial bool
 }
 
-// file is rows of CSV: facts as name and value, then a table.
+// file holds the rows of a CSV file: name-value pairs, then a table.
 type file [][]sheet.Cell
 
-// fact keeps people's text on one line, so that no text can pass for a row.
+// fact adds a name and a value. It keeps the value on one line, so that no text can pass for a row.
 func (f *file) fact(name, value string) {
 	if value != "" {
 		*f = append(*f, sheet.Row(name, strings.Map(func(r rune) rune {
@@ -45,9 +45,9 @@ func (f *file) figure(name, value string) { *f = append(*f, []sheet.Cell{{Text: 
 
 func number(text string) sheet.Cell { return sheet.Cell{Text: text, Number: true} }
 
-func whole(n int64) string { return strconv.FormatInt(n, 10) }
+func formatInt(n int64) string { return strconv.FormatInt(n, 10) }
 
-// thousandths writes ms as seconds, and mWh as Wh.
+// thousandths formats a number divided by 1000, such as ms as seconds or mWh as Wh.
 func thousandths(n int64) string {
 	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%d.%03d", n/1000, n%1000), "0"), ".")
 }
@@ -56,7 +56,7 @@ const timeLayout = "2006-01-02T15:04:05.999Z07:00"
 
 func utc(at workload.Instant) string { return at.Time().UTC().Format(timeLayout) }
 
-// Local writes an instant in a zone. Its offset tells the two hours apart when the clocks go back.
+// Local formats an instant in a zone. The offset distinguishes the repeated hour when clocks go back.
 func Local(at workload.Instant, zone *time.Location) string {
 	return at.Time().In(zone).Format(timeLayout)
 }
@@ -74,13 +74,13 @@ func (r *Report) Cells(o Origin) [][]sheet.Cell {
 	f.fact("from", utc(r.From))
 	f.fact("until", utc(r.End))
 	f.fact("verdict", r.Verdict())
-	r.totals(&f)
+	r.writeTotals(&f)
 	for i := range r.Steps {
 		f = append(f, nil)
-		r.order(&f, i, o.Orders[i])
+		r.writeStep(&f, i, o.Orders[i])
 	}
 	f = append(f, nil)
-	r.table(&f)
+	r.writeTable(&f)
 	f = append(f, nil)
 	if o.Partial {
 		f.fact("note", "the server lacks the history of the beginning: the obligation may be older")
@@ -92,7 +92,7 @@ func (r *Report) Cells(o Origin) [][]sheet.Cell {
 	return f
 }
 
-func (r *Report) totals(f *file) {
+func (r *Report) writeTotals(f *file) {
 	t, kind := r.Totals(), r.Steps[0].Kind
 	if t.Known > 0 {
 		f.figure("drawn_wh", thousandths(t.Drawn))
@@ -105,10 +105,10 @@ func (r *Report) totals(f *file) {
 	f.figure("unknown_s", thousandths(t.Unknown))
 	switch {
 	case r.Baseline >= 0 && r.Before == nil:
-		f.figure("baseline_w", whole(r.Baseline))
+		f.figure("baseline_w", formatInt(r.Baseline))
 		f.fact("baseline", "that of the contract")
 	case r.Baseline >= 0:
-		f.figure("baseline_w", whole(r.Baseline))
+		f.figure("baseline_w", formatInt(r.Baseline))
 		f.fact("baseline", "the mean draw of the hour before, of which "+thousandths(sum(r.Before).Known)+" s are on record")
 	case r.Before != nil:
 		f.fact("baseline", "not known: the hour before is not on record")
@@ -130,20 +130,20 @@ func (r *Report) totals(f *file) {
 	}
 }
 
-// order tells one step: its terms, who gave them, and how soon the draw followed.
-func (r *Report) order(f *file, i int, by audit.Entry) {
+// writeStep writes one step: its terms, who set them, and how soon the draw followed.
+func (r *Report) writeStep(f *file, i int, by audit.Entry) {
 	s := r.Steps[i]
 	f.fact("order", s.Document.String())
 	f.fact("holds_from", utc(s.At))
 	switch s.Kind {
 	case Called, Cap, Least:
-		f.figure("bound_w", whole(s.Watts))
+		f.figure("bound_w", formatInt(s.Watts))
 	case Rise:
-		f.figure("bound_w_per_min", whole(s.Watts))
+		f.figure("bound_w_per_min", formatInt(s.Watts))
 	case Share:
 		f.figure("bound_percent", percent(s.Share))
 	case Quota:
-		f.figure("bound_wh", whole(s.WattHours))
+		f.figure("bound_wh", formatInt(s.WattHours))
 	}
 	if s.Kind != Quota && s.Kind != Offer && s.Kind != Rise && r.Reached[i] >= 0 {
 		f.figure("reached_after_s", thousandths(r.Reached[i]))
@@ -164,16 +164,17 @@ func (r *Report) order(f *file, i int, by audit.Entry) {
 
 var sourceWords = []string{state.FromDevices: "devices", state.FromMeter: "meter", state.FromSimulated: "simulated"}
 
-func (r *Report) table(f *file) {
+func (r *Report) writeTable(f *file) {
 	*f = append(*f, sheet.Row("part", "from_utc", "from_local", "seconds", "unknown_s", "bound_w", "mean_w", "lowest_w", "highest_w",
 		"wh", "estimated_wh", "mining_wh", "outside_s", "undrawn_wh", "source"))
 	header := len(*f) - 1
 	zone := config.Zone(r.Steps[0].Zone)
 	write := func(part string, row Row, c *counters, bound, outside string, undrawn bool) {
 		cells := append(sheet.Row(part, utc(row.From), Local(row.From, zone)), number(thousandths(int64(row.Until-row.From))), number(thousandths(row.Unknown())), number(bound))
-		figures := make([]string, 8) // stay empty where nothing is on record
-		if drawn, estimated, mining, left := c.count(row); row.Known > 0 {
-			figures = []string{whole(row.WattMillis / row.Known), whole(row.Low), whole(row.High), thousandths(drawn), thousandths(estimated), thousandths(mining), outside, ""}
+		figures := make([]string, 8) // They stay empty if nothing is on record.
+		drawn, estimated, mining, left := c.count(row)
+		if row.Known > 0 {
+			figures = []string{formatInt(row.WattMillis / row.Known), formatInt(row.Low), formatInt(row.High), thousandths(drawn), thousandths(estimated), thousandths(mining), outside, ""}
 			if undrawn {
 				figures[7] = thousandths(left)
 			}
@@ -198,7 +199,7 @@ func (r *Report) table(f *file) {
 		bound, outside := "", ""
 		switch s := r.Steps[row.Step]; s.Kind {
 		case Called, Cap, Least:
-			bound, outside = whole(s.Watts), thousandths(row.Outside)
+			bound, outside = formatInt(s.Watts), thousandths(row.Outside)
 		case Ban, Share, Rise:
 			outside = thousandths(row.Outside)
 		}
@@ -206,16 +207,17 @@ func (r *Report) table(f *file) {
 	}
 	switch r.Steps[0].Kind {
 	case Share:
-		r.widen((*f)[header:], []string{"bound_percent", "lowest_percent", "serving_devices", "counted_devices"}, func(t Terms, p Period) []string {
-			return []string{percent(t.Share), percent(shareOf(p.Fewest)), whole(p.Fewest.Serving), whole(p.Fewest.Counted)}
+		r.addColumns((*f)[header:], []string{"bound_percent", "lowest_percent", "serving_devices", "counted_devices"}, func(t Terms, p Period) []string {
+			return []string{percent(t.Share), percent(shareOf(p.Fewest)), formatInt(p.Fewest.Serving), formatInt(p.Fewest.Counted)}
 		})
 	case Rise:
-		r.widen((*f)[header:], []string{"bound_w_per_min", "steepest_w_per_min"}, func(t Terms, p Period) []string { return []string{whole(t.Watts), whole(p.Rise)} })
+		r.addColumns((*f)[header:], []string{"bound_w_per_min", "steepest_w_per_min"}, func(t Terms, p Period) []string { return []string{formatInt(t.Watts), formatInt(p.Rise)} })
 	}
 }
 
-// widen adds columns to a table without a baseline: a bound, then figures that need a record.
-func (r *Report) widen(table file, names []string, of func(Terms, Period) []string) {
+// addColumns adds columns to a table without a baseline. The first is a bound. The others stay empty in rows
+// without a record.
+func (r *Report) addColumns(table file, names []string, of func(Terms, Period) []string) {
 	table[0] = append(table[0], sheet.Row(names...)...)
 	for i, row := range r.Rows {
 		figures := of(r.Steps[row.Step].Terms, row.Period)

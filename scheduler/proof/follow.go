@@ -18,9 +18,9 @@ type Edge struct {
 	// Index is an entry of the log after which the document read as Text.
 	Index  uint64 `json:"index,omitempty"`
 	Text   string `json:"text,omitempty"`
-	Actor  string `json:"actor,omitempty"` // of an order
+	Actor  string `json:"actor,omitempty"` // It is the person who gave the order.
 	Reason string `json:"reason,omitempty"`
-	Zone   string `json:"zone,omitempty"` // of the site
+	Zone   string `json:"zone,omitempty"` // It is the site's time zone.
 }
 
 // Entry is what one entry of the log adds to the record.
@@ -30,16 +30,16 @@ type Entry struct {
 	Spans []state.Span
 }
 
-// Follower finds the edges of obligations as a state moves through the log. Edges lie where
-// calendars and orders put them, also between two entries and while no server ran.
+// Follower finds the edges of obligations as the log is applied. An edge has the time that its calendar
+// or order gives it, even between two entries or while no server ran.
 type Follower struct {
-	policy *config.Set // as it was written, in the money of each contract
+	policy *config.Set // It is the policy as written, in each contract's currency.
 	orders []state.Order
-	energy map[workload.SiteName]ledger.Energy // only where a calendar goes by prices
+	energy map[workload.SiteName]ledger.Energy // It is set only if a calendar depends on prices.
 	index  uint64
 
 	holds []Obligation
-	next  workload.Instant // no obligation changes before, unless an entry says so
+	next  workload.Instant // Before then, only a log entry can change an obligation.
 	ahead map[calendarAt]workload.Instant
 	edges []Edge
 }
@@ -51,12 +51,12 @@ type calendarAt struct {
 
 const day = 24 * workload.HourMillis
 
-// Follow begins at a state. The first entry then tells again what holds, for a record that
-// lacks the time before.
+// Follow returns a follower that starts at a state. Its first entry repeats the obligations in force,
+// for a record that lacks the earlier time.
 func Follow(s *state.State) *Follower {
 	f := &Follower{}
 	if s.At > 0 {
-		f.take(s)
+		f.adopt(s)
 	}
 	return f
 }
@@ -64,10 +64,10 @@ func Follow(s *state.State) *Follower {
 // Applied is called after each command, with the state that it led to. It returns one entry, or none.
 func (f *Follower) Applied(s *state.State, c state.Command) []Entry {
 	for f.next != 0 && f.next <= s.At {
-		f.look(f.next)
+		f.findEdges(f.next)
 	}
 	if s.At > 0 && (s.Policy != f.policy || (f.energy != nil && c.Quotes != nil)) {
-		f.take(s)
+		f.adopt(s)
 	}
 	f.index = s.Index
 	e := Entry{Index: s.Index, Edges: f.edges}
@@ -81,21 +81,21 @@ func (f *Follower) Applied(s *state.State, c state.Command) []Entry {
 	return []Entry{e}
 }
 
-// take goes by a state's policy and prices from its instant on.
-func (f *Follower) take(s *state.State) {
+// adopt adopts a state's policy and prices from its instant on.
+func (f *Follower) adopt(s *state.State) {
 	f.policy, f.orders, f.index, f.energy = s.Policy, s.Orders, s.Index, nil
 	for d := range f.policy.OfKind(config.KindCalendar) {
 		if d.Calendar.Strike != nil && f.energy == nil && s.Book != nil {
 			f.energy = map[workload.SiteName]ledger.Energy{}
-			for site, e := range s.Book.Energy { // a map again: order does not matter
+			for site, e := range s.Book.Energy { // The loop fills a map, so order does not matter.
 				f.energy[site] = ledger.Energy{Now: e.Now, Ahead: slices.Clone(e.Ahead)}
 			}
 		}
 	}
-	f.look(s.At)
+	f.findEdges(s.At)
 }
 
-func (f *Follower) look(at workload.Instant) {
+func (f *Follower) findEdges(at workload.Instant) {
 	now := InForce(f.policy, at, func(site workload.SiteName) *int64 {
 		step := f.energy[site].Now
 		for _, s := range f.energy[site].Ahead {
@@ -144,7 +144,7 @@ func (f *Follower) edge(o Obligation, at workload.Instant) Edge {
 	return e
 }
 
-// nextEdge is the first instant after one at which the clock alone may change an obligation.
+// nextEdge returns the first later instant at which time alone may change an obligation.
 func (f *Follower) nextEdge(at workload.Instant) workload.Instant {
 	next, ahead := at+day, map[calendarAt]workload.Instant{}
 	soon := func(edge workload.Instant) {
@@ -164,7 +164,7 @@ func (f *Follower) nextEdge(at workload.Instant) workload.Instant {
 				continue
 			}
 			key := calendarAt{d.Calendar, site.Site.Zone}
-			edge := f.ahead[key] // finding it may walk through a year
+			edge := f.ahead[key] // It is cached, because the search may cover a year.
 			if edge <= at {
 				var more bool
 				if edge, more = d.Calendar.NextEdge(at, zone); !more {
@@ -173,7 +173,7 @@ func (f *Follower) nextEdge(at workload.Instant) workload.Instant {
 			}
 			ahead[key] = edge
 			soon(edge)
-			for _, windows := range d.Calendar.CallsBetween(at, at, zone) { // two calls may touch, and pay differently
+			for _, windows := range d.Calendar.CallsBetween(at, at, zone) { // Two calls may be adjacent and pay differently.
 				for _, w := range windows {
 					soon(w.From)
 					soon(w.Until)

@@ -16,17 +16,17 @@ import (
 type Kind string
 
 const (
-	Called Kind = "call"  // a highest draw for a while, by an Override or a Calendar
-	Offer  Kind = "offer" // nothing; power left undrawn is paid
-	Ban    Kind = "ban"   // no mining
-	Least  Kind = "least" // a least draw
-	Share  Kind = "share" // a least share of devices at work, by a Target, month by month
-	Cap    Kind = "cap"   // the standing highest draw, month by month
-	Rise   Kind = "ramp"  // the most that the draw may rise in a minute, month by month
-	Quota  Kind = "quota" // a highest energy in a period
+	Called Kind = "call"  // An Override or a Calendar limits the draw for a while.
+	Offer  Kind = "offer" // Nothing is demanded, but undrawn power is paid.
+	Ban    Kind = "ban"   // Mining is forbidden.
+	Least  Kind = "least" // The draw has a minimum.
+	Share  Kind = "share" // A Target sets a minimum share of working devices. It is proven monthly.
+	Cap    Kind = "cap"   // The draw has a permanent maximum. It is proven monthly.
+	Rise   Kind = "ramp"  // The draw's rise per minute has a maximum. It is proven monthly.
+	Quota  Kind = "quota" // The energy of a period has a maximum.
 )
 
-// Subject tells obligations apart that hold at the same time.
+// Subject identifies an obligation among those that hold at the same time.
 type Subject struct {
 	state.Place
 	Kind     Kind       `json:"kind"`
@@ -40,18 +40,18 @@ type Terms struct {
 	Share     workload.PPM `json:"share,omitempty"`
 	// Period is the beginning of the month of a cap, a ramp or a share, or of the period of a quota.
 	Period workload.Instant `json:"period,omitempty"`
-	Pools  bool             `json:"pools,omitempty"` // the ban leaves solo mining alone
-	Ramp   int64            `json:"ramp,omitempty"`  // ms before its beginning in which the draw falls
-	// Baseline is the contract's, in watts; 0: the draw before the call counts.
+	Pools  bool             `json:"pools,omitempty"` // The ban allows solo mining.
+	Ramp   int64            `json:"ramp,omitempty"`  // The draw starts to fall this many ms earlier.
+	// Baseline is the contract's baseline in watts. If it is 0, the draw before the call counts.
 	Baseline int64 `json:"baseline,omitempty"`
 	Pay      Pay   `json:"pay,omitzero"`
 }
 
 // Pay is what an obligation earns, in the currencies of its contract.
 type Pay struct {
-	PerKWh   config.Amount `json:"per_kwh,omitzero"`  // left undrawn
-	Promised config.Amount `json:"promised,omitzero"` // per hour, called or not
-	Called   config.Amount `json:"called,omitzero"`   // the pay for a call, per hour of it
+	PerKWh   config.Amount `json:"per_kwh,omitzero"`  // It is paid for undrawn energy.
+	Promised config.Amount `json:"promised,omitzero"` // It is paid per hour, with or without a call.
+	Called   config.Amount `json:"called,omitzero"`   // It is paid per hour of a call.
 }
 
 // Obligation binds one place at some instant.
@@ -61,7 +61,7 @@ type Obligation struct {
 	doc config.Document
 }
 
-// Prices tell what energy costs at a site; nil where that is not known.
+// Prices returns the energy price at a site, or nil if it is unknown.
 type Prices func(workload.SiteName) *int64
 
 // InForce lists the obligations of all sites and halls at an instant, in the order of the policy.
@@ -69,7 +69,7 @@ func InForce(set *config.Set, at workload.Instant, price Prices) []Obligation {
 	var out []Obligation
 	for site := range set.OfKind(config.KindSite) {
 		l := listing{set: set, site: site, name: workload.SiteName(site.Name), at: at, all: out}
-		l.standing()
+		l.addSiteLimits()
 		for d := range set.OfKind(config.KindCalendar) {
 			l.calendar(d, price)
 		}
@@ -97,7 +97,7 @@ func (l *listing) add(kind Kind, d config.Document, hall workload.HallName, t Te
 	l.all = append(l.all, Obligation{Subject{state.Place{Site: l.name, Hall: hall}, kind, d.Key()}, t, d})
 }
 
-func (l *listing) standing() {
+func (l *listing) addSiteLimits() {
 	site := l.site.Site
 	month, _ := config.PeriodOf("month", l.at, site.Location())
 	if site.Power.Cap > 0 {
@@ -153,7 +153,7 @@ func (l *listing) calendar(d config.Document, price Prices) {
 	}
 }
 
-// mayCall reports whether the grid calls at a price of energy. Where that is not known, it may.
+// mayCall reports whether the grid may call at an energy price. An unknown price allows a call.
 func mayCall(s *config.Strike, price *int64) bool {
 	return s == nil || price == nil || (*price >= s.Low.Micro && *price <= s.High.Micro)
 }
@@ -166,7 +166,7 @@ func (l *listing) override(d config.Document) {
 	if o.Power == nil || !o.ActiveAt(l.at) || scope.Node != "" || scope.Device != "" || (scope.Site != "" && scope.Site != l.name) {
 		return
 	}
-	// A meter's order is no obligation: it is how the site keeps the others.
+	// A meter's order is not an obligation. It is the means by which the site meets the others.
 	for s := range l.set.OfKind(config.KindSignal) {
 		if s.Signal.Meter != nil && d.Name == config.SignalOrder(s.Name) {
 			return

@@ -13,10 +13,10 @@ import (
 // Call is one obligation from its beginning to its end. Its steps ascend; each holds until the next.
 type Call struct {
 	Steps []Edge
-	Until workload.Instant // 0: it still holds
+	Until workload.Instant // It is 0 while the obligation holds.
 }
 
-// ID names the call that an edge begins, alike on every server.
+// ID identifies the call that an edge begins. It is the same on every server.
 func (e Edge) ID() string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s/%s %s %s %d%s", e.Site, e.Hall, e.Kind, e.Document, e.At, e.Group))
 	return fmt.Sprintf("%x", sum[:6])
@@ -25,14 +25,14 @@ func (e Edge) ID() string {
 // Period is what a place drew between two instants.
 type Period struct {
 	From, Until                   workload.Instant
-	Known                         int64 // ms on record
+	Known                         int64 // This many ms are on record.
 	WattMillis, Estimated, Mining int64
 	Low, High, Rise               int64
-	Sources                       uint8       // a bit for each state.Source
-	Fewest                        state.Count // the devices of a Target when their share was lowest
+	Sources                       uint8       // It has a bit for each state.Source.
+	Fewest                        state.Count // It counts a Target's devices at their lowest share.
 }
 
-// Unknown is the time of which nothing is on record.
+// Unknown returns the milliseconds that are not on record.
 func (p Period) Unknown() int64 { return int64(p.Until-p.From) - p.Known }
 
 func (p *Period) add(s state.Span) {
@@ -48,7 +48,7 @@ func (p *Period) add(s state.Span) {
 	p.Sources |= 1 << s.Source
 }
 
-// Periods cuts the time between two instants at every multiple of step, and at more instants.
+// Periods splits the time between two instants at every multiple of step, and at the extra instants.
 func Periods(from, until workload.Instant, step int64, more ...workload.Instant) []Period {
 	cuts := append([]workload.Instant{from, until}, more...)
 	for at := from - from%workload.Instant(step); at < until; at += workload.Instant(step) {
@@ -63,8 +63,8 @@ func Periods(from, until workload.Instant, step int64, more ...workload.Instant)
 	return out
 }
 
-// Fill enters ascending spans into ascending periods. each, unless nil, sees every piece of a
-// span with the position of its period.
+// Fill adds ascending spans to ascending periods. If each is not nil, it receives every piece of a span
+// with the index of its period.
 func Fill(periods []Period, spans iter.Seq[state.Span], each func(int, state.Span)) {
 	i, done := 0, workload.Instant(0)
 	for s := range spans {
@@ -76,7 +76,7 @@ func Fill(periods []Period, spans iter.Seq[state.Span], each func(int, state.Spa
 				if each != nil {
 					each(i, piece)
 				}
-				done = until // no time counts twice, whatever the clocks of two leaders said
+				done = until // No time counts twice, even if two leaders' clocks disagreed.
 			}
 			if s.Until() < p.Until {
 				break
@@ -85,7 +85,7 @@ func Fill(periods []Period, spans iter.Seq[state.Span], each func(int, state.Spa
 	}
 }
 
-// pieceOf is a part of a span. The pieces of a span add up to it.
+// pieceOf returns a part of a span. The pieces of a span add up to it exactly.
 func pieceOf(s state.Span, from, until workload.Instant) state.Span {
 	if int64(until-from) == s.Millis {
 		return s
@@ -99,7 +99,7 @@ func pieceOf(s state.Span, from, until workload.Instant) state.Span {
 	return p
 }
 
-// Lowest is the lowest bound on the draw that calls set within each of ascending periods; -1: none.
+// Lowest returns, for each of the ascending periods, the lowest power limit that a call sets, or -1.
 func Lowest(periods []Period, calls []Call) []int64 {
 	out := slices.Repeat([]int64{-1}, len(periods))
 	for _, c := range calls {
@@ -122,10 +122,10 @@ func Lowest(periods []Period, calls []Call) []int64 {
 	return out
 }
 
-// Counter turns watt-milliseconds into a coarser unit as a meter's register does: it carries the
-// rest, so that its readings add up to the whole.
+// Counter converts watt-milliseconds to a coarser unit like a meter's register. It carries the
+// remainder, so that its readings add up to the total.
 type Counter struct {
-	Unit        int64 // in watt-milliseconds
+	Unit        int64 // It is in watt-milliseconds.
 	Total, rest int64
 }
 

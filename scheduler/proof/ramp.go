@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Under is where the draw under a ramp of a site is on record.
+// Under returns the place at which the draw under a site's ramp limit is recorded.
 func Under(site workload.SiteName, r config.Ramp) state.Place {
 	if r.Whole() || r.Hall != "" {
 		return state.Place{Site: site, Hall: r.Hall}
@@ -22,7 +22,7 @@ func (l *listing) ramps(month workload.Instant) {
 	}
 }
 
-// lows are the looks of the last minute that no later one undercuts, the oldest first.
+// lows is a sliding minimum: the last minute's samples that no later one undercuts, oldest first.
 type lows []low
 
 type low struct {
@@ -30,7 +30,8 @@ type low struct {
 	watts int64
 }
 
-// rise takes a look and says how far it is above the lowest of the minute before, or above the last.
+// rise adds a sample and returns its excess over the lowest of the preceding minute. If that minute has
+// none, it compares with the last sample.
 func (l *lows) rise(at workload.Instant, watts int64) int64 {
 	for len(*l) > 1 && (*l)[0].at < at-minute {
 		*l = (*l)[1:]
@@ -39,7 +40,7 @@ func (l *lows) rise(at workload.Instant, watts int64) int64 {
 	return watts - (*l)[0].watts
 }
 
-// steepest is the greatest rise of a report in a minute.
+// steepest returns the report's greatest rise in a minute.
 func (r *Report) steepest() (watts int64) {
 	for _, row := range r.Rows {
 		watts = max(watts, row.Rise)
@@ -48,7 +49,7 @@ func (r *Report) steepest() (watts int64) {
 }
 
 func (r *Report) rampVerdict(kept bool) string {
-	rose := "the steepest rise was " + whole(r.steepest()) + " W in a minute"
+	rose := "the steepest rise was " + formatInt(r.steepest()) + " W in a minute"
 	if kept {
 		return "kept: " + rose
 	}

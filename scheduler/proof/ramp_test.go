@@ -35,7 +35,7 @@ func TestTheProofOfARampHasTheSteepestMinute(t *testing.T) {
 		end := noon + workload.Instant(len(draws))*10_000
 		report, _ := Plan(Call{Steps: []Edge{{Subject: holds[0].Subject, Terms: holds[0].Terms, At: noon}}, Until: end}, end, 1)
 		report.Measure(of(r.Take(true)))
-		if got := report.Verdict(); !strings.HasSuffix(got, " "+whole(want)+" W in a minute") || strings.HasPrefix(got, "kept") != (want <= 1000) {
+		if got := report.Verdict(); !strings.HasSuffix(got, " "+formatInt(want)+" W in a minute") || strings.HasPrefix(got, "kept") != (want <= 1000) {
 			t.Fatalf("%s; want %d W", got, want)
 		}
 	})

@@ -9,7 +9,7 @@ import (
 
 const minute = 60_000
 
-// Look is what a place draws at one moment, in watts at the meter. The parts are those of state.Span.
+// Look is the draw of a place at one moment, in watts at the meter. Its parts are those of state.Span.
 type Look struct {
 	state.Place
 	Watts, Estimated, Mining, Pooled int64
@@ -18,21 +18,21 @@ type Look struct {
 	rise int64
 }
 
-// Recorder makes spans of looks. A look holds until the next. A span ends with its minute, and
-// wherever the draw crosses a bound, so that the record has both to the look. The zero value is ready.
+// Recorder turns samples into spans. A sample holds until the next. A span ends with its minute, and
+// when the draw crosses a bound, so that crossings are exact to one sample. The zero value is ready.
 type Recorder struct {
 	at     workload.Instant
 	tracks []*track
 	closed []state.Span
 }
 
-// track is one place.
+// track is the recording state of one place.
 type track struct {
-	look     Look
+	sample   Look
 	bounds   []bound
-	lows     lows // under a ramp
+	lows     lows // It is kept only under a ramp limit.
 	open     state.Span
-	constant Look // the only look of the open span, or zero
+	constant Look // It is the open span's only sample value, or zero.
 }
 
 type bound struct {
@@ -40,9 +40,9 @@ type bound struct {
 	Terms
 }
 
-// Look takes the draws and the obligations of an instant. The looks before count up to here,
-// unless they are older than hold: nobody knows what was drawn meanwhile. It reports whether an
-// obligation began, changed or ended.
+// Look records the draws and the obligations of an instant. The previous samples count up to it, unless
+// they are older than hold, in which case the time between is unknown. It reports whether an obligation
+// began, changed or ended.
 func (r *Recorder) Look(at workload.Instant, hold int64, looks []Look, holds []Obligation) (changed bool) {
 	if at <= r.at {
 		return false
@@ -52,7 +52,7 @@ func (r *Recorder) Look(at workload.Instant, hold int64, looks []Look, holds []O
 		bounds[o.Place] = append(bounds[o.Place], bound{o.Subject, o.Terms})
 	}
 	for _, t := range r.tracks {
-		before[t.look.Place] = t
+		before[t.sample.Place] = t
 	}
 	var tracks []*track
 	for _, l := range looks {
@@ -62,8 +62,8 @@ func (r *Recorder) Look(at workload.Instant, hold int64, looks []Look, holds []O
 		if fresh {
 			t = &track{}
 		}
-		if int64(at-r.at) > hold || l.Source != t.look.Source || !slices.ContainsFunc(bounds[l.Place], func(b bound) bool { return b.Kind == Rise }) {
-			t.lows = nil // no ramp holds, or the looks cannot be compared
+		if int64(at-r.at) > hold || l.Source != t.sample.Source || !slices.ContainsFunc(bounds[l.Place], func(b bound) bool { return b.Kind == Rise }) {
+			t.lows = nil // No ramp limit applies, or the samples are not comparable.
 		}
 		l.rise = t.lows.rise(at, l.Watts)
 		switch {
@@ -71,22 +71,22 @@ func (r *Recorder) Look(at workload.Instant, hold int64, looks []Look, holds []O
 		case int64(at-r.at) > hold:
 			r.close(t)
 		case !slices.Equal(t.bounds, bounds[l.Place]):
-			// The edge lies somewhere between the two looks. A constant span divides exactly.
+			// The edge lies somewhere between the two samples. A constant span divides exactly.
 			r.close(t)
 			r.add(t, at)
 			r.close(t)
 			changed = true
 		default:
 			r.add(t, at)
-			if l.Source != t.look.Source || l.Count != t.look.Count || slices.ContainsFunc(t.bounds, func(b bound) bool { return b.brokenBy(l) != b.brokenBy(t.look) }) {
+			if l.Source != t.sample.Source || l.Count != t.sample.Count || slices.ContainsFunc(t.bounds, func(b bound) bool { return b.brokenBy(l) != b.brokenBy(t.sample) }) {
 				r.close(t)
 			}
 		}
-		t.look, t.bounds = l, bounds[l.Place]
+		t.sample, t.bounds = l, bounds[l.Place]
 		tracks = append(tracks, t)
 	}
 	for _, t := range r.tracks {
-		if before[t.look.Place] != nil {
+		if before[t.sample.Place] != nil {
 			r.close(t)
 		}
 	}
@@ -98,9 +98,9 @@ func (b bound) brokenBy(l Look) bool {
 	return b.broken(b.Kind, state.Span{Low: l.Watts, High: l.Watts, Rise: l.rise, Mining: l.Mining, Pooled: l.Pooled, Count: l.Count})
 }
 
-// add enters a track's last look, from its instant up to another.
+// add extends a track's last sample from its instant up to another.
 func (r *Recorder) add(t *track, until workload.Instant) {
-	l, s := t.look, &t.open
+	l, s := t.sample, &t.open
 	for from := r.at; from < until; {
 		to, end := until, s.From-s.From%minute+minute
 		switch {
@@ -127,8 +127,8 @@ func (r *Recorder) close(t *track) {
 	t.open = state.Span{}
 }
 
-// Take returns the spans up to the last look. Without all it keeps those that began in the
-// present minute, so that a quiet minute is one span.
+// Take returns the spans up to the last sample. Unless all is set, it keeps those that began in the
+// current minute, so that a quiet minute is one span.
 func (r *Recorder) Take(all bool) []state.Span {
 	for _, t := range r.tracks {
 		if all || t.open.From < r.at-r.at%minute {

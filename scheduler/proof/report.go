@@ -14,25 +14,25 @@ import (
 var Minutes = []int64{1, 5, 15, 30, 60}
 
 const (
-	// MaxRows is a month by the minute, or a year by the quarter.
+	// MaxRows allows a month in rows of a minute, or a year in rows of 15 minutes.
 	MaxRows = 50_000
 	// baselineMillis is the time before a call whose mean draw is its baseline.
 	baselineMillis = workload.HourMillis
 	// steadyMillis is how long a draw has to stay within its bound to have reached it: devices
 	// that are just starting or changing their mode pass through it.
 	steadyMillis = 10_000
-	milliWh      = 3600 // in watt-milliseconds
+	milliWh      = 3600 // It is in watt-milliseconds.
 )
 
 // Report is a call with the draw that went with it.
 type Report struct {
 	Call
-	From, End workload.Instant // what the rows cover; End is that of the call, once it is over
+	From, End workload.Instant // The rows cover this time. End is the call's end once it is over.
 	Minutes   int64
-	Before    []Period // of the baseline, unless the contract has one
+	Before    []Period // These give the baseline, unless the contract has one.
 	Rows      []Row
-	Baseline  int64 // watts; -1: not known, or of no use
-	// Reached is how long the draw took to come within each step's bound, in ms; -1: it never did.
+	Baseline  int64 // It is in watts, or -1 if unknown or not needed.
+	// Reached holds the ms that the draw took to come within each step's bound, or -1 if it never did.
 	Reached []int64
 	// Relapsed is the time outside a bound after the draw had come within it.
 	Relapsed int64
@@ -42,15 +42,15 @@ type Report struct {
 type Row struct {
 	Period
 	Step    int
-	Outside int64 // ms
-	Undrawn int64 // watt-ms below the baseline
+	Outside int64 // It is the ms outside the bound.
+	Undrawn int64 // It is the watt-ms below the baseline.
 }
 
 // Plan lays out the rows of a call up to an instant.
 func Plan(c Call, now workload.Instant, minutes int64) (*Report, error) {
 	first := c.Steps[0]
 	r := &Report{Call: c, From: first.At, End: max(cmp.Or(c.Until, now), first.At), Minutes: minutes, Baseline: -1}
-	if first.Kind == Quota { // the whole period counts, also before somebody set the quota
+	if first.Kind == Quota { // The whole period counts, even before the quota was set.
 		r.From = first.Period
 	}
 	if !slices.Contains(Minutes, minutes) {
@@ -79,10 +79,10 @@ func Plan(c Call, now workload.Instant, minutes int64) (*Report, error) {
 	return r, nil
 }
 
-// Spans gives the spans of a place that overlap a time, ascending.
+// Spans yields the spans of a place that overlap a time range, in ascending order.
 type Spans func(from, until workload.Instant) iter.Seq[state.Span]
 
-// Measure enters the draw.
+// Measure fills the report with the recorded draw.
 func (r *Report) Measure(spans Spans) {
 	if n := len(r.Before); n > 0 {
 		Fill(r.Before, spans(r.Before[0].From, r.Before[n-1].Until), nil)
@@ -186,7 +186,7 @@ func (r *Report) Totals() (t Totals) {
 	return t
 }
 
-// Verdict says in a sentence what the rows show. It never calls time kept that is not on record.
+// Verdict sums up the rows in a sentence. It never counts time without a record as compliant.
 func (r *Report) Verdict() string {
 	t, last := r.Totals(), r.Steps[len(r.Steps)-1]
 	var text string
@@ -203,7 +203,7 @@ func (r *Report) Verdict() string {
 		text = r.rampVerdict(t.Outside == 0)
 	case t.Outside == 0:
 		text = "kept"
-	case last.Kind == Ban: // a ban gives no time to obey
+	case last.Kind == Ban: // A ban allows no time to comply.
 		text = "not kept: mining went on for " + thousandths(t.Outside) + " s"
 	case t.Outside == t.Known:
 		text = "not kept: never within the bound"
@@ -229,7 +229,7 @@ func (r *Report) Verdict() string {
 	return text
 }
 
-// missed reports a bound that was broken and then replaced or ended before the draw came within it.
+// missed reports whether a bound was broken, and then replaced or ended before the draw came within it.
 func (r *Report) missed() bool {
 	return slices.ContainsFunc(r.Rows, func(row Row) bool {
 		step := row.Step

@@ -8,13 +8,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Promises reports whether a Target promises a least share of one site's devices to mining or to jobs.
+// Promises reports whether a Target promises a minimum share of one site's devices to mining or to
+// jobs.
 func Promises(t *config.Target) bool {
 	return t.Measure == config.MeasureDevices && t.Scope != nil && t.Scope.Site != "" && (t.Min != nil || len(t.Glide) > 0) &&
 		(t.Use == string(workload.Mining) || t.Use == string(workload.Training))
 }
 
-// PlaceOf is where the devices of such a Target are on record.
+// PlaceOf returns the place at which the devices of such a Target are recorded.
 func PlaceOf(d config.Document) state.Place {
 	return state.Place{Site: d.Target.Scope.Site, Hall: d.Target.Scope.Hall, Group: "target " + d.Name}
 }
@@ -30,7 +31,7 @@ func (l *listing) target(d config.Document) {
 	}
 }
 
-// Census counts the devices in a Target's scope by what their nodes report that they do.
+// Census counts the devices in a Target's scope by their reported use.
 type Census struct {
 	Target      *config.Target
 	gpus, other state.Count
@@ -56,7 +57,7 @@ func (c *Census) Add(d *state.Device) bool {
 	return true
 }
 
-// Count is that of the GPUs, and for mining in a scope without any that of the other devices.
+// Count returns the count of the GPUs. For mining in a scope without GPUs, it counts the other devices.
 func (c *Census) Count() state.Count {
 	if c.anyGPU || c.Target.Use != string(workload.Mining) {
 		return c.gpus
@@ -64,10 +65,10 @@ func (c *Census) Count() state.Count {
 	return c.other
 }
 
-// shareOf is 0 for a share of nothing, which keeps no promise.
+// shareOf returns the share of serving devices. Without devices it is 0, which meets no promise.
 func shareOf(c state.Count) workload.PPM {
 	return workload.PPM(workload.MulDiv(c.Serving, int64(workload.One), cmp.Or(c.Counted, 1), workload.Down))
 }
 
-// percent writes a share without its sign, so that a spreadsheet reads a number.
+// percent formats a share without the percent sign, so that a spreadsheet reads a number.
 func percent(share workload.PPM) string { return thousandths(int64(share) / 10) }

@@ -7,14 +7,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// TokensRevoked ends tokens for good: one by its id, or all of a person.
+// TokensRevoked revokes one token by its ID, or all tokens of a person.
 type TokensRevoked struct {
 	ID     string `json:"id,omitempty"`
 	Person string `json:"person,omitempty"`
 }
 
-// NodeRemoved takes a node out of the state, and with Revoke out of the cluster: its
-// certificates are good no more.
+// NodeRemoved removes a node from the state. With Revoke it also invalidates the node's certificates.
 type NodeRemoved struct {
 	Node   workload.NodeID `json:"node"`
 	Revoke bool            `json:"revoke,omitempty"`
@@ -23,14 +22,14 @@ type NodeRemoved struct {
 // Good reports whether a person's token may be used at an instant of the real clock.
 func (b BearerIssued) Good(now workload.Instant) bool { return b.Expires == 0 || now < b.Expires }
 
-// applyBearer lets in by a token. Logins that are over go, as there are many of them; a name
-// that a local token has is no provider's to give.
+// applyBearer stores a token. A login also deletes the expired logins, as there are many. An identity
+// provider may not use the name of a local token.
 func (s *State) applyBearer(c BearerIssued) Result {
 	if c.ID == "" {
 		return refuse(workload.Errorf(workload.Invalid, "a token without id was issued"))
 	}
 	if c.Login {
-		for _, b := range s.Bearers { // a yes or no: order does not matter
+		for _, b := range s.Bearers { // Any match refuses, so order does not matter.
 			if !b.Login && b.Name == c.Name {
 				return refuse(workload.Errorf(workload.Denied, "%.128q is somebody who has a token of this cluster", c.Name).
 					Hint("an admin revokes that token, or takes the name from another claim: --oidc-name"))
@@ -42,18 +41,18 @@ func (s *State) applyBearer(c BearerIssued) Result {
 	return Result{}
 }
 
-func (c TokensRevoked) ends(b BearerIssued) bool {
+func (c TokensRevoked) revokes(b BearerIssued) bool {
 	return (c.ID != "" && b.ID == c.ID) || (c.Person != "" && b.Name == c.Person)
 }
 
-// applyRevoke leaves an admin: nobody else could ever make a token again.
+// applyRevoke refuses to revoke the last admin token, as nobody could then issue another.
 func (s *State) applyRevoke(c TokensRevoked) Result {
 	ended, admins, logins := 0, 0, 0
-	for _, b := range s.Bearers { // counted alone, order does not matter
+	for _, b := range s.Bearers { // The loop only counts, so order does not matter.
 		switch {
-		case c.ends(b) && b.Login:
+		case c.revokes(b) && b.Login:
 			logins++
-		case c.ends(b):
+		case c.revokes(b):
 			ended++
 		case slices.Contains(b.Roles, "admin") && b.Tenant == "" && b.Good(s.Wall):
 			admins++
@@ -67,19 +66,18 @@ func (s *State) applyRevoke(c TokensRevoked) Result {
 		return refuse(workload.Errorf(workload.Conflict, "no valid admin token would remain, so nobody could make another").
 			Hint("make one first: sluice token person NAME --role admin"))
 	}
-	maps.DeleteFunc(s.Bearers, func(_ string, b BearerIssued) bool { return c.ends(b) })
+	maps.DeleteFunc(s.Bearers, func(_ string, b BearerIssued) bool { return c.revokes(b) })
 	if join {
 		s.Tokens.Delete(c.ID)
 	}
 	return Result{}
 }
 
-// ShutOut is the instant, by the real clock, up to which certificates of a node are good
-// no more; 0 = they all are.
+// ShutOut returns the real time up to which a node's certificates are revoked, or 0 if none is.
 func (s *State) ShutOut(id workload.NodeID) workload.Instant { return s.Shut[id] }
 
-// applyRemove takes a node out once nothing of it can run: what a silent node was told may
-// run until its lease is over. A node that is shut out goes by itself then.
+// applyRemove removes a node once nothing can run on it: a silent node's work may run until its lease
+// expires. A revoked node is removed automatically at that point.
 func (s *State) applyRemove(c NodeRemoved) Result {
 	node, known := s.Nodes.Get(c.Node)
 	switch {
@@ -93,7 +91,7 @@ func (s *State) applyRemove(c NodeRemoved) Result {
 			Hint("wait, or where it is certainly off: sluice node fence %s", c.Node))
 	}
 	if c.Revoke {
-		shut := maps.Clone(s.Shut) // views share the old one
+		shut := maps.Clone(s.Shut) // Views share the old map.
 		if shut == nil {
 			shut = map[workload.NodeID]workload.Instant{}
 		}
@@ -101,13 +99,13 @@ func (s *State) applyRemove(c NodeRemoved) Result {
 	}
 	if known {
 		s.Leaving = append(slices.Clone(s.Leaving), c.Node)
-		s.letGo()
+		s.removeLeavingNodes()
 	}
 	return Result{}
 }
 
-// letGo removes the nodes that were told to go and have nothing left that could run.
-func (s *State) letGo() {
+// removeLeavingNodes removes the leaving nodes on which nothing can still run.
+func (s *State) removeLeavingNodes() {
 	if len(s.Leaving) == 0 {
 		return
 	}
@@ -121,18 +119,18 @@ func (s *State) letGo() {
 				stay = append(stay, id)
 			}
 		default:
-			s.drop(node)
+			s.dropNode(node)
 		}
 	}
 	s.Leaving = stay
 }
 
-func (s *State) drop(node Node) {
+func (s *State) dropNode(node Node) {
 	for _, id := range node.Devices {
 		s.dropDevice(s.Devices.At(id))
 	}
 	s.Nodes.Delete(node.ID)
 	if node.Drain != nil {
-		s.takeTurns()
+		s.startWaitingDrains()
 	}
 }

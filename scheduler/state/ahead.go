@@ -11,25 +11,25 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// takeCurves enters what energy feeds have published, and forgets the feeds that are gone.
-func (s *State) takeCurves(news map[string]market.Curve) {
+// mergeCurves merges the prices that energy feeds have published, and drops the curves of deleted feeds.
+func (s *State) mergeCurves(news map[string]market.Curve) {
 	if len(news) == 0 {
 		return
 	}
 	curves := map[string]market.Curve{}
 	maps.Copy(curves, s.Curves)
-	for name, c := range news { // each alone: order does not matter
+	for name, c := range news { // Entries are independent, so order does not matter.
 		curves[name] = curves[name].With(c, s.At)
 	}
 	maps.DeleteFunc(curves, func(name string, _ market.Curve) bool { return s.Policy.Feed(name) == nil })
 	s.Curves = curves
 }
 
-// JobLoad is the mean of what the jobs of a site held, drew and paid in the last week.
+// JobLoad is the mean number of devices, draw and pay of a site's jobs over the last week.
 type JobLoad struct {
 	Devices, Watts int64
 	Pays           workload.Rate
-	// Levels are the loads of single hours, each for an equal share of the week, the least first.
+	// Levels are sample hours, sorted by draw. Each stands for an equal share of the week.
 	Levels []JobLoad
 }
 
@@ -38,14 +38,14 @@ const (
 	loadLevels = 12
 )
 
-// loadOf is the mean of some sums over so many milliseconds.
+// loadOf averages sums over a number of milliseconds.
 func loadOf(held, drawn, paid, millis int64) JobLoad {
 	return JobLoad{Devices: held / millis, Watts: drawn / millis, Pays: workload.Rate(workload.MulDiv(paid, workload.HourMillis, millis, workload.Down))}
 }
 
-// jobLoads looks at the sites whose energy has a quota or a demand charge.
+// jobLoads computes the job load of each site that has an energy quota or a demand charge.
 func (s *State) jobLoads() map[workload.SiteName]JobLoad {
-	if s.memo == nil { // of a view of a view
+	if s.memo == nil { // The state is itself a view, which has them already.
 		return s.JobLoads
 	}
 	var out map[workload.SiteName]JobLoad
@@ -55,7 +55,7 @@ func (s *State) jobLoads() map[workload.SiteName]JobLoad {
 			continue
 		}
 		var millis, held, drawn, paid int64
-		over := s.Book.Hours[:max(len(s.Book.Hours)-1, 0)] // the newest is not booked in full
+		over := s.Book.Hours[:max(len(s.Book.Hours)-1, 0)] // The newest hour is incomplete.
 		over = over[max(len(over)-loadHours, 0):]
 		hours := make([]JobLoad, 0, len(over))
 		for _, h := range over {
@@ -84,8 +84,8 @@ func (s *State) jobLoads() map[workload.SiteName]JobLoad {
 	return out
 }
 
-// Fork makes a state that goes its own way from a view, at the same instant or a later one.
-// Its accounts begin with past, the hours that quotas, budgets and highest draws count.
+// Fork returns an independent state that starts from a view, at the same instant or a later one. Its
+// ledger begins with past, the hours that quotas, budgets and demand charges depend on.
 func Fork(v *View, past []ledger.Hour, at workload.Instant) *State {
 	s := v.copy()
 	s.memo, s.JobLoads, s.At, s.Schema = newMemo(), nil, max(at, v.At), SchemaVersion
@@ -98,7 +98,7 @@ func Fork(v *View, past []ledger.Hour, at workload.Instant) *State {
 		s.Book.Hours = append(s.Book.Hours, h)
 	}
 	if v.Book != nil {
-		for site, p := range v.Book.Peaks { // each alone: order does not matter
+		for site, p := range v.Book.Peaks { // Entries are independent, so order does not matter.
 			s.Book.CarryPeak(site, p)
 		}
 	}

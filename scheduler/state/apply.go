@@ -30,7 +30,7 @@ func (s *State) Apply(index uint64, c Command) Result {
 	if !s.Measures() { // Older servers remember the result without these fields.
 		r.Field, r.Detail = "", ""
 	}
-	s.letGo()
+	s.removeLeavingNodes()
 	if c.Request != "" {
 		s.remember(c, r)
 	}
@@ -185,13 +185,13 @@ func (s *State) dispatch(c Command) Result {
 	case c.Work != nil:
 		return s.applyWork(*c.Work)
 	case c.Turns != nil:
-		return s.applyTurns(*c.Turns)
+		return s.applyRampStarts(*c.Turns)
 	case c.Handed != nil:
-		return s.applyHanded(*c.Handed)
+		return s.applyDeliveredWork(*c.Handed)
 	case c.Proposed != nil:
 		return s.applyProposed(*c.Proposed, c.Actor)
 	case c.Judged != nil:
-		return s.applyJudged(*c.Judged, c.Actor)
+		return s.applyProposalDecision(*c.Judged, c.Actor)
 	}
 	return Result{}
 }
@@ -203,11 +203,11 @@ func (s *State) applyPolicy(c PolicyChanged) Result {
 	if c.Over != nil && *c.Over != s.Revision {
 		return refuse(workload.Errorf(workload.Conflict, "policy revision %d was to follow %d, and the log has %d", c.Revision, *c.Over, s.Revision))
 	}
-	s.takeOrders(c.Orders)
+	s.applyPostedOrders(c.Orders)
 	s.Policy, s.Revision, s.PolicyBatch = s.underOrders(c.Documents), c.Revision, c.Batch
 	s.memo.keys = nil
 	s.memo.sheets++ // rows are of others now
-	s.noteTerms()
+	s.recordTerms()
 	s.refreshYields()
 	for _, d := range s.Devices.All() { // idle draw and PUE may have changed; each stands alone, order does not matter
 		s.account(d)
@@ -234,7 +234,7 @@ func (s *State) applyQuotes(c QuotesObserved) Result {
 			delete(s.Quotes, name)
 		}
 	}
-	s.takeCurves(c.Curves)
+	s.mergeCurves(c.Curves)
 	for site, steps := range c.Energy { // each site stands alone: order does not matter
 		s.Book.SetEnergy(site, steps)
 	}
@@ -266,7 +266,7 @@ func (s *State) refreshYields() {
 			price = s.Book.Yields[coin].Now
 		}
 		s.Book.SetYield(coin, price, ok)
-		s.notePrice(coin)
+		s.recordPrice(coin)
 	}
 }
 
@@ -304,7 +304,7 @@ func (s *State) put(d Device) {
 	}
 	s.trackGaps(&d)
 	s.Devices.Put(d.ID, d)
-	s.forgetPlace(d)
+	s.invalidateRowCache(d)
 	s.account(d)
 }
 
@@ -330,7 +330,7 @@ func (s *State) account(d Device) {
 	default:
 		do.Defies = !s.AtVersion4() && (d.Unstopped() || d.Defies.Cause != "")
 	}
-	s.meter(d, &do)
+	s.fillMeasured(d, &do)
 	s.Book.Set(d.ID, do)
 }
 

@@ -33,7 +33,7 @@ func (s *State) stop(id workload.JobID, why workload.Reason, preempted bool) {
 // halt turns a live attempt to Stopping and parks its devices.
 func (s *State) halt(id workload.JobID, a Attempt, why workload.Reason) {
 	a.Phase, a.Reason, a.IdleUntil = workload.Stopping, why, 0
-	a.wake(s.Wall) // its shims wake it to stop it
+	a.endSuspension(s.Wall) // its shims wake it to stop it
 	s.attempt(id, a)
 	if !s.AtVersion4() { // an older server would keep it whole
 		why = why.Open() // everybody sees the devices
@@ -73,8 +73,8 @@ func (s *State) seatFreed(d Device) {
 	}
 	a.Freed = slices.Clone(a.Freed)
 	a.Freed[d.Assigned.Rank] = true
-	if a.AwaitsTurn() && !s.joinLine(j.ID, a) {
-		s.begin(j.ID, a)
+	if a.AwaitsTurn() && !s.joinRampQueue(j.ID, a) {
+		s.startGang(j.ID, a)
 		return
 	}
 	s.attempt(j.ID, a)
@@ -83,7 +83,7 @@ func (s *State) seatFreed(d Device) {
 // startedOn notes that a job's process on a node runs.
 func (s *State) startedOn(id workload.JobID, number int, node workload.NodeID, pid int64) {
 	if a, waits := s.InLine(workload.AttemptID{Job: id, Attempt: number}); waits { // a replay's nodes know no ramp
-		s.begin(id, a)
+		s.startGang(id, a)
 	}
 	a, ok := s.Jobs.At(id).Current()
 	if !ok || a.Number != number || a.Phase.Final() || a.Phase == workload.Reserved {
@@ -148,7 +148,7 @@ func (s *State) endedOn(id workload.JobID, number int, node workload.NodeID, e e
 			s.vacate(dev, id, a)
 		}
 	}
-	if a.Phase.Final() || known && e.cause == workload.CauseForgotten && s.steersCourses() { // a part that was over is not missed
+	if a.Phase.Final() || known && e.cause == workload.CauseForgotten && s.supportsJobControl() { // a part that was over is not missed
 		return
 	}
 	if a.Code == 0 && !e.lost {
@@ -185,7 +185,7 @@ func (s *State) advanceEnd(id workload.JobID, a Attempt, node workload.NodeID, e
 		why = workload.Why(workload.CodeFenced, s.nodeFigure(node))
 	case e.lost && e.cause == causeReboot:
 		why = workload.Why(workload.CodeRebooted, s.nodeFigure(node))
-	case e.lost && e.cause == workload.CauseForgotten && s.steersCourses():
+	case e.lost && e.cause == workload.CauseForgotten && s.supportsJobControl():
 		why = workload.Why(workload.CodeForgotten, s.nodeFigure(node))
 	case e.lost && e.cause == causeOrder: // nobody here gave one
 		why = workload.Why(workload.CodeCut, s.nodeFigure(node), because(e.note))
@@ -270,9 +270,9 @@ func (s *State) finish(id workload.JobID, phase workload.AttemptPhase, why workl
 	if !ok || a.Phase.Final() {
 		return
 	}
-	phase, why = s.blame(id, a, phase, why)
+	phase, why = s.attributeFailure(id, a, phase, why)
 	a.Phase, a.Ended, a.Reason = phase, s.At, why
-	a.wake(s.Wall)
+	a.endSuspension(s.Wall)
 	if a.IdleUntil = 0; a.Started != 0 {
 		a.Ran = a.RunTime(s.Wall)
 	}
@@ -297,13 +297,13 @@ func (s *State) finish(id workload.JobID, phase workload.AttemptPhase, why workl
 	switch {
 	case concluded:
 		if j.Reason.Code == workload.CodeContinued {
-			s.passOn(j, a.Successor)
+			s.transferToSuccessor(j, a.Successor)
 		}
 		s.ended(id)
 	case j.Phase.Final(): // cancelled before, and gone now
-		s.regroup(id)
+		s.updateGroup(id)
 		s.settleDependents()
-	case j.Changes > 0 && len(j.Spec.After) > 0 && !j.Held && s.steersCourses(): // it may have got others while it left
+	case j.Changes > 0 && len(j.Spec.After) > 0 && !j.Held && s.supportsJobControl(): // it may have got others while it left
 		s.settleDependency(id)
 		s.settleDependents()
 	}
@@ -327,7 +327,7 @@ func (s *State) concludeJob(j *Job, a Attempt) {
 			return
 		}
 		j.Phase, j.Reason, j.NotBefore = workload.Queued, a.Reason, s.Wall+backoff(j.Failures)
-		if s.steersCourses() {
+		if s.supportsJobControl() {
 			j.NotBefore = max(j.NotBefore, j.Spec.NotBefore)
 		}
 	default: // preempted or lost: no fault of the job

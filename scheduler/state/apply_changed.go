@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// applyChanged gives a job another spec. A job that waits is queued by it anew and keeps
-// the time that it has waited; one that runs keeps what it started with.
+// applyChanged replaces a job's spec. A waiting job is queued by the new spec and keeps its waiting
+// time. A running job keeps the settings that it started with.
 func (s *State) applyChanged(c JobChanged) Result {
 	j, ok := s.Jobs.Get(c.Job)
 	spec := c.Spec.Default()
@@ -23,15 +23,15 @@ func (s *State) applyChanged(c JobChanged) Result {
 	if ps := spec.Validate(); len(ps) > 0 {
 		return refuse(workload.Errorf(workload.Invalid, "%s %s", ps[0].Path, ps[0].Text))
 	}
-	if err := j.keepsWindow(spec); err != nil {
+	if err := j.checkReservedTerms(spec); err != nil {
 		return refuse(err)
 	}
 	a, tried := j.Current()
 	live := tried && !a.Phase.Final()
-	// A job that is leaving takes changes for its next start. Its lease still counts for this one.
-	runs := live && (a.Phase != workload.Stopping || !s.steersCourses() || spec.Limits.Lease != j.Spec.Limits.Lease)
+	// A stopping job accepts changes for its next start. Its lease still applies to this attempt.
+	runs := live && (a.Phase != workload.Stopping || !s.supportsJobControl() || spec.Limits.Lease != j.Spec.Limits.Lease)
 	if runs {
-		if path := fixed(j.Spec, spec); path != "" {
+		if path := changedFixedField(j.Spec, spec); path != "" {
 			return refuse(workload.FieldErrorf(workload.Conflict, path, "job %d is running, and this cannot be changed until it has left its devices", c.Job).
 				Hint("sluice job requeue --hold %d lets it save and leave; change it then, and release it", c.Job))
 		}
@@ -39,11 +39,11 @@ func (s *State) applyChanged(c JobChanged) Result {
 		return refuse(err)
 	}
 	if !slices.Equal(spec.After, j.Spec.After) {
-		after, err := s.others(spec.After)
+		after, err := s.resolveDependencies(spec.After)
 		if err != nil {
 			return refuse(err)
 		}
-		if s.reaches(after, c.Job, map[workload.JobID]bool{}) {
+		if s.dependsOn(after, c.Job, map[workload.JobID]bool{}) {
 			return refuse(workload.Errorf(workload.Invalid, "after: job %d would wait for itself", c.Job))
 		}
 		spec.After = after
@@ -57,10 +57,10 @@ func (s *State) applyChanged(c JobChanged) Result {
 	old := j.Spec
 	j.Spec, j.YAML, j.Changes = spec, TextOf(c.YAML), j.Changes+1
 	if j.Phase == workload.Queued {
-		j.Reason = workload.Why(workload.CodeNew) // the next round answers it anew
+		j.Reason = workload.Why(workload.CodeNew) // The next round gives a new reason.
 	}
 	s.putJob(j)
-	if runs && spec.Limits.Time != old.Limits.Time && s.steersCourses() { // its --signal comes by the new limit
+	if runs && spec.Limits.Time != old.Limits.Time && s.supportsJobControl() { // The time of its --signal depends on the limit.
 		s.touchAll(a)
 	}
 	if j.Phase == workload.Queued || j.Phase == workload.Waiting {
@@ -70,20 +70,19 @@ func (s *State) applyChanged(c JobChanged) Result {
 		}
 	}
 	if g := spec.Group; g != nil && g.Parallel != old.Group.Parallel {
-		s.throttle(j.Group, g.Parallel)
+		s.setGroupLimit(j.Group, g.Parallel)
 	}
 	s.settleDependents()
 	return Result{Job: c.Job}
 }
 
-// fixed is the path of the first field that differs and that holds a running job to what
-// it started with; empty where there is none.
-func fixed(old, now workload.Spec) string {
+// changedFixedField returns the path of the first changed field that a running job may not change, or "".
+func changedFixedField(old, now workload.Spec) string {
 	for _, f := range []struct {
 		path     string
 		old, now any
 	}{
-		{"tenant", old.Tenant, now.Tenant}, {"gang", old.Gang, now.Gang}, {"run", process(old.Run), process(now.Run)},
+		{"tenant", old.Tenant, now.Tenant}, {"gang", old.Gang, now.Gang}, {"run", withoutEnv(old.Run), withoutEnv(now.Run)},
 		{"checkpoint", old.Checkpoint, now.Checkpoint}, {"limits.lease", old.Limits.Lease, now.Limits.Lease},
 		{"after", old.After, now.After}, {"notBefore", old.NotBefore, now.NotBefore},
 	} {
@@ -94,30 +93,30 @@ func fixed(old, now workload.Spec) string {
 	return ""
 }
 
-// process is a run without its environment, which counts from the next start.
-func process(r workload.Run) workload.Run {
+// withoutEnv returns a run without its environment, which may change for the next start.
+func withoutEnv(r workload.Run) workload.Run {
 	r.Env = nil
 	return r
 }
 
-// reaches tells whether a job is among those that others wait for, directly or not.
-func (s *State) reaches(after []workload.After, id workload.JobID, seen map[workload.JobID]bool) bool {
+// dependsOn reports whether a list of dependencies leads to a job, directly or indirectly.
+func (s *State) dependsOn(after []workload.After, id workload.JobID, seen map[workload.JobID]bool) bool {
 	for _, a := range after {
 		on, err := s.FindJob(a.Job)
 		if err != nil || seen[on] {
 			continue
 		}
 		seen[on] = true
-		if on == id || s.reaches(s.Jobs.At(on).Spec.After, id, seen) {
+		if on == id || s.dependsOn(s.Jobs.At(on).Spec.After, id, seen) {
 			return true
 		}
 	}
 	return false
 }
 
-// throttle gives a group another limit. What runs goes on; of those that only wait for
-// devices the youngest step back.
-func (s *State) throttle(first workload.JobID, parallel int) {
+// setGroupLimit changes how many jobs of a group may run at once. Running jobs continue. Queued jobs above
+// the limit wait for the group again, the newest first.
+func (s *State) setGroupLimit(first workload.JobID, parallel int) {
 	g := Group{Parallel: parallel}
 	for _, id := range s.JobIDs() {
 		j := s.Jobs.At(id)
@@ -137,10 +136,10 @@ func (s *State) throttle(first workload.JobID, parallel int) {
 			g.Going = append(g.Going, id)
 		}
 	}
-	slices.SortStableFunc(g.Behind, s.weaker)
+	slices.SortStableFunc(g.Behind, s.compareClaims)
 	for i := len(g.Going) - 1; i >= 0 && parallel > 0 && len(g.Going) > parallel; i-- {
 		if j := s.Jobs.At(g.Going[i]); j.Phase == workload.Queued {
-			s.stepBack(&j, &g)
+			s.waitForGroup(&j, &g)
 		}
 	}
 	s.advanceGroup(&g)

@@ -22,7 +22,7 @@ func (s *State) applySubmit(c JobSubmitted, actor string) Result {
 	if err != nil {
 		return refuse(err)
 	}
-	after, err := s.others(spec.After)
+	after, err := s.resolveDependencies(spec.After)
 	if err != nil {
 		return refuse(err)
 	}
@@ -34,10 +34,10 @@ func (s *State) applySubmit(c JobSubmitted, actor string) Result {
 		return refuse(err)
 	}
 	if a, _ := elder.Current(); chained && a.Phase == workload.Stopping {
-		after = behind(after, elder.ID)
+		after = afterEndOf(after, elder.ID)
 	}
 	spec.After = after
-	job := Job{ID: s.NextJob, Spec: sharing(spec), YAML: TextOf(c.YAML), Key: c.Key, Actor: actor, Phase: workload.Queued,
+	job := Job{ID: s.NextJob, Spec: internSpec(spec), YAML: TextOf(c.YAML), Key: c.Key, Actor: actor, Phase: workload.Queued,
 		Reason: workload.Why(workload.CodeNew), Submitted: s.At, NotBefore: spec.NotBefore, Reserved: reserved}
 	if len(c.Indices) == 0 {
 		s.queue(job)
@@ -45,7 +45,7 @@ func (s *State) applySubmit(c JobSubmitted, actor string) Result {
 		s.queueArray(job, c.Indices)
 	}
 	if chained {
-		s.handOver(elder, job.ID)
+		s.recordSuccessor(elder, job.ID)
 	}
 	s.forget()
 	return Result{Job: job.ID}
@@ -181,7 +181,7 @@ func (s *State) finished(id workload.JobID) {
 		s.putJob(j)
 	}
 	s.Finished = append(s.Finished, id)
-	s.regroup(id)
+	s.updateGroup(id)
 }
 
 // forget drops the jobs that ended longest ago, a tenth at a time. What a
@@ -254,7 +254,7 @@ func (s *State) cancel(j Job, why workload.Reason) {
 func (s *State) withdraw(j Job, why workload.Reason) {
 	j.Phase, j.Reason, j.Ended = workload.Cancelled, why, s.At
 	s.putJob(j)
-	if a, _ := j.Current(); a.Phase == workload.Stopping && s.steersCourses() { // it was told that it would go on
+	if a, _ := j.Current(); a.Phase == workload.Stopping && s.supportsJobControl() { // it was told that it would go on
 		s.touchAll(a)
 	}
 	s.stop(j.ID, why, false)

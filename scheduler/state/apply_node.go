@@ -16,7 +16,7 @@ func (s *State) applyNode(c NodeRegistered) Result {
 	if slices.Contains(s.Leaving, c.Node) { // it was let in again
 		s.Leaving = slices.DeleteFunc(slices.Clone(s.Leaving), func(id workload.NodeID) bool { return id == c.Node })
 	}
-	s.arrive(c)
+	s.clearMovePermission(c)
 	old, known := s.Nodes.Get(c.Node)
 	rebooted := known && old.Boot != c.Boot
 	node := Node{ID: c.Node, Site: c.Site, Hall: c.Hall, Rack: c.Rack, Boot: c.Boot, Instance: c.Instance,
@@ -46,10 +46,10 @@ func (s *State) applyNode(c NodeRegistered) Result {
 		}
 		if d.UUID != desc.UUID {
 			d.Measured, d.Readings = nil, nil // another piece of hardware in its place
-			d.forgive()
+			d.clearFailures()
 		}
 		d.Device = desc
-		d.stand(node)
+		d.setLocation(node)
 		r, runs := running[desc.ID]
 		d.Busy, d.Pid = runs, 0
 		switch {
@@ -133,7 +133,7 @@ func (s *State) applyDevices(c DevicesChanged) Result {
 	for _, desc := range c.Devices {
 		if d, seen := s.Devices.Get(desc.ID); seen && d.Node == c.Node {
 			d.Device = desc
-			d.stand(node)
+			d.setLocation(node)
 			s.put(d)
 		}
 	}
@@ -254,20 +254,20 @@ func (s *State) applyEvent(d Device, e WorkloadEvent) {
 		s.left(d.ID)
 		s.seatFreed(s.Devices.At(d.ID))
 	case e.Job != 0:
-		s.excuse(e)
+		s.handleNodeFault(e)
 		s.applyTrainingEvent(e)
 	case e.Kind == EventStarted:
 		if !current || d.Assigned.Kind != workload.Mining {
 			return // it is already being stopped again
 		}
 		d.Busy, d.Pid = true, e.Pid
-		d.begins(s.Wall)
+		d.recordStart(s.Wall)
 		d.turn(d.Assigned)
 		s.put(d)
 		s.left(d.ID)
 	case e.Kind == EventStopped || e.Kind == EventExited:
 		if current || !d.working() {
-			d.ends(e, s.Wall)
+			d.recordEnd(e, s.Wall)
 			d.idle()
 			s.put(d)
 		}
@@ -276,7 +276,7 @@ func (s *State) applyEvent(d Device, e WorkloadEvent) {
 			return
 		}
 		d.idle()
-		d.fails(e, s.Wall)
+		d.recordFailure(e, s.Wall)
 		d.NotBefore = s.Wall + backoff(d.Failures)
 		s.order(d, workload.Use{Kind: workload.Parked}, Work{}, workload.Why(workload.CodeStartFailed,
 			workload.Count("failures", int64(d.Failures)), workload.Name("because", e.Note)), 0)

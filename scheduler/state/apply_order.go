@@ -8,11 +8,11 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// others puts the numbers of jobs in the place of their names.
-func (s *State) others(after []workload.After) ([]workload.After, *workload.Error) {
+// resolveDependencies replaces the job names in dependencies with job IDs.
+func (s *State) resolveDependencies(after []workload.After) ([]workload.After, *workload.Error) {
 	after = slices.Clone(after)
 	for i := range after {
-		if strings.Contains(after[i].Job, "_") && !s.steersCourses() { // as older servers answer
+		if strings.Contains(after[i].Job, "_") && !s.supportsJobControl() { // Older servers answer the same.
 			return nil, workload.Errorf(workload.NotFound, "there is no job named %q", after[i].Job).Hint("sluice job list --all")
 		}
 		id, err := s.FindJob(after[i].Job)
@@ -24,29 +24,29 @@ func (s *State) others(after []workload.After) ([]workload.After, *workload.Erro
 	return after, nil
 }
 
-// stand is how a condition on another job stands.
-type stand int
+// dependencyStatus is the status of a dependency on another job.
+type dependencyStatus int
 
 const (
-	open  stand = iota // it may still come true
-	met                // it has, from an instant on
-	never              // it cannot any more
+	open  dependencyStatus = iota // It may still be met.
+	met                           // It is met, possibly only from a later instant.
+	never                         // It can no longer be met.
 )
 
-// condition judges one of them. from is the real instant at which it holds, 0 for long.
-func (s *State) condition(after workload.After) (how stand, from workload.Instant, other Job) {
+// checkDependency evaluates one dependency. from is the real time from which it is met, or 0 for no delay.
+func (s *State) checkDependency(after workload.After) (how dependencyStatus, from workload.Instant, other Job) {
 	on, err := s.FindJob(after.Job)
 	if err != nil {
-		return met, 0, other // it ended so long ago that it was forgotten
+		return met, 0, other // The job ended so long ago that it was forgotten.
 	}
 	other = s.Jobs.At(on)
 	if after.Whole {
-		return s.wholeGroup(after, other)
+		return s.checkGroupDependency(after, other)
 	}
 	switch {
 	case after.On == workload.OnStart && (other.Started != 0 || other.Phase.Final()):
 		if after.Delay > 0 {
-			from = s.begun(other).Add(after.Delay)
+			from = s.startTime(other).Add(after.Delay)
 		}
 		return met, from, other
 	case !s.over(other):
@@ -57,12 +57,12 @@ func (s *State) condition(after workload.After) (how stand, from workload.Instan
 	return met, 0, other
 }
 
-// wholeGroup judges a condition on all jobs of a group: it has succeeded if all have, and
-// failed if one has, once all have ended.
-func (s *State) wholeGroup(after workload.After, first Job) (how stand, from workload.Instant, other Job) {
+// checkGroupDependency evaluates a dependency on all jobs of a group. Once all have ended, the group has
+// succeeded if all did, and has failed otherwise.
+func (s *State) checkGroupDependency(after workload.After, first Job) (how dependencyStatus, from workload.Instant, other Job) {
 	succeeded := true
 	other = first
-	for _, id := range s.members(first.ID) {
+	for _, id := range s.groupMembers(first.ID) {
 		j, known := s.Jobs.Get(id)
 		if !known {
 			continue
@@ -71,7 +71,7 @@ func (s *State) wholeGroup(after workload.After, first Job) (how stand, from wor
 		if after.On == workload.OnStart {
 			each.On, each.Delay = after.On, after.Delay
 		}
-		h, at, _ := s.condition(each)
+		h, at, _ := s.checkDependency(each)
 		if h != met {
 			return open, 0, j
 		}
@@ -86,17 +86,16 @@ func (s *State) wholeGroup(after workload.After, first Job) (how stand, from wor
 	return met, from, other
 }
 
-// members lists the jobs of a group that are still known, and more. What is not in the
-// memo is found once.
-func (s *State) members(first workload.JobID) []workload.JobID {
+// groupMembers lists the jobs of a group, and may include forgotten ones. It builds its index on first use.
+func (s *State) groupMembers(first workload.JobID) []workload.JobID {
 	if s.memo.groups == nil {
 		s.memo.groups = map[workload.JobID][]workload.JobID{}
-		for id, j := range s.Jobs.All() { // sorted below
+		for id, j := range s.Jobs.All() { // The result is sorted below.
 			if j.Group != 0 {
 				s.memo.groups[j.Group] = append(s.memo.groups[j.Group], id)
 			}
 		}
-		for _, ids := range s.memo.groups { // each stands alone: order does not matter
+		for _, ids := range s.memo.groups { // Entries are independent, so order does not matter.
 			slices.Sort(ids)
 		}
 	}
@@ -106,8 +105,8 @@ func (s *State) members(first workload.JobID) []workload.JobID {
 	return []workload.JobID{first}
 }
 
-// begun is when a job first started, or ended without, by the real clock.
-func (s *State) begun(j Job) workload.Instant {
+// startTime returns the real time at which a job first started, or ended without starting.
+func (s *State) startTime(j Job) workload.Instant {
 	if j.Started != 0 && len(j.Attempts) > 0 && j.Attempts[0].Began != 0 {
 		return j.Attempts[0].Began
 	}
@@ -117,94 +116,93 @@ func (s *State) begun(j Job) workload.Instant {
 	return s.Wall - max(s.At-j.Ended, 0)
 }
 
-// verdict is what conditions come to: how they stand, from when on, and which other job
-// decides it.
-type verdict struct {
-	stand
+// dependencyResult is the combined status of several dependencies, its start time, and the job that decides it.
+type dependencyResult struct {
+	dependencyStatus
 	from  workload.Instant
 	by    workload.After
 	other Job
 }
 
-// conditions judges all that a job waits for.
-func (s *State) conditions(j *Job) verdict {
-	best := verdict{stand: met}
+// checkDependencies evaluates all dependencies of a job. One alternative (After.Way) that is met suffices.
+func (s *State) checkDependencies(j *Job) dependencyResult {
+	best := dependencyResult{dependencyStatus: met}
 	for i, after := range j.Spec.After {
 		if slices.ContainsFunc(j.Spec.After[:i], func(a workload.After) bool { return a.Way == after.Way }) {
-			continue // that way was looked at
+			continue // This alternative was evaluated already.
 		}
-		v := s.way(j, after.Way)
-		if i == 0 || (v.stand != never && best.stand == never) || (v.stand == met && (best.stand != met || v.from < best.from)) {
+		v := s.checkAlternative(j, after.Way)
+		if i == 0 || (v.dependencyStatus != never && best.dependencyStatus == never) || (v.dependencyStatus == met && (best.dependencyStatus != met || v.from < best.from)) {
 			best = v
 		}
 	}
 	return best
 }
 
-// way judges the conditions of one way. The first that keeps the job is named.
-func (s *State) way(j *Job, n int) verdict {
-	v := verdict{stand: met}
+// checkAlternative evaluates the dependencies of one alternative, and names the first that blocks the job.
+func (s *State) checkAlternative(j *Job, n int) dependencyResult {
+	v := dependencyResult{dependencyStatus: met}
 	for _, after := range j.Spec.After {
 		if after.Way != n {
 			continue
 		}
-		switch how, from, other := s.condition(after); {
+		switch how, from, other := s.checkDependency(after); {
 		case how == never || (how == open && j.Spec.Unmet != workload.UnmetWait):
-			return verdict{stand: how, by: after, other: other}
-		case how == open && v.stand == met: // a later one may be past hope
-			v = verdict{stand: open, by: after, other: other}
-		case how == met && v.stand == met && from >= v.from:
+			return dependencyResult{dependencyStatus: how, by: after, other: other}
+		case how == open && v.dependencyStatus == met: // A later dependency may be impossible to meet.
+			v = dependencyResult{dependencyStatus: open, by: after, other: other}
+		case how == met && v.dependencyStatus == met && from >= v.from:
 			v.from, v.by = from, after
 		}
 	}
 	return v
 }
 
-// settleDependency moves a job between Waiting and Queued, or cancels it when
-// what it waits on can no longer come and it is not to outlive that.
+// settleDependency moves a job between Waiting and Queued. It cancels a job whose dependencies can no
+// longer be met, unless the job asks to keep waiting.
 func (s *State) settleDependency(id workload.JobID) {
 	j := s.Jobs.At(id)
-	v := s.conditions(&j)
+	v := s.checkDependencies(&j)
 	switch {
-	case v.stand == never && j.Spec.Unmet != workload.UnmetWait:
+	case v.dependencyStatus == never && j.Spec.Unmet != workload.UnmetWait:
 		j.Phase, j.Ended = workload.Cancelled, s.At
 		j.Reason = workload.Why(workload.CodeWaitsOn, workload.Name("job", v.by.Job), workload.Name("ended", string(v.other.Phase)))
 		s.putJob(j)
 		s.Finished = append(s.Finished, id)
-		s.regroup(id)
+		s.updateGroup(id)
 		return
-	case v.stand != met:
+	case v.dependencyStatus != met:
 		if j.Phase != workload.Waiting || j.Reason.Code == workload.CodeGroup {
 			s.addWaiting(id)
 		}
 		j.Phase, j.Reason = workload.Waiting, workload.Why(workload.CodeWaitsOn, workload.Name("job", v.by.Job))
-		if v.stand == never {
+		if v.dependencyStatus == never {
 			j.Reason = workload.Why(workload.CodeNever, workload.Name("job", v.other.ID.String()), workload.Name("wanted", v.by.On), workload.Name("ended", string(v.other.Phase)))
 		}
 		s.putJob(j)
-		s.regroup(id)
+		s.updateGroup(id)
 		return
 	}
 	if j.Phase == workload.Waiting {
 		j.Phase, j.Reason, j.Queued = workload.Queued, workload.Why(workload.CodeNew), s.At
 		s.putJob(j)
 	}
-	if v.from > s.Wall { // so long after a start
+	if v.from > s.Wall { // The dependency has a delay after the other job's start.
 		j.NotBefore = max(j.NotBefore, v.from)
 		j.Reason = workload.Why(workload.CodeWaitsOn, workload.Name("job", v.by.Job), workload.When("from", v.from))
 		s.putJob(j)
 	}
-	s.regroup(id)
+	s.updateGroup(id)
 }
 
-// settleDependents looks at every waiting job once. Mostly a job waits on an older one, so
-// that in ascending order one pass carries an end as far as it goes. Where a change made
-// one wait on a younger one, passes go on until none ends any more.
+// settleDependents re-evaluates every waiting job. A job usually waits for an older one, so one
+// ascending pass propagates every end. A changed job may wait for a newer one, so in that case passes
+// repeat until no more jobs end.
 func (s *State) settleDependents() {
 	for again := true; again; {
 		var still []workload.JobID
 		ended := false
-		var judged *Job // the last that goes on waiting: thousands of an array wait for the same
+		var judged *Job // It is the last job that keeps waiting. Thousands in an array share its dependencies.
 		for _, id := range s.Waiting {
 			j := s.Jobs.Ref(id)
 			if j == nil {
@@ -227,16 +225,15 @@ func (s *State) settleDependents() {
 	}
 }
 
-// Group is a limit that jobs share: of those in the queue, at work or still leaving, Going,
-// there are at most so many; the others stand Behind in phase Waiting. Going ascends;
-// Behind is in the order in which they will go.
+// Group limits how many of its jobs run at once. Going lists, in ascending order, at most Parallel jobs
+// that are queued, running or stopping. Behind lists the Waiting jobs in the order of their release.
 type Group struct {
 	Parallel int              `json:"parallel"`
 	Going    []workload.JobID `json:"going,omitempty"`
 	Behind   []workload.JobID `json:"behind,omitempty"`
 }
 
-// joinGroup enters a new job in the group that its spec names.
+// joinGroup adds a new job to the group that its spec names.
 func (s *State) joinGroup(j *Job) {
 	if g := j.Spec.Group; g != nil {
 		j.Group = j.ID
@@ -249,9 +246,9 @@ func (s *State) joinGroup(j *Job) {
 	}
 }
 
-// regroup follows a job that has changed its phase, and lets the next of its group go
-// where there is room. A group is kept while it has members that it concerns.
-func (s *State) regroup(id workload.JobID) {
+// updateGroup updates a job's group after a change of phase, and releases the next jobs if there is room. A
+// group is stored only while it has jobs to limit.
+func (s *State) updateGroup(id workload.JobID) {
 	j := s.Jobs.At(id)
 	if j.Group == 0 || j.Spec.Group == nil {
 		return
@@ -264,29 +261,29 @@ func (s *State) regroup(id workload.JobID) {
 		g.Parallel = j.Spec.Group.Parallel
 	}
 	takes := j.Phase == workload.Queued || j.Phase == workload.Active || j.Completing()
-	g.Going = member(g.Going, id, takes)
-	g.Behind = s.lineUp(g.Behind, id, j.Phase == workload.Waiting && j.Reason.Code == workload.CodeGroup)
+	g.Going = setMember(g.Going, id, takes)
+	g.Behind = s.setWaiting(g.Behind, id, j.Phase == workload.Waiting && j.Reason.Code == workload.CodeGroup)
 	if g.Parallel > 0 && len(g.Going) > g.Parallel && j.Phase == workload.Queued {
-		s.stepBack(&j, &g)
+		s.waitForGroup(&j, &g)
 	}
 	s.advanceGroup(&g)
 	s.putGroup(j.Group, g)
 }
 
-// stepBack has a queued job wait for its group.
-func (s *State) stepBack(j *Job, g *Group) {
+// waitForGroup makes a queued job wait for its group.
+func (s *State) waitForGroup(j *Job, g *Group) {
 	j.Phase, j.Reason = workload.Waiting, workload.Why(workload.CodeGroup, workload.Count("at once", int64(g.Parallel)), workload.Name("array", j.Group.String()))
 	s.putJob(*j)
-	g.Going, g.Behind = member(g.Going, j.ID, false), s.lineUp(g.Behind, j.ID, true)
+	g.Going, g.Behind = setMember(g.Going, j.ID, false), s.setWaiting(g.Behind, j.ID, true)
 }
 
-// advanceGroup queues those behind as far as there is room.
+// advanceGroup queues the group's waiting jobs while there is room.
 func (s *State) advanceGroup(g *Group) {
 	for len(g.Behind) > 0 && (g.Parallel == 0 || len(g.Going) < g.Parallel) {
 		next := s.Jobs.At(g.Behind[0])
 		next.Phase, next.Reason, next.Queued = workload.Queued, workload.Why(workload.CodeNew), s.At
 		s.putJob(next)
-		g.Going, g.Behind = member(g.Going, next.ID, true), g.Behind[1:]
+		g.Going, g.Behind = setMember(g.Going, next.ID, true), g.Behind[1:]
 	}
 }
 
@@ -301,9 +298,8 @@ func (s *State) putGroup(first workload.JobID, g Group) {
 	s.Groups.Put(first, g)
 }
 
-// member puts a job into an ascending list, or takes it out. Lists are replaced: views
-// share them.
-func member(list []workload.JobID, id workload.JobID, in bool) []workload.JobID {
+// setMember adds a job to a sorted list, or removes it. It copies the list, because views share it.
+func setMember(list []workload.JobID, id workload.JobID, in bool) []workload.JobID {
 	at, found := slices.BinarySearch(list, id)
 	switch {
 	case in && !found:

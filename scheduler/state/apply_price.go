@@ -8,17 +8,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// EnergyPriced corrects the accounts: what a site's energy cost in hours that were
-// booked without a price.
+// EnergyPriced supplies a site's energy prices for hours that were booked without one.
 type EnergyPriced struct {
 	Site  workload.SiteName `json:"site"`
 	Hours []PricedHour      `json:"hours"`
-	// Anew: the hours have a price, and these take its place.
+	// Anew says that the hours already have prices, which these replace.
 	Anew bool `json:"anew,omitempty" since:"11"`
 }
 
-// PricedHour is the mean price of one hour. From is the quote that it began with,
-// where a feed gave it.
+// PricedHour is the mean energy price of one hour. From is the feed's quote at its start, if any.
 type PricedHour struct {
 	At          workload.Instant     `json:"at"`
 	MicroPerKWh int64                `json:"micro_per_kwh"`
@@ -26,7 +24,7 @@ type PricedHour struct {
 }
 
 func (s *State) applyPriced(c EnergyPriced) Result {
-	s.late()
+	s.markLateChange()
 	var mended []ledger.Correction
 	for _, h := range c.Hours {
 		if c.Anew {
@@ -35,22 +33,21 @@ func (s *State) applyPriced(c EnergyPriced) Result {
 			s.Book.PriceLate(c.Site, h.At, h.MicroPerKWh)
 		}
 	}
-	s.enterMended(mended)
+	s.bookCorrections(mended)
 	return Result{}
 }
 
-// CoinPriced corrects the accounts: what a coin's work earned in hours that were booked
-// without a price.
+// CoinPriced supplies a coin's hashprices for hours that were booked without one.
 type CoinPriced struct {
 	Coin  workload.CoinName `json:"coin"`
 	Hours []EarnedHour      `json:"hours"`
-	// Anew: the hours have a price, and these take its place.
+	// Anew says that the hours already have prices, which these replace.
 	Anew bool `json:"anew,omitempty" since:"11"`
-	// Worth is what one coin was worth in hours in which payments came in.
+	// Worth holds the coin's price in the hours in which payments arrived.
 	Worth []ledger.CoinPrices `json:"worth,omitempty" since:"11"`
 }
 
-// EarnedHour is the mean price of one hour. From are the quotes that it began with.
+// EarnedHour is the mean hashprice of one hour. From holds the quotes at its start.
 type EarnedHour struct {
 	At    workload.Instant     `json:"at"`
 	Price workload.Hashprice   `json:"price"`
@@ -62,7 +59,7 @@ func (s *State) applyEarned(c CoinPriced) Result {
 		ledger.Told{Prices: c.Worth}.Enter(s.memo.sheet)
 	}
 	if c.Worth == nil || c.Hours != nil {
-		s.late()
+		s.markLateChange()
 	}
 	var mended []ledger.Correction
 	for _, h := range c.Hours {
@@ -72,16 +69,16 @@ func (s *State) applyEarned(c CoinPriced) Result {
 			s.Book.EarnLate(c.Coin, h.At, h.Price)
 		}
 	}
-	s.enterMended(mended)
+	s.bookCorrections(mended)
 	return Result{}
 }
 
-// enterMended tells the books of corrections: in an open month beside the hour that they
-// correct, else in the present one.
-func (s *State) enterMended(all []ledger.Correction) {
-	moved := slices.Clip(s.Pricing.Moved) // views share them
+// bookCorrections passes corrections to the books. They go into the hour that they correct if its month is
+// open, and otherwise into the current hour.
+func (s *State) bookCorrections(all []ledger.Correction) {
+	moved := slices.Clip(s.Pricing.Moved) // Views share the old slice.
 	for _, c := range all {
-		if c.Into = s.newsKey(c.Hour, c.Was.Site); c.Into.Fix == 0 {
+		if c.Into = s.correctionKey(c.Hour, c.Was.Site); c.Into.Fix == 0 {
 			c.Into.Fix = ledger.InMonth
 		} else {
 			l := c.Was
@@ -94,8 +91,8 @@ func (s *State) enterMended(all []ledger.Correction) {
 	s.Pricing.Moved = moved
 }
 
-// tellsUnknown reports whether older servers would take a price for what it is not.
-func (c *QuotesObserved) tellsUnknown() bool {
+// hasNewerFields reports whether older servers would misread one of the prices.
+func (c *QuotesObserved) hasNewerFields() bool {
 	if c.Gone != nil {
 		return true
 	}
@@ -104,7 +101,7 @@ func (c *QuotesObserved) tellsUnknown() bool {
 			return true
 		}
 	}
-	for _, steps := range c.Energy { // any of them: order does not matter
+	for _, steps := range c.Energy { // Any match suffices, so order does not matter.
 		for _, s := range steps {
 			if s.Assumed != 0 {
 				return true

@@ -43,7 +43,7 @@ func (s *State) applySteer(c JobSteered, actor string) Result {
 
 // requeue stops a job that is to be started again.
 func (s *State) requeue(id workload.JobID, why workload.Reason) {
-	if j := s.Jobs.At(id); j.Spec.Run.Script != "" && s.steersCourses() {
+	if j := s.Jobs.At(id); j.Spec.Run.Script != "" && s.supportsJobControl() {
 		j.NotBefore = max(j.NotBefore, s.Wall.Add(requeuePause))
 		s.putJob(j)
 		// Scripts requeue themselves on the SIGTERM of their time limit, too.
@@ -63,7 +63,7 @@ func (s *State) settleHold(id workload.JobID) {
 		j.Phase, j.Reason = workload.Held, workload.Why(workload.CodeOnHold, workload.Name("by", j.HeldBy))
 		s.putJob(j)
 		s.dropWaiting(id)
-		s.regroup(id)
+		s.updateGroup(id)
 	case !j.Held && j.Phase == workload.Held:
 		// Time under a hold is no time waited.
 		j.Phase, j.Reason, j.Queued = workload.Queued, workload.Why(workload.CodeNew), s.At

@@ -10,18 +10,18 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// olderMaxArray is how many indices servers before version 11 of the commands take at once.
+// olderMaxArray is the largest array that servers before command version 11 accept.
 const olderMaxArray = 1000
 
 func (s *State) maxArray() int {
-	if s.steersCourses() {
+	if s.supportsJobControl() {
 		return slurm.MaxArray
 	}
 	return olderMaxArray
 }
 
-// queueArray enters a job for each index. Once one has to wait for the group, all after it do:
-// they join its list together, which is copied at each change.
+// queueArray queues a job for each index. Once one has to wait for the group, all later ones do. They
+// join the group's list in one step, because each change copies it.
 func (s *State) queueArray(job Job, indices []int32) {
 	first, like := "", job
 	var behind []workload.JobID
@@ -61,7 +61,7 @@ func (s *State) findIndex(text string) (workload.JobID, *workload.Error) {
 	}
 	array, err := workload.ParseJobID(first)
 	found := workload.JobID(0)
-	for id, j := range s.Jobs.Refs() { // a minimum: order does not matter
+	for id, j := range s.Jobs.Refs() { // The loop finds a minimum, so order does not matter.
 		if err != nil || id < array || (j.Group != 0 && j.Group != array) || (found != 0 && id > found) {
 			continue
 		}
@@ -75,14 +75,14 @@ func (s *State) findIndex(text string) (workload.JobID, *workload.Error) {
 	return found, nil
 }
 
-// lineUp puts a job among those that wait for their group, or takes it out. The stronger claim
-// stands first, then the elder job. Lists are replaced: views share them.
-func (s *State) lineUp(list []workload.JobID, id workload.JobID, in bool) []workload.JobID {
+// setWaiting adds a job to its group's waiting list, or removes it. The list is sorted by claim, then by
+// age. It is copied, because views share it.
+func (s *State) setWaiting(list []workload.JobID, id workload.JobID, in bool) []workload.JobID {
 	at := slices.Index(list, id)
 	switch {
 	case in && at < 0:
-		at, _ = slices.BinarySearchFunc(list, id, func(a, b workload.JobID) int { return cmp.Or(s.weaker(a, b), cmp.Compare(a, b)) })
-		return slices.Insert(slices.Clip(list), at, id) // without room it copies
+		at, _ = slices.BinarySearchFunc(list, id, func(a, b workload.JobID) int { return cmp.Or(s.compareClaims(a, b), cmp.Compare(a, b)) })
+		return slices.Insert(slices.Clip(list), at, id) // Clip forces Insert to copy.
 	case !in && at == len(list)-1 && at >= 0:
 		return list[:at:at]
 	case !in && at >= 0:
@@ -91,10 +91,10 @@ func (s *State) lineUp(list []workload.JobID, id workload.JobID, in bool) []work
 	return list
 }
 
-// weaker compares two jobs of a group by bid and priority; below 0 the first goes first.
-func (s *State) weaker(a, b workload.JobID) int {
+// compareClaims compares two jobs of a group by bid and priority. It is negative if a goes first.
+func (s *State) compareClaims(a, b workload.JobID) int {
 	x, y := s.Jobs.Ref(a), s.Jobs.Ref(b)
-	if !s.steersCourses() || x == nil || y == nil || x.Spec.Value == y.Spec.Value {
+	if !s.supportsJobControl() || x == nil || y == nil || x.Spec.Value == y.Spec.Value {
 		return 0
 	}
 	worth := func(j *Job) int64 {

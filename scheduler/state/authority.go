@@ -6,40 +6,40 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// AuthorityStep is how far the authority that certifies machines is replaced.
+// AuthorityStep is a step in the rotation of the certificate authority.
 type AuthorityStep string
 
 const (
-	// AuthorityTrusted: machines learn to trust the next one; the old one issues.
+	// AuthorityTrusted makes machines trust the new authority, while the old one still issues.
 	AuthorityTrusted AuthorityStep = "trusted"
-	// AuthorityUsed: the next one issues, and every certificate is renewed by it.
+	// AuthorityUsed makes the new authority issue, and renew every certificate.
 	AuthorityUsed AuthorityStep = "used"
-	// AuthorityDropped: the old one is trusted no more.
+	// AuthorityDropped ends the trust in the old authority.
 	AuthorityDropped AuthorityStep = "dropped"
-	// AuthorityKept is no step of a replacement: it says which servers hold the key.
+	// AuthorityKept is not part of a rotation. It says which servers hold the key.
 	AuthorityKept AuthorityStep = "kept"
 )
 
-// AuthorityChanged is one step of a replacement.
+// AuthorityChanged records one step of a rotation.
 type AuthorityChanged struct {
 	Step AuthorityStep `json:"step"`
-	// Of the first step: the certificate of the next authority (DER), its key, sealed for
-	// servers, and the certificate of the one that it follows.
+	// The first step sets these: the new authority's certificate (DER), its key, sealed for servers,
+	// and the certificate of the old authority.
 	CA   []byte `json:"ca,omitempty"`
 	Key  []byte `json:"key,omitempty"`
 	From []byte `json:"from,omitempty"`
-	// Keepers are the servers that hold the key; none = each server does.
+	// Keepers are the servers that hold the key. If it is empty, all do.
 	Keepers []string `json:"keepers,omitempty"`
 }
 
-// Authority is the next or newest authority.
+// Authority is the newest certificate authority, which may not issue yet.
 type Authority struct {
 	AuthorityChanged
-	Since workload.Instant `json:"since"`          // real clock
-	Past  [][]byte         `json:"past,omitempty"` // certificates that were dropped: what they signed is still proven
+	Since workload.Instant `json:"since"`          // It uses the real clock.
+	Past  [][]byte         `json:"past,omitempty"` // Dropped certificates still verify what they signed.
 }
 
-// applyAuthority lets no step be left out: each is what machines need to get through the next.
+// applyAuthority refuses to skip a step, because machines need each step to get through the next.
 func (s *State) applyAuthority(c AuthorityChanged) Result {
 	a := s.Authority
 	if c.Step == AuthorityKept {

@@ -26,7 +26,7 @@ func (s *State) applyAvoided(c ChoicesAvoided) Result {
 		}
 		d.Avoids = change.Avoids
 		if d.Failed != nil && d.explains(d.Failed) {
-			d.forgive()
+			d.clearFailures()
 			d.NotBefore = 0
 		}
 		s.put(d)
@@ -56,8 +56,8 @@ func (d Device) explains(f *Failure) bool {
 	})
 }
 
-// AvoidsByWeight lists the avoided choices as people should read them: pools, then miners that
-// crash, then miners that are not installed.
+// AvoidsByWeight lists the avoided choices in display order: pools, then miners that crash, then miners
+// that are not installed.
 func (d Device) AvoidsByWeight() []market.Avoid {
 	if len(d.Avoids) < 2 {
 		return d.Avoids

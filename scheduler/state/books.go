@@ -6,12 +6,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// KeepSheet has Apply note what it books by all that a company asks its books by.
-// Copies of the state keep none.
+// KeepSheet makes Apply also record its bookings in a sheet, with every dimension that reports use.
+// Copies of the state keep no sheet.
 func (s *State) KeepSheet() { s.memo.sheet = &ledger.Sheet{} }
 
-// TakeSheet returns what was booked since it was last called; nil where that is
-// nothing, or nobody asked for it.
+// TakeSheet returns the bookings since its last call. It returns nil if there are none, or if KeepSheet
+// was not called.
 func (s *State) TakeSheet() *ledger.Sheet {
 	sheet := s.memo.sheet
 	if sheet == nil || len(sheet.Rows)+len(sheet.Corrections)+len(sheet.Payments)+len(sheet.Imports)+len(sheet.Prices)+len(sheet.Handed) == 0 {
@@ -23,8 +23,8 @@ func (s *State) TakeSheet() *ledger.Sheet {
 	return sheet
 }
 
-// SheetOfHours is what the accounts keep of all time, as rows without hall, model,
-// person and job: for books that begin later than the cluster.
+// SheetOfHours returns all hours of the ledger as rows without hall, model, person and job. It seeds
+// books that start later than the cluster.
 func (s *State) SheetOfHours() *ledger.Sheet {
 	sheet := &ledger.Sheet{At: s.At}
 	if s.Book == nil {
@@ -38,7 +38,7 @@ func (s *State) SheetOfHours() *ledger.Sheet {
 			sheet.Add(k, ledger.Sum{Millis: l.Millis, Booked: l.Booked, Coins: unpriced, UnpricedCoins: unpriced})
 		}
 	}
-	for _, m := range s.Pricing.Moved { // the hours have them, and a closed month must not
+	for _, m := range s.Pricing.Moved { // The hours include late corrections, but a closed month must not.
 		from, into := s.sheetKey(m.Hour, m.Site), s.sheetKey(m.Into, m.Site)
 		from.Use, from.Coin, from.Tenant, from.Sim = m.Use, m.Coin, m.Tenant, m.Sim
 		into.Whose = from.Whose
@@ -49,20 +49,20 @@ func (s *State) SheetOfHours() *ledger.Sheet {
 	return sheet
 }
 
-// clerk notes what the book enters. An hour in which a device changes its hall counts
-// for the one where it stands when it is booked.
+// clerk copies the ledger's entries into the sheet. If a device changes its hall during an hour, the
+// time counts for the hall that it is in when the time is booked.
 type clerk State
 
 func (c *clerk) Entered(hour workload.Instant, id workload.DeviceID, do *ledger.Doing, millis int64, got ledger.Booked, seat *any) {
 	s := (*State)(c)
-	p, ok := (*seat).(*place)
+	p, ok := (*seat).(*rowCache)
 	if !ok || p.of != s.memo || p.moves != s.memo.moves {
-		p = s.placeOf(id)
+		p = s.rowCacheOf(id)
 		*seat = p
 	}
-	now := entered{sheet: s.memo.sheets, hour: hour, site: do.Site, use: do.Use.Kind, coin: do.Coin, tenant: do.Tenant, job: do.Use.Job, sim: do.Sim}
+	now := entryKey{sheet: s.memo.sheets, hour: hour, site: do.Site, use: do.Use.Kind, coin: do.Coin, tenant: do.Tenant, job: do.Use.Job, sim: do.Sim}
 	if p.last != now || p.row == nil {
-		k := s.newsKey(hour, do.Site)
+		k := s.correctionKey(hour, do.Site)
 		k.Use, k.Coin, k.Tenant, k.Sim, k.Job, k.Hall, k.Model = do.Use.Kind, do.Coin, do.Tenant, do.Sim, do.Use.Job, p.hall, p.model
 		if k.Job != 0 {
 			k.Person = s.Jobs.At(k.Job).Actor
@@ -71,7 +71,7 @@ func (c *clerk) Entered(hour workload.Instant, id workload.DeviceID, do *ledger.
 	}
 	sum := ledger.Sum{Millis: millis, Booked: got}
 	if do.Hash > 0 {
-		if w := (mined{s.memo.sheets, s.memo.quoted, do.Coin, do.Hash, millis}); p.work != w {
+		if w := (workKey{s.memo.sheets, s.memo.quoted, do.Coin, do.Hash, millis}); p.work != w {
 			p.work, p.coins = w, market.Mined(s.Policy, do.Coin, s.Quotes, ledger.WorkOf(do.Hash, millis))
 		}
 		sum.Coins = p.coins
@@ -82,25 +82,25 @@ func (c *clerk) Entered(hour workload.Instant, id workload.DeviceID, do *ledger.
 	p.row.Add(sum)
 }
 
-// place is where devices of one model stand. When an hour ends, all devices are entered at
-// once, and most as the last one of their place: what was found out for that is kept.
-type place struct {
-	placeKey
-	of    *memo // copies of the state have their own
+// rowCache caches the sheet row of the devices of one model in one hall. When an hour ends, all devices
+// are booked at once, and most can reuse the lookups of the previous device.
+type rowCache struct {
+	rowCacheKey
+	of    *memo // It identifies the state, as each copy has its own cache.
 	moves int
 
-	last  entered
+	last  entryKey
 	row   *ledger.Sum
-	work  mined
+	work  workKey
 	coins int64
 }
 
-type placeKey struct {
+type rowCacheKey struct {
 	hall  workload.HallName
 	model workload.ModelName
 }
 
-type entered struct {
+type entryKey struct {
 	sheet  int
 	hour   workload.Instant
 	site   workload.SiteName
@@ -111,31 +111,31 @@ type entered struct {
 	sim    bool
 }
 
-type mined struct {
+type workKey struct {
 	sheet, quoted int
 	coin          workload.CoinName
 	hash, millis  int64
 }
 
-// forgetPlace has all devices looked up again where one stands elsewhere now.
-func (s *State) forgetPlace(d Device) {
-	if p := s.memo.places[d.ID]; p != nil && p.placeKey != (placeKey{d.Hall, d.Model}) {
+// invalidateRowCache clears the row caches if a device has changed its hall or model.
+func (s *State) invalidateRowCache(d Device) {
+	if p := s.memo.places[d.ID]; p != nil && p.rowCacheKey != (rowCacheKey{d.Hall, d.Model}) {
 		s.memo.places, s.memo.alike = nil, nil
 		s.memo.moves++
 	}
 }
 
-func (s *State) placeOf(id workload.DeviceID) *place {
+func (s *State) rowCacheOf(id workload.DeviceID) *rowCache {
 	if p := s.memo.places[id]; p != nil {
 		return p
 	}
 	if s.memo.places == nil {
-		s.memo.places, s.memo.alike = map[workload.DeviceID]*place{}, map[placeKey]*place{}
+		s.memo.places, s.memo.alike = map[workload.DeviceID]*rowCache{}, map[rowCacheKey]*rowCache{}
 	}
-	d, _ := s.Devices.Get(id) // a site as a whole has none
-	key := placeKey{d.Hall, d.Model}
+	d, _ := s.Devices.Get(id) // An entry for a whole site has no device.
+	key := rowCacheKey{d.Hall, d.Model}
 	if s.memo.alike[key] == nil {
-		s.memo.alike[key] = &place{placeKey: key, of: s.memo, moves: s.memo.moves}
+		s.memo.alike[key] = &rowCache{rowCacheKey: key, of: s.memo, moves: s.memo.moves}
 	}
 	s.memo.places[id] = s.memo.alike[key]
 	return s.memo.alike[key]
@@ -143,11 +143,11 @@ func (s *State) placeOf(id workload.DeviceID) *place {
 
 func (c *clerk) Corrected(hour workload.Instant, was ledger.Line, got ledger.Booked) {
 	sheet := c.memo.sheet
-	sheet.Corrections = append(sheet.Corrections, ledger.Correction{Hour: hour, Was: was, Got: got, Into: (*State)(c).newsKey(hour, was.Site)})
+	sheet.Corrections = append(sheet.Corrections, ledger.Correction{Hour: hour, Was: was, Got: got, Into: (*State)(c).correctionKey(hour, was.Site)})
 }
 
-// enterLoss notes the work of an attempt that no checkpoint holds, at its end.
-func (s *State) enterLoss(j *Job, a *Attempt, lost Lost) {
+// bookLostWork books, at the end of an attempt, the work that no checkpoint saved.
+func (s *State) bookLostWork(j *Job, a *Attempt, lost Lost) {
 	if s.memo == nil || s.memo.sheet == nil || len(a.Devices) == 0 || lost == (Lost{}) {
 		return
 	}
@@ -158,7 +158,7 @@ func (s *State) enterLoss(j *Job, a *Attempt, lost Lost) {
 	s.memo.sheet.Add(k, ledger.Sum{Lost: lost.DeviceMillis, LostMoney: lost.Money})
 }
 
-// sheetKey is what hour and site say. Most calls ask for the same few.
+// sheetKey returns the key of an hour and a site. It caches keys, as most calls ask for the same few.
 func (s *State) sheetKey(hour workload.Instant, site workload.SiteName) ledger.Key {
 	at := siteHour{hour, site}
 	k, known := s.memo.keys[at]
@@ -179,9 +179,9 @@ func (s *State) sheetKey(hour workload.Instant, site workload.SiteName) ledger.K
 	return k
 }
 
-// newsKey is where what becomes known of an hour now is entered: there, or where its month
-// is closed on the day on which it is known.
-func (s *State) newsKey(hour workload.Instant, site workload.SiteName) ledger.Key {
+// correctionKey returns the key under which a late fact about an hour is booked. That is the hour itself, or
+// the current hour if the month is closed.
+func (s *State) correctionKey(hour workload.Instant, site workload.SiteName) ledger.Key {
 	k := s.sheetKey(hour, site)
 	if _, closed := s.ClosedMonth(k.Day / 100); closed {
 		fix := k.Day / 100

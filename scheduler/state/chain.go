@@ -11,11 +11,11 @@ import (
 // A chain is a job that submits its successor when it gets its signal. The same signal comes
 // before a preemption, so the successor then takes the place of the requeue.
 
-// chainSlack is how much a node's timer and the log's clock may differ, with the way between them.
+// chainSlack is the allowed difference between a node's timer and the log's clock, including latency.
 const chainSlack = 15 * time.Second
 
-// predecessor is the job whose live attempt submits its own successor; false for every other
-// submission. It refuses the successor of a cancelled job, and one that comes after the requeue.
+// predecessor returns the job whose live attempt submits its own successor, and false for any other
+// submission. It refuses the successor of a cancelled job, and one that arrives after the requeue.
 func (s *State) predecessor(from workload.AttemptID, next workload.Spec) (Job, bool, *workload.Error) {
 	j := s.Jobs.At(from.Job)
 	i := slices.IndexFunc(j.Attempts, func(a Attempt) bool { return a.Number == from.Attempt })
@@ -35,17 +35,17 @@ func (s *State) predecessor(from workload.AttemptID, next workload.Spec) (Job, b
 	return j, live, nil
 }
 
-// lateSuccessor is for how long after its end an attempt's variables are taken for its own
-// processes', by the market clock. Later they are those of a shell that somebody kept.
+// lateSuccessor is how long after an attempt's end, in market time, a submission with its environment
+// variables still counts as its own. Later ones come from a shell that somebody kept open.
 const lateSuccessor = workload.HourMillis
 
-// behind has a successor wait for the end of a job that is being stopped: both write the same files.
-func behind(after []workload.After, id workload.JobID) []workload.After {
+// afterEndOf makes a successor wait for the end of a stopping job, because both write the same files.
+func afterEndOf(after []workload.After, id workload.JobID) []workload.After {
 	end := workload.After{Job: id.String(), On: workload.OnEnd}
 	if len(after) == 0 {
 		return []workload.After{end}
 	}
-	for _, a := range after { // in each of its ways
+	for _, a := range after { // Every alternative gets the dependency.
 		end.Way = a.Way
 		if !slices.Contains(after, end) {
 			after = append(after, end)
@@ -54,13 +54,13 @@ func behind(after []workload.After, id workload.JobID) []workload.After {
 	return after
 }
 
-// handOver notes the successor that a job has submitted.
-func (s *State) handOver(j Job, next workload.JobID) {
+// recordSuccessor records the successor that a job has submitted.
+func (s *State) recordSuccessor(j Job, next workload.JobID) {
 	a, _ := j.Current()
 	lead, asked := slurm.Lead(j.Spec)
 	limit := j.Spec.Limits.Time
 	late := asked && limit > 0 && a.Started != 0 && a.RunTime(s.Wall) >= workload.Instant((limit-lead-chainSlack).Milliseconds())
-	// A node that is not heard stops the job by itself, when its lease is over.
+	// A silent node stops the job by itself when its lease expires.
 	unheard := slices.ContainsFunc(a.Devices, func(d workload.DeviceID) bool {
 		return s.Nodes.At(d.Node()).Silent || s.Devices.At(d).inGap()
 	})
@@ -68,16 +68,16 @@ func (s *State) handOver(j Job, next workload.JobID) {
 	s.attempt(j.ID, a)
 }
 
-// continued reports whether a successor goes on in the place of an attempt that has ended. A node
-// that stops a job by itself says so only with the end: a successor within the grace counts then.
+// continued reports whether a successor replaces an ended attempt. A node that stops a job by itself
+// reports only the end, so a successor submitted within the grace period counts too.
 func (s *State) continued(a Attempt) bool {
 	next, known := s.Jobs.Get(a.Successor)
 	byNode := (a.Reason.Code == workload.CodeCut || a.Reason.Code == workload.CodeLost) && s.Wall <= a.Handed.Add(a.Grace+chainSlack)
 	return known && (a.Saving || byNode) && (next.Phase != workload.Cancelled || next.Reason.Code == workload.CodeContinued)
 }
 
-// passOn gives a successor what a requeue would have kept: the hold, and the jobs that wait.
-func (s *State) passOn(j Job, next workload.JobID) {
+// transferToSuccessor gives a successor what a requeue would have kept: the hold, and the jobs that wait.
+func (s *State) transferToSuccessor(j Job, next workload.JobID) {
 	if heir := s.Jobs.At(next); j.Held && !heir.Phase.Final() {
 		heir.Held, heir.HeldBy = true, j.HeldBy
 		s.putJob(heir)
@@ -86,7 +86,7 @@ func (s *State) passOn(j Job, next workload.JobID) {
 	name := j.ID.String()
 	onEnd := func(a workload.After) bool { return a.Job == name && a.On != workload.OnStart && !a.Whole }
 	var waiters []workload.JobID
-	for id, w := range s.Jobs.Refs() { // sorted below
+	for id, w := range s.Jobs.Refs() { // The result is sorted below.
 		if (w.Phase == workload.Waiting || w.Phase == workload.Held) && slices.ContainsFunc(w.Spec.After, onEnd) {
 			waiters = append(waiters, id)
 		}
@@ -94,7 +94,7 @@ func (s *State) passOn(j Job, next workload.JobID) {
 	slices.Sort(waiters)
 	for _, id := range waiters {
 		w := s.Jobs.At(id)
-		first := id == next || s.reaches(s.Jobs.At(next).Spec.After, id, map[workload.JobID]bool{})
+		first := id == next || s.dependsOn(s.Jobs.At(next).Spec.After, id, map[workload.JobID]bool{})
 		w.Spec.After, w.Changes = slices.Clone(w.Spec.After), w.Changes+1
 		for i, a := range w.Spec.After {
 			if onEnd(a) && first {

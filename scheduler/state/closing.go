@@ -9,17 +9,17 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// MonthClosed signs the books of one month. What becomes known of it later is booked as a
-// correction on the day on which it does.
+// MonthClosed signs the books of one month. Later facts about it are booked as corrections, on the day
+// on which they become known.
 type MonthClosed struct {
-	Month  int    `json:"month"`  // yyyymm
-	Digest string `json:"digest"` // of its rows, see books.Digest
-	// Through is the entry of the log up to which the rows were added up.
+	Month  int    `json:"month"`  // It has the form yyyymm.
+	Digest string `json:"digest"` // It covers the month's rows; see books.Digest.
+	// Through is the log index up to which the rows were summed.
 	Through uint64 `json:"through"`
 	Note    string `json:"note,omitempty"`
 }
 
-// ClosedMonth is that with who did it and when, by the real clock.
+// ClosedMonth is a MonthClosed with the person who closed it and the real time.
 type ClosedMonth struct {
 	MonthClosed
 	By string           `json:"by,omitempty"`
@@ -39,12 +39,12 @@ func (s *State) applyClosed(c MonthClosed, by string) Result {
 	case c.Through < s.Late:
 		return refuse(workload.Errorf(workload.Conflict, "a price of an hour that is over came while %s was added up", name).Hint("close it again"))
 	}
-	return s.sign(ClosedMonth{MonthClosed: c, By: by, At: s.Wall})
+	return s.signMonth(ClosedMonth{MonthClosed: c, By: by, At: s.Wall})
 }
 
-// sign closes a month, or notes who did where policy wants a second person. Both sign the
-// same books: where these have changed since, it begins anew.
-func (s *State) sign(c ClosedMonth) Result {
+// signMonth closes a month, or records the first signature if the policy requires two. Both people must sign
+// the same digest, so a change of the books discards the first signature.
+func (s *State) signMonth(c ClosedMonth) Result {
 	i := slices.IndexFunc(s.Closing, func(o ClosedMonth) bool { return o.Month == c.Month })
 	others, second := slices.Clone(s.Closing), false
 	if i >= 0 {
@@ -70,7 +70,7 @@ func (s *State) sign(c ClosedMonth) Result {
 	return Result{}
 }
 
-// ClosingMonth finds who closed a month that waits for others.
+// ClosingMonth returns the first signature of a month that waits for a second.
 func (s *State) ClosingMonth(month int) (ClosedMonth, bool) {
 	i := slices.IndexFunc(s.Closing, func(c ClosedMonth) bool { return c.Month == month })
 	if i < 0 {
@@ -79,7 +79,7 @@ func (s *State) ClosingMonth(month int) (ClosedMonth, bool) {
 	return s.Closing[i], true
 }
 
-// ClosedMonth finds how a month was closed.
+// ClosedMonth returns the record of a closed month.
 func (s *State) ClosedMonth(month int) (ClosedMonth, bool) {
 	i := slices.IndexFunc(s.Closed, func(c ClosedMonth) bool { return c.Month == month })
 	if i < 0 {
@@ -88,25 +88,25 @@ func (s *State) ClosedMonth(month int) (ClosedMonth, bool) {
 	return s.Closed[i], true
 }
 
-// MonthEnd is when a month is over at every site.
+// MonthEnd returns the instant at which a month has ended at every site.
 func MonthEnd(policy *config.Set, month int) workload.Instant {
 	end := func(zone *time.Location) workload.Instant {
 		return workload.InstantOf(time.Date(month/100, time.Month(month%100)+1, 1, 0, 0, 0, 0, zone))
 	}
 	last := end(time.UTC)
-	for d := range policy.OfKind(config.KindSite) { // the latest: order does not matter
+	for d := range policy.OfKind(config.KindSite) { // The loop finds a maximum, so order does not matter.
 		last = max(last, end(d.Site.Location()))
 	}
 	return last
 }
 
-// MonthName is a month as people write it.
+// MonthName formats a month as 2006-01.
 func MonthName(month int) string {
 	return time.Date(month/100, time.Month(month%100), 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
 }
 
-// late notes that an hour that is over has changed.
-func (s *State) late() {
+// markLateChange records that a past hour has changed.
+func (s *State) markLateChange() {
 	if !s.AtVersion4() {
 		s.Late = s.Index
 	}

@@ -7,22 +7,23 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Course is what happens to an attempt while it runs. Its instants are of the real clock.
+// Course records an attempt's successor, suspension and idleness. Its instants use the real clock.
 type Course struct {
-	// Successor is the job that the attempt has submitted to take over its work, and when.
-	// Saving says that the attempt had its signal by then, as far as the log knows.
+	// Successor is the job that the attempt submitted, at Handed, to take over its work. Saving says
+	// that the attempt had received its signal by then, as far as the log knows.
 	Successor workload.JobID   `json:"successor,omitempty"`
 	Handed    workload.Instant `json:"handed,omitempty"`
 	Saving    bool             `json:"saving,omitempty"`
-	// Suspended is since when its processes stand still; 0: they run. Paused is for how many
-	// milliseconds they stood still before.
+	// Suspended is the start of the current suspension, or 0. Paused is the length of all earlier
+	// suspensions in milliseconds.
 	Suspended workload.Instant `json:"suspended,omitempty"`
 	Paused    workload.Instant `json:"paused,omitempty"`
-	// IdleUntil is when it is stopped unless its GPUs work again; 0: they are not known to be idle.
+	// IdleUntil is when the attempt is stopped unless its GPUs work again. It is 0 unless they are
+	// idle.
 	IdleUntil workload.Instant `json:"idle_until,omitempty"`
 }
 
-// Standstill is for how many milliseconds the attempt has been suspended in all.
+// Standstill returns the total milliseconds for which the attempt has been suspended.
 func (a Attempt) Standstill(wall workload.Instant) workload.Instant {
 	if a.Suspended != 0 {
 		return a.Paused + max(wall-a.Suspended, 0)
@@ -30,26 +31,26 @@ func (a Attempt) Standstill(wall workload.Instant) workload.Instant {
 	return a.Paused
 }
 
-// RunTime is for how many milliseconds an attempt that has started has run.
+// RunTime returns the milliseconds for which a started attempt has run.
 func (a Attempt) RunTime(wall workload.Instant) workload.Instant {
 	return wall - a.Began - a.Standstill(wall)
 }
 
-// wake ends a suspension, if there is one.
-func (a *Attempt) wake(wall workload.Instant) { a.Paused, a.Suspended = a.Standstill(wall), 0 }
+// endSuspension ends a suspension, if there is one.
+func (a *Attempt) endSuspension(wall workload.Instant) { a.Paused, a.Suspended = a.Standstill(wall), 0 }
 
-// steersCourses reports whether every server knows chains, suspensions and what else this file has.
-func (s *State) steersCourses() bool { return s.Agreed() >= Version11 }
+// supportsJobControl reports whether every server supports chains, suspension and idle limits.
+func (s *State) supportsJobControl() bool { return s.Agreed() >= Version11 }
 
-// touchAll has the nodes of an attempt told anew.
+// touchAll causes a new plan to be sent to each node of an attempt.
 func (s *State) touchAll(a Attempt) {
 	for _, dev := range a.Devices {
 		s.touch(dev.Node())
 	}
 }
 
-// applySuspend stops the processes of a job where they are, or lets them go on. The job keeps
-// its devices and pays for them, and its time limit waits.
+// applySuspend suspends or resumes a job's processes. A suspended job keeps its devices and pays for
+// them, and its time limit is paused.
 func (s *State) applySuspend(j Job, suspend bool, actor string) Result {
 	a, _ := j.Current()
 	switch {
@@ -60,7 +61,7 @@ func (s *State) applySuspend(j Job, suspend bool, actor string) Result {
 	case suspend:
 		a.Suspended, a.IdleUntil, j.Reason = s.Wall, 0, workload.Why(workload.CodeSuspended, workload.Name("by", actor))
 	default:
-		a.wake(s.Wall)
+		a.endSuspension(s.Wall)
 		j.Reason = a.Reason
 	}
 	s.putJob(j)
@@ -72,7 +73,7 @@ func (s *State) applySuspend(j Job, suspend bool, actor string) Result {
 // Idleness is the leader's finding about the GPUs of an attempt with Limits.Idle.
 type Idleness struct {
 	Attempt int `json:"attempt"`
-	// Until warns that the attempt is stopped then, by the real clock; 0 takes the warning back.
+	// Until warns that the attempt will be stopped at that real time. 0 withdraws the warning.
 	Until workload.Instant `json:"until,omitempty"`
 	// Over stops the attempt.
 	Over bool `json:"over,omitempty"`
@@ -105,13 +106,13 @@ func (s *State) applyIdle(j Job, c Idleness) Result {
 	return Result{Job: j.ID}
 }
 
-// requeuePause keeps a script that a person has requeued from starting at once. Slurm waits too,
-// and scripts rely on that: their next line changes the job's start time.
+// requeuePause keeps a script that a person has requeued from starting at once. Slurm waits too, and
+// scripts rely on that: their next line changes the job's start time.
 const requeuePause = 5 * time.Second
 
 // requeueEnded puts a batch script that has ended back into the queue, as Slurm does.
 func (s *State) requeueEnded(j Job, c JobSteered, actor string) Result {
-	if j.Completing() { // also keeps a handler of SIGTERM from undoing the cancel
+	if j.Completing() { // This also keeps a SIGTERM handler from undoing the cancellation.
 		return refuse(workload.Errorf(workload.Conflict, "job %d was cancelled, and has not left its devices yet", j.ID).Hint("requeue it once it has: sluice job wait %d", j.ID))
 	}
 	if err := s.Fits(j.Spec); err != nil {
@@ -133,7 +134,7 @@ func (s *State) requeueEnded(j Job, c JobSteered, actor string) Result {
 	return Result{Job: j.ID}
 }
 
-// Deed is the word for a steering in the audit trail.
+// Deed returns the name of the command's action in the audit trail.
 func (c JobSteered) Deed() string {
 	switch {
 	case c.Idle != nil && c.Idle.Over:

@@ -6,25 +6,24 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Decided reports whether a round has said what the device does. One that is new has not
-// been thought of, and of one whose node was silent nothing was decided since.
+// Decided reports whether a round has decided the device's use. That is not so for a new device, nor
+// for one that has been silent or absent since the last decision.
 func (d Device) Decided() bool {
 	return d.Reason.Code != workload.CodeNew && d.Reason.Code != workload.CodeSilent && d.Reason.Code != workload.CodeAbsent
 }
 
-// Unstopped reports whether a device was ordered to rest and its node fell silent before it
-// said that the work there has ended: for all that is known it goes on.
+// Unstopped reports whether a device was ordered to rest, and its node fell silent before it confirmed
+// the stop. The work must be assumed to continue.
 func (d Device) Unstopped() bool {
 	return d.Busy && d.Use.Kind == workload.Unknown && d.Assigned.Kind == workload.Parked
 }
 
-// defying reports whether a command tells of devices that do not obey.
-func defying(devices []workload.Device) bool {
+// anyDisobeys reports whether any of the devices disobeys its orders.
+func anyDisobeys(devices []workload.Device) bool {
 	return slices.ContainsFunc(devices, func(d workload.Device) bool { return d.Defies != workload.Defiance{} })
 }
 
-// Tellable is what of devices the log can hold while the cluster still has servers that
-// know nothing of devices that do not obey, that stand apart from their nodes, or of their pace.
+// Tellable returns the devices without the fields that older servers cannot read.
 func (s *State) Tellable(devices []workload.Device) []workload.Device {
 	if s.Measures() {
 		return devices

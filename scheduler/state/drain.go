@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// NodesDrained is a person's order to take nodes out of work. It replaces an earlier one.
+// NodesDrained is a person's order to drain nodes. It replaces an earlier order.
 type NodesDrained struct {
 	Nodes  []workload.NodeID `json:"nodes"`
 	Reason string            `json:"reason,omitempty"`
@@ -16,26 +16,27 @@ type NodesDrained struct {
 
 // DrainTerms say how nodes are emptied, and what they do then.
 type DrainTerms struct {
-	// Within is how long after its turn has come a node shall be empty; nil: jobs run to their end.
+	// Within is the time allowed to empty a node once its drain starts. If it is nil, jobs run to their
+	// end.
 	Within *time.Duration `json:"within,omitempty"`
 	Update bool           `json:"update,omitempty"`
 	Reboot bool           `json:"reboot,omitempty"`
 	// Stay keeps the node drained after its test.
 	Stay bool `json:"stay,omitempty"`
-	// AtOnce is how many nodes of the order leave work together; 0: all.
+	// AtOnce is how many nodes of the order drain at the same time. 0 means all.
 	AtOnce int `json:"at_once,omitempty"`
 }
 
-// Serviced reports whether the node has work of its own to do once it is empty.
+// Serviced reports whether the node is to update or reboot once it is empty.
 func (t DrainTerms) Serviced() bool { return t.Update || t.Reboot }
 
-// NodesResumed gives nodes back to work: it ends their drains and forgets their strikes.
+// NodesResumed returns nodes to service. It ends their drains and clears their strikes.
 type NodesResumed struct {
 	Nodes  []workload.NodeID `json:"nodes"`
 	Reason string            `json:"reason,omitempty"`
 }
 
-// NodeServiced is a node's account of its maintenance.
+// NodeServiced is a node's report on its maintenance.
 type NodeServiced struct {
 	Node  workload.NodeID      `json:"node"`
 	Order uint64               `json:"order"`
@@ -43,24 +44,24 @@ type NodeServiced struct {
 	Text  string               `json:"text,omitempty"`
 }
 
-// Drain is the order that a node is under. Instants are of the real clock.
+// Drain is the drain order of one node. Its instants use the real clock.
 type Drain struct {
 	DrainTerms
-	Order  uint64 `json:"order"` // log index
+	Order  uint64 `json:"order"` // It is the order's log index.
 	Reason string `json:"reason,omitempty"`
 	By     string `json:"by"`
 	// Step stays StepDraining until the node reports; see StepOf.
 	Step     workload.ServiceStep `json:"step"`
 	Text     string               `json:"text,omitempty"`
-	Since    workload.Instant     `json:"since"` // of Step
+	Since    workload.Instant     `json:"since"` // It is when Step began.
 	Deadline workload.Instant     `json:"deadline,omitempty"`
-	GPUs     []workload.DeviceID  `json:"gpus,omitempty"` // see workload.Service
+	GPUs     []workload.DeviceID  `json:"gpus,omitempty"` // See workload.Service.
 }
 
 // Drained reports whether a person's order keeps work off the node now.
 func (n Node) Drained() bool { return n.Drain != nil && n.Drain.Step != workload.StepWaiting }
 
-// Service is the node's part of its drain; nil where it has none.
+// Service returns the maintenance that the node itself must perform, or nil.
 func (n Node) Service() *workload.Service {
 	if !n.Drained() || !n.Drain.Serviced() {
 		return nil
@@ -68,7 +69,8 @@ func (n Node) Service() *workload.Service {
 	return &workload.Service{Order: n.Drain.Order, Update: n.Drain.Update, Reboot: n.Drain.Reboot, GPUs: n.Drain.GPUs}
 }
 
-// inherit keeps what a node's own account does not tell. A reboot may have cured it.
+// inherit keeps the fields that a node does not report. A reboot clears the strikes, as it may have
+// cured the fault.
 func (n *Node) inherit(old Node) {
 	n.Drain = old.Drain
 	if old.Boot == n.Boot {
@@ -79,12 +81,12 @@ func (n *Node) inherit(old Node) {
 // JobsOn lists the jobs that may have a rank on a node, ascending.
 func (s *State) JobsOn(n Node) []workload.JobID { return s.jobsOn(n) }
 
-// Emptied reports whether a drained node has no job any more, so that its miners stop too.
+// Emptied reports whether a drained node has no jobs left, so that its miners stop too.
 func (s *State) Emptied(n Node) bool {
 	return n.Drained() && !slices.ContainsFunc(n.Devices, func(id workload.DeviceID) bool { return s.Devices.At(id).Assigned.Kind == workload.Training })
 }
 
-// StepOf says how far the drain of a node is.
+// StepOf returns the current step of a node's drain.
 func (s *State) StepOf(n Node) workload.ServiceStep {
 	works := func(id workload.DeviceID) bool {
 		d := s.Devices.At(id)
@@ -96,7 +98,7 @@ func (s *State) StepOf(n Node) workload.ServiceStep {
 	return n.Drain.Step
 }
 
-// NodeClosed says why a node takes no new job.
+// NodeClosed reports whether a node accepts no new jobs, and why.
 func (s *State) NodeClosed(n Node, wall workload.Instant) (workload.Reason, bool) {
 	if n.Drained() {
 		return workload.Why(workload.CodeDrain, s.nodeFigure(n.ID), workload.Name("reason", n.Drain.Reason)), true
@@ -110,7 +112,7 @@ func (s *State) NodeClosed(n Node, wall workload.Instant) (workload.Reason, bool
 	return workload.Reason{}, false
 }
 
-// closedTo reports whether a plan that was decided before may no longer put a device to a use.
+// closedTo reports whether a device's node refuses a use, which an earlier plan may still assign.
 func (s *State) closedTo(id workload.DeviceID, use workload.UseKind) bool {
 	if use == workload.Parked || s.Agreed() < Version11 {
 		return false
@@ -122,8 +124,8 @@ func (s *State) closedTo(id workload.DeviceID, use workload.UseKind) bool {
 	return n.Drained() || slices.ContainsFunc(n.Drivers, workload.DriverStatus.Stops)
 }
 
-// orderable refuses a list unless all its nodes can take a new order.
-func (s *State) orderable(nodes []workload.NodeID) *workload.Error {
+// checkDrainable returns an error unless all nodes can accept a new drain or resume order.
+func (s *State) checkDrainable(nodes []workload.NodeID) *workload.Error {
 	if len(nodes) == 0 {
 		return workload.Errorf(workload.Invalid, "no node is named").Hint("sluice node list")
 	}
@@ -148,32 +150,32 @@ func (s *State) applyDrain(c NodesDrained, by string) Result {
 	case (c.AtOnce > 0 || c.Stay) && !c.Serviced():
 		return refuse(workload.Errorf(workload.Invalid, "nodes take turns, or stay drained after a test, only with an update or a reboot").Hint("add --update or --reboot"))
 	}
-	if err := s.orderable(c.Nodes); err != nil {
+	if err := s.checkDrainable(c.Nodes); err != nil {
 		return refuse(err)
 	}
 	for _, id := range c.Nodes {
 		s.setDrain(id, &Drain{DrainTerms: c.DrainTerms, Order: s.Index, Reason: c.Reason, By: by, Step: workload.StepWaiting, Since: s.Wall})
 	}
-	s.takeTurns()
+	s.startWaitingDrains()
 	return Result{}
 }
 
 func (s *State) applyResume(c NodesResumed) Result {
-	if err := s.orderable(c.Nodes); err != nil {
+	if err := s.checkDrainable(c.Nodes); err != nil {
 		return refuse(err)
 	}
 	for _, id := range c.Nodes {
 		s.setDrain(id, nil)
 		s.setStrikes(id, nil)
 	}
-	s.takeTurns()
+	s.startWaitingDrains()
 	return Result{}
 }
 
 func (s *State) applyServiced(c NodeServiced) Result {
 	n := s.Nodes.At(c.Node)
 	if order := n.Service(); order == nil || order.Order != c.Order {
-		return Result{} // a person has decided anew meanwhile
+		return Result{} // A person has replaced the order meanwhile.
 	}
 	d := *n.Drain
 	if d.Step != c.Step {
@@ -189,7 +191,7 @@ func (s *State) applyServiced(c NodeServiced) Result {
 			s.setDrain(c.Node, &Drain{Order: d.Order, Reason: d.Reason, By: d.By, Step: workload.StepDraining, Since: s.Wall})
 		}
 		s.setStrikes(c.Node, nil)
-		s.takeTurns()
+		s.startWaitingDrains()
 	default:
 		return refuse(workload.Errorf(workload.Invalid, "%.40q is no step of a maintenance", c.Step))
 	}
@@ -202,12 +204,12 @@ func (s *State) setDrain(id workload.NodeID, d *Drain) {
 	s.putNode(n)
 }
 
-// takeTurns begins the drains that wait, by the names of their nodes. One failed node halts
-// its order: a bad update must not reach the others.
-func (s *State) takeTurns() {
+// startWaitingDrains starts waiting drains, in the order of node names. One failed node halts the rest of its
+// order, because a bad update must not reach the others.
+func (s *State) startWaitingDrains() {
 	out, halted := map[uint64]int{}, map[uint64]bool{}
 	var waiting []workload.NodeID
-	for id, n := range s.Nodes.All() { // counted, and sorted below
+	for id, n := range s.Nodes.All() { // The loop only counts, and its list is sorted below.
 		switch d := n.Drain; {
 		case d == nil:
 		case d.Step == workload.StepWaiting:

@@ -5,13 +5,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// DevicesDrew tells what devices were measured to draw and to hash while they did what they do now.
+// DevicesDrew reports the measured draw and hashrate of devices in their current use.
 type DevicesDrew struct {
 	Devices []DeviceDrew `json:"devices"`
 }
 
-// DeviceDrew is the mean draw of one device at its board. Since is when it took up its use:
-// a figure of what it did before is no news. 0 watts: nobody measures it any more.
+// DeviceDrew is the mean board power of one device. Since is the start of its use, so that a figure
+// from an earlier use is ignored. Watts is 0 if the device is no longer measured.
 type DeviceDrew struct {
 	Device  workload.DeviceID `json:"device"`
 	Since   workload.Instant  `json:"since"`
@@ -41,9 +41,9 @@ func (s *State) applyDrew(c DevicesDrew) Result {
 	return Result{}
 }
 
-// meter has the accounts go by what a device was measured to do, and tell where nobody
-// measures it. Of simulated devices nothing is measured, nor has to be.
-func (s *State) meter(d Device, do *ledger.Doing) {
+// fillMeasured fills in a device's measured draw and hashrate for the ledger, and marks estimates. Simulated
+// devices need no measurement.
+func (s *State) fillMeasured(d Device, do *ledger.Doing) {
 	if s.AtVersion4() { // That release knew neither draws nor devices that may not have stopped.
 		d.Draw, d.Busy = 0, false
 	}

@@ -6,11 +6,10 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Failure is mining on a device that ended without being told to, or never began.
-// Times are of the real clock.
+// Failure records mining that ended without an order, or failed to start. Its times use the real clock.
 type Failure struct {
 	workload.Quit
-	Kind   EventKind         `json:"kind"` // EventExited or EventStartFailed
+	Kind   EventKind         `json:"kind"` // It is EventExited or EventStartFailed.
 	Option workload.OptionID `json:"option"`
 	At     workload.Instant  `json:"at"`
 	Code   int               `json:"code,omitempty"`
@@ -21,36 +20,35 @@ type Failure struct {
 	Coin workload.CoinName `json:"coin,omitempty"`
 	// Trial says that the miner was being measured.
 	Trial bool `json:"trial,omitempty"`
-	// Again is since when mining runs again; 0 = it does not.
+	// Again is when mining restarted, or 0 if it has not.
 	Again workload.Instant `json:"again,omitempty"`
 }
 
-// healed is how long a miner must have run for its failures to be forgotten: as long as
-// a node needs to clear its own account of them. One that crashes each few minutes starts
-// well each time.
-const healed = 30 * 60_000
+// minerRecoveryMillis is how many milliseconds a miner must run before its failures are forgotten. A node clears its
+// own count after the same time. A miner that crashes every few minutes starts well each time.
+const minerRecoveryMillis = 30 * 60_000
 
-// accepted is the same for a device that refused to be steered: it says so at once.
-const accepted = 2 * 60_000
+// refusalRecoveryMillis replaces minerRecoveryMillis for a device that refused an order, as a refusal comes at once.
+const refusalRecoveryMillis = 2 * 60_000
 
-// over reports whether mining has run well since for long enough.
-func (f *Failure) over(wall workload.Instant) bool {
-	span := workload.Instant(healed)
+// recovered reports whether mining has run long enough since the failure to forget it.
+func (f *Failure) recovered(wall workload.Instant) bool {
+	span := workload.Instant(minerRecoveryMillis)
 	if f.Refused != "" {
-		span = accepted
+		span = refusalRecoveryMillis
 	}
 	return f.Again != 0 && wall-f.Again >= span
 }
 
-// tellsQuit reports whether some event says more of a failure than older servers read.
-func (c *WorkloadsReported) tellsQuit() bool {
+// hasFailureDetails reports whether an event has failure details that older servers cannot read.
+func (c *WorkloadsReported) hasFailureDetails() bool {
 	return slices.ContainsFunc(c.Events, func(e WorkloadEvent) bool { return e.Quit != nil })
 }
 
-// begins notes that mining has started. That alone forgives nothing where the node tells
-// how mining ends: a miner with a wrong flag starts each time. A grant that keeps the
-// process is reported as a start too.
-func (d *Device) begins(wall workload.Instant) {
+// recordStart records that mining has started. If the node reports failure details, a start alone clears no
+// failure: a miner with a wrong flag starts every time. A grant that keeps the process is also reported
+// as a start.
+func (d *Device) recordStart(wall workload.Instant) {
 	if d.Failed == nil {
 		d.Failures = 0
 		return
@@ -62,19 +60,19 @@ func (d *Device) begins(wall workload.Instant) {
 	}
 }
 
-// ends notes how a workload ended that was not a job's. An end by order or lease is no
-// failure, and neither is one of an earlier order.
-func (d *Device) ends(e WorkloadEvent, wall workload.Instant) {
-	if d.Failed != nil && d.Failed.over(wall) {
-		d.forgive()
+// recordEnd records the end of a workload other than a job. An end by order or by lease is no failure, and
+// neither is the end of an earlier order's workload.
+func (d *Device) recordEnd(e WorkloadEvent, wall workload.Instant) {
+	if d.Failed != nil && d.Failed.recovered(wall) {
+		d.clearFailures()
 	}
 	if e.Kind == EventExited && e.Quit != nil && e.Epoch == d.Epoch && d.Assigned.Kind == workload.Mining {
-		d.fails(e, wall)
+		d.recordFailure(e, wall)
 	}
 }
 
-// fails counts a failure and keeps what is known of it.
-func (d *Device) fails(e WorkloadEvent, wall workload.Instant) {
+// recordFailure counts a failure and stores its details.
+func (d *Device) recordFailure(e WorkloadEvent, wall workload.Instant) {
 	if e.Quit == nil {
 		d.Failures++
 		return
@@ -93,18 +91,18 @@ func (d *Device) fails(e WorkloadEvent, wall workload.Instant) {
 	d.Failed = f
 }
 
-// forgive forgets the failures of mining.
-func (d *Device) forgive() {
+// clearFailures clears the device's mining failures.
+func (d *Device) clearFailures() {
 	if d.Failed != nil {
 		d.Failures, d.Failed = 0, nil
 	}
 }
 
-// Failing is what keeps a device from mining as it is ordered to, or did until a moment
-// ago: nil where nothing does, or where a person has parked it.
+// Failing returns the failure that keeps a device from mining, or did so recently. It returns nil if
+// there is none, or if a person has parked the device.
 func (d Device) Failing(wall workload.Instant) *Failure {
 	switch {
-	case d.Failed == nil || d.Use.Kind == workload.Unknown || d.Use.Kind == workload.Offline || d.Failed.over(wall):
+	case d.Failed == nil || d.Use.Kind == workload.Unknown || d.Use.Kind == workload.Offline || d.Failed.recovered(wall):
 		return nil
 	case d.Assigned.Kind == workload.Mining, d.Assigned.Kind == workload.Parked && d.Reason.Code == workload.CodeStartFailed:
 		return d.Failed
@@ -114,25 +112,25 @@ func (d Device) Failing(wall workload.Instant) *Failure {
 	return nil
 }
 
-// steadyRun is how long a miner runs whose command line is right.
-const steadyRun = 60_000
+// steadyRunMillis is how many milliseconds a miner with a correct command line runs at least.
+const steadyRunMillis = 60_000
 
-// parkedBroken reports whether a plan has parked a device whose miner never got to run well.
-// Parking mends nothing, and the failure may be the very reason for it.
+// parkedBroken reports whether a plan has parked a device whose miner never ran well. Parking repairs
+// nothing, and the failure may be the reason for it.
 func (d Device) parkedBroken(wall workload.Instant) bool {
 	f := d.Failed
-	return d.Assigned.Kind == workload.Parked && d.Reason.Code != workload.CodeOverride && wall-f.At < healed &&
-		(d.Failures > 1 || (f.Kind == EventExited && f.Again == 0 && f.Ran < steadyRun))
+	return d.Assigned.Kind == workload.Parked && d.Reason.Code != workload.CodeOverride && wall-f.At < minerRecoveryMillis &&
+		(d.Failures > 1 || (f.Kind == EventExited && f.Again == 0 && f.Ran < steadyRunMillis))
 }
 
-// Looping reports whether a failure is worth a person's look: it is not the first in a
-// row, another try changes nothing, or none will come.
+// Looping reports whether a failure needs a person's attention: it has repeated, a retry would not
+// help, or no retry will come.
 func (d Device) Looping(wall workload.Instant) bool {
 	f := d.Failing(wall)
 	return f != nil && (d.Failures > 1 || f.Refused != "" || d.parkedBroken(wall))
 }
 
-// Reason names a failure, the n-th in a row, with what is known of it.
+// Reason describes the n-th failure in a row.
 func (f *Failure) Reason(n int) workload.Reason {
 	var code workload.Code
 	switch {
@@ -161,7 +159,7 @@ func (f *Failure) Reason(n int) workload.Reason {
 	return workload.Why(code, figures...)
 }
 
-// tellsUsed reports whether some event says what a job used.
-func (c *WorkloadsReported) tellsUsed() bool {
+// hasUsage reports whether an event carries a job's resource usage.
+func (c *WorkloadsReported) hasUsage() bool {
 	return slices.ContainsFunc(c.Events, func(e WorkloadEvent) bool { return e.Used != nil })
 }

@@ -19,7 +19,7 @@ type FleetUnwatched struct {
 // the state keeps it until the node has reported on it.
 type Gap struct {
 	From workload.Instant  `json:"from"`
-	To   workload.Instant  `json:"to,omitempty"` // 0 while it lasts
+	To   workload.Instant  `json:"to,omitempty"` // It is 0 while the gap lasts.
 	Site workload.SiteName `json:"site,omitempty"`
 	// Grants are the orders that the node may have worked on. Later ones cannot have reached it.
 	Grants []Grant `json:"grants,omitempty"`
@@ -68,7 +68,7 @@ func (s *State) applyUnwatched() Result {
 	return Result{}
 }
 
-// startGaps gives a gap to the devices that are silent when the cluster is raised.
+// startGaps opens a gap for each device that is silent when the cluster's version is raised.
 func (s *State) startGaps() {
 	for _, id := range s.DeviceIDs() {
 		if d := s.Devices.At(id); s.Measures() && d.Use.Kind == workload.Unknown && !d.inGap() {

@@ -8,30 +8,30 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// MinersHanded tells what miners have really handed in to their pools. The state keeps none
-// of it: the books explain by it why a pool paid less or more than was mined.
+// MinersHanded reports the work that miners delivered to their pools. The state keeps none of it. The
+// books use it to explain why a pool paid more or less than expected.
 type MinersHanded struct {
 	Miners []MinerHanded `json:"miners"`
 }
 
-// MinerHanded is one device while it did one thing. Hashrates are means in milli-hashes/s,
-// after the fees of pool and developer.
+// MinerHanded is the work of one device during one use. Hashrates are means in milli-hashes/s, after
+// pool and developer fees.
 type MinerHanded struct {
 	Device workload.DeviceID `json:"d"`
 	Coin   workload.CoinName `json:"c"`
 	Pool   workload.PoolName `json:"p"`
-	Millis int64             `json:"ms"`          // by the market clock
-	Hash   int64             `json:"h"`           // as the accounts counted
-	Real   int64             `json:"r,omitempty"` // as the miner computed; 0: it does not tell
-	// Shares that the pool took and refused, stale ones among these.
+	Millis int64             `json:"ms"`          // It uses the market clock.
+	Hash   int64             `json:"h"`           // It is the booked hashrate.
+	Real   int64             `json:"r,omitempty"` // It is the miner's own figure, or 0 if unknown.
+	// Accepted and Rejected count shares. Stale shares count as rejected.
 	Accepted int64 `json:"a,omitempty"`
 	Rejected int64 `json:"x,omitempty"`
 }
 
-// MostHanded bounds one command.
+// MostHanded is the maximum number of miners in one command.
 const MostHanded = 5000
 
-func (s *State) applyHanded(c MinersHanded) Result {
+func (s *State) applyDeliveredWork(c MinersHanded) Result {
 	if len(c.Miners) > MostHanded {
 		return refuse(workload.Errorf(workload.Invalid, "%d miners are more than the %d of one command", len(c.Miners), MostHanded))
 	}
@@ -43,7 +43,7 @@ func (s *State) applyHanded(c MinersHanded) Result {
 	if s.memo.sheet == nil {
 		return Result{}
 	}
-	// It is told soon after the hour that it is of.
+	// The report arrives soon after the hour that it covers.
 	hour := s.At - workload.HourMillis/2
 	hour -= hour % workload.HourMillis
 	for _, m := range c.Miners {

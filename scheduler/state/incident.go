@@ -7,34 +7,33 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Incident is what the log keeps of something that is broken: since when it is, and who
-// sees to it. What is broken the leader finds out anew each time it is asked.
+// Incident is the logged part of an incident: its start and its owner. The leader derives the details
+// again for each request.
 type Incident struct {
 	Key   string           `json:"key"`
-	Since workload.Instant `json:"since"` // market clock
-	// Owner is the person who sees to it; empty: nobody has said so.
+	Since workload.Instant `json:"since"` // It uses the market clock.
+	// Owner is the person who handles the incident, or empty if nobody has taken it.
 	Owner string           `json:"owner,omitempty"`
 	Note  string           `json:"note,omitempty"`
-	Taken workload.Instant `json:"taken,omitempty"` // market clock
+	Taken workload.Instant `json:"taken,omitempty"` // It uses the market clock.
 }
 
-// IncidentsChanged tells which incidents have begun and which are over.
+// IncidentsChanged lists the incidents that have begun or ended.
 type IncidentsChanged struct {
 	Begun []string `json:"begun,omitempty"`
 	Ended []string `json:"ended,omitempty"`
-	// Outbox changes what people were told, and are still to be told.
+	// Outbox updates the sent and pending notifications.
 	Outbox *OutboxChanged `json:"outbox,omitempty" since:"11"`
 }
 
-// IncidentTaken is a person's word that they see to an incident, or that its owner no
-// longer does.
+// IncidentTaken makes the actor the owner of an incident. With Drop it removes the owner.
 type IncidentTaken struct {
 	Key  string `json:"key"`
 	Note string `json:"note,omitempty"`
 	Drop bool   `json:"drop,omitempty"`
 }
 
-// Incident returns what the log has of an incident.
+// Incident returns the logged incident with a key.
 func (s *State) Incident(key string) (Incident, bool) {
 	i, ok := s.incidentAt(key)
 	if !ok {
@@ -66,8 +65,8 @@ func (s *State) applyIncidents(c IncidentsChanged) Result {
 	return Result{}
 }
 
-// applyTaken refuses to take an incident from its owner: of two who reach for it at once
-// one hears that the other has it.
+// applyTaken refuses to take an incident from its owner. If two people take it at once, the second
+// learns that the first has it.
 func (s *State) applyTaken(c IncidentTaken, actor string) Result {
 	at, known := s.incidentAt(c.Key)
 	i := Incident{Key: c.Key, Since: s.At}

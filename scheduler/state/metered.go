@@ -2,8 +2,8 @@ package state
 
 import "github.com/sluice-project/sluice/workload"
 
-// PowerMetered tells what sites and halls drew. The state keeps none of it: it stands in the
-// history, and proofs are made of it.
+// PowerMetered reports the draw of sites and halls. The state keeps none of it. Proofs read it from the
+// history.
 type PowerMetered struct {
 	Spans []Span `json:"spans"`
 }
@@ -12,7 +12,7 @@ type PowerMetered struct {
 type Place struct {
 	Site  workload.SiteName `json:"site"`
 	Hall  workload.HallName `json:"hall,omitempty"`
-	Group string            `json:"group,omitempty"` // "target NAME" or "transformer NAME"
+	Group string            `json:"group,omitempty"` // It is "target NAME" or "transformer NAME".
 }
 
 // Count says how many devices a Target counts, and how many of them serve its use.
@@ -27,18 +27,19 @@ type Span struct {
 	Place
 	From   workload.Instant `json:"from"`
 	Millis int64            `json:"ms"`
-	Low    int64            `json:"low"` // watts
+	Low    int64            `json:"low"` // Low and High are in watts.
 	High   int64            `json:"high"`
-	// Rise is the most that the draw stood above the lowest of the minute before; 0 where no ramp holds.
+	// Rise is the largest excess over the lowest draw of the preceding minute. It is 0 without a ramp
+	// limit.
 	Rise int64 `json:"rise,omitempty"`
-	// WattMillis is the energy. Nobody measured the part Estimated; miners drew the part
-	// Mining, and those with a pool the part Pooled.
+	// WattMillis is the energy. Estimated is the part that nobody measured, Mining the part that miners
+	// drew, and Pooled the part that miners with a pool drew.
 	WattMillis int64  `json:"wm"`
 	Estimated  int64  `json:"estimated,omitempty"`
 	Mining     int64  `json:"mining,omitempty"`
 	Pooled     int64  `json:"pooled,omitempty"`
 	Source     Source `json:"source,omitempty"`
-	Count             // at the place of a Target; the same throughout the span
+	Count             // It is set for a Target's place, and is constant during the span.
 }
 
 // Until is the end of the span.
@@ -48,7 +49,7 @@ func (s Span) Until() workload.Instant { return s.From + workload.Instant(s.Mill
 type Source int
 
 const (
-	FromDevices   Source = iota // their own figures, times the PUE
-	FromMeter                   // the site's meter, by a Signal
-	FromSimulated               // devices, of which some are simulated
+	FromDevices   Source = iota // The draw is the devices' own figures, times the PUE.
+	FromMeter                   // A Signal read the site's meter.
+	FromSimulated               // The draw comes from devices, some of them simulated.
 )

@@ -8,15 +8,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Order is a person's last word on one Override. It is in force from the entry on that gave
-// it: a grid that calls does not wait for etcd. An order that was taken back stays, so that no
-// older word revives it.
+// Order is a person's latest instruction for one Override. It takes effect with its log entry, because
+// a grid call cannot wait for etcd. A withdrawn order is kept, so that no older instruction revives it.
 type Order struct {
 	Name string `json:"name"`
-	// Override is the document as ordered; nil: it was taken back.
+	// Override is the ordered document, or nil if the order was withdrawn.
 	Override *config.Override `json:"override,omitempty"`
-	Index    uint64           `json:"index"` // of the entry that gave it
-	At       workload.Instant `json:"at"`    // real clock of the server that was asked
+	Index    uint64           `json:"index"` // It is the log index of the order.
+	At       workload.Instant `json:"at"`    // It uses the real clock of the server that got the request.
 	Actor    string           `json:"actor"`
 	Comment  string           `json:"comment,omitempty"`
 	// Basis is the revision of the store that the log had when the order was given.
@@ -27,10 +26,10 @@ type Order struct {
 	Posted bool `json:"posted,omitempty"`
 }
 
-// Key is the document's.
+// Key returns the key of the order's document.
 func (o Order) Key() config.Key { return config.Key{Kind: config.KindOverride, Name: o.Name} }
 
-// Edit makes the order in a policy.
+// Edit returns the policy edit that applies the order.
 func (o Order) Edit() config.Edit { return edit(o.Name, o.Override) }
 
 func edit(name string, o *config.Override) config.Edit {
@@ -44,61 +43,59 @@ func edit(name string, o *config.Override) config.Edit {
 type OrdersGiven struct {
 	Orders  []GivenOrder `json:"orders"`
 	Comment string       `json:"comment,omitempty"`
-	// Check refuses the orders where the log has another revision of the store; 0 =
-	// whatever it has.
+	// Check, unless 0, is the store revision that the log must have for the orders to be accepted.
 	Check int64 `json:"check,omitempty"`
-	// After refuses them where another entry gave the newest order; nil = whichever did.
+	// After, unless nil, is the log index that the newest existing order must have.
 	After *uint64 `json:"after,omitempty" since:"11"`
 }
 
-// GivenOrder is one of them. Without an Override the document is taken back.
+// GivenOrder sets one Override, or withdraws it if Override is nil.
 type GivenOrder struct {
 	Name     string           `json:"name"`
 	Override *config.Override `json:"override,omitempty"`
 }
 
-// TakenOrder is a word on an Override that came through the store.
+// TakenOrder is an order that arrived through the policy store.
 type TakenOrder struct {
 	Name     string           `json:"name"`
-	Override *config.Override `json:"override,omitempty"` // nil: it is taken back
-	// Seen is an entry of the log that is older than the word.
+	Override *config.Override `json:"override,omitempty"` // It is nil for a withdrawal.
+	// Seen is a log index that precedes the order.
 	Seen    uint64           `json:"seen,omitempty"`
 	At      workload.Instant `json:"at,omitempty"`
-	Actor   string           `json:"actor,omitempty"` // empty: somebody wrote it by hand
+	Actor   string           `json:"actor,omitempty"` // It is empty if somebody edited the store by hand.
 	Comment string           `json:"comment,omitempty"`
 }
 
-// OrdersStored forgets orders; the store's Overrides of their names count again, if it has any.
+// OrdersStored deletes orders. Any Overrides of the same names in the store then apply again.
 type OrdersStored struct {
 	Orders []StoredOrder `json:"orders"`
 }
 
-// StoredOrder names an order by its document and the entry that gave it, since a newer
-// one may have taken its place.
+// StoredOrder identifies an order by name and log index, since a newer one may have replaced it.
 type StoredOrder struct {
 	Name  string `json:"name"`
 	Index uint64 `json:"index"`
 }
 
-// Edition tells policies in force apart: two that have one edition are the same. The
-// revision alone does not, as orders come between revisions.
+// Edition identifies the policy in force: equal editions mean equal policies. The revision alone does
+// not suffice, as orders arrive between revisions.
 type Edition struct {
 	Revision int64
-	Order    uint64 // the entry that gave the newest order
+	Order    uint64 // It is the log index of the newest order.
 }
 
 // Number is the revision that people see and check. It grows with every document and order.
 func (e Edition) Number() int64 { return e.Revision + int64(e.Order) }
 
-// Edition is that of the policy in force.
+// Edition returns the edition of the policy in force.
 func (s *State) Edition() Edition { return Edition{s.Revision, s.newestOrder} }
 
-// Overtaken refuses a change that was planned against another edition of the policy.
+// Overtaken returns the error for a change that was planned against another edition of the policy.
 func Overtaken(number int64) *workload.Error {
 	return workload.Errorf(workload.Conflict, "the policy changed after revision %d", number).Hint("plan again against the policy of now")
 }
 
-// Order returns a person's last word on an Override.
+// Order returns the latest order for an Override.
 func (s *State) Order(name string) (Order, bool) {
 	i, ok := s.orderAt(name)
 	if !ok {
@@ -146,10 +143,10 @@ func (s *State) applyOrders(c OrdersGiven, actor string, at workload.Instant) Re
 	return Result{}
 }
 
-// takeOrders enters the words that came through the store. An order that may be newer than a
-// word stands. Among themselves the store has ordered the words already, though none of them
-// revives an order without having seen its end.
-func (s *State) takeOrders(words []TakenOrder) {
+// applyPostedOrders applies the orders that arrived through the store. An existing order that may be newer
+// wins. The store has already sequenced its own orders, but none may undo a withdrawal that it has not
+// seen.
+func (s *State) applyPostedOrders(words []TakenOrder) {
 	var orders []Order
 	for _, w := range words {
 		if old, _ := s.Order(w.Name); old.Index <= w.Seen || (old.Posted && old.Override != nil) {
@@ -161,7 +158,7 @@ func (s *State) takeOrders(words []TakenOrder) {
 	}
 }
 
-// putOrders enters orders of different names in the place of those before.
+// putOrders adds orders, or replaces those of the same names. The names must be distinct.
 func (s *State) putOrders(orders []Order) {
 	all := slices.Clone(s.Orders)
 	for _, o := range orders {
@@ -175,7 +172,7 @@ func (s *State) putOrders(orders []Order) {
 	s.setOrders(all)
 }
 
-// setOrders also notes the newest, which every session asks for at every change.
+// setOrders stores the orders and caches the newest index, which every session reads at every change.
 func (s *State) setOrders(orders []Order) {
 	s.Orders, s.newestOrder = orders, 0
 	for _, o := range orders {
@@ -215,7 +212,7 @@ func (s *State) Stored() *config.Set {
 	return s.Policy.With(edits...)
 }
 
-// underOrders is the policy in force where the store holds these documents.
+// underOrders applies the orders on top of the stored documents, and returns the policy in force.
 func (s *State) underOrders(stored *config.Set) *config.Set {
 	if len(s.Orders) == 0 {
 		return stored
@@ -230,8 +227,8 @@ func (s *State) underOrders(stored *config.Set) *config.Set {
 	return stored.With(edits...)
 }
 
-// reviveOrders forgets what revision the orders rest on: the store that the new
-// cluster finds may count from the beginning.
+// reviveOrders clears the revision that each order is based on, because the store of a restored cluster
+// may count its revisions from the start.
 func (s *State) reviveOrders() {
 	s.Orders = slices.Clone(s.Orders)
 	for i := range s.Orders {

@@ -6,14 +6,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Outbox lets a new leader go on with the messages of the former one. All instants in it are of
-// the real clock. Its maps are replaced, never edited.
+// Outbox lets a new leader continue the notifications of the previous one. Its instants use the real
+// clock. Its maps are replaced, never edited.
 type Outbox struct {
-	Matters map[string]Matter `json:"matters,omitempty"` // by the key of the incident or order
-	Routes  map[string]Route  `json:"routes,omitempty"`  // by the digest of their address
+	Matters map[string]Matter `json:"matters,omitempty"` // The key is that of the incident or order.
+	Routes  map[string]Route  `json:"routes,omitempty"`  // The key is the digest of the address.
 }
 
-// Matter is an incident or an order, from its first sight until every route has heard of its end.
+// Matter tracks an incident or an order from its detection until every route was notified of its end.
 type Matter struct {
 	About string `json:"about"`
 	Title string `json:"title"`
@@ -21,30 +21,30 @@ type Matter struct {
 	Next  string `json:"next,omitempty"`
 
 	Stand   Stand            `json:"stand"`
-	Changed workload.Instant `json:"changed"` // when it came to stand so
-	// Ripe: it has lasted long enough to be told, or a message has named it.
+	Changed workload.Instant `json:"changed"` // It is when the status last changed.
+	// Ripe says that the alert has lasted long enough to be sent, or that a message has named it.
 	Ripe bool `json:"ripe,omitempty"`
-	// Told is the newest stand that each route has taken.
+	// Told holds the newest status that each route has received.
 	Told map[string]Stand `json:"told,omitempty"`
 }
 
-// Stand is one step in the life of a matter. A route hears of each stand once.
+// Stand is one status of an alert. A route is notified of each status once.
 type Stand struct {
 	Began workload.Instant `json:"began"`
-	By    string           `json:"by,omitempty"`    // who sees to it
-	Again int              `json:"again,omitempty"` // counts the reminders
+	By    string           `json:"by,omitempty"`    // It is the owner.
+	Again int              `json:"again,omitempty"` // It counts the reminders.
 	Over  bool             `json:"over,omitempty"`
 }
 
-// Route is how far one receiver has been served.
+// Route is the delivery progress of one receiver.
 type Route struct {
-	Sent workload.Instant `json:"sent,omitempty"` // its newest message
-	// Job is the newest job whose end it has heard of, Ended that end by the market clock.
+	Sent workload.Instant `json:"sent,omitempty"` // It is the time of the newest message.
+	// Job is the newest job whose end was sent to the receiver. Ended is that end in market time.
 	Job   workload.JobID   `json:"job,omitempty"`
 	Ended workload.Instant `json:"ended,omitempty"`
 }
 
-// OutboxChanged replaces entries; nil removes one.
+// OutboxChanged replaces entries of the outbox. A nil value removes its entry.
 type OutboxChanged struct {
 	Matters map[string]*Matter `json:"matters,omitempty"`
 	Routes  map[string]*Route  `json:"routes,omitempty"`
@@ -52,17 +52,17 @@ type OutboxChanged struct {
 
 // With returns the outbox after a change.
 func (o Outbox) With(c OutboxChanged) Outbox {
-	return Outbox{Matters: replaced(o.Matters, c.Matters), Routes: replaced(o.Routes, c.Routes)}
+	return Outbox{Matters: withChanges(o.Matters, c.Matters), Routes: withChanges(o.Routes, c.Routes)}
 }
 
-// replaced returns nil for an empty result, as a state that was loaded has it.
-func replaced[V any](old map[string]V, news map[string]*V) map[string]V {
+// withChanges returns a map with changes applied. An empty result is nil, as in a state that was loaded.
+func withChanges[V any](old map[string]V, news map[string]*V) map[string]V {
 	if len(news) == 0 {
 		return old
 	}
 	out := make(map[string]V, len(old)+len(news))
 	maps.Copy(out, old)
-	for key, v := range news { // each key stands alone: order does not matter
+	for key, v := range news { // Entries are independent, so order does not matter.
 		if v == nil {
 			delete(out, key)
 		} else {

@@ -17,7 +17,7 @@ func TestAPlanThatParksHidesNoCrash(t *testing.T) {
 		"once at once":          {workload.CodeDwell, 1, 50, 60_000, true},
 		"once after a good run": {workload.CodeDwell, 1, 3_600_000, 60_000, false},
 		"parked by a person":    {workload.CodeOverride, 2, 50, 60_000, false},
-		"long ago":              {workload.CodeDwell, 2, 50, healed, false},
+		"long ago":              {workload.CodeDwell, 2, 50, minerRecoveryMillis, false},
 	} {
 		parked := workload.Use{Kind: workload.Parked}
 		d := Device{Use: parked, Assigned: parked, Reason: workload.Why(c.why), Failures: c.failures, Failed: &Failure{Kind: EventExited, At: 1, Quit: workload.Quit{Ran: c.ran}}}

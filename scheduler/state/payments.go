@@ -6,22 +6,22 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// PaymentsTold are coins that came in, as pools and wallets tell. The state keeps none of
-// them: they are for the books, which know them by their transactions.
+// PaymentsTold lists incoming coins that pools and wallets report. The state keeps none of them. They
+// are for the books, which identify them by transaction.
 type PaymentsTold struct {
 	Payments []ledger.Payment `json:"payments"`
-	// Undo takes an earlier import back, in the same step.
+	// Undo reverts an earlier import in the same step.
 	Undo *ImportUndone `json:"undo,omitempty" since:"11"`
 }
 
-// ImportUndone says that the payments of an import count no more.
+// ImportUndone reverts the payments of an import.
 type ImportUndone struct {
 	ID      string `json:"id"`
-	File    string `json:"file"` // for the trail
+	File    string `json:"file"` // The audit trail shows it.
 	Because string `json:"because,omitempty"`
 }
 
-// MostPayments bounds one command.
+// MostPayments is the maximum number of payments in one command.
 const MostPayments = 2000
 
 func (s *State) applyPayments(c PaymentsTold, by string) Result {
@@ -49,8 +49,8 @@ func (s *State) applyPayments(c PaymentsTold, by string) Result {
 	return Result{}
 }
 
-// notePrice tells the books what a coin is worth now, as far as a fresh quote tells.
-func (s *State) notePrice(coin workload.CoinName) {
+// recordPrice passes a coin's current price to the books, if a fresh quote exists.
+func (s *State) recordPrice(coin workload.CoinName) {
 	c := s.Policy.Coin(coin)
 	if s.memo.sheet == nil || c == nil || c.Price == nil {
 		return

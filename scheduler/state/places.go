@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// NodePlaced is an admin's word that a node may register at a place. An empty hall stands for
+// NodePlaced is an admin's permission for a node to register at a site and hall. An empty hall allows
 // any hall of the site.
 type NodePlaced struct {
 	Node workload.NodeID   `json:"node"`
@@ -25,23 +25,23 @@ func (s *State) applyPlaced(c NodePlaced) Result {
 	case c.Site == "":
 		return refuse(workload.Errorf(workload.Invalid, "site: is missing"))
 	}
-	placed := map[workload.NodeID]NodePlaced{} // views share the old one
+	placed := map[workload.NodeID]NodePlaced{} // Views share the old map.
 	maps.Copy(placed, s.Placed)
 	placed[c.Node], s.Placed = c, placed
 	return Result{}
 }
 
-// arrive forgets an admin's word once the node stands where it says.
-func (s *State) arrive(c NodeRegistered) {
+// clearMovePermission deletes an admin's permission once the node has registered at that location.
+func (s *State) clearMovePermission(c NodeRegistered) {
 	if p, told := s.Placed[c.Node]; told && p.covers(c) {
 		s.Placed = maps.Clone(s.Placed)
 		delete(s.Placed, c.Node)
 	}
 }
 
-// MayStand refuses a node that names another site or hall than it had, or than an admin gave it:
-// its place decides its tariff, its bans and the jobs that it gets. A node whose token named no
-// place chooses once.
+// MayStand refuses a node that names a site or hall other than its last one, or the one that an admin
+// allowed. The location decides the node's tariff, bans and jobs. A node whose token named no location
+// chooses one at its first registration.
 func (s *State) MayStand(c NodeRegistered) error {
 	old, known := s.Nodes.Get(c.Node)
 	p, told := s.Placed[c.Node]
@@ -55,11 +55,11 @@ func (s *State) MayStand(c NodeRegistered) error {
 	if c.Hall != "" {
 		move += " --hall " + string(c.Hall)
 	}
-	return workload.Errorf(workload.Conflict, "node %s belongs in %s, and its agent says %s", c.Node, placeWords(p.Site, p.Hall), placeWords(c.Site, c.Hall)).
+	return workload.Errorf(workload.Conflict, "node %s belongs in %s, and its agent says %s", c.Node, formatLocation(p.Site, p.Hall), formatLocation(c.Site, c.Hall)).
 		Hint("correct --site and --hall of the agent; if the node has moved, an admin types: %s", move)
 }
 
-func placeWords(site workload.SiteName, hall workload.HallName) string {
+func formatLocation(site workload.SiteName, hall workload.HallName) string {
 	if hall == "" {
 		return "site " + string(site)
 	}

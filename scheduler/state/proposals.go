@@ -7,47 +7,47 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// ChangeProposed is a change of policy that waits for another person, as it was previewed.
+// ChangeProposed is a previewed policy change that needs a second person's approval.
 type ChangeProposed struct {
 	Document string   `json:"document,omitempty"`
 	File     string   `json:"file,omitempty"`
-	Delete   []string `json:"delete,omitempty"` // Kind/name
+	Delete   []string `json:"delete,omitempty"` // Each has the form Kind/name.
 	Comment  string   `json:"comment,omitempty"`
-	// Changes are what it changes, and Digest stands for the documents before and after:
-	// where another comes out, the policy has moved on.
+	// Changes lists the differences. Digest covers the documents before and after, so another digest
+	// means that the policy has changed since.
 	Changes  []config.Change  `json:"changes"`
 	Digest   string           `json:"digest"`
 	Foreseen *config.Foreseen `json:"foreseen,omitempty"`
-	Life     workload.Instant `json:"life"` // how long it waits, in milliseconds
+	Life     workload.Instant `json:"life"` // It is the time to expiry in milliseconds.
 }
 
-// Proposal is one that waits. Its ID is the entry of the log that brought it.
+// Proposal is a pending change. Its ID is the index of its log entry.
 type Proposal struct {
 	ChangeProposed
 	ID      uint64           `json:"id"`
 	By      string           `json:"by"`
-	At      workload.Instant `json:"at"` // real clock, as all below
+	At      workload.Instant `json:"at"` // All times use the real clock.
 	Expires workload.Instant `json:"expires"`
-	// Approved is who did, at ApprovedAt: the policy store is being told.
+	// Approved is the person who approved it, at ApprovedAt. The change is then being stored.
 	Approved   string           `json:"approved,omitempty"`
 	ApprovedAt workload.Instant `json:"approved_at,omitempty"`
 }
 
-// ProposalJudged is a person's word on a proposal.
+// ProposalJudged is a person's decision on a proposal.
 type ProposalJudged struct {
 	ID      uint64 `json:"id"`
-	Approve bool   `json:"approve,omitempty"` // else it is rejected, or taken back by who made it
-	Stored  bool   `json:"stored,omitempty"`  // it was approved, and the policy store has it
+	Approve bool   `json:"approve,omitempty"` // False rejects it, or withdraws it for its author.
+	Stored  bool   `json:"stored,omitempty"`  // The policy store now has the approved change.
 	Why     string `json:"why,omitempty"`
 }
 
 const (
 	maxProposals = 100
-	// storing is how long an approved change may be on its way into the policy store.
-	storing = 60_000
+	// storeTimeoutMillis is how many milliseconds an approved change may take to reach the policy store.
+	storeTimeoutMillis = 60_000
 )
 
-// Proposal finds a change that waits.
+// Proposal returns a pending proposal.
 func (s *State) Proposal(id uint64) (Proposal, bool) {
 	i := slices.IndexFunc(s.Proposals, func(p Proposal) bool { return p.ID == id && p.Expires > s.Wall })
 	if i < 0 {
@@ -71,7 +71,7 @@ func (s *State) applyProposed(c ChangeProposed, by string) Result {
 	return Result{}
 }
 
-func (s *State) applyJudged(c ProposalJudged, by string) Result {
+func (s *State) applyProposalDecision(c ProposalJudged, by string) Result {
 	p, waits := s.Proposal(c.ID)
 	if !waits {
 		return refuse(workload.Errorf(workload.NotFound, "no change %d waits", c.ID).Hint("sluice policy proposals"))
@@ -88,7 +88,7 @@ func (s *State) applyJudged(c ProposalJudged, by string) Result {
 		p.Approved, p.ApprovedAt = by, s.Wall
 		s.Proposals = slices.Insert(others, i, p)
 		return Result{}
-	case p.Approved != "" && s.Wall < p.ApprovedAt+storing:
+	case p.Approved != "" && s.Wall < p.ApprovedAt+storeTimeoutMillis:
 		return refuse(workload.Errorf(workload.Conflict, "%s has approved change %d, and it is being stored", p.Approved, c.ID).Hint("sluice policy get shows the policy in force; revert from there"))
 	}
 	s.Proposals = others

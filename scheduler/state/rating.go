@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Rating is the one reckoning of a device. It adds the device's order and present use to what the
-// market knows of it. All draws are in watts at the meter.
+// Rating is the single source of a device's draw and hashrate. It adds the device's order and current
+// use to the market's rating. All draws are in watts at the meter.
 type Rating struct {
 	market.Rating
 	device *Device

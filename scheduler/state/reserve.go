@@ -6,15 +6,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Reservation is the room that a server found for the window of a job.
+// Reservation lists the devices that a server found for a job's time window.
 type Reservation struct {
 	Devices []workload.DeviceID `json:"devices"`
 	// Before is the number of the first job that the server did not know of.
 	Before workload.JobID `json:"before"`
 }
 
-// reserve returns the GPUs of a submission that asks for a window. Of two reservations that were
-// checked side by side it takes the first alone, as both may count on the same GPUs.
+// reserve returns the GPUs of a submission that asks for a time window. Of two reservations that were
+// checked concurrently it accepts only the first, as both may count on the same GPUs.
 func (s *State) reserve(c JobSubmitted) ([]workload.DeviceID, *workload.Error) {
 	switch {
 	case !c.Spec.Reserve:
@@ -37,8 +37,8 @@ func (s *State) ReservedSince(first workload.JobID) bool {
 	return false
 }
 
-// keepsWindow refuses a change of the terms on which a reservation was granted.
-func (j Job) keepsWindow(to workload.Spec) *workload.Error {
+// checkReservedTerms refuses a change of the terms on which a reservation was granted.
+func (j Job) checkReservedTerms(to workload.Spec) *workload.Error {
 	was := j.Spec
 	if j.Reserved == nil || (to.Tenant == was.Tenant && to.NotBefore == was.NotBefore && to.Limits.Time == was.Limits.Time &&
 		to.Value.Bid == was.Value.Bid && reflect.DeepEqual(to.Gang, was.Gang)) {

@@ -7,10 +7,10 @@ import (
 	"github.com/sluice-project/sluice/workload/training"
 )
 
-// lastWhole is the newest of some attempts that has a whole checkpoint. An attempt in which fewer
-// nodes have saved than in an earlier one was stopped before the others had their shards.
-func lastWhole(attempts []Attempt) (whole Attempt, found bool) {
-	need, all := 1, false // so many nodes have saved; all of their gang
+// lastCompleteCheckpoint returns the newest attempt with a complete checkpoint. If fewer nodes saved than in an
+// earlier attempt, the attempt was stopped before the others had written their shards.
+func lastCompleteCheckpoint(attempts []Attempt) (whole Attempt, found bool) {
+	need, all := 1, false // They say how many nodes saved last, and whether that was the whole gang.
 	for _, a := range attempts {
 		if len(a.Saves) == 0 {
 			continue
@@ -23,15 +23,15 @@ func lastWhole(attempts []Attempt) (whole Attempt, found bool) {
 	return whole, found
 }
 
-// Resume is the checkpoint that the newest attempt goes on from. It follows from attempts that are
-// over, so every node gets the same answer whenever it asks. It is nil where the log knows less than
-// the checkpoint directory, and for a job on one node, which nobody can disagree with.
+// Resume returns the checkpoint from which the newest attempt continues. It depends only on ended
+// attempts, so every node always gets the same answer. It is nil if the log knows less than the
+// checkpoint directory, and for a job on one node, which needs no agreement.
 func (j Job) Resume() *workload.Resume {
 	if len(j.Attempts) < 2 || j.Spec.Checkpoint.Dir == "" || !slices.ContainsFunc(j.Attempts, Attempt.spansNodes) {
 		return nil
 	}
 	r := &workload.Resume{First: j.Attempts[0].Epoch}
-	a, found := lastWhole(j.Attempts[:len(j.Attempts)-1])
+	a, found := lastCompleteCheckpoint(j.Attempts[:len(j.Attempts)-1])
 	if !found && j.Attempts[0].Number > 1 {
 		return nil
 	}

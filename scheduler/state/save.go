@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// Save writes the whole state; equal states give equal bytes. They are those of encoding/json,
-// which would hold all of them at once and several times: a table goes out entry by entry.
+// Save writes the whole state. Equal states give equal bytes, the same as encoding/json would write. It
+// streams tables entry by entry, because encoding/json would hold several copies of the output.
 func (s *State) Save(w io.Writer) error {
 	out := bufio.NewWriterSize(w, 64<<10)
 	v := reflect.ValueOf(s).Elem()
@@ -20,20 +20,20 @@ func (s *State) Save(w io.Writer) error {
 	for i := range v.NumField() {
 		f := v.Type().Field(i)
 		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if !f.IsExported() || name == "-" || (strings.Contains(options, "omitempty") && empty(v.Field(i))) || (strings.Contains(options, "omitzero") && v.Field(i).IsZero()) {
+		if !f.IsExported() || name == "-" || (strings.Contains(options, "omitempty") && isEmpty(v.Field(i))) || (strings.Contains(options, "omitzero") && v.Field(i).IsZero()) {
 			continue
 		}
 		fmt.Fprintf(out, "%s%q:", next, name)
 		next = ","
-		if err := put(out, v.Field(i).Interface()); err != nil {
+		if err := writeJSON(out, v.Field(i).Interface()); err != nil {
 			return err
 		}
 	}
 	out.WriteString("}\n")
-	return out.Flush() // with the first error of any write
+	return out.Flush() // Flush returns the first error of any write.
 }
 
-func put(out *bufio.Writer, value any) error {
+func writeJSON(out *bufio.Writer, value any) error {
 	if t, ok := value.(interface{ stream(*bufio.Writer) error }); ok && !reflect.ValueOf(value).IsNil() {
 		return t.stream(out)
 	}
@@ -45,8 +45,7 @@ func put(out *bufio.Writer, value any) error {
 	return err
 }
 
-// stream writes what MarshalJSON returns. A map's keys are in the order of their texts there,
-// also where they are numbers.
+// stream writes the same bytes as MarshalJSON, which sorts keys as text even if they are numbers.
 func (t *Table[K, V]) stream(out *bufio.Writer) error {
 	type entry struct {
 		text string
@@ -87,8 +86,8 @@ func (t *Table[K, V]) stream(out *bufio.Writer) error {
 	return out.WriteByte('}')
 }
 
-// empty is what omitempty leaves out.
-func empty(v reflect.Value) bool {
+// isEmpty reports whether omitempty omits a value.
+func isEmpty(v reflect.Value) bool {
 	switch v.Kind() {
 	case reflect.Map, reflect.Slice, reflect.String:
 		return v.Len() == 0

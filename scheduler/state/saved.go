@@ -39,7 +39,7 @@ func (a Attempt) Acknowledged() (Save, bool) {
 
 // Checkpoint is the newest whole checkpoint of a job and the number of its attempt.
 func (j Job) Checkpoint() (Save, int, bool) {
-	a, _ := lastWhole(j.Attempts)
+	a, _ := lastCompleteCheckpoint(j.Attempts)
 	s, ok := a.Acknowledged()
 	return s, a.Number, ok
 }
@@ -181,7 +181,7 @@ func (s *State) bookLoss(j *Job, a *Attempt) {
 	l := *a.Lost
 	l.Money = market.Bid(s.Policy, j.Spec).Over(l.DeviceMillis, workload.Up)
 	a.Lost = &l
-	s.enterLoss(j, a, l)
+	s.bookLostWork(j, a, l)
 	j.Lost.DeviceMillis += l.DeviceMillis
 	j.Lost.Money += l.Money
 	if l.DeviceMillis > 0 {

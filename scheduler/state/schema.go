@@ -66,13 +66,13 @@ func (c Command) newField() bool {
 		return c.Policy.Batch != 0 || c.Policy.Over != nil || c.Policy.Words != nil || docs.Guards() || docs.ChecksByCoin() || docs.CountsCoins() ||
 			docs.Cluster().SecondCloser || docs.ChoosesWords() || docs.ReadsSeries() || bindsUsers(docs)
 	case c.Node != nil:
-		return c.Node.Machine != workload.Machine{} || c.Node.Paces || seated(c.Node.Devices) || defying(c.Node.Devices)
+		return c.Node.Machine != workload.Machine{} || c.Node.Paces || anyHasPlacement(c.Node.Devices) || anyDisobeys(c.Node.Devices)
 	case c.Devices != nil:
-		return seated(c.Devices.Devices) || defying(c.Devices.Devices)
+		return anyHasPlacement(c.Devices.Devices) || anyDisobeys(c.Devices.Devices)
 	case c.Events != nil:
-		return c.Events.tellsUsed() || c.Events.tellsQuit()
+		return c.Events.hasUsage() || c.Events.hasFailureDetails()
 	case c.Quotes != nil:
-		return c.Quotes.Peaks != nil || c.Quotes.Promises != nil || c.Quotes.tellsUnknown()
+		return c.Quotes.Peaks != nil || c.Quotes.Promises != nil || c.Quotes.hasNewerFields()
 	case c.Plan != nil:
 		return c.Plan.paces()
 	case c.Cancel != nil:
@@ -186,7 +186,7 @@ func (s *State) applyRaise(c SchemaRaised) Result {
 	s.Book.Parted = true
 	s.refreshYields()
 	s.Book.CountWork()
-	s.noteTerms()
+	s.recordTerms()
 	s.startGaps()
 	return Result{}
 }

@@ -6,40 +6,39 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Secret is a value that jobs get by name, as the servers sealed it: the state, its
-// snapshots, the history and backups hold nothing else of it. Either a tenant has it,
-// for all its jobs, or a person, for those that they submit. With neither it is the policy's.
+// Secret is a value that jobs get by name. The state, snapshots, history and backups hold it only in
+// sealed form. It belongs to a tenant, for all its jobs, or to a person, for the jobs that they submit.
+// With neither it belongs to the policy.
 type Secret struct {
 	Name    string              `json:"name"`
 	Tenant  workload.TenantName `json:"tenant,omitempty"`
 	Person  string              `json:"person,omitempty"`
 	Sealed  []byte              `json:"sealed,omitempty"`
-	Version int64               `json:"version,omitempty"` // counts how often it was set
+	Version int64               `json:"version,omitempty"` // It counts how often the secret was set.
 	By      string              `json:"by,omitempty"`
-	At      workload.Instant    `json:"at,omitempty"` // real clock
+	At      workload.Instant    `json:"at,omitempty"` // It uses the real clock.
 }
 
-// Key is the secret's place among all: no tenant's and no person's name holds a slash
-// before the last one.
+// Key returns the secret's unique key. Only its last part, the person, can contain a slash.
 func (s Secret) Key() string { return string(s.Tenant) + "/" + s.Name + "/" + s.Person }
 
-// OfPolicy reports that documents name the secret, and no job gets it.
+// OfPolicy reports whether the secret is for policy documents. No job gets such a secret.
 func (s Secret) OfPolicy() bool { return s.Tenant == "" && s.Person == "" }
 
-// Changed is the command that gives the secret a sealed value, or removes it without one.
+// Changed returns the command that sets the secret's sealed value, or deletes the secret for nil.
 func (s Secret) Changed(sealed []byte) *SecretChanged {
 	return &SecretChanged{Name: s.Name, Tenant: s.Tenant, Person: s.Person, Policy: s.OfPolicy(), Sealed: sealed}
 }
 
-// SecretChanged sets a secret, or removes it where nothing is sealed.
+// SecretChanged sets a secret, or deletes it if Sealed is nil.
 type SecretChanged struct {
 	Name   string              `json:"name"`
 	Tenant workload.TenantName `json:"tenant,omitempty"`
 	Person string              `json:"person,omitempty"`
-	Policy bool                `json:"policy,omitempty" since:"11"` // instead of a tenant or a person
+	Policy bool                `json:"policy,omitempty" since:"11"` // It replaces Tenant and Person.
 	Sealed []byte              `json:"sealed,omitempty"`
-	// Over is the version in whose place it comes, of a value that was sealed anew: it
-	// must not undo one that was set meanwhile. 0 = whichever there is.
+	// Over is the version that a resealed value replaces, so that it cannot overwrite a newer value. 0
+	// replaces any version.
 	Over int64 `json:"over,omitempty"`
 }
 
@@ -59,7 +58,7 @@ func (s *State) applySecret(c SecretChanged, by string) Result {
 	case !known && len(s.Secrets) >= SecretsKept:
 		return refuse(workload.Errorf(workload.Exhausted, "the cluster has %d secrets, and keeps no more", SecretsKept).Hint("sluice secret delete NAME"))
 	}
-	secrets := maps.Clone(s.Secrets) // views share the old one
+	secrets := maps.Clone(s.Secrets) // Views share the old map.
 	switch {
 	case c.Sealed == nil:
 		delete(secrets, n.Key())
@@ -68,7 +67,7 @@ func (s *State) applySecret(c SecretChanged, by string) Result {
 		fallthrough
 	default:
 		n.Version = old.Version + 1
-		if c.Over != 0 { // the value is the same
+		if c.Over != 0 { // Resealing does not change the value.
 			n.Version, n.By, n.At = old.Version, old.By, old.At
 		}
 		secrets[n.Key()] = n
@@ -77,8 +76,7 @@ func (s *State) applySecret(c SecretChanged, by string) Result {
 	return Result{}
 }
 
-// SecretFor finds what a job gets by a name: its submitter's own secret, else that of its
-// tenant.
+// SecretFor returns the secret that a job gets for a name: its submitter's own, or else its tenant's.
 func (s *State) SecretFor(name string, tenant workload.TenantName, person string) (Secret, bool) {
 	if own, ok := s.Secrets[Secret{Name: name, Person: person}.Key()]; ok && person != "" {
 		return own, true

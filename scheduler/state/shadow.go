@@ -6,8 +6,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Shadow is the money of the second policy and of the policy in force, day by day. As a command it
-// brings the days that the leader has just decided.
+// Shadow holds the daily results of the second policy and of the policy in force. As a command it
+// carries the days that the leader has just replayed.
 type Shadow struct {
 	// Of is a digest of the Shadow document. Another document begins another record.
 	Of    string           `json:"of"`
@@ -28,11 +28,11 @@ type ShadowDay struct {
 type PlayedDay struct {
 	At        workload.Instant `json:"at"`
 	Revenue   workload.Money   `json:"revenue"`
-	Cost      workload.Money   `json:"energy"` // energy, with the day's share of demand charges and fixed parts
+	Cost      workload.Money   `json:"energy"` // It includes the day's share of demand and fixed charges.
 	WattHours int64            `json:"wh"`
-	Unpriced  int64            `json:"unpriced,omitempty"`  // hours
-	Estimated bool             `json:"estimated,omitempty"` // some prices of energy are
-	Binds     map[string]int64 `json:"binds,omitempty"`     // hours by limit
+	Unpriced  int64            `json:"unpriced,omitempty"`  // It counts hours.
+	Estimated bool             `json:"estimated,omitempty"` // Some energy prices are estimates.
+	Binds     map[string]int64 `json:"binds,omitempty"`     // It counts the hours in which each limit was binding.
 }
 
 // Totals converts a stored day. It keeps only the last lines, so only those can be read.
@@ -46,7 +46,7 @@ const shadowDaysKept = 366
 // applyShadow replaces the days of the record from the first new one on.
 func (s *State) applyShadow(c Shadow) Result {
 	if old := s.Shadow; old != nil && old.Of == c.Of {
-		if c.Until < old.Until { // of a leader that was deposed
+		if c.Until < old.Until { // The command comes from a deposed leader.
 			return refuse(workload.Errorf(workload.Conflict, "the record of the second policy has newer hours already"))
 		}
 		kept := slices.DeleteFunc(slices.Clone(old.Days), func(d ShadowDay) bool { return len(c.Days) > 0 && d.InForce.At >= c.Days[0].InForce.At })

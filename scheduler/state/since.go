@@ -16,8 +16,8 @@ type search func(reflect.Value) int
 
 var newestOfCommand = sync.OnceValue(func() search { return newestIn(reflect.TypeFor[Command](), map[reflect.Type]bool{}) })
 
-// grown is an old type with new values, which tells their version itself.
-type grown interface{ Since() int }
+// versioned is an old type that has gained new values. Each value reports its own version.
+type versioned interface{ Since() int }
 
 // newestIn builds the search for a type. It returns nil where the type holds no tagged field,
 // so a large plan costs nothing. Within names the types on the way here.
@@ -36,8 +36,8 @@ func newestIn(t reflect.Type, within map[reflect.Type]bool) search {
 			return version
 		})
 	}
-	if t.Kind() != reflect.Pointer && t.Implements(reflect.TypeFor[grown]()) {
-		return func(v reflect.Value) int { return v.Interface().(grown).Since() }
+	if t.Kind() != reflect.Pointer && t.Implements(reflect.TypeFor[versioned]()) {
+		return func(v reflect.Value) int { return v.Interface().(versioned).Since() }
 	}
 	switch t.Kind() {
 	case reflect.Pointer:
@@ -49,7 +49,7 @@ func newestIn(t reflect.Type, within map[reflect.Type]bool) search {
 		})
 	case reflect.Slice, reflect.Array, reflect.Map:
 		return through(newestIn(t.Elem(), within), func(v reflect.Value, of search) (version int) {
-			for _, element := range v.Seq2() { // the highest does not depend on the order
+			for _, element := range v.Seq2() { // The loop finds a maximum, so order does not matter.
 				version = max(version, of(element))
 			}
 			return version

@@ -357,7 +357,7 @@ func Load(r io.Reader) (*State, error) {
 		return nil, workload.Errorf(workload.Internal, "cannot read a snapshot of the state: %w", err)
 	}
 	for _, j := range s.Jobs.All() { // each by itself: order does not matter
-		j.Spec = sharing(j.Spec)
+		j.Spec = internSpec(j.Spec)
 		s.putJob(j)
 	}
 	s.setOrders(s.Orders)

@@ -14,37 +14,37 @@ import (
 type Strike struct {
 	Job     workload.JobID   `json:"job"`
 	Attempt int              `json:"attempt"`
-	At      workload.Instant `json:"at"` // real clock
+	At      workload.Instant `json:"at"` // It uses the real clock.
 	Ran     workload.Instant `json:"ran,omitempty"`
-	// Forgiven says that the job got this attempt back.
+	// Forgiven says that this attempt no longer counts among the job's failures.
 	Forgiven bool `json:"forgiven,omitempty"`
 }
 
 const (
-	// quickly is how soon after its start a failure is a strike, in milliseconds.
-	quickly = 60_000
-	// StrikeLife is the span within which strikes count together. A node stays closed for as
-	// long on suspicion, and a job keeps off a node that failed it.
+	// quickFailureMillis is the run time below which a failure is a strike.
+	quickFailureMillis = 60_000
+	// StrikeLife is the window within which strikes add up. A suspect node stays closed for the same
+	// time, and a job avoids a node on which it failed.
 	StrikeLife = 10 * time.Minute
 
 	strikesToClose = 3
-	provenToHold   = 2 // so many keep a node closed until it is resumed or rebooted
+	provenToHold   = 2 // This many proven strikes close a node until it is resumed or rebooted.
 	strikesKept    = 16
-	nodesToHold    = 4 // see brokeNodes
+	nodesToHold    = 4 // A job is held once this many nodes got a fault under it.
 )
 
-// Verdict is what the strikes against a node come to.
+// Verdict is the outcome of the strikes against a node.
 type Verdict struct {
 	Closed bool
-	// Strikes are those that stand; the jobs of Proven ones went on to run well elsewhere.
+	// Strikes counts the valid strikes. Proven counts those whose jobs then ran well elsewhere.
 	Strikes, Proven int
 	Jobs            []workload.JobID
-	// Until is when the node opens by itself, by the real clock; 0: it does not.
+	// Until is the real time at which the node reopens by itself, or 0 if it does not.
 	Until workload.Instant
 }
 
-// Verdict closes a node after several quick failures in a row, where more than one person's
-// mistake speaks for a fault: a job ran well elsewhere, or the jobs have several owners.
+// Verdict closes a node after several quick failures in a row, unless one person's mistake could
+// explain them. So a job must have run well elsewhere, or the jobs must have several owners.
 func (s *State) Verdict(n Node, wall workload.Instant) Verdict {
 	if len(n.Strikes) < strikesToClose {
 		return Verdict{}
@@ -53,7 +53,7 @@ func (s *State) Verdict(n Node, wall workload.Instant) Verdict {
 	owners := map[[3]string]bool{}
 	for _, strike := range n.Strikes {
 		j, known := s.Jobs.Get(strike.Job)
-		well, ill := j.elsewhere(n.ID, strike, wall)
+		well, ill := j.resultsElsewhere(n.ID, strike, wall)
 		if !known || (ill && !well) {
 			continue
 		}
@@ -77,9 +77,9 @@ func (s *State) Verdict(n Node, wall workload.Instant) Verdict {
 	return v
 }
 
-// elsewhere reports whether a job ran well on other nodes after a strike, and whether it
+// resultsElsewhere reports whether a job ran well on other nodes after a strike, and whether it
 // failed quickly on another node too.
-func (j Job) elsewhere(node workload.NodeID, strike Strike, wall workload.Instant) (well, ill bool) {
+func (j Job) resultsElsewhere(node workload.NodeID, strike Strike, wall workload.Instant) (well, ill bool) {
 	for _, a := range j.Attempts {
 		if a.on(node) {
 			continue
@@ -89,7 +89,7 @@ func (j Job) elsewhere(node workload.NodeID, strike Strike, wall workload.Instan
 			ran = wall - a.Began
 		}
 		switch {
-		case a.struck():
+		case a.isStrike():
 			ill = true
 		case a.Number > strike.Attempt && ((a.Phase == workload.Exited && a.Code == 0) || ran > 3*strike.Ran+10_000):
 			well = true
@@ -102,12 +102,12 @@ func (a Attempt) on(node workload.NodeID) bool {
 	return slices.ContainsFunc(a.Devices, func(d workload.DeviceID) bool { return d.Node() == node })
 }
 
-// struck reports whether an attempt failed quickly, for a cause that may lie with its node.
-func (a Attempt) struck() bool {
-	return a.Phase == workload.Exited && a.Code != 0 && a.Ran < quickly && (a.Reason.Code == workload.CodeExit || a.Reason.Code == workload.CodeStartFailed)
+// isStrike reports whether an attempt failed quickly, for a cause that may lie with its node.
+func (a Attempt) isStrike() bool {
+	return a.Phase == workload.Exited && a.Code != 0 && a.Ran < quickFailureMillis && (a.Reason.Code == workload.CodeExit || a.Reason.Code == workload.CodeStartFailed)
 }
 
-// FailedOn is the node on which an attempt came to a bad end; empty where it did not.
+// FailedOn returns the node on which an attempt failed, or "" if it did not fail.
 func (a Attempt) FailedOn() workload.NodeID {
 	exited := a.Phase == workload.Exited && a.Code != 0
 	lost := a.Phase == workload.Lost && (a.Reason.Code == workload.CodeNodeFault || a.Reason.Code == workload.CodeImage)
@@ -126,22 +126,22 @@ func (s *State) nodeFigure(node workload.NodeID) workload.Figure {
 	return f
 }
 
-// SavedOn lists the nodes that may hold a job's checkpoints. A node on which the job only
-// failed quickly, without one, does not bind it.
+// SavedOn lists the nodes that may hold a job's checkpoints. It omits a node on which the job only
+// failed quickly without saving.
 func (j Job) SavedOn() []workload.NodeID {
-	if len(j.Attempts) == 0 || j.Attempts[0].Number > 1 { // older attempts are forgotten
+	if len(j.Attempts) == 0 || j.Attempts[0].Number > 1 { // Older attempts have been forgotten.
 		return j.CheckpointNodes
 	}
 	return slices.DeleteFunc(slices.Clone(j.CheckpointNodes), func(node workload.NodeID) bool {
 		return !slices.ContainsFunc(j.Attempts, func(a Attempt) bool {
-			return a.on(node) && a.Started != 0 && (a.FailedOn() == "" || a.Ran >= quickly || a.Saved || len(a.Saves) > 0)
+			return a.on(node) && a.Started != 0 && (a.FailedOn() == "" || a.Ran >= quickFailureMillis || a.Saved || len(a.Saves) > 0)
 		})
 	})
 }
 
-// excuse takes a node's word that an attempt ends through no fault of its job. The job waits
-// for as long as the node says, and longer with each such end in a row.
-func (s *State) excuse(e WorkloadEvent) {
+// handleNodeFault handles a node's report that an attempt ends through no fault of its job. The job waits as
+// long as the node asks, and longer after each such end in a row.
+func (s *State) handleNodeFault(e WorkloadEvent) {
 	if (e.Cause != workload.CauseNode && e.Cause != workload.CauseImage) || s.Agreed() < Version11 {
 		return
 	}
@@ -151,17 +151,17 @@ func (s *State) excuse(e WorkloadEvent) {
 		return
 	}
 	if a.Phase == workload.Stopping && (a.Preempted || a.Code == 0 || a.Reason.Code == workload.CodeTimeLimit) {
-		return // it was ending anyway, and not for a failure
+		return // It was ending anyway, and not because of a failure.
 	}
 	again := 0
 	for _, old := range slices.Backward(j.Attempts[:len(j.Attempts)-1]) {
-		if old.Phase != workload.Lost || old.Ran >= quickly {
+		if old.Phase != workload.Lost || old.Ran >= quickFailureMillis {
 			break
 		}
 		again++
 	}
 	why := workload.Why(workload.CodeNodeFault, s.nodeFigure(e.Device.Node()), because(e.Note))
-	wait := workload.Instant(0) // another node may take it at once
+	wait := workload.Instant(0) // Another node may take the job at once.
 	if again > 0 || e.Cause == workload.CauseImage {
 		wait = max(backoff(again), min(e.Wait, 24*workload.HourMillis))
 	}
@@ -170,14 +170,14 @@ func (s *State) excuse(e WorkloadEvent) {
 		why.Figures = append(why.Figures, workload.When("next try", s.Wall+wait))
 	}
 	j.NotBefore = s.Wall + wait
-	if j.brokeNodes() >= nodesToHold {
+	if j.faultedNodes() >= nodesToHold {
 		j.Held, j.HeldBy = true, "scheduler, as node after node got a fault while it ran"
 	}
 	s.putJob(j)
 	switch a.Phase {
 	case workload.Reserved:
 		s.finish(e.Job, workload.Lost, why)
-	case workload.Stopping: // a rank elsewhere has failed first, for want of this one
+	case workload.Stopping: // A rank elsewhere failed first, because this one was missing.
 		a.Reason = why
 		s.attempt(e.Job, a)
 	default:
@@ -185,9 +185,9 @@ func (s *State) excuse(e WorkloadEvent) {
 	}
 }
 
-// brokeNodes counts the nodes that got a fault under the job's attempts, back to the last attempt
+// faultedNodes counts the nodes that got a fault under the job's attempts, back to the last attempt
 // that ended otherwise. The job may be the cause, as when it fills their disks.
-func (j Job) brokeNodes() int {
+func (j Job) faultedNodes() int {
 	nodes := map[workload.NodeID]bool{}
 	for _, a := range slices.Backward(j.Attempts[:len(j.Attempts)-1]) {
 		if a.Reason.Code != workload.CodeNodeFault {
@@ -200,9 +200,9 @@ func (j Job) brokeNodes() int {
 	return len(nodes)
 }
 
-// blame decides whose fault the end of an attempt is, and keeps the strikes of its nodes. It
+// attributeFailure decides whose fault the end of an attempt is, and keeps the strikes of its nodes. It
 // returns the phase and the reason with which the attempt ends.
-func (s *State) blame(id workload.JobID, a Attempt, phase workload.AttemptPhase, why workload.Reason) (workload.AttemptPhase, workload.Reason) {
+func (s *State) attributeFailure(id workload.JobID, a Attempt, phase workload.AttemptPhase, why workload.Reason) (workload.AttemptPhase, workload.Reason) {
 	if s.Agreed() < Version11 {
 		return phase, why
 	}
@@ -220,26 +220,26 @@ func (s *State) blame(id workload.JobID, a Attempt, phase workload.AttemptPhase,
 			}
 		}
 	}
-	if n, known := s.Nodes.Get(a.FailedOn()); known && a.struck() {
+	if n, known := s.Nodes.Get(a.FailedOn()); known && a.isStrike() {
 		strikes := slices.Clone(n.Strikes)
 		if !s.Verdict(n, s.Wall).Closed {
 			strikes = slices.DeleteFunc(strikes, func(old Strike) bool { return old.At.Add(StrikeLife) <= s.Wall })
 		}
-		if len(strikes) >= strikesKept { // the oldest have had time to be proven
+		if len(strikes) >= strikesKept { // Keep the oldest, which have had time to be proven.
 			strikes = slices.Delete(strikes, strikesKept/2, strikesKept/2+1)
 		}
 		s.setStrikes(n.ID, append(strikes, Strike{Job: id, Attempt: a.Number, At: s.Wall, Ran: a.Ran}))
-	} else if (phase == workload.Exited && a.Code == 0) || a.Ran >= quickly {
-		s.acquit(a)
+	} else if (phase == workload.Exited && a.Code == 0) || a.Ran >= quickFailureMillis {
+		s.clearStrikes(a)
 	}
 	if phase == workload.Exited && a.Code != 0 {
-		s.giveBack(id)
+		s.refundAttempts(id)
 	}
 	return phase, why
 }
 
-// acquit forgets the strikes of nodes on which an attempt has run well since.
-func (s *State) acquit(a Attempt) {
+// clearStrikes clears the strikes of the nodes on which an attempt has since run well.
+func (s *State) clearStrikes(a Attempt) {
 	for _, dev := range a.Devices {
 		if strikes := s.Nodes.At(dev.Node()).Strikes; len(strikes) > 0 && strikes[len(strikes)-1].At <= a.Began {
 			s.setStrikes(dev.Node(), nil)
@@ -247,8 +247,8 @@ func (s *State) acquit(a Attempt) {
 	}
 }
 
-// giveBack returns to a job the attempts that it spent on nodes with a proven fault.
-func (s *State) giveBack(id workload.JobID) {
+// refundAttempts removes from a job's failure count the attempts on nodes with a proven fault.
+func (s *State) refundAttempts(id workload.JobID) {
 	j := s.Jobs.At(id)
 	if j.Phase.Final() {
 		return

@@ -5,9 +5,8 @@ import (
 	"reflect"
 )
 
-// Since goes through the entries that were stored or deleted since an earlier copy, in no
-// order, as the value before and the value now; nil stands for none. Shards that both still
-// share are skipped, so the cost follows the change and not the table.
+// Since yields the old and the new value of each entry that changed since an earlier copy, in no order.
+// A missing value is nil. It skips shared shards, so its cost depends on the size of the change.
 func (t *Table[K, V]) Since(earlier *Table[K, V]) iter.Seq2[*V, *V] {
 	return func(yield func(before, now *V) bool) {
 		for i := range shards {

@@ -7,33 +7,33 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// TargetsStood is the leader's account of how the targets stand from now on. The
-// log has it so that every server can tell, for years, what was wanted, what was
-// reached and what it cost; to work it out again would need every round.
+// TargetsStood is the leader's report on the status of the targets from now on. The log holds it so
+// that every server can show goals, results and costs for years. Recomputing them would need every
+// round.
 type TargetsStood struct {
 	Targets []TargetStood `json:"targets"`
 }
 
-// TargetStood is one of them.
+// TargetStood is the status of one target.
 type TargetStood struct {
 	Name string `json:"name"`
-	// Day is the day that it counts for, in the zone of the target, and Ends when
-	// that is over: what comes after counts only once the leader has spoken again.
+	// Day is the date in the target's time zone, and Ends is the end of that day. Later time counts
+	// only after the leader's next report.
 	Day  string           `json:"day"`
 	Ends workload.Instant `json:"ends"`
 
-	Min     workload.PPM  `json:"min"` // -1: none
-	Max     workload.PPM  `json:"max"` // -1: none
+	Min     workload.PPM  `json:"min"` // It is -1 if there is no minimum.
+	Max     workload.PPM  `json:"max"` // It is -1 if there is no maximum.
 	Reached workload.PPM  `json:"reached"`
 	Cost    workload.Rate `json:"cost"`
-	// Unpriced: its cost is not known; Unclear: it cannot be told from zero.
+	// Unpriced says that the cost is unknown. Unclear says that it cannot be distinguished from zero.
 	Unpriced bool     `json:"unpriced,omitempty"`
 	Unclear  bool     `json:"unclear,omitempty"`
 	Code     string   `json:"code"`
-	Limits   []string `json:"limits,omitempty"` // what keeps it from being met
+	Limits   []string `json:"limits,omitempty"` // These limits keep the target from being met.
 }
 
-// Missed is by how much it falls short of a bound.
+// Missed returns the distance by which the target misses a bound.
 func (t TargetStood) Missed() workload.PPM {
 	missed := workload.PPM(0)
 	if t.Min >= 0 {
@@ -45,35 +45,35 @@ func (t TargetStood) Missed() workload.PPM {
 	return missed
 }
 
-// TargetDay is one day of a target: about 100 bytes.
+// TargetDay is the result of one target on one day. It takes about 100 bytes.
 type TargetDay struct {
 	Day     string         `json:"day"`
-	Millis  int64          `json:"ms"` // of the day, as far as it is known
+	Millis  int64          `json:"ms"` // It is the part of the day that is on record.
 	Min     workload.PPM   `json:"min"`
 	Max     workload.PPM   `json:"max"`
-	Reached workload.PPM   `json:"reached"` // on average
+	Reached workload.PPM   `json:"reached"` // It is the mean over that time.
 	Cost    workload.Money `json:"cost"`
 	// Unpriced is the time in ms whose cost is not known.
 	Unpriced int64 `json:"unpriced,omitempty"`
-	// Code and Limits say why it was missed, when it was missed by most.
+	// Code and Limits give the reason for the day's largest miss.
 	Code   string   `json:"code,omitempty"`
 	Limits []string `json:"limits,omitempty"`
 }
 
-// TargetRecord is all that is remembered of a target, also of one that is gone.
+// TargetRecord is the history of a target. It outlives the target.
 type TargetRecord struct {
 	Now   *TargetStood     `json:"now,omitempty"`
-	Since workload.Instant `json:"since"` // up to which Today counts
+	Since workload.Instant `json:"since"` // Today counts up to this instant.
 	Today TargetDay        `json:"today"`
-	Sum   int64            `json:"sum,omitempty"` // of Today: share x ms
+	Sum   int64            `json:"sum,omitempty"` // It is today's sum of share times milliseconds.
 	Worst workload.PPM     `json:"worst,omitempty"`
-	Days  []TargetDay      `json:"days,omitempty"` // that are over, the oldest first
+	Days  []TargetDay      `json:"days,omitempty"` // These are the past days, the oldest first.
 }
 
 // TargetDaysKept is how long a target's days are remembered.
 const TargetDaysKept = 10 * 366
 
-// applyTargets takes the leader's account. What stood before counts up to now.
+// applyTargets applies the leader's report. The previous status counts up to now.
 func (s *State) applyTargets(c TargetsStood) Result {
 	for i, t := range c.Targets {
 		if t.Name == "" || t.Day == "" || slices.ContainsFunc(c.Targets[:i], func(o TargetStood) bool { return o.Name == t.Name }) {
@@ -81,7 +81,7 @@ func (s *State) applyTargets(c TargetsStood) Result {
 		}
 	}
 	out := make(map[string]TargetRecord, len(s.Targets)+len(c.Targets))
-	for name, r := range s.Targets { // each alone: order does not matter
+	for name, r := range s.Targets { // Entries are independent, so order does not matter.
 		if r = r.Until(s.At); r.Now != nil {
 			r.Now = nil
 		}
@@ -92,7 +92,7 @@ func (s *State) applyTargets(c TargetsStood) Result {
 	for _, t := range c.Targets {
 		r := out[t.Name]
 		if r.Today.Day != t.Day {
-			r = r.turn(t.Day)
+			r = r.startDay(t.Day)
 		}
 		r.Now, r.Since = &t, s.At
 		r.Today.Min, r.Today.Max = t.Min, t.Max
@@ -107,10 +107,10 @@ func (r TargetRecord) recent(at workload.Instant) bool {
 	return r.Today.Day >= at.Time().UTC().AddDate(0, 0, -TargetDaysKept).Format(time.DateOnly)
 }
 
-// turn closes the day and begins another.
-func (r TargetRecord) turn(day string) TargetRecord {
+// startDay closes the day and begins another.
+func (r TargetRecord) startDay(day string) TargetRecord {
 	if r.Today.Millis > 0 {
-		r.Days = append(r.Days, r.Today) // readers of an older copy never look past its end
+		r.Days = append(r.Days, r.Today) // Readers of an older copy never look past its end.
 	}
 	if over := len(r.Days) - TargetDaysKept; over > 0 {
 		r.Days = r.Days[over:]
@@ -119,7 +119,7 @@ func (r TargetRecord) turn(day string) TargetRecord {
 	return r
 }
 
-// Until is the record with what stands counted up to an instant.
+// Until returns the record with the current status counted up to an instant.
 func (r TargetRecord) Until(at workload.Instant) TargetRecord {
 	if r.Now == nil {
 		return r

@@ -9,21 +9,20 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Pricing remembers by which documents past hours were priced, and which of their corrections
-// were booked in a later month.
+// Pricing records which documents priced past hours, and which corrections went into a later month.
 type Pricing struct {
-	// Terms are those of each Site and Coin, such as Site/north, the oldest first. The map and
-	// its lists are replaced, never edited.
+	// Terms lists the terms of each Site and Coin, oldest first, under keys such as Site/north. The map
+	// and its lists are replaced, never edited.
 	Terms map[string][]Terms `json:"terms,omitempty"`
 	Moved []Moved            `json:"moved,omitempty"`
 }
 
-// Terms price a site's energy or a coin's work from an instant on. A new tariff holds from
-// the moment of its change, so a file that is mended later is read under the terms of its days.
+// Terms price a site's energy or a coin's work from an instant on. A new tariff applies from the moment
+// of the change, so a price file that is corrected later is read under the terms of its own days.
 type Terms struct {
 	From      workload.Instant  `json:"from"`
-	Documents []config.Document `json:"documents,omitempty"` // none: the hours stay as they are
-	// Backdated is the entry of the log by which a person let them hold for the past.
+	Documents []config.Document `json:"documents,omitempty"` // Without any, the hours keep their prices.
+	// Backdated is the log index at which a person applied the terms to the past.
 	Backdated uint64 `json:"backdated,omitempty"`
 }
 
@@ -68,11 +67,11 @@ func (m Moved) sum(sign int64) ledger.Sum {
 	}}
 }
 
-// mostTerms bounds the terms of one site or coin. Older hours are priced anew only by a person.
-const mostTerms = 100
+// maxTerms bounds the terms of one site or coin. Only a person can reprice older hours.
+const maxTerms = 100
 
-// noteTerms notes where the policy in force prices otherwise than the one before.
-func (s *State) noteTerms() {
+// recordTerms records new terms for each site and coin whose pricing the policy has changed.
+func (s *State) recordTerms() {
 	if s.Agreed() < Version11 {
 		return
 	}
@@ -102,17 +101,17 @@ func (p Pricing) clone() map[string][]Terms {
 	return all
 }
 
-func lastTerms(list []Terms) []Terms { return list[max(len(list)-mostTerms, 0):] }
+func lastTerms(list []Terms) []Terms { return list[max(len(list)-maxTerms, 0):] }
 
-// TermsBackdated is a person's word that today's documents hold for past hours too. The
-// leader then prices these hours anew.
+// TermsBackdated is a person's order to apply today's documents to past hours. The leader then reprices
+// those hours.
 type TermsBackdated struct {
 	Spans   []Backdate `json:"spans"`
-	Tariff  string     `json:"tariff,omitempty"` // in place of the one that the sites name
+	Tariff  string     `json:"tariff,omitempty"` // It replaces the tariff that the sites name.
 	Because string     `json:"because,omitempty"`
 }
 
-// Backdate is a span of one Site or Coin.
+// Backdate is the time span to reprice for one Site or Coin.
 type Backdate struct {
 	Of    config.Key       `json:"of"`
 	From  workload.Instant `json:"from"`
@@ -133,7 +132,7 @@ func (s *State) applyBackdated(c TermsBackdated) Result {
 			return refuse(workload.Errorf(workload.Invalid, "these days have not begun"))
 		}
 		var before, after []Terms
-		resumed := Terms{} // those in force at the end of the span
+		resumed := Terms{} // These terms are in force at the end of the span.
 		for _, t := range all[span.Of.String()] {
 			if t.From < span.From {
 				before = append(before, t)

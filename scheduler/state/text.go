@@ -8,12 +8,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Text is a document as somebody wrote it. Each of its lines is kept once for all jobs that
-// have it: the thousands that one script submits differ in two or three, and their documents
-// are most of what a full queue takes. In JSON it is the string that it stands for.
+// Text is a document whose lines are interned. The thousands of jobs that one script submits differ in
+// two or three lines, and their documents take most of a full queue's memory. Its JSON form is a
+// string.
 type Text struct{ lines []unique.Handle[string] }
 
-// TextOf keeps a document.
+// TextOf interns a document.
 func TextOf(s string) Text {
 	if s == "" {
 		return Text{}
@@ -25,7 +25,7 @@ func TextOf(s string) Text {
 	return t
 }
 
-// String is the document, to the byte.
+// String returns the exact original document.
 func (t Text) String() string {
 	n := 0
 	for _, line := range t.lines {
@@ -39,7 +39,7 @@ func (t Text) String() string {
 	return b.String()
 }
 
-// IsZero reports whether nothing was written.
+// IsZero reports whether the document is empty.
 func (t Text) IsZero() bool { return len(t.lines) == 0 }
 
 func (t Text) MarshalJSON() ([]byte, error) { return json.Marshal(t.String()) }
@@ -53,14 +53,13 @@ func (t *Text) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// sharing is a spec whose long parts are kept once for all jobs that have them: the script
-// and the environment from which it was submitted.
-func sharing(s workload.Spec) workload.Spec {
+// internSpec interns the long parts of a spec, its script and environment, so that jobs share them.
+func internSpec(s workload.Spec) workload.Spec {
 	one := func(text string) string { return unique.Make(text).Value() }
 	s.Run.Script = one(s.Run.Script)
 	if s.Run.Env != nil {
 		env := make(map[string]string, len(s.Run.Env))
-		for name, value := range s.Run.Env { // into a map: order does not matter
+		for name, value := range s.Run.Env { // The loop fills a map, so order does not matter.
 			env[one(name)] = one(value)
 		}
 		s.Run.Env = env

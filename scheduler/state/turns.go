@@ -7,17 +7,17 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Line holds the gangs of one site whose devices are free and that wait for a turn of its ramps.
-// Its instants are of the market clock.
+// Line queues the gangs of one site whose devices are free, but which a ramp limit delays. Its instants
+// use the market clock.
 type Line struct {
-	// Waiting ascends by arrival. An attempt that has ended stays listed until the next turn.
+	// Waiting is in order of arrival. An ended attempt stays listed until the next start slot.
 	Waiting []workload.AttemptID `json:"waiting,omitempty"`
-	Since   workload.Instant     `json:"since,omitempty"` // when the first of them came
-	Paid    workload.Instant     `json:"paid,omitempty"`  // the ramp has paid for the last gang by then
-	Rest    workload.Instant     `json:"rest,omitempty"`  // the site's miners skip their turns until then
+	Since   workload.Instant     `json:"since,omitempty"` // It is when the first of them arrived.
+	Paid    workload.Instant     `json:"paid,omitempty"`  // By then the ramp has allowed for the last gang's draw.
+	Rest    workload.Instant     `json:"rest,omitempty"`  // The site's miners skip their start slots until then.
 }
 
-// TurnsGiven lets gangs of a site's line start.
+// TurnsGiven starts gangs from a site's ramp queue.
 type TurnsGiven struct {
 	Site  workload.SiteName    `json:"site"`
 	Start []workload.AttemptID `json:"start,omitempty"`
@@ -30,14 +30,14 @@ func (a Attempt) AwaitsTurn() bool {
 	return a.Phase == workload.Reserved && !slices.Contains(a.Freed, false)
 }
 
-// InLine finds an attempt that waits for its turn.
+// InLine returns an attempt if it waits in a ramp queue.
 func (s *State) InLine(id workload.AttemptID) (Attempt, bool) {
 	a, ok := s.Jobs.At(id.Job).Current()
 	return a, ok && a.Number == id.Attempt && a.AwaitsTurn()
 }
 
-// joinLine has a gang wait that stands under a ramp of the policy. It reports false for any other.
-func (s *State) joinLine(id workload.JobID, a Attempt) bool {
+// joinRampQueue queues a gang that is subject to a ramp limit. It reports false for any other gang.
+func (s *State) joinRampQueue(id workload.JobID, a Attempt) bool {
 	site := s.Devices.At(a.Devices[0]).Site
 	var slowest workload.Reason
 	var limit int64
@@ -61,15 +61,15 @@ func (s *State) joinLine(id workload.JobID, a Attempt) bool {
 		line.Since = s.At
 	}
 	line.Waiting = append(slices.Clip(line.Waiting), workload.AttemptID{Job: id, Attempt: a.Number})
-	s.putLine(site, line)
+	s.putRampQueue(site, line)
 	j := s.Jobs.At(id)
 	j.Reason = slowest
 	s.putJob(j)
 	return true
 }
 
-// begin lets the ranks of a gang start whose devices are all free.
-func (s *State) begin(id workload.JobID, a Attempt) {
+// startGang starts the ranks of a gang whose devices are all free.
+func (s *State) startGang(id workload.JobID, a Attempt) {
 	a.Phase = workload.Starting
 	for _, dev := range a.Devices {
 		s.touch(dev.Node())
@@ -81,14 +81,14 @@ func (s *State) begin(id workload.JobID, a Attempt) {
 	}
 }
 
-func (s *State) applyTurns(c TurnsGiven) Result {
+func (s *State) applyRampStarts(c TurnsGiven) Result {
 	line, known := s.Lines[c.Site]
 	if !known {
 		return refuse(workload.Errorf(workload.Conflict, "no job has waited for a ramp of site %s", c.Site))
 	}
 	for _, id := range c.Start {
 		if a, waits := s.InLine(id); waits {
-			s.begin(id.Job, a)
+			s.startGang(id.Job, a)
 		}
 	}
 	line.Waiting = slices.DeleteFunc(slices.Clone(line.Waiting), func(id workload.AttemptID) bool {
@@ -102,11 +102,11 @@ func (s *State) applyTurns(c TurnsGiven) Result {
 		s.touchWaitingMiners(c.Site)
 	}
 	line.Paid, line.Rest = c.Paid, c.Rest
-	s.putLine(c.Site, line)
+	s.putRampQueue(c.Site, line)
 	return Result{}
 }
 
-// touchWaitingMiners has a new plan sent to the nodes of a site that would use their next turn.
+// touchWaitingMiners causes a new plan to be sent to the site's nodes whose miners wait to start.
 func (s *State) touchWaitingMiners(site workload.SiteName) {
 	for _, id := range s.NodeIDs() {
 		if node := s.Nodes.At(id); node.Site == site && slices.ContainsFunc(node.Devices, func(dev workload.DeviceID) bool {
@@ -118,7 +118,7 @@ func (s *State) touchWaitingMiners(site workload.SiteName) {
 	}
 }
 
-func (s *State) putLine(site workload.SiteName, line Line) {
+func (s *State) putRampQueue(site workload.SiteName, line Line) {
 	lines := make(map[workload.SiteName]Line, len(s.Lines)+1)
 	maps.Copy(lines, s.Lines)
 	lines[site], s.Lines = line, lines

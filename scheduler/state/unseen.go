@@ -6,9 +6,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Complete is a node's list of devices as the log shall take it. A node cannot list the GPUs
-// that its driver hides from it. They stay, as failing: to call them absent would end their
-// workloads. Of a driver that hides only some, those stay on which something runs.
+// Complete returns a node's device list for the log, with the GPUs that its driver hides. These stay as
+// failing, because marking them absent would end their workloads. If a driver hides only some GPUs,
+// only those with a running workload stay.
 func (s *State) Complete(c *NodeRegistered) []workload.Device {
 	devices := slices.DeleteFunc(slices.Clone(c.Devices), s.Forgotten)
 	listed, running := map[workload.DeviceID]bool{}, map[workload.DeviceID]bool{}
@@ -37,14 +37,14 @@ func (s *State) Complete(c *NodeRegistered) []workload.Device {
 	return devices
 }
 
-// Forgotten reports a device that its node still remembers, and that a person had the log forget.
+// Forgotten reports whether a person has removed from the log a device that its node still remembers.
 func (s *State) Forgotten(d workload.Device) bool { return unseen(d) && !s.Devices.Has(d.ID) }
 
 func unseen(d workload.Device) bool {
 	return d.Code == workload.FaultGone || d.Code == workload.FaultDriver
 }
 
-// DevicesForgotten is a person's word that devices were taken out for good.
+// DevicesForgotten is a person's statement that devices were removed permanently.
 type DevicesForgotten struct {
 	Devices []workload.DeviceID `json:"devices"`
 	Because string              `json:"because,omitempty"`
@@ -67,7 +67,7 @@ func (s *State) applyForget(c DevicesForgotten) Result {
 	}
 	for _, id := range c.Devices {
 		d, ok := s.Devices.Get(id)
-		if !ok { // named twice
+		if !ok { // The device was named twice.
 			continue
 		}
 		s.dropDevice(d)
@@ -81,7 +81,7 @@ func (s *State) applyForget(c DevicesForgotten) Result {
 
 func (s *State) dropDevice(d Device) {
 	d.Use, d.Assigned, d.Busy = workload.Use{Kind: workload.Offline}, workload.Use{Kind: workload.Parked}, false
-	s.put(d) // the accounts end here
+	s.put(d) // This ends the device's bookings.
 	s.Devices.Delete(d.ID)
 	delete(s.memo.places, d.ID)
 }

@@ -99,8 +99,8 @@ type memo struct {
 	sheets  int                                 // how many were taken
 	quoted  int                                 // how often a quote has changed
 	moves   int                                 // how often a device has
-	places  map[workload.DeviceID]*place        // where devices stand, see clerk
-	alike   map[placeKey]*place
+	places  map[workload.DeviceID]*rowCache     // where devices stand, see clerk
+	alike   map[rowCacheKey]*rowCache
 }
 
 func newMemo() *memo { return &memo{touched: map[workload.NodeID]bool{}} }

@@ -8,12 +8,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// WorkReported is a node's account of what some of its devices did while no leader saw them. It
-// settles their gaps that ended by Until. Time that no span covers stays unknown for good.
+// WorkReported is a node's report of what some of its devices did while no leader saw them. It settles
+// their gaps that ended by Until. Time that no span covers stays unknown permanently.
 type WorkReported struct {
 	Node  workload.NodeID  `json:"node"`
 	Until workload.Instant `json:"until"`
-	// Speed is that of the market clock. Leases run by the real one.
+	// Speed is the speed of the market clock. Leases use the real clock.
 	Speed   int64                 `json:"speed"`
 	Devices []workload.DeviceWork `json:"devices"`
 }
@@ -57,7 +57,7 @@ func (s *State) applyWork(c WorkReported) Result {
 		d.Gaps = remaining
 		s.Devices.Put(d.ID, d)
 	}
-	s.enterRecovered(entries)
+	s.bookRecovered(entries)
 	return Result{}
 }
 
@@ -67,13 +67,13 @@ func (s *State) recoverSpan(d Device, gap Gap, span workload.WorkSpan, speed int
 	from, to := max(span.From, gap.From), min(span.To, gap.To)
 	i := slices.IndexFunc(gap.Grants, func(g Grant) bool { return g.Epoch == span.Epoch })
 	if i < 0 {
-		return s.Book.Recover(d.ID, from, to, s.unpaidDoing(d, gap, span))
+		return s.Book.Recover(d.ID, from, to, s.unpaidActivity(d, gap, span))
 	}
 	grant := gap.Grants[i]
 	if !market.Plausible(span.Hashrate, grant.Work.Hash) {
 		span.Hashrate = -1
 	}
-	paid := s.reportedDoing(d, gap, span, grant)
+	paid := s.reportedActivity(d, gap, span, grant)
 	if grant.Use.Kind == workload.Mining {
 		paid.Coin, paid.Hash = grant.Work.Coin, grant.Work.Hash
 		if span.Hashrate >= 0 {
@@ -85,21 +85,21 @@ func (s *State) recoverSpan(d Device, gap Gap, span workload.WorkSpan, speed int
 	lease := workload.MulDiv(grant.Lease.Milliseconds(), max(speed, 1), 1, workload.Down)
 	paidUntil := min(to, gap.From+workload.Instant(min(lease, lastInstant)))
 	entries := s.Book.Recover(d.ID, from, paidUntil, paid)
-	return append(entries, s.Book.Recover(d.ID, max(from, paidUntil), to, s.unpaidDoing(d, gap, span))...)
+	return append(entries, s.Book.Recover(d.ID, max(from, paidUntil), to, s.unpaidActivity(d, gap, span))...)
 }
 
-// unpaidDoing is a span of rest, or of work that no grant covers.
-func (s *State) unpaidDoing(d Device, gap Gap, span workload.WorkSpan) ledger.Doing {
+// unpaidActivity returns the activity of a span of rest, or of work that no grant covers.
+func (s *State) unpaidActivity(d Device, gap Gap, span workload.WorkSpan) ledger.Doing {
 	span.Hashrate = -1
-	do := s.reportedDoing(d, gap, span, Grant{Use: workload.Use{Kind: workload.Parked}, Reason: workload.Why(workload.CodeSilent)})
+	do := s.reportedActivity(d, gap, span, Grant{Use: workload.Use{Kind: workload.Parked}, Reason: workload.Why(workload.CodeSilent)})
 	if span.Epoch != 0 {
 		do.Use.Kind = workload.Draining
 	}
 	return do
 }
 
-// reportedDoing is a span without its income. The device is rated as it stood under the grant.
-func (s *State) reportedDoing(d Device, gap Gap, span workload.WorkSpan, grant Grant) ledger.Doing {
+// reportedActivity returns a span's activity without its income. It rates the device as under the grant.
+func (s *State) reportedActivity(d Device, gap Gap, span workload.WorkSpan, grant Grant) ledger.Doing {
 	d.Site, d.Use, d.Assigned, d.Work, d.Defies = gap.Site, grant.Use, grant.Use, grant.Work, workload.Defiance{}
 	do := ledger.Doing{Site: gap.Site, Use: grant.Use, Reason: grant.Reason, Plan: grant.Plan, Sim: d.Sim}
 	do.Watts, do.Estimated = s.Rate(s.Policy, &d).Observed(min(span.Watts, maxReportedWatts), span.Hashrate)
@@ -109,15 +109,15 @@ func (s *State) reportedDoing(d Device, gap Gap, span workload.WorkSpan, grant G
 // maxReportedWatts keeps a false report from overflowing the books.
 const maxReportedWatts = 1_000_000
 
-// enterRecovered passes recovered time on to the books. In an hour that is over it is a
+// bookRecovered passes recovered time on to the books. In an hour that is over it is a
 // correction, which a closed month passes on to the present hour.
-func (s *State) enterRecovered(entries []ledger.Recovered) {
+func (s *State) bookRecovered(entries []ledger.Recovered) {
 	var moved []Moved
 	movedAt := map[Moved]int{}
 	for _, e := range entries {
-		k := s.newsKey(e.Hour, e.Doing.Site)
+		k := s.correctionKey(e.Hour, e.Doing.Site)
 		if e.Hour+workload.HourMillis <= s.At {
-			s.late()
+			s.markLateChange()
 			if k.Fix == 0 {
 				k.Fix = ledger.InMonth
 			}
