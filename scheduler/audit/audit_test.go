@@ -113,7 +113,7 @@ func TestEveryChangeHasOneEntry(t *testing.T) {
 	}
 }
 
-// What a document said before can be put back, unless that would bring stars in place of keys.
+// A document's previous text can be restored, unless that would replace credentials with asterisks.
 func TestDocumentBefore(t *testing.T) {
 	before, after := policy(t, "kind: Site\nname: north\nzone: UTC\npower: {cap: 1MW}\n---\n"+feed), config.NewSet()
 	for _, e := range describeDocuments(before, after, nil, "") {
@@ -126,7 +126,7 @@ func TestDocumentBefore(t *testing.T) {
 	}
 }
 
-// A new kind of command has to say whether somebody answers for it.
+// A new kind of command must declare whether it is audited.
 func TestEveryKindIsToldOrNobodys(t *testing.T) {
 	nobodys := []string{"Quotes", "Devices", "Silent", "Lost", "Events", "Saved", "Plan", "Summed", "Raise", "Stored", "Priced", "Earned", "Shadow", "Targets", "Incidents", "Drew", "Handed", "Metered", "Turns", "Readings", "Avoided", "Unwatched", "Work"}
 	for f := range reflect.TypeFor[state.Command]().Fields() {

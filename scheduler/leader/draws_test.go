@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// What a device draws is booked as soon as it is known, told again only where it moved, and
-// estimated where nobody measures it.
+// A device's draw is booked as soon as it is known, and reported again only after a change. It is
+// estimated if nobody measures it.
 func TestDrawsAreBookedAsMeasured(t *testing.T) {
 	c := newCluster(t)
 	c.do(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})

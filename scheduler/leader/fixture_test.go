@@ -79,7 +79,7 @@ func (c *cluster) do(cmd state.Command) state.Result {
 	return r
 }
 
-// both does a command that there has to be.
+// both applies a command that must exist.
 func (c *cluster) both(cmd state.Command, some bool) state.Result {
 	c.t.Helper()
 	if !some {
@@ -105,7 +105,7 @@ func (c *cluster) submit(gpus int, tenant workload.TenantName) workload.JobID {
 
 func (c *cluster) phase(id workload.JobID) workload.Phase { return c.s.Jobs.At(id).Phase }
 
-// at is an instant so long after noon by the steady clock alone.
+// at returns an instant after noon at which only the steady clock has advanced.
 func at(steady time.Duration) Now { return Now{Steady: steady, Real: noon, Market: noon, Speed: 1} }
 
 func frozenBy(name string) string {

@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// What miners hand in is told by the hour, with what their pools refused and how fast they
-// really were; a miner that begins anew loses nothing.
+// Delivered work is reported hourly, with rejected shares and the real hashrate. A miner's restart
+// loses nothing.
 func TestHandedWorkIsToldByTheHour(t *testing.T) {
 	c := ready(t, 0)
 	c.write(2, strings.ReplaceAll(policy, "devices: [sim]", "devices: [sim, cuda]"))

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// silence is an nodeplan.Silence at an instant.
+// silence is a nodeplan.Silence at an instant.
 func silence(n *Nodes[string], now time.Duration) nodeplan.Silence {
 	return func(id workload.NodeID) (time.Duration, bool) {
 		at, heard := n.LastHeard(id)
@@ -18,8 +18,7 @@ func silence(n *Nodes[string], now time.Duration) nodeplan.Silence {
 	}
 }
 
-// One agent process speaks for a node: another only once the first has been silent
-// for long.
+// One agent process represents a node. Another may take over only after the first has long been silent.
 func TestWhoSpeaksForANode(t *testing.T) {
 	for name, tt := range map[string]struct {
 		instance string
@@ -61,7 +60,7 @@ func TestWhoSpeaksForANode(t *testing.T) {
 	}
 }
 
-// A change asks those whom it concerns; a new policy and the clock concern all.
+// A change selects only the sessions that it concerns. A new policy and a clock tick concern all.
 func TestWhomAChangeConcerns(t *testing.T) {
 	var n Nodes[string]
 	n.Lead(0)
@@ -94,9 +93,8 @@ func TestWhomAChangeConcerns(t *testing.T) {
 	}
 }
 
-// A server that was stopped for an hour has read nothing of what its nodes said: no
-// silence of theirs may be concluded from that, nor may another agent take the place
-// of one that is connected.
+// A server that was paused for an hour has not read its nodes' messages. It must not conclude that they
+// are silent, nor let another agent replace a connected one.
 func TestALeadersOwnSleepIsNobodysSilence(t *testing.T) {
 	var n Nodes[string]
 	n.Lead(0)
@@ -122,8 +120,7 @@ func TestALeadersOwnSleepIsNobodysSilence(t *testing.T) {
 	}
 }
 
-// Of a node that has been silent for lease, grace and margin the job is lost, after
-// the node has become unknown.
+// A node that is silent for the lease, grace and margin first becomes unknown, and then loses its job.
 func TestSilenceEndsAJobAfterItsLease(t *testing.T) {
 	v := state.New().View()
 	v.Nodes = state.TableOf(map[workload.NodeID]state.Node{"n1": {ID: "n1", Silent: true}})

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The book is told of an offer once, and again when it is gone.
+// An offer is passed to the book once, and again when it ends.
 func TestOfferStepsAreToldOnce(t *testing.T) {
 	docs, err := config.Parse("test.yaml", []byte("kind: Site\nname: north\nzone: UTC\nterritory: DE\npower: {cap: 1MW}\n---\nkind: Calendar\nname: c\nsite: north\noffer: {baseline: 1kW, pay: 0.1 USD/kWh}\nwindow: {hours: \"13:00-14:00\"}\n"))
 	if err != nil {
@@ -46,7 +46,7 @@ func TestOfferStepsAreToldOnce(t *testing.T) {
 	}
 }
 
-// The log has each revision once, and none of a store that has gone back in time.
+// The log gets each revision once, and none from a store that has regressed.
 func TestTheLogFollowsThePolicyStore(t *testing.T) {
 	tenant := []config.Document{{Kind: config.KindTenant, Name: "a", Tenant: &config.Tenant{}}}
 	for name, tt := range map[string]struct {
@@ -73,7 +73,7 @@ func TestTheLogFollowsThePolicyStore(t *testing.T) {
 	}
 }
 
-// A reading is told once, and prices follow from it in the same command.
+// A reading is logged once, and the resulting prices are in the same command.
 func TestQuotesAreToldOnce(t *testing.T) {
 	c := ready(t, 1)
 	old := c.s.Quotes["kas"].Observation
@@ -90,8 +90,8 @@ func TestQuotesAreToldOnce(t *testing.T) {
 	}
 }
 
-// What was counted one for one is no price of a feed in another currency: it is
-// forgotten once the log can say so, and not before.
+// A quote that was converted one to one is no valid price for a feed in another currency. It is
+// forgotten once the log's version can express that, and not before.
 func TestQuotesInTheWrongCurrency(t *testing.T) {
 	c := ready(t, 1)
 	docs, err := config.Parse("test.yaml", []byte("{kind: Feed, name: kas, sources: [{value: 0.003}], unit: EUR/MH/day, fx: eur}\n---\n{kind: Feed, name: eur, sources: [{file: /none}], currency: USD}\n"))

@@ -116,8 +116,8 @@ func TestArrivalsStartOnWhatARoundLeft(t *testing.T) {
 	}
 }
 
-// A round that together with an arrival goes beyond a tenant's limit is dropped, and
-// the next has the fleet to itself.
+// A round is dropped if it exceeds a tenant's limit together with an arrival. No job then starts before
+// the next round.
 func TestARoundOvertakenByAnArrivalIsDropped(t *testing.T) {
 	c := ready(t, 4)
 	var rounds Rounds
@@ -138,8 +138,7 @@ func TestARoundOvertakenByAnArrivalIsDropped(t *testing.T) {
 	}
 }
 
-// A job whose devices were no longer its own when its plan was committed is seated
-// anew at once.
+// A job that lost its devices before its plan was committed is placed again at once.
 func TestOwedJobsAreSeatedAnew(t *testing.T) {
 	c := ready(t, 4)
 	var rounds Rounds

@@ -10,14 +10,14 @@ import (
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
 
-// saved is what a run says that has acknowledged a step so long ago.
+// saved returns the report of a run that acknowledged a step some time ago.
 func saved(job workload.JobID, attempt int, step int64, ago time.Duration) Run {
 	return Run{Job: job, Attempt: attempt, Progress: &checkpoint.Progress{Step: step,
 		Saved: &checkpoint.Saved{Step: step, AtMs: int64(noon) - ago.Milliseconds(), Proof: checkpoint.BySize}}}
 }
 
-// Of a job that saves all the time the log takes one checkpoint in a while, the
-// newest, and none twice; parts of attempts that are over are forgotten.
+// For a job that saves constantly, the log gets only the newest checkpoint at intervals, and none
+// twice. The parts of ended attempts are forgotten.
 func TestTheLogTakesTheNewestCheckpointOnceInAWhile(t *testing.T) {
 	v := &state.View{Jobs: state.TableOf(map[workload.JobID]state.Job{7: {ID: 7, Attempts: []state.Attempt{{Number: 2, Phase: workload.Running}}},
 		8: {ID: 8, Attempts: []state.Attempt{{Number: 1, Phase: workload.Preempted}}}})}
@@ -62,7 +62,7 @@ func TestTheLogTakesTheNewestCheckpointOnceInAWhile(t *testing.T) {
 	}
 }
 
-// The log has what is due in one order, whatever that of a map is.
+// Due checkpoints are logged in a fixed order, regardless of map order.
 func TestCheckpointsAreInOrder(t *testing.T) {
 	jobs := map[workload.JobID]state.Job{}
 	var s Saves
@@ -82,8 +82,8 @@ func TestCheckpointsAreInOrder(t *testing.T) {
 	}
 }
 
-// A node speaks of an attempt from its image's first byte on, and may still have a word
-// of the attempt before.
+// A node reports on an attempt from the start of its image pull, and may still report on the previous
+// attempt.
 func TestNewsOfAnImageLastsUntilItsJobRuns(t *testing.T) {
 	var s Saves
 	says := func(node workload.NodeID, attempt int, image *workload.ImageProgress, progress *checkpoint.Progress) {
@@ -111,8 +111,8 @@ func TestNewsOfAnImageLastsUntilItsJobRuns(t *testing.T) {
 	expect("it runs", 4)
 }
 
-// A checkpoint that the leader heard of before the last words of a run, and that is
-// committed after them, does not take their place, however new its clock makes it.
+// A checkpoint that was reported before a run's final report, and committed after it, does not replace
+// that report, however new its time looks.
 func TestAnEarlierCheckpointDoesNotFollowTheLastWords(t *testing.T) {
 	c := ready(t, 1)
 	c.node("n2", 1)
@@ -150,7 +150,7 @@ func TestAnEarlierCheckpointDoesNotFollowTheLastWords(t *testing.T) {
 	}
 }
 
-// Last words are kept by the market clock, which may run faster than the real one.
+// A final report is stored in market time, which may run faster than real time.
 func TestLastWords(t *testing.T) {
 	now := at(0)
 	now.Speed = 60

@@ -38,8 +38,7 @@ func TestWhoIsDueANewPlan(t *testing.T) {
 	}
 }
 
-// What a node reports while its events are being committed goes into the next entry,
-// and one at a time commits them.
+// Events that arrive during a commit go into the next entry, and only one caller commits at a time.
 func TestReportsShareAnEntry(t *testing.T) {
 	var s Session
 	if !s.Report(state.WorkloadEvent{Seq: 1}) || s.Report(state.WorkloadEvent{Seq: 2}) {
@@ -72,7 +71,7 @@ func TestOnlyChangedDevicesAreTold(t *testing.T) {
 	}
 }
 
-// What lies ahead of the sites is asked once a second, and at once under a new policy.
+// The sites' outlook is computed once a second, and at once after a policy change.
 func TestPlansFollowThePolicy(t *testing.T) {
 	c := ready(t, 1)
 	var p Plans

@@ -120,7 +120,7 @@ func TestLateEarnings(t *testing.T) {
 	})
 }
 
-// An hour of which only a part was counted has no work to price: it stays without.
+// An hour whose work was only partly counted stays unpriced.
 func TestWorkCountsFromTheNextHourOn(t *testing.T) {
 	b := New(hourOf(start) + workload.HourMillis/2)
 	b.Parted = true

@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Hours that are mended come to what they would have with the right prices, but for rounding.
+// Repriced hours equal those booked at the right prices, except for rounding.
 func TestMendedHoursEqualRightOnes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		right, wrong := New(hourOf(start)), New(hourOf(start))
@@ -51,7 +51,7 @@ func TestMendedHoursEqualRightOnes(t *testing.T) {
 	})
 }
 
-// A price that moves so far that its integral begins anew still counts for all of its time.
+// A price that moves so far that its integral is reset still counts for its whole time.
 func TestTheMeanOfALeapingYield(t *testing.T) {
 	b := New(hourOf(start))
 	do := mining(1, 100_000_000_000_000_000)

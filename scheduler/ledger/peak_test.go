@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// charged adds up what the book has of a site's highest draw.
+// charged adds up a site's booked demand charges.
 func charged(b *Book) workload.Money {
 	sum := workload.Money(0)
 	for _, h := range b.HoursSince(-1 << 62) {

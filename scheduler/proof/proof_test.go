@@ -28,7 +28,7 @@ func of(spans []state.Span) Spans {
 	return func(_, _ workload.Instant) iter.Seq[state.Span] { return slices.Values(spans) }
 }
 
-// Whenever the leader looks and commits, each minute has the energy of its looks, and the time
+// Whenever the leader samples and commits, each minute has the energy of its samples, and the time
 // above a bound is exact.
 func TestSpansKeepEveryMinute(t *testing.T) {
 	call := []Obligation{{Subject: Subject{Place: north, Kind: Called}, Terms: Terms{Watts: 500}}}

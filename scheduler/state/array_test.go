@@ -8,8 +8,7 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// An array that is submitted whole is what its jobs are that are submitted one by one; what is
-// wrong with it leaves none of them.
+// An array submitted as a whole equals its jobs submitted one by one. An invalid array adds no job.
 func TestAnArrayIsItsJobs(t *testing.T) {
 	spec := workload.Spec{Name: "sweep", Gang: workload.Gang{GPUs: 1}, Group: &workload.Group{Parallel: 2},
 		Run: workload.Run{Command: []string{"true"}, Script: "#!/bin/sh", Env: map[string]string{"A": "b"}}}

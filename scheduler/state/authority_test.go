@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// No step of a replacement is left out or taken twice, and what was dropped is remembered.
+// No step of a rotation is skipped or repeated, and dropped certificates are remembered.
 func TestAuthoritySteps(t *testing.T) {
 	s := New()
 	index := uint64(0)

@@ -9,8 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// What a company asks its books by adds up to the accounts, line by line and to the last
-// unit, whatever happens to devices, jobs and prices.
+// The sheets add up to the ledger exactly, line by line, whatever happens to devices, jobs and prices.
 func TestSheetsAddUpToTheAccounts(t *testing.T) {
 	reached := map[string]int{}
 	property := func(t *rapid.T) {
@@ -72,7 +71,7 @@ type hourLine struct {
 	ledger.Line
 }
 
-// linesOf are the rows of a sheet as the accounts tell them apart, corrections included.
+// linesOf groups a sheet's rows and corrections into the ledger's lines.
 func linesOf(s *ledger.Sheet) map[hourLine]ledger.Sum {
 	out := map[hourLine]ledger.Sum{}
 	add := func(k hourLine, more ledger.Sum) {

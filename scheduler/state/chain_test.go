@@ -14,7 +14,7 @@ func link(s *workload.Spec) {
 	s.Limits.Time, s.Limits.Attempts = 10*time.Minute, 1
 }
 
-// from has the newest attempt of a job submit another like it.
+// from makes a job's newest attempt submit a similar job.
 func (c *cluster) from(job workload.JobID, edit ...func(*workload.Spec)) Result {
 	c.t.Helper()
 	j := c.s.Jobs.At(job)

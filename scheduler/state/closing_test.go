@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A month is closed once, when it is over, and by figures that still hold.
+// A month is closed once, after its end, and only with figures that are still current.
 func TestMonthsAreClosedByWhatHolds(t *testing.T) {
 	s, index := New(), uint64(0)
 	do := func(at workload.Instant, c Command) Result {
@@ -43,7 +43,7 @@ func TestMonthsAreClosedByWhatHolds(t *testing.T) {
 	}
 }
 
-// What becomes known of a closed month is entered on the day on which it does.
+// A late fact about a closed month is booked on the day on which it becomes known.
 func TestLateNewsOfAClosedMonthAreCorrections(t *testing.T) {
 	s := New()
 	s.KeepSheet()
@@ -58,8 +58,8 @@ func TestLateNewsOfAClosedMonthAreCorrections(t *testing.T) {
 	}
 }
 
-// A server that joins later seeds its books from the accounts: a closed month stays where it
-// is there, too.
+// A server that joins later seeds its books from the ledger, and a closed month stays unchanged there
+// too.
 func TestSeedsOfAClosedMonthStayInIt(t *testing.T) {
 	s := New()
 	const november, day = workload.Instant(1_793_491_200_000), 24 * workload.HourMillis
@@ -73,7 +73,7 @@ func TestSeedsOfAClosedMonthStayInIt(t *testing.T) {
 	}
 }
 
-// Where policy wants two people, one alone closes nothing, and both sign the same books.
+// If the policy requires two people, one alone closes nothing, and both must sign the same books.
 func TestAMonthThatTwoPeopleClose(t *testing.T) {
 	s, index := New(), uint64(0)
 	const at = workload.Instant(1_793_491_200_000) + 31*24*workload.HourMillis

@@ -6,8 +6,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A job that waits for another's start or failure goes on with that, and is cancelled
-// where it cannot come any more.
+// A job that waits for another's start or failure is queued when that happens, and is cancelled when it
+// no longer can.
 func TestChainOnStartAndFailure(t *testing.T) {
 	for name, tt := range map[string]struct {
 		end            func(c *cluster, job workload.JobID)
@@ -37,8 +37,8 @@ func TestChainOnStartAndFailure(t *testing.T) {
 	}
 }
 
-// A cancelled job may still save what the next of its chain will read: that one waits for
-// the last process, on every server alike.
+// A cancelled job may still save what its successor will read. So the successor waits for the last
+// process, on every server alike.
 func TestChainWaitsForTheLastProcess(t *testing.T) {
 	for _, tt := range []struct {
 		schema int

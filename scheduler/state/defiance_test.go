@@ -6,8 +6,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A node is told once that a decision has a new device rest: the orders are the same,
-// and what hashes by itself has to stop from then on.
+// A node gets one new plan when a round decides that a new device rests. Its orders are the same, but a
+// machine that hashes by itself must now stop.
 func TestTheFirstDecisionReachesTheNode(t *testing.T) {
 	c := newCluster(t)
 	c.do(Command{Raise: &SchemaRaised{To: SchemaVersion}})
@@ -25,7 +25,7 @@ func TestTheFirstDecisionReachesTheNode(t *testing.T) {
 	}
 }
 
-// A device that does not obey costs what it draws, though it be ordered to rest.
+// A device that disobeys costs what it draws, even though it is ordered to rest.
 func TestDefianceIsAccounted(t *testing.T) {
 	c := newCluster(t)
 	c.register("n1", 1)
@@ -36,7 +36,7 @@ func TestDefianceIsAccounted(t *testing.T) {
 	if w := c.s.Book.Open.Of(d.ID).Watts; w < 3000 {
 		t.Errorf("%d W are accounted", w)
 	}
-	// A stranger's, of which nobody tells the watts, costs what its kind may draw.
+	// An unknown device that reports no watts costs what its kind may draw.
 	d.Foreign, d.Defies = "its own firmware", workload.Defiance{Cause: workload.ReadOnly}
 	c.do(Command{Devices: &DevicesChanged{Node: "n1", Devices: []workload.Device{d}}})
 	if w, most := c.s.Book.Open.Of(d.ID).Watts, c.s.Rate(c.s.Policy, c.s.Devices.Ref(d.ID)).Working(); w != most || w <= rests {

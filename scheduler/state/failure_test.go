@@ -34,7 +34,7 @@ func (c *cluster) failing(want workload.Code, row int, looping bool) {
 	}
 }
 
-// A miner with a wrong flag starts each time: only one that runs for long has got over it.
+// A miner with a wrong flag starts every time, so only a long run clears its failures.
 func TestACrashLoopIsCountedAcrossItsStarts(t *testing.T) {
 	c := mining(t)
 	c.failing("", 0, false)
@@ -70,7 +70,7 @@ func TestAnOrderedEndIsNoFailure(t *testing.T) {
 	c.failing("", 0, false)
 }
 
-// One refused login is enough to call a person; it is forgotten soon after it was taken.
+// One refused login is enough to alert a person. It is forgotten soon after a login succeeds.
 func TestARefusedLoginIsNoFirstFailure(t *testing.T) {
 	c := mining(t)
 	c.report(c.event(EventExited, "n1/0", quits(5, workload.LoginRefused)))
@@ -94,7 +94,7 @@ func TestAFailedStartKeepsItsReason(t *testing.T) {
 	}
 }
 
-// Events of nodes and logs that tell nothing of it change what they always did.
+// Events without failure details, from older nodes and logs, have the same effect as before.
 func TestOlderEndsCountNothing(t *testing.T) {
 	c := mining(t)
 	c.report(c.event(EventExited, "n1/0", exit(2)))

@@ -6,8 +6,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Who sees to an incident is the log's word: the first of two has it, everybody may let
-// it go, and with the incident it is forgotten.
+// The log decides who owns an incident. The first of two people gets it, anybody may drop it, and the
+// ownership ends with the incident.
 func TestIncidentsHaveOneOwner(t *testing.T) {
 	s := New()
 	n := uint64(0)

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// Every kind of command is counted as a body, and says since which version servers
-// read it: one that forgot to would stop the older servers of a cluster.
+// Every kind of command counts as a body and declares its version. A command without a version would
+// stop the older servers of a cluster.
 func TestEveryKindSaysItsVersion(t *testing.T) {
 	since := map[string]int{
 		"Policy": Version4, "Quotes": Version4, "Node": Version4, "Devices": Version4, "Silent": Version4, "Lost": Version4, "Events": Version4, "Submit": Version4, "Cancel": Version4, "Plan": Version4, "Server": Version4, "Token": Version4, "Consume": Version4,

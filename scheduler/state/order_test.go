@@ -23,7 +23,7 @@ func (c *cluster) exits(job workload.JobID, device workload.DeviceID, code int) 
 	c.report(c.event(EventExited, device, c.rank(job), exit(code)))
 }
 
-// phases lists where jobs stand, a letter each.
+// phases returns the phases of jobs, one letter each.
 func (c *cluster) phases(ids ...workload.JobID) string {
 	var b strings.Builder
 	for _, id := range ids {
@@ -40,7 +40,7 @@ func (c *cluster) phases(ids ...workload.JobID) string {
 	return b.String()
 }
 
-// TestGroupRunsSoManyAtOnce: slow and held members keep nobody else of theirs waiting.
+// Slow and held members of a group do not keep the other members waiting.
 func TestGroupRunsSoManyAtOnce(t *testing.T) {
 	c := newest(t, "n1")
 	var ids []workload.JobID
@@ -140,8 +140,7 @@ func TestOneConditionOfSeveralIsEnough(t *testing.T) {
 	}
 }
 
-// TestWholeGroups: an array failed if one of its indices did, and is judged once all have
-// ended.
+// An array has failed if one of its indices did. It is evaluated once all have ended.
 func TestWholeGroups(t *testing.T) {
 	for _, tt := range []struct {
 		codes [2]int
@@ -195,8 +194,8 @@ func TestDelayAfterAStart(t *testing.T) {
 	}
 }
 
-// TestJobsAreChanged: what waits takes all that could be submitted, what runs only what
-// does not hold it to its devices, and nobody waits for himself.
+// A waiting job accepts any change that could be submitted. A running job accepts only changes that do
+// not affect its attempt. No job may wait for itself.
 func TestJobsAreChanged(t *testing.T) {
 	c := newest(t, "n1")
 	first, second, third := c.submit("first", 1), c.submit("second", 1), c.submit("third", 1)

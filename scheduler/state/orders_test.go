@@ -27,8 +27,7 @@ func inForce(s *State) string {
 	return strings.Join(out, " ")
 }
 
-// An order stands over what the store says until the store is known to have it, and
-// then leaves what the store says by then.
+// An order overrides the store until the store is known to have it. The store's version then applies.
 func TestOrdersStandOverTheStore(t *testing.T) {
 	s := New()
 	do := func(c Command) Result {

@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A change waits for one other person, until somebody judged it or its time is over.
+// A change waits for a second person until somebody decides on it or it expires.
 func TestProposals(t *testing.T) {
 	s, wall := New(), workload.Instant(1_790_000_000_000)
 	do := func(by string, c Command) workload.Kind {

@@ -6,8 +6,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// One agent has miners in several halls: each counts where it stands, and older servers are
-// told nothing that they cannot read.
+// One agent has miners in several halls. Each counts in its own hall, and older servers get nothing
+// that they cannot read.
 func TestDevicesStandApartFromTheirNode(t *testing.T) {
 	s := New()
 	s.Apply(1, Command{Version: 2, Raise: &SchemaRaised{To: SchemaVersion}})

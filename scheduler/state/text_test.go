@@ -22,8 +22,8 @@ func TestTextIsWhatWasWritten(t *testing.T) {
 	}
 }
 
-// Jobs of one script share what they have in common: a queue of thousands costs by job a
-// fraction of a document.
+// Jobs of one script share their common text, so each job in a long queue costs a fraction of a
+// document.
 func TestJobsOfOneScriptShareIt(t *testing.T) {
 	s := New()
 	s.Apply(1, Command{Node: &NodeRegistered{Node: "n1", Site: "north", Boot: "b", Instance: "i", Devices: []workload.Device{

@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// upkeep draws a command about the maintenance of nodes.
+// upkeep returns a random command about the maintenance of nodes.
 func (m *machine) upkeep(c *Command) {
 	switch id := m.node(); m.n(0, 7) {
 	case 0:

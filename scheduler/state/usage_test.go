@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Each device of a node tells what the node's part used; it counts once, and the parts of
+// Each device of a node reports the usage of the node's whole part. It counts once, and the parts of
 // all nodes add up.
 func TestAnAttemptKeepsWhatItUsed(t *testing.T) {
 	c := newCluster(t)

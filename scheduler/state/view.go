@@ -93,7 +93,7 @@ func (s *State) copy() *State {
 // memo holds what can be derived from the state at any time.
 type memo struct {
 	touched map[workload.NodeID]bool            // see TakeTouched
-	groups  map[workload.JobID][]workload.JobID // by the first, ascending; see members
+	groups  map[workload.JobID][]workload.JobID // by the first, ascending; see groupMembers
 	sheet   *ledger.Sheet                       // see KeepSheet
 	keys    map[siteHour]ledger.Key             // of the present policy
 	sheets  int                                 // how many were taken
