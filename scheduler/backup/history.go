@@ -13,14 +13,14 @@ import (
 	"github.com/sluice-project/sluice/scheduler/history"
 )
 
-// The history stands behind all else, compressed, and its length behind it: whoever writes
-// a backup as a stream knows the length only then.
+// The compressed history comes last in a backup, followed by its length, because a streaming writer
+// knows the length only at the end.
 const (
 	footer     = "history %020d\n"
 	footerSize = int64(len("history ") + 20 + 1)
 )
 
-// part is where the history lies in a file; the zero part is nowhere.
+// part is the position of the history in a file. The zero value means that there is none.
 type part struct{ at, size int64 }
 
 func writeHistory(w io.Writer, lines iter.Seq2[[]byte, error]) error {
@@ -55,7 +55,7 @@ func findHistory(f io.ReaderAt, end int64) (part, error) {
 	}
 	digits, ok := bytes.CutPrefix(bytes.TrimSuffix(last, []byte("\n")), []byte("history "))
 	if !ok {
-		return part{}, nil // the end of the state
+		return part{}, nil // These bytes are the end of the state.
 	}
 	size, err := strconv.ParseInt(string(digits), 10, 64)
 	if err != nil || size <= 0 || size > end-footerSize {
@@ -64,7 +64,7 @@ func findHistory(f io.ReaderAt, end int64) (part, error) {
 	return part{at: end - footerSize - size, size: size}, nil
 }
 
-// HistorySize is how many bytes of the file are its history; 0: it has none.
+// HistorySize returns the size of the file's history in bytes, or 0 if it has none.
 func (f *File) HistorySize() int64 { return f.part.size }
 
 // Lines opens the history, as history.Log imports it.
@@ -90,8 +90,7 @@ type unzipped struct {
 
 func (u *unzipped) Close() error { return errors.Join(u.Reader.Close(), u.file.Close()) }
 
-// Check does in memory what a restore does, and follows the chain of the history to the
-// entry at which the state stands.
+// Check rehearses a restore in memory, and verifies the history's chain up to the state's entry.
 func (f *File) Check() error {
 	if f.State.Book != nil {
 		if err := f.State.Book.Check(); err != nil {

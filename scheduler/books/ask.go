@@ -12,52 +12,52 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Key is what rows can be told apart by.
+// Key is a dimension by which rows are grouped or filtered.
 type Key string
 
-// keys are in the order in which people are told of them.
+// keys lists all keys in the order in which users see them.
 var keys = []Key{"year", "month", "day", "hour", "site", "hall", "entity", "use", "coin", "model", "tenant", "person", "job", "kind", "corrects", "entry"}
 
-// Keys lists them.
+// Keys returns all valid keys.
 func Keys() []Key { return slices.Clone(keys) }
 
-// inTime are the keys that are no name.
-func (k Key) inTime() bool { return slices.Contains([]Key{"year", "month", "day", "hour"}, k) }
+// isTime reports whether the key is a unit of time.
+func (k Key) isTime() bool { return slices.Contains([]Key{"year", "month", "day", "hour"}, k) }
 
-// Question asks for the sums of some days, by some keys. Days are those of the site, as
-// yyyymmdd, both included. Only rows with the values in Where count.
+// Question requests the totals of a range of days, grouped by keys. From and To are inclusive, local
+// to the site, and written as yyyymmdd. Only rows that match Where count.
 type Question struct {
 	From, To int
 	By       []Key
 	Where    map[Key]string
-	// Known: a correction of a closed month counts for that month, not for the day of its entry.
+	// Known assigns a correction of a closed month to that month, not to the day on which it was booked.
 	Known bool
-	// Most is how many rows are taken; where there are more, that is an error.
+	// Most is the maximum number of rows. A larger result is an error.
 	Most int
 }
 
-// Row is one answer: the values of the keys, and what they come to.
+// Row is one row of a result: the values of the keys and their totals.
 type Row struct {
 	Keys []string
 	Totals
 }
 
-// Totals are what time came to. Money is in micro-units, and costs count positive.
+// Totals sums up device time, energy and money. Money is in micro-units, and costs are positive.
 type Totals struct {
 	DeviceMillis int64
-	WattHours    int64 // rounded to the nearest
+	WattHours    int64 // It is rounded to the nearest watt-hour.
 	ledger.Accounts
-	// What the amounts are without, as no price is known.
+	// The amounts omit this energy and mining time, because no price is known.
 	UnpricedWattHours, UnpricedMiningMillis int64
-	LostMillis                              int64 // device time whose work no checkpoint held
+	LostMillis                              int64 // LostMillis is device time whose work no checkpoint saved.
 	Lost                                    workload.Money
-	// Coins is what was mined, in billionths, as the difficulty told, and UnpricedCoins
-	// the part without a price. Of several coins together they say nothing.
+	// Coins is the amount mined in billionths, estimated from the difficulty. UnpricedCoins is the part
+	// without a price. Both are meaningless in a row that spans several coins.
 	Coins, UnpricedCoins int64
-	EstimatedWattHours   int64 // of WattHours: nobody measured them
+	EstimatedWattHours   int64 // This part of WattHours was not measured.
 }
 
-// grain is the smallest table that tells some keys apart.
+// grain returns the smallest table that has all keys of the query.
 func (q Question) grain() (grain, error) {
 	has := func(k Key) bool {
 		_, asked := q.Where[k]
@@ -74,7 +74,7 @@ func (q Question) grain() (grain, error) {
 	return byDay, nil
 }
 
-// check refuses what the books cannot tell apart.
+// check refuses a query that the books cannot answer.
 func (q Question) check() error {
 	var unknown []string
 	for _, k := range q.By {
@@ -83,7 +83,7 @@ func (q Question) check() error {
 		}
 	}
 	for k := range q.Where {
-		if !slices.Contains(keys, k) || k.inTime() {
+		if !slices.Contains(keys, k) || k.isTime() {
 			unknown = append(unknown, string(k))
 		}
 	}
@@ -101,7 +101,7 @@ func (q Question) check() error {
 	return nil
 }
 
-// Ask answers a question, in the order of the keys. Only hours that are over count.
+// Ask returns the totals for a query, sorted by its keys. Only completed hours count.
 func (b *Books) Ask(ctx context.Context, q Question) ([]Row, error) {
 	if err := q.check(); err != nil {
 		return nil, err
@@ -110,7 +110,7 @@ func (b *Books) Ask(ctx context.Context, q Question) ([]Row, error) {
 	if err != nil {
 		return nil, err
 	}
-	sums, err := q.adder()
+	sums, err := q.newAggregator()
 	if err != nil {
 		return nil, err
 	}
@@ -118,14 +118,14 @@ func (b *Books) Ask(ctx context.Context, q Question) ([]Row, error) {
 		return nil, err
 	}
 	b.mu.Lock()
-	past := b.marks.past()
+	past := b.marks.pastPart()
 	b.mu.Unlock()
-	tx, done, err := b.reading(ctx)
+	tx, done, err := b.beginRead(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	if err = sums.own(ctx, tx, past); err == nil {
+	if err = sums.loadOwners(ctx, tx, past); err == nil {
 		to := q.To
 		if q.Known {
 			to = LastDay
@@ -138,10 +138,10 @@ func (b *Books) Ask(ctx context.Context, q Question) ([]Row, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the books: %w", err)
 	}
-	return sums.answer(), nil
+	return sums.result(), nil
 }
 
-// LastDay lies behind all days of the books.
+// LastDay is later than every day in the books.
 const LastDay = 99991231
 
 // midnight is the beginning of a day, yyyymmdd, in UTC.
@@ -149,11 +149,11 @@ func midnight(day int) time.Time {
 	return time.Date(day/10000, time.Month(day/100%100), day%100, 0, 0, 0, 0, time.UTC)
 }
 
-// kinds are the values of the key "kind": what no device really did is told apart.
+// kinds holds the values of the key "kind", which separates simulated work from real work.
 var kinds = map[string]string{"0": "real", "1": "simulated"}
 
-// show is a key's value as people read it.
-func (k Key) show(v string) string {
+// formatValue formats a key's stored value for people.
+func (k Key) formatValue(v string) string {
 	switch {
 	case k == "corrects" && v == "0":
 		return ""
@@ -162,7 +162,7 @@ func (k Key) show(v string) string {
 	case k == "day" && len(v) == 8:
 		return v[:4] + "-" + v[4:6] + "-" + v[6:]
 	case k == "hour":
-		ms, _ := strconv.ParseInt(v, 10, 64) // a column of integers
+		ms, _ := strconv.ParseInt(v, 10, 64) // The column holds only integers.
 		return time.UnixMilli(ms).UTC().Format(time.RFC3339)
 	case k == "kind":
 		return kinds[v]
@@ -170,10 +170,10 @@ func (k Key) show(v string) string {
 	return v
 }
 
-// value is what show showed, as the column has it.
-func (k Key) value(shown string) string {
+// parseValue is the inverse of formatValue.
+func (k Key) parseValue(shown string) string {
 	if k == "kind" {
-		for v, name := range kinds { // each has one: order does not matter
+		for v, name := range kinds { // Names are unique, so the order does not matter.
 			if name == shown {
 				return v
 			}

@@ -1,11 +1,10 @@
-// Package books keeps what the accounts came to by all that a company asks them by:
-// site, hall, legal entity, use, coin, model, tenant, person and job, for years, in a
-// SQLite database of each server.
+// Package books keeps years of accounts in a SQLite database on each server. They can be queried by
+// site, hall, legal entity, use, coin, model, tenant, person and job.
 //
-// It is a projection of the log. The state tells what each command booked
-// (state.KeepSheet), and that is added up here; a database that is missing, damaged or
-// of another version is made anew from the history. Until that is through, the hours
-// that the accounts keep themselves stand in, which know no hall, model, person or job.
+// The database is a projection of the log. The state reports what each command booked
+// (state.KeepSheet), and this package adds that up. A database that is missing, damaged or of another
+// version is rebuilt from the history. Until then, the ledger's own hourly totals stand in. They have
+// no hall, model, person or job.
 package books
 
 import (
@@ -17,8 +16,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Parts say how rows came here. Seeds and filled ones are of the same time: only the
-// seeds count until all is filled in, only the others afterwards.
+// A row's part says where it came from. Seeded and filled rows cover the same time. The seeded rows
+// count until the backfill from the history is complete, and the filled rows count afterwards.
 const (
 	live   = 0
 	seeded = 1
@@ -29,47 +28,46 @@ const (
 type Books struct {
 	db *sql.DB
 
-	writing sync.Mutex // one write at a time; taken before mu
-	ids     map[whose]int64
-	packed  int64 // the day before which all was packed when Pack was last called
+	writing sync.Mutex // It serialises writes, and is locked before mu.
+	ids     map[dimensions]int64
+	packed  int64 // The last call of Pack packed all days before this one.
 
 	mu     sync.Mutex
 	marks  marks
-	sheet  ledger.Sheet // entered, and not written yet
-	last   uint64       // of the log, in sheet
-	anew   *anew        // how the books are to begin first
+	sheet  ledger.Sheet // The sheet holds bookings that are not written yet.
+	last   uint64       // last is the log index of the newest entry in sheet.
+	reset  *reset       // If it is set, the next Sync first resets the books.
 	closed bool
-	// touched are the days whose rows have changed since somebody asked, loose: since they
-	// were packed.
-	touched map[int64]bool
-	loose   bool
+	// touched holds the days that changed since the last call of Touched. needsPacking is true if any day changed
+	// since the last call of Pack.
+	touched      map[int64]bool
+	needsPacking bool
 
 	unusual unusualDays
 }
 
-type whose struct {
+type dimensions struct {
 	part int
 	ledger.Whose
 }
 
-// marks say how far the books reach: entries of the log behind Base are entered one by
-// one, up to Last. Those up to Base are seeded, until they are Filled.
+// marks records how much of the log the books cover. Entries after Base, up to Last, were booked one
+// by one. Seeded rows stand in for the entries up to Base until Filled is true.
 type marks struct {
 	Base, Last uint64
 	Filled     bool
-	At         workload.Instant // the log's time at Last
+	At         workload.Instant // At is the log's time at Last.
 }
 
-// Open opens the books in a directory, or begins them. Books that cannot be read are
-// begun anew.
+// Open opens or creates the books in a directory. An unreadable database is recreated.
 func Open(dir string) (*Books, error) {
 	var b *Books
 	_, err := Projection{"the books", "books.db", tables, version}.Open(dir, func(db *sql.DB) error {
-		b = &Books{db: db, ids: map[whose]int64{}, touched: map[int64]bool{}}
+		b = &Books{db: db, ids: map[dimensions]int64{}, touched: map[int64]bool{}}
 		if err := b.loadMarks(); err != nil {
 			return err
 		}
-		if _, err := db.Exec(later); err != nil {
+		if _, err := db.Exec(addedTables); err != nil {
 			return err
 		}
 		return openPacks(db, b.marks.Last)
@@ -80,27 +78,27 @@ func Open(dir string) (*Books, error) {
 	return b, nil
 }
 
-// anew is how books begin: after an entry of the log, with what the accounts keep.
-type anew struct {
+// reset is a pending reset: the books restart after a log index, seeded with the ledger's totals.
+type reset struct {
 	index uint64
 	seeds *ledger.Sheet
 }
 
-// From says that the state is now the one after an entry of the log, whose accounts seed
-// books that did not follow it so far. It does not wait.
+// From records that the state was restored to a log index. If the books do not cover that index, they
+// are reset and seeded from accounts. It does not block.
 func (b *Books) From(index uint64, accounts func() *ledger.Sheet) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.sheet, b.last, b.anew = ledger.Sheet{}, b.marks.Last, nil
+	b.sheet, b.last, b.reset = ledger.Sheet{}, b.marks.Last, nil
 	if b.marks.Base <= index && index <= b.marks.Last {
-		return // entries up to Last come again, and are passed over
+		return // The entries up to Last will be replayed and skipped.
 	}
-	b.last, b.anew = index, &anew{index, accounts()}
+	b.last, b.reset = index, &reset{index, accounts()}
 }
 
-// seed makes the books those of a state that they did not follow.
-func (b *Books) seed(tx *sql.Tx, from *anew) error {
-	for _, table := range emptied {
+// seed empties the books and inserts the seed rows of a reset.
+func (b *Books) seed(tx *sql.Tx, from *reset) error {
+	for _, table := range resetTables {
 		if _, err := tx.Exec("DELETE FROM " + table); err != nil {
 			return err
 		}
@@ -109,12 +107,12 @@ func (b *Books) seed(tx *sql.Tx, from *anew) error {
 	return b.enter(tx, seeded, from.seeds)
 }
 
-// Applied adds what an entry of the log booked; nil: nothing. It does not wait.
+// Applied queues what a log entry booked. The sheet may be nil. It does not block.
 func (b *Books) Applied(index uint64, sheet *ledger.Sheet) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if index <= b.last {
-		return // it comes again, after a restart
+		return // The entry is being replayed after a restart.
 	}
 	b.last = index
 	if sheet != nil {
@@ -122,12 +120,12 @@ func (b *Books) Applied(index uint64, sheet *ledger.Sheet) {
 	}
 }
 
-// Sync writes what was entered so far.
+// Sync writes the queued bookings to the database.
 func (b *Books) Sync() error {
 	b.writing.Lock()
 	defer b.writing.Unlock()
 	b.mu.Lock()
-	sheet, begun, m := b.sheet, b.anew, b.marks
+	sheet, begun, m := b.sheet, b.reset, b.marks
 	if begun != nil {
 		m = marks{Base: begun.index, Filled: begun.index == 0, At: begun.seeds.At}
 	}
@@ -136,7 +134,7 @@ func (b *Books) Sync() error {
 		b.mu.Unlock()
 		return nil
 	}
-	b.sheet, b.anew = ledger.Sheet{}, nil
+	b.sheet, b.reset = ledger.Sheet{}, nil
 	b.mu.Unlock()
 	err := b.write(func(tx *sql.Tx) error {
 		if begun != nil {
@@ -155,12 +153,12 @@ func (b *Books) Sync() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch {
-	case err == nil && b.anew == nil:
+	case err == nil && b.reset == nil:
 		b.marks = m
-	case err == nil: // another state came meanwhile
-	case b.anew == nil: // a database that is full or gone is no reason to stop deciding
+	case err == nil: // Another reset arrived during the write.
+	case b.reset == nil: // Keep the bookings queued: a failed database must not stop scheduling.
 		sheet.Join(&b.sheet)
-		b.sheet, b.anew = sheet, begun
+		b.sheet, b.reset = sheet, begun
 	}
 	if err != nil {
 		return workload.Errorf(workload.Internal, "writing the books: %w", err).Hint("check this server's disk; the missing entries are added once it can be written")
@@ -174,13 +172,13 @@ func (b *Books) write(do func(*sql.Tx) error) error {
 		return err
 	}
 	if err := do(tx); err != nil {
-		clear(b.ids) // some may be of this transaction
+		clear(b.ids) // Some IDs may come from this transaction.
 		return errors.Join(err, tx.Rollback())
 	}
 	return tx.Commit()
 }
 
-// Close writes what is left.
+// Close writes the queued bookings and closes the database.
 func (b *Books) Close() error {
 	err := b.Sync()
 	b.mu.Lock()
@@ -189,12 +187,11 @@ func (b *Books) Close() error {
 	return errors.Join(err, b.db.Close())
 }
 
-// Missing says up to which entry of the log the history has to fill the books in; 0:
-// nothing is missing.
+// Missing returns the log index up to which the books need a backfill from the history, or 0.
 func (b *Books) Missing() uint64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.marks.Filled || b.anew != nil {
+	if b.marks.Filled || b.reset != nil {
 		return 0
 	}
 	return b.marks.Base

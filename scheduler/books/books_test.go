@@ -75,7 +75,7 @@ func TestEntriesAreAddedUpOnce(t *testing.T) {
 	}
 	b = opened(t, dir)
 	b.From(2, func() *ledger.Sheet { t.Error("they were begun anew"); return &ledger.Sheet{} })
-	b.Applied(3, one(start+23*hour)) // comes again
+	b.Applied(3, one(start+23*hour)) // This entry is replayed.
 	b.Applied(4, one(start+24*hour))
 	b.Applied(5, one(start+25*hour))
 
@@ -114,8 +114,7 @@ func TestTheRunningHourDoesNotCountYet(t *testing.T) {
 	}
 }
 
-// What a price that came late adds is spread over the rows that were without, to the
-// last unit, by the hour, the day and the job.
+// A late price is distributed over the unpriced rows without rounding loss, by hour, day and job.
 func TestLatePricesReachEveryRow(t *testing.T) {
 	b := opened(t, t.TempDir())
 	s := &ledger.Sheet{At: start + 2*hour}
@@ -175,7 +174,7 @@ func TestClosedMonthsStayAsTheyAre(t *testing.T) {
 	}
 }
 
-// A coin's late price is shared by the work, not by the time.
+// A coin's late price is split by hashes, not by time.
 func TestLateCoinsAreSharedByTheirWork(t *testing.T) {
 	b := opened(t, t.TempDir())
 	s := &ledger.Sheet{At: start + 2*hour}
@@ -199,8 +198,8 @@ func TestLateCoinsAreSharedByTheirWork(t *testing.T) {
 	}
 }
 
-// Books that begin later than the cluster answer from its accounts, and from the history
-// once that is in.
+// Books that start later than the cluster answer from the ledger, and from the history after the
+// backfill.
 func TestSeedsStandInForTheHistory(t *testing.T) {
 	b := opened(t, t.TempDir())
 	unpriced := booked(0, 0, 50)
@@ -274,7 +273,7 @@ func TestQuestionsThatCannotBeAnswered(t *testing.T) {
 	}
 }
 
-// Rows that are packed say what they said before, also where a price comes late.
+// Packed rows give the same results as before, also after a late price.
 func TestPackedRowsSayTheSame(t *testing.T) {
 	dir := t.TempDir()
 	b := opened(t, dir)
@@ -356,8 +355,7 @@ func TestPackedRowsSayTheSame(t *testing.T) {
 	}
 }
 
-// What workers handed in is known of each by the month and of all by the day, once, also
-// where the history is read in later.
+// Delivered work counts once, monthly for each worker and daily for all, also after a backfill.
 func TestHandedWorkIsAddedUpOnce(t *testing.T) {
 	b := opened(t, t.TempDir())
 	sheet := func(day int, worker string) *ledger.Sheet {
@@ -367,7 +365,7 @@ func TestHandedWorkIsAddedUpOnce(t *testing.T) {
 	b.Applied(11, sheet(20261102, "n1-0"))
 	b.Applied(12, sheet(20261203, "n1-0"))
 	both := ledger.Figures{Millis: 20, Expected: 200, Slow: -10, Refused: 4, Accepted: 196, Rejected: 4}
-	for _, known := range []int64{1, 2} { // of the worker: half of it came before the books
+	for _, known := range []int64{1, 2} { // Half of the worker's work predates the books.
 		pools, workers, err := b.Handed(t.Context(), 20261101, 20261130)
 		if err != nil || len(pools) != 1 || pools[0].Figures != both || len(workers) != 1 || workers[0].Worker != "n1-0" || workers[0].Expected != known*100 {
 			t.Errorf("%+v, %+v, %v", pools, workers, err)
@@ -478,7 +476,7 @@ func BenchmarkAYear(b *testing.B) {
 	}
 }
 
-// A payment that a pool and a wallet tell of is one, worth what the coin was worth then.
+// A payment that both a pool and a wallet report is one lot, valued at the coin's price at that time.
 func TestPaymentsAreKnownByTheirTransactions(t *testing.T) {
 	b := opened(t, t.TempDir())
 	pool := ledger.Payment{At: start + 10*hour + 5, Coin: "BTC", Nano: 1_500_000_000, Kind: ledger.Paid, Pool: "p", Tx: "aa", Worker: "w"}
@@ -508,7 +506,7 @@ func TestPaymentsAreKnownByTheirTransactions(t *testing.T) {
 		t.Errorf("%+v, %v", lots, err)
 	}
 
-	// Who starts from a snapshot has them too, and takes none of them twice.
+	// A server that starts from a snapshot has them too, and books none twice.
 	told, err := b.Told(t.Context())
 	if err != nil {
 		t.Fatal(err)

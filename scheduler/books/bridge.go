@@ -9,14 +9,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Step is one cause of the difference between two nets.
+// Step is one cause of the difference between two net results.
 type Step struct {
 	Cause, Text string
 	Amount      workload.Money
 }
 
-// causes are in the order of a bridge, each with its words for more and for less: of hours where
-// it is one of hours, which may be worked at a loss, and else of net.
+// causes lists the steps of a bridge in order, each with a text for more and for less. For a cause
+// that counts hours, the hours choose the text, since they may run at a loss. Otherwise the net does.
 var causes = []struct{ cause, more, less string }{
 	{"time", "more device-hours", "fewer device-hours"},
 	{"jobs", "more jobs", "jobs ended"},
@@ -30,7 +30,7 @@ var causes = []struct{ cause, more, less string }{
 	{"corrections", "closed months corrected", "closed months corrected"},
 }
 
-// activity is what devices did, as far as a bridge tells it apart.
+// activity is what devices did, at the level of detail that a bridge needs.
 type activity int
 
 const (
@@ -52,8 +52,8 @@ func activityOf(use, coin, tenant string) activity {
 	return resting
 }
 
-// flow is what some devices came to. The bridge only explains, so it reckons in floats, and
-// rounds at its end.
+// flow holds the totals of a group of devices. A bridge only explains, so it computes in floats and
+// rounds at the end.
 type flow struct{ ms, wh, revenue, energy float64 }
 
 func (f flow) plus(o flow) flow {
@@ -62,7 +62,7 @@ func (f flow) plus(o flow) flow {
 
 func (f flow) net() float64 { return f.revenue - f.energy }
 
-// per is an amount for each unit; 0 without units.
+// per divides amount by units, and returns 0 if there are no units.
 func per(amount, units float64) float64 {
 	if units == 0 {
 		return 0
@@ -82,7 +82,7 @@ type Bridge struct {
 	Steps []Step
 }
 
-// Bridge explains why the days of a question netted otherwise than those of an earlier one.
+// Bridge explains the difference in net between an earlier and a later query.
 func (b *Books) Bridge(ctx context.Context, earlier, later Question) (out Bridge, err error) {
 	sums, hours := map[string]float64{}, map[string]float64{}
 	fleets := map[[2]string]*[2]fleet{}
@@ -118,7 +118,7 @@ func (b *Books) Bridge(ctx context.Context, earlier, later Question) (out Bridge
 	}
 	for _, c := range causes {
 		s := Step{c.cause, c.more, workload.Money(math.Round(sums[c.cause]))}
-		if c.cause == "mining" { // how long devices mined, and what they drew
+		if c.cause == "mining" { // This step takes the rest: how long devices mined, and what they drew.
 			s.Amount = difference
 		}
 		if cmp.Or(hours[c.cause], float64(s.Amount)) < 0 {
@@ -131,8 +131,8 @@ func (b *Books) Bridge(ctx context.Context, earlier, later Question) (out Bridge
 	return out, nil
 }
 
-// explain adds the causes of one fleet. Prices count for the later amounts. Hours count at the
-// earlier prices, against what a device netted then that had no job and was not down.
+// explain adds the causes for one fleet. Price changes are weighted by the later quantities. Changes
+// in hours are valued at the earlier prices, against the earlier net of a device that mined or rested.
 func explain(was, is *fleet, sums, hours map[string]float64) {
 	before, after := was.all(), is.all()
 	hours["time"] += after.ms - before.ms
@@ -155,7 +155,7 @@ func explain(was, is *fleet, sums, hours map[string]float64) {
 	if was[training].ms > 0 {
 		sums["bids"] += is[training].revenue - is[training].ms*per(was[training].revenue, was[training].ms)
 	}
-	for cause, a := range map[string]activity{"jobs": training, "down": down} { // each alone: order does not matter
+	for cause, a := range map[string]activity{"jobs": training, "down": down} { // The order does not matter.
 		nets := per(was[a].net(), was[a].ms)
 		if was[a].ms == 0 {
 			nets = per(is[a].revenue-is[a].wh*price, is[a].ms)

@@ -11,20 +11,20 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Day is all that the books have of one day, for another database: the same from every
-// server that has read the history.
+// Day holds all rows of one day, for copying to another database. It is identical on every server that
+// has read the history.
 type Day struct {
 	Date              int // yyyymmdd
 	Hours, Days, Jobs []Fact
-	Payments          []Lot // by the day of UTC
+	Payments          []Lot // Payments are assigned to days in UTC.
 }
 
-// Fact is a row of the books. Hour and Job are 0 where rows are not told apart by them.
+// Fact is a row of the books. Hour and Job are 0 in tables that lack these keys.
 type Fact struct {
 	Hour workload.Instant
 	Job  workload.JobID
 	ledger.Whose
-	Sums [sumCount]int64 // as SumNames lists them
+	Sums [sumCount]int64 // SumNames gives the order.
 }
 
 // SumNames are the amounts of a Fact, with their units. Money is in millionths, coins are
@@ -32,11 +32,11 @@ type Fact struct {
 var SumNames = [sumCount]string{"device_ms", "watt_ms", "revenue_micro", "energy_micro", "unpriced_watt_ms", "unpriced_mining_ms", "unpriced_megahashes",
 	"lost_ms", "lost_micro", "coins_nano", "unpriced_coins_nano", "estimated_watt_ms"}
 
-// mostOfDay bounds the payments of one day.
-const mostOfDay = 1_000_000
+// maxDailyPayments bounds the payments of one day.
+const maxDailyPayments = 1_000_000
 
-// tellOf notes that there is news of some days.
-func (b *Books) tellOf(days ...int64) {
+// markChanged marks days as changed.
+func (b *Books) markChanged(days ...int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, day := range days {
@@ -44,7 +44,7 @@ func (b *Books) tellOf(days ...int64) {
 	}
 }
 
-// Touched lists the days of which there was news since it was last called.
+// Touched lists the days that changed since its last call.
 func (b *Books) Touched() []int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -56,18 +56,18 @@ func (b *Books) Touched() []int {
 	return out
 }
 
-// AllDays lists the days that the books have anything of.
+// AllDays lists the days that have any row or payment.
 func (b *Books) AllDays(ctx context.Context) ([]int, error) {
-	tx, done, err := b.reading(ctx)
+	tx, done, err := b.beginRead(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	days, err := daysOf(tx, "SELECT DISTINCT day FROM days")
+	days, err := queryInts(tx, "SELECT DISTINCT day FROM days")
 	if err != nil {
 		return nil, fmt.Errorf("reading the books: %w", err)
 	}
-	paid, err := daysOf(tx, "SELECT at / 86400000 * 86400000 FROM payments UNION SELECT at / 86400000 * 86400000 FROM told")
+	paid, err := queryInts(tx, "SELECT at / 86400000 * 86400000 FROM payments UNION SELECT at / 86400000 * 86400000 FROM told")
 	if err != nil {
 		return nil, fmt.Errorf("reading the books: %w", err)
 	}
@@ -82,22 +82,22 @@ func (b *Books) AllDays(ctx context.Context) ([]int, error) {
 	return out, nil
 }
 
-// reading begins to read the books as they are at one moment.
-func (b *Books) reading(ctx context.Context) (*sql.Tx, func(), error) {
+// beginRead begins a read-only transaction, and returns a function that ends it.
+func (b *Books) beginRead(ctx context.Context) (*sql.Tx, func(), error) {
 	tx, err := b.db.BeginTx(ctx, &sql.TxOptions{ReadOnly: true})
 	if err != nil {
 		return nil, nil, fmt.Errorf("reading the books: %w", err)
 	}
-	return tx, func() { _ = tx.Rollback() }, nil // nothing was written
+	return tx, func() { _ = tx.Rollback() }, nil // Nothing was written.
 }
 
 // Day returns what the books have of a day.
 func (b *Books) Day(ctx context.Context, date int) (Day, error) {
 	d := Day{Date: date}
 	b.mu.Lock()
-	past := b.marks.past()
+	past := b.marks.pastPart()
 	b.mu.Unlock()
-	tx, done, err := b.reading(ctx)
+	tx, done, err := b.beginRead(ctx)
 	if err != nil {
 		return d, err
 	}
@@ -110,12 +110,12 @@ func (b *Books) Day(ctx context.Context, date int) (Day, error) {
 			return d, fmt.Errorf("reading the books: %w", err)
 		}
 	}
-	d.Payments, err = b.Payments(ctx, date, date, "", mostOfDay)
+	d.Payments, err = b.Payments(ctx, date, date, "", maxDailyPayments)
 	return d, err
 }
 
-// facts joins the rows of a day with whose they are. Rows of before and after the books
-// began may be alike, and are one.
+// facts returns a day's rows with their dimensions. Live and backfilled rows with the same dimensions
+// are merged.
 func (g grain) facts(ctx context.Context, tx *sql.Tx, date, past int) ([]Fact, error) {
 	days, values := g.within(int64(date), int64(date))
 	rows, err := tx.QueryContext(ctx, "SELECT "+g.at+` AS at, site, hall, entity, use, coin, model, tenant, person, sim, `+closedFix+`, `+summed+`

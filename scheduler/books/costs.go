@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Bearer is a tenant, or mining. With the use "idle" it stands for costs that nobody bears, as
-// nothing worked at their site.
+// Bearer is who bears a cost: a tenant, or mining. The use "idle" collects the costs of sites where
+// nothing worked.
 type Bearer struct{ Use, Tenant string }
 
 // FullCost is what the work of a bearer cost in power. Idle and Peaks are its shares.
@@ -20,9 +20,9 @@ type FullCost struct {
 	Revenue, Energy, Idle, Peaks workload.Money
 }
 
-// FullCosts shares out all that power cost. Those who worked on a model at a site bear the energy
-// of its idle devices, by their device-hours; where nobody did, all who worked at the site bear it.
-// They bear the site's peak charges by their kWh.
+// FullCosts allocates all power costs. The energy of idle devices is split by device-hours among those
+// who used that model at that site or, if nobody did, among all who used the site. Peak charges are
+// split among a site's users by kWh.
 func (b *Books) FullCosts(ctx context.Context, q Question) (out []FullCost, unpricedWattHours int64, err error) {
 	q.By = []Key{"site", "model", "use", "coin", "tenant"}
 	rows, err := b.Ask(ctx, q)

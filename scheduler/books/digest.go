@@ -7,9 +7,9 @@ import (
 	"fmt"
 )
 
-// Digest is the same on every server for the same books of a month, yyyymm: the SHA-256 of
-// its rows by day, site, use, coin and tenant, which also books know that lack the history
-// of before. through is the entry of the log up to which they are added up.
+// Digest returns the SHA-256 of a month (yyyymm), which is equal on servers with equal books. It
+// covers only day, site, use, coin and tenant, because seeded books have these too. through is the
+// last log index that it includes.
 func (b *Books) Digest(ctx context.Context, month int) (digest string, through uint64, err error) {
 	if err := b.Sync(); err != nil {
 		return "", 0, err
@@ -22,7 +22,7 @@ func (b *Books) Digest(ctx context.Context, month int) (digest string, through u
 	rows, err := b.db.QueryContext(ctx, `SELECT t.day, w.site, w.use, w.coin, w.tenant, w.sim, `+closedFix+`,
 		sum(ms) AS a, sum(wm) AS b, sum(revenue) AS c, sum(energy) AS d, sum(unpriced_wm) AS e, sum(unpriced_ms) AS f
 		FROM days t JOIN whose w ON w.id = t.who WHERE w.part IN (0, ?) AND t.day BETWEEN ? AND ?
-		GROUP BY 1, 2, 3, 4, 5, 6, 7 HAVING a <> 0 OR b <> 0 OR c <> 0 OR d <> 0 OR e <> 0 OR f <> 0 ORDER BY 1, 2, 3, 4, 5, 6, 7`, m.past(), month*100, month*100+99)
+		GROUP BY 1, 2, 3, 4, 5, 6, 7 HAVING a <> 0 OR b <> 0 OR c <> 0 OR d <> 0 OR e <> 0 OR f <> 0 ORDER BY 1, 2, 3, 4, 5, 6, 7`, m.pastPart(), month*100, month*100+99)
 	if err != nil {
 		return "", 0, fmt.Errorf("reading the books: %w", err)
 	}

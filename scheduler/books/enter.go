@@ -8,15 +8,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// enter adds a sheet's rows, and moves those of hours that are over on.
+// enter inserts a sheet's rows, and moves those of completed hours to the query tables.
 func (b *Books) enter(tx *sql.Tx, part int, sheet *ledger.Sheet) error {
 	add, err := tx.Prepare("INSERT INTO running(hour, day, job, who, " + sums + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT " + addUp)
 	if err != nil {
 		return err
 	}
 	defer add.Close()
-	for k, s := range sheet.Rows { // sums: order does not matter
-		who, err := b.who(tx, whose{part, k.Whose})
+	for k, s := range sheet.Rows { // The order does not matter for sums.
+		who, err := b.dimensionsID(tx, dimensions{part, k.Whose})
 		if err != nil {
 			return err
 		}
@@ -28,14 +28,14 @@ func (b *Books) enter(tx *sql.Tx, part int, sheet *ledger.Sheet) error {
 	if err := b.move(tx, sheet.At); err != nil {
 		return err
 	}
-	if err := enterHanded(tx, part, sheet.Handed); err != nil {
+	if err := enterDelivered(tx, part, sheet.Handed); err != nil {
 		return err
 	}
 	return b.enterPayments(tx, sheet)
 }
 
-// who is the number under which rows name whose they are.
-func (b *Books) who(tx *sql.Tx, w whose) (int64, error) {
+// dimensionsID returns the ID of a combination of dimensions, and inserts the combination if it is new.
+func (b *Books) dimensionsID(tx *sql.Tx, w dimensions) (int64, error) {
 	if id, known := b.ids[w]; known {
 		return id, nil
 	}
@@ -51,20 +51,19 @@ func (b *Books) who(tx *sql.Tx, w whose) (int64, error) {
 	return id, err
 }
 
-// late is what a line of the accounts became more by a price that came late, as far as
-// no row has taken it yet.
-type late struct {
+// latePrice is the amount that a late price adds to a ledger line, less what rows have already received.
+type latePrice struct {
 	hour            workload.Instant
 	line            ledger.Line
-	energy, revenue int64 // money
-	wm, ms, mh      int64 // energy, time of mining and its work that had no price
-	// fix is the closed month that it corrects, by rows of another hour and day.
+	energy, revenue int64 // Both are in micro-units.
+	wm, ms, mh      int64 // These are the unpriced watt-milliseconds, mining time and megahashes.
+	// fix is the closed month to correct. The correction is booked on day, in the hour now.
 	fix, day int
 	now      workload.Instant
 }
 
-func lateOf(c ledger.Correction) late {
-	l := late{hour: c.Hour, line: c.Was, energy: int64(c.Got.Energy), revenue: int64(c.Got.Revenue), wm: -c.Got.UnpricedWattMillis, ms: -c.Got.UnpricedMining,
+func latePriceOf(c ledger.Correction) latePrice {
+	l := latePrice{hour: c.Hour, line: c.Was, energy: int64(c.Got.Energy), revenue: int64(c.Got.Revenue), wm: -c.Got.UnpricedWattMillis, ms: -c.Got.UnpricedMining,
 		fix: c.Into.Fix, day: c.Into.Day, now: c.Into.Hour}
 	if l.ms > 0 {
 		l.mh = c.Was.UnpricedWork.Mega()
@@ -72,10 +71,10 @@ func lateOf(c ledger.Correction) late {
 	return l
 }
 
-// correct spreads late prices over the rows that were without one.
+// correct distributes late prices over the rows that they apply to.
 func (b *Books) correct(tx *sql.Tx, all []ledger.Correction, m marks) error {
 	for _, c := range all {
-		rest, err := b.take(tx, lateOf(c), m)
+		rest, err := b.bookLatePrice(tx, latePriceOf(c), m)
 		if err != nil {
 			return err
 		}
@@ -90,21 +89,21 @@ func (b *Books) correct(tx *sql.Tx, all []ledger.Correction, m marks) error {
 	return nil
 }
 
-// take enters a late price, and returns the share of the time before the books began.
-func (b *Books) take(tx *sql.Tx, l late, m marks) (past late, err error) {
-	if l.mends() {
-		return b.mend(tx, l, live, m.past())
+// bookLatePrice books a late price, and returns the share that belongs to the time up to Base.
+func (b *Books) bookLatePrice(tx *sql.Tx, l latePrice, m marks) (past latePrice, err error) {
+	if l.replacesPrice() {
+		return b.bookCorrection(tx, l, live, m.pastPart())
 	}
 	if past, err = b.spread(tx, live, l); err == nil && m.Base != 0 {
-		_, err = b.spread(tx, m.past(), past)
+		_, err = b.spread(tx, m.pastPart(), past)
 	}
 	return past, err
 }
 
-// takeFilled enters a late price of the time that the history fills in.
-func (b *Books) takeFilled(tx *sql.Tx, l late) (err error) {
-	if l.mends() {
-		_, err = b.mend(tx, l, filled, filled)
+// bookBackfilledPrice books a late price in the backfilled rows.
+func (b *Books) bookBackfilledPrice(tx *sql.Tx, l latePrice) (err error) {
+	if l.replacesPrice() {
+		_, err = b.bookCorrection(tx, l, filled, filled)
 	} else {
 		_, err = b.spread(tx, filled, l)
 	}
@@ -117,9 +116,9 @@ type unpricedRow struct {
 	coins         int64
 }
 
-// spread gives each row of one part its share, in a stated order and to the last unit,
-// and returns what is for the others.
-func (b *Books) spread(tx *sql.Tx, part int, l late) (rest late, err error) {
+// spread distributes a late price over the unpriced rows of one part, in a fixed order and without
+// rounding loss. It returns the remainder for the other parts.
+func (b *Books) spread(tx *sql.Tx, part int, l latePrice) (rest latePrice, err error) {
 	if l.wm <= 0 && l.ms <= 0 {
 		return l, nil
 	}
@@ -169,7 +168,7 @@ type share struct {
 	coins           int64
 }
 
-func (l late) share(r unpricedRow) share {
+func (l latePrice) share(r unpricedRow) share {
 	var s share
 	if l.wm > 0 {
 		s.wm = min(r.wm, l.wm)
@@ -182,15 +181,15 @@ func (l late) share(r unpricedRow) share {
 			s.coins = workload.MulDiv(r.coins, s.ms, r.ms, workload.Down)
 		}
 		s.revenue = l.revenue
-		if s.ms < l.ms { // by the work, and the last one takes the rest
+		if s.ms < l.ms { // Split by hashes. The last row takes the rest.
 			s.revenue = workload.MulDiv(l.revenue, s.mh, l.mh, workload.Down)
 		}
 	}
 	return s
 }
 
-// price adds a share to the rows that were without it.
-func (r unpricedRow) price(tx *sql.Tx, l late, s share) error {
+// price adds a share to the rows that lacked a price.
+func (r unpricedRow) price(tx *sql.Tx, l latePrice, s share) error {
 	const set = " SET energy = energy + ?, revenue = revenue + ?, unpriced_wm = unpriced_wm - ?, unpriced_ms = unpriced_ms - ?, unpriced_mh = unpriced_mh - ?, unpriced_coins = unpriced_coins - ? WHERE who = ? AND "
 	values := []any{s.energy, s.revenue, s.wm, s.ms, s.mh, s.coins, r.who}
 	if _, err := tx.Exec("UPDATE hours"+set+"hour = ?", append(values, l.hour)...); err != nil {
@@ -206,10 +205,9 @@ func (r unpricedRow) price(tx *sql.Tx, l late, s share) error {
 	return err
 }
 
-// amend books a share of a month that is closed in rows of its own: those of the month stay
-// as they were signed.
-func (r unpricedRow) amend(tx *sql.Tx, l late, s share) error {
-	who, err := amender(tx, r.who, l.fix)
+// amend books a share for a closed month in separate rows, so the month stays as it was signed.
+func (r unpricedRow) amend(tx *sql.Tx, l latePrice, s share) error {
+	who, err := correctionID(tx, r.who, l.fix)
 	if err == nil {
 		err = amendDay(tx, who, l, s)
 	}
@@ -219,8 +217,8 @@ func (r unpricedRow) amend(tx *sql.Tx, l late, s share) error {
 	return amendJob(tx, who, r.job, l, s)
 }
 
-// amender is the owner of the corrections of another owner's rows.
-func amender(tx *sql.Tx, of int64, fix int) (who int64, err error) {
+// correctionID returns the ID of the same dimensions marked as a correction of the month fix.
+func correctionID(tx *sql.Tx, of int64, fix int) (who int64, err error) {
 	const same = "site, hall, entity, use, coin, model, tenant, person, sim"
 	if _, err := tx.Exec("INSERT INTO whose(part, "+same+", fix) SELECT part, "+same+", ? FROM whose WHERE id = ? ON CONFLICT DO NOTHING", fix, of); err != nil {
 		return 0, err
@@ -229,22 +227,22 @@ func amender(tx *sql.Tx, of int64, fix int) (who int64, err error) {
 	return who, err
 }
 
-// amended ends the insertion of a correction: the owner, then share.amounts.
-const amended = "who, " + sums + ") VALUES (%s?, 0, 0, ?, ?, ?, ?, ?, 0, 0, 0, ?, 0) ON CONFLICT " + addUp
+// insertCorrection is the tail of the INSERT for a correction. Its values come from share.amounts.
+const insertCorrection = "who, " + sums + ") VALUES (%s?, 0, 0, ?, ?, ?, ?, ?, 0, 0, 0, ?, 0) ON CONFLICT " + addUp
 
 func (s share) amounts(keys ...any) []any {
 	return append(keys, s.revenue, s.energy, -s.wm, -s.ms, -s.mh, -s.coins)
 }
 
-func amendDay(tx *sql.Tx, who int64, l late, s share) error {
-	if _, err := tx.Exec("INSERT INTO hours(hour, day, "+fmt.Sprintf(amended, "?, ?, "), s.amounts(l.now, l.day, who)...); err != nil {
+func amendDay(tx *sql.Tx, who int64, l latePrice, s share) error {
+	if _, err := tx.Exec("INSERT INTO hours(hour, day, "+fmt.Sprintf(insertCorrection, "?, ?, "), s.amounts(l.now, l.day, who)...); err != nil {
 		return err
 	}
-	_, err := tx.Exec("INSERT INTO days(day, "+fmt.Sprintf(amended, "?, "), s.amounts(l.day, who)...)
+	_, err := tx.Exec("INSERT INTO days(day, "+fmt.Sprintf(insertCorrection, "?, "), s.amounts(l.day, who)...)
 	return err
 }
 
-func amendJob(tx *sql.Tx, who, job int64, l late, s share) error {
-	_, err := tx.Exec("INSERT INTO jobs(day, job, "+fmt.Sprintf(amended, "?, ?, "), s.amounts(l.day, job, who)...)
+func amendJob(tx *sql.Tx, who, job int64, l latePrice, s share) error {
+	_, err := tx.Exec("INSERT INTO jobs(day, job, "+fmt.Sprintf(insertCorrection, "?, ?, "), s.amounts(l.day, job, who)...)
 	return err
 }

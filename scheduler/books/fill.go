@@ -7,18 +7,18 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// parted are the tables whose rows are somebody's.
-var parted = []string{"running", "hours", "days", "jobs", "unpriced"}
+// partTables lists the tables whose rows refer to the table whose, and so belong to a part.
+var partTables = []string{"running", "hours", "days", "jobs", "unpriced"}
 
 func (b *Books) drop(tx *sql.Tx, part int) error {
-	days, err := daysOf(tx, "SELECT DISTINCT day FROM days")
+	days, err := queryInts(tx, "SELECT DISTINCT day FROM days")
 	if err == nil {
-		err = b.touch(tx, days...) // the numbers of their owners are given out again
+		err = b.touch(tx, days...) // The IDs of their dimensions will be reused.
 	}
 	if err != nil {
 		return err
 	}
-	for _, table := range parted {
+	for _, table := range partTables {
 		if _, err := tx.Exec("DELETE FROM "+table+" WHERE who IN (SELECT id FROM whose WHERE part = ?)", part); err != nil {
 			return err
 		}
@@ -31,7 +31,7 @@ func (b *Books) drop(tx *sql.Tx, part int) error {
 	return err
 }
 
-// Refill begins to fill in what is Missing, by the history from its first entry on.
+// Refill drops the backfilled rows, so a backfill can start from the first entry of the history.
 func (b *Books) Refill() error {
 	b.writing.Lock()
 	defer b.writing.Unlock()
@@ -47,7 +47,7 @@ func (b *Books) Fill(sheet *ledger.Sheet) error {
 			return err
 		}
 		for _, c := range sheet.Corrections {
-			if err := b.takeFilled(tx, lateOf(c)); err != nil {
+			if err := b.bookBackfilledPrice(tx, latePriceOf(c)); err != nil {
 				return err
 			}
 		}
@@ -55,8 +55,8 @@ func (b *Books) Fill(sheet *ledger.Sheet) error {
 	})
 }
 
-// Filled says that the history is in up to what was Missing. From now on its rows count
-// instead of the seeds; the prices that came meanwhile are theirs as well.
+// Filled completes the backfill up to the index that Missing returned. The backfilled rows replace the
+// seeds, and receive the late prices that arrived in the meantime.
 func (b *Books) Filled(upTo uint64) error {
 	if err := b.Sync(); err != nil {
 		return err
@@ -66,7 +66,7 @@ func (b *Books) Filled(upTo uint64) error {
 	b.mu.Lock()
 	m := b.marks
 	b.mu.Unlock()
-	if m.Filled || m.Base != upTo { // they have begun anew meanwhile
+	if m.Filled || m.Base != upTo { // The books were reset in the meantime.
 		return nil
 	}
 	m.Filled = true
@@ -74,12 +74,12 @@ func (b *Books) Filled(upTo uint64) error {
 		if err := b.move(tx, m.At); err != nil {
 			return err
 		}
-		all, err := kept(tx)
+		all, err := deferredPrices(tx)
 		if err != nil {
 			return err
 		}
 		for _, l := range all {
-			if err := b.takeFilled(tx, l); err != nil {
+			if err := b.bookBackfilledPrice(tx, l); err != nil {
 				return err
 			}
 		}
@@ -99,16 +99,16 @@ func (b *Books) Filled(upTo uint64) error {
 	return err
 }
 
-// kept lists the late prices that came while seeds stood in, in their order.
-func kept(tx *sql.Tx) ([]late, error) {
+// deferredPrices lists the late prices that came while seeds stood in, in their order.
+func deferredPrices(tx *sql.Tx) ([]latePrice, error) {
 	rows, err := tx.Query("SELECT hour, site, use, coin, tenant, sim, energy, revenue, wm, ms, mh, fix, now, day FROM later ORDER BY rowid")
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
-	var out []late
+	var out []latePrice
 	for rows.Next() {
-		var l late
+		var l latePrice
 		if err := rows.Scan(&l.hour, &l.line.Site, &l.line.Use, &l.line.Coin, &l.line.Tenant, &l.line.Sim, &l.energy, &l.revenue, &l.wm, &l.ms, &l.mh, &l.fix, &l.now, &l.day); err != nil {
 			return nil, err
 		}
@@ -117,7 +117,7 @@ func kept(tx *sql.Tx) ([]late, error) {
 	return out, rows.Err()
 }
 
-// Until is the beginning of the hour that is not over, by the log's time.
+// Until returns the start of the current hour, by the log's time.
 func (b *Books) Until() workload.Instant {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// enterHanded adds what workers handed in, of each by the month and of all by the day.
-func enterHanded(tx *sql.Tx, part int, all []ledger.Handed) error {
+// enterDelivered adds the work delivered to pools: monthly for each worker, and daily for all together.
+func enterDelivered(tx *sql.Tx, part int, all []ledger.Handed) error {
 	type key struct {
 		day    int
 		coin   workload.CoinName
@@ -30,7 +30,7 @@ func enterHanded(tx *sql.Tx, part int, all []ledger.Handed) error {
 			sums[k].Add(h.Figures)
 		}
 	}
-	for k, f := range sums { // sums: order does not matter
+	for k, f := range sums { // The order does not matter for sums.
 		if _, err := tx.Exec(`INSERT INTO handed VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET ms = ms + excluded.ms, expected = expected + excluded.expected,
 			slow = slow + excluded.slow, refused = refused + excluded.refused, accepted = accepted + excluded.accepted, rejected = rejected + excluded.rejected`,
 			k.day, k.coin, k.pool, k.worker, part, f.Millis, f.Expected, f.Slow, f.Refused, f.Accepted, f.Rejected); err != nil {
@@ -40,22 +40,22 @@ func enterHanded(tx *sql.Tx, part int, all []ledger.Handed) error {
 	return nil
 }
 
-// Handed is what workers handed in to their pools between two days, yyyymmdd: of all
-// together, and of each in the months of these days.
+// Handed returns the work delivered to pools between two days (yyyymmdd). The totals for each worker
+// cover the whole months of these days.
 func (b *Books) Handed(ctx context.Context, from, to int) (pools, workers []ledger.Handed, err error) {
 	if err := b.Sync(); err != nil {
 		return nil, nil, err
 	}
 	b.mu.Lock()
-	past := b.marks.past()
+	past := b.marks.pastPart()
 	b.mu.Unlock()
-	if pools, err = b.handed(ctx, "0", "worker = '' AND part IN (0, ?) AND day BETWEEN ? AND ?", past, from, to); err == nil {
-		workers, err = b.handed(ctx, "0", "worker <> '' AND part IN (0, ?) AND day BETWEEN ? AND ?", past, from/100*100, to/100*100)
+	if pools, err = b.queryDelivered(ctx, "0", "worker = '' AND part IN (0, ?) AND day BETWEEN ? AND ?", past, from, to); err == nil {
+		workers, err = b.queryDelivered(ctx, "0", "worker <> '' AND part IN (0, ?) AND day BETWEEN ? AND ?", past, from/100*100, to/100*100)
 	}
 	return pools, workers, err
 }
 
-func (b *Books) handed(ctx context.Context, day, where string, values ...any) ([]ledger.Handed, error) {
+func (b *Books) queryDelivered(ctx context.Context, day, where string, values ...any) ([]ledger.Handed, error) {
 	rows, err := b.db.QueryContext(ctx, "SELECT "+day+`, coin, pool, worker, sum(ms), sum(expected), sum(slow), sum(refused), sum(accepted), sum(rejected)
 		FROM handed WHERE `+where+" GROUP BY 1, 2, 3, 4 ORDER BY 1, 2, 3, 4", values...)
 	if err != nil {

@@ -11,20 +11,21 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Import is a file that was booked, with the payments that it told of, the oldest first.
+// Import is a booked file with its payments, oldest first.
 type Import struct {
 	ledger.Import
 	File string
 	Lots []Lot
 }
 
-// ImportID is the short name of an import, made of what tells it from others.
+// ImportID derives an import's short ID from a text that identifies it.
 func ImportID(of string) string {
 	sum := sha256.Sum256([]byte(of))
 	return hex.EncodeToString(sum[:5])
 }
 
-// importOf is the import of a payment. Older releases named none: there each file is one.
+// importOf returns the ID of a payment's import. Older releases stored none, so each of their files
+// counts as one import.
 func importOf(p ledger.Payment) string {
 	if p.Import != "" {
 		return p.Import
@@ -32,8 +33,8 @@ func importOf(p ledger.Payment) string {
 	return ImportID("file " + p.File)
 }
 
-// enterImports notes who booked an import and who took it back. Each counts once, in whatever
-// order the log and the history tell of them.
+// enterImports records who booked an import and who undid it. The result does not depend on the order
+// in which the log and the history deliver these events.
 func (b *Books) enterImports(tx *sql.Tx, all []ledger.Import) error {
 	for _, i := range all {
 		if _, err := tx.Exec("INSERT INTO imports VALUES (?, 0, '', 0, 0, '', 0, '') ON CONFLICT DO NOTHING", i.ID); err != nil {
@@ -51,9 +52,9 @@ func (b *Books) enterImports(tx *sql.Tx, all []ledger.Import) error {
 		return nil
 	}
 	// An import bears on the lots of other files too, whatever their days.
-	days, err := daysOf(tx, "SELECT at / 86400000 * 86400000 FROM payments UNION SELECT at / 86400000 * 86400000 FROM told")
+	days, err := queryInts(tx, "SELECT at / 86400000 * 86400000 FROM payments UNION SELECT at / 86400000 * 86400000 FROM told")
 	for _, ms := range days {
-		b.tellOf(dayOf(workload.Instant(ms).Time()))
+		b.markChanged(dayOf(workload.Instant(ms).Time()))
 	}
 	return err
 }
@@ -75,15 +76,14 @@ func importsOf(ctx context.Context, tx *sql.Tx) (map[string]ledger.Import, error
 	return out, rows.Err()
 }
 
-// Imports lists them all, the oldest first, also those that were taken back. Their lots have no
-// value.
+// Imports lists all imports, oldest first, including undone ones. Their lots are not priced.
 func (b *Books) Imports(ctx context.Context) (out []Import, err error) {
 	err = b.read(ctx, func(tx *sql.Tx) error {
 		imports, err := importsOf(ctx, tx)
 		if err != nil {
 			return err
 		}
-		told, err := tellings(ctx, tx, "kind <> 'sent'")
+		told, err := reportedPayments(ctx, tx, "kind <> 'sent'")
 		place := map[string]int{}
 		for _, l := range told {
 			l.Import = importOf(l.Payment)
@@ -100,7 +100,7 @@ func (b *Books) Imports(ctx context.Context) (out []Import, err error) {
 	return out, err
 }
 
-// Import finds one by its ID, with the values of its lots.
+// Import returns the import with an ID, and prices its lots.
 func (b *Books) Import(ctx context.Context, id string) (Import, error) {
 	all, err := b.Imports(ctx)
 	if err != nil {
@@ -110,5 +110,5 @@ func (b *Books) Import(ctx context.Context, id string) (Import, error) {
 	if i < 0 {
 		return Import{}, workload.Errorf(workload.NotFound, "there is no import %.40q", id).Hint("sluice payment imports")
 	}
-	return all[i], b.read(ctx, func(tx *sql.Tx) error { return value(ctx, tx, all[i].Lots) })
+	return all[i], b.read(ctx, func(tx *sql.Tx) error { return priceLots(ctx, tx, all[i].Lots) })
 }

@@ -22,8 +22,8 @@ func likeness(t *testing.T, b *Books, but string, payments ...ledger.Payment) (o
 	return out
 }
 
-// An import that is taken back leaves what others told, on this server and on one that starts from
-// a snapshot.
+// Undoing an import keeps what other imports reported, on this server and on one that starts from a
+// snapshot.
 func TestImportsCanBeTakenBack(t *testing.T) {
 	b, index := opened(t, t.TempDir()), uint64(0)
 	paid := func(tx string, nano int64) ledger.Payment {

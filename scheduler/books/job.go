@@ -7,15 +7,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// OfJobs is what jobs came to, from the first to the last of them, with the hour that is
-// not over as far as it was entered. Days are as in Question; a job that the books do not
-// know is not among them.
+// OfJobs returns the totals of the jobs from first to last, including what is booked of the current
+// hour. The days are written as yyyymmdd. Jobs without bookings are omitted.
 func (b *Books) OfJobs(ctx context.Context, first, last workload.JobID, from, to int) (map[workload.JobID]Totals, error) {
 	if err := b.Sync(); err != nil {
 		return nil, err
 	}
 	b.mu.Lock()
-	past := b.marks.past()
+	past := b.marks.pastPart()
 	b.mu.Unlock()
 	const rows = "SELECT day, job, who, ms, wm, revenue, energy, unpriced_wm, lost_ms, lost FROM "
 	const where = " WHERE job BETWEEN ?1 AND ?2 AND day BETWEEN ?3 AND ?4"

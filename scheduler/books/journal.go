@@ -11,36 +11,36 @@ import (
 // JournalTables is the table that a Journal needs beside those of its entries.
 const JournalTables = "CREATE TABLE marks(base INTEGER NOT NULL, last INTEGER NOT NULL, filled INTEGER NOT NULL);"
 
-// Journal is a projection whose entries come from one entry of the log each and never change, so
-// that they may be entered twice. Its methods may be called from any goroutine.
+// Journal is a projection of immutable entries. Each comes from one log entry, so inserting it twice
+// is harmless. Its methods may be called from any goroutine.
 type Journal[T any] struct {
 	DB    *sql.DB
 	name  string
 	enter func(*sql.Tx, []T) error
 
-	writing sync.Mutex // one write at a time; taken before mu
+	writing sync.Mutex // It serialises writes, and is locked before mu.
 
 	mu      sync.Mutex
-	marks   reach
-	last    uint64 // of the log
+	marks   coverage
+	last    uint64 // last is the index of the newest applied log entry.
 	entries []T
 }
 
-// reach says how far a journal goes: entries of the log behind Base came one by one, up
-// to Last. Those up to Base are here once they are Filled in.
-type reach struct {
+// coverage records how much of the log a journal covers. Entries after Base, up to Last, arrived one by
+// one. Those up to Base are present once Filled is true.
+type coverage struct {
 	Base, Last uint64
 	Filled     bool
 }
 
-// OpenJournal opens a journal in a directory, or begins it. One that cannot be read is begun anew.
+// OpenJournal opens or creates a journal in a directory. An unreadable database is recreated.
 func OpenJournal[T any](p Projection, dir string, enter func(*sql.Tx, []T) error) (*Journal[T], error) {
 	var j *Journal[T]
 	_, err := p.Open(dir, func(db *sql.DB) error {
-		j = &Journal[T]{DB: db, name: p.Name, enter: enter, marks: reach{Filled: true}}
+		j = &Journal[T]{DB: db, name: p.Name, enter: enter, marks: coverage{Filled: true}}
 		err := db.QueryRow("SELECT base, last, filled FROM marks").Scan(&j.marks.Base, &j.marks.Last, &j.marks.Filled)
 		j.last = j.marks.Last
-		if errors.Is(err, sql.ErrNoRows) { // a new journal follows a log that begins
+		if errors.Is(err, sql.ErrNoRows) { // A new journal starts at the beginning of the log.
 			return nil
 		}
 		return err
@@ -51,8 +51,8 @@ func OpenJournal[T any](p Projection, dir string, enter func(*sql.Tx, []T) error
 	return j, nil
 }
 
-// From says that the state is now the one after an entry of the log. What lies between
-// that and the last one known here has to be filled in. It does not wait.
+// From records that the state was restored to a log index. A gap before that index needs a backfill.
+// It does not block.
 func (j *Journal[T]) From(index uint64) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -61,12 +61,12 @@ func (j *Journal[T]) From(index uint64) {
 	}
 }
 
-// Applied adds what an entry of the log brought. It does not wait.
+// Applied queues the entries that a log entry produced. It does not block.
 func (j *Journal[T]) Applied(index uint64, entries []T) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if index <= j.last {
-		return // it comes again, after a restart
+		return // The entry is being replayed after a restart.
 	}
 	j.last = index
 	if j.entries = append(j.entries, entries...); len(j.entries) > MaxWaiting {
@@ -74,17 +74,17 @@ func (j *Journal[T]) Applied(index uint64, entries []T) {
 	}
 }
 
-// MaxWaiting bounds what waits for a disk that takes nothing: the history has it too.
+// MaxWaiting bounds the queue while the disk refuses writes. Dropped entries are backfilled from the history.
 const MaxWaiting = 100_000
 
-// Pending reports whether there is anything to write for who asks.
+// Pending reports whether any entries are queued.
 func (j *Journal[T]) Pending() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return len(j.entries) > 0
 }
 
-// Sync writes what came so far, and how far it reaches.
+// Sync writes the queued entries and the journal's progress.
 func (j *Journal[T]) Sync() error {
 	j.writing.Lock()
 	defer j.writing.Unlock()
@@ -105,12 +105,12 @@ func (j *Journal[T]) Sync() error {
 	return nil
 }
 
-func (j *Journal[T]) saved() (m reach) {
-	_ = j.DB.QueryRow("SELECT base, last, filled FROM marks").Scan(&m.Base, &m.Last, &m.Filled) // else it is written anew
+func (j *Journal[T]) saved() (m coverage) {
+	_ = j.DB.QueryRow("SELECT base, last, filled FROM marks").Scan(&m.Base, &m.Last, &m.Filled) // After an error, Sync writes the marks again.
 	return m
 }
 
-func (j *Journal[T]) write(entries []T, m reach) error {
+func (j *Journal[T]) write(entries []T, m coverage) error {
 	tx, err := j.DB.Begin()
 	if err != nil {
 		return err
@@ -121,7 +121,7 @@ func (j *Journal[T]) write(entries []T, m reach) error {
 	return tx.Commit()
 }
 
-func (m reach) save(tx *sql.Tx) error {
+func (m coverage) save(tx *sql.Tx) error {
 	if _, err := tx.Exec("DELETE FROM marks"); err != nil {
 		return err
 	}
@@ -129,8 +129,7 @@ func (m reach) save(tx *sql.Tx) error {
 	return err
 }
 
-// Missing says up to which entry of the log the history has to fill the journal in; 0:
-// nothing is missing.
+// Missing returns the log index up to which the journal needs a backfill from the history, or 0.
 func (j *Journal[T]) Missing() uint64 {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -140,14 +139,14 @@ func (j *Journal[T]) Missing() uint64 {
 	return j.marks.Base
 }
 
-// Fill adds what entries of the history brought.
+// Fill inserts entries that were read from the history.
 func (j *Journal[T]) Fill(entries []T) error {
 	j.writing.Lock()
 	defer j.writing.Unlock()
 	return j.write(entries, j.saved())
 }
 
-// Filled says that the history is in up to what was Missing.
+// Filled completes the backfill up to the index that Missing returned.
 func (j *Journal[T]) Filled(upTo uint64) error {
 	j.mu.Lock()
 	if j.marks.Base == upTo {
@@ -157,5 +156,5 @@ func (j *Journal[T]) Filled(upTo uint64) error {
 	return j.Sync()
 }
 
-// Close writes what is left.
+// Close writes the queued entries and closes the database.
 func (j *Journal[T]) Close() error { return errors.Join(j.Sync(), j.DB.Close()) }

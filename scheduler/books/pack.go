@@ -12,16 +12,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The rows of days that are over are kept a second time, packed: a report of a year adds
-// up millions of them, which takes SQLite several times as long to hand out as to keep.
-// Packs only save time. Where one is missing its rows are read; who changes a row drops
-// the packs of its day.
+// The rows of past days are also stored in packed form. A yearly report sums millions of rows, and
+// SQLite returns single rows slowly. Packs are only a cache: without one, the rows are read from their
+// table. Code that changes a row must drop the packs of its day.
 
 // grain is a table whose rows are packed.
 type grain struct {
 	table string
-	at    string // its column beside day and who
-	span  int64  // one pack is of so many: 1: a day, 100: a month
+	at    string // at is the key column besides day and who.
+	span  int64  // span is 1 if a pack holds a day, and 100 if it holds a month.
 }
 
 var (
@@ -30,15 +29,15 @@ var (
 	byJob  = grain{"jobs", "job", 1}
 )
 
-// openPacks drops packs that another program left behind its own changes: they are of the
-// entry of the log that stands in the row "last".
+// openPacks drops all packs if another release changed the books without updating them. The row "last"
+// holds the log index for which the packs are valid.
 func openPacks(db *sql.DB, last uint64) error {
 	_, err := db.Exec("DELETE FROM packs WHERE NOT EXISTS (SELECT 1 FROM packs WHERE grain = 'last' AND span = ?)", last)
 	return err
 }
 
-// packsAreOf notes up to which entry of the log the packs are right.
-func packsAreOf(tx *sql.Tx, last uint64) error {
+// setPacksIndex records the log index for which the packs are valid.
+func setPacksIndex(tx *sql.Tx, last uint64) error {
 	if _, err := tx.Exec("DELETE FROM packs WHERE grain = 'last'"); err != nil {
 		return err
 	}
@@ -46,8 +45,7 @@ func packsAreOf(tx *sql.Tx, last uint64) error {
 	return err
 }
 
-// touch has it known that the rows of some days change: their packs go, and who copies the
-// books copies these days again.
+// touch drops the packs of days whose rows change, and marks these days to be copied again.
 func (b *Books) touch(tx *sql.Tx, days ...int64) error {
 	for _, day := range days {
 		if _, err := tx.Exec("DELETE FROM packs WHERE grain <> 'last' AND span IN (?1, ?1 / 100)", day); err != nil {
@@ -55,14 +53,14 @@ func (b *Books) touch(tx *sql.Tx, days ...int64) error {
 		}
 	}
 	b.mu.Lock()
-	b.loose = b.loose || len(days) > 0
+	b.needsPacking = b.needsPacking || len(days) > 0
 	b.mu.Unlock()
-	b.tellOf(days...)
+	b.markChanged(days...)
 	return nil
 }
 
-// daysOf lists days, or other numbers, that a query finds.
-func daysOf(tx *sql.Tx, query string, values ...any) ([]int64, error) {
+// queryInts runs a query that returns one column of integers.
+func queryInts(tx *sql.Tx, query string, values ...any) ([]int64, error) {
 	rows, err := tx.Query(query, values...)
 	if err != nil {
 		return nil, err
@@ -87,7 +85,7 @@ type entry struct {
 
 const sumCount = 12
 
-// The places of sums, as the constant of that name lists them.
+// These are the indexes in entry.sums, in the order of the constant sums.
 const (
 	ofMillis = iota
 	ofWattMillis
@@ -103,8 +101,8 @@ const (
 	ofEstimatedWattMillis
 )
 
-// put adds a row to a pack: what differs from the row before, and the sums that are not 0.
-func (e *entry) put(pack []byte, before *entry) []byte {
+// encode appends a row to a pack: its keys as deltas from the previous row, then its nonzero sums.
+func (e *entry) encode(pack []byte, before *entry) []byte {
 	pack = binary.AppendVarint(pack, e.day-before.day)
 	pack = binary.AppendVarint(pack, e.at-before.at)
 	pack = binary.AppendUvarint(pack, uint64(e.who))
@@ -144,8 +142,8 @@ func (u *unpacker) signed() int64 {
 	return int64(v>>1) ^ -int64(v&1)
 }
 
-// take reads the next row over the one before.
-func (e *entry) take(u *unpacker) {
+// decode decodes the next row into e, which must hold the previous row.
+func (e *entry) decode(u *unpacker) {
 	e.day += u.signed()
 	e.at += u.signed()
 	e.who = int64(u.unsigned())
@@ -157,10 +155,10 @@ func (e *entry) take(u *unpacker) {
 	}
 }
 
-// within is the condition for the rows of some days.
+// within returns the SQL condition for a range of days.
 func (g grain) within(from, to int64) (text string, values []any) {
 	text, values = "day BETWEEN ? AND ?", []any{from, to}
-	if g == byHour { // which lie in order of the hour; no zone is a day off
+	if g == byHour { // That table is indexed by hour, and no time zone is a whole day from UTC.
 		text += " AND hour BETWEEN ? AND ?"
 		values = append(values, midnight(int(from)).AddDate(0, 0, -1).UnixMilli(), midnight(int(to)).AddDate(0, 0, 2).UnixMilli())
 	}
@@ -200,7 +198,7 @@ func (g grain) read(ctx context.Context, tx *sql.Tx, from, to int64, each func(*
 	defer packs.Close()
 	type gap struct{ from, to int64 }
 	var open []gap
-	next := from // the first day that is in no pack so far
+	next := from // next is the first day that no pack has covered yet.
 	for packs.Next() {
 		var span int64
 		var pack sql.RawBytes
@@ -213,7 +211,7 @@ func (g grain) read(ctx context.Context, tx *sql.Tx, from, to int64, each func(*
 		next = (span + 1) * g.span
 		e, u := entry{}, unpacker{rest: pack}
 		for len(u.rest) > 0 {
-			e.take(&u)
+			e.decode(&u)
 			if u.bad {
 				return fmt.Errorf("the pack %d of the %s is damaged", span, g.table)
 			}
@@ -237,15 +235,14 @@ func (g grain) read(ctx context.Context, tx *sql.Tx, from, to int64, each func(*
 	return nil
 }
 
-// settled is how long ago a day has to be over before it is packed: later its rows seldom
-// change, in whatever zone.
-const settled = 48 * time.Hour
+// packAge is the age at which a day is packed. Its rows seldom change after that, in any time zone.
+const packAge = 48 * time.Hour
 
-// Pack packs what is over, a day or a month at a time, and calls rest in between.
+// Pack packs the past, a day or a month at a time, and calls rest after each pack.
 func (b *Books) Pack(ctx context.Context, rest func()) error {
 	b.mu.Lock()
-	until, loose := dayOf(b.marks.At.Time().Add(-settled)), b.loose
-	b.loose = false
+	until, loose := dayOf(b.marks.At.Time().Add(-packAge)), b.needsPacking
+	b.needsPacking = false
 	b.mu.Unlock()
 	if until == b.packed && !loose {
 		return nil
@@ -275,8 +272,8 @@ func dayOf(at time.Time) int64 {
 	return int64(y*10000 + int(m)*100 + d)
 }
 
-// unpacked lists the spans before a day that have no pack, the newest first: these are asked
-// for most.
+// unpacked lists the spans before a day that have no pack. The newest come first, because they are
+// queried most.
 func (b *Books) unpacked(ctx context.Context, g grain, until int64) ([]int64, error) {
 	rows, err := b.db.QueryContext(ctx, "SELECT DISTINCT day / ?1 AS span FROM days WHERE day < ?2 / ?1 * ?1 AND day / ?1 NOT IN (SELECT span FROM packs WHERE grain = ?3) ORDER BY span DESC", g.span, until, g.table)
 	if err != nil {
@@ -300,7 +297,7 @@ func (b *Books) pack(ctx context.Context, g grain, span int64) error {
 	return b.write(func(tx *sql.Tx) error {
 		pack, before := []byte{}, entry{}
 		if err := g.rows(ctx, tx, span*g.span, (span+1)*g.span-1, func(e *entry) error {
-			pack = e.put(pack, &before)
+			pack = e.encode(pack, &before)
 			before = *e
 			return nil
 		}); err != nil {
@@ -311,10 +308,10 @@ func (b *Books) pack(ctx context.Context, g grain, span int64) error {
 	})
 }
 
-// hoursOf parts a sum of watt-milliseconds, which a large fleet's year has more of than an
-// integer holds.
-type hoursOf struct{ whole, millis int64 }
+// energySum holds a sum of energy as watt-hours plus watt-milliseconds. In watt-milliseconds alone, a
+// large fleet's year would overflow an int64.
+type energySum struct{ whole, millis int64 }
 
-func (h *hoursOf) add(wm int64) {
+func (h *energySum) add(wm int64) {
 	h.whole, h.millis = h.whole+wm/workload.HourMillis, h.millis+wm%workload.HourMillis
 }

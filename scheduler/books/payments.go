@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A payment is worth what the coin last was, within priceLife before it; else what it next
-// was, within priceNext: of many payments only the day is told. In ms.
+// A payment is valued at the coin's last price within priceLife before it, or else at the next price
+// within priceNext, because many payments have only a date. Both are in milliseconds.
 const (
 	priceLife = 36 * workload.HourMillis
 	priceNext = 24 * workload.HourMillis
@@ -26,10 +26,10 @@ const (
 // Lot is a payment with what it was worth when it came in.
 type Lot struct {
 	ledger.Payment
-	Key    string // the same whoever tells of it
+	Key    string // Key is the same in every file that reports the payment.
 	Priced bool
 	Price  ledger.CoinPrice
-	Hour   workload.Instant // that the price is of
+	Hour   workload.Instant // Hour is the hour of the price.
 }
 
 // Value is what the lot was worth, rounded down.
@@ -45,8 +45,8 @@ func (l Lot) Value() workload.Money {
 	return math.MaxInt64
 }
 
-// KeyOf is the same for one payment whoever tells of it, and however often: what has a
-// transaction is known by that.
+// KeyOf identifies a payment across files and repeated imports. It uses the transaction if there is
+// one.
 func KeyOf(p ledger.Payment) string {
 	switch {
 	case p.Same != "":
@@ -59,25 +59,24 @@ func KeyOf(p ledger.Payment) string {
 	return fmt.Sprintf("%s %d %s %s %q %d %d", p.Coin, p.At, p.Kind, p.Pool, p.Worker, p.Nano, p.Nth)
 }
 
-// enterPayments adds payments, their imports and prices of coins. Whatever comes again changes
-// nothing.
+// enterPayments inserts payments, their imports and coin prices. It is idempotent.
 func (b *Books) enterPayments(tx *sql.Tx, sheet *ledger.Sheet) error {
 	for _, p := range sheet.Payments {
 		if err := enterPayment(tx, p); err != nil {
 			return err
 		}
-		b.tellOf(dayOf(p.At.Time()))
+		b.markChanged(dayOf(p.At.Time()))
 	}
 	if err := b.enterImports(tx, sheet.Imports); err != nil {
 		return err
 	}
-	for at, price := range sheet.Prices { // each has its row: order does not matter
-		valued, err := daysOf(tx, "SELECT at FROM payments WHERE coin = ?1 AND at BETWEEN ?2 AND ?3 UNION SELECT at FROM told WHERE coin = ?1 AND at BETWEEN ?2 AND ?3", at.Coin, at.At-priceNext, at.At+priceLife)
+	for at, price := range sheet.Prices { // The order does not matter.
+		valued, err := queryInts(tx, "SELECT at FROM payments WHERE coin = ?1 AND at BETWEEN ?2 AND ?3 UNION SELECT at FROM told WHERE coin = ?1 AND at BETWEEN ?2 AND ?3", at.Coin, at.At-priceNext, at.At+priceLife)
 		if err != nil {
 			return err
 		}
 		for _, ms := range valued {
-			b.tellOf(dayOf(workload.Instant(ms).Time()))
+			b.markChanged(dayOf(workload.Instant(ms).Time()))
 		}
 		if _, err := tx.Exec("INSERT INTO prices VALUES (?, ?, ?, ?) ON CONFLICT DO UPDATE SET micro = excluded.micro, feed = excluded.feed", at.Coin, at.At, price.Micro, price.Feed); err != nil {
 			return err
@@ -106,9 +105,9 @@ func enterPayment(tx *sql.Tx, p ledger.Payment) error {
 
 const paymentColumns = "at, coin, nano, kind, pool, wallet, entity, worker, tx, address, file"
 
-// tellings lists what files told, in the order of their imports. Import is empty where a release
-// without imports booked them. The condition may name the columns of both tables.
-func tellings(ctx context.Context, tx *sql.Tx, where string, values ...any) ([]Lot, error) {
+// reportedPayments lists the payments as each file reported them, in the order of their imports. Import is
+// empty for those that an older release booked. The condition may name columns that both tables have.
+func reportedPayments(ctx context.Context, tx *sql.Tx, where string, values ...any) ([]Lot, error) {
 	rows, err := tx.QueryContext(ctx, "SELECT id, "+paymentColumns+", coalesce((SELECT nano FROM fees WHERE payment = p.id), 0), '' AS import, 0 AS entry FROM payments p WHERE "+where+
 		" UNION ALL SELECT id, "+paymentColumns+", fee, import, (SELECT entry FROM imports i WHERE i.id = t.import) FROM told t WHERE "+where+" ORDER BY entry, import, at, id", values...)
 	if err != nil {
@@ -122,7 +121,7 @@ func tellings(ctx context.Context, tx *sql.Tx, where string, values ...any) ([]L
 		if err := rows.Scan(&l.Key, &l.At, &l.Coin, &l.Nano, &l.Kind, &l.Pool, &l.Wallet, &l.Entity, &l.Worker, &l.Tx, &l.Address, &l.File, &l.Fee, &l.Import, &entry); err != nil {
 			return nil, err
 		}
-		if l.Nth, err = strconv.Atoi(l.Key[strings.LastIndexByte(l.Key, ' ')+1:]); err != nil { // as KeyOf ends
+		if l.Nth, err = strconv.Atoi(l.Key[strings.LastIndexByte(l.Key, ' ')+1:]); err != nil { // KeyOf puts Nth last.
 			return nil, err
 		}
 		out = append(out, l)
@@ -130,22 +129,22 @@ func tellings(ctx context.Context, tx *sql.Tx, where string, values ...any) ([]L
 	return out, rows.Err()
 }
 
-// standing are the tellings that count: those of imports that nobody took back, but for one.
-func standing(ctx context.Context, tx *sql.Tx, but, where string, values ...any) ([]Lot, error) {
+// activePayments lists the reported payments whose import was not undone. It skips the import whose ID is but.
+func activePayments(ctx context.Context, tx *sql.Tx, but, where string, values ...any) ([]Lot, error) {
 	imports, err := importsOf(ctx, tx)
 	if err != nil {
 		return nil, err
 	}
-	all, err := tellings(ctx, tx, where, values...)
+	all, err := reportedPayments(ctx, tx, where, values...)
 	for i := range all {
 		all[i].Import = importOf(all[i].Payment)
 	}
 	return slices.DeleteFunc(all, func(l Lot) bool { return l.Import == but || imports[l.Import].Undone }), err
 }
 
-// fold makes one lot of all that tell of one payment. The first counts, and the others add what
-// it leaves open. Coins that an own wallet sent are no lot where they arrive.
-func fold(told []Lot) []Lot {
+// mergeReports merges all reports of one payment into one lot. The first report wins, and later ones fill its
+// empty fields. A transfer between the company's own wallets gives no lot.
+func mergeReports(told []Lot) []Lot {
 	sent := map[transfer]bool{}
 	for _, l := range told {
 		if l.Kind == ledger.Sent {
@@ -181,12 +180,12 @@ func transferOf(p ledger.Payment) transfer {
 	return transfer{p.Coin, strings.TrimPrefix(strings.ToLower(p.Tx), "0x")}
 }
 
-// read calls a function with the books as they are now.
+// read writes the queued bookings, then calls do in a read-only transaction.
 func (b *Books) read(ctx context.Context, do func(*sql.Tx) error) error {
 	if err := b.Sync(); err != nil {
 		return err
 	}
-	tx, done, err := b.reading(ctx)
+	tx, done, err := b.beginRead(ctx)
 	if err != nil {
 		return err
 	}
@@ -197,26 +196,26 @@ func (b *Books) read(ctx context.Context, do func(*sql.Tx) error) error {
 	return err
 }
 
-// Payments lists what came in of a coin, or of all, between two days of UTC, yyyymmdd, the
-// oldest first. More than most are an error.
+// Payments lists the payments between two UTC days (yyyymmdd), oldest first. An empty coin selects all
+// coins. It returns an error if there are more than most.
 func (b *Books) Payments(ctx context.Context, from, to int, coin workload.CoinName, most int) (lots []Lot, err error) {
 	first, end := workload.InstantOf(midnight(from)), workload.InstantOf(midnight(to).AddDate(0, 0, 1))
 	err = b.read(ctx, func(tx *sql.Tx) error {
 		const within = "at >= ?1 AND at < ?2 AND (?3 = '' OR coin = ?3)"
-		told, err := standing(ctx, tx, "", "kind = 'sent' OR id IN (SELECT id FROM payments WHERE "+within+" UNION SELECT id FROM told WHERE "+within+")", first, end, coin)
+		told, err := activePayments(ctx, tx, "", "kind = 'sent' OR id IN (SELECT id FROM payments WHERE "+within+" UNION SELECT id FROM told WHERE "+within+")", first, end, coin)
 		if err != nil {
 			return err
 		}
-		if lots = slices.DeleteFunc(fold(told), func(l Lot) bool { return l.At < first || l.At >= end }); len(lots) > most {
+		if lots = slices.DeleteFunc(mergeReports(told), func(l Lot) bool { return l.At < first || l.At >= end }); len(lots) > most {
 			return workload.Errorf(workload.Invalid, "more than %d payments", most).Hint("ask for fewer days, or for one coin")
 		}
-		return value(ctx, tx, lots)
+		return priceLots(ctx, tx, lots)
 	})
 	return lots, err
 }
 
-// value looks up the prices of lots, which are in the order of their times.
-func value(ctx context.Context, tx *sql.Tx, lots []Lot) error {
+// priceLots looks up the prices of lots, which are in the order of their times.
+func priceLots(ctx context.Context, tx *sql.Tx, lots []Lot) error {
 	find, err := tx.PrepareContext(ctx, `SELECT hour, micro, coalesce(exact, ''), feed FROM prices NATURAL LEFT JOIN price_digits WHERE coin = ?1 AND hour = coalesce(
 		(SELECT max(hour) FROM prices WHERE coin = ?1 AND hour BETWEEN ?2 - ?3 AND ?2), (SELECT min(hour) FROM prices WHERE coin = ?1 AND hour BETWEEN ?2 AND ?2 + ?4))`)
 	if err != nil {
@@ -238,8 +237,8 @@ func value(ctx context.Context, tx *sql.Tx, lots []Lot) error {
 	return nil
 }
 
-// PaidHours lists the hours in which a coin came in, with the price that the books have of
-// exactly that hour; its Feed is empty where they have none.
+// PaidHours lists the hours in which a coin was received, with the booked price of exactly that hour.
+// The price's Feed is empty if none is booked.
 func (b *Books) PaidHours(ctx context.Context, coin workload.CoinName) (hours map[workload.Instant]ledger.CoinPrice, err error) {
 	hours = map[workload.Instant]ledger.CoinPrice{}
 	err = b.read(ctx, func(tx *sql.Tx) error {

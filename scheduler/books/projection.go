@@ -12,17 +12,16 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Projection is a SQLite database that follows from the history: what is missing, damaged
-// or of another version is made anew.
+// Projection is a SQLite database derived from the history. It is rebuilt if it is missing, damaged or
+// of another version.
 type Projection struct {
-	Name    string // as people are told of it
+	Name    string // Name appears in messages.
 	File    string
-	Tables  string // sets user_version to Version
+	Tables  string // Tables is the schema, which must set user_version to Version.
 	Version int
 }
 
-// Open opens the database in a directory and has it read. One that cannot be read is begun
-// anew.
+// Open opens the database in a directory and calls read. An unreadable database is recreated.
 func (p Projection) Open(dir string, read func(*sql.DB) error) (*sql.DB, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
@@ -48,7 +47,7 @@ func (p Projection) Open(dir string, read func(*sql.DB) error) (*sql.DB, error) 
 }
 
 func (p Projection) open(path string, read func(*sql.DB) error) (_ *sql.DB, err error) {
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600) // SQLite would make it for all to read
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600) // SQLite would create the file world-readable.
 	if err != nil {
 		return nil, err
 	}

@@ -12,47 +12,47 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// owner is whose rows are, as far as a question tells them apart.
+// owner holds what a query needs to know about one combination of dimensions.
 type owner struct {
-	group int32 // of those that it does not; -1: they are not asked for
+	group int32 // group indexes aggregator.names, or is -1 if the query excludes these rows.
 	use   workload.UseKind
 	coin  workload.CoinName
-	fix   int64 // the closed month that they correct
+	fix   int64 // fix is the closed month that the rows correct.
 }
 
-// group is what rows have in common that are one row of the answer.
+// group is the key of one row of the result.
 type group struct {
-	day, at int64 // the day, month or year, and the hour or the job; 0: not told apart
+	day, at int64 // day is a day, month or year, and at is an hour or job. Each is 0 if unused.
 	who     int32
 }
 
-// sum is one row of the answer as it grows.
+// sum accumulates one row of the result.
 type sum struct {
 	group
 	Totals
-	drawn, unpriced, estimated hoursOf
+	drawn, unpriced, estimated energySum
 }
 
-// adder adds rows up as a question wants them.
-type adder struct {
+// aggregator filters, groups and sums rows for a query.
+type aggregator struct {
 	Question
 	owners map[int64]owner
-	names  [][]string // of groups of owners: the values of the keys that are theirs
-	cut    int64      // what a day is divided by to be a month or a year; 0: it is not asked for
-	at     bool       // hour or job is a key
-	job    int64      // the only one; 0: all
+	names  [][]string // names holds the key values of each group of owners.
+	cut    int64      // Dividing a date by cut gives the requested day, month or year. It is 0 if unused.
+	at     bool       // at is true if hour or job is a key.
+	job    int64      // job selects one job, unless it is 0.
 	groups map[group]int
 	sums   []sum
-	last   int // the place in sums of the row before
+	last   int // last is the index in sums that the previous row went to.
 }
 
-func (q Question) adder() (*adder, error) {
-	a := &adder{Question: q, owners: map[int64]owner{}, groups: map[group]int{}}
+func (q Question) newAggregator() (*aggregator, error) {
+	a := &aggregator{Question: q, owners: map[int64]owner{}, groups: map[group]int{}}
 	for _, k := range q.By {
 		switch {
 		case k == "hour" || k == "job":
 			a.at = true
-		case k.inTime():
+		case k.isTime():
 			size := map[Key]int64{"day": 1, "month": 100, "year": 10000}[k]
 			if a.cut == 0 || size < a.cut {
 				a.cut = size
@@ -68,8 +68,8 @@ func (q Question) adder() (*adder, error) {
 	return a, nil
 }
 
-// own finds out whose the rows are, of those that count.
-func (a *adder) own(ctx context.Context, tx *sql.Tx, past int) error {
+// loadOwners loads the dimensions of the rows that count, and assigns each combination to a group.
+func (a *aggregator) loadOwners(ctx context.Context, tx *sql.Tx, past int) error {
 	rows, err := tx.QueryContext(ctx, "SELECT id, site, hall, entity, use, coin, model, tenant, person, sim, fix FROM whose WHERE part IN (0, ?)", past)
 	if err != nil {
 		return err
@@ -111,9 +111,9 @@ func (a *adder) own(ctx context.Context, tx *sql.Tx, past int) error {
 	return rows.Err()
 }
 
-func (a *adder) wants(values map[Key]string) bool {
-	for k, v := range a.Where { // all have to fit: order does not matter
-		if has, ours := values[k]; ours && has != k.value(v) {
+func (a *aggregator) wants(values map[Key]string) bool {
+	for k, v := range a.Where { // All must match, so the order does not matter.
+		if has, ours := values[k]; ours && has != k.parseValue(v) {
 			return false
 		}
 	}
@@ -121,7 +121,7 @@ func (a *adder) wants(values map[Key]string) bool {
 }
 
 // add takes one row.
-func (a *adder) add(e *entry) error {
+func (a *aggregator) add(e *entry) error {
 	who, ours := a.owners[e.who]
 	if !ours || who.group < 0 || (a.job != 0 && e.at != a.job) {
 		return nil
@@ -169,8 +169,8 @@ func (s *sum) add(e *entry, who *owner) {
 	s.estimated.add(e.sums[ofEstimatedWattMillis])
 }
 
-// answer puts the rows in the order of their keys.
-func (a *adder) answer() []Row {
+// result returns the rows, sorted by their keys.
+func (a *aggregator) result() []Row {
 	order := make([]*sum, len(a.sums))
 	for i := range a.sums {
 		order[i] = &a.sums[i]
@@ -184,9 +184,9 @@ func (a *adder) answer() []Row {
 		r.EstimatedWattHours = wattHours(s.estimated.whole, s.estimated.millis)
 		for n, k := range a.By {
 			if number, is := a.number(s, k); is {
-				r.Keys[n] = k.show(strconv.FormatInt(number, 10))
+				r.Keys[n] = k.formatValue(strconv.FormatInt(number, 10))
 			} else {
-				r.Keys[n] = k.show(a.names[s.who][n])
+				r.Keys[n] = k.formatValue(a.names[s.who][n])
 			}
 		}
 		out = append(out, r)
@@ -194,8 +194,8 @@ func (a *adder) answer() []Row {
 	return out
 }
 
-// number is a key that is one.
-func (a *adder) number(s *sum, k Key) (int64, bool) {
+// number returns the value of a numeric key, or false for any other key.
+func (a *aggregator) number(s *sum, k Key) (int64, bool) {
 	switch k {
 	case "day":
 		return s.day, true
@@ -209,7 +209,7 @@ func (a *adder) number(s *sum, k Key) (int64, bool) {
 	return 0, false
 }
 
-func (a *adder) compare(x, y *sum) int {
+func (a *aggregator) compare(x, y *sum) int {
 	for n, k := range a.By {
 		order := 0
 		if of, is := a.number(x, k); is {

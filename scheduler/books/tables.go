@@ -6,13 +6,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// version is that of the tables; books of another one are made anew.
+// version is the version of the schema. Books of another version are rebuilt.
 const version = 2
 
-// sums are the columns of every table with amounts, as ledger.Sum has them.
-// estimated_wm is the part of wm that nobody measured, unpriced_mh is work whose price is not known, in millions of hashes, and coins are billionths.
-// Watt-milliseconds are summed in two parts, as a large fleet's year has more of them
-// than an integer holds.
+// sums lists the amount columns, which mirror ledger.Sum. estimated_wm is the unmeasured part of wm,
+// unpriced_mh is unpriced work in megahashes, and coins are in billionths. Watt-milliseconds are
+// summed in two parts, because a large fleet's year would overflow an integer.
 const sums = "ms, wm, revenue, energy, unpriced_wm, unpriced_ms, unpriced_mh, lost_ms, lost, coins, unpriced_coins, estimated_wm"
 
 const (
@@ -29,9 +28,9 @@ const (
 // closedFix is the closed month that a row corrects, or 0: see ledger.InMonth.
 const closedFix = "iif(w.fix = 1, 0, w.fix)"
 
-// running holds the hours that are not over; when one is, its rows move on to the other
-// tables, of which a question reads the smallest that can answer it. unpriced has what
-// may still get a price, and later the prices that came while seeds stood in.
+// tables is the schema. The table running holds the unfinished hours, whose rows later move to hours,
+// days and jobs. A query reads the smallest of these that can answer it. The table unpriced holds rows
+// that may still get a price, and the table later holds the prices that arrived while seeds stood in.
 const tables = `
 CREATE TABLE marks(base INTEGER NOT NULL, last INTEGER NOT NULL, filled INTEGER NOT NULL, at INTEGER NOT NULL);
 CREATE TABLE whose(id INTEGER PRIMARY KEY, part INTEGER NOT NULL, site TEXT NOT NULL, hall TEXT NOT NULL, entity TEXT NOT NULL, use TEXT NOT NULL,
@@ -52,12 +51,12 @@ CREATE TABLE prices(coin TEXT NOT NULL, hour INTEGER NOT NULL, micro INTEGER NOT
 PRAGMA user_version = 2;
 `
 
-// later are tables that came after the version was released. A program that does not know
-// them leaves them as they are. In handed a worker has a row for each month, whose day is 0,
-// and all of them together one for each day. told has the payments of each import, where payments
-// has those of releases that knew no imports. price_digits has the prices that millionths cut; a row
-// counts only while prices has the same millionths, as an older program may have changed those.
-const later = `
+// addedTables creates the tables that were added after this schema version was released. Older releases
+// leave them alone. In handed, each worker has one row a month, with day 0, and all workers together
+// have one a day. The table told holds the payments of each import, and payments holds those of
+// releases without imports. The table price_digits holds prices too fine for millionths. Its row
+// counts only while prices has the same millionths, because an older release may have changed them.
+const addedTables = `
 CREATE TABLE IF NOT EXISTS packs(grain TEXT NOT NULL, span INTEGER NOT NULL, rows BLOB NOT NULL, PRIMARY KEY(grain, span));
 CREATE TABLE IF NOT EXISTS fees(payment TEXT PRIMARY KEY, nano INTEGER NOT NULL) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS handed(day INTEGER NOT NULL, coin TEXT NOT NULL, pool TEXT NOT NULL, worker TEXT NOT NULL, part INTEGER NOT NULL,
@@ -72,10 +71,10 @@ CREATE INDEX IF NOT EXISTS told_at ON told(at);
 CREATE INDEX IF NOT EXISTS told_sent ON told(kind, tx);
 `
 
-// emptied are the tables that books begin anew with.
-var emptied = []string{"marks", "whose", "running", "hours", "days", "jobs", "unpriced", "later", "payments", "prices", "price_digits", "packs", "fees", "handed", "imports", "told"}
+// resetTables lists the tables that a reset empties.
+var resetTables = []string{"marks", "whose", "running", "hours", "days", "jobs", "unpriced", "later", "payments", "prices", "price_digits", "packs", "fees", "handed", "imports", "told"}
 
-// moves bring the rows of hours that are over to where they are read.
+// moves are the statements that move the rows of completed hours to the query tables.
 var moves = []string{
 	"INSERT INTO hours(hour, day, who, " + sums + ") SELECT hour, day, who, " + summed + " FROM running WHERE hour < ?1 GROUP BY hour, day, who ON CONFLICT " + addUp,
 	"INSERT INTO days(day, who, " + sums + ") SELECT day, who, " + summed + " FROM running WHERE hour < ?1 GROUP BY day, who ON CONFLICT " + addUp,
@@ -85,9 +84,9 @@ var moves = []string{
 	"DELETE FROM running WHERE hour < ?1",
 }
 
-// move moves the rows of hours that are over on.
+// move moves the rows of completed hours to the query tables.
 func (b *Books) move(tx *sql.Tx, at workload.Instant) error {
-	days, err := daysOf(tx, "SELECT DISTINCT day FROM running WHERE hour < ?", hourOf(at))
+	days, err := queryInts(tx, "SELECT DISTINCT day FROM running WHERE hour < ?", hourOf(at))
 	if err != nil || len(days) == 0 {
 		return err
 	}
@@ -104,7 +103,7 @@ func (b *Books) move(tx *sql.Tx, at workload.Instant) error {
 
 func (b *Books) loadMarks() error {
 	err := b.db.QueryRow("SELECT base, last, filled, at FROM marks").Scan(&b.marks.Base, &b.marks.Last, &b.marks.Filled, &b.marks.At)
-	if err == sql.ErrNoRows { // new books follow a log that begins
+	if err == sql.ErrNoRows { // New books start at the beginning of the log.
 		b.marks = marks{Filled: true}
 		return nil
 	}
@@ -119,11 +118,11 @@ func (m marks) save(tx *sql.Tx) error {
 	if _, err := tx.Exec("INSERT INTO marks VALUES (?, ?, ?, ?)", m.Base, m.Last, m.Filled, m.At); err != nil {
 		return err
 	}
-	return packsAreOf(tx, m.Last)
+	return setPacksIndex(tx, m.Last)
 }
 
-// past is the part of the rows that stand for what was booked up to Base.
-func (m marks) past() int {
+// pastPart returns the part whose rows cover the log up to Base.
+func (m marks) pastPart() int {
 	if m.Filled {
 		return filled
 	}

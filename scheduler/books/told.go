@@ -10,12 +10,12 @@ import (
 	"github.com/sluice-project/sluice/scheduler/ledger"
 )
 
-// Told is all that others have told the books, for a snapshot. It may hold more than the
-// state did when that was taken: what is known already is not entered again.
+// Told returns the payments, imports, prices and delivered work for a snapshot. They may be newer than
+// the snapshot's state. That is harmless, because known records are not booked twice.
 func (b *Books) Told(ctx context.Context) (ledger.Told, error) {
 	var told ledger.Told
 	if err := b.read(ctx, func(tx *sql.Tx) error {
-		all, err := tellings(ctx, tx, "true")
+		all, err := reportedPayments(ctx, tx, "true")
 		if err != nil {
 			return err
 		}
@@ -38,10 +38,10 @@ func (b *Books) Told(ctx context.Context) (ledger.Told, error) {
 		return ledger.Told{}, fmt.Errorf("reading the prices of the books: %w", err)
 	}
 	b.mu.Lock()
-	past := b.marks.past()
+	past := b.marks.pastPart()
 	b.mu.Unlock()
 	told.Prices = ledger.TellPrices(prices)
-	told.Handed, err = b.handed(ctx, "day", "worker = '' AND part IN (0, ?)", past)
+	told.Handed, err = b.queryDelivered(ctx, "day", "worker = '' AND part IN (0, ?)", past)
 	return told, err
 }
 

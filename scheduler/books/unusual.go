@@ -9,12 +9,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A day is unusual where its energy costs twice as much as on the middle one of the four weeks
-// before, and a quarter more than on the dearest. It takes a week to compare with.
+// A day is unusual if its energy costs twice the median of the previous four weeks, and a quarter more
+// than their maximum. The comparison needs at least a week of data.
 const (
-	unusualAmong = 28
-	unusualLeast = 7
-	unusualFresh = time.Minute // by the real clock
+	baselineDays    = 28
+	minBaselineDays = 7
+	unusualTTL      = time.Minute // The result is cached this long, by the wall clock.
 )
 
 // UnusualDay is today or yesterday at a site.
@@ -35,17 +35,17 @@ func (b *Books) Unusual(ctx context.Context) ([]UnusualDay, error) {
 	u := &b.unusual
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if time.Since(u.at) < unusualFresh {
+	if time.Since(u.at) < unusualTTL {
 		return u.found, nil
 	}
 	now := b.Until().Time().UTC()
-	rows, err := b.Ask(ctx, Question{From: int(dayOf(now.AddDate(0, 0, -unusualAmong-1))), To: LastDay, By: []Key{"site", "day"}, Where: map[Key]string{"corrects": ""}})
+	rows, err := b.Ask(ctx, Question{From: int(dayOf(now.AddDate(0, 0, -baselineDays-1))), To: LastDay, By: []Key{"site", "day"}, Where: map[Key]string{"corrects": ""}})
 	if err != nil {
 		return u.found, err
 	}
 	u.at, u.found = time.Now(), nil
 	since := now.AddDate(0, 0, -1).Format(time.DateOnly)
-	var before []workload.Money // of the site, ascending
+	var before []workload.Money // These are the site's earlier daily costs, ascending.
 	for i, r := range rows {
 		site, day := workload.SiteName(r.Keys[0]), r.Keys[1]
 		if i > 0 && rows[i-1].Keys[0] != r.Keys[0] {
@@ -56,7 +56,7 @@ func (b *Books) Unusual(ctx context.Context) ([]UnusualDay, error) {
 		case day < since && r.UnpricedWattHours == 0:
 			at, _ := slices.BinarySearch(before, r.Energy)
 			before = slices.Insert(before, at, r.Energy)
-		case day >= since && n >= unusualLeast && before[n/2] > 0 && r.Energy >= 2*before[n/2] && r.Energy > before[n-1]+before[n-1]/4:
+		case day >= since && n >= minBaselineDays && before[n/2] > 0 && r.Energy >= 2*before[n/2] && r.Energy > before[n-1]+before[n-1]/4:
 			u.found = append(slices.DeleteFunc(u.found, func(d UnusualDay) bool { return d.Site == site }), UnusualDay{site, day, r.Energy, before[n/2]})
 		}
 	}

@@ -2,14 +2,12 @@ package config
 
 import "slices"
 
-// What a policy says and what servers do about it are two things while a cluster
-// is upgraded: an older server stores a field that it does not act on. If a newer
-// one did, decisions would change with the leader, and what each replica works out
-// from the policy would differ. So the fields that servers of version 4 store without
-// obeying them count only once the cluster is raised.
+// During an upgrade, an older server stores policy fields that it does not act on. If a newer server
+// acted on them, decisions would change with the leader, and replicas would derive different state. So
+// the fields that version 4 stores but ignores count only once the cluster's version is raised.
 
-// ForVersion4 is the policy as servers of version 4 act on it. It is the set itself where
-// that leaves nothing out.
+// ForVersion4 returns the policy without the fields that servers of version 4 ignore. It returns s
+// itself if no document uses them.
 func (s *Set) ForVersion4() *Set {
 	var out []Document
 	for i, d := range s.documents() {
@@ -34,7 +32,7 @@ func (s *Set) documents() []Document {
 	return s.docs
 }
 
-// ForVersion4 is the same of one document, with the keys that do not count yet.
+// ForVersion4 returns the document without the fields that version 4 ignores, and their keys.
 func (d Document) ForVersion4() (acted Document, missing []string) {
 	var keys []string
 	drop := func(key string, is bool) bool {
@@ -53,7 +51,7 @@ func (d Document) ForVersion4() (acted Document, missing []string) {
 	case d.RoleBinding != nil:
 		b := *d.RoleBinding
 		if drop("scope.site", b.Site() != "") {
-			b.Subjects = nil // to widen it to all sites would be the opposite
+			b.Subjects = nil // Dropping only the scope would grant the role at every site.
 		}
 		d.RoleBinding = &b
 	case d.Tariff != nil:

@@ -18,7 +18,7 @@ func (a *Address) Check(address string) error {
 		}
 	}
 	if slices.Contains(a.Formats, AddressEthereum) {
-		if err := uncased(address); err != nil {
+		if err := missingChecksumError(address); err != nil {
 			return err
 		}
 	}
@@ -26,7 +26,7 @@ func (a *Address) Check(address string) error {
 	for i, f := range a.Formats {
 		names[i] = string(f)
 	}
-	if !slices.ContainsFunc(a.Formats, func(f AddressFormat) bool { return !f.ofCoin() }) {
+	if !slices.ContainsFunc(a.Formats, func(f AddressFormat) bool { return !f.isCoinSpecific() }) {
 		return bad("%q is no address of %s: a character is wrong, or it is of another coin", address, strings.Join(names, " or "))
 	}
 	return bad("address %q fails its checksum as %s", address, strings.Join(names, " and as "))
@@ -43,7 +43,7 @@ func (f AddressFormat) valid(prefix, address string) bool {
 	case AddressCashAddr:
 		return validCashAddr(prefix, address)
 	}
-	return f.validOfCoin(address)
+	return f.validForCoin(address)
 }
 
 const base58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"

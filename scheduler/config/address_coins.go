@@ -10,25 +10,23 @@ import (
 	"golang.org/x/crypto/sha3"
 )
 
-// Addresses by the rules of single coins. A checksum alone lets an address of another
-// coin pass where both are written in the same way; these also know how the coin's own
-// main network marks its addresses.
+// These formats follow the rules of one coin. A checksum alone accepts another coin's address in the
+// same encoding, so they also check the prefix of the coin's main network.
 const (
 	AddressBitcoin     AddressFormat = "bitcoin"
 	AddressBitcoinCash AddressFormat = "bitcoin-cash"
 	AddressLitecoin    AddressFormat = "litecoin"
 	AddressDogecoin    AddressFormat = "dogecoin"
 	AddressRavencoin   AddressFormat = "ravencoin"
-	AddressZcash       AddressFormat = "zcash" // transparent ones; Flux writes the same
+	AddressZcash       AddressFormat = "zcash" // Only transparent addresses pass. Flux uses the same format.
 	AddressEthereum    AddressFormat = "ethereum"
 	AddressMonero      AddressFormat = "monero"
 	AddressKaspa       AddressFormat = "kaspa"
 	AddressErgo        AddressFormat = "ergo"
 )
 
-// validOfCoin checks an address by its coin's own rules; it reports false for formats
-// that are no coin's.
-func (f AddressFormat) validOfCoin(s string) bool {
+// validForCoin checks an address by its coin's rules. It reports false for a generic format.
+func (f AddressFormat) validForCoin(s string) bool {
 	switch f {
 	case AddressBitcoin:
 		return validBech32("bc", s) || validVersion(s, 0, 5)
@@ -43,7 +41,7 @@ func (f AddressFormat) validOfCoin(s string) bool {
 	case AddressZcash:
 		return validVersion(s, 0x1cb8, 0x1cbd)
 	case AddressEthereum:
-		sum, ok := ethereumSum(s)
+		sum, ok := ethereumChecksummed(s)
 		return ok && s == sum
 	case AddressMonero:
 		return validMonero(s)
@@ -55,8 +53,8 @@ func (f AddressFormat) validOfCoin(s string) bool {
 	return false
 }
 
-// ofCoin reports whether a format knows the rules of one coin.
-func (f AddressFormat) ofCoin() bool {
+// isCoinSpecific reports whether a format knows the rules of one coin.
+func (f AddressFormat) isCoinSpecific() bool {
 	return !slices.Contains([]AddressFormat{AddressAny, AddressBase58Check, AddressBech32, AddressCashAddr}, f)
 }
 
@@ -64,15 +62,14 @@ func (f AddressFormat) ofCoin() bool {
 // single coins, which older servers do not know.
 func (s *Set) ChecksByCoin() bool {
 	for d := range s.OfKind(KindCoin) {
-		if a := d.Coin.Address; a != nil && slices.ContainsFunc(a.Formats, AddressFormat.ofCoin) {
+		if a := d.Coin.Address; a != nil && slices.ContainsFunc(a.Formats, AddressFormat.isCoinSpecific) {
 			return true
 		}
 	}
 	return false
 }
 
-// validVersion checks a base58 address and the number that it begins with: of one byte, or
-// of two where it is greater. 20 bytes follow.
+// validVersion checks a Base58Check address: a version prefix of one or two bytes, then 20 bytes.
 func validVersion(s string, versions ...int) bool {
 	body, ok := fromBase58Check(s)
 	if !ok || (len(body) != 21 && len(body) != 22) {
@@ -87,8 +84,8 @@ func validVersion(s string, versions ...int) bool {
 	return slices.Contains(versions, version)
 }
 
-// ethereumSum writes an address with the capitals that are its checksum (EIP-55).
-func ethereumSum(s string) (string, bool) {
+// ethereumChecksummed returns an address with its mixed-case checksum (EIP-55).
+func ethereumChecksummed(s string) (string, bool) {
 	digits, ok := strings.CutPrefix(s, "0x")
 	if _, err := hex.DecodeString(digits); !ok || err != nil || len(digits) != 40 {
 		return "", false
@@ -103,9 +100,9 @@ func ethereumSum(s string) (string, bool) {
 	return "0x" + string(out), true
 }
 
-// uncased explains an address of Ethereum that was written without its checksum.
-func uncased(s string) error {
-	sum, ok := ethereumSum(s)
+// missingChecksumError returns an error for an Ethereum address that was written without its checksum.
+func missingChecksumError(s string) error {
+	sum, ok := ethereumChecksummed(s)
 	if digits := strings.TrimPrefix(s, "0x"); !ok || (digits != strings.ToLower(digits) && digits != strings.ToUpper(digits)) {
 		return nil
 	}
@@ -118,7 +115,7 @@ func keccak(data []byte) []byte {
 	return h.Sum(nil)
 }
 
-// moneroBlocks are the bytes behind so many characters: Monero writes 8 bytes as 11.
+// moneroBlocks maps the length of a base58 block to its bytes. Monero encodes 8 bytes as 11 characters.
 var moneroBlocks = [12]int{2: 1, 3: 2, 5: 3, 6: 4, 7: 5, 9: 6, 10: 7, 11: 8}
 
 func validMonero(s string) bool {
@@ -136,13 +133,13 @@ func validMonero(s string) bool {
 		raw, s = append(raw, value.FillBytes(make([]byte, size))...), s[n:]
 	}
 	body, sum := raw[:len(raw)-4], raw[len(raw)-4:]
-	// The network's byte: an address, one below an account, and one with a payment's number.
+	// The first byte marks a standard address, a subaddress, or an integrated address.
 	known := (len(body) == 65 && (body[0] == 18 || body[0] == 42)) || (len(body) == 73 && body[0] == 19)
 	return known && slices.Equal(keccak(body)[:4], sum)
 }
 
-// ergoSizes are the bytes that follow the first by what it says: a key, the digest of a
-// script. A script itself has any length.
+// ergoSizes maps an address's type byte to the size of its content: a public key or a script hash. The
+// third type holds a whole script of any length.
 var ergoSizes = map[byte]int{1: 33, 2: 24}
 
 func validErgo(s string) bool {
@@ -156,8 +153,8 @@ func validErgo(s string) bool {
 	return ((fixed && len(body) == 1+size) || body[0] == 3) && slices.Equal(whole[:4], sum)
 }
 
-// validKaspa checks the checksum, and that what the address pays to has its length: a key,
-// one of the other kind, or a script's digest.
+// validKaspa checks the checksum and the payload's length, which depends on its type: a Schnorr key,
+// an ECDSA key or a script hash.
 func validKaspa(s string) bool {
 	body, ok := fromCashAddr("kaspa", s)
 	return ok && len(body) > 0 && ((body[0] == 0 && len(body) == 33) || (body[0] == 1 && len(body) == 34) || (body[0] == 8 && len(body) == 33))
@@ -170,11 +167,11 @@ func validBitcoinCash(s string) bool {
 		s = prefix + ":" + s
 	}
 	body, ok := fromCashAddr(prefix, s)
-	// The first byte tells what is paid to, and how long it is.
+	// The first byte encodes the type and the length of the hash.
 	return ok && len(body) > 0 && body[0]>>3 <= 3 && len(body) == 1+[]int{20, 24, 28, 32, 40, 48, 56, 64}[body[0]&7]
 }
 
-// fromCashAddr is what an address of that form holds, without its checksum.
+// fromCashAddr decodes a CashAddr address and returns its payload without the checksum.
 func fromCashAddr(prefix, s string) ([]byte, bool) {
 	if !validCashAddr(prefix, s) {
 		return nil, false
@@ -206,7 +203,7 @@ func base58Number(s string) (*big.Int, bool) {
 	return n, true
 }
 
-// fromBase58 is what a text stands for, with a zero byte for each 1 that it begins with.
+// fromBase58 decodes base58 text. Each leading 1 stands for a zero byte.
 func fromBase58(s string) ([]byte, bool) {
 	n, ok := base58Number(s)
 	if !ok {

@@ -31,9 +31,9 @@ func TestAddressesOfCoins(t *testing.T) {
 			if err := a.Check(address); err != nil {
 				t.Error(err)
 			}
-			for i := range address { // one wrong character anywhere is noticed
+			for i := range address { // A wrong character is detected at any position.
 				if format == AddressEthereum && (strings.ToLower(address) == address || strings.ToUpper(address[2:]) == address[2:]) {
-					break // so few letters are no checksum to speak of
+					break // So few letters give almost no checksum.
 				}
 				for _, c := range "qp2xAb" {
 					if wrong := address[:i] + string(c) + address[i+1:]; wrong != address && !strings.EqualFold(wrong, address) && a.Check(wrong) == nil {
@@ -41,7 +41,7 @@ func TestAddressesOfCoins(t *testing.T) {
 					}
 				}
 			}
-			for other := range good { // Bitcoin Cash still takes what it had in common with Bitcoin
+			for other := range good { // Bitcoin Cash still accepts Bitcoin's legacy addresses.
 				if other == format || (strings.HasPrefix(string(other), "bitcoin") && strings.HasPrefix(string(format), "bitcoin")) ||
 					(strings.HasPrefix(address, "3") && other == AddressLitecoin) {
 					continue
@@ -52,7 +52,7 @@ func TestAddressesOfCoins(t *testing.T) {
 			}
 		}
 	}
-	for format, addresses := range map[AddressFormat][]string{ // of test networks, cut off, and nothing at all
+	for format, addresses := range map[AddressFormat][]string{ // These are of test networks, truncated or empty.
 		AddressErgo:     {"3WvsT2Gm4EpsM9Pg18PdY6XyhNNMqXDsvJTbbf6ihLvAmSb7u5RN", "", "1", "111111"},
 		AddressKaspa:    {"kaspatest:qxaqrlzlf6wes72en3568khahq66wf27tuhfxn5nytkd8tcep2c0vrse6gdmpks", "kaspa:", "qp0l70zd5x85ttwd6jv7g3s3a8llzj96d8dncn4zmhv4tlzx5k2jyqh70xmfj"},
 		AddressMonero:   {"", strings.Repeat("1", 95), strings.Repeat("z", 106)},
@@ -68,7 +68,7 @@ func TestAddressesOfCoins(t *testing.T) {
 	}
 }
 
-// An address of Ethereum in small letters shows no wrong character: its owner looks again.
+// A lowercase Ethereum address has no checksum, so its owner must check it again.
 func TestAddressWithoutItsChecksum(t *testing.T) {
 	a := &Address{Formats: []AddressFormat{AddressEthereum}}
 	for _, address := range []string{"0x5aaeb6053f3e94c9b9a09f33669435e7ef1beaed", "0x5AAEB6053F3E94C9B9A09F33669435E7EF1BEAED"} {

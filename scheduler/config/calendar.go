@@ -8,21 +8,21 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A window belongs to the day on which it begins. From, Until, Annual, Dates, Except and the days
-// of the week all judge that day, also for the hours after midnight.
+// A window belongs to the day on which it begins. From, Until, Annual, Dates, Except and the weekdays
+// all apply to that day, also for the hours after midnight.
 
 const dayMillis = 24 * workload.HourMillis
 
 // ActiveAt reports whether the calendar holds at an instant in its site's zone.
 func (c *Calendar) ActiveAt(at workload.Instant, zone *time.Location) bool {
-	return begun(at.Time().In(zone), c.covers)
+	return holdsAt(at.Time().In(zone), c.covers)
 }
 
-// covers reports whether a window that begins on a day holds so many minutes after its midnight.
-func (c *Calendar) covers(d civil, minute int) bool {
+// covers reports whether a window that begins on day d is open at a minute after d's midnight.
+func (c *Calendar) covers(d civilDate, minute int) bool {
 	scheduled := c.scheduled(d, minute)
 	if len(c.Dates) == 0 {
-		return scheduled && c.Calls == nil && c.lasts(d) && !c.Except.has(d)
+		return scheduled && c.Calls == nil && c.inTerm(d) && !c.Except.has(d)
 	}
 	return slices.ContainsFunc(c.Dates, func(e Day) bool {
 		if !e.has(d) {
@@ -32,10 +32,10 @@ func (c *Calendar) covers(d civil, minute int) bool {
 			return own.has(minute)
 		}
 		return scheduled
-	}) && c.lasts(d) && !c.Except.has(d)
+	}) && c.inTerm(d) && !c.Except.has(d)
 }
 
-func (c *Calendar) scheduled(d civil, minute int) bool {
+func (c *Calendar) scheduled(d civilDate, minute int) bool {
 	if len(c.Windows) > 0 {
 		return slices.ContainsFunc(c.Windows, func(w Part) bool { return w.Hours.has(minute) && w.Days.on(d) && w.Months.Has(d.Month()) })
 	}
@@ -45,15 +45,15 @@ func (c *Calendar) scheduled(d civil, minute int) bool {
 	return minute < 1440
 }
 
-// lasts reports whether a day lies in the calendar's term and season.
-func (c *Calendar) lasts(d civil) bool {
+// inTerm reports whether a day lies in the calendar's term and season.
+func (c *Calendar) inTerm(d civilDate) bool {
 	return d.text >= string(c.From) && (c.Until == "" || d.text <= string(c.Until)) &&
 		(c.Annual == nil || inYear(string(c.Annual.Start), string(c.Annual.End), d))
 }
 
 // InForce reports whether a calendar's term and season hold, whatever its windows and dates say.
 func (c *Calendar) InForce(at workload.Instant, zone *time.Location) bool {
-	return c.lasts(civilOf(at.Time().In(zone), 0))
+	return c.inTerm(civilDateOf(at.Time().In(zone), 0))
 }
 
 // allHours yields the hours of every window and date.
@@ -69,7 +69,7 @@ func (c *Calendar) allHours(yield func(*Hours)) {
 	}
 }
 
-// Lead is how long before a window its bound holds already.
+// Lead returns how long before a window its power limit already applies.
 func (c *Calendar) Lead() time.Duration {
 	if c.Window == nil || (c.Reduce == nil && c.Floor == nil) {
 		return 0
@@ -85,7 +85,7 @@ func (c *Calendar) BindsAt(at workload.Instant, zone *time.Location) bool {
 	if c.Lead() == 0 {
 		return false
 	}
-	shortest := 1440 // a window may be shorter than its lead
+	shortest := 1440 // A window may be shorter than its lead.
 	c.allHours(func(h *Hours) {
 		for from, to := range h.parts {
 			shortest = max(min(shortest, to-from), 1)
@@ -106,14 +106,14 @@ func (c *Calendar) NextEdge(at workload.Instant, zone *time.Location) (workload.
 }
 
 func (c *Calendar) edgeWithin(at workload.Instant, days int, zone *time.Location) (workload.Instant, bool) {
-	yesterday := civilOf(at.Time().In(zone), 1).text
+	yesterday := civilDateOf(at.Time().In(zone), 1).text
 	first, last := string(c.From), string(c.Until)
-	if len(c.Dates) > 0 && !slices.ContainsFunc(c.Dates, func(e Day) bool { return !e.dated() }) {
-		rest := *c // without the past dates, which may be many
+	if len(c.Dates) > 0 && !slices.ContainsFunc(c.Dates, func(e Day) bool { return !e.hasYear() }) {
+		rest := *c // The copy leaves out the past dates, which may be many.
 		rest.Dates = nil
 		earliest, latest := "9999", ""
 		for _, e := range c.Dates {
-			if begins, ends := e.ends(); ends >= yesterday {
+			if begins, ends := e.bounds(); ends >= yesterday {
 				rest.Dates, earliest, latest = append(rest.Dates, e), min(earliest, begins), max(latest, ends)
 			}
 		}
@@ -128,7 +128,7 @@ func (c *Calendar) edgeWithin(at workload.Instant, days int, zone *time.Location
 	if (last != "" && last < yesterday) || (c.Calls != nil && len(c.Dates) == 0) {
 		return 0, false
 	}
-	if begins, dated := Date(first).Begins(zone); dated { // nothing begins before the first day
+	if begins, dated := Date(first).Begins(zone); dated { // Nothing begins before the first day.
 		at = max(at, begins-dayMillis)
 	}
 	ends, dated := Date(last).Begins(zone)
@@ -143,10 +143,10 @@ func (c *Calendar) edgeWithin(at workload.Instant, days int, zone *time.Location
 	}
 	minutes := []int{0}
 	c.allHours(func(h *Hours) { minutes = addHours(minutes, h) })
-	return nextEdge(at, zone, minutes, days, func(u time.Time) any { return begun(u, c.covers) })
+	return nextEdge(at, zone, minutes, days, func(u time.Time) any { return holdsAt(u, c.covers) })
 }
 
-// Spans lists the times between two instants in which the calendar holds, cut to them.
+// Spans lists the periods in which the calendar is active, clipped to from and until.
 func (c *Calendar) Spans(from, until workload.Instant, zone *time.Location) []workload.Window {
 	var out []workload.Window
 	for at := from; at < until; {
@@ -162,13 +162,13 @@ func (c *Calendar) Spans(from, until workload.Instant, zone *time.Location) []wo
 	return out
 }
 
-// Ended is when a calendar held for the last time; 0 where it holds or may hold again.
+// Ended returns when the calendar was last active, or 0 if it is active or may be again.
 func (c *Calendar) Ended(now workload.Instant, zone *time.Location) workload.Instant {
 	last := string(c.Until)
-	if len(c.Dates) > 0 && c.Calls == nil && !slices.ContainsFunc(c.Dates, func(e Day) bool { return !e.dated() }) {
+	if len(c.Dates) > 0 && c.Calls == nil && !slices.ContainsFunc(c.Dates, func(e Day) bool { return !e.hasYear() }) {
 		latest := ""
 		for _, e := range c.Dates {
-			_, ends := e.ends()
+			_, ends := e.bounds()
 			latest = max(latest, ends)
 		}
 		if last == "" || latest < last {
@@ -189,8 +189,8 @@ func (c *Calendar) Ended(now workload.Instant, zone *time.Location) workload.Ins
 	return ended
 }
 
-// Bound is the most that a site may draw while a calendar with reduce holds; ok is false for
-// other calendars, and for one that takes from a cap that the site lacks.
+// Bound returns the site's maximum draw while a calendar with reduce is active. ok is false for other
+// calendars, and for one that subtracts from a cap that the site lacks.
 func (c *Calendar) Bound(site *Site) (watts int64, ok bool) {
 	switch r := c.Reduce; {
 	case r == nil:
@@ -209,7 +209,7 @@ func (c *Calendar) check(bad report) {
 		bad("site", "cannot be given together with territory")
 	}
 	// The calls of one contract may both bind and pay by the kWh.
-	if given(len(c.Forbids) > 0, c.Reduce != nil, c.Floor != nil, c.Offer != nil && (c.Calls == nil || c.Reduce == nil)) != 1 {
+	if countTrue(len(c.Forbids) > 0, c.Reduce != nil, c.Floor != nil, c.Offer != nil && (c.Calls == nil || c.Reduce == nil)) != 1 {
 		bad("", "needs one of forbids, reduce, floor and offer")
 	}
 	if o := c.Offer; o != nil {
@@ -220,7 +220,7 @@ func (c *Calendar) check(bad report) {
 			bad("offer.pay", "must be above 0")
 		}
 	}
-	if r := c.Reduce; r != nil && given(r.To != nil, r.By != nil, r.Share != nil) != 1 {
+	if r := c.Reduce; r != nil && countTrue(r.To != nil, r.By != nil, r.Share != nil) != 1 {
 		bad("reduce", "needs one of to, by and share")
 	} else if r != nil && (r.Share != nil) != (r.Of > 0) {
 		bad("reduce", "share and of go together, such as {share: 5%%, of: 4MW}")
@@ -272,19 +272,19 @@ func (c *Calendar) checkDays(bad report) {
 	}
 	for i, e := range c.Dates {
 		at := fmt.Sprintf("dates[%d]", i)
-		switch first, last := e.ends(); {
-		case !e.dated() || first != last:
+		switch first, last := e.bounds(); {
+		case !e.hasYear() || first != last:
 			bad(at, "is no single call: write one day, such as 2026-12-23 or \"2026-12-23 17:00-19:00\"")
 		case slices.Contains(c.Dates[:i], e):
 			bad(at, "%s is called twice", e)
-		case len(c.call(e, time.UTC)) == 0:
+		case len(c.callWindows(e, time.UTC)) == 0:
 			bad(at, "%s is a day on which the calendar cannot hold: see its from, until, annual, except and days", first)
 		}
 	}
 }
 
-// given counts what is set.
-func given(set ...bool) (n int) {
+// countTrue counts the true values.
+func countTrue(set ...bool) (n int) {
 	for _, is := range set {
 		if is {
 			n++
@@ -293,8 +293,8 @@ func given(set ...bool) (n int) {
 	return n
 }
 
-// pay visits the amounts that a calendar pays.
-func (c *Calendar) pay(visit func(path string, a *Amount)) {
+// visitPayments visits the amounts that a calendar pays.
+func (c *Calendar) visitPayments(visit func(path string, a *Amount)) {
 	if c.Credit != nil {
 		visit("credit", c.Credit)
 	}
@@ -315,7 +315,7 @@ func (v *validator) calendar(c *Calendar) {
 		v.money("strike.high", &s.High)
 	}
 	money := c.Money()
-	c.pay(func(path string, a *Amount) {
+	c.visitPayments(func(path string, a *Amount) {
 		if c.FX == "" {
 			v.foreign(path, "is in", a.Currency)
 		} else if a.Currency != money {

@@ -62,7 +62,7 @@ func TestWindowsAsContractsHaveThem(t *testing.T) {
 	}
 }
 
-// NextEdge skips ahead where it can. It must find what a look at every quarter of an hour finds.
+// NextEdge skips ahead where it can. It must find the same edges as sampling every 15 minutes.
 func TestNoEdgeIsSkipped(t *testing.T) {
 	keys := []string{"from: 2027-03-20", "until: 2027-04-03", "annual: {start: 03-27, end: 03-28}", "except: [holidays/DE, 03-22/03-23]",
 		"window: {days: \"fri-sun,first-mon\", hours: [\"02:15-02:45\", \"21:00-03:00\"]}", "dates: [2027-03-13, \"2027-03-27 23:00-02:30\", 2027-04-02/2027-04-06]"}

@@ -8,12 +8,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The calls of a contract stand in its document, as dates. So they are audited like any change,
-// and every server counts the same hours.
+// A contract's calls to curtail are dates in its Calendar. So they are audited like any change, and
+// every server counts the same hours.
 
-// call lists the windows of one date.
-func (c *Calendar) call(e Day, zone *time.Location) []workload.Window {
-	first, _ := e.ends()
+// callWindows lists the windows of one date.
+func (c *Calendar) callWindows(e Day, zone *time.Location) []workload.Window {
+	first, _ := e.bounds()
 	begins, _ := Date(first).Begins(zone)
 	alone := *c
 	alone.Dates = Days{e}
@@ -23,16 +23,16 @@ func (c *Calendar) call(e Day, zone *time.Location) []workload.Window {
 // CallsBetween lists the windows of each call whose day lies near the time between two instants.
 func (c *Calendar) CallsBetween(from, until workload.Instant, zone *time.Location) [][]workload.Window {
 	var out [][]workload.Window
-	earliest, latest := civilOf(from.Time().In(zone), 1).text, string(DateOf(until, zone))
+	earliest, latest := civilDateOf(from.Time().In(zone), 1).text, string(DateOf(until, zone))
 	for _, e := range c.Dates {
-		if day, _ := e.ends(); c.Calls != nil && day >= earliest && day <= latest {
-			out = append(out, c.call(e, zone))
+		if day, _ := e.bounds(); c.Calls != nil && day >= earliest && day <= latest {
+			out = append(out, c.callWindows(e, zone))
 		}
 	}
 	return out
 }
 
-// Called is how much of a contract's year is called, in the past and ahead.
+// Called sums up the past and future calls of one contract year.
 type Called struct {
 	From, Until workload.Instant
 	Count       int
@@ -43,7 +43,7 @@ type Called struct {
 // calls share count once.
 func (c *Calendar) CalledIn(at workload.Instant, zone *time.Location) Called {
 	start := string(cmp.Or(c.Calls.YearFrom, "01-01"))
-	today := civilOf(at.Time().In(zone), 0)
+	today := civilDateOf(at.Time().In(zone), 0)
 	begin, _ := time.Parse(time.DateOnly, today.text[:len("2026-")]+start)
 	if begin.After(today.Time) {
 		begin = begin.AddDate(-1, 0, 0)
@@ -54,8 +54,8 @@ func (c *Calendar) CalledIn(at workload.Instant, zone *time.Location) Called {
 	n.Until, _ = Date(next).Begins(zone)
 	var spans []workload.Window
 	for _, e := range c.Dates {
-		if day, _ := e.ends(); day >= first && day < next {
-			n.Count, spans = n.Count+1, append(spans, c.call(e, zone)...)
+		if day, _ := e.bounds(); day >= first && day < next {
+			n.Count, spans = n.Count+1, append(spans, c.callWindows(e, zone)...)
 		}
 	}
 	n.Time = Lasting(spans)
@@ -67,7 +67,7 @@ func (n Called) Exceeds(most *Calls) bool {
 	return (most.Count > 0 && n.Count > most.Count) || (most.Hours > 0 && n.Time > most.Hours)
 }
 
-// Lasting is the time that some windows cover together.
+// Lasting returns the time that the windows cover. Overlaps count once.
 func Lasting(spans []workload.Window) time.Duration {
 	var sum time.Duration
 	var reached workload.Instant

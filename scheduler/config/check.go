@@ -342,7 +342,7 @@ func (f *Feed) check(bad report) {
 			bad(at, "needs exactly one of url, file and value")
 		case s.URL == "" && s.Path != "":
 			bad(at+".path", "belongs to a url")
-		case s.Value != "" && s.describes():
+		case s.Value != "" && s.hasSeriesOptions():
 			bad(at, "a value needs nothing else: column, where, zone and the like belong to a file or url")
 		}
 		s.checkKey(at, bad)

@@ -41,8 +41,8 @@ func (s *Set) Earns(name workload.CoinName) []*FeedRef {
 	return feeds
 }
 
-// HoldingPrices returns the policy as decisions read it: a coin's stale figures count for
-// Cluster.priceHold. The books read the policy without it.
+// HoldingPrices returns the policy as decisions read it: a coin's stale figures still count for
+// Cluster.priceHold. The books read the policy without this hold.
 func (s *Set) HoldingPrices() *Set {
 	return &Set{docs: s.documents(), requires: s != nil && s.requires, holds: true}
 }
@@ -61,8 +61,8 @@ func (s *Set) PriceHold() time.Duration {
 // defaultPriceHold leaves a person a day to answer the incident.
 const defaultPriceHold = 24 * time.Hour
 
-// CountsCoins reports whether the set has a coin that older servers refuse: with a price
-// of hashes, and what else it takes to count its units.
+// CountsCoins reports whether a coin has a hashprice together with a price or a difficulty. Older
+// servers refuse such a coin.
 func (s *Set) CountsCoins() bool {
 	for d := range s.OfKind(KindCoin) {
 		if d.Coin.Hashprice != nil && (d.Coin.Price != nil || d.Coin.Difficulty != nil) {

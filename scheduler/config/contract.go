@@ -22,7 +22,7 @@ func (d Date) Begins(zone *time.Location) (workload.Instant, bool) {
 	return workload.InstantOf(t), err == nil
 }
 
-// Contracts lists the tariffs of a site: its own, and those that hold otherwise.
+// Contracts lists a site's own tariff and the chain of fallbacks named in otherwise.
 func (s *Set) Contracts(site *Site) []*Tariff {
 	var out []*Tariff
 	if site == nil {
@@ -34,7 +34,7 @@ func (s *Set) Contracts(site *Site) []*Tariff {
 	return out
 }
 
-// ContractAt is the first of some tariffs whose days hold at an instant, or nil.
+// ContractAt returns the first tariff that is in force at an instant, or nil.
 func ContractAt(contracts []*Tariff, at workload.Instant, zone *time.Location) *Tariff {
 	for _, t := range contracts {
 		if t.From == "" && t.Until == "" {
@@ -95,12 +95,12 @@ func (s *Set) Zone() *time.Location {
 	return time.UTC
 }
 
-// Windowed reports whether the draw counts in some hours only.
+// Windowed reports whether the charge applies only at certain times.
 func (d *DemandCharge) Windowed() bool {
 	return d.Days != 0 || d.Hours != nil || d.Months != 0 || d.Except != nil
 }
 
-// Counts reports whether the draw of an instant counts.
+// Counts reports whether the draw at an instant counts toward the charge.
 func (d *DemandCharge) Counts(at workload.Instant, zone *time.Location) bool {
 	return !d.Windowed() || d.counts(at.Time().In(zone))
 }
@@ -109,8 +109,8 @@ func (d *DemandCharge) counts(u time.Time) bool {
 	return d.Months.Has(u.Month()) && during(d.Days, d.Hours, d.Except, u)
 }
 
-// Window is the time before until in which the draw counts now, or next. A window that is open
-// opens at from, so that its terms stay the same while it lasts. Both are until where none is left.
+// Window returns the current or next period before until in which the draw counts. A period that is already open
+// starts at from, so its terms stay the same while it lasts. If no period is left, both results are until.
 func (d *DemandCharge) Window(from, at, until workload.Instant, zone *time.Location) (opens, closes workload.Instant) {
 	edge := func(at workload.Instant) workload.Instant {
 		days := int((until-at)/(24*workload.HourMillis)) + 2
@@ -126,7 +126,7 @@ func (d *DemandCharge) Window(from, at, until workload.Instant, zone *time.Locat
 	return opens, edge(opens)
 }
 
-// Back is how many earlier months count.
+// Back returns how many earlier months the ratchet covers.
 func (r *Ratchet) Back() int { return cmp.Or(r.Months, ratchetMonths) }
 
 const ratchetMonths = 11
@@ -155,8 +155,8 @@ func (v *validator) otherwise(t *Tariff) {
 	}
 }
 
-// Succeed lets a tariff with a first day take the place of another of its name without a gap:
-// next gets an otherwise, and kept is the old tariff under that name where it needs a new one.
+// Succeed lets a tariff with a start date replace the tariff of the same name without a gap. next is d
+// with its otherwise set. kept is the old tariff under a new name, if it is still needed.
 func (s *Set) Succeed(d Document, today Date) (next Document, kept *Document) {
 	old := s.Tariff(d.Name)
 	if d.Tariff == nil || d.Tariff.From == "" || d.Tariff.Otherwise != "" || old == nil {
@@ -164,7 +164,7 @@ func (s *Set) Succeed(d Document, today Date) (next Document, kept *Document) {
 	}
 	t := *d.Tariff
 	switch {
-	case old.From == t.From || old.From > today: // the same contract again
+	case old.From == t.From || old.From > today: // This is the same contract again.
 		t.Otherwise = old.Otherwise
 	case t.From > today:
 		suffix := "-before-" + string(t.From)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A file saved by Windows has its faults where it shows them.
+// Errors in a file with Windows line endings have the right positions.
 func TestFaultsStandWhereTheyAreWithAnyLineEnd(t *testing.T) {
 	for _, text := range []string{
 		"kind: Site\nname: north\n\n# a word\nbogus: 1\n",

@@ -14,10 +14,10 @@ type Day string
 // Days is the union of its entries.
 type Days []Day
 
-// maxDays bounds a list of days: every look at a calendar reads all of it.
+// maxDays bounds a list of days, because every evaluation of a calendar reads the whole list.
 const maxDays = 1000
 
-const holidaysOf = "holidays/"
+const holidaysPrefix = "holidays/"
 
 // ParseDay checks an entry of a list of days.
 func ParseDay(text string) (Day, error) {
@@ -29,10 +29,10 @@ func ParseDay(text string) (Day, error) {
 		}
 		text = days + " " + h.String()
 	}
-	if region, ok := strings.CutPrefix(days, holidaysOf); ok {
+	if region, ok := strings.CutPrefix(days, holidaysPrefix); ok {
 		return Day(text), checkRegion(region)
 	}
-	first, last := Day(days).ends()
+	first, last := Day(days).bounds()
 	unit := "date"
 	if len(first) == len("12-24") {
 		unit = "monthDay"
@@ -48,8 +48,8 @@ func ParseDay(text string) (Day, error) {
 	return Day(text), nil
 }
 
-// ends are the first and the last day, as written.
-func (e Day) ends() (first, last string) {
+// bounds returns the first and the last day, as written.
+func (e Day) bounds() (first, last string) {
 	days, _, _ := strings.Cut(string(e), " ")
 	first, last, ranged := strings.Cut(days, "/")
 	if !ranged {
@@ -58,10 +58,10 @@ func (e Day) ends() (first, last string) {
 	return first, last
 }
 
-// dated reports whether the entry names its years.
-func (e Day) dated() bool { first, _ := e.ends(); return len(first) == len(time.DateOnly) }
+// hasYear reports whether the entry names its years.
+func (e Day) hasYear() bool { first, _ := e.bounds(); return len(first) == len(time.DateOnly) }
 
-// hours are the entry's own; nil where it has none.
+// hours returns the entry's own hours, or nil.
 func (e Day) hours() *Hours {
 	if _, text, timed := strings.Cut(string(e), " "); timed {
 		if h, err := ParseHours(text); err == nil {
@@ -71,21 +71,23 @@ func (e Day) hours() *Hours {
 	return nil
 }
 
-func (e Day) has(d civil) bool {
-	first, last := e.ends()
+func (e Day) has(d civilDate) bool {
+	first, last := e.bounds()
 	switch {
 	case len(first) == len(time.DateOnly):
 		return d.text >= first && d.text <= last
-	case first+"/" == holidaysOf:
+	case first+"/" == holidaysPrefix:
 		return isHoliday(last, d)
 	}
 	return inYear(first, last, d)
 }
 
-func (l Days) has(d civil) bool { return slices.ContainsFunc(l, func(e Day) bool { return e.has(d) }) }
+func (l Days) has(d civilDate) bool {
+	return slices.ContainsFunc(l, func(e Day) bool { return e.has(d) })
+}
 
-// inYear reports whether a part of every year holds a day. The part may span new year.
-func inYear(start, end string, d civil) bool {
+// inYear reports whether a day lies in an annual range, which may span New Year.
+func inYear(start, end string, d civilDate) bool {
 	day := d.text[len(d.text)-len("12-24"):]
 	if start <= end {
 		return day >= start && day <= end
@@ -105,27 +107,27 @@ func checkExcept(path string, l Days, bad report) {
 	}
 }
 
-// civil is a day of the calendar, in no zone.
-type civil struct {
-	time.Time // its beginning in UTC
+// civilDate is a calendar date without a time zone.
+type civilDate struct {
+	time.Time // The time is the date's midnight in UTC.
 	text      string
 }
 
-// civilOf is the local day of a time, or one so many days before.
-func civilOf(t time.Time, back int) civil {
+// civilDateOf returns the local date of t, moved back by a number of days.
+func civilDateOf(t time.Time, back int) civilDate {
 	y, m, d := t.Date()
 	day := time.Date(y, m, d-back, 0, 0, 0, 0, time.UTC)
-	return civil{day, day.Format(time.DateOnly)}
+	return civilDate{day, day.Format(time.DateOnly)}
 }
 
 // weekday counts from Monday.
-func (d civil) weekday() int { return (int(d.Weekday()) + 6) % 7 }
+func (d civilDate) weekday() int { return (int(d.Weekday()) + 6) % 7 }
 
-// begun asks about the local day of a time, and about the day before, whose hours may reach
-// past midnight. The minute counts from the beginning of the day that is asked about.
-func begun(t time.Time, holds func(d civil, minute int) bool) bool {
+// holdsAt calls holds for the local day of t and for the day before, whose hours may reach past
+// midnight. The minute counts from the start of the day that is passed.
+func holdsAt(t time.Time, holds func(d civilDate, minute int) bool) bool {
 	minute := t.Hour()*60 + t.Minute()
-	return holds(civilOf(t, 0), minute) || holds(civilOf(t, 1), minute+1440)
+	return holds(civilDateOf(t, 0), minute) || holds(civilDateOf(t, 1), minute+1440)
 }
 
 // during reports whether hours that begin on some days cover a local time.
@@ -134,5 +136,5 @@ func during(days Weekdays, h *Hours, except Days, t time.Time) bool {
 		minute := t.Hour()*60 + t.Minute()
 		return h.has(minute) || h.has(minute+1440)
 	}
-	return begun(t, func(d civil, minute int) bool { return h.has(minute) && days.on(d) && !except.has(d) })
+	return holdsAt(t, func(d civilDate, minute int) bool { return h.has(minute) && days.on(d) && !except.has(d) })
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/sluice-project/sluice/workload/mining"
 )
 
-// laterCase is a document with a line KEY and what those who act on it make of it.
+// laterCase is a document with a line KEY, and a function that shows the key's effect.
 type laterCase struct {
 	text string
 	made func(t *testing.T, set *config.Set) any
@@ -150,7 +150,7 @@ func (a answer) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(`{"usd": 1}`))}, nil
 }
 
-// asked counts how often an address is asked in an hour of polls every second.
+// asked counts the requests to a URL during an hour of polling every second.
 func asked(t *testing.T, set *config.Set) any {
 	n := 0
 	synctest.Test(t, func(t *testing.T) {
@@ -182,7 +182,7 @@ func withDevice(t *testing.T, set *config.Set) (*state.State, func(state.Command
 	return s, do
 }
 
-// TestDefaultsFilledInLater: to write a stated default changes nothing.
+// TestDefaultsFilledInLater checks that writing a documented default changes nothing.
 func TestDefaultsFilledInLater(t *testing.T) {
 	for _, at := range config.FilledLater {
 		kind, path, _ := strings.Cut(at, ".")
@@ -207,7 +207,7 @@ func TestDefaultsFilledInLater(t *testing.T) {
 	}
 }
 
-// TestDefaultsOfJobs: the same for jobs, whose defaults are those of workload.
+// TestDefaultsOfJobs checks the same for jobs, whose defaults come from package workload.
 func TestDefaultsOfJobs(t *testing.T) {
 	stated := 0
 	for _, f := range config.Fields(config.KindJob) {

@@ -13,14 +13,14 @@ type Miner struct {
 	SHA256     string           `json:"sha256,omitempty" doc:"sha256,sha256,any file,digest of the program; nodes start no other file"`
 	Algorithms []string         `json:"algorithms" doc:"algorithms,word,required,its algorithms, spelt as in Coin"`
 	Devices    []string         `json:"devices" doc:"devices,enum:cpu|cuda|netminer|opencl|serial|sim,required,the kinds of device that it drives"`
-	Args       []string         `json:"args" doc:"args,arg,required,its arguments, with placeholders such as {pool.endpoint} and {wallet.address}"` // with the placeholders of package workload/mining
+	Args       []string         `json:"args" doc:"args,arg,required,its arguments, with placeholders such as {pool.endpoint} and {wallet.address}"` // Package workload/mining defines the placeholders.
 	API        *MinerAPI        `json:"api,omitempty" doc:"api,,as xmrig,how the agent reads its statistics"`
 	DevFee     workload.PPM     `json:"dev_fee,omitempty" doc:"devFee,share,=0%,the share that it mines for its developer; Sluice uses the miner that delivers most after this fee"`
 	Isolation  workload.Profile `json:"isolation,omitempty" doc:"isolation,enum:open|sealed|strict|training,strict,the isolation profile of its process"`
 }
 
-// MinerAPI says how a miner is asked for its figures: a known kind, or a
-// mapping of its answer; see workload.MinerAPI.
+// MinerAPI says how to read a miner's statistics: by a known kind of API, or by a mapping of its
+// response. See workload.MinerAPI.
 type MinerAPI struct {
 	Kind      string `json:"kind,omitempty" doc:"kind,word,none,a known API, practice or xmrig; give this or the keys below"`
 	Transport string `json:"transport,omitempty" doc:"transport,enum:http|tcp,=http,the protocol of the API"`
@@ -39,7 +39,7 @@ type MinerAPI struct {
 	Difficulty string `json:"difficulty,omitempty" since:"12" doc:"difficulty,text,not known,the expression for the hashes behind one share, with their unit; it serves if work is not known"`
 }
 
-// Order is the same as nodes are told it; nil of nil.
+// Order returns the API in the form that nodes receive, or nil if a is nil.
 func (a *MinerAPI) Order() *workload.MinerAPI {
 	if a == nil {
 		return nil
@@ -52,10 +52,9 @@ func (a *MinerAPI) Order() *workload.MinerAPI {
 type DeviceProfile struct {
 	Modes    []Mode           `json:"modes,omitempty" doc:"modes,,none,the ways in which it can mine"`
 	Training *TrainingProfile `json:"training,omitempty" doc:"training,,none,its figures for training; without it no job runs on it"`
-	Idle     int64            `json:"idle" doc:"idle,watts,required,the draw of a resting device"` // watts at the board when parked
-	// Hottest is the temperature, in milli-degrees Celsius, at which a node stops
-	// mining, and mining alone, on a device by itself; 0 leaves it to the last
-	// resort, the agent's own limit (--hot-gpu, --hot-asic), which cuts off all work.
+	Idle     int64            `json:"idle" doc:"idle,watts,required,the draw of a resting device"` // Idle is the board's draw in watts while parked.
+	// Hottest is the temperature, in millidegrees Celsius, at which a node stops mining on a device. Jobs
+	// continue. With 0, only the agent's own limit (--hot-gpu, --hot-asic) applies, which stops all work.
 	Hottest int64   `json:"hottest,omitempty" doc:"hottest,temperature,the agent's limit,the temperature at which a device stops mining; jobs continue"`
 	Switch  *Switch `json:"switch,omitempty" doc:"switch,,none,the cost of changing its use"`
 	Measure bool    `json:"measure,omitempty" since:"12" doc:"measure,bool,=false,the devices measure each algorithm for which this profile has no mode, as those of a model without a profile do"`
@@ -67,7 +66,7 @@ type Mode struct {
 	Algorithm string `json:"algorithm" doc:"algorithm,word,required,its algorithm, spelt as in Coin"`
 	Hashrate  int64  `json:"hashrate" doc:"hashrate,hashrate,required,the hashrate, before fees"`
 	Power     int64  `json:"power" doc:"power,watts,required,the draw of one device"`
-	PowerCap  int64  `json:"power_cap,omitempty" doc:"powerCap,watts,not set,the power limit that is set on the device"` // 0 = none
+	PowerCap  int64  `json:"power_cap,omitempty" doc:"powerCap,watts,not set,the power limit that is set on the device"` // Zero means no cap.
 	Clocks    Clocks `json:"clocks,omitzero" since:"11" doc:"clocks,,not set,the clocks that are set on a GPU while it mines, and restored afterwards"`
 }
 

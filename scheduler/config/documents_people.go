@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Tenant is who jobs belong to.
+// Tenant is an owner of jobs.
 type Tenant struct {
 	Guarantee      int                   `json:"guarantee,omitempty" doc:"guarantee,gpus,=0 GPU,devices that its jobs get before any bid, and keep"`
 	Borrow         int                   `json:"borrow,omitempty" doc:"borrow,gpus,=0 GPU,devices that it may use beyond the guarantee; with guarantee and borrow both 0 there is no limit"`
@@ -29,16 +29,15 @@ type Machines struct {
 	MACs []string          `json:"macs,omitempty" doc:"macs,mac,any,with one of these MACs"`
 }
 
-// User maps a name of run.user to an account of the nodes. A job of a tenant runs
-// as nobody else. Root has to be said of an account that is root's, by whatever
-// name.
+// User maps a name in run.user to an account on the nodes. A tenant's jobs run under no other account.
+// Root must be set if the account has root's ID, whatever its name.
 type User struct {
 	Name    string `json:"name" doc:"name,word,required,the name that a job gives in run.user"`
 	Account string `json:"account" doc:"account,word,required,the account on the nodes that it then runs as"`
 	Root    bool   `json:"root,omitempty" doc:"root,bool,=false,must be true if that account is root"`
 }
 
-// User finds who a job's run.user is.
+// User looks up the name that a job gives in run.user.
 func (t *Tenant) User(name string) (User, bool) {
 	if t == nil {
 		return User{}, false
@@ -58,11 +57,11 @@ type RoleBinding struct {
 	Scope    *Scope   `json:"scope,omitempty" doc:"scope,,everywhere,the tenant or site that the role covers; a site's operator may change that site, and control and release its devices"`
 }
 
-// Acts reports whether the binding is acted on: one with a site is where it is an
-// operator's, as jobs have no site before they run.
+// Acts reports whether the binding takes effect. One that is scoped to a site does so only for
+// operators and admins, because a job has no site before it runs.
 func (b *RoleBinding) Acts() bool { return b.Scope == nil || b.Scope.Site == "" || b.Site() != "" }
 
-// Site is the one whose operators the binding names; empty: it is for no site.
+// Site returns the site whose operators the binding names, or "" if there is none.
 func (b *RoleBinding) Site() workload.SiteName {
 	if b.Scope == nil || b.Scope.Tenant != "" || (b.Role != "operator" && b.Role != "admin") {
 		return ""
@@ -70,7 +69,7 @@ func (b *RoleBinding) Site() workload.SiteName {
 	return b.Scope.Site
 }
 
-// Tenant is the one that the binding is for; empty is all.
+// Tenant returns the tenant that the binding is scoped to, or "" for all tenants.
 func (b *RoleBinding) Tenant() workload.TenantName {
 	if b.Scope == nil {
 		return ""

@@ -34,6 +34,6 @@ type Pool struct {
 type Wallet struct {
 	Coin      workload.CoinName `json:"coin" doc:"coin,coin,required,the Coin that it holds"`
 	Address   string            `json:"address" doc:"address,word,required,where pools send the money"`
-	Signature string            `json:"signature,omitempty" doc:"signature,word,none,the signature of the payout key over the address and the endpoints of all pools that pay to it (sluice wallet sign); needed where Cluster has a payout key"` // base64
+	Signature string            `json:"signature,omitempty" doc:"signature,word,none,the signature of the payout key over the address and the endpoints of all pools that pay to it (sluice wallet sign); needed where Cluster has a payout key"` // The signature is in base64.
 	Miners    []string          `json:"miners,omitempty" since:"11" doc:"miners,word,none,the miners that the signature covers, each with a digest of its program and arguments; sluice wallet sign writes them"`
 }

@@ -32,7 +32,7 @@ type CoinDetails struct {
 // PriceSource names a public source of mining prices.
 type PriceSource string
 
-// The public sources. Package feed knows their answers.
+// These are the public sources. Package feed parses their responses.
 const (
 	SourceWhatToMine PriceSource = "whattomine"
 	SourceMinerstat  PriceSource = "minerstat"
@@ -44,7 +44,7 @@ const (
 // Figure is one of the numbers that decide what a coin's work earns.
 type Figure string
 
-// The figures. Each ends the name of an implied Feed, as in rvn-price.
+// Each figure ends the name of an implied Feed, as in rvn-price.
 const (
 	FigurePrice      Figure = "price"
 	FigureDifficulty Figure = "difficulty"

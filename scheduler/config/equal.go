@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Equal reports whether two policies are written alike. One that has travelled through the
-// log may differ in what no document can express, such as an empty list for none.
+// Equal reports whether two policies render to the same documents. A policy read from the log may
+// differ in ways that no document can express, such as an empty list in place of nil.
 func (s *Set) Equal(other *Set) bool {
 	return slices.EqualFunc(s.documents(), other.documents(), func(a, b Document) bool { return a.ImpliedBy == b.ImpliedBy && a.Equal(b) })
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Money is the currency that a feed's number is in: what it says itself, else the
-// first part of its unit; "" where neither tells.
+// Money returns the currency of a feed's value: its Currency, or else the first part of its unit. It
+// returns "" if neither names one.
 func (f *Feed) Money() string {
 	if before, _, _ := strings.Cut(f.Unit, "/"); f.Currency == "" && workload.ValidCurrency(before) {
 		return before
@@ -24,16 +24,15 @@ func (s *Set) Foreign(f *Feed) string {
 	return ""
 }
 
-// Pair takes the unit of an exchange rate apart.
+// Pair splits the unit of an exchange rate into its two currencies.
 func Pair(unit string) (a, b string, ok bool) {
 	a, b, ok = strings.Cut(unit, "/")
 	return a, b, ok && workload.ValidCurrency(a) && workload.ValidCurrency(b)
 }
 
-// Exchange tells how a feed states what money is worth in ours: as the price of one
-// unit of it in our currency or, inverse, as the price of one of ours in it. Traders
-// write EUR/USD for dollars per euro and physicists for euros per dollar, so that the
-// currency of the number decides, never the order of the pair.
+// Exchange checks that a feed can convert the currency theirs into ours. inverse is true if its value
+// is the price of one unit of ours in theirs. EUR/USD means dollars per euro to traders and the
+// opposite to physicists, so the feed's currency decides, never the order of the pair.
 func (f *Feed) Exchange(theirs, ours string) (inverse bool, err error) {
 	a, b, pair := Pair(f.Unit)
 	switch {
@@ -62,7 +61,7 @@ type Leg struct {
 	Inverse        bool
 }
 
-// Plausible refuses a number of the feed, in millionths, that cannot be right.
+// Plausible returns an error if the feed's value, in millionths, cannot be right.
 func (l Leg) Plausible(micro int64) error {
 	if l.Inverse {
 		return PlausibleRate(micro, l.From, l.To)
@@ -99,7 +98,7 @@ func (s *Set) Legs(name, theirs string) ([]Leg, error) {
 // exchange checks that a feed can convert money into the accounting currency.
 func (v *validator) exchange(money, name string) {
 	if money == v.currency {
-		return // nothing to convert
+		return // There is nothing to convert.
 	}
 	if money == "" {
 		v.bad("currency", "is missing: fx %q converts prices, but their currency is not given", name)
@@ -112,7 +111,7 @@ func (v *validator) exchange(money, name string) {
 	for _, l := range legs {
 		sources := v.set.Feed(l.Feed).Sources
 		if len(sources) == 0 || sources[0].Value == "" {
-			continue // seen when it is read
+			continue // The value is checked when it is read.
 		}
 		micro, err := workload.ParseMicro(sources[0].Value)
 		if err == nil {
@@ -124,8 +123,8 @@ func (v *validator) exchange(money, name string) {
 	}
 }
 
-// secondStep checks a feed's via.
-func (v *validator) secondStep(f *Feed) {
+// checkVia checks a feed's via.
+func (v *validator) checkVia(f *Feed) {
 	a, b, pair := Pair(f.Unit)
 	switch {
 	case f.Via == "" || !v.refers("via", KindFeed, f.Via):
@@ -147,8 +146,8 @@ var magnitudes = map[string]int{
 	"ETH": 3, "BTC": 5,
 }
 
-// leastRate is the least exchange rate, in millionths, that is exact enough to count by.
-const leastRate = 1000
+// minRate is the smallest exchange rate, in millionths, that has enough digits for accounting.
+const minRate = 1000
 
 // PlausibleRate refuses a rate that cannot be right: micro millionths of one currency
 // for one unit of another.
@@ -160,7 +159,7 @@ func PlausibleRate(micro int64, money, of string) error {
 	m, known1 := magnitudes[money]
 	n, known2 := magnitudes[of]
 	if known1 && known2 {
-		const off = 30 // times: half a power of ten for either currency, and what years do
+		const off = 30 // This factor allows half a power of ten for each currency, plus years of drift.
 		usual := int64(1)
 		for range 6 + n - m {
 			usual *= 10
@@ -169,7 +168,7 @@ func PlausibleRate(micro int64, money, of string) error {
 			return workload.Errorf(workload.Invalid, "%s, which is not plausible", text).Hint("if that is the price of 1 %s in %s, write currency: %s", money, of, of)
 		}
 	}
-	if micro < leastRate {
+	if micro < minRate {
 		return workload.Errorf(workload.Invalid, "%s, which has too few digits to count by", text).Hint("name a feed that says how many %s 1 %s costs", of, money)
 	}
 	return nil

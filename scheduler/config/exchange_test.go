@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// An exchange rate says by its currency what 1 of which costs how much of what. What
-// could be read two ways, or is upside down, is refused with the choice.
+// An exchange rate's currency decides its direction. An ambiguous or inverted rate is refused, and the
+// error lists the choices.
 func TestExchangeRates(t *testing.T) {
 	for _, tt := range []struct{ ours, power, rate, want string }{
 		{"USD", "unit: EUR/MWh, fx: r", "currency: USD, sources: [{value: 1.08}]", ""},
@@ -44,7 +44,7 @@ func TestExchangeRates(t *testing.T) {
 	}
 }
 
-// No amount is taken one for one.
+// No amount is silently converted at a rate of 1.
 func TestAmountsAreInTheAccountingCurrency(t *testing.T) {
 	docs, err := Parse("x.yaml", []byte("kind: Cluster\nname: default\ncashFloor: 5 EUR/h\n"))
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 // SecretInURL stands in the address of a source for the value of its secret.
 const SecretInURL = "{secret}"
 
-// checkKey checks that a source's secret has a place to go.
+// checkKey checks that a source with a secret says where to send it, and the reverse.
 func (s FeedSource) checkKey(at string, bad report) {
 	placed := strings.Contains(s.URL, SecretInURL)
 	switch {
@@ -33,25 +33,25 @@ func (s FeedSource) checkKey(at string, bad report) {
 func (s FeedSource) checkPublic(at string, figure Figure, bad report) {
 	switch {
 	case s.Public == PublicCoin{}:
-	case s.URL == "" || s.Path != "" || s.Header != "" || s.Counts != "" || s.describes():
+	case s.URL == "" || s.Path != "" || s.Header != "" || s.Counts != "" || s.hasSeriesOptions():
 		bad(at+".public", "needs a url, and goes only with secret and every")
 	case !slices.Contains(priceSources[s.Public.Source].figures, figure):
 		bad(at+".public.source", "%s gives no %s", s.Public.Source, figure)
 	}
 }
 
-// describes reports whether a source says anything of a series.
-func (s FeedSource) describes() bool {
+// hasSeriesOptions reports whether a source sets any option for reading a time series.
+func (s FeedSource) hasSeriesOptions() bool {
 	return s.Column != "" || len(s.Where) > 0 || s.Zone != "" || s.Times != "" || s.Hours != "" || s.Dates != "" || s.Decimal != ""
 }
 
-// ReadsSeries reports feeds that only a server reads which knows series of any
-// publisher: an address without a path, or more said of a source than its column.
+// ReadsSeries reports whether a feed needs the general reader of time series, which older servers
+// lack. Such a feed has a URL without a path, or a series option other than column.
 func (s *Set) ReadsSeries() bool {
 	for d := range s.OfKind(KindFeed) {
 		for _, src := range d.Feed.Sources {
 			src.Column = ""
-			if (src.URL != "" && src.Path == "") || src.describes() {
+			if (src.URL != "" && src.Path == "") || src.hasSeriesOptions() {
 				return true
 			}
 		}

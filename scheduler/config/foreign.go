@@ -5,9 +5,9 @@ import "slices"
 // A Tariff or Calendar with fx is written in the money of its contract. Decisions and accounts
 // read it converted, so none of them knows of a second currency.
 
-// Money is the currency in which a calendar pays; "" where it pays nothing.
+// Money returns the currency in which a calendar pays, or "" if it pays nothing.
 func (c *Calendar) Money() (currency string) {
-	c.pay(func(_ string, a *Amount) {
+	c.visitPayments(func(_ string, a *Amount) {
 		if currency == "" {
 			currency = a.Currency
 		}
@@ -41,7 +41,8 @@ func (s *Set) Converted(rate func(feed, currency string) Convert) *Set {
 			out = slices.Clone(s.docs)
 		}
 		d, ours := &out[i], s.Cluster().Currency
-		if by := rate(d.FX()); d.Tariff != nil {
+		by := rate(d.FX())
+		if d.Tariff != nil {
 			d.Tariff = d.Tariff.Converted(ours, by)
 		} else {
 			d.Calendar = d.Calendar.converted(ours, by)
@@ -53,7 +54,7 @@ func (s *Set) Converted(rate func(feed, currency string) Convert) *Set {
 	return &Set{docs: out, requires: s.requires, holds: s.holds}
 }
 
-// Converted is the same of one tariff.
+// Converted returns the tariff in the currency ours. If by is nil, the result has no prices.
 func (t Tariff) Converted(ours string, by Convert) *Tariff {
 	if by == nil {
 		return &Tariff{Currency: ours, From: t.From, Until: t.Until, Otherwise: t.Otherwise}
@@ -80,7 +81,7 @@ func (c Calendar) converted(ours string, by Convert) *Calendar {
 	if c.Calls != nil {
 		c.Calls.Pay = clone(c.Calls.Pay)
 	}
-	c.pay(func(_ string, a *Amount) {
+	c.visitPayments(func(_ string, a *Amount) {
 		micro := a.Micro
 		*a = (Amount{Currency: ours})
 		if by != nil {

@@ -2,19 +2,18 @@ package config
 
 import "strings"
 
-// Form says how the values of one unit are written: the reference shows it, and
-// a test holds it to readScalar.
+// Form describes how the values of one unit are written. The reference shows it, and a test checks it
+// against readScalar.
 type Form struct {
-	Unit    string   `json:"-"`                 // as in the tags
-	Name    string   `json:"name"`              // what people call such a value
-	Example string   `json:"example"`           // one that is accepted
-	Units   []string `json:"units,omitempty"`   // of which one has to follow the number
-	Accepts string   `json:"accepts,omitempty"` // what else there is to know
-	Plain   bool     `json:"-"`                 // its name says enough: tables of keys leave the example out
+	Unit    string   `json:"-"`                 // Unit is spelt as in the doc tags.
+	Name    string   `json:"name"`              // Name is what people call such a value.
+	Example string   `json:"example"`           // Example is a valid value.
+	Units   []string `json:"units,omitempty"`   // One of the Units must follow the number.
+	Accepts string   `json:"accepts,omitempty"` // Accepts holds further rules.
+	Plain   bool     `json:"-"`                 // Plain forms need no example in the tables of keys.
 }
 
-// Forms lists every form but those of enumerations, whose words are in the tag,
-// of "bool", and of "per", a price per whatever the tag says.
+// Forms lists all forms except enumerations, "bool" and "per", which the doc tag itself describes.
 var Forms = []Form{
 	{Unit: "watts", Name: "power", Example: "3kW", Units: []string{"W", "kW", "MW", "GW"}},
 	{Unit: "ramp", Name: "power a minute", Example: "200kW/min", Units: []string{"W/min", "kW/min", "MW/min"}},

@@ -10,10 +10,10 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The keys that a hall of miners needs: its ramp, its clocks, and whose machines stand there.
+// This file checks the keys for halls of miners: ramps, clocks and the owners of machines.
 
 const (
-	maxRamp      = 1e12 // watts a minute
+	maxRamp      = 1e12 // The unit is watts per minute.
 	maxMegahertz = 100_000
 )
 
@@ -41,7 +41,7 @@ func parseMegahertz(text string, least int64) (int64, error) {
 	return n, nil
 }
 
-// parseMAC returns an address as devices are listed with it.
+// parseMAC returns a MAC address in the form that device lists use.
 func parseMAC(text string) (string, error) {
 	mac, err := net.ParseMAC(text)
 	if err != nil || len(mac) != 6 {
@@ -59,7 +59,7 @@ func (t *Tenant) Owns(site workload.SiteName, node workload.NodeID, seat workloa
 	})
 }
 
-// machines checks the list of a tenant.
+// machines checks a tenant's list of machines.
 func (v *validator) machines(d Document) {
 	for i, m := range d.Tenant.Machines {
 		at := fmt.Sprintf("machines[%d]", i)

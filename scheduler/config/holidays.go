@@ -63,7 +63,7 @@ import (
 
 // regions are the public holidays by ISO 3166 code.
 var regions = sync.OnceValue(func() map[string][]*cal.Holiday {
-	cal.DefaultLoc, nz.DefaultLoc = time.UTC, time.UTC // some local zones lack a midnight on some days
+	cal.DefaultLoc, nz.DefaultLoc = time.UTC, time.UTC // Some local zones lack a midnight on some days.
 	return map[string][]*cal.Holiday{
 		"AR": ar.Holidays, "AT": at.Holidays, "AU-ACT": au.HolidaysACT, "AU-NSW": au.HolidaysNSW, "AU-NT": au.HolidaysNT,
 		"AU-QLD": au.HolidaysQLD, "AU-SA": au.HolidaysSA, "AU-TAS": au.HolidaysTAS, "AU-VIC": au.HolidaysVIC, "AU-WA": au.HolidaysWA,
@@ -103,7 +103,7 @@ type regionYear struct {
 	year   int
 }
 
-var holidays sync.Map // of regionYear to []string; a cache of what the library says
+var holidays sync.Map // It caches the library's results, as a []string for each regionYear.
 
 // holidaysIn lists a year's holidays, with the weekdays that stand in for those on a weekend.
 func holidaysIn(region string, year int) []string {
@@ -127,6 +127,6 @@ func holidaysIn(region string, year int) []string {
 	return days
 }
 
-func isHoliday(region string, d civil) bool {
+func isHoliday(region string, d civilDate) bool {
 	return slices.Contains(holidaysIn(region, d.Year()), d.text)
 }

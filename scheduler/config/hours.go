@@ -84,7 +84,7 @@ func showRanges(set uint, names []string) string {
 // Has reports whether the set holds a day of every week; 0 is Monday.
 func (d Weekdays) Has(day int) bool { return d == 0 || d&(1<<day) != 0 }
 
-func (d Weekdays) on(day civil) bool {
+func (d Weekdays) on(day civilDate) bool {
 	if d <= everyWeek {
 		return d.Has(day.weekday())
 	}

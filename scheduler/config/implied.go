@@ -17,8 +17,8 @@ func FeedOf(coin workload.CoinName, figure Figure) string {
 	return strings.ReplaceAll(strings.ToLower(string(coin)), ".", "-") + "-" + string(figure)
 }
 
-// shapesImplied reports whether a change of such a document may change the implied ones.
-func (k Kind) shapesImplied() bool {
+// affectsImplied reports whether a change of such a document may change the implied ones.
+func (k Kind) affectsImplied() bool {
 	return k == KindPrices || k == KindCoin || k == KindFeed || k == KindCluster
 }
 

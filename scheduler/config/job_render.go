@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// RenderJob writes a spec as a Job document, which ParseJob reads back to the same. It is
-// how a job is shown that was changed after it was submitted.
+// RenderJob writes a spec as a Job document, which ParseJob reads back unchanged. It is used to show a
+// job that was edited after submission.
 func RenderJob(s workload.Spec) string {
 	var b strings.Builder
 	b.WriteString("kind: Job\n")
@@ -21,7 +21,7 @@ func RenderJob(s workload.Spec) string {
 	return b.String()
 }
 
-// inline writes a value on one line, whatever is in it: scripts and variables hold any text.
+// inline writes any value on one line. Scripts and variables may hold arbitrary text.
 func inline(unit string, v reflect.Value) string {
 	var parts []string
 	switch {
@@ -32,7 +32,7 @@ func inline(unit string, v reflect.Value) string {
 		return "[" + strings.Join(parts, ", ") + "]"
 	case v.Kind() == reflect.Map:
 		for _, key := range v.MapKeys() {
-			parts = append(parts, exactly(key.String())+": "+inline(unit, v.MapIndex(key)))
+			parts = append(parts, quoteJSON(key.String())+": "+inline(unit, v.MapIndex(key)))
 		}
 		slices.Sort(parts)
 		return "{" + strings.Join(parts, ", ") + "}"
@@ -44,15 +44,15 @@ func inline(unit string, v reflect.Value) string {
 	if plainSafe(text, true) && strings.IndexFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }) < 0 {
 		return text
 	}
-	return exactly(text)
+	return quoteJSON(text)
 }
 
-// exactly quotes text as it is, without the escapes for pages of HTML.
-func exactly(text string) string {
+// quoteJSON quotes text as JSON, without HTML escaping.
+func quoteJSON(text string) string {
 	var b strings.Builder
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(text) // of text it cannot fail
+	_ = e.Encode(text) // Encoding a string cannot fail.
 	return strings.TrimSuffix(b.String(), "\n")
 }
 

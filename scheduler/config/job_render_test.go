@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// TestRenderJobReadsBack: what a person changes must not change the rest of a job.
+// TestRenderJobReadsBack checks that editing one field of a job leaves the rest unchanged.
 func TestRenderJobReadsBack(t *testing.T) {
 	for _, s := range []workload.Spec{
 		{Name: "small", Gang: workload.Gang{GPUs: 1}, Run: workload.Run{Command: []string{"true"}}},

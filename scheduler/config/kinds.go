@@ -4,10 +4,10 @@ import "strings"
 
 // About says what a kind of document is for.
 type About struct {
-	For     string // in a sentence or two
-	Name    string // the meaning of the key that names the document
-	See     string // a page of docs that tells more
-	Example string // documents that are accepted as they stand
+	For     string // For states the purpose in a sentence or two.
+	Name    string // Name explains the key that names the document.
+	See     string // See is a page under docs with more detail.
+	Example string // Example holds valid documents.
 }
 
 // Short is the first sentence of what the kind is for, without its full stop.
@@ -19,8 +19,8 @@ func (a About) Short() string {
 // AboutKind describes a kind of policy, or KindJob.
 func AboutKind(kind Kind) About { return abouts[kind] }
 
-// abouts has every kind. The examples of all kinds of policy are one policy
-// together: it mines RVN on RTX 3080 and runs jobs on them.
+// abouts describes every kind. Together, the examples of the policy kinds form one valid policy, which
+// mines RVN and runs jobs on RTX 3080 cards.
 var abouts = map[Kind]About{
 	KindCluster: {
 		For:  "Settings of the whole cluster: the currency, and how often devices may change their use. A cluster has at most one.",

@@ -2,8 +2,8 @@ package config
 
 import "github.com/sluice-project/sluice/workload/mining"
 
-// ChoosesWords reports whether a miner has words of its own for what it is given, which servers
-// before version 7 of the log's commands would hand on as they stand.
+// ChoosesWords reports whether a miner's arguments map placeholder values to its own spellings.
+// Servers before version 7 would pass such arguments on unexpanded.
 func (s *Set) ChoosesWords() bool {
 	for d := range s.OfKind(KindMiner) {
 		if mining.Chooses(d.Miner.Args) {

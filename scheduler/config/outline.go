@@ -13,9 +13,8 @@ import (
 // Withheld stands for the command of a job that the reader may not read.
 const Withheld = "withheld"
 
-// Outline writes what everybody may know of a job as a Job document: what it asks for
-// and how Slurm's tools list it, not what it runs. It is a whole document, so that
-// programs which read those of their own jobs read this one too.
+// Outline writes the public part of a job: the resources that it requests and what Slurm's tools list,
+// but not its command. The result is a complete Job document, so clients can parse it like any other.
 func Outline(s workload.Spec) string {
 	var b strings.Builder
 	b.WriteString("# Only its submitter, the leads of its tenant and operators may see its command.\nkind: Job\nname: ")
@@ -44,7 +43,7 @@ func Outline(s workload.Spec) string {
 	return b.String()
 }
 
-// Outlined is the spec that the document of Outline reads as.
+// Outlined returns the spec that parsing Outline's document gives.
 func Outlined(s workload.Spec) workload.Spec {
 	out := workload.Spec{Name: s.Name, Tenant: s.Tenant, Gang: workload.Gang{GPUs: s.Gang.GPUs, PerNode: s.Gang.PerNode},
 		Run: workload.Run{Command: []string{Withheld}}, Limits: workload.Limits{Time: max(s.Limits.Time, 0).Truncate(time.Millisecond)}}
@@ -59,8 +58,8 @@ func Outlined(s workload.Spec) workload.Spec {
 	return out
 }
 
-// quoted writes text so that YAML reads it as that, whatever is in it.
+// quoted quotes any text so that YAML reads it back unchanged.
 func quoted(text string) string {
-	data, _ := json.Marshal(text) // a string cannot fail
+	data, _ := json.Marshal(text) // Encoding a string cannot fail.
 	return string(data)
 }

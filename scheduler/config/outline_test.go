@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// An outline reads as a job, whatever people put into it, and tells nothing else of it.
+// An outline parses as a job, whatever the job contains, and reveals nothing private.
 func TestOutlineIsAJobWithoutItsSecrets(t *testing.T) {
 	for _, name := range []string{"train", "a: b # c", "\"', \\ \x01\n- x", "*no", "~", "état \u2028"} {
 		s := workload.Spec{Name: "train", Tenant: "research", Gang: workload.Gang{GPUs: 8, PerNode: 4}, Limits: workload.Limits{Time: 90 * time.Second},

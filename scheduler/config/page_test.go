@@ -15,8 +15,8 @@ import (
 // pageKinds are the kinds that a policy file may hold.
 var pageKinds = append(slices.Clone(config.Kinds), config.KindRig)
 
-// TestThePages: what stands between the marks of the pages is made from the
-// reference. UPDATE=1 writes it anew.
+// TestThePages checks that the marked sections of the pages match the reference. UPDATE=1 rewrites
+// them.
 func TestThePages(t *testing.T) {
 	kinds := ""
 	for _, k := range pageKinds {
@@ -95,9 +95,8 @@ func tableOfForms() string {
 	return b.String()
 }
 
-// TestExamplesOfTheReference: each example is accepted as it stands, those of
-// policy together are a policy that can be put in force, and there is something
-// to mine under it.
+// TestExamplesOfTheReference checks that each example is valid, and that the policy examples together
+// form a valid policy with something to mine.
 func TestExamplesOfTheReference(t *testing.T) {
 	var all []config.Document
 	for _, k := range config.Kinds {

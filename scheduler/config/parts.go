@@ -8,8 +8,8 @@ func (s *Set) Describes(model workload.ModelName) bool {
 	return ok
 }
 
-// partProfile gives a part of a GPU its fraction of the card's profile; nil where there is none
-// to take. Modes and power steps stay behind: their limits and clocks hold for a whole card.
+// partProfile scales a card's profile to a part of the GPU, or returns nil if there is no such
+// profile. It omits modes and power steps, whose limits and clocks apply to a whole card.
 func (s *Set) partProfile(model workload.ModelName) *DeviceProfile {
 	part, is := workload.PartOf(model)
 	if !is {
@@ -22,7 +22,7 @@ func (s *Set) partProfile(model workload.ModelName) *DeviceProfile {
 	}
 	watts := func(whole int64) int64 { return workload.MulDiv(whole, part.N, part.Of, workload.Up) }
 	p, apart := &DeviceProfile{Idle: watts(card.Idle)}, int64(0)
-	if !part.Shared { // the card stays a device beside its instances, and keeps its idle draw
+	if !part.Shared { // The card stays a device beside its instances, and keeps its idle draw.
 		p.Idle, apart = 0, card.Idle
 	}
 	if t := card.Training; t != nil {

@@ -55,7 +55,7 @@ func (s *Set) MinersOf(w *Wallet) (orders []workload.MineOrder) {
 	return orders
 }
 
-// UnsignedMiners names those of them that the wallet's signature does not cover.
+// UnsignedMiners names the miners of a wallet's coin that its signature does not cover.
 func (s *Set) UnsignedMiners(w *Wallet) (names []string) {
 	for _, o := range s.MinersOf(w) {
 		if !slices.Contains(w.Miners, payout.Miner(o)) {
@@ -65,8 +65,8 @@ func (s *Set) UnsignedMiners(w *Wallet) (names []string) {
 	return names
 }
 
-// Payouts are the keys that sign whom miners pay, without any terms; nil where nobody
-// signs.
+// Payouts returns the keys that sign payout terms, without any terms. It returns nil if there is no
+// payout key.
 func (s *Set) Payouts() *workload.Payouts {
 	p := s.Cluster().Payout
 	if p == nil {
@@ -105,7 +105,7 @@ func (v *validator) signature(d Document) {
 	}
 	if payout.Signed(p.Key, t) {
 		for _, miner := range v.set.UnsignedMiners(d.Wallet) {
-			if len(t.Miners) > 0 { // an older signature covers none
+			if len(t.Miners) > 0 { // An older signature covers no miners.
 				v.issues = append(v.issues, Issue{Document: Key{KindMiner, miner}, Path: "args", Next: "the owners sign the new policy: sluice wallet sign -f FILES",
 					Text: fmt.Sprintf("the payout key has not signed this program with these arguments for %s", d.Key())})
 			}
@@ -119,8 +119,8 @@ func (v *validator) signature(d Document) {
 	v.issues = append(v.issues, Issue{Document: v.key, Path: "signature", Text: text, Next: "sign it with the private key: sluice wallet sign"})
 }
 
-// Guards reports whether the set has what older servers do not know of: a payout key, or
-// kinds of document that take a second person.
+// Guards reports whether the set has a payout key or requires a second approver. Older servers know
+// neither.
 func (s *Set) Guards() bool {
 	c := s.Cluster()
 	return c.Payout != nil || len(c.SecondApprover) > 0

@@ -19,7 +19,7 @@ func PeriodOf(per string, at workload.Instant, zone *time.Location) (from, until
 	return workload.InstantOf(begin), workload.InstantOf(end)
 }
 
-// Month is the calendar month that budgets go by, in the zone of the first site.
+// Month returns the budget month of an instant, in the time zone of the first site.
 func (s *Set) Month(at workload.Instant) (from, until workload.Instant) {
 	for d := range s.OfKind(KindSite) {
 		return PeriodOf("month", at, d.Site.Location())
@@ -27,8 +27,7 @@ func (s *Set) Month(at workload.Instant) (from, until workload.Instant) {
 	return PeriodOf("month", at, time.UTC)
 }
 
-// DefaultPeak is the time over which the highest draw is a mean where a tariff
-// names none.
+// DefaultPeak is the averaging interval for peak demand if a tariff names none.
 const DefaultPeak = 15 * time.Minute
 
 // Span is the time over which the draw is averaged.

@@ -48,7 +48,7 @@ func (s *Set) Prices(of Key, tariff string) []Document {
 	return docs
 }
 
-// partsHint tells where a unit in parts of a currency belongs, such as ct/kWh.
+// partsHint returns advice for a unit in a fraction of a currency, such as ct/kWh.
 func partsHint(unit string) string {
 	if money, per, _ := strings.Cut(unit, "/"); !workload.ValidCurrency(money) && (per == "kWh" || per == "MWh") {
 		return "; for prices in cents write the currency here, and unit: cent/" + per + " in the source"

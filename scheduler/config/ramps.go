@@ -26,15 +26,15 @@ func (s *Site) checkTransformers(bad report) {
 	}
 }
 
-// Ramp is a limit that a Site writes down for itself, a hall or a transformer.
+// Ramp limits how fast the draw of a site, hall or transformer may rise.
 type Ramp struct {
-	Name  string            // such as "hall tank"
-	Limit int64             // watts a minute, at the meter
-	Hall  workload.HallName // of the ramp of a hall
+	Name  string            // Name is a label such as "hall tank".
+	Limit int64             // Limit is in watts per minute at the meter.
+	Hall  workload.HallName // Hall is set only for a hall's ramp.
 	feeds []string
 }
 
-// Whole reports the ramp of the site itself.
+// Whole reports whether the ramp applies to the whole site.
 func (r Ramp) Whole() bool { return r.feeds == nil }
 
 // Covers reports whether the ramp holds for a rack of its site.
@@ -42,7 +42,7 @@ func (r Ramp) Covers(hall workload.HallName, rack workload.RackName) bool {
 	return r.Whole() || slices.Contains(r.feeds, string(hall)) || slices.Contains(r.feeds, string(hall)+"/"+string(rack))
 }
 
-// Ramps lists those of the site with a name, its own first. A site without a document has none.
+// Ramps lists the ramps of the named site, its own first. A site without a document has none.
 func (s *Site) Ramps(name workload.SiteName) (out []Ramp) {
 	if s == nil {
 		return nil

@@ -6,20 +6,18 @@ import (
 	"strings"
 )
 
-// Field describes one key of a kind of document to the people who write it. The
-// pages docs/policy.md and docs/job.md and the answer of `sluice
-// policy fields` are made of these. They come from the tags by which documents
-// are read, so that what is read is described.
+// Field describes one key of a document to its authors. Fields make up docs/policy.md, docs/job.md and
+// the output of `sluice policy fields`. They come from the tags that drive the parser, so every key is
+// documented.
 type Field struct {
-	Path  string   `json:"path"`            // as in messages, without positions: power.halls[].cap
-	Keys  bool     `json:"keys,omitempty"`  // holds the keys that are listed below it
-	List  bool     `json:"list,omitempty"`  // of such values
-	Named bool     `json:"named,omitempty"` // such values under names of your own
-	Words []string `json:"words,omitempty"` // the only ones that it takes
-	Form  *Form    `json:"form,omitempty"`  // of any other value
+	Path  string   `json:"path"`            // Path has no indexes, as in power.halls[].cap.
+	Keys  bool     `json:"keys,omitempty"`  // Keys is true if the value has nested keys.
+	List  bool     `json:"list,omitempty"`  // List is true for a list of such values.
+	Named bool     `json:"named,omitempty"` // Named is true for a map of such values.
+	Words []string `json:"words,omitempty"` // Words lists the allowed values of an enumeration.
+	Form  *Form    `json:"form,omitempty"`  // Form describes any other value.
 
-	// What holds where the key is left out: it may not be, it has this value, or
-	// as the words say.
+	// If the key is omitted, it is an error (Required), has a Default, or means what Without says.
 	Required bool   `json:"required,omitempty"`
 	Default  string `json:"default,omitempty"`
 	Without  string `json:"without,omitempty"`
@@ -27,8 +25,8 @@ type Field struct {
 	Meaning string `json:"meaning"`
 }
 
-// Fields lists every key of a kind of policy, KindRig or KindJob, in the order in
-// which they are rendered; of a kind that is none it lists nothing.
+// Fields lists every key of a policy kind, KindRig or KindJob, in rendering order. It returns nil for
+// an unknown kind.
 func Fields(kind Kind) []Field {
 	if kind == KindJob {
 		return fieldsOf(nil, "", reflect.TypeFor[jobDoc](), nil)
@@ -48,12 +46,12 @@ func Fields(kind Kind) []Field {
 	if kind == KindPrices {
 		name.required, name.missing = false, "the source"
 	}
-	out := []Field{name.described()}
+	out := []Field{name.describe()}
 	return fieldsOf(out, "", reflect.TypeOf(body).Elem(), notNarrowing[kind])
 }
 
-// fieldsOf adds the keys of a struct and of those below it. A scope is without
-// the parts that its kind does not take.
+// fieldsOf appends the keys of a struct and its nested structs. It omits the keys of a Scope that are
+// listed in without.
 func fieldsOf(out []Field, path string, t reflect.Type, without []string) []Field {
 	for _, f := range schemaOf(t).fields {
 		if t == reflect.TypeFor[Scope]() && slices.Contains(without, f.key) {
@@ -64,7 +62,7 @@ func fieldsOf(out []Field, path string, t reflect.Type, without []string) []Fiel
 		if list || of.Kind() == reflect.Pointer {
 			of = of.Elem()
 		}
-		d := f.described()
+		d := f.describe()
 		d.Path, d.List, d.Named, d.Keys = join(path, f.key), list, of.Kind() == reflect.Map, compound(of)
 		out = append(out, d)
 		if d.Keys && list {
@@ -76,8 +74,8 @@ func fieldsOf(out []Field, path string, t reflect.Type, without []string) []Fiel
 	return out
 }
 
-// described is a key of its own, without those around it.
-func (f field) described() Field {
+// describe returns the description of one key, without the path of its parents.
+func (f field) describe() Field {
 	d := Field{Path: f.key, Required: f.required, Meaning: f.meaning}
 	if words, ok := strings.CutPrefix(f.unit, "enum:"); ok {
 		d.Words = strings.Split(words, "|")
@@ -94,8 +92,7 @@ func (f field) described() Field {
 	return d
 }
 
-// Value says what is written behind the key, with backquotes around what is
-// written as it stands.
+// Value describes the key's value in Markdown, with literal text in backquotes.
 func (f Field) Value() string {
 	text := ""
 	switch {
@@ -117,7 +114,7 @@ func (f Field) Value() string {
 	return text
 }
 
-// LeftOut says what holds without the key, likewise.
+// LeftOut describes in Markdown what applies if the key is omitted.
 func (f Field) LeftOut() string {
 	switch {
 	case f.Required:

@@ -8,12 +8,12 @@ import (
 	"testing"
 )
 
-// whatToDo ends every message of a test that somebody who adds a key meets.
+// whatToDo ends the failure messages that the author of a new key may see.
 const whatToDo = "\nwrite doc:\"key,unit,default,meaning\" beside the Go field, as the package comment of config says, then run\n" +
 	"UPDATE=1 go test ./scheduler/config -run TestThePages"
 
-// FilledLater are the defaults of policy that neither the reader nor Set.Cluster
-// fills in, but who acts on the key: TestDefaultsFilledInLater asks them.
+// FilledLater lists the policy defaults that the code using the key applies, rather than the reader or
+// Set.Cluster. TestDefaultsFilledInLater checks them.
 var FilledLater = []string{"Target.tier", "Coin.block.hashesPerDifficulty", "Miner.api.transport", "Miner.api.format", "Tenant.isolation",
 	"Feed.sources[].every", "Feed.gate.stale", "Tariff.demandCharge.peak"}
 
@@ -60,7 +60,7 @@ func TestEveryKeyIsDescribed(t *testing.T) {
 			if f.missing == "" || f.meaning == "" {
 				t.Errorf("%s.%s does not say what holds without it, or what it means:%s", kind, path, whatToDo)
 			}
-			if d := f.described(); d.Form == nil && d.Words == nil && !compound(of) {
+			if d := f.describe(); d.Form == nil && d.Words == nil && !compound(of) {
 				t.Errorf("%s.%s has the unit %q, which forms.go does not describe", kind, path, f.unit)
 			}
 			if compound(of) && of.NumField() != len(schemaOf(of).fields) {
@@ -164,14 +164,13 @@ func eachUnread(v reflect.Value, path string, without []string, see func(string)
 	}
 }
 
-// TestFormsAreWhatIsRead holds the words about units to the reader: the example
-// passes, each unit does, and a bare number is refused where one is due, with a
-// word about what would be accepted.
+// TestFormsAreWhatIsRead checks the forms against the reader. The example and each unit must pass. A
+// number without its required unit must be refused with advice.
 func TestFormsAreWhatIsRead(t *testing.T) {
 	used := map[string]bool{}
 	check := func(at string, f field, of reflect.Type) {
 		read := func(text string) error { return readScalar(f.unit, reflect.New(of).Elem(), text) }
-		if words := f.described().Words; words != nil {
+		if words := f.describe().Words; words != nil {
 			for _, word := range words {
 				if err := read(word); err != nil {
 					t.Errorf("%s: %v", at, err)
@@ -216,8 +215,7 @@ func TestFormsAreWhatIsRead(t *testing.T) {
 	}
 }
 
-// TestDefaultsAreWhatHolds: a value that the reference states is the one that a
-// document has without the key.
+// TestDefaultsAreWhatHolds checks that a document without a key gets the documented default.
 func TestDefaultsAreWhatHolds(t *testing.T) {
 	for _, kind := range Kinds { // for jobs see TestDefaultsOfJobs
 		without := bodyOf(kind)

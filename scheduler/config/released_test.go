@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-project/sluice/test/released"
 )
 
-// TestReleasedKeys keeps the keys of documents: those that people have written are read.
+// TestReleasedKeys checks that every released key is still read.
 func TestReleasedKeys(t *testing.T) {
 	now := released.Surface{}
 	var walk func(thing, path string, of reflect.Type)

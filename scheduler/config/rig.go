@@ -181,7 +181,7 @@ func (x *expansion) coins() []workload.CoinName {
 	return slices.Compact(coins)
 }
 
-// algorithms lists those of the coins in order, each once.
+// algorithms lists the algorithms of the coins in order, each once.
 func (x *expansion) algorithms() []string {
 	var algorithms []string
 	for _, name := range x.coins() {

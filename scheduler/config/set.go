@@ -107,7 +107,7 @@ func (s *Set) With(edits ...Edit) *Set {
 	imply := false
 	for i, e := range edits {
 		last[e.Key()] = i
-		imply = imply || e.Key().Kind.shapesImplied()
+		imply = imply || e.Key().Kind.affectsImplied()
 	}
 	var docs []Document
 	for _, d := range s.documents() {

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Signal is a source outside the cluster that bounds the draw of a site: exactly one of
-// OpenADR and Meter. The leader turns what it says into orders.
+// Signal is an external source that limits a site's draw. Exactly one of OpenADR and Meter is set. The
+// leader turns its values into orders.
 type Signal struct {
 	Site    workload.SiteName `json:"site" doc:"site,name,required,the site that follows it"`
 	OpenADR *OpenADR          `json:"openadr,omitempty" doc:"openadr,,none,the OpenADR 3 server (VTN) whose events bound the site; give this or meter"`
@@ -31,14 +31,14 @@ type OpenADR struct {
 	Every    time.Duration `json:"every,omitempty" doc:"every,span,5 s,how often the VTN is asked; at least 1s"`
 }
 
-// What a Meter measures.
+// These are the values of Meter.Measures.
 const (
 	MeasuresImport = "import"
 	MeasuresExport = "export"
 	MeasuresSolar  = "solar"
 )
 
-// Meter is one topic with a power.
+// Meter is an MQTT topic that publishes power readings.
 type Meter struct {
 	Broker   string        `json:"broker" doc:"broker,word,required,the broker, such as mqtts://broker.example:8883; mqtt:// is without TLS"`
 	Topic    string        `json:"topic" doc:"topic,text,required,the topic of the readings, without wildcards"`
@@ -60,7 +60,7 @@ func SignalOrder(signal string) string { return "signal-" + signal }
 // maxSignalName leaves room for an event and an instant in the name of an order.
 const maxSignalName = 32
 
-// AtGrid reports a meter that sees all that the site takes from the grid.
+// AtGrid reports whether the meter measures the site's whole exchange with the grid.
 func (m *Meter) AtGrid() bool { return m != nil && m.Measures != MeasuresSolar }
 
 func (s *Signal) check(name string, bad report) {

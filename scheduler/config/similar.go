@@ -7,11 +7,11 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// SimilarProfile finds the profile that a person perhaps wrote for a model: drivers name the maker
-// or more of the card than people do. "" is none.
+// SimilarProfile returns the profile that was probably meant for a model, or "". Drivers often report
+// longer names than people write, such as with the vendor.
 func (s *Set) SimilarProfile(model workload.ModelName) string {
 	want, best := strings.Fields(strings.ToLower(string(model))), ""
-	for d := range s.OfKind(KindDeviceProfile) { // sorted by name
+	for d := range s.OfKind(KindDeviceProfile) { // The profiles are sorted by name.
 		have := strings.Fields(strings.ToLower(d.Name))
 		if (within(have, want) || within(want, have)) && len(d.Name) > len(best) {
 			best = d.Name
@@ -20,7 +20,7 @@ func (s *Set) SimilarProfile(model workload.ModelName) string {
 	return best
 }
 
-// within reports whether words stand in a row among others.
+// within reports whether few is a contiguous run of words in many.
 func within(few, many []string) bool {
 	for i := 0; len(few) > 0 && i+len(few) <= len(many); i++ {
 		if slices.Equal(few, many[i:i+len(few)]) {

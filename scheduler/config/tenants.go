@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Values of Cluster.Bindings.
+// These are the values of Cluster.Bindings.
 const (
 	BindingsRequired = "required"
 	BindingsOptional = "optional"
@@ -37,8 +37,8 @@ func (s *Set) Peers(name workload.TenantName) (peers []workload.TenantName) {
 	return peers
 }
 
-// borders checks what a tenant may mount and reach.
-func (v *validator) borders(t *Tenant) {
+// checkMountsAndPeers checks what a tenant may mount and reach.
+func (v *validator) checkMountsAndPeers(t *Tenant) {
 	for i, text := range t.Mounts {
 		dir := strings.TrimSuffix(strings.TrimSuffix(text, ":ro"), ":rw")
 		if (text == workload.NoMounts && len(t.Mounts) == 1) || (path.IsAbs(dir) && path.Clean(dir) != "/" && !strings.Contains(dir, ":")) {

@@ -25,8 +25,8 @@ func Unmatched(s *Set, edits []Edit) (notes []string) {
 	return notes
 }
 
-// Unmatched is the same of one document. Profiles and miners list more algorithms than a cluster
-// has coins for: a note needs a near miss, or a document with no match at all.
+// Unmatched returns the notes for one document. Profiles and miners list more algorithms than a
+// cluster has coins for, so a note needs a near miss, or a document with no match at all.
 func (d Document) Unmatched(s *Set) (notes []string) {
 	lack := func(kind Kind, format string) {
 		var known []string
@@ -36,7 +36,7 @@ func (d Document) Unmatched(s *Set) (notes []string) {
 		some := slices.ContainsFunc(d.algorithms(), func(a string) bool { return slices.Contains(known, a) })
 		for _, a := range d.algorithms() {
 			near := nearAlgorithm(a, known)
-			if len(known) == 0 || slices.Contains(known, a) || (some && bare(near) != bare(a)) {
+			if len(known) == 0 || slices.Contains(known, a) || (some && normalizeAlgorithm(near) != normalizeAlgorithm(a)) {
 				continue
 			}
 			note := d.Key().String() + ": " + fmt.Sprintf(format, a)
@@ -55,7 +55,7 @@ func (d Document) Unmatched(s *Set) (notes []string) {
 	return notes
 }
 
-// algorithms lists those that a document names, each once.
+// algorithms lists the algorithms that a document names, each once.
 func (d Document) algorithms() (names []string) {
 	switch {
 	case d.Coin != nil:
@@ -75,13 +75,13 @@ func (d Document) algorithms() (names []string) {
 func nearAlgorithm(name string, known []string) string {
 	best, least := "", 2
 	for _, k := range known {
-		if d := workload.Distance(bare(name), bare(k)); d < least {
+		if d := workload.Distance(normalizeAlgorithm(name), normalizeAlgorithm(k)); d < least {
 			best, least = k, d
 		}
 	}
 	return best
 }
 
-func bare(name string) string {
+func normalizeAlgorithm(name string) string {
 	return strings.ToLower(strings.NewReplacer("-", "", "_", "", " ", "").Replace(name))
 }

@@ -127,7 +127,7 @@ func (v *validator) document(d Document) {
 		v.money("budget", d.Tenant.Budget)
 		v.money("transferPrice", d.Tenant.TransferPrice)
 		v.users(d.Tenant.Users)
-		v.borders(d.Tenant)
+		v.checkMountsAndPeers(d.Tenant)
 	case d.Feed != nil:
 		v.feed(d.Feed)
 	case d.RoleBinding != nil:
@@ -227,7 +227,7 @@ func (v *validator) sameDifficulty(c *Coin, f *Feed) {
 }
 
 func (v *validator) feed(f *Feed) {
-	v.secondStep(f)
+	v.checkVia(f)
 	_, _, rate := Pair(f.Unit)
 	if before, _, _ := strings.Cut(f.Unit, "/"); !rate && workload.ValidCurrency(before) && f.Currency != "" && f.Currency != before {
 		v.bad("unit", "is in %s but currency says %s", before, f.Currency)

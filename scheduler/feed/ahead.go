@@ -7,9 +7,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Ahead is what the feeds of a policy say at an instant, now or later, as far as it
-// is written down: in a constant or a file. What an address will answer nobody
-// knows, and asking it is for feeds in force; such feeds are left out.
+// Ahead reads a policy's constant and file feeds at a present or future instant. It skips URL feeds:
+// their future values are unknown, and only feeds in force may send requests.
 func (p *Poller) Ahead(set *config.Set, at workload.Instant) []Reading {
 	var written []config.Document
 	for d := range set.OfKind(config.KindFeed) {

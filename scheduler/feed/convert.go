@@ -9,9 +9,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Convert brings what was read of all feeds into the accounting currency. quotes are
-// those in force; exchange rates among the readings count before them. A reading that
-// cannot be converted gets an error instead.
+// Convert converts readings into the accounting currency. quotes are the quotes in force, and exchange
+// rates among the readings take precedence over them. A reading that cannot be converted gets an
+// error.
 func Convert(set *config.Set, quotes market.Quotes, read []Reading, now workload.Instant) []Reading {
 	var fresh []market.Observation
 	for _, r := range read {
@@ -28,8 +28,8 @@ func Convert(set *config.Set, quotes market.Quotes, read []Reading, now workload
 	return read
 }
 
-// At reads what a feed said at an instant of the past, converted at the exchange rate
-// of that instant. Constants and files tell; an address only knows the present.
+// At reads a feed's value at a past instant, converted at that instant's exchange rate. It uses only
+// constants and files, because a URL gives only the present value.
 func (p *Poller) At(ctx context.Context, set *config.Set, name string, at workload.Instant) (market.Observation, bool) {
 	d, found := set.Lookup(config.Key{Kind: config.KindFeed, Name: name})
 	if !found {
@@ -67,7 +67,7 @@ func legsOf(set *config.Set, f *config.Feed) []config.Leg {
 	if money == "" {
 		return nil
 	}
-	legs, _ := set.Legs(f.FX, money) // the conversion tells what is wrong
+	legs, _ := set.Legs(f.FX, money) // The conversion reports any error.
 	return legs
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Curves reads the past and the published hours of the feeds that tariffs name, at today's
-// exchange rates. A feed whose sources have to agree has no curve but for the present hour.
+// Curves reads the past and the published future hours of the tariffs' feeds, at today's exchange
+// rates. A feed whose sources must agree has a curve only for the current hour.
 func (p *Poller) Curves(ctx context.Context, set *config.Set, quotes market.Quotes, now workload.Instant) map[string]market.Curve {
 	out := map[string]market.Curve{}
 	hour := market.HourOf(now)
@@ -40,7 +40,7 @@ func (p *Poller) Curves(ctx context.Context, set *config.Set, quotes market.Quot
 	return out
 }
 
-// curveSamples is how often an hour is looked at: exchanges change prices every five minutes at most.
+// curveSamples is the number of samples per hour. Exchanges change prices at most every five minutes.
 const curveSamples = 12
 
 // Curve is the mean of each hour from one full hour to another, as far as the series reaches.

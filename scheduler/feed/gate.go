@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// gate refuses a value that is not to be believed: beyond the limits of its feed, or,
-// where it has none, a thousand times what was said before.
+// gate refuses an implausible value: one beyond the feed's limits or, without limits, one that differs
+// from the previous value by tabular.JumpFactor or more.
 func (p *Poller) gate(d config.Document, point tabular.Point, o market.Observation) error {
 	value, _ := new(big.Rat).SetString(point.Value)
 	for _, limit := range []struct {
@@ -34,7 +34,7 @@ func (p *Poller) gate(d config.Document, point tabular.Point, o market.Observati
 	if !known || now == 0 || last == 0 {
 		return nil
 	}
-	if o.Unit == market.UnitEnergy { // often nearly free: 10 a MWh is as good as nothing
+	if o.Unit == market.UnitEnergy { // Energy is often nearly free, so prices below 10 per MWh count as 10.
 		last = max(math.Abs(last), 10_000)
 		now = max(math.Abs(now), 10_000)
 	}
@@ -45,15 +45,15 @@ func (p *Poller) gate(d config.Document, point tabular.Point, o market.Observati
 	return nil
 }
 
-// near is how far sources that agree may lie apart, in parts of the greater.
-const near = 0.05
+// agreeTolerance is how far agreeing sources may differ, as a fraction of the larger value.
+const agreeTolerance = 0.05
 
-// agreed finds as many values as have to agree, and of them the middle one.
-func agreed(said []market.Observation, agree int) (market.Observation, error) {
+// agreedValue finds the required number of values that agree, and returns their median.
+func agreedValue(said []market.Observation, agree int) (market.Observation, error) {
 	slices.SortStableFunc(said, func(a, b market.Observation) int { return cmp.Compare(a.Float(), b.Float()) })
 	for i := 0; i+agree <= len(said); i++ {
 		low, high := said[i].Float(), said[i+agree-1].Float()
-		if high-low <= near*max(math.Abs(low), math.Abs(high)) {
+		if high-low <= agreeTolerance*max(math.Abs(low), math.Abs(high)) {
 			return said[i+agree/2], nil
 		}
 	}

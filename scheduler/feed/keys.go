@@ -13,12 +13,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// request is an address with the key that it is asked with. Only fetch puts the two together.
+// request holds a URL and its API key separately. Only fetch combines them.
 type request struct{ address, header, key string }
 
-// request is how a source is asked on a day.
+// request builds the request for a source on a day.
 func (p *Poller) request(src config.FeedSource, today time.Time) (request, error) {
-	r := request{address: dated(src.URL, today), header: src.Header}
+	r := request{address: expandDate(src.URL, today), header: src.Header}
 	if src.Secret == "" {
 		return r, nil
 	}
@@ -34,21 +34,21 @@ func (r request) url() string {
 	return strings.ReplaceAll(r.address, config.SecretInURL, strings.ReplaceAll(url.QueryEscape(r.key), "+", "%20"))
 }
 
-// without takes the page's key out of an answer: some publishers repeat it in their complaints.
-func (p *page) without(key, text string) string {
-	const shortest = 8 // a shorter one may be a part of a price
+// maskKey masks the API key in a response, because some publishers repeat it in error messages.
+func (p *page) maskKey(key, text string) string {
+	const shortest = 8 // A shorter key might match part of a price.
 	if len(key) < shortest {
 		return text
 	}
-	if p.spelled == nil {
-		p.spelled = spellings(key)
+	if p.keyPattern == nil {
+		p.keyPattern = compileKeyPattern(key)
 	}
-	plain := strings.ReplaceAll(text, key, workload.Masked) // also a key that is not UTF-8
-	return p.spelled.ReplaceAllLiteralString(plain, workload.Masked)
+	plain := strings.ReplaceAll(text, key, workload.Masked) // This also handles a key that is not UTF-8.
+	return p.keyPattern.ReplaceAllLiteralString(plain, workload.Masked)
 }
 
-// spellings matches a key of which each character may be escaped, as in an address, in JSON or in XML.
-func spellings(key string) *regexp.Regexp {
+// compileKeyPattern matches a key of which each character may be escaped, as in an address, in JSON or in XML.
+func compileKeyPattern(key string) *regexp.Regexp {
 	var pattern strings.Builder
 	for _, c := range key {
 		var inAddress string
@@ -57,20 +57,20 @@ func spellings(key string) *regexp.Regexp {
 		}
 		named := ""
 		if !unicode.IsLetter(c) && !unicode.IsDigit(c) {
-			named = `|\+|%2b|&[a-z]+;` // a space in a form; &amp; and its like
+			named = `|\+|%2b|&[a-z]+;` // These match a space in a form, and entities such as &amp;.
 		}
 		fmt.Fprintf(&pattern, `(?:(?i:%s|\\u%04x|&#0*%[2]d;|&#x0*%[2]x;%s)|\\?%s)`, inAddress, c, named, regexp.QuoteMeta(string(c)))
 	}
 	return regexp.MustCompile(pattern.String())
 }
 
-// forgetKeys keeps the key of a request from the host to which it is redirected.
-func forgetKeys(req *http.Request, first *http.Request) {
+// stripKeys removes the API key from a request that is redirected to another host.
+func stripKeys(req *http.Request, first *http.Request) {
 	req.Header.Del("Referer")
 	if req.URL.Host == first.URL.Host {
 		return
 	}
-	for name := range req.Header { // each alone
+	for name := range req.Header { // The order does not matter.
 		if name != "User-Agent" && name != "Accept" {
 			req.Header.Del(name)
 		}

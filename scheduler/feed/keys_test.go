@@ -63,7 +63,7 @@ func TestAKeyIsMaskedInEverySpelling(t *testing.T) {
 		r.key, url.QueryEscape(r.key), url.PathEscape(r.key), url.QueryEscape(url.QueryEscape(r.key)), html.EscapeString(r.key),
 		string(inJSON[1 : len(inJSON)-1]), `Zq7%2bk\/ey\u003D9&amp; &quot;\u00fc`,
 	} {
-		if got := p.without(r.key, "bad key <"+spelled+">, price 0.5"); got != "bad key <***>, price 0.5" {
+		if got := p.maskKey(r.key, "bad key <"+spelled+">, price 0.5"); got != "bad key <***>, price 0.5" {
 			t.Errorf("%s: %s", spelled, got)
 		}
 	}

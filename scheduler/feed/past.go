@@ -12,9 +12,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Past reads what files and constants say of times that are booked already. It is stricter than
-// At, as its answer overturns the books: only a feed's first source counts, and only a value that
-// the gate believes.
+// Past reads files and constants for times that are already booked. It is stricter than Poller.At,
+// because its result corrects the books: only a feed's first source counts, and only a value that
+// passes the gate.
 type Past struct {
 	poller *Poller
 	set    *config.Set
@@ -24,12 +24,12 @@ type Past struct {
 // Past reads the feeds of a policy, each file once.
 func (p *Poller) Past(set *config.Set) *Past { return &Past{p, set, map[string]tabular.Series{}} }
 
-// TellsPast reports a feed that can be read for past times. An address only knows the present.
+// TellsPast reports whether a feed can be read for past times. A URL gives only the present value.
 func TellsPast(f *config.Feed) bool {
 	return len(f.Sources) > 0 && f.Sources[0].URL == "" && f.Gate.Agree <= 1
 }
 
-// Stamp changes when a file does. It is not settled while somebody may be writing the file.
+// Stamp returns a text that changes with the file. settled is false while the file may still be being written.
 func Stamp(file string) (stamp string, settled bool) {
 	info, err := os.Stat(file)
 	if err != nil {
@@ -38,8 +38,8 @@ func Stamp(file string) (stamp string, settled bool) {
 	return fmt.Sprint(info.ModTime().UnixNano(), info.Size()), time.Since(info.ModTime()).Abs() >= settleTime
 }
 
-// At is what a feed says of an instant, at the exchange rate of then. until is when its next
-// value begins; 0: there is none.
+// At returns a feed's value at an instant, at that instant's exchange rate. until is the start of the
+// next value, or 0 if there is none.
 func (r *Past) At(name string, at workload.Instant) (o market.Observation, until workload.Instant, ok bool) {
 	d, found := r.set.Lookup(config.Key{Kind: config.KindFeed, Name: name})
 	if !found || !TellsPast(d.Feed) {
@@ -48,10 +48,11 @@ func (r *Past) At(name string, at workload.Instant) (o market.Observation, until
 	f, src := d.Feed, d.Feed.Sources[0]
 	s, read := r.series[name]
 	if !read {
-		if ask := OptionsOf(r.set, d, src); src.File != "" {
-			s, _ = r.poller.file(ask) // the poll tells what is wrong with it
+		options := OptionsOf(r.set, d, src)
+		if src.File != "" {
+			s, _ = r.poller.file(options) // The regular poll reports any error.
 		} else {
-			s, _ = tabular.SingleValue(tabular.Point{Value: src.Value}, ask)
+			s, _ = tabular.SingleValue(tabular.Point{Value: src.Value}, options)
 		}
 		r.series[name] = s
 	}
@@ -83,7 +84,7 @@ func (r *Past) observed(d config.Document, s tabular.Series, at workload.Instant
 		return o, 0, ok
 	}
 	i := sort.Search(len(s.Points), func(i int) bool { return s.Points[i].At > at }) - 1
-	if o, ok = quote(i); !ok || (r.poller.Replay && at >= s.Points[0].At+s.Span()) { // a replay has begun anew there
+	if o, ok = quote(i); !ok || (r.poller.Replay && at >= s.Points[0].At+s.Span()) { // A replay has wrapped around by then.
 		return o, 0, false
 	}
 	if (f.Gate.Min != "" || f.Gate.Max != "") && r.poller.gate(d, s.Points[i], o) != nil {
@@ -97,7 +98,7 @@ func (r *Past) observed(d config.Document, s tabular.Series, at workload.Instant
 	}
 	before, some := quote(i - 1)
 	q := market.Observe(market.Quote{Observation: before}, some, o, f.Gate)
-	if next, some := quote(i + 1); some && q.Pending != nil { // the next value has to bear a jump out
+	if next, some := quote(i + 1); some && q.Pending != nil { // The next value must confirm a jump.
 		return o, until, market.Observe(market.Quote{Observation: o}, true, next, f.Gate).Pending == nil
 	}
 	return o, until, q.Pending == nil

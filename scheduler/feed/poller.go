@@ -148,7 +148,7 @@ func (p *Poller) feed(ctx context.Context, set *config.Set, d config.Document, n
 		r.Err = workload.Errorf(workload.Invalid, "there is no source")
 		return r
 	case d.Feed.Gate.Agree > 1:
-		o, err := agreed(said, d.Feed.Gate.Agree)
+		o, err := agreedValue(said, d.Feed.Gate.Agree)
 		if err != nil {
 			r.Err = err
 			return r
@@ -288,11 +288,11 @@ func (p *Poller) series(ctx context.Context, ask query, today time.Time, now wor
 	case ask.URL != "":
 		var r request
 		if r, err = p.request(ask.FeedSource, today); err != nil {
-			return tabular.Series{}, shown(ask.URL), err
+			return tabular.Series{}, redactURL(ask.URL), err
 		}
 		a := p.web.get(ctx, r, ask.Every, now)
 		if a.version == 0 {
-			return tabular.Series{}, shown(ask.URL), a.err
+			return tabular.Series{}, redactURL(ask.URL), a.err
 		}
 		if s, err = p.answer(ask.Options, r, a); err == nil {
 			err = a.err
@@ -300,7 +300,7 @@ func (p *Poller) series(ctx context.Context, ask query, today time.Time, now wor
 		if s.Timeless {
 			s.Points = []tabular.Point{{At: a.at, Value: s.Points[0].Value}}
 		}
-		return s, shown(ask.URL), err
+		return s, redactURL(ask.URL), err
 	}
 	return tabular.Series{}, "", workload.Errorf(workload.Invalid, "the source names neither value, file nor url")
 }
@@ -336,7 +336,7 @@ const settleTime = 2 * time.Second
 // answer reads the number or the series in an answer.
 func (p *Poller) answer(ask tabular.Options, r request, a answer) (tabular.Series, error) {
 	return p.keep(ask, [2]any{r, a.version}, func() (tabular.Series, error) {
-		return tabular.ParseResponse(shown(ask.URL), a.text, ask)
+		return tabular.ParseResponse(redactURL(ask.URL), a.text, ask)
 	})
 }
 

@@ -117,9 +117,9 @@ func notListed(what string) error {
 	return workload.Errorf(workload.NotFound, "the answer does not list %s", what).Hint("check the coin's name at the source, and write it as id under details in the Prices document")
 }
 
-// dated ages the figure by the Unix time at which the source computed an object of the last page.
+// applyTimestamp ages the figure by the Unix time at which the source computed an object of the last page.
 // Only whole hours count, so a clock that is a little off changes nothing.
-func (q *publicQuery) dated(o tabular.Object, field string) {
+func (q *publicQuery) applyTimestamp(o tabular.Object, field string) {
 	seconds, err := strconv.ParseInt(o.Fields[field], 10, 64)
 	if err != nil || seconds <= 0 {
 		return

@@ -76,7 +76,7 @@ func whatToMineCoin(q *publicQuery, id string) (tabular.Object, error) {
 			continue
 		}
 		coin, err := only(found, id, func(o tabular.Object) string { return o.Key })
-		q.dated(coin, "timestamp")
+		q.applyTimestamp(coin, "timestamp")
 		return coin, err
 	}
 	return tabular.Object{}, cmp.Or(failed, notListed(id))
@@ -96,7 +96,7 @@ func readMinerstat(q *publicQuery) (*big.Rat, error) {
 	if err != nil {
 		return nil, err
 	}
-	q.dated(coin, "updated")
+	q.applyTimestamp(coin, "updated")
 	if q.figure == config.FigurePrice {
 		price, err := coin.Positive("price")
 		return price, cmp.Or(err, q.inCurrency("USD"))
@@ -162,7 +162,7 @@ func readMempool(q *publicQuery) (*big.Rat, error) {
 	switch q.figure {
 	case config.FigurePrice:
 		price, o, err := field(0, q.currency)
-		q.dated(o, "time")
+		q.applyTimestamp(o, "time")
 		return price, err
 	case config.FigureDifficulty:
 		difficulty, _, err := field(1, "currentDifficulty")
@@ -193,7 +193,7 @@ func readCoinGecko(q *publicQuery) (*big.Rat, error) {
 	if err != nil {
 		return nil, err
 	}
-	q.dated(coin, "last_updated_at")
+	q.applyTimestamp(coin, "last_updated_at")
 	return coin.Positive(strings.ToLower(q.currency))
 }
 

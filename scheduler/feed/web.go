@@ -19,45 +19,44 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Limits of what is asked of other people's servers.
+// These limits protect both Sluice and the servers that it polls.
 const (
 	maxAnswer   = 16 << 20
 	urlDeadline = 10 * time.Second
 	urlEvery    = time.Minute
-	// A server that fails is asked less and less often, and one that names a time not
-	// before it.
-	longestWait  = time.Hour
-	longestRetry = 24 * time.Hour
-	maxRedirects = 5
+	// A failing server is polled less and less often, and never before the time in its Retry-After.
+	maxBackoff    = time.Hour
+	maxRetryAfter = 24 * time.Hour
+	maxRedirects  = 5
 )
 
-// web asks addresses. Feeds that name the same address share one answer, and a host
-// that asks for patience is left alone for all of them.
+// web fetches URLs. Feeds with the same URL share one response, and a host's request to back off
+// applies to all its feeds.
 type web struct {
 	client *http.Client
 	mu     sync.Mutex
 	pages  map[request]*page
-	hosts  map[string]time.Time // not to be asked before
+	hosts  map[string]time.Time // No request goes to a host before its time.
 }
 
-// page is an address with its last answer.
+// page is a URL with its last response.
 type page struct {
-	mu       sync.Mutex // held while it is asked
-	due      time.Time
-	failed   int   // times in a row
-	err      error // of the last try
-	etag     string
-	modified string
-	spelled  *regexp.Regexp // its key, once an answer was searched for it
+	mu         sync.Mutex // It is held during a request.
+	due        time.Time
+	failed     int   // failed counts consecutive failures.
+	err        error // err is the error of the last attempt.
+	etag       string
+	modified   string
+	keyPattern *regexp.Regexp // It matches the API key, and is compiled on first use.
 
-	version int // changes with the text; 0: there was no answer yet
+	version int // version grows when the text changes, and is 0 before the first response.
 	text    tabular.Text
-	at      workload.Instant        // by the market, when it was last so
-	fetched time.Time               // The same moment by the real clock.
-	objects func() []tabular.Object // The objects of the text, parsed once.
+	at      workload.Instant        // at is the market time at which the text was last confirmed.
+	fetched time.Time               // fetched is the same moment by the wall clock.
+	objects func() []tabular.Object // objects parses the text once.
 }
 
-// answer is what an address said last, and why it says nothing newer.
+// answer is a URL's last good response, with the error of any later attempt.
 type answer struct {
 	version int
 	text    tabular.Text
@@ -67,7 +66,7 @@ type answer struct {
 	err     error
 }
 
-// get returns the answer of an address, which is asked when that is due.
+// get returns a URL's response, and fetches it first if that is due.
 func (w *web) get(ctx context.Context, r request, every time.Duration, now workload.Instant) answer {
 	w.mu.Lock()
 	p := w.pages[r]
@@ -85,12 +84,12 @@ func (w *web) get(ctx context.Context, r request, every time.Duration, now workl
 		every = urlEvery
 	}
 	if start := time.Now(); !start.Before(p.due) {
-		if err := w.ask(ctx, r, p, now); err != nil && ctx.Err() != nil {
-			return answer{err: err} // who asks has no time; the address is not to blame
+		if err := w.refresh(ctx, r, p, now); err != nil && ctx.Err() != nil {
+			return answer{err: err} // The caller's context ended, so this is no failure of the URL.
 		}
 		wait := every
 		if p.err != nil {
-			wait = min(every<<min(p.failed-1, 20), max(longestWait, every))
+			wait = min(every<<min(p.failed-1, 20), max(maxBackoff, every))
 		}
 		p.due = start.Add(wait)
 	}
@@ -108,7 +107,7 @@ func (w *web) forget(named map[request]bool) {
 	}
 }
 
-func (w *web) ask(ctx context.Context, r request, p *page, now workload.Instant) error {
+func (w *web) refresh(ctx context.Context, r request, p *page, now workload.Instant) error {
 	host := hostOf(r.address)
 	w.mu.Lock()
 	until := w.hosts[host]
@@ -121,11 +120,11 @@ func (w *web) ask(ctx context.Context, r request, p *page, now workload.Instant)
 	defer cancel()
 	retry, err := w.fetch(ctx, r, p)
 	if err != nil {
-		p.err = workload.Errorf(workload.Unavailable, "%s %w", shown(r.address), err)
+		p.err = workload.Errorf(workload.Unavailable, "%s %w", redactURL(r.address), err)
 		p.failed++
 		if retry > 0 {
 			w.mu.Lock()
-			w.hosts[host] = time.Now().Add(min(retry, longestRetry))
+			w.hosts[host] = time.Now().Add(min(retry, maxRetryAfter))
 			w.mu.Unlock()
 		}
 		return p.err
@@ -134,7 +133,7 @@ func (w *web) ask(ctx context.Context, r request, p *page, now workload.Instant)
 	return nil
 }
 
-// fetch asks for what has changed. retry is how long the host wants to be left alone.
+// fetch sends a conditional request. retry is how long the host asks clients to wait.
 func (w *web) fetch(ctx context.Context, r request, p *page) (retry time.Duration, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, r.url(), nil)
 	if err != nil {
@@ -153,12 +152,12 @@ func (w *web) fetch(ctx context.Context, r request, p *page) (retry time.Duratio
 	}
 	client := w.client
 	if client == nil {
-		client = outside
+		client = feedClient
 	}
 	resp, err := client.Do(req)
 	if err != nil {
 		if outer, ok := errors.AsType[*url.Error](err); ok {
-			err = outer.Err // it names the whole address, often with a key
+			err = outer.Err // The outer error has the whole URL, often with a key.
 		}
 		return 0, fmt.Errorf("does not answer: %w", err)
 	}
@@ -167,7 +166,7 @@ func (w *web) fetch(ctx context.Context, r request, p *page) (retry time.Duratio
 	case resp.StatusCode == http.StatusNotModified && p.version > 0:
 		return 0, nil
 	case resp.StatusCode != http.StatusOK:
-		return patience(resp, time.Now()), fmt.Errorf("answered %s", resp.Status)
+		return retryAfter(resp, time.Now()), fmt.Errorf("answered %s", resp.Status)
 	}
 	data, err := tabular.ReadLimited(resp.Body, maxAnswer)
 	if errors.Is(err, tabular.ErrTooLong) {
@@ -176,7 +175,7 @@ func (w *web) fetch(ctx context.Context, r request, p *page) (retry time.Duratio
 	if err != nil {
 		return 0, fmt.Errorf("broke off: %w", err)
 	}
-	text, err := tabular.Decode("sent what", []byte(p.without(r.key, string(data))))
+	text, err := tabular.Decode("sent what", []byte(p.maskKey(r.key, string(data))))
 	if err != nil {
 		return 0, err
 	}
@@ -189,12 +188,12 @@ func (w *web) fetch(ctx context.Context, r request, p *page) (retry time.Duratio
 	return 0, nil
 }
 
-// patience is how long a host asks to be left alone. Those that limit how often they
-// are asked answer 429, one of them 418 to who goes on, and block who does not listen.
-func patience(resp *http.Response, now time.Time) time.Duration {
+// retryAfter returns how long a host asks clients to wait. Rate limiters answer 429, and one escalates
+// to 418. They block clients that ignore this.
+func retryAfter(resp *http.Response, now time.Time) time.Duration {
 	after := resp.Header.Get("Retry-After")
 	if seconds, err := strconv.Atoi(after); err == nil && seconds > 0 {
-		return time.Duration(min(seconds, int(longestRetry/time.Second))) * time.Second
+		return time.Duration(min(seconds, int(maxRetryAfter/time.Second))) * time.Second
 	}
 	if at, err := http.ParseTime(after); err == nil && at.After(now) {
 		return at.Sub(now)
@@ -205,21 +204,21 @@ func patience(resp *http.Response, now time.Time) time.Duration {
 	return 0
 }
 
-// outside is the client for addresses: it follows few redirects, none from https to
-// http, and does not reach what only this machine can see of its network.
-var outside = &http.Client{
+// feedClient is the HTTP client for feeds. It follows only a few redirects, none from https to http, and
+// refuses link-local addresses.
+var feedClient = &http.Client{
 	Transport: &http.Transport{
 		Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 2, IdleConnTimeout: 90 * time.Second, TLSHandshakeTimeout: urlDeadline,
 		DialContext: (&net.Dialer{Timeout: urlDeadline, Control: func(_, address string, _ syscall.RawConn) error {
 			at, err := netip.ParseAddrPort(address)
 			if err == nil {
-				err = reachable(at.Addr())
+				err = checkAddress(at.Addr())
 			}
 			return err
 		}}).DialContext,
 	},
 	CheckRedirect: func(req *http.Request, via []*http.Request) error {
-		forgetKeys(req, via[0])
+		stripKeys(req, via[0])
 		switch {
 		case len(via) > maxRedirects:
 			return fmt.Errorf("after %d redirects", maxRedirects)
@@ -230,8 +229,8 @@ var outside = &http.Client{
 	},
 }
 
-// reachable refuses addresses of the link, where clouds tell machines their secrets.
-func reachable(a netip.Addr) error {
+// checkAddress refuses multicast, unspecified and link-local addresses. Clouds serve credentials on the latter.
+func checkAddress(a netip.Addr) error {
 	if a = a.Unmap(); a.IsLinkLocalUnicast() || a.IsMulticast() || a.IsUnspecified() {
 		return fmt.Errorf("%s is no address for a feed", a)
 	}
@@ -246,8 +245,8 @@ func hostOf(address string) string {
 	return u.Host
 }
 
-// shown is an address without what may be secret in it.
-func shown(address string) string {
+// redactURL returns a URL without the parts that may be secret.
+func redactURL(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {
 		return "the address"
@@ -255,8 +254,8 @@ func shown(address string) string {
 	return workload.WithoutKeys(u.Scheme + "://" + u.Host + u.Path)
 }
 
-// dated fills in the day that an address asks for.
-func dated(address string, now time.Time) string {
+// expandDate fills in the date placeholders of a URL.
+func expandDate(address string, now time.Time) string {
 	if !strings.Contains(address, "{") {
 		return address
 	}

@@ -25,8 +25,8 @@ func (s server) RoundTrip(r *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// A host that asks for patience gets it, from all feeds; one that fails is asked less
-// and less often; what did not change is not sent again.
+// A host's request to back off applies to all feeds. A failing host is polled less and less often, and
+// unchanged content is not sent again.
 func TestManners(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var asked []string
@@ -85,22 +85,22 @@ func TestRedirects(t *testing.T) {
 	}
 }
 
-// The predicate alone: nothing is dialled.
+// This tests only the predicate, and dials nothing.
 func TestReachable(t *testing.T) {
 	for text, want := range map[string]bool{"127.0.0.1": true, "10.1.2.3": true, "2001:db8::1": true, "169.254.1.1": false, "fe80::1": false, "::ffff:169.254.1.1": false, "224.0.0.1": false, "0.0.0.0": false} {
-		if err := reachable(netip.MustParseAddr(text)); (err == nil) != want {
+		if err := checkAddress(netip.MustParseAddr(text)); (err == nil) != want {
 			t.Errorf("%s: %v", text, err)
 		}
 	}
 }
 
 func TestDated(t *testing.T) {
-	if got := dated("https://p.example/{yyyy}{mm}{dd}.csv?d={yyyy}-{mm}-{dd}", at("2026-07-05T00:00:00Z").Time().UTC()); got != "https://p.example/20260705.csv?d=2026-07-05" {
+	if got := expandDate("https://p.example/{yyyy}{mm}{dd}.csv?d={yyyy}-{mm}-{dd}", at("2026-07-05T00:00:00Z").Time().UTC()); got != "https://p.example/20260705.csv?d=2026-07-05" {
 		t.Error(got)
 	}
 }
 
-// What is believed: as many sources as have to agree, between the limits, and no leap.
+// A value is accepted if enough sources agree, it is within the limits, and it does not jump.
 func TestGate(t *testing.T) {
 	for name, tt := range map[string]struct {
 		values []string

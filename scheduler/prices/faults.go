@@ -13,16 +13,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// feedFaults are the feeds that this server cannot read, and those that the leader
-// told of.
+// feedFaults holds the feeds that this server cannot read, and those that the leader reported.
 type feedFaults struct {
-	own   map[string]*sluicev1.FeedFault
-	told  []*sluicev1.FeedFault
-	until time.Time // told is new enough
-	also  func() []*sluicev1.FeedFault
+	own      map[string]*sluicev1.FeedFault
+	reported []*sluicev1.FeedFault
+	until    time.Time // The leader's report is cached until then.
+	also     func() []*sluicev1.FeedFault
 }
 
-// AlsoTell has the faults of other sources told with those of feeds. It is called before any Lead.
+// AlsoTell registers the faults of other sources, to be reported with those of feeds. Call it before Lead.
 func (s *Service) AlsoTell(faults func() []*sluicev1.FeedFault) { s.feeds.also = faults }
 
 func (f *feedFaults) others() []*sluicev1.FeedFault {
@@ -32,8 +31,8 @@ func (f *feedFaults) others() []*sluicev1.FeedFault {
 	return f.also()
 }
 
-// noteFeeds keeps why feeds cannot be read, and returns what the others said.
-func (s *Service) noteFeeds(readings []feed.Reading) []market.Observation {
+// recordFaults records why feeds cannot be read, and returns the known observations.
+func (s *Service) recordFaults(readings []feed.Reading) []market.Observation {
 	var out []market.Observation
 	faults := make(map[string]*sluicev1.FeedFault)
 	s.mu.Lock()
@@ -61,7 +60,7 @@ func (s *Service) noteFeeds(readings []feed.Reading) []market.Observation {
 	return out
 }
 
-// ownFaults are those of a leader, by feed: no other server reads feeds.
+// ownFaults returns this server's faults, sorted by feed. Only the leader has any, as only it reads feeds.
 func (s *Service) ownFaults() []*sluicev1.FeedFault {
 	if !s.group.Leads() {
 		return nil
@@ -70,16 +69,15 @@ func (s *Service) ownFaults() []*sluicev1.FeedFault {
 	defer s.mu.Unlock()
 	var out []*sluicev1.FeedFault
 	now := time.Now().UnixMilli()
-	for _, f := range slices.AppendSeq(s.feeds.others(), maps.Values(s.feeds.own)) { // sorted below
+	for _, f := range slices.AppendSeq(s.feeds.others(), maps.Values(s.feeds.own)) { // The result is sorted below.
 		out = append(out, &sluicev1.FeedFault{Feed: f.GetFeed(), Text: f.GetText(), Next: f.GetNext(), SinceMs: f.GetSinceMs(), AgeMs: max(now-f.GetSinceMs(), 0)})
 	}
 	slices.SortFunc(out, func(a, b *sluicev1.FeedFault) int { return cmp.Compare(a.GetFeed(), b.GetFeed()) })
 	return out
 }
 
-// faultsWait bounds the question to the leader: an answer about everything else does
-// not wait for one that just died.
-const faultsWait = 300 * time.Millisecond
+// faultsTimeout bounds the request to the leader, so a leader that just died does not delay the caller.
+const faultsTimeout = 300 * time.Millisecond
 
 // FeedFaults are the feeds that the leader cannot read now, by name.
 func (s *Service) FeedFaults(ctx context.Context) []*sluicev1.FeedFault {
@@ -88,7 +86,7 @@ func (s *Service) FeedFaults(ctx context.Context) []*sluicev1.FeedFault {
 	}
 	now := time.Now()
 	s.mu.Lock()
-	told, fresh := s.feeds.told, now.Before(s.feeds.until)
+	told, fresh := s.feeds.reported, now.Before(s.feeds.until)
 	if !fresh {
 		s.feeds.until = now.Add(time.Second)
 	}
@@ -96,11 +94,11 @@ func (s *Service) FeedFaults(ctx context.Context) []*sluicev1.FeedFault {
 	if fresh {
 		return told
 	}
-	ctx, cancel := context.WithTimeout(ctx, faultsWait)
+	ctx, cancel := context.WithTimeout(ctx, faultsTimeout)
 	defer cancel()
 	d := s.group.AskLeader(ctx, &sluicev1.DescribeRequest{})
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.feeds.told = d.GetFeedsFailing()
-	return s.feeds.told
+	s.feeds.reported = d.GetFeedsFailing()
+	return s.feeds.reported
 }

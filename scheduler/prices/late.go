@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	// lateEvery is how often hours without a price are looked at again, by the real
-	// clock, and lateReach how far back: two months, as invoices come.
+	// lateEvery is the wall-clock interval for retrying unpriced hours. lateReach is how far back that
+	// goes: two months, the time that invoices take.
 	lateEvery = 10 * time.Second
 	lateReach = 62 * 24 * workload.HourMillis
-	// lateMost bounds the hours of one command.
-	lateMost = 500
+	// maxLateHours bounds the hours of one command.
+	maxLateHours = 500
 )
 
-// priceLate tells the log what energy cost in hours that were booked without a price,
-// as soon as the feeds tell it: a file that was extended, an exchange rate that came.
+// priceLate proposes energy prices for hours that were booked without one, as soon as the feeds have
+// them. That happens when a file is extended or an exchange rate arrives.
 func (s *Service) priceLate(ctx context.Context, v *state.View, now workload.Instant) error {
 	if v.AtVersion4() {
 		return nil
@@ -29,7 +29,7 @@ func (s *Service) priceLate(ctx context.Context, v *state.View, now workload.Ins
 	priced := map[workload.SiteName][]state.PricedHour{}
 	var order []workload.SiteName
 	for _, gap := range s.gaps.Unpriced(now - lateReach) {
-		if len(priced[gap.Site]) >= lateMost {
+		if len(priced[gap.Site]) >= maxLateHours {
 			continue
 		}
 		if h, ok := s.hourPrice(ctx, v, gap); ok {
@@ -47,15 +47,15 @@ func (s *Service) priceLate(ctx context.Context, v *state.View, now workload.Ins
 	if err := s.earnLate(ctx, v, now); err != nil {
 		return err
 	}
-	return s.mend(ctx, v)
+	return s.correctPrices(ctx, v)
 }
 
-// earnLate does the same for coins that were mined without a price.
+// earnLate proposes yields for hours in which coins were mined without a price.
 func (s *Service) earnLate(ctx context.Context, v *state.View, now workload.Instant) error {
 	earned := map[workload.CoinName][]state.EarnedHour{}
 	var order []workload.CoinName
 	for _, gap := range s.gaps.Unearned(now - lateReach) {
-		if len(earned[gap.Coin]) >= lateMost {
+		if len(earned[gap.Coin]) >= maxLateHours {
 			continue
 		}
 		h := state.EarnedHour{At: gap.At}

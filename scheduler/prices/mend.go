@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Booked tells at which prices the past is booked.
+// Booked returns the prices at which past hours were booked.
 type Booked interface {
 	BookedAt(site workload.SiteName, coin workload.CoinName, hour workload.Instant) (ledger.Mean, bool)
 	PaidHours(context.Context, workload.CoinName) (map[workload.Instant]ledger.CoinPrice, error)
@@ -25,43 +25,43 @@ type Booked interface {
 
 const (
 	hour = workload.Instant(workload.HourMillis)
-	// mendFor is how long the feeds wait for one turn of comparing.
-	mendFor = 300 * time.Millisecond
-	// A price reaches the log some seconds after its time, so an hour's mean is off by a little of
-	// what the price moves: by a 500th in seven seconds. That needs no correction.
+	// correctionBudget is how long one round of comparing may delay the polling of feeds.
+	correctionBudget = 300 * time.Millisecond
+	// A price reaches the log a few seconds late, so an hour's mean is off by a fraction of the price's
+	// movement. Seven seconds make it a 500th, which needs no correction.
 	lagPart = 500
 	// grid is the step at which the price of an hour is sampled.
 	grid = 5 * 60_000
 )
 
-// sweep compares the hours of a site or coin with its files, from the newest to the oldest. It
-// begins with a term, and again when a file changes or a person backdates a document.
+// sweep compares the booked hours of a site or coin with its files, newest first. It starts with each
+// leader's term, and again when a file changes or a person backdates a document.
 type sweep struct {
-	of      string           // the versions of the files
-	next    workload.Instant // hour; 0: it is through
-	running workload.Instant // the hour that was not over when it began; 0: that is compared too
-	lots    string           // the files and payments for which lots were valued
+	version string           // It holds the versions of the files being compared.
+	next    workload.Instant // next is the next hour to compare, or 0 when the sweep is done.
+	running workload.Instant // running is the hour that was unfinished at the start, or 0 once it is compared.
+	lots    string           // lots identifies the files and payments that were last valued.
 }
 
-// mend books corrections where the files tell other prices than the books have, and gives payments
-// the value of their hour.
-func (s *Service) mend(ctx context.Context, v *state.View) error {
+// correctPrices books corrections where the files' prices differ from the books, and values payments at the
+// price of their hour.
+func (s *Service) correctPrices(ctx context.Context, v *state.View) error {
 	if v.Agreed() < state.Version11 || v.Book == nil {
 		return nil
 	}
-	deadline := time.Now().Add(mendFor)
+	deadline := time.Now().Add(correctionBudget)
 	for _, kind := range []config.Kind{config.KindSite, config.KindCoin} {
 		for d := range v.Policy.OfKind(kind) {
 			name := d.Key().String()
 			if s.sweeps[name] == nil {
 				s.sweeps[name] = &sweep{}
 			}
-			m := mender{Service: s, view: v, of: d.Key(), terms: v.Pricing.Terms[name], sweep: s.sweeps[name], read: map[int]reader{}}
+			m := corrector{Service: s, view: v, of: d.Key(), terms: v.Pricing.Terms[name], sweep: s.sweeps[name], read: map[int]reader{}}
 			version, settled := m.version()
 			if version == "" || !settled {
 				continue
 			}
-			if err := m.hours(ctx, version, deadline); err != nil {
+			if err := m.correctHours(ctx, version, deadline); err != nil {
 				return err
 			}
 			if err := m.valueLots(ctx, version); err != nil {
@@ -72,24 +72,24 @@ func (s *Service) mend(ctx context.Context, v *state.View) error {
 	return nil
 }
 
-// mender is one turn of one site or coin.
-type mender struct {
+// corrector runs one round of corrections for one site or coin.
+type corrector struct {
 	*Service
 	view  *state.View
 	of    config.Key
 	terms []state.Terms
 	sweep *sweep
-	read  map[int]reader // by the place in terms
+	read  map[int]reader // The key is an index in terms.
 }
 
-// reader reads prices under some terms; without past they cannot be read again.
+// reader reads prices under one set of terms. If past is nil, they cannot be read again.
 type reader struct {
 	set  *config.Set
 	past *feed.Past
 }
 
-// version changes with whatever may give past hours another price; it is empty where nothing can.
-func (m *mender) version() (version string, settled bool) {
+// version returns a text that changes with anything that may reprice past hours. It is empty if nothing can.
+func (m *corrector) version() (version string, settled bool) {
 	seen := map[string]bool{}
 	settled = true
 	for _, t := range m.terms {
@@ -112,9 +112,9 @@ func filesOf(t state.Terms) []config.Document {
 	})
 }
 
-// stillReads reports that the policy reads a feed's file as it did. Else the file may have another
-// form by now, which the old words would misread.
-func (m *mender) stillReads(old config.Document) bool {
+// stillReads reports whether the policy still reads a feed's file in the same way. If not, the file's
+// format may have changed, and the old settings would misread it.
+func (m *corrector) stillReads(old config.Document) bool {
 	form := func(f *config.Feed) config.Document {
 		return config.Document{Kind: config.KindFeed, Name: old.Name, Feed: &config.Feed{Sources: f.Sources[:min(len(f.Sources), 1)], Unit: f.Unit, Currency: f.Currency}}
 	}
@@ -122,7 +122,7 @@ func (m *mender) stillReads(old config.Document) bool {
 	return now != nil && form(now).Equal(form(old.Feed))
 }
 
-func (m *mender) reader(i int) reader {
+func (m *corrector) reader(i int) reader {
 	r, known := m.read[i]
 	if known {
 		return r
@@ -140,8 +140,8 @@ func (m *mender) reader(i int) reader {
 	return r
 }
 
-// at is the place of the terms of an instant; -1: they began later.
-func (m *mender) at(at workload.Instant) int {
+// termsIndex returns the index of the terms in force at an instant, or -1 if all began later.
+func (m *corrector) termsIndex(at workload.Instant) int {
 	i := len(m.terms) - 1
 	for i >= 0 && m.terms[i].From > at {
 		i--
@@ -149,8 +149,8 @@ func (m *mender) at(at workload.Instant) int {
 	return i
 }
 
-// hours goes on with the sweep, and proposes what differs.
-func (m *mender) hours(ctx context.Context, version string, deadline time.Time) error {
+// correctHours continues the sweep, and proposes corrections for the hours that differ.
+func (m *corrector) correctHours(ctx context.Context, version string, deadline time.Time) error {
 	w, now := *m.sweep, m.view.Book.At-m.view.Book.At%hour
 	var found []state.EarnedHour
 	look := func(at workload.Instant) {
@@ -163,10 +163,10 @@ func (m *mender) hours(ctx context.Context, version string, deadline time.Time) 
 		look(w.running)
 		w.running = 0
 	}
-	if w.next == 0 && w.of != version {
-		w.of, w.next, w.running = version, now-hour, now
+	if w.next == 0 && w.version != version {
+		w.version, w.next, w.running = version, now-hour, now
 	}
-	for ; w.next != 0 && len(found) < lateMost && time.Now().Before(deadline); w.next -= hour {
+	for ; w.next != 0 && len(found) < maxLateHours && time.Now().Before(deadline); w.next -= hour {
 		if w.next < m.terms[0].From {
 			w.next = 0
 			break
@@ -182,7 +182,7 @@ func (m *mender) hours(ctx context.Context, version string, deadline time.Time) 
 	return nil
 }
 
-func (m *mender) command(found []state.EarnedHour) state.Command {
+func (m *corrector) command(found []state.EarnedHour) state.Command {
 	if m.of.Kind == config.KindCoin {
 		return state.Command{Actor: "scheduler", Earned: &state.CoinPriced{Coin: workload.CoinName(m.of.Name), Hours: found, Anew: true}}
 	}
@@ -193,14 +193,14 @@ func (m *mender) command(found []state.EarnedHour) state.Command {
 	return state.Command{Actor: "scheduler", Priced: c}
 }
 
-// differs returns the price of an hour where the books have another. Of energy MicroPerHour is the
-// price of a kWh. An hour in which the terms changed needs the same price by all of them.
-func (m *mender) differs(at workload.Instant) (h state.EarnedHour, differs bool) {
+// differs returns the price of an hour if the books have a different one. For energy, MicroPerHour holds the price
+// of a kWh. If the terms changed within the hour, all of them must give the same price.
+func (m *corrector) differs(at workload.Instant) (h state.EarnedHour, differs bool) {
 	site, coin := workload.SiteName(m.of.Name), workload.CoinName("")
 	if m.of.Kind == config.KindCoin {
 		site, coin = "", workload.CoinName(m.of.Name)
 	}
-	first := m.at(at)
+	first := m.termsIndex(at)
 	if first < 0 || m.reader(first).past == nil {
 		return h, false
 	}
@@ -209,18 +209,18 @@ func (m *mender) differs(at workload.Instant) (h state.EarnedHour, differs bool)
 		return h, false
 	}
 	h, slack, ok := m.reader(first).price(site, coin, at)
-	for i := first + 1; ok && i <= m.at(at+hour-1); i++ {
+	for i := first + 1; ok && i <= m.termsIndex(at+hour-1); i++ {
 		other, _, known := m.reader(i).price(site, coin, at)
 		ok = known && other.Price == h.Price
 	}
 	was, _ := booked.Exact().Float64()
-	return h, ok && math.Abs(plain(h.Price.MicroPerHour, h.Price.Scale)-was) > slack
+	return h, ok && math.Abs(unscale(h.Price.MicroPerHour, h.Price.Scale)-was) > slack
 }
 
-func plain(micro int64, scale uint8) float64 { return float64(micro) / math.Pow10(int(scale)) }
+func unscale(micro int64, scale uint8) float64 { return float64(micro) / math.Pow10(int(scale)) }
 
-// price is the mean of an hour, and slack by how much the books may differ from it with the same
-// files.
+// price returns the mean price of an hour. slack is how far the books may differ from it even though
+// the files are unchanged.
 func (r reader) price(site workload.SiteName, coin workload.CoinName, at workload.Instant) (h state.EarnedHour, slack float64, ok bool) {
 	h.At = at
 	if r.past == nil {
@@ -242,20 +242,20 @@ func (r reader) price(site workload.SiteName, coin workload.CoinName, at workloa
 		}
 		m := seen[name]
 		m.low, m.high = min(m.low, v), max(m.high, v)
-		if until%grid != 0 { // the samples miss some values
+		if until%grid != 0 { // The samples miss some values.
 			m.part = 1
 		}
 		return o, true
 	}
 	if coin != "" {
 		h.Price, h.From, ok = planner.HourYield(r.set, coin, at, read)
-		share := 2e-4 // the book keeps five digits of a yield
+		share := 2e-4 // The ledger keeps five digits of a yield.
 		for _, name := range slices.Sorted(maps.Keys(seen)) {
 			if m := seen[name]; m.low > 0 {
 				share += (m.high - m.low) / m.low / m.part
 			}
 		}
-		return h, share * plain(h.Price.MicroPerHour, h.Price.Scale), ok && h.Price.MicroPerHour > 0
+		return h, share * unscale(h.Price.MicroPerHour, h.Price.Scale), ok && h.Price.MicroPerHour > 0
 	}
 	h.Price.MicroPerHour, ok = planner.HourPrice(r.set, site, at, func(name string, at workload.Instant) (market.Observation, bool) {
 		o, ok := read(name, at)
@@ -264,11 +264,11 @@ func (r reader) price(site workload.SiteName, coin workload.CoinName, at workloa
 		}
 		return o, ok
 	})
-	slack = 1 // both are rounded
+	slack = 1 // Both prices are rounded.
 	for _, name := range slices.Sorted(maps.Keys(seen)) {
 		m := seen[name]
 		moved := (m.high - m.low) / m.part
-		if _, _, rate := config.Pair(r.set.Feed(name).Unit); (rate || r.set.Feed(name).Unit == "") && m.low > 0 { // it moves the price in proportion
+		if _, _, rate := config.Pair(r.set.Feed(name).Unit); (rate || r.set.Feed(name).Unit == "") && m.low > 0 { // An exchange rate moves the price in proportion.
 			moved *= math.Abs(float64(h.Price.MicroPerHour)) / m.low
 		}
 		slack += moved
@@ -276,10 +276,9 @@ func (r reader) price(site workload.SiteName, coin workload.CoinName, at workloa
 	return h, slack, ok
 }
 
-// valueLots tells the books what a coin was worth in the hours of its payments, where a file says it
-// and the books have nothing or something else. A constant says nothing of the past, unless a person
-// has backdated it.
-func (m *mender) valueLots(ctx context.Context, version string) error {
+// valueLots proposes a coin's price for the hours of its payments, if a file has one that the books
+// lack or contradict. A constant applies to the past only if a person has backdated it.
+func (m *corrector) valueLots(ctx context.Context, version string) error {
 	if m.of.Kind != config.KindCoin || !slices.ContainsFunc(m.terms, func(t state.Terms) bool { return priceOf(t) != "" }) {
 		return nil
 	}
@@ -293,7 +292,7 @@ func (m *mender) valueLots(ctx context.Context, version string) error {
 		return nil
 	}
 	worth := map[ledger.CoinHour]ledger.CoinPrice{}
-	for at, booked := range paid { // each alone: order does not matter
+	for at, booked := range paid { // The order does not matter.
 		if p, ok := m.worth(at, booked.Feed == ""); ok && (p.Micro != booked.Micro || p.Exact != booked.Exact) {
 			worth[ledger.CoinHour{Coin: coin, At: at}] = p
 		}
@@ -315,21 +314,21 @@ func priceOf(t state.Terms) string {
 	return t.Documents[0].Coin.Price.Feed
 }
 
-// valueLife is how old a file's price may be to value a payment: a weekend.
-const valueLife = 3 * 24 * hour
+// maxPriceAge is how old a file's price may be to value a payment: a weekend.
+const maxPriceAge = 3 * 24 * hour
 
-// worth is a coin's last price of an hour, by the first terms from then on that name one. For an
-// hour that has none, any later terms will do.
-func (m *mender) worth(at workload.Instant, missing bool) (ledger.CoinPrice, bool) {
+// worth returns a coin's last price in an hour, under the first terms from then on that name a price
+// feed. If the books have no price for the hour, any later terms may supply one.
+func (m *corrector) worth(at workload.Instant, missing bool) (ledger.CoinPrice, bool) {
 	end := at + hour - 1
-	for i := max(m.at(end), 0); i < len(m.terms); i++ {
+	for i := max(m.termsIndex(end), 0); i < len(m.terms); i++ {
 		name := priceOf(m.terms[i])
 		if name == "" {
 			continue
 		}
 		if r := m.reader(i); r.past != nil {
 			o, _, ok := r.past.At(name, end)
-			if dated := o.Source != "constant" || (m.terms[i].Backdated != 0 && i == m.at(end)); ok && dated && o.Unit == market.UnitPrice && end-o.At <= valueLife {
+			if dated := o.Source != "constant" || (m.terms[i].Backdated != 0 && i == m.termsIndex(end)); ok && dated && o.Unit == market.UnitPrice && end-o.At <= maxPriceAge {
 				o = forLog(m.view, []market.Observation{o})[0]
 				return ledger.CoinPrice{Micro: o.Value, Exact: o.Exact, Feed: name}, true
 			}

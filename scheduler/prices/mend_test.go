@@ -36,7 +36,7 @@ type company struct {
 	dir     string
 	policy  string
 	written time.Time
-	entries int // that mended something
+	entries int // This counts the log entries that corrected something.
 }
 
 const companyPolicy = `{kind: Site, name: s, zone: UTC, power: {cap: 9kW}, tariff: t}
@@ -144,11 +144,11 @@ func (c *company) work(days int) {
 	}
 }
 
-// want has the leader look until it is through, and compares energy and mining of some days, in cents.
+// want runs the leader's sweeps to the end, and compares energy and mining of some days, in cents.
 func (c *company) want(q books.Question, cents string) {
 	c.Helper()
 	for busy := true; busy; {
-		if err := c.service.mend(c.Context(), c.state.View()); err != nil {
+		if err := c.service.correctPrices(c.Context(), c.state.View()); err != nil {
 			c.Fatal(err)
 		}
 		busy = false
@@ -233,7 +233,7 @@ func TestWhatIsNotBelievedMendsNothing(t *testing.T) {
 	c := newCompany(t)
 	c.work(3)
 	c.write("power", "0.05", "0.05")
-	c.change("EUR/MWh", "EUR/kWh") // the old words would misread the new file
+	c.change("EUR/MWh", "EUR/kWh") // The old settings would misread the new file.
 	c.want(the29th, "1.44 48.00")
 }
 

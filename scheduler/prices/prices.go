@@ -1,5 +1,5 @@
-// Package prices is the part of a server that brings prices into the log: the leader polls the
-// feeds, and prices hours afterwards that were booked without one.
+// Package prices brings prices into the log. The leader polls the feeds, and later prices the hours
+// that were booked without a price.
 package prices
 
 import (
@@ -43,8 +43,8 @@ type Service struct {
 	group  Group
 	gaps   Gaps
 	poller *feed.Poller
-	sweeps map[string]*sweep // of the leader, by what they are about
-	ahead  *feed.Poller      // for questions about other times, which must not move the gates of the present
+	sweeps map[string]*sweep // The leader keeps one sweep for each site and coin.
+	ahead  *feed.Poller      // It reads other times, which must not affect the gates of the live poller.
 
 	mu    sync.Mutex
 	feeds feedFaults
@@ -60,27 +60,26 @@ func New(env part.Env, group Group, gaps Gaps, keys part.Keys, replay bool) *Ser
 // Lead polls the feeds and proposes what changed, with the energy prices
 // that follow.
 func (s *Service) Lead(ctx context.Context) error {
-	// A quarter of a market hour, but at least ten times a second is of no use
-	// and less than once a second too slow.
+	// Poll every 15 market minutes, but between once and ten times a second.
 	every := min(max(15*time.Minute/time.Duration(s.Clock.Speed()), 100*time.Millisecond), time.Second)
 	tick := time.NewTicker(every)
 	defer tick.Stop()
-	s.noteFeeds(nil) // those of an earlier term are over
+	s.recordFaults(nil) // Clear the faults of an earlier term.
 	s.sweeps = map[string]*sweep{}
-	var late time.Time // when hours without a price were looked at
-	var curves curved
+	var late time.Time // This is when unpriced hours were last retried.
+	var curves curveInputs
 	for {
 		changed := s.group.Changed()
 		v := s.group.View()
 		now := s.Clock.At(v)
 		polled := feed.Convert(v.Policy, v.Quotes, s.poller.Poll(ctx, v.Policy, now), now)
-		readings := s.noteFeeds(refuseTooFine(v, polled))
+		readings := s.recordFaults(refuseTooFine(v, polled))
 		if cmd, some := leader.Quotes(v, readings, now); some {
 			if _, _, err := s.group.Propose(ctx, cmd); err != nil && ctx.Err() == nil {
 				s.Logger.Warn("quotes were not committed", "err", err)
 			}
 		}
-		if read := (curved{v.Revision, v.Agreed(), now / curveEvery, len(readings)}); read != curves && s.tellCurves(ctx, now) {
+		if read := (curveInputs{v.Revision, v.Agreed(), now / curveEvery, len(readings)}); read != curves && s.proposeCurves(ctx, now) {
 			curves = read
 		}
 		if time.Since(late) >= lateEvery {
@@ -104,19 +103,19 @@ func (s *Service) Lead(ctx context.Context) error {
 	}
 }
 
-// curved is what the curves were last read under.
-type curved struct {
+// curveInputs holds the inputs under which the curves were last read.
+type curveInputs struct {
 	revision int64
 	version  int
 	span     workload.Instant
-	feeds    int // that answered
+	feeds    int // This counts the feeds that answered.
 }
 
 // curveEvery is how often the hours ahead are read, by the market clock.
 const curveEvery = workload.HourMillis / 4
 
-// tellCurves brings the past and published hours of energy feeds into the log.
-func (s *Service) tellCurves(ctx context.Context, now workload.Instant) (told bool) {
+// proposeCurves brings the past and published hours of energy feeds into the log.
+func (s *Service) proposeCurves(ctx context.Context, now workload.Instant) (told bool) {
 	v := s.group.View()
 	cmd, some := leader.Curves(v, s.poller.Curves(ctx, v.Policy, v.Quotes, now))
 	if !some {
@@ -129,7 +128,7 @@ func (s *Service) tellCurves(ctx context.Context, now workload.Instant) (told bo
 	return err == nil
 }
 
-// Tell adds to a server's description.
+// Tell adds the failing feeds to a server's description.
 func (s *Service) Tell(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
 	d.FeedsFailing = s.ownFaults()
 }
@@ -139,7 +138,7 @@ func (s *Service) Market() (workload.Instant, int64) {
 	return s.Clock.At(s.group.View()), s.Clock.Speed()
 }
 
-// ReadAhead is what the feeds of a policy say at an instant, as far as constants and files tell.
+// ReadAhead reads a policy's feeds at an instant, as far as constants and files have values.
 func (s *Service) ReadAhead(set *config.Set, at workload.Instant) []feed.Reading {
 	return feed.Convert(set, s.group.View().Quotes, s.ahead.Ahead(set, at), at)
 }
@@ -162,7 +161,7 @@ func (s *Service) ReadFeed(ctx context.Context, name string) (*sluicev1.FeedSeri
 	return out, nil
 }
 
-// tradeNotes give the hashprices that rest on a feed, in the unit of their trade.
+// tradeNotes lists the hashprices that depend on a feed, in the units that miners use.
 func tradeNotes(v *state.View, now workload.Instant, name string) []string {
 	var notes []string
 	for _, h := range market.Hashprices(v.Acted(), v.Quotes, now) {

@@ -1,6 +1,6 @@
-// Package seal keeps secrets unreadable in all that a cluster writes: the log, its
-// snapshots, the history and backups hold what Seal returns. DESIGN.md says where the
-// key lies and what that defends.
+// Package seal encrypts secrets wherever a cluster writes them: the log, its snapshots, the history
+// and backups hold only what Seal returns. DESIGN.md says where the key is stored and what it protects
+// against.
 package seal
 
 import (
@@ -16,19 +16,19 @@ import (
 // Key opens and seals the secrets of one cluster.
 type Key struct{ root []byte }
 
-// NewKey takes at least 32 bytes that nobody else knows.
+// NewKey makes a key from at least 32 secret bytes.
 func NewKey(root []byte) Key { return Key{root} }
 
 const (
-	format   = 1 // first byte of what Seal returns
+	format   = 1 // This is the first byte of a sealed value.
 	saltSize = 32
 )
 
-// Seal encrypts a value under a key of its own. Open returns it for the same context
-// alone, so that no sealed value can be put in another's place.
+// Seal encrypts a value under a freshly derived key. Open decrypts it only for the same context, so
+// one sealed value cannot be swapped for another.
 func (k Key) Seal(context string, value []byte) ([]byte, error) {
 	salt := make([]byte, saltSize)
-	rand.Read(salt) // never fails
+	rand.Read(salt) // It never fails.
 	box, err := k.box(salt)
 	if err != nil {
 		return nil, err

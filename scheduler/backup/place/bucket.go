@@ -20,20 +20,19 @@ import (
 )
 
 const (
-	// mostPut is what S3 takes in one request.
-	mostPut = 5 << 30
-	// answerWait is how long a store may take to begin its answer; what it sends may take
-	// as long as the context allows.
-	answerWait = time.Minute
+	// maxPutSize is the largest object that S3 accepts in one request.
+	maxPutSize = 5 << 30
+	// responseTimeout bounds the wait for response headers. Only the context bounds the body.
+	responseTimeout = time.Minute
 )
 
-// store is a bucket, addressed by path as every store understands it.
+// store is an S3 bucket. It uses path-style addresses, which every implementation supports.
 type store struct {
 	base, bucket, prefix string
 	access               Access
 }
 
-// client follows no redirection: a signature is good for one host.
+// client follows no redirects, because a signature is valid for one host.
 var client = &http.Client{Transport: transport(), CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 
 func transport() http.RoundTripper {
@@ -42,7 +41,7 @@ func transport() http.RoundTripper {
 		return http.DefaultTransport
 	}
 	t = t.Clone()
-	t.ResponseHeaderTimeout = answerWait
+	t.ResponseHeaderTimeout = responseTimeout
 	return t
 }
 
@@ -61,7 +60,7 @@ type content struct {
 
 // do sends a signed request; body may be nil. The answer's body is the caller's to close.
 func (s *store) do(ctx context.Context, method, address string, body *content) (*http.Response, error) {
-	access, err := s.access.now()
+	access, err := s.access.current()
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +68,7 @@ func (s *store) do(ctx context.Context, method, address string, body *content) (
 	if err != nil {
 		return nil, workload.Errorf(workload.Invalid, "%s: its address cannot be used", s)
 	}
-	payload := nothing
+	payload := emptySHA256
 	if body != nil {
 		// A bucket with Object Lock demands a checksum. Every store knows this one.
 		req.Header.Set("Content-MD5", base64.StdEncoding.EncodeToString(body.md5))
@@ -90,14 +89,14 @@ func (s *store) do(ctx context.Context, method, address string, body *content) (
 		return res, nil
 	}
 	defer res.Body.Close()
-	return nil, s.refusal(res)
+	return nil, s.responseError(res)
 }
 
-// refusal is what a store says against a request.
-func (s *store) refusal(res *http.Response) error {
-	said, _ := io.ReadAll(io.LimitReader(res.Body, 64<<10)) // as much as there is
+// responseError converts a failed response into an error with a next step.
+func (s *store) responseError(res *http.Response) error {
+	said, _ := io.ReadAll(io.LimitReader(res.Body, 64<<10)) // A partial body is good enough.
 	var why struct{ Code, Message string }
-	_ = xml.Unmarshal(said, &why) // other answers have neither
+	_ = xml.Unmarshal(said, &why) // Other responses leave both fields empty.
 	err := workload.Errorf(workload.Unavailable, "%s answers %s: %.100s %.300s", s, res.Status, why.Code, why.Message)
 	switch {
 	case why.Code == "RequestTimeTooSkewed":
@@ -114,7 +113,7 @@ func (s *store) refusal(res *http.Response) error {
 	return err
 }
 
-var nothing = hex.EncodeToString(sha256.New().Sum(nil))
+var emptySHA256 = hex.EncodeToString(sha256.New().Sum(nil))
 
 func (s *store) List(ctx context.Context, prefix string) ([]string, error) {
 	var names []string
@@ -155,12 +154,12 @@ func (s *store) Put(ctx context.Context, name, file string) error {
 	}
 	defer f.Close()
 	sum, short := sha256.New(), md5.New()
-	size, err := io.Copy(io.MultiWriter(sum, short), until{ctx, f})
+	size, err := io.Copy(io.MultiWriter(sum, short), contextReader{ctx, f})
 	if err != nil {
 		return err
 	}
-	if size > mostPut {
-		return workload.Errorf(workload.Invalid, "the backup has %d bytes, and S3 takes %d in one piece", size, int64(mostPut)).Hint("keep backups in a folder")
+	if size > maxPutSize {
+		return workload.Errorf(workload.Invalid, "the backup has %d bytes, and S3 takes %d in one piece", size, int64(maxPutSize)).Hint("keep backups in a folder")
 	}
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return err

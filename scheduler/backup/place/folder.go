@@ -19,8 +19,9 @@ func (f folder) String() string { return string(f) }
 
 func (f folder) path(name string) string { return filepath.Join(string(f), name) }
 
-// there refuses a folder that is missing: it would be made below a mount that is not there.
-func (f folder) there(err error) error {
+// explainError adds a next step to the error for a missing or unwritable folder. A missing folder is never
+// created, because its mount may be absent.
+func (f folder) explainError(err error) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return workload.Errorf(workload.NotFound, "there is no folder %s for backups", f).Hint("mount or make it, and give it to the server's account")
@@ -32,9 +33,9 @@ func (f folder) there(err error) error {
 }
 
 func (f folder) List(_ context.Context, prefix string) ([]string, error) {
-	entries, err := os.ReadDir(string(f)) // ascending
+	entries, err := os.ReadDir(string(f)) // The entries are sorted by name.
 	if err != nil {
-		return nil, f.there(err)
+		return nil, f.explainError(err)
 	}
 	var names []string
 	for _, e := range entries {
@@ -54,14 +55,14 @@ func (f folder) Put(ctx context.Context, name, file string) (err error) {
 	temp := f.path("." + name + ".part")
 	to, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
-		return f.there(err)
+		return f.explainError(err)
 	}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, os.Remove(temp))
 		}
 	}()
-	_, err = io.Copy(to, until{ctx, from})
+	_, err = io.Copy(to, contextReader{ctx, from})
 	if err = errors.Join(err, to.Sync(), to.Close()); err != nil {
 		return err
 	}
@@ -74,7 +75,7 @@ func (f folder) Put(ctx context.Context, name, file string) (err error) {
 	}
 	defer dir.Close()
 	if err := dir.Sync(); err != nil && !errors.Is(err, errors.ErrUnsupported) && !errors.Is(err, syscall.EINVAL) {
-		return err // some mounts cannot sync a folder
+		return err // The ignored errors come from mounts that cannot sync a folder.
 	}
 	return nil
 }
@@ -85,19 +86,19 @@ func (f folder) Get(ctx context.Context, name string, to io.Writer) error {
 		return err
 	}
 	defer from.Close()
-	_, err = io.Copy(to, until{ctx, from})
+	_, err = io.Copy(to, contextReader{ctx, from})
 	return err
 }
 
 func (f folder) Remove(_ context.Context, name string) error { return os.Remove(f.path(name)) }
 
-// until ends reading with its context.
-type until struct {
+// contextReader is a reader that fails once its context ends.
+type contextReader struct {
 	ctx context.Context
 	io.Reader
 }
 
-func (u until) Read(p []byte) (int, error) {
+func (u contextReader) Read(p []byte) (int, error) {
 	if err := u.ctx.Err(); err != nil {
 		return 0, err
 	}

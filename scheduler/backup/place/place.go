@@ -1,8 +1,8 @@
-// Package place keeps backups where a server's disk is not: in a folder, which may be a
-// mount, or in a bucket that speaks S3.
+// Package place stores backups away from the server's disk: in a folder, which may be a mount, or in
+// an S3 bucket.
 //
-// The client of S3 is our own: it needs four requests and one signature, where the smallest
-// library that is kept well brings thirty packages, and asks a cloud's metadata address for
+// It has its own S3 client, which needs only four requests and one signature. The smallest
+// well-maintained library brings thirty packages, and queries the cloud's metadata address for
 // credentials that nobody gave it.
 package place
 
@@ -19,10 +19,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Place holds files by name. What is there is whole: a file that is being written has no
-// name yet.
+// Place stores files by name. A file appears under its name only once it is complete.
 type Place interface {
-	String() string // for people; it holds no secret
+	String() string // String describes the place without any secret.
 	// List returns the names that begin with a prefix, ascending.
 	List(ctx context.Context, prefix string) ([]string, error)
 	Put(ctx context.Context, name, file string) error
@@ -30,16 +29,17 @@ type Place interface {
 	Remove(ctx context.Context, name string) error
 }
 
-// Access is what a bucket lets in: a key, with a Token where it is temporary, or a File of keys as
-// Amazon's tools write it. Region may be empty.
+// Access holds the credentials for a bucket: a Key, with a Token if it is temporary, or a File in the
+// format of Amazon's tools. Region may be empty.
 type Access struct {
 	Key, Secret, Token string
 	File, Profile      string
 	Region             string
 }
 
-// now reads the file anew: temporary keys end within hours, and another program renews them there.
-func (a Access) now() (Access, error) {
+// current returns the current credentials. It rereads the file, because temporary keys expire within hours
+// and another program renews them there.
+func (a Access) current() (Access, error) {
 	if a.Key != "" {
 		return a, nil
 	}
@@ -64,8 +64,8 @@ func (a Access) now() (Access, error) {
 	return a, nil
 }
 
-// Open reads an address: a folder, s3:https://HOST/BUCKET/PREFIX, or s3://BUCKET/PREFIX at
-// Amazon. Nothing is asked yet.
+// Open parses an address: a folder, s3:https://HOST/BUCKET/PREFIX, or s3://BUCKET/PREFIX at Amazon. It
+// sends no request.
 func Open(address string, access Access) (Place, error) {
 	rest, isBucket := strings.CutPrefix(address, "s3:")
 	if !isBucket {
@@ -86,7 +86,7 @@ func Open(address string, access Access) (Place, error) {
 	}
 	u, err := url.Parse(rest)
 	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" || (u.Scheme != "https" && u.Scheme != "http") {
-		return nil, bad("this is no address") // which is not repeated: people put keys into it
+		return nil, bad("this is no address") // The address is not quoted, because it may hold a key.
 	}
 	if u.Scheme == "http" && !loopback(u.Hostname()) {
 		return nil, bad("http:// would send jobs and accounts in the clear to %s", u.Hostname())
@@ -101,7 +101,7 @@ func Open(address string, access Access) (Place, error) {
 	if prefix != "" {
 		prefix += "/"
 	}
-	access.Region = cmp.Or(access.Region, "us-east-1") // what stores without regions expect
+	access.Region = cmp.Or(access.Region, "us-east-1") // Stores without regions expect this one.
 	return &store{base: u.Scheme + "://" + u.Host, bucket: bucket, prefix: prefix, access: access}, nil
 }
 

@@ -35,10 +35,10 @@ func TestSignature(t *testing.T) {
 		headers                  map[string]string
 		want                     string
 	}{
-		{"GET", "/test.txt", nothing, map[string]string{"Range": "bytes=0-9"}, "f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41"},
+		{"GET", "/test.txt", emptySHA256, map[string]string{"Range": "bytes=0-9"}, "f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41"},
 		{"PUT", "/" + escape("test$file.text", true), "44ce7dd67c959e0d3524ffac1771dfbba87d2b6b4b4e99e42034a8b803f8b072",
 			map[string]string{"Date": "Fri, 24 May 2013 00:00:00 GMT", "x-amz-storage-class": "REDUCED_REDUNDANCY"}, "98ad721746da40c64f1a55b78f14c238d841ea1380cd77a1b5971af0ece108bd"},
-		{"GET", "?max-keys=2&prefix=J", nothing, nil, "34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7"},
+		{"GET", "?max-keys=2&prefix=J", emptySHA256, nil, "34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7"},
 	} {
 		req, err := http.NewRequest(k.method, "https://examplebucket.s3.amazonaws.com"+k.address, nil)
 		if err != nil {
@@ -54,12 +54,12 @@ func TestSignature(t *testing.T) {
 	}
 }
 
-// fakeStore is a bucket that takes what is signed by its key alone.
+// fakeStore is a bucket that accepts only requests signed with its key.
 type fakeStore struct {
 	access Access
-	page   int // names in an answer
+	page   int // page is the number of names in one response.
 	mu     sync.Mutex
-	files  map[string][]byte // by path
+	files  map[string][]byte // The key is the path.
 }
 
 func (s *fakeStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -73,7 +73,7 @@ func (s *fakeStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuse(http.StatusBadRequest, "XAmzContentSHA256Mismatch")
 		return
 	}
-	// Signed again from what arrived: host, address and the headers that it names.
+	// The signature is recomputed from the received host, URL and signed headers.
 	again, err := http.NewRequest(r.Method, "http://"+r.Host+r.RequestURI, nil)
 	if err != nil {
 		refuse(http.StatusBadRequest, "InvalidURI")
@@ -84,7 +84,8 @@ func (s *fakeStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuse(http.StatusForbidden, "RequestTimeTooSkewed")
 		return
 	}
-	if short := md5.Sum(body); r.Method == http.MethodPut { // as with Object Lock
+	if r.Method == http.MethodPut { // Object Lock demands this checksum.
+		short := md5.Sum(body)
 		if r.Header.Get("Content-MD5") != base64.StdEncoding.EncodeToString(short[:]) {
 			refuse(http.StatusBadRequest, "InvalidRequest")
 			return

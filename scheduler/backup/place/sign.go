@@ -12,9 +12,8 @@ import (
 	"time"
 )
 
-// sign puts a signature of version 4 on a request for S3. It covers method, address, all
-// headers that are set by now, and by its SHA-256 the body. The query has to be sorted and
-// escaped as escape does.
+// sign adds an AWS Signature Version 4 to a request. It covers the method, the URL, all headers set so
+// far, and the body's SHA-256. The query must be sorted, and encoded by escape.
 func (a Access) sign(req *http.Request, payload string, at time.Time) {
 	stamp := at.UTC().Format("20060102T150405Z")
 	day := stamp[:8]
@@ -49,7 +48,7 @@ func (a Access) sign(req *http.Request, payload string, at time.Time) {
 	req.Header.Set("Authorization", fmt.Sprintf("AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=%s, Signature=%s", a.Key, scope, signed, hex.EncodeToString(key)))
 }
 
-// escape writes text as signatures want it in addresses; in a path slashes stay.
+// escape percent-encodes text as signatures require. In a path, it keeps slashes.
 func escape(text string, path bool) string {
 	var b strings.Builder
 	for _, c := range []byte(text) {

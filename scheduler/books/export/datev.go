@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// datevColumns are the 125 columns of a Buchungsstapel in version 13. DATEV reads them by their place.
+// datevColumns returns the 125 columns of a Buchungsstapel in version 13. DATEV reads them by position.
 func datevColumns() []string {
 	pairs := func(name string, n int) (out string) {
 		for i := 1; i <= n; i++ {
@@ -30,8 +30,8 @@ func datevColumns() []string {
 		"Datum Zuord. Steuerperiode;Fälligkeit;Generalumkehr (GU);Steuersatz;Land;Abrechnungsreferenz;BVV-Position;EU-Land u. UStID (Ursprung);EU-Steuersatz (Ursprung);Abw. Skontokonto", ";")
 }
 
-// Datev writes books that are told apart by JournalBy as a batch of bookings (EXTF), each against
-// the clearing account. Errors of the kind Invalid name the option that is missing.
+// Datev writes books that are grouped by JournalBy as a batch of bookings (EXTF), each against the
+// clearing account. An Invalid error names the missing option.
 func Datev(m *sluicev1.Books, d *sluicev1.Datev, now time.Time) ([]byte, error) {
 	digits, rate, err := checkDatev(d, m.GetCurrency())
 	if err != nil {
@@ -48,7 +48,7 @@ func Datev(m *sluicev1.Books, d *sluicev1.Datev, now time.Time) ([]byte, error) 
 	const day = "20060102"
 	columns := datevColumns()
 	out := fmt.Sprintf(`"EXTF";700;21;"Buchungsstapel";13;%s000;;"RE";"Sluice";"";%d;%d;%s;%d;%s;%s;"Sluice %s";"";1;0;0;"EUR";;"";;;"";;;"";""`+"\r\n%s\r\n",
-		now.UTC().Format(day+"150405"), d.GetConsultant(), d.GetClient(), year.Format(day), digits, dated(m.GetFrom(), day), dated(m.GetTo(), day), dated(m.GetFrom(), "2006-01"), strings.Join(columns, ";"))
+		now.UTC().Format(day+"150405"), d.GetConsultant(), d.GetClient(), year.Format(day), digits, formatDay(m.GetFrom(), day), formatDay(m.GetTo(), day), formatDay(m.GetFrom(), "2006-01"), strings.Join(columns, ";"))
 	text := []byte(out)
 	for _, l := range lines {
 		if l.key == "clearing" {
@@ -59,7 +59,7 @@ func Datev(m *sluicev1.Books, d *sluicev1.Datev, now time.Time) ([]byte, error) 
 			side = `"H"`
 		}
 		row := make([]string, len(columns))
-		copy(row, []string{comma(hundredths(max(l.amount, -l.amount))), side, quoted(m.GetCurrency(), 3), rate, "", "", l.account, d.GetAccounts()["clearing"], "", dated(l.date, "0201"),
+		copy(row, []string{comma(hundredths(max(l.amount, -l.amount))), side, quoted(m.GetCurrency(), 3), rate, "", "", l.account, d.GetAccounts()["clearing"], "", formatDay(l.date, "0201"),
 			quoted(voucher(l.number), 36), "", "", quoted(l.text, 60)})
 		row[slices.Index(columns, "Festschreibung")] = "0"
 		text = append(append(text, strings.Join(row, ";")...), "\r\n"...)
@@ -96,7 +96,7 @@ func checkDatev(d *sluicev1.Datev, currency string) (digits int, rate string, er
 			if len(a) > 9 || strings.Trim(a, "0123456789") != "" {
 				return wrong(fmt.Sprintf("the account %q for %s is no number of DATEV", a, key), "--account "+key+"=4240, or the number in your chart")
 			}
-			digits = max(4, min(digits, len(a))) // those of persons have a digit more
+			digits = max(4, min(digits, len(a))) // Personal accounts have one more digit.
 		}
 	}
 	if currency == "EUR" {
@@ -109,7 +109,7 @@ func checkDatev(d *sluicev1.Datev, currency string) (digits int, rate string, er
 	return digits, comma(workload.Decimal(micro, 6)), nil
 }
 
-// fiscalYear is the beginning of the one that all days lie in: a booking names no year.
+// fiscalYear returns the start of the fiscal year. All days must lie in it, because a booking's date has no year.
 func fiscalYear(m *sluicev1.Books, first time.Month) (time.Time, error) {
 	from, err := time.Parse(time.DateOnly, m.GetFrom())
 	if err != nil {
@@ -127,13 +127,13 @@ func fiscalYear(m *sluicev1.Books, first time.Month) (time.Time, error) {
 
 func comma(number string) string { return strings.Replace(number, ".", ",", 1) }
 
-// quoted is a field of text of at most so many letters.
+// quoted quotes a text field and cuts it to a maximum number of characters.
 func quoted(text string, most int) string {
 	letters := []rune(strings.Join(strings.Fields(text), " "))
 	return `"` + strings.ReplaceAll(string(letters[:min(len(letters), most)]), `"`, `""`) + `"`
 }
 
-// voucher is a number with the few signs that DATEV allows in it.
+// voucher replaces the characters that DATEV forbids in a voucher number.
 func voucher(number string) string {
 	return strings.Map(func(r rune) rune {
 		if (r >= '0' && r <= '9') || (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') {

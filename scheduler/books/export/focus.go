@@ -10,13 +10,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// focusHeads are the mandatory columns of FOCUS 1.2.
-var focusHeads = []string{"ProviderName", "BillingAccountId", "BillingAccountName", "BillingPeriodStart", "BillingPeriodEnd", "BillingCurrency", "ChargePeriodStart", "ChargePeriodEnd",
+// focusColumns are the mandatory columns of FOCUS 1.2.
+var focusColumns = []string{"ProviderName", "BillingAccountId", "BillingAccountName", "BillingPeriodStart", "BillingPeriodEnd", "BillingCurrency", "ChargePeriodStart", "ChargePeriodEnd",
 	"ChargeCategory", "ChargeClass", "ChargeDescription", "ServiceName", "BilledCost", "ContractedCost",
 	"EffectiveCost", "ListCost", "PricingQuantity", "PricingUnit", "PublisherName", "InvoiceIssuerName", "ServiceCategory"}
 
-// Focus says whose charges a report has: what its rows are told apart by, who is
-// billed, for what, how much, and by which quantity. Category and unit are words of FOCUS.
+// Focus defines one FOCUS report: the key that names the billed account, the service, the cost and the
+// quantity. The category and unit use the terms of FOCUS.
 type Focus struct {
 	account, service, category, unit string
 	cost                             func(booksRow) int64
@@ -31,23 +31,23 @@ var Focuses = map[string]Focus{
 		func(r booksRow) string { return workload.Decimal(r.GetWh()*1000, 3) }},
 }
 
-// Rows makes the heads and the charges of books that are told apart by By.
+// Rows returns the header and the charges for books that are grouped by the keys of By.
 func (f Focus) Rows(m *sluicev1.Books) ([][]sheet.Cell, error) {
-	rows := [][]sheet.Cell{sheet.Row(focusHeads...)}
+	rows := [][]sheet.Cell{sheet.Row(focusColumns...)}
 	for _, row := range m.GetRows() {
 		if f.cost(row) == 0 {
 			continue
 		}
 		month, of := row.GetKeys()["month"], row.GetKeys()["corrects"]
 		class, quantity, unit := "", f.quantity(row), f.unit
-		if of != "" { // its cost is no product of a quantity and a price
+		if of != "" { // A correction's cost is not a quantity times a price.
 			class, quantity, unit = "Correction", "", ""
 		}
-		billed, err := monthEnds(month)
+		billed, err := monthBounds(month)
 		if err != nil {
 			return nil, err
 		}
-		charged, err := monthEnds(cmp.Or(of, month))
+		charged, err := monthBounds(cmp.Or(of, month))
 		if err != nil {
 			return nil, err
 		}
@@ -65,8 +65,8 @@ func (f Focus) Rows(m *sluicev1.Books) ([][]sheet.Cell, error) {
 	return rows, nil
 }
 
-// monthEnds are the first moment of a month, and the first after it.
-func monthEnds(month string) ([2]string, error) {
+// monthBounds returns the start of a month and the start of the next.
+func monthBounds(month string) ([2]string, error) {
 	begin, err := time.Parse("2006-01", month)
 	if err != nil {
 		return [2]string{}, fmt.Errorf("the server's month %q: %w", month, err)
@@ -74,5 +74,5 @@ func monthEnds(month string) ([2]string, error) {
 	return [2]string{begin.Format(time.RFC3339), begin.AddDate(0, 1, 0).Format(time.RFC3339)}, nil
 }
 
-// By are the keys by which Rows needs the books.
+// By returns the keys by which the books must be grouped for Rows.
 func (f Focus) By() []string { return []string{"month", "corrects", "entity", f.account} }

@@ -6,8 +6,8 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-// A charge has every mandatory column of FOCUS 1.2, and what it was reckoned by; of a
-// correction, whose cost is no quantity times a price, the standard lets that be empty.
+// A charge has every mandatory column of FOCUS 1.2, and its pricing quantity. For a correction, the
+// standard allows an empty quantity.
 func TestFocusHasWhatItsImportersAskFor(t *testing.T) {
 	books := &sluicev1.Books{Currency: "EUR", Rows: []*sluicev1.BooksRow{
 		{Keys: map[string]string{"month": "2026-11", "tenant": "vision", "entity": "North Ltd"}, DeviceMs: 5_400_000, Wh: 1234, TrainingRevenue: 3_000_000, Energy: 120_000, PeakCharges: 3_000},
@@ -31,8 +31,8 @@ func TestFocusHasWhatItsImportersAskFor(t *testing.T) {
 			t.Fatalf("%s: %d rows, %v", name, len(rows), err)
 		}
 		for i, fields := range want {
-			if len(rows[i+1]) != len(focusHeads) {
-				t.Fatalf("%s: %d cells under %d heads", name, len(rows[i+1]), len(focusHeads))
+			if len(rows[i+1]) != len(focusColumns) {
+				t.Fatalf("%s: %d cells under %d heads", name, len(rows[i+1]), len(focusColumns))
 			}
 			got := map[string]string{}
 			for k, cell := range rows[i+1] {

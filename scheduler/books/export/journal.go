@@ -11,8 +11,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// posting is one side of a journal: what it is for, and in which account it goes unless
-// the caller names another. of is a credit where it is positive.
+// posting is one kind of journal line, with its default account. A positive result of the function of
+// is a credit.
 type posting struct {
 	key, account string
 	of           func(*sluicev1.BooksRow) int64
@@ -24,67 +24,67 @@ var postings = []posting{
 	{"grid", "Grid revenue", booksRow.GetGridRevenue},
 	{"energy", "Electricity", func(r booksRow) int64 { return -r.GetEnergy() }},
 	{"peaks", "Demand charges", func(r booksRow) int64 { return -r.GetPeakCharges() }},
-	{"clearing", "Operations clearing", nil}, // takes the other side of all of them
+	{"clearing", "Operations clearing", nil}, // It balances all other postings.
 }
 
-// journalLine is one line of a journal, in hundredths; positive is a debit.
+// journalLine is one line of a journal. Its amount is in hundredths, and positive for a debit.
 type journalLine struct {
 	number, date, site, account, text string
 	amount                            int64
-	key                               string // of its posting
+	key                               string // key identifies the posting.
 }
 
-// Names are those that the receiver has set up in its program.
+// Names holds the names that the user has set up in the accounting program.
 type Names struct {
-	Accounts map[string]string // for some or all of AccountKeys
-	TaxRate  string            // Xero's rate without tax
-	Tracking string            // Xero's category with an option for each site; empty: none
+	Accounts map[string]string // Accounts covers some or all of AccountKeys.
+	TaxRate  string            // TaxRate names Xero's tax-free rate.
+	Tracking string            // Tracking optionally names a Xero category with an option for each site.
 }
 
-// JournalBy are the keys by which a journal needs the books.
+// JournalBy returns the keys by which the books must be grouped for a journal.
 func JournalBy() []string { return []string{"month", "site", "corrects"} }
 
 // Journal is the file that one accounting program imports.
 type Journal struct {
-	heads []string
-	row   func(journalLine, Names) []string
-	most  int  // lines in one file; 0: any number
-	codes bool // the program knows accounts by their codes, so no account has a default
+	heads    []string
+	row      func(journalLine, Names) []string
+	maxLines int  // This limits the lines in one file, unless it is 0.
+	codes    bool // If the program identifies accounts by code, no account has a default.
 }
 
 // Journals are the known programs, by name.
 var Journals = map[string]Journal{
 	"quickbooks": {heads: []string{"JournalNo", "JournalDate", "AccountName", "Description", "Debits", "Credits"}, row: func(e journalLine, _ Names) []string {
-		return []string{journalNo(e.number), dated(e.date, "01/02/2006"), e.account, e.text, hundredths(max(e.amount, 0)), hundredths(max(-e.amount, 0))}
+		return []string{journalNo(e.number), formatDay(e.date, "01/02/2006"), e.account, e.text, hundredths(max(e.amount, 0)), hundredths(max(-e.amount, 0))}
 	}},
 	"xero": {heads: []string{"Narration", "Date", "Description", "AccountCode", "TaxRate", "Amount", "TrackingName1", "TrackingOption1"}, row: func(e journalLine, n Names) []string {
 		if n.Tracking == "" {
 			e.site = ""
 		}
-		return []string{"sluice " + e.number, dated(e.date, "02 Jan 2006"), e.text, e.account, n.TaxRate, workload.Decimal(e.amount*10_000, 2), n.Tracking, e.site}
-	}, most: xeroLines, codes: true},
+		return []string{"sluice " + e.number, formatDay(e.date, "02 Jan 2006"), e.text, e.account, n.TaxRate, workload.Decimal(e.amount*10_000, 2), n.Tracking, e.site}
+	}, maxLines: xeroLines, codes: true},
 }
 
-// xeroLines is how many lines Xero takes of one file.
+// xeroLines is the maximum number of lines that Xero imports from one file.
 const xeroLines = 300
 
-// longestNo is how much QuickBooks takes of the number of a journal.
-const longestNo = 21
+// maxJournalNo is the maximum length of a journal number in QuickBooks.
+const maxJournalNo = 21
 
-// journalNo shortens a number, and keeps those of sites apart whose names begin alike.
+// journalNo shortens a journal number. A hash keeps sites with similar names distinct.
 func journalNo(number string) string {
-	if len(number) <= longestNo {
+	if len(number) <= maxJournalNo {
 		return number
 	}
 	sum := fnv.New32a()
 	sum.Write([]byte(number))
-	return fmt.Sprintf("%.*s-%04x", longestNo-5, number, sum.Sum32()&0xffff)
+	return fmt.Sprintf("%.*s-%04x", maxJournalNo-5, number, sum.Sum32()&0xffff)
 }
 
-// dated writes a day in the form that a program wants.
-func dated(day, form string) string {
+// formatDay writes a day in the form that a program wants.
+func formatDay(day, form string) string {
 	t, err := time.Parse(time.DateOnly, day)
-	if err != nil { // as the server has it
+	if err != nil { // Keep the server's form.
 		return day
 	}
 	return t.Format(form)
@@ -106,15 +106,15 @@ func AccountKeys() []string {
 	return out
 }
 
-// Rows makes the heads and the lines of books that are told apart by JournalBy. The error is of
-// the kind Invalid where the caller has to name an account or ask for fewer months.
+// Rows returns the header and the lines for books that are grouped by JournalBy. It returns an Invalid
+// error if the caller must name an account or request fewer months.
 func (j Journal) Rows(m *sluicev1.Books, names Names) ([][]sheet.Cell, error) {
 	entries, err := journal(m, names.Accounts, j.codes)
 	if err != nil {
 		return nil, err
 	}
-	if j.most > 0 && len(entries) > j.most {
-		return nil, workload.Errorf(workload.Invalid, "%d lines are more than the %d that Xero takes of one file", len(entries), j.most).Hint("write fewer months at once: --from, --to")
+	if j.maxLines > 0 && len(entries) > j.maxLines {
+		return nil, workload.Errorf(workload.Invalid, "%d lines are more than the %d that Xero takes of one file", len(entries), j.maxLines).Hint("write fewer months at once: --from, --to")
 	}
 	rows := [][]sheet.Cell{sheet.Row(j.heads...)}
 	for _, e := range entries {
@@ -130,7 +130,7 @@ func (j Journal) Rows(m *sluicev1.Books, names Names) ([][]sheet.Cell, error) {
 // journal makes the entries of each month and site, and one for each closed month that it corrects.
 func journal(m *sluicev1.Books, accounts map[string]string, codes bool) ([]journalLine, error) {
 	var out []journalLine
-	sums := make([]Rounder, len(postings)) // so that each account comes to what the reports say
+	sums := make([]Rounder, len(postings)) // Each account then adds up to the total in the reports.
 	for _, r := range m.GetRows() {
 		month, site := r.GetKeys()["month"], r.GetKeys()["site"]
 		begin, err := time.Parse("2006-01", month)

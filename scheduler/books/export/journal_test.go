@@ -17,7 +17,7 @@ func TestJournalNumbersFitAndDiffer(t *testing.T) {
 		t.Error(got)
 	}
 	one, other := journalNo("2026-11 north-hall-of-bratsk-1"), journalNo("2026-11 north-hall-of-bratsk-2")
-	if len(one) != longestNo || len(other) != longestNo || one == other {
+	if len(one) != maxJournalNo || len(other) != maxJournalNo || one == other {
 		t.Errorf("%q, %q", one, other)
 	}
 }

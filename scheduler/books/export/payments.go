@@ -27,7 +27,7 @@ var CoinTaxes = map[string]*CoinTax{
 	}},
 }
 
-// Rows makes the heads and a line for each payment that counts.
+// Rows returns the header and a line for each payment that counts.
 func (c *CoinTax) Rows(payments []*sluicev1.Payment) [][]sheet.Cell {
 	rows := [][]sheet.Cell{sheet.Row(c.heads...)}
 	for _, l := range received(payments) {
@@ -40,8 +40,7 @@ func (c *CoinTax) Rows(payments []*sluicev1.Payment) [][]sheet.Cell {
 	return rows
 }
 
-// received leaves out what a pool credited where it is known what it paid: that is the
-// same coins once more.
+// received drops a coin's pool credits if its payouts are known, because both are the same coins.
 func received(all []lot) []lot {
 	paid := map[string]bool{}
 	for _, l := range all {

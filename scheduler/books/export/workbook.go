@@ -9,15 +9,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Period is all that a workbook tells of some days.
+// Period holds the data of a workbook for a range of days.
 type Period struct {
-	Sites, Days, Corrections *sluicev1.Books // each by its own keys
+	Sites, Days, Corrections *sluicev1.Books // Each is grouped by its own keys.
 	Costs                    *sluicev1.TenantCosts
 	Payments                 []*sluicev1.Payment
 	Months                   []*sluicev1.Month
 }
 
-// WriteWorkbook writes a sheet for each.
+// WriteWorkbook writes one sheet for each field of the period.
 func (p Period) WriteWorkbook(out io.Writer) error {
 	in := "_" + strings.ToLower(p.Sites.GetCurrency())
 	costs := [][]sheet.Cell{sheet.Row("tenant", "use", "device_hours", "revenue"+in, "energy"+in, "idle"+in, "peak_charges"+in, "cost"+in, "margin"+in)}

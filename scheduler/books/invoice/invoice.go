@@ -17,29 +17,29 @@ import (
 // Readings come from the supplier's meters, whose energy adds up.
 type Readings struct {
 	Meters []tabular.Meter
-	File   string // names them in errors
-	Unit   string // Wh, kWh, MWh, kW or MW; empty: the file tells
+	File   string // File names the readings in errors.
+	Unit   string // Unit is Wh, kWh, MWh, kW or MW. If it is empty, the file's unit applies.
 }
 
 // CompareTotal compares the invoice's money and energy with the whole period of the books.
 func CompareTotal(m *sluicev1.Books, amount, wattHours int64) *sluicev1.InvoiceComparison {
-	out, _ := booked(m, amount)
+	out, _ := newComparison(m, amount)
 	out.Total.InvoicedWh, out.Rows = wattHours, nil
 	return out
 }
 
-// Left counts what a comparison is without: readings of hours that the books do not have, and hours
-// of the books that no reading tells of.
+// Left counts what a comparison skipped: readings for hours that the books lack, and booked hours
+// without a reading.
 type Left struct{ Readings, Hours int }
 
-// CompareReadings compares day by day, with books by day and hour. The error is of the kind Invalid
-// where the readings are wrong.
+// CompareReadings compares day by day. The books must be grouped by day and hour. It returns an
+// Invalid error for bad readings.
 func CompareReadings(m *sluicev1.Books, amount int64, in Readings) (out *sluicev1.InvoiceComparison, left Left, err error) {
-	out, days := booked(m, amount)
+	out, days := newComparison(m, amount)
 	hours := map[int64]*hour{}
 	for _, r := range m.GetRows() {
 		if text := r.GetKeys()["hour"]; text != "" {
-			at, err := hourOfText(text)
+			at, err := parseHour(text)
 			if err != nil {
 				return nil, left, err
 			}
@@ -54,13 +54,13 @@ func CompareReadings(m *sluicev1.Books, amount int64, in Readings) (out *sluicev
 		}
 		left.Readings, fine = left.Readings+n, fine && hourly(meter.Points)
 	}
-	for row, sum := range sums { // each has its own: order does not matter
+	for row, sum := range sums { // The order does not matter.
 		whole := new(big.Int).Quo(new(big.Int).Add(new(big.Int).Mul(sum.Num(), big.NewInt(2)), sum.Denom()), new(big.Int).Mul(sum.Denom(), big.NewInt(2)))
 		row.InvoicedWh = whole.Int64()
 		out.Total.InvoicedWh += row.InvoicedWh
 	}
-	for _, h := range hours { // sums: order does not matter
-		if fine && !h.read { // like is compared with like
+	for _, h := range hours { // The order does not matter for sums.
+		if fine && !h.read { // Compare only the hours that both sides have.
 			left.Hours++
 			for _, row := range []*sluicev1.InvoiceRow{h.day, out.Total} {
 				row.MeteredWh, row.EstimatedWh = row.MeteredWh-h.booked.GetWh(), row.EstimatedWh-h.booked.GetEstimatedWh()
@@ -70,14 +70,14 @@ func CompareReadings(m *sluicev1.Books, amount int64, in Readings) (out *sluicev
 	return out, left, nil
 }
 
-// hour is one of the books.
+// hour is one booked hour.
 type hour struct {
 	booked *sluicev1.BooksRow
 	day    *sluicev1.InvoiceRow
-	read   bool // some meter has a reading of it
+	read   bool // read is true if some meter has a reading for the hour.
 }
 
-// hourly reports readings by the hour or finer.
+// hourly reports whether the readings are hourly or finer.
 func hourly(points []tabular.Point) bool {
 	for i := 1; i < len(points); i++ {
 		if points[i].At-points[i-1].At <= workload.HourMillis {
@@ -87,8 +87,8 @@ func hourly(points []tabular.Point) bool {
 	return false
 }
 
-// booked fills in the side of the books, and returns its rows by their day too.
-func booked(m *sluicev1.Books, amount int64) (*sluicev1.InvoiceComparison, map[string]*sluicev1.InvoiceRow) {
+// newComparison fills in the booked side of a comparison, and also returns its rows by day.
+func newComparison(m *sluicev1.Books, amount int64) (*sluicev1.InvoiceComparison, map[string]*sluicev1.InvoiceRow) {
 	out := &sluicev1.InvoiceComparison{From: m.GetFrom(), To: m.GetTo(), Currency: m.GetCurrency(), Total: &sluicev1.InvoiceRow{InvoicedAmount: amount}}
 	days := map[string]*sluicev1.InvoiceRow{}
 	for _, r := range m.GetRows() {
@@ -107,8 +107,8 @@ func booked(m *sluicev1.Books, amount int64) (*sluicev1.InvoiceComparison, map[s
 	return out, days
 }
 
-// add adds a meter's readings up by the day, in watt-hours. left are those of hours that the books
-// do not have.
+// add sums a meter's readings by day, in watt-hours. left counts the readings for hours that the books
+// lack.
 func (in Readings) add(meter tabular.Meter, hours map[int64]*hour, sums map[*sluicev1.InvoiceRow]*big.Rat) (left int, err error) {
 	size, power, err := in.size(meter)
 	if err != nil {
@@ -147,7 +147,7 @@ var readingUnits = []struct {
 	power bool
 }{{"MWh", 1_000_000, false}, {"kWh", 1000, false}, {"Wh", 1, false}, {"MW", 1_000_000, true}, {"kW", 1000, true}}
 
-// size is how many watt-hours, or watts, a reading of 1 is.
+// size returns the watt-hours or watts in one unit of a reading, and whether it is a power.
 func (in Readings) size(meter tabular.Meter) (*big.Rat, bool, error) {
 	text := cmp.Or(in.Unit, meter.Column+" "+meter.Unit)
 	for _, u := range readingUnits {
@@ -158,7 +158,7 @@ func (in Readings) size(meter tabular.Meter) (*big.Rat, bool, error) {
 	return nil, false, workload.Errorf(workload.Invalid, "which unit do the readings in %q have?", meter.Column).Hint("--unit kWh, or one of Wh, MWh, kW, MW")
 }
 
-// OffBy is by how much the invoice differs, in percent of what was metered.
+// OffBy formats the invoice's deviation as a percentage of the metered energy.
 func OffBy(r *sluicev1.InvoiceRow) string {
 	if r.GetMeteredWh() <= 0 {
 		return ""
@@ -171,8 +171,8 @@ func OffBy(r *sluicev1.InvoiceRow) string {
 	return workload.Decimal(share, 2)
 }
 
-// hourOfText reads an hour as the books write it.
-func hourOfText(text string) (int64, error) {
+// parseHour reads an hour as the books write it.
+func parseHour(text string) (int64, error) {
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {
 		return 0, fmt.Errorf("the server's hour %q: %w", text, err)

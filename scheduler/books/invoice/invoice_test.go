@@ -36,7 +36,7 @@ func TestReadingsOfPower(t *testing.T) {
 	}
 }
 
-// Meters add up, and stand beside the hours that they tell of.
+// Meters add up, and are compared with the hours that they cover.
 func TestSeveralMeters(t *testing.T) {
 	const hour = workload.HourMillis
 	meter := func(value string) tabular.Meter {

@@ -128,7 +128,7 @@ func TestOneCopyBehindAPooler(t *testing.T) {
 	}
 	rows(1)
 
-	// Payments that were taken back go also where the rest of the day stays.
+	// Undone payments are deleted even if the rest of the day stays.
 	day.Payments = nil
 	if err := servers[0].Copy(t.Context(), day, true); err != nil {
 		t.Fatal(err)

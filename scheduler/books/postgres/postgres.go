@@ -1,9 +1,9 @@
-// Package postgres copies the books of a server into a PostgreSQL database that a company
-// names, for its own reports. What is there follows from the books alone: it is only ever
-// written a whole day at a time, and may be dropped at any moment.
+// Package postgres copies a server's books into a company's PostgreSQL database, for its own reports.
+// The copy derives from the books alone. It is written a whole day at a time, and may be dropped at
+// any moment.
 //
-// pgx is the driver: it is what most Go programs use, speaks the protocol itself without
-// libpq, and has COPY, which a day of a large fleet needs.
+// The driver is pgx, because it is widely used, needs no libpq, and supports COPY, which a large fleet
+// needs.
 package postgres
 
 import (
@@ -30,33 +30,33 @@ import (
 
 // Config names the database.
 type Config struct {
-	Address  string // a URL, or words as psql takes them
-	Password string // where Address has none
-	Cluster  string // whose books they are
+	Address  string // Address is a URL or a keyword string, as psql takes them.
+	Password string // Password, if set, overrides the one in Address.
+	Cluster  string // Cluster identifies the owner of the books.
 }
 
-// version is that of the tables.
+// version is the version of the schema.
 const version = 1
 
 //go:embed tables.sql
 var tables string
 
-// keys adds what the first tables were without. Servers of older releases go on writing beside it.
+// keys adds what the first schema lacked. Servers of older releases can still write afterwards.
 //
 //go:embed keys.sql
 var keys string
 
 // Copier copies days. Its methods are called by one goroutine.
 type Copier struct {
-	conf   *pgx.ConnConfig
-	of     string
-	name   string // under which it holds the lease
-	conn   *pgx.Conn
-	copied map[int]string // digests of the days that are there
+	conf    *pgx.ConnConfig
+	cluster string
+	name    string // The copier holds the lease under this name.
+	conn    *pgx.Conn
+	copied  map[int]string // It holds the digest of each copied day.
 }
 
-// patience bounds each step. A database that does not answer holds up nothing but the copy.
-const patience = time.Minute
+// stepTimeout bounds each step. A database that does not answer delays only the copy.
+const stepTimeout = time.Minute
 
 // New reads the address; it does not connect.
 func New(c Config) (*Copier, error) {
@@ -70,7 +70,7 @@ func New(c Config) (*Copier, error) {
 	conf.RuntimeParams["timezone"] = "UTC"
 	// A pooler gives each transaction another session, which knows no statement by its name.
 	conf.DefaultQueryExecMode = pgx.QueryExecModeExec
-	return &Copier{conf: conf, of: c.Cluster, name: rand.Text()}, nil
+	return &Copier{conf: conf, cluster: c.Cluster, name: rand.Text()}, nil
 }
 
 // Close ends the connection, and lets another server copy.
@@ -79,7 +79,7 @@ func (c *Copier) Close() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 		if c.copied != nil {
-			_, _ = c.conn.Exec(ctx, "UPDATE sluice.copier SET until = now() WHERE name = $1", c.name) // else it runs out
+			_, _ = c.conn.Exec(ctx, "UPDATE sluice.copier SET until = now() WHERE name = $1", c.name) // If this fails, the lease expires.
 		}
 		c.copied = nil
 		_ = c.conn.Close(ctx)
@@ -90,16 +90,16 @@ func (c *Copier) Close() {
 // ErrOther says that another server writes the copy.
 var ErrOther = errors.New("another server copies the books")
 
-// Open connects, where there is no connection, makes the tables, where there are none, and takes
-// or renews the lease. fresh: the copy may have changed since, and every day is to be offered again.
+// Open connects and creates the tables if needed, then takes or renews the lease. If fresh is true,
+// the copy may have changed, and the caller must offer every day again.
 func (c *Copier) Open(ctx context.Context) (fresh bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	if c.conn == nil || c.conn.Ping(ctx) != nil { // what is gone shall be known before there is news
+	if c.conn == nil || c.conn.Ping(ctx) != nil { // Detect a lost connection before there is anything to copy.
 		c.Close()
 		if c.conn, err = pgx.ConnectConfig(ctx, c.conf.Copy()); err != nil {
 			c.conn = nil
-			return false, explained(err)
+			return false, explainError(err)
 		}
 	}
 	err = pgx.BeginFunc(ctx, c.conn, func(tx pgx.Tx) error {
@@ -114,7 +114,7 @@ func (c *Copier) Open(ctx context.Context) (fresh bool, err error) {
 	})
 	if err != nil {
 		c.Close()
-		return false, explained(err)
+		return false, explainError(err)
 	}
 	return fresh, nil
 }
@@ -122,8 +122,8 @@ func (c *Copier) Open(ctx context.Context) (fresh bool, err error) {
 // leaseTime is how long the others wait for a server that has stopped copying.
 const leaseTime = "60 seconds"
 
-// lease makes this server the one that copies, unless another one is; held: it was before. The
-// lease is a row, and its lock lasts for the transaction: a pooler keeps no promise of a session.
+// lease takes the lease unless another server has it. held is true if this server had it already. The lease is a
+// row, locked for the transaction, because session locks do not work through a connection pooler.
 func (c *Copier) lease(ctx context.Context, tx pgx.Tx) (held bool, err error) {
 	var free bool
 	if err := tx.QueryRow(ctx, "SELECT name = $1, until <= clock_timestamp() FROM sluice.copier FOR UPDATE", c.name).Scan(&held, &free); err != nil {
@@ -141,7 +141,7 @@ func (c *Copier) prepare(ctx context.Context, tx pgx.Tx) error {
 		return err
 	}
 	var schema, begun, keyed bool
-	const has = "EXISTS (SELECT FROM pg_catalog.pg_tables WHERE schemaname = 'sluice' AND tablename = '%s')" // as of now, where to_regclass may answer from a cache
+	const has = "EXISTS (SELECT FROM pg_catalog.pg_tables WHERE schemaname = 'sluice' AND tablename = '%s')" // Unlike to_regclass, this never reads a stale cache.
 	if err := tx.QueryRow(ctx, "SELECT EXISTS (SELECT FROM pg_catalog.pg_namespace WHERE nspname = 'sluice'), "+fmt.Sprintf(has+", "+has, "about", "copier")).Scan(&schema, &begun, &keyed); err != nil {
 		return err
 	}
@@ -154,7 +154,7 @@ func (c *Copier) prepare(ctx context.Context, tx pgx.Tx) error {
 		if _, err := tx.Exec(ctx, tables+views()); err != nil {
 			return err
 		}
-		if _, err := tx.Exec(ctx, "INSERT INTO sluice.about VALUES ($1, $2)", version, c.of); err != nil {
+		if _, err := tx.Exec(ctx, "INSERT INTO sluice.about VALUES ($1, $2)", version, c.cluster); err != nil {
 			return err
 		}
 	}
@@ -163,8 +163,8 @@ func (c *Copier) prepare(ctx context.Context, tx pgx.Tx) error {
 	if err := tx.QueryRow(ctx, "SELECT version, cluster FROM sluice.about").Scan(&is, &of); err != nil {
 		return err
 	}
-	if is != version || of != c.of {
-		return workload.Errorf(workload.Conflict, "the schema sluice there has the books of cluster %s in version %d, not those of %s in version %d", of, is, c.of, version).
+	if is != version || of != c.cluster {
+		return workload.Errorf(workload.Conflict, "the schema sluice there has the books of cluster %s in version %d, not those of %s in version %d", of, is, c.cluster, version).
 			Hint("name another database, or drop the schema: the server creates it again")
 	}
 	if keyed {
@@ -189,10 +189,10 @@ func (c *Copier) load(ctx context.Context, tx pgx.Tx) error {
 	return err
 }
 
-// Copy writes a day, unless it is there as it is. coarse: the books know no more of the time
-// before a backup than what was kept in it; what is there and comes to the same stays.
+// Copy writes a day, unless the copy is already identical. coarse means that the books have only a
+// backup's totals for the time before it. Copied rows with the same totals then stay.
 func (c *Copier) Copy(ctx context.Context, d books.Day, coarse bool) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	digest, err := digestOf(d)
 	if err != nil || c.copied[d.Date] == digest {
@@ -204,12 +204,12 @@ func (c *Copier) Copy(ctx context.Context, d books.Day, coarse bool) error {
 	date := time.Date(d.Date/10000, time.Month(d.Date/100%100), d.Date%100, 0, 0, 0, 0, time.UTC)
 	err = pgx.BeginFunc(ctx, c.conn, func(tx pgx.Tx) error {
 		held, err := c.lease(ctx, tx)
-		if err != nil || !held { // the other may have written since
+		if err != nil || !held { // Another server may have written since.
 			return cmp.Or(err, ErrOther)
 		}
 		same := false
 		if coarse && c.copied[d.Date] != "" {
-			if same, err = comesToTheSame(ctx, tx, d, date); err != nil {
+			if same, err = sameTotals(ctx, tx, d, date); err != nil {
 				return err
 			}
 		}
@@ -230,11 +230,11 @@ func (c *Copier) Copy(ctx context.Context, d books.Day, coarse bool) error {
 	if err == nil {
 		c.copied[d.Date] = digest
 	}
-	return explained(err)
+	return explainError(err)
 }
 
-func comesToTheSame(ctx context.Context, tx pgx.Tx, d books.Day, date time.Time) (bool, error) {
-	var ours, theirs [4]int64 // device_ms to energy_micro
+func sameTotals(ctx context.Context, tx pgx.Tx, d books.Day, date time.Time) (bool, error) {
+	var ours, theirs [4]int64 // These are the sums from device_ms to energy_micro.
 	for _, f := range d.Days {
 		for i := range ours {
 			ours[i] += f.Sums[i]
@@ -251,8 +251,8 @@ func digestOf(d books.Day) (string, error) {
 	return hex.EncodeToString(sum.Sum(nil)), err
 }
 
-// explained says what to do about an error of the database.
-func explained(err error) error {
+// explainError adds a kind and a next step to a database error.
+func explainError(err error) error {
 	var told *pgconn.PgError
 	switch {
 	case err == nil || errors.Is(err, ErrOther) || workload.NextOf(err) != "":
@@ -303,7 +303,7 @@ func facts(all []books.Fact, date time.Time, at func(*books.Fact) any) [][]any {
 		if f.Fix != 0 {
 			corrects = fmt.Sprintf("%04d-%02d", f.Fix/100, f.Fix%100)
 		}
-		row = append(row, date, plain(f.Site), plain(f.Hall), plain(f.Entity), plain(f.Use), plain(f.Coin), plain(f.Model), plain(f.Tenant), plain(f.Person), f.Sim, corrects)
+		row = append(row, date, sanitizeText(f.Site), sanitizeText(f.Hall), sanitizeText(f.Entity), sanitizeText(f.Use), sanitizeText(f.Coin), sanitizeText(f.Model), sanitizeText(f.Tenant), sanitizeText(f.Person), f.Sim, corrects)
 		for _, v := range f.Sums {
 			row = append(row, v)
 		}
@@ -312,17 +312,17 @@ func facts(all []books.Fact, date time.Time, at func(*books.Fact) any) [][]any {
 	return out
 }
 
-// plain is text as PostgreSQL takes it: it knows no NUL.
-func plain[T ~string](s T) string {
+// sanitizeText makes text valid for PostgreSQL, which accepts neither NUL nor invalid UTF-8.
+func sanitizeText[T ~string](s T) string {
 	return strings.ReplaceAll(strings.ToValidUTF8(string(s), "\ufffd"), "\x00", "")
 }
 
 func payments(d books.Day, date time.Time) [][]any {
 	var out [][]any
 	for i, l := range d.Payments {
-		row := []any{date, l.At.Time().UTC(), plain(l.Coin), decimal(l.Nano, 9), l.Kind, plain(l.Pool), plain(l.Wallet), plain(l.Entity), plain(l.Worker), plain(l.Tx), plain(l.Address), plain(l.File), nil, nil, nil, int32(i + 1)}
+		row := []any{date, l.At.Time().UTC(), sanitizeText(l.Coin), decimal(l.Nano, 9), l.Kind, sanitizeText(l.Pool), sanitizeText(l.Wallet), sanitizeText(l.Entity), sanitizeText(l.Worker), sanitizeText(l.Tx), sanitizeText(l.Address), sanitizeText(l.File), nil, nil, nil, int32(i + 1)}
 		if l.Priced {
-			row[12], row[13], row[14] = decimal(l.Price.Micro, 6), decimal(int64(l.Value()), 6), plain(l.Price.Feed)
+			row[12], row[13], row[14] = decimal(l.Price.Micro, 6), decimal(int64(l.Value()), 6), sanitizeText(l.Price.Feed)
 		}
 		if exact := (pgtype.Numeric{}); l.Price.Exact != "" && exact.Scan(l.Price.Exact) == nil {
 			row[12] = exact
@@ -336,7 +336,7 @@ func decimal(v int64, digits int32) pgtype.Numeric {
 	return pgtype.Numeric{Int: big.NewInt(v), Exp: -digits, Valid: true}
 }
 
-// views are the same in the units of the reports, and under their names.
+// views returns the SQL for views that use the units and column names of the reports.
 func views() string {
 	const amounts = `site, hall, entity, use, coin, model, tenant, person, sluice.kind(simulated) AS kind, corrects,
 		device_ms / 3600000.0 AS device_hours, watt_ms / 3600000000.0 AS kwh,

@@ -25,7 +25,7 @@ const start = workload.Instant(1_793_491_200_000)
 
 const nobody = 65534
 
-// account runs a program as another one than root, which PostgreSQL refuses.
+// account runs a program as a user other than root, which PostgreSQL refuses.
 func account() *syscall.SysProcAttr {
 	as := &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if os.Geteuid() == 0 {
@@ -43,7 +43,7 @@ func server(t *testing.T) (address string, stop func()) {
 		t.Skip("PostgreSQL is not installed")
 	}
 	bin := filepath.Dir(bins[len(bins)-1])
-	dir, err := os.MkdirTemp("/tmp", "sluice-pg-") // which its account can reach
+	dir, err := os.MkdirTemp("/tmp", "sluice-pg-") // The server's account can reach this folder.
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,7 +148,7 @@ func TestTheCopySaysWhatTheBooksSay(t *testing.T) {
 		}
 	}
 	copyAll()
-	// As the company's own tools read it.
+	// Read the copy as a company's own tools would.
 	reader, err := pgx.Connect(t.Context(), address)
 	if err != nil {
 		t.Fatal(err)

@@ -1,8 +1,8 @@
-// Package power keeps the draw of sites and halls and the edges of their obligations, as package
-// proof tells them, in a SQLite database of each server.
+// Package power stores the draw of sites and halls, and the changes in their obligations, in a SQLite
+// database on each server. Package proof produces these entries.
 //
-// Like the books it is a projection of the log: what is missing, damaged or of another
-// version is made anew from the history.
+// Like the books, it is a projection of the log. A database that is missing, damaged or of another
+// version is rebuilt from the history.
 package power
 
 import (
@@ -18,7 +18,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// version is that of the tables and of what proof.Follower tells: raise it with either.
+// version must be raised when the tables or the output of proof.Follower change.
 const version = 2
 
 const tables = books.JournalTables + `
@@ -36,7 +36,7 @@ PRAGMA user_version = 2;
 // Record is the database of one server. Its methods may be called from any goroutine.
 type Record struct{ *books.Journal[proof.Entry] }
 
-// Open opens the record in a directory, or begins it. One that cannot be read is begun anew.
+// Open opens or creates the record in a directory. An unreadable database is recreated.
 func Open(dir string) (*Record, error) {
 	j, err := books.OpenJournal(books.Projection{Name: "the record of power", File: "power.db", Tables: tables, Version: version}, dir, enter)
 	if err != nil {
@@ -72,14 +72,14 @@ func enter(tx *sql.Tx, entries []proof.Entry) error {
 	return nil
 }
 
-// Reading is one question to the record. It keeps the first error, so that its caller asks once.
+// Reading runs queries on the record. It keeps the first error, so the caller checks only once.
 type Reading struct {
 	ctx context.Context
 	db  *sql.DB
 	err error
 }
 
-// Read begins a question about all that the server has applied.
+// Read returns a reader that sees everything the server has applied.
 func (r *Record) Read(ctx context.Context) *Reading {
 	q := &Reading{ctx: ctx, db: r.DB}
 	if r.Pending() {
@@ -88,7 +88,7 @@ func (r *Record) Read(ctx context.Context) *Reading {
 	return q
 }
 
-// Err is the first error of the question.
+// Err returns the first error of any query.
 func (q *Reading) Err() error {
 	if q.err != nil {
 		return fmt.Errorf("reading the record of power: %w", q.err)
@@ -96,7 +96,7 @@ func (q *Reading) Err() error {
 	return nil
 }
 
-// rows scans each row of a query into the same places.
+// rows scans each row of a query into the same variables.
 func (q *Reading) rows(query string, values []any, into ...any) func(yield func() bool) {
 	return func(yield func() bool) {
 		if q.err != nil {
@@ -117,7 +117,7 @@ func (q *Reading) rows(query string, values []any, into ...any) func(yield func(
 	}
 }
 
-// Spans gives those of a place.
+// Spans returns the spans of a place.
 func (q *Reading) Spans(p state.Place) proof.Spans {
 	return func(from, until workload.Instant) iter.Seq[state.Span] {
 		return func(yield func(state.Span) bool) {
@@ -139,7 +139,7 @@ type Covered struct {
 	From, Until workload.Instant
 }
 
-// Places lists all that have spans, in order. It leaps from place to place and reads no span between.
+// Places lists the places that have spans, in order. It seeks to each place without scanning its spans.
 func (q *Reading) Places() (all []Covered) {
 	for after := (state.Place{}); ; {
 		var c Covered
@@ -159,14 +159,14 @@ func (q *Reading) Places() (all []Covered) {
 const begins = `SELECT subject, entry, part FROM edges b WHERE NOT ends AND
 	coalesce((SELECT ends FROM edges WHERE subject = b.subject AND (entry, part) < (b.entry, b.part) ORDER BY entry DESC, part DESC LIMIT 1), 1) AND `
 
-// Calls lists those that held between two instants at a site, or at any, the oldest first.
+// Calls lists the calls in force between two instants, oldest first. An empty site selects all sites.
 func (q *Reading) Calls(site workload.SiteName, from, until workload.Instant, most int) []proof.Call {
 	return q.calls(`at < ?1 AND ?3 IN ('', site) AND
 		coalesce((SELECT at > max(?2, b.at) FROM edges WHERE subject = b.subject AND ends AND (entry, part) > (b.entry, b.part) ORDER BY entry, part LIMIT 1), 1)
 		ORDER BY at, subject LIMIT ?4`, until, from, site, most)
 }
 
-// Find gives the call with an ID; else the newest call of each subject whose document has that name.
+// Find returns the call with an ID, or else the newest call of each subject whose document has that name.
 func (q *Reading) Find(id string) []proof.Call {
 	if found := q.calls("id = ? ORDER BY entry DESC, part DESC LIMIT 1", id); len(found) > 0 {
 		return found
@@ -205,7 +205,7 @@ func (q *Reading) calls(where string, values ...any) (all []proof.Call) {
 				c.Until = e.At
 				break
 			}
-			// A server that starts tells again what holds.
+			// A starting server repeats the terms in force.
 			if n := len(c.Steps); n == 0 || c.Steps[n-1].Terms != e.Terms || c.Steps[n-1].Text != e.Text {
 				c.Steps = append(c.Steps, e)
 			}

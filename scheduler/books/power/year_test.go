@@ -76,7 +76,7 @@ func (m *meter) read(at time.Time) int64 {
 	return m.joules[i] + m.watts[i]*int64(at.Sub(m.at[i])/time.Second)
 }
 
-// year plays a leader and a server that follows it, which starts anew from a snapshot every week.
+// year simulates a leader and a follower that restarts from a snapshot every week.
 type year struct {
 	t        *testing.T
 	dir      string
@@ -124,7 +124,8 @@ func (y *year) play(from, until time.Time) {
 	looks := make([]proof.Look, len(zones))
 	for at, restarted := from, from; ; {
 		for i := range looks {
-			if watts := 1_000_000 + dice.Int64N(7_000_000); at == from || dice.IntN(2) == 0 {
+			watts := 1_000_000 + dice.Int64N(7_000_000)
+			if at == from || dice.IntN(2) == 0 {
 				looks[i] = proof.Look{Place: state.Place{Site: workload.SiteName(fmt.Sprint("s", i))}, Watts: watts}
 				y.meters[i].draw(at, watts)
 			}
@@ -141,7 +142,7 @@ func (y *year) play(from, until time.Time) {
 			restarted = at
 			y.restart()
 		}
-		// Looks come seconds apart, then up to four hours.
+		// Samples come seconds apart at first, then up to four hours.
 		at = at.Add(time.Duration(1+dice.Int64N([]int64{20, 4 * 3600}[dice.IntN(2)])) * time.Second)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// The parts of a workbook, as ECMA-376 wants them. Style 1 is bold.
+// These are the parts of a workbook that ECMA-376 requires. Style 1 is bold.
 const (
 	xmlHead      = `<?xml version="1.0" encoding="UTF-8" standalone="yes"?>` + "\n"
 	spreadsheet  = "http://schemas.openxmlformats.org/spreadsheetml/2006/main"
@@ -28,15 +28,15 @@ const (
 		`<cellStyleXfs count="1"><xf/></cellStyleXfs><cellXfs count="2"><xf xfId="0"/><xf xfId="0" fontId="1" applyFont="1"/></cellXfs></styleSheet>`
 )
 
-// Sheet is one table of a workbook. Its name is plain letters and blanks, and Heads is how many
-// of its rows are heads.
+// Sheet is one table of a workbook. Its name has only letters and spaces. Heads counts its header
+// rows.
 type Sheet struct {
 	Name  string
 	Rows  [][]Cell
 	Heads int
 }
 
-// WriteWorkbook writes rows as an Excel workbook; bold is how many of them are heads.
+// WriteWorkbook writes rows as an Excel workbook. bold is the number of header rows.
 func WriteWorkbook(out io.Writer, rows [][]Cell, bold int) error {
 	return WriteSheets(out, Sheet{"sluice", rows, bold})
 }

@@ -13,17 +13,17 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Question asks for entries, the newest first. What is empty or 0 asks for all.
+// Question selects entries, newest first. A zero field does not filter.
 type Question struct {
 	Actor, Kind, Name string
-	From, To          workload.Instant // real clock; To is not included
-	// Before asks for what came before a part of an entry: the last one of a page.
+	From, To          workload.Instant // Both are wall-clock times, and To is exclusive.
+	// Before and Part name the last entry of the previous page. Only older entries are returned.
 	Before uint64
 	Part   int
 	Most   int
 }
 
-// Ask answers a question.
+// Ask returns the entries that match a query.
 func (t *Trail) Ask(ctx context.Context, q Question) ([]audit.Entry, error) {
 	if t.Pending() {
 		if err := t.Sync(); err != nil {
@@ -93,7 +93,7 @@ func (t *Trail) each(ctx context.Context, text string, values []any, do func(aud
 	return rows.Err()
 }
 
-// Digest is that of all entries up to one of the log.
+// Digest returns the digest of all entries up to a log index.
 func (t *Trail) Digest(ctx context.Context, upTo uint64) (string, error) {
 	if err := t.Sync(); err != nil {
 		return "", err
@@ -103,13 +103,13 @@ func (t *Trail) Digest(ctx context.Context, upTo uint64) (string, error) {
 	return d.String(), err
 }
 
-// Digest adds entries up, in their order.
+// Digest hashes entries in order.
 type Digest struct {
 	sum   hash.Hash
 	Count int64
 }
 
-// NewDigest is that of no entries.
+// NewDigest returns an empty digest.
 func NewDigest() *Digest { return &Digest{sum: sha256.New()} }
 
 // Add takes the next entry.

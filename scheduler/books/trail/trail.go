@@ -1,8 +1,8 @@
-// Package trail keeps what people changed, as package audit tells it, in a SQLite database
-// of each server, so that a question by person, object or time need not read the history.
+// Package trail stores the entries of package audit in a SQLite database on each server, so a query by
+// person, object or time need not read the history.
 //
-// Like the books it is a projection of the log: what is missing, damaged or of another
-// version is made anew from the history, which alone is proof.
+// Like the books, it is a projection of the log. A database that is missing, damaged or of another
+// version is rebuilt from the history. Only the history serves as proof.
 package trail
 
 import (
@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/books"
 )
 
-// version is that of the table and of what package audit tells: raise it with either.
+// version must be raised when the table or the output of package audit changes.
 const version = 1
 
 const tables = books.JournalTables + `
@@ -29,7 +29,7 @@ const file = "trail.db"
 // Trail is the database of one server. Its methods may be called from any goroutine.
 type Trail struct{ *books.Journal[audit.Entry] }
 
-// Open opens the trail in a directory, or begins it. One that cannot be read is begun anew.
+// Open opens or creates the trail in a directory. An unreadable database is recreated.
 func Open(dir string) (*Trail, error) {
 	j, err := books.OpenJournal(books.Projection{Name: "the trail of changes", File: file, Tables: tables, Version: version}, dir, enter)
 	if err != nil {

@@ -67,8 +67,8 @@ func TestAsk(t *testing.T) {
 	}
 }
 
-// What was written is there after a restart, entries that come again count once, and what a
-// crash, a lost file or another server's snapshot left out is asked of the history.
+// Entries survive a restart, and replayed ones count once. Gaps from a crash, a lost file or another
+// server's snapshot are backfilled from the history.
 func TestWhatIsMissing(t *testing.T) {
 	dir := t.TempDir()
 	open := func() *Trail {
@@ -85,12 +85,12 @@ func TestWhatIsMissing(t *testing.T) {
 		t.Fatal(err)
 	}
 	kept = open()
-	kept.From(2) // the newest snapshot
+	kept.From(2) // This is the newest snapshot.
 	kept.Applied(3, []audit.Entry{entry(3, 0, "ann", "job", "1")})
 	if got := ids(t, kept, Question{}); !slices.Equal(got, []uint64{30}) || kept.Missing() != 0 {
 		t.Errorf("%v, missing up to %d", got, kept.Missing())
 	}
-	kept.From(7) // of another server
+	kept.From(7) // This snapshot comes from another server.
 	kept.Applied(8, []audit.Entry{entry(8, 0, "ann", "job", "3")})
 	if kept.Missing() != 7 {
 		t.Errorf("missing up to %d", kept.Missing())

@@ -26,7 +26,7 @@ func (s *Source) Apply(ctx context.Context, batch config.Batch, check int64) (in
 	}
 	logged := s.logged()
 	n := note{Actor: batch.Actor, At: batch.At, Comment: batch.Comment, Index: batch.Index, Log: logged.Cluster, From: batch.From, Client: batch.Client, Foreseen: batch.Foreseen}
-	ops, err := s.operations(n, batch.Edits, logged.passing)
+	ops, err := s.operations(n, batch.Edits, logged.passesThrough)
 	if err != nil {
 		return 0, err
 	}
@@ -59,7 +59,7 @@ func (s *Source) Apply(ctx context.Context, batch config.Batch, check int64) (in
 		} else if err := s.unchanged(ctx, check, now, at); err != nil {
 			return 0, err
 		}
-		raw, ok, err := s.commit(ctx, ops, mark{note: n, Ahead: at.ahead, Known: max(n.Index, at.known), Gone: gone}, against-at.ahead, at.meta)
+		raw, ok, err := s.commit(ctx, ops, mark{note: n, Ahead: at.offset, Known: max(n.Index, at.known), Gone: gone}, against-at.offset, at.meta)
 		if err != nil {
 			return 0, err
 		}
@@ -67,7 +67,7 @@ func (s *Source) Apply(ctx context.Context, batch config.Batch, check int64) (in
 			continue // it went into an older copy, which has taken etcd's place since it was read
 		}
 		if ok {
-			return raw + at.ahead, nil
+			return raw + at.offset, nil
 		}
 		if check != config.AnyRevision || tries == 3 {
 			return 0, conflict(against)
@@ -155,12 +155,12 @@ func (s *Source) unchanged(ctx context.Context, check int64, now config.Snapshot
 	if check == now.Revision || check == 0 {
 		return nil
 	}
-	if check <= at.ahead {
+	if check <= at.offset {
 		return conflict(check)
 	}
 	call, cancel := s.call(ctx)
 	defer cancel()
-	then, err := s.client.Get(call, s.prefix, clientv3.WithPrefix(), clientv3.WithKeysOnly(), clientv3.WithRev(check-at.ahead))
+	then, err := s.client.Get(call, s.prefix, clientv3.WithPrefix(), clientv3.WithKeysOnly(), clientv3.WithRev(check-at.offset))
 	if errors.Is(err, rpctypes.ErrCompacted) {
 		return workload.Errorf(workload.Conflict, "revision %d is too old to compare with", check).Hint("plan again against the policy of now")
 	}
@@ -168,7 +168,7 @@ func (s *Source) unchanged(ctx context.Context, check int64, now config.Snapshot
 		return s.failure("compare policy", err)
 	}
 	for _, kv := range then.Kvs {
-		if key, err := config.ParseKey(strings.TrimPrefix(string(kv.Key), s.prefix)); err == nil && !at.live[key] && !at.logged.passing(key) {
+		if key, err := config.ParseKey(strings.TrimPrefix(string(kv.Key), s.prefix)); err == nil && !at.live[key] && !at.logged.passesThrough(key) {
 			return conflict(check)
 		}
 	}
@@ -186,7 +186,7 @@ func (s *Source) commit(ctx context.Context, ops []clientv3.Op, m mark, against,
 	resp, err := s.client.Txn(call).If(unchanged, same).Then(append(ops[:len(ops):len(ops)], clientv3.OpPut(s.prefix+metaKey, m.line()))...).Commit()
 	if err != nil {
 		told := s.failure("write policy", err)
-		if unsure(err) {
+		if mayHaveApplied(err) {
 			return 0, false, workload.Errorf(workload.Unavailable, "%w; whether it was written is not known", told).
 				Hint("read the policy again before applying again: %s", workload.NextOf(told))
 		}
@@ -210,7 +210,7 @@ func (s *Source) History(ctx context.Context, key config.Key) ([]config.Version,
 	}
 	where := position{logged: s.logged()}
 	for _, kv := range meta.Kvs {
-		where.locate(string(kv.Value), kv.ModRevision)
+		where.readMeta(string(kv.Value), kv.ModRevision)
 	}
 	var last int64 // change of a document that is there
 	if len(now.Kvs) > 0 {
@@ -244,7 +244,7 @@ func (s *Source) History(ctx context.Context, key config.Key) ([]config.Version,
 	}
 	slices.Reverse(out)
 	for i := range out {
-		out[i].Revision += where.ahead
+		out[i].Revision += where.offset
 	}
 	return out, nil
 }

@@ -7,12 +7,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Schemes of endpoints, as etcd's client takes them. It lets the first endpoint
-// decide for all whether TLS is spoken.
+// These are the endpoint schemes of etcd's client. The first endpoint decides for all whether TLS is
+// used.
 const (
-	schemeTLS   = "https" // always TLS
-	schemeClear = "http"  // never TLS, whatever certificates were given
-	schemeAny   = ""      // host:port or a socket: TLS where certificates were given
+	schemeTLS   = "https" // TLS is always used.
+	schemeClear = "http"  // TLS is never used, even with certificates.
+	schemeAny   = ""      // A host:port or a socket uses TLS if certificates were given.
 )
 
 func schemeOf(endpoint string) (string, error) {
@@ -32,10 +32,10 @@ func schemeOf(endpoint string) (string, error) {
 	return u.Scheme, nil
 }
 
-// secure reports whether TLS is spoken with the endpoints. Errors: Invalid where
-// they disagree, or where a password would travel in clear.
+// secure reports whether the endpoints use TLS. It returns an Invalid error if they disagree, or if a
+// password would be sent unencrypted.
 func (o Options) secure() (bool, error) {
-	schemes := map[string]string{} // with an endpoint of each
+	schemes := map[string]string{} // It holds one endpoint for each scheme.
 	for _, e := range o.Endpoints {
 		scheme, err := schemeOf(e)
 		if err != nil {
@@ -56,7 +56,7 @@ func (o Options) secure() (bool, error) {
 	return secure, nil
 }
 
-// local reports whether nothing leaves this machine's sockets.
+// local reports whether all endpoints are Unix sockets.
 func (o Options) local() bool {
 	for _, e := range o.Endpoints {
 		if !strings.HasPrefix(e, "unix:") {

@@ -17,7 +17,7 @@ import (
 // errHandshake marks the error of a call for which TLS was refused, by either side.
 var errHandshake = errors.New("TLS failed")
 
-// keepHandshake keeps the reason of a failed handshake. etcd's client tells only that time ran out.
+// keepHandshake preserves the reason for a failed TLS handshake, which etcd's client reports as a timeout.
 var keepHandshake = grpc.WithChainUnaryInterceptor(func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	err := invoke(ctx, method, req, reply, conn, opts...)
 	if _, why, is := strings.Cut(status.Convert(err).Message(), "tls: "); is && status.Code(err) == codes.DeadlineExceeded {
@@ -26,9 +26,8 @@ var keepHandshake = grpc.WithChainUnaryInterceptor(func(ctx context.Context, met
 	return err
 })
 
-// failure names an error of etcd in the words and kinds of Sluice. What etcd refuses
-// this server is Unavailable to who asked the server: it is not their right that is
-// missing, and another server may have it.
+// failure converts an error of etcd into a Sluice error. If etcd denies this server, the caller gets
+// Unavailable: the caller lacks no right, and another server may have access.
 func (s *Source) failure(op string, err error) error {
 	if errors.Is(err, errHandshake) {
 		return workload.Errorf(workload.Unavailable, "%s: etcd at %s: %w", op, s.endpoints, err).
@@ -46,16 +45,16 @@ func (s *Source) failure(op string, err error) error {
 	case errors.Is(told, rpctypes.ErrRequestTooLarge), errors.Is(told, rpctypes.ErrTooManyOps):
 		return workload.Errorf(workload.Exhausted, "%s: etcd refuses the request as too large: %w", op, err).Hint("apply fewer documents at once")
 	case errors.Is(told, rpctypes.ErrPermissionDenied):
-		return workload.Errorf(workload.Unavailable, "%s: etcd does not let %s do this: %w", op, s.who(), told).
+		return workload.Errorf(workload.Unavailable, "%s: etcd does not let %s do this: %w", op, s.describeUser(), told).
 			Hint("give its role the right: etcdctl role grant-permission ROLE --prefix=true readwrite %s", s.prefix)
 	case errors.Is(told, rpctypes.ErrUserEmpty):
 		return workload.Errorf(workload.Unavailable, "%s: etcd asks for a user, and this server names none: %w", op, told).
 			Hint("start the server with --etcd-username and SLUICE_ETCD_PASSWORD, or with a certificate whose CN is a user of etcd")
 	case errors.Is(told, rpctypes.ErrAuthFailed):
-		return workload.Errorf(workload.Unavailable, "%s: etcd does not know %s, or not by this password: %w", op, s.who(), told).
+		return workload.Errorf(workload.Unavailable, "%s: etcd does not know %s, or not by this password: %w", op, s.describeUser(), told).
 			Hint("check --etcd-username and SLUICE_ETCD_PASSWORD against: etcdctl user list")
 	case errors.Is(told, rpctypes.ErrInvalidAuthToken):
-		return workload.Errorf(workload.Unavailable, "%s: etcd refuses the token that it has just given %s: %w", op, s.who(), told).
+		return workload.Errorf(workload.Unavailable, "%s: etcd refuses the token that it has just given %s: %w", op, s.describeUser(), told).
 			Hint("start every member of etcd with the same --auth-token, and check their clocks")
 	case told.Code() == codes.Unavailable:
 		return workload.Errorf(workload.Unavailable, "%s: etcd answers at %s and cannot serve: %w", op, s.endpoints, told).
@@ -64,13 +63,13 @@ func (s *Source) failure(op string, err error) error {
 	return workload.Errorf(workload.Unavailable, "%s: etcd refuses: %w", op, told).Hint("see the log of etcd")
 }
 
-// unsure reports whether a write that failed may have been made all the same.
-func unsure(err error) bool {
+// mayHaveApplied reports whether a failed write may still have been applied.
+func mayHaveApplied(err error) bool {
 	told, is := errors.AsType[rpctypes.EtcdError](rpctypes.Error(err))
 	return !is || told.Code() == codes.Unavailable || told.Code() == codes.DeadlineExceeded || told.Code() == codes.Canceled
 }
 
-func (s *Source) who() string {
+func (s *Source) describeUser() string {
 	if s.user == "" {
 		return "the user of this server's certificate"
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config/etcd/etcdtest"
 )
 
-// An older etcd says that a watch is up to date before it brings what there was.
+// An older etcd reports a watch as up to date before it delivers past events.
 func TestHistoryIsWholeWithAnEarlyWord(t *testing.T) {
 	store := etcdtest.New()
 	s := store.Source(func(ctx context.Context, _ string) error { return ctx.Err() }, etcd.Options{})

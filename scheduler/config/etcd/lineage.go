@@ -9,41 +9,36 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// An etcd that was restored from a copy counts its revisions on from there, so that its
-// next ones have been used before. Those who wait for a revision, and the log, which
-// takes each once, need numbers that only grow. So a revision of the policy is etcd's
-// plus a distance that stands in the key meta: 0 until a restored etcd makes it differ.
+// An etcd that was restored from a backup reuses revision numbers. But callers that wait for a
+// revision, and the log, which accepts each revision once, need numbers that only grow. So a policy
+// revision is etcd's revision plus an offset stored in the key meta. The offset is 0 until a restore.
 //
-// That etcd holds an older copy shows in either of two numbers which the log has: its
-// revision is lower, or so is the revision at which meta was last written, which every
-// batch does. The second tells it also where etcd was restored with revisions bumped, or
-// others have written to it since. What it holds is then followed by nobody before either
-// the policy in force was put back into it, which every Apply does first and Settle where
-// both are equal, or a person has said that the older one is right, by writing the word
-// accepted into meta.
+// The log keeps two numbers that reveal an older copy in etcd: the revision, and the revision at which
+// meta was last written, as every batch does. Either is then lower in etcd. The second also works if
+// the restore bumped the revisions, or if others have written since. No server follows such an etcd
+// until the policy in force is written back, or a person accepts the older copy by writing "accept"
+// into meta. Every Apply first writes the policy back, and Settle does so if both policies are equal.
 
-// Logged is the log's copy of what etcd holds, with the revision and the last batch that the
-// log has of it; the zero value where there is none.
+// Logged is the log's copy of the policy in etcd, with its revision and last batch. It is the zero
+// value if the log has no copy.
 type Logged struct {
 	Policy   *config.Set
 	Revision int64
 	Batch    int64
-	Cluster  string // whose log it is
-	Index    uint64 // of its newest entry
-	// HoldsOrders says that the log is the home of Overrides: they only pass through etcd.
+	Cluster  string // Cluster identifies the cluster that owns the log.
+	Index    uint64 // Index is the index of the log's newest entry.
+	// HoldsOrders is true if the log stores the Overrides, which then only pass through etcd.
 	HoldsOrders bool
 }
 
 // accepted, written into meta by hand, says that the older copy is right.
 const accepted = "accept"
 
-// mark is what the key meta holds: the note of the last batch and where the revisions
-// of the policy stand.
+// mark is the value of the key meta: the last batch's note and the offset of the policy's revisions.
 type mark struct {
 	note
-	// Ahead is by how much the policy's revisions are ahead of etcd's. Where At is set,
-	// it is such that the batch which wrote this has revision At: a batch does not know
-	// its revision of etcd beforehand.
+	// Ahead is the offset of the policy's revisions from etcd's. If At is set, the offset is instead the
+	// one that gives this batch the revision At, because a batch cannot know its etcd revision in advance.
 	Ahead int64 `json:"ahead,omitempty"`
 	At    int64 `json:"revision,omitempty"`
 	// Known is the highest Index of any batch.
@@ -54,58 +49,57 @@ type mark struct {
 
 func (m mark) line() string {
 	data, err := json.Marshal(m)
-	if err != nil { // strings and integers always marshal
+	if err != nil { // Strings and integers always marshal.
 		return "{}"
 	}
 	return string(data)
 }
 
-// position is where etcd stands: what a write after it is compared with.
+// position is the state of etcd at a read. A later write is conditional on it.
 type position struct {
-	raw      int64  // revision of etcd
-	meta     int64  // revision of etcd at which meta was written; 0 = never
-	cluster  uint64 // its id
-	ahead    int64  // by how much the policy's revision is
-	batch    int64  // revision of the policy at which meta was written; 0 = never
-	known    uint64 // how far any batch knew the log
+	raw      int64  // raw is etcd's own revision.
+	meta     int64  // meta is the etcd revision of the last write to meta, or 0.
+	cluster  uint64 // cluster is etcd's cluster ID.
+	offset   int64  // offset is the distance of the policy's revision from raw.
+	batch    int64  // batch is the policy revision of the last write to meta, or 0.
+	known    uint64 // known is the highest log index that any batch has recorded.
 	gone     []config.Word
 	accepted bool
-	live     map[config.Key]bool // documents, also invalid ones
-	logged   Logged              // as it was before etcd was asked
+	live     map[config.Key]bool // live has all stored documents, even invalid ones.
+	logged   Logged              // logged is the log's copy from before the read.
 }
 
-// locate reads the key meta, which may have been written by hand.
-func (p *position) locate(value string, modified int64) {
+// readMeta reads the key meta, which may have been written by hand.
+func (p *position) readMeta(value string, modified int64) {
 	var m mark
 	p.accepted = strings.TrimSpace(value) == accepted
 	if json.Unmarshal([]byte(value), &m) != nil {
 		m = mark{}
 	}
-	p.meta, p.ahead = modified, m.Ahead
+	p.meta, p.offset = modified, m.Ahead
 	if m.Log == p.logged.Cluster {
 		p.known = m.Known
 	}
 	if m.At > 0 {
-		p.ahead = m.At - modified
+		p.offset = m.At - modified
 	}
-	p.batch = modified + p.ahead
+	p.batch = modified + p.offset
 	for _, key := range m.Gone {
 		p.gone = append(p.gone, m.word(key))
 	}
 }
 
-// older reports whether etcd holds an older copy than the log. What the log has was in
-// etcd before this read began, so that no answer which was merely late can look like it.
+// older reports whether etcd holds an older copy than the log. The log's copy was in etcd before this
+// read began, so a response that is merely late never looks older.
 func (p *position) older() bool {
-	return p.logged.Revision > 0 && (p.raw+p.ahead < p.logged.Revision || p.batch < p.logged.Batch)
+	return p.logged.Revision > 0 && (p.raw+p.offset < p.logged.Revision || p.batch < p.logged.Batch)
 }
 
 // batchSize is how many documents are put back at once.
 const batchSize = 50
 
-// Settle ends the time of an older copy where nobody has to decide: etcd is new and holds
-// nothing, the copy says what is in force anyway, or a person has accepted it. It reports
-// whether it did.
+// Settle resolves an older copy in etcd if no person has to decide: etcd is new and empty, the copy
+// equals the policy in force, or a person has accepted it. It reports whether etcd is now current.
 func (s *Source) Settle(ctx context.Context) (bool, error) {
 	now, at, err := s.read(ctx)
 	switch {
@@ -117,15 +111,15 @@ func (s *Source) Settle(ctx context.Context) (bool, error) {
 		_, done, err := s.commit(ctx, nil, mark{note: note{Actor: "scheduler", Comment: "the older copy was accepted", Log: at.logged.Cluster}, At: at.logged.Revision + 1, Known: at.logged.Index}, at.raw, at.meta)
 		return done, err
 	case at.meta == 0 && len(at.live) == 0:
-	case !at.logged.own(now.Set()).Equal(at.logged.own(at.logged.Policy)):
+	case !at.logged.withoutOrders(now.Set()).Equal(at.logged.withoutOrders(at.logged.Policy)):
 		return false, nil
 	}
 	return s.putBack(ctx, now, at)
 }
 
-// putBack makes etcd hold the policy in force again, under the revision that the log has
-// for it. Until its last batch etcd goes on counting as an older copy, so that no half of
-// it is followed. It reports whether it did; not where somebody else has written meanwhile.
+// putBack writes the policy in force back to etcd, under the revision that the log has for it. etcd
+// counts as an older copy until the last batch, so no server follows a partial policy. It reports
+// false if somebody else wrote in the meantime.
 func (s *Source) putBack(ctx context.Context, now config.Snapshot, at position) (bool, error) {
 	edits := differences(now.Set(), at.logged.Policy)
 	raw, meta := at.raw, at.meta
@@ -155,7 +149,7 @@ func differences(from, to *config.Set) (edits []config.Edit) {
 		if old, there := from.Get(d.Key()); there && old.Equal(d) {
 			continue
 		}
-		// The log's have been encoded since they were read; they are written as read.
+		// Documents from the log were re-encoded, so they are parsed again before they are written.
 		if read, err := decode(d.Key(), d.Key().String(), config.Render(d)); err == nil {
 			d = *read
 		}
@@ -170,7 +164,7 @@ func differences(from, to *config.Set) (edits []config.Edit) {
 	return edits
 }
 
-// errOlder is what who writes is told when etcd cannot be put right.
+// errOlder is the error that a writer gets when the policy cannot be written back to etcd.
 func errOlder(prefix string) error {
 	return workload.Errorf(workload.Conflict, "etcd holds an older copy of the policy, and others write to it: nothing was changed").
 		Hint("find the program that writes below %s, then apply again", prefix)

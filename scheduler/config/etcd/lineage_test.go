@@ -15,7 +15,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// ledger stands for the log: what it has taken of a source.
+// ledger stands in for the log, and holds what it has accepted from a source.
 type ledger struct {
 	mu sync.Mutex
 	at etcd.Logged
@@ -96,21 +96,21 @@ func TestAChangeAfterARestoreComesIntoForce(t *testing.T) {
 	}
 	watch := s.Watch(soon(t), at)
 	next(t, watch, func(s config.Snapshot) bool { return s.Regressed })
-	rev := apply(t, s, at, tenant("c", 1)) // as it was planned: against the policy in force
+	rev := apply(t, s, at, tenant("c", 1)) // It was planned against the policy in force.
 	snap := next(t, watch, func(s config.Snapshot) bool { return !s.Regressed && s.Revision >= rev })
 	if rev <= at || len(snap.Documents) != 3 || !guarantee("a", 2)(snap) || !guarantee("b", 1)(snap) || !guarantee("c", 1)(snap) {
 		t.Errorf("revision %d after %d: %+v", rev, at, snap.Documents)
 	}
 	l.take(t, snap)
-	// From there on it is an etcd as any other, also to who opens it anew.
+	// From then on etcd behaves normally, also for a newly opened source.
 	if next := apply(t, s, rev, tenant("c", 2)); next != rev+1 {
 		t.Errorf("revision %d follows %d", next, rev)
 	}
 	l.take(t, load(t, s))
 }
 
-// Where others have written to the copy since, or its revisions were bumped as etcd's
-// guide recommends, its revision tells nothing: the last batch does.
+// If others have written to the copy, or its revisions were bumped as etcd's guide recommends, only
+// the last batch reveals that it is older.
 func TestAnOlderCopyWithHigherRevisionsIsKnown(t *testing.T) {
 	l, s, endpoint := restored(t, tenant("a", 2))
 	for i := range 20 {
@@ -143,7 +143,7 @@ func TestAnOlderCopyCanBeAccepted(t *testing.T) {
 	}
 }
 
-// A copy that says what is in force anyway needs nobody.
+// A copy that equals the policy in force needs no person's decision.
 func TestACopyThatIsEqualSettlesItself(t *testing.T) {
 	l, s, _ := restored(t, tenant("a", 2), tenant("a", 1))
 	if !load(t, s).Regressed || !settled(t, s) {
@@ -154,7 +154,7 @@ func TestACopyThatIsEqualSettlesItself(t *testing.T) {
 	}
 }
 
-// A policy of many documents is put back in parts, of which none is followed alone.
+// A large policy is written back in batches, and no server follows a partial one.
 func TestManyDocumentsArePutBackTogether(t *testing.T) {
 	l, s, _ := restored(t, tenant("a", 2))
 	docs := config.NewSet()
@@ -218,8 +218,7 @@ func (l late) Get(ctx context.Context, key string, opts ...clientv3.OpOption) (*
 	return r, err
 }
 
-// Of reads that overlap an older answer may come last. It is old news, and etcd has not
-// gone back in time.
+// When reads overlap, an older response may arrive last. That does not mean that etcd was restored.
 func TestALateAnswerIsOldNews(t *testing.T) {
 	l := new(ledger)
 	s, err := etcd.Dial(etcd.Options{Endpoints: []string{shared.Endpoint()}, Prefix: "/" + t.Name() + "/", Logged: l.logged})

@@ -17,27 +17,27 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// etcd wants its members to have been together for five seconds before it takes another.
+// etcd accepts a new member only after its members have been connected for five seconds.
 const (
-	settle      = 30 * time.Second
-	joinTimeout = 10 * time.Second // of each call
+	settleTimeout = 30 * time.Second
+	joinTimeout   = 10 * time.Second // It applies to each call.
 	// dismissTimeout is below the time for which the command line waits.
 	dismissTimeout = 7 * time.Second
 )
 
-// Seat is the place of one machine in an etcd.
+// Seat describes one machine's membership in an etcd cluster.
 type Seat struct {
-	Name, Peer string // Peer is the URL by which the other members reach it
-	Blank      bool   // the machine has no data of its member
+	Name, Peer string // Peer is the URL by which the other members reach it.
+	Blank      bool   // Blank is true if the machine has no etcd data.
 }
 
 // ErrNoMajority marks the error of an etcd that does not answer, or cannot change its members.
 var ErrNoMajority = errors.New("no majority of its members answers")
 
-// Join gives a machine its seat in an etcd that runs, and tells the whole cluster in the form that
-// ETCD_INITIAL_CLUSTER has. A member that is in, with its data and at its address, stays so. Any
-// other member of that name goes first. fresh says that the member has to start without data. From
-// then on the others count its vote: it has to be started soon.
+// Join adds a machine to a running etcd, and returns all members in the form of ETCD_INITIAL_CLUSTER.
+// A member that still has its data and address is left alone. Any other member of that name is removed
+// first. If fresh is true, the member must start without data. Its vote counts at once, so it must
+// start soon.
 func Join(ctx context.Context, endpoints []string, conf *tls.Config, seat Seat) (cluster string, fresh bool, err error) {
 	at, name, peer := strings.Join(endpoints, ", "), seat.Name, seat.Peer
 	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints, TLS: conf, DialTimeout: joinTimeout, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{keepHandshake}})
@@ -46,18 +46,18 @@ func Join(ctx context.Context, endpoints []string, conf *tls.Config, seat Seat) 
 	}
 	defer client.Close()
 	ask := func(f func(context.Context) error) error {
-		for end := time.Now().Add(settle); ; time.Sleep(time.Second) {
+		for end := time.Now().Add(settleTimeout); ; time.Sleep(time.Second) {
 			call, cancel := context.WithTimeout(ctx, joinTimeout)
 			err := f(call)
 			cancel()
-			if !soonWhole(err) || time.Now().After(end) {
+			if !isStillStarting(err) || time.Now().After(end) {
 				return err
 			}
 		}
 	}
 	var members []*etcdserverpb.Member
 	if err := ask(func(ctx context.Context) error {
-		if _, err := client.Get(ctx, DefaultPrefix+metaKey); err != nil { // older versions list members without a majority
+		if _, err := client.Get(ctx, DefaultPrefix+metaKey); err != nil { // Older versions list members even without a quorum.
 			return err
 		}
 		r, err := client.MemberList(ctx)
@@ -100,7 +100,7 @@ func Join(ctx context.Context, endpoints []string, conf *tls.Config, seat Seat) 
 	var parts []string
 	for _, m := range members {
 		for _, url := range m.PeerURLs {
-			if url == peer { // it has no name before it starts
+			if url == peer { // A member has no name until it starts.
 				parts = append(parts, name+"="+url)
 			} else {
 				parts = append(parts, m.Name+"="+url)
@@ -111,13 +111,13 @@ func Join(ctx context.Context, endpoints []string, conf *tls.Config, seat Seat) 
 	return strings.Join(parts, ","), fresh, nil
 }
 
-// soonWhole reports whether etcd refuses another member only because one has just started.
-func soonWhole(err error) bool {
+// isStillStarting reports whether etcd refuses another member only because one has just started.
+func isStillStarting(err error) bool {
 	err = rpctypes.Error(err)
 	return errors.Is(err, rpctypes.ErrUnhealthy) || errors.Is(err, rpctypes.ErrMemberNotEnoughStarted)
 }
 
-// Dismiss takes the member of a name out of etcd, where there is one.
+// Dismiss removes the named member from etcd, if it exists.
 func (s *Source) Dismiss(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, dismissTimeout)
 	defer cancel()
@@ -135,7 +135,7 @@ func (s *Source) Dismiss(ctx context.Context, name string) error {
 			return nil
 		}
 		pause(ctx, time.Second/2)
-		if ctx.Err() != nil { // the member that goes may have answered, or led
+		if ctx.Err() != nil { // The removed member may have been the endpoint or the leader.
 			return s.failure("remove member "+name, err)
 		}
 	}

@@ -5,17 +5,17 @@ import (
 	"sync"
 )
 
-// Member is one etcd, as it tells of itself.
+// Member is the status that one etcd member reports.
 type Member struct {
 	Endpoint string
-	Version  string // empty: it does not answer
+	Version  string // Version is empty if the member does not answer.
 	Leads    bool
-	Trouble  string // why it does not answer, or what is wrong with it; empty: nothing
-	Bytes    int64  // of its database
+	Trouble  string // Trouble says why it does not answer or what is wrong, if anything.
+	Bytes    int64  // Bytes is the size of its database.
 }
 
-// Members asks each endpoint by itself: one of three that is gone nobody notices otherwise,
-// until the second goes.
+// Members queries each endpoint separately. Otherwise the loss of one member in three would go
+// unnoticed until a second one fails.
 func (s *Source) Members(ctx context.Context) []Member {
 	ctx, cancel := s.call(ctx)
 	defer cancel()

@@ -9,11 +9,13 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 )
 
-// passing reports a document that only passes through etcd, as the log is its home.
-func (l Logged) passing(key config.Key) bool { return l.HoldsOrders && key.Kind == config.KindOverride }
+// passesThrough reports whether a document only passes through etcd, because the log stores it.
+func (l Logged) passesThrough(key config.Key) bool {
+	return l.HoldsOrders && key.Kind == config.KindOverride
+}
 
-// own leaves out the documents that only pass through etcd.
-func (l Logged) own(policy *config.Set) *config.Set {
+// withoutOrders leaves out the documents that only pass through etcd.
+func (l Logged) withoutOrders(policy *config.Set) *config.Set {
 	if l.HoldsOrders {
 		return policy.Without(config.KindOverride)
 	}
@@ -26,7 +28,7 @@ func (p parsed) posted(name, cluster string) config.PostedOrder {
 	if p.good != nil {
 		o.Override = p.good.Override
 	}
-	// The release b4e9d63 signed no text, and dated no note by the log.
+	// Release b4e9d63 wrote notes without a checksum of the text and without a log index.
 	if n := noteOf(p.text); p.word != nil || n.Sum == "" {
 		o.Actor, o.Comment, o.At, o.Seen = n.Actor, n.Comment, n.At, n.indexIn(cluster)
 	}

@@ -90,7 +90,7 @@ func (s *Source) read(ctx context.Context) (config.Snapshot, position, error) {
 	for _, kv := range resp.Kvs {
 		name := strings.TrimPrefix(string(kv.Key), s.prefix)
 		if name == metaKey {
-			at.locate(string(kv.Value), kv.ModRevision)
+			at.readMeta(string(kv.Value), kv.ModRevision)
 			continue
 		}
 		key, err := config.ParseKey(name)
@@ -116,7 +116,7 @@ func (s *Source) read(ctx context.Context) (config.Snapshot, position, error) {
 		snap.Invalid = append(snap.Invalid, p.issues...)
 	}
 	for i, o := range snap.Orders {
-		snap.Orders[i].Revision = o.Stamp + at.ahead
+		snap.Orders[i].Revision = o.Stamp + at.offset
 	}
 	for key := range s.parsed {
 		if !at.live[key] {
@@ -130,7 +130,7 @@ func (s *Source) read(ctx context.Context) (config.Snapshot, position, error) {
 	}
 	slices.SortFunc(snap.Documents, func(a, b config.Document) int { return a.Key().Compare(b.Key()) })
 	snap.Invalid = append(snap.Invalid, config.Validate(snap.Set())...)
-	snap.Revision, snap.Batch, snap.Index, snap.Regressed = at.raw+at.ahead, at.batch, at.known, at.older()
+	snap.Revision, snap.Batch, snap.Index, snap.Regressed = at.raw+at.offset, at.batch, at.known, at.older()
 	return snap, at, nil
 }
 

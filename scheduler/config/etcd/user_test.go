@@ -32,7 +32,7 @@ func TestEndpointsAgreeOnTLS(t *testing.T) {
 	pair := certificate(t)
 	for name, c := range map[string]struct {
 		o     etcd.Options
-		wrong string // what the refusal says; "" = taken
+		wrong string // It is the text of the refusal, or "" if the options are valid.
 	}{
 		"all with TLS":               {etcd.Options{Endpoints: []string{"https://a:1", "https://b:1"}, Username: "u", Password: "p"}, ""},
 		"none with TLS":              {etcd.Options{Endpoints: []string{"http://a:1", "http://b:1"}}, ""},
@@ -58,7 +58,7 @@ func TestEndpointsAgreeOnTLS(t *testing.T) {
 	}
 }
 
-// certificate makes one for this machine that vouches for itself, as NAME.pem and NAME.key.
+// certificate writes a self-signed certificate for this machine as NAME.pem and NAME.key.
 func certificate(t *testing.T) string {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -145,7 +145,7 @@ func TestAFailedHandshakeIsNamed(t *testing.T) {
 func (x *external) as(user, password string) *etcd.Source {
 	x.t.Helper()
 	s, err := etcd.Dial(etcd.Options{Endpoints: []string{x.members[0].client}, CACert: x.pair + ".pem", Username: user, Password: password,
-		Timeout: 20 * time.Second, // a password takes etcd long to check where the race detector looks on
+		Timeout: 20 * time.Second, // Checking a password is slow under the race detector.
 		Probe:   200 * time.Millisecond})
 	if err != nil {
 		x.t.Fatal(err)
@@ -154,8 +154,8 @@ func (x *external) as(user, password string) *etcd.Source {
 	return s
 }
 
-// A token that has expired is replaced within the call that finds it so. And a source is
-// made while etcd is down, and works as soon as that is back.
+// An expired token is replaced within the same call. A source can be created while etcd is down, and
+// works as soon as etcd is back.
 func TestUserOutlivesItsToken(t *testing.T) {
 	t.Parallel()
 	for name, program := range builds(t) {
@@ -166,7 +166,7 @@ func TestUserOutlivesItsToken(t *testing.T) {
 			if err := write(s, 1); err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(3500 * time.Millisecond) // nobody uses the token, and etcd looks once a second
+			time.Sleep(3500 * time.Millisecond) // The token stays unused, and etcd checks expiry once a second.
 			if err := write(s, 2); err != nil {
 				t.Errorf("after the token has expired: %v", err)
 			}
@@ -185,7 +185,7 @@ func TestUserOutlivesItsToken(t *testing.T) {
 	}
 }
 
-// What etcd refuses is told as that, with what to do, and not as a silence.
+// A refusal by etcd is reported as such, with a next step, and not as a timeout.
 func TestRefusalsAreNamed(t *testing.T) {
 	t.Parallel()
 	x, _ := guarded(t, "")

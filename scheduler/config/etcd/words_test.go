@@ -9,8 +9,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// A document tells who gave it. One that was edited by hand below the note of another is
-// not laid to them, and what a batch deleted has its word as well.
+// A document records its author. A manual edit below another person's note is not attributed to that
+// person. Deletions by a batch have an author too.
 func TestWordsOnDocuments(t *testing.T) {
 	e, err := etcd.Embed(t.TempDir(), etcd.EmbedOptions{Volatile: true})
 	if err != nil {

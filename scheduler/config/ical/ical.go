@@ -21,10 +21,10 @@ import (
 )
 
 const (
-	// most is how many entries a list of days holds.
-	most = 1000
-	// mostSteps bounds the walk through the repetitions of all events.
-	mostSteps = 200_000
+	// maxEntries is the maximum length of a list of days.
+	maxEntries = 1000
+	// maxSteps bounds the walk through the repetitions of all events.
+	maxSteps = 200_000
 )
 
 // Entry is a day, a range of days, or a day with hours, and the event that it comes from.
@@ -60,7 +60,7 @@ func Days(data []byte, zone *time.Location, first, last config.Date) ([]Entry, e
 type reader struct {
 	zone        *time.Location
 	first, last string
-	moved       map[string][]time.Time // by UID: repetitions that an event of their own replaces
+	moved       map[string][]time.Time // For each UID, it lists the occurrences that a separate event replaces.
 	steps       int
 	out         []Entry
 }
@@ -138,7 +138,7 @@ func (r *reader) event(e *ics.VEvent) error {
 		if skips[t.Unix()] {
 			continue
 		}
-		skips[t.Unix()] = true // the rule repeats the first
+		skips[t.Unix()] = true // The rule repeats the first occurrence.
 		if err := r.add(t, t.Add(length), whole, text(e, ics.ComponentPropertySummary)); err != nil {
 			return err
 		}
@@ -167,7 +167,7 @@ func (r *reader) length(e *ics.VEvent, start time.Time, whole bool) (length time
 			length += time.Duration(n) * unit
 		}
 	}
-	if whole && length == 0 { // some publishers end a day on itself
+	if whole && length == 0 { // Some publishers give a whole day the same start and end.
 		length = 24 * time.Hour
 	}
 	if length <= 0 {
@@ -205,8 +205,8 @@ func (r *reader) repetitions(e *ics.VEvent, start time.Time) ([]time.Time, error
 				break
 			}
 			out = append(out, t)
-			if r.steps > mostSteps {
-				return nil, fmt.Errorf("the events repeat more than %d times", mostSteps)
+			if r.steps > maxSteps {
+				return nil, fmt.Errorf("the events repeat more than %d times", maxSteps)
 			}
 		}
 	}
@@ -215,8 +215,8 @@ func (r *reader) repetitions(e *ics.VEvent, start time.Time) ([]time.Time, error
 
 // add enters one occurrence. Its hours are rounded outwards to the minute.
 func (r *reader) add(from, until time.Time, whole bool, summary string) error {
-	if !whole { // as the site's clocks show them
-		from, until = clock(from.In(r.zone)).Truncate(time.Minute), clock(until.In(r.zone).Add(time.Minute-1)).Truncate(time.Minute)
+	if !whole { // Convert to the site's wall clock.
+		from, until = wallClock(from.In(r.zone)).Truncate(time.Minute), wallClock(until.In(r.zone).Add(time.Minute-1)).Truncate(time.Minute)
 	}
 	day := func(t time.Time) string { return t.Format(time.DateOnly) }
 	if day(until.Add(-1)) < r.first || day(from) > r.last {
@@ -241,14 +241,14 @@ func (r *reader) add(from, until time.Time, whole bool, summary string) error {
 			return err
 		}
 		r.out, from = append(r.out, Entry{parsed, summary}), next
-		if len(r.out) > most {
-			return fmt.Errorf("the file has more than %d entries in these days: ask for fewer", most)
+		if len(r.out) > maxEntries {
+			return fmt.Errorf("the file has more than %d entries in these days: ask for fewer", maxEntries)
 		}
 	}
 	return nil
 }
 
-func clock(t time.Time) time.Time {
+func wallClock(t time.Time) time.Time {
 	_, offset := t.Zone()
 	return t.UTC().Add(time.Duration(offset) * time.Second)
 }

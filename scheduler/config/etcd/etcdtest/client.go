@@ -8,13 +8,13 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// Way carries a message between a client and the store: it returns when the message has
-// arrived, or an error where ctx ended first. Text tells messages apart.
+// Way carries a message between a client and the store. It returns once the message has arrived, or
+// with an error if ctx ends first. The text identifies the message.
 type Way func(ctx context.Context, text string) error
 
-// Source is the product's own source over a way to the store.
+// Source returns a real etcd.Source that reaches the store through way.
 func (s *Store) Source(way Way, o etcd.Options) *etcd.Source {
-	c := &client{store: s, way: way, asked: make(chan struct{})}
+	c := &client{store: s, way: way, progressRequested: make(chan struct{})}
 	client := clientv3.NewCtxClient(context.Background())
 	client.KV, client.Watcher = c, c
 	return etcd.New(client, o)
@@ -26,8 +26,8 @@ type client struct {
 	store *Store
 	way   Way
 
-	mu    sync.Mutex
-	asked chan struct{} // closed when somebody wants to know how far the watches are
+	mu                sync.Mutex
+	progressRequested chan struct{} // It is closed when a caller requests the progress of the watches.
 }
 
 var (
@@ -56,7 +56,7 @@ func (c *client) Get(ctx context.Context, key string, opts ...clientv3.OpOption)
 
 func (c *client) Txn(ctx context.Context) clientv3.Txn { return &txn{c: c, ctx: ctx} }
 
-// txn is a transaction that compares revisions of change alone.
+// txn is a transaction that compares only modification revisions.
 type txn struct {
 	clientv3.Txn
 	c    *client
@@ -68,20 +68,20 @@ type txn struct {
 func (t *txn) If(cs ...clientv3.Cmp) clientv3.Txn   { t.ifs = cs; return t }
 func (t *txn) Then(ops ...clientv3.Op) clientv3.Txn { t.then = ops; return t }
 
-// Commit is made when the request arrives, which may be after the caller has given up,
-// unless etcd was restored since: connections end with it.
+// Commit takes effect when the request arrives, even after the caller has given up. The exception is a
+// restore of etcd in between, which ends all connections.
 func (t *txn) Commit() (*clientv3.TxnResponse, error) {
 	type answer struct {
 		r   *clientv3.TxnResponse
 		err error
 	}
 	got := make(chan answer, 1)
-	before := t.c.store.member()
+	before := t.c.store.clusterID()
 	go func() {
 		ctx := context.WithoutCancel(t.ctx)
 		err := t.c.way(ctx, "commit")
 		var r *clientv3.TxnResponse
-		if err == nil && t.ctx.Err() != nil && t.c.store.member() != before {
+		if err == nil && t.ctx.Err() != nil && t.c.store.clusterID() != before {
 			err = t.ctx.Err()
 		}
 		if err == nil {
@@ -100,17 +100,16 @@ func (t *txn) Commit() (*clientv3.TxnResponse, error) {
 	}
 }
 
-// RequestProgress has every watch say how far it is.
+// RequestProgress makes every watch report its current revision.
 func (c *client) RequestProgress(context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	close(c.asked)
-	c.asked = make(chan struct{})
+	close(c.progressRequested)
+	c.progressRequested = make(chan struct{})
 	return nil
 }
 
-// Watch says how far the store is before it brings the changes of the past, as etcd does
-// before 3.4.25.
+// Watch reports the store's revision before it delivers past events, as etcd does before 3.4.25.
 func (c *client) Watch(ctx context.Context, key string, opts ...clientv3.OpOption) clientv3.WatchChan {
 	op := clientv3.OpGet(key, opts...)
 	out := make(chan clientv3.WatchResponse)
@@ -124,10 +123,10 @@ func (c *client) Watch(ctx context.Context, key string, opts ...clientv3.OpOptio
 			return
 		case out <- early:
 		}
-		told := false // how far it is, since it last said something
+		told := false // It is true if progress was reported after the last event.
 		for next := op.Rev(); ; {
 			c.mu.Lock()
-			asked := c.asked
+			asked := c.progressRequested
 			c.mu.Unlock()
 			s := c.store
 			s.mu.Lock()

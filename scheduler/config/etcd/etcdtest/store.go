@@ -1,7 +1,6 @@
-// Package etcdtest is an etcd in memory, for simulations: revisions, transactions and
-// watches as etcd's client knows them, over connections that a test delays and cuts, and
-// copies of the past from which it can be restored. It has no process, no port and no
-// clock, so that it also runs in virtual time.
+// Package etcdtest is an in-memory etcd for simulations. It offers revisions, transactions, watches
+// and restores, over connections that a test can delay and cut. It has no process, port or clock, so
+// it also runs in virtual time.
 package etcdtest
 
 import (
@@ -17,38 +16,38 @@ import (
 // Store is what all members of an etcd have agreed on.
 type Store struct {
 	mu       sync.Mutex
-	cluster  uint64 // another one after a restore
+	cluster  uint64 // The cluster ID changes with each restore.
 	revision int64
-	events   []*clientv3.Event // of all keys, the oldest first
-	changed  chan struct{}     // closed at the next change
+	events   []*clientv3.Event // The events of all keys are kept, oldest first.
+	changed  chan struct{}     // It is closed at the next change.
 	refusal  error
 }
 
-// New makes an empty one.
+// New returns an empty store.
 func New() *Store { return &Store{cluster: 1, revision: 1, changed: make(chan struct{})} }
 
-// Revision is that of the newest change.
+// Revision returns the revision of the newest change.
 func (s *Store) Revision() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.revision
 }
 
-func (s *Store) member() uint64 {
+func (s *Store) clusterID() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.cluster
 }
 
-// Refuse answers every write with an error; nil: none.
+// Refuse makes every write fail with err. A nil error allows writes again.
 func (s *Store) Refuse(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.refusal = err
 }
 
-// Restore takes the store back to a revision, as from a copy that was made then. Its next
-// revisions begin there, or as much later as its operator asked for.
+// Restore resets the store to a revision, as if from a snapshot taken then. New revisions continue
+// from there, plus bump.
 func (s *Store) Restore(revision, bump int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,7 +80,7 @@ func (s *Store) header() *etcdserverpb.ResponseHeader {
 	return &etcdserverpb.ResponseHeader{ClusterId: s.cluster, Revision: s.revision}
 }
 
-// write makes operations under one revision; none where they change nothing.
+// write applies the operations under one new revision, unless they change nothing.
 func (s *Store) write(ops []clientv3.Op) {
 	next, before := s.revision+1, len(s.events)
 	for _, op := range ops {
@@ -103,7 +102,7 @@ func (s *Store) write(ops []clientv3.Op) {
 	}
 }
 
-// commit makes operations if the keys compared were all changed before some revision.
+// commit applies the operations if all comparisons hold.
 func (s *Store) commit(ifs []clientv3.Cmp, then []clientv3.Op) (*clientv3.TxnResponse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -119,7 +118,7 @@ func (s *Store) commit(ifs []clientv3.Cmp, then []clientv3.Op) (*clientv3.TxnRes
 		}
 		kvs := s.at(c.Key, c.RangeEnd, s.revision)
 		if len(kvs) == 0 {
-			kvs = []*mvccpb.KeyValue{{}} // as etcd does
+			kvs = []*mvccpb.KeyValue{{}} // Like etcd, treat a missing key as revision 0.
 		}
 		for _, kv := range kvs {
 			switch c.Result {
@@ -158,7 +157,7 @@ func (s *Store) at(key, end []byte, revision int64) []*mvccpb.KeyValue {
 	}
 	live := out[:0]
 	for _, kv := range out {
-		if kv.Version > 0 { // a deletion has none
+		if kv.Version > 0 { // A deletion has no version.
 			live = append(live, kv)
 		}
 	}
