@@ -17,7 +17,7 @@ $(BIN)/staticcheck: test/tools/checks/go.sum
 	@$(GO) build -C test/tools/checks -o $@ honnef.co/go/tools/cmd/staticcheck
 
 .DEFAULT_GOAL = run
-.PHONY: generators run build packages try-packages try-clients test test-all race test-gpu test-vm faults soak properties fuzz mutants deps bench bench-hall bench-page bench-scale bench-slurm bench-decide replay measurements web screenshots reference generate lint
+.PHONY: generators run build packages try-packages try-clients test test-all race test-gpu test-vm faults soak properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots reference generate lint
 
 ## run: build and start a small cluster in this terminal (needs Go alone)
 run: build
@@ -151,10 +151,6 @@ bench-hall: build
 try-clients: build
 	@$(GO) run ./test/tools/clients $(ARGS)
 
-## bench-page: what a tab over 100,000 devices is sent, how it scrolls and what memory it takes (needs chromium; ARGS="-page-devices 10000" for fewer)
-bench-page: build
-	@$(PRIVATE) TMPDIR=/tmp $(GO) run ./test/bench -sluice ./sluice -only page $(ARGS)
-
 ## bench-scale: a million devices, 10,000 agents and the first page, on all processors (needs chromium and 6 GB; ROWS=solver,file,memory,whole,agents,page for some)
 bench-scale: build
 	@$(PRIVATE) TMPDIR=/tmp $(GO) run ./test/bench -sluice ./sluice -only scale $(if $(ROWS),-rows $(ROWS)) $(ARGS)
@@ -165,18 +161,6 @@ bench-slurm: build
 	  if [ -z "$(NO_DEPS)" ] && command -v apt-get >/dev/null && [ "$$(id -u)" = 0 ]; then \
 	    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends slurmctld slurmd slurm-client munge >/dev/null || true; fi; fi
 	@$(PRIVATE) $(GO) run ./test/bench -sluice ./sluice -only slurm $(ARGS)
-
-## bench-decide: the figures of the decision, one `name value unit` line each, a
-## few minutes; FULL=1 is the campaign of hours
-bench-decide: export GOMAXPROCS = 1
-bench-decide:
-	@if ! command -v clp >/dev/null || ! command -v cbc >/dev/null; then \
-	  if [ -z "$(NO_DEPS)" ] && command -v apt-get >/dev/null && [ "$$(id -u)" = 0 ]; then \
-	    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends coinor-clp coinor-cbc >/dev/null || true; fi; fi
-	@$(PRIVATE) set -o pipefail; \
-	$(GO) test ./scheduler/decide/lp -count=1 -timeout 0 -run '^TestAgreesWithClp$$' -v -args -instances $(if $(FULL),1500,1000) | sed -n 's/.* figure //p;s/.*SKIP.*/# clp comparison skipped: not installed/p;/^--- FAIL/p' && \
-	$(GO) test ./scheduler/decide/solve -count=1 -timeout 0 -run '^TestTinyFleetsEqualBruteForce$$' -v -args -tiny 10000 | sed -n 's/.* figure //p;/^--- FAIL/p' && \
-	$(GO) run ./test/bench/decide $(if $(FULL),-full) $(if $(ONLY),-only $(ONLY))
 
 ## replay: the worth of looking ahead, on the recorded series in SLUICE_DATA (ROWS=quota,peak for some rows; ROWS=year times 10,000 devices; ARGS="-seeds 2" for a trial)
 replay:

@@ -270,3 +270,17 @@ func metric(r ready, name string) (float64, error) {
 	}
 	return 0, fmt.Errorf("/metrics (%s) has no %s", resp.Status, name)
 }
+
+// firstCommand reads the time that a job of `date +%s%N` has printed.
+func firstCommand(ctx context.Context, op sluicev1.OperatorClient, id string) (time.Time, error) {
+	log, err := op.JobLogs(ctx, &sluicev1.JobLogsRequest{Id: id})
+	if err != nil {
+		return time.Time{}, err
+	}
+	said, err := log.Recv()
+	if err != nil {
+		return time.Time{}, fmt.Errorf("its log: %w", err)
+	}
+	at, err := strconv.ParseInt(strings.TrimSpace(string(said.Data)), 10, 64)
+	return time.Unix(0, at), err
+}

@@ -61,8 +61,8 @@ type rig struct {
 	nodes, devices int // devices of each node
 }
 
-// newRig starts a server with the fleet's policy and more of it.
-func newRig(ctx context.Context, more string) (r *rig, err error) {
+// newRig starts a server with the fleet's policy.
+func newRig(ctx context.Context) (r *rig, err error) {
 	dir, err := os.MkdirTemp("", "sluice-fleet-")
 	if err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func newRig(ctx context.Context, more string) (r *rig, err error) {
 	running, stop := context.WithCancel(ctx)
 	r.stop = stop
 	go func() { r.ran <- r.server.Run(running) }()
-	docs, err := config.Parse("fleet.yaml", []byte(fleetPolicy+more))
+	docs, err := config.Parse("fleet.yaml", []byte(fleetPolicy))
 	if err != nil {
 		return r, err
 	}
@@ -129,7 +129,7 @@ func (r *rig) connect(ctx context.Context, what string) (row, error) {
 func fleet() (out []row, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Minute)
 	defer cancel()
-	r, err := newRig(ctx, "")
+	r, err := newRig(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -32,15 +32,13 @@ func main() {
 		return
 	}
 	sluice := flag.String("sluice", "./sluice", "the program to measure")
-	only := flag.String("only", "cluster", "the part to measure: cluster, fleet, page, submit, hall, slurm or scale")
+	only := flag.String("only", "cluster", "the part to measure: cluster, fleet, hall, slurm or scale")
 	jobs := flag.Int("jobs", 20, "jobs to submit, at least 20 for a 99th percentile worth the name")
 	flag.Parse()
 	run, ok := map[string]func() ([]row, error){
 		"cluster": func() ([]row, error) { return cluster(*sluice, *jobs) },
 		"fleet":   fleet,
-		"page":    page,
 		"scale":   func() ([]row, error) { return scale(*sluice) },
-		"submit":  func() ([]row, error) { return submissions(*sluice) },
 		"hall":    func() ([]row, error) { return hall(*sluice) },
 		"slurm":   func() ([]row, error) { return besideSlurm(*sluice) },
 	}[*only]

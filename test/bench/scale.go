@@ -171,7 +171,7 @@ func fromFile(sluice string, devices, jobs int) (out []row, err error) {
 func steadyAgents() (out []row, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
 	defer cancel()
-	r, err := newRig(ctx, "")
+	r, err := newRig(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -190,7 +190,7 @@ func steadyAgents() (out []row, err error) {
 func firstPage() (out []row, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
 	defer cancel()
-	r, err := newRig(ctx, "")
+	r, err := newRig(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -202,7 +202,7 @@ func firstPage() (out []row, err error) {
 	if _, err := r.connect(ctx, ""); err != nil {
 		return nil, err
 	}
-	if _, err := r.work(ctx); err != nil {
+	if err := r.work(ctx); err != nil {
 		return nil, err
 	}
 	idle, err := r.steady(ctx, 12*time.Second)
