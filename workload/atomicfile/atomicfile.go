@@ -2,7 +2,7 @@
 package atomicfile
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
@@ -23,6 +23,14 @@ type Options struct {
 
 // Write writes data to a temporary file and renames it to path. It removes that file on failure.
 func Write(path string, data []byte, o Options) error {
+	return Fill(path, o, func(f *os.File) error {
+		_, err := f.Write(data)
+		return err
+	})
+}
+
+// Fill is like Write, but fill writes the content. If fill fails, path keeps its old content.
+func Fill(path string, o Options, fill func(*os.File) error) error {
 	temp, flag := o.Temp, os.O_TRUNC
 	if temp == "" {
 		temp = filepath.Join(filepath.Dir(path), fmt.Sprintf(".%s-%d", filepath.Base(path), rand.Uint64()))
@@ -32,11 +40,11 @@ func Write(path string, data []byte, o Options) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(data)
+	err = fill(f)
 	if err == nil && o.Sync {
 		err = f.Sync()
 	}
-	if err = errors.Join(err, f.Close()); err == nil {
+	if err = cmp.Or(err, f.Close()); err == nil {
 		err = os.Rename(temp, path)
 	}
 	if err != nil {

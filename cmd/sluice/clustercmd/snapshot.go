@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -23,6 +22,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler"
 	"github.com/sluice-project/sluice/scheduler/backup"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/atomicfile"
 	"github.com/sluice-project/sluice/workload/display"
 )
 
@@ -66,27 +66,14 @@ func snapshotSaveCommand(a *command.App) *cobra.Command {
 
 // snapshotSave writes to a temporary file and renames it. The name thus never holds half a backup,
 // and a failure never destroys an older one.
-func snapshotSave(file string, write func(*os.File) error) (err error) {
-	temp, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+".*")
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, os.Remove(temp.Name()))
+func snapshotSave(file string, write func(*os.File) error) error {
+	return atomicfile.Fill(file, atomicfile.Options{Mode: 0o600, Sync: true}, func(temp *os.File) error {
+		if err := write(temp); err != nil {
+			return err
 		}
-	}()
-	defer temp.Close()
-	if err := write(temp); err != nil {
+		_, err := backup.Open(temp.Name()) // The backup is verified before anybody relies on it.
 		return err
-	}
-	if err := temp.Sync(); err != nil {
-		return err
-	}
-	if _, err := backup.Open(temp.Name()); err != nil { // The backup is verified before anybody relies on it.
-		return err
-	}
-	return os.Rename(temp.Name(), file)
+	})
 }
 
 func fetchSnapshot(ctx context.Context, a *command.App, temp *os.File, whole bool) error {

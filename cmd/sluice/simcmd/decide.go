@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
 // DecideCommand asks the decision from files, without a cluster.
@@ -76,34 +76,26 @@ func readDecision[T any](a *command.App, file string, read func(io.Reader) (T, e
 // writeTo gives fill a buffered file, or standard output for "-". A file
 // appears under its name only when it is complete.
 func writeTo(a *command.App, file string, fill func(io.Writer) error) error {
-	if file == "-" {
-		w := bufio.NewWriter(a.Out)
+	buffered := func(to io.Writer) error {
+		w := bufio.NewWriter(to)
 		if err := fill(w); err != nil {
 			return err
 		}
 		return w.Flush()
 	}
-	f, err := os.CreateTemp(filepath.Dir(file), ".sluice-*")
+	if file == "-" {
+		return buffered(a.Out)
+	}
+	prefix := "" // An error about creating the file names its path already.
+	err := atomicfile.Fill(file, atomicfile.Options{Mode: 0o600}, func(f *os.File) error {
+		prefix = file + ": "
+		if err := buffered(f); err != nil {
+			return err
+		}
+		return f.Chmod(0o644)
+	})
 	if err != nil {
-		return &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "%w", err)}
-	}
-	defer os.Remove(f.Name())
-	w := bufio.NewWriter(f)
-	err = fill(w)
-	if err == nil {
-		err = w.Flush()
-	}
-	if err == nil {
-		err = f.Chmod(0o644)
-	}
-	if closed := f.Close(); err == nil {
-		err = closed
-	}
-	if err == nil {
-		err = os.Rename(f.Name(), file)
-	}
-	if err != nil {
-		return &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "%s: %w", file, err)}
+		return &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "%s%w", prefix, err)}
 	}
 	return nil
 }
