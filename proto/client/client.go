@@ -1,6 +1,6 @@
-// Package client lets programs in Go use a Sluice cluster: it finds a server that
-// answers, shows the token, and tells errors as the cluster means them. Sluice's own
-// command line calls the servers through it.
+// Package client lets Go programs use a Sluice cluster. It finds a server that answers, sends the
+// token, and returns the cluster's errors with their kinds. Sluice's own command line calls the
+// servers through it.
 //
 //	c, err := client.Dial(client.FromEnvironment())
 //	...
@@ -34,7 +34,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The messages that most programs name.
+// These aliases name the messages that most programs need.
 type (
 	Status          = sluicev1.Status
 	Job             = sluicev1.Job
@@ -49,17 +49,17 @@ const (
 	defaultAddress = "127.0.0.1:" + defaultPort
 	defaultPort    = "7070"
 	defaultWait    = 15 * time.Second
-	maxAnswer      = 256 << 20 // a fleet of 100,000 devices is about 50 MB
+	maxAnswer      = 256 << 20 // A fleet of 100,000 devices takes about 50 MB.
 )
 
 // Config says where the servers are and who asks.
 type Config struct {
-	Addresses []string      // host:port of some of the servers; empty: 127.0.0.1:7070
-	CA        string        // file with the CA of the servers, PEM; empty: the CAs that this machine trusts
-	Token     string        // of a person or a program
-	Wait      time.Duration // for servers that are away or have no leader; 0: 15 s
-	Timeout   time.Duration // of each call that is no stream, waits included; 0: the call's context alone
-	UserAgent string        // empty: sluice-client
+	Addresses []string      // Each is a server's host:port. The default is 127.0.0.1:7070.
+	CA        string        // This PEM file holds the servers' CA. The default is the system's CAs.
+	Token     string        // Token identifies a person or a program.
+	Wait      time.Duration // Wait bounds the wait for a server or a leader. The default is 15 s.
+	Timeout   time.Duration // Timeout bounds each unary call, waits included. 0 leaves that to the context.
+	UserAgent string        // The default is sluice-client.
 
 	// CommandLine suits a program that a person waits for. A call waits for an election, but
 	// fails at once where no server can be reached. An error's text leaves out the next step,
@@ -68,14 +68,14 @@ type Config struct {
 	// Notice receives a sentence for a person when a call begins to wait; it may be nil.
 	Notice func(string)
 
-	unread error // from FromEnvironment, for Dial to return
+	envErr error // FromEnvironment sets it, and Dial returns it.
 }
 
 // Error is why a call failed.
 type Error struct {
-	Kind string `json:"kind"` // such as not_found, denied or unavailable: what programs go by
-	Text string `json:"text"` // for people
-	Next string `json:"next"` // what a person can do; may be empty
+	Kind string `json:"kind"` // Programs check Kind, such as not_found, denied or unavailable.
+	Text string `json:"text"` // Text is meant for people.
+	Next string `json:"next"` // Next says what a person can do. It may be empty.
 	err  error
 }
 
@@ -89,8 +89,8 @@ func (e *Error) Error() string {
 // Unwrap gives the status of gRPC.
 func (e *Error) Unwrap() error { return e.err }
 
-// ErrorOf reads what a call or a stream ended with. Calls of a Client give an *Error
-// themselves; the streams of its embedded service give gRPC's.
+// ErrorOf converts the error of a call or a stream. A Client's calls already return an *Error, but
+// the streams of its embedded services return gRPC's errors.
 func ErrorOf(err error) *Error {
 	if err == nil {
 		return nil
@@ -99,7 +99,7 @@ func ErrorOf(err error) *Error {
 		return e
 	}
 	var said struct{ Error *Error }
-	if json.Unmarshal(wire.ErrorJSON(err), &said) != nil || said.Error == nil { // it is what that function writes
+	if json.Unmarshal(wire.ErrorJSON(err), &said) != nil || said.Error == nil { // ErrorJSON always writes this shape.
 		return &Error{Kind: "internal", Text: err.Error(), err: err}
 	}
 	said.Error.err = err
@@ -123,12 +123,12 @@ type Client struct {
 	servers *servers
 }
 
-// Dial makes a client. It connects with the first call, so that an error is one of Config.
+// Dial returns a client. It connects at the first call, so an error here is always a fault in Config.
 func Dial(c Config) (*Client, error) {
-	if c.unread != nil {
-		return nil, c.unread
+	if c.envErr != nil {
+		return nil, c.envErr
 	}
-	trust, err := trusting(c.CA)
+	trust, err := loadTLSConfig(c.CA)
 	if err != nil {
 		return nil, err
 	}
@@ -163,8 +163,8 @@ func Dial(c Config) (*Client, error) {
 	return &Client{sluicev1.NewOperatorClient(s), sluicev1.NewClusterClient(s), s}, nil
 }
 
-// trusting reads the file of the servers' CA.
-func trusting(file string) (*tls.Config, error) {
+// loadTLSConfig returns a configuration that trusts the CA in file, or the system's CAs if file is empty.
+func loadTLSConfig(file string) (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS13}
 	if file == "" {
 		return config, nil
@@ -189,10 +189,10 @@ func (c *Client) Close() error { return c.servers.close() }
 // Try calls f with one server after the other, until f ends with anything but "cannot be
 // reached" or "not the leader". Streams need it, as they learn both only when they are read.
 func (c *Client) Try(ctx context.Context, f func(Services) error) error {
-	return c.servers.told(c.servers.each(ctx, func(conn grpc.ClientConnInterface) error { return f(servicesOf(conn)) }))
+	return c.servers.convertError(c.servers.each(ctx, func(conn grpc.ClientConnInterface) error { return f(servicesOf(conn)) }))
 }
 
-// bearer is the token on every call; never without TLS.
+// bearer sends the token with every call, and only over TLS.
 type bearer string
 
 func (b bearer) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {

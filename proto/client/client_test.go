@@ -36,12 +36,12 @@ type server struct {
 
 	mu     sync.Mutex
 	errors []error
-	ids    []string // of all submissions
+	ids    []string // It holds the request ID of every submission.
 }
 
 func serve(t *testing.T, errs ...error) *server {
 	t.Helper()
-	lender := httptest.NewTLSServer(nil) // of a certificate for loopback
+	lender := httptest.NewTLSServer(nil) // It only supplies a certificate for loopback.
 	lender.Close()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -112,8 +112,8 @@ var (
 	starting = workload.Errorf(workload.Unavailable, "this server starts")
 )
 
-// A call that a server may answer later is asked again when the server says, under one id,
-// and not beyond the patience of the caller.
+// A rate-limited call is repeated under the same ID at the time that the server names, but not
+// after the caller's deadline.
 func TestPersist(t *testing.T) {
 	later := func(wait time.Duration) error {
 		return &workload.Error{Kind: workload.Exhausted, Text: "too many calls", Wait: wait}

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// look is the pause between looks at a job that does not run.
-const look = time.Second
+// pollInterval is the pause between checks of a job that is not running.
+const pollInterval = time.Second
 
 // Submit submits a job, YAML or JSON as `sluice job submit` reads it, and returns its id.
 func (c *Client) Submit(ctx context.Context, document string) (id string, err error) {
@@ -19,8 +19,8 @@ func (c *Client) Submit(ctx context.Context, document string) (id string, err er
 	return m.GetId(), err
 }
 
-// Follow copies what a job writes, attempt after attempt, until it has ended, and returns
-// it then. A server that goes away is no end: the log goes on behind its last byte.
+// Follow copies a job's log, attempt after attempt, and returns the job once it has ended. If a
+// server goes away, the log resumes after the last byte received.
 func (c *Client) Follow(ctx context.Context, id string, log io.Writer) (*Job, error) {
 	req := &sluicev1.JobLogsRequest{Id: id, Attempt: 1, Follow: true}
 	write := func(m *sluicev1.JobLogsResponse) error {
@@ -34,27 +34,27 @@ func (c *Client) Follow(ctx context.Context, id string, log io.Writer) (*Job, er
 		if err != nil {
 			return nil, err
 		}
-		if !wrote(job, int(req.Attempt)) {
+		if !hasStarted(job, int(req.Attempt)) {
 			if int(req.Attempt) < len(job.GetAttempts()) {
-				req.Attempt++ // it ended before it began
+				req.Attempt++ // The attempt ended before it started.
 			} else if job.GetEndedMs() != 0 {
 				return job, nil
-			} else if !sleep(ctx, look) {
+			} else if !sleep(ctx, pollInterval) {
 				return job, ctx.Err()
 			}
 			continue
 		}
 		err = c.ReadLog(ctx, req, write)
-		if err == nil || workload.KindOf(err) == workload.NotFound { // with its node
+		if err == nil || workload.KindOf(err) == workload.NotFound { // NotFound means that the log is gone with its node.
 			req.Attempt, req.Offset = req.Attempt+1, 0
-		} else if !passes(err) || !sleep(ctx, max(pause, workload.WaitOf(err))) {
+		} else if !isTemporary(err) || !sleep(ctx, max(pause, workload.WaitOf(err))) {
 			return job, err
 		}
 	}
 }
 
-// wrote reports whether an attempt has begun, and so has a log.
-func wrote(job *Job, attempt int) bool {
+// hasStarted reports whether an attempt has started, and so has a log.
+func hasStarted(job *Job, attempt int) bool {
 	return attempt <= len(job.GetAttempts()) && job.GetAttempts()[attempt-1].GetStartedMs() != 0
 }
 
@@ -67,10 +67,10 @@ func (c *Client) ReadLog(ctx context.Context, req *sluicev1.JobLogsRequest, piec
 			stream, err := s.JobLogs(ctx, req)
 			for err == nil {
 				var m *sluicev1.JobLogsResponse
-				if m, err = stream.Recv(); err == nil && !m.GetEnd() { // gRPC tells the end by itself
+				if m, err = stream.Recv(); err == nil && !m.GetEnd() { // gRPC reports the end by itself.
 					if err = piece(m); err == nil {
 						req.Offset = m.GetOffset() + int64(len(m.GetData()))
-						away.heard()
+						away.reset()
 					}
 				}
 			}
@@ -79,7 +79,7 @@ func (c *Client) ReadLog(ctx context.Context, req *sluicev1.JobLogsRequest, piec
 			}
 			return err
 		})
-		if err == nil || ctx.Err() != nil || !req.GetFollow() || !away.bearable(err) {
+		if err == nil || ctx.Err() != nil || !req.GetFollow() || !away.tolerate(err) {
 			return err
 		}
 		if !sleep(ctx, pause) {

@@ -24,30 +24,30 @@ import (
 const (
 	// pause lies between rounds over the servers; an election takes a second or two.
 	pause = 200 * time.Millisecond
-	// connecting is the time that all servers share to accept a connection, without a Timeout.
-	connecting = 10 * time.Second
+	// connectTimeout is the time that all servers share to accept a connection, if no Timeout is set.
+	connectTimeout = 10 * time.Second
 )
 
 // servers chooses the server for each call, and words the error when none answers. gRPC's own
 // balancers go by connections alone, and would stay with a server that has lost its majority.
 type servers struct {
 	Config
-	conns []*grpc.ClientConn // one for each address
-	last  atomic.Int32       // the server that answered last is asked first
+	conns []*grpc.ClientConn // There is one for each address.
+	last  atomic.Int32       // The server that answered last is asked first.
 }
 
 // Invoke makes a call. The request gets an id, so that a repeat after a lost answer is not
 // carried out twice.
 func (s *servers) Invoke(ctx context.Context, method string, req, reply any, opts ...grpc.CallOption) error {
 	if m, ok := req.(proto.Message); ok {
-		req = named(m)
+		req = withRequestID(m)
 	}
 	if s.Timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, s.Timeout)
 		defer cancel()
 	}
-	return s.told(s.each(ctx, func(conn grpc.ClientConnInterface) error { return conn.Invoke(ctx, method, req, reply, opts...) }))
+	return s.convertError(s.each(ctx, func(conn grpc.ClientConnInterface) error { return conn.Invoke(ctx, method, req, reply, opts...) }))
 }
 
 // NewStream opens a stream to a server that can be reached.
@@ -56,11 +56,11 @@ func (s *servers) NewStream(ctx context.Context, desc *grpc.StreamDesc, method s
 		stream, err = conn.NewStream(ctx, desc, method, opts...)
 		return err
 	})
-	return stream, s.told(err)
+	return stream, s.convertError(err)
 }
 
-// named returns a request with an id, where it may have one and has none.
-func named(m proto.Message) proto.Message {
+// withRequestID returns the request with a new ID, if it has that field and the field is empty.
+func withRequestID(m proto.Message) proto.Message {
 	field := m.ProtoReflect().Descriptor().Fields().ByName("request_id")
 	if field == nil || field.Kind() != protoreflect.StringKind || m.ProtoReflect().Has(field) {
 		return m
@@ -70,8 +70,8 @@ func named(m proto.Message) proto.Message {
 	return m
 }
 
-// told gives an error the form that the caller has asked for.
-func (s *servers) told(err error) error {
+// convertError gives an error the form that Config asks for.
+func (s *servers) convertError(err error) error {
 	if err == nil || s.CommandLine {
 		return err
 	}
@@ -95,26 +95,26 @@ func (s *servers) close() (err error) {
 // "not the leader", round after round until Wait has passed.
 func (s *servers) each(ctx context.Context, call func(grpc.ClientConnInterface) error) error {
 	giveUp := time.Now().Add(s.Wait)
-	var lastRound error // says more than "too late"
+	var lastRound error // It says more than a timeout does.
 	for {
 		leaderless := false
 		var failed []error
 		first := int(s.last.Load())
 		for n := range s.conns {
 			i := (first + n) % len(s.conns)
-			raw := s.ask(ctx, s.conns[i], giveUp, call)
+			raw := s.callServer(ctx, s.conns[i], giveUp, call)
 			if raw == nil {
 				s.last.Store(int32(i))
 				return nil
 			}
 			err, answered := wire.FromStatus(raw), wire.Answered(raw)
 			switch {
-			case !answered && cutOff(ctx, raw):
+			case !answered && timedOut(ctx, raw):
 				if lastRound != nil && !errors.Is(ctx.Err(), context.Canceled) {
 					return lastRound
 				}
-				return s.late(ctx, failed)
-			case !away(err):
+				return s.timeoutError(ctx, failed)
+			case !isUnavailable(err):
 				return err
 			case !answered:
 				err = unreachable(s.Addresses[i], err)
@@ -123,20 +123,20 @@ func (s *servers) each(ctx context.Context, call func(grpc.ClientConnInterface) 
 			failed = append(failed, err)
 		}
 		if (s.CommandLine && !leaderless) || !time.Now().Add(pause).Before(giveUp) {
-			return join(failed)
+			return joinErrors(failed)
 		}
 		if leaderless && lastRound == nil {
 			s.notice("no server leads yet; waiting for an election")
 		}
-		lastRound = join(failed)
+		lastRound = joinErrors(failed)
 		if !sleep(ctx, pause) {
 			return lastRound
 		}
 	}
 }
 
-// ask calls one server. A server that has had too many calls of ours says when it takes more.
-func (s *servers) ask(ctx context.Context, conn *grpc.ClientConn, giveUp time.Time, call func(grpc.ClientConnInterface) error) error {
+// callServer calls one server. If the server limits the rate, it waits as told and tries again.
+func (s *servers) callServer(ctx context.Context, conn *grpc.ClientConn, giveUp time.Time, call func(grpc.ClientConnInterface) error) error {
 	if !s.connect(ctx, conn) {
 		return status.Error(codes.Unavailable, "no connection in time")
 	}
@@ -152,7 +152,7 @@ func (s *servers) ask(ctx context.Context, conn *grpc.ClientConn, giveUp time.Ti
 // connect waits, within one server's share of the time, until a connection is up or has failed.
 // A call on a failed connection returns at once, with the cause.
 func (s *servers) connect(ctx context.Context, conn *grpc.ClientConn) bool {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.Timeout, connecting)/time.Duration(len(s.conns)))
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.Timeout, connectTimeout)/time.Duration(len(s.conns)))
 	defer cancel()
 	for {
 		state := conn.GetState()
@@ -166,21 +166,21 @@ func (s *servers) connect(ctx context.Context, conn *grpc.ClientConn) bool {
 	}
 }
 
-// cutOff reports that the time of a call is over. The server sees the deadline too, and an
-// instant before the client.
-func cutOff(ctx context.Context, err error) bool {
+// timedOut reports whether a call has timed out or was cancelled. The server sees the deadline too,
+// and an instant before the client.
+func timedOut(ctx context.Context, err error) bool {
 	code := status.Code(err)
 	return ctx.Err() != nil || code == codes.DeadlineExceeded || code == codes.Canceled
 }
 
-// away reports that another server may answer.
-func away(err error) bool {
+// isUnavailable reports whether another server may answer after err.
+func isUnavailable(err error) bool {
 	kind := workload.KindOf(err)
 	return (kind == workload.Unavailable || kind == workload.NotLeader) && !workload.IsKept(err)
 }
 
-// passes reports that a later call may succeed.
-func passes(err error) bool { return away(err) || workload.WaitOf(err) > 0 }
+// isTemporary reports whether a later call may succeed.
+func isTemporary(err error) bool { return isUnavailable(err) || workload.WaitOf(err) > 0 }
 
 func sleep(ctx context.Context, d time.Duration) bool {
 	select {
@@ -191,7 +191,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-func (s *servers) late(ctx context.Context, failed []error) error {
+func (s *servers) timeoutError(ctx context.Context, failed []error) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return &workload.Error{Kind: workload.Unavailable, Text: ctx.Err().Error(), Err: errors.Join(status.Error(codes.Canceled, ctx.Err().Error()), ctx.Err())}
 	}
@@ -201,7 +201,7 @@ func (s *servers) late(ctx context.Context, failed []error) error {
 	}
 	e := &workload.Error{Kind: workload.Unavailable, Text: fmt.Sprintf("no answer %s from %s", within, strings.Join(s.Addresses, ", ")), Err: status.Error(codes.DeadlineExceeded, "no answer")}
 	if len(failed) > 0 {
-		e.Text += "; " + join(failed).Error()
+		e.Text += "; " + joinErrors(failed).Error()
 	}
 	if s.CommandLine {
 		e.Next = "--timeout sets a longer wait"
@@ -225,7 +225,7 @@ func unreachable(addr string, err error) error {
 	return e.Hint("is a server running there? --addr or SLUICE_ADDR names another")
 }
 
-func join(failed []error) error {
+func joinErrors(failed []error) error {
 	if len(failed) == 1 {
 		return failed[0]
 	}

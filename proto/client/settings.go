@@ -21,14 +21,14 @@ import (
 
 const maxContextFile = 64 << 10
 
-// Settings are a command line's words about the servers. They go before the environment. The
-// token itself is none of them: every user of the machine could read it from the process list.
+// Settings are a command line's connection flags. They take precedence over the environment. The
+// token is not among them, because every user of the machine could read it from the process list.
 type Settings struct {
-	Addr      string // host:port, or several with commas
+	Addr      string // Addr is host:port, or several separated by commas.
 	CACert    string
 	TokenFile string
-	Context   string // a context of $XDG_CONFIG_HOME/sluice/config.yaml; empty: the current one
-	Anonymous bool   // the token of `sluice login` is left out
+	Context   string // It names a context of $XDG_CONFIG_HOME/sluice/config.yaml. Empty means the current one.
+	Anonymous bool   // Anonymous ignores the token of `sluice login`.
 }
 
 // FromEnvironment reads what the command line reads: SLUICE_ADDR, SLUICE_CACERT, SLUICE_TOKEN or
@@ -36,7 +36,7 @@ type Settings struct {
 // token of `sluice login`. Dial reports a fault in them.
 func FromEnvironment() Config {
 	c, err := Settings{}.Resolve(os.Getenv)
-	c.unread = err
+	c.envErr = err
 	return c
 }
 
@@ -76,7 +76,7 @@ func (r Settings) Resolve(env func(string) string) (Config, error) {
 		}
 		c.Token = workload.TokenIn(string(raw))
 	} else {
-		c.Token = r.loggedIn(env)
+		c.Token = r.loginToken(env)
 	}
 	if strings.ContainsFunc(c.Token, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return Config{}, invalidf("the token in %s contains a character that no token has", from).Hint("it looks like sluice_<16 letters>_<52 letters>; copy it whole")
@@ -92,7 +92,7 @@ func invalidf(format string, args ...any) *workload.Error {
 	return workload.Errorf(workload.Invalid, format, args...)
 }
 
-// Addresses reads a list of servers, each with its port or the one that is always ours.
+// Addresses parses a comma-separated list of servers, and adds the default port where none is given.
 func Addresses(s string) ([]string, error) {
 	var addrs []string
 	for part := range strings.SplitSeq(s, ",") {
@@ -180,7 +180,7 @@ func (r Settings) contextValues(env func(string) string) (contextValues, error) 
 	return values, nil
 }
 
-// LoginFile is where the login at these servers is kept: no others must be shown it.
+// LoginFile returns the file that holds the login for these servers. Other servers must never get its token.
 func (r Settings) LoginFile(env func(string) string) (string, error) {
 	dir := configDir(env)
 	if dir == "" {
@@ -194,8 +194,8 @@ func (r Settings) LoginFile(env func(string) string) (string, error) {
 	return filepath.Join(dir, "sluice", "login-"+hex.EncodeToString(sum[:6])), nil
 }
 
-// loggedIn is the token of the login at these servers; empty where there is none.
-func (r Settings) loggedIn(env func(string) string) string {
+// loginToken returns the token of the login at these servers, or "" if there is none.
+func (r Settings) loginToken(env func(string) string) string {
 	file, err := r.LoginFile(env)
 	if err != nil || r.Anonymous {
 		return ""

@@ -8,9 +8,8 @@ import (
 )
 
 const (
-	// patience is how long a watch puts up with servers that are away: longer than an election
-	// or a restart.
-	patience = time.Minute
+	// maxOutage is how long a watch tolerates absent servers. It outlasts an election or a restart.
+	maxOutage = time.Minute
 	// watchFallback is how often a view is fetched again when no server tells of changes.
 	watchFallback = 2 * time.Second
 )
@@ -21,17 +20,17 @@ type outage struct {
 	since    time.Time
 }
 
-func (o *outage) heard() { *o = outage{answered: true} }
+func (o *outage) reset() { *o = outage{answered: true} }
 
-// bearable reports whether a watch goes on after an error.
-func (o *outage) bearable(err error) bool {
-	if !o.answered || !passes(err) {
+// tolerate reports whether a watch continues after an error.
+func (o *outage) tolerate(err error) bool {
+	if !o.answered || !isTemporary(err) {
 		return false
 	}
 	if o.since.IsZero() {
 		o.since = time.Now()
 	}
-	return time.Since(o.since) <= patience
+	return time.Since(o.since) <= maxOutage
 }
 
 // Repeat calls fetch now and after every change in the cluster, until ctx ends or fetch
@@ -42,7 +41,7 @@ func (c *Client) Repeat(ctx context.Context, fetch func() error) error {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		c.hear(ctx, changes)
+		c.watchChanges(ctx, changes)
 	}()
 	defer func() { cancel(); <-done }()
 
@@ -51,10 +50,10 @@ func (c *Client) Repeat(ctx context.Context, fetch func() error) error {
 		first := away.since.IsZero()
 		switch err := fetch(); {
 		case err == nil:
-			away.heard()
+			away.reset()
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case !away.bearable(err):
+		case !away.tolerate(err):
 			return err
 		case first:
 			c.servers.notice(err.Error() + "; trying again")
@@ -68,22 +67,21 @@ func (c *Client) Repeat(ctx context.Context, fetch func() error) error {
 	}
 }
 
-// hear puts a token into the channel at every change, and listens again when the stream
-// breaks.
-func (c *Client) hear(ctx context.Context, changes chan<- struct{}) {
+// watchChanges signals the channel at every change, and reconnects when the stream breaks.
+func (c *Client) watchChanges(ctx context.Context, changes chan<- struct{}) {
 	listen := func(s Services) error {
 		stream, err := s.Watch(ctx, &sluicev1.WatchRequest{})
 		for err == nil {
 			if _, err = stream.Recv(); err == nil {
 				select {
 				case changes <- struct{}{}:
-				default: // a token is waiting already
+				default: // A signal is already pending.
 				}
 			}
 		}
 		return err
 	}
 	for again := true; again; again = sleep(ctx, watchFallback) {
-		_ = c.Try(ctx, listen) // fetch reports the same trouble
+		_ = c.Try(ctx, listen) // fetch reports the same error.
 	}
 }

@@ -5,9 +5,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// maxDefied bounds the watts that a node may claim for one device: a figure beyond any
-// machine would take the whole cap of a site.
-const maxDefied = 100_000
+// maxDefiedWatts bounds the watts that a node may claim for one device. An absurd figure would use
+// up a site's whole cap.
+const maxDefiedWatts = 100_000
 
 func defianceToProto(d workload.Defiance) *pb.Defiance {
 	if d == (workload.Defiance{}) {
@@ -20,5 +20,5 @@ func defianceFromProto(d *pb.Defiance) workload.Defiance {
 	if d.GetCause() == "" {
 		return workload.Defiance{}
 	}
-	return workload.Defiance{Cause: workload.DefianceCause(clip(d.GetCause())), Watts: min(max(d.GetWatts(), 0), maxDefied)}
+	return workload.Defiance{Cause: workload.DefianceCause(clip(d.GetCause())), Watts: min(max(d.GetWatts(), 0), maxDefiedWatts)}
 }

@@ -23,14 +23,14 @@ func Route(addr string) grpc.DialOption {
 	if err != nil || proxy == nil {
 		return grpc.WithNoProxy()
 	}
-	return grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) { return dialPast(ctx, addr, proxy) })
+	return grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) { return dialWithFallback(ctx, addr, proxy) })
 }
 
-// directLimit is how long a direct connection may take where a proxy is the other way.
-const directLimit = 3 * time.Second
+// directTimeout is how long a direct connection may take where a proxy is the other way.
+const directTimeout = 3 * time.Second
 
-func dialPast(ctx context.Context, addr string, proxy *url.URL) (net.Conn, error) {
-	conn, direct := (&net.Dialer{Timeout: directLimit}).DialContext(ctx, "tcp", addr)
+func dialWithFallback(ctx context.Context, addr string, proxy *url.URL) (net.Conn, error) {
+	conn, direct := (&net.Dialer{Timeout: directTimeout}).DialContext(ctx, "tcp", addr)
 	if direct == nil {
 		return conn, nil
 	}
@@ -44,7 +44,7 @@ func dialPast(ctx context.Context, addr string, proxy *url.URL) (net.Conn, error
 func tunnel(ctx context.Context, addr string, proxy *url.URL) (net.Conn, error) {
 	host := proxy.Host
 	if proxy.Port() == "" {
-		host = net.JoinHostPort(proxy.Hostname(), "443") // as gRPC has it
+		host = net.JoinHostPort(proxy.Hostname(), "443") // gRPC uses the same default.
 	}
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", host)
 	if err != nil {
@@ -63,7 +63,7 @@ func tunnel(ctx context.Context, addr string, proxy *url.URL) (net.Conn, error) 
 	return conn, nil
 }
 
-// connect asks a proxy for a tunnel. Nothing follows its consent: in TLS the client speaks first.
+// connect asks a proxy for a tunnel. No bytes follow the response, because in TLS the client speaks first.
 func connect(conn net.Conn, request string) error {
 	if _, err := io.WriteString(conn, request); err != nil {
 		return err

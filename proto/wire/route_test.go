@@ -26,7 +26,7 @@ func TestAProxyIsTheSecondWayToAServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	dial := func() error {
-		conn, err := dialPast(t.Context(), own.Addr().String(), proxy)
+		conn, err := dialWithFallback(t.Context(), own.Addr().String(), proxy)
 		if err == nil {
 			conn.Close()
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// SecretsKey is what an agent process opens its jobs' secrets with. It is never written
-// down: what a stored plan holds is of no use to anybody.
+// SecretsKey decrypts the secrets of an agent process's jobs. It is never stored, so the secrets in
+// a stored plan are useless to anybody else.
 type SecretsKey struct{ key hpke.PrivateKey }
 
 // NewSecretsKey makes a key.
@@ -19,7 +19,7 @@ func NewSecretsKey() (SecretsKey, error) {
 	return SecretsKey{key}, err
 }
 
-// Public is what the leader is told.
+// Public returns the public key, which the agent sends to the leader.
 func (k SecretsKey) Public() []byte { return k.key.PublicKey().Bytes() }
 
 // SealSecrets encrypts the secrets of a job, by name, to an agent process. They open for

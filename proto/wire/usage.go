@@ -11,7 +11,7 @@ func UsageToProto(u workload.Usage) *pb.Usage {
 		GpuBusyMs: int64(u.Busy), GpuWatchedMs: int64(u.Watched), GpuPeakMemory: u.GPUMemory}
 }
 
-// UsageFromProto is the reverse. Who believes a node bounds it; see workload.Usage.
+// UsageFromProto is the inverse of UsageToProto. Callers must bound a node's figures with Usage.Believed.
 func UsageFromProto(m *pb.Usage) workload.Usage {
 	return workload.Usage{User: workload.Instant(m.GetUserMs()), System: workload.Instant(m.GetSystemMs()), Memory: m.GetMemory(), Peak: m.GetPeakMemory(), Peaks: m.GetPeakMemorySum(),
 		Nodes: int(m.GetNodes()), Busy: workload.Instant(m.GetGpuBusyMs()), Watched: workload.Instant(m.GetGpuWatchedMs()), GPUMemory: m.GetGpuPeakMemory()}

@@ -23,5 +23,5 @@ func vitalsFromProto(v *pb.Vitals) *workload.Vitals {
 		RowsCorrected: v.RowsCorrected, RowsUncorrected: v.RowsUncorrected, RowsPending: v.RowsPending, RowsFailed: v.RowsFailed, Links: v.Links, Xid: v.Xid, Xids: v.Xids}
 }
 
-// paceFromProto keeps a device's pace between none and full.
+// paceFromProto clamps a device's pace to between 0 and 100 %.
 func paceFromProto(ppm int64) workload.PPM { return min(max(workload.PPM(ppm), 0), workload.One) }

@@ -1,5 +1,5 @@
-// Package admin answers what an admin asks of the servers themselves: the Cluster service. It
-// keeps nothing and has no loop. It passes a request to the leader, or to the part that owns it.
+// Package admin implements the Cluster service, which administers the servers themselves. It has no
+// state and no loop. It passes each request to the leader or to the responsible part.
 package admin
 
 import (
@@ -33,8 +33,8 @@ func New(env part.Env, group *cluster.Service, record *record.Service, authority
 	return &Service{Env: env, group: group, record: record, authority: authority, policy: policy}
 }
 
-// byLeader has a request answered here where this server leads, and else by the leader.
-func byLeader[Q, R any](ctx context.Context, s *Service, req Q, here func(context.Context, Q) (R, error), there func(sluicev1.ClusterClient, context.Context, Q, ...grpc.CallOption) (R, error)) (R, error) {
+// onLeader answers a request locally if this server leads, and otherwise forwards it to the leader.
+func onLeader[Q, R any](ctx context.Context, s *Service, req Q, here func(context.Context, Q) (R, error), there func(sluicev1.ClusterClient, context.Context, Q, ...grpc.CallOption) (R, error)) (R, error) {
 	var none R
 	conn, ctx, err := s.group.ToLeader(ctx)
 	if err != nil {
@@ -63,14 +63,14 @@ func (s *Service) GetMembers(ctx context.Context, _ *sluicev1.GetMembersRequest)
 	return out, nil
 }
 
-// TransferLeadership hands over in the orderly way.
+// TransferLeadership hands leadership over gracefully.
 func (s *Service) TransferLeadership(ctx context.Context, req *sluicev1.TransferLeadershipRequest) (*sluicev1.TransferLeadershipResponse, error) {
-	return byLeader(ctx, s, req, s.group.HandOver, sluicev1.ClusterClient.TransferLeadership)
+	return onLeader(ctx, s, req, s.group.HandOver, sluicev1.ClusterClient.TransferLeadership)
 }
 
 // RemoveServer takes a server out of the group, one at a time.
 func (s *Service) RemoveServer(ctx context.Context, req *sluicev1.RemoveServerRequest) (*sluicev1.RemoveServerResponse, error) {
-	return byLeader(ctx, s, req, func(ctx context.Context, req *sluicev1.RemoveServerRequest) (*sluicev1.RemoveServerResponse, error) {
+	return onLeader(ctx, s, req, func(ctx context.Context, req *sluicev1.RemoveServerRequest) (*sluicev1.RemoveServerResponse, error) {
 		out, err := s.group.Remove(ctx, req, s.authority.MayGo)
 		_, former := s.group.View().Servers[req.Server]
 		if err != nil && (workload.KindOf(err) != workload.NotFound || !former) {
@@ -84,26 +84,26 @@ func (s *Service) RemoveServer(ctx context.Context, req *sluicev1.RemoveServerRe
 	}, sluicev1.ClusterClient.RemoveServer)
 }
 
-// RaiseCommands takes a person's word that nobody will go back to an older program.
+// RaiseCommands raises the version of commands, once a person has ruled out a downgrade.
 func (s *Service) RaiseCommands(ctx context.Context, req *sluicev1.RaiseCommandsRequest) (*sluicev1.RaiseCommandsResponse, error) {
-	return byLeader(ctx, s, req, func(ctx context.Context, req *sluicev1.RaiseCommandsRequest) (*sluicev1.RaiseCommandsResponse, error) {
+	return onLeader(ctx, s, req, func(ctx context.Context, req *sluicev1.RaiseCommandsRequest) (*sluicev1.RaiseCommandsResponse, error) {
 		return s.group.Raise(ctx, req, s.record.BackupCovers)
 	}, sluicev1.ClusterClient.RaiseCommands)
 }
 
 // GetAuthority is answered by the leader, which hears the nodes.
 func (s *Service) GetAuthority(ctx context.Context, req *sluicev1.GetAuthorityRequest) (*sluicev1.Authority, error) {
-	return byLeader(ctx, s, req, func(ctx context.Context, _ *sluicev1.GetAuthorityRequest) (*sluicev1.Authority, error) {
+	return onLeader(ctx, s, req, func(ctx context.Context, _ *sluicev1.GetAuthorityRequest) (*sluicev1.Authority, error) {
 		return s.authority.Describe(ctx), nil
 	}, sluicev1.ClusterClient.GetAuthority)
 }
 
 // KeepAuthority says which servers shall hold the authority's key.
 func (s *Service) KeepAuthority(ctx context.Context, req *sluicev1.KeepAuthorityRequest) (*sluicev1.Authority, error) {
-	return byLeader(ctx, s, req, s.authority.KeepOn, sluicev1.ClusterClient.KeepAuthority)
+	return onLeader(ctx, s, req, s.authority.KeepOn, sluicev1.ClusterClient.KeepAuthority)
 }
 
 // ReplaceAuthority takes one of the two steps that a person decides on.
 func (s *Service) ReplaceAuthority(ctx context.Context, req *sluicev1.ReplaceAuthorityRequest) (*sluicev1.Authority, error) {
-	return byLeader(ctx, s, req, s.authority.Replace, sluicev1.ClusterClient.ReplaceAuthority)
+	return onLeader(ctx, s, req, s.authority.Replace, sluicev1.ClusterClient.ReplaceAuthority)
 }

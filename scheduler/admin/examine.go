@@ -9,12 +9,12 @@ import (
 	"github.com/sluice-project/sluice/scheduler/identity"
 )
 
-// Examiner answers `sluice doctor` on a machine of the cluster that has no token. The checks run
-// here, so that a certificate of a machine opens their findings and not the documents behind them.
+// Examiner answers `sluice doctor` for a machine of the cluster that has no token. The checks run on the
+// server, so a machine's certificate gives access to their findings but not to the documents.
 type Examiner struct {
 	s     *Service
 	check func(ctx context.Context, forNode bool) *sluicev1.Checkup
-	one   sync.Mutex // a checkup reads the whole fleet
+	mu    sync.Mutex // Checkups run one at a time, as each reads the whole fleet.
 }
 
 // Examiner is this part's share of the Peer service. check runs with the rights of an admin.
@@ -32,8 +32,8 @@ func (e *Examiner) Examine(ctx context.Context, r *sluicev1.ExamineRequest) (*sl
 			return out, nil
 		}
 	}
-	e.one.Lock()
-	defer e.one.Unlock()
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	if err := ctx.Err(); err != nil {
 		return nil, wire.ToStatus(err)
 	}

@@ -14,14 +14,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// DrainNodes takes nodes out of work, all of them or none.
+// DrainNodes drains all the named nodes, or none.
 func (s *Service) DrainNodes(ctx context.Context, req *sluicev1.DrainNodesRequest) (*sluicev1.DrainNodesResponse, error) {
 	order := &state.NodesDrained{Nodes: distinct[workload.NodeID](req.Nodes), Reason: cmp.Or(part.Clip(req.Reason), "maintenance"),
 		DrainTerms: state.DrainTerms{Update: req.Update, Reboot: req.Reboot, Stay: req.Stay, AtOnce: int(req.AtOnce)}}
-	if req.WithinMs != nil { // bounded, so that the log refuses it and it does not wrap around
+	if req.WithinMs != nil { // Clamping prevents an overflow, and the log still refuses a bad value.
 		order.Within = new(time.Duration(min(max(*req.WithinMs, -1), int64(state.MaxLeap)+1)) * time.Millisecond)
 	}
-	index, err := s.maintain(ctx, order.Nodes, state.Command{Request: part.RequestID(ctx, req.RequestId, "drain"), Drain: order})
+	index, err := s.commitMaintenance(ctx, order.Nodes, state.Command{Request: part.RequestID(ctx, req.RequestId, "drain"), Drain: order})
 	if err != nil {
 		return nil, wire.ToStatus(err)
 	}
@@ -34,10 +34,10 @@ func (s *Service) DrainNodes(ctx context.Context, req *sluicev1.DrainNodesReques
 	return out, nil
 }
 
-// ResumeNodes gives nodes back to work.
+// ResumeNodes returns drained nodes to service.
 func (s *Service) ResumeNodes(ctx context.Context, req *sluicev1.ResumeNodesRequest) (*sluicev1.ResumeNodesResponse, error) {
 	order := &state.NodesResumed{Nodes: distinct[workload.NodeID](req.Nodes), Reason: part.Clip(req.Reason)}
-	index, err := s.maintain(ctx, order.Nodes, state.Command{Request: part.RequestID(ctx, req.RequestId, "resume"), Resume: order})
+	index, err := s.commitMaintenance(ctx, order.Nodes, state.Command{Request: part.RequestID(ctx, req.RequestId, "resume"), Resume: order})
 	if err != nil {
 		return nil, wire.ToStatus(err)
 	}
@@ -51,15 +51,15 @@ func (s *Service) ForgetDevices(ctx context.Context, req *sluicev1.ForgetDevices
 	for _, id := range order.Devices {
 		nodes = append(nodes, id.Node())
 	}
-	index, err := s.maintain(ctx, nodes, state.Command{Request: part.RequestID(ctx, req.RequestId, "forget"), Forget: order})
+	index, err := s.commitMaintenance(ctx, nodes, state.Command{Request: part.RequestID(ctx, req.RequestId, "forget"), Forget: order})
 	if err != nil {
 		return nil, wire.ToStatus(err)
 	}
 	return &sluicev1.ForgetDevicesResponse{Devices: slices.Compact(slices.Sorted(slices.Values(req.Devices))), Index: index}, nil
 }
 
-// maintain commits an order about nodes, where the caller operates their sites.
-func (s *Service) maintain(ctx context.Context, nodes []workload.NodeID, c state.Command) (uint64, error) {
+// commitMaintenance commits an order about nodes, if the caller operates their sites.
+func (s *Service) commitMaintenance(ctx context.Context, nodes []workload.NodeID, c state.Command) (uint64, error) {
 	caller, v := identity.CallerFrom(ctx), s.group.View()
 	for _, id := range nodes {
 		n, known := v.Nodes.Get(id)

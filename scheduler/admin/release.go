@@ -11,8 +11,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// ReleaseDevice commits a person's word that a device was looked after. The
-// node hears it with its orders, whenever it is there.
+// ReleaseDevice commits a person's confirmation that a device was serviced. The node learns of it
+// with its next plan.
 func (s *Service) ReleaseDevice(ctx context.Context, req *sluicev1.ReleaseDeviceRequest) (*sluicev1.ReleaseDeviceResponse, error) {
 	out, err := s.release(ctx, req)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// SaveSnapshot streams a backup of all that the leader acknowledged until now.
-// Where no server leads, this one gives what it has and says so in the file.
+// SaveSnapshot streams a backup of everything that the leader has acknowledged. If no server leads,
+// this one sends what it has and marks the file as stale.
 func (s *Service) SaveSnapshot(req *sluicev1.SaveSnapshotRequest, stream sluicev1.Cluster_SaveSnapshotServer) error {
 	ctx := stream.Context()
 	leader, out, err := s.group.ToLeader(ctx)
@@ -33,7 +33,7 @@ func (s *Service) SaveSnapshot(req *sluicev1.SaveSnapshotRequest, stream sluicev
 		}
 		return err
 	}
-	w := bufio.NewWriterSize(&pieces{send: stream.Send}, record.BackupPiece)
+	w := bufio.NewWriterSize(&chunkWriter{send: stream.Send}, record.BackupPiece)
 	var index uint64
 	if err != nil {
 		index, err = s.record.WriteAll(w, req.History, s.group.Replay)
@@ -51,12 +51,12 @@ func (s *Service) SaveSnapshot(req *sluicev1.SaveSnapshotRequest, stream sluicev
 	return wire.ToStatus(err)
 }
 
-// pieces sends what is written in messages of bounded size.
-type pieces struct {
+// chunkWriter sends what is written in messages of bounded size.
+type chunkWriter struct {
 	send func(*sluicev1.SaveSnapshotResponse) error
 }
 
-func (p *pieces) Write(data []byte) (int, error) {
+func (p *chunkWriter) Write(data []byte) (int, error) {
 	for piece := range slices.Chunk(data, record.BackupPiece) {
 		// Sending encodes the message before it returns, so the bytes may be reused.
 		if err := p.send(&sluicev1.SaveSnapshotResponse{Data: piece}); err != nil {

@@ -17,13 +17,13 @@ import (
 	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
-// Admitted says who was let in as of one entry of the log. Every server keeps it beside the
-// authority's files, which a restore carries over, so that an older backup revives nothing that was
-// revoked after it. It lists the good tokens and not the revoked ones: a server that was away for a
-// token's whole life still gets it right.
+// Admitted lists the valid tokens and revoked nodes as of one log entry. Every server stores it
+// beside the authority's files, which survive a restore, so that an older backup revives nothing
+// that was revoked later. It lists valid tokens instead of revoked ones, so a server that was down
+// for a token's whole lifetime is still right.
 type Admitted struct {
 	Index  uint64                               `json:"index"`
-	Tokens []string                             `json:"tokens"` // ids, ascending; they open nothing
+	Tokens []string                             `json:"tokens"` // These sorted IDs grant no access by themselves.
 	Shut   map[workload.NodeID]workload.Instant `json:"shut,omitempty"`
 }
 
@@ -32,7 +32,7 @@ const (
 	admittedEvery = 250 * time.Millisecond
 )
 
-// LoadAdmitted reads the list in an authority's directory; the zero value where there is none.
+// LoadAdmitted reads the list in an authority's directory. It returns the zero value if there is none.
 func LoadAdmitted(caDir string) (a Admitted, err error) {
 	file := filepath.Join(caDir, admittedFile)
 	data, err := os.ReadFile(file)
@@ -52,7 +52,7 @@ func LoadAdmitted(caDir string) (a Admitted, err error) {
 
 func admittedBy(v *state.View) Admitted {
 	a := Admitted{Index: v.Index, Tokens: slices.Collect(maps.Keys(v.Bearers)), Shut: v.Shut}
-	for id, t := range v.Tokens.All() { // sorted below
+	for id, t := range v.Tokens.All() { // The IDs are sorted below.
 		if t.UsedBy == "" {
 			a.Tokens = append(a.Tokens, id)
 		}
@@ -61,7 +61,7 @@ func admittedBy(v *state.View) Admitted {
 	return a
 }
 
-// Holds reports whether a token was good.
+// Holds reports whether a token was valid.
 func (a Admitted) Holds(id string) bool {
 	_, found := slices.BinarySearch(a.Tokens, id)
 	return found
@@ -75,10 +75,10 @@ func (a Admitted) save(caDir string) error {
 	return atomicfile.Write(filepath.Join(caDir, admittedFile), append(data, '\n'), atomicfile.Options{Mode: 0o600, Sync: true})
 }
 
-// keepAdmitted writes the list at each change of it, and once more when the server stops.
-func (s *Service) keepAdmitted(ctx context.Context) error {
+// persistAdmitted writes the list whenever it changes, and once more when the server stops.
+func (s *Service) persistAdmitted(ctx context.Context) error {
 	dir := s.keys.conf.CADir
-	kept, _ := LoadAdmitted(dir) // one that cannot be read is replaced
+	kept, _ := LoadAdmitted(dir) // An unreadable file is replaced.
 	seen, failing := kept.Index, false
 	for {
 		changed, last := s.group.Changed(), ctx.Err()

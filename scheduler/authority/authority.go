@@ -1,6 +1,6 @@
-// Package authority is the part of a server that says who is who: it keeps the cluster's
-// certificate authority and the server's own keys, certifies machines, and issues tokens.
-// The formats and the checks are in package identity.
+// Package authority is the part of a server that issues identities. It keeps the cluster's
+// certificate authority and the server's own keys, certifies machines, and issues tokens. The
+// formats and the checks are in package identity.
 package authority
 
 import (
@@ -39,32 +39,32 @@ type Nodes interface {
 // Service certifies machines and gives people tokens.
 type Service struct {
 	part.Env
-	group   Group
-	nodes   Nodes
-	keys    *Keys
-	login   *login.Provider // nil: none
-	guard   *identity.Guard
-	leaving atomic.Bool // the authority's key, to other servers
+	group       Group
+	nodes       Nodes
+	keys        *Keys
+	login       *login.Provider // It is nil without a login provider.
+	guard       *identity.Guard
+	droppingKey atomic.Bool // It is set while this server is about to drop the authority's key.
 }
 
-// New makes the part.
+// New returns the service and sets up its guard.
 func New(env part.Env, group Group, nodes Nodes, keys *Keys, login *login.Provider) *Service {
 	return &Service{Env: env, group: group, nodes: nodes, keys: keys, login: login, guard: &identity.Guard{Trust: keys.trust, Tokens: tokenStore{group}}}
 }
 
-// Run renews the server's certificates, follows the authority, and ends the calls of those
-// that were shut out.
+// Run renews the server's certificates, follows changes of the authority, and ends the calls of
+// revoked callers.
 func (s *Service) Run(ctx context.Context) error {
-	return part.Run(ctx, s.keepCertificate, s.keepAuthority, s.keepAdmitted, s.guard.Watch)
+	return part.Run(ctx, s.renewCertificates, s.reconcileAuthority, s.persistAdmitted, s.guard.Watch)
 }
 
-// Guard tells who calls.
+// Guard returns the guard that authenticates callers.
 func (s *Service) Guard() *identity.Guard { return s.guard }
 
 // Seal is the key to the secrets of jobs.
 func (s *Service) Seal() seal.Key { return s.keys.seal }
 
-// Tell adds to a server's description.
+// Tell adds the certificate's expiry, the trusted authorities and the key's absence to the server's description.
 func (s *Service) Tell(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
 	d.CertificateUntilMs, d.Trusts, d.Keyless = s.keys.cred.Leaf().NotAfter.UnixMilli(), s.keys.cred.Digest(), s.keyless()
 }

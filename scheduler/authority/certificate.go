@@ -15,19 +15,19 @@ import (
 
 // Renew gives this server a new certificate, and a new key that signs plans.
 func (s *Service) Renew(ctx context.Context, now time.Time) error {
-	if err := s.keys.takeCertificate(ctx, now, s.certificateFor); err != nil {
+	if err := s.keys.renewCertificate(ctx, now, s.certificateFor); err != nil {
 		return err
 	}
-	return s.keys.takePlanKey(ctx, now, s.planCertificateFor)
+	return s.keys.renewPlanKey(ctx, now, s.planCertificateFor)
 }
 
-// keepCertificate renews both in good time for as long as the
-// server runs. One that lacks a name of the server is renewed at once: who joined without the
-// authority's key got it before the server knew its names.
-func (s *Service) keepCertificate(ctx context.Context) error {
+// renewCertificates renews the certificate and the plan key before they expire. A certificate that
+// lacks one of the server's names is renewed at once: a server that joins without the authority's
+// key gets its first one before it knows its names.
+func (s *Service) renewCertificates(ctx context.Context) error {
 	due := !s.keys.cred.Names(s.keys.hosts())
 	for pause := time.Second; ; {
-		wait := time.Minute // not until it is due: the clock may be set meanwhile
+		wait := time.Minute // Poll, because the clock may be set during a longer wait.
 		if now := time.Now(); due || now.After(identity.RenewAfter(s.keys.cred.Leaf())) {
 			err := s.Renew(ctx, now)
 			if due = err != nil; due {
@@ -56,7 +56,7 @@ func (s *Service) certificateFor(ctx context.Context, csr []byte, now time.Time)
 		resp, err := s.certify(ctx, r)
 		return resp.GetCertificate(), err
 	}
-	// Nobody takes the old one any more: it comes back as nodes do, by its key.
+	// No server accepts the expired certificate, so this server proves itself by its key, as nodes do.
 	var err error
 	if r.Expired, r.Proof, err = s.keys.cred.Vouch(csr); err != nil {
 		return nil, err

@@ -20,23 +20,23 @@ func (a Enroller) Enroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluic
 
 func (s *Service) enroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
 	if !s.keys.ca.Holds() {
-		return s.enrollElsewhere(ctx, r)
+		return s.forwardEnroll(ctx, r)
 	}
-	role, now := identity.Agent, time.Now() // before it is asked whether the node was shut out
+	role, now := identity.Agent, time.Now() // The time is read before the check for revocation.
 	caller := identity.CallerFrom(ctx)
 	switch {
 	case len(r.Expired) > 0 && identity.MaySpeakFor(caller, identity.Agent, r.Name) != nil:
 		var err error
-		if role, err = s.comesBack(ctx, r); err != nil {
+		if role, err = s.authorizeRenewal(ctx, r); err != nil {
 			return nil, err
 		}
 	case r.Token != "":
 		var err error
-		if role, err = s.spend(ctx, r); err != nil {
+		if role, err = s.consumeToken(ctx, r); err != nil {
 			return nil, err
 		}
-		// Certificates have seconds: this one must not look as if it were from before the
-		// node was shut out.
+		// Certificate times have a resolution of seconds, and this one must not seem older than the node's
+		// revocation.
 		if shut := s.group.View().ShutOut(workload.NodeID(r.Name)); shut != 0 {
 			now = later(now, shut.Add(time.Second).Time())
 		}
@@ -48,7 +48,7 @@ func (s *Service) enroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluic
 			return nil, err
 		}
 		if role == identity.Server {
-			if err := s.ofGroup(ctx, r.Name); err != nil {
+			if err := s.checkMember(ctx, r.Name); err != nil {
 				return nil, err
 			}
 		}
@@ -56,8 +56,8 @@ func (s *Service) enroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluic
 	return s.grant(r, role, now)
 }
 
-// spend uses a join token up.
-func (s *Service) spend(ctx context.Context, r *sluicev1.EnrollRequest) (identity.Role, error) {
+// consumeToken uses up a join token and returns its role.
+func (s *Service) consumeToken(ctx context.Context, r *sluicev1.EnrollRequest) (identity.Role, error) {
 	token, err := identity.ParseJoinToken(r.Token)
 	if err != nil {
 		return "", err
@@ -67,9 +67,9 @@ func (s *Service) spend(ctx context.Context, r *sluicev1.EnrollRequest) (identit
 	}
 	key, err := identity.KeyOf(r.Csr)
 	if err != nil {
-		return "", err // before the token is spent
+		return "", err // A bad request must not use up the token.
 	}
-	release, err := s.maySpend(ctx, token)
+	release, err := s.limitUnknownToken(ctx, token)
 	if err != nil {
 		return "", err
 	}
@@ -83,19 +83,19 @@ func (s *Service) spend(ctx context.Context, r *sluicev1.EnrollRequest) (identit
 	return identity.Role(result.Role), err
 }
 
-// maySpend counts join tokens that are newer than what this server knows, or made up. Those
-// that another server passed on were counted there.
-func (s *Service) maySpend(ctx context.Context, token identity.JoinToken) (release func(), err error) {
+// limitUnknownToken rate-limits join tokens that this server does not know, whether new or
+// invented. A token that another server forwarded was counted there.
+func (s *Service) limitUnknownToken(ctx context.Context, token identity.JoinToken) (release func(), err error) {
 	if s.group.View().Tokens.Has(token.Proof().ID) || identity.CallerFrom(ctx).Has(identity.Server) {
 		return func() {}, nil
 	}
 	return s.guard.Limits.Take("join "+identity.CallerAddress(ctx), identity.UnknownTokens, time.Now())
 }
 
-// hostsMax is how many names and addresses a server may have.
-const hostsMax = 32
+// maxHosts is how many names and addresses a server may have.
+const maxHosts = 32
 
-// grant signs what a machine asks for that has shown who it is.
+// grant signs the requests of an authenticated machine.
 func (s *Service) grant(r *sluicev1.EnrollRequest, role identity.Role, now time.Time) (*sluicev1.EnrollResponse, error) {
 	authorities := s.keys.trust.Authorities()
 	out := &sluicev1.EnrollResponse{Ca: authorities[0].Raw, Cluster: s.Cluster}
@@ -107,8 +107,8 @@ func (s *Service) grant(r *sluicev1.EnrollRequest, role identity.Role, now time.
 		out.Certificate, err = s.keys.ca.Issue(r.Csr, role, r.Name, nil, now)
 		return out, err
 	}
-	if len(r.Hosts) > hostsMax {
-		return nil, workload.Errorf(workload.Invalid, "a server has at most %d names and addresses, not %d", hostsMax, len(r.Hosts))
+	if len(r.Hosts) > maxHosts {
+		return nil, workload.Errorf(workload.Invalid, "a server has at most %d names and addresses, not %d", maxHosts, len(r.Hosts))
 	}
 	if len(r.PlanCsr) > 0 {
 		if out.PlanCertificate, err = s.keys.ca.Issue(r.PlanCsr, identity.PlanSigner, "", nil, now); err != nil {
@@ -137,9 +137,9 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// comesBack says as what a machine may have a new certificate for its old one. What this
-// server knows must be new: the machine may have been shut out since.
-func (s *Service) comesBack(ctx context.Context, r *sluicev1.EnrollRequest) (identity.Role, error) {
+// authorizeRenewal returns the role in which a machine may trade its old certificate for a new one.
+// It catches up with the log first, because the machine may have been revoked meanwhile.
+func (s *Service) authorizeRenewal(ctx context.Context, r *sluicev1.EnrollRequest) (identity.Role, error) {
 	id, issued, err := s.keys.trust.Returning(r.Expired, r.Proof, r.Csr)
 	if err != nil {
 		return "", err
@@ -148,7 +148,7 @@ func (s *Service) comesBack(ctx context.Context, r *sluicev1.EnrollRequest) (ide
 		return "", workload.Errorf(workload.Denied, "%s may not speak for %.80q", id, r.Name)
 	}
 	if id.Role == identity.Server {
-		return id.Role, s.ofGroup(ctx, id.Name)
+		return id.Role, s.checkMember(ctx, id.Name)
 	}
 	if err := s.group.CatchUp(ctx); err != nil {
 		return "", workload.Errorf(workload.Unavailable, "this server cannot tell whether %s was shut out: %w", id, err)

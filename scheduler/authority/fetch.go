@@ -13,19 +13,19 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// fetchWithin bounds the wait for one server.
-const fetchWithin = 20 * time.Second
+// fetchTimeout bounds the wait for one server.
+const fetchTimeout = 20 * time.Second
 
-// Fetch trades a join token for the cluster's authority, which certifies nodes and
-// opens secrets for them. Where only some servers hold its key, this one gets what follows from
-// it, and certificates of its own. A token is good for one server, whose request for it is kept
-// in the directory own until it is answered.
+// Fetch trades a join token for the cluster's authority, which certifies nodes and decrypts their
+// secrets. If only some servers hold its key, this server gets the derived keys and its own
+// certificates instead. A token admits one server, so the request stays in the directory own until
+// it is answered.
 func Fetch(id string, servers []string, joinToken, own, dir string) (*identity.CA, error) {
 	token, err := identity.ParseJoinToken(joinToken)
 	if err != nil {
 		return nil, err
 	}
-	req, err := identity.ResumeRequest(own) // the answer to an earlier start may have been lost
+	req, err := identity.ResumeRequest(own) // The answer to an earlier start may have been lost.
 	if err != nil {
 		return nil, err
 	}
@@ -51,18 +51,18 @@ func Fetch(id string, servers []string, joinToken, own, dir string) (*identity.C
 		}
 		ca, err := identity.KeepCA(dir, trust, resp.CaKey)
 		if err == nil && !ca.Holds() {
-			err = keepOwn(ca, req, plans, resp, own, dir)
+			err = saveCertificates(ca, req, plans, resp, own, dir)
 		}
 		if err != nil {
 			return nil, err
 		}
-		return ca, noteBegun(dir) // --bootstrap must not make a second cluster under it
+		return ca, noteBegun(dir) // --bootstrap must not create a second cluster with this authority.
 	}
 	return nil, err
 }
 
-// keepOwn keeps the certificates that a server cannot give itself.
-func keepOwn(ca *identity.CA, req *identity.Request, plans *identity.PlanRequest, resp *sluicev1.EnrollResponse, own, dir string) error {
+// saveCertificates stores the certificates that a server without the key cannot issue to itself.
+func saveCertificates(ca *identity.CA, req *identity.Request, plans *identity.PlanRequest, resp *sluicev1.EnrollResponse, own, dir string) error {
 	key, err := plans.Accept(ca.Trust, resp.PlanCertificate, time.Now())
 	if err == nil {
 		err = key.Save(dir)
@@ -83,7 +83,7 @@ func enrollAt(ctx context.Context, addr string, creds grpc.DialOption, req *slui
 		return nil, err
 	}
 	defer conn.Close()
-	ctx, cancel := context.WithTimeout(ctx, fetchWithin)
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	resp, err := sluicev1.NewAgentServiceClient(conn).Enroll(ctx, req)
 	return resp, wire.FromStatus(err)

@@ -14,15 +14,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The log says which servers hold the authority's key. One that shall and does not gets it
-// from another; one that does and shall not drops it once all that are named have it. Who
-// has none asks for signatures, and the holder goes by what the machine itself has proved.
+// The log names the servers that keep the authority's key. A named server fetches the key from
+// another one. Any other server drops it once all named servers have it. A server without the key
+// asks a holder for signatures, and the holder checks the requesting machine's own proof.
 
-// signWithin bounds the wait for one server that may hold the key.
-const signWithin = 5 * time.Second
+// signTimeout bounds the wait for one server that may hold the key.
+const signTimeout = 5 * time.Second
 
-// byHolder asks the servers that hold the key, and the others after them, until one answers.
-func byHolder[R any](ctx context.Context, s *Service, ask func(context.Context, sluicev1.PeerClient) (R, error)) (R, error) {
+// callHolder asks the servers that hold the key, and the others after them, until one answers.
+func callHolder[R any](ctx context.Context, s *Service, ask func(context.Context, sluicev1.PeerClient) (R, error)) (R, error) {
 	var none R
 	v := s.group.View()
 	var addrs []string
@@ -41,7 +41,7 @@ func byHolder[R any](ctx context.Context, s *Service, ask func(context.Context, 
 		if !ok {
 			continue
 		}
-		short, cancel := context.WithTimeout(ctx, signWithin)
+		short, cancel := context.WithTimeout(ctx, signTimeout)
 		r, err := ask(short, peer)
 		cancel()
 		if err = wire.FromStatus(err); err == nil {
@@ -55,14 +55,14 @@ func byHolder[R any](ctx context.Context, s *Service, ask func(context.Context, 
 }
 
 func (s *Service) certify(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
-	return byHolder(ctx, s, func(ctx context.Context, p sluicev1.PeerClient) (*sluicev1.EnrollResponse, error) {
+	return callHolder(ctx, s, func(ctx context.Context, p sluicev1.PeerClient) (*sluicev1.EnrollResponse, error) {
 		return p.Certify(ctx, r)
 	})
 }
 
-// enrollElsewhere passes a machine's request on, with the proof that it brought.
-func (s *Service) enrollElsewhere(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
-	if r.Token == "" && len(r.Expired) == 0 { // an old agent: another server may have the key
+// forwardEnroll forwards a machine's request, with its proof, to a server that holds the key.
+func (s *Service) forwardEnroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
+	if r.Token == "" && len(r.Expired) == 0 { // An old agent sends no proof, and must try another server itself.
 		return nil, workload.Errorf(workload.Unavailable, "server %s does not hold the authority's key, and %s proves nothing that another one could check", s.Self, identity.CallerFrom(ctx).Actor()).
 			Hint("name all servers to the agent, or upgrade it")
 	}
@@ -71,7 +71,7 @@ func (s *Service) enrollElsewhere(ctx context.Context, r *sluicev1.EnrollRequest
 		if err != nil {
 			return nil, err
 		}
-		release, err := s.maySpend(ctx, token)
+		release, err := s.limitUnknownToken(ctx, token)
 		if err != nil {
 			return nil, err
 		}
@@ -80,9 +80,9 @@ func (s *Service) enrollElsewhere(ctx context.Context, r *sluicev1.EnrollRequest
 	return s.certify(ctx, r)
 }
 
-// Certify never passes on in turn.
+// Certify answers a forwarded request. It never forwards the request again.
 func (p Holder) Certify(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
-	err := p.s.ofGroup(ctx, identity.CallerFrom(ctx).Name)
+	err := p.s.checkMember(ctx, identity.CallerFrom(ctx).Name)
 	if err == nil && !p.s.keys.ca.Holds() {
 		err = workload.Errorf(workload.Unavailable, "server %s does not hold the authority's key", p.s.Self)
 	}
@@ -93,8 +93,8 @@ func (p Holder) Certify(ctx context.Context, r *sluicev1.EnrollRequest) (*sluice
 	return out, wire.ToStatus(err)
 }
 
-// ofGroup refuses a server that was removed, though its certificate is still good.
-func (s *Service) ofGroup(ctx context.Context, id string) error {
+// checkMember refuses a server that was removed, even if its certificate is still valid.
+func (s *Service) checkMember(ctx context.Context, id string) error {
 	if err := s.group.CatchUp(ctx); err != nil {
 		return workload.Errorf(workload.Unavailable, "server %s cannot tell whether %s is still of the cluster: %w", s.Self, id, err)
 	}
@@ -106,14 +106,14 @@ func (s *Service) ofGroup(ctx context.Context, id string) error {
 	return workload.Errorf(workload.Denied, "server %s is not of this cluster", id).Hint("an admin lets it in with a new join token: sluice token server %s", id)
 }
 
-// ShareAuthority gives the key to who shall hold it.
+// ShareAuthority gives the key to a server that is chosen to keep it.
 func (p Holder) ShareAuthority(ctx context.Context, r *sluicev1.ShareAuthorityRequest) (*sluicev1.ShareAuthorityResponse, error) {
 	out, err := p.s.shareAuthority(ctx, identity.CallerFrom(ctx).Name, r.Next)
 	return out, wire.ToStatus(err)
 }
 
 func (s *Service) shareAuthority(ctx context.Context, to string, next bool) (*sluicev1.ShareAuthorityResponse, error) {
-	if err := s.ofGroup(ctx, to); err != nil {
+	if err := s.checkMember(ctx, to); err != nil {
 		return nil, err
 	}
 	if next {
@@ -126,11 +126,11 @@ func (s *Service) shareAuthority(ctx context.Context, to string, next bool) (*sl
 	return &sluicev1.ShareAuthorityResponse{Key: key}, err
 }
 
-// nextAuthority makes the authority that may follow; who does not hold today's key cannot
-// open that of the next either.
+// nextAuthority creates the successor of the authority. Only holders of the current key can decrypt
+// the new one.
 func (s *Service) nextAuthority(ctx context.Context) (*sluicev1.ShareAuthorityResponse, error) {
 	if !s.keys.ca.Holds() {
-		return byHolder(ctx, s, func(ctx context.Context, p sluicev1.PeerClient) (*sluicev1.ShareAuthorityResponse, error) {
+		return callHolder(ctx, s, func(ctx context.Context, p sluicev1.PeerClient) (*sluicev1.ShareAuthorityResponse, error) {
 			return p.ShareAuthority(ctx, &sluicev1.ShareAuthorityRequest{Next: true})
 		})
 	}
@@ -146,20 +146,20 @@ func (s *Service) nextAuthority(ctx context.Context) (*sluicev1.ShareAuthorityRe
 	return &sluicev1.ShareAuthorityResponse{Key: sealed, Certificate: next.Raw}, err
 }
 
-// holdersKey opens what only servers with the authority's key may read.
+// holdersKey returns the encryption key that only holders of the authority's key can derive.
 func (s *Service) holdersKey() (seal.Key, error) {
 	root, err := s.keys.ca.Derive("next authority")
 	return seal.NewKey(root), err
 }
 
-// keepKey brings this server to where the log says that the key is.
-func (s *Service) keepKey(ctx context.Context, keepers []string) error {
+// reconcileKey fetches or drops the authority's key, as the list of keepers demands.
+func (s *Service) reconcileKey(ctx context.Context, keepers []string) error {
 	mine := len(keepers) == 0 || slices.Contains(keepers, s.Self)
 	switch {
 	case mine && s.keys.ca.Holds():
 		return s.keys.ca.Restore()
 	case mine:
-		r, err := byHolder(ctx, s, func(ctx context.Context, p sluicev1.PeerClient) (*sluicev1.ShareAuthorityResponse, error) {
+		r, err := callHolder(ctx, s, func(ctx context.Context, p sluicev1.PeerClient) (*sluicev1.ShareAuthorityResponse, error) {
 			return p.ShareAuthority(ctx, &sluicev1.ShareAuthorityRequest{})
 		})
 		if err == nil {
@@ -169,12 +169,12 @@ func (s *Service) keepKey(ctx context.Context, keepers []string) error {
 			s.Logger.Info("this server holds the authority's key from now on")
 		}
 		return err
-	case s.keys.ca.Holds() && s.allHold(ctx, keepers):
-		// Of two servers that would leave the key to one another, at least one sees now that
-		// the other is about to.
-		s.leaving.Store(true)
-		defer s.leaving.Store(false)
-		if !s.allHold(ctx, keepers) {
+	case s.keys.ca.Holds() && s.allHoldKey(ctx, keepers):
+		// If two servers each rely on the other to keep the key, the flag lets at least one see that the
+		// other is about to drop it.
+		s.droppingKey.Store(true)
+		defer s.droppingKey.Store(false)
+		if !s.allHoldKey(ctx, keepers) {
 			return nil
 		}
 		if err := s.keys.ca.Drop(); err != nil {
@@ -185,11 +185,11 @@ func (s *Service) keepKey(ctx context.Context, keepers []string) error {
 	return nil
 }
 
-// keyless reports whether others have to reckon without the key of this server.
-func (s *Service) keyless() bool { return !s.keys.ca.Holds() || s.leaving.Load() }
+// keyless reports whether this server lacks the authority's key or is about to drop it.
+func (s *Service) keyless() bool { return !s.keys.ca.Holds() || s.droppingKey.Load() }
 
-// allHold asks those of the named servers that are in the group.
-func (s *Service) allHold(ctx context.Context, keepers []string) bool {
+// allHoldKey reports whether the group has at least one of the keepers, and each of those holds the key.
+func (s *Service) allHoldKey(ctx context.Context, keepers []string) bool {
 	n := 0
 	for _, m := range s.group.Servers() {
 		if !slices.Contains(keepers, m.ID) {
@@ -233,7 +233,7 @@ func (s *Service) KeepOn(ctx context.Context, req *sluicev1.KeepAuthorityRequest
 	}
 	if len(s.holders(ctx)) == 0 {
 		return nil, workload.Errorf(workload.Unavailable, "no server that answers holds the authority's key").
-			Hint("start one of %s, or put a copy of ca.key back on a server and restart it", some(s.group.View().Authority.Keepers))
+			Hint("start one of %s, or put a copy of ca.key back on a server and restart it", shortList(s.group.View().Authority.Keepers))
 	}
 	slices.Sort(keepers)
 	if err := s.changeAuthority(ctx, &state.AuthorityChanged{Step: state.AuthorityKept, Keepers: keepers}); err != nil {
@@ -242,7 +242,7 @@ func (s *Service) KeepOn(ctx context.Context, req *sluicev1.KeepAuthorityRequest
 	return s.Describe(ctx), nil
 }
 
-// changeAuthority puts a person's word into the log.
+// changeAuthority commits a person's change of the authority.
 func (s *Service) changeAuthority(ctx context.Context, change *state.AuthorityChanged) error {
 	c := state.Command{Request: part.RequestID(ctx, "", "authority"), Actor: identity.CallerFrom(ctx).Actor(), Via: part.Via(ctx), Authority: change}
 	if need, has := c.Needs(), s.group.View().Agreed(); need > has {

@@ -19,14 +19,14 @@ import (
 
 // Config says where a server's keys lie, and how it gets them at its first start.
 type Config struct {
-	ID, Dir string // the server's name and data directory
-	CADir   string // of the authority; default Dir/ca
+	ID, Dir string // They are the server's name and data directory.
+	CADir   string // It is the authority's directory, by default Dir/ca.
 
-	Bootstrap bool     // makes an authority where there is none
-	Join      []string // gRPC addresses of servers that give it
+	Bootstrap bool     // Bootstrap creates an authority if there is none.
+	Join      []string // Join lists the gRPC addresses of servers that supply the authority.
 	JoinToken string
 
-	GRPC, Advertise string // their hosts stand in the certificate
+	GRPC, Advertise string // The certificate names their hosts.
 }
 
 // Keys are the authority as this server has it, the server's certificate and the key that signs
@@ -50,7 +50,7 @@ func OpenKeys(conf Config) (*Keys, error) {
 	return k, nil
 }
 
-// Trust holds the authorities that the cluster goes by; it follows their changes.
+// Trust returns the authorities that the cluster trusts. The value follows their changes.
 func (k *Keys) Trust() identity.Trust { return k.trust }
 
 // Credential is this server's certificate; it follows renewals.
@@ -73,8 +73,7 @@ func (k *Keys) signPlans(_ context.Context, csr []byte, now time.Time) ([]byte, 
 	return k.ca.Issue(csr, identity.PlanSigner, "", nil, now)
 }
 
-// open makes or takes the authority, and this server's certificate and
-// plan key from it.
+// open loads, fetches or creates the authority, and then this server's certificate and plan key.
 func (k *Keys) open() error {
 	dir, now := k.conf.CADir, time.Now()
 	ca, err := identity.LoadCA(dir)
@@ -86,7 +85,7 @@ func (k *Keys) open() error {
 			return workload.Errorf(workload.Invalid, "%s holds no authority", dir).
 				Hint("give --join-token with a token from `sluice token server %s`, or start with --bootstrap to make a new cluster", k.conf.ID)
 		default:
-			ca, err = identity.CreateCA(dir, "c-"+entropy(4), now)
+			ca, err = identity.CreateCA(dir, "c-"+randomHex(4), now)
 		}
 	}
 	if err != nil {
@@ -99,20 +98,20 @@ func (k *Keys) open() error {
 	}
 	k.seal = seal.NewKey(root)
 	if k.cred, err = identity.LoadCredential(k.identityDir()); err != nil || k.cred.Share(k.trust) != nil {
-		k.cred = nil // what cannot be read is replaced as a whole
+		k.cred = nil // An unreadable credential is replaced as a whole.
 	}
 	if !ca.Holds() {
 		return k.openWithoutKey(now)
 	}
 	if k.cred == nil || now.After(identity.RenewAfter(k.cred.Leaf())) {
-		if err := k.takeCertificate(context.Background(), now, k.signServer); err != nil {
+		if err := k.renewCertificate(context.Background(), now, k.signServer); err != nil {
 			return err
 		}
 	}
-	return k.takePlanKey(context.Background(), now, k.signPlans)
+	return k.renewPlanKey(context.Background(), now, k.signPlans)
 }
 
-func (k *Keys) takePlanKey(ctx context.Context, now time.Time, sign signer) error {
+func (k *Keys) renewPlanKey(ctx context.Context, now time.Time, sign signer) error {
 	key, err := k.ca.PlanKey(now, func(csr []byte) ([]byte, error) { return sign(ctx, csr, now) })
 	if err == nil {
 		k.planKey.Store(key)
@@ -122,9 +121,8 @@ func (k *Keys) takePlanKey(ctx context.Context, now time.Time, sign signer) erro
 
 func (k *Keys) identityDir() string { return filepath.Join(k.conf.Dir, "identity") }
 
-// takeCertificate gives this server a certificate from its authority, with a new
-// key: its first, or another for every connection from now on.
-func (k *Keys) takeCertificate(ctx context.Context, now time.Time, sign signer) error {
+// renewCertificate gives this server a new key and certificate. All later connections use them.
+func (k *Keys) renewCertificate(ctx context.Context, now time.Time, sign signer) error {
 	req, err := identity.NewRequest()
 	if err != nil {
 		return err
@@ -161,8 +159,8 @@ func isUnspecified(host string) bool {
 	return ip != nil && ip.IsUnspecified()
 }
 
-// openWithoutKey goes on with the certificates that this server has: others renew them once
-// it has found them.
+// openWithoutKey starts with the stored certificates. Other servers renew them once this one has
+// reached them.
 func (k *Keys) openWithoutKey(now time.Time) error {
 	const missing = "%s has neither the authority's key nor a certificate of server %s"
 	if k.cred == nil {
@@ -176,9 +174,9 @@ func (k *Keys) openWithoutKey(now time.Time) error {
 	return nil
 }
 
-func entropy(n int) string {
+func randomHex(n int) string {
 	b := make([]byte, n)
-	rand.Read(b) // never fails
+	rand.Read(b) // It never fails.
 	return hex.EncodeToString(b)
 }
 

@@ -14,40 +14,40 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Login is the provider at which people log in, nil where there is none.
+// Login returns the login provider, or nil if there is none.
 func (s *Service) Login() *login.Provider { return s.login }
 
 // IssueLogin gives a token to somebody who has logged in. It goes through the log, so that
 // it is good on every server and can be revoked like others.
 func (s *Service) IssueLogin(ctx context.Context, who login.Person) (string, workload.Instant, error) {
 	now, v := part.Wall(), s.group.View()
-	for _, b := range v.Bearers { // a yes or no: order does not matter
-		if !b.Login && b.Name != who.Name && identity.SameName(b.Name, who.Name) { // the log refuses the same spelling
+	for _, b := range v.Bearers { // Order does not matter, as any match refuses.
+		if !b.Login && b.Name != who.Name && identity.SameName(b.Name, who.Name) { // The log itself refuses the same spelling.
 			return "", 0, workload.Errorf(workload.Denied, "%.128q is somebody who has a token of this cluster", b.Name).
 				Hint("an admin revokes that token, or makes the provider send another name: --oidc-name")
 		}
 	}
-	who.Name = knownAs(v, who.Name)
-	// As somebody of no role they could only ask why.
+	who.Name = storedName(v, who.Name)
+	// A token without a role would be useless, so the login is refused with the reason.
 	rights := identity.RightsOf(identity.Caller{Name: who.Name, TokenID: "new", Login: true, Groups: who.Groups}, s.group.View().Rules())
 	if len(rights.Roles) == 0 {
-		s.Logger.Info("a login was refused: no binding names the person", "name", who.Name, "groups", some(who.Groups))
-		return "", 0, workload.Errorf(workload.Denied, "%s may do nothing here: no RoleBinding names them or a group of theirs (%s)", who.Name, cmp.Or(some(who.Groups), "they have none")).
+		s.Logger.Info("a login was refused: no binding names the person", "name", who.Name, "groups", shortList(who.Groups))
+		return "", 0, workload.Errorf(workload.Denied, "%s may do nothing here: no RoleBinding names them or a group of theirs (%s)", who.Name, cmp.Or(shortList(who.Groups), "they have none")).
 			Hint("an admin lets people in by a RoleBinding with role: viewer and subjects: [%s] or [%sNAME]", who.Name, identity.GroupPrefix)
 	}
 	expires := now.Add(s.login.Life)
-	token, rec := identity.NewLogin(who.Name, keptGroups(v, who.Groups), int64(now), int64(expires))
+	token, rec := identity.NewLogin(who.Name, groupsToStore(v, who.Groups), int64(now), int64(expires))
 	if s.group.View().AtVersion4() {
 		return "", 0, part.Unraised(state.Version10, state.Version4)
 	}
-	text, err := s.token(ctx, state.Command{Actor: who.Name, Via: part.Via(ctx),
+	text, err := s.commitToken(ctx, state.Command{Actor: who.Name, Via: part.Via(ctx),
 		Bearer: &state.BearerIssued{ID: rec.ID, Hash: rec.HashSHA256, Name: who.Name, Created: now, Expires: expires, By: who.Name, Login: true, Groups: rec.Groups}}, token)
 	return text, expires, err
 }
 
-// knownAs is the spelling under which a person keeps secrets. Earlier releases left an address as
-// the provider wrote it.
-func knownAs(v *state.View, name string) string {
+// storedName returns the spelling under which a person's secrets are stored. Earlier releases kept
+// an address as the provider wrote it.
+func storedName(v *state.View, name string) string {
 	for _, key := range slices.Sorted(maps.Keys(v.Secrets)) {
 		if person := v.Secrets[key].Person; identity.SameName(person, name) {
 			return person
@@ -56,11 +56,11 @@ func knownAs(v *state.View, name string) string {
 	return name
 }
 
-// manyGroups is how many groups a login keeps whole, so that a later binding counts at once.
+// manyGroups is the largest number of groups that a login stores in full, so that a later binding applies at once.
 const manyGroups = 100
 
-// keptGroups are the groups that go into the log: of many, those that a binding names.
-func keptGroups(v *state.View, groups []string) []string {
+// groupsToStore returns the groups that enter the log. A long list is cut to those that a binding names.
+func groupsToStore(v *state.View, groups []string) []string {
 	if len(groups) <= manyGroups {
 		return groups
 	}

@@ -12,16 +12,16 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// One authority follows another without a pause: first all machines learn to trust the next
-// one beside the old, then it issues, and once no certificate of the old one is in use, that
-// is forgotten. Servers take each step from the log, nodes hear of it on their heartbeats.
+// The authority is replaced without downtime. First all machines trust the next one beside the old
+// one. Then the next one issues, and the old one is dropped once none of its certificates is in
+// use. Servers read each step from the log, and nodes learn it through their heartbeats.
 
 const (
 	authorityEvery = time.Second
-	authoritySeal  = "authority/next" // what its key is sealed for
+	authoritySeal  = "authority/next" // The next authority's key is sealed under this name.
 )
 
-func (s *Service) keepAuthority(ctx context.Context) error {
+func (s *Service) reconcileAuthority(ctx context.Context) error {
 	tick := time.NewTicker(authorityEvery)
 	defer tick.Stop()
 	var done state.Authority
@@ -33,10 +33,10 @@ func (s *Service) keepAuthority(ctx context.Context) error {
 				done = a
 			}
 		}
-		if err := s.keepKey(ctx, s.group.View().Authority.Keepers); err != nil && workload.KindOf(err) != workload.Unavailable {
+		if err := s.reconcileKey(ctx, s.group.View().Authority.Keepers); err != nil && workload.KindOf(err) != workload.Unavailable {
 			s.Logger.Error("the authority's key has not reached its chosen servers yet", "err", err)
 		}
-		if done.Step == state.AuthorityUsed && s.group.Leads() && len(s.waits(ctx)) == 0 {
+		if done.Step == state.AuthorityUsed && s.group.Leads() && len(s.laggingMachines(ctx)) == 0 {
 			if _, _, err := s.group.Propose(ctx, state.Command{Actor: "scheduler", Authority: &state.AuthorityChanged{Step: state.AuthorityDropped}}); err != nil {
 				s.Logger.Warn("the old authority is not dropped yet", "err", err)
 			}
@@ -49,9 +49,9 @@ func (s *Service) keepAuthority(ctx context.Context) error {
 	}
 }
 
-// followAuthority brings this server to where the log is. It may be done again.
+// followAuthority brings this server to the step that the log names. It is idempotent.
 func (s *Service) followAuthority(ctx context.Context, a state.Authority) error {
-	if a.Step == "" { // there never was another one
+	if a.Step == "" { // The authority was never replaced.
 		return nil
 	}
 	next, err := x509.ParseCertificate(a.CA)
@@ -79,9 +79,9 @@ func (s *Service) followAuthority(ctx context.Context, a state.Authority) error 
 	beside := []*x509.Certificate{from}
 	if a.Step == state.AuthorityDropped {
 		beside = nil
-		if len(s.keys.trust.Authorities()) > 1 { // else it is as it was before a restart
-			// Connections show the certificate with which they were made, and one of the old
-			// authority will be good for nothing: nodes come back with that which they have now.
+		if len(s.keys.trust.Authorities()) > 1 { // Otherwise it was dropped before a restart.
+			// A connection keeps the certificate with which it was opened, and the old authority's become
+			// invalid. Nodes therefore reconnect with their current ones.
 			s.nodes.EndAll(workload.Errorf(workload.Unavailable, "the cluster has another authority: come again"))
 		}
 	}
@@ -89,12 +89,12 @@ func (s *Service) followAuthority(ctx context.Context, a state.Authority) error 
 		return err
 	}
 	now := time.Now()
-	if err := s.keys.takePlanKey(ctx, now, s.planCertificateFor); err != nil {
+	if err := s.keys.renewPlanKey(ctx, now, s.planCertificateFor); err != nil {
 		return err
 	}
 	changed := !bytes.Equal(before, s.keys.trust.Wanted())
 	if !bytes.Equal(s.keys.cred.Leaf().AuthorityKeyId, next.SubjectKeyId) {
-		if err := s.keys.takeCertificate(ctx, now, s.certificateFor); err != nil {
+		if err := s.keys.renewCertificate(ctx, now, s.certificateFor); err != nil {
 			return err
 		}
 		if !bytes.Equal(s.keys.cred.Leaf().AuthorityKeyId, next.SubjectKeyId) {
@@ -106,13 +106,13 @@ func (s *Service) followAuthority(ctx context.Context, a state.Authority) error 
 		return nil
 	}
 	s.Logger.Info("the authority was replaced", "step", a.Step)
-	s.group.Reconnect() // their connections, too, show the certificate with which they were made
+	s.group.Reconnect() // Connections between servers also keep their old certificates.
 	return nil
 }
 
-// waits lists the machines that have not followed the authority to where this server is. Only
-// the leader hears the nodes.
-func (s *Service) waits(ctx context.Context) (who []string) {
+// laggingMachines lists the machines that have not reached this server's step. Only the leader
+// knows the nodes' steps.
+func (s *Service) laggingMachines(ctx context.Context) (who []string) {
 	wanted, v := s.keys.trust.Wanted(), s.group.View()
 	for _, m := range s.group.Servers() {
 		if d := s.group.Ask(ctx, m); d == nil || !bytes.Equal(d.Trusts, wanted) {
@@ -133,7 +133,7 @@ func (s *Service) Describe(ctx context.Context) *sluicev1.Authority {
 	out := &sluicev1.Authority{Step: "none", Certificates: string(s.keys.trust.PEM()), UntilMs: s.keys.trust.CA().NotAfter.UnixMilli(), SinceMs: int64(a.Since), Keepers: a.Keepers, Holders: s.holders(ctx)}
 	if a.Step != "" {
 		out.Step = string(a.Step)
-		out.Waits = s.waits(ctx)
+		out.Waits = s.laggingMachines(ctx)
 	}
 	return out
 }
@@ -147,8 +147,8 @@ func (s *Service) Replace(ctx context.Context, req *sluicev1.ReplaceAuthorityReq
 			return nil, err
 		}
 		step = &state.AuthorityChanged{Step: state.AuthorityTrusted, CA: next.Certificate, Key: next.Key, From: s.keys.trust.CA().Raw}
-	} else if waits := s.waits(ctx); len(waits) > 0 && !req.Force && s.group.View().Authority.Step == state.AuthorityTrusted {
-		return nil, workload.Errorf(workload.Conflict, "%d machines do not know the next authority yet: %s", len(waits), some(waits)).
+	} else if waits := s.laggingMachines(ctx); len(waits) > 0 && !req.Force && s.group.View().Authority.Step == state.AuthorityTrusted {
+		return nil, workload.Errorf(workload.Conflict, "%d machines do not know the next authority yet: %s", len(waits), shortList(waits)).
 			Hint("wait for them, upgrade those that are old, remove those that are gone; --force leaves them behind, and they must enrol again")
 	}
 	if err := s.changeAuthority(ctx, step); err != nil {
@@ -157,8 +157,8 @@ func (s *Service) Replace(ctx context.Context, req *sluicev1.ReplaceAuthorityReq
 	return s.Describe(ctx), nil
 }
 
-// some names the first of many.
-func some(names []string) string {
+// shortList joins the first few names for a message.
+func shortList(names []string) string {
 	const shown = 5
 	if len(names) > shown {
 		return strings.Join(names[:shown], ", ") + " and others"

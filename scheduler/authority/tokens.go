@@ -14,7 +14,7 @@ import (
 
 // IssueToken makes a join token ("node", "server") or a person's token ("person"), which may be
 // good in one tenant alone. The log keeps a digest.
-func (s *Service) IssueToken(ctx context.Context, kind, name string, roles []string, tenant workload.TenantName, life time.Duration, by string) (string, error) {
+func (s *Service) IssueToken(ctx context.Context, kind, name string, roles []string, tenant workload.TenantName, ttl time.Duration, by string) (string, error) {
 	now := part.Wall()
 	switch kind {
 	case "person":
@@ -29,22 +29,22 @@ func (s *Service) IssueToken(ctx context.Context, kind, name string, roles []str
 			return "", err
 		}
 		issued := state.Command{Actor: by, Via: part.Via(ctx), Bearer: &state.BearerIssued{ID: rec.ID, Hash: rec.HashSHA256, Name: name, Roles: roles, Created: now, Tenant: tenant, By: by}}
-		if life > 0 {
-			issued.Bearer.Expires = now.Add(life)
+		if ttl > 0 {
+			issued.Bearer.Expires = now.Add(ttl)
 		}
 		if s.group.View().AtVersion4() {
-			issued.Bearer.By = "" // not every server can read it yet
+			issued.Bearer.By = "" // Some server cannot read this field yet.
 		}
-		return s.token(ctx, issued, token)
+		return s.commitToken(ctx, issued, token)
 	case "node", "server":
 		role := identity.Agent
 		if kind == "server" {
 			role = identity.Server
 		}
-		if life <= 0 {
-			life = time.Hour
+		if ttl <= 0 {
+			ttl = time.Hour
 		}
-		token, rec, err := identity.NewJoinToken(s.keys.trust, role, name, by, int64(now), int64(now.Add(life)))
+		token, rec, err := identity.NewJoinToken(s.keys.trust, role, name, by, int64(now), int64(now.Add(ttl)))
 		if err != nil {
 			return "", err
 		}
@@ -52,13 +52,13 @@ func (s *Service) IssueToken(ctx context.Context, kind, name string, roles []str
 		if s.group.View().AtVersion4() {
 			issued.Token.By = ""
 		}
-		return s.token(ctx, issued, token.Text())
+		return s.commitToken(ctx, issued, token.Text())
 	}
 	return "", workload.Errorf(workload.Invalid, "kind %q is not one of node, server, person", kind)
 }
 
-// token gives out a token's text once this server knows it too.
-func (s *Service) token(ctx context.Context, issued state.Command, text string) (string, error) {
+// commitToken commits a token and returns its text once this server has applied it.
+func (s *Service) commitToken(ctx context.Context, issued state.Command, text string) (string, error) {
 	index, _, err := s.group.Propose(ctx, issued)
 	if err == nil {
 		err = s.group.WaitApplied(ctx, index)
@@ -72,7 +72,7 @@ func (s *Service) token(ctx context.Context, issued state.Command, text string) 
 // tokenStore looks people's tokens up in the state.
 type tokenStore struct{ group Group }
 
-// Waiting is why a token may not be known here yet.
+// Waiting returns the reason why this server may not know a valid token yet, or nil.
 func (t tokenStore) Waiting() error {
 	if t.group.View().Index == 0 {
 		return workload.Errorf(workload.Unavailable, "this server has no state yet: it is not in the group, or was not sent anything").
@@ -95,7 +95,7 @@ func (t tokenStore) Bearer(id string) (identity.BearerRecord, bool) {
 	return rec, ok
 }
 
-// Policy is the one in force, with its bindings of people to roles.
+// Policy returns the policy in force, which binds people to roles.
 func (t tokenStore) Policy() *config.Set { return t.group.View().Rules() }
 
 // Revoked reports whether a machine's certificate is from before it was shut out.

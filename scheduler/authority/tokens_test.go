@@ -20,7 +20,7 @@ func (g starting) View() *state.View {
 	return s.View()
 }
 
-// While a server that has just started may lack a token, who shows one comes again.
+// A server that has just started may not know a token yet, so it tells the caller to retry.
 func TestATokenIsNotRefusedBeforeItCanBeKnown(t *testing.T) {
 	if err := (tokenStore{starting{}}).Waiting(); workload.KindOf(err) != workload.Unavailable {
 		t.Errorf("before it has caught up: %v", err)

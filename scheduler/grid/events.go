@@ -18,16 +18,16 @@ import (
 )
 
 const (
-	askEvery = 5 * time.Second
-	// ordersMost bounds the orders of one signal. Later limits become orders as earlier ones end.
-	ordersMost = 200
+	defaultPollInterval = 5 * time.Second
+	// maxOrders bounds the orders of one signal. Later limits become orders as earlier ones end.
+	maxOrders = 200
 )
 
 // followEvents keeps a site's orders in step with the events of a VTN. While the VTN cannot be
 // read, the orders stand as they are.
 func (s *Service) followEvents(ctx context.Context, name string, signal *config.Signal) {
 	var client *openadr.Client
-	ask := func() ([]openadr.Event, error) {
+	poll := func() ([]openadr.Event, error) {
 		if client == nil {
 			t, err := transport(signal)
 			if err != nil {
@@ -37,8 +37,8 @@ func (s *Service) followEvents(ctx context.Context, name string, signal *config.
 		}
 		return client.Events(ctx)
 	}
-	for rest := time.Duration(0); part.Wait(ctx, nil, rest); rest = cmp.Or(signal.OpenADR.Every, askEvery) {
-		events, err := ask()
+	for pause := time.Duration(0); part.Wait(ctx, nil, pause); pause = cmp.Or(signal.OpenADR.Every, defaultPollInterval) {
+		events, err := poll()
 		if ctx.Err() != nil {
 			break
 		}
@@ -48,15 +48,15 @@ func (s *Service) followEvents(ctx context.Context, name string, signal *config.
 		if err == nil {
 			err = client.Unknown(ctx)
 		}
-		s.fault(name, err)
+		s.setFault(name, err)
 	}
 	if client != nil {
 		client.Close()
 	}
 }
 
-// orderEvents gives an order for each limit. It returns why the first event that cannot be read
-// cannot; the orders that such an event gave before stand.
+// orderEvents commits an order for each limit. It returns the error of the first unreadable event.
+// Earlier orders from an unreadable event stay in force.
 func (s *Service) orderEvents(ctx context.Context, name string, signal *config.Signal, events []openadr.Event) error {
 	now := s.Clock.At(s.log.View())
 	limits, unread := openadr.Limits(events, signal.OpenADR, now)
@@ -65,12 +65,12 @@ func (s *Service) orderEvents(ctx context.Context, name string, signal *config.S
 		return fmt.Sprintf("%s-%x-", config.SignalOrder(name), sum[:4])
 	}
 	want := map[string]*config.Override{}
-	for _, l := range limits[:min(len(limits), ordersMost)] {
-		o := bounding(signal, l.Watts, l.Why)
+	for _, l := range limits[:min(len(limits), maxOrders)] {
+		o := capOrder(signal, l.Watts, l.Why)
 		o.From, o.Until = l.From, l.Until
 		want[prefix(l.Event)+strconv.FormatInt(int64(l.From), 36)] = o
 	}
-	s.order(ctx, name, want, func(o state.Order) bool {
+	s.syncOrders(ctx, name, want, func(o state.Order) bool {
 		return (o.Override.Until == 0 || now < o.Override.Until) &&
 			slices.ContainsFunc(unread, func(u openadr.Unread) bool { return strings.HasPrefix(o.Name, prefix(u.Event)) })
 	}, "its event is over, changed or cancelled")

@@ -13,30 +13,30 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Looks tell what the devices of every site and hall draw.
+// Looks samples what the devices of every site and hall draw.
 type Looks func(*state.View, workload.Instant) []proof.Look
 
-// Service records and follows.
+// Service records the draw of sites and follows grid signals.
 type Service struct {
 	part.Env
-	log   part.Log
-	keys  part.Keys
-	looks Looks
+	log         part.Log
+	keys        part.Keys
+	sampleDraws Looks
 
 	mu     sync.Mutex
-	meters map[workload.SiteName]*surplus // of the signals that run
-	faults map[string]*sluicev1.FeedFault // by signal
+	meters map[workload.SiteName]*surplus // It holds the meters of the running signals.
+	faults map[string]*sluicev1.FeedFault // The key is the signal's name.
 }
 
-// New makes the part.
+// New returns a service that follows no signal yet.
 func New(env part.Env, log part.Log, keys part.Keys, looks Looks) *Service {
-	return &Service{Env: env, log: log, keys: keys, looks: looks, meters: map[workload.SiteName]*surplus{}, faults: map[string]*sluicev1.FeedFault{}}
+	return &Service{Env: env, log: log, keys: keys, sampleDraws: looks, meters: map[workload.SiteName]*surplus{}, faults: map[string]*sluicev1.FeedFault{}}
 }
 
 // Lead records the draw and follows the signals.
 func (s *Service) Lead(ctx context.Context) error { return part.Run(ctx, s.record, s.follow) }
 
-// prices are those of a view.
+// prices returns a lookup of the energy prices in a view.
 func prices(v *state.View) proof.Prices {
 	return func(site workload.SiteName) *int64 {
 		if micro, known := v.EnergyPrice(site); known {

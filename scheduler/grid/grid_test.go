@@ -157,7 +157,7 @@ func TestEventsBecomeOrders(t *testing.T) {
 func TestAMeterBoundsTheSite(t *testing.T) {
 	t.Parallel()
 	broker := gridtest.NewBroker(t)
-	broker.Publish("grid", `{"kw": -90}`) // retained since nobody knows when
+	broker.Publish("grid", `{"kw": -90}`) // The broker retains this message, so its age is unknown.
 	w := newWorld(t, fmt.Sprintf(`{kind: Signal, name: roof, site: north, user: ven, secret: key,
   meter: {broker: %q, topic: grid, path: $.kw, unit: kW, measures: import, import: 1kW, stale: 5s}}`, broker.URL))
 	w.secret("mistyped")

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-const steerEvery = 500 * time.Millisecond
+const controlInterval = 500 * time.Millisecond
 
 // followMeter keeps one order on a site's draw in step with its meter.
 func (s *Service) followMeter(ctx context.Context, name string, signal *config.Signal) {
@@ -25,7 +25,7 @@ func (s *Service) followMeter(ctx context.Context, name string, signal *config.S
 		delete(s.meters, signal.Site)
 	}()
 
-	var trouble error // of the connection or of the last message; under s.mu, as m is
+	var trouble error // It is the connection's or last message's error. s.mu guards it and m.
 	note := func(err error) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -34,21 +34,21 @@ func (s *Service) followMeter(ctx context.Context, name string, signal *config.S
 	var listening sync.WaitGroup
 	defer listening.Wait()
 	listening.Go(func() {
-		for rest := time.Duration(0); part.Wait(ctx, nil, rest); rest = retryEvery {
+		for pause := time.Duration(0); part.Wait(ctx, nil, pause); pause = retryEvery {
 			note(s.listen(ctx, signal, func() { note(nil) }, func(message []byte) {
-				watts, err := m.watts(message)
+				watts, err := m.parseWatts(message)
 				s.mu.Lock()
 				defer s.mu.Unlock()
 				trouble = err
 				if err == nil {
-					m.read(time.Now(), watts)
+					m.addReading(time.Now(), watts)
 				}
 			}))
 		}
 	})
 
 	key := config.Key{Kind: config.KindOverride, Name: config.SignalOrder(name)}
-	for part.Wait(ctx, nil, steerEvery) {
+	for part.Wait(ctx, nil, controlInterval) {
 		v, now := s.log.View(), time.Now()
 		held, want := int64(-1), map[string]*config.Override{}
 		if d, there := v.Policy.Get(key); there && d.Override.Power != nil && d.Override.Scope != nil && d.Override.Scope.Site == signal.Site {
@@ -64,14 +64,14 @@ func (s *Service) followMeter(ctx context.Context, name string, signal *config.S
 		}
 		s.mu.Unlock()
 
-		s.fault(name, err)
+		s.setFault(name, err)
 		switch {
 		case watts < 0:
 			want = nil
 		case watts != held:
-			want[key.Name] = bounding(signal, watts, why)
+			want[key.Name] = capOrder(signal, watts, why)
 		}
-		s.order(ctx, name, want, nil, "no cap holds at the meter")
+		s.syncOrders(ctx, name, want, nil, "no cap holds at the meter")
 	}
 }
 

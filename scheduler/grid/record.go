@@ -12,36 +12,36 @@ import (
 )
 
 const (
-	// A look takes at most a twentieth of the time: in a large fleet they come less often.
-	lookEvery, lookRests, lookMost = time.Second, 20, 10 * time.Second
-	// holdMost is how long a look counts. After a longer stall nobody knows what was drawn.
-	holdMost = 30 * time.Second
-	// A leader that dies takes what it has not committed with it: a minute at most, and during a
-	// call commitCalled. commitLeast spares the log under a market clock that runs faster.
-	commitCalled, commitLeast = 10 * time.Second, 5 * time.Second
-	// spansMost bounds one command, and waitingMost what waits for a log that takes nothing.
-	spansMost, waitingMost = 1000, 100_000
+	// Sampling takes at most a twentieth of the time, so a large fleet is sampled less often.
+	sampleInterval, samplePauseFactor, maxSampleInterval = time.Second, 20, 10 * time.Second
+	// maxSampleAge is how long a sample counts. After a longer stall the draw is unknown.
+	maxSampleAge = 30 * time.Second
+	// A leader that dies loses its uncommitted samples: at most a minute, or commitCalled during a grid
+	// call. minCommitInterval spares the log when the market clock runs fast.
+	commitCalled, minCommitInterval = 10 * time.Second, 5 * time.Second
+	// maxSpans bounds one command, and maxWaitingSpans bounds the backlog while commits fail.
+	maxSpans, maxWaitingSpans = 1000, 100_000
 )
 
-// record looks at the draw of every place and commits it.
+// record samples the draw of every site and hall, and commits it.
 func (s *Service) record(ctx context.Context) error {
 	var recorder proof.Recorder
 	var waiting []state.Span
-	var minute workload.Instant // of the last commit
+	var minute workload.Instant // It is the market minute of the last commit.
 	committed := time.Now()
-	for rest := lookEvery; part.Wait(ctx, nil, rest); {
+	for pause := sampleInterval; part.Wait(ctx, nil, pause); {
 		began, v := time.Now(), s.log.View()
 		if v.Agreed() < state.Version11 || v.Revision == 0 {
 			continue
 		}
 		now := s.Clock.At(v)
 		holds := proof.InForce(v.Policy, now, prices(v))
-		changed := recorder.Look(now, holdMost.Milliseconds()*s.Clock.Speed(), s.metered(s.looks(v, now), began), holds)
-		rest = min(max(lookEvery, lookRests*time.Since(began)), lookMost)
+		changed := recorder.Look(now, maxSampleAge.Milliseconds()*s.Clock.Speed(), s.applyMeters(s.sampleDraws(v, now), began), holds)
+		pause = min(max(sampleInterval, samplePauseFactor*time.Since(began)), maxSampleInterval)
 
 		since := time.Since(committed)
 		soon := changed || (since >= commitCalled && slices.ContainsFunc(holds, func(o proof.Obligation) bool { return o.Kind == proof.Called }))
-		if soon || (since >= commitLeast && now/60_000 != minute) {
+		if soon || (since >= minCommitInterval && now/60_000 != minute) {
 			waiting = s.commit(ctx, append(waiting, recorder.Take(soon)...))
 			minute, committed = now/60_000, time.Now()
 		}
@@ -49,38 +49,38 @@ func (s *Service) record(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// commit returns the spans that have to be sent again. One that arrives twice counts once.
+// commit proposes spans and returns those that must be sent again. A duplicate counts only once.
 func (s *Service) commit(ctx context.Context, spans []state.Span) []state.Span {
 	for len(spans) > 0 {
-		n := min(len(spans), spansMost)
+		n := min(len(spans), maxSpans)
 		if _, _, err := s.log.Propose(ctx, state.Command{Actor: "scheduler", Metered: &state.PowerMetered{Spans: spans[:n]}}); err != nil {
 			if ctx.Err() == nil {
 				s.Logger.Warn("the draw was not recorded yet", "err", err)
 			}
-			return spans[max(len(spans)-waitingMost, 0):]
+			return spans[max(len(spans)-maxWaitingSpans, 0):]
 		}
 		spans = spans[n:]
 	}
 	return nil
 }
 
-// metered tells live meters what the devices draw, and puts the reading of a meter at the grid in
-// the place of their sum. While such a meter is silent, the sum stands in as an estimate.
-func (s *Service) metered(looks []proof.Look, at time.Time) []proof.Look {
+// applyMeters gives live meters the devices' draw, and replaces that sum with the reading of a grid
+// meter. While such a meter is silent, the sum serves as an estimate.
+func (s *Service) applyMeters(samples []proof.Look, at time.Time) []proof.Look {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for i := range looks {
-		l := &looks[i]
+	for i := range samples {
+		l := &samples[i]
 		m := s.meters[l.Site]
 		if m == nil || l.Hall != "" || l.Group != "" || !m.AtGrid() {
 			continue
 		}
-		m.drew(at, l.Watts)
+		m.addDraw(at, l.Watts)
 		if r, fresh := m.newest(at); fresh {
 			l.Watts, l.Estimated, l.Source = max(r.watts, 0), 0, state.FromMeter
 		} else {
 			l.Estimated = l.Watts
 		}
 	}
-	return looks
+	return samples
 }

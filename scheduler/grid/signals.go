@@ -27,15 +27,15 @@ const (
 	retryEvery   = 2 * time.Second
 )
 
-// running is the loop of one Signal.
-type running struct {
+// signalLoop is the running loop of one Signal.
+type signalLoop struct {
 	doc  config.Document
-	stop func() // and wait for it
+	stop func() // It also waits for the loop to end.
 }
 
 // follow runs a loop for each Signal of the policy, and takes back the orders of those that are gone.
 func (s *Service) follow(ctx context.Context) error {
-	loops := map[string]running{}
+	loops := map[string]signalLoop{}
 	defer func() {
 		for _, l := range loops {
 			l.stop()
@@ -58,7 +58,7 @@ func (s *Service) follow(ctx context.Context) error {
 		for _, o := range v.Orders {
 			if name, is := strings.CutPrefix(o.Actor, config.SignalActor); is && o.Override != nil && loops[name].stop == nil && !gone[name] {
 				gone[name] = true
-				s.order(ctx, name, nil, nil, "its Signal was removed")
+				s.syncOrders(ctx, name, nil, nil, "its Signal was removed")
 			}
 		}
 		if !part.Wait(ctx, nil, signalsEvery) {
@@ -67,12 +67,12 @@ func (s *Service) follow(ctx context.Context) error {
 	}
 }
 
-func (s *Service) start(ctx context.Context, d config.Document) running {
+func (s *Service) start(ctx context.Context, d config.Document) signalLoop {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		defer s.fault(d.Name, nil)
+		defer s.setFault(d.Name, nil)
 		switch {
 		case d.Signal.Meter != nil:
 			s.followMeter(ctx, d.Name, d.Signal)
@@ -80,12 +80,12 @@ func (s *Service) start(ctx context.Context, d config.Document) running {
 			s.followEvents(ctx, d.Name, d.Signal)
 		}
 	}()
-	return running{d, func() { cancel(); <-done }}
+	return signalLoop{d, func() { cancel(); <-done }}
 }
 
-// order makes these the orders of a signal, by name. Its other orders are taken back, unless
-// they stay. The log hears only of what differs; who fails tries again at the next turn.
-func (s *Service) order(ctx context.Context, signal string, want map[string]*config.Override, stays func(state.Order) bool, whyNot string) {
+// syncOrders makes want the orders of a signal. It withdraws the signal's other orders, unless stays keeps
+// them. It commits only differences. After a failure, the caller's next pass tries again.
+func (s *Service) syncOrders(ctx context.Context, signal string, want map[string]*config.Override, stays func(state.Order) bool, whyNot string) {
 	v, actor := s.log.View(), config.SignalActor+signal
 	var put, back []state.GivenOrder
 	for _, name := range slices.Sorted(maps.Keys(want)) {
@@ -122,7 +122,7 @@ func (s *Service) password(signal *config.Signal) (string, error) {
 	return strings.TrimRight(string(value), "\r\n"), err
 }
 
-// transport reaches a signal's source within the limits that feeds have.
+// transport returns a transport to a signal's source, with the restrictions that feeds have.
 func transport(signal *config.Signal) (*http.Transport, error) {
 	t := feed.Transport()
 	t.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12}
@@ -138,8 +138,8 @@ func transport(signal *config.Signal) (*http.Transport, error) {
 	return nil, workload.Errorf(workload.Invalid, "ca: %s is no readable file with certificates", signal.CA).Hint("put it on every server")
 }
 
-// fault notes why a signal cannot be followed; nil: it can.
-func (s *Service) fault(signal string, err error) {
+// setFault records why a signal cannot be followed. A nil error clears the fault.
+func (s *Service) setFault(signal string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	old := s.faults[signal]
@@ -155,14 +155,14 @@ func (s *Service) fault(signal string, err error) {
 		SinceMs: cmp.Or(old.GetSinceMs(), time.Now().UnixMilli())}
 }
 
-// Faults are the signals that this server cannot follow, in no order. They are told as feeds are.
+// Faults lists the signals that this server cannot follow, in no order and in the form of feed faults.
 func (s *Service) Faults() []*sluicev1.FeedFault {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Collect(maps.Values(s.faults))
 }
 
-// bounding is an order on a signal's site.
-func bounding(signal *config.Signal, watts int64, why string) *config.Override {
+// capOrder returns an order that caps the draw of a signal's site.
+func capOrder(signal *config.Signal, watts int64, why string) *config.Override {
 	return &config.Override{Scope: &config.Scope{Site: signal.Site}, Power: &config.PowerTo{To: watts}, Reason: why}
 }

@@ -21,7 +21,7 @@ const (
 	defaultHold  = 5 * time.Second
 	defaultStep  = 100
 	defaultStale = 30 * time.Second
-	mostWatts    = 1e10
+	maxWatts     = 1e10
 )
 
 // point is a power at a moment of the real clock.
@@ -30,23 +30,23 @@ type point struct {
 	watts int64
 }
 
-// surplus works out what the devices of a site may draw by its meter. It reads no clock.
+// surplus computes from a meter how much the devices of a site may draw. It reads no clock.
 //
-// A meter at the grid also sees the devices, so their draw is taken out of its reading. While that
-// draw moves, the two do not belong together, and a bound made of them would swing. So a reading
-// gives a range, by the lowest and highest draw around it, and the bound moves only where the
-// whole range demands it.
+// A grid meter also sees the devices, so their draw is subtracted from its reading. While that draw
+// changes, the two figures do not match in time, and a limit based on them would oscillate. Each
+// reading therefore gives a range, from the lowest and highest draw around it. The limit moves only
+// if the whole range demands it.
 type surplus struct {
 	*config.Meter
 	began    time.Time
-	readings []point // from the grid, or generated
+	readings []point // They measure grid import or generation.
 	draws    []point
-	moved    time.Time // when the bound did
+	moved    time.Time // The limit last changed then.
 }
 
-// watts reads a message.
-func (m *surplus) watts(message []byte) (int64, error) {
-	message = bytes.Trim(message, "\ufeff\x00") // a byte-order mark, and the end of a string of C
+// parseWatts reads the power in a meter's message.
+func (m *surplus) parseWatts(message []byte) (int64, error) {
+	message = bytes.Trim(message, "\ufeff\x00") // Strip a byte-order mark and a C string's terminator.
 	text, err := tabular.SelectJSON(string(message), m.Path)
 	switch {
 	case err != nil && !json.Valid(message):
@@ -56,7 +56,7 @@ func (m *surplus) watts(message []byte) (int64, error) {
 	}
 	n, err := strconv.ParseFloat(strings.Trim(text, "\" \t\r\n"), 64)
 	n *= map[string]float64{"W": 1, "kW": 1e3, "MW": 1e6}[m.Unit]
-	if err != nil || !(math.Abs(n) <= mostWatts) {
+	if err != nil || !(math.Abs(n) <= maxWatts) {
 		return 0, workload.Errorf(workload.Invalid, "a message on %s says %.60q, which is no power", m.Topic, text).Hint("for a message in JSON give meter.path")
 	}
 	if m.Measures == config.MeasuresExport {
@@ -67,22 +67,22 @@ func (m *surplus) watts(message []byte) (int64, error) {
 
 func (m *surplus) stale() time.Duration { return cmp.Or(m.Stale, defaultStale) }
 
-// read takes a reading. Ten a second are enough of a meter that sends more.
-func (m *surplus) read(at time.Time, watts int64) {
+// addReading stores a reading. It keeps at most ten a second.
+func (m *surplus) addReading(at time.Time, watts int64) {
 	if n := len(m.readings); n > 0 && at.Sub(m.readings[n-1].at) < 100*time.Millisecond {
 		m.readings[n-1].watts = watts
 		return
 	}
-	m.readings = append(since(m.readings, at.Add(-lag)), point{at, watts})
+	m.readings = append(trimBefore(m.readings, at.Add(-lag)), point{at, watts})
 }
 
-// drew takes the draw of the devices.
-func (m *surplus) drew(at time.Time, watts int64) {
-	m.draws = append(since(m.draws, at.Add(-m.stale()-2*lag)), point{at, watts})
+// addDraw stores the draw of the devices.
+func (m *surplus) addDraw(at time.Time, watts int64) {
+	m.draws = append(trimBefore(m.draws, at.Add(-m.stale()-2*lag)), point{at, watts})
 }
 
-// since drops the points before the one that holds at a moment.
-func since(points []point, at time.Time) []point {
+// trimBefore drops the points before the one that applies at a moment.
+func trimBefore(points []point, at time.Time) []point {
 	for len(points) > 1 && !points[1].at.After(at) {
 		points = points[1:]
 	}
@@ -96,22 +96,22 @@ func (m *surplus) newest(now time.Time) (point, bool) {
 	return point{}, false
 }
 
-// silent reports a meter that has had its time to speak.
+// silent reports whether the meter has sent nothing for longer than its stale time.
 func (m *surplus) silent(now time.Time) bool {
 	_, fresh := m.newest(now)
 	return !fresh && now.Sub(m.began) > m.stale()
 }
 
-// spare is the range of what the site generates beyond its other loads, with the reading that says so.
+// spare returns the range of the site's generation beyond its other loads, and the reading behind it.
 func (m *surplus) spare(now time.Time) (low, high int64, by point, known bool) {
 	by, known = m.newest(now)
 	if !known || !m.AtGrid() {
 		return max(by.watts, 0), max(by.watts, 0), by, known
 	}
-	by = since(m.readings, now.Add(-lag))[0]
-	around := since(m.draws, by.at.Add(-lag))
+	by = trimBefore(m.readings, now.Add(-lag))[0]
+	around := trimBefore(m.draws, by.at.Add(-lag))
 	if now.Sub(by.at) < lag || len(around) == 0 || around[len(around)-1].at.Before(by.at) {
-		return 0, 0, by, false // the devices have not told of that moment yet
+		return 0, 0, by, false // The devices have not reported that moment yet.
 	}
 	if end := slices.IndexFunc(around, func(p point) bool { return !p.at.Before(by.at.Add(lag)) }); end >= 0 {
 		around = around[:end+1]
@@ -120,10 +120,10 @@ func (m *surplus) spare(now time.Time) (low, high int64, by point, known bool) {
 	return slices.MinFunc(around, byWatts).watts - by.watts, slices.MaxFunc(around, byWatts).watts - by.watts, by, true
 }
 
-// bound is what the devices may draw from now on, and why. held is their present bound, and limit
-// the lowest of the site's other caps; of all three -1 stands for none.
+// bound returns what the devices may draw from now on, and why. held is their present bound, and
+// limit is the lowest of the site's other caps. For all three, -1 means none.
 func (m *surplus) bound(now time.Time, held, limit int64) (watts int64, why string) {
-	allowed := int64(-1) // from the grid
+	allowed := int64(-1) // It is the allowed grid import.
 	switch {
 	case m.Import != nil:
 		allowed = *m.Import

@@ -28,7 +28,7 @@ func TestMessages(t *testing.T) {
 		{config.Meter{Unit: "W"}, "1e30", refused},
 		{config.Meter{Unit: "W"}, "", refused},
 	} {
-		got, err := (&surplus{Meter: &c.meter}).watts([]byte(c.message))
+		got, err := (&surplus{Meter: &c.meter}).parseWatts([]byte(c.message))
 		if err != nil {
 			got = refused
 		}
@@ -53,10 +53,10 @@ func TestSurplusSettlesWithinTenSeconds(t *testing.T) {
 				draw = min(draw, obeyed/device*device)
 			}
 			draws = append(draws, draw)
-			m.drew(now, draws[second])
+			m.addDraw(now, draws[second])
 			grid := draw + others - sun(second)
 			if second%every == 0 {
-				m.read(now, grid)
+				m.addReading(now, grid)
 			}
 			held := bounds[second+1]
 			bound, _ := m.bound(now, held, -1)
@@ -93,8 +93,8 @@ func TestBoundAtTheMeter(t *testing.T) {
 		{"silent without import: it stays", config.Meter{Measures: config.MeasuresImport}, time.Minute, 7000, 10_000, 7000},
 	} {
 		m := &surplus{Meter: &c.meter, began: began}
-		m.drew(began, 6000)
-		m.read(began, 9000)
+		m.addDraw(began, 6000)
+		m.addReading(began, 9000)
 		if got, _ := m.bound(began.Add(c.after), c.held, c.limit); got != c.want {
 			t.Errorf("%s: %d W, want %d", c.name, got, c.want)
 		}
@@ -106,7 +106,7 @@ func TestARiseWaitsForItsHold(t *testing.T) {
 	m := &surplus{Meter: &config.Meter{Measures: config.MeasuresSolar, Hold: time.Minute}, began: began}
 	for _, c := range []struct{ second, sun, want int64 }{{0, 9000, 9000}, {1, 2000, 2000}, {2, 9000, 2000}, {60, 9000, 2000}, {61, 9000, 9000}, {200, 9100, 9000}} {
 		now := began.Add(time.Duration(c.second) * time.Second)
-		m.read(now, c.sun)
+		m.addReading(now, c.sun)
 		if held, _ = m.bound(now, held, -1); held != c.want {
 			t.Errorf("at %d s: %d W, want %d", c.second, held, c.want)
 		}

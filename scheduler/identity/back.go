@@ -11,13 +11,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A machine that was off for longer than its certificate is good comes back by the key
-// that it still has: it signs its request with it.
+// A machine whose certificate expired while it was off proves its identity by signing its request
+// with its old key.
 
 // IssuedAt is when a certificate was made, to the second.
 func IssuedAt(cert *x509.Certificate) time.Time { return cert.NotBefore.Add(skew) }
 
-// Expired reports whether the certificate is good no more.
+// Expired reports whether the certificate has expired.
 func (c *Credential) Expired(now time.Time) bool { return now.After(c.Leaf().NotAfter) }
 
 // Vouch signs a request with the credential's key.
@@ -31,8 +31,8 @@ func (c *Credential) Vouch(csr []byte) (certificate, proof []byte, err error) {
 	return c.Leaf().Raw, proof, err
 }
 
-// Returning says whose expired certificate it is that vouches for a request, and when it
-// was issued. The error is of kind Denied.
+// Returning checks that an expired certificate's key signed a request. It returns the certificate's
+// identity and issue time. The error is of kind Denied.
 func (t Trust) Returning(certificate, proof, csr []byte) (Identity, time.Time, error) {
 	cert, err := x509.ParseCertificate(certificate)
 	if err != nil {
@@ -42,7 +42,7 @@ func (t Trust) Returning(certificate, proof, csr []byte) (Identity, time.Time, e
 	if err != nil {
 		return Identity{}, time.Time{}, err
 	}
-	// All but the time is as Verify has it.
+	// These are the checks of Verify, except for the time.
 	if _, err := t.issuerOf(cert); id.Cluster != t.Cluster || !id.Role.named() || err != nil {
 		return Identity{}, time.Time{}, workload.Errorf(workload.Denied, "%s is no machine of cluster %s", id, t.Cluster)
 	}

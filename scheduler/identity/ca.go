@@ -271,7 +271,7 @@ const firstKey = "FIRST PRIVATE KEY"
 func (ca *CA) KeyPEM() ([]byte, error) {
 	now := ca.now.Load()
 	if now.key == nil {
-		return nil, errElsewhere()
+		return nil, errKeyNotHeld()
 	}
 	text, err := encodeKey(now.key)
 	if err != nil || now.key == now.first {
@@ -350,7 +350,7 @@ func readFirst(file string, now crypto.Signer) (crypto.Signer, error) {
 // PEM.
 func (ca *CA) Next(now time.Time) (cert *x509.Certificate, key []byte, err error) {
 	if !ca.Holds() {
-		return nil, nil, errElsewhere()
+		return nil, nil, errKeyNotHeld()
 	}
 	t, signer, err := newAuthority(ca.Cluster, now)
 	if err != nil {
@@ -401,7 +401,7 @@ func (ca *CA) Derive(purpose string) ([]byte, error) {
 		if key := now.derived[purpose]; key != nil {
 			return key, nil
 		}
-		return nil, errElsewhere()
+		return nil, errKeyNotHeld()
 	}
 	key, ok := now.first.(*ecdsa.PrivateKey)
 	if !ok {
@@ -420,7 +420,7 @@ func (ca *CA) Derive(purpose string) ([]byte, error) {
 func (ca *CA) Issue(csr []byte, role Role, name string, hosts []string, now time.Time) ([]byte, error) {
 	by := ca.now.Load()
 	if by.key == nil {
-		return nil, errElsewhere()
+		return nil, errKeyNotHeld()
 	}
 	req, err := readRequest(csr)
 	if err != nil {

@@ -23,18 +23,18 @@ type EtcdCA struct {
 	cert *x509.Certificate
 }
 
-// Its certificates never need a renewal: a machine that loses its place in the cluster is
-// taken out of etcd as well.
+// These certificates never need renewal, because a machine that leaves the cluster is also removed
+// from etcd.
 var etcdFrom, etcdUntil = time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(2124, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// Etcd derives it.
+// Etcd derives the etcd authority from the cluster's key.
 func (ca *CA) Etcd() (*EtcdCA, error) {
 	seed, err := ca.Derive(forEtcd)
 	if err != nil {
 		return nil, err
 	}
 	e := &EtcdCA{key: ed25519.NewKeyFromSeed(seed)}
-	// Nothing in it is drawn: the certificate is the same to the byte wherever it is made.
+	// Nothing here is random, so every machine produces the same bytes.
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "Sluice etcd " + ca.Cluster}, NotBefore: etcdFrom, NotAfter: etcdUntil,
 		KeyUsage: x509.KeyUsageCertSign, BasicConstraintsValid: true, IsCA: true, MaxPathLenZero: true,
@@ -52,7 +52,7 @@ func (e *EtcdCA) PEM() []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: e.cert.Raw})
 }
 
-// Client is how to speak to that etcd.
+// Client returns the TLS configuration for a client of that etcd.
 func (e *EtcdCA) Client() (*tls.Config, error) {
 	cert, key, err := e.Issue("sluice")
 	if err != nil {
@@ -64,8 +64,8 @@ func (e *EtcdCA) Client() (*tls.Config, error) {
 	return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots, Certificates: []tls.Certificate{pair}}, err
 }
 
-// Issue makes a key and its certificate: of a client where no hosts are named, else of a
-// member that is reached by them.
+// Issue creates a key and its certificate. It is for a member with the given hosts, or for a client
+// if there are none.
 func (e *EtcdCA) Issue(name string, hosts ...string) (cert, key []byte, err error) {
 	signer, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

@@ -8,36 +8,35 @@ import (
 )
 
 const (
-	// heldMost is how many bytes of requests that are not answered yet a server holds for one
-	// address. Who is over it is cut off, but for small requests: others may sit there, too.
-	heldMost  = 32 << 20
+	// maxHeld bounds the bytes of unanswered requests from one address. Beyond it only requests up to
+	// heldSmall pass, because other callers may share the address.
+	maxHeld   = 32 << 20
 	heldSmall = 32 << 10
 )
 
-// Held counts what callers have sent of requests that are not answered yet, by address. A
-// request may take its time to arrive, and nobody is asked who they are before it has. The
-// zero value is ready.
+// Held counts the bytes of unanswered requests by address. A request may arrive slowly, and its
+// sender is authenticated only afterwards. The zero value is ready to use.
 type Held struct {
-	mu sync.Mutex
-	by map[string]int
+	mu        sync.Mutex
+	byAddress map[string]int
 }
 
-// Add counts bytes more, or fewer. The error is of kind Exhausted where the address has too
-// many and this sender, who has so many of them, is not the smallest.
+// Add changes an address's count by more, which may be negative. own is this sender's total. The
+// error is of kind Exhausted if the address is over its limit and own is not small.
 func (h *Held) Add(address string, more, own int) error {
 	if more == 0 {
 		return nil
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.by == nil {
-		h.by = map[string]int{}
+	if h.byAddress == nil {
+		h.byAddress = map[string]int{}
 	}
-	if h.by[address] += more; h.by[address] == 0 {
-		delete(h.by, address)
+	if h.byAddress[address] += more; h.byAddress[address] == 0 {
+		delete(h.byAddress, address)
 	}
-	if more > 0 && own > heldSmall && h.by[address] > heldMost {
-		return workload.Errorf(workload.Exhausted, "this address has sent %d MiB of requests that are not answered yet", heldMost>>20).Hint("send fewer large ones at once")
+	if more > 0 && own > heldSmall && h.byAddress[address] > maxHeld {
+		return workload.Errorf(workload.Exhausted, "this address has sent %d MiB of requests that are not answered yet", maxHeld>>20).Hint("send fewer large ones at once")
 	}
 	return nil
 }
@@ -45,7 +44,7 @@ func (h *Held) Add(address string, more, own int) error {
 // Body counts what is read of a request's body until release.
 func (h *Held) Body(address string, body io.ReadCloser) (counted io.ReadCloser, release func()) {
 	b := &heldBody{ReadCloser: body, all: h, address: address}
-	return b, func() { _ = h.Add(address, -b.own, 0) } // fewer are never refused
+	return b, func() { _ = h.Add(address, -b.own, 0) } // A decrease never fails.
 }
 
 type heldBody struct {

@@ -133,9 +133,9 @@ func (g *Guard) Caller(ctx context.Context) (Caller, error) {
 			return Caller{}, workload.Errorf(workload.Denied, "authorization must be one bearer token")
 		}
 		c, err := g.Person(strings.TrimSpace(token))
-		c.From, c.Client = origin(p, md), program(secure, md)
+		c.From, c.Client = origin(p, md), clientProgram(secure, md)
 		if secure && len(info.State.PeerCertificates) > 0 {
-			g.passedOn(&c, info.State.PeerCertificates[0], md)
+			g.applyForwarded(&c, info.State.PeerCertificates[0], md)
 		}
 		return c, err
 	}
@@ -171,7 +171,7 @@ func (g *Guard) admit(ctx context.Context, method string) (context.Context, erro
 	if c.Name == "" { // it may be about to log in
 		md, _ := metadata.FromIncomingContext(ctx)
 		p, _ := peer.FromContext(ctx)
-		c.From, c.Client = origin(p, md), program(p != nil && p.AuthInfo != nil && g.Plain == nil, md)
+		c.From, c.Client = origin(p, md), clientProgram(p != nil && p.AuthInfo != nil && g.Plain == nil, md)
 	}
 	if err := Authorize(method, c); err != nil {
 		code := codes.PermissionDenied

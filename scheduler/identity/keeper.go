@@ -19,24 +19,24 @@ import (
 
 const (
 	derivedFile = "derived.key"
-	derivedKey  = "DERIVED KEY" // type of its blocks
+	derivedKey  = "DERIVED KEY" // This is the type of the PEM blocks.
 	purposeHead = "Purpose"
 )
 
-// Purposes of derived keys that every server needs.
+// Every server needs the derived keys for these purposes.
 const (
 	ForSecrets = "secrets"
 	forEtcd    = "etcd authority"
 )
 
-func errElsewhere() error {
+func errKeyNotHeld() error {
 	return workload.Errorf(workload.Unavailable, "this server does not hold the authority's key").Hint("sluice cluster authority shows which servers do")
 }
 
 // Holds reports whether this machine has the authority's key.
 func (ca *CA) Holds() bool { return ca.now.Load().key != nil }
 
-// DerivedPEM is what a server needs that does not get the key.
+// DerivedPEM encodes the derived keys for a server that does not get the authority's key.
 func (ca *CA) DerivedPEM() (text []byte, err error) {
 	for _, purpose := range []string{ForSecrets, forEtcd} {
 		key, err := ca.Derive(purpose)
@@ -64,8 +64,8 @@ func (ca *CA) Drop() error {
 	return nil
 }
 
-// Take keeps the key that another server gave: what KeyPEM returned there. The error is of
-// kind Unavailable where the two servers do not go by the same authority yet.
+// Take stores the key that KeyPEM returned on another server. The error is of kind Unavailable if
+// the two servers do not use the same authority yet.
 func (ca *CA) Take(key []byte) error {
 	block, _ := pem.Decode(key)
 	if block == nil {
@@ -90,8 +90,8 @@ func (ca *CA) Take(key []byte) error {
 	return nil
 }
 
-// Restore writes the key again where its file is gone: another server, to which the same
-// folder was given, has dropped it there.
+// Restore rewrites the key's file if it is missing. Another server that shares the directory may
+// have removed it.
 func (ca *CA) Restore() error {
 	file := filepath.Join(ca.dir, caKeyFile)
 	if _, err := os.Stat(file); !errors.Is(err, fs.ErrNotExist) {

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Without its key an authority signs nothing, after a restart neither, and still gives the keys
-// that follow from it. It takes the key back from another server, and no other key.
+// Without its key an authority signs nothing, even after a restart, but still supplies the derived
+// keys. It accepts its own key back from another server, and refuses any other.
 func TestAuthorityWithoutItsKey(t *testing.T) {
 	now := time.Now()
 	ca, other := newCA(t, "hall"), newCA(t, "hall")

@@ -15,38 +15,38 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Limit is what one caller may take of a server.
+// Limit bounds the calls of one caller to a server.
 type Limit struct {
-	Every time.Duration // a call is good again after this time
-	Burst int           // so many at once, before that counts
-	Open  int           // calls and streams that are not answered yet
-	who   string        // for the refusal
+	Every time.Duration // The caller earns one call in each such interval.
+	Burst int           // This many calls may come at once.
+	Open  int           // This many calls and streams may be unanswered.
+	who   string        // It names the caller in a refusal.
 }
 
 // Honest tools come in bursts: a loop that submits a thousand jobs, a cluster's worth of
 // scripts that ask after theirs each second. Nobody who types or polls gets near these.
 var (
-	ofPerson = Limit{Every: 2 * time.Millisecond, Burst: 10_000, Open: 1000, who: "this person"}
-	// Who has shown nothing, or a bad token. Many sit behind one address.
-	ofAddress = Limit{Every: 10 * time.Millisecond, Burst: 2000, Open: 250, who: "this address, without a good token"}
-	// A hall that comes up enrols as one, and has no certificates yet.
-	ofEnrolling = Limit{Every: time.Millisecond, Burst: 20_000, Open: 4000, who: "this address"}
-	// UnknownTokens are join tokens of which a server has not heard: each costs an entry of
-	// the log to be refused for certain.
+	personLimit = Limit{Every: 2 * time.Millisecond, Burst: 10_000, Open: 1000, who: "this person"}
+	// addressLimit covers callers without a valid token. Many may share one address.
+	addressLimit = Limit{Every: 10 * time.Millisecond, Burst: 2000, Open: 250, who: "this address, without a good token"}
+	// enrollLimit is high because a whole hall enrolls at once, before it has certificates.
+	enrollLimit = Limit{Every: time.Millisecond, Burst: 20_000, Open: 4000, who: "this address"}
+	// UnknownTokens limits join tokens that the server does not know. Refusing one for certain costs a
+	// log entry.
 	UnknownTokens = Limit{Every: 200 * time.Millisecond, Burst: 100, Open: 100, who: "this address, with join tokens that nobody knows"}
 )
 
-// limitsKept bounds the callers that are remembered. Who is forgotten has a full burst again.
-const limitsKept = 50_000
+// maxTrackedCallers bounds the callers that are remembered. A forgotten caller has a full burst again.
+const maxTrackedCallers = 50_000
 
 // Limits count what callers take. The zero value is ready.
 type Limits struct {
-	mu    sync.Mutex
-	taken map[string]*taken
+	mu      sync.Mutex
+	buckets map[string]*bucket
 }
 
-type taken struct {
-	until time.Time // when all that was taken is good again
+type bucket struct {
+	until time.Time // The caller has its full burst again at this time.
 	open  int
 }
 
@@ -55,20 +55,20 @@ type taken struct {
 func (l *Limits) Take(key string, limit Limit, now time.Time) (release func(), err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	t := l.taken[key]
+	t := l.buckets[key]
 	if t == nil {
-		l.forget(now)
-		t = &taken{}
-		l.taken[key] = t
+		l.evict(now)
+		t = &bucket{}
+		l.buckets[key] = t
 	}
 	if t.until.Before(now) {
 		t.until = now
 	}
 	if t.open >= limit.Open {
-		return nil, tooMuch("%s has %d calls open on this server, and may have no more", limit, limit.Open, time.Second)
+		return nil, limitError("%s has %d calls open on this server, and may have no more", limit, limit.Open, time.Second)
 	}
 	if early := t.until.Sub(now) - time.Duration(limit.Burst-1)*limit.Every; early > 0 {
-		return nil, tooMuch("%s may call this server %d times a second", limit, int(time.Second/limit.Every), max(early, 100*time.Millisecond))
+		return nil, limitError("%s may call this server %d times a second", limit, int(time.Second/limit.Every), max(early, 100*time.Millisecond))
 	}
 	t.until = t.until.Add(limit.Every)
 	t.open++
@@ -79,29 +79,29 @@ func (l *Limits) Take(key string, limit Limit, now time.Time) (release func(), e
 	}), nil
 }
 
-func tooMuch(format string, limit Limit, n int, wait time.Duration) error {
+func limitError(format string, limit Limit, n int, wait time.Duration) error {
 	e := workload.Errorf(workload.Exhausted, format, limit.who, n).Hint("ask again in %s, and less often", wait.Round(100*time.Millisecond))
 	e.Wait = wait
 	return e
 }
 
-// forget makes room for another caller.
-func (l *Limits) forget(now time.Time) {
-	if l.taken == nil {
-		l.taken = map[string]*taken{}
+// evict makes room for another caller.
+func (l *Limits) evict(now time.Time) {
+	if l.buckets == nil {
+		l.buckets = map[string]*bucket{}
 	}
-	if len(l.taken) < limitsKept {
+	if len(l.buckets) < maxTrackedCallers {
 		return
 	}
-	for key, t := range l.taken {
-		if t.open == 0 && (t.until.Before(now) || len(l.taken) >= limitsKept) {
-			delete(l.taken, key)
+	for key, t := range l.buckets {
+		if t.open == 0 && (t.until.Before(now) || len(l.buckets) >= maxTrackedCallers) {
+			delete(l.buckets, key)
 		}
 	}
 }
 
-// Tap refuses a call before anything is kept for it. Machines with a certificate are not
-// counted: a fleet speaks as one, and its sessions must not suffer from what people do.
+// Tap rate-limits a call before the server allocates anything for it. Machines with a certificate
+// are exempt: a fleet calls all at once, and its sessions must not suffer from people's calls.
 func (g *Guard) Tap(ctx context.Context, info *tap.Info) (context.Context, error) {
 	p, ok := peer.FromContext(ctx)
 	if !ok {
@@ -115,34 +115,34 @@ func (g *Guard) Tap(ctx context.Context, info *tap.Info) (context.Context, error
 	if len(shown) == 1 {
 		_, token, _ = strings.Cut(shown[0], " ")
 	}
-	limit := ofAddress
+	limit := addressLimit
 	if strings.HasSuffix(info.FullMethodName, "/Enroll") {
-		limit = ofEnrolling
+		limit = enrollLimit
 	}
 	release, err := g.take(strings.TrimSpace(token), AddressOf(p.Addr), limit)
 	if err != nil {
 		return ctx, err
 	}
-	context.AfterFunc(ctx, release) // it ends with the stream
+	context.AfterFunc(ctx, release) // The context ends with the stream.
 	return ctx, nil
 }
 
-// Take counts a request of the HTTP face.
+// Take counts an HTTP request.
 func (g *Guard) Take(token, address string) (release func(), err error) {
-	return g.take(token, address, ofAddress)
+	return g.take(token, address, addressLimit)
 }
 
 func (g *Guard) take(token, address string, stranger Limit) (func(), error) {
 	if proof, err := ParseBearer(token); err == nil {
 		if rec, ok := g.Tokens.Bearer(proof.ID); ok && rec.Check(proof) {
-			return g.Limits.Take("person "+rec.Name, ofPerson, time.Now())
+			return g.Limits.Take("person "+rec.Name, personLimit, time.Now())
 		}
 	}
 	return g.Limits.Take(stranger.who+" "+address, stranger, time.Now())
 }
 
-// AddressOf is whom an address counts for: of the sixth version a whole network, as each
-// host has as many as it likes.
+// AddressOf returns the key under which an address is counted. For IPv6 it is the /64 network,
+// because a host can use any number of addresses.
 func AddressOf(a net.Addr) string {
 	if a == nil {
 		return ""
@@ -160,7 +160,7 @@ func AddressOf(a net.Addr) string {
 	return ip.String()
 }
 
-// CallerAddress is AddressOf of who sent the request of a context.
+// CallerAddress returns AddressOf for the sender of the request in ctx.
 func CallerAddress(ctx context.Context) string {
 	if p, ok := peer.FromContext(ctx); ok {
 		return AddressOf(p.Addr)

@@ -25,7 +25,7 @@ func TestLimits(t *testing.T) {
 		release, err := l.Take(key, limit, now.Add(at))
 		if err == nil {
 			release()
-			release() // twice is once
+			release() // A second release has no effect.
 		}
 		return err
 	}
@@ -44,7 +44,7 @@ func TestLimits(t *testing.T) {
 	if err := take("a", workload.WaitOf(err)); err != nil {
 		t.Errorf("when it was told to come again: %v", err)
 	}
-	for i := range 100 { // as often as it may
+	for i := range 100 { // The caller stays within its rate.
 		if err := take("a", time.Second+time.Duration(i)*limit.Every); err != nil {
 			t.Fatalf("call %d in time: %v", i, err)
 		}
@@ -64,19 +64,19 @@ func TestLimits(t *testing.T) {
 	if err := take("c", time.Second); err != nil {
 		t.Errorf("after one has ended: %v", err)
 	}
-	// Who comes from ever new addresses fills no memory, and costs nobody a call that is open.
-	for i := range 3 * limitsKept / 2 {
+	// Calls from ever new addresses neither fill memory nor evict a caller with open calls.
+	for i := range 3 * maxTrackedCallers / 2 {
 		if err := take(fmt.Sprint(i), time.Duration(i)*time.Microsecond); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if len(l.taken) > limitsKept || l.taken["c"] == nil || l.taken["c"].open != limit.Open-1 {
-		t.Errorf("%d callers are remembered", len(l.taken))
+	if len(l.buckets) > maxTrackedCallers || l.buckets["c"] == nil || l.buckets["c"].open != limit.Open-1 {
+		t.Errorf("%d callers are remembered", len(l.buckets))
 	}
 }
 
-// A person is counted by name, from wherever they come; who shows nothing, or a bad token, by
-// address; machines with a certificate not at all.
+// A person is counted by name, from any address. A caller without a valid token is counted by
+// address. Machines with a certificate are not counted.
 func TestWhomCallsCountFor(t *testing.T) {
 	ca := newCA(t, "hall")
 	token, rec, err := NewBearer("alice", []Role{Viewer}, 1)
@@ -98,7 +98,7 @@ func TestWhomCallsCountFor(t *testing.T) {
 		return err
 	}
 	g := &Guard{Trust: ca.Trust, Tokens: shelf{tokens: map[string]BearerRecord{rec.ID: rec}}}
-	for range ofAddress.Open { // none of them ends
+	for range addressLimit.Open { // None of these calls ends.
 		if err := call(g, "192.0.2.1", "", false); err != nil {
 			t.Fatal(err)
 		}
@@ -117,7 +117,7 @@ func TestWhomCallsCountFor(t *testing.T) {
 			t.Errorf("%s: %v", c.name, err)
 		}
 	}
-	for i := range ofPerson.Open - 1 {
+	for i := range personLimit.Open - 1 {
 		if err := call(g, fmt.Sprintf("192.0.2.%d", i%200), token, false); err != nil {
 			t.Fatalf("stream %d: %v", i, err)
 		}
@@ -127,7 +127,7 @@ func TestWhomCallsCountFor(t *testing.T) {
 	}
 	// A call that has ended counts no more.
 	ctx, end := context.WithCancel(peer.NewContext(t.Context(), &peer.Peer{Addr: &net.TCPAddr{IP: net.ParseIP("192.0.2.9")}}))
-	for range 3 * ofAddress.Open / 2 {
+	for range 3 * addressLimit.Open / 2 {
 		if _, err := g.Tap(ctx, &tap.Info{}); err != nil {
 			break
 		}

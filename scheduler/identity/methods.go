@@ -202,7 +202,7 @@ func Authorize(method string, c Caller) error {
 		return workload.Errorf(workload.Denied, "nobody may call %.200q", method)
 	}
 	name := method[strings.LastIndexByte(method, '/')+1:]
-	if c.Confined() && !slices.Contains(rule, Anyone) && !slices.Contains(forTenants, name) {
+	if c.Confined() && !slices.Contains(rule, Anyone) && !slices.Contains(tenantMethods, name) {
 		return c.SeesFleet()
 	}
 	for _, r := range rule {
@@ -218,7 +218,7 @@ func Authorize(method string, c Caller) error {
 			Hint("set SLUICE_TOKEN, or use the page's link with its token")
 	}
 	if len(c.Roles) == 0 {
-		return c.unbound()
+		return c.unboundError()
 	}
 	return workload.Errorf(workload.Denied, "%s may not call %s: it needs the role %s", c.Actor(), name, rule)
 }

@@ -11,17 +11,16 @@ import (
 	"google.golang.org/grpc/peer"
 )
 
-// ClientKey is the metadata in which the HTTP face says with what a request was made.
+// ClientKey is the metadata key under which the HTTP gateway names the client program.
 const ClientKey = "sluice-client"
 
-// Metadata of a request that a server passes on for somebody: where it came from.
+// These metadata keys carry the origin of a request that a server forwards.
 const (
 	fromKey   = "sluice-for-address"
 	clientKey = "sluice-for-client"
 )
 
-// OnBehalf adds to metadata from where and with what the request came that a server passes
-// on.
+// OnBehalf adds the caller's address and client program to the metadata of a forwarded request.
 func OnBehalf(ctx context.Context, md metadata.MD) metadata.MD {
 	c := CallerFrom(ctx)
 	md.Set(fromKey, c.From)
@@ -29,8 +28,8 @@ func OnBehalf(ctx context.Context, md metadata.MD) metadata.MD {
 	return md
 }
 
-// passedOn takes the word of another server of the cluster for where a request came from.
-func (g *Guard) passedOn(c *Caller, cert *x509.Certificate, md metadata.MD) {
+// applyForwarded accepts the origin of a forwarded request, if a server of the cluster sent it.
+func (g *Guard) applyForwarded(c *Caller, cert *x509.Certificate, md metadata.MD) {
 	from, client := md.Get(fromKey), md.Get(clientKey)
 	if len(from) != 1 || len(client) != 1 {
 		return
@@ -40,8 +39,8 @@ func (g *Guard) passedOn(c *Caller, cert *x509.Certificate, md metadata.MD) {
 	}
 }
 
-// origin is the address that a request came from. REST comes through a connection in
-// memory, and its gateway adds the address that it saw behind those that it was told.
+// origin returns the address that a request came from. REST uses an in-memory connection, and its
+// gateway appends the address that it saw to X-Forwarded-For.
 func origin(p *peer.Peer, md metadata.MD) string {
 	if p == nil || p.Addr == nil {
 		return ""
@@ -52,13 +51,13 @@ func origin(p *peer.Peer, md metadata.MD) string {
 	seen := strings.Split(strings.Join(md.Get("x-forwarded-for"), ","), ",")
 	last := strings.TrimSpace(seen[len(seen)-1])
 	if ip := net.ParseIP(last); ip != nil && ip.IsLoopback() && len(seen) > 1 {
-		return strings.TrimSpace(seen[len(seen)-2]) // a proxy on this machine says for whom it asks
+		return strings.TrimSpace(seen[len(seen)-2]) // A proxy on this machine names its client.
 	}
 	return last
 }
 
-// program is with what a request was made. The connection in memory says it itself.
-func program(secure bool, md metadata.MD) string {
+// clientProgram names the program that made a request. The in-memory connection states it in metadata.
+func clientProgram(secure bool, md metadata.MD) string {
 	if !secure {
 		return strings.Join(md.Get(ClientKey), "")
 	}

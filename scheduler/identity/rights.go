@@ -9,28 +9,27 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Deed is what somebody does with a job of their own or of another.
+// Deed is an action on a job.
 type Deed int
 
 const (
-	// See: that it exists, whose it is, what it holds and its phase. Everybody sees
-	// that who is not confined to other tenants.
+	// See covers a job's existence, owner, devices and phase. Every caller may see them, unless
+	// confined to other tenants.
 	See Deed = iota
-	// Read: its command line, environment, checkpoints, the words of its processes
-	// and its log.
+	// Read covers a job's command line, environment, checkpoints, process messages and log.
 	Read
-	// Steer: cancel, hold, release and requeue it.
+	// Steer covers cancelling, holding, releasing and requeueing a job.
 	Steer
 )
 
-// Job is what the rights to a job hang on.
+// Job holds the fields of a job that determine the rights to it.
 type Job struct {
 	ID     workload.JobID
-	Owner  string // who submitted it; empty = not known
+	Owner  string // Owner submitted the job. It is empty if unknown.
 	Tenant workload.TenantName
 }
 
-// Trusted names who may read and steer the job.
+// Trusted names the people who may read and control the job.
 func (j Job) Trusted() string {
 	others := "the leads of tenant " + string(j.Tenant) + " and operators"
 	if j.Owner == "" {
@@ -51,36 +50,36 @@ func (j Job) Trusted() string {
 type Rights struct {
 	Caller
 	named    bool
-	required bool                          // no binding, no right
-	places   map[workload.TenantName]place // where bindings let them submit; "" is everywhere
-	taken    map[workload.TenantName]bool  // tenants that have people of their own
+	required bool                                // A caller without a binding has no rights.
+	grants   map[workload.TenantName]tenantGrant // Bindings let the caller submit here. The key "" means all tenants.
+	staffed  map[workload.TenantName]bool        // These tenants have their own people.
 }
 
-// place is what bindings say of a person in a tenant.
-type place struct {
-	leads bool     // acts on all its jobs, and submits as each of its users
-	users []string // as whom of its users they submit beside themselves
+// tenantGrant is what bindings grant a person in one tenant.
+type tenantGrant struct {
+	leads bool     // A lead acts on all the tenant's jobs, and submits as any of its users.
+	users []string // The person may also submit as these users.
 }
 
 // RightsOf reads the bindings of a policy. Machines have their role by certificate.
 func RightsOf(c Caller, policy *config.Set) Rights {
 	switch {
 	case c.Login:
-		c.shown = PeopleRoles() // bindings decide
+		c.shown = PeopleRoles() // Bindings alone decide.
 	case c.shown == nil:
 		c.shown = c.Roles
 	}
-	c.Sites, c.Tenants, c.Roles = nil, nil, c.shown // so that rights which were worked out before come out the same
-	r := Rights{Caller: c, places: map[workload.TenantName]place{}, taken: map[workload.TenantName]bool{}}
+	c.Sites, c.Tenants, c.Roles = nil, nil, c.shown // Reset them, so that a second evaluation gives the same result.
+	r := Rights{Caller: c, grants: map[workload.TenantName]tenantGrant{}, staffed: map[workload.TenantName]bool{}}
 	if c.TokenID == "" {
 		return r
 	}
 	if r.required = policy.RequiresBindings(); r.required && !c.Login && c.Has(Admin) {
-		return r.within(c.Tenant) // so that no binding's end gives a right
+		return r.confineTo(c.Tenant) // Removing a binding must never add a right.
 	}
 	var given []Role
 	keepsBooks := false
-	var tenants []workload.TenantName // of the person's bindings; "" for one that has none
+	var tenants []workload.TenantName // It lists the tenants of the person's bindings, with "" for an unscoped one.
 	for d := range policy.OfKind(config.KindRoleBinding) {
 		b := d.RoleBinding
 		if !b.Acts() {
@@ -88,8 +87,8 @@ func RightsOf(c Caller, policy *config.Set) Rights {
 		}
 		tenant, role := b.Tenant(), bindingRole(b.Role)
 		submits := slices.Contains(role.covers(), Submitter)
-		r.taken[tenant] = r.taken[tenant] || (submits && b.Site() == "")
-		if !c.among(b.Subjects) {
+		r.staffed[tenant] = r.staffed[tenant] || (submits && b.Site() == "")
+		if !c.isAmong(b.Subjects) {
 			continue
 		}
 		r.named, tenants = true, append(tenants, tenant)
@@ -101,11 +100,11 @@ func RightsOf(c Caller, policy *config.Set) Rights {
 			continue
 		}
 		if submits {
-			p := r.places[tenant]
-			r.places[tenant] = place{leads: p.leads || (tenant != "" && role != Submitter), users: slices.Concat(p.users, b.Users)}
+			p := r.grants[tenant]
+			r.grants[tenant] = tenantGrant{leads: p.leads || (tenant != "" && role != Submitter), users: slices.Concat(p.users, b.Users)}
 		}
 		if tenant != "" && submits {
-			role = Submitter // in the cluster as a whole a tenant's lead is that
+			role = Submitter // Across the cluster, a tenant's lead is only a submitter.
 		} else if tenant != "" {
 			role = Viewer
 		}
@@ -125,48 +124,48 @@ func RightsOf(c Caller, policy *config.Set) Rights {
 	if r.named {
 		r.Roles = slices.DeleteFunc(covered(c.Roles), func(role Role) bool { return !slices.Contains(given, role) })
 	}
-	if r.named && !keepsBooks && slices.Contains(r.Roles, Operator) { // being an operator closes no month, with a binding as without
+	if r.named && !keepsBooks && slices.Contains(r.Roles, Operator) { // An operator closes no month, with or without a binding.
 		r.Roles = slices.DeleteFunc(r.Roles, func(role Role) bool { return role == Finance })
 	}
 	if c.Login && !r.named {
 		r.Roles = nil
 	}
-	return r.within(c.Tenant)
+	return r.confineTo(c.Tenant)
 }
 
-// GroupPrefix is before a subject of a binding that is a group of the login provider.
+// GroupPrefix marks a binding's subject as a group of the login provider.
 const GroupPrefix = "group:"
 
-func (c Caller) among(subjects []string) bool {
+func (c Caller) isAmong(subjects []string) bool {
 	return slices.ContainsFunc(subjects, func(s string) bool {
 		group, is := strings.CutPrefix(s, GroupPrefix)
 		return SameName(s, c.Name) || (is && c.Login && slices.Contains(c.Groups, group))
 	})
 }
 
-// within leaves of the rights those in one tenant, where the token is for one: who acts on
-// everybody's jobs leads it.
-func (r Rights) within(tenant workload.TenantName) Rights {
+// confineTo restricts the rights to the token's tenant, if it has one. An operator becomes that
+// tenant's lead.
+func (r Rights) confineTo(tenant workload.TenantName) Rights {
 	if tenant == "" {
 		return r
 	}
 	if r.required && !r.Sees(tenant) {
-		r.Roles, r.places = nil, nil
+		r.Roles, r.grants = nil, nil
 	}
 	if r.required && len(r.Roles) > 0 {
 		r.Tenants = []workload.TenantName{tenant}
 	}
-	here, everywhere := r.places[tenant], r.places[""]
+	here, everywhere := r.grants[tenant], r.grants[""]
 	leads, submits := r.operates() || here.leads, r.Submits(tenant, "") == nil
-	r.named, r.places, r.Sites = true, map[workload.TenantName]place{}, nil
+	r.named, r.grants, r.Sites = true, map[workload.TenantName]tenantGrant{}, nil
 	if submits {
-		r.places[tenant] = place{leads: leads, users: slices.Concat(here.users, everywhere.users)}
+		r.grants[tenant] = tenantGrant{leads: leads, users: slices.Concat(here.users, everywhere.users)}
 	}
 	r.Roles = slices.DeleteFunc(covered(r.Roles), func(role Role) bool { return role != Submitter && role != Viewer })
 	return r
 }
 
-// bindingRole is a role as documents name it.
+// bindingRole converts a role's name in a document.
 func bindingRole(word string) Role {
 	if word == "user" {
 		return Submitter
@@ -206,7 +205,7 @@ func (r Rights) Can(do Deed, j Job) bool {
 	}
 	// A job has its tenant's account and secrets: its owner keeps it only while they belong there.
 	owns := j.Owner != "" && SameName(j.Owner, r.Actor()) && (!r.required || r.Submits(j.Tenant, "") == nil)
-	return owns || r.operates() || (r.places[j.Tenant].leads && r.Has(Submitter))
+	return owns || r.operates() || (r.grants[j.Tenant].leads && r.Has(Submitter))
 }
 
 // Check is Can with an error of kind Denied that says whose the job is. A job that the caller may
@@ -230,11 +229,11 @@ func (r Rights) Check(do Deed, j Job) error {
 // the tenant's users; an empty user is the tenant's own account. The error is of kind
 // Denied and names the field of the job's document that it is about.
 func (r Rights) Submits(tenant workload.TenantName, user string) error {
-	if r.operates() || (!r.named && !r.taken[tenant]) {
+	if r.operates() || (!r.named && !r.staffed[tenant]) {
 		return nil
 	}
-	here, some := r.places[tenant]
-	everywhere, all := r.places[""]
+	here, some := r.grants[tenant]
+	everywhere, all := r.grants[""]
 	switch {
 	case !some && !all:
 		return workload.FieldErrorf(workload.Denied, "tenant", "%s may not submit jobs of tenant %s", r.Actor(), tenant).
@@ -246,23 +245,21 @@ func (r Rights) Submits(tenant workload.TenantName, user string) error {
 		Hint("leave it out, or have an admin list %s under users of a RoleBinding of %s", user, r.Actor())
 }
 
-// Keeps says whether the caller may change the secrets that all jobs of a tenant can get:
-// who leads it, and where no binding gives it people, who may submit for it. The error is
-// of kind Denied.
+// Keeps checks that the caller may change a tenant's shared secrets. Its leads may, and so may its
+// submitters if no binding gives the tenant its own people. The error is of kind Denied.
 func (r Rights) Keeps(tenant workload.TenantName) error {
 	if err := r.Submits(tenant, ""); err != nil {
 		return err
 	}
-	if r.operates() || r.places[tenant].leads || (!r.required && !r.taken[tenant] && !r.taken[""]) {
+	if r.operates() || r.grants[tenant].leads || (!r.required && !r.staffed[tenant] && !r.staffed[""]) {
 		return nil
 	}
 	return workload.Errorf(workload.Denied, "tenant: %s may not change the secrets of tenant %s", r.Actor(), tenant).
 		Hint("leave the tenant out for a secret of your own jobs, or ask a lead of the tenant")
 }
 
-// MayBind says whether a caller may change who may do what, from one policy to the
-// next: admins alone, and none of them takes that right from themselves, as there may
-// be nobody left to give it back. The error is of kind Denied.
+// MayBind checks that a caller may change the bindings. Only admins may, and none may remove their
+// own admin role, because nobody might be left to restore it. The error is of kind Denied.
 func MayBind(c Caller, after *config.Set) error {
 	if !c.Has(Admin) {
 		return workload.Errorf(workload.Denied, "%s may not change a RoleBinding, or whether bindings are required: it needs the role admin", c.Actor())

@@ -27,7 +27,7 @@ func bindings(t *testing.T, texts ...string) *config.Set {
 	return set
 }
 
-// Who may submit for which tenant, and as whom of its users.
+// Bindings decide who may submit for which tenant, and as which of its users.
 func TestSubmits(t *testing.T) {
 	policy := bindings(t, "role: user, subjects: [ann, bob], users: [shared], scope: {tenant: lab}", "role: operator, subjects: [lea], scope: {tenant: lab}",
 		"role: viewer, subjects: [vic], scope: {tenant: open}", "role: user, subjects: [all]")
@@ -36,15 +36,15 @@ func TestSubmits(t *testing.T) {
 		role   Role
 		tenant workload.TenantName
 		user   string
-		want   string // how the refusal begins
+		want   string // The refusal begins with this text.
 	}{
 		{"ann", Submitter, "lab", "", ""}, {"ann", Submitter, "lab", "ann", ""}, {"ann", Submitter, "lab", "shared", ""},
 		{"ann", Submitter, "lab", "zoe", "run.user: ann may not run jobs as zoe"}, {"bob", Submitter, "lab", "ann", "run.user: "},
-		{"ann", Submitter, "open", "", "tenant: ann may not submit jobs of tenant open"}, // a binding names her, so it says all
+		{"ann", Submitter, "open", "", "tenant: ann may not submit jobs of tenant open"}, // A binding names her, so only bindings count.
 		{"lea", Submitter, "lab", "zoe", ""}, {"lea", Submitter, "open", "", "tenant: "},
 		{"vic", Submitter, "open", "", "tenant: "},
 		{"all", Submitter, "lab", "", ""}, {"all", Submitter, "open", "", ""}, {"all", Submitter, "lab", "zoe", "run.user: "},
-		{"eve", Submitter, "lab", "", "tenant: "}, {"eve", Submitter, "open", "", ""}, // named by none: where nobody else was let in
+		{"eve", Submitter, "lab", "", "tenant: "}, {"eve", Submitter, "open", "", ""}, // No binding names her, so she may use tenants without their own people.
 		{"oscar", Operator, "lab", "zoe", ""}, {"lea", Operator, "open", "", "tenant: "},
 	} {
 		err := RightsOf(Caller{Name: c.name, Roles: []Role{c.role}, TokenID: "t"}, policy).Submits(c.tenant, c.user)
@@ -63,12 +63,12 @@ func TestRolesAreWhatBothGive(t *testing.T) {
 	for _, c := range []struct {
 		token   Role
 		binding string
-		want    string // of the roles, the highest
+		want    string // It is the highest of the roles.
 	}{
 		{Admin, "role: viewer", "viewer"}, {Viewer, "role: admin", "viewer"}, {Admin, "role: operator", "operator"}, {Operator, "role: finance", "finance"},
 		{Submitter, "role: finance", "viewer"}, {Admin, "role: admin, scope: {tenant: lab}", "submitter"}, {Finance, "role: finance, scope: {tenant: lab}", "viewer"},
-		{Operator, "role: viewer, scope: {site: s}", "operator"}, // not acted on
-		{Operator, "role: operator, scope: {site: s}", "viewer"}, // beyond the site
+		{Operator, "role: viewer, scope: {site: s}", "operator"}, // This binding has no effect.
+		{Operator, "role: operator, scope: {site: s}", "viewer"}, // This is her role outside the site.
 	} {
 		r := RightsOf(Caller{Name: "ann", Roles: []Role{c.token}, TokenID: "t"}, bindings(t, c.binding+", subjects: [ann]"))
 		got := ""
@@ -112,7 +112,7 @@ func TestMayBind(t *testing.T) {
 	}
 }
 
-// Who operates a site gives orders there alone, and only with an operator's token.
+// A site's operator gives orders only there, and only with an operator's token.
 func TestOperatorsOfASite(t *testing.T) {
 	policy := bindings(t, "role: operator, subjects: [ann], scope: {site: s}")
 	const order, remove = "/sluice.v1.Operator/ApplyPolicy", "/sluice.v1.Cluster/FenceNode"
@@ -124,7 +124,7 @@ func TestOperatorsOfASite(t *testing.T) {
 		{Caller{Name: "ann", Roles: []Role{Operator}, TokenID: "t"}, true, false}, {Caller{Name: "ann", Roles: []Role{Viewer}, TokenID: "t"}, false, false},
 		{Caller{Name: "ann", Roles: []Role{Operator}, TokenID: "t", Tenant: "lab"}, false, false}, {Caller{Name: "bob", Roles: []Role{Operator}, TokenID: "t"}, true, true},
 	} {
-		r := RightsOf(RightsOf(c.caller, policy).Caller, policy).Caller // as a request has them worked out twice
+		r := RightsOf(RightsOf(c.caller, policy).Caller, policy).Caller // A request evaluates the rights twice.
 		if r.Operates("s") != c.north || r.Operates("other") != c.south || (Authorize(order, r) == nil) != c.north || Authorize(remove, r) == nil {
 			t.Errorf("%+v: north %v, south %v, may order: %v", c.caller, r.Operates("s"), r.Operates("other"), Authorize(order, r))
 		}

@@ -8,9 +8,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// forTenants are the only methods open to a caller who is confined to tenants. A new method is
+// tenantMethods are the only methods open to a caller who is confined to tenants. A new method is
 // closed to them until it is listed here, and package api cuts its answer down.
-var forTenants = []string{
+var tenantMethods = []string{
 	"SubmitJob", "ListJobs", "GetJob", "CancelJob", "HoldJob", "ReleaseJob", "RequeueJob", "UpdateJob", "SignalJob", "ExecJob", "JobLogs", "ExplainJob",
 	"SetSecret", "ListSecrets", "DeleteSecret",
 	"GetStatus", "ListNodes", "ListGpus", "ListPolicies", "GetBooks", "Watch",
@@ -40,12 +40,12 @@ func (c Caller) SeesFleet() error {
 		return workload.Errorf(workload.Denied, "%s belongs to tenant %s, and this is about the whole fleet", c.Actor(), strings.Join(c.TenantNames(), " and ")).
 			Hint("sluice job list --all shows the tenant's jobs, sluice report pnl --by job their cost")
 	case len(c.Roles) == 0:
-		return c.unbound()
+		return c.unboundError()
 	}
 	return nil
 }
 
-func (c Caller) unbound() error {
+func (c Caller) unboundError() error {
 	return workload.Errorf(workload.Denied, "%s has no right here: no RoleBinding gives this token a role", c.Actor()).
 		Hint("an admin applies a RoleBinding with subjects: [%s]; see docs/tenants.md", c.Actor())
 }

@@ -80,7 +80,7 @@ func TestAStreamEndsWithItsRight(t *testing.T) {
 		}
 		return workload.Errorf(workload.Denied, "%s leads no more", c.Name)
 	})
-	_ = g.Watch(ctx) // ends with the stream
+	_ = g.Watch(ctx) // It ends with the stream.
 	if err := context.Cause(ctx); looks != 2 || status.Code(err) != codes.PermissionDenied {
 		t.Errorf("after %d looks: %v", looks, err)
 	}

@@ -13,11 +13,11 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// lookEvery is how often streams that are open are looked at: with the time that the log
-// takes to reach every server, who is shut out is gone within two seconds.
-const lookEvery = 500 * time.Millisecond
+// recheckInterval is how often open streams are authorized again. With the log's delay, a revoked
+// caller is cut off within two seconds.
+const recheckInterval = 500 * time.Millisecond
 
-// openStreams are the calls that last.
+// openStreams holds the streams that are in progress.
 type openStreams struct {
 	mu  sync.Mutex
 	all map[*openStream]struct{}
@@ -27,20 +27,20 @@ type openStream struct {
 	method string
 	caller Caller
 	end    context.CancelCauseFunc
-	right  atomic.Pointer[func(Caller) error] // see While
+	right  atomic.Pointer[func(Caller) error] // While sets it.
 }
 
 type streamKey struct{}
 
-// While ends the stream of a context once its caller, with the rights that they have then, no
-// longer passes a check. It serves rights that hang on an object, such as a job.
+// While ends the stream in ctx once its caller's current rights fail a check. It serves rights that
+// depend on an object, such as a job.
 func While(ctx context.Context, right func(Caller) error) {
 	if s, ok := ctx.Value(streamKey{}).(*openStream); ok {
 		s.right.Store(&right)
 	}
 }
 
-// add returns what takes the stream out again.
+// add registers a stream and returns the function that removes it.
 func (o *openStreams) add(s *openStream) (done func()) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -55,9 +55,9 @@ func (o *openStreams) add(s *openStream) (done func()) {
 	}
 }
 
-// Watch ends streams whose caller may no more have them, until ctx ends.
+// Watch ends the streams of callers who have lost their rights, until ctx ends.
 func (g *Guard) Watch(ctx context.Context) error {
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(recheckInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -69,7 +69,7 @@ func (g *Guard) Watch(ctx context.Context) error {
 		all := slices.Collect(maps.Keys(g.open.all))
 		g.open.mu.Unlock()
 		for _, s := range all {
-			if c, err := g.still(s); err != nil {
+			if c, err := g.reauthorize(s); err != nil {
 				s.end(denial{err, codes.Unauthenticated})
 			} else if right := s.right.Load(); right != nil {
 				if err := (*right)(c); err != nil {
@@ -80,9 +80,9 @@ func (g *Guard) Watch(ctx context.Context) error {
 	}
 }
 
-// still says whether a stream could be opened now. The certificate itself is not verified
-// again: there may be ten thousand.
-func (g *Guard) still(s *openStream) (Caller, error) {
+// reauthorize checks whether a stream could be opened now. It does not verify the certificate
+// again, as there may be ten thousand streams.
+func (g *Guard) reauthorize(s *openStream) (Caller, error) {
 	switch {
 	case s.caller.Name == "":
 		return s.caller, nil

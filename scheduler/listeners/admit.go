@@ -12,116 +12,115 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Bounds on a fleet that comes as one. A handshake takes about a millisecond of a
-// core: were all begun at once, none would be over before its peer gives up, and
-// all would begin anew.
+// These bounds protect against a fleet that connects all at once. A handshake takes about a
+// millisecond of a core. If all began together, none would finish before its peer gives up and
+// starts again.
 const (
-	handshakes    = 32 // at once
-	handshakeTime = 10 * time.Second
+	maxHandshakes    = 32 // This many run concurrently.
+	handshakeTimeout = 10 * time.Second
 )
 
-// guests are the connections that one address may have open to a port without a
-// certificate of the cluster. Each costs some tens of kilobytes, used or not.
-const guests = 1000
+// maxAnonymousConns bounds the connections that one address may have to a port without a
+// certificate of the cluster. Each costs some tens of kilobytes, even when idle.
+const maxAnonymousConns = 1000
 
-// doors counts them.
-type doors struct {
-	mu sync.Mutex
-	by map[string]int
+// connLimiter counts open connections by address.
+type connLimiter struct {
+	mu        sync.Mutex
+	byAddress map[string]int
 }
 
-// count counts a connection until it is closed; nil where there are too many.
-func (d *doors) count(conn net.Conn) net.Conn {
+// admit counts a connection until it is closed. It returns nil if the address has too many.
+func (d *connLimiter) admit(conn net.Conn) net.Conn {
 	from := identity.AddressOf(conn.RemoteAddr())
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.by[from] >= guests {
+	if d.byAddress[from] >= maxAnonymousConns {
 		return nil
 	}
-	if d.by == nil {
-		d.by = map[string]int{}
+	if d.byAddress == nil {
+		d.byAddress = map[string]int{}
 	}
-	d.by[from]++
-	return &guest{Conn: conn, leave: sync.OnceFunc(func() {
+	d.byAddress[from]++
+	return &countedConn{Conn: conn, release: sync.OnceFunc(func() {
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		d.by[from]--
-		if d.by[from] == 0 {
-			delete(d.by, from)
+		d.byAddress[from]--
+		if d.byAddress[from] == 0 {
+			delete(d.byAddress, from)
 		}
 	})}
 }
 
-type guest struct {
+type countedConn struct {
 	net.Conn
-	leave func()
+	release func()
 }
 
-func (g *guest) Close() error {
-	g.leave()
+func (g *countedConn) Close() error {
+	g.release()
 	return g.Conn.Close()
 }
 
-// crowd is a listener for browsers and scripts, with a door.
-type crowd struct {
+// limitedListener is a listener for browsers and scripts that limits the connections of each address.
+type limitedListener struct {
 	net.Listener
-	doors doors
-	plain bool // without TLS, so that a refusal can be told
+	limiter connLimiter
+	plain   bool // Without TLS, a refusal can be sent as an HTTP response.
 }
 
-// full is what who comes too often is told.
-const full = "HTTP/1.1 503 Service Unavailable\r\nRetry-After: 5\r\nConnection: close\r\nContent-Type: text/plain\r\nContent-Length: 53\r\n\r\n" +
+// tooManyConnsResponse is sent to an address that has too many connections.
+const tooManyConnsResponse = "HTTP/1.1 503 Service Unavailable\r\nRetry-After: 5\r\nConnection: close\r\nContent-Type: text/plain\r\nContent-Length: 53\r\n\r\n" +
 	"this address has too many connections to this server\n"
 
-func (c *crowd) Accept() (net.Conn, error) {
+func (c *limitedListener) Accept() (net.Conn, error) {
 	for {
 		conn, err := c.Listener.Accept()
 		if err != nil {
 			return nil, err
 		}
-		if in := c.doors.count(conn); in != nil {
+		if in := c.limiter.admit(conn); in != nil {
 			return in, nil
 		}
-		if c.plain { // it fits the buffer of a new connection: nobody is waited for
+		if c.plain { // The response fits a new connection's buffer, so the write does not block.
 			_ = conn.SetWriteDeadline(time.Now().Add(time.Second))
-			_, _ = conn.Write([]byte(full))
+			_, _ = conn.Write([]byte(tooManyConnsResponse))
 		}
 		_ = conn.Close()
 	}
 }
 
-// admission lets a few connections at a time shake hands. The others wait in order
-// of arrival, which costs a goroutine each; their time to answer begins when it is
-// their turn.
+// admission limits concurrent handshakes. Other connections wait in order of arrival, at the cost
+// of a goroutine each. Their timeout starts when they get a slot.
 type admission struct {
 	credentials.TransportCredentials
-	slots chan struct{}
-	doors *doors
-	held  *identity.Held
+	slots   chan struct{}
+	limiter *connLimiter
+	held    *identity.Held
 }
 
-// Admission is the TLS of a server's gRPC, with the bounds on callers that have no name yet.
+// Admission returns the TLS credentials of a server's gRPC, with limits on unauthenticated callers.
 func Admission(cred *identity.Credential, held *identity.Held) credentials.TransportCredentials {
-	return &admission{TransportCredentials: credentials.NewTLS(identity.ListenTLS(cred)), slots: make(chan struct{}, handshakes), doors: &doors{}, held: held}
+	return &admission{TransportCredentials: credentials.NewTLS(identity.ListenTLS(cred)), slots: make(chan struct{}, maxHandshakes), limiter: &connLimiter{}, held: held}
 }
 
-// ServerHandshake of a connection whose peer has said something: one that only
-// opens connections takes no place from those that speak.
+// ServerHandshake takes a slot only after the peer's first byte, so that silent connections cannot
+// block others.
 func (a *admission) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	first := make([]byte, 1)
-	if _, err := conn.Read(first); err != nil { // within gRPC's own limit
+	if _, err := conn.Read(first); err != nil { // gRPC's own timeout bounds this read.
 		return nil, nil, err
 	}
 	a.slots <- struct{}{}
 	defer func() { <-a.slots }()
-	if err := conn.SetDeadline(time.Now().Add(handshakeTime)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return nil, nil, err
 	}
-	safe, info, err := a.TransportCredentials.ServerHandshake(&begun{Conn: conn, first: first})
+	safe, info, err := a.TransportCredentials.ServerHandshake(&peekedConn{Conn: conn, first: first})
 	if t, ok := info.(credentials.TLSInfo); err != nil || (ok && len(t.State.PeerCertificates) > 0) {
 		return safe, info, err
 	}
-	in := a.doors.count(safe)
+	in := a.limiter.admit(safe)
 	if in == nil {
 		return nil, nil, errors.Join(workload.Errorf(workload.Exhausted, "%s has too many connections without a certificate", conn.RemoteAddr()), safe.Close())
 	}
@@ -129,16 +128,16 @@ func (a *admission) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthIn
 }
 
 func (a *admission) Clone() credentials.TransportCredentials {
-	return &admission{TransportCredentials: a.TransportCredentials.Clone(), slots: a.slots, doors: a.doors, held: a.held}
+	return &admission{TransportCredentials: a.TransportCredentials.Clone(), slots: a.slots, limiter: a.limiter, held: a.held}
 }
 
-// begun is a connection of which the first byte was read already.
-type begun struct {
+// peekedConn is a connection whose first byte has been read.
+type peekedConn struct {
 	net.Conn
 	first []byte
 }
 
-func (b *begun) Read(p []byte) (int, error) {
+func (b *peekedConn) Read(p []byte) (int, error) {
 	if len(b.first) > 0 && len(p) > 0 {
 		n := copy(p, b.first)
 		b.first = b.first[n:]

@@ -7,15 +7,15 @@ import (
 	"testing"
 )
 
-// One address may not take all connections; who goes makes room.
+// One address may not take all connections, and a closed connection makes room.
 func TestDoors(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	c := &crowd{Listener: l, plain: true}
-	accepted := make(chan net.Conn, guests+2)
+	c := &limitedListener{Listener: l, plain: true}
+	accepted := make(chan net.Conn, maxAnonymousConns+2)
 	go func() {
 		for {
 			conn, err := c.Accept()
@@ -33,7 +33,7 @@ func TestDoors(t *testing.T) {
 		return conn
 	}
 	var in []net.Conn
-	for range guests {
+	for range maxAnonymousConns {
 		defer dial().Close()
 		in = append(in, <-accepted)
 	}
@@ -43,13 +43,13 @@ func TestDoors(t *testing.T) {
 		t.Errorf("one too many is told %q, %v", told, err)
 	}
 	in[0].Close()
-	in[0].Close() // twice is once
+	in[0].Close() // A second Close has no effect.
 	defer dial().Close()
 	in = append(in, <-accepted)
 	for _, conn := range in {
 		conn.Close()
 	}
-	if len(c.doors.by) != 0 {
-		t.Errorf("still counted: %v", c.doors.by)
+	if len(c.limiter.byAddress) != 0 {
+		t.Errorf("still counted: %v", c.limiter.byAddress)
 	}
 }

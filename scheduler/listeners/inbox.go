@@ -13,11 +13,11 @@ import (
 	"golang.org/x/net/http2"
 )
 
-// inbox is a gRPC connection without a certificate that knows how much of its calls the
-// server holds. gRPC reads a whole message, of up to 4 MiB, before it asks who sends it, and
-// waits for its end for as long as the sender likes; it can be told no bound on all of them.
-// Its tap handle sees headers alone, and a hall that enrols needs thousands of open calls without
-// a name. So inbox counts the frames that pass, read by gRPC's own HTTP/2 library.
+// inbox wraps a gRPC connection without a certificate, and counts the request bytes that the server
+// holds for it. gRPC reads a whole message, up to 4 MiB, before it authenticates the sender. It
+// waits as long as the sender likes, and has no limit on the total. Its tap handle sees only
+// headers, and an enrolling hall needs thousands of anonymous calls. So inbox counts the passing
+// frames, with gRPC's own HTTP/2 library.
 type inbox struct {
 	net.Conn
 	all  *identity.Held
@@ -25,13 +25,13 @@ type inbox struct {
 
 	mu      sync.Mutex
 	in, out frames
-	calls   map[uint32]*message // that are not answered
-	own     int                 // bytes of them
-	tooLong bool                // one of them has a message that gRPC refuses
+	calls   map[uint32]*message // It holds the unanswered calls.
+	own     int                 // It counts their bytes.
+	tooLong bool                // One of them has a message that gRPC refuses.
 }
 
-// tooLongPause is how long a connection waits that begins a message which is refused by its
-// length. Up to a window of it arrives all the same, and has to be deciphered.
+// tooLongPause delays a connection that begins an oversized message. gRPC refuses the message, but
+// up to a window of it still arrives and must be decrypted.
 const tooLongPause = 100 * time.Millisecond
 
 func newInbox(conn net.Conn, all *identity.Held) *inbox {
@@ -61,7 +61,7 @@ func (b *inbox) Write(p []byte) (int, error) {
 	defer b.mu.Unlock()
 	before := b.own
 	b.out.follow(p[:n], b.sent)
-	_ = b.all.Add(b.from, b.own-before, 0) // fewer are never refused
+	_ = b.all.Add(b.from, b.own-before, 0) // A decrease never fails.
 	return n, err
 }
 
@@ -102,16 +102,16 @@ func (b *inbox) answered(call uint32) {
 
 // frames follows one direction of a connection.
 type frames struct {
-	http2.FrameHeader // of the frame that passes
+	http2.FrameHeader // It belongs to the current frame.
 
-	skip int // bytes before the first frame
+	skip int // This many bytes precede the first frame.
 	head [9]byte
-	got  int // bytes of the head that are there
-	left int // of the frame
+	got  int // This many bytes of head have arrived.
+	left int // This many bytes of the frame remain.
 }
 
-// follow tells of each frame when its head is whole, and then of its bytes as they come.
-func (f *frames) follow(p []byte, tell func(f *frames, data []byte)) {
+// follow calls visit when a frame's header is complete, and again for each piece of its payload.
+func (f *frames) follow(p []byte, visit func(f *frames, data []byte)) {
 	n := min(f.skip, len(p))
 	f.skip, p = f.skip-n, p[n:]
 	for len(p) > 0 {
@@ -122,31 +122,31 @@ func (f *frames) follow(p []byte, tell func(f *frames, data []byte)) {
 			if f.got < len(f.head) {
 				return
 			}
-			f.FrameHeader, _ = http2.ReadFrameHeader(bytes.NewReader(f.head[:])) // it is whole
+			f.FrameHeader, _ = http2.ReadFrameHeader(bytes.NewReader(f.head[:])) // The header is complete, so this cannot fail.
 			f.left = int(f.Length)
 		} else {
 			data = p[:min(f.left, len(p))]
 			f.left, p = f.left-len(data), p[len(data):]
 		}
-		tell(f, data)
+		visit(f, data)
 		if f.left == 0 {
 			f.got = 0
 		}
 	}
 }
 
-// message is the newest of a call. It counts until the next one begins, or the call is
-// answered: what comes before it was taken already.
+// message tracks the newest message of a call. It counts until the next one begins or the call is
+// answered. Earlier messages have been consumed.
 type message struct {
 	head [5]byte
-	got  int // bytes of the head that are there
+	got  int // This many bytes of head have arrived.
 	left int
 	held int
 }
 
-// add says whether one begins that is too long.
+// add counts data, and reports whether it begins an oversized message.
 func (m *message) add(data []byte, padded bool) (tooLong bool) {
-	if padded { // no client of gRPC does: all of it counts
+	if padded { // No gRPC client pads, so all of the data counts.
 		m.held += len(data)
 		return false
 	}

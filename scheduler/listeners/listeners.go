@@ -1,5 +1,5 @@
-// Package listeners is the part of a server that listens: for gRPC, for the page and REST, and for
-// metrics. It bounds what callers without a name may cost.
+// Package listeners is the part of a server that listens for gRPC, for the page and REST, and for
+// metrics. It limits what unauthenticated callers may cost.
 package listeners
 
 import (
@@ -22,14 +22,14 @@ import (
 // Config says where a server listens, and who answers there. Addresses may have port 0.
 type Config struct {
 	GRPC, HTTP        string
-	HTTPCert, HTTPKey string // files of the page's own certificate; empty: the server's
-	Metrics           string // empty: no port of their own
-	Advertise         string // host by which others reach the server; empty: that of the listener
+	HTTPCert, HTTPKey string // These files hold the page's certificate. Empty means the server's.
+	Metrics           string // If it is empty, metrics have no port of their own.
+	Advertise         string // Others reach the server at this host. Empty means the listener's.
 
 	Credential *identity.Credential
 	Services   *grpc.Server
-	Handler    http.Handler // answers at HTTP
-	Scrapes    http.Handler // answers at Metrics
+	Handler    http.Handler // Handler serves the HTTP address.
+	Scrapes    http.Handler // Scrapes serves the Metrics address.
 	Logger     *slog.Logger
 }
 
@@ -37,12 +37,12 @@ type Config struct {
 type Service struct {
 	conf                       Config
 	grpcListener, httpListener net.Listener
-	page                       net.Listener // over httpListener: with TLS beyond loopback
-	scrapes                    net.Listener // nil without Config.Metrics
+	page                       net.Listener // It wraps httpListener, with TLS unless on loopback.
+	scrapes                    net.Listener // It is nil without Config.Metrics.
 	open                       []net.Listener
 }
 
-// New listens. Callers wait until Run answers them.
+// New opens the listeners. Callers wait until Run serves them.
 func New(conf Config) (*Service, error) {
 	s := &Service{conf: conf}
 	var err error
@@ -101,7 +101,7 @@ func (s *Service) HTTPAddr() string { return s.httpListener.Addr().String() }
 // Run serves until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
 	loops := []part.Loop{s.serveGRPC, s.serveHTTP(s.page, s.conf.Handler)}
-	if s.scrapes != nil { // with the certificate that agents and people know, so that Prometheus needs no proxy
+	if s.scrapes != nil { // It uses the cluster's certificate, so that Prometheus needs no proxy.
 		loops = append(loops, s.serveHTTP(tls.NewListener(s.scrapes, identity.ListenTLS(s.conf.Credential)), s.conf.Scrapes))
 	}
 	return part.Run(ctx, loops...)
@@ -121,7 +121,7 @@ func (s *Service) serveHTTP(l net.Listener, h http.Handler) part.Loop {
 	}
 }
 
-// serve runs a server and stops it when ctx ends. The server's last word after that is no fault.
+// serve runs a server and stops it when ctx ends. It ignores the error that the stopped server returns.
 func serve(ctx context.Context, run, stop func() error) error {
 	ended := make(chan error, 1)
 	go func() { ended <- run() }()

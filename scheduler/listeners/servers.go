@@ -14,17 +14,17 @@ import (
 	"github.com/sluice-project/sluice/scheduler/identity"
 )
 
-// MaxMessage is the most that one gRPC request may have, in bytes.
+// MaxMessage is the size limit of a gRPC request, in bytes.
 const MaxMessage = 4 << 20
 
 const (
-	maxStreams  = 100              // of one connection
-	minPing     = 15 * time.Second // older agents ping after 20 s
+	maxStreams  = 100              // The limit is per connection.
+	minPing     = 15 * time.Second // Older agents ping after 20 s.
 	smallBuffer = 4 << 10
 )
 
-// ServerOptions are what every gRPC listener of a server is made with: who may
-// call what, and bounds on what one caller can take. The interceptors in after run behind the guard.
+// ServerOptions returns the options of every gRPC listener: authorization, and limits for each
+// caller. The interceptors in after run behind the guard.
 func ServerOptions(g *identity.Guard, after []grpc.UnaryServerInterceptor) []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.MaxConcurrentStreams(maxStreams),
@@ -41,8 +41,8 @@ func ServerOptions(g *identity.Guard, after []grpc.UnaryServerInterceptor) []grp
 		// of its own, so that none is needed before it.
 		grpc.ReadBufferSize(0),
 		grpc.WriteBufferSize(smallBuffer),
-		// Fixed windows: to adapt them gRPC would answer each message with a ping, which
-		// doubles what a fleet's heartbeats cost.
+		// The windows are fixed. To adapt them, gRPC would answer each message with a ping, which doubles
+		// the cost of heartbeats.
 		grpc.StaticStreamWindowSize(wire.Window),
 		grpc.StaticConnWindowSize(wire.Window),
 		grpc.ChainUnaryInterceptor(g.Unary),
@@ -51,7 +51,7 @@ func ServerOptions(g *identity.Guard, after []grpc.UnaryServerInterceptor) []grp
 	}
 }
 
-// Limits of one HTTP request.
+// These limits apply to each HTTP request.
 const (
 	maxHeaderBytes    = 64 << 10
 	readHeaderTimeout = 5 * time.Second
@@ -60,8 +60,8 @@ const (
 
 // NewServer returns a server with the limits that every listener of ours has.
 func NewServer(h http.Handler, log *slog.Logger) *http.Server {
-	// No WriteTimeout: events and logs are streams. A write deadline of its own
-	// stands before each of their messages.
+	// There is no WriteTimeout, because events and logs are streams. Each of their messages sets its
+	// own write deadline.
 	return &http.Server{Handler: h, ReadHeaderTimeout: readHeaderTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeaderBytes,
 		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
 }

@@ -13,7 +13,7 @@ import (
 type App struct {
 	TokenURL, Client, Secret string
 	Scopes                   []string
-	RefreshToken             string // where the app acts for a person who agreed once
+	RefreshToken             string // It is set if the app acts for a person who once consented.
 }
 
 // Token asks the provider for an access token.

@@ -2,9 +2,9 @@
 // for the page, by the device grant for a terminal. What the person may do is decided by
 // the policy's bindings.
 //
-// It hides go-oidc, which checks keys, signatures and claims of tokens, and oauth2, which
-// speaks to the provider: both are kept by others, and a mistake of ours in either would
-// let strangers in.
+// It wraps go-oidc, which checks the keys, signatures and claims of tokens, and oauth2, which talks
+// to the provider. Sluice leaves both jobs to maintained libraries, because a mistake in either
+// would let strangers in.
 package login
 
 import (
@@ -32,20 +32,20 @@ import (
 // Config names the provider. Without an Issuer there is none.
 type Config struct {
 	Issuer string
-	Client string // id of this cluster at the provider
-	Secret string // of a confidential client; empty: PKCE alone
-	CA     string // file with the provider's authority; empty = the system's
+	Client string // Client is this cluster's ID at the provider.
+	Secret string // Secret belongs to a confidential client. Empty means PKCE alone.
+	CA     string // This file holds the provider's CA. Empty means the system's.
 	// Name and Groups are the claims with the person's name and their groups.
 	Name, Groups string
-	// Scopes are asked for beside openid; empty: see scopes.
+	// Scopes are requested beside openid. If it is empty, Provider.scopes chooses them.
 	Scopes []string
-	// Unverified takes an address that the provider calls so. Authentik says that of everybody.
+	// Unverified accepts addresses that the provider marks as unverified. Authentik marks all of them so.
 	Unverified bool
-	Life       time.Duration // of a login
-	URL        string        // of the page, as browsers reach it; empty = as they ask on loopback
+	Life       time.Duration // A login lasts this long.
+	URL        string        // URL is the page's public address. If empty, a loopback request's is used.
 }
 
-// Person is who has logged in.
+// Person describes somebody who has logged in.
 type Person struct {
 	Name   string
 	Groups []string
@@ -55,15 +55,15 @@ type Person struct {
 type Provider struct {
 	Config
 	client *http.Client
-	asking chan struct{} // one place for each request to the provider
+	slots  chan struct{} // This semaphore bounds the requests to the provider.
 
 	mu    sync.Mutex
 	found *oidc.Provider
 }
 
 const (
-	patience = 10 * time.Second // for one answer of the provider
-	atOnce   = 32               // requests to it: whoever asks has shown nothing yet
+	requestTimeout = 10 * time.Second // It bounds each request to the provider.
+	maxRequests    = 32               // Requests are limited because their callers are unauthenticated.
 )
 
 // New checks the configuration; the provider itself is asked at the first login, so that a
@@ -99,7 +99,7 @@ func New(c Config) (*Provider, error) {
 		}
 		transport.TLSClientConfig = &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}
 	}
-	return &Provider{Config: c, client: &http.Client{Transport: transport, Timeout: patience}, asking: make(chan struct{}, atOnce)}, nil
+	return &Provider{Config: c, client: &http.Client{Transport: transport, Timeout: requestTimeout}, slots: make(chan struct{}, maxRequests)}, nil
 }
 
 // Loopback reports whether a host, with or without a port, is this machine.
@@ -111,12 +111,11 @@ func Loopback(host string) bool {
 	return host == "localhost" || (ip != nil && ip.IsLoopback())
 }
 
-// ask runs one exchange with the provider, whose description is read first where it is not
-// known yet.
-func (p *Provider) ask(ctx context.Context, do func(context.Context, *oidc.Provider) error) error {
+// call runs one exchange with the provider. It first fetches the discovery document if necessary.
+func (p *Provider) call(ctx context.Context, do func(context.Context, *oidc.Provider) error) error {
 	select {
-	case p.asking <- struct{}{}:
-		defer func() { <-p.asking }()
+	case p.slots <- struct{}{}:
+		defer func() { <-p.slots }()
 	default:
 		return workload.Errorf(workload.Exhausted, "too many people log in at once").Hint("try again in a moment")
 	}
@@ -124,7 +123,7 @@ func (p *Provider) ask(ctx context.Context, do func(context.Context, *oidc.Provi
 	if err != nil {
 		return err
 	}
-	return p.told(do(oidc.ClientContext(ctx, p.client), found))
+	return p.convertError(do(oidc.ClientContext(ctx, p.client), found))
 }
 
 func (p *Provider) provider() (*oidc.Provider, error) {
@@ -135,18 +134,18 @@ func (p *Provider) provider() (*oidc.Provider, error) {
 		ctx := oidc.ClientContext(context.Background(), p.client)
 		found, err := oidc.NewProvider(ctx, p.Issuer)
 		if other, ok := errors.AsType[*oidc.IssuerMismatchError](err); ok && strings.TrimSuffix(other.Discovered, "/") == strings.TrimSuffix(p.Issuer, "/") {
-			found, err = oidc.NewProvider(ctx, other.Discovered) // Authentik's ends with a slash
+			found, err = oidc.NewProvider(ctx, other.Discovered) // Authentik's issuer ends with a slash.
 		}
 		if err != nil {
-			return nil, p.told(err)
+			return nil, p.convertError(err)
 		}
 		p.found = found
 	}
 	return p.found, nil
 }
 
-// told puts the provider's refusals and silence into our words.
-func (p *Provider) told(err error) error {
+// convertError turns the provider's refusals and outages into Sluice's errors.
+func (p *Provider) convertError(err error) error {
 	if err == nil || workload.KindOf(err) != workload.Internal {
 		return err
 	}
@@ -157,7 +156,7 @@ func (p *Provider) told(err error) error {
 		Hint("existing logins stay valid; otherwise use a token: an admin makes one with `sluice token person NAME --role ROLE`")
 }
 
-// Forget has the provider's description read anew.
+// Forget drops the cached discovery document.
 func (p *Provider) Forget() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -166,8 +165,8 @@ func (p *Provider) Forget() {
 
 func (p *Provider) oauth(found *oidc.Provider, redirect string) *oauth2.Config {
 	at := found.Endpoint()
-	// Named, as oauth2 else tries both ways and takes the second refusal for the answer, where
-	// the first one was that a person has not answered yet.
+	// The style is set explicitly. Otherwise oauth2 tries both styles and returns the second refusal,
+	// even if the first only said that the person has not answered yet.
 	at.AuthStyle = oauth2.AuthStyleInParams
 	says := describe(found)
 	if p.Secret != "" && says.takesBasic() {
@@ -183,16 +182,16 @@ type Ticket struct {
 
 // Begin returns where to send a browser.
 func (p *Provider) Begin(ctx context.Context, redirect string, t Ticket) (to string, err error) {
-	err = p.ask(ctx, func(_ context.Context, found *oidc.Provider) error {
+	err = p.call(ctx, func(_ context.Context, found *oidc.Provider) error {
 		to = p.oauth(found, redirect).AuthCodeURL(t.State, oidc.Nonce(t.Nonce), oauth2.S256ChallengeOption(t.Verifier))
 		return nil
 	})
 	return to, err
 }
 
-// Finish trades the code that a browser came back with for who it was.
+// Finish trades the code that a browser returned with for the person's identity.
 func (p *Provider) Finish(ctx context.Context, redirect, code string, t Ticket) (who Person, err error) {
-	err = p.ask(ctx, func(ctx context.Context, found *oidc.Provider) error {
+	err = p.call(ctx, func(ctx context.Context, found *oidc.Provider) error {
 		token, err := p.oauth(found, redirect).Exchange(ctx, code, oauth2.VerifierOption(t.Verifier))
 		if err == nil {
 			who, err = p.person(ctx, found, token, t.Nonce)
@@ -202,7 +201,7 @@ func (p *Provider) Finish(ctx context.Context, redirect, code string, t Ticket) 
 	return who, err
 }
 
-// secret goes with the first request of a device, where oauth2 sends none by itself.
+// secret adds the client secret to a device's first request, in which oauth2 does not send it.
 func (p *Provider) secret() []oauth2.AuthCodeOption {
 	if p.Secret == "" {
 		return nil
@@ -212,7 +211,7 @@ func (p *Provider) secret() []oauth2.AuthCodeOption {
 
 // Device begins a login on another machine.
 func (p *Provider) Device(ctx context.Context) (d *oauth2.DeviceAuthResponse, err error) {
-	err = p.ask(ctx, func(ctx context.Context, found *oidc.Provider) error {
+	err = p.call(ctx, func(ctx context.Context, found *oidc.Provider) error {
 		if found.Endpoint().DeviceAuthURL == "" {
 			return workload.Errorf(workload.Invalid, "the login provider has no device grant (RFC 8628)").Hint("log in on the page, or use a token")
 		}
@@ -226,7 +225,7 @@ func (p *Provider) Device(ctx context.Context) (d *oauth2.DeviceAuthResponse, er
 func (p *Provider) Await(ctx context.Context, code string, interval, wait time.Duration) (who Person, done bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	err = p.ask(ctx, func(ctx context.Context, found *oidc.Provider) error {
+	err = p.call(ctx, func(ctx context.Context, found *oidc.Provider) error {
 		conf := p.oauth(found, "")
 		token, err := conf.DeviceAccessToken(ctx, &oauth2.DeviceAuthResponse{DeviceCode: code, Interval: int64(interval / time.Second)})
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() != nil {
@@ -244,9 +243,9 @@ func (p *Provider) Await(ctx context.Context, code string, interval, wait time.D
 // maxName bounds a person's name, in characters.
 const maxName = 128
 
-// validName takes the names that a person of a provider may have: none that machines or parts
-// of the cluster have, and none that a binding reads as a group. As a regular expression it
-// would take longer to compile than all else that the program does before it begins.
+// validName accepts the names that a provider's people may have. It rejects those of machines and
+// cluster parts, and those that a binding would read as a group. A regular expression would take
+// longer to compile than the rest of the program's startup.
 func validName(name string) bool {
 	for i, r := range name {
 		if !unicode.IsLetter(r) && !unicode.IsNumber(r) && (i == 0 || !strings.ContainsRune(" ._+@'-", r)) {
@@ -256,7 +255,7 @@ func validName(name string) bool {
 	return name != "" && !identity.Reserved(name) && utf8.ValidString(name) && utf8.RuneCountInString(name) <= maxName
 }
 
-// person reads the provider's signed word.
+// person verifies the ID token and reads the person from its claims.
 func (p *Provider) person(ctx context.Context, found *oidc.Provider, token *oauth2.Token, nonce string) (Person, error) {
 	raw, _ := token.Extra("id_token").(string)
 	signed, err := found.Verifier(&oidc.Config{ClientID: p.Client}).Verify(ctx, raw)
@@ -270,8 +269,8 @@ func (p *Provider) person(ctx context.Context, found *oidc.Provider, token *oaut
 	if err := signed.Claims(&claims); err != nil {
 		return Person{}, err
 	}
-	if claims[p.Name] == nil || claims[p.Groups] == nil { // many tell them there alone
-		if err := addTold(ctx, found, token, signed.Subject, claims); err != nil {
+	if claims[p.Name] == nil || claims[p.Groups] == nil { // Many providers give them only through userinfo.
+		if err := addUserInfo(ctx, found, token, signed.Subject, claims); err != nil {
 			return Person{}, err
 		}
 	}
@@ -283,8 +282,8 @@ func (p *Provider) person(ctx context.Context, found *oidc.Provider, token *oaut
 	return Person{Name: name, Groups: groups}, err
 }
 
-// addTold adds what the provider says of a person where it is asked for them, and did not sign.
-func addTold(ctx context.Context, found *oidc.Provider, token *oauth2.Token, subject string, claims map[string]any) error {
+// addUserInfo adds the claims of the userinfo endpoint that the signed token lacks.
+func addUserInfo(ctx context.Context, found *oidc.Provider, token *oauth2.Token, subject string, claims map[string]any) error {
 	if found.UserInfoEndpoint() == "" {
 		return nil
 	}
@@ -299,7 +298,7 @@ func addTold(ctx context.Context, found *oidc.Provider, token *oauth2.Token, sub
 	if info.Subject != subject {
 		return workload.Errorf(workload.Denied, "the login provider's words are of two people").Hint("log in again")
 	}
-	for name, value := range more { // each by itself: order does not matter
+	for name, value := range more { // Order does not matter.
 		if _, signed := claims[name]; !signed {
 			claims[name] = value
 		}

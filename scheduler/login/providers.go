@@ -17,16 +17,16 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// description is what a provider says of itself, as far as providers differ in it.
+// description holds the fields of the discovery document in which providers differ.
 type description struct {
 	Issuer string   `json:"issuer"`
 	Scopes []string `json:"scopes_supported"`
 	Logins []string `json:"token_endpoint_auth_methods_supported"`
-	Graph  string   `json:"msgraph_host"` // of Entra ID alone
+	Graph  string   `json:"msgraph_host"` // Only Entra ID sends it.
 }
 
 func describe(found *oidc.Provider) (d description) {
-	_ = found.Claims(&d) // a field of another type counts as not told
+	_ = found.Claims(&d) // A field of another type counts as absent.
 	return d
 }
 
@@ -45,14 +45,14 @@ func (p *Provider) scopes(says description) []string {
 		if slices.Contains(says.Scopes, "groups") {
 			scopes = append(scopes, "groups")
 		}
-		if says.Graph != "" { // every new application has it, and graphGroups needs it
+		if says.Graph != "" { // Every new application has this scope, and graphGroups needs it.
 			scopes = append(scopes, "User.Read")
 		}
 	}
 	return append([]string{oidc.ScopeOpenID}, slices.DeleteFunc(scopes, func(s string) bool { return s == oidc.ScopeOpenID })...)
 }
 
-// Refusal words an error of OAuth for people.
+// Refusal converts an OAuth error to a message with a next step.
 func Refusal(code, description string) error {
 	next := "log in again"
 	switch code {
@@ -64,10 +64,10 @@ func Refusal(code, description string) error {
 	return workload.Errorf(workload.Denied, "the login provider refuses: %.400s", strings.TrimSpace(code+" "+description)).Hint("%s", next)
 }
 
-// name reads who somebody is. An address comes out in small letters.
+// name reads the person's name from the claims. A mail address is folded to lower case.
 func (p *Provider) name(claims map[string]any) (string, error) {
 	name, _ := claims[p.Name].(string)
-	if p.Name == "email" && name == "" && claims["tid"] != nil { // Entra ID has no address for people without a mailbox
+	if p.Name == "email" && name == "" && claims["tid"] != nil { // Entra ID has no address for people without a mailbox.
 		name, _ = claims["preferred_username"].(string)
 	}
 	if !validName(name) {
@@ -80,7 +80,7 @@ func (p *Provider) name(claims map[string]any) (string, error) {
 	return identity.FoldName(name), nil
 }
 
-// unverified takes every word but a yes for a no, whatever its type. Entra ID says nothing.
+// unverified reports whether the claim is present and not true, whatever its type. Entra ID omits it.
 func unverified(claim any) bool {
 	return claim != nil && !slices.Contains([]string{"true", "1"}, strings.ToLower(fmt.Sprint(claim)))
 }

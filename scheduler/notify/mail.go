@@ -24,14 +24,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// lines bounds the connections to each mail server: Microsoft 365 takes three at once.
-var lines sync.Map // host:port to chan struct{}
+// connSlots bounds the connections to each mail server, as Microsoft 365 accepts only three at once.
+var connSlots sync.Map // It maps host:port to a chan struct{}.
 
-const linesAtOnce = 2
+const maxMailConns = 2
 
-// mail hands a message to a server, over TLS wherever that can be had, and with a login not without.
+// mail sends a message to a mail server. It uses TLS if available, and a remote login requires TLS.
 func (s Sender) mail(ctx context.Context, r Route, m Message) error {
-	err := s.converse(ctx, r, m)
+	err := s.sendSMTP(ctx, r, m)
 	if err == nil {
 		return nil
 	}
@@ -39,11 +39,11 @@ func (s Sender) mail(ctx context.Context, r Route, m Message) error {
 	if workload.KindOf(err) == workload.NotFound {
 		kind = workload.NotFound
 	}
-	return &workload.Error{Kind: kind, Text: fmt.Sprintf("%s by %s: %s", r.Name(), r.Server, plain(err.Error())), Next: next}
+	return &workload.Error{Kind: kind, Text: fmt.Sprintf("%s by %s: %s", r.Name(), r.Server, sanitize(err.Error())), Next: next}
 }
 
-func (s Sender) converse(ctx context.Context, r Route, m Message) error {
-	slots, _ := lines.LoadOrStore(r.Server, make(chan struct{}, linesAtOnce))
+func (s Sender) sendSMTP(ctx context.Context, r Route, m Message) error {
+	slots, _ := connSlots.LoadOrStore(r.Server, make(chan struct{}, maxMailConns))
 	select {
 	case slots.(chan struct{}) <- struct{}{}:
 		defer func() { <-slots.(chan struct{}) }()
@@ -59,9 +59,9 @@ func (s Sender) converse(ctx context.Context, r Route, m Message) error {
 		return err
 	}
 	defer raw.Close()
-	defer context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Now()) })() // it is closed anyway
+	defer context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Now()) })() // The connection is closed anyway.
 	conn, security := raw, &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12}
-	if port == "465" { // TLS from the first byte
+	if port == "465" { // This port uses TLS from the first byte.
 		conn = tls.Client(raw, security)
 	}
 	c, err := smtp.NewClient(conn, host)
@@ -94,7 +94,7 @@ func (s Sender) converse(ctx context.Context, r Route, m Message) error {
 		return err
 	}
 	if err := c.Rcpt(to.Address); err != nil {
-		if said, ok := errors.AsType[*textproto.Error](err); ok && said.Code >= 500 {
+		if reply, ok := errors.AsType[*textproto.Error](err); ok && reply.Code >= 500 {
 			return workload.Errorf(workload.NotFound, "%w", err).Hint("correct the address, or take it out of the file of notifications")
 		}
 		return err
@@ -103,13 +103,13 @@ func (s Sender) converse(ctx context.Context, r Route, m Message) error {
 	if err != nil {
 		return err
 	}
-	if _, err := w.Write(s.letter(r, m, time.Now())); err != nil {
+	if _, err := w.Write(s.formatMail(r, m, time.Now())); err != nil {
 		return err
 	}
 	if err := w.Close(); err != nil {
 		return err
 	}
-	_ = c.Quit() // the server has the letter: RFC 5321, 4.2.5
+	_ = c.Quit() // The server has accepted the mail (RFC 5321, 4.2.5).
 	return nil
 }
 
@@ -125,79 +125,81 @@ func ownName(own net.Addr) string {
 	return "[" + host + "]"
 }
 
-func local(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
+func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
-// logIn takes the first way that the route has a secret for and that the server offers.
+// logIn uses the first mechanism that the server offers and the route has a secret for.
 func (r Route) logIn(ctx context.Context, c *smtp.Client, host string) error {
-	if _, secure := c.TLSConnectionState(); !secure && !local(host) {
+	if _, secure := c.TLSConnectionState(); !secure && !isLoopback(host) {
 		return workload.Errorf(workload.Unavailable, "it offers no TLS, and a login would travel in the clear").Hint("take its port 587 or 465")
 	}
 	_, list := c.Extension("AUTH")
-	offers := func(way string) bool { return slices.Contains(strings.Fields(strings.ToUpper(list)), way) }
+	offers := func(mechanism string) bool { return slices.Contains(strings.Fields(strings.ToUpper(list)), mechanism) }
 	if r.OAuth != nil && offers("XOAUTH2") {
 		token, err := r.OAuth.token(ctx)
 		if err != nil {
 			return err
 		}
 		// A refusal comes as a challenge, and its verdict after an empty answer.
-		return c.Auth(&answers{way: "XOAUTH2", first: "user=" + r.User + "\x01auth=Bearer " + token + "\x01\x01", later: []string{""}})
+		return c.Auth(&scriptedAuth{mechanism: "XOAUTH2", first: "user=" + r.User + "\x01auth=Bearer " + token + "\x01\x01", later: []string{""}})
 	}
 	if r.OAuth != nil || (!offers("PLAIN") && !offers("LOGIN")) {
 		return workload.Errorf(workload.Unavailable, "its ways to log in are: %s", cmp.Or(list, "none")).
 			Hint("passwordFile needs PLAIN or LOGIN, oauth needs XOAUTH2; leave user out where the server takes mail without a login")
 	}
-	password, err := secret(r.PasswordFile)
+	password, err := readSecret(r.PasswordFile)
 	if err != nil {
 		return err
 	}
 	if offers("PLAIN") {
-		return c.Auth(&answers{way: "PLAIN", first: "\x00" + r.User + "\x00" + password})
+		return c.Auth(&scriptedAuth{mechanism: "PLAIN", first: "\x00" + r.User + "\x00" + password})
 	}
-	return c.Auth(&answers{way: "LOGIN", later: []string{r.User, password}})
+	return c.Auth(&scriptedAuth{mechanism: "LOGIN", later: []string{r.User, password}})
 }
 
-// answers is a way to log in whose words are known beforehand.
-type answers struct {
-	way, first string
-	later      []string
+// scriptedAuth is an SMTP authentication whose responses are known in advance.
+type scriptedAuth struct {
+	mechanism, first string
+	later            []string
 }
 
-func (a *answers) Start(*smtp.ServerInfo) (string, []byte, error) { return a.way, []byte(a.first), nil }
+func (a *scriptedAuth) Start(*smtp.ServerInfo) (string, []byte, error) {
+	return a.mechanism, []byte(a.first), nil
+}
 
-func (a *answers) Next(_ []byte, more bool) ([]byte, error) {
+func (a *scriptedAuth) Next(_ []byte, more bool) ([]byte, error) {
 	if !more {
 		return nil, nil
 	}
 	if len(a.later) == 0 {
-		return nil, fmt.Errorf("it asks for more than %s has to say", a.way)
+		return nil, fmt.Errorf("it asks for more than %s has to say", a.mechanism)
 	}
 	next := a.later[0]
 	a.later = a.later[1:]
 	return []byte(next), nil
 }
 
-func secret(file string) (string, error) {
+func readSecret(file string) (string, error) {
 	text, err := os.ReadFile(file)
 	return strings.TrimSpace(string(text)), err
 }
 
-// token asks the provider anew for each letter: they are few, and a token lives an hour.
+// token fetches a new token for each mail, because mails are rare and a token lasts only an hour.
 func (o *OAuth) token(ctx context.Context) (string, error) {
-	key, err := secret(o.SecretFile)
+	key, err := readSecret(o.SecretFile)
 	if err != nil {
 		return "", err
 	}
 	app := login.App{TokenURL: o.URL, Client: o.Client, Secret: key, Scopes: strings.Fields(o.Scope)}
 	if o.RefreshTokenFile != "" {
-		if app.RefreshToken, err = secret(o.RefreshTokenFile); err != nil {
+		if app.RefreshToken, err = readSecret(o.RefreshTokenFile); err != nil {
 			return "", err
 		}
 	}
 	return app.Token(ctx, client)
 }
 
-// letter is the message with its header. What people wrote cannot end a line of it.
-func (s Sender) letter(r Route, m Message, at time.Time) []byte {
+// formatMail returns the message with its header. User text cannot inject a header line.
+func (s Sender) formatMail(r Route, m Message, at time.Time) []byte {
 	var b bytes.Buffer
 	head := func(name, value string) { fmt.Fprintf(&b, "%s: %s\r\n", name, value) }
 	head("From", r.From)
@@ -205,13 +207,13 @@ func (s Sender) letter(r Route, m Message, at time.Time) []byte {
 	head("Subject", mime.QEncoding.Encode("utf-8", subject(s.Cluster, m.Notices)))
 	head("Date", at.Format(time.RFC1123Z))
 	head("Message-ID", fmt.Sprintf("<%s.%s@sluice>", m.ID(), s.Cluster))
-	head("Auto-Submitted", "auto-generated") // no holiday reply
+	head("Auto-Submitted", "auto-generated") // This suppresses out-of-office replies.
 	head("MIME-Version", "1.0")
 	head("Content-Type", "text/plain; charset=utf-8")
 	head("Content-Transfer-Encoding", "quoted-printable")
 	b.WriteString("\r\n")
 	q := quotedprintable.NewWriter(&b)
-	_, _ = io.WriteString(q, strings.ReplaceAll(body(s.Page, m.Notices, m.LeftOut), "\n", "\r\n")) // a buffer takes all
+	_, _ = io.WriteString(q, strings.ReplaceAll(body(s.Page, m.Notices, m.LeftOut), "\n", "\r\n")) // Writes to a buffer cannot fail.
 	_ = q.Close()
 	return b.Bytes()
 }

@@ -1,5 +1,5 @@
-// Package notify tells people elsewhere what happened: by mail, and to the webhooks of
-// chats. It reads who is told, and carries one message. Package alarms decides when.
+// Package notify sends notifications by mail and to chat webhooks. It reads the list of receivers
+// and delivers single messages. Package alarms decides when to send.
 package notify
 
 import (
@@ -20,39 +20,39 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// About is what a notice is about, by which people choose.
+// About is the category of a notice. Receivers subscribe by category.
 type About string
 
 const (
-	Critical About = "critical" // a limit or a person's word is not kept, or nobody decides
-	Warning  About = "warning"  // costs money, or may come to: devices, targets, feeds
-	Orders   About = "orders"   // of people: calls of the grid, freezes
-	Jobs     About = "jobs"     // that ended
+	Critical About = "critical" // A limit or a person's order is violated, or nobody decides.
+	Warning  About = "warning"  // A device, target or feed costs money, or soon may.
+	Orders   About = "orders"   // People gave an order, such as a grid call or a freeze.
+	Jobs     About = "jobs"     // A job has ended.
 )
 
 var abouts = []About{Critical, Warning, Orders, Jobs}
 
-// Notice is one thing that happened. Its texts are people's: they may hold anything.
+// Notice is one thing that happened. Its texts may hold arbitrary user input.
 type Notice struct {
 	// ID is the same wherever this notice is repeated, also by another server.
 	ID    string `json:"id"`
-	Key   string `json:"key"` // of an incident, an order or a job; the same when it is over
+	Key   string `json:"key"` // Key names the incident, order or job, also when it is over.
 	About About  `json:"about"`
 	Title string `json:"title"`
 	Text  string `json:"text,omitempty"`
-	Next  string `json:"next,omitempty"`  // what a person can do
-	Over  bool   `json:"over,omitempty"`  // it was told before, and has passed
-	Late  bool   `json:"late,omitempty"`  // it has passed before anybody could be told
-	By    string `json:"by,omitempty"`    // who sees to it since it was told
-	Again bool   `json:"again,omitempty"` // it was told before, and nobody sees to it
-	Owner string `json:"owner,omitempty"` // of an idle job
-	At    int64  `json:"at_ms"`           // real clock
+	Next  string `json:"next,omitempty"`  // Next says what a person can do.
+	Over  bool   `json:"over,omitempty"`  // It was reported before, and has ended.
+	Late  bool   `json:"late,omitempty"`  // It ended before it could be reported.
+	By    string `json:"by,omitempty"`    // This person has acknowledged it since the report.
+	Again bool   `json:"again,omitempty"` // It was reported before, and nobody has acknowledged it.
+	Owner string `json:"owner,omitempty"` // Owner owns the idle job.
+	At    int64  `json:"at_ms"`           // At is wall time.
 }
 
 // Message is what one route gets at once, the most pressing first.
 type Message struct {
 	Notices []Notice `json:"notices"`
-	LeftOut int      `json:"left_out"` // older ones that did not fit
+	LeftOut int      `json:"left_out"` // This many older notices did not fit.
 }
 
 // ID is the same for the same notices.
@@ -69,12 +69,12 @@ func digest(texts ...string) string {
 	return hex.EncodeToString(sum[:12])
 }
 
-// Route is somebody who is told.
+// Route describes a receiver of notifications.
 type Route struct {
 	Webhook string   `yaml:"webhook"`
-	As      string   `yaml:"as"` // form of what a webhook gets
+	As      string   `yaml:"as"` // As is the format of the webhook's payload.
 	Mail    []string `yaml:"mail"`
-	// Owners writes to the owner of an idle job in place of Mail. Domain completes names that are no addresses.
+	// Owners sends mail to the owner of an idle job instead of Mail. Domain completes names that are not addresses.
 	Owners bool   `yaml:"owners"`
 	Domain string `yaml:"domain"`
 	From   string `yaml:"from"`
@@ -82,18 +82,18 @@ type Route struct {
 	User   string `yaml:"user"`
 	// PasswordFile keeps the secret out of this file, and out of what shows it.
 	PasswordFile string        `yaml:"passwordFile"`
-	OAuth        *OAuth        `yaml:"oauth"` // in place of a password
-	Hello        string        `yaml:"hello"` // name with which the mail server is greeted
+	OAuth        *OAuth        `yaml:"oauth"` // OAuth replaces the password.
+	Hello        string        `yaml:"hello"` // Hello is the name in the SMTP greeting.
 	About        []About       `yaml:"about"`
-	Every        time.Duration `yaml:"every"` // at most one message in that time; what is critical does not wait for it
+	Every        time.Duration `yaml:"every"` // Every is the minimum gap between messages, except critical ones.
 
-	recipient string // the one of Mail that gets the letter; see Config.Routes
+	recipient string // It is the address in Mail that gets this copy; see Config.Routes.
 }
 
 // OAuth says where the token for a mail server comes from. Without a refresh token the client
 // asks in its own name, as Microsoft 365 has it.
 type OAuth struct {
-	URL              string `yaml:"url"` // the provider's token endpoint
+	URL              string `yaml:"url"` // URL is the provider's token endpoint.
 	Client           string `yaml:"client"`
 	SecretFile       string `yaml:"secretFile"`
 	RefreshTokenFile string `yaml:"refreshTokenFile"`
@@ -102,7 +102,7 @@ type OAuth struct {
 
 // Digest names a route in the log and between servers, without its secret.
 func (r Route) Digest() string {
-	if r.Owners { // the same person may get all notices about jobs by another entry
+	if r.Owners { // The same person may also get all job notices through another entry.
 		return digest("owner", r.Server, r.recipient)
 	}
 	return digest(r.Webhook, r.Server, r.recipient, fmt.Sprint(r.About))
@@ -119,9 +119,9 @@ func (r Route) Name() string {
 	return "mail to " + r.recipient
 }
 
-// Config says who is told what.
+// Config lists the receivers and their subscriptions.
 type Config struct {
-	Page string  `yaml:"page"` // address of the dashboard, for links
+	Page string  `yaml:"page"` // Page is the dashboard's address, for links.
 	To   []Route `yaml:"to"`
 }
 
@@ -144,23 +144,23 @@ func (c *Config) Routes() (out []Route) {
 	return out
 }
 
-// Forms of webhooks.
+// These are the payload formats of webhooks.
 const (
 	asJSON    = "json"
-	asSlack   = "slack" // Mattermost and Rocket.Chat take it too
+	asSlack   = "slack" // Mattermost and Rocket.Chat accept it too.
 	asDiscord = "discord"
 	asTeams   = "teams"
 )
 
-var forms = []string{asJSON, asSlack, asDiscord, asTeams}
+var formats = []string{asJSON, asSlack, asDiscord, asTeams}
 
-// shortestEvery keeps a mistyped limit from filling a mailbox.
+// minInterval keeps a mistyped limit from filling a mailbox.
 const (
-	usualEvery    = 5 * time.Minute
-	shortestEvery = 10 * time.Second
+	defaultInterval = 5 * time.Minute
+	minInterval     = 10 * time.Second
 )
 
-// Read reads who is told what.
+// Read reads and validates the notification file.
 func Read(file string) (*Config, error) {
 	raw, err := os.ReadFile(file)
 	if err != nil {
@@ -174,7 +174,7 @@ func Read(file string) (*Config, error) {
 		return nil, workload.Errorf(workload.Invalid, "%s names no receiver", file).Hint("list the receivers under the key to: docs/monitoring.md#notifications")
 	}
 	if c.Page != "" {
-		if _, err := address(c.Page); err != nil {
+		if _, err := parseURL(c.Page); err != nil {
 			return nil, workload.Errorf(workload.Invalid, "%s: page: %w", file, err)
 		}
 	}
@@ -189,10 +189,10 @@ func Read(file string) (*Config, error) {
 	return c, nil
 }
 
-func address(text string) (*url.URL, error) {
+func parseURL(text string) (*url.URL, error) {
 	u, err := url.Parse(text)
 	if err != nil || (u.Scheme != "https" && u.Scheme != "http") || u.Host == "" {
-		return nil, workload.Errorf(workload.Invalid, "an address such as https://host/path is needed") // not what was given: it may hold a secret
+		return nil, workload.Errorf(workload.Invalid, "an address such as https://host/path is needed") // The text is not quoted, as it may hold a secret.
 	}
 	return u, nil
 }
@@ -212,15 +212,15 @@ func (r *Route) check() error {
 		if r.From != "" || r.Server != "" || r.User != "" || r.PasswordFile != "" || r.OAuth != nil || r.Hello != "" {
 			return bad("from, server, hello, user, passwordFile and oauth belong to mail")
 		}
-		u, err := address(r.Webhook)
+		u, err := parseURL(r.Webhook)
 		if err != nil {
 			return bad("webhook: %w", err)
 		}
 		if r.As == "" {
-			r.As = formOf(u.Hostname())
+			r.As = formatOf(u.Hostname())
 		}
-		if !slices.Contains(forms, r.As) {
-			return bad("as: %q is not one of %s", r.As, strings.Join(forms, ", "))
+		if !slices.Contains(formats, r.As) {
+			return bad("as: %q is not one of %s", r.As, strings.Join(formats, ", "))
 		}
 	default:
 		if r.As != "" {
@@ -244,7 +244,7 @@ func (r *Route) check() error {
 			return bad("hello: %q is not the name of a host", r.Hello)
 		}
 		if o := r.OAuth; o != nil {
-			if u, err := address(o.URL); err != nil || (u.Scheme != "https" && !local(u.Hostname())) {
+			if u, err := parseURL(o.URL); err != nil || (u.Scheme != "https" && !isLoopback(u.Hostname())) {
 				return bad("oauth.url: the https address of the provider's token endpoint is needed")
 			}
 			if o.Client == "" || o.SecretFile == "" {
@@ -267,16 +267,16 @@ func (r *Route) check() error {
 		}
 	}
 	if r.Every == 0 {
-		r.Every = usualEvery
+		r.Every = defaultInterval
 	}
-	if r.Every < shortestEvery {
-		return bad("every: %s is less than %s", r.Every, shortestEvery)
+	if r.Every < minInterval {
+		return bad("every: %s is less than %s", r.Every, minInterval)
 	}
 	return nil
 }
 
-// formOf knows the common chats by their hosts; others get JSON.
-func formOf(host string) string {
+// formatOf recognizes the common chats by their hosts. Others get JSON.
+func formatOf(host string) string {
 	switch {
 	case host == "hooks.slack.com":
 		return asSlack

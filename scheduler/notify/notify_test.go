@@ -34,7 +34,7 @@ to:
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c.To[0].As != "slack" || c.To[0].Every != usualEvery || len(c.To[0].About) != 3 || c.To[1].Every != time.Minute || len(c.Routes()) != 4 || c.Routes()[3].Name() != "mail to Ann <ann@example.org>" {
+	if c.To[0].As != "slack" || c.To[0].Every != defaultInterval || len(c.To[0].About) != 3 || c.To[1].Every != time.Minute || len(c.Routes()) != 4 || c.Routes()[3].Name() != "mail to Ann <ann@example.org>" {
 		t.Errorf("%+v", c.To)
 	}
 	for text, want := range map[string]string{
@@ -56,7 +56,7 @@ to:
 	}
 }
 
-// What people write stays text: it calls nobody, and ends no header.
+// User text stays text: it mentions nobody and injects no header.
 var hostile = []Notice{{Key: "k", About: Critical, Title: "rack <!channel> @everyone\r\nBcc: x@y.example", Text: "a & b [x](https://evil.example)\u202e", Next: "sluice explain gpu n1/0"},
 	{Key: "l", About: Warning, Title: "n2 is back", Over: true}}
 
@@ -90,7 +90,7 @@ func TestWebhooks(t *testing.T) {
 		}
 	}
 	long := Notice{Key: "long", Title: strings.Repeat("ü", 3000)}
-	if data, err := payload(asDiscord, "c", "", Message{Notices: []Notice{long}}); err != nil || len([]rune(string(data))) > discordMost+100 {
+	if data, err := payload(asDiscord, "c", "", Message{Notices: []Notice{long}}); err != nil || len([]rune(string(data))) > maxDiscordText+100 {
 		t.Errorf("%d characters for Discord, %v", len([]rune(string(data))), err)
 	}
 	status = http.StatusNotFound

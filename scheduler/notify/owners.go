@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// ownersEvery is the usual time between two letters to one owner: a warning is of use only before the stop.
+// ownersEvery is the default gap between mails to one owner. It is short, as a warning helps only before the stop.
 const ownersEvery = time.Minute
 
-// Owners is the entry by which people are told of their own jobs; nil where the file has none.
+// Owners returns the entry that notifies people of their own jobs, or nil if there is none.
 func (c *Config) Owners() *Route {
 	for i := range c.To {
 		if c.To[i].Owners {
@@ -32,7 +32,7 @@ func (r Route) For(owner string) (Route, bool) {
 	return r, true
 }
 
-// Trials are the routes that a test message takes. The owners' mail server writes to its sender.
+// Trials returns the routes for a test message. The owners' entry sends it to its own From address.
 func (c *Config) Trials() []Route {
 	routes := c.Routes()
 	if owners := c.Owners(); owners != nil {

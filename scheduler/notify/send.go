@@ -22,7 +22,7 @@ const (
 
 var dialer = &net.Dialer{Timeout: ConnectTimeout}
 
-// Sender tells routes. Cluster names who speaks.
+// Sender delivers messages in the name of Cluster.
 type Sender struct {
 	Cluster, Page string
 }
@@ -31,8 +31,8 @@ type Sender struct {
 var client = &http.Client{Timeout: SendTimeout, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, DialContext: dialer.DialContext, DisableKeepAlives: true},
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 
-// Send tells one of Config.Routes. Its errors never hold the address of a webhook, which is a
-// secret. Their kind is NotFound where a mail server refuses the recipient for good.
+// Send delivers a message to one of Config.Routes. Its errors never hold a webhook's address, which
+// is a secret. Their kind is NotFound if a mail server permanently refuses the recipient.
 func (s Sender) Send(ctx context.Context, r Route, m Message) error {
 	ctx, cancel := context.WithTimeout(ctx, SendTimeout)
 	defer cancel()
@@ -52,7 +52,7 @@ func (s Sender) post(ctx context.Context, r Route, m Message) error {
 		return workload.Errorf(workload.Invalid, "%s: its address cannot be used", r.Name())
 	}
 	req.Header.Set("Content-Type", "application/json")
-	// Not Idempotency-Key: net/http would then repeat the request by itself.
+	// The header is not Idempotency-Key, because net/http would then repeat the request by itself.
 	req.Header.Set("Sluice-Message-Id", m.ID())
 	req.Header.Set("User-Agent", "sluice")
 	res, err := client.Do(req)
@@ -63,9 +63,9 @@ func (s Sender) post(ctx context.Context, r Route, m Message) error {
 		return workload.Errorf(workload.Unavailable, "%s: %w", r.Name(), err)
 	}
 	defer res.Body.Close()
-	said, _ := io.ReadAll(io.LimitReader(res.Body, 200)) // as much as there is
+	said, _ := io.ReadAll(io.LimitReader(res.Body, 200)) // A partial body is enough for the error.
 	if res.StatusCode/100 != 2 {
-		return workload.Errorf(workload.Unavailable, "%s answers %s: %s", r.Name(), res.Status, plain(string(said)))
+		return workload.Errorf(workload.Unavailable, "%s answers %s: %s", r.Name(), res.Status, sanitize(string(said)))
 	}
 	return nil
 }

@@ -7,15 +7,15 @@ import (
 	"unicode"
 )
 
-// most is how many notices a message spells out.
-const most = 20
+// maxNotices is how many notices a message spells out.
+const maxNotices = 20
 
-// subject is a message in a line.
-func subject(cluster string, told []Notice) string {
-	first := told[0]
+// subject summarizes a message in one line.
+func subject(cluster string, notices []Notice) string {
+	first := notices[0]
 	text := line(first)
-	if len(told) > 1 {
-		text += fmt.Sprintf(", and %d more", len(told)-1)
+	if len(notices) > 1 {
+		text += fmt.Sprintf(", and %d more", len(notices)-1)
 	}
 	return "Sluice " + cluster + ": " + text
 }
@@ -23,20 +23,20 @@ func subject(cluster string, told []Notice) string {
 func line(n Notice) string {
 	switch {
 	case n.Late:
-		return "missed, and over: " + plain(n.Title)
+		return "missed, and over: " + sanitize(n.Title)
 	case n.Over:
-		return "over: " + plain(n.Title)
+		return "over: " + sanitize(n.Title)
 	case n.By != "":
-		return plain(n.By) + " sees to " + plain(n.Title)
+		return sanitize(n.By) + " sees to " + sanitize(n.Title)
 	case n.Again:
-		return "still: " + plain(n.Title)
+		return "still: " + sanitize(n.Title)
 	}
-	return plain(n.Title)
+	return sanitize(n.Title)
 }
 
-// plain is people's text on one line, without characters that a terminal, a mail's header
-// or a chat would act on.
-func plain(s string) string {
+// sanitize puts user text on one line, and removes characters that a terminal, a mail header or a
+// chat would act on.
+func sanitize(s string) string {
 	return strings.Join(strings.Fields(strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) || unicode.Is(unicode.Cf, r) {
 			return ' '
@@ -46,18 +46,18 @@ func plain(s string) string {
 }
 
 // body spells the notices out.
-func body(page string, told []Notice, lost int) string {
+func body(page string, notices []Notice, lost int) string {
 	var b strings.Builder
-	for i, n := range told {
-		if i == most {
-			fmt.Fprintf(&b, "... and %d more\n", len(told)-most)
+	for i, n := range notices {
+		if i == maxNotices {
+			fmt.Fprintf(&b, "... and %d more\n", len(notices)-maxNotices)
 			break
 		}
 		fmt.Fprintf(&b, "- %s\n", line(n))
-		if text := plain(n.Text); text != "" && (!n.Over || n.Late) {
+		if text := sanitize(n.Text); text != "" && (!n.Over || n.Late) {
 			fmt.Fprintf(&b, "  %s\n", text)
 		}
-		if next := plain(n.Next); next != "" && !n.Over {
+		if next := sanitize(n.Next); next != "" && !n.Over {
 			fmt.Fprintf(&b, "  next: %s\n", next)
 		}
 	}
@@ -70,24 +70,23 @@ func body(page string, told []Notice, lost int) string {
 	return b.String()
 }
 
-// slackText takes the three characters that Slack reads as its own: <!channel> would call
-// everybody.
+// slackText escapes Slack's three control characters. Otherwise <!channel> would alert everybody.
 var slackText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
-// discordMost is the longest text that Discord takes.
-const discordMost = 2000
+// maxDiscordText is the longest text that Discord accepts.
+const maxDiscordText = 2000
 
 // payload is what a webhook gets.
 func payload(form, cluster, page string, m Message) ([]byte, error) {
-	told, lost := m.Notices, m.LeftOut
-	title, text := subject(cluster, told), body(page, told, lost)
+	notices, lost := m.Notices, m.LeftOut
+	title, text := subject(cluster, notices), body(page, notices, lost)
 	switch form {
 	case asSlack:
 		return json.Marshal(map[string]any{"text": slackText.Replace(title + "\n" + text)})
 	case asDiscord:
 		all := []rune(title + "\n" + text)
-		if len(all) > discordMost {
-			all = append(all[:discordMost-4], []rune("\n...")...)
+		if len(all) > maxDiscordText {
+			all = append(all[:maxDiscordText-4], []rune("\n...")...)
 		}
 		return json.Marshal(map[string]any{"content": string(all), "allowed_mentions": map[string]any{"parse": []string{}}})
 	case asTeams:
@@ -98,11 +97,11 @@ func payload(form, cluster, page string, m Message) ([]byte, error) {
 			"content": map[string]any{"$schema": "http://adaptivecards.io/schemas/adaptive-card.json", "type": "AdaptiveCard", "version": "1.2",
 				"body": []any{block(title, "bolder"), block(text, "default")}}}}})
 	}
-	return json.Marshal(map[string]any{"id": m.ID(), "cluster": cluster, "subject": title, "notices": told, "left_out": lost})
+	return json.Marshal(map[string]any{"id": m.ID(), "cluster": cluster, "subject": title, "notices": notices, "left_out": lost})
 }
 
-// teamsText keeps lines apart and links from being made of people's text: a card reads a
-// part of Markdown.
+// teamsText keeps lines apart and prevents links in user text, because a card renders some
+// Markdown.
 func teamsText(s string) string {
 	return strings.NewReplacer("\n", "\n\n", "[", "\\[", "]", "\\]").Replace(strings.TrimSpace(s))
 }

@@ -34,10 +34,10 @@ func (c *Clock) Speed() int64 { return c.speed }
 // Wall is the real clock as an instant.
 func Wall() workload.Instant { return workload.InstantOf(time.Now()) }
 
-// At is the market time, never behind that of the log.
+// At returns the market time, which is never behind the log's.
 func (c *Clock) At(v *state.View) workload.Instant { return leader.MarketAt(v, c.Now()) }
 
-// Steady is the real time since the clock was made. Silence is counted by it, as nobody sets it.
+// Steady returns the monotonic time since the clock was made. Nobody can set it, so it measures node silence.
 func (c *Clock) Steady() time.Duration { return time.Since(c.since) }
 
 // Read reads all clocks for a decision on a view.

@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Group is the servers as this one sees them.
+// Group describes the cluster's servers as this server sees them.
 type Group struct {
 	Cluster  string
 	Version  string
@@ -17,28 +17,28 @@ type Group struct {
 	Backup   workload.Condition // It fails while this server cannot take the backup that is due.
 	Notices  workload.Condition // It fails while this server cannot deliver notifications.
 	Servers  []GroupServer
-	// Clocks are those of nodes that are off, less this server's. Only the leader knows them.
+	// Clocks holds the offset from this server's clock of each node whose clock is wrong. Only the leader knows it.
 	Clocks map[workload.NodeID]time.Duration
 }
 
-// GroupServer is one member: leader, follower or unreachable.
+// GroupServer describes one server. Its State is leader, follower or unreachable.
 type GroupServer struct {
 	ID, Address, State string
 	Voter              bool
 
-	Trouble string             // why it takes no commands
-	DiskLow bool               // that is its disk
+	Trouble string             // Trouble says why the server accepts no commands.
+	DiskLow bool               // DiskLow is set if the trouble is a full disk.
 	Store   workload.Condition // It fails while the server cannot read the policy store.
 }
 
 // Host is what a server knows of itself and its machine.
 type Host struct {
-	Free, Size   int64                // bytes of the disk below the data directory; Size 0: not known
-	Low          bool                 // so full that the server takes no commands
-	ClockLead    time.Duration        // by how much its clock runs ahead; 0 while it can be relied on
-	Certificates map[string]time.Time // when they end, by what they are for
-	Backup       time.Time            // newest backup that was taken from here; zero: none
-	BackupFails  bool                 // the last one that was due could not be taken
-	Commands     int                  // newest version of commands that it reads
-	Stopped      string               // why it has left the group; empty while it takes part
+	Free, Size   int64                // They are bytes of the data directory's disk. Size is 0 if unknown.
+	Low          bool                 // The disk is so full that the server accepts no commands.
+	ClockLead    time.Duration        // The clock runs ahead by this much. It is 0 for a reliable clock.
+	Certificates map[string]time.Time // It maps each certificate's purpose to its expiry.
+	Backup       time.Time            // This server took its newest backup then. Zero means never.
+	BackupFails  bool                 // The last backup that was due failed.
+	Commands     int                  // This is the newest command version that the server reads.
+	Stopped      string               // It says why the server left the group, and is empty for a member.
 }

@@ -1,5 +1,5 @@
-// Package part is what the parts of a server share: the log, the clocks and a way to run
-// loops. A part has New, and Run for work on every server or Lead for that of a leader's term.
+// Package part holds what the parts of a server share: the log, the clocks and a way to run loops.
+// A part has New, Run for work on every server, and Lead for work during a leader's term.
 package part
 
 import (
@@ -21,8 +21,8 @@ type Log interface {
 	View() *state.View
 	// Changed returns a channel that the next change closes. Take it before the view.
 	Changed() <-chan struct{}
-	// Propose commits a command, through the leader where another server leads. A command
-	// that the state refused is an error of the refusal's kind.
+	// Propose commits a command, forwarding it to the leader if necessary. If the state refuses the
+	// command, the error has the refusal's kind.
 	Propose(ctx context.Context, c state.Command) (index uint64, r state.Result, err error)
 }
 
@@ -34,14 +34,14 @@ type Accounts interface {
 
 // Env tells every part in which server it runs.
 type Env struct {
-	Self    string // name of the server
+	Self    string // Self is the server's name.
 	Cluster string
-	Version string // of the program
-	Dir     string // data directory
-	Demo    bool   // nobody goes back to an older program or misses a backup
+	Version string // Version is the program's version.
+	Dir     string // Dir is the data directory.
+	Demo    bool   // A demo needs neither downgrades nor backups.
 	Clock   *Clock
 	Logger  *slog.Logger
-	Traces  *tracing.Tracer // nil: nobody asked for them
+	Traces  *tracing.Tracer // Traces is nil if tracing is off.
 }
 
 // Loop is work that goes on until its context ends. A loop with nothing left to do returns nil.
@@ -56,8 +56,7 @@ func Run(ctx context.Context, loops ...Loop) error {
 	return all.Wait()
 }
 
-// Wait waits until something happens or some time has passed. It reports false where ctx
-// ended first.
+// Wait waits for the channel or the time limit. It returns false if ctx ends first.
 func Wait(ctx context.Context, happens <-chan struct{}, limit time.Duration) bool {
 	late := time.NewTimer(limit)
 	defer late.Stop()
@@ -85,5 +84,5 @@ func Await(ctx context.Context, log Log, ok func(*state.View) bool) error {
 	}
 }
 
-// Clip bounds a text that a node or a person sends into the log.
+// Clip truncates a text from a node or a person before it enters the log.
 func Clip(s string) string { return s[:min(len(s), 512)] }

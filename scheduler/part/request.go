@@ -33,8 +33,8 @@ func WithContent(ctx context.Context, digest string) context.Context {
 	return context.WithValue(ctx, contentKey{}, digest)
 }
 
-// Content is the digest of the request that a context belongs to, for state.Command. It is
-// empty without a request_id, and while a server of the cluster could not read it.
+// Content returns the digest of the request in ctx, for state.Command. It is empty if the request
+// has no request_id, or if some server is too old to read digests.
 func Content(ctx context.Context, v *state.View) string {
 	digest, _ := ctx.Value(contentKey{}).(string)
 	if v.Agreed() < state.Version11 {

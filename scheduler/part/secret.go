@@ -6,10 +6,10 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Keys open secrets.
+// Keys supplies the key that decrypts secrets.
 type Keys interface{ Seal() seal.Key }
 
-// PolicySecret opens a secret of the policy. Those of tenants and people stay closed.
+// PolicySecret decrypts a secret of the policy. It cannot read the secrets of tenants and people.
 func PolicySecret(v *state.View, keys Keys, name string) ([]byte, error) {
 	secret, ok := v.Secrets[state.Secret{Name: name}.Key()]
 	if !ok {

@@ -14,10 +14,10 @@ import (
 
 // policyStatus is what is known of the policy store.
 type policyStatus struct {
-	condition workload.Condition
-	heard     time.Time
-	failing   time.Time // since when it cannot be read; zero while it can
-	invalid   []config.Issue
+	condition    workload.Condition
+	lastRead     time.Time
+	failingSince time.Time // Reads have failed since then. It is zero while they succeed.
+	invalid      []config.Issue
 }
 
 func (s *Service) setState(snap config.Snapshot, err error) {
@@ -26,16 +26,16 @@ func (s *Service) setState(snap config.Snapshot, err error) {
 	defer s.mu.Unlock()
 	if err != nil {
 		s.status.condition = workload.Failure(err)
-		if s.status.failing.IsZero() {
-			s.status.failing = time.Now()
+		if s.status.failingSince.IsZero() {
+			s.status.failingSince = time.Now()
 		}
 		return
 	}
 	snap.Invalid = append(snap.Invalid, s.orders.Faulty(v, snap)...)
-	s.status.heard, s.status.failing, s.status.invalid = time.Now(), time.Time{}, snap.Invalid
+	s.status.lastRead, s.status.failingSince, s.status.invalid = time.Now(), time.Time{}, snap.Invalid
 	switch {
 	case snap.Regressed:
-		s.status.invalid = nil // of documents that nobody obeys
+		s.status.invalid = nil // These issues concern documents that are not in force.
 		s.status.condition = workload.Condition{
 			State: workload.ConditionFailing,
 			Text:  fmt.Sprintf("etcd holds an older copy of the policy, as if it was restored; revision %d stays in force", v.Edition().Number()),
@@ -52,18 +52,18 @@ func (s *Service) setState(snap config.Snapshot, err error) {
 func (s *Service) PolicyState() (workload.Condition, time.Duration, []config.Issue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.status.condition, time.Since(s.status.heard), s.status.invalid
+	return s.status.condition, time.Since(s.status.lastRead), s.status.invalid
 }
 
-// fails reports whether the store could not be read for longer than etcd takes to elect.
-func (s *Service) fails(now time.Time) bool {
+// storeFailing reports whether the store has been unreadable for longer than an etcd election takes.
+func (s *Service) storeFailing(now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return !s.status.failing.IsZero() && now.Sub(s.status.failing) >= storePatience
+	return !s.status.failingSince.IsZero() && now.Sub(s.status.failingSince) >= storeGrace
 }
 
-// look reads the store on a server that does not lead.
-func (s *Service) look(ctx context.Context) {
+// probeStore reads the store on a follower.
+func (s *Service) probeStore(ctx context.Context) {
 	snap, err := s.source.Load(ctx)
 	if ctx.Err() == nil {
 		s.setState(snap, err)
@@ -73,8 +73,8 @@ func (s *Service) look(ctx context.Context) {
 	}
 }
 
-// Pace of looking at the policy store: after a failure, and while it is quiet,
-// so that its loss is noticed when nobody changes policy.
+// The leader reads the store again after policyRetry if a read failed. Otherwise it reads every
+// policyProbe, so that it notices an outage even when nobody changes policy.
 const (
 	policyRetry = 250 * time.Millisecond
 	policyProbe = 2 * time.Second
@@ -84,7 +84,7 @@ const (
 // one stays in force.
 func (s *Service) Lead(ctx context.Context) error {
 	for {
-		err := s.copy(ctx)
+		err := s.followStore(ctx)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -100,9 +100,9 @@ func (s *Service) Lead(ctx context.Context) error {
 	}
 }
 
-// copy follows the store until it fails or a revision cannot be committed; what it
-// missed then is read anew.
-func (s *Service) copy(ctx context.Context) error {
+// followStore copies revisions until the store fails or a commit fails. The next call reads what it
+// missed.
+func (s *Service) followStore(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var changes <-chan config.Snapshot
@@ -110,7 +110,7 @@ func (s *Service) copy(ctx context.Context) error {
 		ordered := s.group.View().Edition().Order
 		snap, err := s.source.Load(ctx)
 		if err == nil {
-			err = s.take(ctx, snap)
+			err = s.commitRevision(ctx, snap)
 		}
 		if err != nil {
 			return err
@@ -124,8 +124,8 @@ func (s *Service) copy(ctx context.Context) error {
 	}
 }
 
-// watch takes what the store tells, until the store is to be read again: after a while, and
-// after an order, so that an edit by hand which follows the order is known to be newer.
+// watch commits the store's changes until the store must be read again. That is after policyProbe,
+// and after an order, so that a later manual edit is known to be newer than the order.
 func (s *Service) watch(ctx context.Context, changes <-chan config.Snapshot, ordered uint64) error {
 	probe := time.NewTimer(policyProbe)
 	defer probe.Stop()
@@ -142,15 +142,15 @@ func (s *Service) watch(ctx context.Context, changes <-chan config.Snapshot, ord
 			if !open {
 				return ctx.Err()
 			}
-			if err := s.take(ctx, snap); err != nil {
+			if err := s.commitRevision(ctx, snap); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// take brings the log to a revision of the store.
-func (s *Service) take(ctx context.Context, snap config.Snapshot) error {
+// commitRevision brings the log up to a revision of the store.
+func (s *Service) commitRevision(ctx context.Context, snap config.Snapshot) error {
 	s.setState(snap, nil)
 	if snap.Regressed {
 		return s.settle(ctx)
@@ -163,7 +163,7 @@ func (s *Service) take(ctx context.Context, snap config.Snapshot) error {
 		}
 		index, _, err := s.group.Propose(ctx, cmd)
 		if workload.KindOf(err) == workload.Conflict {
-			continue // a former leader's copy came first
+			continue // A former leader's copy was committed first.
 		}
 		if err == nil {
 			err = part.Await(ctx, s.group, func(v *state.View) bool { return v.Index >= index })
@@ -178,8 +178,8 @@ func (s *Service) take(ctx context.Context, snap config.Snapshot) error {
 	return s.orders.Tidy(ctx, snap)
 }
 
-// settle deals with a store that holds an older copy. Where a person has to decide, the
-// policy in force stays and the state of the store tells what to do.
+// settle handles a store that holds an older copy. If a person must decide, the policy in force
+// stays, and the store's condition says what to do.
 func (s *Service) settle(ctx context.Context) error {
 	settled, err := s.source.Settle(ctx)
 	if settled {

@@ -9,37 +9,36 @@ import (
 	"github.com/sluice-project/sluice/scheduler/replica"
 )
 
-// Every server looks at the policy store: people change policy through any of them, and
-// a leader that cannot read it has to know whether another one can.
+// Every server checks the policy store. People change policy through any server, and a leader that
+// cannot read the store must know whether another server can.
 
-// Pace of looking at the store on a server that does not lead, and of a leader that
-// looks for another which can read it.
+// These intervals pace a follower's reads of the store, and a leader's search for a server that can
+// read it.
 const (
-	storeEvery    = time.Second
-	followerProbe = 10 * time.Second
-	storePatience = 3 * time.Second // an etcd that elects is back by then
-	storeAsk      = 5 * time.Second
+	storeEvery           = time.Second
+	followerProbe        = 10 * time.Second
+	storeGrace           = 3 * time.Second // An etcd election is over by then.
+	readerSearchInterval = 5 * time.Second
 )
 
-// Run reads the store on followers, and hands leadership over where this server
-// leads, cannot follow the policy and another can. Until then no change of a document
-// would come into force.
+// Run reads the store on followers. A leader that cannot read the store hands over to a server that
+// can, because no changed document comes into force until then.
 func (s *Service) Run(ctx context.Context) error {
 	tick := time.NewTicker(storeEvery)
 	defer tick.Stop()
-	var looked, asked time.Time
-	var passed relay
+	var probed, asked time.Time
+	var backoff handoverBackoff
 	for {
 		now := time.Now()
 		switch leads := s.group.Leads(); {
-		case !leads && now.Sub(looked) >= followerProbe:
-			looked = now
-			s.look(ctx)
-		case leads && s.fails(now) && passed.may(now) && now.Sub(asked) >= storeAsk:
+		case !leads && now.Sub(probed) >= followerProbe:
+			probed = now
+			s.probeStore(ctx)
+		case leads && s.storeFailing(now) && backoff.allows(now) && now.Sub(asked) >= readerSearchInterval:
 			asked = now
-			if to := s.whoReadsStore(ctx); to != "" && s.fails(now) {
+			if to := s.findStoreReader(ctx); to != "" && s.storeFailing(now) {
 				s.Logger.Warn("the policy store cannot be read from here; handing leadership over", "server", s.Self, "to", to)
-				passed.handed(now)
+				backoff.record(now)
 				if err := s.group.Transfer(ctx, to); err != nil {
 					s.Logger.Warn("leadership was not handed over", "err", err)
 				}
@@ -53,8 +52,8 @@ func (s *Service) Run(ctx context.Context) error {
 	}
 }
 
-// readsStore reports whether this server could follow the policy if it led.
-func (s *Service) readsStore(ctx context.Context) bool {
+// canReadStore reports whether this server could follow the policy if it led.
+func (s *Service) canReadStore(ctx context.Context) bool {
 	if s.group.Trouble() != nil {
 		return false
 	}
@@ -62,9 +61,9 @@ func (s *Service) readsStore(ctx context.Context) bool {
 	return err == nil
 }
 
-// whoReadsStore asks the other voters to read the store now, and returns the first that
-// did; "" where nobody can.
-func (s *Service) whoReadsStore(ctx context.Context) string {
+// findStoreReader asks the other voters to read the store, and returns the first that succeeds, or
+// "".
+func (s *Service) findStoreReader(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout+time.Second)
 	defer cancel()
 	voters := slices.DeleteFunc(s.group.Servers(), func(m replica.Server) bool { return !m.Voter || m.ID == s.Self })
@@ -88,26 +87,28 @@ func (s *Service) whoReadsStore(ctx context.Context) string {
 	return ""
 }
 
-// relay bounds how often a server hands leadership on for the sake of the policy store:
-// where the ways to etcd come and go everywhere, it would otherwise go round for ever.
-type relay struct {
+// handoverBackoff limits how often a server hands over because of the policy store. If every
+// server's link to etcd flaps, leadership would otherwise circle for ever.
+type handoverBackoff struct {
 	last  time.Time
 	pause time.Duration
 }
 
 const (
-	relayMin = time.Minute
-	relayMax = time.Hour
+	minHandoverPause = time.Minute
+	maxHandoverPause = time.Hour
 )
 
-func (r *relay) may(now time.Time) bool { return r.last.IsZero() || now.Sub(r.last) >= r.pause }
+func (r *handoverBackoff) allows(now time.Time) bool {
+	return r.last.IsZero() || now.Sub(r.last) >= r.pause
+}
 
-// handed notes a hand-over. Each that comes soon after the one before doubles the pause.
-func (r *relay) handed(now time.Time) {
-	if r.last.IsZero() || now.Sub(r.last) > 2*relayMax {
-		r.pause = relayMin
+// record notes a handover. One that soon follows the previous one doubles the pause.
+func (r *handoverBackoff) record(now time.Time) {
+	if r.last.IsZero() || now.Sub(r.last) > 2*maxHandoverPause {
+		r.pause = minHandoverPause
 	} else {
-		r.pause = min(2*r.pause, relayMax)
+		r.pause = min(2*r.pause, maxHandoverPause)
 	}
 	r.last = now
 }

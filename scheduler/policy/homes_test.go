@@ -64,7 +64,7 @@ func (h *homes) read() (snap config.Snapshot) {
 	for range 2 {
 		var err error
 		if snap, err = h.keeper.source.Load(h.t.Context()); err == nil {
-			err = h.keeper.take(h.t.Context(), snap)
+			err = h.keeper.commitRevision(h.t.Context(), snap)
 		}
 		if err != nil {
 			h.t.Fatal(err)

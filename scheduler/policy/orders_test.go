@@ -31,8 +31,8 @@ var orderCases = []string{string(words.Success), string(words.Stored), string(wo
 	"fault: a server cut off from the store", "fault: the store is away", "fault: the store is slow", "fault: the store takes no writes", "fault: the store is restored from a copy",
 	"fault: leadership moves", "fault: nobody leads", "fault: a server cut off from the others", "fault: the log is slow", "fault: somebody has etcdctl", "an edit by hand left out, and told"}
 
-// What a person is told to be in force is, until somebody's newer word, whatever fails
-// and comes back.
+// An order that was confirmed to a person stays in force until a newer one replaces it, whatever
+// fails and recovers.
 func TestOrdersStand(t *testing.T) {
 	var trace func(string)
 	if *orderSeeds == 1 {
@@ -113,7 +113,7 @@ func (w *orderWorld) play() {
 	w.settle()
 }
 
-// fault brings one about, and ends it after a while.
+// fault injects a fault, and ends it after a while.
 func (w *orderWorld) fault(rng *rand.Rand) {
 	s := w.servers[rng.IntN(len(w.servers))]
 	what := ""

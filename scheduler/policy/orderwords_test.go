@@ -55,8 +55,8 @@ func (p *person) live(times int) {
 
 // say draws what a person wants, by what a server shows.
 func (p *person) say() {
-	keys := []config.Key{words.Keys[p.rng.IntN(1+p.rng.IntN(len(words.Keys)))]} // the first most of all
-	if p.rng.IntN(8) == 0 {                                                     // together with a document that only the store takes
+	keys := []config.Key{words.Keys[p.rng.IntN(1+p.rng.IntN(len(words.Keys)))]} // The first key is the most likely.
+	if p.rng.IntN(8) == 0 {                                                     // Add a document that only the store takes.
 		keys = []config.Key{words.Keys[p.rng.IntN(3)], words.Keys[3]}
 	}
 	first := p.rng.IntN(3)

@@ -21,36 +21,35 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// orderWorld is a cluster in virtual time, drawn from a seed: people give orders and
-// write policy while servers, the policy store and the ways between them fail. Real are
-// the API, this part, the source of package etcd with all its rules, leader and state.
-// One order of commits stands for Raft, and an etcd in memory for etcd.
+// orderWorld is a cluster in virtual time, drawn from a seed. People give orders and write policy
+// while servers, the policy store and their links fail. The API, this package, etcd.Source, leader
+// and state are real. A single commit order replaces Raft, and etcd runs in memory.
 //
 // Whoever touches what others share has first waited for a time of its own, to the
 // nanosecond. So nothing happens at once, and a seed is played alike each time.
 type orderWorld struct {
 	seed    uint64
-	ctx     context.Context // ends the run
+	ctx     context.Context // It ends the run.
 	wait    sync.WaitGroup
 	began   time.Time
 	store   *etcdtest.Store
-	away    barrier // in front of the store
-	base    int64   // its revision when people begin
+	away    barrier // It blocks all access to the store.
+	base    int64   // It is the store's revision when people begin.
 	servers []*orderServer
 	trace   func(string)
 
 	mu      sync.Mutex
 	state   *state.State
-	views   []*state.View // after each command
-	grown   chan struct{} // closed with the next of them
-	leader  *orderServer  // nil: none leads
+	views   []*state.View // There is one for each command.
+	grown   chan struct{} // The next view closes it.
+	leader  *orderServer  // It is nil if no server leads.
 	term    int
 	depose  context.CancelFunc
-	elected chan struct{} // closed when another leads
-	slow    bool          // the store
-	busy    bool          // the disks of the log
+	elected chan struct{} // A change of leader closes it.
+	slow    bool          // The store is slow.
+	busy    bool          // The log's disks are busy.
 	words   words.Book
-	broken  string // the first broken promise
+	broken  string // It describes the first broken promise.
 	cover   map[string]int
 }
 
@@ -58,11 +57,11 @@ type orderWorld struct {
 type orderServer struct {
 	w        *orderWorld
 	id       string
-	skew     time.Duration // of its clock
+	skew     time.Duration // It is the offset of the server's clock.
 	policy   *Service
 	operator api.Operator
-	store    barrier // its way to the store
-	group    barrier // and to the other servers
+	store    barrier // This is the server's link to the store.
+	group    barrier // This is its link to the other servers.
 
 	mu      sync.Mutex
 	view    *state.View
@@ -72,11 +71,11 @@ type orderServer struct {
 // slowest is what a commit takes on disks that are busy.
 const slowest = 2 * time.Second
 
-// barrier is a way that can be cut, for as long as anybody wants it.
+// barrier is a link that stays cut while any fault cuts it.
 type barrier struct {
 	mu   sync.Mutex
 	cuts int
-	cut  chan struct{} // nil: it is open; closed when it heals
+	cut  chan struct{} // It is nil while the link is up, and is closed when the link heals.
 }
 
 func (b *barrier) set(cut bool) {
@@ -84,7 +83,10 @@ func (b *barrier) set(cut bool) {
 	defer b.mu.Unlock()
 	if !cut {
 		b.cuts--
-	} else if b.cuts++; b.cut == nil {
+	} else {
+		b.cuts++
+	}
+	if cut && b.cut == nil {
 		b.cut = make(chan struct{})
 	}
 	if b.cuts == 0 {

@@ -40,27 +40,27 @@ type Service struct {
 	status policyStatus
 }
 
-// New makes the part.
+// New returns the service. The store counts as failing until it has been read.
 func New(env part.Env, group Group, store *Store) *Service {
 	unread := workload.Condition{State: workload.ConditionFailing, Text: "not read yet"}
-	return &Service{Env: env, group: group, source: store, orders: orders.New(group, store.Source, env.Logger), status: policyStatus{condition: unread, heard: time.Now()}}
+	return &Service{Env: env, group: group, source: store, orders: orders.New(group, store.Source, env.Logger), status: policyStatus{condition: unread, lastRead: time.Now()}}
 }
 
-// Policy is where documents are stored.
+// Policy returns the store of the documents.
 func (s *Service) Policy() config.Source { return s.source.Source }
 
-// Tell adds to a server's description.
+// Tell adds the condition of the store to the server's description.
 func (s *Service) Tell(ctx context.Context, r *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
-	d.Policy = r.GetPolicy() && s.readsStore(ctx)
+	d.Policy = r.GetPolicy() && s.canReadStore(ctx)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if since := s.status.failing; !since.IsZero() && time.Since(since) >= storeLost {
+	if since := s.status.failingSince; !since.IsZero() && time.Since(since) >= storeLost {
 		d.StoreTrouble, d.StoreCondition = s.status.condition.String(), wire.ConditionToProto(s.status.condition)
 	}
 }
 
-// storeLost is how long a server fails to read the store before it tells the others: two looks.
-const storeLost = followerProbe + storePatience
+// storeLost is how long a server fails to read the store before it reports that. It covers two probes.
+const storeLost = followerProbe + storeGrace
 
 // Dismiss takes a removed server's member out of the cluster's own etcd. A dead member would
 // count against its majority for ever. Any other etcd is left alone.

@@ -10,10 +10,9 @@ import (
 	"github.com/sluice-project/sluice/scheduler/state"
 )
 
-// storeTimeout bounds a call to etcd. A command line asks three servers in turn
-// before it gives up, which shall not keep a person for more than five seconds;
-// a write that was late all the same may be made again.
-// An embedded etcd is the only one there is, on a disk that may be slow.
+// storeTimeout bounds a call to etcd. A command line tries three servers in turn, and should give
+// up within five seconds. A write that succeeds late may safely be repeated. An embedded etcd gets
+// more time, because it is the only one and its disk may be slow.
 const (
 	storeTimeout    = 1200 * time.Millisecond
 	embeddedTimeout = 8 * time.Second
@@ -22,12 +21,12 @@ const (
 // Store is the etcd that holds the documents.
 type Store struct {
 	*etcd.Source
-	embedded *etcd.Embedded // nil where others run it
-	own      bool           // see etcd.Options
+	embedded *etcd.Embedded // It is nil for an external etcd.
+	own      bool           // It copies etcd.Options.Own.
 }
 
-// OpenStore dials etcd. Without endpoints it embeds one in a data directory; volatile spares
-// that one the fsyncs.
+// OpenStore dials etcd. Without endpoints it embeds one in the data directory, and volatile turns
+// off that one's fsyncs.
 func OpenStore(opts etcd.Options, dir string, volatile bool) (*Store, error) {
 	s := &Store{own: opts.Own}
 	var err error
@@ -45,7 +44,7 @@ func OpenStore(opts etcd.Options, dir string, volatile bool) (*Store, error) {
 	return s, nil
 }
 
-// Close hangs up, and stops an embedded etcd.
+// Close closes the connection, and stops an embedded etcd.
 func (s *Store) Close() (err error) {
 	if s.Source != nil {
 		err = s.Source.Close()
@@ -56,7 +55,7 @@ func (s *Store) Close() (err error) {
 	return err
 }
 
-// Logged is what the log knows of the store. An older copy of the store shows by it.
+// Logged returns what the log knows of the store, which reveals a store that holds an older copy.
 func Logged(cluster string, v *state.View) etcd.Logged {
 	return etcd.Logged{Policy: v.Stored(), Revision: v.Revision, Batch: v.PolicyBatch, Cluster: cluster, Index: v.Index, HoldsOrders: v.HoldsOrders()}
 }

@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// backupFile tells of the newest backup that was taken from this server: its date is when,
-// its text up to which entry of the log. The newest of all servers is the cluster's.
+// backupFile marks this server's newest backup. Its modification time dates the backup, and its
+// text is the backup's last log index. The cluster's newest backup is the newest of all servers.
 const backupFile = "last-backup"
 
 type backupMark struct {
-	at    time.Time // zero: none was taken
-	index uint64    // 0: an older program took it
+	at    time.Time // It is zero if no backup was taken.
+	index uint64    // It is 0 if an older release took the backup.
 }
 
 // NoteBackup remembers that a backup was taken now, up to an entry.
@@ -34,7 +34,7 @@ func (s *Service) lastBackup() backupMark {
 	return s.backupMark
 }
 
-// Backed tells when the newest backup was taken from this server, and whether the next fails.
+// Backed returns when this server took its newest backup, and whether scheduled backups fail.
 func (s *Service) Backed() (at time.Time, fails bool) {
 	return s.lastBackup().at, s.backups().GetTrouble() != ""
 }

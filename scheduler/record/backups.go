@@ -21,24 +21,24 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// BackupPlan says where the leader puts backups by itself, how often, and how many stay.
+// BackupPlan says where the leader stores scheduled backups, how often, and how many it keeps.
 type BackupPlan struct {
-	To    place.Place // nil: nowhere
+	To    place.Place // Nil turns scheduled backups off.
 	Every time.Duration
 	Keep  int
 }
 
 const (
-	backupLook  = time.Hour        // what others put or took away is seen by then
-	backupRetry = 10 * time.Minute // after one that failed
-	backupStamp = "20060102T150405Z"
+	backupCheckInterval = time.Hour // Files that others add or remove are noticed within this time.
+	backupRetry         = 10 * time.Minute
+	backupStamp         = "20060102T150405Z"
 )
 
 // BackupPiece is how much of a backup is written or sent at once.
 const BackupPiece = 64 << 10
 
-// Lead takes backups by schedule. The files at the place say when the next is due, so that a
-// change of leader changes nothing.
+// Lead takes scheduled backups. The files at the destination determine when the next is due, so a
+// change of leader does not disturb the schedule.
 func (s *Service) Lead(ctx context.Context) error {
 	if s.conf.Backup.To == nil {
 		return nil
@@ -50,7 +50,7 @@ func (s *Service) Lead(ctx context.Context) error {
 			s.Logger.Error("no backup could be taken; trying again", "to", s.conf.Backup.To.String(), "err", err, "next", workload.NextOf(err))
 		}
 		if ctx.Err() == nil {
-			s.backupTrouble(err)
+			s.setBackupError(err)
 		}
 		select {
 		case <-ctx.Done():
@@ -60,8 +60,8 @@ func (s *Service) Lead(ctx context.Context) error {
 	}
 }
 
-// backupTrouble notes how the last one went, for people, metrics and the list of incidents.
-func (s *Service) backupTrouble(err error) {
+// setBackupError records the outcome of the last backup, for people, metrics and incidents.
+func (s *Service) setBackupError(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err == nil {
@@ -76,23 +76,23 @@ func (s *Service) backupTrouble(err error) {
 
 type backupFault struct {
 	err   error
-	since workload.Instant // real clock
+	since workload.Instant // It is wall time.
 }
 
-// backUpWhenDue returns how long there is nothing to do.
+// backUpWhenDue takes a backup if one is due, and returns how long to wait before the next check.
 func (s *Service) backUpWhenDue(ctx context.Context) (time.Duration, error) {
 	plan, prefix := s.conf.Backup, "sluice-"+s.Cluster+"-"
 	there, err := plan.To.List(ctx, prefix)
 	if err != nil {
 		return 0, err
 	}
-	there = ofSchedule(there, prefix)
+	there = scheduledBackups(there, prefix)
 	for _, name := range slices.Backward(there) {
-		last, _ := stampOf(name, prefix) // ofSchedule has read it
+		last, _ := parseBackupTime(name, prefix) // scheduledBackups has checked the name.
 		if since := time.Since(last); since < 0 {
-			continue // by a clock that was wrong
+			continue // A wrong clock dated this backup.
 		} else if since < plan.Every {
-			return min(plan.Every-since, backupLook), nil
+			return min(plan.Every-since, backupCheckInterval), nil
 		}
 		break
 	}
@@ -104,31 +104,31 @@ func (s *Service) backUpWhenDue(ctx context.Context) (time.Duration, error) {
 	}
 	s.NoteBackup(index)
 	s.Logger.Info("a backup was taken and read back", "to", plan.To.String(), "name", name, "index", index, "bytes", size, "took", time.Since(began))
-	// Only now, as a backup that failed must not cost an older one.
+	// Old backups are removed last, because a failed backup must not cost an older one.
 	for _, old := range there[:max(0, len(there)+1-plan.Keep)] {
 		if err := plan.To.Remove(ctx, old); err != nil {
 			return 0, fmt.Errorf("removing the old backup %s: %w", old, err)
 		}
 	}
-	return min(plan.Every, backupLook), nil
+	return min(plan.Every, backupCheckInterval), nil
 }
 
-// ofSchedule are the names that a schedule gave: others are people's, and stay.
-func ofSchedule(names []string, prefix string) (out []string) {
+// scheduledBackups returns the names that the schedule produced. Other files belong to people, and stay.
+func scheduledBackups(names []string, prefix string) (out []string) {
 	for _, n := range names {
-		if _, ok := stampOf(n, prefix); ok {
+		if _, ok := parseBackupTime(n, prefix); ok {
 			out = append(out, n)
 		}
 	}
 	return out
 }
 
-func stampOf(name, prefix string) (time.Time, bool) {
+func parseBackupTime(name, prefix string) (time.Time, bool) {
 	at, err := time.Parse(backupStamp, strings.TrimSuffix(strings.TrimPrefix(name, prefix), ".backup"))
 	return at, err == nil && strings.HasSuffix(name, ".backup")
 }
 
-// backUp puts a backup to its place, gets it back from there and restores it in memory.
+// backUp stores a backup, reads it back and checks it by a restore in memory.
 func (s *Service) backUp(ctx context.Context, name string) (index uint64, size int64, err error) {
 	temp := filepath.Join(s.Dir, "backup.tmp")
 	defer func() {
@@ -139,7 +139,7 @@ func (s *Service) backUp(ctx context.Context, name string) (index uint64, size i
 	if err := s.group.Barrier(ctx); err != nil {
 		return 0, 0, err
 	}
-	if err := fill(temp, func(w io.Writer) error {
+	if err := writeFile(temp, func(w io.Writer) error {
 		index, err = s.WriteBackup(w, true)
 		return err
 	}); err != nil {
@@ -149,21 +149,21 @@ func (s *Service) backUp(ctx context.Context, name string) (index uint64, size i
 	if err := to.Put(ctx, name, temp); err != nil {
 		return 0, 0, err
 	}
-	if err := fill(temp, func(w io.Writer) error { return to.Get(ctx, name, w) }); err != nil {
+	if err := writeFile(temp, func(w io.Writer) error { return to.Get(ctx, name, w) }); err != nil {
 		return 0, 0, fmt.Errorf("reading the backup %s back: %w", name, err)
 	}
 	f, err := backup.Open(temp)
 	if err == nil {
 		err = f.Check()
 	}
-	if err != nil { // nobody shall rely on it
+	if err != nil { // Remove the backup, so that nobody relies on it.
 		return 0, 0, errors.Join(fmt.Errorf("the backup %s cannot be restored: %w", name, err), to.Remove(ctx, name))
 	}
 	return index, f.Size, nil
 }
 
-// fill writes a file anew.
-func fill(file string, write func(io.Writer) error) error {
+// writeFile creates or truncates a file and writes it through a buffer.
+func writeFile(file string, write func(io.Writer) error) error {
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
@@ -175,8 +175,8 @@ func fill(file string, write func(io.Writer) error) error {
 	return errors.Join(err, f.Close())
 }
 
-// WriteBackup writes the state as it stands, and the history up to it where that is asked
-// for and all of it is here. It returns up to which entry it goes.
+// WriteBackup writes the current state, and also the history if whole is set and the history is
+// complete. It returns the last index that the backup covers.
 func (s *Service) WriteBackup(w io.Writer, whole bool) (uint64, error) {
 	body, index, err := s.machine.capture()
 	if err != nil {
@@ -190,7 +190,7 @@ func (s *Service) WriteBackup(w io.Writer, whole bool) (uint64, error) {
 	return index, backup.WriteWith(w, h, body, lines)
 }
 
-// backups is what this server tells of its backups, nil where nobody misses any.
+// backups describes this server's backups. It returns nil in a demo.
 func (s *Service) backups() *sluicev1.Backups {
 	if s.Demo {
 		return nil
@@ -212,13 +212,13 @@ func (s *Service) backups() *sluicev1.Backups {
 	return m
 }
 
-// BackupCovers refuses where something would be lost on the way back that people had set up.
+// BackupCovers returns an error if a rollback to the newest backup would lose something that people have set up.
 func (s *Service) BackupCovers(ctx context.Context, newest *sluicev1.Backups) error {
 	const save, without = "sluice cluster snapshot save FILE, then sluice cluster raise", "; --without-backup does without"
 	if newest.GetNewestMs() == 0 {
 		return workload.Errorf(workload.Conflict, "there is no backup, and the program before can only come back by one").Hint(save + without)
 	}
-	last, what, err := s.lastSetUp(ctx)
+	last, what, err := s.lastSetupChange(ctx)
 	if err != nil {
 		return err
 	}

@@ -10,22 +10,21 @@ import (
 )
 
 const (
-	// writeBooksEvery is how long what was booked may wait for the disk. What a crash
-	// takes comes again with the log.
+	// writeBooksEvery is how long bookings may stay unwritten. After a crash the log restores them.
 	writeBooksEvery = 5 * time.Second
-	// fillRows is how many rows are written at once while the history is read in, and
-	// fillSlice how long that works before it rests for as long: a server has more
-	// urgent things to do.
+	// fillRows is how many rows are written at once during a backfill from the history. After working
+	// for fillSlice, the backfill pauses as long as it worked, because the server has more urgent
+	// tasks.
 	fillRows  = 10_000
 	fillSlice = 50 * time.Millisecond
 )
 
-// keepBooks writes what is booked, and fills in from the history what the books did not
-// follow: all of it on the first start of a server that has them.
-func (s *Service) keepBooks(ctx context.Context) error {
+// maintainBooks writes new bookings, and backfills from the history what the books missed. On a
+// server's first start with books, that is everything.
+func (s *Service) maintainBooks(ctx context.Context) error {
 	tick := time.NewTicker(writeBooksEvery)
 	defer tick.Stop()
-	told := ""
+	logged := ""
 	for {
 		select {
 		case <-ctx.Done():
@@ -37,60 +36,60 @@ func (s *Service) keepBooks(ctx context.Context) error {
 			err = s.fillBooks(ctx, upTo)
 		}
 		if err == nil {
-			err = s.keepTrail(ctx)
+			err = s.syncTrail(ctx)
 		}
 		if err == nil {
-			err = s.keepPower(ctx)
+			err = s.syncPower(ctx)
 		}
 		if err == nil {
-			half := turns{time.Now()}
-			err = s.machine.books.Pack(ctx, func() { half.rest(ctx) })
+			limiter := throttle{time.Now()}
+			err = s.machine.books.Pack(ctx, func() { limiter.pause(ctx) })
 		}
 		switch {
 		case err == nil:
-			told = ""
-		case ctx.Err() == nil && err.Error() != told: // a fault that lasts is told once
-			told = err.Error()
+			logged = ""
+		case ctx.Err() == nil && err.Error() != logged:
+			logged = err.Error()
 			s.Logger.Error("the books are behind; trying again", "err", err)
 		}
 	}
 }
 
-// fillBooks plays the history up to an entry, and enters what it booked.
+// fillBooks replays the history up to an entry and stores the bookings.
 func (s *Service) fillBooks(ctx context.Context, upTo uint64) error {
-	kept := s.machine.books
-	if err := kept.Refill(); err != nil {
+	store := s.machine.books
+	if err := store.Refill(); err != nil {
 		return err
 	}
 	s.Logger.Info("reading the history into the books", "up to entry", upTo)
-	again, sheet, turns := state.New(), &ledger.Sheet{}, turns{time.Now()}
-	again.KeepSheet()
-	err := s.replay(ctx, again, upTo, func(uint64, state.Command, []audit.Entry) error {
-		if more := again.TakeSheet(); more != nil {
+	replayed, sheet, limiter := state.New(), &ledger.Sheet{}, throttle{time.Now()}
+	replayed.KeepSheet()
+	err := s.replay(ctx, replayed, upTo, func(uint64, state.Command, []audit.Entry) error {
+		if more := replayed.TakeSheet(); more != nil {
 			sheet.Join(more)
 		}
 		if len(sheet.Rows) >= fillRows {
-			if err := kept.Fill(sheet); err != nil {
+			if err := store.Fill(sheet); err != nil {
 				return err
 			}
 			sheet = &ledger.Sheet{}
 		}
-		turns.rest(ctx)
+		limiter.pause(ctx)
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	if err := kept.Fill(sheet); err != nil {
+	if err := store.Fill(sheet); err != nil {
 		return err
 	}
-	return kept.Filled(upTo)
+	return store.Filled(upTo)
 }
 
-// turns has long work take half of the time.
-type turns struct{ begun time.Time }
+// throttle limits background work to half of the time.
+type throttle struct{ begun time.Time }
 
-func (t *turns) rest(ctx context.Context) {
+func (t *throttle) pause(ctx context.Context) {
 	if spent := time.Since(t.begun); spent > fillSlice {
 		select {
 		case <-ctx.Done():

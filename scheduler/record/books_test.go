@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A server that kept no books so far, as the one that was released, has them once its
-// history is read in; a lost database comes back the same.
+// A server from a release without books builds them from its history. A lost database is rebuilt
+// the same way.
 func TestBooksComeFromTheHistory(t *testing.T) {
 	h, err := history.Open(t.TempDir())
 	if err != nil {
@@ -22,7 +22,7 @@ func TestBooksComeFromTheHistory(t *testing.T) {
 	}
 	defer h.Close()
 	old := newMachine("s1", h, func(err error) { t.Error(err) })
-	at := workload.Instant(1_793_491_200_000) // 2026-11-01 in UTC
+	at := workload.Instant(1_793_491_200_000) // This is 2026-11-01 in UTC.
 	for index := range uint64(200) {
 		c := state.Command{Version: state.SchemaVersion, At: at, Wall: at, Server: &state.ServerAnnounced{ID: "s1"}}
 		if index == 1 {
@@ -43,7 +43,7 @@ func TestBooksComeFromTheHistory(t *testing.T) {
 		}
 		now := newMachine("s1", h, func(err error) { t.Error(err) })
 		now.state, now.books = old.clone(), kept
-		now.enterBooks(ledger.Told{})
+		now.attachBooks(ledger.Told{})
 		server := &Service{Env: part.Env{Logger: slog.New(slog.DiscardHandler)}, machine: now}
 		ask := func() books.Row {
 			t.Helper()
@@ -70,8 +70,8 @@ func TestBooksComeFromTheHistory(t *testing.T) {
 	}
 }
 
-// `ledger verify` makes the books of closed months anew, and names one that the history does
-// not bear out.
+// `ledger verify` rebuilds the books of closed months, and names a month that differs from the
+// history.
 func TestClosedMonthsAreProvenByTheHistory(t *testing.T) {
 	const november, hour = workload.Instant(1_793_491_200_000), workload.Instant(workload.HourMillis)
 	sheet := func(revenue workload.Money) *ledger.Sheet {
@@ -90,7 +90,7 @@ func TestClosedMonthsAreProvenByTheHistory(t *testing.T) {
 		t.Fatal(err)
 	}
 	for revenue, want := range map[workload.Money]string{5: "", 6: "the books of 2026-11 are not those that ann closed"} {
-		p, err := proofOf([]state.ClosedMonth{{MonthClosed: state.MonthClosed{Month: 202611, Digest: digest}, By: "ann"}})
+		p, err := newMonthVerifier([]state.ClosedMonth{{MonthClosed: state.MonthClosed{Month: 202611, Digest: digest}, By: "ann"}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -105,7 +105,7 @@ func TestClosedMonthsAreProvenByTheHistory(t *testing.T) {
 	}
 }
 
-func dirOf(p *proof) error {
+func dirOf(p *monthVerifier) error {
 	_, err := os.Stat(p.dir)
 	return err
 }

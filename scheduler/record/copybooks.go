@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// copyEvery is how long news of the books waits for the company's own database. An hour is
-// copied once it is over, so that nothing is gained by more haste.
+// copyEvery is the interval between copies to the company's database. Only finished hours are
+// copied, so a shorter interval would gain nothing.
 const copyEvery = 20 * time.Second
 
 // notBegun is the condition of the copy before the first attempt.
@@ -21,8 +21,8 @@ var notBegun = workload.Condition{State: workload.ConditionFailing, Text: "not b
 
 // copier keeps the copy of the books in a database that the company names.
 type copier struct {
-	to      *postgres.Copier // nil: there is none
-	waiting map[int]bool     // days
+	to      *postgres.Copier // It is nil if no database is configured.
+	waiting map[int]bool     // These days still have to be copied.
 
 	mu    sync.Mutex
 	state workload.Condition
@@ -35,8 +35,7 @@ func (c *copier) condition() workload.Condition {
 	return c.state
 }
 
-// copyBooks copies what is new for as long as the server runs. Whatever becomes of the
-// database, nothing else waits for it.
+// copyBooks copies new bookings while the server runs. Nothing else waits for the database.
 func (s *Service) copyBooks(ctx context.Context) error {
 	c := &s.copier
 	if c.to == nil {
@@ -45,8 +44,8 @@ func (s *Service) copyBooks(ctx context.Context) error {
 	defer c.to.Close()
 	for {
 		state := workload.Condition{State: workload.ConditionOK}
-		switch err := s.copyNews(ctx); {
-		case errors.Is(err, postgres.ErrOther): // which tells how it fares
+		switch err := s.copyChangedDays(ctx); {
+		case errors.Is(err, postgres.ErrOther): // The server that copies reports the condition.
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case err != nil:
@@ -54,10 +53,10 @@ func (s *Service) copyBooks(ctx context.Context) error {
 			c.to.Close()
 		}
 		c.mu.Lock()
-		news := c.state != state
+		changed := c.state != state
 		c.state = state
 		c.mu.Unlock()
-		if news && state.Fails() { // a fault that lasts is told once
+		if changed && state.Fails() { // A lasting fault is logged once.
 			s.Logger.Error("the books are not copied; trying again", "err", state.String())
 		}
 		select {
@@ -68,28 +67,28 @@ func (s *Service) copyBooks(ctx context.Context) error {
 	}
 }
 
-func (s *Service) copyNews(ctx context.Context) error {
-	c, kept := &s.copier, s.machine.books
-	coarse := kept.Missing() > 0
+func (s *Service) copyChangedDays(ctx context.Context) error {
+	c, store := &s.copier, s.machine.books
+	coarse := store.Missing() > 0
 	if coarse && s.historyComplete() {
-		return nil // they are being filled in
+		return nil // The books are being backfilled.
 	}
 	fresh, err := c.to.Open(ctx)
 	if err != nil {
 		return err
 	}
-	days := kept.Touched()
+	days := store.Touched()
 	if fresh {
-		if days, err = kept.AllDays(ctx); err != nil {
+		if days, err = store.AllDays(ctx); err != nil {
 			return err
 		}
 	}
 	for _, day := range days {
 		c.waiting[day] = true
 	}
-	half := turns{time.Now()}
-	for _, day := range slices.Backward(slices.Sorted(maps.Keys(c.waiting))) { // the newest are asked for most
-		d, err := kept.Day(ctx, day)
+	limiter := throttle{time.Now()}
+	for _, day := range slices.Backward(slices.Sorted(maps.Keys(c.waiting))) { // The newest days are queried most.
+		d, err := store.Day(ctx, day)
 		if err == nil {
 			err = c.to.Copy(ctx, d, coarse)
 		}
@@ -97,7 +96,7 @@ func (s *Service) copyNews(ctx context.Context) error {
 			return err
 		}
 		delete(c.waiting, day)
-		half.rest(ctx)
+		limiter.pause(ctx)
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 // History is the service by which servers give one another the history.
 type History struct{ s *Service }
 
-// History is this part's share of the Peer service.
+// History returns this part's share of the Peer service.
 func (s *Service) History() History { return History{s} }
 
 // historyChunk is about how much of the history travels in one message.
@@ -45,9 +45,9 @@ func (h History) FetchHistory(r *sluicev1.FetchHistoryRequest, stream sluicev1.P
 	return stream.Send(&sluicev1.HistoryChunk{Lines: buf.Bytes()})
 }
 
-// keepHistory gets what a snapshot from another server stands on, until the
-// history has no gap: also one that was left open when this server last ended.
-func (s *Service) keepHistory(ctx context.Context) error {
+// maintainHistory fetches the history before another server's snapshot until no gap remains. It
+// also closes a gap that was left when this server last stopped.
+func (s *Service) maintainHistory(ctx context.Context) error {
 	for {
 		pause := time.Second
 		for {
@@ -72,12 +72,11 @@ func (s *Service) keepHistory(ctx context.Context) error {
 	}
 }
 
-// historyRetryMax bounds the pause between two tries: in a cluster restored from
-// a backup nobody has what came before, and nobody shall hear of it each second.
+// historyRetryMax bounds the pause between two tries. In a cluster restored from a backup no server
+// has the earlier history, and the warning should not repeat each second.
 const historyRetryMax = 5 * time.Minute
 
-// fetchHistory asks the other servers in turn; each has what it was there for,
-// and any may lack a part itself.
+// fetchHistory asks the other servers in turn, as each may hold only a part of the history.
 func (s *Service) fetchHistory(ctx context.Context, after uint64) error {
 	err := error(workload.Errorf(workload.Unavailable, "no other server is known"))
 	for _, addr := range s.group.Others() {
@@ -113,7 +112,7 @@ func (s *Service) fetchHistoryFrom(ctx context.Context, addr string, after uint6
 		for {
 			chunk, err := stream.Recv()
 			if err != nil {
-				w.CloseWithError(err) // io.EOF ends the reader cleanly
+				w.CloseWithError(err) // io.EOF ends the reader cleanly.
 				return
 			}
 			if _, err := w.Write(chunk.Lines); err != nil {

@@ -9,44 +9,44 @@ import (
 	"github.com/sluice-project/sluice/scheduler/state"
 )
 
-// entering says what a journal takes of a command that was just applied.
-type entering[T any] func(c state.Command, changes []audit.Entry) []T
+// entryFunc returns the journal entries for a command that was just applied.
+type entryFunc[T any] func(c state.Command, changes []audit.Entry) []T
 
-// keepJournal writes what waits, and fills in from the history what the journal did not follow:
-// all of it on the first start of a server that has the journal. begin is given the state into
-// which the history is played.
-func keepJournal[T any](ctx context.Context, s *Service, kept *books.Journal[T], name string, begin func(*state.State) entering[T]) error {
-	if upTo := kept.Missing(); upTo > 0 && s.historyComplete() {
+// syncJournal writes pending entries, and backfills from the history what the journal missed. On a
+// server's first start with the journal, that is everything. begin receives the state into which
+// the history is replayed.
+func syncJournal[T any](ctx context.Context, s *Service, store *books.Journal[T], name string, begin func(*state.State) entryFunc[T]) error {
+	if upTo := store.Missing(); upTo > 0 && s.historyComplete() {
 		s.Logger.Info("reading the history into "+name, "up to entry", upTo)
-		if err := fillJournal(ctx, s, kept, upTo, begin); err != nil {
+		if err := fillJournal(ctx, s, store, upTo, begin); err != nil {
 			return err
 		}
 	}
-	if !kept.Pending() {
+	if !store.Pending() {
 		return nil
 	}
-	return kept.Sync()
+	return store.Sync()
 }
 
-func fillJournal[T any](ctx context.Context, s *Service, kept *books.Journal[T], upTo uint64, begin func(*state.State) entering[T]) error {
-	again, turns := state.New(), turns{time.Now()}
-	take := begin(again)
+func fillJournal[T any](ctx context.Context, s *Service, store *books.Journal[T], upTo uint64, begin func(*state.State) entryFunc[T]) error {
+	replayed, limiter := state.New(), throttle{time.Now()}
+	take := begin(replayed)
 	var found []T
-	err := s.replay(ctx, again, upTo, func(_ uint64, c state.Command, changes []audit.Entry) error {
+	err := s.replay(ctx, replayed, upTo, func(_ uint64, c state.Command, changes []audit.Entry) error {
 		if found = append(found, take(c, changes)...); len(found) >= fillRows {
-			if err := kept.Fill(found); err != nil {
+			if err := store.Fill(found); err != nil {
 				return err
 			}
 			found = nil
 		}
-		turns.rest(ctx)
+		limiter.pause(ctx)
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	if err := kept.Fill(found); err != nil {
+	if err := store.Fill(found); err != nil {
 		return err
 	}
-	return kept.Filled(upTo)
+	return store.Filled(upTo)
 }

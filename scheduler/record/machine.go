@@ -27,22 +27,22 @@ import (
 // to both. It gives readers views and wakes those who wait for a change.
 type Machine struct {
 	history *history.Log
-	books   *books.Books  // nil in tests of other things
-	trail   *trail.Trail  // likewise
-	power   *power.Record // likewise
+	books   *books.Books // Unrelated tests leave books, trail and power nil.
+	trail   *trail.Trail
+	power   *power.Record
 	fatal   func(error)
 
-	restored chan struct{} // has room for one: a snapshot came from another server
+	restored chan struct{} // It signals that a snapshot came from another server.
 
 	mu      sync.Mutex
 	state   *state.State
-	view    *state.View // of the state as it is, or nil
+	view    *state.View // It caches the current view, and may be nil.
 	changed chan struct{}
-	stopped error // why nothing is applied any more
+	stopped error // It says why no more entries are applied.
 	sums    *sums
-	bounds  *proofs.Follower // of state, where there is a record of power
+	bounds  *proofs.Follower // It follows state if power is set.
 
-	book      *ledger.Book // copy for readers
+	book      *ledger.Book // Readers share this copy.
 	bookIndex uint64
 	bookMade  time.Time
 }
@@ -73,7 +73,7 @@ func Open(self, dir string, fatal func(error)) (*Machine, error) {
 	if err != nil {
 		return nil, errors.Join(err, m.Close())
 	}
-	m.enterBooks(ledger.Told{})
+	m.attachBooks(ledger.Told{})
 	return m, nil
 }
 
@@ -92,7 +92,7 @@ func (m *Machine) Close() error {
 	return errors.Join(append(errs, m.history.Close())...)
 }
 
-// Recorded is the newest entry that the history holds.
+// Recorded returns the index of the newest entry in the history.
 func (m *Machine) Recorded() uint64 { return m.history.Head().Index }
 
 // Restored says that a snapshot came from another server: the history may have a gap now.
@@ -120,10 +120,10 @@ func (m *Machine) Apply(index, term uint64, command []byte) []byte {
 		go m.fatal(fmt.Errorf("applying entry %d: %w", index, err))
 		return encodeResult(state.Result{Kind: workload.Internal, Error: err.Error()})
 	}
-	tell := audit.Watch(m.state, c)
+	changesOf := audit.Watch(m.state, c)
 	r := m.state.Apply(index, c)
 	if m.trail != nil {
-		m.trail.Applied(index, tell(r))
+		m.trail.Applied(index, changesOf(r))
 	}
 	if m.power != nil {
 		m.power.Applied(index, m.bounds.Applied(m.state, c))
@@ -140,7 +140,7 @@ func (m *Machine) Apply(index, term uint64, command []byte) []byte {
 	return encodeResult(r)
 }
 
-// halt stops applying for good where there is an error.
+// halt stops the machine permanently if err is not nil.
 func (m *Machine) halt(err error) {
 	if err != nil && m.stopped == nil {
 		m.stopped = err
@@ -150,7 +150,7 @@ func (m *Machine) halt(err error) {
 
 func encodeResult(r state.Result) []byte {
 	data, err := json.Marshal(r)
-	if err != nil { // a Result holds nothing that cannot be encoded
+	if err != nil { // Every Result can be encoded.
 		panic(err)
 	}
 	return data
@@ -190,24 +190,23 @@ func (m *Machine) Changed() <-chan struct{} {
 	return m.changed
 }
 
-// bookAt returns a copy of the accounts, carried on to an instant. It is shared
-// between readers for a moment, so it must not be changed.
+// bookAt returns a copy of the accounts, advanced to now. Readers share it briefly, so it must not
+// be changed.
 func (m *Machine) bookAt(now workload.Instant) *ledger.Book {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.state.Book == nil {
 		return ledger.New(now)
 	}
-	if m.book == nil || m.bookIndex != m.state.Index || time.Since(m.bookMade) > bookFresh {
+	if m.book == nil || m.bookIndex != m.state.Index || time.Since(m.bookMade) > bookTTL {
 		m.book, m.bookIndex, m.bookMade = m.state.Book.Clone(), m.state.Index, time.Now()
 		m.book.Advance(now)
 	}
 	return m.book
 }
 
-// bookFresh is how long a copy of the accounts may be shown while nothing
-// happens.
-const bookFresh = 500 * time.Millisecond
+// bookTTL is how long a copy of the accounts is reused while the state does not change.
+const bookTTL = 500 * time.Millisecond
 
 // clone copies the whole state for a comparison.
 func (m *Machine) clone() *state.State {
@@ -219,7 +218,7 @@ func (m *Machine) clone() *state.State {
 type snapshotWriter struct {
 	history *history.Log
 	books   *books.Books
-	whole   bool // a person keeps it, and nothing may be missing
+	whole   bool // It is set for a backup, from which nothing may be missing.
 	trail   *trail.Trail
 	power   *power.Record
 	head    history.Head
@@ -253,15 +252,15 @@ func (s *snapshotWriter) WriteTo(w io.Writer) (int64, error) {
 	var told ledger.Told
 	if s.books != nil {
 		var err error
-		if told, err = s.books.Told(context.Background()); err != nil && s.whole { // else it is made anew from the history
+		if told, err = s.books.Told(context.Background()); err != nil && s.whole { // For a snapshot, the history can restore it.
 			return 0, err
 		}
 	}
 	if s.trail != nil {
-		_ = s.trail.Sync() // likewise
+		_ = s.trail.Sync() // The history can restore it.
 	}
 	if s.power != nil {
-		_ = s.power.Sync() // likewise
+		_ = s.power.Sync() // The history can restore it.
 	}
 	return backup.Body{History: s.head, State: s.state, Told: told}.WriteTo(w)
 }
@@ -279,15 +278,15 @@ func (m *Machine) Restore(r io.Reader) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.state, m.view = b.State, nil
-	m.enterBooks(b.Told)
+	m.attachBooks(b.Told)
 	close(m.changed)
 	m.changed = make(chan struct{})
 	return nil
 }
 
-// enterBooks has the books and the trail follow the state from where it stands. mu is held, or nobody
-// else has the machine yet.
-func (m *Machine) enterBooks(told ledger.Told) {
+// attachBooks makes the books and journals follow the state from its current index. The caller
+// holds mu, or the machine is not shared yet.
+func (m *Machine) attachBooks(told ledger.Told) {
 	if m.books != nil {
 		m.state.KeepSheet()
 		m.books.From(m.state.Index, func() *ledger.Sheet {

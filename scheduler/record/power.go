@@ -12,15 +12,15 @@ import (
 	"github.com/sluice-project/sluice/scheduler/state"
 )
 
-// keepPower writes what sites drew and what bound them.
-func (s *Service) keepPower(ctx context.Context) error {
-	return keepJournal(ctx, s, s.machine.power.Journal, "the record of power", func(again *state.State) entering[proofs.Entry] {
-		bounds := proofs.Follow(again)
-		return func(c state.Command, _ []audit.Entry) []proofs.Entry { return bounds.Applied(again, c) }
+// syncPower writes each site's draw and limits.
+func (s *Service) syncPower(ctx context.Context) error {
+	return syncJournal(ctx, s, s.machine.power.Journal, "the record of power", func(replayed *state.State) entryFunc[proofs.Entry] {
+		bounds := proofs.Follow(replayed)
+		return func(c state.Command, _ []audit.Entry) []proofs.Entry { return bounds.Applied(replayed, c) }
 	})
 }
 
-// Power is what sites drew and what bound them, as the history tells it.
+// Power returns the record of each site's draw and limits.
 func (s *Service) Power() *power.Record { return s.machine.power }
 
 // SignProof writes a report as a signed file, which names the newest entry of the history.

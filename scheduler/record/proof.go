@@ -9,19 +9,18 @@ import (
 	"github.com/sluice-project/sluice/scheduler/state"
 )
 
-// proof makes the books anew from the history, beside those of this server, to see that
-// the months that were closed still have the digests that were signed. Without such months
-// it does nothing.
-type proof struct {
+// monthVerifier rebuilds the books from the history in a temporary directory, to check that the
+// closed months still have their signed digests. It does nothing if no month is closed.
+type monthVerifier struct {
 	months []state.ClosedMonth
 	books  *books.Books
 	dir    string
-	rows   int // entered since they were last written
+	rows   int // It counts the rows added since the last write.
 }
 
-func proofOf(months []state.ClosedMonth) (*proof, error) {
+func newMonthVerifier(months []state.ClosedMonth) (*monthVerifier, error) {
 	if len(months) == 0 {
-		return &proof{}, nil
+		return &monthVerifier{}, nil
 	}
 	dir, err := os.MkdirTemp("", "sluice-books-")
 	if err != nil {
@@ -31,16 +30,16 @@ func proofOf(months []state.ClosedMonth) (*proof, error) {
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
-	return &proof{months: months, books: b, dir: dir}, nil
+	return &monthVerifier{months: months, books: b, dir: dir}, nil
 }
 
-func (p *proof) follow(s *state.State) {
+func (p *monthVerifier) follow(s *state.State) {
 	if p.books != nil {
 		s.KeepSheet()
 	}
 }
 
-func (p *proof) add(index uint64, s *state.State) error {
+func (p *monthVerifier) add(index uint64, s *state.State) error {
 	if p.books == nil {
 		return nil
 	}
@@ -57,7 +56,7 @@ func (p *proof) add(index uint64, s *state.State) error {
 }
 
 // compare names the first month that the history does not bear out.
-func (p *proof) compare(ctx context.Context) (string, error) {
+func (p *monthVerifier) compare(ctx context.Context) (string, error) {
 	for _, m := range p.months {
 		digest, _, err := p.books.Digest(ctx, m.Month)
 		if err != nil {
@@ -70,7 +69,7 @@ func (p *proof) compare(ctx context.Context) (string, error) {
 	return "", nil
 }
 
-func (p *proof) close() {
+func (p *monthVerifier) close() {
 	if p.books != nil {
 		p.books.Close()
 		os.RemoveAll(p.dir)

@@ -66,7 +66,7 @@ func BenchmarkRebuild(b *testing.B) {
 		}
 		apply(state.Command{Plan: p})
 		epoch := workload.Epoch(m.state.Index)
-		for n := from; n < to; n += gpus { // as the nodes tell of it
+		for n := from; n < to; n += gpus { // The nodes report in these batches.
 			node := id(n).Node()
 			told := &state.WorkloadsReported{Node: node}
 			for slot := range gpus {
@@ -104,7 +104,7 @@ func BenchmarkRebuild(b *testing.B) {
 		}
 		now := newMachine("s1", h, func(err error) { b.Error(err) })
 		now.state, now.books = m.clone(), kept
-		now.enterBooks(ledger.Told{})
+		now.attachBooks(ledger.Told{})
 		if err := kept.Sync(); err != nil {
 			b.Fatal(err)
 		}

@@ -27,7 +27,7 @@ type Group interface {
 	Dial(addr string) (*grpc.ClientConn, error)
 }
 
-// Signer signs the head of the history, and knows whose signatures count.
+// Signer signs the head of the history, and knows which signatures to trust.
 type Signer interface {
 	PlanKey() *identity.PlanKey
 	Trust() identity.Trust
@@ -35,11 +35,11 @@ type Signer interface {
 
 // Config says where copies of the record go.
 type Config struct {
-	Backup   BackupPlan       // zero: the leader takes no backups by itself
-	Postgres *postgres.Copier // nil: no database gets a copy of the books
+	Backup   BackupPlan       // The zero value turns scheduled backups off.
+	Postgres *postgres.Copier // Nil turns the database copy of the books off.
 }
 
-// Service keeps the record of a machine whole, written and backed up.
+// Service completes, writes and backs up the record of a Machine.
 type Service struct {
 	part.Env
 	conf    Config
@@ -53,7 +53,7 @@ type Service struct {
 	backupFault backupFault
 }
 
-// New makes the part.
+// New returns the service, with the date of the last backup loaded.
 func New(env part.Env, conf Config, group Group, machine *Machine, signer Signer) *Service {
 	s := &Service{Env: env, conf: conf, group: group, machine: machine, signer: signer}
 	if conf.Postgres != nil {
@@ -68,10 +68,10 @@ func New(env part.Env, conf Config, group Group, machine *Machine, signer Signer
 
 // Run completes the history, writes the books and compares the state with other servers'.
 func (s *Service) Run(ctx context.Context) error {
-	return part.Run(ctx, s.keepHistory, s.keepBooks, s.copyBooks, s.compareStates)
+	return part.Run(ctx, s.maintainHistory, s.maintainBooks, s.copyBooks, s.compareStates)
 }
 
-// Tell adds to a server's description.
+// Tell adds the condition of the history, the backups and the database copy to the server's description.
 func (s *Service) Tell(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
 	copied := s.copier.condition()
 	d.BooksCopy, d.BooksCondition = copied.String(), wire.ConditionToProto(copied)
@@ -82,5 +82,5 @@ func (s *Service) Tell(_ context.Context, _ *sluicev1.DescribeRequest, d *sluice
 // prices in force value what has run since.
 func (s *Service) Book(f func(*ledger.Book)) { f(s.machine.bookAt(s.Clock.At(s.group.View()))) }
 
-// Books are the accounts of past hours, by every key.
+// Books returns the accounts of past hours.
 func (s *Service) Books() *books.Books { return s.machine.books }

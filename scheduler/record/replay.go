@@ -8,16 +8,16 @@ import (
 	"github.com/sluice-project/sluice/scheduler/state"
 )
 
-// replay plays the history into a state from its first entry up to one, and calls each
-// after every entry, with its command and what people changed by it. Where the cluster was restored from a
-// backup that had the history, the state is revived again as it was then.
-func (s *Service) replay(ctx context.Context, again *state.State, upTo uint64, each func(index uint64, c state.Command, changes []audit.Entry) error) error {
+// replay applies the history to a state, up to an index. After every entry it calls each with the
+// command and the changes that people made by it. If the cluster was restored from a backup with
+// history, replay revives the state at the same point.
+func (s *Service) replay(ctx context.Context, replayed *state.State, upTo uint64, each func(index uint64, c state.Command, changes []audit.Entry) error) error {
 	revived := s.machine.View().Revived
 	revive := func(before uint64) error {
 		for len(revived) > 0 && revived[0].Index < before && revived[0].Index <= upTo {
 			r := revived[0]
 			revived = revived[1:]
-			again.Revive(r.At, r.Beyond)
+			replayed.Revive(r.At, r.Beyond)
 			if err := each(r.Index, state.Command{}, nil); err != nil {
 				return err
 			}
@@ -41,8 +41,8 @@ func (s *Service) replay(ctx context.Context, again *state.State, upTo uint64, e
 		if err := revive(e.Index); err != nil {
 			return err
 		}
-		tell := audit.Watch(again, cmd)
-		if err := each(e.Index, cmd, tell(again.Apply(e.Index, cmd))); err != nil {
+		changesOf := audit.Watch(replayed, cmd)
+		if err := each(e.Index, cmd, changesOf(replayed.Apply(e.Index, cmd))); err != nil {
 			return err
 		}
 	}

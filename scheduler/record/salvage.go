@@ -14,11 +14,11 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Replay gives a fresh machine all that one server's log holds.
+// Replay applies one server's whole log to a fresh machine.
 type Replay func(replica.Machine) (replica.Found, error)
 
-// WriteAll writes a backup of all that this server holds, where no server leads. It returns up to
-// which entry it goes.
+// WriteAll writes a backup of everything that this server holds, for use when no server leads. It
+// returns the last index that the backup covers.
 func (s *Service) WriteAll(w io.Writer, whole bool, replay Replay) (uint64, error) {
 	var past *history.Log
 	if whole {
@@ -32,7 +32,7 @@ func (s *Service) WriteAll(w io.Writer, whole bool, replay Replay) (uint64, erro
 // and program. A history that is damaged is left out: the state does not need it.
 func Salvage(w io.Writer, h backup.Header, dir string, replay Replay) (_ replica.Found, err error) {
 	var past *history.Log
-	_, found, err := salvage(w, h, dir, replay, func() *history.Log { // only once replay has seen that no server runs
+	_, found, err := salvage(w, h, dir, replay, func() *history.Log { // It runs only after replay has seen that no server runs.
 		past, _ = history.Open(filepath.Join(dir, "history"))
 		return past
 	})
@@ -42,7 +42,7 @@ func Salvage(w io.Writer, h backup.Header, dir string, replay Replay) (_ replica
 	return found, err
 }
 
-// salvage plays the log into a machine of its own below dir, so that entries which may never be
+// salvage replays the log into a scratch machine below dir, so that entries which may never be
 // committed stay out of the server's history and books.
 func salvage(w io.Writer, h backup.Header, dir string, replay Replay, past func() *history.Log) (_ backup.Header, found replica.Found, err error) {
 	scratch, err := os.MkdirTemp(dir, ".salvage-")
@@ -50,7 +50,7 @@ func salvage(w io.Writer, h backup.Header, dir string, replay Replay, past func(
 		return h, found, workload.Errorf(workload.Invalid, "data directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
-	m, err := Open("", scratch, func(error) {}) // capture returns what stopped it
+	m, err := Open("", scratch, func(error) {}) // capture returns any fatal error.
 	if err != nil {
 		return h, found, err
 	}
@@ -70,7 +70,7 @@ func salvage(w io.Writer, h backup.Header, dir string, replay Replay, past func(
 	var lines iter.Seq2[[]byte, error]
 	if before := past(); before != nil {
 		if _, complete := before.Contiguous(); complete && before.Head().Index >= folded.head.Index {
-			lines = joined(before.LinesTo(folded.head.Index), m.history.LinesBehind(folded.head))
+			lines = concatLines(before.LinesTo(folded.head.Index), m.history.LinesBehind(folded.head))
 		}
 	}
 	return h, found, backup.WriteWith(w, h, body, lines)
@@ -88,7 +88,7 @@ func (f *fromSnapshot) Restore(r io.Reader) error {
 	return err
 }
 
-func joined(parts ...iter.Seq2[[]byte, error]) iter.Seq2[[]byte, error] {
+func concatLines(parts ...iter.Seq2[[]byte, error]) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		for _, lines := range parts {
 			for line, err := range lines {

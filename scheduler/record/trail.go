@@ -16,15 +16,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// keepTrail writes what people changed.
-func (s *Service) keepTrail(ctx context.Context) error {
-	return keepJournal(ctx, s, s.machine.trail.Journal, "the trail of changes", func(*state.State) entering[audit.Entry] {
+// syncTrail writes the changes that people made.
+func (s *Service) syncTrail(ctx context.Context) error {
+	return syncJournal(ctx, s, s.machine.trail.Journal, "the trail of changes", func(*state.State) entryFunc[audit.Entry] {
 		return func(_ state.Command, changes []audit.Entry) []audit.Entry { return changes }
 	})
 }
 
-// compareTrail says whether the trail tells what the history does; "" where it does, or is
-// not complete yet.
+// compareTrail describes how the trail differs from the history. It returns "" if they agree or the
+// trail is incomplete.
 func (s *Service) compareTrail(ctx context.Context, changes *trail.Digest, upTo uint64) (string, error) {
 	if s.machine.trail.Missing() > 0 {
 		return "", nil
@@ -36,7 +36,7 @@ func (s *Service) compareTrail(ctx context.Context, changes *trail.Digest, upTo 
 	return "this server's list of changes differs from the history: stop the server, remove books/trail.db and start the server, which rebuilds the list", nil
 }
 
-// Changes are what people changed, as the history tells it.
+// Changes returns the trail of the changes that people made.
 func (s *Service) Changes() *trail.Trail { return s.machine.trail }
 
 // SignHead signs the newest entry of the history.
@@ -51,7 +51,7 @@ func (s *Service) signHead(m *sluicev1.AuditHead) {
 	m.Signature = base64.StdEncoding.EncodeToString(s.signer.PlanKey().SignHead(HeadText(m)))
 }
 
-// CheckHead looks for an entry that was signed before.
+// CheckHead checks that the history still holds a signed entry. It describes a mismatch, or returns "".
 func (s *Service) CheckHead(m *sluicev1.AuditHead) (string, error) {
 	if m.GetCluster() != s.Cluster {
 		return "", workload.Errorf(workload.Invalid, "head: is of cluster %.80q, not of %s", m.GetCluster(), s.Cluster)
@@ -75,14 +75,14 @@ func (s *Service) CheckHead(m *sluicev1.AuditHead) (string, error) {
 	return "the history ends before entry " + workload.JobID(m.GetLogIndex()).String() + ", which was signed: its tail is missing", nil
 }
 
-// passing are the kinds of things that come and go while a cluster works: a backup that
-// lacked the newest of them would be no worse for it.
-var passing = []string{"job", "device", "node", "incident", "person", "cluster", "commands"}
+// transientKinds are the kinds of objects that come and go in normal operation. A backup may lack
+// their newest changes.
+var transientKinds = []string{"job", "device", "node", "incident", "person", "cluster", "commands"}
 
-// lastSetUp is the newest entry by which people changed something to last: policy, tokens,
-// secrets, servers, books; 0 where there is none.
-func (s *Service) lastSetUp(ctx context.Context) (index uint64, what string, err error) {
-	unread := s.machine.trail.Missing() // nobody can say what was changed before
+// lastSetupChange returns the newest entry in which people made a lasting change to policy, tokens,
+// secrets, servers or books. It returns 0 if there is none.
+func (s *Service) lastSetupChange(ctx context.Context) (index uint64, what string, err error) {
+	unread := s.machine.trail.Missing() // Changes up to this index are unknown.
 	q := trail.Question{Most: 500}
 	for {
 		page, err := s.machine.trail.Ask(ctx, q)
@@ -93,7 +93,7 @@ func (s *Service) lastSetUp(ctx context.Context) (index uint64, what string, err
 			if e.Index <= unread {
 				break
 			}
-			if !slices.Contains(passing, e.Kind) && e.What != "made leader" {
+			if !slices.Contains(transientKinds, e.Kind) && e.What != "made leader" {
 				return e.Index, strings.Join([]string{e.Actor, e.What, e.Kind, e.Name}, " "), nil
 			}
 		}
@@ -104,7 +104,7 @@ func (s *Service) lastSetUp(ctx context.Context) (index uint64, what string, err
 	}
 }
 
-// HeadText is what the signature of a head is for.
+// HeadText returns the bytes that the signature of a head covers.
 func HeadText(m *sluicev1.AuditHead) []byte {
 	return fmt.Appendf(nil, "%s %d %s %d %s", m.GetCluster(), m.GetLogIndex(), m.GetHash(), m.GetAtMs(), m.GetServer())
 }

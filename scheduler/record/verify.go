@@ -13,17 +13,17 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Verification is what a recomputation came to.
+// Verification is the result of replaying the history.
 type Verification struct {
 	OK           bool
 	Entries      uint64
 	ToIndex      uint64
-	Changes      int64 // of people
+	Changes      int64 // It counts the changes that people made.
 	Head         string
 	Text         string
 	DeviceMillis int64
 	Net          workload.Money
-	// Unpriced is what Net is without.
+	// UnpricedWh and UnpricedMining have no price yet, so Net leaves them out.
 	UnpricedWh, UnpricedMining int64
 }
 
@@ -42,23 +42,23 @@ func (s *Service) VerifyHistory(ctx context.Context) (Verification, error) {
 		return Verification{Entries: uint64(chain.Entries), ToIndex: chain.Head.Index, Head: chain.Head.Hash.String(),
 			Text: "history/" + p.File + ":" + strconv.FormatInt(p.Line, 10) + ": " + p.Text + "; the entries before it are good"}, nil
 	}
-	again := state.New()
-	proof, err := proofOf(live.Closed)
+	replayed := state.New()
+	verifier, err := newMonthVerifier(live.Closed)
 	if err != nil {
 		return Verification{}, err
 	}
-	defer proof.close()
-	proof.follow(again)
+	defer verifier.close()
+	verifier.follow(replayed)
 	v := Verification{ToIndex: live.Index, Head: s.machine.history.Head().Hash.String()}
 	changes := trail.NewDigest()
-	if err := s.replay(ctx, again, live.Index, func(index uint64, _ state.Command, told []audit.Entry) error {
+	if err := s.replay(ctx, replayed, live.Index, func(index uint64, _ state.Command, entries []audit.Entry) error {
 		v.Entries++
-		for _, e := range told {
+		for _, e := range entries {
 			if err := changes.Add(e); err != nil {
 				return err
 			}
 		}
-		return proof.add(index, again)
+		return verifier.add(index, replayed)
 	}); err != nil {
 		return v, err
 	}
@@ -76,12 +76,12 @@ func (s *Service) VerifyHistory(ctx context.Context) (Verification, error) {
 		v.Text = text
 		return v, err
 	}
-	if text, err := proof.compare(ctx); err != nil || text != "" {
+	if text, err := verifier.compare(ctx); err != nil || text != "" {
 		v.Text = text
 		return v, err
 	}
 	a, err1 := json.Marshal(live)
-	b, err2 := json.Marshal(again)
+	b, err2 := json.Marshal(replayed)
 	if err1 != nil || err2 != nil {
 		return v, workload.Errorf(workload.Internal, "the state cannot be encoded")
 	}

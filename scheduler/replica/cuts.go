@@ -10,14 +10,14 @@ import (
 // keeps the old file open until a snapshot drops all its entries. A quiet cluster with a bad link
 // would gather hundreds of such files, so a few cuts cause a snapshot that keeps few entries.
 const (
-	cutsMost     = 3
-	cutsTrailing = 64
-	foldTime     = 30 * time.Second
+	maxCuts            = 3
+	cutsTrailing       = 64
+	cutSnapshotTimeout = 30 * time.Second
 )
 
-// foldCuts drops the files that cuts have left. Only keepRoom calls it, as both reload raft's settings.
-func (r *Replica) foldCuts() error {
-	if r.disk == nil || r.disk.cuts.Load() < cutsMost {
+// dropCutFiles removes the files that cuts have left. Only keepRoom calls it, as both reload raft's settings.
+func (r *Replica) dropCutFiles() error {
+	if r.disk == nil || r.disk.cuts.Load() < maxCuts {
 		return nil
 	}
 	r.disk.cuts.Store(0)
@@ -27,7 +27,7 @@ func (r *Replica) foldCuts() error {
 	if err := r.raft.ReloadConfig(brief); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), foldTime)
+	ctx, cancel := context.WithTimeout(context.Background(), cutSnapshotTimeout)
 	defer cancel()
 	return errors.Join(r.Snapshot(ctx), r.raft.ReloadConfig(usual))
 }

@@ -43,6 +43,6 @@ func TestCutsCauseASnapshot(t *testing.T) {
 		return len(all)
 	}
 	before := files()
-	m.disk.cuts.Store(cutsMost)
+	m.disk.cuts.Store(maxCuts)
 	g.poll("old files go, and the usual settings return", func() bool { return files() < before && m.raft.ReloadableConfig() == usual })
 }

@@ -21,7 +21,7 @@ import (
 type diskStore struct {
 	store              // raft-wal
 	mark  *mark        // nil where a test simulates the disk
-	cuts  atomic.Int32 // of the log's end, since foldCuts
+	cuts  atomic.Int32 // of the log's end, since dropCutFiles
 
 	mu     sync.Mutex
 	term   uint64

@@ -17,8 +17,8 @@ import (
 // Found is what one server's disk holds.
 type Found struct {
 	ID         string
-	Last, Term uint64   // the newest entry, and the newest term that the server knew
-	Servers    []Server // the group, as of that entry
+	Last, Term uint64   // They are the newest index and term that the server knew.
+	Servers    []Server // This is the group as of Last.
 }
 
 // Replay gives a fresh machine all that this server holds, also the entries that it does not know
@@ -65,8 +65,8 @@ func ReplayDir(dir string, m Machine) (_ Found, err error) {
 	return found, nil
 }
 
-// InUse reports whether a process has the log of a directory open. The library of the log locks its
-// index, and would wait for ever.
+// InUse reports whether a process has the log of a directory open. The log library locks its index,
+// and opening it again would block for ever.
 func InUse(dir string) bool {
 	f, err := os.Open(filepath.Join(dir, "log", "wal-meta.db"))
 	if err != nil {

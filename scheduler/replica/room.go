@@ -97,7 +97,7 @@ func (r *Replica) keepRoom() {
 			return
 		case <-tick.C:
 		}
-		if err := r.foldCuts(); err != nil {
+		if err := r.dropCutFiles(); err != nil {
 			r.conf.Logger.Warn("old files of the log were not dropped", "err", err)
 		}
 		turned := r.keeper.look()

@@ -44,7 +44,7 @@ func (s *Service) serveAgent(stream sluicev1.AgentService_SessionServer) error {
 	}
 	ctx, cancel := context.WithCancelCause(stream.Context())
 	defer cancel(nil)
-	ses := &session{node: workload.NodeID(hello.Node), instance: hello.Instance, sealTo: hello.SealingKey, answersVisits: hello.Attends, cancel: cancel,
+	ses := &session{node: workload.NodeID(hello.Node), instance: hello.Instance, sealTo: hello.SealingKey, supportsExec: hello.Attends, cancel: cancel,
 		out: make(chan *sluicev1.ServerMessage, 64), readers: map[uint64]func(*sluicev1.LogChunk){}, withheld: withheld{}}
 	if err := s.hub.join(ses); err != nil {
 		return err
@@ -69,12 +69,12 @@ func (s *Service) serveAgent(stream sluicev1.AgentService_SessionServer) error {
 		cmd.Machine = workload.Machine{Processors: int(max(hello.Processors, 0)), Memory: max(hello.Memory, 0)}
 	}
 	select {
-	case s.entry <- struct{}{}:
+	case s.registering <- struct{}{}:
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
 	_, _, err = s.group.Propose(ctx, state.Command{Actor: "node/" + hello.Node, Node: cmd})
-	<-s.entry
+	<-s.registering
 	if err != nil {
 		return err
 	}
@@ -136,28 +136,28 @@ func (s *Service) receive(ctx context.Context, stream sluicev1.AgentService_Sess
 		switch body := m.Body.(type) {
 		case *sluicev1.AgentMessage_Heartbeat:
 			if w := body.Heartbeat.WallMs; w != 0 {
-				ses.hearClock(workload.Instant(w))
+				ses.observeClock(workload.Instant(w))
 			}
-			s.hub.sampled(ses.node, body.Heartbeat.Samples)
-			s.usage.take(ses.node, body.Heartbeat.Usage)
+			s.hub.storeSamples(ses.node, body.Heartbeat.Samples)
+			s.usage.store(ses.node, body.Heartbeat.Usage)
 			if digest := body.Heartbeat.Trusts; len(digest) > 0 {
-				ses.hearTrusts(digest)
+				ses.setTrustDigest(digest)
 			}
 			// A word of a leader: only while this server is one.
 			if nodeplan.Answers(body.Heartbeat.Seq) && s.group.Leads() {
 				ses.send(&sluicev1.ServerMessage{Body: &sluicev1.ServerMessage_Heartbeat{Heartbeat: &sluicev1.HeartbeatAck{
-					Seq: body.Heartbeat.Seq, WallMs: int64(part.Wall()), MarketMs: int64(s.Clock.Now()), Trusts: s.trustsWanted(),
+					Seq: body.Heartbeat.Seq, WallMs: int64(part.Wall()), MarketMs: int64(s.Clock.Now()), Trusts: s.wantedTrustDigest(),
 					PaceMs: s.hub.pace.Load()}}})
 			}
 			if len(ses.withheld) > 0 && s.group.View().Measures() {
 				s.proposeDevices(ctx, ses, ses.withheld.devices(), &sluicev1.Report{})
 			}
 		case *sluicev1.AgentMessage_Event:
-			s.queue(ctx, ses, excusable(s.group.View(), s.event(ses.node, body.Event)))
+			s.queue(ctx, ses, compatibleEvent(s.group.View(), s.event(ses.node, body.Event)))
 		case *sluicev1.AgentMessage_Report:
 			s.takeReport(ctx, ses, body.Report)
-			s.takeService(ctx, ses, body.Report.Service)
-			s.takeWork(ctx, ses, body.Report.Work)
+			s.commitServiceReport(ctx, ses, body.Report.Service)
+			s.commitWork(ctx, ses, body.Report.Work)
 		case *sluicev1.AgentMessage_Log:
 			ses.mu.Lock()
 			deliver := ses.readers[body.Log.Id]
@@ -174,7 +174,7 @@ func (s *Service) receive(ctx context.Context, stream sluicev1.AgentService_Sess
 func (s *Service) event(node workload.NodeID, e *sluicev1.WorkloadEvent) state.WorkloadEvent {
 	return state.WorkloadEvent{Seq: e.Seq, Kind: state.EventKind(e.Kind), Device: workload.DeviceID(e.Device), Epoch: workload.Epoch(e.Epoch),
 		Job: workload.JobID(e.Job), Attempt: int(e.Attempt), Pid: e.Pid, Code: int(e.ExitCode), Saved: e.GetProgress().GetAnswered(), Cause: e.Cause, Note: part.Clip(e.Note),
-		Told: s.told(node, e.Progress), Quit: s.quit(e), Used: s.used(e), Wait: workload.Instant(max(e.WaitMs, 0))}
+		Told: s.finalProgress(node, e.Progress), Quit: s.quit(e), Used: s.finalUsage(e), Wait: workload.Instant(max(e.WaitMs, 0))}
 }
 
 // queue lets an event be committed. A session that reports nothing, as most do
@@ -210,10 +210,10 @@ func (s *Service) proposeEvents(ctx context.Context, ses *session) {
 // takeReport keeps samples in memory and proposes only what changes a
 // device's description.
 func (s *Service) takeReport(ctx context.Context, ses *session, r *sluicev1.Report) {
-	ses.takeProbes(r.Probes)
-	s.hub.sampled(ses.node, r.Samples)
+	ses.storeProbes(r.Probes)
+	s.hub.storeSamples(ses.node, r.Samples)
 	s.hub.benchmarked(ses.node, r.Benchmarks)
-	s.takeProgress(ses.node, r.Runs)
+	s.storeProgress(ses.node, r.Runs)
 	if len(r.Devices) == 0 && len(r.Drivers) == 0 && len(r.Benchmarks) == 0 {
 		return
 	}

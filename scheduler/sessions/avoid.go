@@ -33,8 +33,8 @@ func (s *Service) avoidFailures(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// takeProbes keeps the results that a report carries, if it carries any.
-func (s *session) takeProbes(m *sluicev1.Probes) {
+// storeProbes keeps the results that a report carries, if it carries any.
+func (s *session) storeProbes(m *sluicev1.Probes) {
 	if m == nil {
 		return
 	}

@@ -12,12 +12,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// dispatch sends each connected node its plan whenever what it shall do has
-// changed, and anew well before the last one expires.
+// dispatch sends each connected node its plan when its orders change, and again well before the
+// last plan expires.
 func (s *Service) dispatch(ctx context.Context) error {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	clock := true // it has moved on
+	clock := true // The clock has advanced since the last pass.
 	for {
 		changed := s.group.Changed()
 		touched := s.conf.Touched()
@@ -37,8 +37,7 @@ func (s *Service) dispatch(ctx context.Context) error {
 	}
 }
 
-// sendPlan sends a node its plan where it is due, and the first one of a session in
-// any case.
+// sendPlan sends a node its plan if one is due. The first plan of a session is always sent.
 func (s *Service) sendPlan(ses *session, v *state.View, now leader.Now, first bool) {
 	ses.mu.Lock()
 	due := first || ses.rules.Due(v, ses.node, now)
@@ -59,14 +58,14 @@ func (s *Service) sendPlan(ses *session, v *state.View, now leader.Now, first bo
 	ses.send(&sluicev1.ServerMessage{Body: &sluicev1.ServerMessage_Plan{Plan: &sluicev1.SignedPlan{Body: body, Signature: s.conf.Keys.PlanKey().SignPlan(body)}}})
 }
 
-// plans lets sessions draw up plans at the same time.
+// plans guards the plan builder, which all sessions share.
 type plans struct {
-	mu    sync.Mutex
-	drawn leader.Plans
+	mu      sync.Mutex
+	builder leader.Plans
 }
 
 func (p *plans) plan(v *state.View, cluster string, id workload.NodeID, now leader.Now) workload.NodePlan {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.drawn.Plan(v, cluster, id, now)
+	return p.builder.Plan(v, cluster, id, now)
 }

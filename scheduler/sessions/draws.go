@@ -8,9 +8,8 @@ import (
 	"github.com/sluice-project/sluice/scheduler/leader"
 )
 
-// recordDraws is a duty of the leader: it has the log know what devices are measured to
-// draw and to hash, so that books and decisions follow that and not their profiles, and what
-// miners hand in.
+// recordDraws runs on the leader. It commits the measured draw, hashrate and delivered work of
+// devices, so that books and decisions follow measurements instead of profiles.
 func (s *Service) recordDraws(ctx context.Context) error {
 	tick := time.NewTicker(leader.DrawsEvery)
 	defer tick.Stop()

@@ -6,25 +6,25 @@ import (
 	"sync/atomic"
 )
 
-// manyAgents is from when on a server's memory matters less than its collections.
+// manyAgents is the number of agents from which garbage collection costs more than memory does.
 const manyAgents = 100
 
-// seldom: this process is a server, which may choose how often garbage is collected.
-var seldom atomic.Bool
+// gcTunable is set in a server process that may still relax the garbage collector.
+var gcTunable atomic.Bool
 
-// CollectSeldom suits the collector to a server's process. A small one stays within half
-// as much again as is in use. Once many agents are connected, the heap may grow to four
-// times that: most of it is then heartbeats, each gone at once, and a collection looks at
-// the stacks of every agent's connection. The variable GOGC has the last word.
+// CollectSeldom tunes the garbage collector for a server. A small server's heap stays within 1.5
+// times its live data. With many agents it may grow to four times that, because most garbage is
+// short-lived heartbeats and each collection scans every connection's stacks. GOGC overrides both
+// settings.
 func CollectSeldom() {
 	if os.Getenv("GOGC") == "" {
-		seldom.Store(true)
+		gcTunable.Store(true)
 		debug.SetGCPercent(50)
 	}
 }
 
-func collectSeldom() {
-	if seldom.CompareAndSwap(true, false) {
+func relaxGC() {
+	if gcTunable.CompareAndSwap(true, false) {
 		debug.SetGCPercent(300)
 	}
 }

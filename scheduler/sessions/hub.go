@@ -15,18 +15,16 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// hub guards what only the leader knows of its nodes and nobody needs after it: who is
-// connected, when each was last heard, and the newest samples. None of it is ever
-// logged.
+// hub holds the leader's transient knowledge of nodes: which are connected, when each was last
+// heard, and the newest samples. None of it enters the log.
 type hub struct {
-	steady func() time.Duration // the clock by which silence is counted
-	pace   atomic.Int64         // nodeplan.Pace of the nodes that are connected, in milliseconds
+	steady func() time.Duration // This clock measures silence.
+	pace   atomic.Int64         // It holds nodeplan.Pace for the connected nodes, in milliseconds.
 
 	mu      sync.Mutex
 	nodes   leader.Nodes[*session]
 	samples map[workload.DeviceID]workload.Sample
-	// benchmarks are the newest of every device that has any, by what they hold
-	// for.
+	// benchmarks holds each device's newest benchmarks, one for each subject.
 	benchmarks map[workload.DeviceID][]workload.Benchmark
 }
 
@@ -36,57 +34,59 @@ func newHub(steady func() time.Duration) *hub {
 
 // session is one agent's stream.
 type session struct {
-	node          workload.NodeID
-	instance      string
-	sealTo        []byte // public key of the agent process, for its jobs' secrets
-	answersVisits bool
-	out           chan *sluicev1.ServerMessage
-	cancel        context.CancelCauseFunc
-	withheld      withheld
+	node         workload.NodeID
+	instance     string
+	sealTo       []byte // Job secrets are encrypted to this public key of the agent process.
+	supportsExec bool
+	out          chan *sluicev1.ServerMessage
+	cancel       context.CancelCauseFunc
+	withheld     withheld
 
 	mu       sync.Mutex
 	rules    leader.Session
 	readers  map[uint64]func(*sluicev1.LogChunk)
 	nextRead uint64
 	clock    nodeClock
-	trusts   []byte                 // digest of the authorities that the node goes by
-	probes   []workload.ProbeResult // the node's latest
+	trusts   []byte                 // It is the digest of the authorities that the node trusts.
+	probes   []workload.ProbeResult // These are the node's latest results.
 }
 
-// nodeClock is a node's wall clock less this server's. What travels long makes a clock
-// look late, never early, so that the best reading of some time counts, and none before a
-// few have come: a node that was stopped for a moment would else stop its leader.
+// nodeClock estimates the offset of a node's wall clock from this server's. Network delay only
+// makes a clock look late, so the highest recent reading counts. The estimate needs several
+// readings: otherwise a node that was paused briefly could stop its leader.
 type nodeClock struct {
-	best, before time.Duration // since begun, and in the span before
+	best, before time.Duration // They are the highest offsets in this period and the previous one.
 	begun        time.Time
-	words        int
+	readings     int
 }
 
 const (
-	clockFresh = 30 * time.Second
-	clockWords = 3
+	clockPeriod      = 30 * time.Second
+	minClockReadings = 3
 )
 
-func (c *nodeClock) hear(off time.Duration, now time.Time) {
-	if now.Sub(c.begun) > clockFresh {
+func (c *nodeClock) observe(off time.Duration, now time.Time) {
+	if now.Sub(c.begun) > clockPeriod {
 		c.before = c.best
-		if c.words == 0 {
+		if c.readings == 0 {
 			c.before = off
 		}
 		c.best, c.begun = off, now
 	}
 	c.best = max(c.best, off)
-	c.words++
+	c.readings++
 }
 
-func (c *nodeClock) off() (time.Duration, bool) { return max(c.best, c.before), c.words >= clockWords }
+func (c *nodeClock) offset() (time.Duration, bool) {
+	return max(c.best, c.before), c.readings >= minClockReadings
+}
 
-// hearClock notes the wall clock that a heartbeat carried.
-func (s *session) hearClock(wall workload.Instant) {
+// observeClock records the wall clock that a heartbeat carried.
+func (s *session) observeClock(wall workload.Instant) {
 	off := time.Duration(wall-part.Wall()) * time.Millisecond
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.clock.hear(off, time.Now())
+	s.clock.observe(off, time.Now())
 }
 
 // clocks lists the nodes' clocks as differences from this server's.
@@ -94,7 +94,7 @@ func (h *hub) clocks() map[workload.NodeID]time.Duration {
 	out := map[workload.NodeID]time.Duration{}
 	for _, s := range h.all() {
 		s.mu.Lock()
-		if off, known := s.clock.off(); known {
+		if off, known := s.clock.offset(); known {
 			out[s.node] = off
 		}
 		s.mu.Unlock()
@@ -102,7 +102,7 @@ func (h *hub) clocks() map[workload.NodeID]time.Duration {
 	return out
 }
 
-// lead opens the hub for agents. What was heard in an earlier term is old.
+// lead opens the hub to agents and drops the samples of earlier terms.
 func (h *hub) lead() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -110,7 +110,7 @@ func (h *hub) lead() {
 	h.nodes.Lead(h.steady())
 }
 
-// depose closes it and ends every session.
+// depose closes the hub and ends every session.
 func (h *hub) depose() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -125,14 +125,14 @@ func (h *hub) leads() bool {
 	return h.nodes.Leads()
 }
 
-// woke counts everyone's silence anew.
-func (h *hub) woke() {
+// resetSilence restarts the silence timer of every node.
+func (h *hub) resetSilence() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.nodes.Woke(h.steady())
 }
 
-// join enters a session and ends the one that it replaces.
+// join adds a session and ends the one that it replaces.
 func (h *hub) join(s *session) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -141,7 +141,7 @@ func (h *hub) join(s *session) error {
 		old.cancel(workload.Errorf(workload.Conflict, "node %s has connected again", s.node))
 	}
 	if h.nodes.Len() >= manyAgents {
-		collectSeldom()
+		relaxGC()
 	}
 	h.pace.Store(nodeplan.Pace(h.nodes.Len()).Milliseconds())
 	return err
@@ -162,16 +162,16 @@ func (h *hub) touch(s *session) bool {
 	return h.nodes.Heard(s.node, s, h.steady())
 }
 
-// lastHeard is when a node was last heard, or from when its silence counts if it
-// has not been; the second result tells which.
+// lastHeard returns when a node was last heard, and true. For a node that has not been heard, it
+// returns when its silence began to count, and false.
 func (h *hub) lastHeard(id workload.NodeID) (time.Time, bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	at, heard := h.nodes.LastHeard(id)
-	return time.Now().Add(at - h.steady()), heard // as the real clock has it now
+	return time.Now().Add(at - h.steady()), heard // This converts to wall time.
 }
 
-// silence is an nodeplan.Silence.
+// silence implements nodeplan.Silence.
 func (h *hub) silence(id workload.NodeID) (time.Duration, bool) {
 	at, heard := h.lastHeard(id)
 	return time.Since(at), heard
@@ -195,7 +195,7 @@ func (h *hub) concerned(v *state.View, touched []workload.NodeID, clock bool) []
 	return h.nodes.Concerned(v, touched, clock)
 }
 
-// session is a node's, or nil.
+// session returns a node's session, or nil.
 func (h *hub) session(id workload.NodeID) *session {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -203,8 +203,8 @@ func (h *hub) session(id workload.NodeID) *session {
 	return s
 }
 
-// sampled keeps the newest samples of a node's devices.
-func (h *hub) sampled(node workload.NodeID, list []*sluicev1.Sample) {
+// storeSamples keeps the newest samples of a node's devices.
+func (h *hub) storeSamples(node workload.NodeID, list []*sluicev1.Sample) {
 	if len(list) == 0 {
 		return
 	}

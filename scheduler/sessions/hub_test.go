@@ -15,24 +15,24 @@ func TestALateWordIsNoLateClock(t *testing.T) {
 	at := time.Unix(1000, 0)
 	hear := func(after, off time.Duration) {
 		at = at.Add(after)
-		c.hear(off, at)
+		c.observe(off, at)
 	}
 	hear(0, -3*time.Second)
-	if off, known := c.off(); known {
+	if off, known := c.offset(); known {
 		t.Errorf("one late word is taken for a clock that is %s late", -off)
 	}
 	hear(2*time.Second, -20*time.Millisecond)
 	hear(2*time.Second, -4*time.Second)
-	for _, late := range []time.Duration{-5 * time.Second, -4 * time.Second} { // the first of a new span
-		if off, known := c.off(); !known || off != -20*time.Millisecond {
+	for _, late := range []time.Duration{-5 * time.Second, -4 * time.Second} { // The first of these begins a new period.
+		if off, known := c.offset(); !known || off != -20*time.Millisecond {
 			t.Errorf("it is %s late, known %v", -off, known)
 		}
 		hear(28*time.Second, late)
 	}
-	for range 40 { // one that really is late
+	for range 40 { // This clock really is late.
 		hear(2*time.Second, -3*time.Second)
 	}
-	if off, known := c.off(); !known || off != -3*time.Second {
+	if off, known := c.offset(); !known || off != -3*time.Second {
 		t.Errorf("it is %s late, known %v", -off, known)
 	}
 }
@@ -42,8 +42,8 @@ type leading struct{ Group }
 
 func (leading) Leads() bool { return true }
 
-// When the leader changes, every node is gone for a moment: who wants something of a job
-// then waits for its node, and not for one that has long been silent.
+// When the leader changes, every node is gone for a moment. A request for a job then waits for its
+// node, unless that node has long been silent.
 func TestANodeThatComesBackIsWaitedFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := New(part.Env{Clock: part.NewClock(0, 1)}, Config{}, leading{})
@@ -54,11 +54,11 @@ func TestANodeThatComesBackIsWaitedFor(t *testing.T) {
 				t.Error(err)
 			}
 		})
-		if got := s.returning(t.Context(), "n01"); got != back {
+		if got := s.awaitSession(t.Context(), "n01"); got != back {
 			t.Errorf("the node came back, and was not waited for: %v", got)
 		}
 		time.Sleep(time.Hour)
-		if begun := time.Now(); s.returning(t.Context(), "n02") != nil || time.Since(begun) > 0 {
+		if begun := time.Now(); s.awaitSession(t.Context(), "n02") != nil || time.Since(begun) > 0 {
 			t.Errorf("a node that was silent for an hour was waited for, %s", time.Since(begun))
 		}
 	})

@@ -8,13 +8,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// recordIdle has the log warn of jobs whose GPUs do nothing, and stop them.
+// recordIdle commits warnings and stops for jobs whose GPUs are idle.
 func (s *Service) recordIdle(ctx context.Context, v *state.View, idlers *leader.Idlers) {
 	used := map[workload.AttemptID]workload.Usage{}
 	for _, id := range s.usage.attempts() {
 		if j := v.Jobs.Ref(id.Job); j != nil && j.Spec.Limits.Idle > 0 {
 			a, _ := j.Current()
-			used[id], _ = s.usage.of(id, a.Devices)
+			used[id], _ = s.usage.total(id, a.Devices)
 		}
 	}
 	for _, found := range idlers.Due(v, used, s.Clock.Read(v)) {

@@ -17,8 +17,8 @@ import (
 	"google.golang.org/grpc/metadata"
 )
 
-// JobLog reads a job's log from the node of its first rank, through the leader,
-// who has the agents' sessions.
+// JobLog reads a job's log from the node of its first rank. It goes through the leader, which holds
+// the agents' sessions.
 func (s *Service) JobLog(ctx context.Context, id workload.JobID, attempt int, offset int64, follow, progress bool, send func([]byte, int64) error) error {
 	if follow {
 		if err := awaitLog(ctx, s.group, id, attempt); err != nil {
@@ -33,21 +33,21 @@ func (s *Service) JobLog(ctx context.Context, id workload.JobID, attempt int, of
 	if !ok {
 		return workload.Errorf(workload.NotFound, "there is no job %d", id)
 	}
-	var of state.Attempt
-	for _, a := range j.Attempts { // old ones may be forgotten: go by number
-		// An attempt that is still to start has no log; what the last one said is
-		// of more use, except to who waits for more.
-		begun := a.Started != 0 || a.Ended != 0 || of.Number == 0 || follow
+	var chosen state.Attempt
+	for _, a := range j.Attempts { // Old attempts may have been dropped, so match by number.
+		// An attempt that has not started has no log. The previous attempt's log is more useful, unless the
+		// caller follows.
+		begun := a.Started != 0 || a.Ended != 0 || chosen.Number == 0 || follow
 		if a.Number == attempt || (attempt == 0 && begun) {
-			of = a
+			chosen = a
 		}
 	}
-	if of.Number == 0 {
+	if chosen.Number == 0 {
 		return workload.Errorf(workload.NotFound, "job %d has no attempt %d", id, max(attempt, 1)).Hint("sluice explain job %d says why it waits", id)
 	}
-	attempt = of.Number
-	node := of.Devices[0].Node()
-	ses := s.returning(ctx, node)
+	attempt = chosen.Number
+	node := chosen.Devices[0].Node()
+	ses := s.awaitSession(ctx, node)
 	if ses == nil {
 		return workload.Errorf(workload.Unavailable, "node %s, which has the log, is not connected", node)
 	}
@@ -128,8 +128,8 @@ func (s *Service) proxyLog(ctx context.Context, req *sluicev1.JobLogsRequest, se
 	return copyLog(stream, send)
 }
 
-// copyLog sends a log to its end. A connection that broke is none: who reads would take
-// half a log for the whole.
+// copyLog forwards a log to its end. A broken connection is an error, so that the reader does not
+// mistake half a log for the whole.
 func copyLog(stream grpc.ServerStreamingClient[sluicev1.JobLogsResponse], send func([]byte, int64) error) error {
 	for {
 		m, err := stream.Recv()

@@ -27,8 +27,7 @@ func (l *someLog) Recv() (*sluicev1.JobLogsResponse, error) {
 	return &sluicev1.JobLogsResponse{Data: []byte("step 1\n")}, nil
 }
 
-// Only the end of a log is its end: the leader's connection may break in the middle, in
-// words that end alike.
+// A broken connection to the leader is not the end of a log, even if its error text looks like one.
 func TestALogThatIsCutOffIsNotWhole(t *testing.T) {
 	for text, c := range map[string]struct {
 		end  error

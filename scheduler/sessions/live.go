@@ -13,38 +13,37 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Nodes speak to the leader alone. Another server that is asked what devices draw asks it
-// in turn: an operator whose command line or page came to that server would otherwise be
-// shown what the fleet did when it led last.
+// Nodes report only to the leader, so a follower asks the leader for live data. Otherwise it would
+// show what the fleet did when it last led.
 const (
-	liveFor  = time.Second     // one answer of the leader serves all who ask meanwhile
-	liveWait = time.Second     // for that answer
-	liveSize = 64 << 20        // of that answer, in bytes: 400,000 devices
-	liveOld  = 5 * time.Second // after which an answer says no more what a device draws
+	liveTTL      = time.Second // One answer of the leader serves all callers for this long.
+	liveTimeout  = time.Second
+	maxLiveBytes = 64 << 20        // This many bytes hold 400,000 devices.
+	maxLiveAge   = 5 * time.Second // An older answer no longer shows what a device draws.
 )
 
-// heard is what the leader last said of nodes and devices.
-type heard struct {
-	mu      sync.Mutex
-	asked   time.Time // also where no answer came: a leader that is away is not asked for each device
-	told    time.Time
-	samples map[workload.DeviceID]workload.Sample
-	nodes   map[workload.NodeID]time.Time
-	runs    map[workload.AttemptID]ran
+// liveCache holds the leader's last answer about nodes and devices.
+type liveCache struct {
+	mu       sync.Mutex
+	asked    time.Time // Failed requests count too, so an absent leader is not asked for each device.
+	answered time.Time
+	samples  map[workload.DeviceID]workload.Sample
+	nodes    map[workload.NodeID]time.Time
+	runs     map[workload.AttemptID]runReport
 }
 
-// renew asks the leader anew where the last answer is old. The caller holds the lock, so
-// that one asks for all.
-func (h *heard) renew(ask func() *sluicev1.Live) {
-	if !h.asked.IsZero() && time.Since(h.asked) < liveFor {
+// refresh asks the leader again if the last request is old. The caller holds the lock, so one
+// request serves all callers.
+func (h *liveCache) refresh(fetch func() *sluicev1.Live) {
+	if !h.asked.IsZero() && time.Since(h.asked) < liveTTL {
 		return
 	}
-	m := ask()
+	m := fetch()
 	h.asked = time.Now()
 	if m == nil {
 		return
 	}
-	h.told = h.asked
+	h.answered = h.asked
 	h.samples = make(map[workload.DeviceID]workload.Sample, len(m.GetSamples()))
 	for _, s := range m.GetSamples() {
 		h.samples[workload.DeviceID(s.GetDevice())] = wire.SampleFromProto(s)
@@ -52,42 +51,42 @@ func (h *heard) renew(ask func() *sluicev1.Live) {
 	h.runs = runsOf(m, part.Wall())
 	h.nodes = make(map[workload.NodeID]time.Time, len(m.GetNodes()))
 	for _, n := range m.GetNodes() {
-		h.nodes[workload.NodeID(n.GetId())] = h.told.Add(-time.Duration(n.GetSilentMs()) * time.Millisecond)
+		h.nodes[workload.NodeID(n.GetId())] = h.answered.Add(-time.Duration(n.GetSilentMs()) * time.Millisecond)
 	}
 }
 
-func (h *heard) sample(ask func() *sluicev1.Live, id workload.DeviceID) (workload.Sample, bool) {
+func (h *liveCache) sample(fetch func() *sluicev1.Live, id workload.DeviceID) (workload.Sample, bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.renew(ask)
+	h.refresh(fetch)
 	s, ok := h.samples[id]
-	return s, ok && time.Since(h.told) < liveOld
+	return s, ok && time.Since(h.answered) < maxLiveAge
 }
 
-func (h *heard) run(ask func() *sluicev1.Live, id workload.AttemptID) (ran, bool) {
+func (h *liveCache) run(fetch func() *sluicev1.Live, id workload.AttemptID) (runReport, bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.renew(ask)
+	h.refresh(fetch)
 	r, ok := h.runs[id]
-	return r, ok && time.Since(h.told) < liveOld
+	return r, ok && time.Since(h.answered) < maxLiveAge
 }
 
-func (h *heard) lastHeard(ask func() *sluicev1.Live, id workload.NodeID) (time.Time, bool) {
+func (h *liveCache) lastHeard(fetch func() *sluicev1.Live, id workload.NodeID) (time.Time, bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.renew(ask)
+	h.refresh(fetch)
 	at, ok := h.nodes[id]
 	return at, ok
 }
 
-// askLive asks the leader; nil where none answers, or an older one that does not tell.
-func (s *Service) askLive() *sluicev1.Live {
-	ctx, cancel := context.WithTimeout(context.Background(), liveWait)
+// fetchLive asks the leader for live data. It returns nil if no leader answers or the leader is too old.
+func (s *Service) fetchLive() *sluicev1.Live {
+	ctx, cancel := context.WithTimeout(context.Background(), liveTimeout)
 	defer cancel()
-	return s.group.AskLeader(ctx, &sluicev1.DescribeRequest{Live: true}, grpc.MaxCallRecvMsgSize(liveSize)).GetLive()
+	return s.group.AskLeader(ctx, &sluicev1.DescribeRequest{Live: true}, grpc.MaxCallRecvMsgSize(maxLiveBytes)).GetLive()
 }
 
-// live is what this server has last heard of nodes and devices; nil where it does not lead.
+// live returns the newest data of nodes and devices, or nil on a follower.
 func (h *hub) live() *sluicev1.Live {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -95,7 +94,7 @@ func (h *hub) live() *sluicev1.Live {
 		return nil
 	}
 	m := &sluicev1.Live{Samples: make([]*sluicev1.Sample, 0, len(h.samples))}
-	for _, s := range h.samples { // their order does not matter: they are kept by device
+	for _, s := range h.samples { // The receiver indexes them by device, so order does not matter.
 		m.Samples = append(m.Samples, wire.SampleToProto(s))
 	}
 	now := h.steady()

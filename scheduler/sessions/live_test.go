@@ -28,11 +28,11 @@ func TestAFollowerTellsWhatTheLeaderHears(t *testing.T) {
 		t.Fatal(err)
 	}
 	leader.touch(ses)
-	leader.sampled("n1", sample(300))
+	leader.storeSamples("n1", sample(300))
 
 	asked := 0
 	ask := func() *sluicev1.Live { asked++; return leader.live() }
-	var h heard
+	var h liveCache
 	if s, ok := h.sample(ask, "n1/0"); !ok || s.Watts != 300 {
 		t.Errorf("first asked, the device draws %d W, %v; want 300", s.Watts, ok)
 	}
@@ -42,8 +42,8 @@ func TestAFollowerTellsWhatTheLeaderHears(t *testing.T) {
 	if _, ok := h.lastHeard(ask, "n2"); ok {
 		t.Error("a node that the leader never heard counts as heard")
 	}
-	leader.sampled("n1", sample(22))
-	h.asked = h.asked.Add(-liveFor)
+	leader.storeSamples("n1", sample(22))
+	h.asked = h.asked.Add(-liveTTL)
 	if s, _ := h.sample(ask, "n1/0"); s.Watts != 22 {
 		t.Errorf("after it was parked the device draws %d W; want 22", s.Watts)
 	}
@@ -51,10 +51,10 @@ func TestAFollowerTellsWhatTheLeaderHears(t *testing.T) {
 	// The leader is away: soon nobody knows what the device draws, though still when its
 	// node was heard, and a list of devices does not ask once for each.
 	leader.depose()
-	h.asked, h.told, asked = h.asked.Add(-liveFor), h.told.Add(-liveOld), 0
+	h.asked, h.answered, asked = h.asked.Add(-liveTTL), h.answered.Add(-maxLiveAge), 0
 	for range 3 {
 		if s, ok := h.sample(ask, "n1/0"); ok {
-			t.Errorf("%s after the leader's last word the device still draws %d W", liveOld, s.Watts)
+			t.Errorf("%s after the leader's last word the device still draws %d W", maxLiveAge, s.Watts)
 		}
 	}
 	if _, ok := h.lastHeard(ask, "n1"); !ok || asked != 1 {

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// watchLiveness turns silence into state: unknown first, lost by lease later.
+// watchLiveness commits node silence. A silent node becomes unknown, and its work is lost when the lease ends.
 func (s *Service) watchLiveness(ctx context.Context) error {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -22,7 +22,7 @@ func (s *Service) watchLiveness(ctx context.Context) error {
 		}
 		if waited := time.Since(began); !nodeplan.Awake(waited) {
 			s.Logger.Warn("this server did not run for a while; it counts the nodes' silence from now", "seconds", waited.Seconds())
-			s.hub.woke()
+			s.hub.resetSilence()
 		}
 		for _, c := range leader.Conclude(s.group.View(), s.hub.silence) {
 			if _, _, err := s.group.Propose(ctx, c.Command); err != nil {

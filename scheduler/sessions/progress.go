@@ -13,21 +13,21 @@ import (
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
 
-// progressBook guards the news of all running jobs.
-type progressBook struct {
+// progressStore guards the progress reports of all running jobs.
+type progressStore struct {
 	mu    sync.Mutex
 	saves leader.Saves
 }
 
-// forget drops what was heard in an earlier term: agents tell a new leader all.
-func (b *progressBook) forget() {
+// reset drops the reports of an earlier term. Agents resend everything to a new leader.
+func (b *progressStore) reset() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.saves = leader.Saves{}
 }
 
-// takeProgress keeps what a node's training runs say.
-func (s *Service) takeProgress(node workload.NodeID, runs []*sluicev1.RunProgress) {
+// storeProgress keeps the progress that a node reports for its training runs.
+func (s *Service) storeProgress(node workload.NodeID, runs []*sluicev1.RunProgress) {
 	if len(runs) == 0 {
 		return
 	}
@@ -44,8 +44,7 @@ func (s *Service) takeProgress(node workload.NodeID, runs []*sluicev1.RunProgres
 	}
 }
 
-// recordSaves commits acknowledged checkpoints, all that are due in one entry, and what is
-// found of idle jobs.
+// recordSaves commits all due checkpoints in one entry, and reports idle jobs.
 func (s *Service) recordSaves(ctx context.Context) error {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -57,7 +56,7 @@ func (s *Service) recordSaves(ctx context.Context) error {
 		case <-tick.C:
 		}
 		v := s.group.View()
-		s.usage.tidy(v)
+		s.usage.prune(v)
 		s.recordIdle(ctx, v, &idlers)
 		s.progress.mu.Lock()
 		saves := s.progress.saves.Due(v, s.Clock.Read(v))
@@ -71,8 +70,8 @@ func (s *Service) recordSaves(ctx context.Context) error {
 	}
 }
 
-// told turns the last words of a run into what the log keeps of them.
-func (s *Service) told(node workload.NodeID, m *sluicev1.JobProgress) *state.Told {
+// finalProgress converts a run's last progress report to the form that the log keeps.
+func (s *Service) finalProgress(node workload.NodeID, m *sluicev1.JobProgress) *state.Told {
 	if m == nil {
 		return nil
 	}
@@ -80,16 +79,16 @@ func (s *Service) told(node workload.NodeID, m *sluicev1.JobProgress) *state.Tol
 	return leader.Told(node, wire.ProgressFromProto(m, now.Real.Time()), now)
 }
 
-// Progress is what the running attempt of a job last said, and the nodes that still
-// bring its image.
+// Progress returns the last report of a job's running attempt, and the image pulls that are under
+// way.
 func (s *Service) Progress(job workload.JobID) (*checkpoint.Progress, []workload.ImagePull) {
 	a, ok := s.group.View().Jobs.At(job).Current()
 	if !ok || a.Phase.Final() {
 		return nil, nil
 	}
-	if !s.group.Leads() { // what this server heard when it led is old
-		r, _ := s.heard.run(s.askLive, workload.AttemptID{Job: job, Attempt: a.Number})
-		return r.said, nil
+	if !s.group.Leads() { // Reports from this server's own term as leader are stale.
+		r, _ := s.liveCache.run(s.fetchLive, workload.AttemptID{Job: job, Attempt: a.Number})
+		return r.progress, nil
 	}
 	s.progress.mu.Lock()
 	defer s.progress.mu.Unlock()

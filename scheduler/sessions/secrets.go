@@ -6,8 +6,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// addSecrets puts into a node's plan what its jobs get by name, sealed to the agent
-// process that the session is with.
+// addSecrets adds the secrets that a node's jobs name to its plan, encrypted to the session's agent
+// process.
 func (s *Service) addSecrets(p *workload.NodePlan, v *state.View, agentKey []byte) {
 	for i, a := range p.Assignments {
 		if a.Train == nil {
@@ -17,7 +17,7 @@ func (s *Service) addSecrets(p *workload.NodePlan, v *state.View, agentKey []byt
 		if len(names) == 0 && (a.Train.Registry == "" || len(agentKey) == 0) {
 			continue
 		}
-		if len(agentKey) == 0 { // it would start the job without them
+		if len(agentKey) == 0 { // An old agent would start the job without its secrets.
 			order := *a.Train
 			order.Spec.Run.Script, order.Spec.Run.Image = "", ""
 			order.Spec.Run.Command = []string{"the agent of node " + string(p.Node) + " is too old for secrets: upgrade it"}
@@ -25,7 +25,7 @@ func (s *Service) addSecrets(p *workload.NodePlan, v *state.View, agentKey []byt
 			continue
 		}
 		if p.Secrets[a.Train.Job] != nil {
-			continue // of another of its devices here
+			continue // Another device of this job has added them.
 		}
 		sealed, err := wire.SealSecrets(agentKey, p.Node, a.Train.Job, s.openSecrets(v, a.Train, names))
 		if err != nil {
@@ -39,7 +39,7 @@ func (s *Service) addSecrets(p *workload.NodePlan, v *state.View, agentKey []byt
 	}
 }
 
-// openSecrets leaves out what is there no more: the agent says which it misses.
+// openSecrets decrypts a job's secrets. It skips deleted ones, which the agent then reports as missing.
 func (s *Service) openSecrets(v *state.View, order *workload.TrainOrder, names []string) map[string][]byte {
 	values, tenant := map[string][]byte{}, order.Spec.Default().Tenant
 	open := func(name, as, person string) {

@@ -1,5 +1,5 @@
-// Package sessions is the part of a server that talks to nodes: it holds each agent's session
-// with the leader, sends plans, commits reports, and concludes from silence.
+// Package sessions is the part of a server that talks to nodes. It holds each agent's session with
+// the leader, sends plans, commits reports and detects silent nodes.
 package sessions
 
 import (
@@ -37,51 +37,51 @@ type Keys interface {
 // Config joins the sessions to the rest of a server.
 type Config struct {
 	Keys    Keys
-	Touched func() []workload.NodeID                          // the nodes whose plans have changed since the last call
-	Count   func(before uint64, events []state.WorkloadEvent) // hears of events that were committed
+	Touched func() []workload.NodeID                          // It lists the nodes whose plans changed since the last call.
+	Count   func(before uint64, events []state.WorkloadEvent) // It receives the committed events.
 }
 
 // registrations is how many nodes register at once; their commands share entries of the log.
 const registrations = 64
 
-// Service holds the sessions, and what the leader knows by them alone.
+// Service holds the sessions, and the data that the leader gets only from them.
 type Service struct {
 	part.Env
-	conf     Config
-	group    Group
-	hub      *hub
-	plans    plans
-	visits   visits
-	entry    chan struct{} // held by each node that registers
-	progress progressBook
-	usage    usageBook
-	heard    heard // of the leader, while another server leads
+	conf        Config
+	group       Group
+	hub         *hub
+	plans       plans
+	execs       execSessions
+	registering chan struct{} // This semaphore bounds concurrent registrations.
+	progress    progressStore
+	usage       usageStore
+	liveCache   liveCache // Only a follower uses it.
 }
 
-// New makes the part.
+// New returns a service without sessions.
 func New(env part.Env, conf Config, group Group) *Service {
-	return &Service{Env: env, conf: conf, group: group, hub: newHub(env.Clock.Steady), entry: make(chan struct{}, registrations)}
+	return &Service{Env: env, conf: conf, group: group, hub: newHub(env.Clock.Steady), registering: make(chan struct{}, registrations)}
 }
 
-// Open lets agents in as a term begins. They tell a new leader all, so that older news goes.
+// Open admits agents at the start of a term. It drops older reports, as agents resend everything to a new leader.
 func (s *Service) Open() {
-	s.progress.forget()
-	s.usage.forget()
+	s.progress.reset()
+	s.usage.reset()
 	s.hub.lead()
 }
 
-// Close ends all sessions with the term.
+// Close ends all sessions at the end of a term.
 func (s *Service) Close() { s.hub.depose() }
 
-// Lead sends plans, and has the log know silence, checkpoints and measured draws.
+// Lead sends plans, and commits silence, checkpoints and measured draws.
 func (s *Service) Lead(ctx context.Context) error {
 	return part.Run(ctx, s.dispatch, s.watchLiveness, s.recordSaves, s.recordDraws, s.avoidFailures)
 }
 
-// Tell adds to a server's description.
+// Tell adds live data to the server's description, if the request asks for it.
 func (s *Service) Tell(_ context.Context, r *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
 	if r.GetLive() {
-		d.Live = s.tellRuns(s.hub.live())
+		d.Live = s.addRuns(s.hub.live())
 	}
 }
 
@@ -94,7 +94,7 @@ func (s *Service) Clocks() map[workload.NodeID]time.Duration { return s.hub.cloc
 // Sample is the newest measurement of a device.
 func (s *Service) Sample(id workload.DeviceID) (workload.Sample, bool) {
 	if !s.hub.leads() {
-		return s.heard.sample(s.askLive, id)
+		return s.liveCache.sample(s.fetchLive, id)
 	}
 	return s.hub.sample(id)
 }
@@ -107,7 +107,7 @@ func (s *Service) Benchmarks(id workload.DeviceID) []workload.Benchmark {
 // LastSeen is when a node was last heard.
 func (s *Service) LastSeen(id workload.NodeID) (time.Time, bool) {
 	if !s.hub.leads() {
-		return s.heard.lastHeard(s.askLive, id)
+		return s.liveCache.lastHeard(s.fetchLive, id)
 	}
 	return s.hub.lastHeard(id)
 }

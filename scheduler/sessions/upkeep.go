@@ -9,25 +9,25 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// takeService commits a node's account of its maintenance. The node tells each step once a
-// session, so a step that is not committed ends the session.
-func (s *Service) takeService(ctx context.Context, ses *session, r *sluicev1.ServiceReport) {
+// commitServiceReport commits a node's maintenance report. The node reports each step once per
+// session, so a failed commit ends the session.
+func (s *Service) commitServiceReport(ctx context.Context, ses *session, r *sluicev1.ServiceReport) {
 	if r == nil {
 		return
 	}
-	told := state.NodeServiced{Node: ses.node, Order: r.Order, Step: workload.ServiceStep(r.Step), Text: part.Clip(r.Text)}
+	report := state.NodeServiced{Node: ses.node, Order: r.Order, Step: workload.ServiceStep(r.Step), Text: part.Clip(r.Text)}
 	n := s.group.View().Nodes.At(ses.node)
-	if order := n.Service(); order == nil || order.Order != told.Order || n.Drain.Step == told.Step {
+	if order := n.Service(); order == nil || order.Order != report.Order || n.Drain.Step == report.Step {
 		return
 	}
-	if _, _, err := s.group.Propose(ctx, state.Command{Actor: "node/" + string(ses.node), Serviced: &told}); err != nil && workload.KindOf(err) != workload.Invalid {
+	if _, _, err := s.group.Propose(ctx, state.Command{Actor: "node/" + string(ses.node), Serviced: &report}); err != nil && workload.KindOf(err) != workload.Invalid {
 		ses.cancel(err)
 	}
 }
 
-// excusable words an event so that every server of the cluster takes it alike. Before version 11
-// a node's fault is a stop by the node, which costs no attempt either.
-func excusable(v *state.View, e state.WorkloadEvent) state.WorkloadEvent {
+// compatibleEvent rewrites an event so that every server applies it alike. Before version 11, a
+// node's fault is recorded as an ordered stop, which costs no attempt either.
+func compatibleEvent(v *state.View, e state.WorkloadEvent) state.WorkloadEvent {
 	if v.Agreed() >= state.Version11 {
 		return e
 	}

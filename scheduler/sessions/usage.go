@@ -12,20 +12,20 @@ import (
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
 
-// usageBook is what running jobs use, as their nodes' heartbeats last said. It is in the
-// leader's memory alone: the log takes what an attempt used in all, with its end.
-type usageBook struct {
+// usageStore holds what running jobs use, according to the latest heartbeats. It lives only in the
+// leader's memory. The log gets an attempt's total when the attempt ends.
+type usageStore struct {
 	mu    sync.Mutex
 	parts map[workload.AttemptID]map[workload.NodeID]workload.Usage
 }
 
-func (b *usageBook) forget() {
+func (b *usageStore) reset() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.parts = nil
 }
 
-func (b *usageBook) take(node workload.NodeID, runs []*sluicev1.RunUsage) {
+func (b *usageStore) store(node workload.NodeID, runs []*sluicev1.RunUsage) {
 	if len(runs) == 0 {
 		return
 	}
@@ -43,32 +43,32 @@ func (b *usageBook) take(node workload.NodeID, runs []*sluicev1.RunUsage) {
 	}
 }
 
-// tidy drops attempts that are over.
-func (b *usageBook) tidy(v *state.View) {
+// prune drops the attempts that have ended.
+func (b *usageStore) prune(v *state.View) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for id := range b.parts { // each alone: order does not matter
+	for id := range b.parts { // Order does not matter.
 		if a, ok := v.Jobs.At(id.Job).Current(); !ok || a.Number > id.Attempt || (a.Number == id.Attempt && a.Phase.Final()) {
 			delete(b.parts, id)
 		}
 	}
 }
 
-// attempts lists those of which something is known, in no order.
-func (b *usageBook) attempts() []workload.AttemptID {
+// attempts lists the attempts with reported usage, in no order.
+func (b *usageStore) attempts() []workload.AttemptID {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.Collect(maps.Keys(b.parts))
 }
 
-// of adds up what the nodes of an attempt say; only those that hold its devices count.
-func (b *usageBook) of(id workload.AttemptID, devices []workload.DeviceID) (sum workload.Usage, ok bool) {
+// total adds up the usage of an attempt over the nodes that hold its devices.
+func (b *usageStore) total(id workload.AttemptID, devices []workload.DeviceID) (sum workload.Usage, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	parts := b.parts[id]
 	seen := map[workload.NodeID]bool{}
 	for _, d := range devices {
-		if u, told := parts[d.Node()]; told && !seen[d.Node()] {
+		if u, reported := parts[d.Node()]; reported && !seen[d.Node()] {
 			sum, ok = sum.Plus(u), true
 		}
 		seen[d.Node()] = true
@@ -76,8 +76,8 @@ func (b *usageBook) of(id workload.AttemptID, devices []workload.DeviceID) (sum 
 	return sum, ok
 }
 
-// tellRuns adds what the leader hears of running jobs to what it tells other servers.
-func (s *Service) tellRuns(m *sluicev1.Live) *sluicev1.Live {
+// addRuns adds the usage and progress of running jobs to the live data for followers.
+func (s *Service) addRuns(m *sluicev1.Live) *sluicev1.Live {
 	if m == nil {
 		return nil
 	}
@@ -88,7 +88,7 @@ func (s *Service) tellRuns(m *sluicev1.Live) *sluicev1.Live {
 		if !ok || a.Number != id.Attempt {
 			continue
 		}
-		if u, ok := s.usage.of(id, a.Devices); ok {
+		if u, ok := s.usage.total(id, a.Devices); ok {
 			m.Usage = append(m.Usage, &sluicev1.RunUsage{Job: uint64(id.Job), Attempt: int32(id.Attempt), Usage: wire.UsageToProto(u)})
 		}
 		s.progress.mu.Lock()
@@ -101,16 +101,16 @@ func (s *Service) tellRuns(m *sluicev1.Live) *sluicev1.Live {
 	return m
 }
 
-// used is what a node says that its part of a job used in all. While some server is too
-// old to read that it is left out: the end itself must not wait for an upgrade.
-func (s *Service) used(e *sluicev1.WorkloadEvent) *workload.Usage {
+// finalUsage returns the total that a node reports for its part of a job. It returns nil while some
+// server is too old to read usage, because the job's end must not wait for an upgrade.
+func (s *Service) finalUsage(e *sluicev1.WorkloadEvent) *workload.Usage {
 	if s.group.View().AtVersion4() {
 		return nil
 	}
 	return wire.UsedFromProto(e.GetUsage())
 }
 
-// Usage is what the running attempt of a job has used so far; false where nobody told.
+// Usage returns what a job's running attempt has used so far, or false if nothing was reported.
 func (s *Service) Usage(job workload.JobID) (workload.Usage, bool) {
 	a, ok := s.group.View().Jobs.At(job).Current()
 	if !ok || a.Phase.Final() {
@@ -118,31 +118,31 @@ func (s *Service) Usage(job workload.JobID) (workload.Usage, bool) {
 	}
 	id := workload.AttemptID{Job: job, Attempt: a.Number}
 	if s.group.Leads() {
-		return s.usage.of(id, a.Devices)
+		return s.usage.total(id, a.Devices)
 	}
-	r, ok := s.heard.run(s.askLive, id)
-	if !ok || r.used == nil {
+	r, ok := s.liveCache.run(s.fetchLive, id)
+	if !ok || r.usage == nil {
 		return workload.Usage{}, false
 	}
-	return *r.used, true
+	return *r.usage, true
 }
 
-// ran is what the leader last said of a running attempt.
-type ran struct {
-	used *workload.Usage
-	said *checkpoint.Progress
+// runReport is the leader's last report of a running attempt.
+type runReport struct {
+	usage    *workload.Usage
+	progress *checkpoint.Progress
 }
 
-// runsOf reads what the leader hears of running jobs.
-func runsOf(m *sluicev1.Live, now workload.Instant) map[workload.AttemptID]ran {
-	out := make(map[workload.AttemptID]ran, len(m.GetUsage()))
+// runsOf indexes the leader's reports of running jobs by attempt.
+func runsOf(m *sluicev1.Live, now workload.Instant) map[workload.AttemptID]runReport {
+	out := make(map[workload.AttemptID]runReport, len(m.GetUsage()))
 	for _, r := range m.GetUsage() {
 		u := wire.UsageFromProto(r.GetUsage())
-		out[workload.AttemptID{Job: workload.JobID(r.GetJob()), Attempt: int(r.GetAttempt())}] = ran{used: &u}
+		out[workload.AttemptID{Job: workload.JobID(r.GetJob()), Attempt: int(r.GetAttempt())}] = runReport{usage: &u}
 	}
 	for _, r := range m.GetProgress() {
 		id := workload.AttemptID{Job: workload.JobID(r.GetJob()), Attempt: int(r.GetAttempt())}
-		out[id] = ran{used: out[id].used, said: wire.ProgressFromProto(r.GetProgress(), now.Time())}
+		out[id] = runReport{usage: out[id].usage, progress: wire.ProgressFromProto(r.GetProgress(), now.Time())}
 	}
 	return out
 }

@@ -13,57 +13,57 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// visits brings together who wants something of a running job and the agent that is to do
-// it. The agent calls back, as nodes take no calls, on a stream for this one visit: what a
-// command writes never stands in the way of heartbeats and plans.
-type visits struct {
+// execSessions connects callers with the agent that runs their command or signal in a job. Nodes
+// accept no calls, so the agent calls back on a separate stream. A command's output therefore never
+// delays heartbeats and plans.
+type execSessions struct {
 	mu      sync.Mutex
-	awaited map[string]*awaited // by ticket
+	pending map[string]*pendingExec // The key is the ticket.
 }
 
-type awaited struct {
-	node workload.NodeID
-	came chan sluicev1.AgentService_AttendServer
-	over chan struct{}
+type pendingExec struct {
+	node   workload.NodeID
+	stream chan sluicev1.AgentService_AttendServer
+	done   chan struct{}
 }
 
-// visitPatience is how long an agent may take to call back.
-const visitPatience = 15 * time.Second
+// callbackTimeout is how long an agent may take to call back.
+const callbackTimeout = 15 * time.Second
 
-// Visit is a line to the agent of a node, for one command or signal.
+// Visit is a stream to a node's agent, for one command or signal.
 type Visit interface {
 	Send(*sluicev1.Visit) error
 	Recv() (*sluicev1.VisitReply, error)
 }
 
-// Visit opens a line to the agent of a node, until the function that it returns is called.
+// Visit opens a stream to a node's agent. The returned function closes it.
 func (s *Service) Visit(ctx context.Context, node workload.NodeID) (Visit, func(), error) {
-	ses := s.returning(ctx, node)
+	ses := s.awaitSession(ctx, node)
 	if ses == nil {
 		return nil, nil, workload.Errorf(workload.Unavailable, "node %s is not connected", node).Hint("sluice node show %s says since when", node)
 	}
-	if !ses.answersVisits {
+	if !ses.supportsExec {
 		return nil, nil, workload.Errorf(workload.Unavailable, "the agent of node %s is older than this: it takes neither commands nor signals for its jobs", node).Hint("install this version there; its jobs continue meanwhile")
 	}
 	ticket := rand.Text()
-	w := &awaited{node: node, came: make(chan sluicev1.AgentService_AttendServer, 1), over: make(chan struct{})}
-	s.visits.mu.Lock()
-	if s.visits.awaited == nil {
-		s.visits.awaited = map[string]*awaited{}
+	w := &pendingExec{node: node, stream: make(chan sluicev1.AgentService_AttendServer, 1), done: make(chan struct{})}
+	s.execs.mu.Lock()
+	if s.execs.pending == nil {
+		s.execs.pending = map[string]*pendingExec{}
 	}
-	s.visits.awaited[ticket] = w
-	s.visits.mu.Unlock()
+	s.execs.pending[ticket] = w
+	s.execs.mu.Unlock()
 	hangUp := sync.OnceFunc(func() {
-		s.visits.mu.Lock()
-		delete(s.visits.awaited, ticket)
-		s.visits.mu.Unlock()
-		close(w.over)
+		s.execs.mu.Lock()
+		delete(s.execs.pending, ticket)
+		s.execs.mu.Unlock()
+		close(w.done)
 	})
 	ses.send(&sluicev1.ServerMessage{Body: &sluicev1.ServerMessage_Visit{Visit: ticket}})
-	late := time.NewTimer(visitPatience)
+	late := time.NewTimer(callbackTimeout)
 	defer late.Stop()
 	select {
-	case stream := <-w.came:
+	case stream := <-w.stream:
 		return stream, hangUp, nil
 	case <-ctx.Done():
 		hangUp()
@@ -74,47 +74,46 @@ func (s *Service) Visit(ctx context.Context, node workload.NodeID) (Visit, func(
 	}
 }
 
-// returnPatience is how long a node may have been silent to be waited for: when the leader
-// changes, all of them are gone for a moment.
-const returnPatience = 5 * time.Second
+// reconnectTimeout is how long a silent node is waited for. All nodes disconnect briefly when the
+// leader changes.
+const reconnectTimeout = 5 * time.Second
 
-// returning is a node's session. It waits for a node that was there a moment ago, and
-// returns nil for one that stays away.
-func (s *Service) returning(ctx context.Context, node workload.NodeID) *session {
+// awaitSession returns a node's session. It waits for a node that was just connected, and returns
+// nil if the node stays away.
+func (s *Service) awaitSession(ctx context.Context, node workload.NodeID) *session {
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, 250*time.Millisecond) {
 		if ses := s.hub.session(node); ses != nil {
 			return ses
 		}
-		if silent, _ := s.hub.silence(node); silent > returnPatience || !s.group.Leads() || !part.Wait(ctx, nil, pause) {
+		if silent, _ := s.hub.silence(node); silent > reconnectTimeout || !s.group.Leads() || !part.Wait(ctx, nil, pause) {
 			return nil
 		}
 	}
 }
 
-// Attend is an agent's answer to a visit. The stream belongs to who waits for it until they
-// hang up.
+// Attend receives an agent's callback. The waiting caller owns the stream until it hangs up.
 func (a Agents) Attend(stream sluicev1.AgentService_AttendServer) error {
-	return wire.ToStatus(a.answerVisit(stream))
+	return wire.ToStatus(a.acceptCallback(stream))
 }
 
-func (a Agents) answerVisit(stream sluicev1.AgentService_AttendServer) error {
+func (a Agents) acceptCallback(stream sluicev1.AgentService_AttendServer) error {
 	first, err := stream.Recv()
 	if err != nil {
 		return err
 	}
-	a.s.visits.mu.Lock()
-	w := a.s.visits.awaited[first.GetTicket()]
-	delete(a.s.visits.awaited, first.GetTicket())
-	a.s.visits.mu.Unlock()
+	a.s.execs.mu.Lock()
+	w := a.s.execs.pending[first.GetTicket()]
+	delete(a.s.execs.pending, first.GetTicket())
+	a.s.execs.mu.Unlock()
 	if w == nil {
 		return workload.Errorf(workload.NotFound, "nobody waits for this visit any more")
 	}
 	if err := identity.MaySpeakFor(identity.CallerFrom(stream.Context()), identity.Agent, string(w.node)); err != nil {
 		return err
 	}
-	w.came <- stream
+	w.stream <- stream
 	select {
-	case <-w.over:
+	case <-w.done:
 		return nil
 	case <-stream.Context().Done():
 		return stream.Context().Err()

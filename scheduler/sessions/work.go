@@ -9,9 +9,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// takeWork commits what a node did while no leader saw it. If the log may lack the report, the
-// session ends, and the next one asks again.
-func (s *Service) takeWork(ctx context.Context, ses *session, m *sluicev1.WorkReport) {
+// commitWork commits what a node did while no leader saw it. If the commit may have failed, the
+// session ends, and the next one asks for the report again.
+func (s *Service) commitWork(ctx context.Context, ses *session, m *sluicev1.WorkReport) {
 	if m == nil {
 		return
 	}

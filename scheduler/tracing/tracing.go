@@ -1,5 +1,5 @@
-// Package tracing sends what a server does, span by span, to an OpenTelemetry collector,
-// where that is asked for. A nil Tracer does nothing and costs nothing.
+// Package tracing sends a server's spans to an OpenTelemetry collector, if one is configured. A nil
+// Tracer does nothing and costs nothing.
 //
 // The libraries are in the program already, as the embedded etcd has them.
 package tracing
@@ -33,8 +33,8 @@ type Tracer struct {
 	grpc     []otelgrpc.Option
 }
 
-// closeWait is how long the last spans may take to get away.
-const closeWait = 2 * time.Second
+// closeTimeout bounds the flush of the last spans.
+const closeTimeout = 2 * time.Second
 
 // New sends to an address such as http://127.0.0.1:4317, by OTLP over gRPC; an empty one
 // gives nil. Headers, certificates and sampling are taken from the variables OTEL_* that
@@ -50,16 +50,16 @@ func New(ctx context.Context, address, server, version string, log *slog.Logger)
 	if err != nil {
 		return nil, workload.Errorf(workload.Invalid, "traces to %s: %w", address, err)
 	}
-	otel.SetErrorHandler(&complaints{log: log, address: address})
-	is := resource.NewSchemaless(attribute.String("service.name", "sluice-server"), attribute.String("service.instance.id", server), attribute.String("service.version", version))
-	t := &Tracer{provider: sdk.NewTracerProvider(sdk.WithBatcher(exporter), sdk.WithResource(is))}
+	otel.SetErrorHandler(&errorLogger{log: log, address: address})
+	res := resource.NewSchemaless(attribute.String("service.name", "sluice-server"), attribute.String("service.instance.id", server), attribute.String("service.version", version))
+	t := &Tracer{provider: sdk.NewTracerProvider(sdk.WithBatcher(exporter), sdk.WithResource(res))}
 	t.tracer = t.provider.Tracer("github.com/sluice-project/sluice")
-	t.grpc = []otelgrpc.Option{otelgrpc.WithTracerProvider(t.provider), otelgrpc.WithPropagators(propagation.TraceContext{}), otelgrpc.WithFilter(told)}
+	t.grpc = []otelgrpc.Option{otelgrpc.WithTracerProvider(t.provider), otelgrpc.WithPropagators(propagation.TraceContext{}), otelgrpc.WithFilter(isTraced)}
 	return t, nil
 }
 
-// told leaves out what servers and agents say to one another all the time.
-func told(call *stats.RPCTagInfo) bool {
+// isTraced filters out the routine calls between servers and agents.
+func isTraced(call *stats.RPCTagInfo) bool {
 	switch call.FullMethodName {
 	case "/sluice.v1.Peer/Describe", "/sluice.v1.AgentService/Session", "/sluice.v1.AgentService/Attend", "/sluice.v1.Operator/Watch":
 		return false
@@ -67,20 +67,20 @@ func told(call *stats.RPCTagInfo) bool {
 	return true
 }
 
-// complaints tells of a collector that does not answer, once in a while.
-type complaints struct {
+// errorLogger logs export errors, at most once in errorLogInterval.
+type errorLogger struct {
 	log     *slog.Logger
 	address string
 	mu      sync.Mutex
 	last    time.Time
 }
 
-const complainEvery = 10 * time.Minute
+const errorLogInterval = 10 * time.Minute
 
-func (c *complaints) Handle(err error) {
+func (c *errorLogger) Handle(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if time.Since(c.last) > complainEvery {
+	if time.Since(c.last) > errorLogInterval {
 		c.last = time.Now()
 		c.log.Warn("traces cannot be sent; trying again", "to", c.address, "err", err)
 	}
@@ -101,7 +101,7 @@ func (t *Tracer) DialOptions() []grpc.DialOption {
 	return []grpc.DialOption{grpc.WithStatsHandler(otelgrpc.NewClientHandler(t.grpc...))}
 }
 
-// Span is something that takes time. The zero Span is none.
+// Span is a timed operation. The zero Span does nothing.
 type Span struct{ span trace.Span }
 
 // Start begins a span within that of the context, if any.
@@ -120,7 +120,7 @@ func (s Span) Count(key string, n int64) {
 	}
 }
 
-// End ends it, as a failure where there is an error.
+// End ends the span, and marks it as failed if err is not nil.
 func (s Span) End(err error) {
 	if s.span == nil {
 		return
@@ -131,13 +131,13 @@ func (s Span) End(err error) {
 	s.span.End()
 }
 
-// Close sends what is left, for a moment.
+// Close flushes the remaining spans, within closeTimeout.
 func (t *Tracer) Close() error {
 	if t == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), closeWait)
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
-	_ = t.provider.Shutdown(ctx) // a collector that is gone is no reason to fail
+	_ = t.provider.Shutdown(ctx) // A missing collector is no reason to fail.
 	return nil
 }

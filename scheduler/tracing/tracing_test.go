@@ -41,7 +41,7 @@ func listen(t *testing.T, s *grpc.Server) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	go func() { _ = s.Serve(l) }() // ends with Stop
+	go func() { _ = s.Serve(l) }() // Stop ends it.
 	t.Cleanup(s.Stop)
 	return l.Addr().String()
 }

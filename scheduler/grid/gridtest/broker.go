@@ -8,16 +8,16 @@ import (
 	"github.com/eclipse/paho.mqtt.golang/packets"
 )
 
-// Broker passes messages on at most once, to those who subscribed to their very topic.
+// Broker delivers each message at most once, to the subscribers of exactly its topic.
 type Broker struct {
 	URL string
 
 	mu       sync.Mutex
-	clients  map[net.Conn]string // with their topic
+	clients  map[net.Conn]string // It maps each client to its topic.
 	retained map[string]string
 }
 
-// NewBroker starts one.
+// NewBroker starts a broker that stops with the test.
 func NewBroker(t testing.TB) *Broker {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -79,7 +79,7 @@ func (b *Broker) answer(conn net.Conn, p packets.ControlPacket) (goesOn bool) {
 func send(conn net.Conn, topic, message string, retained bool) {
 	p := packets.NewControlPacket(packets.Publish).(*packets.PublishPacket)
 	p.TopicName, p.Payload, p.Retain = topic, []byte(message), retained
-	_ = p.Write(conn) // its reader ends as well
+	_ = p.Write(conn) // After an error, the connection's reader ends too.
 }
 
 // Publish sends a message, and keeps it for later subscribers. It reports whether anybody listens.

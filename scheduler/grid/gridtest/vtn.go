@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// The only client that a VTN or a Broker knows.
+// User and Password identify the only client that a VTN or a Broker accepts.
 const User, Password = "ven", "s3cret"
 
 // VTN serves events. As version 3.1 demands, it shows an event whose targets are names only
@@ -27,7 +27,7 @@ type VTN struct {
 	down   bool
 }
 
-// NewVTN starts one. Its only program, 44, gives IMPORT_CAPACITY_LIMIT the unit KW.
+// NewVTN starts a VTN. Its only program, 44, gives IMPORT_CAPACITY_LIMIT the unit KW.
 func NewVTN(t testing.TB) *VTN {
 	v, mux := &VTN{}, http.NewServeMux()
 	mux.HandleFunc("POST /openadr3/auth/token", v.issue)
@@ -54,10 +54,10 @@ func NewVTN(t testing.TB) *VTN {
 // Set replaces the events, each in JSON.
 func (v *VTN) Set(events ...string) { v.with(func() { v.events = events }) }
 
-// Fail makes it answer 500 until it is told otherwise.
+// Fail makes the VTN answer 500 while down is set.
 func (v *VTN) Fail(down bool) { v.with(func() { v.down = down }) }
 
-// Revoke ends the token that it gave.
+// Revoke invalidates the current token.
 func (v *VTN) Revoke() { v.with(func() { v.token++ }) }
 
 func (v *VTN) with(change func()) {
@@ -114,5 +114,5 @@ func (v *VTN) search(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	found = found[min(skip, len(found)):]
-	_ = json.NewEncoder(w).Encode(found[:min(limit, len(found))]) // the client has gone
+	_ = json.NewEncoder(w).Encode(found[:min(limit, len(found))]) // An error means that the client has gone.
 }

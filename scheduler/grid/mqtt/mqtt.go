@@ -16,32 +16,32 @@ import (
 )
 
 const (
-	deadline   = 5 * time.Second // for each step of a connection
-	keepAlive  = 10 * time.Second
-	maxMessage = 64 << 10
-	refused    = 0x80 // as the answer to a subscription
+	stepTimeout = 5 * time.Second // It bounds each step of a connection.
+	keepAlive   = 10 * time.Second
+	maxMessage  = 64 << 10
+	refused     = 0x80 // This return code refuses a subscription.
 )
 
-// Broker says how one is reached.
+// Broker says how to reach a broker.
 type Broker struct {
-	URL            string // mqtt:// or mqtts://
+	URL            string // Its scheme is mqtt or mqtts.
 	User, Password string
 	Dial           func(ctx context.Context, network, address string) (net.Conn, error)
 	TLS            *tls.Config
 }
 
-// Listen subscribes to a topic, says so, and gives each message to each until the connection is lost
-// or ctx ends. It passes over retained messages, whose age nobody knows, and over those above 64 KiB.
+// Listen subscribes to a topic, calls subscribed, and then calls each for every message until the
+// connection is lost or ctx ends. It skips retained messages, whose age is unknown, and those above 64 KiB.
 func Listen(ctx context.Context, b Broker, topic string, subscribed func(), each func(message []byte)) error {
 	lost := make(chan error, 1)
 	client := paho.NewClient(paho.NewClientOptions().AddBroker(b.URL).SetProtocolVersion(4).
 		SetClientID("sluice" + rand.Text()[:16]).SetUsername(b.User).SetPassword(b.Password).
-		SetAutoReconnect(false).SetKeepAlive(keepAlive).SetPingTimeout(deadline).SetConnectTimeout(deadline).SetWriteTimeout(deadline).
+		SetAutoReconnect(false).SetKeepAlive(keepAlive).SetPingTimeout(stepTimeout).SetConnectTimeout(stepTimeout).SetWriteTimeout(stepTimeout).
 		SetCustomOpenConnectionFn(func(u *url.URL, _ paho.ClientOptions) (net.Conn, error) { return b.open(ctx, u) }).
 		SetConnectionLostHandler(func(_ paho.Client, err error) { lost <- err }))
 	connected := client.Connect()
 	connected.Wait()
-	if connected.Error() != nil { // open and the connect timeout bound the wait
+	if connected.Error() != nil { // open and the connect timeout bound the wait.
 		return workload.Errorf(workload.Unavailable, "%s: %w", b.URL, connected.Error())
 	}
 	defer client.Disconnect(250)
@@ -50,7 +50,7 @@ func Listen(ctx context.Context, b Broker, topic string, subscribed func(), each
 			each(m.Payload())
 		}
 	})
-	if !asked.WaitTimeout(deadline) || asked.Error() != nil || asked.(*paho.SubscribeToken).Result()[topic] == refused {
+	if !asked.WaitTimeout(stepTimeout) || asked.Error() != nil || asked.(*paho.SubscribeToken).Result()[topic] == refused {
 		return workload.Errorf(workload.Unavailable, "%s does not take the subscription to %s", b.URL, topic).Hint("look at the user's rights at the broker")
 	}
 	subscribed()
@@ -64,7 +64,7 @@ func Listen(ctx context.Context, b Broker, topic string, subscribed func(), each
 
 // open connects, and closes the connection when ctx ends: the library would go on waiting.
 func (b Broker) open(ctx context.Context, u *url.URL) (net.Conn, error) {
-	soon, cancel := context.WithTimeout(ctx, deadline)
+	soon, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	port := map[string]string{"mqtt": "1883", "mqtts": "8883"}[u.Scheme]
 	plain, err := b.Dial(soon, "tcp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port)))

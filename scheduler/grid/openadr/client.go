@@ -23,34 +23,34 @@ import (
 )
 
 const (
-	page      = 50 // the most that the specification lets one ask for
-	maxEvents = 5000
-	maxAnswer = 16 << 20
-	deadline  = 10 * time.Second
+	pageSize       = 50 // The specification allows no larger page.
+	maxEvents      = 5000
+	maxAnswer      = 16 << 20
+	requestTimeout = 10 * time.Second
 )
 
-// Client asks one VTN. It serves one goroutine.
+// Client polls one VTN. It is not safe for concurrent use.
 type Client struct {
 	conf   *config.OpenADR
 	http   *http.Client
 	id     string
 	secret func() (string, error)
 	token  *oauth2.Token
-	known  bool // the VTN has shown the program or an event of it
+	known  bool // The VTN has shown the program or one of its events.
 }
 
-// NewClient makes one. Without an ID it asks without a token, as a public VTN allows.
+// NewClient returns a client. Without an ID it sends no token, as a public VTN allows.
 func NewClient(conf *config.OpenADR, transport http.RoundTripper, id string, secret func() (string, error)) *Client {
-	return &Client{conf: conf, id: id, secret: secret, http: &http.Client{Transport: transport, Timeout: deadline,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}} // a redirect would carry the secret along
+	return &Client{conf: conf, id: id, secret: secret, http: &http.Client{Transport: transport, Timeout: requestTimeout,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}} // A redirect would carry the secret along.
 }
 
 // Close ends its connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// Events lists those of the program, all or none. An event without units gets those of the program.
+// Events lists all events of the program, or fails. An event without units inherits the program's.
 func (c *Client) Events(ctx context.Context) ([]Event, error) {
-	// A VTN of version 3.1 shows an event with targets only to who names one of them.
+	// A VTN of version 3.1 shows an event with targets only to a client that names one of them.
 	queries := []url.Values{{}}
 	if len(c.conf.Targets) > 0 {
 		queries = append(queries, url.Values{"targets": c.conf.Targets})
@@ -78,7 +78,7 @@ func (c *Client) Events(ctx context.Context) ([]Event, error) {
 		}
 		if program == nil {
 			if err := c.get(ctx, "/programs/"+url.PathEscape(c.conf.Program), nil, &program); err != nil || program == nil {
-				break // the events that need it say that their unit is missing; the others count
+				break // Events that need the program report a missing unit. The others still apply.
 			}
 		}
 		all[i].Descriptors = append(all[i].Descriptors, program.Descriptors...)
@@ -86,7 +86,7 @@ func (c *Client) Events(ctx context.Context) ([]Event, error) {
 	return all, nil
 }
 
-// Unknown reports a program that the VTN does not have. A VTN lists no events for it, as on a quiet day.
+// Unknown returns an error if the VTN lacks the program. The list of events would just be empty.
 func (c *Client) Unknown(ctx context.Context) error {
 	if c.known {
 		return nil
@@ -95,20 +95,20 @@ func (c *Client) Unknown(ctx context.Context) error {
 	if workload.KindOf(err) == workload.NotFound {
 		return workload.Errorf(workload.NotFound, "%s has no program %q", c.conf.URL, c.conf.Program).Hint("give openadr.program the program's ID, not its name")
 	}
-	c.known = true // a VTN that does not tell is not asked again
+	c.known = true // After any other answer, the VTN is not asked again.
 	return nil
 }
 
 func (c *Client) search(ctx context.Context, query url.Values) (all []Event, err error) {
 	for len(all) <= maxEvents {
-		q := url.Values{"programID": {c.conf.Program}, "skip": {strconv.Itoa(len(all))}, "limit": {strconv.Itoa(page)}}
+		q := url.Values{"programID": {c.conf.Program}, "skip": {strconv.Itoa(len(all))}, "limit": {strconv.Itoa(pageSize)}}
 		maps.Copy(q, query)
 		var some []Event
 		if err := c.get(ctx, "/events", q, &some); err != nil {
 			return nil, err
 		}
 		all = append(all, some...)
-		if len(some) < page {
+		if len(some) < pageSize {
 			return all, nil
 		}
 	}
@@ -118,11 +118,11 @@ func (c *Client) search(ctx context.Context, query url.Values) (all []Event, err
 func (c *Client) address(path string) string { return strings.TrimSuffix(c.conf.URL, "/") + path }
 
 func (c *Client) get(ctx context.Context, path string, query url.Values, into any) error {
-	resp, err := c.ask(ctx, path, query)
-	if err == nil && resp.StatusCode == http.StatusUnauthorized && c.token != nil { // the VTN has dropped it early
+	resp, err := c.request(ctx, path, query)
+	if err == nil && resp.StatusCode == http.StatusUnauthorized && c.token != nil { // The VTN dropped the token early.
 		resp.Body.Close()
 		c.token = nil
-		resp, err = c.ask(ctx, path, query)
+		resp, err = c.request(ctx, path, query)
 	}
 	if err != nil {
 		return err
@@ -141,7 +141,7 @@ func (c *Client) get(ctx context.Context, path string, query url.Values, into an
 	return nil
 }
 
-func (c *Client) ask(ctx context.Context, path string, query url.Values) (*http.Response, error) {
+func (c *Client) request(ctx context.Context, path string, query url.Values) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.address(path), nil)
 	if err != nil {
 		return nil, err
@@ -173,7 +173,7 @@ func (c *Client) login(ctx context.Context) error {
 	}
 	grant := clientcredentials.Config{ClientID: c.id, ClientSecret: secret, TokenURL: cmp.Or(c.conf.TokenURL, c.address("/auth/token"))}
 	c.token, err = grant.Token(context.WithValue(ctx, oauth2.HTTPClient, c.http))
-	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // its body may repeat the secret
+	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // The response's body may repeat the secret.
 		return workload.Errorf(workload.Denied, "%s gives no token: it answered %d", grant.TokenURL, refusal.Response.StatusCode).Hint("check user, secret and openadr.tokenURL")
 	}
 	return err

@@ -13,13 +13,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// horizon is how far ahead limits are told, so that nodes know them before they are cut off.
+// horizon is how far ahead limits are reported, so that nodes know them even if they are cut off later.
 const horizon = 48 * workload.HourMillis
 
 // Limit is the highest draw that one event allows for a while.
 type Limit struct {
 	Event       string
-	From, Until workload.Instant // 0: at once, and for good
+	From, Until workload.Instant // A zero From means at once, and a zero Until means for ever.
 	Watts       int64
 	Why         string
 }
@@ -30,23 +30,23 @@ type Unread struct {
 	Err   error
 }
 
-// claim is a stretch of an event.
+// claim is a span with its event and that event's priority.
 type claim struct {
-	stretch
+	span
 	event *Event
 	rank  int64
 }
 
-// Limits lists those that hold now or begin within two days, ascending and without overlap. Of
-// events that overlap the one with the higher priority counts, and of equals the lower bound.
+// Limits lists the limits that apply now or begin within two days, in order and without overlap.
+// Where events overlap, the higher priority wins, and then the lower limit.
 func Limits(events []Event, conf *config.OpenADR, now workload.Instant) (limits []Limit, unread []Unread) {
 	var claims []claim
 	for i := range events {
 		e := &events[i]
-		if !e.concerns(conf) || (e.malformed == nil && !e.has(bounds) && !e.has(asks)) {
+		if !e.concerns(conf) || (e.malformed == nil && !e.has(isLimit) && !e.has(isUnsupported)) {
 			continue
 		}
-		stretches, err := e.stretches(conf.Levels, now, now+horizon)
+		spans, err := e.spans(conf.Levels, now, now+horizon)
 		if e.ID == "" {
 			err = errors.New("it has no id")
 		}
@@ -58,7 +58,7 @@ func Limits(events []Event, conf *config.OpenADR, now workload.Instant) (limits 
 		if e.Priority != nil {
 			rank = *e.Priority
 		}
-		for _, s := range stretches {
+		for _, s := range spans {
 			if s.from < s.until {
 				claims = append(claims, claim{s, e, rank})
 			}
@@ -77,7 +77,7 @@ func Limits(events []Event, conf *config.OpenADR, now workload.Instant) (limits 
 	return limits, unread
 }
 
-// winners says which claim counts at each time. Neighbours of one event that say the same are joined.
+// winners picks the claim that applies at each time. It joins equal adjacent claims of one event.
 func winners(claims []claim) (out []claim) {
 	var edges []workload.Instant
 	for _, c := range claims {
@@ -96,10 +96,10 @@ func winners(claims []claim) (out []claim) {
 			continue
 		}
 		best := slices.MinFunc(open, func(a, b claim) int {
-			return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.watts, b.watts), cmp.Compare(a.event.ID, b.event.ID), cmp.Compare(a.says, b.says))
+			return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.watts, b.watts), cmp.Compare(a.event.ID, b.event.ID), cmp.Compare(a.label, b.label))
 		})
 		best.from, best.until = from, edges[i]
-		if n := len(out); n > 0 && out[n-1].until == from && out[n-1].event == best.event && out[n-1].says == best.says {
+		if n := len(out); n > 0 && out[n-1].until == from && out[n-1].event == best.event && out[n-1].label == best.label {
 			out[n-1].until = best.until
 		} else {
 			out = append(out, best)
@@ -118,5 +118,5 @@ func (c claim) why(program string) string {
 			return ' '
 		}
 		return r
-	}, fmt.Sprintf("OpenADR event %.128s%s of program %s: %s", c.event.ID, name, program, c.says))
+	}, fmt.Sprintf("OpenADR event %.128s%s of program %s: %s", c.event.ID, name, program, c.label))
 }

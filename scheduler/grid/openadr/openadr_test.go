@@ -105,7 +105,7 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// Whatever a VTN says, limits are orders that the policy takes: ascending, apart, and with an end after their start.
+// Whatever a VTN sends, the limits are valid orders: they ascend, never overlap, and end after they start.
 func FuzzLimits(f *testing.F) {
 	for _, c := range cases {
 		f.Add("[" + strings.Join(c.events, ",") + "]")
@@ -128,7 +128,7 @@ func TestClient(t *testing.T) {
 	vtn, conf, secret := gridtest.NewVTN(t), conf, gridtest.Password
 	conf.URL = vtn.URL + "/"
 	var events []string
-	for i := range 100 { // two full pages
+	for i := range 100 { // These fill two pages.
 		events = append(events, event(fmt.Sprint("price", i), "", "PRICE 0.2"))
 	}
 	vtn.Set(append(events, `{"id": "odd", "programID": "44", "priority": "high"}`, event("a", at("13:00", "PT1H"), "LIMIT 7"), event("b", `"targets": ["north"],`+at("14:00", "PT1H"), "SIMPLE 1"))...)

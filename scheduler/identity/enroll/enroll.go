@@ -20,9 +20,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Node returns the node's certificate: the one in dir, or one for a join token that was
-// not used here before, as of a node that was shut out and is let in again. One that ran
-// out while the node was off is renewed by its key.
+// Node returns the node's certificate from dir. A join token that is new to this node buys a new
+// certificate, which readmits a revoked node. A certificate that expired while the node was off is
+// renewed with its key.
 func Node(ctx context.Context, servers []string, token, node, dir string) (*identity.Credential, error) {
 	cred, err := identity.LoadCredential(dir)
 	known := err == nil
@@ -39,24 +39,24 @@ func Node(ctx context.Context, servers []string, token, node, dir string) (*iden
 		case err != nil:
 			return nil, err
 		case !known:
-			return enrollBy(ctx, servers, t, node, dir)
+			return enrollWithToken(ctx, servers, t, node, dir)
 		case !seenToken(dir, t):
-			short, cancel := context.WithTimeout(ctx, joinPatience) // it has a certificate
+			short, cancel := context.WithTimeout(ctx, rejoinTimeout) // The node can fall back on its certificate.
 			defer cancel()
-			again, err := enrollBy(short, servers, t, node, dir)
+			again, err := enrollWithToken(short, servers, t, node, dir)
 			if err == nil {
 				return again, nil
 			}
-			if workload.KindOf(err) == workload.Denied { // used up: no server need hear of it again
+			if workload.KindOf(err) == workload.Denied { // The token is used up, so it is not tried again.
 				noteToken(dir, t)
 			}
 		}
 	}
-	return cred, comeBack(ctx, servers, cred, node, dir)
+	return cred, renewExpired(ctx, servers, cred, node, dir)
 }
 
-// joinPatience is how long a node that has a certificate waits for another.
-const joinPatience = 5 * time.Second
+// rejoinTimeout is how long a node that has a certificate waits for another.
+const rejoinTimeout = 5 * time.Second
 
 // tokenFile has the id of the newest join token that was tried here.
 const tokenFile = "token"
@@ -72,8 +72,8 @@ func noteToken(dir string, t identity.JoinToken) {
 	}
 }
 
-// enrollBy trades a join token for a certificate.
-func enrollBy(ctx context.Context, servers []string, token identity.JoinToken, node, dir string) (*identity.Credential, error) {
+// enrollWithToken trades a join token for a certificate.
+func enrollWithToken(ctx context.Context, servers []string, token identity.JoinToken, node, dir string) (*identity.Credential, error) {
 	req, err := identity.ResumeRequest(dir)
 	if err != nil {
 		return nil, err
@@ -103,9 +103,9 @@ func enrollBy(ctx context.Context, servers []string, token identity.JoinToken, n
 	return cred, nil
 }
 
-// comeBack replaces a certificate that ran out. Servers that do not answer are asked again
-// until they do: a node whose hall was off comes up when they may still be down.
-func comeBack(ctx context.Context, servers []string, cred *identity.Credential, node, dir string) error {
+// renewExpired replaces an expired certificate. It retries until a server answers, because after an
+// outage a node may start before the servers do.
+func renewExpired(ctx context.Context, servers []string, cred *identity.Credential, node, dir string) error {
 	for pause := time.Second; cred.Expired(time.Now()); pause = min(2*pause, time.Minute) {
 		req, err := identity.NewRequest()
 		if err != nil {
@@ -143,7 +143,7 @@ func askForCertificate(ctx context.Context, servers []string, conf *tls.Config, 
 		if conn, err = grpc.NewClient("passthrough:///"+addr, wire.Route(addr), grpc.WithTransportCredentials(credentials.NewTLS(conf))); err != nil {
 			continue
 		}
-		// Patient: in a mass start many ask at once.
+		// The timeout is long, because many nodes ask at once in a mass start.
 		call, cancel := context.WithTimeout(ctx, time.Minute)
 		var resp *sluicev1.EnrollResponse
 		resp, err = sluicev1.NewAgentServiceClient(conn).Enroll(call, req)
@@ -157,20 +157,20 @@ func askForCertificate(ctx context.Context, servers []string, conf *tls.Config, 
 	return nil, err
 }
 
-// earlyPause is the longest that a node waits with an early renewal: a fleet hears at once
-// that it is due.
+// earlyPause bounds the random delay of an early renewal, which a whole fleet is told to make at
+// once.
 const earlyPause = 5 * time.Second
 
-// awaitRenewal returns when a certificate is due. It looks at the clock again and again: a
-// machine that was off for long may start in another year, and be told the time later.
+// awaitRenewal returns when a certificate is due. It polls the clock, because a machine that was
+// off for long may start in the wrong year and get the right time later.
 func awaitRenewal(ctx context.Context, due time.Time, early <-chan struct{}, now func() time.Time) error {
-	look := time.NewTicker(time.Minute)
-	defer look.Stop()
+	tick := time.NewTicker(time.Minute)
+	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-look.C:
+		case <-tick.C:
 			if now().After(due) {
 				return nil
 			}
@@ -192,8 +192,8 @@ func Renew(ctx context.Context, cred *identity.Credential, early <-chan struct{}
 		if err := awaitRenewal(ctx, identity.RenewAfter(cred.Leaf()), early, time.Now); err != nil {
 			return err
 		}
-		if cred.Expired(time.Now()) { // no server was heard for days
-			if err := comeBack(ctx, servers, cred, node, dir); err != nil {
+		if cred.Expired(time.Now()) { // No server has answered for days.
+			if err := renewExpired(ctx, servers, cred, node, dir); err != nil {
 				log.Error("this node's certificate has run out", "err", err, "next", workload.NextOf(err))
 			}
 			continue
@@ -202,7 +202,7 @@ func Renew(ctx context.Context, cred *identity.Credential, early <-chan struct{}
 		if err != nil {
 			return err
 		}
-		// The server that answers may have to ask another one, which goes by the proof.
+		// The server may forward the request to another one, which needs the proof.
 		old, proof, err := cred.Vouch(req.CSR)
 		if err != nil {
 			return err

@@ -1,6 +1,6 @@
-// Package orders keeps people's orders, the Overrides, in their one home: the log. An order that
-// arrives through etcd, in a folder or by hand, is taken over once and removed there.
-// The API proposes all other orders itself; package leader has the rules that both go by.
+// Package orders moves people's orders, the Overrides, from etcd into the log, which is their only
+// home. An order that arrives in etcd, from a folder or by hand, is committed once and then removed
+// from etcd. The API proposes all other orders itself. Package leader has the rules for both paths.
 package orders
 
 import (
@@ -25,10 +25,10 @@ type Intake struct {
 	logger *slog.Logger
 
 	mu sync.Mutex
-	// seen is an index of the log at which etcd held no Override that the log awaits. It dates
-	// those that people write by hand afterwards.
+	// seen is a log index at which etcd held no Override that still had to be committed. It dates the
+	// Overrides that people write by hand afterwards.
 	seen    uint64
-	leftOut map[string]uint64 // such Overrides that an order outranked: its index, by name
+	leftOut map[string]uint64 // It maps each outranked manual edit to the winning order's index.
 }
 
 // New makes an intake that has seen nothing.
@@ -43,7 +43,7 @@ func (in *Intake) Saw(snap config.Snapshot) {
 	in.seen = max(in.seen, snap.Seen)
 }
 
-// Date gives the Overrides that carry no index the earliest that they can have, and names them.
+// Date gives each Override without an index the earliest possible one, and returns their names.
 func (in *Intake) Date(snap *config.Snapshot) (byHand map[string]bool) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -56,8 +56,8 @@ func (in *Intake) Date(snap *config.Snapshot) (byHand map[string]bool) {
 	return byHand
 }
 
-// NoteLeftOut remembers the edits by hand that an entry of the log did not take. Other writers
-// have heard it in their answer.
+// NoteLeftOut remembers the manual edits that a log entry rejected. Other writers learn of a
+// rejection from their response.
 func (in *Intake) NoteLeftOut(offered []state.TakenOrder, byHand map[string]bool, index uint64) {
 	v := in.log.View()
 	in.mu.Lock()
@@ -77,7 +77,7 @@ func (in *Intake) Faulty(v *state.View, snap config.Snapshot) (issues []config.I
 	defer in.mu.Unlock()
 	maps.DeleteFunc(in.leftOut, func(name string, index uint64) bool { o, _ := v.Order(name); return o.Index != index })
 	names := slices.Sorted(maps.Keys(in.leftOut))
-	for _, edit := range snap.Orders { // until the raise the log takes none of them
+	for _, edit := range snap.Orders { // The log accepts none of them until the cluster is raised.
 		if o, known := v.Order(edit.Name); known && !v.HoldsOrders() && edit.Seen == 0 && edit.Revision > o.Basis {
 			names = append(names, edit.Name)
 		}
@@ -95,8 +95,8 @@ func (in *Intake) Faulty(v *state.View, snap config.Snapshot) (issues []config.I
 	return issues
 }
 
-// Tidy removes from the store the Overrides that the log has dealt with, and from the log the
-// oldest orders that were taken back. A store that takes no writes only keeps them for longer.
+// Tidy removes processed Overrides from the store, and the oldest withdrawn orders from the log. If
+// the store refuses writes, they merely stay longer.
 func (in *Intake) Tidy(ctx context.Context, snap config.Snapshot) error {
 	v := in.log.View()
 	if err := in.source.Remove(ctx, leader.Done(v, snap)); err != nil && ctx.Err() == nil {
