@@ -38,17 +38,11 @@ func addPerHour(sum, m *sluicev1.MoneyPerHour) {
 	sum.UnpricedDevices += m.UnpricedDevices
 }
 
-// summary describes the standing plan. Stage, gap and time are those of the
-// newest decision, which may have confirmed a plan made earlier.
+// summary describes the standing plan.
 func summary(v *state.View, info rounds.Info) *sluicev1.PlanSummary {
-	p := v.Plan
-	m := &sluicev1.PlanSummary{Id: p.ID, AtMs: int64(p.At), Moves: int64(p.Moves), Stage: p.Stage, GapPpm: p.GapPPM,
+	p := info.Plan(v)
+	return &sluicev1.PlanSummary{Id: p.ID, AtMs: int64(p.At), Moves: int64(p.Moves), Stage: p.Stage, GapPpm: p.GapPPM,
 		GapMicroPerHour: int64(p.Gap), BoundMicroPerHour: int64(p.Bound), ObjectiveMicroPerHour: int64(p.Objective), Milliseconds: millis(p.Micros)}
-	if r := info.Round; r != nil && p.ID != 0 {
-		m.Stage, m.GapPpm, m.GapMicroPerHour = string(r.Result.Stage), r.Result.GapPPM, r.Result.GapMicroPerHour
-		m.BoundMicroPerHour, m.ObjectiveMicroPerHour, m.Milliseconds = r.Result.BoundMicroPerHour, r.Result.ObjectiveMicroPerHour, millis(info.Micros)
-	}
-	return m
 }
 
 // millis rounds up: a decision took some time.

@@ -56,45 +56,37 @@ func pathOf(p metering.Place) string {
 	return orDash(string(p.Site)) + "/" + orDash(string(p.Hall)) + "/" + orDash(string(p.Rack))
 }
 
-func (o *operator) GetFleet(_ context.Context, req *sluicev1.GetFleetRequest) (*sluicev1.Fleet, error) {
-	apart := slices.Clone(req.GetNodes())
-	slices.Sort(apart)
-	return o.rows.get(strings.Join(apart, "\n"), func() *sluicev1.Fleet { return o.countFleet(apart) }), nil
-}
-
-// countFleet counts the devices by place and by what they do. Nodes are told apart in a
+// GetFleet counts the devices by place and by what they do. Nodes are told apart in a
 // small fleet, and in the racks named.
-func (o *operator) countFleet(apart []string) *sluicev1.Fleet {
+func (o *operator) GetFleet(_ context.Context, req *sluicev1.GetFleetRequest) (*sluicev1.Fleet, error) {
 	v := o.core.View()
 	f := o.fleet(v)
 	all := v.Nodes.Len() <= fewNodes
 	split := map[metering.Place]bool{}
 	rows := map[rowKey]*sluicev1.FleetRow{}
-	for id, d := range v.Devices.All() { // sums and least names: order does not matter
-		k := rowKey{Place: metering.Place{Site: d.Site, Hall: d.Hall, Rack: d.Rack}, model: d.Model, kind: d.Kind, fill: fillOf(d.Use, d.Defies.Cause != "")}
+	sums := o.core.Draws.Summary(v)
+	for i, b := range sums.Booked(o.core, f.trainable) {
+		g := sums.Groups[i]
+		k := rowKey{Place: g.Place, model: g.Model, kind: g.Kind, fill: fillOf(workload.Use{Kind: g.Use, Option: g.Option}, g.Defies != "")}
 		told, seen := split[k.Place]
 		if !seen {
-			told = all || slices.Contains(apart, pathOf(k.Place))
+			told = all || slices.Contains(req.GetNodes(), pathOf(k.Place))
 			split[k.Place] = told
 		}
 		if told {
-			k.node = d.Node
+			k.node = g.Node
 		}
 		r := rows[k]
 		if r == nil {
-			r = &sluicev1.FleetRow{Example: string(id)}
+			r = &sluicev1.FleetRow{Example: string(g.FirstID)}
 			rows[k] = r
 		}
-		watts, _ := f.Watts(&d, f.Sample(&d))
-		now := f.now[id]
-		r.Devices++
-		r.Watts += watts
-		if f.trainable(d) {
-			r.Trainable++
-		}
-		r.Revenue += int64(now.Revenue)
-		r.Energy += int64(now.Energy)
-		r.Example = min(r.Example, string(id))
+		r.Devices += int64(len(g.Devices))
+		r.Watts += g.Watts
+		r.Trainable += b.Trainable
+		r.Revenue += int64(b.Revenue)
+		r.Energy += int64(b.Energy)
+		r.Example = min(r.Example, string(g.FirstID))
 	}
 	m := &sluicev1.Fleet{Currency: f.currency, Rows: make([]*sluicev1.FleetRow, 0, len(rows))}
 	keys := make([]rowKey, 0, len(rows))
@@ -108,7 +100,7 @@ func (o *operator) countFleet(apart []string) *sluicev1.Fleet {
 		r.Use, r.Coin, r.Defies = string(k.use), string(k.coin), k.defies
 		m.Rows = append(m.Rows, r)
 	}
-	return m
+	return m, nil
 }
 
 // scope is a place that somebody looks at: site, hall, rack and node, or the first of them.

@@ -139,8 +139,8 @@ func (o *operator) readPast(f *fleet, ids []workload.DeviceID, hours int64) *fle
 	for ids := range slices.Chunk(ids, pastReads) {
 		o.core.Book(func(b *ledger.Book) {
 			for _, id := range ids {
-				d, ok := f.View.Devices.Get(id)
-				if !ok {
+				d := f.View.Devices.Ref(id)
+				if d == nil {
 					continue
 				}
 				k := laneKey{metering.Place{Site: d.Site, Hall: d.Hall, Rack: d.Rack}, d.Model}
@@ -165,8 +165,8 @@ func (o *operator) readPast(f *fleet, ids []workload.DeviceID, hours int64) *fle
 	}
 	for _, l := range lanes {
 		for _, id := range l.devices {
-			d := f.View.Devices.At(id)
-			watts, _ := f.Watts(&d, f.Sample(&d))
+			d := f.View.Devices.Ref(id)
+			watts, _ := f.Watts(d, f.Sample(d))
 			l.watts += watts
 			if f.trainable(d) {
 				l.able++
@@ -190,7 +190,7 @@ func (o *operator) GetFleetPast(_ context.Context, req *sluicev1.GetFleetPastReq
 	at := scopeOf(req.GetScope())
 	var p *fleetPast
 	if ids, named := at.devices(v); named {
-		p = o.readPast(o.fleetNow(v, metering.DevicesMoney(o.core, ids)), ids, hours)
+		p = o.readPast(o.fleet(v), ids, hours)
 	} else {
 		p = o.pasts.get(fmt.Sprint(hours), func() *fleetPast { return o.readPast(o.fleet(v), v.DeviceIDs(), hours) })
 	}
@@ -223,7 +223,7 @@ func (o *operator) GetFleetPast(_ context.Context, req *sluicev1.GetFleetPastReq
 			told = append(told, l.lanes[0].devices...)
 		}
 	}
-	f := o.fleetNow(v, metering.DevicesMoney(o.core, told))
+	f := o.fleetOf(v, told)
 	for _, l := range shown {
 		lane := l.message()
 		if l.open {

@@ -2,23 +2,21 @@ package api
 
 import (
 	"context"
+	"sync"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/part"
-	"github.com/sluice-project/sluice/scheduler/planner"
+	"github.com/sluice-project/sluice/scheduler/rounds"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
 func moneyPerHour(d metering.Money) *sluicev1.MoneyPerHour {
 	m := perHour(d.Revenue, d.Energy)
-	m.UnpricedW = d.Unpriced
-	if d.UnpricedMining {
-		m.UnpricedDevices = 1
-	}
+	m.UnpricedW, m.UnpricedDevices = d.Unpriced, d.UnpricedDevices
 	return m
 }
 
@@ -27,10 +25,10 @@ type fleet struct {
 	*metering.Snapshot
 	o        *operator
 	currency string
-	now      map[workload.DeviceID]metering.Money
 	modes    map[way]market.Option
-	board    *planner.Board // of the newest decision, once it is asked for; nil: there is none
-	asked    bool
+	// These are computed at their first call.
+	money    func() map[workload.DeviceID]metering.Money
+	decision func() rounds.Info
 }
 
 // way is an option of a model.
@@ -42,31 +40,27 @@ type way struct {
 	miner   string
 }
 
-func (o *operator) fleet(v *state.View) *fleet { return o.fleetNow(v, metering.FleetMoney(o.core)) }
+func (o *operator) fleet(v *state.View) *fleet {
+	return &fleet{Snapshot: metering.NewSnapshot(v, o.core), o: o, currency: v.Policy.Cluster().Currency,
+		money: sync.OnceValue(func() map[workload.DeviceID]metering.Money { return metering.FleetMoney(o.core) }),
+		// A follower must decide for itself to know the decision.
+		decision: sync.OnceValue(func() rounds.Info { return o.decisions.get("", o.core.Round) })}
+}
 
-// fleetNow is fleet for the devices of which it is known what they do.
-func (o *operator) fleetNow(v *state.View, now map[workload.DeviceID]metering.Money) *fleet {
-	return &fleet{Snapshot: metering.NewSnapshot(v, o.core), o: o, currency: v.Policy.Cluster().Currency, now: now}
+// fleetOf is fleet for a caller that needs the money of only some devices.
+func (o *operator) fleetOf(v *state.View, ids []workload.DeviceID) *fleet {
+	f := o.fleet(v)
+	f.money = sync.OnceValue(func() map[workload.DeviceID]metering.Money { return metering.DevicesMoney(o.core, ids) })
+	return f
 }
 
 // trainable reports whether a device counts in shares of devices, by the decision that
 // targets are told by.
-func (f *fleet) trainable(d state.Device) bool {
-	if !f.asked {
-		f.asked = true
-		f.board = f.o.boards.get("", func() *planner.Board { // followers decide to know
-			if r := f.o.core.Round().Round; r != nil {
-				return r.Board
-			}
-			return nil
-		})
-	}
-	return d.Trainable() && (f.board == nil || f.board.Trainable(d.ID))
-}
+func (f *fleet) trainable(d *state.Device) bool { return f.decision().Trainable(d) }
 
 func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
 	s := f.Sample(&d)
-	now := f.now[d.ID]
+	now := f.money()[d.ID]
 	assigned := d.Assigned.Kind
 	watts, estimated := f.Watts(&d, s)
 	g := &sluicev1.Gpu{
@@ -74,7 +68,7 @@ func (f *fleet) gpu(d state.Device) *sluicev1.Gpu {
 		Site: string(d.Site), Hall: string(d.Hall), Rack: string(d.Rack), Sim: d.Sim, Health: string(d.Health), Note: d.Note, HealthCode: d.Code, Foreign: d.Foreign,
 		Use: string(d.Use.Kind), Assigned: string(assigned), SinceMs: int64(d.Since), Epoch: uint64(d.Epoch), Pid: d.Pid,
 		Reason: string(d.Reason.Code), ReasonText: d.Reason.Sentence(f.currency), ReasonFigures: figures(d.Reason),
-		Watts: watts, WattsEstimated: estimated, Seen: f.Mismatch(d, s), Defies: defies(d), MoneyPerHour: moneyPerHour(now),
+		Watts: watts, WattsEstimated: estimated, Seen: f.Mismatch(&d, s), Defies: defies(d), MoneyPerHour: moneyPerHour(now),
 		Hashrate: s.Hashrate, TemperatureMilliC: s.MilliC, SharesAccepted: s.Accepted, SharesRejected: s.Rejected, ProcessHashrate: s.ProcessHashrate,
 		SampleAgeMs: s.Age, Failures: int64(d.Failures), NotBeforeMs: int64(d.NotBefore),
 	}
@@ -146,21 +140,18 @@ func (o *operator) ListGpus(_ context.Context, req *sluicev1.ListGpusRequest) (*
 	return m, nil
 }
 
-// count enters a device into the counts by what it does.
-func (f *fleet) count(c *sluicev1.DeviceCounts, d state.Device) {
-	c.Total++
-	switch d.Use.Kind {
+// countDevices adds devices of one use to the counts.
+func countDevices(c *sluicev1.DeviceCounts, use workload.UseKind, n int64) {
+	c.Total += n
+	switch use {
 	case workload.Mining:
-		c.Mining++
+		c.Mining += n
 	case workload.Training:
-		c.Training++
+		c.Training += n
 	case workload.Parked:
-		c.Parked++
+		c.Parked += n
 	default:
-		c.Other++
-	}
-	if f.trainable(d) {
-		c.Trainable++
+		c.Other += n
 	}
 }
 
@@ -177,9 +168,12 @@ func (o *operator) ListNodes(context.Context, *sluicev1.ListNodesRequest) (*slui
 			node.LastSeenMs = at.UnixMilli()
 		}
 		for _, dev := range n.Devices {
-			d := v.Devices.At(dev)
-			f.count(node.Devices, d)
-			w, estimated := f.Watts(&d, f.Sample(&d))
+			d := v.Devices.Ref(dev)
+			countDevices(node.Devices, d.Use.Kind, 1)
+			if f.trainable(d) {
+				node.Devices.Trainable++
+			}
+			w, estimated := f.Watts(d, f.Sample(d))
 			node.Watts += w
 			node.WattsEstimated = node.WattsEstimated || estimated
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -13,50 +12,39 @@ import (
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/incident"
 	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// broken is the newest list of a large fleet, for all who ask at about the same time.
-type broken struct {
-	mu   sync.Mutex
-	at   time.Time
-	list []incident.Incident
-}
-
-// To look at a hundred thousand devices takes a fifth of a second, which each open page
-// asks for.
-const (
-	largeFleet = 10_000
-	brokenFor  = 2 * time.Second
-)
+// incidentsLife is the longest time for which the pages of a large fleet share one list.
+const incidentsLife = 2 * time.Second
 
 func (o *operator) Incidents(ctx context.Context) []incident.Incident {
 	v := o.core.View()
-	if v.Devices.Len() < largeFleet {
-		return incident.List(o.facts(ctx, v))
+	list := func() []incident.Incident { return incident.List(o.facts(ctx, v)) }
+	if v.Devices.Len() < metering.LargeFleet {
+		return list()
 	}
-	b := &o.broken
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if time.Since(b.at) > brokenFor {
-		b.list, b.at = incident.List(o.facts(ctx, v)), time.Now()
-	}
-	return incident.Remember(b.list, v)
+	return incident.Remember(o.incidents.get("", list), v)
 }
 
 // facts brings together what package incident judges by.
 func (o *operator) facts(ctx context.Context, v *state.View) incident.Facts {
 	now, wall := o.clock(v)
 	_, speed := o.core.Market()
-	f := o.fleet(v)
-	facts := incident.Facts{View: v, Now: now, Wall: wall, Speed: speed, Feeds: o.feedErrors(ctx),
-		Money:  func(id workload.DeviceID) (revenue, energy workload.Rate) { return f.now[id].Revenue, f.now[id].Energy },
-		Seen:   func(d state.Device) string { return f.Mismatch(d, f.Sample(&d)) },
+	f, sums := o.fleet(v), o.core.Draws.Summary(v)
+	facts := incident.Facts{View: v, Now: now, Wall: wall, Speed: speed, Feeds: o.feedErrors(ctx), Suspects: sums.Suspects,
+		Money: func(id workload.DeviceID) (revenue, energy workload.Rate) {
+			return f.money()[id].Revenue, f.money()[id].Energy
+		},
+		Seen:   func(d state.Device) string { return f.Mismatch(&d, f.Sample(&d)) },
 		Sample: func(d state.Device) workload.Sample { return f.Sample(&d) },
-		Ends:   o.ends(now - workload.Instant(incident.EndsWithin*speed)),
-		Draws:  o.core.Draws.Overdrawn(f.Snapshot, now, speed),
+		Draws:  o.core.Draws.Overdrawn(sums, now, speed),
+	}
+	if incident.NeedsEnds(v) {
+		facts.Ends = o.ends(now - workload.Instant(incident.EndsWithin*speed))
 	}
 	facts.Store, _, facts.Invalid = o.core.PolicyState()
 	if r := o.core.Round().Round; r != nil {

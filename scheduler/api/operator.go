@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/incident"
 	"github.com/sluice-project/sluice/scheduler/part"
-	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/policy/change"
+	"github.com/sluice-project/sluice/scheduler/rounds"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -22,16 +22,14 @@ type operator struct {
 	policies change.Store
 
 	authors authors
-	broken  broken
 
 	capacity capacity
 	previews previews
 	indices  indices
 
-	sums   lately[*sluicev1.Status]
-	rows   lately[*sluicev1.Fleet]
-	pasts  lately[*fleetPast]
-	boards lately[*planner.Board]
+	pasts     lately[*fleetPast]
+	decisions lately[rounds.Info]
+	incidents lately[[]incident.Incident]
 }
 
 var _ Operator = (*operator)(nil)
@@ -47,7 +45,7 @@ type Operator interface {
 // text and next step.
 func NewOperator(core Core, log *slog.Logger) Operator {
 	return &operator{core: core, log: log, policies: change.Store{Cluster: core, Logger: log}, pasts: lately[*fleetPast]{late: pastLate},
-		sums: lately[*sluicev1.Status]{most: summaryLife}, rows: lately[*sluicev1.Fleet]{most: summaryLife}}
+		incidents: lately[[]incident.Incident]{most: incidentsLife}}
 }
 
 const maxRequestID = 128

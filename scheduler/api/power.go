@@ -20,16 +20,14 @@ func (o *operator) GetPower(ctx context.Context, req *sluicev1.GetPowerRequest) 
 	v := o.core.View()
 	now, _ := o.clock(v)
 	from := now - workload.Instant(n)*workload.HourMillis
-	f := o.fleet(v)
-	m := &sluicev1.Power{FromMs: int64(from), ToMs: int64(now), Currency: f.currency, StopMs: nodeplan.MinerGrace.Milliseconds()}
-	sheds := f.Sheddable()
+	m := &sluicev1.Power{FromMs: int64(from), ToMs: int64(now), Currency: v.Policy.Cluster().Currency, StopMs: nodeplan.MinerGrace.Milliseconds()}
 	spans, record := o.core.Draws.Since(from)
 	for _, at := range spans {
 		m.AtMs = append(m.AtMs, int64(at))
 	}
-	for _, d := range f.Draws(now) {
+	for _, d := range o.core.Draws.Summary(v).Draws(now) {
 		z := &sluicev1.PowerZone{Site: string(d.Site), Hall: string(d.Hall), Rack: string(d.Rack), NowW: d.Watts, CapW: d.CapW, CapBy: d.CapBy,
-			ShedW: sheds[d.Place], SilentW: d.Silent, Devices: d.Devices}
+			ShedW: d.Sheddable, SilentW: d.Silent, Devices: d.Devices}
 		past := record(d.Place)
 		if metering.Excess(d.Watts, d.CapW) > 0 {
 			z.OverSinceMs = int64(cmp.Or(past.OverSince, now))

@@ -68,7 +68,7 @@ func TestOrderedAndSeenStandSideBySide(t *testing.T) {
 		s.Hashrate, s.Watts, s.Pool = tt.rate, tt.watts, tt.pool
 		f := metering.NewSnapshot(v, nil)
 		watts, estimated := f.Watts(&d, s)
-		if got := f.Mismatch(d, s); got != tt.seen || watts != tt.draws || estimated != tt.estimated {
+		if got := f.Mismatch(&d, s); got != tt.seen || watts != tt.draws || estimated != tt.estimated {
 			t.Errorf("%s: %q, %d W, estimated %v", name, got, watts, estimated)
 		}
 	}

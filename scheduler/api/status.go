@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -40,7 +41,7 @@ func (o *operator) GetStatus(ctx context.Context, _ *sluicev1.GetStatusRequest) 
 	m.Budgets = budgets(v, now, wall)
 	store, age, _ := o.core.PolicyState()
 	m.ConfigState, m.ConfigCondition, m.ConfigAgeMs = store.String(), wire.ConditionToProto(store), age.Milliseconds()
-	o.addSums(m, v)
+	o.addFleet(m, v)
 	return m, nil
 }
 
@@ -54,7 +55,6 @@ func (o *operator) describeGroup(ctx context.Context, m *sluicev1.Status) {
 
 // addFleet adds up what the devices do, draw and earn.
 func (o *operator) addFleet(m *sluicev1.Status, v *state.View) {
-	f := o.fleet(v)
 	drawn, estimated := map[workload.SiteName]int64{}, map[workload.SiteName]bool{}
 	booked, halls := map[workload.SiteName]int64{}, map[workload.SiteName]map[workload.HallName]int64{}
 	for d := range v.Policy.OfKind(config.KindSite) {
@@ -63,24 +63,27 @@ func (o *operator) addFleet(m *sluicev1.Status, v *state.View) {
 			halls[name] = map[workload.HallName]int64{}
 		}
 	}
-	m.MoneyPerHour = &sluicev1.MoneyPerHour{}
+	var money metering.Money
 	var training int64
-	for _, d := range v.Devices.All() { // sums: order does not matter
-		f.count(m.Devices, d)
-		if d.Use.Kind == workload.Training && f.trainable(d) {
-			training++
+	sums := o.core.Draws.Summary(v)
+	for i, b := range sums.Booked(o.core, o.fleet(v).trainable) {
+		g := sums.Groups[i]
+		countDevices(m.Devices, g.Use, int64(len(g.Devices)))
+		m.Devices.Trainable += b.Trainable
+		if g.Use == workload.Training {
+			training += b.Trainable
 		}
-		w, unmeasured := f.Watts(&d, f.Sample(&d))
-		drawn[d.Site] += w
-		booked[d.Site] += f.now[d.ID].Watts
-		if in := halls[d.Site]; in != nil {
-			in[d.Hall] += w
+		drawn[g.Site] += g.Watts
+		booked[g.Site] += b.Watts
+		if in := halls[g.Site]; in != nil {
+			in[g.Hall] += g.Watts
 		}
-		estimated[d.Site] = estimated[d.Site] || unmeasured
-		m.PowerW.Now += w
-		addPerHour(m.MoneyPerHour, moneyPerHour(f.now[d.ID]))
-		m.Sim = m.Sim || d.Sim
+		estimated[g.Site] = estimated[g.Site] || g.Estimated
+		m.PowerW.Now += g.Watts
+		money.Add(b.Money)
+		m.Sim = m.Sim || g.Sim
 	}
+	m.MoneyPerHour = moneyPerHour(money)
 	m.AiSharePpm = workload.MulDiv(training, int64(workload.One), m.Devices.Trainable, workload.Down)
 	capped, caps := len(drawn) > 0, int64(0)
 	for _, name := range slices.Sorted(maps.Keys(drawn)) {

@@ -23,25 +23,22 @@ type outage struct {
 func (l *list) choices() {
 	var outages []*outage
 	byKey := map[string]*outage{}
-	for _, node := range l.View.NodeIDs() {
-		for _, id := range l.View.Nodes.At(node).Devices {
-			d := l.View.Devices.At(id)
-			priced := false
-			for _, a := range d.AvoidsByWeight() {
-				if a.Trial && d.Reason.Code != workload.CodeMinerMissing && d.Reason.Code != workload.CodeCrashLoop {
-					continue // A catalogue lists more miners than a node needs.
-				}
-				i := outageOf(d, a)
-				o := byKey[i.Key]
-				if o == nil {
-					o = &outage{Incident: i, avoid: a}
-					byKey[i.Key] = o
-					outages = append(outages, o)
-				}
-				if o.add(d) && !priced {
-					o.Cost = addCosts(o.Cost, l.forgone(d))
-					priced = true
-				}
+	for _, d := range l.Suspects {
+		priced := false
+		for _, a := range d.AvoidsByWeight() {
+			if a.Trial && d.Reason.Code != workload.CodeMinerMissing && d.Reason.Code != workload.CodeCrashLoop {
+				continue // A catalogue lists more miners than a node needs.
+			}
+			i := outageOf(*d, a)
+			o := byKey[i.Key]
+			if o == nil {
+				o = &outage{Incident: i, avoid: a}
+				byKey[i.Key] = o
+				outages = append(outages, o)
+			}
+			if o.add(*d) && !priced {
+				o.Cost = addCosts(o.Cost, l.forgone(*d))
+				priced = true
 			}
 		}
 	}

@@ -66,7 +66,7 @@ func TestIncidentsNameTheCause(t *testing.T) {
 			f.View.Schema = state.Version12
 			c.change(&f)
 			var lines []string
-			for _, i := range List(f) {
+			for _, i := range List(withSuspects(f)) {
 				lines = append(lines, fmt.Sprintf("%s: %s", i.Key, i.Text))
 			}
 			if got := strings.Join(lines, "\n"); got != c.want {

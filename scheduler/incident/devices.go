@@ -1,7 +1,9 @@
 package incident
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/ledger"
@@ -45,6 +47,32 @@ const payoutCode = "payout"
 // idle costs what a working device of the model earns more.
 const idle workload.Rate = -2
 
+// Suspect reports whether a device's state may be the cause of an incident. It must hold for every
+// state that fault or choices objects to.
+func Suspect(d *state.Device) bool {
+	steady := d.Use.Kind == workload.Mining || d.Use.Kind == workload.Training || d.Use.Kind == workload.Parked
+	healthy := d.Health == workload.Healthy && d.Code == "" && d.Foreign == "" && !d.Slow()
+	fails := d.Failed != nil || d.Failures > 0 || len(d.Avoids) > 0
+	return !steady || !healthy || fails || d.Reason.Code == workload.CodeNoProfile
+}
+
+// candidates returns the suspects and the devices whose miners keep ending, by node and slot.
+func (l *list) candidates() []*state.Device {
+	if len(l.Ends) == 0 {
+		return l.Suspects
+	}
+	all := slices.Clone(l.Suspects)
+	for id := range l.Ends { // They are sorted below.
+		if d := l.View.Devices.Ref(id); d != nil {
+			all = append(all, d)
+		}
+	}
+	slices.SortFunc(all, func(a, b *state.Device) int {
+		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.ID.Slot(), b.ID.Slot()))
+	})
+	return slices.Compact(all)
+}
+
 // devices finds those that are not well, and says what that costs.
 func (l *list) devices() {
 	type ill struct {
@@ -52,18 +80,15 @@ func (l *list) devices() {
 		f fault
 	}
 	var all []ill
-	for _, node := range l.View.NodeIDs() {
-		for _, id := range l.View.Nodes.At(node).Devices {
-			d := l.View.Devices.At(id)
-			if d.Use.Kind == workload.Unknown {
-				l.silent = append(l.silent, d)
-				continue
-			}
-			if f := l.fault(d); f.kind != "" {
-				all = append(all, ill{d, f})
-			} else {
-				l.worth.learn(d)
-			}
+	l.worth.faulty = map[workload.DeviceID]bool{}
+	for _, d := range l.candidates() {
+		if d.Use.Kind == workload.Unknown {
+			l.silent = append(l.silent, *d)
+			continue
+		}
+		if f := l.fault(*d); f.kind != "" {
+			all = append(all, ill{*d, f})
+			l.worth.faulty[d.ID] = true
 		}
 	}
 	at := map[string]int{}
@@ -246,6 +271,17 @@ func (l *list) defies(d state.Device, lasts workload.Instant, f *fault) bool {
 	}
 	f.cost = max(f.cost, 0)
 	return true
+}
+
+// NeedsEnds reports whether some node does not report the failures of its miners, so that
+// Facts.Ends must count them.
+func NeedsEnds(v *state.View) bool {
+	for _, n := range v.Nodes.Refs() { // The order does not matter, as any one decides.
+		if !n.Paces {
+			return true
+		}
+	}
+	return !v.Measures()
 }
 
 // Ends counts how often the miner of a device ended by itself and was started again since

@@ -121,6 +121,9 @@ type Facts struct {
 	Wall  workload.Instant // real clock
 	Speed int64            // of the market clock
 
+	// Suspects lists, by node and slot, at least the devices for which Suspect holds or Seen has a text.
+	Suspects []*state.Device
+
 	// Money is what a device earns and costs now; Seen what it is seen to do against its
 	// use, empty where the two agree.
 	Money func(workload.DeviceID) (revenue, energy workload.Rate)

@@ -220,7 +220,7 @@ func TestWhatIsBroken(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := world(t)
 			tt.change(&f)
-			got := List(f)
+			got := List(withSuspects(f))
 			var want []string
 			if tt.want != "" {
 				want = strings.Split(tt.want, ", ")
@@ -265,7 +265,7 @@ func TestWorstFirst(t *testing.T) {
 	edit(f, func(d *state.Device) { parked(d); d.Health = workload.Failing }, 0)
 	edit(f, func(d *state.Device) { parked(d); d.Health = workload.InQuarantine }, 1, 2)
 	var keys []string
-	for _, i := range List(f) {
+	for _, i := range List(withSuspects(f)) {
 		keys = append(keys, i.Key)
 	}
 	if want := []string{"policy-store", "quarantined/n1", "failing/n1", "target-missed/ai", "server-lost/s2"}; !slices.Equal(keys, want) {
@@ -278,7 +278,7 @@ func TestTheLogRemembers(t *testing.T) {
 	f := world(t)
 	f.Store = failing("gone", "")
 	f.View.Incidents = []state.Incident{{Key: "policy-store", Since: now - hour, Owner: "ann"}}
-	if i := List(f)[0]; i.Since != now-hour || i.Log.Owner != "ann" {
+	if i := List(withSuspects(f))[0]; i.Since != now-hour || i.Log.Owner != "ann" {
 		t.Errorf("%+v", i)
 	}
 }
@@ -341,4 +341,14 @@ func TestEnds(t *testing.T) {
 
 func failing(text, next string) workload.Condition {
 	return workload.Condition{State: workload.ConditionFailing, Text: text, Next: next}
+}
+
+// withSuspects picks the suspects as a server does, so that every test of a fault also tests Suspect.
+func withSuspects(f Facts) Facts {
+	for _, id := range f.View.DeviceIDs() {
+		if d := f.View.Devices.Ref(id); Suspect(d) || f.Seen(*d) != "" {
+			f.Suspects = append(f.Suspects, d)
+		}
+	}
+	return f
 }

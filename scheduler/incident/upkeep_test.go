@@ -65,7 +65,7 @@ func TestUpkeep(t *testing.T) {
 			}
 			tt.change(f)
 			var got []string
-			for _, i := range List(f) {
+			for _, i := range List(withSuspects(f)) {
 				got = append(got, fmt.Sprintf("%s %s %d", i.Key, i.Code, i.Cost))
 			}
 			if text := strings.Join(got, ", "); text != tt.want {

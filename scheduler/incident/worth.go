@@ -11,6 +11,7 @@ import (
 // that work, or where none does what it would net by mining.
 type worth struct {
 	*list
+	faulty  map[workload.DeviceID]bool // It is nil until the devices have been judged.
 	working map[workload.ModelName]mean
 	mining  map[kin]workload.Rate
 	ramps   map[workload.SiteName]nodeplan.Ramps // once a device waits
@@ -27,21 +28,27 @@ type kin struct {
 	pools   market.Pools
 }
 
-func (w *worth) learn(d state.Device) {
-	if d.Use.Kind != workload.Mining && d.Use.Kind != workload.Training {
-		return
+// meanOf adds up the devices of a model that work without a fault. Only a list that has something
+// to price reads the whole fleet for it.
+func (w *worth) meanOf(model workload.ModelName) mean {
+	if w.working != nil || w.faulty == nil {
+		return w.working[model]
 	}
-	if w.working == nil {
-		w.working = map[workload.ModelName]mean{}
+	w.working = map[workload.ModelName]mean{}
+	for id, d := range w.View.Devices.Refs() { // The order does not matter for sums.
+		works := d.Use.Kind == workload.Mining || d.Use.Kind == workload.Training
+		if works && !w.faulty[id] {
+			revenue, energy := w.Money(id)
+			m := w.working[d.Model]
+			w.working[d.Model] = mean{m.n + 1, m.net + revenue - energy}
+		}
 	}
-	revenue, energy := w.Money(d.ID)
-	m := w.working[d.Model]
-	w.working[d.Model] = mean{m.n + 1, m.net + revenue - energy}
+	return w.working[model]
 }
 
 // peers is what the devices of its model net that do work.
 func (w *worth) peers(d state.Device) (workload.Rate, bool) {
-	m := w.working[d.Model]
+	m := w.meanOf(d.Model)
 	if m.n == 0 {
 		return 0, false
 	}
@@ -68,7 +75,7 @@ func (w *worth) sum(ids []workload.DeviceID, still func(state.Device) bool) (sum
 // lost is what a device that is not well earns less; Unpriced where nothing tells.
 func (w *worth) lost(d state.Device) workload.Rate {
 	revenue, energy := w.Money(d.ID)
-	m := w.working[d.Model]
+	m := w.meanOf(d.Model)
 	if m.n > 0 {
 		return max(m.net/m.n-(revenue-energy), 0)
 	}

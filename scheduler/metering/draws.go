@@ -26,6 +26,9 @@ type Draw struct {
 	Watts, Devices int64
 	// Silent is the part of Watts that devices on silent nodes may draw.
 	Silent int64
+	// Sheddable is how much less the place would draw if its miners were parked. Silent devices do
+	// not count, as no order reaches them.
+	Sheddable int64
 	// CapW is negative if the place has no cap. CapBy names the document that lowers the cap.
 	CapW  int64
 	CapBy string
@@ -33,24 +36,24 @@ type Draw struct {
 }
 
 // Draws returns the draw of every site, every hall and every capped rack, ordered by Compare.
-func (snap *Snapshot) Draws(now workload.Instant) []Draw {
+func (s *Summary) Draws(now workload.Instant) []Draw {
 	at := map[Place]*Draw{}
 	add := func(p Place, capW int64, by string) {
 		at[p] = &Draw{Place: p, CapW: capW, CapBy: by}
 	}
 	site := func(name workload.SiteName) {
 		var price *int64
-		if micro, known := snap.View.EnergyPrice(name); known {
+		if micro, known := s.View.EnergyPrice(name); known {
 			price = &micro
 		}
-		capW, by := snap.View.Policy.SiteCap(name, now, price)
+		capW, by := s.View.Policy.SiteCap(name, now, price)
 		add(Place{Site: name}, capW, by)
 	}
 	hall := func(name workload.SiteName, hall workload.HallName) {
-		capW, by := snap.View.Policy.HallCap(name, hall, now)
+		capW, by := s.View.Policy.HallCap(name, hall, now)
 		add(Place{Site: name, Hall: hall}, capW, by)
 	}
-	for d := range snap.View.Policy.OfKind(config.KindSite) {
+	for d := range s.View.Policy.OfKind(config.KindSite) {
 		name := workload.SiteName(d.Name)
 		site(name)
 		for _, h := range d.Site.Power.Halls {
@@ -80,23 +83,20 @@ func (snap *Snapshot) Draws(now workload.Instant) []Draw {
 		}
 		return zones
 	}
-	solo, counted := map[workload.CoinName]bool{}, map[Place][]*Draw{}
-	for _, d := range snap.View.Devices.Refs() { // The order does not matter for sums.
-		p := Place{d.Site, d.Hall, d.Rack}
-		zones := counted[p]
+	counted := map[Place][]*Draw{}
+	for _, g := range s.Groups {
+		zones := counted[g.Place]
 		if zones == nil {
-			zones = above(p)
-			counted[p] = zones
+			zones = above(g.Place)
+			counted[g.Place] = zones
 		}
-		s := snap.Sample(d)
-		w, estimated := snap.Watts(d, s)
-		parts := snap.partsOf(d, &s, w, estimated, solo)
 		for _, z := range zones {
-			z.Devices++
-			z.Watts += w
-			z.add(parts)
-			if d.Use.Kind == workload.Unknown {
-				z.Silent += w
+			z.Devices += int64(len(g.Devices))
+			z.Watts += g.Watts
+			z.Sheddable += g.Sheddable
+			z.add(g.parts)
+			if g.Use == workload.Unknown {
+				z.Silent += g.Watts
 			}
 		}
 	}
@@ -105,26 +105,5 @@ func (snap *Snapshot) Draws(now workload.Instant) []Draw {
 		out = append(out, *z)
 	}
 	slices.SortFunc(out, func(a, b Draw) int { return a.Compare(b.Place) })
-	return out
-}
-
-// Sheddable returns how much less each place would draw if its miners were parked. Silent devices do
-// not count, as no order reaches them.
-func (snap *Snapshot) Sheddable() map[Place]int64 {
-	out := map[Place]int64{}
-	for _, d := range snap.View.Devices.Refs() { // The order does not matter for sums.
-		if d.Use.Kind != workload.Mining {
-			continue
-		}
-		w, _ := snap.Watts(d, snap.Sample(d))
-		less := max(w-snap.Rater.Rate(d).Rest(), 0)
-		out[Place{Site: d.Site}] += less
-		if d.Hall != "" {
-			out[Place{Site: d.Site, Hall: d.Hall}] += less
-			if d.Rack != "" {
-				out[Place{d.Site, d.Hall, d.Rack}] += less
-			}
-		}
-	}
 	return out
 }

@@ -11,8 +11,8 @@ import (
 // GridSamples samples the draw for signed proofs. It covers sites, halls,
 // transformers and the Targets that promise a share.
 func (r *Recorder) GridSamples(v *state.View, now workload.Instant) (looks []proof.Look) {
-	snap := NewSnapshot(v, r.source)
-	for _, d := range r.refresh(snap, now) {
+	snap, summary := NewSnapshot(v, r.source), r.Summary(v)
+	for _, d := range summary.Draws(now) {
 		if d.Rack != "" || d.Site == "" || d.Devices == 0 {
 			continue
 		}
@@ -45,13 +45,12 @@ func (r *Recorder) GridSamples(v *state.View, now workload.Instant) (looks []pro
 func (snap *Snapshot) groupDraw(group state.Place, belongs func(*state.Device) bool) proof.Look {
 	l := proof.Look{Place: group}
 	var parts drawParts
-	solo := map[workload.CoinName]bool{}
 	for _, d := range snap.View.Devices.Refs() { // The order does not matter for sums.
 		if belongs(d) {
 			s := snap.Sample(d)
 			watts, estimated := snap.Watts(d, s)
 			l.Watts += watts
-			parts.add(snap.partsOf(d, &s, watts, estimated, solo))
+			parts.add(snap.partsOf(d, &s, watts, estimated))
 		}
 	}
 	l.Estimated, l.Mining, l.Pooled = parts.estimated, parts.mining, parts.pooled
@@ -69,7 +68,7 @@ type drawParts struct {
 
 // partsOf classifies a device's draw. A device that hashes counts as mining, whatever its order. A
 // silent device's draw counts only as estimated.
-func (snap *Snapshot) partsOf(d *state.Device, s *workload.Sample, watts int64, estimated bool, solo map[workload.CoinName]bool) drawParts {
+func (snap *Snapshot) partsOf(d *state.Device, s *workload.Sample, watts int64, estimated bool) drawParts {
 	p := drawParts{sim: d.Sim}
 	if estimated || d.Use.Kind == workload.Unknown {
 		p.estimated = watts
@@ -77,10 +76,10 @@ func (snap *Snapshot) partsOf(d *state.Device, s *workload.Sample, watts int64, 
 	if d.Use.Kind != workload.Mining && s.Hashrate <= 0 && !d.Unstopped() {
 		return p
 	}
-	alone, known := solo[d.Work.Coin]
+	alone, known := snap.solo[d.Work.Coin]
 	if !known {
 		alone = market.Solo(snap.View.Policy, d.Work.Coin)
-		solo[d.Work.Coin] = alone
+		snap.solo[d.Work.Coin] = alone
 	}
 	p.mining = watts
 	if !alone {

@@ -4,15 +4,16 @@ import (
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Money is a device's present draw, revenue and energy cost by the ledger.
+// Money is the present draw, revenue and energy cost of one or more devices, by the ledger.
 type Money struct {
 	Watts           int64
 	Revenue, Energy workload.Rate
 	Unpriced        int64 // It counts the watts that Energy has no price for.
-	UnpricedMining  bool  // It is set if Revenue has no price for the coin.
+	UnpricedDevices int64 // It counts the miners whose coin has no price.
 }
 
 func moneyOf(b *ledger.Book, iv *ledger.Interval) Money {
@@ -22,9 +23,60 @@ func moneyOf(b *ledger.Book, iv *ledger.Interval) Money {
 	}
 	if iv.Hash > 0 {
 		d.Revenue += b.Yields[iv.Coin].Now.Gross(iv.Hash)
-		d.UnpricedMining = !b.Yields[iv.Coin].Known
+		if !b.Yields[iv.Coin].Known {
+			d.UnpricedDevices = 1
+		}
 	}
 	return d
+}
+
+// Add adds the Money of other devices.
+func (m *Money) Add(other Money) {
+	m.Watts += other.Watts
+	m.Revenue += other.Revenue
+	m.Energy += other.Energy
+	m.Unpriced += other.Unpriced
+	m.UnpricedDevices += other.UnpricedDevices
+}
+
+// Booked is what the ledger and the newest decision say of a Group.
+type Booked struct {
+	Money
+	// Trainable counts the devices that jobs can have.
+	Trainable int64
+}
+
+// Booked returns the figures of each of the summary's Groups. Only the first reader of a group
+// computes them, so a server that nobody asks never does.
+func (s *Summary) Booked(accounts part.Accounts, trainable func(*state.Device) bool) []Booked {
+	out := make([]Booked, len(s.Groups))
+	var missing []int
+	for i, g := range s.Groups {
+		if known := g.booked.Load(); known != nil {
+			out[i] = *known
+			continue
+		}
+		missing = append(missing, i)
+		for _, d := range g.Devices {
+			if trainable(d) {
+				out[i].Trainable++
+			}
+		}
+	}
+	if len(missing) == 0 {
+		return out
+	}
+	accounts.Book(func(b *ledger.Book) {
+		for _, i := range missing {
+			for _, d := range s.Groups[i].Devices {
+				if iv := b.Open.Of(d.ID); iv != nil {
+					out[i].Add(moneyOf(b, iv))
+				}
+			}
+			s.Groups[i].booked.Store(new(out[i]))
+		}
+	})
+	return out
 }
 
 // FleetMoney returns the present Money of every device.

@@ -3,7 +3,6 @@ package metering
 import (
 	"context"
 	"log/slog"
-	"sync/atomic"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/books/power"
@@ -23,12 +22,13 @@ type Source interface {
 	Power() *power.Record
 }
 
-// Recorder keeps the last day's draw of every place in memory.
+// Recorder keeps the fleet's summary, and the last day's draw of every place, in memory.
 type Recorder struct {
 	dayLog
 	source Source
 	log    *slog.Logger
-	newest atomic.Pointer[summary]
+
+	summarizer summarizer
 }
 
 // NewRecorder returns the recorder of a server.
@@ -48,7 +48,7 @@ func (r *Recorder) Run(ctx context.Context) error {
 					r.log.Warn("the draw of the last day was not recalled", "err", err)
 				}
 			}
-			r.add(now, r.Draws(NewSnapshot(v, r.source), now))
+			r.add(now, r.Summary(v).Draws(now))
 		}
 		wait := min(recordInterval, max(minRecordInterval, time.Duration(SpanMillis/max(speed, 1))*time.Millisecond))
 		select {
@@ -100,11 +100,11 @@ func ByPlace(calls []proof.Call) map[state.Place][]proof.Call {
 }
 
 // Overdrawn returns the places that have exceeded their caps for longer than miners take to stop.
-func (r *Recorder) Overdrawn(snap *Snapshot, now workload.Instant, speed int64) []incident.Draw {
+func (r *Recorder) Overdrawn(summary *Summary, now workload.Instant, speed int64) []incident.Draw {
 	const grace = 15_000 // It is in real milliseconds.
 	var out []incident.Draw
 	_, record := r.Since(now)
-	for _, d := range r.Draws(snap, now) {
+	for _, d := range summary.Draws(now) {
 		if Excess(d.Watts, d.CapW) == 0 {
 			continue
 		}

@@ -30,12 +30,13 @@ type Snapshot struct {
 	Rater *state.Rater
 
 	sampler Sampler
-	pools   map[string]bool // It caches whether an address belongs to the policy.
+	solo    map[workload.CoinName]bool // It caches whether a coin is mined without a pool.
+	pools   map[string]bool            // It caches whether an address belongs to the policy.
 }
 
 // NewSnapshot returns a snapshot of a view at the present time.
 func NewSnapshot(v *state.View, sampler Sampler) *Snapshot {
-	return &Snapshot{View: v, Wall: part.Wall(), Rater: v.Rater(v.Policy), sampler: sampler}
+	return &Snapshot{View: v, Wall: part.Wall(), Rater: v.Rater(v.Policy), sampler: sampler, solo: map[workload.CoinName]bool{}}
 }
 
 // Sample returns a device's sample. Every figure is -1 if the device has no fresh one.
@@ -50,16 +51,20 @@ func (snap *Snapshot) Sample(d *state.Device) workload.Sample {
 
 // Watts returns a device's draw at the meter. estimated is true if the sample has no draw.
 func (snap *Snapshot) Watts(d *state.Device, s workload.Sample) (watts int64, estimated bool) {
+	return observedWatts(snap.Rater.Rate(d), &s)
+}
+
+func observedWatts(rating state.Rating, s *workload.Sample) (watts int64, estimated bool) {
 	hashrate := s.Hashrate
 	if s.Age > 0 && hashrate == 0 { // It may have woken since.
 		hashrate = -1
 	}
-	return snap.Rater.Rate(d).Observed(s.Watts, hashrate)
+	return rating.Observed(s.Watts, hashrate)
 }
 
 // Mismatch describes how a device's observed activity differs from its use, or returns "" if they
 // agree. Only ASICs can hash without an order, as a GPU's hashrate comes from Sluice's own miner.
-func (snap *Snapshot) Mismatch(d state.Device, s workload.Sample) string {
+func (snap *Snapshot) Mismatch(d *state.Device, s workload.Sample) string {
 	works := d.Kind == workload.ASIC && !d.Sim && s.Hashrate > 0 && s.Age == 0
 	switch {
 	case d.Use.Kind == workload.Offline || d.Use.Kind == workload.Unknown:

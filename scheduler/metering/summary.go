@@ -1,39 +1,182 @@
 package metering
 
 import (
+	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/incident"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
 const (
-	// largeFleet is the number of devices from which readers share one pass over them.
-	largeFleet = 10_000
-	// summaryTTL is how long such a pass serves other readers.
-	summaryTTL = 10 * time.Second
+	// LargeFleet is the number of devices from which readers share their work.
+	LargeFleet = 10_000
+	// Samples and prices change without a change of any device. A large fleet's sums therefore
+	// expire, after lifePerDevice for each device and after maxLife at the latest.
+	lifePerDevice = 40 * time.Microsecond
+	maxLife       = 4 * time.Second
 )
 
-// summary is the result of one pass over the devices.
-type summary struct {
-	draws   []Draw
-	edition state.Edition
-	taken   time.Time
+// Summary adds up the devices of one view. Readers share it, and must not change it.
+type Summary struct {
+	View *state.View
+	// Groups cover every device once, in the order of the nodes.
+	Groups []*Group
+	// Suspects are the devices that may have an incident, ordered by node and slot.
+	Suspects []*state.Device
 }
 
-// Draws returns the draw of every place, which the caller must not change. In a large fleet it
-// reuses a recent pass under the same policy.
-func (r *Recorder) Draws(snap *Snapshot, now workload.Instant) []Draw {
-	last := r.newest.Load()
-	if last != nil && snap.View.Devices.Len() >= largeFleet && last.edition == snap.View.Edition() && time.Since(last.taken) < summaryTTL {
-		return last.draws
+// Group adds up the devices of one node that are alike and do the same.
+type Group struct {
+	GroupKey
+	Devices []*state.Device
+	// FirstID is the least of the devices' IDs as text.
+	FirstID workload.DeviceID
+	// Watts is the observed draw, and Ordered the draw if every device obeyed.
+	Watts, Ordered int64
+	// Sheddable is how much less the group would draw if its miners were parked.
+	Sheddable int64
+	// EstimatedWatts is the part of Watts without a measurement. Estimated is set if any device
+	// lacks one.
+	EstimatedWatts int64
+	Estimated      bool
+
+	parts  drawParts
+	booked atomic.Pointer[Booked] // It is nil until a reader asks for it.
+}
+
+// GroupKey is what the devices of a Group have in common.
+type GroupKey struct {
+	Place
+	Node   workload.NodeID
+	Model  workload.ModelName
+	Kind   workload.DeviceKind
+	Sim    bool
+	Use    workload.UseKind
+	Option workload.OptionID
+	Defies workload.DefianceCause
+}
+
+// nodeSummary is one node's part of a Summary.
+type nodeSummary struct {
+	devices, suspects []*state.Device
+	groups            []*Group
+}
+
+// summarizer keeps the newest Summary. The state replaces a device instead of editing it, so
+// comparing two tables finds the nodes that must be added up again.
+type summarizer struct {
+	mu      sync.Mutex
+	last    *Summary
+	nodes   map[workload.NodeID]nodeSummary
+	expires time.Time
+}
+
+// Summary returns the summary of a view. It always shows the view's devices and policy. In a large
+// fleet, the samples and the money of unchanged nodes may be a few seconds old.
+func (r *Recorder) Summary(v *state.View) *Summary { return r.summarizer.update(v, r.source) }
+
+func (z *summarizer) update(v *state.View, sampler Sampler) *Summary {
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	changed := z.changedNodes(v)
+	expired := z.last == nil || z.last.View.Policy != v.Policy || !time.Now().Before(z.expires)
+	if !expired && len(changed) == 0 {
+		z.last = &Summary{View: v, Groups: z.last.Groups, Suspects: z.last.Suspects}
+		return z.last
 	}
-	return r.refresh(snap, now)
+	if expired {
+		z.expires = time.Now().Add(lifeOf(v.Devices.Len()))
+	}
+	snap, summary := NewSnapshot(v, sampler), &Summary{View: v}
+	nodes := make(map[workload.NodeID]nodeSummary, v.Nodes.Len())
+	for _, id := range v.NodeIDs() {
+		node, known := z.nodes[id]
+		switch {
+		case !known || changed[id]:
+			node = snap.sumNode(devicesOf(v, id))
+		case expired:
+			node = snap.sumNode(node.devices)
+		}
+		nodes[id] = node
+		summary.Groups = append(summary.Groups, node.groups...)
+		summary.Suspects = append(summary.Suspects, node.suspects...)
+	}
+	z.last, z.nodes = summary, nodes
+	return summary
 }
 
-// refresh makes a new pass, and keeps it for other readers.
-func (r *Recorder) refresh(snap *Snapshot, now workload.Instant) []Draw {
-	draws := snap.Draws(now)
-	r.newest.Store(&summary{draws: draws, edition: snap.View.Edition(), taken: time.Now()})
-	return draws
+// changedNodes returns the nodes of which a device has come, gone or changed since the last summary.
+func (z *summarizer) changedNodes(v *state.View) map[workload.NodeID]bool {
+	if z.last == nil {
+		return nil
+	}
+	changed := map[workload.NodeID]bool{}
+	for before, now := range v.Devices.Since(z.last.View.Devices) {
+		if now == nil {
+			now = before
+		}
+		changed[now.Node] = true
+	}
+	return changed
+}
+
+// lifeOf returns how long the sums of a fleet stay valid.
+func lifeOf(devices int) time.Duration {
+	if devices < LargeFleet {
+		return 0
+	}
+	return min(time.Duration(devices)*lifePerDevice, maxLife)
+}
+
+func devicesOf(v *state.View, node workload.NodeID) []*state.Device {
+	ids := v.Nodes.Ref(node).Devices
+	devices := make([]*state.Device, len(ids))
+	for i, id := range ids {
+		devices[i] = v.Devices.Ref(id)
+	}
+	return devices
+}
+
+// sumNode adds up the devices of one node.
+func (snap *Snapshot) sumNode(devices []*state.Device) nodeSummary {
+	node := nodeSummary{devices: devices}
+	groups := map[GroupKey]*Group{}
+	var g *Group
+	for _, d := range devices {
+		key := GroupKey{Place{d.Site, d.Hall, d.Rack}, d.Node, d.Model, d.Kind, d.Sim, d.Use.Kind, d.Use.Option, d.Defies.Cause}
+		if g == nil || g.GroupKey != key { // Neighbours are mostly alike.
+			g = groups[key]
+		}
+		if g == nil {
+			g = &Group{GroupKey: key, FirstID: d.ID}
+			groups[key] = g
+			node.groups = append(node.groups, g)
+		}
+		s := snap.Sample(d)
+		snap.addDevice(g, d, &s)
+		if incident.Suspect(d) || snap.Mismatch(d, s) != "" {
+			node.suspects = append(node.suspects, d)
+		}
+	}
+	return node
+}
+
+func (snap *Snapshot) addDevice(g *Group, d *state.Device, s *workload.Sample) {
+	rating := snap.Rater.Rate(d)
+	watts, estimated := observedWatts(rating, s)
+	g.Devices = append(g.Devices, d)
+	g.FirstID = min(g.FirstID, d.ID)
+	g.Watts += watts
+	g.Ordered += rating.Ordered()
+	if d.Use.Kind == workload.Mining {
+		g.Sheddable += max(watts-rating.Rest(), 0)
+	}
+	if estimated {
+		g.EstimatedWatts += watts
+		g.Estimated = true
+	}
+	g.parts.add(snap.partsOf(d, s, watts, estimated))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/replica"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // Group is what the rounds need of the cluster.
@@ -25,6 +26,23 @@ type Group interface {
 type Info struct {
 	Round  *planner.Round
 	Micros int64
+}
+
+// Plan returns the standing plan. Its stage, gap and time are those of this decision, which may
+// have confirmed a plan made earlier.
+func (i Info) Plan(v *state.View) state.PlanRecord {
+	p := v.Plan
+	if r := i.Round; r != nil && p.ID != 0 {
+		p.Stage, p.Micros = string(r.Result.Stage), i.Micros
+		p.GapPPM, p.Gap = r.Result.GapPPM, workload.Rate(r.Result.GapMicroPerHour)
+		p.Bound, p.Objective = workload.Rate(r.Result.BoundMicroPerHour), workload.Rate(r.Result.ObjectiveMicroPerHour)
+	}
+	return p
+}
+
+// Trainable reports whether the decision counts a device among those that jobs can have.
+func (i Info) Trainable(d *state.Device) bool {
+	return d.Trainable() && (i.Round == nil || i.Round.Board.Trainable(d.ID))
 }
 
 // Service decides.

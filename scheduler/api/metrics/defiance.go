@@ -14,18 +14,15 @@ var (
 
 // collectDefying counts the devices that do not obey. Every cause gets a series, as an alert on a
 // missing series never fires.
-func (m *Metrics) collectDefying(gauge gaugeFunc, f *metering.Snapshot) {
-	v := f.View
+func collectDefying(gauge gaugeFunc, sums *metering.Summary) {
 	causes := map[workload.DefianceCause]int{}
 	defied, ordered := map[workload.SiteName]int64{}, map[workload.SiteName]int64{}
-	for _, d := range v.Devices.All() { // The order does not matter for sums.
-		ordered[d.Site] += f.Rater.Rate(&d).Ordered()
-		w := int64(0)
-		if d.Defies.Cause != "" && d.Use.Kind != workload.Mining {
-			causes[d.Defies.Cause]++
-			w, _ = f.Watts(&d, f.Sample(&d))
+	for _, g := range sums.Groups {
+		ordered[g.Site] += g.Ordered
+		if g.Defies != "" && g.Use != workload.Mining {
+			causes[g.Defies] += len(g.Devices)
+			defied[g.Site] += g.Watts
 		}
-		defied[d.Site] += w
 	}
 	for _, c := range workload.DefianceCauses {
 		gauge(defyingDesc, float64(causes[c]), string(c))

@@ -89,8 +89,8 @@ func collectQueue(gauge gaugeFunc, v *state.View, now workload.Instant) {
 	}
 }
 
-func collectCaps(gauge gaugeFunc, f *metering.Snapshot, now workload.Instant) {
-	for _, d := range f.Draws(now) {
+func collectCaps(gauge gaugeFunc, sums *metering.Summary, now workload.Instant) {
+	for _, d := range sums.Draws(now) {
 		at := []string{string(d.Site), string(d.Hall), string(d.Rack)}
 		gauge(drawnDesc, float64(d.Watts), at...)
 		if d.CapW >= 0 {

@@ -38,6 +38,7 @@ type Source interface {
 // Config names the figures that come from elsewhere than the Source.
 type Config struct {
 	Incidents func(context.Context) []incident.Incident
+	Summary   func(*state.View) *metering.Summary
 	// Sessions counts the agents that are connected to this server. It may be nil.
 	Sessions func() int
 	// Host describes the server's machine. It may be nil.
@@ -128,20 +129,20 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	g := m.source.Group(ctx)
 	leads := g.Leader != "" && g.Leader == g.Self
 	if leads { // Only the leader reports the fleet, so that sums over servers are right.
-		f := metering.NewSnapshot(v, m.source)
+		sums, decision := m.conf.Summary(v), m.source.Round()
 		now, _ := part.Now(m.source, v)
-		m.collectFleet(gauge, f)
-		m.collectFailing(gauge, v)
-		m.collectDefying(gauge, f)
+		m.collectFleet(gauge, sums, decision)
+		m.collectFailing(gauge, sums)
+		collectDefying(gauge, sums)
 		collectTargets(gauge, v)
 		m.collectFeeds(ctx, gauge, v, now)
 		m.collectNodes(gauge, v)
 		collectQueue(gauge, v, now)
-		collectCaps(gauge, f, now)
+		collectCaps(gauge, sums, now)
 		collectOrders(gauge, v, now)
 		m.collectIncidents(ctx, gauge)
 		m.totals.collect(out, m.source, v.Policy.Cluster().Currency)
-		gauge(gapDesc, float64(gapOf(v, m.source.Round())))
+		gauge(gapDesc, float64(decision.Plan(v).GapPPM))
 		gauge(planDesc, float64(v.Plan.ID))
 	}
 	gauge(policyDesc, float64(v.Edition().Number()))
@@ -187,21 +188,19 @@ func collectTargets(gauge gaugeFunc, v *state.View) {
 	}
 }
 
-func (m *Metrics) collectFleet(gauge gaugeFunc, f *metering.Snapshot) {
-	v := f.View
-	money, currency := metering.FleetMoney(m.source), v.Policy.Cluster().Currency
+func (m *Metrics) collectFleet(gauge gaugeFunc, sums *metering.Summary, decision rounds.Info) {
+	v := sums.View
+	currency := v.Policy.Cluster().Currency
 	uses := map[workload.UseKind]int{}
 	watts, estimatedWatts := map[workload.SiteName]int64{}, map[workload.SiteName]int64{}
 	var revenue, energy workload.Rate
-	for _, d := range v.Devices.All() { // The order does not matter for sums.
-		uses[d.Use.Kind]++
-		w, estimated := f.Watts(&d, f.Sample(&d))
-		watts[d.Site] += w
-		if estimated {
-			estimatedWatts[d.Site] += w
-		}
-		revenue += money[d.ID].Revenue
-		energy += money[d.ID].Energy
+	for i, b := range sums.Booked(m.source, decision.Trainable) {
+		g := sums.Groups[i]
+		uses[g.Use] += len(g.Devices)
+		watts[g.Site] += g.Watts
+		estimatedWatts[g.Site] += g.EstimatedWatts
+		revenue += b.Revenue
+		energy += b.Energy
 	}
 	for _, use := range workload.UseKinds {
 		gauge(devicesDesc, float64(uses[use]), string(use))
@@ -225,14 +224,6 @@ func (m *Metrics) collectFleet(gauge gaugeFunc, f *metering.Snapshot) {
 	for phase, n := range phases {
 		gauge(jobsDesc, float64(n), string(phase))
 	}
-}
-
-// gapOf returns the proven gap of the newest decision, or else that of the plan in the log.
-func gapOf(v *state.View, info rounds.Info) int64 {
-	if info.Round != nil && v.Plan.ID != 0 {
-		return info.Round.Result.GapPPM
-	}
-	return v.Plan.GapPPM
 }
 
 // fromMicro converts micro-units to a float for display.

@@ -3,6 +3,7 @@ package metrics
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -80,10 +81,10 @@ func endLabel(e state.WorkloadEvent) string {
 }
 
 // collectFailing counts the devices that need a person's attention.
-func (m *Metrics) collectFailing(gauge gaugeFunc, v *state.View) {
-	_, wall := part.Now(m.source, v)
+func (m *Metrics) collectFailing(gauge gaugeFunc, sums *metering.Summary) {
+	_, wall := part.Now(m.source, sums.View)
 	count := map[workload.Code]int{}
-	for _, d := range v.Devices.All() { // The order does not matter for sums.
+	for _, d := range sums.Suspects {
 		if d.Looping(wall) {
 			count[d.Failed.Reason(d.Failures).Code]++
 		}
