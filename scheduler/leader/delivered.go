@@ -39,11 +39,11 @@ func (h *Handed) Look(v *state.View, now workload.Instant, sample func(workload.
 		h.seen = map[workload.DeviceID]workTally{}
 	}
 	for _, id := range v.DeviceIDs() {
-		d := v.Devices.At(id)
+		d := v.Devices.Ref(id)
 		if d.Sim || !d.Settled() || d.Use.Kind != workload.Mining {
 			continue
 		}
-		hash, _ := v.Rate(v.Policy, &d).Hash()
+		hash, _ := v.Rate(v.Policy, d).Hash()
 		s, known := sample(id)
 		if !known || s.Accepted < 0 || hash <= 0 {
 			continue
@@ -51,7 +51,7 @@ func (h *Handed) Look(v *state.View, now workload.Instant, sample func(workload.
 		old, was := h.seen[id]
 		if !was || old.since != d.Since || old.row.Hash != hash || old.at > now {
 			h.finishRow(v.Policy, old)
-			option, _ := v.Rate(v.Policy, &d).Option()
+			option, _ := v.Rate(v.Policy, d).Option()
 			old = workTally{since: d.Since, miner: option.Miner, at: now, accepted: s.Accepted, rejected: max(s.Rejected, 0), row: state.MinerHanded{Device: id, Coin: d.Work.Coin, Pool: option.Pool, Hash: hash}}
 		}
 		old.addSample(now, s)

@@ -28,6 +28,21 @@ type menus struct {
 	rater *state.Rater
 	known map[menuKey]*menu
 	last  *menu // Neighbours are mostly alike.
+	// compared is the last answer of remeasured for a device without figures of its own.
+	compared struct {
+		orderKey
+		differs bool
+	}
+}
+
+// orderKey is all that remeasured reads of a device without figures of its own.
+type orderKey struct {
+	menu        *menu
+	kind        workload.DeviceKind
+	site        workload.SiteName
+	hall        workload.HallName
+	option      workload.OptionID
+	hash, watts int64
 }
 
 func (m *menus) of(d *state.Device, pools market.Pools) *menu {
@@ -80,6 +95,17 @@ func (b *base) rate(d state.Device) state.Rating { return b.View.Rate(b.Policy, 
 // remeasured reports whether a measurement contradicts the figures by which a device was assigned to mine. Its
 // dwell then ends, as a dwell guards only against price changes.
 func (m *menus) remeasured(d *state.Device, menu *menu) bool {
+	if len(d.Measured)+len(d.Readings) > 0 {
+		return m.differsFromOrder(d, menu)
+	}
+	key := orderKey{menu, d.Kind, d.Site, d.Hall, d.Assigned.Option, d.Work.Hash, d.Work.Watts}
+	if key != m.compared.orderKey {
+		m.compared.orderKey, m.compared.differs = key, m.differsFromOrder(d, menu)
+	}
+	return m.compared.differs
+}
+
+func (m *menus) differsFromOrder(d *state.Device, menu *menu) bool {
 	o, offered := menu.option(d.Assigned.Option)
 	if !offered || !m.View.Measures() {
 		return false

@@ -76,12 +76,13 @@ func (r *Round) Openings(v *state.View) (o *Openings, fits bool) {
 		}
 		here = here[:0]
 	}
+	inserted := insertedSince(v, b.View)
 	for i, use := range r.Placed.Uses {
 		dev := b.Inventory.Devices[i]
 		if use.Kind == decide.UseJob {
 			continue
 		}
-		if d := v.Devices.At(b.inventory.devices[i]); d.Assigned.Kind == workload.Training && d.Epoch > workload.Epoch(b.View.Index) { // inserted
+		if d := inserted[b.inventory.devices[i]]; d != nil {
 			o.held[d.Work.Tenant]++
 			zone, more := b.inventory.classes[dev.Class].key.zone, d.Work.Watts-r.watts(i)
 			fits = fits && o.carries(zone, more) && o.held[d.Work.Tenant] <= b.limit(d.Work.Tenant)
@@ -340,4 +341,15 @@ func (o *Openings) stands(v *state.View, i int) bool {
 	was, d := o.round.Board.View.Devices.At(id), v.Devices.At(id)
 	_, closed := v.NodeClosed(v.Nodes.At(d.Node), v.Wall)
 	return !closed && d.Usable() && d.Leaving == 0 && d.Health == was.Health && d.Failures == was.Failures && d.Assigned.Kind != workload.Training
+}
+
+// insertedSince returns the devices that were given to jobs after an earlier view.
+func insertedSince(v, earlier *state.View) map[workload.DeviceID]*state.Device {
+	inserted := map[workload.DeviceID]*state.Device{}
+	for _, d := range v.Devices.Since(earlier.Devices) {
+		if d != nil && d.Assigned.Kind == workload.Training && d.Epoch > workload.Epoch(earlier.Index) {
+			inserted[d.ID] = d
+		}
+	}
+	return inserted
 }
