@@ -170,38 +170,38 @@ type Agent struct {
 	ctx   context.Context // of Run
 	calls chan func()     // from other goroutines into the loop
 
-	controller *reconcile.Controller
-	record     record        // what the controller does not keep itself
-	dirty      bool          // record differs from the disk in something that can wait
-	failed     bool          // the newest save did not succeed
-	saved      time.Duration // CLOCK_BOOTTIME, of the newest save
-	savedIn    time.Duration // how long it took
-	workers    map[reconcile.RunID]*worker
-	session    *session
-	beat       *time.Timer // until the next heartbeat
-	samples    samples
-	usage      usage
-	defying    defiance
-	health     watched
-	care       care
-	bench      benchmarks
-	minders    map[reconcile.RunID]*minder
-	lows       map[workload.DeviceID]int // times that a miner was started anew for doing too little
-	payouts    payouts
-	pulls      []*pull
-	heat       heat
-	tuning     *tuning
-	spread     atomic.Int64 // nanoseconds, of the newest welcome: see reconcile.BackOff
-	wg         sync.WaitGroup
-	starts     chan struct{} // bounds whole starts, which may wait for an image; the runner bounds their use of processors
-	ports      ports
-	boards     chan struct{} // the same of what the pilot runs, which costs no process
+	controller  *reconcile.Controller
+	record      record        // what the controller does not keep itself
+	dirty       bool          // record differs from the disk in something that can wait
+	failed      bool          // the newest save did not succeed
+	saved       time.Duration // CLOCK_BOOTTIME, of the newest save
+	savedIn     time.Duration // how long it took
+	workers     map[reconcile.RunID]*worker
+	session     *session
+	beat        *time.Timer // until the next heartbeat
+	samples     samples
+	usage       usage
+	defying     defiance
+	health      watched
+	maintenance maintenanceState
+	bench       benchmarks
+	minders     map[reconcile.RunID]*minder
+	lows        map[workload.DeviceID]int // times that a miner was started anew for doing too little
+	payouts     payouts
+	pulls       []*pull
+	heat        heat
+	tuning      *tuning
+	spread      atomic.Int64 // nanoseconds, of the newest welcome: see reconcile.BackOff
+	wg          sync.WaitGroup
+	starts      chan struct{} // bounds whole starts, which may wait for an image; the runner bounds their use of processors
+	ports       ports
+	boards      chan struct{} // the same of what the pilot runs, which costs no process
 	// clearing bounds how many run directories are removed at once.
-	clearing chan struct{}
-	drivers  map[string]string
-	fresh    chan struct{} // asks for a search for devices
-	noted    noted
-	visits   *visits
+	clearing      chan struct{}
+	drivers       map[string]string
+	fresh         chan struct{} // asks for a search for devices
+	pendingEvents eventBatch
+	execSessions  *execSessions
 
 	secretsKey wire.SecretsKey
 	sealed     map[workload.JobID][]byte // secrets of jobs, of the newest plan
@@ -219,7 +219,7 @@ func New(config Config) (*Agent, error) {
 		return nil, err
 	}
 	a := &Agent{config: config, store: st, beat: time.NewTimer(config.Heartbeat), calls: make(chan func(), 256), workers: map[reconcile.RunID]*worker{},
-		starts: make(chan struct{}, 4), boards: make(chan struct{}, 64), clearing: make(chan struct{}, 4), drivers: map[string]string{}, fresh: make(chan struct{}, 1), visits: newVisits()}
+		starts: make(chan struct{}, 4), boards: make(chan struct{}, 64), clearing: make(chan struct{}, 4), drivers: map[string]string{}, fresh: make(chan struct{}, 1), execSessions: newExecSessions()}
 	if err := a.open(); err != nil {
 		st.close()
 		return nil, err
@@ -256,7 +256,7 @@ func (a *Agent) open() error {
 	}
 	a.openBenchmarks()
 	a.devices = device.NewSet(a.config.Node, a.config.Drivers, rec.Slots, 0)
-	a.devices.Divide(a.cut())
+	a.devices.Divide(a.gpuDivision())
 	a.tuning = openTuning(a.config.DataDir, a.devices, a.config.Log)
 	var plan *workload.NodePlan
 	if len(rec.PlanBody) > 0 {
@@ -265,9 +265,9 @@ func (a *Agent) open() error {
 			a.config.Log.Error("the stored plan is not obeyed", "error", err)
 		}
 	}
-	a.record.Payees = rec.Payees.given(a.config.PayoutKey)
+	a.record.Payees = rec.Payees.withConfiguredKey(a.config.PayoutKey)
 	if plan != nil {
-		a.record.Payees, _ = a.record.Payees.judge(plan) // people are told with the first plan of a session
+		a.record.Payees, _ = a.record.Payees.validatePlan(plan) // people are told with the first plan of a session
 	}
 	a.controller = reconcile.NewController(a.config.Node, a.boot, rec.Memory, plan)
 	return nil
@@ -292,7 +292,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	a.wg.Go(func() { a.pollLoop(ctx) })
 	a.wg.Go(func() { a.progressLoop(ctx) })
 	a.wg.Go(func() { a.discoverLoop(ctx) })
-	a.wg.Go(func() { a.careLoop(ctx) })
+	a.wg.Go(func() { a.maintenanceLoop(ctx) })
 	for _, d := range a.config.Drivers {
 		if w, ok := d.(device.Watcher); ok {
 			a.wg.Go(func() { a.watch(ctx, d.Name(), w) })
@@ -310,10 +310,10 @@ func (a *Agent) Run(ctx context.Context) error {
 			return a.leave(cancel)
 		case call := <-a.calls:
 			call()
-			a.gather()
+			a.batchEvents()
 		case end := <-a.runner.Ends():
-			a.examine(end)
-			a.gather()
+			a.diagnoseExit(end)
+			a.batchEvents()
 		case <-tick.C:
 			began := a.config.Boottime()
 			a.apply(reconcile.Tick{})
@@ -494,8 +494,8 @@ func (a *Agent) adopt() error {
 	for _, e := range ended {
 		if m, err := decodeMeta(e.Meta); err == nil {
 			a.stuck(m.Run, e.Exit.Stuck)
-			a.untune(m.Run)
-			event.Ended = append(event.Ended, reconcile.RunEnd{Run: m.Run, Exit: a.exitOf(m.Run.ID, a.examined(m.Run, e))})
+			a.restoreClocks(m.Run)
+			event.Ended = append(event.Ended, reconcile.RunEnd{Run: m.Run, Exit: a.exitOf(m.Run.ID, a.blameFaultyDevice(m.Run, e))})
 		}
 	}
 	a.apply(event)

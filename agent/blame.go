@@ -12,19 +12,19 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The node looks at itself before a job starts and after it has failed. A fault that it finds
-// is reported as the cause, and costs the job no attempt.
+// The node checks itself before a job starts and after a job has failed. A fault that it finds is reported
+// as the cause, and costs the job no attempt.
 
-// nodeFault is an error of a start for which the node answers.
+// nodeFault is a start error that is the node's fault, not the job's.
 type nodeFault struct{ error }
 
 func (f nodeFault) Unwrap() error { return f.error }
 
-// diagnose returns the fault that the drivers, the disk or the site's check find. It is not
+// diagnose returns the fault that the drivers, the disk check or the site's check find. It must not be
 // called from the loop.
 func (a *Agent) diagnose(ctx context.Context, devices []workload.DeviceID, occasion string) error {
 	if err := a.devices.Examine(ctx, devices); err != nil {
-		a.searchSoon()
+		a.requestDiscovery()
 		return err
 	}
 	if err := a.checkDisk(); err != nil {
@@ -33,16 +33,16 @@ func (a *Agent) diagnose(ctx context.Context, devices []workload.DeviceID, occas
 	return a.checkSite(occasion)
 }
 
-// searchSoon has the drivers asked for their devices at once.
-func (a *Agent) searchSoon() {
+// requestDiscovery triggers device discovery without waiting for its next round.
+func (a *Agent) requestDiscovery() {
 	select {
 	case a.fresh <- struct{}{}:
-	default: // a search is already asked for
+	default: // Discovery is already requested.
 	}
 }
 
-// fit returns why the run must not start on this node now.
-func (w *worker) fit() error {
+// checkStart returns an error if the run must not start on this node now.
+func (w *worker) checkStart() error {
 	a, run := w.agent, w.meta.Run
 	for _, id := range run.Devices {
 		d, known := a.devices.Device(id)
@@ -62,8 +62,8 @@ func (w *worker) fit() error {
 	return nil
 }
 
-// failed is the event of a start that failed.
-func (w *worker) failed(err error) reconcile.StartFailed {
+// startFailedEvent builds the event for a failed start and determines its cause.
+func (w *worker) startFailedEvent(err error) reconcile.StartFailed {
 	e := reconcile.StartFailed{Run: w.meta.Run.ID, Note: err.Error()}
 	switch {
 	case w.meta.Run.Train == nil && errors.As(err, new(nodeFault)):
@@ -80,14 +80,14 @@ func (w *worker) failed(err error) reconcile.StartFailed {
 	return e
 }
 
-// crashed reports a job that ended by itself with an error.
+// crashed reports whether a job exited with an error on its own.
 func crashed(run reconcile.Run, e shim.Exit) bool {
 	return run.Train != nil && e.Cause == shim.CauseSelf && e.Code != 0 && e.OOMKills == 0
 }
 
-// examine takes the end of a run. The end of a job that crashed waits for the diagnosis: the
-// job learns of a lost GPU before the agent does.
-func (a *Agent) examine(end runner.Ended) {
+// diagnoseExit handles the end of a run. If a job crashed, its end is reported only after the diagnosis,
+// because the job notices a lost GPU before the agent does.
+func (a *Agent) diagnoseExit(end runner.Ended) {
 	m, err := decodeMeta(end.Meta)
 	if err != nil || !crashed(m.Run, end.Exit) {
 		a.ended(end)
@@ -96,36 +96,36 @@ func (a *Agent) examine(end runner.Ended) {
 	a.wg.Go(func() {
 		fault := a.diagnose(a.ctx, m.Run.Devices, "failure")
 		if a.ctx.Err() != nil {
-			return // the next agent finds this end
+			return // The next agent will find this exit.
 		}
 		a.call(a.ctx, func() {
 			if fault != nil {
-				a.ended(excused(end, fault.Error()))
+				a.ended(blameNode(end, fault.Error()))
 			} else {
-				a.ended(a.examined(m.Run, end))
+				a.ended(a.blameFaultyDevice(m.Run, end))
 			}
 		})
 	})
 }
 
-// examined lays a crash at the node's door where a device of the job is known to have a fault.
-func (a *Agent) examined(run reconcile.Run, end runner.Ended) runner.Ended {
+// blameFaultyDevice blames a crash on the node if one of the job's devices has a known fault.
+func (a *Agent) blameFaultyDevice(run reconcile.Run, end runner.Ended) runner.Ended {
 	if !crashed(run, end.Exit) {
 		return end
 	}
 	for _, id := range run.Devices {
 		d, known := a.devices.Device(id)
 		if !known {
-			return excused(end, fmt.Sprintf("no driver lists %s", id))
+			return blameNode(end, fmt.Sprintf("no driver lists %s", id))
 		}
 		if health, _, note := a.record.Ladder[d.UUID].Verdict(d.Health, d.Code, d.Note); !health.Usable() {
-			return excused(end, fmt.Sprintf("%s: %s", id, note))
+			return blameNode(end, fmt.Sprintf("%s: %s", id, note))
 		}
 	}
 	return end
 }
 
-func excused(end runner.Ended, fault string) runner.Ended {
+func blameNode(end runner.Ended, fault string) runner.Ended {
 	end.Exit.Cause, end.Exit.Note = workload.CauseNode, fmt.Sprintf("%s; the job ended with exit code %d", fault, end.Exit.Code)
 	return end
 }

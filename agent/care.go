@@ -19,33 +19,34 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Care is how a site looks after a node. Each command is a line for sh; an empty one is not run.
+// Care holds a site's health check and maintenance commands. Each is a line for sh; an empty one is not
+// run.
 type Care struct {
-	// Check runs before a job starts, after one has failed, after maintenance, and now and then.
-	// The node starts no job while it fails.
+	// Check runs before a job starts, after one has failed, after maintenance, and periodically. The node
+	// starts no job while it fails.
 	Check string
-	// Update and Reboot run on the empty node where a drain orders them.
+	// Update and Reboot run on the empty node when a drain orders them.
 	Update, Reboot string
 
-	CheckLimit    time.Duration // after which Check has failed; default 1 min
-	CheckEvery    time.Duration // of a check that fails; default 30 s. One that passes runs a tenth as often
-	TestFor       time.Duration // how long GPUs have to pass their test after maintenance; default 3 min
-	DiscoverEvery time.Duration // of the search for devices; default 30 s
+	CheckLimit    time.Duration // Check fails if it takes longer. The default is 1 min.
+	CheckEvery    time.Duration // A failing check repeats this often (default 30 s), a passing one a tenth as often.
+	TestFor       time.Duration // GPUs have this long to pass their test after maintenance. The default is 3 min.
+	DiscoverEvery time.Duration // Device discovery repeats this often. The default is 30 s.
 	// Boot stands in for the kernel's boot id, in tests.
 	Boot workload.BootID
 }
 
-// care is what the loop knows of the node as a whole.
-type care struct {
+// maintenanceState holds the loop's state of the node's health checks and maintenance.
+type maintenanceState struct {
 	checks map[string]workload.DriverStatus
 	site   device.Probe
-	// testing is set while a test after maintenance runs; tested is when the first one began.
-	testing bool
-	tested  time.Duration
+	// testing is set while a test after maintenance runs; testingSince is when the first one began.
+	testing      bool
+	testingSince time.Duration
 }
 
-// careLoop moves a maintenance on, and repeats the node's checks.
-func (a *Agent) careLoop(ctx context.Context) {
+// maintenanceLoop advances a maintenance and repeats the node's checks.
+func (a *Agent) maintenanceLoop(ctx context.Context) {
 	a.wg.Go(func() { a.checkLoop(ctx) })
 	ticker := time.NewTicker(a.config.SampleEvery)
 	defer ticker.Stop()
@@ -54,7 +55,7 @@ func (a *Agent) careLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			a.call(ctx, a.serve)
+			a.call(ctx, a.advanceMaintenance)
 		}
 	}
 }
@@ -64,8 +65,8 @@ func (a *Agent) checkLoop(ctx context.Context) {
 	defer ticker.Stop()
 	for round := 0; ; round++ {
 		if round%10 == 0 || a.checkFails(ctx) {
-			_ = a.checkSite("periodic") // the loop is told
-			a.checked(workload.CheckCDI, oci.Host{}.Stale())
+			_ = a.checkSite("periodic") // checkSite reports its result to the loop.
+			a.recordCheck(workload.CheckCDI, oci.Host{}.Stale())
 		}
 		_ = a.checkDisk()
 		select {
@@ -79,7 +80,7 @@ func (a *Agent) checkLoop(ctx context.Context) {
 func (a *Agent) checkFails(ctx context.Context) bool {
 	fails := make(chan bool, 1)
 	a.call(ctx, func() {
-		fails <- a.care.checks[workload.CheckSite].Stops() || a.care.checks[workload.CheckCDI].State != ""
+		fails <- a.maintenance.checks[workload.CheckSite].Stops() || a.maintenance.checks[workload.CheckCDI].State != ""
 	})
 	select {
 	case f := <-fails:
@@ -89,7 +90,7 @@ func (a *Agent) checkFails(ctx context.Context) bool {
 	}
 }
 
-// checkDisk fails where the data directory takes no file: no job could start or keep its log.
+// checkDisk fails if the data directory is not writable: no job could start or keep its log.
 func (a *Agent) checkDisk() error {
 	f, err := os.CreateTemp(a.config.DataDir, ".probe")
 	if err == nil {
@@ -103,20 +104,20 @@ func (a *Agent) checkDisk() error {
 		}
 		err = workload.Errorf(workload.Unavailable, "%s takes no writes: %w", a.config.DataDir, err).Hint("make room on its disk, or repair it")
 	}
-	a.checked(workload.CheckDisk, err)
+	a.recordCheck(workload.CheckDisk, err)
 	return err
 }
 
-// checkSite runs the site's health check. It is told the occasion in SLUICE_CHECK.
+// checkSite runs the site's health check and passes it the occasion in SLUICE_CHECK.
 func (a *Agent) checkSite(occasion string) error {
 	if a.config.Care.Check == "" {
 		return nil
 	}
-	return a.care.site.Do(func() error {
+	return a.maintenance.site.Do(func() error {
 		limit := positiveOr(a.config.Care.CheckLimit, time.Minute)
 		ctx, cancel := context.WithTimeout(a.ctx, limit)
 		defer cancel()
-		var said lastBytes
+		var said tailBuffer
 		cmd := exec.CommandContext(ctx, "/bin/sh", "-c", a.config.Care.Check)
 		cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr = append(a.siteEnv(), "SLUICE_CHECK="+occasion), "/", &said, &said
 		cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, time.Second
@@ -135,12 +136,12 @@ func (a *Agent) checkSite(occasion string) error {
 		if err != nil {
 			err = workload.Errorf(workload.Unavailable, "%w", err).Hint("fix that; the node starts jobs again once the check passes")
 		}
-		a.checked(workload.CheckSite, err)
+		a.recordCheck(workload.CheckSite, err)
 		return err
 	})
 }
 
-// siteEnv is the agent's environment without its own settings, among which is a token.
+// siteEnv returns the agent's environment without its own settings, which include a token.
 func (a *Agent) siteEnv() []string {
 	env := slices.DeleteFunc(os.Environ(), func(kv string) bool {
 		return strings.HasPrefix(kv, "SLUICE_") || strings.HasPrefix(kv, "NOTIFY_SOCKET=")
@@ -148,16 +149,16 @@ func (a *Agent) siteEnv() []string {
 	return append(env, "SLUICE_NODE="+string(a.config.Node))
 }
 
-// lastBytes keeps the end of what is written to it.
-type lastBytes []byte
+// tailBuffer keeps the end of what is written to it.
+type tailBuffer []byte
 
-func (b *lastBytes) Write(p []byte) (int, error) {
+func (b *tailBuffer) Write(p []byte) (int, error) {
 	*b = append(*b, p...)
 	*b = (*b)[max(len(*b)-4096, 0):]
 	return len(p), nil
 }
 
-// lastLines are the last two lines of a command's output, to follow a sentence about it.
+// lastLines formats the last two lines of a command's output as the suffix of a message.
 func lastLines(output []byte) string {
 	lines := bytes.Split(bytes.TrimSpace(output), []byte("\n"))
 	if text := workload.OneLine(string(bytes.Join(lines[max(len(lines)-2, 0):], []byte(" "))), 300); text != "" {
@@ -166,38 +167,38 @@ func lastLines(output []byte) string {
 	return ""
 }
 
-// checked has the loop note the result of a check. The first words of a failure stand until
-// the check passes: each change is an entry of the log.
-func (a *Agent) checked(name string, err error) {
+// recordCheck records the result of a check in the loop. The first message of a failure is kept until the
+// check passes, because each change becomes an entry of the log.
+func (a *Agent) recordCheck(name string, err error) {
 	s := workload.DriverStatus{Driver: name, State: workload.DriverOK}
 	if err != nil {
 		s.State, s.Text, s.Next = workload.DriverFailed, err.Error(), workload.NextOf(err)
 	}
 	a.call(a.ctx, func() {
-		old, known := a.care.checks[name]
+		old, known := a.maintenance.checks[name]
 		switch {
 		case old.State == s.State || (!known && err == nil && name != workload.CheckSite):
 			return
 		case err == nil && name != workload.CheckSite:
-			delete(a.care.checks, name)
-		case a.care.checks == nil:
-			a.care.checks = map[string]workload.DriverStatus{name: s}
+			delete(a.maintenance.checks, name)
+		case a.maintenance.checks == nil:
+			a.maintenance.checks = map[string]workload.DriverStatus{name: s}
 		default:
-			a.care.checks[name] = s
+			a.maintenance.checks[name] = s
 		}
 		a.config.Log.Info("check", "name", name, "state", string(s.State), "text", s.Text)
 		a.tellDevices()
 	})
 }
 
-// statuses are those of the drivers and of the node's checks.
+// statuses lists the statuses of the drivers and of the node's checks.
 func (a *Agent) statuses() []workload.DriverStatus {
 	list := slices.Clone(a.health.drivers)
-	for _, name := range slices.Sorted(maps.Keys(a.care.checks)) {
-		list = append(list, a.care.checks[name])
+	for _, name := range slices.Sorted(maps.Keys(a.maintenance.checks)) {
+		list = append(list, a.maintenance.checks[name])
 	}
 	return list
 }
 
-// careFile is a file of the maintenance, such as the log of the last update.
-func (a *Agent) careFile(name string) string { return filepath.Join(a.config.DataDir, name) }
+// maintenanceFile returns the path of a maintenance file, such as the log of the last update.
+func (a *Agent) maintenanceFile(name string) string { return filepath.Join(a.config.DataDir, name) }

@@ -10,9 +10,9 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// follow brings a running job in line with its order: suspended or not, and its --signal by the
-// time limit that it has now. Doing it twice changes nothing.
-func (w *worker) follow(run reconcile.Run) {
+// syncWithOrder brings a running job in line with its order: it suspends or resumes the job, and times its
+// --signal by the current time limit. It is idempotent.
+func (w *worker) syncWithOrder(run reconcile.Run) {
 	if run.Train == nil || !w.ok {
 		return
 	}
@@ -21,16 +21,16 @@ func (w *worker) follow(run reconcile.Run) {
 	switch {
 	case err != nil, state.Suspended && order.Suspended:
 	case order.Suspended:
-		// Without a limit, or the timer would run on while the job stands still.
-		err = errors.Join(w.retime(run, 0), w.agent.runner.Suspend(id, true))
+		// Clear the limit, or the timer would keep running while the job is suspended.
+		err = errors.Join(w.setTimeLimit(run, 0), w.agent.runner.Suspend(id, true))
 	default:
 		if state.Suspended {
 			err = w.agent.runner.Suspend(id, false)
 		}
 		if limit := order.Spec.Limits.Time; err == nil && limit > 0 {
-			err = w.retime(run, limit+order.Paused)
+			err = w.setTimeLimit(run, limit+order.Paused)
 		} else if err == nil {
-			err = w.retime(run, 0)
+			err = w.setTimeLimit(run, 0)
 		}
 	}
 	if err != nil && w.ctx.Err() == nil {
@@ -38,11 +38,12 @@ func (w *worker) follow(run reconcile.Run) {
 	}
 }
 
-// keeperTries is how often a keeper is asked, a second apart: it listens once all its nodes have met.
+// keeperTries is how often a keeper is tried, a second apart. It listens only once all its nodes have
+// connected.
 const keeperTries = 3
 
-// retime tells the keeper of a script with --signal its time limit; 0 is none.
-func (w *worker) retime(run reconcile.Run, limit time.Duration) error {
+// setTimeLimit sends the time limit to the keeper of a script with --signal; 0 means no limit.
+func (w *worker) setTimeLimit(run reconcile.Run, limit time.Duration) error {
 	if _, asked := slurm.Lead(run.Train.Spec); !asked {
 		return nil
 	}
@@ -52,7 +53,7 @@ func (w *worker) retime(run reconcile.Run, limit time.Duration) error {
 	}
 	argv := append(to.Ask, "--", batch.ToTimer, strconv.FormatInt(int64(limit/time.Second), 10), "0")
 	for try := 1; ; try++ {
-		_, said, err := w.agent.ask(string(run.ID), argv)
+		_, said, err := w.agent.runInJob(string(run.ID), argv)
 		if err != nil || said == "" {
 			return err
 		}

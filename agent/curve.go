@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	curvePoints = 400       // lines that are sent at most, beside those of checkpoints
-	curveSaves  = 100       // the newest of these
-	curveBytes  = 256 << 20 // of a longer file the end is read
+	curvePoints = 400       // Thinning leaves this many lines, besides those of checkpoints.
+	curveSaves  = 100       // This many of the newest checkpoint lines are sent.
+	curveBytes  = 256 << 20 // Only the end of a longer file is read.
 )
 
-// curve is what a job told of its progress, thinned out evenly: every so many lines one,
-// the newest, and those that tell of checkpoints.
+// curve is a job's progress, downsampled evenly. It keeps every nth line, the newest line, and the lines
+// that report checkpoints.
 type curve struct {
-	every int // one of so many lines stays
+	every int // One in this many lines is kept.
 	seen  int
 	lines []point
 	saves []point
@@ -29,7 +29,7 @@ type curve struct {
 }
 
 type point struct {
-	at   int // which line it was
+	at   int // This is the line number.
 	text string
 }
 
@@ -59,7 +59,7 @@ func (c *curve) add(line string, save bool) {
 	c.lines = kept
 }
 
-// text puts the lines together in their order.
+// text joins the lines in their original order.
 func (c *curve) text() []byte {
 	saves := c.saves[max(len(c.saves)-curveSaves, 0):]
 	lines := c.lines
@@ -84,11 +84,11 @@ func (c *curve) text() []byte {
 	return out
 }
 
-// readCurve reads the file of progress of a run.
+// readCurve reads the progress file of a run.
 func readCurve(spec *shim.Spec) ([]byte, error) {
 	f, err := spec.OpenProgress()
 	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil // it tells nothing
+		return nil, nil // The job reports no progress.
 	}
 	if err != nil {
 		return nil, err
@@ -116,13 +116,13 @@ func readCurve(spec *shim.Spec) ([]byte, error) {
 		switch {
 		case errors.Is(err, io.EOF):
 			return c.text(), nil
-		case err != nil && !errors.Is(err, bufio.ErrBufferFull): // the rest of a long line is no line
+		case err != nil && !errors.Is(err, bufio.ErrBufferFull): // An overlong line is skipped.
 			return nil, err
 		}
 	}
 }
 
-// sendCurve answers a question for progress as a log.
+// sendCurve answers a request for progress in the chunks of a log.
 func sendCurve(ctx context.Context, s *session, r *pb.LogRequest, dir string) {
 	var spec shim.Spec
 	var text []byte

@@ -14,7 +14,7 @@ func TestWhoObeysIsToldAfterAll(t *testing.T) {
 	awake.Defies = workload.Defiance{Cause: workload.StillAwake, Watts: 3000}
 	var w watched
 	w.remember([]workload.Device{awake, {ID: "n1/1"}})
-	w.retellDefiance()
+	w.resendDefiance()
 	for _, now := range []workload.Device{awake, obeys} {
 		if w.told[now.ID] == now {
 			t.Errorf("that it does %+v is not told", now.Defies)
@@ -29,12 +29,12 @@ func TestWhoObeysIsToldAfterAll(t *testing.T) {
 func TestASilentSleeperDrawsWhatItCan(t *testing.T) {
 	var f defiance
 	for watts, hashrate := range map[int64]int64{60: 0, 3250: 110e15} {
-		f.take([]workload.Sample{{Device: "n1/0", Watts: watts, Hashrate: hashrate}, workload.UnknownSample("n1/0", 0)})
+		f.recordSamples([]workload.Sample{{Device: "n1/0", Watts: watts, Hashrate: hashrate}, workload.UnknownSample("n1/0", 0)})
 		want := int64(0)
 		if hashrate > 0 {
 			want = 3320
 		}
-		if is := f.of("n1/0", workload.NoAnswer); is.Watts != want {
+		if is := f.describe("n1/0", workload.NoAnswer); is.Watts != want {
 			t.Errorf("last seen at %d W, hashrate %d: it draws %d W", watts, hashrate, is.Watts)
 		}
 	}

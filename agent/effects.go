@@ -26,7 +26,7 @@ import (
 // does and is tried again later. Stops and leases that are cut short wait for no
 // disk.
 func (a *Agent) apply(event reconcile.Event) {
-	a.catchUp()
+	a.flushEvents()
 	a.execute(a.controller.Apply(event, a.reading()))
 }
 
@@ -41,7 +41,7 @@ func (a *Agent) execute(effects []reconcile.Effect) {
 		case reconcile.Fetch:
 			a.fetch(e)
 		case reconcile.Wake:
-			a.rest()
+			a.applyRestOrders()
 		case reconcile.Stop:
 			if w := a.workers[e.Run]; w != nil {
 				a.config.Log.Info("stop", "run", e.Run, "why", e.Why)
@@ -139,7 +139,7 @@ func (a *Agent) answered(w *worker, e reconcile.Event) {
 	if _, failed := e.(reconcile.StartFailed); failed {
 		delete(a.workers, w.meta.Run.ID)
 		w.close()
-		a.untune(w.meta.Run)
+		a.restoreClocks(w.meta.Run)
 	}
 }
 
@@ -166,7 +166,7 @@ func (w *worker) start() {
 	}
 	if err != nil {
 		if w.ctx.Err() == nil {
-			w.post(w.failed(err))
+			w.post(w.startFailedEvent(err))
 		}
 		return
 	}
@@ -177,7 +177,7 @@ func (w *worker) start() {
 			if a.workers[run.ID] == w { // else its end has freed the devices already
 				w.use(run)
 			}
-			a.note(reconcile.Started{Run: run.ID, PID: int64(live.State.Work.PID), StartTicks: live.State.Work.StartTicks, Note: a.runner.Lacks(spec)}, nil)
+			a.queueEvent(reconcile.Started{Run: run.ID, PID: int64(live.State.Work.PID), StartTicks: live.State.Work.StartTicks, Note: a.runner.Lacks(spec)}, nil)
 		}
 	})
 }
@@ -224,7 +224,7 @@ func (w *worker) extend(e reconcile.Extend) {
 }
 
 func (w *worker) adopt(run reconcile.Run) {
-	w.follow(run)
+	w.syncWithOrder(run)
 	m := w.meta
 	m.Run = run
 	data, err := json.Marshal(m)
@@ -291,7 +291,7 @@ func (w *worker) compileMining(spec *runner.Spec) error {
 		return err
 	}
 	w.meta.Token = hex.EncodeToString(token[:])
-	spec.Argv, err = w.meta.command(a.config.local(dev))
+	spec.Argv, err = w.meta.command(a.config.minerLocals(dev))
 	if err != nil {
 		return err
 	}
@@ -305,7 +305,7 @@ func (w *worker) compileMining(spec *runner.Spec) error {
 	}
 	w.isolate(spec, own)
 	if own {
-		return w.equip(spec, equipment)
+		return w.addDriverEnv(spec, equipment)
 	}
 	w.capPower(run.Mine.PowerCap)
 	a.tuning.set(w.ctx, dev, run.ID, run.Mine.Clocks)
@@ -377,7 +377,7 @@ func (a *Agent) ended(end runner.Ended) {
 	}
 	delete(a.bench.looks, m.Run.ID)
 	a.unminded(m.Run.ID)
-	a.untune(m.Run)
+	a.restoreClocks(m.Run)
 	for _, d := range m.Run.Devices {
 		a.devices.SetUse(d, device.Activity{Use: workload.Parked})
 		delete(a.samples.stats, d)
@@ -385,7 +385,7 @@ func (a *Agent) ended(end runner.Ended) {
 	a.stuck(m.Run, end.Exit.Stuck) // told before the end: nothing new shall come here
 	run, known := a.controller.State.Runs[m.Run.ID]
 	if known && (run.Phase == reconcile.RunStarting || run.PID == 0) {
-		a.catchUp() // its start may have been noted just before
+		a.flushEvents() // its start may have been noted just before
 		run, known = a.controller.State.Runs[m.Run.ID]
 	}
 	if !known {
@@ -396,10 +396,10 @@ func (a *Agent) ended(end runner.Ended) {
 	if run.Phase == reconcile.RunStarting || run.PID == 0 {
 		var s shim.State
 		if shim.ReadJSON(end.Dir, shim.StateFile, &s) == nil {
-			a.note(reconcile.Started{Run: m.Run.ID, PID: int64(s.Work.PID), StartTicks: s.Work.StartTicks}, nil)
+			a.queueEvent(reconcile.Started{Run: m.Run.ID, PID: int64(s.Work.PID), StartTicks: s.Work.StartTicks}, nil)
 		}
 	}
-	a.note(a.exitOf(m.Run.ID, end), func() { a.release(end) })
+	a.queueEvent(a.exitOf(m.Run.ID, end), func() { a.release(end) })
 }
 
 func (a *Agent) release(end runner.Ended) {
@@ -423,7 +423,7 @@ func (a *Agent) exitOf(id reconcile.RunID, end runner.Ended) reconcile.Exited {
 	if end.Exit.OOMKills > 0 && e.Cause == shim.CauseSelf && e.Code != 0 {
 		e.Cause, e.Note = reconcile.CauseOOM, outOfMemory(end.Exit)
 	}
-	a.overdrew(&e)
+	a.markShareOOM(&e)
 	if end.Exit.Strays > 0 && e.Note == "" {
 		e.Note = fmt.Sprintf("%d processes outlived it and were ended", end.Exit.Strays)
 	}

@@ -172,7 +172,7 @@ func (h *hall) step(e reconcile.Event) {
 
 func (h *hall) worker(run reconcile.Run) (argv []string, name string) {
 	dev, _ := h.set.Device(run.Devices[0])
-	argv, err := meta{Run: run}.command((&Config{Node: "h"}).local(dev))
+	argv, err := meta{Run: run}.command((&Config{Node: "h"}).minerLocals(dev))
 	if err != nil {
 		h.Fatal(err)
 	}
@@ -237,7 +237,7 @@ func (h *hall) plan(changed bool) {
 		h.serial++
 		p.Ramp = workload.Ramps(h.ramp, []workload.Load{load})[0]
 		h.step(reconcile.PlanReceived{Plan: p, Heard: h.now().Boot})
-		rest(h.set, h.state, h.now())
+		applyRestOrders(h.set, h.state, h.now())
 	}
 }
 
@@ -258,14 +258,14 @@ func (h *hall) measure() {
 		if s, err := h.set.Sample(h.ctx, run.Devices[0]); err == nil && s.User != "" && run.Phase == reconcile.RunRunning {
 			_, worker := h.worker(run)
 			var strays bool
-			if h.payees[s.Device], strays, _ = h.payees[s.Device].sampled(run, s, worker, h.now().Boot); strays {
+			if h.payees[s.Device], strays, _ = h.payees[s.Device].observeSample(run, s, worker, h.now().Boot); strays {
 				h.alarm("theft at %s: %s instead of %s", s.Device, s.User, worker)
 			}
 		}
 	}
 	h.plan(false)
 	h.step(reconcile.Measured{Machines: machines(h.set)})
-	rest(h.set, h.state, h.now())
+	applyRestOrders(h.set, h.state, h.now())
 }
 
 func (h *hall) alarm(format string, args ...any) {
@@ -303,7 +303,7 @@ func (h *hall) second(busy bool) {
 		h.step(ended)
 	}
 	if waits && time.Now().Second()%10 == 0 { // as often as an agent does, however seldom the hall is measured here
-		rest(h.set, h.state, h.now())
+		applyRestOrders(h.set, h.state, h.now())
 	}
 	var rise int64
 	if busy || waits || time.Now().Second() == 0 {

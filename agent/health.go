@@ -77,7 +77,7 @@ func (a *Agent) faulted(driver string, f device.Fault) {
 		}
 	}
 	a.tellDevices()
-	a.searchSoon()
+	a.requestDiscovery()
 }
 
 // judgeDevices puts onto the ladder what drivers themselves say of devices.
@@ -224,7 +224,7 @@ func (a *Agent) repair(id workload.DeviceID, uuid string, effect health.Effect) 
 		delete(a.health.repairing, id)
 		a.step(id, uuid, answer)
 		a.tellDevices()
-		a.searchSoon()
+		a.requestDiscovery()
 	})
 }
 
@@ -243,7 +243,7 @@ func (a *Agent) inventory() []workload.Device {
 		if d.Foreign = a.health.foreign[d.ID]; d.Foreign == "" {
 			d.Foreign = a.devices.Observed(d.ID)
 		}
-		d.Defies = a.defies(d)
+		d.Defies = a.defianceOf(d)
 		devices[i] = d
 	}
 	return devices

@@ -13,8 +13,8 @@ func TestOnlyAStrangersUserInPlaceIsTheft(t *testing.T) {
 		then   workload.Sample
 		strays bool
 	}{{workload.Sample{User: "ours.2"}, false}, {workload.Sample{User: "workshop.1", Arrived: 9}, false}, {workload.Sample{User: "ourselves.1"}, true}} {
-		p, _, _ := payee{}.sampled(run, workload.Sample{User: "ours.1"}, "ours.1", 1)
-		if _, strays, _ := p.sampled(run, c.then, "ours.1", 2); strays != c.strays {
+		p, _, _ := payee{}.observeSample(run, workload.Sample{User: "ours.1"}, "ours.1", 1)
+		if _, strays, _ := p.observeSample(run, c.then, "ours.1", 2); strays != c.strays {
 			t.Errorf("%+v: theft %v", c.then, strays)
 		}
 	}

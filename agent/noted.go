@@ -2,48 +2,48 @@ package agent
 
 import "github.com/sluice-project/sluice/agent/reconcile"
 
-// noted is what has happened to workloads and was not told to the reconciler yet. When
-// a hall of miners starts or ends, its events share one step and one write to the disk.
-type noted struct {
+// eventBatch holds the workload events that the reconciler has not received yet. When a hall of miners starts
+// or stops, its events share one step and one disk write.
+type eventBatch struct {
 	events []reconcile.Event
 	then   []func()
 }
 
-// gatherMost bounds how much is gathered: heartbeats and orders must not wait for long.
-const gatherMost = 1024
+// maxBatch bounds a batch, because heartbeats and orders must not wait long.
+const maxBatch = 1024
 
-// gather takes all that is there already along with what the loop has just done.
-func (a *Agent) gather() {
-	for range gatherMost {
+// batchEvents handles the calls and exits that are already waiting, and applies their events as one batch.
+func (a *Agent) batchEvents() {
+	for range maxBatch {
 		select {
 		case call := <-a.calls:
 			call()
 		case end := <-a.runner.Ends():
-			a.examine(end)
+			a.diagnoseExit(end)
 		default:
-			a.catchUp()
+			a.flushEvents()
 			return
 		}
 	}
-	a.catchUp()
+	a.flushEvents()
 }
 
-// note has the reconciler told of an event before anything else is; then is called once
-// what follows from it is on disk.
-func (a *Agent) note(e reconcile.Event, then func()) {
-	a.noted.events = append(a.noted.events, e)
+// queueEvent queues an event, which the reconciler gets before anything else. It calls then once the event's
+// consequences are on disk.
+func (a *Agent) queueEvent(e reconcile.Event, then func()) {
+	a.pendingEvents.events = append(a.pendingEvents.events, e)
 	if then != nil {
-		a.noted.then = append(a.noted.then, then)
+		a.pendingEvents.then = append(a.pendingEvents.then, then)
 	}
 }
 
-// catchUp tells the reconciler what was noted.
-func (a *Agent) catchUp() {
-	if len(a.noted.events) == 0 {
+// flushEvents applies the queued events to the reconciler.
+func (a *Agent) flushEvents() {
+	if len(a.pendingEvents.events) == 0 {
 		return
 	}
-	now := a.noted
-	a.noted = noted{}
+	now := a.pendingEvents
+	a.pendingEvents = eventBatch{}
 	a.execute(a.controller.Apply(reconcile.Together(now.events), a.reading()))
 	for _, then := range now.then {
 		then()

@@ -7,11 +7,11 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// leasePaces is how many paces a lease must last before its node slows down.
+// leasePaces is how many heartbeat intervals a lease must last before its node slows down.
 const leasePaces = 15
 
-// pace is how far apart heartbeats are at the wish of a large fleet's leader; 0 where the node keeps
-// its own pace. Events, such as the answer to an order, never wait for a heartbeat.
+// pace returns the heartbeat interval that the leader of a large fleet requests, or 0 if the node keeps
+// its own. Events, such as the answer to an order, never wait for a heartbeat.
 func (a *Agent) pace() time.Duration {
 	if a.session == nil {
 		return 0
@@ -20,7 +20,7 @@ func (a *Agent) pace() time.Duration {
 }
 
 func paceOf(wished time.Duration, c *Config, plan *workload.NodePlan) time.Duration {
-	pace := min(wished, c.Silence*2/5) // the leader answers every other heartbeat
+	pace := min(wished, c.Silence*2/5) // The leader answers every other heartbeat.
 	short := func(as workload.Assignment) bool { return as.Lease > 0 && as.Lease < leasePaces*pace }
 	if pace <= c.Heartbeat || (plan != nil && slices.ContainsFunc(plan.Assignments, short)) {
 		return 0
@@ -28,15 +28,15 @@ func paceOf(wished time.Duration, c *Config, plan *workload.NodePlan) time.Durat
 	return pace
 }
 
-// beatAfter is the longest wait for the next heartbeat. It is a little more than the pace, so that
-// a measurement comes first and takes the heartbeat along.
-func (a *Agent) beatAfter() time.Duration {
+// heartbeatDelay returns the longest wait for the next heartbeat. It is a little more than the pace, so that a
+// measurement comes first and triggers the heartbeat.
+func (a *Agent) heartbeatDelay() time.Duration {
 	pace := a.pace()
 	return max(a.config.Heartbeat, pace+pace/8)
 }
 
-// beatWithSamples sends a heartbeat that is about due now, while the samples are fresh.
-func (a *Agent) beatWithSamples() {
+// heartbeatIfDue sends a heartbeat that is nearly due, while the samples are fresh.
+func (a *Agent) heartbeatIfDue() {
 	if pace := a.pace(); pace > 0 && a.config.Boottime()-a.session.beaten >= pace-pace/8 {
 		a.heartbeat()
 	}

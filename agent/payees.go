@@ -15,22 +15,20 @@ import (
 // NoPayoutKey as Config.PayoutKey has a node mine for whomever its plans name.
 const NoPayoutKey = "none"
 
-// payees is what a node knows of whom its miners may pay. The key was given to it when it
-// was set up, or came with the first plan that had one, and stays: only its own signature
-// makes another follow it.
+// payees records whom a node's miners may pay. The key comes from the node's setup or from the first plan
+// that had one. Only a successor that the key itself has signed can replace it.
 type payees struct {
-	Given string `json:"given,omitempty"` // Config.PayoutKey when Key was taken from it
+	Given string `json:"given,omitempty"` // Given is the Config.PayoutKey from which Key was taken.
 	Key   string `json:"key,omitempty"`
-	// Signed is the address of each coin that was last found signed, so that people are
-	// told both when another comes.
+	// Signed holds each coin's last signed address, so that a message can name both when another arrives.
 	Signed map[workload.CoinName]string `json:"signed,omitempty"`
-	// Miners says that Key has signed miners too. Its older signatures then count no more: a server
-	// could bring them back.
+	// Miners is set once Key has signed miners too. Its older signatures then no longer count, because a
+	// server could replay them.
 	Miners bool `json:"miners,omitempty"`
 }
 
-// given takes the key of the configuration where it is another than before.
-func (p payees) given(key string) payees {
+// withConfiguredKey adopts the configured key if it has changed.
+func (p payees) withConfiguredKey(key string) payees {
 	switch key {
 	case "", p.Given:
 		return p
@@ -40,9 +38,9 @@ func (p payees) given(key string) payees {
 	return payees{Given: key, Key: key, Signed: p.Signed}
 }
 
-// judge bars the orders of a plan that pay somebody whom the key has not signed. It returns
-// what is known then, and why devices are barred.
-func (p payees) judge(plan *workload.NodePlan) (payees, map[workload.DeviceID]string) {
+// validatePlan bars the orders of a plan that pay an address that the key has not signed. It returns the updated
+// state, and the reason for each barred device.
+func (p payees) validatePlan(plan *workload.NodePlan) (payees, map[workload.DeviceID]string) {
 	if p.Given == NoPayoutKey {
 		return p, nil
 	}
@@ -50,7 +48,7 @@ func (p payees) judge(plan *workload.NodePlan) (payees, map[workload.DeviceID]st
 		p.Key, p.Miners = said.Key, p.Miners && p.Key == said.Key
 	}
 	if p.Key == "" {
-		return p, nil // the cluster has none
+		return p, nil // The cluster has no payout key.
 	}
 	barred, signed, terms := map[workload.DeviceID]string{}, maps.Clone(p.Signed), payout.Good(p.Key, plan.Payouts)
 	withMiners := func(t workload.PayoutTerms) bool { return len(t.Miners) > 0 }
@@ -81,9 +79,9 @@ func (p payees) judge(plan *workload.NodePlan) (payees, map[workload.DeviceID]st
 	return p, barred
 }
 
-// bar tells people of devices that do not mine as nobody has signed whom they would pay,
-// and takes it back once somebody has.
-func (a *Agent) bar(barred map[workload.DeviceID]string) {
+// reportBarred reports a fault for each device that is barred for an unsigned payee, and clears it once the payee
+// is signed.
+func (a *Agent) reportBarred(barred map[workload.DeviceID]string) {
 	before := a.payouts.barred
 	a.payouts.barred = barred
 	healed := false
@@ -101,47 +99,47 @@ func (a *Agent) bar(barred map[workload.DeviceID]string) {
 	}
 }
 
-// payee is for whom a device that mines by itself says that it does.
+// payee tracks the pool user that a standalone miner reports.
 type payee struct {
-	run     reconcile.RunID
-	arrived workload.Instant // see workload.Sample
-	right   bool             // it has worked for whom it was ordered to
-	told    bool             // that it did not any more
-	wrong   time.Duration    // when it last did not, CLOCK_BOOTTIME
+	run       reconcile.RunID
+	arrived   workload.Instant // See workload.Sample.
+	confirmed bool             // The device has worked for the ordered user.
+	reported  bool             // A change to another user has been reported.
+	lastWrong time.Duration    // It last worked for another user at this CLOCK_BOOTTIME.
 }
 
-// seen takes the user that a device names while it has an order for another. strays: people
-// are to be told; healed: it has worked for whom it should for long enough.
-func (p payee) seen(run reconcile.RunID, user, ordered string, now time.Duration) (next payee, strays, healed bool) {
+// observeUser compares the user that a device reports with the ordered one. It returns strays if a fault must be
+// reported, and healed once the device has worked for the right user long enough.
+func (p payee) observeUser(run reconcile.RunID, user, ordered string, now time.Duration) (next payee, strays, healed bool) {
 	if p.run != run {
-		p.run, p.right = run, false // it takes minutes to be steered
+		p.run, p.confirmed = run, false // A new order takes minutes to take effect.
 	}
 	switch {
 	case strings.EqualFold(user, ordered):
-		p.right = true
-		healed = p.told && now-p.wrong >= healedAfter
-		p.told = p.told && !healed
-	case p.right:
-		strays = !p.told
-		p.told, p.wrong = true, now
+		p.confirmed = true
+		healed = p.reported && now-p.lastWrong >= healedAfter
+		p.reported = p.reported && !healed
+	case p.confirmed:
+		strays = !p.reported
+		p.reported, p.lastWrong = true, now
 	}
 	return p, strays, healed
 }
 
-// sampled is seen for a sample. A machine that has come back holds whatever its workshop set, and
-// another worker of the ordered wallet takes no money away.
-func (p payee) sampled(run reconcile.Run, s workload.Sample, ordered string, now time.Duration) (next payee, strays, healed bool) {
+// observeSample calls observeUser for a sample. A machine that has come back holds whatever its workshop set,
+// and another worker of the ordered wallet diverts no money, so neither is a fault.
+func (p payee) observeSample(run reconcile.Run, s workload.Sample, ordered string, now time.Duration) (next payee, strays, healed bool) {
 	if p.arrived != s.Arrived {
-		p.arrived, p.right = s.Arrived, false
+		p.arrived, p.confirmed = s.Arrived, false
 	}
-	if account, _, _ := strings.Cut(s.User, "."); p.run == run.ID && p.right && account == run.Mine.Wallet {
+	if account, _, _ := strings.Cut(s.User, "."); p.run == run.ID && p.confirmed && account == run.Mine.Wallet {
 		s.User = ordered
 	}
-	return p.seen(run.ID, s.User, ordered, now)
+	return p.observeUser(run.ID, s.User, ordered, now)
 }
 
-// checkPayees notices devices that were set to another user of a pool. Who steers them sets
-// them back; here people are told.
+// checkPayees reports devices that were switched to another pool user. Their controller switches them
+// back.
 func (a *Agent) checkPayees(fresh []workload.Sample) {
 	now, named := a.config.Boottime(), map[workload.DeviceID]workload.Sample{}
 	for _, s := range fresh {
@@ -162,7 +160,7 @@ func (a *Agent) checkPayees(fresh []workload.Sample) {
 			continue
 		}
 		dev, there := a.devices.Device(s.Device)
-		argv, err := w.meta.command(a.config.local(dev))
+		argv, err := w.meta.command(a.config.minerLocals(dev))
 		at := slices.Index(argv, "--worker") + 1
 		if !there || err != nil || at == 0 || at == len(argv) {
 			continue
@@ -170,7 +168,7 @@ func (a *Agent) checkPayees(fresh []workload.Sample) {
 		if a.payouts.payees == nil {
 			a.payouts.payees = map[workload.DeviceID]payee{}
 		}
-		p, strays, healed := a.payouts.payees[s.Device].sampled(run, s, argv[at], now)
+		p, strays, healed := a.payouts.payees[s.Device].observeSample(run, s, argv[at], now)
 		a.payouts.payees[s.Device] = p
 		if strays {
 			a.tellAil(dev, codePayout, "it was set to work for "+s.User+" at "+s.Pool+" instead of "+argv[at]+", and is set back")

@@ -37,11 +37,11 @@ func TestPayeesAreJudgedByTheKeyOfTheNode(t *testing.T) {
 		return &workload.NodePlan{Payouts: p, Assignments: []workload.Assignment{{Device: "n1/0", Mine: &workload.MineOrder{Coin: "BTC", Wallet: wallet, Endpoints: []string{"p:1"}, Command: []string{"m", "{wallet.address}"}}}, {Device: "n1/1"}}}
 	}
 	none := payees{}
-	if p, barred := none.judge(plan("any", nil)); p.Key != "" || len(barred) != 0 {
+	if p, barred := none.validatePlan(plan("any", nil)); p.Key != "" || len(barred) != 0 {
 		t.Fatalf("a cluster without a key: %+v %v", p, barred)
 	}
 	signed := &workload.Payouts{Key: public, Terms: []workload.PayoutTerms{terms(key, "ours")}}
-	known, barred := none.judge(plan("ours", signed))
+	known, barred := none.validatePlan(plan("ours", signed))
 	if known.Key != public || len(barred) != 0 || known.Signed["BTC"] != "ours" {
 		t.Fatalf("the first plan with a key: %+v %v", known, barred)
 	}
@@ -56,7 +56,7 @@ func TestPayeesAreJudgedByTheKeyOfTheNode(t *testing.T) {
 		"a key that follows":   {plan("ours", &workload.Payouts{Key: successor, Before: []workload.PayoutKey{payout.Succeed(key, successor)}, Terms: []workload.PayoutTerms{terms(next, "ours")}}), ""},
 		"which signs no other": {plan("ours", &workload.Payouts{Key: successor, Before: []workload.PayoutKey{payout.Succeed(key, successor)}, Terms: []workload.PayoutTerms{terms(key, "ours")}}), "has not signed"},
 	} {
-		p, barred := known.judge(c.plan)
+		p, barred := known.validatePlan(c.plan)
 		if why := c.plan.Assignments[0].Barred; why != barred["n1/0"] || !strings.Contains(why, c.want) || (why == "") != (c.want == "") {
 			t.Errorf("%s: %q, want %q", name, why, c.want)
 		}
@@ -64,16 +64,16 @@ func TestPayeesAreJudgedByTheKeyOfTheNode(t *testing.T) {
 			t.Errorf("%s: the node goes by %s", name, p.Key)
 		}
 	}
-	if _, barred := known.given(NoPayoutKey).judge(plan("theirs", signed)); len(barred) != 0 {
+	if _, barred := known.withConfiguredKey(NoPayoutKey).validatePlan(plan("theirs", signed)); len(barred) != 0 {
 		t.Errorf("told that nobody signs: %v", barred)
 	}
-	lost := known.given(successor) // the old key is lost, and the node was told
-	if lost.Key != successor || lost.given(successor).Key != successor || known.given("").Key != public {
+	lost := known.withConfiguredKey(successor) // the old key is lost, and the node was told
+	if lost.Key != successor || lost.withConfiguredKey(successor).Key != successor || known.withConfiguredKey("").Key != public {
 		t.Errorf("%+v", lost)
 	}
 	after := lost
 	after.Key = foreign
-	if after.given(successor).Key != foreign {
+	if after.withConfiguredKey(successor).Key != foreign {
 		t.Error("a restart forgets which key followed the one that was given")
 	}
 }
@@ -92,7 +92,7 @@ func TestAnOlderSignatureEndsWithTheFirstOverMiners(t *testing.T) {
 		barred int
 	}{{plan(), 0}, {plan(payout.Miner(order)), 0}, {plan(), 1}} {
 		var barred map[workload.DeviceID]string
-		if known, barred = known.judge(step.plan); len(barred) != step.barred {
+		if known, barred = known.validatePlan(step.plan); len(barred) != step.barred {
 			t.Errorf("plan %d: %v", i+1, barred)
 		}
 	}
@@ -159,7 +159,7 @@ func TestAStrangersUserIsSeen(t *testing.T) {
 		{"m2", theirs, time.Second, false, false}, {"m2", ours, time.Second, false, false}, {"m2", theirs, time.Second, true, false},
 	} {
 		at += c.after
-		next, strays, healed := p.seen(c.run, c.user, ours, at)
+		next, strays, healed := p.observeUser(c.run, c.user, ours, at)
 		p = next
 		if strays != c.strays || healed != c.healthy {
 			t.Errorf("look %d, %s works for %s: strays %v, healed %v", i, c.run, c.user, strays, healed)

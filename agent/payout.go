@@ -74,7 +74,7 @@ func (a *Agent) checkPayouts(ctx context.Context) {
 			}
 			m := w.meta
 			m.Run = run
-			argv, err := m.command(a.config.local(dev))
+			argv, err := m.command(a.config.minerLocals(dev))
 			if err != nil {
 				continue
 			}

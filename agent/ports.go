@@ -5,13 +5,12 @@ import (
 	"sync"
 )
 
-// ports finds free ones on loopback for the figures of miners. A port is free when it is
-// asked for; should another program take it before the miner does, the miner fails and is
-// started again with another. Of many miners that start at once no two get the same.
+// ports finds free loopback ports for the APIs of miners. If another program takes a port before the miner
+// does, the miner fails and is restarted with another. Miners that start together never get the same port.
 type ports struct {
-	mu    sync.Mutex
-	given [256]int // the newest, in turn
-	next  int
+	mu     sync.Mutex
+	recent [256]int // This ring holds the most recent ports.
+	next   int
 }
 
 func (p *ports) free() (int, error) {
@@ -24,20 +23,20 @@ func (p *ports) free() (int, error) {
 		}
 		port := l.Addr().(*net.TCPAddr).Port
 		l.Close()
-		if p.take(port) {
+		if p.reserve(port) {
 			return port, nil
 		}
 	}
 }
 
-// take reports whether a port was not given lately, and gives it.
-func (p *ports) take(port int) bool {
-	for _, had := range p.given {
+// reserve reserves a port and reports true, unless it was handed out recently.
+func (p *ports) reserve(port int) bool {
+	for _, had := range p.recent {
 		if had == port {
 			return false
 		}
 	}
-	p.given[p.next%len(p.given)] = port
+	p.recent[p.next%len(p.recent)] = port
 	p.next++
 	return true
 }

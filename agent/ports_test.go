@@ -13,7 +13,7 @@ func TestNoTwoMinersGetOnePort(t *testing.T) {
 		seen[port] = true
 	}
 	for port := range seen {
-		if p.take(port) {
+		if p.reserve(port) {
 			t.Errorf("port %d is given again at once", port)
 		}
 	}

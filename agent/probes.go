@@ -47,9 +47,9 @@ type probeKey struct {
 // probeTarget is one pool or program. Its times are of CLOCK_BOOTTIME.
 type probeTarget struct {
 	workload.Probe
-	wanted  time.Duration // when a plan last named it
-	probed  time.Duration // when the latest probe began
-	shared  time.Duration // when the pool last accepted a share
+	wanted  time.Duration // A plan last named the target at this time.
+	probed  time.Duration // The latest probe began at this time.
+	shared  time.Duration // The pool last accepted a share at this time.
 	running bool
 	result  *workload.ProbeResult
 }

@@ -65,7 +65,7 @@ func (a *Agent) progressLoop(ctx context.Context) {
 		}
 		a.call(ctx, func() {
 			a.progressed(heard)
-			a.usage.heard(used, a.controller.State.Runs)
+			a.usage.recordShimUsage(used, a.controller.State.Runs)
 		})
 	}
 }

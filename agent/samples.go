@@ -160,12 +160,12 @@ func (a *Agent) sampleAll(ctx context.Context, all bool) {
 // Devices are judged by what was measured just now; only what the leader is told is
 // filled up with figures of a moment ago.
 func (a *Agent) takeSamples(fresh []workload.Sample, tenants []tenants) {
-	a.boundShares(fresh, tenants)
+	a.enforceShareMemory(fresh, tenants)
 	a.addEnergy(fresh)
-	a.usage.watch(fresh, a.controller.State.Runs, a.config.Boottime())
-	a.defying.take(fresh)
+	a.usage.addGPUSamples(fresh, a.controller.State.Runs, a.config.Boottime())
+	a.defying.recordSamples(fresh)
 	a.checkPayees(fresh)
-	a.rest()
+	a.applyRestOrders()
 
 	// The ladder asks whether anybody uses a device and whether it is cool; the
 	// place it then gives decides whether the device is cut off.
@@ -176,7 +176,7 @@ func (a *Agent) takeSamples(fresh []workload.Sample, tenants []tenants) {
 	a.enforceCuts()
 
 	a.queueSamples(a.repeatLost(fresh))
-	a.beatWithSamples()
+	a.heartbeatIfDue()
 	a.tellBenchmarks()
 	a.keepBenchmarks(false)
 }
@@ -190,7 +190,7 @@ func (a *Agent) yieldToHeat(fresh []workload.Sample) {
 			milliC[s.Device] = s.MilliC
 		}
 	}
-	a.apply(reconcile.Measured{MilliC: milliC, Defied: a.defied(), Machines: machines(a.devices)})
+	a.apply(reconcile.Measured{MilliC: milliC, Defied: a.defiantDraw(), Machines: machines(a.devices)})
 }
 
 // queueSamples joins what devices and miners say and has the next heartbeat carry
@@ -205,7 +205,7 @@ func (a *Agent) queueSamples(list []workload.Sample) {
 	full := a.samples.sent == nil || now-a.samples.full >= a.config.ReportEvery
 	if full {
 		a.samples.full = now
-		a.health.retellDefiance()
+		a.health.resendDefiance()
 	}
 	if a.samples.sent == nil {
 		a.samples.sent, a.samples.waiting = map[workload.DeviceID]workload.Sample{}, map[workload.DeviceID]*pb.Sample{}

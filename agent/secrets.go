@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// addSecrets opens what the leader sealed for the job and has it given to its processes.
+// addSecrets decrypts the secrets that the leader sealed for the job and adds them to spec.
 func (w *worker) addSecrets(spec *runner.Spec, order *workload.TrainOrder) error {
 	asked := order.Spec.Run
 	if len(asked.SecretNames()) == 0 && order.Registry == "" {
@@ -49,7 +49,7 @@ func (w *worker) addSecrets(spec *runner.Spec, order *workload.TrainOrder) error
 	return nil
 }
 
-// loginFor is the tenant of an attempt with its credentials for registries, where it has any.
+// loginFor returns the tenant of an attempt with its registry credentials, if it has any.
 func (a *Agent) loginFor(e reconcile.Fetch) (oci.Login, error) {
 	login := oci.Login{Tenant: e.Tenant}
 	if e.Registry == "" {

@@ -17,32 +17,32 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// service is how far the node is with the maintenance that its plan orders. It is on disk before
-// each command runs, so that no order reboots a machine twice.
-type service struct {
+// maintenanceProgress records the progress of the maintenance that the plan orders. It is on disk before each command
+// runs, so that no order reboots a machine twice.
+type maintenanceProgress struct {
 	Order uint64               `json:"order"`
 	Step  workload.ServiceStep `json:"step"`
 	Text  string               `json:"text,omitempty"`
-	Boot  workload.BootID      `json:"boot"` // under which the step began
+	Boot  workload.BootID      `json:"boot"` // The step began during this boot.
 }
 
-// serve takes the next step of the maintenance, and tells the leader of it.
-func (a *Agent) serve() {
+// advanceMaintenance takes the next step of the maintenance and reports it to the leader.
+func (a *Agent) advanceMaintenance() {
 	if !a.controller.State.Live || a.controller.State.Plan.Service == nil {
 		return
 	}
 	order, now := a.controller.State.Plan.Service, &a.record.Service
 	switch {
 	case now.Order != order.Order:
-		a.beginService(order)
+		a.beginMaintenance(order)
 	case now.Step == workload.StepUpdating:
 		a.awaitUpdate(order)
 	case now.Step == workload.StepRebooting && now.Boot != a.boot:
-		a.stepTo(order, workload.StepTesting, "its GPUs are tested")
+		a.recordStep(order, workload.StepTesting, "its GPUs are tested")
 	case now.Step == workload.StepRebooting:
 		// The shutdown may end the command by a signal, which is no failure.
 		if code, ended := a.exitCode("reboot"); ended && code > 0 && code < 128 {
-			a.stepTo(order, workload.StepFailed, a.commandFailed("reboot", code))
+			a.recordStep(order, workload.StepFailed, a.commandFailed("reboot", code))
 		}
 	case now.Step == workload.StepTesting:
 		a.testNode(order)
@@ -53,12 +53,12 @@ func (a *Agent) serve() {
 	}
 }
 
-func (a *Agent) beginService(order *workload.Service) {
+func (a *Agent) beginMaintenance(order *workload.Service) {
 	switch care := a.config.Care; {
 	case order.Update && care.Update == "":
-		a.stepTo(order, workload.StepFailed, "its agent has no --update-command")
+		a.recordStep(order, workload.StepFailed, "its agent has no --update-command")
 	case order.Reboot && care.Reboot == "":
-		a.stepTo(order, workload.StepFailed, "its agent has no --reboot-command")
+		a.recordStep(order, workload.StepFailed, "its agent has no --reboot-command")
 	case !a.empty() || a.stillRuns("update"):
 	case order.Update:
 		a.launch(order, workload.StepUpdating, "update", care.Update)
@@ -85,45 +85,45 @@ func (a *Agent) awaitUpdate(order *workload.Service) {
 	if _, ended := a.exitCode("update"); !ended && a.stillRuns("update") {
 		return
 	}
-	switch code, ended := a.exitCode("update"); { // anew: it may have ended just now
+	switch code, ended := a.exitCode("update"); { // Read it again: it may have just ended.
 	case !ended:
-		a.stepTo(order, workload.StepFailed, "the update command was cut short; see "+a.careFile("update.log"))
+		a.recordStep(order, workload.StepFailed, "the update command was cut short; see "+a.maintenanceFile("update.log"))
 	case code != 0:
-		a.stepTo(order, workload.StepFailed, a.commandFailed("update", code))
+		a.recordStep(order, workload.StepFailed, a.commandFailed("update", code))
 	case order.Reboot:
 		a.launch(order, workload.StepRebooting, "reboot", a.config.Care.Reboot)
 	default:
-		a.stepTo(order, workload.StepTesting, "its GPUs are tested")
+		a.recordStep(order, workload.StepTesting, "its GPUs are tested")
 	}
 }
 
-// stepTo reports whether the step is on disk.
-func (a *Agent) stepTo(order *workload.Service, step workload.ServiceStep, text string) bool {
+// recordStep records a step and reports whether it is on disk.
+func (a *Agent) recordStep(order *workload.Service, step workload.ServiceStep, text string) bool {
 	a.config.Log.Info("maintenance", "order", order.Order, "step", string(step), "text", text)
-	a.record.Service, a.care.tested = service{Order: order.Order, Step: step, Text: text, Boot: a.boot}, 0
+	a.record.Service, a.maintenance.testingSince = maintenanceProgress{Order: order.Order, Step: step, Text: text, Boot: a.boot}, 0
 	return a.save()
 }
 
-// outliving runs $1 and writes its exit code to the file $2. The shell holds the lock on
+// detachedScript runs $1 and writes its exit code to the file $2. The shell holds the lock on
 // descriptor 3 meanwhile; daemons that the command starts do not inherit it.
-const outliving = `/bin/sh -c "$1" 3>&-; echo $? >"$2.new" && mv "$2.new" "$2"`
+const detachedScript = `/bin/sh -c "$1" 3>&-; echo $? >"$2.new" && mv "$2.new" "$2"`
 
 // launch starts a command that outlives the agent: an update may restart the agent, and must
 // not be cut short by that.
 func (a *Agent) launch(order *workload.Service, step workload.ServiceStep, name, command string) {
-	if err := a.detach(name, command, func() bool { return a.stepTo(order, step, "its "+name+" command runs") }); err != nil {
-		a.stepTo(order, workload.StepFailed, fmt.Sprintf("the %s command could not be started: %v", name, err))
+	if err := a.detach(name, command, func() bool { return a.recordStep(order, step, "its "+name+" command runs") }); err != nil {
+		a.recordStep(order, workload.StepFailed, fmt.Sprintf("the %s command could not be started: %v", name, err))
 	}
 }
 
 func (a *Agent) detach(name, command string, note func() bool) error {
-	code, lockFile := a.careFile(name+".code"), a.careFile(name+".lock")
+	code, lockFile := a.maintenanceFile(name+".code"), a.maintenanceFile(name+".lock")
 	for _, old := range []string{code, lockFile} {
 		if err := os.Remove(old); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
 	}
-	log, err := os.OpenFile(a.careFile(name+".log"), os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
+	log, err := os.OpenFile(a.maintenanceFile(name+".log"), os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
@@ -136,19 +136,19 @@ func (a *Agent) detach(name, command string, note func() bool) error {
 	if !locked(lock, 0) || !note() {
 		return errors.New("the agent's state cannot be written")
 	}
-	cmd := exec.Command("/bin/sh", "-c", outliving, name, command, code)
+	cmd := exec.Command("/bin/sh", "-c", detachedScript, name, command, code)
 	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = a.siteEnv(), log, log, []*os.File{lock}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	go func() { _ = cmd.Wait() }() // its exit code is in the file
+	go func() { _ = cmd.Wait() }() // Its exit code goes to the file.
 	return nil
 }
 
 // stillRuns reports whether a command of this agent, or of an earlier one, is alive.
 func (a *Agent) stillRuns(name string) bool {
-	lock, err := os.Open(a.careFile(name + ".lock"))
+	lock, err := os.Open(a.maintenanceFile(name + ".lock"))
 	if err != nil {
 		return false
 	}
@@ -157,7 +157,7 @@ func (a *Agent) stillRuns(name string) bool {
 }
 
 func (a *Agent) exitCode(name string) (code int, ended bool) {
-	text, err := os.ReadFile(a.careFile(name + ".code"))
+	text, err := os.ReadFile(a.maintenanceFile(name + ".code"))
 	if err == nil {
 		code, err = strconv.Atoi(strings.TrimSpace(string(text)))
 	}
@@ -165,24 +165,24 @@ func (a *Agent) exitCode(name string) (code int, ended bool) {
 }
 
 func (a *Agent) commandFailed(name string, code int) string {
-	var said lastBytes
-	if log, err := os.Open(a.careFile(name + ".log")); err == nil {
+	var said tailBuffer
+	if log, err := os.Open(a.maintenanceFile(name + ".log")); err == nil {
 		_, _ = log.Seek(-4096, io.SeekEnd) // a shorter log is read whole
 		_, _ = io.Copy(&said, log)
 		log.Close()
 	}
-	return fmt.Sprintf("the %s command ended with exit code %d%s (%s)", name, code, lastLines(said), a.careFile(name+".log"))
+	return fmt.Sprintf("the %s command ended with exit code %d%s (%s)", name, code, lastLines(said), a.maintenanceFile(name+".log"))
 }
 
-// testNode tests the GPUs and runs the site's check, again and again for a while: after a reboot
-// the driver and the fabric may come later than the agent.
+// testNode tests the GPUs and runs the site's check. It is retried for a while, because after a reboot the
+// driver and the fabric may come up later than the agent.
 func (a *Agent) testNode(order *workload.Service) {
-	if a.care.testing {
+	if a.maintenance.testing {
 		return
 	}
-	a.care.testing = true
-	if a.care.tested == 0 {
-		a.care.tested = a.config.Boottime()
+	a.maintenance.testing = true
+	if a.maintenance.testingSince == 0 {
+		a.maintenance.testingSince = a.config.Boottime()
 	}
 	a.wg.Go(func() {
 		err := a.testGPUs(order.GPUs)
@@ -190,7 +190,7 @@ func (a *Agent) testNode(order *workload.Service) {
 			err = a.checkSite("maintenance")
 		}
 		if a.ctx.Err() == nil {
-			a.call(a.ctx, func() { a.tested(order, err) })
+			a.call(a.ctx, func() { a.finishTest(order, err) })
 		}
 	})
 }
@@ -198,37 +198,37 @@ func (a *Agent) testNode(order *workload.Service) {
 func (a *Agent) testGPUs(ids []workload.DeviceID) error {
 	for _, id := range ids {
 		if d, known := a.devices.Device(id); !known || d.Code == health.CodeMIG {
-			continue // unwell tells of a missing one; of a cut one the instances are tested
+			continue // checkGPUHealth reports a missing GPU. Under MIG the instances are tested.
 		}
-		if err := a.devices.SelfTest(a.ctx, id); err != nil && workload.KindOf(err) != workload.Invalid { // Invalid: its driver has no test
+		if err := a.devices.SelfTest(a.ctx, id); err != nil && workload.KindOf(err) != workload.Invalid { // Invalid means that the driver has no test.
 			return fmt.Errorf("%s fails its test: %w", id, err)
 		}
 	}
 	return nil
 }
 
-func (a *Agent) tested(order *workload.Service, err error) {
-	a.care.testing = false
+func (a *Agent) finishTest(order *workload.Service, err error) {
+	a.maintenance.testing = false
 	if a.record.Service.Order != order.Order || a.record.Service.Step != workload.StepTesting {
 		return
 	}
 	if err == nil {
-		err = a.unwell(order.GPUs)
+		err = a.checkGPUHealth(order.GPUs)
 	}
 	switch {
 	case err == nil:
-		a.stepTo(order, workload.StepDone, fmt.Sprintf("GPUs that passed their test: %d", len(order.GPUs)))
-		a.serve()
-	case a.config.Boottime()-a.care.tested >= positiveOr(a.config.Care.TestFor, 3*time.Minute):
-		a.stepTo(order, workload.StepFailed, err.Error())
-		a.serve()
+		a.recordStep(order, workload.StepDone, fmt.Sprintf("GPUs that passed their test: %d", len(order.GPUs)))
+		a.advanceMaintenance()
+	case a.config.Boottime()-a.maintenance.testingSince >= positiveOr(a.config.Care.TestFor, 3*time.Minute):
+		a.recordStep(order, workload.StepFailed, err.Error())
+		a.advanceMaintenance()
 	default:
-		a.searchSoon()
+		a.requestDiscovery()
 	}
 }
 
-// unwell names the first of some GPUs that is missing or has a fault.
-func (a *Agent) unwell(ids []workload.DeviceID) error {
+// checkGPUHealth returns an error for the first of the GPUs that is missing or has a fault.
+func (a *Agent) checkGPUHealth(ids []workload.DeviceID) error {
 	devices := a.inventory()
 	for _, id := range ids {
 		i := slices.IndexFunc(devices, func(d workload.Device) bool { return d.ID == id })

@@ -37,7 +37,7 @@ type session struct {
 	trusts []byte        // digest of the authorities that this node goes by, once it was asked
 	// progress is what this server has been told of each training run.
 	progress map[reconcile.RunID]*checkpoint.Progress
-	service  service // as this server has been told
+	service  maintenanceProgress // as this server has been told
 	pulling  map[workload.AttemptID]workload.ImageProgress
 }
 
@@ -177,11 +177,11 @@ func (s *session) next() *pb.AgentMessage {
 // openSession says who we are. It runs in the loop, so that the inventory and
 // what runs are of one moment.
 func (a *Agent) openSession(s *session) {
-	a.catchUp()
+	a.flushEvents()
 	a.dropSession()
 	a.session = s
 	s.opened = a.config.Boottime()
-	a.rest() // a new agent speaks of its devices under the plan of the last
+	a.applyRestOrders() // a new agent speaks of its devices under the plan of the last
 	devices := a.inventory()
 	hello := &pb.Hello{Node: string(a.config.Node), BootId: string(a.boot), Version: a.config.Version, Site: string(a.config.Site), Hall: string(a.config.Hall),
 		Rack: string(a.config.Rack), Address: a.config.Address, Devices: wire.DevicesToProto(devices), Instance: a.instance, PacesJobs: true, Attends: true, Sim: len(devices) > 0,
@@ -230,7 +230,7 @@ func (a *Agent) dropSession() {
 	a.session = nil
 	a.controller.Close()
 	a.samples.sent, a.samples.waiting = nil, nil // the next leader has seen none of them
-	a.usage.retell()
+	a.usage.resendAll()
 }
 
 // send queues a message. A queue that is full belongs to a server that does not
@@ -251,7 +251,7 @@ func (a *Agent) send(m *pb.AgentMessage) {
 const silence = 5
 
 func (a *Agent) heartbeat() {
-	a.beat.Reset(a.beatAfter())
+	a.beat.Reset(a.heartbeatDelay())
 	if a.session == nil {
 		return
 	}
@@ -262,7 +262,7 @@ func (a *Agent) heartbeat() {
 		return
 	}
 	a.session.beaten = a.config.Boottime()
-	a.send(&pb.AgentMessage{Body: &pb.AgentMessage_Heartbeat{Heartbeat: &pb.Heartbeat{Seq: seq, WallMs: a.config.Now().UnixMilli(), Samples: a.samples.due(), Usage: a.usage.due(), Trusts: a.session.trusts}}})
+	a.send(&pb.AgentMessage{Body: &pb.AgentMessage_Heartbeat{Heartbeat: &pb.Heartbeat{Seq: seq, WallMs: a.config.Now().UnixMilli(), Samples: a.samples.due(), Usage: a.usage.takePending(), Trusts: a.session.trusts}}})
 }
 
 // receive handles one message in the loop.
@@ -270,7 +270,7 @@ func (a *Agent) receive(s *session, m *pb.ServerMessage) {
 	if a.session != s {
 		return
 	}
-	a.catchUp()
+	a.flushEvents()
 	a.controller.Heard(a.config.Boottime())
 	switch body := m.GetBody().(type) {
 	case *pb.ServerMessage_Welcome:
@@ -285,7 +285,7 @@ func (a *Agent) receive(s *session, m *pb.ServerMessage) {
 	case *pb.ServerMessage_Log:
 		a.tail(s, body.Log)
 	case *pb.ServerMessage_Visit:
-		a.attend(s, body.Visit)
+		a.serveExecSession(s, body.Visit)
 	}
 }
 
@@ -302,7 +302,7 @@ func (a *Agent) planned(signed *pb.SignedPlan) {
 		a.config.Log.Error("plan refused", "error", err)
 		return
 	}
-	known, barred := a.record.Payees.judge(plan)
+	known, barred := a.record.Payees.validatePlan(plan)
 	body, signature := a.record.PlanBody, a.record.PlanSignature
 	a.record.PlanBody, a.record.PlanSignature = signed.GetBody(), signed.GetSignature()
 	effects, ok := a.controller.Planned(plan, a.reading())
@@ -315,11 +315,11 @@ func (a *Agent) planned(signed *pb.SignedPlan) {
 		a.config.Log.Info("payout key", "key", known.Key, "before", a.record.Payees.Key)
 	}
 	a.record.Payees, a.sealed = known, plan.Secrets
-	a.rest() // first: what is to rest shall not wait for the disk, nor for what is to start
+	a.applyRestOrders() // first: what is to rest shall not wait for the disk, nor for what is to start
 	a.execute(effects)
-	a.bar(barred)
+	a.reportBarred(barred)
 	a.released(plan)
-	a.serve()
+	a.advanceMaintenance()
 }
 
 func (a *Agent) acknowledged(s *session, ack *pb.HeartbeatAck) {

@@ -11,10 +11,10 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// cut is how GPUs are divided while this agent runs. Workloads outlive an agent, so a card keeps
-// its former division while one of its devices is at work or out of service: the new devices
-// would have a second owner, or lose the fault.
-func (a *Agent) cut() device.Cut {
+// gpuDivision returns how GPUs are divided while this agent runs. Workloads outlive an agent, so a card keeps its
+// former division while one of its devices is busy or out of service. Otherwise the new devices would have
+// a second owner, or lose the fault.
+func (a *Agent) gpuDivision() device.Cut {
 	cut := device.Cut{}
 	maps.Copy(cut, a.config.Shares)
 	if len(cut) == 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(a.record.Slots)), isShare) {
@@ -33,7 +33,7 @@ func (a *Agent) cut() device.Cut {
 		health, _, _ := a.record.Ladder[uuid].Verdict(workload.Healthy, "", "")
 		if want := cut.Of(card); want != was && (works[a.record.Slots[uuid]] || !health.Usable() || len(a.record.Stuck[uuid]) > 0) {
 			cut[card] = was
-			if was > 1 || strings.HasPrefix(card, "GPU-") { // no other hardware would have been divided
+			if was > 1 || strings.HasPrefix(card, "GPU-") { // No other hardware would have been divided.
 				a.config.Log.Warn("a GPU in use keeps its division; drain the node and restart the agent", "uuid", card, "shares", was, "wanted", want)
 			}
 		}
@@ -46,9 +46,9 @@ func isShare(uuid string) bool {
 	return shares > 1
 }
 
-// boundShares enters the memory of each share's workload in its sample, and kills a workload that
-// holds more than its share. It gets no time to save: its neighbours need that memory now.
-func (a *Agent) boundShares(fresh []workload.Sample, seen []tenants) {
+// enforceShareMemory records the memory of each share's workload in its sample, and kills a workload that holds
+// more than its share. It gets no time to save: its neighbours need that memory now.
+func (a *Agent) enforceShareMemory(fresh []workload.Sample, seen []tenants) {
 	for i, t := range seen {
 		if t.held == nil {
 			continue
@@ -79,8 +79,8 @@ func (a *Agent) boundShares(fresh []workload.Sample, seen []tenants) {
 	}
 }
 
-// overdrew gives the end of a workload that boundShares has killed its cause.
-func (a *Agent) overdrew(e *reconcile.Exited) {
+// markShareOOM sets the cause on the exit of a workload that enforceShareMemory killed.
+func (a *Agent) markShareOOM(e *reconcile.Exited) {
 	if note, killed := a.health.overdrawn[e.Run]; killed && e.Code != 0 {
 		e.Cause, e.Note = reconcile.CauseOOM, note
 	}

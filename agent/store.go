@@ -37,7 +37,7 @@ type record struct {
 	// that they had: until they are gone the device is in use.
 	Stuck map[string][]shim.Process `json:"stuck,omitempty"`
 	// Service is the newest maintenance.
-	Service service `json:"service,omitzero"`
+	Service maintenanceProgress `json:"service,omitzero"`
 	// Payees is whom miners may pay.
 	Payees payees `json:"payees,omitzero"`
 	// Work is what the devices did, for a leader that did not see it.

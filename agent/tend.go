@@ -8,11 +8,11 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// tendParallel bounds how many devices are seen to at once.
-const tendParallel = 64
+// maxParallelActions bounds how many devices an action reaches at once.
+const maxParallelActions = 64
 
-// tend does to devices what a person asks for, each apart from the others.
-func (a *Agent) tend(ctx context.Context, order *pb.DeviceTend) *pb.VisitEnd {
+// runDeviceAction runs an operator's action on each of the devices independently.
+func (a *Agent) runDeviceAction(ctx context.Context, order *pb.DeviceTend) *pb.VisitEnd {
 	var do func(workload.DeviceID) error
 	switch order.GetAction() {
 	case "locate", "dark":
@@ -23,7 +23,7 @@ func (a *Agent) tend(ctx context.Context, order *pb.DeviceTend) *pb.VisitEnd {
 		return &pb.VisitEnd{Error: "this agent cannot " + order.GetAction() + " devices"}
 	}
 	out := make([]*pb.TendedDevice, len(order.GetDevices()))
-	places := make(chan struct{}, tendParallel)
+	places := make(chan struct{}, maxParallelActions)
 	var all sync.WaitGroup
 	for i, id := range order.GetDevices() {
 		all.Go(func() {

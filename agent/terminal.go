@@ -11,9 +11,9 @@ import (
 
 // streams are the standard files of a command: a terminal, or three pipes.
 type streams struct {
-	theirs   [3]*os.File
+	child    [3]*os.File
 	in       *os.File
-	out      []*os.File // standard output and error, or the terminal alone
+	out      []*os.File // These are standard output and error, or the terminal alone.
 	terminal bool
 }
 
@@ -30,10 +30,10 @@ func openStreams(size *pb.TerminalSize) (*streams, error) {
 			return nil, workload.Errorf(workload.Exhausted, "pipe: %w", err)
 		}
 		if i == 0 {
-			s.theirs[0], s.in = r, w
+			s.child[0], s.in = r, w
 			continue
 		}
-		s.theirs[i] = w
+		s.child[i] = w
 		s.out = append(s.out, r)
 	}
 	return s, nil
@@ -51,14 +51,14 @@ func openTerminal(size *pb.TerminalSize) (*streams, error) {
 		s.close()
 		return nil, workload.Errorf(workload.Unavailable, "terminal: %w", err)
 	}
-	// By this call and not by its name, which another mount of /dev/pts may have taken.
+	// Open the peer by ioctl, because its name may belong to another mount of /dev/pts.
 	peer, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(fd), unix.TIOCGPTPEER, unix.O_RDWR|unix.O_NOCTTY|unix.O_CLOEXEC)
 	if errno != 0 {
 		s.close()
 		return nil, workload.Errorf(workload.Unavailable, "terminal: %w", errno)
 	}
 	theirs := os.NewFile(peer, "terminal")
-	s.theirs = [3]*os.File{theirs, theirs, theirs}
+	s.child = [3]*os.File{theirs, theirs, theirs}
 	return s, nil
 }
 
@@ -76,18 +76,18 @@ func (s *streams) resize(size *pb.TerminalSize) {
 	})
 }
 
-// endInput says that nothing more comes.
+// endInput signals the end of the input.
 func (s *streams) endInput() {
 	if s.terminal {
-		s.in.Write([]byte{4}) // as Ctrl-D does
+		s.in.Write([]byte{4}) // This is Ctrl-D.
 		return
 	}
 	s.in.Close()
 }
 
-// started leaves the command its ends.
-func (s *streams) started() {
-	for _, f := range s.theirs {
+// closeChildEnds closes our copies of the command's ends.
+func (s *streams) closeChildEnds() {
+	for _, f := range s.child {
 		if f != nil {
 			f.Close()
 		}
@@ -95,7 +95,7 @@ func (s *streams) started() {
 }
 
 func (s *streams) close() {
-	s.started()
+	s.closeChildEnds()
 	for _, f := range append(s.out, s.in) {
 		if f != nil {
 			f.Close()

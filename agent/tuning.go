@@ -14,25 +14,25 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// tuningFile keeps the clocks that GPUs had before a miner's: a driver holds settings longer than
-// an agent lives.
+// tuningFile stores the clocks that GPUs had before a miner's were set, because a driver's settings
+// outlive the agent.
 const tuningFile = "clocks.json"
 
-// tuning sets the clocks of a profile's mode, and restores those of before. A GPU whose clocks
-// no profile names is never touched.
+// tuning sets the clocks of a profile's mode and restores the previous ones. A GPU whose clocks no profile
+// names is never touched.
 type tuning struct {
 	dir     string
 	devices *device.Set
 	log     *slog.Logger
 
 	mu    sync.Mutex
-	tuned map[string]tuned // by UUID
+	tuned map[string]tuned // The key is the UUID.
 }
 
 type tuned struct {
 	Run    reconcile.RunID `json:"run"`
-	Locked bool            `json:"locked,omitempty"` // no driver tells what a clock was locked to: it is freed
-	Before *device.Offsets `json:"before,omitempty"` // nil where the offsets were left alone
+	Locked bool            `json:"locked,omitempty"` // No driver reports a previous lock, so restoring unlocks.
+	Before *device.Offsets `json:"before,omitempty"` // Before is nil if the offsets were left alone.
 }
 
 func openTuning(dir string, devices *device.Set, log *slog.Logger) *tuning {
@@ -46,8 +46,8 @@ func openTuning(dir string, devices *device.Set, log *slog.Logger) *tuning {
 	return t
 }
 
-// set gives a device the clocks of a run that is about to start; zero restores its own. A miner
-// runs without clocks that cannot be set, as it does without a power cap.
+// set applies the clocks of a run that is about to start; zero restores the device's own. If they cannot
+// be set, the miner runs without them, as it does without a power cap.
 func (t *tuning) set(ctx context.Context, dev workload.Device, run reconcile.RunID, want workload.Clocks) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -65,9 +65,9 @@ func (t *tuning) set(ctx context.Context, dev workload.Device, run reconcile.Run
 		t.tuned[dev.UUID] = now
 		err = shim.WriteJSON(t.dir, tuningFile, t.tuned, true)
 	}
-	if err == nil && now.Locked { // first: an offset may crash a card at its free clocks
+	if err == nil && now.Locked { // Lock first: an offset may crash a card at unlocked clocks.
 		if err = t.devices.SetClocks(ctx, dev.ID, locks); err != nil {
-			t.tuned[dev.UUID] = tuned{Run: run} // the driver has freed them, or takes none
+			t.tuned[dev.UUID] = tuned{Run: run} // The driver has unlocked them, or cannot lock.
 		}
 	}
 	if err == nil && now.Before != nil {
@@ -88,8 +88,8 @@ func (t *tuning) end(ctx context.Context, dev workload.Device, run reconcile.Run
 	}
 }
 
-// restore reports whether the device has its own clocks. Where that fails it is tried again before
-// the next start; t.mu is held.
+// restore resets a device to its own clocks and reports success. A failure is retried before the next
+// start. The caller holds t.mu.
 func (t *tuning) restore(ctx context.Context, dev workload.Device) bool {
 	was, known := t.tuned[dev.UUID]
 	if !known {
@@ -112,8 +112,8 @@ func (t *tuning) restore(ctx context.Context, dev workload.Device) bool {
 	return err == nil
 }
 
-// untune restores, beside the loop, the clocks that a run had set.
-func (a *Agent) untune(run reconcile.Run) {
+// restoreClocks restores, outside the loop, the clocks that a run had set.
+func (a *Agent) restoreClocks(run reconcile.Run) {
 	if run.Mine == nil || run.Mine.Clocks == (workload.Clocks{}) {
 		return
 	}

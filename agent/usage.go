@@ -13,22 +13,22 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// usage is what the jobs of this node use. Shims count their processes, also while no
-// agent runs; GPUs are watched here.
+// usage tracks what the jobs of this node use. Shims measure their processes, even while no agent runs;
+// GPUs are measured here.
 type usage struct {
-	runs    map[reconcile.RunID]workload.Usage
-	waiting map[reconcile.RunID]*pb.RunUsage // for the next heartbeat
-	watched time.Duration                    // when GPUs were last measured
+	runs      map[reconcile.RunID]workload.Usage
+	waiting   map[reconcile.RunID]*pb.RunUsage // The next heartbeat carries these.
+	sampledAt time.Duration                    // GPUs were last measured at this time.
 }
 
-// longestWatch bounds for how long one sample speaks: after a pause nobody knows.
-const longestWatch = time.Minute
+// maxSampleGap bounds the time that one sample covers. Usage during a longer gap is unknown.
+const maxSampleGap = time.Minute
 
-// watch adds what samples say of the GPUs of jobs since those before.
-func (u *usage) watch(fresh []workload.Sample, runs map[reconcile.RunID]reconcile.Run, now time.Duration) {
-	span := workload.Instant((now - u.watched).Milliseconds())
-	began := u.watched != 0 && now-u.watched <= longestWatch
-	u.watched = now
+// addGPUSamples adds the jobs' GPU usage since the previous samples.
+func (u *usage) addGPUSamples(fresh []workload.Sample, runs map[reconcile.RunID]reconcile.Run, now time.Duration) {
+	span := workload.Instant((now - u.sampledAt).Milliseconds())
+	began := u.sampledAt != 0 && now-u.sampledAt <= maxSampleGap
+	u.sampledAt = now
 	by := make(map[workload.DeviceID]workload.Sample, len(fresh))
 	for _, s := range fresh {
 		by[s.Device] = s
@@ -60,8 +60,8 @@ func (u *usage) set(id reconcile.RunID, sum workload.Usage) {
 	u.runs[id] = sum
 }
 
-// heard takes what shims have counted and has the next heartbeat carry what changed.
-func (u *usage) heard(used map[reconcile.RunID]*shim.Usage, runs map[reconcile.RunID]reconcile.Run) {
+// recordShimUsage records the shims' measurements and queues the changes for the next heartbeat.
+func (u *usage) recordShimUsage(used map[reconcile.RunID]*shim.Usage, runs map[reconcile.RunID]reconcile.Run) {
 	if u.waiting == nil {
 		u.waiting = map[reconcile.RunID]*pb.RunUsage{}
 	}
@@ -71,9 +71,9 @@ func (u *usage) heard(used map[reconcile.RunID]*shim.Usage, runs map[reconcile.R
 			continue
 		}
 		before := u.runs[id]
-		sum := counted(before, *s)
+		sum := withShimUsage(before, *s)
 		u.set(id, sum)
-		// An idle job changes nothing that a shim counts, and the leader has to hear just that.
+		// An idle job's figures do not change, and the leader needs to learn exactly that.
 		if sum != before || (run.Train != nil && run.Train.Spec.Limits.Idle > 0) {
 			job, attempt := run.Attempt()
 			u.waiting[id] = &pb.RunUsage{Job: uint64(job), Attempt: int32(attempt), Usage: wire.UsageToProto(sum)}
@@ -81,14 +81,14 @@ func (u *usage) heard(used map[reconcile.RunID]*shim.Usage, runs map[reconcile.R
 	}
 }
 
-// counted puts what a shim counted beside what was seen of the GPUs.
-func counted(sum workload.Usage, s shim.Usage) workload.Usage {
+// withShimUsage merges a shim's measurements with the GPU usage.
+func withShimUsage(sum workload.Usage, s shim.Usage) workload.Usage {
 	sum.User, sum.System, sum.Memory, sum.Peak, sum.Peaks, sum.Nodes = workload.Instant(s.UserMs), workload.Instant(s.SystemMs), s.Memory, s.Peak, s.Peak, 1
 	return sum
 }
 
-// due takes what waits to be sent.
-func (u *usage) due() []*pb.RunUsage {
+// takePending returns and clears the queued reports.
+func (u *usage) takePending() []*pb.RunUsage {
 	var out []*pb.RunUsage
 	for _, id := range slices.Sorted(maps.Keys(u.waiting)) {
 		out = append(out, u.waiting[id])
@@ -97,17 +97,17 @@ func (u *usage) due() []*pb.RunUsage {
 	return out
 }
 
-// retell has the next leader told all: it has heard nothing yet.
-func (u *usage) retell() {
+// resendAll has all usage reported again, for a new leader.
+func (u *usage) resendAll() {
 	for id, sum := range u.runs { // each alone: order does not matter
-		sum.Nodes = 0 // differs from whatever is heard next
+		sum.Nodes = 0 // This differs from any next measurement.
 		u.runs[id] = sum
 	}
 	clear(u.waiting)
 }
 
-// total is what a job's run used in all; nil for other runs, and where its shim is of a
-// version that did not count.
+// total returns the final usage of a job's run. It is nil for other runs, and for a shim of a version that
+// did not measure.
 func (u *usage) total(id reconcile.RunID, end runner.Ended) *workload.Usage {
 	sum := u.runs[id]
 	delete(u.runs, id)
@@ -116,6 +116,6 @@ func (u *usage) total(id reconcile.RunID, end runner.Ended) *workload.Usage {
 	if err != nil || m.Run.Train == nil || end.Exit.Usage == nil {
 		return nil
 	}
-	sum = counted(sum, *end.Exit.Usage)
+	sum = withShimUsage(sum, *end.Exit.Usage)
 	return &sum
 }

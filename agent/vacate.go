@@ -25,7 +25,7 @@ const (
 // vacant waits until the node is fit for the run and nothing holds memory of the devices.
 // Unavailable: one stays occupied; it is then on the ladder, as only a reset frees it.
 func (w *worker) vacant() error {
-	if err := w.fit(); err != nil {
+	if err := w.checkStart(); err != nil {
 		return err
 	}
 	for _, id := range w.meta.Run.Devices {

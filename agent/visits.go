@@ -20,54 +20,54 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// maxVisits bounds the commands and signals that one node serves at once.
-const maxVisits = 64
+// maxExecSessions bounds the commands and signals that one node serves at once.
+const maxExecSessions = 64
 
-// visits are what the agent serves beside its loop.
-type visits struct {
+// execSessions holds the exec sessions and signals that the agent serves outside its loop.
+type execSessions struct {
 	open chan struct{}
 
 	mu      sync.Mutex
-	signals map[string]*signalled // by request id
+	signals map[string]*signalOutcome // The key is the request id.
 	order   []string
 }
 
-// signalled is a signal that was given once, and what came of it.
-type signalled struct {
+// signalOutcome holds the outcome of a signal, which is sent only once.
+type signalOutcome struct {
 	done chan struct{}
 	end  *pb.VisitEnd
 }
 
-// remembered is how many signals a node can tell the outcome of again.
-const remembered = 1024
+// maxSignalOutcomes is how many signal outcomes a node keeps for repeated requests.
+const maxSignalOutcomes = 1024
 
-func newVisits() *visits {
-	return &visits{open: make(chan struct{}, maxVisits), signals: map[string]*signalled{}}
+func newExecSessions() *execSessions {
+	return &execSessions{open: make(chan struct{}, maxExecSessions), signals: map[string]*signalOutcome{}}
 }
 
-// attend answers a visit that the leader has announced, on a stream of its own: neither
-// heartbeats nor plans wait for what a command writes.
-func (a *Agent) attend(s *session, ticket string) {
+// serveExecSession serves an exec session that the leader has announced. It uses its own stream, so neither
+// heartbeats nor plans wait for a command's output.
+func (a *Agent) serveExecSession(s *session, ticket string) {
 	a.wg.Go(func() {
 		ctx, cancel := context.WithCancel(s.ctx)
 		defer cancel()
 		stream, err := pb.NewAgentServiceClient(s.conn).Attend(ctx)
 		if err != nil || stream.Send(&pb.VisitReply{Body: &pb.VisitReply_Ticket{Ticket: ticket}}) != nil {
-			return // who asked hears of it by the leader's patience
+			return // The caller learns of it through the leader's timeout.
 		}
-		v := &visit{agent: a, ctx: ctx, stream: stream}
+		v := &execSession{agent: a, ctx: ctx, stream: stream}
 		select {
-		case a.visits.open <- struct{}{}:
-			defer func() { <-a.visits.open }()
+		case a.execSessions.open <- struct{}{}:
+			defer func() { <-a.execSessions.open }()
 			v.serve()
 		default:
-			v.end(&pb.VisitEnd{Error: "the node serves " + strconv.Itoa(maxVisits) + " commands and signals already"})
+			v.end(&pb.VisitEnd{Error: "the node serves " + strconv.Itoa(maxExecSessions) + " commands and signals already"})
 		}
 		stream.CloseSend()
-		// The server ends the stream once it has read all of it. Two that read a stream would keep
-		// each other waiting for its end.
-		if v.heard != nil {
-			<-v.heard
+		// The server ends the stream once it has read all of it. Two readers of one stream would block
+		// each other while waiting for its end.
+		if v.readDone != nil {
+			<-v.readDone
 			return
 		}
 		for err == nil {
@@ -76,24 +76,24 @@ func (a *Agent) attend(s *session, ticket string) {
 	})
 }
 
-// visit is one command or signal.
-type visit struct {
-	agent  *Agent
-	ctx    context.Context
-	stream grpc.BidiStreamingClient[pb.VisitReply, pb.Visit]
-	heard  chan struct{} // closed when listen has read all; nil where it does not read
-	mu     sync.Mutex    // of sending
+// execSession serves one command or signal.
+type execSession struct {
+	agent    *Agent
+	ctx      context.Context
+	stream   grpc.BidiStreamingClient[pb.VisitReply, pb.Visit]
+	readDone chan struct{} // listen closes it after the last read; it is nil if listen does not run.
+	mu       sync.Mutex    // mu serialises sends.
 }
 
-func (v *visit) send(m *pb.VisitReply) error {
+func (v *execSession) send(m *pb.VisitReply) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return v.stream.Send(m)
 }
 
-func (v *visit) end(e *pb.VisitEnd) { v.send(&pb.VisitReply{Body: &pb.VisitReply_End{End: e}}) }
+func (v *execSession) end(e *pb.VisitEnd) { v.send(&pb.VisitReply{Body: &pb.VisitReply_End{End: e}}) }
 
-func (v *visit) serve() {
+func (v *execSession) serve() {
 	first, err := v.stream.Recv()
 	if err != nil {
 		return
@@ -109,28 +109,28 @@ func (v *visit) serve() {
 	case first.GetSignal() != nil:
 		v.end(v.agent.signal(v.ctx, first.GetSignal()))
 	case first.GetTend() != nil:
-		v.end(v.agent.tend(v.ctx, first.GetTend()))
+		v.end(v.agent.runDeviceAction(v.ctx, first.GetTend()))
 	default:
 		v.end(&pb.VisitEnd{Error: "this agent knows no such visit"})
 	}
 }
 
-// signal gives a signal once: who repeats the request hears what came of it.
+// signal sends a signal once. A repeated request gets the outcome of the first.
 func (a *Agent) signal(ctx context.Context, r *pb.JobSignal) *pb.VisitEnd {
-	a.visits.mu.Lock()
-	s, known := a.visits.signals[r.GetRequestId()]
+	a.execSessions.mu.Lock()
+	s, known := a.execSessions.signals[r.GetRequestId()]
 	if !known {
-		s = &signalled{done: make(chan struct{})}
-		a.visits.signals[r.GetRequestId()] = s
-		a.visits.order = append(a.visits.order, r.GetRequestId())
-		if len(a.visits.order) > remembered {
-			delete(a.visits.signals, a.visits.order[0])
-			a.visits.order = a.visits.order[1:]
+		s = &signalOutcome{done: make(chan struct{})}
+		a.execSessions.signals[r.GetRequestId()] = s
+		a.execSessions.order = append(a.execSessions.order, r.GetRequestId())
+		if len(a.execSessions.order) > maxSignalOutcomes {
+			delete(a.execSessions.signals, a.execSessions.order[0])
+			a.execSessions.order = a.execSessions.order[1:]
 		}
 	}
-	a.visits.mu.Unlock()
+	a.execSessions.mu.Unlock()
 	if !known {
-		reached, err := a.giveSignal(r)
+		reached, err := a.sendSignal(r)
 		s.end = &pb.VisitEnd{Reached: int32(reached)}
 		if err != nil {
 			s.end.Error, s.end.NotFound = faultOf(err), workload.KindOf(err) == workload.NotFound
@@ -145,7 +145,7 @@ func (a *Agent) signal(ctx context.Context, r *pb.JobSignal) *pb.VisitEnd {
 	}
 }
 
-func (a *Agent) giveSignal(r *pb.JobSignal) (reached int, err error) {
+func (a *Agent) sendSignal(r *pb.JobSignal) (reached int, err error) {
 	id, err := a.liveRun(r.GetJob(), r.GetAttempt())
 	if err != nil {
 		return 0, err
@@ -159,7 +159,7 @@ func (a *Agent) giveSignal(r *pb.JobSignal) (reached int, err error) {
 		step = int(r.GetStep())
 	}
 	argv := append(to.Ask, "--", cmp.Or(r.GetScope(), "steps"), strconv.Itoa(step), strconv.Itoa(int(r.GetSignal())))
-	out, errOut, err := a.ask(id, argv)
+	out, errOut, err := a.runInJob(id, argv)
 	if err != nil {
 		return 0, err
 	}
@@ -173,8 +173,8 @@ func (a *Agent) giveSignal(r *pb.JobSignal) (reached int, err error) {
 	return strconv.Atoi(out)
 }
 
-// ask runs a short command of ours in a job's place and returns what it writes.
-func (a *Agent) ask(id string, argv []string) (out, errOut string, err error) {
+// runInJob runs a short command of Sluice's own inside a job and returns its output.
+func (a *Agent) runInJob(id string, argv []string) (out, errOut string, err error) {
 	null, err := os.Open(os.DevNull)
 	if err != nil {
 		return "", "", err
@@ -197,7 +197,7 @@ func (a *Agent) ask(id string, argv []string) (out, errOut string, err error) {
 	write[0].Close()
 	write[1].Close()
 	for i := range said {
-		read[i].SetReadDeadline(time.Now().Add(orderLimit))
+		read[i].SetReadDeadline(time.Now().Add(keeperTimeout))
 		if _, err := io.Copy(&said[i], io.LimitReader(read[i], 4096)); err != nil {
 			return "", "", workload.Errorf(workload.Unavailable, "the job's keeper does not answer")
 		}
@@ -205,10 +205,10 @@ func (a *Agent) ask(id string, argv []string) (out, errOut string, err error) {
 	return strings.TrimSpace(said[0].String()), strings.TrimSpace(said[1].String()), nil
 }
 
-// orderLimit is how long a keeper may take to answer.
-const orderLimit = 15 * time.Second
+// keeperTimeout is how long a keeper may take to answer.
+const keeperTimeout = 15 * time.Second
 
-// liveRun is the run of an attempt on this node.
+// liveRun returns the id of an attempt's run on this node.
 func (a *Agent) liveRun(job uint64, attempt int32) (string, error) {
 	dir, ok := a.runDir(job, attempt)
 	if !ok {
@@ -221,7 +221,7 @@ func (a *Agent) liveRun(job uint64, attempt int32) (string, error) {
 }
 
 // run serves a command from its start to its end.
-func (v *visit) run(c *pb.JobCommand) (int, error) {
+func (v *execSession) run(c *pb.JobCommand) (int, error) {
 	job, err := strconv.ParseUint(c.GetId(), 10, 64)
 	if err != nil || len(c.GetArgv()) == 0 {
 		return 0, workload.Errorf(workload.Invalid, "no command")
@@ -236,20 +236,20 @@ func (v *visit) run(c *pb.JobCommand) (int, error) {
 		return 0, err
 	}
 	defer files.close()
-	guest, err := v.agent.runner.Visit(id, command, false, files.theirs[0], files.theirs[1], files.theirs[2])
+	guest, err := v.agent.runner.Visit(id, command, false, files.child[0], files.child[1], files.child[2])
 	if err != nil {
 		return 0, err
 	}
 	defer guest.Close()
-	files.started()
+	files.closeChildEnds()
 	v.agent.config.Log.Info("command in a job", "run", id, "command", c.GetArgv()[0])
 	v.send(&pb.VisitReply{Body: &pb.VisitReply_Node{Node: string(v.agent.config.Node)}})
-	// The caller's end ends the command, whoever waits for what.
+	// The command ends when the caller leaves, whatever is blocked at that time.
 	stop := context.AfterFunc(v.ctx, func() { guest.Close() })
 	defer stop()
-	v.heard = make(chan struct{})
+	v.readDone = make(chan struct{})
 	go func() {
-		defer close(v.heard)
+		defer close(v.readDone)
 		v.listen(guest, files)
 	}()
 	var written sync.WaitGroup
@@ -258,17 +258,17 @@ func (v *visit) run(c *pb.JobCommand) (int, error) {
 	}
 	code, err := guest.Wait()
 	for _, from := range files.out {
-		from.SetReadDeadline(time.Now().Add(lastOutput))
+		from.SetReadDeadline(time.Now().Add(outputDrainTimeout))
 	}
 	written.Wait()
 	return code, err
 }
 
-// lastOutput is how long output is awaited once a command has ended: what it has started
-// elsewhere in the job may hold it open.
-const lastOutput = time.Second
+// outputDrainTimeout is how long output is awaited after a command has ended. Processes that it started elsewhere
+// in the job may hold the output open.
+const outputDrainTimeout = time.Second
 
-func (v *visit) copyOut(from *os.File, errors bool) {
+func (v *execSession) copyOut(from *os.File, errors bool) {
 	buf := make([]byte, 32<<10)
 	for {
 		n, err := from.Read(buf)
@@ -282,13 +282,13 @@ func (v *visit) copyOut(from *os.File, errors bool) {
 			}
 		}
 		if err != nil {
-			return // a terminal whose last program has ended gives EIO
+			return // A terminal returns EIO after its last program has ended.
 		}
 	}
 }
 
 // listen passes on what the caller sends.
-func (v *visit) listen(guest *shim.Visit, files *streams) {
+func (v *execSession) listen(guest *shim.Visit, files *streams) {
 	input, ended := make(chan []byte, 16), false
 	end := func() {
 		if !ended {
@@ -298,7 +298,7 @@ func (v *visit) listen(guest *shim.Visit, files *streams) {
 	}
 	defer end()
 	go func() {
-		reads := true // as long as the command does; signals still come through after it
+		reads := true // Input is dropped once the command stops reading, so that signals still arrive.
 		for data := range input {
 			if reads {
 				_, err := files.in.Write(data)
@@ -309,7 +309,7 @@ func (v *visit) listen(guest *shim.Visit, files *streams) {
 	}()
 	for {
 		m, err := v.stream.Recv()
-		if err != nil { // the caller has gone, and the command with them
+		if err != nil { // The caller has gone, so the command ends too.
 			guest.Close()
 			return
 		}

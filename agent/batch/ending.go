@@ -14,17 +14,17 @@ import (
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
 
-// killWait is how long tasks may take to save between SIGTERM and SIGKILL, as
-// under Slurm where its KillWait is not set.
+// killWait is how long tasks may take to save between SIGTERM and SIGKILL. It is the default of Slurm's
+// KillWait.
 const killWait = 30 * time.Second
 
-// flush is what a keeper keeps for itself of the time in which its job may save: once that
-// is over everything is killed, the keeper too, and with it what it has not passed on yet.
-const flush = 2 * time.Second
+// flushReserve is the part of a job's time to save that the keeper reserves for itself. After that time
+// everything is killed, including the keeper and the output that it has not forwarded yet.
+const flushReserve = 2 * time.Second
 
-// atLast has what deaf tasks make necessary happen in time. What a job is told stands in
-// its file of orders before a signal comes.
-func (k *keeper) atLast(kill func(rest time.Duration)) {
+// killBeforeDeadline schedules kill shortly before the deadline, for tasks that ignore the signal. The deadline is in
+// the job's file of orders before a signal arrives.
+func (k *keeper) killBeforeDeadline(kill func(rest time.Duration)) {
 	text, _ := os.ReadFile(k.env["SLUICE_ORDERS"])
 	until := time.Time{}
 	for line := range bytes.Lines(text) {
@@ -37,20 +37,20 @@ func (k *keeper) atLast(kill func(rest time.Duration)) {
 	defer k.last.mu.Unlock()
 	if left := time.Until(until); left > 0 && (k.last.until.IsZero() || until.Before(k.last.until)) {
 		k.last.until = until
-		rest := min(flush, left/4)
+		rest := min(flushReserve, left/4)
 		time.AfterFunc(left-rest, func() { kill(rest) })
 	}
 }
 
-// lastCall is the earliest end that the job was told of: a cancel shortens the time to save.
-type lastCall struct {
+// saveDeadline is the earliest deadline that the job was given. A cancel shortens the time to save.
+type saveDeadline struct {
 	mu    sync.Mutex
 	until time.Time
 }
 
-// taskEnded says what the end of a task means for the others of its step: one that
-// waits for a task that has gone waits for ever, and holds its GPUs. The caller
-// holds the lock and calls what it returns without it.
+// taskEnded decides what a task's exit means for the rest of its step: a task that waits for a dead one
+// would wait for ever, and hold its GPUs. The caller holds the lock, and calls the returned function after
+// releasing it.
 func (k *keeper) taskEnded(id int, s *step, code int) func() {
 	first, bad := !s.ended, code != 0 && !s.failed
 	s.ended, s.failed = true, s.failed || bad
@@ -63,7 +63,7 @@ func (k *keeper) taskEnded(id int, s *step, code int) func() {
 	case first && s.req.Wait > 0:
 		return func() {
 			time.AfterFunc(s.req.Wait, func() {
-				if k.lives(id) {
+				if k.stepExists(id) {
 					s.srun.send(message{Kind: kindTell, Text: fmt.Sprintf("First task exited %.0fs ago", s.req.Wait.Seconds())})
 					k.broadcast(id, syscall.SIGKILL)
 				}
@@ -73,13 +73,13 @@ func (k *keeper) taskEnded(id int, s *step, code int) func() {
 	return func() {}
 }
 
-// end asks the tasks of a step to end; -1 is every step.
+// end asks the tasks of a step to exit; -1 means every step.
 func (k *keeper) end(id int) {
 	k.broadcast(id, syscall.SIGCONT)
 	k.broadcast(id, syscall.SIGTERM)
 }
 
-func (k *keeper) lives(id int) bool {
+func (k *keeper) stepExists(id int) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.steps[id] != nil
@@ -93,10 +93,9 @@ func (k *keeper) forget(id int) {
 	}
 }
 
-// leave waits until the script has ended and ends the steps that it has left in the
-// background: a server is told to, and has time for it. What they write meanwhile
-// still arrives, as the script has not been reaped.
-func (k *keeper) leave(script int) {
+// endBackgroundSteps waits for the script to exit and ends the steps that it left in the background, with time to shut
+// down. Their output still arrives meanwhile, because the script has not been reaped.
+func (k *keeper) endBackgroundSteps(script int) {
 	for unix.Waitid(unix.P_PID, script, nil, unix.WEXITED|unix.WNOWAIT, nil) == unix.EINTR {
 	}
 	k.mu.Lock()

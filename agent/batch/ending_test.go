@@ -115,13 +115,13 @@ func deafTasks(t *testing.T) {
 	k := &keeper{env: map[string]string{"SLUICE_ORDERS": orders}}
 	rest := make(chan time.Duration, 2)
 	for range 2 { // a job may be asked by several signals
-		k.atLast(func(d time.Duration) { rest <- d })
+		k.killBeforeDeadline(func(d time.Duration) { rest <- d })
 	}
-	if d := <-rest; d < time.Second || d > flush || time.Until(until) > d {
+	if d := <-rest; d < time.Second || d > flushReserve || time.Until(until) > d {
 		t.Errorf("killed %s before the end, with %s for the output", time.Until(until), d)
 	}
 	k = &keeper{env: map[string]string{"SLUICE_ORDERS": orders + ".none"}}
-	k.atLast(func(time.Duration) { t.Error("killed without an order") })
+	k.killBeforeDeadline(func(time.Duration) { t.Error("killed without an order") })
 	time.Sleep(time.Minute)
 	if len(rest) != 0 {
 		t.Error("killed twice")

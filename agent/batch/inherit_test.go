@@ -20,8 +20,8 @@ func TestStepsInheritTheGPUsOfTheirJob(t *testing.T) {
 		{asked, "-N1 -n1 --gres=gpu:1", "n1:[0] n1:[1] n2:[0]"},
 		{asked, "-N1 -n1 --gres=none", "n1:none n1:none n1:none"},
 		{asked + " SLURM_STEP_ID=0", "-N1 -n1", "n1:all n1:all n1:all"},
-		{asked + " " + visitVar + "=1", "-N1 -n1", "n1:all n1:all n1:all"},
-		{asked + " " + visitVar + "=1 " + AllocationVar + "=1", "-N1 -n1", "n1:[0 1] n2:[0 1] waits"},
+		{asked + " " + execVar + "=1", "-N1 -n1", "n1:all n1:all n1:all"},
+		{asked + " " + execVar + "=1 " + AllocationVar + "=1", "-N1 -n1", "n1:[0 1] n2:[0 1] waits"},
 		{"", "-N1 -n1", "n1:all n1:all n1:all"}, // it was given GPUs that it did not ask for
 	} {
 		k := &keeper{nodes: []string{"n1", "n2"}, rooms: make([]room, 2), env: map[string]string{"SLURM_GPUS_ON_NODE": "2"}}

@@ -11,12 +11,12 @@ import (
 // keeper's memory.
 const MaxInput = 16 << 20
 
-// errInput ends a step that is given more.
+// errInput ends a step whose input exceeds MaxInput.
 var errInput = fmt.Errorf("standard input is longer than %d MiB: let the program read its file", MaxInput>>20)
 
-// pass hands standard input on to a step's tasks as it comes. Programs leave pipes open that
-// never give anything, so the tasks run meanwhile.
-func (l *link) pass(in io.Reader) error {
+// forwardInput forwards standard input to a step's tasks as it arrives. The tasks run meanwhile, because programs
+// leave pipes open that never deliver anything.
+func (l *link) forwardInput(in io.Reader) error {
 	buf := make([]byte, 32<<10)
 	for sum := 0; ; {
 		n, err := in.Read(buf)
@@ -24,7 +24,7 @@ func (l *link) pass(in io.Reader) error {
 			return errInput
 		}
 		if n > 0 && l.send(message{Kind: kindInput, Data: buf[:n]}) != nil {
-			return nil // the step is over
+			return nil // The step is over.
 		}
 		if errors.Is(err, io.EOF) {
 			l.send(message{Kind: kindInput})
@@ -36,30 +36,30 @@ func (l *link) pass(in io.Reader) error {
 	}
 }
 
-// feed is the standard input of one task, as far as that has not read it yet.
-type feed struct {
+// inputBuffer buffers the standard input that one task has not read yet.
+type inputBuffer struct {
 	mu    sync.Mutex
 	more  *sync.Cond
 	parts [][]byte
 	over  bool
 }
 
-func newFeed(first []byte) *feed {
-	f := &feed{parts: [][]byte{first}}
+func newInputBuffer(first []byte) *inputBuffer {
+	f := &inputBuffer{parts: [][]byte{first}}
 	f.more = sync.NewCond(&f.mu)
 	return f
 }
 
-// add takes what comes next; nothing is the end.
-func (f *feed) add(data []byte) {
+// add appends data; empty data marks the end.
+func (f *inputBuffer) add(data []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.parts, f.over = append(f.parts, data), f.over || len(data) == 0
 	f.more.Signal()
 }
 
-// into writes to a task until all has come or the task reads no more.
-func (f *feed) into(w io.WriteCloser) {
+// copyTo writes to a task until the input ends or the task stops reading.
+func (f *inputBuffer) copyTo(w io.WriteCloser) {
 	defer w.Close()
 	for {
 		f.mu.Lock()
@@ -80,7 +80,7 @@ func (f *feed) into(w io.WriteCloser) {
 	}
 }
 
-// input hands on to the tasks of a step what srun has read.
+// input forwards srun's input to the tasks of a step.
 func (t *tasks) input(step int, data []byte) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -91,7 +91,7 @@ func (t *tasks) input(step int, data []byte) {
 	}
 }
 
-// input is what srun has read for a step. One that has not begun gets it then.
+// input forwards srun's input to a step, or buffers it until the step begins.
 func (k *keeper) input(id int, data []byte) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -112,8 +112,8 @@ func (k *keeper) inputNow(id int, data []byte) {
 	}
 }
 
-// begun gives the tasks of a step that has been started what came before.
-func (k *keeper) begun(id int, s *step) {
+// flushEarlyInput delivers the buffered input to a step that has just started.
+func (k *keeper) flushEarlyInput(id int, s *step) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, data := range s.early {

@@ -61,7 +61,7 @@ type keeper struct {
 	outMu   sync.Mutex
 	signal  signalPlan
 	warning warning
-	last    lastCall
+	last    saveDeadline
 	usual   func() []Ulimit
 
 	mu      sync.Mutex
@@ -136,7 +136,7 @@ func newKeeper(conf Config) (*keeper, error) {
 		return nil, fmt.Errorf("node %q of %s", k.env["SLURM_NODEID"], k.env[varNodes])
 	}
 	k.rooms = make([]room, len(k.nodes))
-	if err := k.split(); err != nil {
+	if err := k.readParts(); err != nil {
 		return nil, err
 	}
 	k.dir = filepath.Dir(k.env["SLUICE_PROGRESS"])
@@ -318,7 +318,7 @@ func (k *keeper) follow(ctx context.Context) (int, error) {
 		return 1, err
 	}
 	stop := k.onSignal(func(sig syscall.Signal) {
-		k.atLast(func(time.Duration) { k.tasks.signal(-1, syscall.SIGKILL) })
+		k.killBeforeDeadline(func(time.Duration) { k.tasks.signal(-1, syscall.SIGKILL) })
 		if sig == syscall.SIGTERM || !k.signal.shell {
 			k.tasks.signal(-1, sig)
 		}

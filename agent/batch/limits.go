@@ -10,17 +10,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Ulimit is a bound of one resource, as a shell sets it.
+// Ulimit is the limit of one resource, as a shell sets it.
 type Ulimit struct {
 	What int    `json:"what"`
 	Soft uint64 `json:"soft"`
 	Hard uint64 `json:"hard"`
 }
 
-// resources is how many of them Linux knows.
+// resources is the number of resource limits that Linux knows.
 const resources = 16
 
-// ulimits are those of a process.
+// ulimits returns the limits of a process.
 func ulimits(pid int) (all []Ulimit) {
 	for what := range resources {
 		var l unix.Rlimit
@@ -31,11 +31,11 @@ func ulimits(pid int) (all []Ulimit) {
 	return all
 }
 
-// CallersUlimits are those that the script which calls srun has set for it. Go has raised the
-// soft bound of files for this process, so that one is the script's own.
-func CallersUlimits() []Ulimit { return besides(os.Getppid()) }
+// CallersUlimits returns the limits that the calling script has set for srun. Go raises this process's
+// soft limit of open files, so that one is read from the script.
+func CallersUlimits() []Ulimit { return withFileLimitOf(os.Getppid()) }
 
-func besides(pid int) []Ulimit {
+func withFileLimitOf(pid int) []Ulimit {
 	all := ulimits(0)
 	for _, l := range ulimits(pid) {
 		if l.What == unix.RLIMIT_NOFILE && l.What < len(all) {
@@ -45,8 +45,8 @@ func besides(pid int) []Ulimit {
 	return all
 }
 
-// usualUlimits are those with which this process starts others. One that waits shows them: the
-// script may have changed its own already.
+// usualUlimits returns the limits that this process's children start with. It reads them from a waiting
+// shell, because the script may have changed its own already.
 func usualUlimits() []Ulimit {
 	cmd := exec.Command("/bin/sh", "-c", "read -r _")
 	in, err := cmd.StdinPipe()
@@ -55,17 +55,17 @@ func usualUlimits() []Ulimit {
 	}
 	defer cmd.Wait()
 	defer in.Close()
-	return besides(cmd.Process.Pid)
+	return withFileLimitOf(cmd.Process.Pid)
 }
 
-// changed are those that differ from the usual ones.
-func changed(limits, usual []Ulimit) []Ulimit {
+// changedUlimits returns the limits that differ from the usual ones.
+func changedUlimits(limits, usual []Ulimit) []Ulimit {
 	return slices.DeleteFunc(slices.Clone(limits), func(l Ulimit) bool { return len(usual) == 0 || slices.Contains(usual, l) })
 }
 
-// startUnder starts a command under limits of its own, of which tell hears those that cannot be
-// set. A shell waits for them in its place, as a program reads some of them once, when it begins.
-func startUnder(limits []Ulimit, cmd *exec.Cmd, tell func(string)) error {
+// startWithUlimits starts a command with its own limits, and passes those that cannot be set to tell. A shell
+// waits until they are set, because a program reads some of them only at its start.
+func startWithUlimits(limits []Ulimit, cmd *exec.Cmd, tell func(string)) error {
 	if len(limits) == 0 {
 		return cmd.Start()
 	}
@@ -74,15 +74,15 @@ func startUnder(limits []Ulimit, cmd *exec.Cmd, tell func(string)) error {
 		file = filepath.Join(cmd.Dir, file)
 	}
 	if err := unix.Access(file, unix.X_OK); err != nil {
-		return err // which the shell would tell in words of its own
+		return err // The shell would report this in its own wording.
 	}
-	there, here, err := os.Pipe() // the shell says that it is there
+	there, here, err := os.Pipe() // The shell signals that it has started.
 	if err != nil {
 		return err
 	}
 	defer there.Close()
 	defer here.Close()
-	set, goOn, err := os.Pipe() // and is told that it may go on
+	set, goOn, err := os.Pipe() // The shell waits here until the limits are set.
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func startUnder(limits []Ulimit, cmd *exec.Cmd, tell func(string)) error {
 		return err
 	}
 	here.Close()
-	// A process that still begins a program gets back the limit of its stack that it had before.
+	// Wait for the shell: a process that is still in exec gets its previous stack limit back.
 	there.Read(make([]byte, 1))
 	for _, l := range limits {
 		if err := unix.Prlimit(cmd.Process.Pid, l.What, &unix.Rlimit{Cur: l.Soft, Max: l.Hard}, nil); err != nil {

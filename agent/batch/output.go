@@ -9,11 +9,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lingering is how long output is still awaited once a process has ended: what that has
-// left running may hold its pipes for as long as it likes.
-const lingering = time.Second
+// drainTimeout is how long output is awaited after a process has exited. The children that it left running
+// may hold its pipes open indefinitely.
+const drainTimeout = time.Second
 
-// fullPipe is more than a pipe holds here.
+// fullPipe exceeds the capacity of a pipe here.
 const fullPipe = 1 << 20
 
 // pipes carry what a process writes.
@@ -22,8 +22,8 @@ type pipes struct {
 	done        chan struct{}
 }
 
-// newPipes gives a command its standard output and standard error, of which write gets
-// each piece with its number. Where both are one, what goes to them stays in order.
+// newPipes connects a command's standard output and error to write, which gets each chunk with its stream
+// number. If one is set, both share a pipe and so stay in order.
 func newPipes(cmd *exec.Cmd, one bool, write func(stream int, data []byte)) (*pipes, error) {
 	p := &pipes{done: make(chan struct{}, 2)}
 	n := 2
@@ -41,7 +41,7 @@ func newPipes(cmd *exec.Cmd, one bool, write func(stream int, data []byte)) (*pi
 	cmd.Stdout, cmd.Stderr = p.write[0], p.write[n-1]
 	for i, r := range p.read {
 		go func() {
-			passOn(r, func(data []byte) { write(i+1, data) })
+			forwardOutput(r, func(data []byte) { write(i+1, data) })
 			p.done <- struct{}{}
 		}()
 	}
@@ -54,39 +54,38 @@ func (p *pipes) drop() {
 	}
 }
 
-// started leaves the ends that are written to the process.
-func (p *pipes) started() {
+// closeWriteEnds closes our copies of the write ends.
+func (p *pipes) closeWriteEnds() {
 	for _, w := range p.write {
 		w.Close()
 	}
 }
 
-// finish returns once all that the process wrote has been passed on, however slowly that
-// goes.
+// finish returns once all output of the process has been forwarded, however long that takes.
 func (p *pipes) finish() {
 	for _, r := range p.read {
-		r.SetReadDeadline(time.Now().Add(lingering))
+		r.SetReadDeadline(time.Now().Add(drainTimeout))
 	}
 	for range p.read {
 		<-p.done
 	}
 }
 
-// Whoever writes this much at once has more to say soon. It is waited for a moment, as each
-// piece is passed on through five processes, and a job that ends has little time.
+// After a burst more output is likely, so the reader waits a moment to batch it. Each chunk passes through
+// five processes, and a job that is ending has little time.
 const (
-	burst  = 4 << 10
-	gather = time.Millisecond
+	burst      = 4 << 10
+	batchDelay = time.Millisecond
 )
 
-// passOn reads a pipe to its end or, after its deadline, as far as it is filled.
-func passOn(r *os.File, write func([]byte)) {
+// forwardOutput reads a pipe to its end or, after its deadline, until it is empty.
+func forwardOutput(r *os.File, write func([]byte)) {
 	defer r.Close()
 	buf := make([]byte, 32<<10)
 	for {
 		n, err := r.Read(buf)
 		if n >= burst && n < len(buf) {
-			time.Sleep(gather)
+			time.Sleep(batchDelay)
 			if more, err := readNow(r, buf[n:]); err == nil && more > 0 {
 				n += more
 			}
@@ -112,13 +111,13 @@ func passOn(r *os.File, write func([]byte)) {
 	}
 }
 
-// readNow reads what a pipe has, and waits for nothing.
+// readNow reads from a pipe without blocking.
 func readNow(r *os.File, buf []byte) (n int, err error) {
 	raw, err := r.SyscallConn()
 	if err == nil {
 		err = raw.Read(func(fd uintptr) bool {
 			n, _ = unix.Read(int(fd), buf)
-			return true // whether there was something or not
+			return true // Return even if the pipe was empty.
 		})
 	}
 	return n, err

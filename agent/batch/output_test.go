@@ -16,7 +16,7 @@ func TestOutputArrivesWhole(t *testing.T) {
 	var mu sync.Mutex
 	var got bytes.Buffer
 	out, err := newPipes(cmd, true, func(_ int, data []byte) {
-		time.Sleep(lingering / 3)
+		time.Sleep(drainTimeout / 3)
 		mu.Lock()
 		defer mu.Unlock()
 		got.Write(data)
@@ -28,7 +28,7 @@ func TestOutputArrivesWhole(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	out.started()
+	out.closeWriteEnds()
 	defer syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // what it has left
 	if err := cmd.Wait(); err != nil {
 		t.Fatal(err)

@@ -15,16 +15,15 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// Ranks of an MPI program find one another through the process manager that started
-// them: each puts down how it can be reached, all wait for one another, and each reads
-// what the others have put down. This is version 1.1 of that protocol as MPICH and those
-// that come from it speak it, on a socket that each rank inherits. Without it every
-// rank takes itself for the only one. Version 2 is in pmi2.go.
+// Ranks of an MPI program find one another through the process manager that started them: each publishes
+// its address, all wait at a barrier, and each reads what the others have published. This file implements
+// version 1.1 of that protocol (PMI) as MPICH and its derivatives speak it, on a socket that each rank
+// inherits. Without it every rank takes itself for the only one. Version 2 is in pmi2.go.
 
-// pmiFD is the first descriptor behind the standard ones.
+// pmiFD is the first descriptor after the standard ones.
 const pmiFD = 3
 
-// The limits that a rank is told, and by which it is held.
+// These limits are announced to ranks and enforced.
 const (
 	pmiKeyLength   = 64
 	pmiValueLength = 1024
@@ -35,15 +34,15 @@ const (
 type pmi struct {
 	name        string
 	size, local int
-	up          func(message) // to the first keeper
+	up          func(message) // up sends a message to the first node's keeper.
 
 	mu   sync.Mutex
-	put  map[string]string // since the last fence
-	all  map[string]string // of all ranks, as of the last fence
-	wait []func()          // answers the ranks that are in the barrier
+	put  map[string]string // These pairs were put since the last fence.
+	all  map[string]string // These are the pairs of all ranks as of the last fence.
+	wait []func()          // These answer the ranks in the barrier.
 
-	node   map[string]string   // what ranks have put down for this node alone
-	wanted map[string][]func() // answers the ranks that wait for one of those
+	node   map[string]string   // These pairs are for this node alone.
+	wanted map[string][]func() // These answer the ranks that wait for a key of node.
 }
 
 func newPMI(name string, l Launch, up func(message)) *pmi {
@@ -58,8 +57,8 @@ func newPMI(name string, l Launch, up func(message)) *pmi {
 	return p
 }
 
-// pmiMapping tells ranks which of them share a node, and its memory: blocks of first
-// node, nodes and ranks on each, as MPICH reads it. It is given the node of each rank.
+// pmiMapping takes the node of each rank and encodes which ranks share a node and its memory. MPICH reads
+// it as blocks of first node, number of nodes and ranks on each.
 func pmiMapping(nodes []int) string {
 	type block struct{ first, nodes, ranks int }
 	var blocks []block
@@ -100,13 +99,13 @@ func (p *pmi) attach(rank int) (*os.File, error) {
 	return os.NewFile(uintptr(fds[1]), "pmi"), nil
 }
 
-// environ are the variables of a rank.
+// environ returns the variables of a rank.
 func (p *pmi) environ(rank int) map[string]string {
 	return map[string]string{"PMI_FD": strconv.Itoa(pmiFD), "PMI_JOBID": p.name, "PMI_RANK": strconv.Itoa(rank), "PMI_SIZE": strconv.Itoa(p.size)}
 }
 
-// serve answers one rank until it has finished. One that is gone before would be waited
-// for by the others for ever: their step ends.
+// serve answers one rank until it has finished. If the rank exits early, its step is aborted, because the
+// others would wait for it for ever.
 func (p *pmi) serve(conn net.Conn, rank int) {
 	defer conn.Close()
 	begun := false
@@ -141,8 +140,8 @@ func (p *pmi) serve(conn net.Conn, rank int) {
 	}
 }
 
-// answer is what a command gets at once; none for one whose answer comes later, and not
-// ok for what ends the step.
+// answer returns the immediate reply to a command, which is empty if the reply comes later. It returns
+// false for a command that ends the step.
 func (p *pmi) answer(conn net.Conn, command string, fields map[string]string) (string, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -176,18 +175,18 @@ func (p *pmi) answer(conn net.Conn, command string, fields map[string]string) (s
 		p.enter(func() { fmt.Fprint(conn, "cmd=barrier_out rc=0\n") })
 		return "", true
 	}
-	return "", false // abort, and what nobody here can do
+	return "", false // The command is abort, or is unsupported.
 }
 
-// enter takes a rank into the barrier. The lock is held.
+// enter adds a rank to the barrier. The caller holds the lock.
 func (p *pmi) enter(out func()) {
 	if p.wait = append(p.wait, out); len(p.wait) == p.local {
-		go p.up(message{Kind: kindFence, Pairs: p.put}) // on the first node the answer comes at once, by release
+		go p.up(message{Kind: kindFence, Pairs: p.put}) // On the first node this calls release at once.
 		p.put = map[string]string{}
 	}
 }
 
-// release lets the ranks out of the barrier, with what all have put down.
+// release lets the ranks out of the barrier, with the pairs that all have published.
 func (p *pmi) release(all map[string]string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -213,8 +212,8 @@ func parsePMI(line string) (command string, fields map[string]string) {
 	return fields["cmd"], fields
 }
 
-// fence gathers what the nodes of a step have put down, and tells all of them once the
-// last has come. The caller does not hold the lock.
+// fence collects the pairs that the nodes of a step have published, and sends them to all once the last
+// node has arrived. The caller does not hold the lock.
 func (k *keeper) fence(m message) {
 	k.mu.Lock()
 	s := k.steps[m.Step]

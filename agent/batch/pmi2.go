@@ -7,17 +7,18 @@ import (
 	"strings"
 )
 
-// Version 2 of the protocol, as Slurm's libpmi2 and MPICH speak it. It begins like version 1.
+// This file implements version 2 of PMI, as Slurm's libpmi2 and MPICH speak it. It begins like version 1.
 // After that each message is its length in six characters, then "cmd=NAME;key=value;...", where a
-// semicolon of a value stands twice.
+// semicolon in a value is doubled.
 
-// pmi2Head is the length of a message's length. pmi2Most bounds a message, whose value may be all semicolons.
+// pmi2Head is the size of the length prefix. pmi2MaxMessage bounds a message, whose value may be all
+// semicolons.
 const (
-	pmi2Head = 6
-	pmi2Most = 2 * pmiLine
+	pmi2Head       = 6
+	pmi2MaxMessage = 2 * pmiLine
 )
 
-// serve2 answers one rank, and reports whether it has finished in the orderly way.
+// serve2 answers one rank and reports whether it finished cleanly.
 func (p *pmi) serve2(out io.Writer, in io.Reader, rank int) bool {
 	for {
 		fields, err := readPMI2(in)
@@ -82,7 +83,7 @@ func (p *pmi) answer2(fields map[string]string, rank int, reply func(pairs ...st
 		} else {
 			p.wanted[key] = append(p.wanted[key], func() { lookUp(p.node) })
 		}
-	default: // spawning, names and the ring
+	default: // Spawning, names and the ring are unsupported.
 		reply("rc", "1", "errmsg", "Sluice's PMI-2 has no command "+command)
 	}
 }
@@ -93,7 +94,7 @@ func readPMI2(in io.Reader) (map[string]string, error) {
 		return nil, err
 	}
 	n, err := strconv.Atoi(strings.TrimSpace(string(head)))
-	if err != nil || n < 0 || n > pmi2Most {
+	if err != nil || n < 0 || n > pmi2MaxMessage {
 		return nil, fmt.Errorf("%q is no length of a message", head)
 	}
 	text := make([]byte, n)
@@ -117,7 +118,7 @@ func readPMI2(in io.Reader) (map[string]string, error) {
 	return fields, nil
 }
 
-// writePMI2 writes a message in one piece. A rank that is gone shows when it is read.
+// writePMI2 writes a message in one piece. The next read detects a rank that has gone.
 func writePMI2(out io.Writer, pairs ...string) {
 	var text strings.Builder
 	for i := 0; i < len(pairs); i += 2 {

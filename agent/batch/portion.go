@@ -10,15 +10,15 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// portion is what the tasks of a step may have of the job: all of it, or one of its unlike
-// parts.
+// portion is the share of a job that the tasks of a step may use: the whole job, or one part of a
+// heterogeneous job.
 type portion struct {
-	part  int   // 0 of a job that is all of a piece
-	ranks []int // of its nodes, in order
-	gpus  int   // on each
-	first map[int]int
-	env   func(name string) string
-	alike bool // the whole job, in which a step sees every GPU
+	part     int   // part is 0 in a job without parts.
+	ranks    []int // These are the ranks of its nodes, in order.
+	gpus     int   // Each node has this many GPUs.
+	first    map[int]int
+	env      func(name string) string
+	wholeJob bool // It is set for the whole job, in which a step sees every GPU.
 }
 
 func (p portion) number(name string) int {
@@ -26,8 +26,8 @@ func (p portion) number(name string) int {
 	return n
 }
 
-// places are those of a node's GPUs that the portion has there.
-func (p portion) places(rank int) []int {
+// gpuIndexes returns the indexes of the portion's GPUs on a node.
+func (p portion) gpuIndexes(rank int) []int {
 	var places []int
 	for i := range p.gpus {
 		places = append(places, p.first[rank]+i)
@@ -37,15 +37,15 @@ func (p portion) places(rank int) []int {
 
 // whole is the portion of a job without parts.
 func (k *keeper) whole() portion {
-	p := portion{alike: true, gpus: k.number("SLURM_GPUS_ON_NODE"), env: func(name string) string { return k.env[name] }}
+	p := portion{wholeJob: true, gpus: k.number("SLURM_GPUS_ON_NODE"), env: func(name string) string { return k.env[name] }}
 	for r := range k.nodes {
 		p.ranks = append(p.ranks, r)
 	}
 	return p
 }
 
-// portion finds the part that a step, or one of the programs of it, is for. Programs behind
-// a colon, in a job that has no parts, run on nodes of their own, of which taken are given.
+// portion finds the part that a step, or one of its programs, runs in. In a job without parts, programs
+// separated by a colon run on nodes of their own; taken lists the nodes in use.
 func (k *keeper) portion(req *Launch, several bool, taken []int) (portion, error) {
 	if len(k.parts) > 0 {
 		if req.Group >= len(k.parts) {
@@ -82,8 +82,8 @@ func (k *keeper) partOf(n int) portion {
 	return p
 }
 
-// split reads the parts of a job of unlike ones, and has the script find them as under Slurm.
-func (k *keeper) split() (err error) {
+// readParts reads the parts of a heterogeneous job and sets the variables that Slurm sets for them.
+func (k *keeper) readParts() (err error) {
 	if k.parts, err = slurm.Parts(k.env[slurm.VarParts], len(k.nodes), k.number("SLURM_GPUS_ON_NODE")); len(k.parts) == 0 {
 		return err
 	}
@@ -97,7 +97,7 @@ func (k *keeper) split() (err error) {
 	return nil
 }
 
-// nodeVars are the variables that name the nodes of a job, for who sees a portion of it.
+// nodeVars returns the variables that name the portion's nodes.
 func (p portion) nodeVars(nodes []string) map[string]string {
 	var names []string
 	for _, r := range p.ranks {
@@ -106,9 +106,9 @@ func (p portion) nodeVars(nodes []string) map[string]string {
 	return slurm.NodeVars(names)
 }
 
-// vars are what the tasks of a part find in the place of what the script does.
+// vars returns the variables that replace the script's for the tasks of a part.
 func (p portion) vars(nodes []string) map[string]string {
-	if p.alike {
+	if p.wholeJob {
 		return nil
 	}
 	vars := p.nodeVars(nodes)
@@ -118,19 +118,18 @@ func (p portion) vars(nodes []string) map[string]string {
 	return vars
 }
 
-// narrow leaves a process on this node, which no srun has started, the GPUs of the part that
-// it runs in: the first that the node belongs to.
-func (k *keeper) narrow(env map[string]string) {
+// restrictToPart limits a process that srun did not start to the GPUs of the first part that this node belongs to.
+func (k *keeper) restrictToPart(env map[string]string) {
 	for n := range k.parts {
 		if p := k.partOf(n); slices.Contains(p.ranks, k.rank) {
-			see(env, p.places(k.rank))
+			restrictGPUs(env, p.gpuIndexes(k.rank))
 			return
 		}
 	}
 }
 
-// see leaves an environment those of a node's GPUs that lie in some places.
-func see(env map[string]string, places []int) {
+// restrictGPUs limits an environment to the node's GPUs at the given indexes.
+func restrictGPUs(env map[string]string, places []int) {
 	for _, name := range []string{"CUDA_VISIBLE_DEVICES", "NVIDIA_VISIBLE_DEVICES", "SLURM_JOB_GPUS"} {
 		env[name] = pick(env[name], places)
 	}

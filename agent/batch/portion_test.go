@@ -14,7 +14,7 @@ func unlike(t *testing.T) *keeper {
 	t.Helper()
 	k := &keeper{nodes: []string{"n1", "n2", "n3"}, rooms: make([]room, 3), env: map[string]string{"SLURM_JOB_ID": "7", "SLURM_GPUS_ON_NODE": "4", "SLURM_NTASKS": "1", slurm.VarHetSize: "3",
 		slurm.VarParts: "1x1@0-0:0+0;4x2@1-2:0+3;1x1@2-2:3+1", "SLURM_NTASKS_HET_GROUP_0": "1", "SLURM_NTASKS_HET_GROUP_1": "4", "SLURM_CPUS_PER_TASK_HET_GROUP_1": "2"}}
-	if err := k.split(); err != nil {
+	if err := k.readParts(); err != nil {
 		t.Fatal(err)
 	}
 	return k
@@ -72,7 +72,7 @@ func TestTheScriptIsInTheFirstPart(t *testing.T) {
 	for rank, want := range []string{"", "a,b,c", "a,b,c"} {
 		k.rank = rank
 		env := map[string]string{"CUDA_VISIBLE_DEVICES": "a,b,c,d"}
-		k.narrow(env)
+		k.restrictToPart(env)
 		if env["CUDA_VISIBLE_DEVICES"] != want {
 			t.Errorf("on node %d a process sees %q, want %q", rank, env["CUDA_VISIBLE_DEVICES"], want)
 		}

@@ -52,7 +52,7 @@ func (p portion) inherited(req Launch, count int) int {
 	switch tasks := p.number("SLURM_NTASKS_PER_GPU"); {
 	case req.GPUs > 0:
 		return min(req.GPUs*count, p.gpus)
-	case !p.alike || p.env(slurm.VarStepGPUs) == "":
+	case !p.wholeJob || p.env(slurm.VarStepGPUs) == "":
 		return 0
 	case tasks > 0:
 		return min((count+tasks-1)/tasks, p.gpus)
@@ -63,7 +63,7 @@ func (p portion) inherited(req Launch, count int) int {
 func (k *keeper) hasRoom(p portion, rank, gpus, cpus int) bool {
 	r := k.rooms[rank]
 	free := 0
-	for _, place := range p.places(rank) {
+	for _, place := range p.gpuIndexes(rank) {
 		if r.gpus == nil || !r.gpus[place] {
 			free++
 		}
@@ -78,7 +78,7 @@ func (k *keeper) take(p portion, rank, gpus, cpus int) held {
 		r.gpus, r.cpus = make([]bool, k.number("SLURM_GPUS_ON_NODE")), map[int]int{}
 	}
 	h := held{rank: rank, part: p.part, cpus: cpus}
-	for _, place := range p.places(rank) {
+	for _, place := range p.gpuIndexes(rank) {
 		if len(h.gpus) < gpus && !r.gpus[place] {
 			r.gpus[place] = true
 			h.gpus = append(h.gpus, place)

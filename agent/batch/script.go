@@ -47,7 +47,7 @@ func (k *keeper) script() (int, error) {
 	for _, name := range private {
 		delete(env, name)
 	}
-	k.narrow(env)
+	k.restrictToPart(env)
 	argv = append(argv, k.conf.Args...)
 	if k.env[slurm.VarOutside] == "" {
 		argv = Within(k.conf.Self, env, argv)
@@ -67,7 +67,7 @@ func (k *keeper) script() (int, error) {
 		return 1, err
 	}
 	err = cmd.Start()
-	written.started()
+	written.closeWriteEnds()
 	if err != nil {
 		words, _ := NotStarted(argv[0], err)
 		fmt.Fprintln(errOut, words)
@@ -76,7 +76,7 @@ func (k *keeper) script() (int, error) {
 	var asked, told sync.Once
 	tell := func() {
 		told.Do(func() {
-			fmt.Fprintln(errOut, cancelled("JOB "+k.env["SLURM_JOB_ID"], k.nodes[0], k.isLate()))
+			fmt.Fprintln(errOut, cancelMessage("JOB "+k.env["SLURM_JOB_ID"], k.nodes[0], k.isLate()))
 		})
 	}
 	shell := func(sig syscall.Signal) { syscall.Kill(-cmd.Process.Pid, sig) }
@@ -89,7 +89,7 @@ func (k *keeper) script() (int, error) {
 		}
 	}
 	stop := k.onSignal(func(sig syscall.Signal) {
-		k.atLast(func(rest time.Duration) {
+		k.killBeforeDeadline(func(rest time.Duration) {
 			tell()
 			k.broadcast(-1, syscall.SIGKILL)
 			// By then each srun has shown what its tasks have written, and the rest is for what
@@ -113,9 +113,9 @@ func (k *keeper) script() (int, error) {
 		k.warning.begin(func() { asked.Do(ask) }, k.signal.lead)
 		defer k.warning.set(0)
 	}
-	k.running(cmd.Process.Pid)
-	k.leave(cmd.Process.Pid)
-	k.running(0)
+	k.setScriptPID(cmd.Process.Pid)
+	k.endBackgroundSteps(cmd.Process.Pid)
+	k.setScriptPID(0)
 	err = cmd.Wait()
 	written.finish()
 	if cmd.ProcessState == nil {

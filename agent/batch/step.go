@@ -26,7 +26,7 @@ func (k *keeper) serve(l *link) {
 		return
 	}
 	if err == nil && m.Kind == kindOrder {
-		reached, err := k.order(m)
+		reached, err := k.deliverSignal(m)
 		if err != nil {
 			l.send(message{Kind: kindRefuse, Text: err.Error()})
 			return
@@ -74,7 +74,7 @@ var errOver = errors.New("the job's script has ended")
 func (k *keeper) startStep(l *link, req Launch) (int, error) {
 	req.Of(func(one *Launch) {
 		if len(one.Ulimits) > 0 {
-			one.Ulimits = changed(one.Ulimits, k.usual())
+			one.Ulimits = changedUlimits(one.Ulimits, k.usual())
 		}
 	})
 	k.mu.Lock()
@@ -178,8 +178,8 @@ func (k *keeper) placeOne(s *step, req Launch) error {
 			h := k.take(p, r, gpus, cpus)
 			s.held, share.Places = append(s.held, h), h.gpus
 		}
-		if len(share.Places) == 0 && !p.alike {
-			share.Places = p.places(r)
+		if len(share.Places) == 0 && !p.wholeJob {
+			share.Places = p.gpuIndexes(r)
 			share.Blind = len(share.Places) == 0
 		}
 		if req.None {
@@ -211,7 +211,7 @@ func NewLaunch(s slurm.Step, env func(string) string) Launch {
 			}
 			l := newLaunch(one, func(name string) string { return env(name + suffix) })
 			// A step within a step, or from outside, would wait for the very step that it belongs to or looks at.
-			l.Inherits = l.Inherits && env("SLURM_STEP_ID") == "" && (env(visitVar) == "" || env(AllocationVar) != "")
+			l.Inherits = l.Inherits && env("SLURM_STEP_ID") == "" && (env(execVar) == "" || env(AllocationVar) != "")
 			l.Group, l.Section, l.KillBad, l.MPI, l.Wait = group, section, s.KillBad, s.MPI, s.Wait
 			all = append(all, l)
 		}
@@ -282,11 +282,11 @@ func (k *keeper) begin(id int, s *step) {
 			k.missing(id, part, k.nodes[r])
 		}
 	}
-	k.begun(id, s)
+	k.flushEarlyInput(id, s)
 	if limit := s.req.Limit; limit > 0 {
 		time.AfterFunc(limit, func() {
-			if k.lives(id) {
-				s.srun.send(message{Kind: kindTell, Stream: 2, Text: cancelled(fmt.Sprintf("STEP %s.%d", k.env["SLURM_JOB_ID"], id), k.nodes[s.ranks[0]], true)})
+			if k.stepExists(id) {
+				s.srun.send(message{Kind: kindTell, Stream: 2, Text: cancelMessage(fmt.Sprintf("STEP %s.%d", k.env["SLURM_JOB_ID"], id), k.nodes[s.ranks[0]], true)})
 				k.abort(id)
 			}
 		})
@@ -527,7 +527,7 @@ func Step(env func(string) string, l Launch, label bool, out func(Source) io.Wri
 	wrong := make(chan error, 1) // with what the tasks read
 	if l.Open {
 		go func() {
-			if err := k.pass(l.Rest); err != nil {
+			if err := k.forwardInput(l.Rest); err != nil {
 				wrong <- err
 				k.send(message{Kind: kindSignal, Signal: int(syscall.SIGKILL)})
 			}
@@ -557,7 +557,7 @@ func Step(env func(string) string, l Launch, label bool, out func(Source) io.Wri
 		case kindExit:
 			w.flush(out(m.source(1)), out(m.source(2)), m.Task)
 			if m.Code != 0 {
-				fmt.Fprintf(tell, "srun: error: %s: task %d: %s\n", m.Node, m.Task, cmp.Or(m.Text, exitWords(m.Code)))
+				fmt.Fprintf(tell, "srun: error: %s: task %d: %s\n", m.Node, m.Task, cmp.Or(m.Text, exitMessage(m.Code)))
 			}
 		case kindTell:
 			if m.Stream == 0 { // else it is not srun that says so

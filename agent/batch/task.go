@@ -26,7 +26,7 @@ type tasks struct {
 	pmi    map[int]*pmi // by step
 	closed bool
 	live   map[*exec.Cmd]int // step
-	feeds  map[*exec.Cmd]*feed
+	feeds  map[*exec.Cmd]*inputBuffer
 	wg     sync.WaitGroup
 }
 
@@ -36,7 +36,7 @@ var ofNode = []string{"CUDA_VISIBLE_DEVICES", "NVIDIA_VISIBLE_DEVICES", "SLUICE_
 	"SLURMD_NODENAME", "SLURM_TOPOLOGY_ADDR", "SLURM_TMPDIR", "HOSTNAME", "SLURM_JOB_GPUS", "SLURM_GPUS_ON_NODE", dirVar, binVar}
 
 func newTasks(node string, own map[string]string, report func(message)) *tasks {
-	return &tasks{node: node, own: own, report: report, live: map[*exec.Cmd]int{}, feeds: map[*exec.Cmd]*feed{}, pmi: map[int]*pmi{}}
+	return &tasks{node: node, own: own, report: report, live: map[*exec.Cmd]int{}, feeds: map[*exec.Cmd]*inputBuffer{}, pmi: map[int]*pmi{}}
 }
 
 // launch starts this node's tasks of a step and reports each end.
@@ -77,19 +77,19 @@ func (t *tasks) start(step int, l Launch, local int) {
 		// A group of its own: what the agent sends to the keeper must not reach the
 		// tasks twice.
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Pdeathsig: 0}}
-	var in *feed
+	var in *inputBuffer
 	var stdin io.WriteCloser
 	if l.Reader != nil && *l.Reader != task {
 		l.Open, l.Input = false, nil
 	}
 	if l.Open {
-		in = newFeed(l.Input)
+		in = newInputBuffer(l.Input)
 		if stdin, err = cmd.StdinPipe(); err != nil {
 			noPipe()
 			return
 		}
 	} else if len(l.Input) > 0 {
-		cmd.Stdin, cmd.WaitDelay = bytes.NewReader(l.Input), lingering
+		cmd.Stdin, cmd.WaitDelay = bytes.NewReader(l.Input), drainTimeout
 	}
 	out, err := newPipes(cmd, false, func(stream int, data []byte) {
 		report(message{Kind: kindOutput, Stream: stream, Data: slices.Clone(data)})
@@ -112,19 +112,19 @@ func (t *tasks) start(step int, l Launch, local int) {
 		err = os.ErrClosed
 	} else if err == nil {
 		err = withUmask(l.Umask, func() error {
-			return startUnder(l.Ulimits, cmd, func(text string) { report(message{Kind: kindOutput, Stream: 2, Data: []byte(text + "\n")}) })
+			return startWithUlimits(l.Ulimits, cmd, func(text string) { report(message{Kind: kindOutput, Stream: 2, Data: []byte(text + "\n")}) })
 		})
 	}
 	if err == nil {
 		t.live[cmd] = step
 		if in != nil {
 			t.feeds[cmd] = in
-			go in.into(stdin)
+			go in.copyTo(stdin)
 		}
 		t.wg.Add(1)
 	}
 	t.mu.Unlock()
-	out.started()
+	out.closeWriteEnds()
 	if err != nil {
 		words, code := NotStarted(l.Argv[0], err)
 		fail(code, words)
@@ -141,7 +141,7 @@ func (t *tasks) start(step int, l Launch, local int) {
 			in.add(nil)
 		}
 		t.mu.Unlock()
-		report(message{Kind: kindExit, Code: exitCode(cmd.ProcessState), Text: endWords(cmd.ProcessState)})
+		report(message{Kind: kindExit, Code: exitCode(cmd.ProcessState), Text: endMessage(cmd.ProcessState)})
 	}()
 }
 
@@ -188,7 +188,7 @@ func (t *tasks) environ(step int, l Launch, local int) map[string]string {
 		}
 	}
 	if l.Blind || len(l.Places) > 0 {
-		see(env, l.Places)
+		restrictGPUs(env, l.Places)
 	}
 	env["SLURM_LAUNCH_NODE_IPADDR"], env["SLURM_SRUN_COMM_HOST"] = t.own["MASTER_ADDR"], t.own["MASTER_ADDR"]
 	env["SLURM_STEP_GPUS"] = env["SLURM_JOB_GPUS"]

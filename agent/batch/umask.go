@@ -6,12 +6,12 @@ import (
 	"syscall"
 )
 
-// withUmask starts a process under a umask, octal, while this one keeps its own: of all
-// threads only the one that starts it has another, and that ends with it.
+// withUmask starts a process under an octal umask without changing this process's own. Only the starting
+// thread gets the new mask, and it exits afterwards.
 func withUmask(mask string, start func() error) error {
 	n, err := strconv.ParseUint(mask, 8, 9)
 	if err != nil {
-		return start() // none is given
+		return start() // No mask is given.
 	}
 	done := make(chan error)
 	go func() {

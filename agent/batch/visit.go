@@ -12,9 +12,8 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// Enter becomes a command in the place of a batch script on this node, with the script's
-// environment. The environment given is that of the job's keeper, with what the caller adds
-// at its end. It returns only on failure.
+// Enter executes a command inside a batch job on this node, with the script's environment. The given
+// environment is the keeper's, followed by the caller's additions. It returns only on failure.
 func Enter(conf Config, argv []string) error {
 	k, err := newKeeper(conf)
 	if err != nil {
@@ -23,14 +22,14 @@ func Enter(conf Config, argv []string) error {
 	for _, name := range private {
 		delete(k.env, name)
 	}
-	k.narrow(k.env)
+	k.restrictToPart(k.env)
 	// Nothing is submitted, so there is no script to be found.
 	delete(k.env, "ENVIRONMENT")
 	dir, err := os.Getwd()
 	if err != nil {
 		return err
 	}
-	if k.env[slurm.VarOutside] == "" && k.env[visitVar] == "" {
+	if k.env[slurm.VarOutside] == "" && k.env[execVar] == "" {
 		argv = Within(conf.Self, k.env, argv)
 	}
 	path, err := lookPath(argv[0], dir, k.env["PATH"])
@@ -40,7 +39,7 @@ func Enter(conf Config, argv []string) error {
 	return fmt.Errorf("%s: %w", argv[0], syscall.Exec(path, argv, flat(k.env)))
 }
 
-// begunAt is when the keeper on this node began: that is when it made the directory of its
+// begunAt returns when the keeper on this node started, which is when it created the directory of its
 // shims.
 func begunAt(bin string) time.Time {
 	if info, err := os.Stat(bin); err == nil {
@@ -49,20 +48,20 @@ func begunAt(bin string) time.Time {
 	return time.Now()
 }
 
-// Whom a signal from outside is for.
+// These are the targets of an external signal.
 const (
 	ToSteps  = "steps"
-	ToScript = "script" // the shell alone
+	ToScript = "script" // Only the shell gets the signal.
 	ToAll    = "all"
-	// ToTimer is for no process: it gives the keeper a new time limit, in seconds, in the place of the step.
+	// ToTimer signals no process. It gives the keeper a new time limit, in seconds, in place of the step.
 	ToTimer = "timer"
 )
 
-// Signal has the keeper of the job in whose place this process is send a signal, and returns
-// how many tasks and scripts it has reached. Signal 0 asks a step to end, and ends it.
+// Signal asks the keeper of the enclosing job to send a signal, and returns how many tasks and scripts it
+// reached. Signal 0 terminates a step, and kills it after KillWait.
 func Signal(env func(string) string, scope string, step int, sig syscall.Signal) (int, error) {
 	if env("SLURM_NODEID") != "0" {
-		return 0, nil // the keeper of the first node reaches all
+		return 0, nil // The keeper of the first node reaches all tasks.
 	}
 	l, err := dialSocket(filepath.Dir(env("SLUICE_PROGRESS")))
 	if err != nil {
@@ -70,7 +69,7 @@ func Signal(env func(string) string, scope string, step int, sig syscall.Signal)
 	}
 	defer l.conn.Close()
 	order := message{Kind: kindOrder, Text: scope, Step: step, Signal: int(sig)}
-	if scope == ToTimer { // a kind of its own, which an older keeper takes for no signal
+	if scope == ToTimer { // A separate kind keeps an older keeper from taking it for a signal.
 		order = message{Kind: kindLimit, Code: step}
 	}
 	if err := l.send(order); err != nil {
@@ -86,11 +85,11 @@ func Signal(env func(string) string, scope string, step int, sig syscall.Signal)
 	return m.Code, nil
 }
 
-// echo is how long what an srun passes on may be what its script has just been sent.
-const echo = time.Second
+// echoWindow is how long a signal from srun may be a duplicate of one that its script has just received.
+const echoWindow = time.Second
 
-// order sends a signal from outside to what the job runs.
-func (k *keeper) order(m message) (reached int, err error) {
+// deliverSignal sends an external signal to the job's processes.
+func (k *keeper) deliverSignal(m message) (reached int, err error) {
 	sig := syscall.Signal(m.Signal)
 	k.mu.Lock()
 	var steps []int
@@ -101,7 +100,7 @@ func (k *keeper) order(m message) (reached int, err error) {
 	}
 	shell := k.shell
 	if m.Text == ToAll {
-		k.echoed, k.echoes = sig, time.Now().Add(echo)
+		k.echoed, k.echoes = sig, time.Now().Add(echoWindow)
 	}
 	k.mu.Unlock()
 	if m.Text == ToScript {
@@ -130,21 +129,21 @@ func (k *keeper) order(m message) (reached int, err error) {
 	return reached, nil
 }
 
-// isEcho reports whether an srun passes on what the keeper has sent to its tasks already.
+// isEcho reports whether srun is forwarding a signal that the keeper has already sent to its tasks.
 func (k *keeper) isEcho(sig syscall.Signal) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return sig == k.echoed && time.Now().Before(k.echoes)
 }
 
-// running notes the process of the script; 0 once it is about to be reaped.
-func (k *keeper) running(pid int) {
+// setScriptPID records the script's pid, or 0 once it is about to be reaped.
+func (k *keeper) setScriptPID(pid int) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.shell = pid
 }
 
-// ParseOrder reads how the keeper's program is called to send a signal.
+// ParseOrder parses the arguments with which the keeper's program is called to send a signal.
 func ParseOrder(args []string) (scope string, step int, sig syscall.Signal, err error) {
 	if len(args) != 3 {
 		return "", 0, 0, errors.New("a signal has a scope, a step and a number")

@@ -5,17 +5,17 @@ import (
 	"time"
 )
 
-// leastLead puts a signal with @0 before the SIGTERM of the time limit, which the leader sends.
-const leastLead = 500 * time.Millisecond
+// minLead puts a signal with @0 before the SIGTERM that the leader sends at the time limit.
+const minLead = 500 * time.Millisecond
 
 // warning is the timer of --signal. It follows the job's time limit, which a person may change
 // and a suspension moves.
 type warning struct {
 	mu    sync.Mutex
-	limit time.Duration // 0 = none
+	limit time.Duration // 0 means no limit.
 	lead  time.Duration
 	began time.Time
-	send  func() // nil before the script runs
+	send  func() // It is nil before the script runs.
 	timer *time.Timer
 }
 
@@ -23,18 +23,18 @@ type warning struct {
 func (w *warning) begin(send func(), lead time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.send, w.lead, w.began = send, max(lead, leastLead), time.Now()
-	w.wind()
+	w.send, w.lead, w.began = send, max(lead, minLead), time.Now()
+	w.resetTimer()
 }
 
 func (w *warning) set(limit time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.limit = limit
-	w.wind()
+	w.resetTimer()
 }
 
-func (w *warning) wind() {
+func (w *warning) resetTimer() {
 	if w.timer != nil {
 		w.timer.Stop()
 	}

@@ -7,13 +7,12 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// visitVar tells a command in the job's place that its caller is outside, and that srun will
-// start what is meant.
-const visitVar = "SLUICE_VISIT"
+// execVar tells a command inside a job that its caller is outside, and that srun will start the actual
+// program.
+const execVar = "SLUICE_VISIT"
 
-// Within is a command as it is called on the node where the environment names a container for
-// it: this program then has the job's shim start one, and stands in its place here, for its
-// signals, its files and its end.
+// Within wraps a command if the environment names a container for it. This program then has the job's shim
+// start the container, and relays its signals, files and exit.
 func Within(self string, env map[string]string, argv []string) []string {
 	if !contained(env) {
 		return argv
@@ -26,8 +25,8 @@ func contained(env map[string]string) bool {
 	return err == nil && box.Image != ""
 }
 
-// InContainer is an environment whose commands run in a container; one without an image is
-// the node.
+// InContainer returns an environment whose commands run in a container, or on the host if box has no
+// image.
 func InContainer(env []string, box slurm.Container) []string {
 	env = slices.DeleteFunc(slices.Clone(env), func(kv string) bool { return strings.HasPrefix(kv, slurm.VarContainer+"=") })
 	if box.Image != "" {

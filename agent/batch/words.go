@@ -12,14 +12,14 @@ import (
 	"time"
 )
 
-// People and their programs look through a job's output for the words in which Slurm says
-// how it ended: these are the same.
+// Users and their programs search a job's output for Slurm's messages about how it ended, so these
+// messages match Slurm's.
 
-// endWords say how a process has ended.
-func endWords(s *os.ProcessState) string {
+// endMessage describes how a process ended.
+func endMessage(s *os.ProcessState) string {
 	ws, ok := s.Sys().(syscall.WaitStatus)
 	if !ok || !ws.Signaled() {
-		return exitWords(s.ExitCode())
+		return exitMessage(s.ExitCode())
 	}
 	text := ws.Signal().String()
 	text = strings.ToUpper(text[:1]) + text[1:]
@@ -29,10 +29,10 @@ func endWords(s *os.ProcessState) string {
 	return text
 }
 
-func exitWords(code int) string { return "Exited with exit code " + strconv.Itoa(code) }
+func exitMessage(code int) string { return "Exited with exit code " + strconv.Itoa(code) }
 
-// NotStarted says why a program could not be started, and with which exit code it counts: that
-// of a shell, where Slurm has the number of the error.
+// NotStarted returns the message and exit code for a program that could not be started. The code is a
+// shell's, whereas Slurm uses the error number.
 func NotStarted(program string, err error) (words string, code int) {
 	errno, code := syscall.ENOENT, 126
 	if errors.Is(err, exec.ErrNotFound) {
@@ -45,8 +45,8 @@ func NotStarted(program string, err error) (words string, code int) {
 	return fmt.Sprintf("slurmstepd: error: execve(): %s: %s%s", program, strings.ToUpper(text[:1]), text[1:]), code
 }
 
-// cancelled is written where a job or a step is told to end.
-func cancelled(what, node string, late bool) string {
+// cancelMessage returns the line that is written when a job or a step is told to end.
+func cancelMessage(what, node string, late bool) string {
 	why := ""
 	if late {
 		why = " DUE TO TIME LIMIT"

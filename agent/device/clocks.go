@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Offsets move a device's clocks against the maker's curve, in MHz.
+// Offsets shift a device's clocks against the maker's curve, in MHz.
 type Offsets struct {
 	Core   int64 `json:"core"`
 	Memory int64 `json:"memory"`
@@ -18,8 +18,8 @@ type Offsetter interface {
 	SetOffsets(ctx context.Context, uuid string, want Offsets) error
 }
 
-// clocked calls a driver that has an ability; clocks take seconds to follow.
-func clocked[A, T any](ctx context.Context, s *Set, id workload.DeviceID, call func(ctx context.Context, ability A, uuid string) (T, error)) (none T, err error) {
+// callClockDriver calls a driver that implements A, with a longer timeout because clocks take seconds to follow.
+func callClockDriver[A, T any](ctx context.Context, s *Set, id workload.DeviceID, call func(ctx context.Context, ability A, uuid string) (T, error)) (none T, err error) {
 	e, err := s.entry(id)
 	if err != nil {
 		return none, err
@@ -31,9 +31,9 @@ func clocked[A, T any](ctx context.Context, s *Set, id workload.DeviceID, call f
 	return within(ctx, s, 4*s.limit, e.driver.Name()+"/"+e.device.UUID+"/clocks", func(ctx context.Context) (T, error) { return call(ctx, ability, e.device.UUID) })
 }
 
-// SetClocks locks a device's clocks; zero frees them. Invalid: its driver cannot.
+// SetClocks locks a device's clocks; zero unlocks them. It fails with Invalid if the driver cannot.
 func (s *Set) SetClocks(ctx context.Context, id workload.DeviceID, want Clocks) error {
-	_, err := clocked(ctx, s, id, func(ctx context.Context, d ClockSetter, uuid string) (Clocks, error) {
+	_, err := callClockDriver(ctx, s, id, func(ctx context.Context, d ClockSetter, uuid string) (Clocks, error) {
 		return d.SetClocks(ctx, uuid, want)
 	})
 	return err
@@ -41,12 +41,12 @@ func (s *Set) SetClocks(ctx context.Context, id workload.DeviceID, want Clocks) 
 
 // Offsets reads a device's offsets.
 func (s *Set) Offsets(ctx context.Context, id workload.DeviceID) (Offsets, error) {
-	return clocked(ctx, s, id, func(ctx context.Context, d Offsetter, uuid string) (Offsets, error) { return d.Offsets(ctx, uuid) })
+	return callClockDriver(ctx, s, id, func(ctx context.Context, d Offsetter, uuid string) (Offsets, error) { return d.Offsets(ctx, uuid) })
 }
 
-// SetOffsets sets them.
+// SetOffsets sets a device's offsets.
 func (s *Set) SetOffsets(ctx context.Context, id workload.DeviceID, want Offsets) error {
-	_, err := clocked(ctx, s, id, func(ctx context.Context, d Offsetter, uuid string) (Offsets, error) {
+	_, err := callClockDriver(ctx, s, id, func(ctx context.Context, d Offsetter, uuid string) (Offsets, error) {
 		return want, d.SetOffsets(ctx, uuid, want)
 	})
 	return err

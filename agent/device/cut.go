@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Cut says into how many shares GPUs are divided, by UUID; the empty one stands for all others.
+// Cut maps a GPU's UUID to its number of shares. The empty key stands for all other GPUs.
 type Cut map[string]int
 
 // ParseCut reads entries such as "4" and "GPU-8f6c...=2".
@@ -38,5 +38,6 @@ func (c Cut) Of(uuid string) int {
 	return max(c[""], 1)
 }
 
-// Divide has the set list the shares of GPUs in their place. It is called before the first search.
+// Divide makes the set list shares instead of the divided GPUs. It must be called before the first
+// discovery.
 func (s *Set) Divide(cut Cut) { s.cut, s.cards = cut, map[string]*card{} }

@@ -11,11 +11,11 @@ import (
 // Examiner is a driver that can tell whether a program could use devices at this moment.
 // The agent asks before a job starts and after it has failed.
 type Examiner interface {
-	// Examine returns the fault that it finds. It first tells the faults that wait for Watch.
+	// Examine returns the fault that it finds. It first reports the faults that are queued for Watch.
 	Examine(ctx context.Context, uuids []string) error
 }
 
-// Examine asks the drivers of some devices. A driver that takes too long has found nothing.
+// Examine asks the drivers of the devices for faults. A driver that times out has found none.
 func (s *Set) Examine(ctx context.Context, ids []workload.DeviceID) error {
 	ctx, cancel := context.WithTimeout(ctx, discoverLimits*s.limit)
 	defer cancel()
@@ -36,8 +36,8 @@ func (s *Set) Examine(ctx context.Context, ids []workload.DeviceID) error {
 	return nil
 }
 
-// Probe runs a costly check once for all who ask at the same time. Nobody gets the result of
-// a run that began before they asked. The zero Probe is ready.
+// Probe runs a costly check once for all concurrent callers. No caller gets the result of a run that began
+// before its call. The zero Probe is ready.
 type Probe struct {
 	mu    sync.Mutex
 	began time.Time

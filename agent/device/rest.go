@@ -6,18 +6,18 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Rester is a driver of devices that work by themselves, whoever set them to it, until
-// they are told to rest.
+// Rester is a driver of standalone devices, which work for whoever configured them until they are told to
+// rest.
 type Rester interface {
-	// Rest says whether an order has the device rest while nothing of ours uses it. It
-	// is repeated with every measurement; the driver sees to it in its own time.
+	// Rest says whether an order has the device rest while no workload uses it. The agent repeats it with
+	// every measurement, and the driver applies it asynchronously.
 	Rest(uuid string, ordered bool)
 	// WorkAsFound says whether a device may work as it did before Sluice came. The driver then
 	// undoes its own orders, and no others. The agent repeats it with every measurement.
 	WorkAsFound(uuid string, allowed bool)
 	// WorkingWatts is what a device drew when it last worked, or 0 if that is unknown.
 	WorkingWatts(uuid string) int64
-	// Defies says why a device works, or may, against orders; "" where it obeys.
+	// Defies returns why a device works, or may work, against orders, or "" if it obeys.
 	Defies(uuid string) workload.DefianceCause
 }
 
@@ -41,8 +41,8 @@ func (s *Set) Defies(id workload.DeviceID) workload.DefianceCause {
 	return ""
 }
 
-// WorkingWatts is what a device that works by itself drew when it last worked. Without such a
-// reading it is the most that a device of its kind may draw.
+// WorkingWatts returns what a standalone device drew when it last worked. Without such a reading it
+// returns the most that a device of its kind may draw.
 func (s *Set) WorkingWatts(d workload.Device) int64 {
 	driver, _ := s.Driver(d.ID)
 	if r, ok := driver.(Rester); ok {

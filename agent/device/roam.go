@@ -4,8 +4,8 @@ import "github.com/sluice-project/sluice/workload"
 
 // Roamer is a driver of devices on a network, which may change their address.
 type Roamer interface {
-	// Whereabouts says where a device answers, and whether its settings have it sleep. The
-	// address is empty where nobody knows: another device has taken the last one.
+	// Whereabouts returns where a device answers, and whether its settings have it sleep. The address is
+	// empty if another device has taken the last known one.
 	Whereabouts(uuid string) (address string, asleep bool)
 }
 
@@ -20,17 +20,17 @@ func (s *Set) Whereabouts(id workload.DeviceID) (address string, asleep, roams b
 	return address, asleep, true
 }
 
-// The environment of a process that steers such a device.
+// These variables are set for a process that controls such a device.
 const (
-	// EnvMemory names a directory that the process has to write, where its driver equips it with one.
+	// EnvMemory names a directory that the process must be able to write, if its driver gives it one.
 	EnvMemory = "SLUICE_MINER_MEMORY"
-	// EnvRelief names a file. Where that exists as the process is asked to end, another one takes
-	// the device over, and the device gets no last order.
+	// EnvRelief names a file. If it exists when the process is asked to end, another process takes the
+	// device over, and the device gets no final order.
 	EnvRelief = "SLUICE_MINER_RELIEF"
 )
 
-// Complainer is a driver that is given places to look at, and finds some of no use.
+// Complainer is a driver that is given addresses to scan, and may find some unusable.
 type Complainer interface {
-	// Unusable names them for people; fault says that a person should see to one.
+	// Unusable describes them for users; fault is set if one needs an operator's attention.
 	Unusable() (text string, fault bool)
 }

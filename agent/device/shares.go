@@ -18,18 +18,18 @@ type Meter interface {
 	Held(ctx context.Context, uuid string) (map[int]int64, error)
 }
 
-// Floored is a driver whose devices take no power cap below some lowest one.
+// Floored is a driver whose devices have a minimum power cap.
 type Floored interface {
 	PowerCapper
 	LowestCap(uuid string) int64
 }
 
 const (
-	// reservedShare of a card's memory is in no share: the driver keeps some for itself.
+	// reservedShare is the divisor for the part of a card's memory that is left to the driver.
 	reservedShare = 32
-	// resetServes is how long one reset of a card serves its other shares. One that had to wait asks
-	// again after a minute.
-	resetServes = 3 * time.Minute
+	// resetTTL is how long one reset of a card counts for its other shares. A share that had to wait
+	// asks again after a minute.
+	resetTTL = 3 * time.Minute
 )
 
 // card is the driver of the shares of one GPU. It offers only the abilities that make sense for a
@@ -40,19 +40,19 @@ type card struct {
 	memory int64
 
 	mu       sync.Mutex
-	uses     map[string]Activity // of the shares at work
-	idle     int64               // the lowest draw since the card was first seen at rest
-	capped   int64               // the sum of watts for which the card's limit was last set
-	uncapped error               // why that failed
+	uses     map[string]Activity // It holds the busy shares.
+	idle     int64               // This is the lowest draw since the card was first seen at rest.
+	capped   int64               // The card's limit was last set for this sum of watts.
+	uncapped error               // This is the error of that attempt.
 
-	setting sync.Mutex      // held while the limit is set
-	repair  sync.Mutex      // held during a reset
-	wasSet  time.Time       // the last reset
-	served  map[string]bool // the shares that it has served
+	setting sync.Mutex      // It is held while the limit is set.
+	repair  sync.Mutex      // It is held during a reset.
+	resetAt time.Time       // This is the time of the last reset.
+	served  map[string]bool // That reset has counted for these shares.
 }
 
-// search asks a driver for its devices, and puts shares in the place of divided GPUs. A card that
-// MIG has cut, and its instances, stay as they are.
+// search asks a driver for its devices and replaces divided GPUs with their shares. A card in MIG mode and
+// its instances stay as they are.
 func (s *Set) search(ctx context.Context, d Driver) ([]workload.Device, error) {
 	found, err := d.Discover(ctx)
 	if err != nil || len(s.cut) == 0 {
@@ -66,7 +66,7 @@ func (s *Set) search(ctx context.Context, d Driver) ([]workload.Device, error) {
 		if !known && n > 1 && dev.Kind == workload.GPU && dev.Code != health.CodeMIG && !strings.HasPrefix(dev.UUID, "MIG-") {
 			c = &card{Driver: d, uuid: dev.UUID, uses: map[string]Activity{}}
 		}
-		s.cards[dev.UUID] = c // whole or divided for good: a job may hold it as it is
+		s.cards[dev.UUID] = c // The choice is final, because a job may hold the card as it is.
 		s.mu.Unlock()
 		if c == nil {
 			out = append(out, dev)
@@ -77,7 +77,7 @@ func (s *Set) search(ctx context.Context, d Driver) ([]workload.Device, error) {
 	return out, nil
 }
 
-// driverOf is what a device that a driver has listed is spoken to by; s.mu is held.
+// driverOf returns the driver of a listed device, which for a share is its card. The caller holds s.mu.
 func (s *Set) driverOf(d Driver, uuid string) Driver {
 	if whole, n := workload.CardOf(uuid); n > 1 && s.cards[whole] != nil {
 		return s.cards[whole]
@@ -123,7 +123,7 @@ func (c *card) SetUse(uuid string, a Activity) {
 		}
 	}
 	if len(c.uses) == 0 {
-		c.capped = 0 // the driver lifts the limit
+		c.capped = 0 // The driver lifts the limit.
 	}
 	if u, ok := c.Driver.(UseSetter); ok {
 		u.SetUse(c.uuid, sum)
@@ -133,7 +133,7 @@ func (c *card) SetUse(uuid string, a Activity) {
 // Sample implements Driver. All shares divide the card's idle draw. Those at work divide the rest,
 // and show the card's utilisation. The memory of a share is that of its processes, which the agent knows.
 func (c *card) Sample(ctx context.Context, uuid string) (workload.Sample, error) {
-	c.limit(ctx)
+	c.applyPowerCap(ctx)
 	s, err := c.Driver.Sample(ctx, c.uuid)
 	if err != nil {
 		return s, err
@@ -165,9 +165,9 @@ func (c *card) Sample(ctx context.Context, uuid string) (workload.Sample, error)
 	return s, nil
 }
 
-// limit holds the card to the watts that were decided for its shares at work. Shares take turns,
-// so that a lone job would otherwise draw all that the card can.
-func (c *card) limit(ctx context.Context) {
+// applyPowerCap caps the card at the watts that were decided for its busy shares. Shares are time-sliced, so a
+// lone job would otherwise draw the card's full power.
+func (c *card) applyPowerCap(ctx context.Context) {
 	f, can := c.Driver.(Floored)
 	if !can || !c.setting.TryLock() {
 		return
@@ -186,7 +186,7 @@ func (c *card) limit(ctx context.Context) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.uncapped = err
-	if workload.KindOf(err) != workload.Unavailable && len(c.uses) > 0 { // else it is tried again
+	if workload.KindOf(err) != workload.Unavailable && len(c.uses) > 0 { // Otherwise it is retried.
 		c.capped = watts
 	}
 }
@@ -213,13 +213,13 @@ func (c *card) Reset(ctx context.Context, uuid string) error {
 	}
 	c.repair.Lock()
 	defer c.repair.Unlock()
-	if time.Since(c.wasSet) < resetServes && !c.served[uuid] {
+	if time.Since(c.resetAt) < resetTTL && !c.served[uuid] {
 		c.served[uuid] = true
 		return nil
 	}
 	err := r.Reset(ctx, c.uuid)
 	if err == nil {
-		c.wasSet, c.served = time.Now(), map[string]bool{uuid: true}
+		c.resetAt, c.served = time.Now(), map[string]bool{uuid: true}
 	}
 	return err
 }
@@ -232,15 +232,15 @@ func (c *card) SelfTest(ctx context.Context, _ string) error {
 	return workload.Errorf(workload.Invalid, "driver %s cannot test a device", c.Name())
 }
 
-// cardOf finds the card of a share; nil for any other device.
+// cardOf returns the card of a share, or nil for any other device.
 func (s *Set) cardOf(id workload.DeviceID) (*card, workload.Device) {
-	e, _ := s.entry(id) // an unknown device has no driver
+	e, _ := s.entry(id) // An unknown device has no driver.
 	c, _ := e.driver.(*card)
 	return c, e.device
 }
 
-// Holdings lists the bytes that each process holds of the card of a share; nil for any other
-// device, and where the driver does not tell.
+// Holdings returns the bytes that each process holds on the card of a share. It returns nil for any other
+// device, and if the driver does not report them.
 func (s *Set) Holdings(ctx context.Context, id workload.DeviceID) map[int]int64 {
 	c, share := s.cardOf(id)
 	if c == nil {
@@ -254,8 +254,8 @@ func (s *Set) Holdings(ctx context.Context, id workload.DeviceID) map[int]int64 
 	return held
 }
 
-// Crowded says why the card of a share has no room for the share's memory, or nothing. told is
-// false where the driver gave no answer.
+// Crowded returns why the card of a share has no room for the share's memory, or "" if it has. told is
+// false if the driver gave no answer.
 func (s *Set) Crowded(ctx context.Context, id workload.DeviceID) (why string, told bool) {
 	c, share := s.cardOf(id)
 	if c == nil || share.Sim {

@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Identify has a device show itself by a light, or ends that. Invalid: its driver cannot.
+// Identify switches a device's locator light on or off. It fails with Invalid if the driver cannot.
 func (s *Set) Identify(ctx context.Context, id workload.DeviceID, on bool) error {
 	e, err := s.entry(id)
 	if err != nil {
@@ -16,10 +16,10 @@ func (s *Set) Identify(ctx context.Context, id workload.DeviceID, on bool) error
 	if !ok {
 		return workload.Errorf(workload.Invalid, "driver %s has no light to switch on", e.driver.Name())
 	}
-	return s.byHand(ctx, e, func(ctx context.Context) error { return i.Identify(ctx, e.device.UUID, on) })
+	return s.runOperatorAction(ctx, e, func(ctx context.Context) error { return i.Identify(ctx, e.device.UUID, on) })
 }
 
-// Restart restarts a device whole. Invalid: its driver cannot.
+// Restart reboots a device. It fails with Invalid if the driver cannot.
 func (s *Set) Restart(ctx context.Context, id workload.DeviceID) error {
 	e, err := s.entry(id)
 	if err != nil {
@@ -29,10 +29,10 @@ func (s *Set) Restart(ctx context.Context, id workload.DeviceID) error {
 	if !ok {
 		return workload.Errorf(workload.Invalid, "driver %s cannot restart a device", e.driver.Name())
 	}
-	return s.byHand(ctx, e, func(ctx context.Context) error { return r.Restart(ctx, e.device.UUID) })
+	return s.runOperatorAction(ctx, e, func(ctx context.Context) error { return r.Restart(ctx, e.device.UUID) })
 }
 
-func (s *Set) byHand(ctx context.Context, e entry, do func(context.Context) error) error {
+func (s *Set) runOperatorAction(ctx context.Context, e entry, do func(context.Context) error) error {
 	_, err := within(ctx, s, 4*s.limit, e.driver.Name()+"/"+e.device.UUID+"/hand", func(ctx context.Context) (struct{}, error) { return struct{}{}, do(ctx) })
 	return err
 }

@@ -5,8 +5,7 @@ import (
 	"sync"
 )
 
-// Lines is the log that a miner writes for people, from several goroutines: it keeps
-// their lines apart.
+// Lines serialises the log lines that a miner writes from several goroutines.
 type Lines struct {
 	mu sync.Mutex
 	w  io.Writer

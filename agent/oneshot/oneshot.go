@@ -1,6 +1,6 @@
-// Package oneshot speaks plain HTTP to small servers, one request a connection. A transport of
-// net/http keeps two goroutines and their buffers for each; an agent asks a thousand servers that
-// close after every answer anyway.
+// Package oneshot speaks plain HTTP to small servers, with one request per connection. A transport of
+// net/http keeps two goroutines and their buffers for each connection, and an agent polls a thousand
+// servers that close after every response anyway.
 package oneshot
 
 import (
@@ -12,19 +12,19 @@ import (
 	"time"
 )
 
-// headLimit bounds the head of an answer.
+// headLimit bounds the header of a response.
 const headLimit = 64 << 10
 
-// Limits of one exchange.
+// Limits bounds one exchange.
 type Limits struct {
 	Dial, Whole time.Duration
-	Bytes       int64 // of a body; one more is read, so that who asked sees that it is longer
-	// Connect makes the connection in the place of TCP, where it is set.
+	Bytes       int64 // Bytes bounds the body. One more is read, so the caller can detect a longer one.
+	// Connect replaces the TCP dialer if it is set.
 	Connect func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Do sends a request to its URL's host, which names a port, and returns the answer with its body
-// as far as that came. Redirects are answers like any other.
+// Do sends a request to its URL's host, which must name a port. It returns the response and as much of its
+// body as arrived. It does not follow redirects.
 func Do(request *http.Request, l Limits) (*http.Response, []byte, error) {
 	ctx, cancel := context.WithTimeout(request.Context(), l.Whole)
 	defer cancel()
@@ -44,7 +44,7 @@ func Do(request *http.Request, l Limits) (*http.Response, []byte, error) {
 	}
 	in := bufio.NewReader(io.LimitReader(conn, l.Bytes+headLimit))
 	response, err := http.ReadResponse(in, request)
-	for err == nil && response.StatusCode < http.StatusOK && response.StatusCode != http.StatusSwitchingProtocols { // "100 Continue"
+	for err == nil && response.StatusCode < http.StatusOK && response.StatusCode != http.StatusSwitchingProtocols { // Skip "100 Continue" and the like.
 		response, err = http.ReadResponse(in, request)
 	}
 	if err != nil {

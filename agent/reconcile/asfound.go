@@ -5,7 +5,7 @@ import "github.com/sluice-project/sluice/workload"
 // A machine that the plan leaves as found works for its own pools, without a process of ours.
 // It still sleeps for a ban, for heat, and for the caps of a node that hears no leader.
 
-// Wake says that more machines may work as found; see MayWorkAsFound.
+// Wake signals that more machines may work as found; see MayWorkAsFound.
 type Wake struct{}
 
 func (Wake) effect() {}
@@ -31,9 +31,9 @@ func (s State) AsFound() map[workload.DeviceID]bool {
 // MayWorkAsFound reports whether a machine may work as it was found, and may wake for that.
 func (s State) MayWorkAsFound(d workload.DeviceID) bool { return s.admitted[d] }
 
-// asFoundUnder fits the machines that work as found into some watts, in the order of the plan.
-// It returns the draw of those that fit, and those that do not. Machines that the caps leave
-// out, or that cannot be stopped, are not its concern.
+// asFoundUnder fits the machines that work as found under a power limit, in the order of the plan. It
+// returns the draw of those that fit, and those that do not. It skips machines that the caps leave out or
+// that cannot be stopped.
 func (s State) asFoundUnder(watts int64) (drawn int64, over map[workload.DeviceID]bool) {
 	over = map[workload.DeviceID]bool{}
 	for _, a := range s.Plan.Assignments {
@@ -49,9 +49,9 @@ func (s State) asFoundUnder(watts int64) (drawn int64, over map[workload.DeviceI
 	return drawn, over
 }
 
-// leftOf is the part of a cap that training and disobedient devices leave for all mining.
-func (s State) leftOf(watts int64) int64 {
-	watts -= s.drawnAnyway()
+// miningBudget returns the part of a cap that training and disobedient devices leave for mining.
+func (s State) miningBudget(watts int64) int64 {
+	watts -= s.unplannedDraw()
 	for _, run := range s.Runs { // The order of a sum does not matter.
 		if run.Kind != workload.Mining {
 			watts -= draw(run)
@@ -69,7 +69,7 @@ func (s State) asFoundAsleep(now Now) map[workload.DeviceID]bool {
 			continue
 		}
 		if over == nil && len(s.Plan.Caps) > 0 && s.alone(now) {
-			_, over = s.asFoundUnder(s.leftOf(s.capNow(now, a.StopGrace)))
+			_, over = s.asFoundUnder(s.miningBudget(s.capNow(now, a.StopGrace)))
 		}
 		banned := now.Market != 0 && s.Banned(now, a.StopGrace)
 		if banned || over[a.Device] || s.cut[a.Device] {
@@ -97,7 +97,7 @@ func (s *step) admitAsFound() {
 		if _, taken := s.runOn(a.Device); taken || !known {
 			continue
 		}
-		if before[a.Device] || !m.Asleep || s.spend(a.Device, m.Watts) {
+		if before[a.Device] || !m.Asleep || s.spendRamp(a.Device, m.Watts) {
 			s.admitted[a.Device] = true
 			more = more || !before[a.Device]
 		}

@@ -170,7 +170,7 @@ func (s *step) stopUnwanted(all, granted []workload.Assignment) {
 			if run.Kind == workload.Mining && !s.ready(a) {
 				continue // until the job can begin
 			}
-			if run.Kind == workload.Mining && s.change(run, a) {
+			if run.Kind == workload.Mining && s.changeMiningOrder(run, a) {
 				break
 			}
 			s.stop(run, fmt.Sprintf("%s shall be %s", d, a.Use))
@@ -300,7 +300,7 @@ func (s *step) startMining(a workload.Assignment) {
 	s.Starts++
 	s.dirty = true
 	s.Runs[run.ID] = run
-	s.settle(run)
+	s.indexRun(run)
 	s.do(Start{Run: run})
 }
 
@@ -343,6 +343,6 @@ func (s *step) startTraining(a workload.Assignment, granted []workload.Assignmen
 	run.ID = RunID(fmt.Sprintf("j%d-a%d-s%d", a.Train.Job, a.Train.Attempt, s.Starts))
 	s.Runs[run.ID] = run
 	s.most = nil
-	s.settle(run)
+	s.indexRun(run)
 	s.do(Start{Run: run})
 }

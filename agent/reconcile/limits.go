@@ -30,7 +30,7 @@ func draw(r Run) int64 {
 // overdraws lists the miners that have to give way under a limit: training stays,
 // then the machines that work as found, and of what mines as much as fits, device by device.
 func (s State) overdraws(watts int64) map[RunID]bool {
-	watts = s.leftOf(watts)
+	watts = s.miningBudget(watts)
 	found, _ := s.asFoundUnder(watts)
 	watts -= found
 	var mining []Run
@@ -105,7 +105,7 @@ func (s State) fitsCap(now Now, more int64, grace time.Duration) bool {
 	if s.Plan == nil || len(s.Plan.Caps) == 0 || !s.alone(now) {
 		return true
 	}
-	left := s.leftOf(s.capNow(now, grace))
+	left := s.miningBudget(s.capNow(now, grace))
 	found, _ := s.asFoundUnder(left)
 	for _, run := range s.Runs { // a sum: order does not matter
 		if run.Kind == workload.Mining {
@@ -136,7 +136,7 @@ func (s *step) gaveWayWith(more int64) []map[RunID]bool {
 	}
 	if s.most == nil {
 		sum, _ := s.asFoundUnder(math.MaxInt64)
-		sum += s.drawnAnyway()
+		sum += s.unplannedDraw()
 		for _, run := range s.Runs { // a sum: order does not matter
 			sum += draw(run)
 		}

@@ -2,17 +2,16 @@ package reconcile
 
 import "github.com/sluice-project/sluice/workload"
 
-// A node may have a thousand miners: what a step asks of each device must not look
-// through all of them.
+// A node may have a thousand miners, so a lookup by device must not scan them all.
 
-// places finds assignments and runs by device, for one step.
-type places struct {
-	plan   *workload.NodePlan // that orders is of
+// deviceIndex indexes assignments and runs by device, for one step.
+type deviceIndex struct {
+	plan   *workload.NodePlan // orders indexes this plan.
 	orders map[workload.DeviceID]int
-	runs   map[workload.DeviceID]RunID // may name runs that have ended
+	runs   map[workload.DeviceID]RunID // It may name runs that have ended.
 }
 
-// byDevice numbers assignments by their device; of several the first counts.
+// byDevice indexes assignments by device. Of duplicates the first counts.
 func byDevice(list []workload.Assignment) map[workload.DeviceID]int {
 	at := make(map[workload.DeviceID]int, len(list))
 	for i, a := range list {
@@ -28,33 +27,33 @@ func (s *step) assignment(d workload.DeviceID) (workload.Assignment, bool) {
 	if s.Plan == nil {
 		return workload.Assignment{}, false
 	}
-	if s.places.plan != s.Plan {
-		s.places.plan, s.places.orders = s.Plan, byDevice(s.Plan.Assignments)
+	if s.deviceIndex.plan != s.Plan {
+		s.deviceIndex.plan, s.deviceIndex.orders = s.Plan, byDevice(s.Plan.Assignments)
 	}
-	i, ok := s.places.orders[d]
+	i, ok := s.deviceIndex.orders[d]
 	if !ok {
 		return workload.Assignment{}, false
 	}
 	return s.Plan.Assignments[i], true
 }
 
-// runOn is RunOn for every device in turn.
+// runOn is RunOn with an index, for loops over all devices.
 func (s *step) runOn(d workload.DeviceID) (Run, bool) {
-	if s.places.runs == nil {
-		s.places.runs = make(map[workload.DeviceID]RunID, len(s.Runs))
+	if s.deviceIndex.runs == nil {
+		s.deviceIndex.runs = make(map[workload.DeviceID]RunID, len(s.Runs))
 		for _, id := range s.RunIDs() {
-			s.settle(s.Runs[id])
+			s.indexRun(s.Runs[id])
 		}
 	}
-	run, ok := s.Runs[s.places.runs[d]]
+	run, ok := s.Runs[s.deviceIndex.runs[d]]
 	return run, ok
 }
 
-// settle notes a run that has its devices from here on.
-func (s *step) settle(run Run) {
+// indexRun adds a run's devices to the index.
+func (s *step) indexRun(run Run) {
 	for _, d := range run.Devices {
-		if _, taken := s.Runs[s.places.runs[d]]; !taken && s.places.runs != nil {
-			s.places.runs[d] = run.ID
+		if _, taken := s.Runs[s.deviceIndex.runs[d]]; !taken && s.deviceIndex.runs != nil {
+			s.deviceIndex.runs[d] = run.ID
 		}
 	}
 }

@@ -8,24 +8,24 @@ import (
 	"github.com/sluice-project/sluice/workload/mining"
 )
 
-// Mining starts and changes in steps, see workload.Ramp. A miner whose order has changed goes on
-// until its turn. A machine that mines by itself then passes from one process to the next without
-// a sleep: its process is relieved. A stop never waits for a turn, nor does a lower draw.
+// Mining starts and changes in steps; see workload.Ramp. A miner whose order has changed goes on until its
+// turn. A standalone machine is then handed from one process to the next without a sleep: its process is
+// relieved. A stop never waits for a turn, nor does a lower draw.
 
 // Machine is what the driver knows of a device on the network.
 type Machine struct {
-	Address string // empty: another machine answers there, and this one has not been found since
-	Asleep  bool   // by its settings
+	Address string // It is empty if another machine took the address and this one is not found yet.
+	Asleep  bool   // Its settings have it sleep.
 	Watts   int64  // The machine draws this much while it hashes, or may.
 }
 
-// turns is how much of its ramp a node has used.
-type turns struct {
+// rampUsage is how much of its ramp a node has used.
+type rampUsage struct {
 	ramp workload.Ramp
-	used int64 // watts, counted from turn 0
+	used int64 // These watts are counted from turn 0.
 }
 
-// credit is power that a device may take up again without a turn: it drew that a moment ago, or a
+// credit is power that a device may draw again without a turn, because it drew that much a moment ago or a
 // turn has paid for it.
 type credit struct {
 	watts int64
@@ -33,18 +33,18 @@ type credit struct {
 }
 
 const (
-	creditLasts = 5 * time.Second
-	// wakesWithin is longer than a process tries to wake its machine before it reports a failure.
-	wakesWithin = 11 * time.Minute
+	creditTTL = 5 * time.Second
+	// wakeTimeout is longer than a process tries to wake its machine before it reports a failure.
+	wakeTimeout = 11 * time.Minute
 	// movedWait is how long the driver gets to find a machine that its process has missed.
 	movedWait = 5 * time.Second
 )
 
-// Waiting reports whether a device is to mine and only waits for its turn, or to be found.
+// Waiting reports whether a device is ordered to mine and only waits for its turn, or to be found.
 func (s State) Waiting(d workload.DeviceID) bool { return s.waiting[d] }
 
-// spend takes watts from the node's turn, or notes that the device waits.
-func (s *step) spend(d workload.DeviceID, watts int64) bool {
+// spendRamp takes watts from the ramp's current turn, or marks the device as waiting.
+func (s *step) spendRamp(d workload.DeviceID, watts int64) bool {
 	r := s.Plan.Ramp
 	if r.Step <= 0 || r.Every <= 0 || watts <= 0 {
 		return true
@@ -55,8 +55,8 @@ func (s *step) spend(d workload.DeviceID, watts int64) bool {
 	}
 	lasts := workload.Instant(workload.TurnLasts.Milliseconds() * max(s.now.Speed, 1))
 	over, begun := r.Turn(max(now-lasts, s.Plan.RampRests-1))*r.Step, r.Turn(now)*r.Step
-	if s.turns.ramp != r || s.turns.used > begun { // other turns, or a clock that was set back
-		s.turns = turns{ramp: r, used: begun}
+	if s.turns.ramp != r || s.turns.used > begun { // The ramp has changed, or the clock was set back.
+		s.turns = rampUsage{ramp: r, used: begun}
 	}
 	used := max(s.turns.used, over) + min(watts, r.Step)
 	if used > begun {
@@ -77,25 +77,25 @@ func (s *step) mayStart(a workload.Assignment) bool {
 	if c := s.credits[a.Device]; s.now.Boot <= c.until {
 		watts -= c.watts
 	}
-	if !s.spend(a.Device, watts) {
+	if !s.spendRamp(a.Device, watts) {
 		return false
 	}
 	delete(s.credits, a.Device)
 	return true
 }
 
-// change sees to a miner whose device shall go on mining under another order. False: the miner
-// has to stop as for any other use.
-func (s *step) change(run Run, a workload.Assignment) bool {
+// changeMiningOrder handles a miner whose device goes on mining under another order. It returns false if the miner
+// must stop as for any other use.
+func (s *step) changeMiningOrder(run Run, a workload.Assignment) bool {
 	if a.Hold || a.Use.Kind != workload.Mining || a.Mine == nil || !s.mayBePaid(run.Mine.Wallet) {
 		return false
 	}
 	steered := mining.Steers(*run.Mine)
 	switch {
 	case steered != mining.Steers(*a.Mine), !steered && a.Epoch != run.Epochs[0]:
-		return false // a GPU that a decision moves draws what it drew within a second
+		return false // A reassigned GPU is back at its previous draw within a second.
 	case run.Phase == RunStopping:
-	case a.Mine.Watts < run.Mine.Watts || s.spend(a.Device, a.Mine.Watts):
+	case a.Mine.Watts < run.Mine.Watts || s.spendRamp(a.Device, a.Mine.Watts):
 		s.relieve(run, "its order has changed", a.Mine.Watts)
 	}
 	return true
@@ -107,16 +107,16 @@ func (s *step) mayBePaid(wallet string) bool {
 	return p == nil || slices.ContainsFunc(p.Terms, func(t workload.PayoutTerms) bool { return t.Address == wallet })
 }
 
-// relieve ends a miner's process for a successor that may draw so many watts at once.
+// relieve ends a miner's process for a successor, which may draw paid watts at once.
 func (s *step) relieve(run Run, why string, paid int64) {
 	run.Phase, run.Why, run.Paid = RunStopping, why, paid
 	s.Runs[run.ID] = run
 	s.do(Stop{Run: run.ID, Signal: DefaultSignal, Grace: run.StopGrace, Why: why, Relieved: mining.Steers(*run.Mine)})
 }
 
-// renew gives a machine a new process where the old one no longer does: the machine has another
-// address, somebody put it to sleep, or it shall prefer another endpoint.
-func (s *step) renew() {
+// renewControllers replaces a machine's process if the machine has another address, was put to sleep from outside, or
+// should prefer another endpoint.
+func (s *step) renewControllers() {
 	if len(s.machines) == 0 || s.Expired(s.now) {
 		return
 	}
@@ -126,7 +126,7 @@ func (s *step) renew() {
 		if !known || run.Phase != RunRunning || run.Mine == nil || !mining.Steers(*run.Mine) {
 			continue
 		}
-		if run.Address == "" || (!run.Woke && !m.Asleep) { // an older agent stored no address
+		if run.Address == "" || (!run.Woke && !m.Asleep) { // An older agent stored no address.
 			run.Woke = run.Woke || !m.Asleep
 			if run.Address == "" {
 				run.Address = m.Address
@@ -139,19 +139,19 @@ func (s *step) renew() {
 			s.relieve(run, "another machine answers at its address", 0)
 		case m.Address != run.Address:
 			why = "it has moved to " + m.Address
-		case m.Asleep && (run.Woke || s.now.Boot-run.Began > wakesWithin):
+		case m.Asleep && (run.Woke || s.now.Boot-run.Began > wakeTimeout):
 			why = "it was put to sleep from outside"
 		case s.now.Boot >= s.waits[run.Devices[0]].until:
 			why = run.Ailing
 		}
-		if why != "" && s.spend(run.Devices[0], run.Mine.Watts) {
+		if why != "" && s.spendRamp(run.Devices[0], run.Mine.Watts) {
 			s.relieve(run, why, run.Mine.Watts)
 		}
 	}
 }
 
-// left notes what the devices of a run that has ended may take up again at once.
-func (s *step) left(run Run, e Exited) {
+// creditEndedRun records the power that the devices of an ended run may draw again at once.
+func (s *step) creditEndedRun(run Run, e Exited) {
 	watts := run.Paid
 	if run.Train != nil {
 		watts = run.Train.Watts
@@ -159,7 +159,7 @@ func (s *step) left(run Run, e Exited) {
 		watts = run.Mine.Watts
 	}
 	for _, d := range run.Devices {
-		s.credits[d] = credit{watts, s.now.Boot + creditLasts}
+		s.credits[d] = credit{watts, s.now.Boot + creditTTL}
 		if e.Moved {
 			w := s.waits[d]
 			w.until = s.now.Boot + movedWait

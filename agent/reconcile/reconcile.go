@@ -141,7 +141,7 @@ type State struct {
 	images  map[workload.AttemptID]image // asked for
 
 	machines map[workload.DeviceID]Machine // see Measured; never edited
-	turns    turns
+	turns    rampUsage
 	credits  map[workload.DeviceID]credit
 	waiting  map[workload.DeviceID]bool // made anew by each step
 	admitted map[workload.DeviceID]bool // Each step replaces it; see MayWorkAsFound.

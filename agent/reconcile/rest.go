@@ -2,10 +2,9 @@ package reconcile
 
 import "github.com/sluice-project/sluice/workload"
 
-// Resting lists the devices that are to do nothing: a decision has them rest, or a ban
-// has begun, and what ours ran on them has ended or is being stopped. A plan that has merely not got to
-// a device, one that has expired and a clock that cannot tell the bans say nothing of
-// the kind.
+// Resting lists the devices that must do nothing: a decision has them rest or a ban has begun, and their
+// runs have ended or are stopping. A device that the plan merely has not reached, an expired plan and a
+// clock that cannot tell the bans do not count.
 func (s State) Resting(now Now) map[workload.DeviceID]bool {
 	if s.Expired(now) {
 		return nil
@@ -23,7 +22,7 @@ func (s State) Resting(now Now) map[workload.DeviceID]bool {
 	return out
 }
 
-// taken are the devices that such runs of ours have hold of.
+// taken returns the devices held by the runs that match such.
 func (s State) taken(such func(Run) bool) map[workload.DeviceID]bool {
 	out := map[workload.DeviceID]bool{}
 	for _, run := range s.Runs { // a set: order does not matter
@@ -37,9 +36,9 @@ func (s State) taken(such func(Run) bool) map[workload.DeviceID]bool {
 	return out
 }
 
-// drawnAnyway is what devices draw against orders though the caps of the plan have not
-// left it out: the miners that a node alone lets run must leave room for it.
-func (s State) drawnAnyway() int64 {
+// unplannedDraw returns what devices draw against orders and the plan's caps do not yet account for. The
+// miners of a node without a leader must leave room for it.
+func (s State) unplannedDraw() int64 {
 	if len(s.defied) == 0 {
 		return 0
 	}

@@ -12,14 +12,14 @@ import (
 // step is one Step in progress.
 type step struct {
 	State
-	now     Now
-	effects []Effect
-	later   []Effect // what acts in the name of what must be on disk first
-	dirty   bool     // Durable has changed since it was last persisted
-	plan    bool     // so has the plan
-	places  places
-	ids     []RunID // of Runs, see RunIDs
-	most    *int64  // see gaveWayWith
+	now         Now
+	effects     []Effect
+	later       []Effect // what acts in the name of what must be on disk first
+	dirty       bool     // Durable has changed since it was last persisted
+	plan        bool     // so has the plan
+	deviceIndex deviceIndex
+	ids         []RunID // of Runs, see RunIDs
+	most        *int64  // see gaveWayWith
 }
 
 // Step takes one event. Effects are to be executed in order; each Persist must
@@ -31,7 +31,7 @@ func Step(state State, event Event, now Now) (State, []Effect) {
 	}
 	s.stopCut()
 	s.converge()
-	s.renew()
+	s.renewControllers()
 	s.admitAsFound()
 	s.extend()
 	s.persist()
@@ -191,7 +191,7 @@ func (s *step) exited(e Exited) {
 		return
 	}
 	s.close(e.Run)
-	s.left(run, e)
+	s.creditEndedRun(run, e)
 	kind := Stopped
 	if e.Cause == CauseSelf || e.Cause == CauseOOM || e.Cause == CauseReboot {
 		kind = DidExit

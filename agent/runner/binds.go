@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// binds are the paths of the node that a container sees: the run's own, at their own places, and
-// those that the job asks for. A working directory is the node's unless the image has it.
+// binds lists the host paths that a container sees: the run's own, at the same paths, and those that the
+// job requests. The working directory comes from the host unless the image has it.
 func binds(spec Spec, reach shim.Reach, work, root string) (all, asked []workload.Mount) {
 	for _, path := range append([]string{work, spec.Checkpoints}, spec.Keep...) {
 		if path != "" {
@@ -25,11 +25,11 @@ func binds(spec Spec, reach shim.Reach, work, root string) (all, asked []workloa
 		}
 	}
 	asked = spec.Mounts
-	if dir := spec.Dir; dir != "" && !exists(filepath.Join(root, dir)) && reaches(reach, dir) {
+	if dir := spec.Dir; dir != "" && !exists(filepath.Join(root, dir)) && canAccess(reach, dir) {
 		asked = append([]workload.Mount{{Host: dir, Path: dir}}, asked...)
 	}
 	all = append(all, asked...)
-	// What lies above another must not cover it.
+	// Mount parents first, so that they do not cover their children.
 	slices.SortStableFunc(all, func(a, b workload.Mount) int { return cmp.Compare(len(a.Path), len(b.Path)) })
 	return all, asked
 }
@@ -39,8 +39,8 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// reaches reports whether an account gets to a path.
-func reaches(reach shim.Reach, path string) bool {
+// canAccess reports whether an account can access a path.
+func canAccess(reach shim.Reach, path string) bool {
 	f, err := reach.Open(path, unix.O_PATH)
 	if err == nil {
 		f.Close()
@@ -48,13 +48,13 @@ func reaches(reach shim.Reach, path string) bool {
 	return err == nil
 }
 
-// stage has the runtime take the node's paths from below dir, where the guard will have put them.
-// It also finds the paths in them that the runtime would make as root.
-func stage(dir string, c oci.Container, asked []workload.Mount, config *oci.Spec) ([]shim.Staged, error) {
+// stageMounts makes the runtime take the host paths from below dir, where the guard will have mounted them. It
+// also finds the paths inside them that the runtime would create as root.
+func stageMounts(dir string, c oci.Container, asked []workload.Mount, config *oci.Spec) ([]shim.Staged, error) {
 	var staged []shim.Staged
 	view := containerView{root: c.Image.Root, staged: map[string]int{}}
 	note := func(path string, file bool) (at string, in *shim.Staged, err error) {
-		at, n, rest, err := view.follow(path)
+		at, n, rest, err := view.resolve(path)
 		if err != nil || n < 0 {
 			return at, nil, err
 		}
@@ -84,7 +84,7 @@ func stage(dir string, c oci.Container, asked []workload.Mount, config *oci.Spec
 	if config.Hooks != nil {
 		written["/etc/ld.so.cache"] = true
 	}
-	for path := range written { // any of them is refused alike
+	for path := range written { // Each is refused alike, so order does not matter.
 		if _, in, err := note(path, true); err != nil || in != nil {
 			return nil, cmp.Or(err, error(workload.Errorf(workload.Denied, "a mount covers %s, which the container's runtime writes", path)))
 		}
@@ -93,15 +93,15 @@ func stage(dir string, c oci.Container, asked []workload.Mount, config *oci.Spec
 	return staged, err
 }
 
-// containerView is an image with the node's folders that are mounted in it so far.
+// containerView is an image with the host folders that are mounted in it so far.
 type containerView struct {
 	root   string
-	staged map[string]int // by the place in the container
+	staged map[string]int // The key is the path in the container.
 }
 
-// follow resolves a path of the container through the image's links. Where it ends in a folder of
-// the node, in numbers that folder and rest is the path below it; else in is -1.
-func (v containerView) follow(path string) (at string, in int, rest string, err error) {
+// resolve resolves a container path through the image's links. If it ends in a host folder, in is the index
+// of that folder and rest is the path below it; otherwise in is -1.
+func (v containerView) resolve(path string) (at string, in int, rest string, err error) {
 	const mostLinks = 40
 	at, in = "/", -1
 	parts, links := strings.Split(path, "/"), 0

@@ -224,7 +224,7 @@ func TestPathsOfAContainerFollowItsImage(t *testing.T) {
 	}
 	v := containerView{root: root, staged: map[string]int{"/m": 0, "/m/deep": 1}}
 	for path, want := range map[string]string{"/abs/new": "0 new", "/rel/b": "0 a/b", "/m/deep/c": "1 c", "/m": "0 ", "/other": "-1 ", "/loop": "error", "/m/a/../../etc": "error"} {
-		_, in, rest, err := v.follow(path)
+		_, in, rest, err := v.resolve(path)
 		if got := fmt.Sprint(in, " ", rest); (err == nil && got != want) || (err != nil && want != "error") {
 			t.Errorf("%s: %s, %v; want %s", path, got, err, want)
 		}

@@ -101,7 +101,7 @@ func enclose(program, dir string, c container, config oci.Spec, spec Spec, file 
 	if err := os.Chown(c.Tmp, int(c.UID), int(c.GID)); err != nil {
 		return err
 	}
-	staged, err := stage(dir, c.Container, c.asked, &config)
+	staged, err := stageMounts(dir, c.Container, c.asked, &config)
 	if err != nil {
 		return err
 	}

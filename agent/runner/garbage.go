@@ -6,12 +6,12 @@ import (
 	"sync"
 )
 
-// ManyDevices is from when on a process that looks after devices by their network is better
-// off with more memory than with more collections.
+// ManyDevices is the number of network devices from which a process should spend memory to collect garbage
+// less often.
 const ManyDevices = 100
 
-// CollectSeldom lets the heap of this process grow to four times what is in use: nearly all
-// of it are answers of devices, each gone at once. The variable GOGC has the last word.
+// CollectSeldom lets the heap grow to four times the live data, because nearly all of it is short-lived
+// device responses. The variable GOGC takes precedence.
 var CollectSeldom = sync.OnceFunc(func() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(300)

@@ -99,7 +99,7 @@ func (r *Runner) isolate(spec Spec, file shim.Spec, work string) (*shim.Isolatio
 		}
 		i.Keep = slices.Concat(paths, spec.Keep, []string{work, spec.Checkpoints})
 		i.Mask = r.foreignNodes(spec)
-		if spec.script() {
+		if spec.isScript() {
 			i.Front = slurmClients()
 		}
 	}

@@ -6,9 +6,9 @@ import (
 	"github.com/sluice-project/sluice/agent/runner/shim"
 )
 
-// Living returns what is stored with each run that Adopt may find alive. It changes nothing.
+// Living returns the metadata of each run that Adopt may find alive. It changes nothing.
 func (r *Runner) Living() (metas [][]byte) {
-	entries, _ := os.ReadDir(r.config.Root) // Adopt tells of that
+	entries, _ := os.ReadDir(r.config.Root) // Adopt reports this error.
 	for _, e := range entries {
 		var spec shim.Spec
 		var state shim.State

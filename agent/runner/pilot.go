@@ -19,78 +19,76 @@ import (
 	"github.com/sluice-project/sluice/agent/runner/shim"
 )
 
-// pilotLog is what the pilot itself has to say, beside the run directories.
+// pilotLog is the pilot's own log, beside the run directories.
 const pilotLog = "pilot.log"
 
-// pilot is the one process that hosts all workloads with Spec.Piloted, see shim.Host.
-// It outlives the agent as shims do: what it holds goes on under its leases, and it ends
-// with the last of that. The next agent adopts the runs and has a pilot of its own, of
-// its own version, for new ones.
+// pilot is the one process that hosts all workloads with Spec.Piloted; see shim.Host. Like a shim it
+// outlives the agent: its workloads go on under their leases, and it exits with the last of them. The next
+// agent adopts those runs, and starts a pilot of its own version for new ones.
 type pilot struct {
-	mu        sync.Mutex
-	crew      *crew         // nil where there is no pilot
-	patience  time.Duration // default startLimit
-	hungAfter time.Duration // default hungAfter
+	mu           sync.Mutex
+	current      *pilotProcess // It is nil while there is no pilot.
+	startTimeout time.Duration // The default is startLimit.
+	hungAfter    time.Duration // The default is hungAfter.
 }
 
-// crew is one such process and those who wait for its answers, in the order in which they
-// asked. Orders do not wait for one another's answers: a hall starts a thousand at once.
-type crew struct {
-	orders  io.WriteCloser // a run directory a line
-	answers io.ReadCloser  // "ok" a line, or what failed
-	waiting []chan error
-	heard   time.Time // when it answered last, or was asked after it had answered all
-	left    bool      // it gets no more orders, and ends with what it runs
-	process *os.Process
-	gone    chan struct{} // closed once the process has ended
+// pilotProcess is one pilot process and the callers that wait for its answers, in request order. Orders are
+// pipelined, because a hall starts a thousand at once.
+type pilotProcess struct {
+	orders       io.WriteCloser // Each line names a run directory.
+	answers      io.ReadCloser  // Each line is "ok" or an error.
+	waiting      []chan error
+	lastProgress time.Time // This is the time of the last answer, or of the first order after an idle period.
+	detached     bool      // It gets no more orders, and exits with its last workload.
+	process      *os.Process
+	gone         chan struct{} // It is closed once the process has exited.
 }
 
 const (
-	// crewFull bounds the orders that wait for an answer: more would fill the pipe, and who
-	// writes would wait with them.
-	crewFull = 256
-	// hungAfter is how long a pilot may leave orders without any answer before it is ended.
-	// On a machine with far too much to do it takes more than a minute to come to them.
+	// maxPendingOrders bounds the unanswered orders. More would fill the pipe and block the writer.
+	maxPendingOrders = 256
+	// hungAfter is how long a pilot may answer no order before it is killed. On an overloaded machine an
+	// answer can take more than a minute.
 	hungAfter = 2 * time.Minute
 )
 
-// order has the pilot run a directory; the answer says that it does. There is one pilot at a
-// time: one that is slow is waited for, and one that hangs has ended before there is another.
+// order asks the pilot to run a directory; the answer confirms the start. There is one pilot at a time: a
+// slow one is waited for, and a hung one is killed before another starts.
 func (p *pilot) order(ctx context.Context, config Config, dir string) (<-chan error, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	p.endHung(config)
-	if p.crew == nil {
+	p.killIfHung(config)
+	if p.current == nil {
 		if err := p.start(config); err != nil {
 			return nil, fmt.Errorf("pilot: %w", err)
 		}
 	}
-	c, answer := p.crew, make(chan error, 1)
-	if len(c.waiting) >= crewFull {
+	c, answer := p.current, make(chan error, 1)
+	if len(c.waiting) >= maxPendingOrders {
 		return nil, fmt.Errorf("the pilot has %d orders to come to", len(c.waiting))
 	}
 	if len(c.waiting) == 0 {
-		c.heard = time.Now()
+		c.lastProgress = time.Now()
 	}
 	c.waiting = append(c.waiting, answer)
-	io.WriteString(c.orders, dir+"\n") // whoever waits for one that has ended is told by hear
+	io.WriteString(c.orders, dir+"\n") // If the pilot has exited, readAnswers tells the caller.
 	return answer, nil
 }
 
-// endHung ends a pilot that has not answered for too long; p.mu is held.
-func (p *pilot) endHung(config Config) {
-	if c := p.crew; c != nil && len(c.waiting) > 0 && time.Since(c.heard) > cmp.Or(p.hungAfter, hungAfter) {
+// killIfHung kills a pilot that has not answered for too long. The caller holds p.mu.
+func (p *pilot) killIfHung(config Config) {
+	if c := p.current; c != nil && len(c.waiting) > 0 && time.Since(c.lastProgress) > cmp.Or(p.hungAfter, hungAfter) {
 		config.Log.Error("the pilot does not answer and is ended", "pid", c.process.Pid, "orders", len(c.waiting))
-		c.end()
-		p.dismiss(c)
+		c.awaitOrKill()
+		p.failPending(c)
 	}
 }
 
-// hear hands each answer to who waits for it, until the pilot ends or is left.
-func (p *pilot) hear(c *crew) {
+// readAnswers delivers each answer to its caller, until the pilot exits or is detached.
+func (p *pilot) readAnswers(c *pilotProcess) {
 	in := bufio.NewReaderSize(c.answers, 4096)
 	for {
 		line, err := in.ReadString('\n')
@@ -98,7 +96,7 @@ func (p *pilot) hear(c *crew) {
 		if err != nil {
 			break
 		}
-		c.heard = time.Now()
+		c.lastProgress = time.Now()
 		if len(c.waiting) > 0 {
 			var said error
 			if line = strings.TrimSpace(line); line != "ok" {
@@ -110,17 +108,17 @@ func (p *pilot) hear(c *crew) {
 		p.mu.Unlock()
 	}
 	defer p.mu.Unlock()
-	if !c.left {
-		c.end() // it closes its answers as it ends, and must have before there is another
+	if !c.detached {
+		c.awaitOrKill() // The pipe closes as the pilot exits. It must be gone before another starts.
 	}
-	p.dismiss(c)
+	p.failPending(c)
 }
 
-// dismiss tells who waits for a pilot's answers that none will come; p.mu is held.
-func (p *pilot) dismiss(c *crew) {
-	c.leave()
-	if p.crew == c {
-		p.crew = nil
+// failPending fails all orders that wait for a pilot's answer. The caller holds p.mu.
+func (p *pilot) failPending(c *pilotProcess) {
+	c.detach()
+	if p.current == c {
+		p.current = nil
 	}
 	for _, w := range c.waiting {
 		w <- errors.New("the pilot gave no answer")
@@ -128,8 +126,8 @@ func (p *pilot) dismiss(c *crew) {
 	c.waiting = nil
 }
 
-// end waits for a process that is about to end, and kills one that is not.
-func (c *crew) end() {
+// awaitOrKill waits for a process that is about to end, and kills one that is not.
+func (c *pilotProcess) awaitOrKill() {
 	for _, wait := range []time.Duration{100 * time.Millisecond, 5 * time.Second} {
 		select {
 		case <-c.gone:
@@ -151,12 +149,12 @@ func (p *pilot) start(config Config) error {
 		return err
 	}
 	defer in.Close()
-	argv := append(slices.Clone(config.Pilot), config.Root) // which people tell it by
+	argv := append(slices.Clone(config.Pilot), config.Root) // The argument identifies the pilot in process lists.
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Env = append([]string{"PATH=" + defaultPath}, config.ShimEnv...)
 	cmd.Stderr, cmd.Dir, cmd.ExtraFiles = log, "/", []*os.File{in}
-	// A session of its own, and a place among the shims: what ends the agent must not
-	// reach it.
+	// The pilot gets its own session and is placed with the shims, so that whatever kills the agent does
+	// not reach it.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	orders, err := cmd.StdinPipe()
 	if err != nil {
@@ -171,33 +169,33 @@ func (p *pilot) start(config Config) error {
 	if err != nil {
 		return errors.Join(err, orders.Close(), out.Close())
 	}
-	p.crew = &crew{orders: orders, answers: out, process: cmd.Process, gone: make(chan struct{})}
+	p.current = &pilotProcess{orders: orders, answers: out, process: cmd.Process, gone: make(chan struct{})}
 	go func(gone chan struct{}) {
 		cmd.Wait()
 		close(gone)
-	}(p.crew.gone)
-	go p.hear(p.crew)
+	}(p.current.gone)
+	go p.readAnswers(p.current)
 	return nil
 }
 
-// close gives the pilot no more orders: it ends with what it runs.
+// close detaches the pilot, which exits with its last workload.
 func (p *pilot) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.crew != nil {
-		p.crew.leave()
-		p.crew = nil
+	if p.current != nil {
+		p.current.detach()
+		p.current = nil
 	}
 }
 
-func (c *crew) leave() {
-	c.left = true
+func (c *pilotProcess) detach() {
+	c.detached = true
 	c.orders.Close()
 	c.answers.Close()
 }
 
-// board starts a workload with the pilot.
-func (r *Runner) board(ctx context.Context, dir string, file shim.Spec) (Run, error) {
+// startInPilot starts a workload in the pilot.
+func (r *Runner) startInPilot(ctx context.Context, dir string, file shim.Spec) (Run, error) {
 	if err := shim.WriteJSON(dir, shim.SpecFile, file, false); err != nil {
 		return Run{}, err
 	}
@@ -205,12 +203,12 @@ func (r *Runner) board(ctx context.Context, dir string, file shim.Spec) (Run, er
 	if err != nil {
 		return Run{}, err
 	}
-	late := time.NewTimer(cmp.Or(r.pilot.patience, startLimit))
+	late := time.NewTimer(cmp.Or(r.pilot.startTimeout, startLimit))
 	defer late.Stop()
 	select {
 	case err = <-answer:
 	case <-late.C:
-		return Run{}, unanswered{answer}
+		return Run{}, unansweredError{answer}
 	}
 	if err != nil {
 		return Run{}, err
@@ -218,13 +216,13 @@ func (r *Runner) board(ctx context.Context, dir string, file shim.Spec) (Run, er
 	return r.begun(dir, file.Meta)
 }
 
-// unanswered is the start of a workload that the pilot has not come to in time. It may still.
-type unanswered struct{ answer <-chan error }
+// unansweredError is the error of a start that the pilot has not answered in time. It may still happen.
+type unansweredError struct{ answer <-chan error }
 
-func (unanswered) Error() string { return "the pilot is busy and has not come to it yet" }
+func (unansweredError) Error() string { return "the pilot is busy and has not come to it yet" }
 
-// withdraw takes back an order that the pilot has not come to: it shall start nothing, and what
-// it was about to start ends. Until that is so the directory stays, by which others find it.
+// withdraw cancels an unanswered order: the pilot must not start it, and stops it if it already has. The
+// directory stays until then, so that others can find the run.
 func (r *Runner) withdraw(dir string, answer <-chan error) {
 	shim.Withdraw(dir)
 	look := time.NewTicker(cmp.Or(r.pilot.hungAfter, hungAfter))
@@ -239,23 +237,23 @@ func (r *Runner) withdraw(dir string, answer <-chan error) {
 			return
 		case <-look.C:
 			r.pilot.mu.Lock()
-			r.pilot.endHung(r.config)
+			r.pilot.killIfHung(r.config)
 			r.pilot.mu.Unlock()
 		}
 	}
 }
 
-// hosted reports whether a pilot that lives runs a directory.
+// hosted reports whether a live pilot runs a directory.
 func hosted(dir string) bool {
 	var state shim.State
 	return shim.ReadJSON(dir, shim.StateFile, &state) == nil && state.Hosted() && state.Shim.Alive()
 }
 
-// Pilot is the process that hosts workloads for a Runner: run directories come in by
-// lines, and each is answered by one. It returns once no more can come and all have
-// ended, or at the end of ctx, which every workload is asked to end with.
+// Pilot hosts workloads for a Runner. It reads one run directory per line and answers each with a line. It
+// returns once the input is closed and all workloads have ended. When ctx ends, every workload is asked to
+// stop.
 func Pilot(ctx context.Context, orders io.Reader, answers io.Writer, work shim.Work) {
-	// The kernel shall rather take another than the one who must stop a thousand miners.
+	// The OOM killer should spare the process that must stop a thousand miners.
 	os.WriteFile("/proc/self/oom_score_adj", []byte("-900"), 0)
 	var runs sync.WaitGroup
 	lines := make(chan string)
@@ -265,7 +263,7 @@ func Pilot(ctx context.Context, orders io.Reader, answers io.Writer, work shim.W
 			lines <- in.Text()
 		}
 	}()
-	unheard := false // who gives the orders has gone
+	unheard := false // It is set once the agent has gone.
 	begun := 0
 	for open := true; open; {
 		select {
@@ -291,8 +289,8 @@ func Pilot(ctx context.Context, orders io.Reader, answers io.Writer, work shim.W
 				runs.Done()
 				answer = strings.ReplaceAll(err.Error(), "\n", " ")
 			}
-			// The next agent adopts what was answered. Of what comes after the end of this one
-			// nobody knows, not even who clears up behind it.
+			// The next agent adopts the runs that were answered. Nobody would know of a run that starts
+			// after this agent has gone, not even the cleanup.
 			if _, err := fmt.Fprintln(answers, answer); err != nil {
 				unheard = true
 				end()

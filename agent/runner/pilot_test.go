@@ -169,7 +169,7 @@ func TestPilotThatIsSlowStaysTheOnlyOne(t *testing.T) {
 	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	a := stopped(t, r)
-	r.pilot.patience = 50 * time.Millisecond
+	r.pilot.startTimeout = 50 * time.Millisecond
 	for _, id := range []string{"b", "c"} {
 		if run, err := r.Start(t.Context(), piloted(id, time.Hour, "waits")); err == nil {
 			t.Fatalf("a process that stands still has started %+v", run)
@@ -178,7 +178,7 @@ func TestPilotThatIsSlowStaysTheOnlyOne(t *testing.T) {
 	if err := a.State.Shim.Signal(unix.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
-	r.pilot.patience = time.Minute
+	r.pilot.startTimeout = time.Minute
 	if d := start(t, r, piloted("d", time.Hour, "waits")); d.State.Shim != a.State.Shim {
 		t.Errorf("there is another pilot: %+v beside %+v", d.State.Shim, a.State.Shim)
 	}
@@ -195,13 +195,13 @@ func TestPilotThatHangsIsEndedFirst(t *testing.T) {
 	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	a := stopped(t, r)
-	r.pilot.patience, r.pilot.hungAfter = 50*time.Millisecond, 200*time.Millisecond
+	r.pilot.startTimeout, r.pilot.hungAfter = 50*time.Millisecond, 200*time.Millisecond
 	if _, err := r.Start(t.Context(), piloted("b", time.Hour, "waits")); err == nil {
 		t.Fatal("a process that stands still has started a workload")
 	}
 	until(t, "the one that hangs has ended, though nobody asks for more", func() bool { return !a.State.Shim.Alive() })
 	r.pilot.mu.Lock()
-	r.pilot.patience = time.Minute
+	r.pilot.startTimeout = time.Minute
 	r.pilot.mu.Unlock()
 	start(t, r, piloted("c", time.Hour, "waits"))
 }

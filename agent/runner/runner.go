@@ -133,12 +133,12 @@ type Ended struct {
 
 // Runner owns the run directories of one agent.
 type Runner struct {
-	config    Config
-	surveyed  chan struct{} // closed once available is known
-	available shim.Available
-	boot      string
-	ends      chan Ended
-	turns     chan struct{} // one for each start
+	config     Config
+	surveyed   chan struct{} // closed once available is known
+	available  shim.Available
+	boot       string
+	ends       chan Ended
+	startSlots chan struct{} // one for each start
 
 	pilot   pilot
 	mu      sync.Mutex
@@ -169,7 +169,7 @@ func New(config Config) (*Runner, error) {
 	if err != nil {
 		return nil, workload.Errorf(workload.Unavailable, "boot id: %w", err)
 	}
-	r := &Runner{config: config, boot: boot, ends: make(chan Ended, 256), turns: newTurns(), watched: map[string]*shim.Client{}, surveyed: make(chan struct{})}
+	r := &Runner{config: config, boot: boot, ends: make(chan Ended, 256), startSlots: newStartSlots(), watched: map[string]*shim.Client{}, surveyed: make(chan struct{})}
 	if config.Available != nil {
 		r.available = *config.Available
 		close(r.surveyed)
@@ -217,11 +217,11 @@ func (r *Runner) start(ctx context.Context, spec Spec) (Run, error) {
 	}
 	var run Run
 	if spec.Piloted {
-		run, err = r.board(ctx, dir, file)
+		run, err = r.startInPilot(ctx, dir, file)
 	} else {
 		run, err = r.launch(ctx, dir, spec, file)
 	}
-	if late, is := errors.AsType[unanswered](err); is {
+	if late, is := errors.AsType[unansweredError](err); is {
 		go r.withdraw(dir, late.answer)
 		return Run{}, err
 	}
@@ -234,7 +234,7 @@ func (r *Runner) start(ctx context.Context, spec Spec) (Run, error) {
 }
 
 func (r *Runner) launch(ctx context.Context, dir string, spec Spec, file shim.Spec) (Run, error) {
-	defer r.turn(ctx)()
+	defer r.acquireStartSlot(ctx)()
 	work := filepath.Join(dir, "work")
 	if err := os.Mkdir(work, 0o700); err != nil { // root's, until the workload starts
 		return Run{}, err
@@ -260,7 +260,7 @@ func (r *Runner) launch(ctx context.Context, dir string, spec Spec, file shim.Sp
 		return Run{}, err
 	}
 	file.Limits = r.limits(spec)
-	extra, err := r.secrets(spec, &file, work)
+	extra, err := r.prepareSecrets(spec, &file, work)
 	if err != nil {
 		return Run{}, err
 	}

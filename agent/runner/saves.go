@@ -23,14 +23,14 @@ import (
 type Saves struct {
 	Dir string
 
-	// door is the agent's folder that Dir lies in; empty where the account gets to Dir by itself.
+	// door is the agent's folder that contains Dir. It is empty if the account can reach Dir by itself.
 	door  string
 	reach shim.Reach
 	dir   *os.File
-	job   string // as the hidden files say it
-	owner uint32 // of the files that the account makes here; a file server may give them to another
-	// roots says that a released agent made the folder for this account, and as root.
-	roots bool
+	job   string // This is the content of the hidden files.
+	owner uint32 // The account's new files get this owner; a file server may map it to another.
+	// rootOwned is set if an agent of an earlier release created the folder as root for this account.
+	rootOwned bool
 }
 
 // savesDir holds the checkpoints of jobs that name a relative path, below Config.Data.
@@ -50,7 +50,7 @@ func (r *Runner) OpenSaves(spec Spec, dir string, tenant workload.TenantName, jo
 	if s.reach.Switch {
 		s.reach.Closed = r.config.Hide
 		if filepath.IsLocal(dir) {
-			err = s.place(r.config.Data, filepath.Clean(dir), tenant)
+			err = s.chooseDir(r.config.Data, filepath.Clean(dir), tenant)
 		}
 	}
 	if err == nil {
@@ -67,9 +67,9 @@ func (r *Runner) OpenSaves(spec Spec, dir string, tenant workload.TenantName, jo
 	return s, nil
 }
 
-// place finds the folder for a relative path.
-func (s *Saves) place(data, dir string, tenant workload.TenantName) error {
-	if rootsAlone(data, dir) && s.inherits(s.Dir) {
+// chooseDir chooses the folder for a relative path.
+func (s *Saves) chooseDir(data, dir string, tenant workload.TenantName) error {
+	if ownedByRoot(data, dir) && s.isLegacyDir(s.Dir) {
 		s.door = s.Dir
 	} else {
 		s.door = filepath.Join(data, savesDir, fmt.Sprintf("%s.%d", tenant, s.reach.UID))
@@ -88,8 +88,8 @@ func (s *Saves) place(data, dir string, tenant workload.TenantName) error {
 	return nil
 }
 
-// rootsAlone reports that every step of a path below a folder is root's.
-func rootsAlone(from, path string) bool {
+// ownedByRoot reports whether root owns every component of a path below a folder.
+func ownedByRoot(from, path string) bool {
 	for part := range strings.SplitSeq(path, "/") {
 		from = filepath.Join(from, part)
 		if info, err := os.Lstat(from); err != nil || ownerOf(info) != 0 {
@@ -99,9 +99,9 @@ func rootsAlone(from, path string) bool {
 	return true
 }
 
-// inherits reports a folder as the releases left it: root's, with epochs of this account alone.
-// The job goes on there.
-func (s *Saves) inherits(dir string) bool {
+// isLegacyDir reports whether a folder is as earlier releases left it: owned by root, with epochs of this
+// account alone. The job continues there.
+func (s *Saves) isLegacyDir(dir string) bool {
 	info, err := os.Stat(dir)
 	if err != nil || ownerOf(info) != 0 || info.Mode()&0o022 != 0 {
 		return false
@@ -115,14 +115,14 @@ func (s *Saves) inherits(dir string) bool {
 }
 
 func (s *Saves) open() error {
-	strangers, err := s.descend()
+	strangers, err := s.createPath()
 	if err != nil {
 		return err
 	}
 	if s.dir, err = s.reach.Open(s.Dir, unix.O_PATH|unix.O_DIRECTORY); err != nil {
 		return err
 	}
-	if s.roots = s.reach.Switch && s.inherits(shim.Via(s.dir)); s.roots {
+	if s.rootOwned = s.reach.Switch && s.isLegacyDir(shim.Via(s.dir)); s.rootOwned {
 		return nil
 	}
 	err = s.reach.As(func() error {
@@ -149,9 +149,9 @@ type ownedPath struct {
 	owner uint32
 }
 
-// descend makes the missing folders of the path as the account. It returns the steps that anybody
-// could have prepared: their owner could exchange the checkpoints below them.
-func (s *Saves) descend() (strangers []ownedPath, err error) {
+// createPath creates the missing folders of the path as the account. It returns the components that anybody
+// could have created, because their owner could swap the checkpoints below them.
+func (s *Saves) createPath() (strangers []ownedPath, err error) {
 	at, shown := "/", "/"
 	if s.door != "" {
 		door, err := s.reach.Open(s.door, unix.O_PATH)
@@ -182,11 +182,11 @@ func (s *Saves) descend() (strangers []ownedPath, err error) {
 	return strangers, err
 }
 
-// modeIn is the mode of a new folder: closed to others, unless its parent hands down a group.
+// modeIn returns the mode of a new folder: closed to others, unless it inherits its parent's group.
 func (s *Saves) modeIn(parent fs.FileInfo) fs.FileMode {
 	switch {
 	case !s.reach.Switch:
-		return 0o755 // all jobs have this account
+		return 0o755 // All jobs run as this account.
 	case parent.Mode()&fs.ModeSetgid != 0:
 		return 0o750
 	}
@@ -205,7 +205,7 @@ func (s *Saves) Read(f func(dir string, epochs []string)) error {
 		entries, err := os.ReadDir(shim.Via(s.dir))
 		var epochs []string
 		for _, e := range entries {
-			if training.IsEpochDir(e.Name()) && s.holds(e.Name()) {
+			if training.IsEpochDir(e.Name()) && s.ownsEpoch(e.Name()) {
 				epochs = append(epochs, e.Name())
 			}
 		}
@@ -214,8 +214,9 @@ func (s *Saves) Read(f func(dir string, epochs []string)) error {
 	})
 }
 
-// holds reports that the account wrote an epoch for this job. Epochs of the releases have no record.
-func (s *Saves) holds(epoch string) bool {
+// ownsEpoch reports whether the account wrote an epoch for this job. Epochs of earlier releases have no
+// record.
+func (s *Saves) ownsEpoch(epoch string) bool {
 	info, err := os.Lstat(filepath.Join(shim.Via(s.dir), epoch))
 	if err != nil || !info.IsDir() || ownerOf(info) != s.owner {
 		return false
@@ -245,37 +246,37 @@ func (s *Saves) Begin(epoch string) error {
 		if err == nil || errors.Is(err, fs.ErrExist) {
 			err = os.Mkdir(dir, s.modeIn(parent))
 		}
-		if err == nil && s.roots {
+		if err == nil && s.rootOwned {
 			err = os.Lchown(dir, int(s.reach.UID), int(s.reach.GID))
 		}
 		if !errors.Is(err, fs.ErrExist) {
 			return err
 		}
-		if info, err := os.Lstat(dir); err != nil || !info.IsDir() || (ownerOf(info) != s.owner && !s.roots) {
+		if info, err := os.Lstat(dir); err != nil || !info.IsDir() || (ownerOf(info) != s.owner && !s.rootOwned) {
 			return errors.New("it belongs to another account")
 		}
 		return nil
 	}
 	as := s.reach
-	as.Switch = as.Switch && !s.roots
+	as.Switch = as.Switch && !s.rootOwned
 	if err := as.As(begin); err != nil {
 		return fmt.Errorf("checkpoint.dir: %s: %w", filepath.Join(s.Dir, epoch), err)
 	}
 	return nil
 }
 
-// Doors are those by which the workload gets to some of its epochs.
+// Doors lists the folders through which the workload reaches the given epochs.
 func (s *Saves) Doors(epochs []string) (doors []string) {
 	if s.reach.Switch {
 		return s.reach.Doors
 	}
-	for _, epoch := range epochs { // the folder may hold those of other tenants too
+	for _, epoch := range epochs { // The folder may hold epochs of other tenants too.
 		doors = append(doors, filepath.Join(s.Dir, epoch))
 	}
 	return doors
 }
 
-// Close lets go of the folder.
+// Close releases the folder.
 func (s *Saves) Close() {
 	if s.dir != nil {
 		s.dir.Close()

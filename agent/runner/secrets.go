@@ -9,12 +9,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// sharedMemory is where secrets that are files lie on nodes without mount namespaces.
+// sharedMemory holds secret files on nodes without mount namespaces.
 const sharedMemory = "/dev/shm"
 
-// secrets prepares what a workload gets besides its spec: nil where there is nothing. With
-// a mount namespace the files appear in its own directory, to it alone.
-func (r *Runner) secrets(spec Spec, file *shim.Spec, work string) (*os.File, error) {
+// prepareSecrets prepares a workload's secrets as a file in memory, or returns nil if it has none. With a mount
+// namespace the secret files appear in its own directory, visible to it alone.
+func (r *Runner) prepareSecrets(spec Spec, file *shim.Spec, work string) (*os.File, error) {
 	if spec.Secrets == nil {
 		return nil, nil
 	}

@@ -16,14 +16,14 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// placeFile holds what the containers of a script's steps get from its run. Root alone reads
-// it: what a step may have is not for the step to say.
-const placeFile = "place.json"
+// stepSettingsFile holds the settings that the containers of a script's steps inherit from its run. Only root can
+// read it, because a step must not choose its own permissions.
+const stepSettingsFile = "place.json"
 
 // stepImage names the image of a step's container, which must stay while that runs.
 const stepImage = "image"
 
-type place struct {
+type stepSettings struct {
 	Images      string              `json:"images"`
 	Tenant      workload.TenantName `json:"tenant"`
 	Mountable   workload.Mountable  `json:"mountable"`
@@ -35,31 +35,31 @@ type place struct {
 	Keep        []string            `json:"keep"`
 	UUIDs       []string            `json:"uuids"`
 	NodeOf      map[string]string   `json:"node_of"`
-	Env         []string            `json:"env"` // by which the agent reaches registries
+	Env         []string            `json:"env"` // The agent reaches registries with these variables.
 }
 
-// script reports whether a workload is the keeper of a batch script.
-func (s Spec) script() bool {
+// isScript reports whether a workload is the keeper of a batch script.
+func (s Spec) isScript() bool {
 	return slices.ContainsFunc(s.Env, func(kv string) bool { return strings.HasPrefix(kv, slurm.VarScript+"=") })
 }
 
 // offerSteps lets a script have containers, where this node can run any.
 func (r *Runner) offerSteps(dir string, spec Spec, file *shim.Spec) error {
-	if !spec.script() {
+	if !spec.isScript() {
 		return nil
 	}
 	if _, err := r.Runtime(); err != nil {
-		return nil // as the step will be told
+		return nil // A step that wants a container gets this error.
 	}
 	file.Steps = true
-	p := place{Images: r.config.Images, Tenant: spec.Tenant, Mountable: spec.Mountable, Host: r.config.Host, Dev: r.config.Dev, Available: r.Available(), Profile: spec.Profile,
+	p := stepSettings{Images: r.config.Images, Tenant: spec.Tenant, Mountable: spec.Mountable, Host: r.config.Host, Dev: r.config.Dev, Available: r.Available(), Profile: spec.Profile,
 		Checkpoints: spec.Checkpoints, Keep: spec.Keep, UUIDs: spec.UUIDs, NodeOf: spec.NodeOf}
 	for _, name := range []string{"HOME", "DOCKER_CONFIG", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy", "SSL_CERT_FILE", "SSL_CERT_DIR"} {
 		if v, ok := os.LookupEnv(name); ok {
 			p.Env = append(p.Env, name+"="+v)
 		}
 	}
-	return shim.WriteJSON(dir, placeFile, p, false)
+	return shim.WriteJSON(dir, stepSettingsFile, p, false)
 }
 
 // StepImages lists the images from which steps of live runs run.
@@ -73,8 +73,8 @@ func (r *Runner) StepImages() (refs []string) {
 	return refs
 }
 
-// Step is the process that a shim starts for a step in a container: it brings the image,
-// prepares the container and becomes its runtime. It returns only on failure.
+// Step is the process that a shim starts for a step in a container. It pulls the image, prepares the
+// container and becomes its runtime. It returns only on failure.
 func Step(run string) int {
 	code, err := step(run)
 	if err != nil {
@@ -87,14 +87,14 @@ func Step(run string) int {
 }
 
 func step(run string) (int, error) {
-	const failed = 125 // as docker where a container did not come to run
+	const failed = 125 // Docker uses this code for a container that did not start.
 	want, err := shim.TakeStep()
 	if err != nil {
 		return failed, err
 	}
-	var p place
+	var p stepSettings
 	var own shim.Spec
-	if err := shim.ReadJSON(run, placeFile, &p); err != nil {
+	if err := shim.ReadJSON(run, stepSettingsFile, &p); err != nil {
 		return failed, err
 	}
 	if err := shim.ReadJSON(run, shim.SpecFile, &own); err != nil {
@@ -125,7 +125,7 @@ func step(run string) (int, error) {
 	if err := os.WriteFile(filepath.Join(dir, stepImage), []byte(want.Image), 0o600); err != nil {
 		return failed, err
 	}
-	if err := bring(r.Images(login), want.Image); err != nil {
+	if err := ensureImage(r.Images(login), want.Image); err != nil {
 		return failed, err
 	}
 	image, err := r.Images(login).Open(want.Image)
@@ -155,21 +155,21 @@ func step(run string) (int, error) {
 	if err := ownDir(c.Shared, c.UID, c.GID); err != nil {
 		return failed, err
 	}
-	if self, err := os.Executable(); err == nil { // to which srun is a link
+	if self, err := os.Executable(); err == nil { // srun is a link to this program.
 		c.Binds = append(c.Binds, workload.Mount{Host: self, Path: self, ReadOnly: true})
 		file.Reach.Doors = append(file.Reach.Doors, self)
 	}
 	c.Env = append(c.Env, env...)
 	config := oci.Configure(c.Container)
 	config.Process.Terminal = want.Terminal
-	env, config.Process.Env = config.Process.Env, nil // which may hold secrets: by memory alone
+	env, config.Process.Env = config.Process.Env, nil // It may hold secrets, so it stays off the disk.
 	if err := enclose(program, dir, c, config, spec, &file); err != nil {
 		return failed, err
 	}
 	return shim.EnterStep(own, file, dir, env), nil
 }
 
-// ownDir makes a directory for an account where anybody may make one of that name before.
+// ownDir creates a directory for an account, in a place where anybody could have created that name first.
 func ownDir(dir string, uid, gid uint32) error {
 	if err := os.Mkdir(dir, 0o700); err != nil && !os.IsExist(err) {
 		return err
@@ -184,9 +184,8 @@ func ownDir(dir string, uid, gid uint32) error {
 	return os.Lchown(dir, int(uid), int(gid))
 }
 
-// bring fetches an image that is not here yet, and says so: a step that is silent for minutes
-// seems to hang.
-func bring(images oci.Store, ref string) error {
+// ensureImage pulls a missing image and says so, because a step that is silent for minutes seems to hang.
+func ensureImage(images oci.Store, ref string) error {
 	if _, err := images.Open(ref); err == nil {
 		return nil
 	}
@@ -194,12 +193,12 @@ func bring(images oci.Store, ref string) error {
 	return oci.Puller{Store: images}.Pull(context.Background(), ref, nil)
 }
 
-// ofJob are the beginnings of variables that a container has from its job whatever the image
-// says; NVIDIA's say NVIDIA_VISIBLE_DEVICES=all.
-var ofJob = []string{"SLURM", "SLUICE", "CUDA_VISIBLE_DEVICES=", "CUDA_DEVICE_ORDER=", "NVIDIA_VISIBLE_DEVICES=", "MASTER_"}
+// jobVarPrefixes lists the prefixes of variables that a container takes from its job, whatever the image says.
+// NVIDIA's images set NVIDIA_VISIBLE_DEVICES=all.
+var jobVarPrefixes = []string{"SLURM", "SLUICE", "CUDA_VISIBLE_DEVICES=", "CUDA_DEVICE_ORDER=", "NVIDIA_VISIBLE_DEVICES=", "MASTER_"}
 
-// stepEnv is the environment of a step in its container: the image's own variables go before
-// those of the node, but for what the job gives and what the step asked to keep.
+// stepEnv returns the environment of a step in its container. The image's variables override the host's,
+// except those that the job sets and those that the step asked to keep.
 func stepEnv(want shim.Step, image []string) (env []string) {
 	env = []string{slurm.VarWithin + "=1"}
 	path := cmp.Or(valueOf(image, "PATH"), defaultPath)
@@ -207,7 +206,7 @@ func stepEnv(want shim.Step, image []string) (env []string) {
 		name, v, _ := strings.Cut(kv, "=")
 		kept := slices.Contains(want.Env, name)
 		switch {
-		case kept, slices.ContainsFunc(ofJob, func(own string) bool { return strings.HasPrefix(kv, own) }):
+		case kept, slices.ContainsFunc(jobVarPrefixes, func(own string) bool { return strings.HasPrefix(kv, own) }):
 		case valueOf(image, name) != "", name == "HOME" && !want.Home, slices.Contains([]string{"PATH", "LD_LIBRARY_PATH", "LD_PRELOAD", "TMPDIR"}, name):
 			continue
 		}

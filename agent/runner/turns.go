@@ -6,20 +6,20 @@ import (
 	"time"
 )
 
-// turnLimit is how long a start waits for others: one that hangs holds them up no longer.
-const turnLimit = 5 * time.Second
+// startSlotTimeout is how long a start waits for a slot, so that a hung start does not block the others.
+const startSlotTimeout = 5 * time.Second
 
-// newTurns has half as many workloads start at once as there are processors. More would take
-// the time of each other and of all else on the node.
-func newTurns() chan struct{} { return make(chan struct{}, (runtime.NumCPU()+1)/2) }
+// newStartSlots returns a semaphore that lets half as many workloads start at once as there are processors.
+// More would slow down each other and everything else on the node.
+func newStartSlots() chan struct{} { return make(chan struct{}, (runtime.NumCPU()+1)/2) }
 
-// turn waits for a start's turn. The function that it returns ends it.
-func (r *Runner) turn(ctx context.Context) (done func()) {
-	late := time.NewTimer(turnLimit)
+// acquireStartSlot waits for a start slot and returns the function that releases it.
+func (r *Runner) acquireStartSlot(ctx context.Context) (done func()) {
+	late := time.NewTimer(startSlotTimeout)
 	defer late.Stop()
 	select {
-	case r.turns <- struct{}{}:
-		return func() { <-r.turns }
+	case r.startSlots <- struct{}{}:
+		return func() { <-r.startSlots }
 	case <-late.C:
 	case <-ctx.Done():
 	}

@@ -17,13 +17,13 @@ import (
 func TestStartsTakeTurns(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r := &Runner{turns: make(chan struct{}, 2)}
+		r := &Runner{startSlots: make(chan struct{}, 2)}
 		var now, most atomic.Int32
 		var all sync.WaitGroup
 		began := time.Now()
 		for range 10 {
 			all.Go(func() {
-				defer r.turn(t.Context())()
+				defer r.acquireStartSlot(t.Context())()
 				most.Store(max(most.Load(), now.Add(1)))
 				time.Sleep(100 * time.Millisecond)
 				now.Add(-1)
@@ -35,19 +35,19 @@ func TestStartsTakeTurns(t *testing.T) {
 		}
 
 		// Two that hang hold up the others for a while, and none that is called off.
-		first, second := r.turn(t.Context()), r.turn(t.Context())
+		first, second := r.acquireStartSlot(t.Context()), r.acquireStartSlot(t.Context())
 		began = time.Now()
-		r.turn(t.Context())()
-		if took := time.Since(began); took != turnLimit {
+		r.acquireStartSlot(t.Context())()
+		if took := time.Since(began); took != startSlotTimeout {
 			t.Errorf("a start has waited for %v", took)
 		}
 		over, cancel := context.WithCancel(t.Context())
 		cancel()
-		r.turn(over)()
+		r.acquireStartSlot(over)()
 		first()
 		second()
-		if len(r.turns) != 0 {
-			t.Errorf("%d turns are never given back", len(r.turns))
+		if len(r.startSlots) != 0 {
+			t.Errorf("%d turns are never given back", len(r.startSlots))
 		}
 	})
 }

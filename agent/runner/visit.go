@@ -10,9 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Visit runs a command in the place of a live workload. A batch script's is what the
-// script itself has: its keeper's program works out the environment. One of our own gets
-// that of the keeper.
+// Visit runs a command inside a live workload. In a batch job the command gets the script's environment,
+// which the keeper's program works out. Sluice's own commands get the keeper's.
 func (r *Runner) Visit(id string, c shim.Command, own bool, in, out, errOut *os.File) (*shim.Visit, error) {
 	var spec shim.Spec
 	if err := shim.ReadJSON(r.Dir(id), shim.SpecFile, &spec); err != nil {
@@ -23,7 +22,7 @@ func (r *Runner) Visit(id string, c shim.Command, own bool, in, out, errOut *os.
 		c.Argv = append(append(argv, "--"), c.Argv...)
 	}
 	if c.Terminal && spec.Switch {
-		in.Chown(int(spec.UID), int(spec.GID)) // programs open it by its name as well
+		in.Chown(int(spec.UID), int(spec.GID)) // Programs also open the terminal by name.
 	}
 	client, err := shim.Dial(r.Dir(id))
 	if err != nil {
@@ -32,13 +31,13 @@ func (r *Runner) Visit(id string, c shim.Command, own bool, in, out, errOut *os.
 	v, err := client.Visit(c, in, out, errOut)
 	if err != nil {
 		client.Close()
-		return nil, visitError(err)
+		return nil, execError(err)
 	}
 	return v, nil
 }
 
-// visitError tells what a shim refuses by whose fault it is.
-func visitError(err error) error {
+// execError gives a shim's refusal the error kind that says whose fault it is.
+func execError(err error) error {
 	refusal, ok := errors.AsType[*shim.ReplyError](err)
 	if !ok {
 		return workload.Errorf(workload.Invalid, "%s", err)
@@ -54,8 +53,8 @@ func RunsScript(argv []string) bool {
 	return len(argv) > 2 && argv[1] == "slurm" && argv[2] == "batch"
 }
 
-// scriptCommand is the program of a batch script's keeper, called for something else; nil
-// where the run has none.
+// scriptCommand returns the command that calls a batch script's keeper program with another verb, or nil
+// if the run has no keeper.
 func scriptCommand(spec shim.Spec, verb string) []string {
 	if !RunsScript(spec.Argv) {
 		return nil
@@ -63,11 +62,11 @@ func scriptCommand(spec shim.Spec, verb string) []string {
 	return []string{spec.Argv[0], "slurm", verb}
 }
 
-// Signalled is what has become of a signal.
+// Signalled is the outcome of a signal.
 type Signalled struct {
 	Reached int
-	// Ask is set where the run is a batch script: its keeper knows its steps, and is asked
-	// by this command in the job's place.
+	// Ask is set if the run is a batch script. Its keeper knows the steps, and this command, run inside
+	// the job, passes the signal to it.
 	Ask []string
 }
 
@@ -86,7 +85,7 @@ func (r *Runner) Signal(id string, sig unix.Signal, step bool) (Signalled, error
 	}
 	state, err := r.ask(id, shim.Request{Op: "signal", Signal: int(sig)})
 	if err != nil {
-		return Signalled{}, visitError(errors.Unwrap(err))
+		return Signalled{}, execError(errors.Unwrap(err))
 	}
 	return Signalled{Reached: state.Reached}, nil
 }

@@ -13,17 +13,17 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// tailBytes is how much of a log is looked through for its last words: usage texts that
-// follow an error are some kilobytes long.
+// tailBytes is how much of a log's end is searched. A usage text that follows an error can be several
+// kilobytes long.
 const tailBytes = 16 << 10
 
-// LastWords is what an ended workload wrote last, as one line for people: the newest line
-// that tells of an error, and the last two. A stack or a usage text often follows what
-// matters. What the workload was given in secret is left out.
+// LastWords summarises the end of a workload's log in one line: the newest line that names an error, and
+// the last two. A stack trace or usage text often follows the line that matters. The workload's secrets
+// are masked.
 func LastWords(dir string) string {
 	var spec shim.Spec
 	if shim.ReadJSON(dir, shim.SpecFile, &spec) != nil {
-		return "" // what is secret cannot be told
+		return "" // Without the spec, secrets cannot be recognised.
 	}
 	var lines []string
 	telling := -1
@@ -33,7 +33,7 @@ func LastWords(dir string) string {
 		if line == "" || (len(lines) > 0 && lines[len(lines)-1] == line) {
 			continue
 		}
-		if !indented && tells.MatchString(line) {
+		if !indented && errorLine.MatchString(line) {
 			telling = len(lines)
 		}
 		lines = append(lines, line)
@@ -42,18 +42,17 @@ func LastWords(dir string) string {
 	if telling >= 0 && telling < len(lines)-2 {
 		last = append([]string{lines[telling]}, last...)
 	}
-	hidden := secrets(spec)
-	for i, line := range last { // whole lines: half a secret would not be known
-		last[i] = workload.OneLine(hide(line, hidden), workload.MaxSaid/2)
+	hidden := secretValues(spec)
+	for i, line := range last { // Mask before truncating: half a secret would not match.
+		last[i] = workload.OneLine(maskSecrets(line, hidden), workload.MaxSaid/2)
 	}
 	return workload.OneLine(strings.Join(last, " | "), workload.MaxSaid)
 }
 
-// tells finds the lines that name an error.
-var tells = pattern.New(`(?i)\b(?:panic|fatal|error|err|failed|cannot|can't|could not|unable to|unknown|unrecogni[sz]ed|invalid|denied|refused|not found|no such)\b`)
+// errorLine finds the lines that name an error.
+var errorLine = pattern.New(`(?i)\b(?:panic|fatal|error|err|failed|cannot|can't|could not|unable to|unknown|unrecogni[sz]ed|invalid|denied|refused|not found|no such)\b`)
 
-// tail reads the end of a log. What begins in the middle of a line is left out, as a
-// secret could be cut in two there.
+// tail reads the end of a log. It drops a partial first line, in which a secret could be cut in two.
 func tail(dir string) []byte {
 	parts, err := shim.LogParts(dir)
 	if err != nil {
@@ -61,7 +60,7 @@ func tail(dir string) []byte {
 	}
 	var text []byte
 	for _, p := range slices.Backward(parts) {
-		part, cut := endOf(p.Path, tailBytes-len(text))
+		part, cut := readTail(p.Path, tailBytes-len(text))
 		text = append(part, text...)
 		if cut {
 			_, whole, _ := strings.Cut(string(text), "\n")
@@ -71,15 +70,14 @@ func tail(dir string) []byte {
 	return text
 }
 
-// secretName finds the names of variables and flags whose values are nobody's business.
+// secretName matches the names of variables and flags whose values are secret.
 var secretName = pattern.New(`(?i)pass|pwd|token|secret|login|credential|auth|api[-_]?key|private`)
 
-// secrets lists what a workload was given and must not repeat: values of its environment
-// and of its flags.
-func secrets(spec shim.Spec) []string {
+// secretValues lists the secret values in a workload's environment and flags.
+func secretValues(spec shim.Spec) []string {
 	var out []string
 	add := func(value string) {
-		// "x" is what pools take for want of a password; it is in every text.
+		// Pools use "x" as a dummy password, and it occurs in every text.
 		if value != "" && value != "x" {
 			out = append(out, value, url.QueryEscape(value))
 		}
@@ -90,7 +88,7 @@ func secrets(spec shim.Spec) []string {
 			continue
 		}
 		add(value)
-		if _, password, ok := strings.Cut(value, ":"); ok { // of USER:PASSWORD
+		if _, password, ok := strings.Cut(value, ":"); ok { // The value may be USER:PASSWORD.
 			add(password)
 		}
 	}
@@ -110,7 +108,7 @@ func secrets(spec shim.Spec) []string {
 			}
 		}
 	}
-	// The longest first: one may be part of another.
+	// The longest comes first, because one may be part of another.
 	slices.SortFunc(out, func(a, b string) int {
 		if len(a) != len(b) {
 			return len(b) - len(a)
@@ -122,12 +120,11 @@ func secrets(spec shim.Spec) []string {
 
 const mask = "***"
 
-// labelled finds what calls itself a secret, whoever it belongs to.
-var labelled = pattern.New(`(?i)((?:pass(?:word|wd)?|token|secret|api[-_]?key|authorization)["']?\s*[:=]\s*["']?(?:bearer |basic )?|bearer )[^\s"',;|]{6,}`)
+// labelledSecret matches any value that the text itself labels as a secret.
+var labelledSecret = pattern.New(`(?i)((?:pass(?:word|wd)?|token|secret|api[-_]?key|authorization)["']?\s*[:=]\s*["']?(?:bearer |basic )?|bearer )[^\s"',;|]{6,}`)
 
-// hide takes secrets out of a text. A short one is taken out only where it stands alone,
-// or little would be left.
-func hide(text string, secrets []string) string {
+// maskSecrets masks secrets in a text. A short one is masked only as a whole word, or little would be left.
+func maskSecrets(text string, secrets []string) string {
 	for _, s := range secrets {
 		if len(s) >= 6 {
 			text = strings.ReplaceAll(text, s, mask)
@@ -135,11 +132,11 @@ func hide(text string, secrets []string) string {
 		}
 		text = regexp.MustCompile(`(^|[^\pL\pN])`+regexp.QuoteMeta(s)+`($|[^\pL\pN])`).ReplaceAllString(text, "${1}"+mask+"${2}")
 	}
-	return labelled.ReplaceAllString(text, "${1}"+mask)
+	return labelledSecret.ReplaceAllString(text, "${1}"+mask)
 }
 
-// endOf reads the last bytes of a file, at most limit, and whether there were more.
-func endOf(path string, limit int) ([]byte, bool) {
+// readTail reads the last bytes of a file, at most limit, and whether there were more.
+func readTail(path string, limit int) ([]byte, bool) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, false

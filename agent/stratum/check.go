@@ -62,10 +62,10 @@ func Check(ctx context.Context, cfg CheckConfig) (Checked, error) {
 		cfg.Limit = 10 * time.Second
 	}
 	got, err := cfg.ours(ctx)
-	if err == nil || !foreign(err) {
+	if err == nil || !isOtherDialect(err) {
 		return got, err
 	}
-	if other, known, otherErr := cfg.other(ctx); known {
+	if other, known, otherErr := cfg.checkOtherDialects(ctx); known {
 		return other, otherErr
 	}
 	return got, err
@@ -213,7 +213,7 @@ func (cfg *CheckConfig) failed(stage string, err error) error {
 	switch {
 	case errors.As(err, &refused) && stage == StageAuthorise:
 		return fail(workload.Denied, "the pool does not know this worker or wallet; see --user and --password")
-	case errors.As(err, &refused) && foreign(err):
+	case errors.As(err, &refused) && isOtherDialect(err):
 		return fail(workload.Denied, "it can be reached, and speaks neither Stratum v1 nor a dialect of it that can be tried here")
 	case errors.As(err, &refused):
 		return fail(workload.Denied, "the pool refused the call")

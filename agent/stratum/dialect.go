@@ -12,39 +12,39 @@ import (
 	"time"
 )
 
-// Each algorithm brought a Stratum of its own. A pool is checked in that of SHA-256d first, which
-// mining here speaks as well; one that answers in another way is asked again in its own words, as
-// far as login and first job. Miners of others do the rest.
+// Each algorithm has its own dialect of Stratum. A pool is first checked in that of SHA-256d, which the
+// built-in miner speaks too. A pool that answers otherwise is checked in the other dialects, up to the
+// login and the first job. Third-party miners do the rest.
 
-// dialects are ways to begin, in the order in which they are tried.
-var dialects = []func(*talk, *CheckConfig) error{(*talk).subscribed, (*talk).loggedIn, (*talk).proxied}
+// dialects lists the handshakes in the order in which they are tried.
+var dialects = []func(*dialectProbe, *CheckConfig) error{(*dialectProbe).trySubscribe, (*dialectProbe).tryLogin, (*dialectProbe).tryEthProxy}
 
-// foreign reports whether an error says that a pool speaks another dialect, and not that it
-// refuses us.
-func foreign(err error) bool {
+// isOtherDialect reports whether an error means that a pool speaks another dialect, rather than refusing the
+// login.
+func isOtherDialect(err error) bool {
 	var refused *Error
 	if errors.As(err, &refused) {
 		text := strings.ToLower(refused.Message)
 		return refused.Code == -32601 || strings.Contains(text, "method") || strings.Contains(text, "unknown command") || strings.Contains(text, "not supported")
 	}
 	var form *FormatError
-	return errors.As(err, &form) || errors.Is(err, io.EOF) || errors.Is(err, ErrTruncated) // some hang up on what they do not know
+	return errors.As(err, &form) || errors.Is(err, io.EOF) || errors.Is(err, ErrTruncated) // Some pools hang up on unknown requests.
 }
 
-// talk is a conversation in lines of JSON, of which only the form is known.
-type talk struct {
+// dialectProbe is an exchange of JSON lines with a pool whose dialect is not known yet.
+type dialectProbe struct {
 	ctx    context.Context
 	conn   net.Conn
 	reader *Reader
 	id     int
 	got    *Checked
-	// what tells dialects apart
-	answer []byte // to mining.subscribe
-	method string // that came before the job
+	// These fields tell dialects apart.
+	answer []byte // This is the answer to mining.subscribe.
+	method string // This method came before the job.
 }
 
-// other checks a pool in the dialects beside that of SHA-256d; known is false where it speaks none.
-func (cfg *CheckConfig) other(ctx context.Context) (got Checked, known bool, err error) {
+// checkOtherDialects checks a pool in the dialects other than that of SHA-256d; known is false if it speaks none.
+func (cfg *CheckConfig) checkOtherDialects(ctx context.Context) (got Checked, known bool, err error) {
 	for _, try := range dialects {
 		var got Checked
 		conn, dialErr := cfg.dial(ctx, &got)
@@ -53,7 +53,7 @@ func (cfg *CheckConfig) other(ctx context.Context) (got Checked, known bool, err
 		}
 		limited, cancel := context.WithTimeout(ctx, cfg.Limit)
 		stop := context.AfterFunc(limited, func() { conn.SetDeadline(time.Unix(1, 0)) })
-		t := &talk{ctx: limited, conn: conn, reader: NewReader(conn, MaxLine), got: &got}
+		t := &dialectProbe{ctx: limited, conn: conn, reader: NewReader(conn, MaxLine), got: &got}
 		tryErr := try(t, cfg)
 		stop()
 		cancel()
@@ -62,15 +62,15 @@ func (cfg *CheckConfig) other(ctx context.Context) (got Checked, known bool, err
 			return got, true, nil
 		}
 		var refused *Error
-		if errors.As(tryErr, &refused) && !foreign(tryErr) { // it understood, and does not want us
+		if errors.As(tryErr, &refused) && !isOtherDialect(tryErr) { // The pool understood and refused the login.
 			return got, true, cfg.failed(StageAuthorise, tryErr)
 		}
 	}
 	return Checked{}, false, nil
 }
 
-// call sends a request and waits for its answer; what comes between goes to heard.
-func (t *talk) call(method string, params any, heard func(Message) bool) (Message, error) {
+// call sends a request and waits for its answer. It passes notifications to heard meanwhile.
+func (t *dialectProbe) call(method string, params any, heard func(Message) bool) (Message, error) {
 	t.id++
 	text, err := json.Marshal(map[string]any{"id": t.id, "jsonrpc": "2.0", "method": method, "params": params})
 	if err != nil {
@@ -105,7 +105,7 @@ func (t *talk) call(method string, params any, heard func(Message) bool) (Messag
 	}
 }
 
-func (t *talk) read() (Message, error) {
+func (t *dialectProbe) read() (Message, error) {
 	m, err := t.reader.Read()
 	if err != nil && t.ctx.Err() != nil {
 		return m, t.ctx.Err()
@@ -113,8 +113,8 @@ func (t *talk) read() (Message, error) {
 	return m, err
 }
 
-// subscribed begins as SHA-256d does. What the pool answers and how its job looks tell the rest.
-func (t *talk) subscribed(cfg *CheckConfig) error {
+// trySubscribe begins as SHA-256d does. The pool's answer and the form of its job identify the dialect.
+func (t *dialectProbe) trySubscribe(cfg *CheckConfig) error {
 	var job Message
 	heard := func(m Message) bool {
 		if m.Method == "mining.notify" {
@@ -150,12 +150,12 @@ func (t *talk) subscribed(cfg *CheckConfig) error {
 		heard(next)
 	}
 	t.got.FirstJob = time.Since(authorised)
-	t.got.Protocol = t.named(job.Params)
+	t.got.Protocol = t.dialectName(job.Params)
 	return nil
 }
 
-// named tells by the form of a job whose it is.
-func (t *talk) named(params json.RawMessage) string {
+// dialectName names the dialect by the form of a job.
+func (t *dialectProbe) dialectName(params json.RawMessage) string {
 	var p []json.RawMessage
 	if json.Unmarshal(params, &p) != nil {
 		return "Stratum of a form we do not know"
@@ -168,7 +168,7 @@ func (t *talk) named(params json.RawMessage) string {
 		return "Stratum of Autolykos"
 	case len(p) == 7 && number(5):
 		return "Stratum of KawPow"
-	case len(p) >= 8 && len(p[1]) == 10 && t.method == "mining.set_target": // a version in quotes
+	case len(p) >= 8 && len(p[1]) == 10 && t.method == "mining.set_target": // The second parameter is a quoted version.
 		return "Stratum of Equihash"
 	case ethereum:
 		return "EthereumStratum of Etchash"
@@ -176,8 +176,8 @@ func (t *talk) named(params json.RawMessage) string {
 	return "Stratum of a form we do not know"
 }
 
-// loggedIn begins as miners of RandomX and CryptoNight do; the answer holds the first job.
-func (t *talk) loggedIn(cfg *CheckConfig) error {
+// tryLogin begins as miners of RandomX and CryptoNight do; the answer holds the first job.
+func (t *dialectProbe) tryLogin(cfg *CheckConfig) error {
 	began := time.Now()
 	m, err := t.call("login", map[string]any{"login": cfg.User, "pass": cfg.Password, "agent": "sluice/1", "algo": []string{"rx/0"}}, nil)
 	if err != nil {
@@ -193,8 +193,8 @@ func (t *talk) loggedIn(cfg *CheckConfig) error {
 	return nil
 }
 
-// proxied begins as miners did for Ethereum's own nodes, which are asked for each job.
-func (t *talk) proxied(cfg *CheckConfig) error {
+// tryEthProxy begins as miners did with Ethereum's own nodes, which are polled for each job.
+func (t *dialectProbe) tryEthProxy(cfg *CheckConfig) error {
 	m, err := t.call("eth_submitLogin", []string{cfg.User, cfg.Password}, nil)
 	if err != nil {
 		return err

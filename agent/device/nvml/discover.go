@@ -21,7 +21,7 @@ import (
 func (d *Driver) Discover(ctx context.Context) ([]workload.Device, error) {
 	n, old, err := d.counted(ctx)
 	if err == nil && old {
-		err = d.opens(ctx)
+		err = d.checkLibraryOpens(ctx)
 	}
 	if err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func (d *Driver) Discover(ctx context.Context) ([]workload.Device, error) {
 		devices[i].Version = d.driver
 	}
 	d.mu.Unlock()
-	d.slowed(devices)
+	d.markDegraded(devices)
 	d.place(devices)
 	slices.SortFunc(devices, func(a, b workload.Device) int { return strings.Compare(a.UUID, b.UUID) })
 	return devices, nil
@@ -160,7 +160,7 @@ func (d *Driver) look(ctx context.Context, f facts) (workload.Device, error) {
 		r.Facts.Instance = f.Instance
 		d.edit(f.UUID, func(g *gpu) {
 			g.facts = *r.Facts
-			d.took(g, *r.Reading)
+			d.recordReading(g, *r.Reading)
 		})
 		dev := describe(*r.Facts, *r.Reading)
 		if dev.Health == workload.Failing {

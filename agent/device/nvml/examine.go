@@ -8,16 +8,16 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// opens returns why a program that starts now cannot open the library. The main helper cannot
-// tell: it keeps the library that it loaded before an upgrade, and with it the samples go on.
-func (d *Driver) opens(ctx context.Context) error {
-	if d.suspects() { // opening wakes every device, and may hang as well
+// checkLibraryOpens returns an error if a program that starts now could not open the library. The main helper cannot
+// tell, because it keeps the library that it loaded before an upgrade, and goes on sampling.
+func (d *Driver) checkLibraryOpens(ctx context.Context) error {
+	if d.suspects() { // Opening wakes every device, and may hang as well.
 		return nil
 	}
 	return d.fresh.Do(func() error {
 		h, err := d.pool.start()
 		if err != nil {
-			return nil // nothing was learnt
+			return nil // The check is inconclusive.
 		}
 		defer h.kill()
 		_, err = h.opening(ctx, d.config.OpenLimit)
@@ -30,7 +30,7 @@ func (d *Driver) opens(ctx context.Context) error {
 
 // Examine implements device.Examiner.
 func (d *Driver) Examine(ctx context.Context, uuids []string) error {
-	if err := d.opens(ctx); err != nil {
+	if err := d.checkLibraryOpens(ctx); err != nil {
 		return err
 	}
 	d.takeEvents(ctx)

@@ -4,8 +4,7 @@ package nvml
 
 import "github.com/NVIDIA/go-nvml/pkg/nvml"
 
-// offsets sets those that differ from what is wanted, and reads both. A device without offsets
-// has two of 0.
+// offsets sets the offsets that differ from want, and reads both. A device without offsets reports zeros.
 func (h *helper) offsets(dev nvml.Device, want *offsets) reply {
 	var have, to offsets
 	if want != nil {

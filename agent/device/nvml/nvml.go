@@ -311,7 +311,7 @@ func (d *Driver) Sample(ctx context.Context, uuid string) (workload.Sample, erro
 	if err != nil {
 		return s, err
 	}
-	d.edit(uuid, func(g *gpu) { d.took(g, *r.Reading) })
+	d.edit(uuid, func(g *gpu) { d.recordReading(g, *r.Reading) })
 	if j := judge(r.Reading.Worst); j.health == workload.Failing {
 		d.grave(uuid, j)
 		return s, workload.Errorf(workload.Unavailable, "nvml: %s: %s", uuid, j.note)

@@ -29,6 +29,6 @@ func (d *Driver) Held(ctx context.Context, uuid string) (map[int]int64, error) {
 
 // LowestCap implements device.Floored.
 func (d *Driver) LowestCap(uuid string) int64 {
-	g, _ := d.find(uuid) // SetPowerCap tells of an unknown GPU
+	g, _ := d.find(uuid) // SetPowerCap reports an unknown GPU.
 	return (int64(g.facts.MinMW) + 999) / 1000
 }

@@ -7,38 +7,38 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// brakes are the reasons for low clocks that are faults, the most telling first. A power cap is
-// none: somebody has set it.
-var brakes = []struct {
+// throttleFaults lists the throttle reasons that are faults, the most specific first. A power cap is not a fault,
+// because somebody has set it.
+var throttleFaults = []struct {
 	bits       uint64
 	code, name string
 }{{0x80, workload.FaultPowerBrake, "the power brake"}, {0x40 | 0x20, workload.FaultThermal, "heat"}, {0x8, workload.FaultSlowdown, "a hardware slowdown"}}
 
 const (
-	// atWork is the utilisation, in percent, from which a clock tells how fast a GPU is.
-	atWork = 50
-	// nearlyFull is the pace from which a brake does no harm.
+	// busyPercent is the utilisation, in percent, from which the clock shows how fast a GPU is.
+	busyPercent = 50
+	// nearlyFull is the share of the full clock from which throttling does no harm.
 	nearlyFull = 900_000
-	// restClears is after how long a GPU that is not at work counts as well again. At rest it
-	// cannot show that it is.
-	restClears = 30 * time.Minute
+	// idleClearsAfter is the time after which an idle GPU counts as healthy again, because it cannot show that
+	// at rest.
+	idleClearsAfter = 30 * time.Minute
 )
 
-// pace follows the clock of one GPU.
+// pace tracks the clock of one GPU.
 type pace struct {
-	full  uint32    // MHz at work without a brake, as last seen
-	links int       // the most NVLinks that were ever up
-	due   int       // how many should be
-	held  time.Time // since when a brake holds without a break; zero: none does
-	free  time.Time // since when it works without one
-	last  time.Time // when a brake last held
-	// code, note and share are the verdict; code is empty for a GPU that is well.
+	full  uint32    // This is the last unthrottled clock under load, in MHz.
+	links int       // At most this many NVLinks were ever up.
+	due   int       // This many NVLinks should be up.
+	held  time.Time // It has been throttled since this time; zero means that it is not.
+	free  time.Time // It has worked unthrottled since this time.
+	last  time.Time // It was last throttled at this time.
+	// code, note and share are the verdict; code is empty for a healthy GPU.
 	code, note string
 	share      workload.PPM
 }
 
-// took keeps a reading of a GPU and judges its pace. d.mu is held.
-func (d *Driver) took(g *gpu, r reading) {
+// recordReading stores a reading of a GPU and checks it for throttling. The caller holds d.mu.
+func (d *Driver) recordReading(g *gpu, r reading) {
 	now := d.config.Now()
 	g.last, g.read = r, now
 	p := &g.pace
@@ -46,8 +46,8 @@ func (d *Driver) took(g *gpu, r reading) {
 	if r.Throttle == nil {
 		return
 	}
-	works := r.GPU == nil || *r.GPU >= atWork
-	for _, b := range brakes {
+	works := r.GPU == nil || *r.GPU >= busyPercent
+	for _, b := range throttleFaults {
 		if *r.Throttle&b.bits == 0 {
 			continue
 		}
@@ -63,7 +63,7 @@ func (d *Driver) took(g *gpu, r reading) {
 			p.held = now
 		}
 		p.free, p.last = time.Time{}, now
-		// Each new verdict is an entry of the log: ripple makes none.
+		// Each new verdict is an entry of the log, so small changes make none.
 		changed := p.code == "" || (share != 0 && (p.share == 0 || max(share-p.share, p.share-share) > workload.One/5))
 		if changed && now.Sub(p.held) >= d.config.SlowAfter {
 			p.code, p.note, p.share = b.code, b.name+" holds its clock down"+figures, share
@@ -76,17 +76,18 @@ func (d *Driver) took(g *gpu, r reading) {
 	} else if p.free.IsZero() {
 		p.free = now
 	}
-	if works && r.CoreMHz != nil && *r.Throttle&anyBrake == 0 {
+	if works && r.CoreMHz != nil && *r.Throttle&anyThrottleFault == 0 {
 		p.full = *r.CoreMHz
 	}
-	if (works && now.Sub(p.free) >= d.config.SlowAfter) || now.Sub(p.last) >= restClears {
+	if (works && now.Sub(p.free) >= d.config.SlowAfter) || now.Sub(p.last) >= idleClearsAfter {
 		p.code, p.note, p.share = "", "", 0
 	}
 }
 
-const anyBrake = 0x80 | 0x40 | 0x20 | 0x8
+const anyThrottleFault = 0x80 | 0x40 | 0x20 | 0x8
 
-// fullClock is what a GPU ran at without a brake, or else the fastest of its equals. d.mu is held.
+// fullClock returns a GPU's unthrottled clock, or else the highest among GPUs of its model. The caller
+// holds d.mu.
 func (d *Driver) fullClock(g *gpu) uint32 {
 	if g.pace.full > 0 {
 		return g.pace.full
@@ -100,9 +101,10 @@ func (d *Driver) fullClock(g *gpu) uint32 {
 	return full
 }
 
-// dueLinks is how many NVLinks a GPU should have up: as many as it had, or as its equals have.
-// A GPU without any may just have no bridge, where it is the odd one or one of many. d.mu is held.
-func (d *Driver) dueLinks(g *gpu) int {
+// expectedLinks returns how many NVLinks a GPU should have up: as many as it had, or as others of its model
+// have. A GPU without any may just lack a bridge, if it is the odd one out or one of many. The caller
+// holds d.mu.
+func (d *Driver) expectedLinks(g *gpu) int {
 	most, linked, equals := 0, 0, 0
 	for _, o := range d.gpus { // counts: order does not matter
 		if o.facts.Name != g.facts.Name || o.facts.Parent != "" {
@@ -120,8 +122,8 @@ func (d *Driver) dueLinks(g *gpu) int {
 	return most
 }
 
-// slowed marks the healthy GPUs that give less than they should.
-func (d *Driver) slowed(devices []workload.Device) {
+// markDegraded marks otherwise healthy GPUs as degraded if they are throttled or lack NVLinks.
+func (d *Driver) markDegraded(devices []workload.Device) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for i := range devices {
@@ -130,7 +132,7 @@ func (d *Driver) slowed(devices []workload.Device) {
 		if !known || g.facts.Parent != "" {
 			continue
 		}
-		g.pace.due = d.dueLinks(g)
+		g.pace.due = d.expectedLinks(g)
 		if dev.Health != workload.Healthy {
 			continue
 		}

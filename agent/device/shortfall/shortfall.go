@@ -13,29 +13,29 @@ import (
 )
 
 const (
-	// Lasts is how long a device is low before it is named.
+	// Lasts is how long a device must be low before it is reported.
 	Lasts = 10 * time.Minute
 	// lowBelow is the share of the usual rate below which a device is low. Short averages
 	// scatter by a few percent.
 	lowBelow workload.PPM = 900_000
-	// wellAfter is how long a device is at its usual rate before it is low no more.
-	wellAfter = time.Minute
-	// gap is the longest time between two samples that counts as watched.
-	gap = 2 * time.Minute
-	// unexplained is how many times the work of its profile a watt must do not to be believed.
-	// A machine that is tuned for efficiency gains about a half.
-	unexplained = 2
+	// recoveredAfter is how long a device must be at its usual rate before it no longer counts as low.
+	recoveredAfter = time.Minute
+	// maxSampleGap is the longest time between two samples that still counts as observed.
+	maxSampleGap = 2 * time.Minute
+	// maxEfficiencyGain is the multiple of the profile's efficiency above which a rate is not believed. A
+	// machine that is tuned for efficiency gains about a half.
+	maxEfficiencyGain = 2
 )
 
-// Watch is what is remembered of one device. The zero value is ready.
+// Watch is the state of one device. The zero value is ready.
 type Watch struct {
 	setting setting
 	best    int64
-	last    time.Duration // of the newest sample that told a rate
-	window  mean          // for the next best
-	low     mean          // since it has been low
+	last    time.Duration // This is the time of the newest sample with a rate.
+	window  mean          // This mean is the next candidate for best.
+	low     mean          // This is the mean since the device became low.
 	since   workload.Instant
-	dipped  time.Duration // when it was last low
+	dipped  time.Duration // It was last low at this time.
 }
 
 // setting is all that changes a device's rate on purpose.
@@ -59,8 +59,8 @@ func (m *mean) add(rate int64, d time.Duration) {
 	m.rate += workload.MulDiv(rate-m.rate, d.Milliseconds(), m.over.Milliseconds(), workload.Down)
 }
 
-// Judge takes a sample of a device under an order to mine, or under none, at a monotonic time. It
-// returns the sample with its shortfall, and without a rate that the draw cannot explain.
+// Judge takes a sample of a device at a monotonic time; order is nil if it is not mining. It returns the
+// sample with its shortfall, and without a rate that the draw cannot explain.
 func (w *Watch) Judge(s workload.Sample, order *workload.MineOrder, now time.Duration) workload.Sample {
 	if order == nil {
 		w.window, w.since = mean{}, 0
@@ -69,23 +69,23 @@ func (w *Watch) Judge(s workload.Sample, order *workload.MineOrder, now time.Dur
 	rate := s.Hashrate
 	if mining.Steers(*order) && s.Watts >= 0 && order.Watts > 0 && order.Hashrate > 0 {
 		explained := workload.MulDiv(order.Hashrate, min(s.Watts, order.Watts*100), order.Watts, workload.Down)
-		if rate/unexplained > explained || (rate < 0 && s.Watts < order.Watts/unexplained) {
+		if rate/maxEfficiencyGain > explained || (rate < 0 && s.Watts < order.Watts/maxEfficiencyGain) {
 			s.Hashrate, rate = -1, explained
 		}
 	}
 	if rate < 0 {
-		return s // unknown is not zero
+		return s // An unknown rate is not zero.
 	}
 	is := setting{order.Algorithm, s.Setting, order.PowerCap, order.Clocks}
 	if rate == 0 {
-		is.own = w.setting.own // sleep hides the mode
+		is.own = w.setting.own // Sleep hides the mode.
 	}
 	if is != w.setting {
 		*w = Watch{setting: is, last: now}
 	}
 	passed := now - w.last
 	w.last = now
-	if passed > gap {
+	if passed > maxSampleGap {
 		w.window, w.since, passed = mean{}, 0, 0
 	}
 	w.window.add(rate, passed)
@@ -107,7 +107,7 @@ func (w *Watch) Judge(s workload.Sample, order *workload.MineOrder, now time.Dur
 		return s
 	}
 	w.low.add(rate, passed)
-	if w.low.rate >= bound || now-w.dipped >= wellAfter {
+	if w.low.rate >= bound || now-w.dipped >= recoveredAfter {
 		w.since = 0
 	} else if w.low.over >= Lasts && rate < usual {
 		s.Shortfall = workload.Shortfall{Usual: usual, Missing: usual - rate, Since: w.since}

@@ -12,36 +12,38 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// later is a registry's word that it wants no request for a while (RFC 9110, 10.2.3).
-type later struct {
+// retryAfterError is a registry's request to pause for a while (RFC 9110, 10.2.3).
+type retryAfterError struct {
 	status int
 	wait   time.Duration
 }
 
-func (l *later) Error() string { return fmt.Sprintf("status %d: try again in %s", l.status, l.wait) }
+func (l *retryAfterError) Error() string {
+	return fmt.Sprintf("status %d: try again in %s", l.status, l.wait)
+}
 
-// patient is the client for registries. It repeats a request within seconds, unless the registry
-// asks for a longer pause.
-var patient = &http.Client{Transport: retry.NewTransport(heeding{})}
+// registryClient is the HTTP client for registries. It retries a request within seconds, unless the registry asks
+// for a longer pause.
+var registryClient = &http.Client{Transport: retry.NewTransport(retryAfterTransport{})}
 
-type heeding struct{}
+type retryAfterTransport struct{}
 
 // shortPause is the longest that the retrying transport waits.
 const shortPause = 3 * time.Second
 
-func (heeding) RoundTrip(req *http.Request) (*http.Response, error) {
+func (retryAfterTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := http.DefaultTransport.RoundTrip(req)
 	if err != nil || (resp.StatusCode != http.StatusTooManyRequests && resp.StatusCode != http.StatusServiceUnavailable) {
 		return resp, err
 	}
 	if wait := retryAfter(resp.Header.Get("Retry-After"), time.Now()); wait > shortPause {
 		resp.Body.Close()
-		return nil, &later{resp.StatusCode, wait}
+		return nil, &retryAfterError{resp.StatusCode, wait}
 	}
 	return resp, nil
 }
 
-// retryAfter reads seconds or a date, up to a day ahead; 0 where the header has neither.
+// retryAfter parses seconds or a date, up to a day ahead. It returns 0 if the header has neither.
 func retryAfter(header string, now time.Time) time.Duration {
 	const day = 24 * time.Hour
 	if seconds, err := strconv.ParseUint(header, 10, 64); err == nil {
@@ -53,10 +55,10 @@ func retryAfter(header string, now time.Time) time.Duration {
 	return 0
 }
 
-// Passing reports whether a pull that failed may succeed later with the same reference, and
-// how long the registry asked to be left alone.
+// Passing reports whether a failed pull may succeed later with the same reference, and how long the
+// registry asked to wait.
 func Passing(err error) (wait time.Duration, passes bool) {
-	if l, asked := errors.AsType[*later](err); asked {
+	if l, asked := errors.AsType[*retryAfterError](err); asked {
 		return l.wait, true
 	}
 	kind := workload.KindOf(err)

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Login says for whom an image is asked for. The zero Login is the node's own.
+// Login says on whose behalf an image is requested. The zero Login is the node's own.
 type Login struct {
 	Tenant workload.TenantName
 	// Config is the tenant's config.json, as docker login writes it; nil takes the node's.
@@ -28,19 +28,19 @@ func (l Login) store() (credentials.Store, error) {
 	return store, nil
 }
 
-// next says how to get access to a registry.
-func (l Login) next(registry string) string {
+// accessHint returns a hint on how to get access to a registry.
+func (l Login) accessHint(registry string) string {
 	if l.Config != nil {
 		return "put credentials for " + registry + " into the registrySecret of tenant " + string(l.Tenant)
 	}
 	return "docker login " + registry + ", or write its credentials to " + dockerConfig()
 }
 
-// tenantsDir is in the folder of an image that came with a tenant's credentials. It has a file for
-// each tenant to which a registry has shown the image. Other images are for all tenants.
+// tenantsDir is in the folder of an image that was pulled with a tenant's credentials. It has a file for
+// each tenant to which a registry has granted the image. Other images are open to all tenants.
 const tenantsDir = "tenants"
 
-// admits reports whether the store's tenant may use an image that is here.
+// admits reports whether the store's tenant may use a stored image.
 func (s Store) admits(digest string) bool {
 	dir := filepath.Join(s.Dir, digest, tenantsDir)
 	if _, err := os.Stat(dir); os.IsNotExist(err) || s.For.Tenant == "" {
@@ -50,7 +50,7 @@ func (s Store) admits(digest string) bool {
 	return err == nil
 }
 
-// admit notes that a registry has shown the image to the store's tenant.
+// admit records that a registry has granted the image to the store's tenant.
 func (s Store) admit(digest string) error {
 	if s.admits(digest) {
 		return nil

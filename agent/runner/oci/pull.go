@@ -321,5 +321,5 @@ func passes(err error) bool {
 	var name *net.DNSError
 	var disk *fs.PathError
 	return !errors.Is(err, errdef.ErrNotFound) && !errors.Is(err, auth.ErrBasicCredentialNotFound) && !errors.As(err, &answer) && !errors.As(err, &certificate) &&
-		!(errors.As(err, &name) && name.IsNotFound) && !errors.As(err, &disk) && !errors.As(err, new(*later))
+		!(errors.As(err, &name) && name.IsNotFound) && !errors.As(err, &disk) && !errors.As(err, new(*retryAfterError))
 }

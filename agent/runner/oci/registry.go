@@ -54,7 +54,7 @@ func (l Login) repository(ref string) (*remote.Repository, error) {
 	if err != nil {
 		return nil, workload.Errorf(workload.Invalid, "credentials of registries: %w", err)
 	}
-	repo.Client = &auth.Client{Client: patient, Cache: auth.NewCache(), Credential: credentials.Credential(store)}
+	repo.Client = &auth.Client{Client: registryClient, Cache: auth.NewCache(), Credential: credentials.Credential(store)}
 	repo.PlainHTTP = loopback(repo.Reference.Registry)
 	return repo, nil
 }
@@ -105,7 +105,7 @@ func (l Login) refusal(ref string, at registry.Reference, err error) error {
 	if errors.As(err, &answer) {
 		status = answer.StatusCode
 	}
-	pause, asked := errors.AsType[*later](err)
+	pause, asked := errors.AsType[*retryAfterError](err)
 	switch {
 	case errors.Is(err, context.Canceled):
 		return err
@@ -117,7 +117,7 @@ func (l Login) refusal(ref string, at registry.Reference, err error) error {
 		return workload.Errorf(workload.NotFound, "image %s: %s has no such image", ref, at.Registry).Hint("see its tags and digests there; a digest disappears when its tag is deleted or overwritten")
 	case status == http.StatusUnauthorized || status == http.StatusForbidden || errors.Is(err, auth.ErrBasicCredentialNotFound):
 		return workload.Errorf(workload.Denied, "image %s: %s gives no access to %s, or has no such repository", ref, at.Registry, at.Repository).
-			Hint("%s", l.next(at.Registry))
+			Hint("%s", l.accessHint(at.Registry))
 	case status == http.StatusTooManyRequests:
 		return workload.Errorf(workload.Exhausted, "image %s: %s has had too many requests from here", ref, at.Registry).Hint("log in to it, which raises its limit, or wait")
 	case errors.Is(err, syscall.ENOSPC):

@@ -11,7 +11,7 @@ type HostError struct{ error }
 
 func (e HostError) Unwrap() error { return e.error }
 
-// Current is the host without a CDI specification that is out of date.
+// Current returns the host without its CDI specification if that is out of date.
 func (h Host) Current() Host {
 	if h.Stale() != nil {
 		h.CDI = []string{}
@@ -21,7 +21,7 @@ func (h Host) Current() Host {
 
 // Stale returns an error where the node's CDI specification describes an earlier driver.
 func (h Host) Stale() error {
-	if spec, found, _ := h.find(); found { // GPUs tells of one that cannot be read
+	if spec, found, _ := h.find(); found { // GPUs reports an unreadable specification.
 		return spec.stale()
 	}
 	return nil

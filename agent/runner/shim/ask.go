@@ -10,34 +10,34 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ask sends the signal by which the workload is asked to save. Most signals end a process
-// that has no handler for them, and a launcher such as torchrun has one for few: its
-// workers would go with it before they have saved. So the tree is gone through from the
-// top: who handles the signal gets it and answers for those that it has started in groups
-// of their own; below one that does not, its children are asked. Where nobody does, a
-// workload that reads its orders has been told there, and any other has nothing to save.
-func (k *keeper) ask(sig unix.Signal) {
-	if sig != unix.SIGTERM { // every launcher knows that one
+// requestSave sends the signal that asks the workload to save. Most signals kill a process that has no handler for
+// them, and a launcher such as torchrun handles few: its workers would die with it before they have saved.
+// So the tree is walked from the top. A process that handles the signal gets it, and is responsible for
+// the children that it started in their own groups. If a process does not handle it, its children are
+// tried. If none does, a workload that reads its orders has been told there, and any other has nothing to
+// save.
+func (k *keeper) requestSave(sig unix.Signal) {
+	if sig != unix.SIGTERM { // Every launcher handles SIGTERM.
 		tree := processes()
-		if tree.ask(k.state.Work.PID, sig) > 0 || k.talk.snapshot() != nil {
+		if tree.signalHandlers(k.state.Work.PID, sig) > 0 || k.talk.snapshot() != nil {
 			return
 		}
 	}
 	unix.Kill(-k.work, sig)
 }
 
-// member is what /proc/<pid>/status tells of a process.
-type member struct {
-	local, parent, group int    // local: its pid as we know it
-	session              int    // as we know it
-	handled              uint64 // signals that do not end it: caught, blocked or ignored
+// processStatus holds the fields of /proc/<pid>/status that the shim needs.
+type processStatus struct {
+	local, parent, group int    // local is the pid in the shim's namespace.
+	session              int    // This id is in the shim's namespace too.
+	handled              uint64 // This mask holds the signals that it catches, blocks or ignores.
 }
 
-// signal passes on what a person sends to the workload: to who handles it, as ask does, and
-// where nobody does, or nobody could, to all.
+// signal forwards a user's signal to the processes that handle it, as requestSave does. If none does or
+// can, it signals all of them.
 func (k *keeper) signal(sig unix.Signal) (reached int) {
 	tree := processes()
-	if reached = tree.ask(k.state.Work.PID, sig); reached > 0 {
+	if reached = tree.signalHandlers(k.state.Work.PID, sig); reached > 0 {
 		return reached
 	}
 	return tree.signal(k.state.Work.PID, sig)
@@ -45,7 +45,7 @@ func (k *keeper) signal(sig unix.Signal) (reached int) {
 
 // signal reaches a process before its children: a script that outlived a child would go on
 // with its next line, and could end as a success.
-func (f family) signal(pid int, sig unix.Signal) (reached int) {
+func (f processTree) signal(pid int, sig unix.Signal) (reached int) {
 	if p, ok := f[pid]; ok && unix.Kill(p.local, sig) == nil {
 		reached++
 	}
@@ -57,8 +57,8 @@ func (f family) signal(pid int, sig unix.Signal) (reached int) {
 	return reached
 }
 
-// below reports whether a process is another or has come from it.
-func (f family) below(pid, root int) bool {
+// descendsFrom reports whether a process is root or one of its descendants.
+func (f processTree) descendsFrom(pid, root int) bool {
 	for range len(f) {
 		if pid == root {
 			return true
@@ -72,9 +72,9 @@ func (f family) below(pid, root int) bool {
 	return false
 }
 
-type family map[int]member // by the machine's pid
+type processTree map[int]processStatus // The key is the host's pid.
 
-func (f family) ask(pid int, sig unix.Signal) (asked int) {
+func (f processTree) signalHandlers(pid int, sig unix.Signal) (asked int) {
 	p, ok := f[pid]
 	if !ok {
 		return 0
@@ -85,15 +85,15 @@ func (f family) ask(pid int, sig unix.Signal) (asked int) {
 	}
 	for child, c := range f { // each gets it once: order does not matter
 		if c.parent == pid && (!handles || c.group == p.group) {
-			asked += f.ask(child, sig)
+			asked += f.signalHandlers(child, sig)
 		}
 	}
 	return asked
 }
 
-// processes reads those of this shim. /proc may be the machine's, where other jobs have the same
-// local pids, and namespaces with numbers that one of this job had a moment ago.
-func processes() family {
+// processes reads the process tree of this shim. /proc may be the host's, where other jobs have the same
+// local pids, and may reuse namespace numbers that this job had a moment ago.
+func processes() processTree {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
 		return nil
@@ -102,34 +102,34 @@ func processes() family {
 	if len(own) == 0 {
 		return nil
 	}
-	self, _ := strconv.Atoi(string(own[0])) // the kernel wrote it
+	self, _ := strconv.Atoi(string(own[0])) // The kernel writes a valid number.
 	depth := len(own) - 1
-	all := family{}
+	all := processTree{}
 	for _, e := range entries {
 		pid, err := strconv.Atoi(e.Name())
 		if err != nil {
 			continue
 		}
 		s := statusOf(e.Name())
-		if m, ok := parseMember(s, depth); ok {
+		if m, ok := parseProcessStatus(s, depth); ok {
 			all[pid] = m
 		}
 	}
-	return all.from(self)
+	return all.subtree(self)
 }
 
-// from keeps a process and its descendants, by the pids of /proc.
-func (f family) from(root int) family {
-	kept := family{}
+// subtree returns a process and its descendants, by the pids of /proc.
+func (f processTree) subtree(root int) processTree {
+	kept := processTree{}
 	for pid, p := range f { // each by itself: order does not matter
-		if f.below(pid, root) {
+		if f.descendsFrom(pid, root) {
 			kept[pid] = p
 		}
 	}
 	return kept
 }
 
-// statusOf reads the fields of a status file; none of a process that has gone.
+// statusOf reads the fields of a status file. A process that has exited has none.
 func statusOf(name string) map[string][][]byte {
 	text, _ := os.ReadFile("/proc/" + name + "/status")
 	fields := map[string][][]byte{}
@@ -141,8 +141,8 @@ func statusOf(name string) map[string][][]byte {
 	return fields
 }
 
-// parseMember reads a process as it is known in the pid namespace at a depth.
-func parseMember(s map[string][][]byte, depth int) (m member, ok bool) {
+// parseProcessStatus parses a process's status as seen from the pid namespace at the given depth.
+func parseProcessStatus(s map[string][][]byte, depth int) (m processStatus, ok bool) {
 	number := func(key string, at int) int {
 		if at < 0 || at >= len(s[key]) {
 			return -1
@@ -153,7 +153,7 @@ func parseMember(s map[string][][]byte, depth int) (m member, ok bool) {
 		}
 		return n
 	}
-	m = member{local: number("NSpid", depth), parent: number("PPid", 0), group: number("NSpgid", 0), session: number("NSsid", depth)}
+	m = processStatus{local: number("NSpid", depth), parent: number("PPid", 0), group: number("NSpgid", 0), session: number("NSsid", depth)}
 	for _, key := range []string{"SigCgt", "SigBlk", "SigIgn"} {
 		if len(s[key]) == 1 {
 			mask, _ := strconv.ParseUint(string(s[key][0]), 16, 64)

@@ -14,7 +14,7 @@ import (
 // The shim links no library, as a node may hold dozens of shims. Its four programs for the kernel
 // are short enough to be written here.
 
-// bpfInstruction is one instruction of the kernel's machine.
+// bpfInstruction is one eBPF instruction.
 type bpfInstruction struct {
 	code byte
 	regs byte // source << 4 | destination
@@ -22,7 +22,7 @@ type bpfInstruction struct {
 	imm  int32
 }
 
-// Instructions and registers.
+// These are the opcodes and registers.
 const (
 	opLoad8    = 0x71 // destination = *(u8 *)(source + off)
 	opLoad32   = 0x61
@@ -79,8 +79,7 @@ func (p *bpfProgram) exit(result int32) {
 	p.do(opExit, 0, 0)
 }
 
-// attachProgram loads a program of a kind and ties it to a hook of a cgroup, with which it lives
-// and dies.
+// attachProgram loads a program and attaches it to a hook of a cgroup. It lives as long as the cgroup.
 func attachProgram(dir string, kind, hook uint32, program []bpfInstruction) error {
 	raw := make([]byte, 0, 8*len(program))
 	for _, i := range program {
@@ -92,10 +91,10 @@ func attachProgram(dir string, kind, hook uint32, program []bpfInstruction) erro
 	load := struct {
 		kind, count      uint32
 		program, licence uint64
-		_                [96]byte // the rest is for others
+		_                [96]byte // The remaining fields are unused.
 	}{kind: kind, count: uint32(len(program)), program: pointer(raw), licence: pointer(licence)}
 	fd, err := bpf(unix.BPF_PROG_LOAD, unsafe.Pointer(&load), unsafe.Sizeof(load))
-	for err == unix.EAGAIN { // a signal has interrupted the kernel's check
+	for err == unix.EAGAIN { // A signal interrupted the kernel's verifier.
 		fd, err = bpf(unix.BPF_PROG_LOAD, unsafe.Pointer(&load), unsafe.Sizeof(load))
 	}
 	runtime.KeepAlive(raw)
@@ -109,7 +108,7 @@ func attachProgram(dir string, kind, hook uint32, program []bpfInstruction) erro
 		return err
 	}
 	defer unix.Close(cgroup)
-	// Beside what whoever delegated the cgroup has attached above it.
+	// The program runs in addition to those that the cgroup's delegator has attached above it.
 	attach := struct{ target, program, hook, flags, replace uint32 }{uint32(cgroup), uint32(fd), hook, unix.BPF_F_ALLOW_MULTI, 0}
 	if _, err := bpf(unix.BPF_PROG_ATTACH, unsafe.Pointer(&attach), unsafe.Sizeof(attach)); err != nil {
 		return fmt.Errorf("attach program: %w", err)

@@ -145,20 +145,20 @@ func (c *Client) Close() error { return c.conn.Close() }
 
 // serve answers one connection.
 func (k *keeper) serve(conn net.Conn) {
-	v := &visiting{UnixConn: conn.(*net.UnixConn)}
-	defer k.part(v)
+	v := &execConn{UnixConn: conn.(*net.UnixConn)}
+	defer k.closeExec(v)
 	answer(v, func(r Request) (State, error) {
 		switch r.Op {
 		case "visit":
-			return k.visit(v)
+			return k.serveExec(v)
 		case "visit-signal":
-			k.signalGuest(v.guest, unix.Signal(r.Signal))
+			k.signalExec(v.process, unix.Signal(r.Signal))
 		}
 		s, err := k.handle(r)
 		if err == nil {
 			s.Progress = k.talk.snapshot()
 			if r.Op == "status" {
-				used := k.used.look(k.box, s.Shim.PID)
+				used := k.used.sample(k.box, s.Shim.PID)
 				s.Usage = &used
 			}
 		}

@@ -13,12 +13,12 @@ import (
 // Another job's script has the local pid of this job's. A signal that is meant for it would
 // reach this job's script.
 func TestOtherJobsAreNoFamily(t *testing.T) {
-	machine := family{
+	machine := processTree{
 		100: {local: 1, parent: 7}, 101: {local: 2, parent: 100}, 102: {local: 3, parent: 101},
 		200: {local: 1, parent: 7}, 201: {local: 2, parent: 200},
 		300: {local: 5, parent: 301}, 301: {local: 6, parent: 300},
 	}
-	if got := slices.Sorted(maps.Keys(machine.from(100))); !slices.Equal(got, []int{100, 101, 102}) {
+	if got := slices.Sorted(maps.Keys(machine.subtree(100))); !slices.Equal(got, []int{100, 101, 102}) {
 		t.Errorf("the family of 100 is %v", got)
 	}
 

@@ -11,15 +11,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// forwardVerb is a command in a job's place that needs no program there: the guard of the visit
-// connects its standard input and output to a port. So it works in every image, and reaches
-// exactly the loopback interface that the job has.
+// forwardVerb is an exec command that needs no program in the job: the guard connects its own standard
+// input and output to a port. So it works in every image, and reaches exactly the job's loopback
+// interface.
 const forwardVerb = "sluice:forward"
 
 // Forward is the command that connects to a TCP port of the job.
 func Forward(port int) []string { return []string{forwardVerb, strconv.Itoa(port)} }
 
-// Forwards reads a command that Forward has made.
+// Forwards parses a command that Forward has built.
 func Forwards(argv []string) (port int, ok bool) {
 	if len(argv) != 2 || argv[0] != forwardVerb {
 		return 0, false
@@ -37,7 +37,7 @@ func forward(port int) error {
 			return fmt.Errorf("nothing in the job listens on port %d of localhost: %w", port, err)
 		}
 	}
-	unix.Close(guardAnswerFD) // as an exec would
+	unix.Close(guardAnswerFD) // An exec would close it too.
 	conn := os.NewFile(uintptr(fd), "port")
 	go func() {
 		io.Copy(conn, os.Stdin)

@@ -61,9 +61,9 @@ func becomeWorkload(dir string) error {
 		if i.Runtime { // which changes the account later
 			uid, gid = int(spec.UID), int(spec.GID)
 		}
-		env, err := secrets.give(spec, i.Mounts, uid, gid)
+		env, err := secrets.install(spec, i.Mounts, uid, gid)
 		if err == nil && i.Runtime {
-			err = intoBundle(dir, env)
+			err = addEnvToBundle(dir, env)
 		} else {
 			spec.Env = append(spec.Env, env...)
 		}

@@ -51,7 +51,7 @@ func (k *keeper) stopLocked(cause string, sig int, grace time.Duration) {
 		k.ended, k.cause, k.termed, k.until = true, cause, term, time.Now().Add(grace)
 		close(k.stopped)
 		k.talk.prepare(grace)
-		k.ask(unix.Signal(sig))
+		k.requestSave(unix.Signal(sig))
 		go k.handOver(unix.Signal(sig), k.until, grace)
 	} else if term && !k.termed {
 		if until := time.Now().Add(grace); until.Before(k.until) {

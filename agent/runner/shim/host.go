@@ -15,9 +15,8 @@ import (
 	"time"
 )
 
-// Work is a workload that is a function of this process: it begins to end once
-// asked is done, and stops whatever it still does once life is. What it returns is
-// its exit code.
+// Work is a workload that runs as a function of this process. It begins to shut down when asked is done,
+// and must stop at once when life is done. It returns its exit code.
 type Work func(life, asked context.Context, spec Spec, log io.Writer) int
 
 // noProcess stands for the process of a workload that has none of its own. It is no
@@ -36,21 +35,20 @@ type hosted struct {
 	listener  net.Listener
 	ask, kill context.CancelFunc
 
-	mu     sync.Mutex
-	state  State
-	asked  string // the cause of its end, once that is decided
-	killed bool
-	conns  map[net.Conn]bool
-	closed bool
+	mu        sync.Mutex
+	state     State
+	stopCause string // This is the cause of its end, once that is decided.
+	killed    bool
+	conns     map[net.Conn]bool
+	closed    bool
 
-	answers sync.WaitGroup // one for each of conns
+	answers sync.WaitGroup // It counts one goroutine for each of conns.
 }
 
-// Host runs the workload of a run directory as a function of this process, with the
-// lease, the socket and the files of any run: who adopts, asks, stops and clears runs
-// need not know. So one process can hold a thousand workloads that only send a request
-// now and then. It returns once the workload runs; ended is called when its exit is on
-// disk. With ctx every workload is asked to end.
+// Host runs the workload of a run directory as a function of this process. The run has the usual lease,
+// socket and files, so code that adopts, queries, stops or removes runs sees no difference. One process
+// can thus hold a thousand workloads that only send an occasional request. Host returns once the workload
+// runs, and calls ended when its exit is on disk. When ctx ends, the workload is asked to stop.
 func Host(ctx context.Context, dir string, work Work, ended func()) error {
 	h := &hosted{dir: dir, conns: map[net.Conn]bool{}}
 	if err := h.open(); err != nil {
@@ -71,7 +69,7 @@ func Host(ctx context.Context, dir string, work Work, ended func()) error {
 		terminated()
 		kill()
 		h.finish(code)
-		h.answers.Wait() // this process may leave with its last run
+		h.answers.Wait() // This process may exit with its last run.
 		ended()
 	}()
 	return nil
@@ -84,7 +82,7 @@ func (h *hosted) open() error {
 	if h.spec.Deadline <= 0 {
 		return errors.New("spec has no lease")
 	}
-	if err := h.wanted(); err != nil {
+	if err := h.checkWanted(); err != nil {
 		return err
 	}
 	if _, err := os.Stat(filepath.Join(h.dir, ExitFile)); err == nil {
@@ -112,8 +110,8 @@ func (h *hosted) open() error {
 		h.listener.Close()
 		return fmt.Errorf("write state: %w", err)
 	}
-	// Who takes an order back does so before he looks whether it is carried out.
-	if err := h.wanted(); err != nil {
+	// Check again: the agent withdraws an order before it checks whether the run has started.
+	if err := h.checkWanted(); err != nil {
 		h.listener.Close()
 		os.Remove(filepath.Join(h.dir, StateFile))
 		return err
@@ -121,16 +119,16 @@ func (h *hosted) open() error {
 	return nil
 }
 
-// withdrawnFile stands in the directory of a run that shall not begin any more.
+// withdrawnFile marks the directory of a run that must no longer start.
 const withdrawnFile = "withdrawn"
 
-// Withdraw has a run that a process like this one has not come to never begin.
+// Withdraw prevents the start of a run that its host has not begun yet.
 func Withdraw(dir string) error {
 	return os.WriteFile(filepath.Join(dir, withdrawnFile), nil, 0o600)
 }
 
-// wanted reports why a run shall not begin: nobody waits for it, or finds it, any more.
-func (h *hosted) wanted() error {
+// checkWanted returns an error if the run was withdrawn or its directory has gone.
+func (h *hosted) checkWanted() error {
 	if _, err := os.Stat(filepath.Join(h.dir, withdrawnFile)); err == nil {
 		return errors.New("the order was taken back")
 	}
@@ -140,8 +138,7 @@ func (h *hosted) wanted() error {
 	return nil
 }
 
-// work calls the workload. One that fails by a fault of ours must not take the others
-// with it.
+// work calls the workload. Its panic must not take the other workloads down.
 func (h *hosted) work(life, asked context.Context, work Work) (code int) {
 	defer func() {
 		if fault := recover(); fault != nil {
@@ -152,11 +149,10 @@ func (h *hosted) work(life, asked context.Context, work Work) (code int) {
 	return work(life, asked, h.spec, &h.log)
 }
 
-// hostedLog lets several goroutines of a workload write its log; what one writes after
-// the end is dropped.
+// hostedLog lets several goroutines of a workload write its log. Writes after the end are dropped.
 type hostedLog struct {
 	mu   sync.Mutex
-	ring *ring // nil while it is closed
+	ring *ring // It is nil while the log is closed.
 }
 
 func (l *hostedLog) Write(p []byte) (int, error) {
@@ -189,12 +185,12 @@ func (h *hosted) watchLease() {
 	}
 }
 
-// stop asks the workload to end and has it cut short after grace. The first cause
-// counts; a later stop can only shorten the grace.
+// stop asks the workload to end and cancels it after grace. The first cause counts; a later stop can only
+// shorten the grace.
 func (h *hosted) stop(cause string, grace time.Duration) {
 	h.mu.Lock()
-	if h.asked == "" {
-		h.asked = cause
+	if h.stopCause == "" {
+		h.stopCause = cause
 	}
 	h.mu.Unlock()
 	h.ask()
@@ -230,7 +226,7 @@ func (h *hosted) accept() {
 
 func (h *hosted) handle(r Request) (State, error) {
 	switch r.Op {
-	case "status", "dismiss": // a function that is asked to end knows no more to wait for
+	case "status", "dismiss": // A hosted workload that is stopping has nothing more to wait for.
 	case "extend":
 		h.mu.Lock()
 		defer h.mu.Unlock()
@@ -254,20 +250,19 @@ func (h *hosted) handle(r Request) (State, error) {
 	return h.state, nil
 }
 
-// finish leaves the exit on disk and lets go of the run. Its connections close last, as
-// they do when a shim ends.
+// finish writes the exit to disk and releases the run. Its connections close last, as they do when a shim
+// ends.
 func (h *hosted) finish(code int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.closed = true
 	h.log.close()
 	h.lease.file.Close()
-	exit := Exit{Code: code, Cause: h.asked, AtMs: time.Now().UnixMilli(), Killed: h.killed}
+	exit := Exit{Code: code, Cause: h.stopCause, AtMs: time.Now().UnixMilli(), Killed: h.killed}
 	if exit.Cause == "" {
 		exit.Cause = CauseSelf
 	}
-	// This process lives on for other runs: who finds that this one no longer answers
-	// must not end it for that.
+	// This process lives on for other runs, so nobody may kill it because this run no longer answers.
 	h.state.Shim = Process{}
 	err := WriteJSON(h.dir, StateFile, h.state, false)
 	if err = errors.Join(err, WriteJSON(h.dir, ExitFile, exit, true)); err != nil {
@@ -276,6 +271,6 @@ func (h *hosted) finish(code int) {
 	h.listener.Close()
 	for conn := range h.conns { // each by itself: order does not matter
 		conn.SetWriteDeadline(time.Now().Add(time.Second))
-		conn.(*net.UnixConn).CloseRead() // whoever asked for the end still gets an answer
+		conn.(*net.UnixConn).CloseRead() // The caller that requested the stop still gets an answer.
 	}
 }

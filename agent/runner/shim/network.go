@@ -16,22 +16,22 @@ import (
 // Packets on loopback carry the label as their mark. The first packet of a TCP connection carries
 // it as an option, which also reaches other nodes. Packets without a label pass.
 type Network struct {
-	Tenant uint32   `json:"tenant"`          // its account
-	Peers  []uint32 `json:"peers,omitempty"` // accounts of the tenants that may reach it too
+	Tenant uint32   `json:"tenant"`          // Tenant is the tenant's account id.
+	Peers  []uint32 `json:"peers,omitempty"` // These tenants' accounts may reach the workload too.
 }
 
 // labelOption begins the option: an experiment of RFC 6994 with 8 bytes and the number "SL". The
 // tenant's account follows.
 const labelOption = 254 | 8<<8 | 'S'<<16 | 'L'<<24
 
-// From linux/bpf.h: places in struct __sk_buff and struct bpf_sock_ops, and the kernel's functions.
+// These come from linux/bpf.h: offsets in struct __sk_buff and struct bpf_sock_ops, and helper numbers.
 const (
 	packetMark, packetInterface = 8, 40
 	socketEvent, socketEvents   = 0, 84
 
 	callLoadBytes, callSetEvents, callStoreOption, callReserveOption = 26, 59, 143, 144
 
-	loopback = 1 // the number of that interface in every namespace
+	loopback = 1 // The interface has this index in every namespace.
 )
 
 func (c *containment) separate(n Network) error {
@@ -127,7 +127,7 @@ func (p *bpfProgram) verdicts() {
 // no TCP connection, and to missing where it may open one and has no label.
 func (p *bpfProgram) findLabel(missing string) {
 	const buffer = -16
-	read := func(bytes int32, short string) { // from the offset in r7
+	read := func(bytes int32, short string) { // Load from the offset in r7.
 		p.at(opCopy, r1, r6, 0, 0)
 		p.at(opCopy, r2, r7, 0, 0)
 		p.at(opCopy, r3, stack, 0, 0)
@@ -140,7 +140,7 @@ func (p *bpfProgram) findLabel(missing string) {
 	read(10, "pass")
 	p.at(opLoad8, r7, stack, buffer, 0)
 	p.jump(opAtLeast, r7, 6<<4, "version 6")
-	p.do(opAnd, r7, 0x0f) // words of the header
+	p.do(opAnd, r7, 0x0f) // This is the header's length in words.
 	p.do(opLeft, r7, 2)
 	p.at(opLoad8, r2, stack, buffer+9, 0)
 	p.jump(opJump, 0, 0, "protocol")

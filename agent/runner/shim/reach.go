@@ -15,9 +15,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Reach is the part of the node's files that a workload's account can get to. Agent, shim and
-// guard are root, and open every path for a workload through it: the kernel then decides as it
-// would for the workload, and the descriptor keeps what was decided.
+// Reach is the part of the host's files that a workload's account can access. Agent, shim and guard are
+// root, and open every path for a workload through it: the kernel then checks access as it would for the
+// workload, and the descriptor pins the result.
 type Reach struct {
 	// Switch says that the account is UID and GID, not the agent's own.
 	Switch bool   `json:"switch,omitempty"`
@@ -26,12 +26,12 @@ type Reach struct {
 	// Doors are paths that the agent gives to the workload, whatever the folders above them
 	// allow. Only the agent can replace a door or a folder above it.
 	Doors []string `json:"doors,omitempty"`
-	// Closed are the agent's own folders. The workload gets into them by a door alone.
+	// Closed lists the agent's own folders. The workload can enter them only through Doors.
 	Closed []string `json:"closed,omitempty"`
 }
 
-// As runs f with the account's rights, and without root's. Only the calling goroutine has them.
-// The thread takes all ids of the account, as FUSE does not go by the one for files alone.
+// As runs f with the account's rights instead of root's, on the calling goroutine only. The thread takes
+// all ids of the account, because FUSE does not go by the filesystem id alone.
 func (r Reach) As(f func() error) error {
 	if !r.Switch {
 		return f()
@@ -41,7 +41,7 @@ func (r Reach) As(f func() error) error {
 	var had [2]unix.CapUserData
 	uid, gid := os.Geteuid(), os.Getegid()
 	groups, err := unix.Getgroups()
-	// The thread keeps the capabilities with which it comes back, and does not use them meanwhile.
+	// The thread keeps the capabilities that it needs to switch back, and does not use them meanwhile.
 	if err = errors.Join(err, unix.Capget(&header, &had[0]), unix.Prctl(unix.PR_SET_KEEPCAPS, 1, 0, 0, 0)); err != nil {
 		runtime.UnlockOSThread()
 		return err
@@ -52,7 +52,7 @@ func (r Reach) As(f func() error) error {
 		err = f()
 	}
 	if lost := errors.Join(unix.Capset(&header, &had[0]), become(uid, gid, groups), unix.Prctl(unix.PR_SET_KEEPCAPS, 0, 0, 0, 0)); lost != nil {
-		return errors.Join(err, lost) // the thread stays locked, and ends with its goroutine
+		return errors.Join(err, lost) // The thread stays locked, and exits with its goroutine.
 	}
 	runtime.UnlockOSThread()
 	return err
@@ -98,7 +98,7 @@ func (r Reach) open(path string, flags int) (*os.File, error) {
 	err := r.As(func() (err error) {
 		// Links such as /proc/self/fd/3 would lead to what this process has open.
 		fd, err = unix.Openat2(from, rest, &unix.OpenHow{Flags: uint64(flags | unix.O_CLOEXEC), Resolve: unix.RESOLVE_NO_MAGICLINKS})
-		if err == unix.ENOSYS { // before Linux 5.6
+		if err == unix.ENOSYS { // Linux before 5.6 lacks this call.
 			fd, err = unix.Openat(from, rest, flags|unix.O_CLOEXEC, 0)
 		}
 		return err
@@ -107,7 +107,7 @@ func (r Reach) open(path string, flags int) (*os.File, error) {
 		return nil, err
 	}
 	f := os.NewFile(uintptr(fd), path)
-	// Links and .. may have led anywhere: the place where it really lies counts.
+	// Links and .. may have led anywhere, so check the real path.
 	at := Place(f)
 	inside := func(dir string) bool { return Below(at, resolved(dir)) }
 	if at == "" || (!slices.ContainsFunc(r.Doors, inside) && (door != "" || slices.ContainsFunc(r.Closed, inside))) {
@@ -117,7 +117,7 @@ func (r Reach) open(path string, flags int) (*os.File, error) {
 	return f, nil
 }
 
-// door is the nearest door at or above a path; "" where there is none.
+// door returns the nearest door at or above a path, or "" if there is none.
 func (r Reach) door(path string) (nearest string) {
 	for _, door := range r.Doors {
 		if door = filepath.Clean(door); Below(path, door) && len(door) > len(nearest) {
@@ -130,13 +130,13 @@ func (r Reach) door(path string) (nearest string) {
 // Via is a path to an open file that nobody can redirect.
 func Via(f *os.File) string { return "/proc/self/fd/" + strconv.Itoa(int(f.Fd())) }
 
-// Place is the path at which an open file really lies; "" where the kernel does not tell.
+// Place returns the real path of an open file, or "" if the kernel does not report it.
 func Place(f *os.File) string {
 	at, _ := os.Readlink(Via(f))
 	return at
 }
 
-// resolved is a path without links; one that is not there stays as it is.
+// resolved returns a path without links. A missing path is returned unchanged.
 func resolved(path string) string {
 	if at, err := filepath.EvalSymlinks(path); err == nil {
 		return at
@@ -144,14 +144,14 @@ func resolved(path string) string {
 	return filepath.Clean(path)
 }
 
-// giveWork hands the run's work folder to the account. It comes last: until then nobody can put
-// a link in the place of a file that root makes there.
+// giveWork hands the run's work folder to the account. It comes last, so that nobody can replace a file
+// that root creates there with a link.
 func (r Reach) giveWork(run string) error {
 	if !r.Switch {
 		return nil
 	}
 	err := os.Lchown(filepath.Join(run, "work"), int(r.UID), int(r.GID))
-	if errors.Is(err, fs.ErrNotExist) { // a step has the folder of its job
+	if errors.Is(err, fs.ErrNotExist) { // A step uses the folder of its job.
 		return nil
 	}
 	return err

@@ -29,11 +29,11 @@ const SecretsFD = 4
 // VarSecrets names the directory of the secrets that are files.
 const VarSecrets = "SLUICE_SECRETS"
 
-// InMemory returns a descriptor with the secrets, of a file that has no name.
+// InMemory returns an anonymous file in memory that holds the secrets.
 func (s Secrets) InMemory() (*os.File, error) {
 	data, err := json.Marshal(s)
 	if err != nil {
-		return nil, errors.New("secrets cannot be encoded") // without them in the text
+		return nil, errors.New("secrets cannot be encoded") // The parser's error could quote a secret.
 	}
 	fd, err := unix.MemfdCreate("sluice", unix.MFD_CLOEXEC)
 	if err != nil {
@@ -46,7 +46,7 @@ func (s Secrets) InMemory() (*os.File, error) {
 	return f, nil
 }
 
-// readSecrets reads them from the start, whoever read before.
+// readSecrets reads the secrets from the start of f, whatever its offset.
 func readSecrets(f *os.File) (s Secrets, err error) {
 	data, err := io.ReadAll(io.NewSectionReader(f, 0, 1<<30))
 	if err == nil && json.Unmarshal(data, &s) != nil {
@@ -65,10 +65,10 @@ func takeSecrets() (Secrets, error) {
 	return readSecrets(f)
 }
 
-// give puts the files where the workload finds them and returns the variables. With a mount
-// namespace of its own, nobody else sees the directory and the kernel frees it with the
-// last process; else it lies in the machine's shared memory until the shim removes it.
-func (s Secrets) give(spec Spec, mounts bool, uid, gid int) ([]string, error) {
+// install puts the files where the workload finds them and returns the variables. With its own mount
+// namespace, nobody else sees the directory and the kernel frees it with the last process. Otherwise it
+// lies in the host's shared memory until the shim removes it.
+func (s Secrets) install(spec Spec, mounts bool, uid, gid int) ([]string, error) {
 	if len(s.Files) == 0 {
 		return s.Env, nil
 	}
@@ -91,9 +91,9 @@ func (s Secrets) give(spec Spec, mounts bool, uid, gid int) ([]string, error) {
 	return append(s.Env, VarSecrets+"="+dir), os.Chown(dir, uid, gid)
 }
 
-// intoBundle gives a container its variables: an OCI runtime reads them from a file and
-// keeps a copy, both of which then lie in memory that only it sees.
-func intoBundle(run string, env []string) error {
+// addEnvToBundle adds variables to a container's bundle. An OCI runtime reads them from a file and keeps a
+// copy, so both are put in memory that only the runtime sees.
+func addEnvToBundle(run string, env []string) error {
 	const config = "config.json"
 	bundle, state := filepath.Join(run, "bundle"), filepath.Join(run, "oci")
 	var all map[string]json.RawMessage

@@ -52,10 +52,10 @@ type keeper struct {
 	killed  bool
 	strays  int
 	notes   []string
-	guests  map[int]*visitor // by pid
-	given   bool             // stuck is closed
-	stuck   chan struct{}    // closed once the main process has outlived SIGKILL
-	stopped chan struct{}    // closed at the first stop
+	execs   map[int]*execProcess // by pid
+	given   bool                 // stuck is closed
+	stuck   chan struct{}        // closed once the main process has outlived SIGKILL
+	stopped chan struct{}        // closed at the first stop
 	exited  chan syscall.WaitStatus
 	empty   chan struct{} // closed when no child is left
 	drained chan struct{} // closed when the log has all that was written
@@ -68,8 +68,8 @@ func Main(dir string) int {
 	if run, ok := strings.CutPrefix(dir, guardPrefix); ok {
 		return guard(run)
 	}
-	if run, ok := strings.CutPrefix(dir, visitPrefix); ok {
-		return visitGuard(run)
+	if run, ok := strings.CutPrefix(dir, execPrefix); ok {
+		return execGuard(run)
 	}
 	if dir == probeCall {
 		return probe()
@@ -175,7 +175,7 @@ func begin(dir string) (*keeper, error) {
 		return nil, fmt.Errorf("listen: %w", err)
 	}
 	if k.spec.Steps {
-		if err := k.takeSteps(); err != nil {
+		if err := k.listenForSteps(); err != nil {
 			return nil, fmt.Errorf("listen for steps: %w", err)
 		}
 	}
@@ -269,7 +269,7 @@ func (k *keeper) fork(files []uintptr) (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		given, err := secrets.give(k.spec, false, uid, gid)
+		given, err := secrets.install(k.spec, false, uid, gid)
 		if err != nil {
 			return 0, err
 		}
@@ -419,7 +419,7 @@ func (k *keeper) reap(main int) {
 					k.ended, k.cause = true, CauseSelf
 				}
 				k.exited <- syscall.WaitStatus(ws)
-			} else if !k.reapedGuest(pid, syscall.WaitStatus(ws)) && k.reaped {
+			} else if !k.recordExecExit(pid, syscall.WaitStatus(ws)) && k.reaped {
 				k.strays++
 			}
 		}

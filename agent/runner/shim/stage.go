@@ -16,13 +16,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Staged is a path of the node that a container sees. The runtime is root and would open it by
-// its name, so the guard opens it as the account and mounts it where only root can write.
+// Staged is a host path that a container sees. The runtime is root and would open it by name, so the guard
+// opens it as the account and mounts it where only root can write.
 type Staged struct {
 	From     string `json:"from"`
 	At       string `json:"at"`
 	ReadOnly bool   `json:"read_only,omitempty"`
-	Asked    bool   `json:"asked,omitempty"` // by the job; else the agent gives it
+	Asked    bool   `json:"asked,omitempty"` // The job requested it; otherwise the agent provides it.
 	// Inside are paths below From that the runtime would make if they were missing.
 	Inside []Inside `json:"inside,omitempty"`
 }
@@ -74,7 +74,8 @@ func (s Staged) permitted(at string, reach Reach, allowed workload.Mountable) er
 	return allowed.Permits(workload.Mount{Host: at, ReadOnly: s.ReadOnly}, resolved)
 }
 
-// make finds the path below a folder, or makes it. With links it follows those that stay in the folder.
+// make finds or creates the path below a folder. If links is set, it follows links that stay in the
+// folder.
 func (in Inside) make(dir string, links bool) error {
 	root, err := os.OpenRoot(dir)
 	if err == nil && links {

@@ -22,15 +22,15 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// The script of a batch job and its steps run on the node, and each may be one in a container
-// instead. They have no right to make one. Their shim has: it takes such wishes on a socket in
-// the run's work directory, and the container has what the job has, and no more.
+// The script of a batch job and its steps run on the host, and each may run in a container instead. They
+// have no right to create one, but their shim has. It takes requests on a socket in the run's work
+// directory, and the container gets no more access than the job.
 
 // stepSocket is the name of that socket.
 const stepSocket = "containers"
 
-// StepPrefix marks the call of this program that prepares the container of a step. It has to
-// know images and registries, which this package does not.
+// StepPrefix marks the invocation of this program that prepares a step's container. That needs images and
+// registries, which this package does not know.
 const StepPrefix = "step:"
 
 // VarRegistry gives Secrets.Registry to that call. Only root can read its environment.
@@ -44,8 +44,8 @@ type Step struct {
 	Terminal bool     `json:"terminal,omitempty"`
 }
 
-// StepDir is where what belongs to a step's container lies: below the run's directory, by the
-// pid of the process that prepares it and becomes its runtime.
+// StepDir returns the directory of a step's container. It lies below the run's directory, and is named by
+// the pid of the process that prepares the container and becomes its runtime.
 func StepDir(run string, pid int) string {
 	return filepath.Join(run, "steps", strconv.Itoa(pid))
 }
@@ -53,8 +53,8 @@ func StepDir(run string, pid int) string {
 // SharedMemory is the directory that is /dev/shm to all containers of a run's steps.
 func SharedMemory(id string) string { return "/dev/shm/sluice-steps-" + id }
 
-// takeSteps listens for wishes of the workload.
-func (k *keeper) takeSteps() error {
+// listenForSteps listens for the workload's container requests.
+func (k *keeper) listenForSteps() error {
 	work := filepath.Join(k.dir, "work")
 	l, err := listenAt(work, stepSocket)
 	if err != nil {
@@ -80,27 +80,27 @@ func (k *keeper) takeSteps() error {
 	return nil
 }
 
-// serveStep answers one wish. The container ends with the connection.
+// serveStep serves one request. The container ends with the connection.
 func (k *keeper) serveStep(conn *net.UnixConn) {
-	v := &visiting{UnixConn: conn}
-	defer k.part(v)
+	v := &execConn{UnixConn: conn}
+	defer k.closeExec(v)
 	answer(v, func(r Request) (State, error) {
 		switch r.Op {
 		case "visit":
-			return State{}, k.house(v)
+			return State{}, k.startStepContainer(v)
 		case "visit-signal":
-			k.signalGuest(v.guest, unix.Signal(r.Signal))
+			k.signalExec(v.process, unix.Signal(r.Signal))
 			return State{}, nil
 		}
 		return State{}, unknownOp(r.Op)
 	})
 }
 
-// house starts what prepares a container and becomes its runtime. What goes wrong there is
-// told on the step's standard error.
-func (k *keeper) house(v *visiting) error {
-	defer v.drop()
-	if len(v.files) != visitFiles || v.guest != nil {
+// startStepContainer starts the process that prepares a container and becomes its runtime. That process reports its
+// errors on the step's standard error.
+func (k *keeper) startStepContainer(v *execConn) error {
+	defer v.closeFiles()
+	if len(v.files) != execFiles || v.process != nil {
 		return errors.New("a step brings its files, and is one")
 	}
 	k.mu.Lock()
@@ -108,33 +108,33 @@ func (k *keeper) house(v *visiting) error {
 	if k.reaped || k.state.Work.PID <= 0 {
 		return errors.New("the job has ended")
 	}
-	said := v.files[visitErr].Fd()
-	attr := &syscall.ProcAttr{Dir: "/", Files: []uintptr{v.files[visitIn].Fd(), v.files[visitOut].Fd(), said, said, v.files[visitSpec].Fd()},
+	said := v.files[execErr].Fd()
+	attr := &syscall.ProcAttr{Dir: "/", Files: []uintptr{v.files[execIn].Fd(), v.files[execOut].Fd(), said, said, v.files[execSpec].Fd()},
 		Sys: &syscall.SysProcAttr{Setsid: true, Cloneflags: unix.CLONE_NEWNS}}
 	if k.registry != nil {
 		attr.Env = []string{VarRegistry + "=" + string(k.registry)}
 	}
-	guest, err := k.admitted(append(slices.Clone(os.Args[:len(os.Args)-1]), StepPrefix+k.dir), attr, k.spec.Isolate.stepSpaces())
+	guest, err := k.startInNamespaces(append(slices.Clone(os.Args[:len(os.Args)-1]), StepPrefix+k.dir), attr, k.spec.Isolate.stepNamespaces())
 	if err != nil {
 		return err
 	}
 	v.await(guest, func() {
 		k.followStep(guest)
-		k.evict(guest, unix.SIGKILL) // what it has left behind
+		k.signalSession(guest, unix.SIGKILL) // Kill the processes that it left behind.
 		os.RemoveAll(StepDir(k.dir, guest.pid))
 	})
 	return nil
 }
 
-// stepSpaces are the namespaces that a step's container shares with the job: where ranks find
-// one another. Its files are its own.
-func (i *Isolation) stepSpaces() []string {
-	return slices.DeleteFunc(i.spaces(), func(name string) bool { return name == "mnt" })
+// stepNamespaces lists the namespaces that a step's container shares with the job, so that ranks find one
+// another. The mount namespace is its own.
+func (i *Isolation) stepNamespaces() []string {
+	return slices.DeleteFunc(i.namespaces(), func(name string) bool { return name == "mnt" })
 }
 
-// followStep returns when a container's runtime has ended, which waits for all that is in it:
-// so what outlives its first process is ended here.
-func (k *keeper) followStep(guest *visitor) {
+// followStep returns when a container's runtime has exited. The runtime waits for every process in the
+// container, so this kills those that outlive the first.
+func (k *keeper) followStep(guest *execProcess) {
 	over := func() bool {
 		select {
 		case <-guest.ended:
@@ -144,20 +144,20 @@ func (k *keeper) followStep(guest *visitor) {
 		}
 	}
 	awaitContainer(StepDir(k.dir, guest.pid), over, func(first int) {
-		for lives := true; lives && guest.files == "" && !over(); time.Sleep(10 * time.Millisecond) {
+		for lives := true; lives && guest.mountNS == "" && !over(); time.Sleep(10 * time.Millisecond) {
 			k.mu.Lock()
-			guest.files, lives = processes().filesOf(first, guest.pid)
+			guest.mountNS, lives = processes().containerMountNS(first, guest.pid)
 			k.mu.Unlock()
 		}
 	})
 	for !over() {
 		k.mu.Lock()
 		all := processes()
-		if guest.files == "" { // the first process had ended before it was found
-			guest.files = all.filesBelow(guest.pid)
+		if guest.mountNS == "" { // The first process exited before it was found.
+			guest.mountNS = all.orphanMountNS(guest.pid)
 		}
 		for pid, p := range all { // each by itself: order does not matter
-			if p.local != guest.pid && guest.holds(pid) { // the runtime tells how the first process ended
+			if p.local != guest.pid && guest.holds(pid) { // The runtime must live to report the first process's exit.
 				unix.Kill(p.local, unix.SIGKILL)
 			}
 		}
@@ -169,54 +169,54 @@ func (k *keeper) followStep(guest *visitor) {
 	}
 }
 
-// filesOf is the mount namespace of a container's first process; "" while that is still its
-// runtime's, which must not be taken for a part of the container.
-func (f family) filesOf(first, runtime int) (files string, lives bool) {
+// containerMountNS returns the mount namespace of a container's first process. It returns "" while that is still
+// the runtime's, which must not be mistaken for a part of the container.
+func (f processTree) containerMountNS(first, runtime int) (files string, lives bool) {
 	own := ""
-	for pid, p := range f { // one has each number
+	for pid, p := range f { // Pids are unique, so order does not matter.
 		switch p.local {
 		case first:
-			files = mountsOf(pid)
+			files = mountNSOf(pid)
 		case runtime:
-			own = mountsOf(pid)
+			own = mountNSOf(pid)
 		}
 	}
-	if files != "" && (files == own || own == "") { // who has not seen the runtime cannot tell
+	if files != "" && (files == own || own == "") { // Without the runtime's namespace there is no telling.
 		return "", true
 	}
 	return files, files != ""
 }
 
-// mountsOf names the mount namespace of a process; "" of one that has ended.
-func mountsOf(pid int) string {
+// mountNSOf returns the mount namespace of a process, or "" if it has exited.
+func mountNSOf(pid int) string {
 	name, _ := os.Readlink(filepath.Join("/proc", strconv.Itoa(pid), "ns", "mnt"))
 	return name
 }
 
-// filesBelow is the mount namespace of what a container's runtime has taken over from its
-// first process; "" where that is nothing, as the runtime has helpers in its own.
-func (f family) filesBelow(runtime int) string {
-	for pid, p := range f { // all of them have the same
+// orphanMountNS returns the mount namespace of the orphans that a container's runtime has adopted, or "" if
+// there are none. The runtime's own helpers share its namespace and do not count.
+func (f processTree) orphanMountNS(runtime int) string {
+	for pid, p := range f { // All orphans have the same one, so order does not matter.
 		if f[p.parent].local != runtime {
 			continue
 		}
-		if files, own := mountsOf(pid), mountsOf(p.parent); files != own && own != "" {
+		if files, own := mountNSOf(pid), mountNSOf(p.parent); files != own && own != "" {
 			return files
 		}
 	}
 	return ""
 }
 
-// holds reports whether a process, by the machine's pid, is in the guest's container.
-func (v *visitor) holds(pid int) bool {
-	if v.files == "" {
+// holds reports whether a process, given by its host pid, is in the step's container.
+func (v *execProcess) holds(pid int) bool {
+	if v.mountNS == "" {
 		return false
 	}
-	return mountsOf(pid) == v.files
+	return mountNSOf(pid) == v.mountNS
 }
 
-// asked keeps the descriptor of the wish: what is to be hidden takes its place later.
-var asked *os.File
+// stepRequestFile keeps the request's descriptor open, because the secrets take over its number later.
+var stepRequestFile *os.File
 
 // ForgetSteps removes what the containers of a run's steps have left.
 func ForgetSteps(run string, spec Spec) {
@@ -226,10 +226,10 @@ func ForgetSteps(run string, spec Spec) {
 	}
 }
 
-// TakeStep reads what is to run, in the process that prepares it.
+// TakeStep reads the requested step, in the process that prepares it.
 func TakeStep() (s Step, err error) {
-	asked = os.NewFile(guardSpecFD, "step")
-	text, err := io.ReadAll(io.NewSectionReader(asked, 0, 1<<30))
+	stepRequestFile = os.NewFile(guardSpecFD, "step")
+	text, err := io.ReadAll(io.NewSectionReader(stepRequestFile, 0, 1<<30))
 	if err == nil {
 		err = json.Unmarshal(text, &s)
 	}
@@ -239,12 +239,11 @@ func TakeStep() (s Step, err error) {
 	return s, err
 }
 
-// EnterStep becomes the runtime of a container that has been prepared in dir for a step of a
-// run: with the job's namespaces, and with this environment, which is written to no disk. It
-// returns only on failure, which it has told.
+// EnterStep becomes the runtime of the step container that was prepared in dir. It joins the job's
+// namespaces, and never writes env to disk. It returns only on failure, after printing the error.
 func EnterStep(run, container Spec, dir string, env []string) int {
 	runtime.LockOSThread()
-	err := joinSpaces(run.Isolate.stepSpaces())
+	err := joinNamespaces(run.Isolate.stepNamespaces())
 	if err == nil {
 		var memory *os.File
 		if memory, err = (Secrets{Env: env}).InMemory(); err == nil {
@@ -262,9 +261,8 @@ func EnterStep(run, container Spec, dir string, env []string) int {
 	return guard(dir)
 }
 
-// Within runs a command in the container that its environment names, with its own standard
-// files, and returns the exit code. It is the step's process on the node: signals for the step
-// come here.
+// Within runs a command in the container that its environment names, with its own standard files, and
+// returns the exit code. It stands in for the step on the host, so it receives the step's signals.
 func Within(argv []string) (int, error) {
 	box, err := slurm.ContainerOf(os.Getenv)
 	if err != nil {
@@ -274,7 +272,7 @@ func Within(argv []string) (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("no container can be started on this node, which needs crun and an agent that is root: %w", err)
 	}
-	// Before the command can begin: whoever sees that it has may send one.
+	// Catch signals before the command starts, because anyone who sees it run may send one.
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, unix.SIGTERM, unix.SIGINT, unix.SIGHUP, unix.SIGQUIT, unix.SIGUSR1, unix.SIGUSR2, unix.SIGCONT, unix.SIGWINCH)
 	_, ioctl := unix.IoctlGetTermios(0, unix.TCGETS)

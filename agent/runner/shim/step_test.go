@@ -19,11 +19,11 @@ func TestRuntimeIsNoPartOfItsContainer(t *testing.T) {
 	}
 	defer first.Process.Kill()
 	const runtimePID, firstPID = 5, 7
-	f := family{os.Getpid(): {local: runtimePID}, first.Process.Pid: {local: firstPID, parent: os.Getpid()}}
-	if files, lives := f.filesOf(firstPID, runtimePID); files != "" || !lives {
+	f := processTree{os.Getpid(): {local: runtimePID}, first.Process.Pid: {local: firstPID, parent: os.Getpid()}}
+	if files, lives := f.containerMountNS(firstPID, runtimePID); files != "" || !lives {
 		t.Errorf("while it has its runtime's files: %q, lives %v", files, lives)
 	}
-	if files, lives := f.filesOf(firstPID, 0); files != "" || !lives {
+	if files, lives := f.containerMountNS(firstPID, 0); files != "" || !lives {
 		t.Errorf("while its runtime is not seen: %q, lives %v", files, lives)
 	}
 	apart := exec.Command("sleep", "1000")
@@ -31,18 +31,18 @@ func TestRuntimeIsNoPartOfItsContainer(t *testing.T) {
 	if err := apart.Start(); err == nil { // as root
 		defer apart.Process.Kill()
 		const apartPID = 9
-		f[apart.Process.Pid] = member{local: apartPID, parent: os.Getpid()}
-		if files, lives := f.filesOf(apartPID, runtimePID); files != mountsOf(apart.Process.Pid) || !lives {
+		f[apart.Process.Pid] = processStatus{local: apartPID, parent: os.Getpid()}
+		if files, lives := f.containerMountNS(apartPID, runtimePID); files != mountNSOf(apart.Process.Pid) || !lives {
 			t.Errorf("with files of its own: %q, lives %v", files, lives)
 		}
 		delete(f, apart.Process.Pid)
 	}
 	first.Process.Kill()
 	first.Wait()
-	if files, lives := f.filesOf(firstPID, runtimePID); files != "" || lives {
+	if files, lives := f.containerMountNS(firstPID, runtimePID); files != "" || lives {
 		t.Errorf("once it has ended: %q, lives %v", files, lives)
 	}
-	if files := f.filesBelow(runtimePID); files != "" {
+	if files := f.orphanMountNS(runtimePID); files != "" {
 		t.Errorf("what the runtime has left is %q", files)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// suspend stops every process of the workload, or lets all go on; k.mu is held.
+// suspend stops or resumes every process of the workload. The caller holds k.mu.
 func (k *keeper) suspend(still bool) {
 	if k.state.Suspended == still {
 		return
@@ -18,7 +18,7 @@ func (k *keeper) suspend(still bool) {
 	if still {
 		sig = unix.SIGSTOP
 	}
-	// A process may fork between the look and its signal, so look until nothing is new.
+	// A process may fork between the scan and its signal, so scan until nothing is new.
 	done := map[int]bool{os.Getpid(): true}
 	for found := true; found; {
 		found = false

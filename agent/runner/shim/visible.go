@@ -14,9 +14,9 @@ import (
 
 const cudaDevices = "CUDA_VISIBLE_DEVICES="
 
-// NumberGPUs names a workload's GPUs by number instead of UUID, as several frameworks
-// cannot read anything else. Numbers mean the same only where the workload can open no
-// other GPU: then they are 0 and on, whatever the order of the bus.
+// NumberGPUs names a workload's GPUs by index instead of UUID, because several frameworks read nothing
+// else. That is safe only if the workload can open no other GPU: then the indexes count from 0, whatever
+// the bus order.
 func NumberGPUs(env, open []string) []string {
 	at := slices.IndexFunc(env, func(kv string) bool { return strings.HasPrefix(kv, cudaDevices) })
 	if at < 0 || env[at] == cudaDevices || strings.Contains(env[at], "MIG-") {
@@ -36,8 +36,8 @@ func NumberGPUs(env, open []string) []string {
 	return env
 }
 
-// openGPUs lists the GPUs that this process may open, by UUID. One that the driver does
-// not name counts as somebody else's. The root is / but in tests.
+// openGPUs lists the UUIDs of the GPUs that this process may open. One that the driver does not name
+// counts as somebody else's. The root is / except in tests.
 func openGPUs(root string) (uuids []string) {
 	files, _ := filepath.Glob(filepath.Join(root, "proc/driver/nvidia/gpus/*/information"))
 	for _, file := range files {

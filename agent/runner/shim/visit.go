@@ -19,57 +19,56 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Command is a program that is run in the place of a workload while that runs: as its
-// account, in its namespaces, cgroups and limits, with its environment. It ends with the
-// connection that asked for it, and with the workload.
+// Command is a program that runs inside a live workload: as its account, in its namespaces, cgroups and
+// limits, and with its environment. It ends with the requesting connection, and with the workload.
 type Command struct {
 	Argv []string `json:"argv"`
-	Env  []string `json:"env,omitempty"` // beside the workload's own, before which it goes
-	Dir  string   `json:"dir,omitempty"` // empty = the workload's
-	// Terminal: standard input is one, and controls the command.
+	Env  []string `json:"env,omitempty"` // Env adds to and overrides the workload's environment.
+	Dir  string   `json:"dir,omitempty"` // Empty means the workload's directory.
+	// Terminal is set if standard input is the command's controlling terminal.
 	Terminal bool `json:"terminal,omitempty"`
 }
 
-// The files that come with a request to visit, and where the guard of a visit finds them.
+// These are the files of an exec request, and the descriptors at which its guard finds them.
 const (
-	visitSpec = iota // the Command
-	visitIn
-	visitOut
-	visitErr
-	visitExit // gets the exit code
-	visitFiles
+	execSpec = iota // This file holds the Command.
+	execIn
+	execOut
+	execErr
+	execExit // This file receives the exit code.
+	execFiles
 )
 
 const (
 	guardAnswerFD = 3
 	guardSpecFD   = 4
-	guardSpacesFD = 5 // and on: the namespaces to join
+	guardSpacesFD = 5 // The namespaces to join begin here.
 )
 
-// visitPrefix marks the call of this program that becomes a visiting command.
-const visitPrefix = "visit:"
+// execPrefix marks the invocation of this program that becomes an exec command.
+const execPrefix = "visit:"
 
 // hangUpGrace is how long a command whose caller has gone may take to end.
 const hangUpGrace = 2 * time.Second
 
-// visitor is a command in the workload's place.
-type visitor struct {
-	pid    int // in our own namespace
-	ended  chan struct{}
-	status syscall.WaitStatus
-	files  string // of a step in a container: the mount namespace by which its processes are known
+// execProcess is a command that runs inside the workload.
+type execProcess struct {
+	pid     int // The pid is in the shim's namespace.
+	ended   chan struct{}
+	status  syscall.WaitStatus
+	mountNS string // For a step in a container, this mount namespace identifies its processes.
 }
 
-// visiting is a connection that may bring files.
-type visiting struct {
+// execConn is a connection that may bring files.
+type execConn struct {
 	*net.UnixConn
-	files []*os.File
-	guest *visitor
+	files   []*os.File
+	process *execProcess
 }
 
-// Read is that of a connection, and keeps the files that came along.
-func (v *visiting) Read(p []byte) (int, error) {
-	oob := make([]byte, unix.CmsgSpace(4*visitFiles))
+// Read reads from the connection and keeps the files that come along.
+func (v *execConn) Read(p []byte) (int, error) {
+	oob := make([]byte, unix.CmsgSpace(4*execFiles))
 	n, m, _, _, err := v.ReadMsgUnix(p, oob)
 	if m > 0 {
 		if messages, err := unix.ParseSocketControlMessage(oob[:m]); err == nil {
@@ -85,21 +84,21 @@ func (v *visiting) Read(p []byte) (int, error) {
 	if n == 0 && err == nil {
 		err = io.EOF
 	}
-	return max(n, 0), err // -1 where whoever asked was killed before it read the answer
+	return max(n, 0), err // n is -1 if the caller was killed before it read the answer.
 }
 
-func (v *visiting) drop() {
+func (v *execConn) closeFiles() {
 	for _, f := range v.files {
 		f.Close()
 	}
 	v.files = nil
 }
 
-// await has the caller told the exit code once nothing is left of what runs for it.
-func (v *visiting) await(guest *visitor, end func()) {
-	v.guest = guest
-	exit := v.files[visitExit]
-	v.files = slices.Delete(v.files, visitExit, visitExit+1)
+// await sends the exit code to the caller once all processes of its command have ended.
+func (v *execConn) await(guest *execProcess, end func()) {
+	v.process = guest
+	exit := v.files[execExit]
+	v.files = slices.Delete(v.files, execExit, execExit+1)
 	go func() {
 		end()
 		fmt.Fprintln(exit, exitCode(guest.status))
@@ -107,21 +106,21 @@ func (v *visiting) await(guest *visitor, end func()) {
 	}()
 }
 
-// part ends what runs for a caller who has gone.
-func (k *keeper) part(v *visiting) {
-	v.drop()
-	if v.guest != nil {
-		k.leave(v.guest)
+// closeExec ends the command of a caller that has disconnected.
+func (k *keeper) closeExec(v *execConn) {
+	v.closeFiles()
+	if v.process != nil {
+		k.hangUp(v.process)
 	}
 }
 
-// visit starts a command in the workload's place.
-func (k *keeper) visit(v *visiting) (State, error) {
-	defer v.drop()
-	if len(v.files) != visitFiles || v.guest != nil {
+// serveExec starts a command inside the workload.
+func (k *keeper) serveExec(v *execConn) (State, error) {
+	defer v.closeFiles()
+	if len(v.files) != execFiles || v.process != nil {
 		return State{}, errors.New("a visit brings its files, and is one")
 	}
-	guest, answer, err := k.admit(v.files)
+	guest, answer, err := k.forkCommand(v.files)
 	if err != nil {
 		return State{}, err
 	}
@@ -132,34 +131,34 @@ func (k *keeper) visit(v *visiting) (State, error) {
 	}
 	v.await(guest, func() {
 		<-guest.ended
-		k.evict(guest, unix.SIGKILL) // what it has left behind
+		k.signalSession(guest, unix.SIGKILL) // Kill the processes that it left behind.
 	})
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.state, nil
 }
 
-// admit forks the command. The lock is held so that neither the workload's pid nor the
-// command's can change hands.
-func (k *keeper) admit(files []*os.File) (*visitor, *os.File, error) {
+// forkCommand forks the command. It holds the lock so that neither the workload's pid nor the command's can be
+// reused.
+func (k *keeper) forkCommand(files []*os.File) (*execProcess, *os.File, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.reaped || k.state.Work.PID <= 0 {
 		return nil, nil, errors.New("the workload has ended")
 	}
 	var c Command
-	text, err := io.ReadAll(io.NewSectionReader(files[visitSpec], 0, 1<<30))
+	text, err := io.ReadAll(io.NewSectionReader(files[execSpec], 0, 1<<30))
 	if err == nil {
 		err = json.Unmarshal(text, &c)
 	}
 	if err != nil || len(c.Argv) == 0 {
 		return nil, nil, fmt.Errorf("no command: %w", err)
 	}
-	// Not that of the spec: secrets and what the guard has found out are here alone.
-	if env, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(k.state.Work.PID), "environ")); err == nil && len(env) > 0 && !k.runtime() {
-		c.Env = over(strings.Split(strings.TrimSuffix(string(env), "\x00"), "\x00"), c.Env)
-	} else if !k.runtime() {
-		c.Env = over(k.spec.Env, c.Env)
+	// Prefer the live environment to the spec's: only it has the secrets and the guard's additions.
+	if env, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(k.state.Work.PID), "environ")); err == nil && len(env) > 0 && !k.isOCIRuntime() {
+		c.Env = overrideEnv(strings.Split(strings.TrimSuffix(string(env), "\x00"), "\x00"), c.Env)
+	} else if !k.isOCIRuntime() {
+		c.Env = overrideEnv(k.spec.Env, c.Env)
 	}
 	spec, err := inMemory(c)
 	if err != nil {
@@ -171,10 +170,10 @@ func (k *keeper) admit(files []*os.File) (*visitor, *os.File, error) {
 		return nil, nil, err
 	}
 	defer say.Close()
-	attr := &syscall.ProcAttr{Dir: "/", Files: []uintptr{files[visitIn].Fd(), files[visitOut].Fd(), files[visitErr].Fd(), say.Fd(), spec.Fd()},
+	attr := &syscall.ProcAttr{Dir: "/", Files: []uintptr{files[execIn].Fd(), files[execOut].Fd(), files[execErr].Fd(), say.Fd(), spec.Fd()},
 		Sys: &syscall.SysProcAttr{Setsid: true, Setctty: c.Terminal}}
-	argv := append(slices.Clone(os.Args[:len(os.Args)-1]), visitPrefix+k.dir)
-	guest, err := k.admitted(argv, attr, k.spec.Isolate.spaces())
+	argv := append(slices.Clone(os.Args[:len(os.Args)-1]), execPrefix+k.dir)
+	guest, err := k.startInNamespaces(argv, attr, k.spec.Isolate.namespaces())
 	if err != nil {
 		answer.Close()
 		return nil, nil, err
@@ -182,8 +181,8 @@ func (k *keeper) admit(files []*os.File) (*visitor, *os.File, error) {
 	return guest, answer, nil
 }
 
-// admitted starts a process that is to join namespaces of the workload. The lock is held.
-func (k *keeper) admitted(argv []string, attr *syscall.ProcAttr, spaces []string) (*visitor, error) {
+// startInNamespaces starts a process that will join namespaces of the workload. The caller holds the lock.
+func (k *keeper) startInNamespaces(argv []string, attr *syscall.ProcAttr, spaces []string) (*execProcess, error) {
 	for _, name := range spaces {
 		f, err := os.Open(filepath.Join("/proc", strconv.Itoa(k.state.Work.PID), "ns", name))
 		if err != nil {
@@ -196,28 +195,28 @@ func (k *keeper) admitted(argv []string, attr *syscall.ProcAttr, spaces []string
 	if err != nil {
 		return nil, fmt.Errorf("start the guard: %w", err)
 	}
-	guest := &visitor{pid: pid, ended: make(chan struct{})}
-	if k.guests == nil {
-		k.guests = map[int]*visitor{}
+	guest := &execProcess{pid: pid, ended: make(chan struct{})}
+	if k.execs == nil {
+		k.execs = map[int]*execProcess{}
 	}
-	k.guests[pid] = guest
+	k.execs[pid] = guest
 	return guest, nil
 }
 
-// over puts variables in the place of those of the same name: programs take the first.
-func over(env, more []string) []string {
+// overrideEnv replaces variables of the same name instead of appending, because programs take the first.
+func overrideEnv(env, more []string) []string {
 	name := func(kv string) string { n, _, _ := strings.Cut(kv, "="); return n }
 	return append(slices.DeleteFunc(slices.Clone(env), func(kv string) bool {
 		return slices.ContainsFunc(more, func(m string) bool { return name(m) == name(kv) })
 	}), more...)
 }
 
-// runtime reports whether the workload is an OCI runtime with its container.
-func (k *keeper) runtime() bool { return k.spec.Isolate != nil && k.spec.Isolate.Runtime }
+// isOCIRuntime reports whether the workload is an OCI runtime with its container.
+func (k *keeper) isOCIRuntime() bool { return k.spec.Isolate != nil && k.spec.Isolate.Runtime }
 
-// spaces are the namespaces that a workload has beside its shim's, in the order in which
-// they are joined: files last, as the others are found by them.
-func (i *Isolation) spaces() (names []string) {
+// namespaces lists the namespaces that a workload does not share with its shim, in the order of joining. The
+// mount namespace comes last, because the others are found through files.
+func (i *Isolation) namespaces() (names []string) {
 	if i == nil {
 		return nil
 	}
@@ -232,37 +231,37 @@ func (i *Isolation) spaces() (names []string) {
 	return names
 }
 
-// reapedGuest notes the end of a visiting command; the caller holds the lock.
-func (k *keeper) reapedGuest(pid int, ws syscall.WaitStatus) bool {
-	guest := k.guests[pid]
+// recordExecExit records the exit of an exec command. The caller holds the lock.
+func (k *keeper) recordExecExit(pid int, ws syscall.WaitStatus) bool {
+	guest := k.execs[pid]
 	if guest == nil {
 		return false
 	}
-	delete(k.guests, pid)
+	delete(k.execs, pid)
 	guest.status = ws
 	close(guest.ended)
 	return true
 }
 
-// leave ends a command whose caller has gone.
-func (k *keeper) leave(guest *visitor) {
+// hangUp ends a command whose caller has gone.
+func (k *keeper) hangUp(guest *execProcess) {
 	select {
 	case <-guest.ended:
 		return
 	default:
 	}
-	k.evict(guest, unix.SIGHUP)
-	k.evict(guest, unix.SIGCONT)
+	k.signalSession(guest, unix.SIGHUP)
+	k.signalSession(guest, unix.SIGCONT)
 	select {
-	case <-guest.ended: // the rest has been ended with it
+	case <-guest.ended: // Its other processes were killed with it.
 	case <-time.After(hangUpGrace):
-		k.evict(guest, unix.SIGKILL)
+		k.signalSession(guest, unix.SIGKILL)
 	}
 }
 
-// evict signals all processes of a command's session. Shells put what they start in
-// groups of its own, and into the same session.
-func (k *keeper) evict(guest *visitor, sig unix.Signal) {
+// signalSession signals all processes of a command's session. Shells put their children in separate groups, but in
+// the same session.
+func (k *keeper) signalSession(guest *execProcess, sig unix.Signal) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for pid, p := range processes() {
@@ -272,14 +271,14 @@ func (k *keeper) evict(guest *visitor, sig unix.Signal) {
 	}
 }
 
-// signalGuest passes a signal to a visiting command.
-func (k *keeper) signalGuest(guest *visitor, sig unix.Signal) {
+// signalExec passes a signal to an exec command.
+func (k *keeper) signalExec(guest *execProcess, sig unix.Signal) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if guest == nil || k.guests[guest.pid] != guest {
+	if guest == nil || k.execs[guest.pid] != guest {
 		return
 	}
-	if guest.files == "" || sig == unix.SIGWINCH { // the window's size is for the runtime
+	if guest.mountNS == "" || sig == unix.SIGWINCH { // A window change is meant for the runtime.
 		unix.Kill(-guest.pid, sig)
 		return
 	}
@@ -308,14 +307,13 @@ func inMemory(v any) (*os.File, error) {
 	return f, nil
 }
 
-// Visit is a command in a workload's place, as its caller holds it.
+// Visit is the caller's handle on a command that runs inside a workload.
 type Visit struct {
 	client *Client
 	exit   *os.File
 }
 
-// Visit runs a command in the place of the workload of a run directory, with these
-// standard files. It ends with Close.
+// Visit runs a command inside the workload, with the given standard files. Close ends it.
 func (c *Client) Visit(command Command, in, out, errOut *os.File) (*Visit, error) {
 	return c.begin(command, in, out, errOut)
 }
@@ -341,7 +339,7 @@ func (c *Client) begin(command any, in, out, errOut *os.File) (*Visit, error) {
 	}
 	line, err := json.Marshal(Request{Op: "visit"})
 	if err == nil {
-		conn.SetDeadline(time.Now().Add(visitLimit))
+		conn.SetDeadline(time.Now().Add(execStartTimeout))
 		_, _, err = conn.WriteMsgUnix(append(line, '\n'), unix.UnixRights(fds...), nil)
 	}
 	if err == nil {
@@ -355,8 +353,8 @@ func (c *Client) begin(command any, in, out, errOut *os.File) (*Visit, error) {
 	return &Visit{client: c, exit: exit}, nil
 }
 
-// visitLimit bounds the start of a command.
-const visitLimit = 30 * time.Second
+// execStartTimeout bounds the start of a command.
+const execStartTimeout = 30 * time.Second
 
 // Wait returns the exit code. An error says that the workload's shim is gone, and the
 // command with it.

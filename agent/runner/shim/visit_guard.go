@@ -16,17 +16,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// visitGuard joins a workload's namespaces, gives up what the workload has given up, and
-// becomes the command that was asked for. It returns only on failure.
-func visitGuard(dir string) int {
+// execGuard joins a workload's namespaces, drops the same privileges as the workload, and executes the
+// requested command. It returns only on failure.
+func execGuard(dir string) int {
 	say := os.NewFile(guardAnswerFD, "answer")
 	unix.CloseOnExec(guardAnswerFD)
-	err := becomeVisitor(dir)
+	err := execCommand(dir)
 	fmt.Fprintln(say, strings.ReplaceAll(err.Error(), "\n", " "))
 	return 127
 }
 
-func becomeVisitor(dir string) error {
+func execCommand(dir string) error {
 	runtime.LockOSThread()
 	var spec Spec
 	var c Command
@@ -42,7 +42,7 @@ func becomeVisitor(dir string) error {
 		return fmt.Errorf("read command: %w", err)
 	}
 	i := spec.Isolate
-	if err := joinSpaces(i.spaces()); err != nil {
+	if err := joinNamespaces(i.namespaces()); err != nil {
 		return err
 	}
 	if i != nil {
@@ -55,7 +55,7 @@ func becomeVisitor(dir string) error {
 	}
 	port, forwards := Forwards(c.Argv)
 	if i != nil && i.Runtime && !forwards {
-		return intoContainer(dir, spec, c)
+		return execInContainer(dir, spec, c)
 	}
 	// Without an exec the other threads keep their rights: the job must not trace this one.
 	if forwards {
@@ -85,7 +85,7 @@ func becomeVisitor(dir string) error {
 		return err
 	}
 	if bare.Landlock > 0 {
-		if err := landlockVisitor(bare); err != nil {
+		if err := landlockExec(bare); err != nil {
 			return fmt.Errorf("landlock: %w", err)
 		}
 	}
@@ -97,9 +97,9 @@ func becomeVisitor(dir string) error {
 	return fmt.Errorf("start %s: %w", c.Argv[0], syscall.Exec(path, c.Argv, c.Env))
 }
 
-// joinSpaces moves this thread, which is about to be the whole process, into the
+// joinNamespaces moves this thread, which is about to be the whole process, into the
 // namespaces that the shim has opened.
-func joinSpaces(names []string) error {
+func joinNamespaces(names []string) error {
 	for n, name := range names {
 		if name == "mnt" {
 			// A thread that shares its root with others may not change it.
@@ -116,18 +116,17 @@ func joinSpaces(names []string) error {
 	return nil
 }
 
-// landlockVisitor is the workload's own rules, but for signals where a pid namespace keeps
-// them among its processes: nobody can enter the rules of another, and who looks at a
-// training wants to signal it.
-func landlockVisitor(i Isolation) error {
+// landlockExec applies the workload's Landlock rules, but allows signals if a pid namespace confines
+// them. No process can enter another's ruleset, and a user who inspects a job wants to signal it.
+func landlockExec(i Isolation) error {
 	i.signals = i.PIDs
 	return landlock(&i)
 }
 
-// intoContainer has the OCI runtime start the command in its container, as the container's own
-// process but for what it runs. Its variables may be secrets: they go by memory, not by the
-// command line.
-func intoContainer(dir string, spec Spec, c Command) error {
+// execInContainer has the OCI runtime start the command in its container, with the settings of the
+// container's own process. Its variables may be secrets, so they pass through memory, not the command
+// line.
+func execInContainer(dir string, spec Spec, c Command) error {
 	if len(spec.Argv) < 3 {
 		return errors.New("the container's runtime is not known")
 	}
@@ -144,7 +143,7 @@ func intoContainer(dir string, spec Spec, c Command) error {
 			env = append(env, text)
 		}
 	}
-	config.Process["args"], config.Process["env"], config.Process["terminal"] = c.Argv, over(env, c.Env), c.Terminal
+	config.Process["args"], config.Process["env"], config.Process["terminal"] = c.Argv, overrideEnv(env, c.Env), c.Terminal
 	if c.Dir != "" {
 		config.Process["cwd"] = c.Dir
 	}

@@ -30,7 +30,7 @@ func TestAKilledCallerEndsNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	caller.Close()
-	if _, err := bufio.NewReader(&visiting{UnixConn: conn.(*net.UnixConn)}).ReadSlice('\n'); err == nil {
+	if _, err := bufio.NewReader(&execConn{UnixConn: conn.(*net.UnixConn)}).ReadSlice('\n'); err == nil {
 		t.Error("a caller that has gone was heard")
 	}
 }

@@ -18,13 +18,13 @@ func done(description, message string) []byte {
 	return fmt.Appendf(nil, `{"STATUS":[{"STATUS":"S","When":%d,"Code":1,"Msg":%q,"Description":%q}],"id":1}`, deviceClock, message, description)
 }
 
-// deviceClock is what a device without a time server takes the time for.
+// deviceClock is the time that a device without a time server reports.
 const deviceClock = 1_000_000_000
 
 // luxSessionLife is how long a session of LuxOS lives unused.
 const luxSessionLife = time.Minute
 
-// luxos is LuxOS: a session for what changes the device, none for its pools.
+// luxos emulates LuxOS, which needs a session for changes to the device but not for its pools.
 func (m *Model) luxos(request []byte) []byte {
 	s := m.state()
 	name, parameter := asked(request)
@@ -107,7 +107,7 @@ func (m *Model) luxSession(name string, fields []string) []byte {
 	return done(luxVersion, "done")
 }
 
-// avalon is Canaan's cgminer: its pools change with the password, and count once it restarts.
+// avalon emulates Canaan's cgminer. Changing its pools needs the password and takes effect on restart.
 func (m *Model) avalon(request []byte) []byte {
 	const description = "cgminer 4.11.1"
 	s := m.state()
@@ -151,7 +151,7 @@ func (m *Model) avalon(request []byte) []byte {
 	return refusal("Invalid command")
 }
 
-// ascset answers with "I" and words, as the device does.
+// ascset answers with status "I" and a message, as the device does.
 func (m *Model) ascset(fields []string) []byte {
 	answer := func(text string) []byte {
 		return fmt.Appendf(nil, `{"STATUS":[{"STATUS":"I","When":%d,"Code":118,"Msg":"ASC 0 set info: %s","Description":"cgminer 4.11.1"}],"id":1}`, deviceClock, text)
@@ -163,7 +163,7 @@ func (m *Model) ascset(fields []string) []byte {
 	switch name := fields[1]; name {
 	case "softoff", "softon":
 		at, err := strconv.ParseInt(strings.TrimPrefix(value, "1:"), 10, 64)
-		if err != nil || at < deviceClock || at > deviceClock+60 { // a time of its own, soon
+		if err != nil || at < deviceClock || at > deviceClock+60 { // The time must be soon by the device's own clock.
 			return answer("time err")
 		}
 		m.order(name, func() { m.asleep = name == "softoff" })
@@ -262,7 +262,7 @@ func (m *Model) vnishOrder(w http.ResponseWriter, r *http.Request, what string, 
 		io.WriteString(w, `{"restart_required":true,"reboot_required":false}`)
 	case "POST mining/stop", "POST mining/start":
 		m.order(what, func() { m.asleep = strings.HasSuffix(what, "stop") })
-	case "POST mining/restart": // goes with the settings
+	case "POST mining/restart": // This is counted with the settings.
 	case "POST system/reboot":
 		m.note(what)
 	case "POST find-miner":
@@ -273,7 +273,7 @@ func (m *Model) vnishOrder(w http.ResponseWriter, r *http.Request, what string, 
 	}
 }
 
-// epic is ePIC's firmware: HTTP where others have the cgminer API, a page beside it.
+// epic emulates ePIC's firmware, which serves HTTP on the port of the cgminer API and also a web page.
 func (m *Model) epic(w http.ResponseWriter, r *http.Request) {
 	s := m.state()
 	var in struct {

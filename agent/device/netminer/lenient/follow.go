@@ -1,6 +1,6 @@
 package lenient
 
-// Follow has a value note which of its scalars are read from now on.
+// Follow starts tracking which of the value's scalars are read.
 func (v *Value) Follow() {
 	marks := make([]bool, v.scalars())
 	v.follow(&marks)
@@ -32,8 +32,8 @@ func (v *Value) follow(marks *[]bool) {
 	}
 }
 
-// Unread tells of each scalar that nobody has read since Follow, in order, with the keys
-// that lead to it, which are good for the time of the call, and the object that it stands in.
+// Unread calls tell, in order, for each scalar that was not read since Follow. It passes the keys that
+// lead to the scalar, which are valid only during the call, and the enclosing object.
 func (v Value) Unread(tell func(keys []string, v, in Value)) { v.unread(make([]string, 0, 8), v, tell) }
 
 func (v Value) unread(keys []string, in Value, tell func([]string, Value, Value)) {

@@ -1,4 +1,4 @@
-// Package places reads an operator's list of which miner stands where.
+// Package places reads an operator's list of miner locations.
 package places
 
 import (
@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// placeColumns are what people call the columns of a list of miners.
+// placeColumns matches the usual column names of a list of miners.
 var placeColumns = []struct {
 	what string
 	name *pattern.Pattern
@@ -25,8 +25,8 @@ var placeColumns = []struct {
 	{"place", pattern.New(`\b(place|position|pos|slot|shelf|row|column|col|level|spot|location|bay|unit|platz|fach)\b`)},
 }
 
-// Parse reads a table with a row for each miner. The name of its file and lines, the line of each
-// row there, serve the errors.
+// Parse reads a table with a row for each miner. The file's name and lines, the line number of each row,
+// are used in errors.
 func Parse(name string, rows [][]string, lines []int) (fleet.Places, error) {
 	p := fleet.Places{ByAddress: map[netip.Addr]workload.Seat{}, ByMAC: map[string]workload.Seat{}}
 	top, columns := placeHeader(rows)
@@ -77,9 +77,9 @@ func placedOnce(seen map[string]int, what, at string, line int) error {
 	return nil
 }
 
-// placeHeader finds the line that names the columns, below a title perhaps.
+// placeHeader finds the header row, which may follow a title.
 func placeHeader(rows [][]string) (top int, columns map[int]string) {
-	alone := !slices.ContainsFunc(rows, func(row []string) bool { return len(row) > 1 }) // a list of one column
+	alone := !slices.ContainsFunc(rows, func(row []string) bool { return len(row) > 1 }) // The list has a single column.
 	for i, row := range rows {
 		columns, found, cells := map[int]string{}, map[string]bool{}, 0
 		for c, cell := range row {
@@ -94,15 +94,14 @@ func placeHeader(rows [][]string) (top int, columns map[int]string) {
 				}
 			}
 		}
-		if (cells > 1 || alone) && (found["address"] || found["mac"]) { // a title has one
+		if (cells > 1 || alone) && (found["address"] || found["mac"]) { // A title has only one cell.
 			return i, columns
 		}
 	}
 	return -1, nil
 }
 
-// Name makes a name of what people call a hall or a rack: "Hall 1" is hall-1, as it is
-// in the policy.
+// Name normalises the label of a hall or a rack: "Hall 1" becomes hall-1, as in the policy.
 func Name(texts []string) string {
 	name := strings.Map(func(c rune) rune {
 		switch {
