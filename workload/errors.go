@@ -54,6 +54,17 @@ type Error struct {
 	// Field is the path of the field at fault, such as "gang.gpus", and Detail says what is
 	// wrong with it. Both are already part of Text. FieldErrorf sets them.
 	Field, Detail string
+	// Faults lists what is wrong with a document. If it is set, it covers all that Text says.
+	Faults []Fault
+}
+
+// Fault is one mistake in a document. If its position is unknown, only Text is set.
+type Fault struct {
+	File   string `json:"file,omitempty"`
+	Line   int    `json:"line,omitempty"`
+	Column int    `json:"column,omitempty"`
+	Path   string `json:"path,omitempty"` // Path names the field, such as "gang.gpus".
+	Text   string `json:"text"`
 }
 
 func (e *Error) Error() string { return e.Text }
@@ -82,6 +93,27 @@ func FieldOf(err error) (field, detail string) {
 		return e.Field, e.Detail
 	}
 	return "", ""
+}
+
+// JoinFaults builds one error from several errors about a document, and keeps their faults.
+func JoinFaults(kind Kind, errs ...error) *Error {
+	e := Errorf(kind, "%s", errors.Join(errs...))
+	for _, err := range errs {
+		faults := FaultsOf(err)
+		if faults == nil {
+			faults = []Fault{{Text: err.Error()}}
+		}
+		e.Faults = append(e.Faults, faults...)
+	}
+	return e
+}
+
+// FaultsOf returns the faults of the first Error in the chain.
+func FaultsOf(err error) []Fault {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e.Faults
+	}
+	return nil
 }
 
 // Hint sets the next step.

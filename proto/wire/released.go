@@ -2,10 +2,12 @@ package wire
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pattern"
 )
 
 // The functions of this file read the wording of released servers, which send no typed
@@ -35,6 +37,32 @@ func releasedField(text string) (field, detail string) {
 		return "", ""
 	}
 	return field, detail
+}
+
+var (
+	releasedPosition = pattern.New(`^:(\d+):(\d+): (?:(\S+): )?(.*)$`)
+	releasedQuote    = pattern.New(`^( >| {2}) *\d+ \| `)
+)
+
+// releasedFaults reads lines such as "job.yaml:8:5: gang.gpus: is too large", and skips the quoted
+// lines below them. It returns nil if there is no such line.
+func releasedFaults(text, file string) (faults []workload.Fault) {
+	located := false
+	for line := range strings.SplitSeq(text, "\n") {
+		rest, named := strings.CutPrefix(line, file)
+		if m := releasedPosition.FindStringSubmatch(rest); named && m != nil {
+			f := workload.Fault{File: file, Path: m[3], Text: m[4]}
+			f.Line, _ = strconv.Atoi(m[1])
+			f.Column, _ = strconv.Atoi(m[2])
+			faults, located = append(faults, f), true
+		} else if !located || !releasedQuote.MatchString(line) {
+			faults = append(faults, workload.Fault{Text: line})
+		}
+	}
+	if !located {
+		return nil
+	}
+	return faults
 }
 
 // GetsWholeGPU reports whether a job that asked for a part of a GPU gets a whole one.

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"strings"
 	"time"
@@ -48,23 +49,24 @@ func ToStatus(err error) error {
 		}
 	}
 	k := kinds[knownKind(workload.KindOf(err))]
-	info := &errdetails.ErrorInfo{Reason: k.reason, Domain: ErrorDomain}
+	metadata := map[string]string{}
 	if next := workload.NextOf(err); next != "" {
-		info.Metadata = map[string]string{"next": next}
-	}
-	if workload.IsKept(err) {
-		info.Metadata = map[string]string{"next": workload.NextOf(err), "kept": "true"}
+		metadata["next"] = next
 	}
 	if wait := workload.WaitOf(err); wait > 0 {
-		info.Metadata = map[string]string{"next": workload.NextOf(err), "wait": wait.String()}
+		metadata["next"], metadata["wait"] = workload.NextOf(err), wait.String()
+	} else if workload.IsKept(err) {
+		metadata["next"], metadata["kept"] = workload.NextOf(err), "true"
 	}
 	if field, detail := workload.FieldOf(err); field != "" {
-		if info.Metadata == nil {
-			info.Metadata = map[string]string{}
-		}
-		info.Metadata["field"] = strings.ToValidUTF8(field, "\uFFFD")
-		info.Metadata["detail"] = strings.ToValidUTF8(detail, "\uFFFD")
+		metadata["field"] = strings.ToValidUTF8(field, "\uFFFD")
+		metadata["detail"] = strings.ToValidUTF8(detail, "\uFFFD")
 	}
+	if faults := workload.FaultsOf(err); faults != nil {
+		data, _ := json.Marshal(faults) // Strings and numbers always have an encoding.
+		metadata["faults"] = string(data)
+	}
+	info := &errdetails.ErrorInfo{Reason: k.reason, Domain: ErrorDomain, Metadata: metadata}
 	st := status.New(k.code, strings.ToValidUTF8(err.Error(), "\uFFFD"))
 	if detailed, derr := st.WithDetails(info); derr == nil {
 		st = detailed
@@ -103,6 +105,9 @@ func FromStatus(err error) error {
 		e.Next, e.Kept = info.GetMetadata()["next"], info.GetMetadata()["kept"] == "true"
 		e.Wait, _ = time.ParseDuration(info.GetMetadata()["wait"]) // 0 where there is none
 		e.Field, e.Detail = info.GetMetadata()["field"], info.GetMetadata()["detail"]
+		if json.Unmarshal([]byte(info.GetMetadata()["faults"]), &e.Faults) != nil {
+			e.Faults = nil
+		}
 	}
 	return e
 }
@@ -113,6 +118,15 @@ func RemoteFieldOf(err error) (field, detail string) {
 		return field, detail
 	}
 	return releasedField(err.Error())
+}
+
+// RemoteFaultsOf is workload.FaultsOf for an error that a server of any version has sent about
+// a file. It returns nil if the error names no position.
+func RemoteFaultsOf(err error, file string) []workload.Fault {
+	if faults := workload.FaultsOf(err); faults != nil {
+		return faults
+	}
+	return releasedFaults(err.Error(), file)
 }
 
 // statusIn finds the status in a chain. status.FromError would put the words of

@@ -213,7 +213,7 @@ func placed(file, document string, err error) error {
 	if at == nil {
 		return err
 	}
-	return workload.Errorf(workload.KindOf(err), "%s", at).Hint("%s", workload.NextOf(err))
+	return workload.JoinFaults(workload.KindOf(err), at).Hint("%s", workload.NextOf(err))
 }
 
 // checkJob refuses what the caller may not submit, and early what could never run, which

@@ -28,14 +28,24 @@ func (e *Error) Error() string {
 	if e.Path != "" {
 		b.WriteString(e.Path + ": ")
 	}
-	b.WriteString(e.Text)
-	if e.Suggestion != "" {
-		fmt.Fprintf(&b, " - did you mean %q?", e.Suggestion)
-	}
+	b.WriteString(e.message())
 	if e.Snippet != "" {
 		b.WriteString("\n" + e.Snippet)
 	}
 	return b.String()
+}
+
+// message says what is wrong, and suggests a key if one is near.
+func (e *Error) message() string {
+	if e.Suggestion == "" {
+		return e.Text
+	}
+	return fmt.Sprintf("%s - did you mean %q?", e.Text, e.Suggestion)
+}
+
+// Quote returns a fault as an error that quotes its line from the text of its file.
+func Quote(f workload.Fault, text string) *Error {
+	return &Error{File: f.File, Line: f.Line, Column: f.Column, Path: f.Path, Text: f.Text, Snippet: snippet(strings.Split(text, "\n"), f.Line)}
 }
 
 // Errors are the faults of a file in the order of their places, MaxErrors at
@@ -56,9 +66,16 @@ func (e *Errors) Error() string {
 	return strings.Join(parts, "\n")
 }
 
-// Unwrap gives the errors their kind.
+// Unwrap gives the errors their kind and their typed faults.
 func (e *Errors) Unwrap() error {
-	return &workload.Error{Kind: workload.Invalid, Text: "the document is not valid"}
+	var faults []workload.Fault
+	for _, one := range e.List {
+		faults = append(faults, workload.Fault{File: one.File, Line: one.Line, Column: one.Column, Path: one.Path, Text: one.message()})
+	}
+	if e.More > 0 {
+		faults = append(faults, workload.Fault{Text: fmt.Sprintf("and %d more", e.More)})
+	}
+	return &workload.Error{Kind: workload.Invalid, Text: "the document is not valid", Faults: faults}
 }
 
 // snippet shows a line and the one above it, cut to a terminal's width.

@@ -4,13 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"strconv"
 	"strings"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
-	"github.com/sluice-project/sluice/workload/pattern"
 )
 
 // mergedFile is several files joined into one text, which a server applies whole or not at all. It
@@ -175,47 +174,34 @@ func blank(text string) bool {
 	return true
 }
 
-var (
-	placeLine   = pattern.New(`^:(\d+)(:\d+: .*)$`)
-	snippetLine = pattern.New(`^( >| {2})( *\d+)( \| .*)$`)
-)
-
-// relocate rewrites the line numbers in a server's error so that they refer to the original files.
+// relocate rewrites the positions in a server's error so that they refer to the original files.
 func (j *mergedFile) relocate(err error) error {
 	e, ok := errors.AsType[*workload.Error](err)
 	if !ok {
 		return err
 	}
-	var out []string
-	var in *excerpt
-	for line := range strings.SplitSeq(e.Text, "\n") {
-		if rest, ours := strings.CutPrefix(line, j.name); ours {
-			if m := placeLine.FindStringSubmatch(rest); m != nil {
-				if p, n := j.origin(m[1]); p != nil {
-					in, line = p, fmt.Sprintf("%s:%d%s", p.File, n, m[2])
-				}
-			}
-		} else if m := snippetLine.FindStringSubmatch(line); m != nil && in != nil {
-			p, n := j.origin(strings.TrimSpace(m[2]))
-			if p != in {
-				continue // The line above belongs to another file, or to none.
-			}
-			line = fmt.Sprintf("%s%*d%s", m[1], len(m[2]), n, m[3])
-		}
-		out = append(out, line)
+	var faults []error
+	for _, f := range wire.RemoteFaultsOf(e, j.name) {
+		faults = append(faults, j.origin(f))
 	}
-	told := *e
-	told.Text = strings.Join(out, "\n")
-	return &told
+	if faults == nil {
+		return err
+	}
+	moved := *e
+	moved.Text, moved.Faults = errors.Join(faults...).Error(), nil
+	return &moved
 }
 
-// origin returns the document and the original line for a line of the merged text.
-func (j *mergedFile) origin(number string) (*excerpt, int) {
-	n, _ := strconv.Atoi(number)
-	for i := range j.parts {
-		if p := &j.parts[i]; n >= p.at && n < p.at+p.n {
-			return p, p.line + n - p.at
+// origin moves a fault from the merged text to the file that its line came from.
+func (j *mergedFile) origin(f workload.Fault) error {
+	if f.Line == 0 {
+		return errors.New(f.Text)
+	}
+	for _, p := range j.parts {
+		if f.Line >= p.at && f.Line < p.at+p.n {
+			f.File, f.Line = p.File, p.line+f.Line-p.at
+			return config.Quote(f, p.Text)
 		}
 	}
-	return nil, 0
+	return config.Quote(f, j.text.String())
 }

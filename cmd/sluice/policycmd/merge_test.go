@@ -1,12 +1,14 @@
 package policycmd
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -52,9 +54,17 @@ func TestPlacesOfAJointAreThoseOfItsFiles(t *testing.T) {
 		of := j.known[d.Key()]
 		said := config.Locate("policy", []byte(j.text.String()), d.Key(), "name", "is odd")
 		want := config.Locate(of.File, []byte(of.Text), d.Key(), "name", "is odd")
-		got := j.relocate(workload.Errorf(workload.Invalid, "%s\nand more", said).Hint("mend it"))
-		if got.Error() != want.Error()+"\nand more" || workload.KindOf(got) != workload.Invalid || workload.NextOf(got) != "mend it" {
-			t.Errorf("%s:\n%v\nwant\n%v", d.Key(), got, want)
+		for server, sent := range map[string]*workload.Error{
+			"current": workload.JoinFaults(workload.Invalid, said, errors.New("and more")),
+			"older":   workload.Errorf(workload.Invalid, "%s\nand more", said),
+		} {
+			if sent.Faults != nil {
+				sent.Text = "any other wording"
+			}
+			got := j.relocate(wire.FromStatus(wire.ToStatus(sent.Hint("mend it"))))
+			if got.Error() != want.Error()+"\nand more" || workload.KindOf(got) != workload.Invalid || workload.NextOf(got) != "mend it" {
+				t.Errorf("%s from the %s server: got\n%v\nwant\n%v", d.Key(), server, got, want)
+			}
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -13,29 +14,25 @@ var rejections = map[string]string{
 	"limits": "Requested time limit is invalid (missing or exceeds some limit)", "tenant": "Invalid account or account/partition combination specified",
 }
 
-// rejected says why the servers do not take a job. Where its document is wrong, which nobody
-// has written, says less than Slurm's words for it, in front of which head stands.
+// rejected explains in Slurm's words, behind head, why the servers refuse a job. The position of
+// the fault would not help, because the user has never seen the job's document.
 func rejected(head, name string, err error) error {
 	e, ok := errors.AsType[*workload.Error](err)
 	if !ok || (e.Kind != workload.Invalid && e.Kind != workload.NotFound) {
 		return err
 	}
-	first, _, _ := strings.Cut(e.Text, "\n") // behind it the document is quoted
-	place, ok := strings.CutPrefix(first, name+":")
-	if !ok {
+	faults := wire.RemoteFaultsOf(e, name)
+	if len(faults) == 0 {
 		return err
 	}
-	line, place, _ := strings.Cut(place, ":")
-	column, what, found := strings.Cut(place, ": ")
-	if !found || strings.Trim(line+column, "0123456789") != "" {
+	section := faults[0].Path
+	if i := strings.IndexAny(section, ".["); i >= 0 {
+		section = section[:i]
+	}
+	if rejections[section] == "" {
 		return err
 	}
-	path, text, found := strings.Cut(what, ": ")
-	words := rejections[path[:len(path)-len(strings.TrimLeft(path, "abcdefghijklmnopqrstuvwxyz"))]]
-	if !found || words == "" {
-		return err
-	}
-	told := *e
-	told.Text = head + ": " + words + ": " + text
-	return &told
+	reworded := *e
+	reworded.Text, reworded.Faults = head+": "+rejections[section]+": "+faults[0].Text, nil
+	return &reworded
 }

@@ -21,6 +21,10 @@ func TestRejectedInSlurmsWords(t *testing.T) {
 			t.Errorf("%q: %q, want %q", text, err, want)
 		}
 	}
+	typed := &workload.Error{Kind: workload.Invalid, Text: "any wording", Faults: []workload.Fault{{Line: 4, Path: "after[0].job", Text: "x"}}}
+	if got, want := rejected("H", "wrap", typed).Error(), "H: Job dependency problem: x"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
 	if plain := errors.New("wrap:1:1: gang: x"); rejected("H", "wrap", plain) != plain {
 		t.Error("an error of another kind is changed")
 	}

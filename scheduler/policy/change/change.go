@@ -36,7 +36,7 @@ func Parse(v *state.View, file, document string, remove []string) (Change, error
 		for i, d := range docs {
 			if text := planner.Unsupported(d); text != "" {
 				at := config.Locate(file, []byte(document), d.Key(), "", text)
-				return c, workload.Errorf(workload.Invalid, "%s", cmp.Or(at, error(workload.Errorf(workload.Invalid, "%s: %s: %s", file, d.Key(), text))))
+				return c, workload.JoinFaults(workload.Invalid, cmp.Or(at, error(workload.Errorf(workload.Invalid, "%s: %s: %s", file, d.Key(), text))))
 			}
 			if keys := planner.NotActedOn(d); len(keys) > 0 {
 				c.Notes = append(c.Notes, d.Key().String()+": stored, but this version does not act on "+strings.Join(keys, ", "))

@@ -1,6 +1,8 @@
 package change
 
 import (
+	"cmp"
+	"errors"
 	"slices"
 	"strings"
 
@@ -21,24 +23,21 @@ func (c Change) check(before *config.Set, file, document string) error {
 	for _, i := range config.Validate(before) {
 		old[i] = true
 	}
-	var texts []string
+	var faults []error
 	next := ""
 	for _, i := range config.Validate(c.After) {
 		if touched[i.Document] || !old[i] {
-			text := file + ": " + i.String()
-			if at := config.Locate(file, []byte(document), i.Document, i.Path, i.Text); at != nil {
-				text = at.Error()
-			}
-			texts = append(texts, text)
+			at := config.Locate(file, []byte(document), i.Document, i.Path, i.Text)
+			faults = append(faults, cmp.Or(at, errors.New(file+": "+i.String())))
 			if next == "" {
 				next = i.Next
 			}
 		}
 	}
-	if len(texts) == 0 {
+	if len(faults) == 0 {
 		return nil
 	}
-	return workload.Errorf(workload.Invalid, "%s", strings.Join(texts, "\n")).Hint("%s", next)
+	return workload.JoinFaults(workload.Invalid, faults...).Hint("%s", next)
 }
 
 // CheckVersion refuses documents that the log cannot hold before the cluster is raised.

@@ -42,7 +42,7 @@ func (c Change) checkShadow(v *state.View, file, document string) error {
 		for other := range c.After.OfKind(config.KindShadow) {
 			if other.Name != e.Put.Name {
 				const text = "a cluster has one second policy at most"
-				return workload.Errorf(workload.Invalid, "%s", cmp.Or(config.Locate(file, []byte(document), e.Key(), "name", text), fmt.Errorf("%s: %s", file, text))).
+				return workload.JoinFaults(workload.Invalid, cmp.Or(config.Locate(file, []byte(document), e.Key(), "name", text), fmt.Errorf("%s: %s", file, text))).
 					Hint("sluice policy delete %s", other.Key())
 			}
 		}
