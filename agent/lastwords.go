@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -49,8 +50,18 @@ func lastWords(e *reconcile.Exited, end runner.Ended) {
 		return
 	}
 	e.Said = withoutPassword(runner.LastWords(end.Dir), m.Run.Mine)
+	if r, ok := runner.ReadRefusal(end.Dir); ok && e.Code == exitRefused {
+		e.Refused, e.Said = r.Refused, cmp.Or(withoutPassword(r.Said, m.Run.Mine), e.Said)
+		return
+	}
+	readRefusalFromLog(e, end.Dir)
+}
+
+// readRefusalFromLog serves processes that store no refusal: the pilot of an older release, and a
+// program that a Miner document names. The wording that it reads is frozen.
+func readRefusalFromLog(e *reconcile.Exited, dir string) {
 	var spec shim.Spec
-	if e.Code != exitRefused || shim.ReadJSON(end.Dir, shim.SpecFile, &spec) != nil ||
+	if e.Code != exitRefused || shim.ReadJSON(dir, shim.SpecFile, &spec) != nil ||
 		!slices.ContainsFunc(spec.Env, func(v string) bool { return strings.HasPrefix(v, steeredDevice) }) {
 		return
 	}

@@ -4,16 +4,20 @@ import (
 	"context"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // agentPilotCommand returns the command that does the work of `sluice agent steer` for all ASICs
@@ -52,7 +56,22 @@ func controlDevice(life, asked context.Context, spec shim.Spec, log io.Writer) i
 		err = s.Within(life, asked)
 	}
 	a.PrintError(err)
+	if relief := a.Env(device.EnvRelief); relief != "" && workload.KindOf(err) == workload.Denied {
+		a.PrintError(runner.WriteRefusal(filepath.Dir(relief), spec, refusalOf(err))) // That file lies in the run's directory.
+	}
 	return cli.CodeOf(err)
+}
+
+// refusalOf describes a device's refusal for the agent.
+func refusalOf(err error) runner.Refusal {
+	r := runner.Refusal{Refused: workload.OrderRefused}
+	if control.IsLoginError(err) {
+		r.Refused = workload.LoginRefused
+	}
+	if workload.NextOf(err) != "" { // The log ends with a hint for manual runs. The leader gives a better one.
+		r.Said = "error: " + err.Error()
+	}
+	return r
 }
 
 // lookupEnv returns the value of a variable in an environment.
