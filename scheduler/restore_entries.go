@@ -10,11 +10,11 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/authority"
-	"github.com/sluice-project/sluice/scheduler/durable"
 	"github.com/sluice-project/sluice/scheduler/history"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
 // firstEntries revives a state, and writes the entries with which the new cluster begins. They are
@@ -59,7 +59,7 @@ func (e *firstEntries) write(admitted authority.Admitted, known uint64, filled b
 			return nil, err
 		}
 		e.apply(state.Command{Wall: wall, Bearer: &state.BearerIssued{ID: rec.ID, Hash: rec.HashSHA256, Name: rescuer, Roles: []string{string(identity.Admin)}, Created: e.now}})
-		if err := durable.WriteFile(newToken, []byte(token+"\n"), 0o600); err != nil {
+		if err := atomicfile.Write(newToken, []byte(token+"\n"), atomicfile.Options{Mode: 0o600, Temp: newToken + ".tmp", Sync: true}); err != nil {
 			return nil, err
 		}
 	}

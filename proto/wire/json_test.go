@@ -216,17 +216,3 @@ func FuzzParseJSON(f *testing.F) {
 		}
 	})
 }
-
-func BenchmarkJSONThousandGpus(b *testing.B) {
-	m := &sluicev1.ListGpusResponse{Currency: "USD"}
-	for range 1000 {
-		m.Gpus = append(m.Gpus, &sluicev1.Gpu{Id: "n07/3", Node: "n07", Model: "RTX 3080", Use: "mining", Coin: "KAS", Reason: "PRICE", Watts: 290,
-			MoneyPerHour: &sluicev1.MoneyPerHour{Revenue: 1, Energy: 2, Net: 3}, ReasonFigures: []*sluicev1.Figure{{Name: "next", Value: 4, Unit: "micro_per_hour"}}})
-	}
-	buf := JSON(m)
-	b.SetBytes(int64(len(buf)))
-	b.ReportAllocs()
-	for b.Loop() {
-		buf = AppendJSON(buf[:0], m)
-	}
-}

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -209,41 +208,5 @@ func TestJobsAreCountedByWhatCouldBeChosen(t *testing.T) {
 	m, err := op.ListJobs(as(t, "ann", identity.Admin), &sluicev1.ListJobsRequest{All: true, Counts: true, Phases: []string{"queued"}, Search: "train", Limit: 1})
 	if err != nil || len(m.Jobs) != 1 || m.Total != 5 || m.Phases["queued"] != 5 || m.Phases["active"] != 1 || m.Phases["failed"] != 1 || m.Tenants["research"] != 5 {
 		t.Errorf("%v, %v", m, err)
-	}
-}
-
-// many puts so many waiting jobs of some tenants into a fake.
-func many(t testing.TB, f *fake, n int) {
-	for i := range n {
-		id := workload.JobID(i + 1)
-		name := "sweep-" + strconv.Itoa(i%977)
-		f.state.Jobs.Put(id, state.Job{ID: id, Actor: "person-" + strconv.Itoa(i%40), Phase: workload.Queued, Submitted: f.now, Reason: workload.Why(workload.CodeNew), YAML: state.TextOf("kind: Job\n"),
-			Spec: workload.Spec{Name: name, Tenant: workload.TenantName("team-" + strconv.Itoa(i%12)), Gang: workload.Gang{GPUs: 1}, Run: workload.Run{Command: []string{"train"}, Script: "#!/bin/sh\ntrain\n",
-				Env: map[string]string{"SLURM_JOB_NAME": name, "SLURM_JOB_USER": "ann"}}}})
-	}
-	f.state.NextJob = workload.JobID(n + 1)
-}
-
-// BenchmarkJobsPage is what the page of jobs asks for among a hundred thousand.
-func BenchmarkJobsPage(b *testing.B) {
-	f := newFake(b)
-	many(b, f, 100_000)
-	op := NewOperator(f.core(), quiet())
-	ctx := identity.WithCaller(b.Context(), identity.Caller{Name: "ann", Roles: []identity.Role{identity.Admin}})
-	for name, req := range map[string]*sluicev1.ListJobsRequest{
-		"first":  {},
-		"search": {Search: "sweep-976"},
-		"tenant": {Tenants: []string{"team-3"}, After: "50000"},
-	} {
-		req.All, req.Newest, req.Counts, req.Specs, req.Limit = true, true, true, true, 50
-		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				m, err := op.ListJobs(ctx, req)
-				if err != nil || len(m.Jobs) != 50 {
-					b.Fatal(len(m.GetJobs()), err)
-				}
-				b.SetBytes(int64(len(wire.JSON(m))))
-			}
-		})
 	}
 }

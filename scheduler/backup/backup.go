@@ -49,13 +49,8 @@ type Header struct {
 	Stale bool `json:"stale,omitempty"`
 }
 
-// Write writes a backup. body writes where the history stands and the state, as
-// Body describes them.
-func Write(w io.Writer, h Header, body io.WriterTo) error {
-	return WriteWith(w, h, body, nil)
-}
-
-// WriteWith is Write with the lines of the history in it, as history.Log yields them. nil: none.
+// WriteWith writes a backup. body writes the head of the history and the state, as Body describes them.
+// lines yields the history as history.Log does, or is nil for a backup without it.
 func WriteWith(w io.Writer, h Header, body io.WriterTo, lines iter.Seq2[[]byte, error]) error {
 	sum := sha256.New()
 	both := io.MultiWriter(w, sum)

@@ -19,7 +19,7 @@ func sample(t testing.TB) []byte {
 		Submit: &state.JobSubmitted{Spec: workload.Spec{Name: "a", Gang: workload.Gang{GPUs: 1}, Run: workload.Run{Command: []string{"true"}}}}})
 	var b bytes.Buffer
 	told := ledger.Told{Payments: []ledger.Payment{{At: 5, Coin: "BTC", Nano: 7, Kind: ledger.Paid}}}
-	if err := Write(&b, Header{Cluster: "c", Server: "s1", Index: 7, Term: 3, Wall: 5}, Body{history.Head{Index: 7, Hash: history.Hash{1}}, s, told}); err != nil {
+	if err := WriteWith(&b, Header{Cluster: "c", Server: "s1", Index: 7, Term: 3, Wall: 5}, Body{history.Head{Index: 7, Hash: history.Hash{1}}, s, told}, nil); err != nil {
 		t.Fatal(err)
 	}
 	return b.Bytes()

@@ -18,9 +18,6 @@ type Key string
 // keys lists all keys in the order in which users see them.
 var keys = []Key{"year", "month", "day", "hour", "site", "hall", "entity", "use", "coin", "model", "tenant", "person", "job", "kind", "corrects", "entry"}
 
-// Keys returns all valid keys.
-func Keys() []Key { return slices.Clone(keys) }
-
 // isTime reports whether the key is a unit of time.
 func (k Key) isTime() bool { return slices.Contains([]Key{"year", "month", "day", "hour"}, k) }
 

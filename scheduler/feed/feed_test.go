@@ -173,8 +173,12 @@ func TestDemoSeriesIsTheSameAndSane(t *testing.T) {
 				t.Errorf("the bytes have changed: %#08x", got)
 			}
 			header := strings.Split(strings.SplitN(a.String(), "\n", 2)[0], ",")
+			text, err := tabular.Decode(name, a.Bytes())
+			if err != nil {
+				t.Fatal(err)
+			}
 			for _, column := range header[1:] {
-				s, err := tabular.ReadSeries(name, a.Bytes(), tabular.Options{FeedSource: config.FeedSource{Column: column}, SiteZone: "UTC"})
+				s, err := tabular.ParseSeries(name, text, tabular.Options{FeedSource: config.FeedSource{Column: column}, SiteZone: "UTC"})
 				if err != nil {
 					t.Fatal(err)
 				}

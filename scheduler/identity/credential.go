@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
 // Request is a new key and the certificate request for it. The key never leaves
@@ -211,11 +212,10 @@ func (c *Credential) Save(dir string) error {
 }
 
 func replaceSecret(file string, data []byte) error {
-	temp := file + ".tmp"
-	if err := errors.Join(writeSecret(temp, data, os.O_TRUNC), os.Chmod(temp, 0o600)); err != nil {
-		return err
-	}
-	return os.Rename(temp, file)
+	return atomicfile.Fill(file, atomicfile.Options{Mode: 0o600, Temp: file + ".tmp", Sync: true}, func(f *os.File) error {
+		_, err := f.Write(data)
+		return errors.Join(err, f.Chmod(0o600)) // A file left by a crash may have another mode.
+	})
 }
 
 // LoadCredential reads what Save wrote. The error is of kind NotFound where

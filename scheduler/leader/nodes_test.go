@@ -103,7 +103,7 @@ func TestALeadersOwnSleepIsNobodysSilence(t *testing.T) {
 	}
 	const slept = time.Hour
 	v := state.New().View()
-	v.Nodes = state.TableOf(map[workload.NodeID]state.Node{"n1": {ID: "n1"}, "n2": {ID: "n2"}})
+	v.Nodes = tableOf(map[workload.NodeID]state.Node{"n1": {ID: "n1"}, "n2": {ID: "n2"}})
 	both := []workload.NodeID{"n1", "n2"}
 	if got := Conclude(v, silence(&n, slept)); len(got) != 1 || !slices.Equal(got[0].Command.Silent.Nodes, both) || !slices.Equal(got[0].End, both) {
 		t.Fatalf("without a word both nodes would be suspect, and their sessions end: %+v", got)
@@ -123,8 +123,8 @@ func TestALeadersOwnSleepIsNobodysSilence(t *testing.T) {
 // A node that is silent for the lease, grace and margin first becomes unknown, and then loses its job.
 func TestSilenceEndsAJobAfterItsLease(t *testing.T) {
 	v := state.New().View()
-	v.Nodes = state.TableOf(map[workload.NodeID]state.Node{"n1": {ID: "n1", Silent: true}})
-	v.Jobs = state.TableOf(map[workload.JobID]state.Job{7: {ID: 7, Phase: workload.Active, Spec: workload.Spec{Limits: workload.Limits{Lease: time.Minute}},
+	v.Nodes = tableOf(map[workload.NodeID]state.Node{"n1": {ID: "n1", Silent: true}})
+	v.Jobs = tableOf(map[workload.JobID]state.Job{7: {ID: 7, Phase: workload.Active, Spec: workload.Spec{Limits: workload.Limits{Lease: time.Minute}},
 		Attempts: []state.Attempt{{Number: 2, Phase: workload.Running, Devices: []workload.DeviceID{"n1/0"}, Done: []bool{false}, Grace: 10 * time.Second}}}})
 	var n Nodes[string]
 	n.Lead(0)
@@ -135,4 +135,13 @@ func TestSilenceEndsAJobAfterItsLease(t *testing.T) {
 	if got := Conclude(v, silence(&n, lease+1)); len(got) != 1 || *got[0].Command.Lost != (state.AttemptLost{Job: 7, Attempt: 2}) || got[0].End != nil {
 		t.Errorf("after the lease: %+v", got)
 	}
+}
+
+// tableOf returns a table with the entries of a map.
+func tableOf[K ~uint64 | ~string, V any](m map[K]V) *state.Table[K, V] {
+	t := &state.Table[K, V]{}
+	for k, v := range m {
+		t.Put(k, v)
+	}
+	return t
 }

@@ -19,7 +19,7 @@ func saved(job workload.JobID, attempt int, step int64, ago time.Duration) Run {
 // For a job that saves constantly, the log gets only the newest checkpoint at intervals, and none
 // twice. The parts of ended attempts are forgotten.
 func TestTheLogTakesTheNewestCheckpointOnceInAWhile(t *testing.T) {
-	v := &state.View{Jobs: state.TableOf(map[workload.JobID]state.Job{7: {ID: 7, Attempts: []state.Attempt{{Number: 2, Phase: workload.Running}}},
+	v := &state.View{Jobs: tableOf(map[workload.JobID]state.Job{7: {ID: 7, Attempts: []state.Attempt{{Number: 2, Phase: workload.Running}}},
 		8: {ID: 8, Attempts: []state.Attempt{{Number: 1, Phase: workload.Preempted}}}})}
 	var s Saves
 	due := func(after time.Duration) []state.JobSave { return s.Due(v, at(after)) }
@@ -71,7 +71,7 @@ func TestCheckpointsAreInOrder(t *testing.T) {
 		s.Take("n2", saved(id, 1, 5, 0), at(0))
 		s.Take("n1", saved(id, 1, 5, 0), at(0))
 	}
-	got := s.Due(&state.View{Jobs: state.TableOf(jobs)}, at(0))
+	got := s.Due(&state.View{Jobs: tableOf(jobs)}, at(0))
 	for i, save := range got {
 		if save.Job != workload.JobID(i/2) || save.Node != []workload.NodeID{"n1", "n2"}[i%2] {
 			t.Fatalf("%d: job %d on %s", i, save.Job, save.Node)

@@ -10,7 +10,7 @@ import (
 
 func TestWhoIsDueANewPlan(t *testing.T) {
 	view := func(revision int64, touched uint64) *state.View {
-		return &state.View{Revision: revision, Nodes: state.TableOf(map[workload.NodeID]state.Node{"n1": {ID: "n1", Touched: touched}})}
+		return &state.View{Revision: revision, Nodes: tableOf(map[workload.NodeID]state.Node{"n1": {ID: "n1", Touched: touched}})}
 	}
 	for name, tt := range map[string]struct {
 		first bool // none was sent yet
@@ -60,7 +60,7 @@ func TestReportsShareAnEntry(t *testing.T) {
 
 func TestOnlyChangedDevicesAreTold(t *testing.T) {
 	known := workload.Device{ID: "n1/0", Health: workload.Healthy}
-	v := &state.View{Devices: state.TableOf(map[workload.DeviceID]state.Device{"n1/0": {Device: known}})}
+	v := &state.View{Devices: tableOf(map[workload.DeviceID]state.Device{"n1/0": {Device: known}})}
 	failing, unknown := known, workload.Device{ID: "n1/1"}
 	failing.Health = workload.Failing
 	if got := Changed(v, []workload.Device{known}); got != nil {

@@ -12,7 +12,8 @@ import (
 
 func TestBenchmarksAreWrittenDownWhenTheyMatter(t *testing.T) {
 	h := newHub(part.NewClock(0, 1).Steady)
-	v := &state.View{Devices: state.TableOf(map[workload.DeviceID]state.Device{"n1/0": {}})}
+	v := &state.View{Devices: &state.Table[workload.DeviceID, state.Device]{}}
+	v.Devices.Put("n1/0", state.Device{})
 	report := func(device workload.DeviceID, rate, spread int64, edit func(*workload.Benchmark)) []state.DeviceMeasured {
 		b := workload.Benchmark{Device: device, UUID: "u", Miner: "m", Algorithm: "a", Hashrate: rate, Low: rate - spread, High: rate + spread}
 		if edit != nil {

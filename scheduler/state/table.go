@@ -30,15 +30,6 @@ const shards = 256
 // seed chooses shards; which of them holds what is never seen.
 var seed = maphash.MakeSeed()
 
-// TableOf returns a table of the entries of a map.
-func TableOf[K ~uint64 | ~string, V any](m map[K]V) *Table[K, V] {
-	t := &Table[K, V]{}
-	for k, v := range m {
-		t.Put(k, v)
-	}
-	return t
-}
-
 func (t *Table[K, V]) shard(k K) int { return int(maphash.Comparable(seed, k) % shards) }
 
 // At returns a value, the zero value where there is none.

@@ -67,7 +67,7 @@ func TestTablesWithoutTheUsualHeader(t *testing.T) {
 		"a spreadsheet's error": {"time,price\n2026-11-13T00:00Z,1\n2026-11-13T01:00Z,#DIV/0!\n2026-11-13T02:00Z,1\n", Options{Unit: "USD/MWh"}, `"#DIV/0!" is not a number`},
 		"XML of no series":      {"<html><p><b>x</b></p><p><b>y</b></p></html>", Options{}, `expected elements with a time and a value below the root "html", and found p`},
 	} {
-		s, err := ReadSeries("f", []byte(c.text), c.ask)
+		s, err := readSeries("f", []byte(c.text), c.ask)
 		if err != nil {
 			if !strings.Contains(err.Error()+workload.NextOf(err), c.want) {
 				t.Errorf("%s: %v (%s), want %s", name, err, workload.NextOf(err), c.want)

@@ -19,7 +19,7 @@ func TestHintsNameKeysOrFlags(t *testing.T) {
 			"write unit: SEK/kWh, or which it is, in the Feed (sluice feed check: --unit SEK/kWh)",
 			"give --unit SEK/kWh"},
 	} {
-		_, err := ReadSeries("f", []byte(c.text), columnOptions(""))
+		_, err := readSeries("f", []byte(c.text), columnOptions(""))
 		if got := workload.NextOf(err); got != c.inFeed {
 			t.Errorf("hint for a Feed: got %q, want %q", got, c.inFeed)
 		}

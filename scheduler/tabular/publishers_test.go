@@ -69,7 +69,7 @@ func TestFormsOfPublishers(t *testing.T) {
 		"no rows":                {`{"error":"quota"}`, "", "has no array of objects with a time > write one", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, err := ReadSeries("f", []byte(tt.text), Options{FeedSource: config.FeedSource{Column: tt.column}, Unit: tt.unit, SiteZone: "UTC"})
+			s, err := readSeries("f", []byte(tt.text), Options{FeedSource: config.FeedSource{Column: tt.column}, Unit: tt.unit, SiteZone: "UTC"})
 			if err != nil {
 				text, next, _ := strings.Cut(tt.want, " > ")
 				if !strings.Contains(err.Error(), text) || !strings.Contains(workload.NextOf(err), next) {

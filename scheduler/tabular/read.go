@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// ReadSeriesFile reads a series from a file, as ReadSeries does.
+// ReadSeriesFile reads a series from a file, as ParseSeries does.
 func ReadSeriesFile(path string, opts Options) (Series, error) {
 	text, err := DecodeFile(path)
 	if err != nil {
@@ -38,20 +38,11 @@ func DecodeFile(path string) (Text, error) {
 	return Decode(path, data)
 }
 
-// ReadSeries reads a series from CSV, a workbook, JSON, YAML or XML. Errors begin with name and the line. If
-// neither the data nor opts settles a question, the error's hint says how to answer it. Rows without a value
-// are left out, so the value before them stays in force.
-func ReadSeries(name string, data []byte, opts Options) (Series, error) {
-	text, err := Decode(name, data)
-	if err != nil {
-		return Series{}, err
-	}
-	return ParseSeries(name, text, opts)
-}
-
 var yamlStart = pattern.New(`^(---\s|- |[A-Za-z_][\w-]*:(\s|$))`)
 
-// ParseSeries is like ReadSeries, for a text that is already decoded.
+// ParseSeries reads a series from decoded CSV, a workbook, JSON, YAML or XML. Errors begin with name and the
+// line. If neither the data nor opts settles a question, the error's hint says how to answer it. Rows without
+// a value are left out, so the value before them stays in force.
 func ParseSeries(name string, in Text, opts Options) (Series, error) {
 	if opts.Unit != "" {
 		if _, err := ParseUnit(opts.Unit, ""); err != nil {

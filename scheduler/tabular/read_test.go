@@ -56,7 +56,7 @@ func TestReadCSV(t *testing.T) {
 		"empty":            {"time,a\n", "", "", "empty"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, err := ReadSeries("f.csv", []byte(tt.text), columnOptions(tt.column))
+			s, err := readSeries("f.csv", []byte(tt.text), columnOptions(tt.column))
 			checkPoints(t, s, err, tt.want, tt.err)
 		})
 	}
@@ -74,7 +74,7 @@ func TestReadJSON(t *testing.T) {
 		"cut":       {"[{\"time\":\"2026-01-01\",\n\"a\":1}", "", "", "f.json:2: not JSON"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, err := ReadSeries("f.json", []byte(tt.text), columnOptions(tt.column))
+			s, err := readSeries("f.json", []byte(tt.text), columnOptions(tt.column))
 			checkPoints(t, s, err, tt.want, tt.err)
 		})
 	}
@@ -108,7 +108,7 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Add(bookOf(f, true, "x", sheetOf("A2:A3", []string{"time", "EUR/MWh"}, []string{"44756~1", "1.5"}, []string{"", "2"})), "", "UTC")
 	f.Fuzz(func(t *testing.T, data []byte, column, zone string) {
-		s, err := ReadSeries("f", data, Options{FeedSource: config.FeedSource{Column: column, Zone: zone}, Unit: "EUR/MWh"})
+		s, err := readSeries("f", data, Options{FeedSource: config.FeedSource{Column: column, Zone: zone}, Unit: "EUR/MWh"})
 		checkSeries(t, s, err)
 	})
 }
@@ -229,10 +229,19 @@ func BenchmarkRead(b *testing.B) {
 	for name, data := range map[string][]byte{"CSV": csv, "JSON": json} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
-				if s, err := ReadSeries("f", data, Options{}); err != nil || len(s.Points) != n {
+				if s, err := readSeries("f", data, Options{}); err != nil || len(s.Points) != n {
 					b.Fatalf("%d points: %v", len(s.Points), err)
 				}
 			}
 		})
 	}
+}
+
+// readSeries decodes data and parses it as a series.
+func readSeries(name string, data []byte, opts Options) (Series, error) {
+	text, err := Decode(name, data)
+	if err != nil {
+		return Series{}, err
+	}
+	return ParseSeries(name, text, opts)
 }

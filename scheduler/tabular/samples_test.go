@@ -96,7 +96,7 @@ func TestSamplesOfPublishers(t *testing.T) {
 		"an Excel workbook":   {"\xd0\xcf\x11\xe0\xa1", source{}, "", "f is an old Excel workbook, or one with a password: save it as .xlsx"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, err := ReadSeries("f", []byte(tt.text), Options{FeedSource: tt.ask, Unit: tt.unit})
+			s, err := readSeries("f", []byte(tt.text), Options{FeedSource: tt.ask, Unit: tt.unit})
 			if err != nil {
 				text, next, _ := strings.Cut(tt.want, " > ")
 				if !strings.Contains(err.Error(), text) || !strings.Contains(workload.NextOf(err), next) {

@@ -45,7 +45,7 @@ func (s Series) Gaps() []Gap {
 	return out
 }
 
-// CSV returns the series with the columns time and value, in a form that ReadSeries accepts.
+// CSV returns the series with the columns time and value, in a form that ParseSeries accepts.
 func (s Series) CSV() []byte {
 	b := []byte("time,value\n")
 	for _, p := range s.Points {

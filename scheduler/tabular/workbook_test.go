@@ -135,7 +135,7 @@ func TestWorkbooks(t *testing.T) {
 		"LibreOffice":             {zipOf(t, map[string]string{"content.xml": "", "mimetype": ""}), nil, "is a sheet of LibreOffice: save it as .xlsx"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := pointsOf(ReadSeries("f", tt.data, Options{FeedSource: config.FeedSource{Where: tt.where}, SiteZone: "UTC"}))
+			got := pointsOf(readSeries("f", tt.data, Options{FeedSource: config.FeedSource{Where: tt.where}, SiteZone: "UTC"}))
 			if !strings.Contains(got, tt.want) {
 				t.Fatalf("%s\nwant %s", got, tt.want)
 			}
@@ -150,7 +150,7 @@ func TestWorkbookBomb(t *testing.T) {
 	if len(data) > 1<<20 {
 		t.Fatalf("%d bytes are no bomb", len(data))
 	}
-	if got := pointsOf(ReadSeries("f", data, Options{})); !strings.Contains(got, "is longer than 64 MiB") {
+	if got := pointsOf(readSeries("f", data, Options{})); !strings.Contains(got, "is longer than 64 MiB") {
 		t.Fatal(got)
 	}
 }
@@ -202,7 +202,7 @@ func TestHoursSideBySide(t *testing.T) {
 		}(), "0.5@07-14T22:00", "23.25@07-16T21:00", 48},
 	} {
 		t.Run(title, func(t *testing.T) {
-			s, err := ReadSeries("f", []byte(tt.text), Options{SiteZone: "Europe/Berlin"})
+			s, err := readSeries("f", []byte(tt.text), Options{SiteZone: "Europe/Berlin"})
 			if err != nil {
 				t.Fatal(err, workload.NextOf(err))
 			}

@@ -31,14 +31,8 @@ func (p *Pattern) MatchString(s string) bool { return p.Get().MatchString(s) }
 // FindString returns the first match.
 func (p *Pattern) FindString(s string) string { return p.Get().FindString(s) }
 
-// FindStringIndex returns where the first match is.
-func (p *Pattern) FindStringIndex(s string) []int { return p.Get().FindStringIndex(s) }
-
 // FindStringSubmatch returns the first match and its parts.
 func (p *Pattern) FindStringSubmatch(s string) []string { return p.Get().FindStringSubmatch(s) }
-
-// FindStringSubmatchIndex returns where the first match and its parts are.
-func (p *Pattern) FindStringSubmatchIndex(s string) []int { return p.Get().FindStringSubmatchIndex(s) }
 
 // FindAllString returns at most n matches, all of them for -1.
 func (p *Pattern) FindAllString(s string, n int) []string { return p.Get().FindAllString(s, n) }

@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sluice-project/sluice/scheduler/durable"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -139,7 +138,7 @@ func (m Machine) write(files []file) (err error) {
 			return err
 		}
 		before = append(before, was)
-		if err := errors.Join(durable.WriteFile(path, text, mode), os.Chmod(path, mode), m.chown(path, f.account)); err != nil {
+		if err := errors.Join(overwrite(path, text, mode), os.Chmod(path, mode), m.chown(path, f.account)); err != nil {
 			return err
 		}
 	}
@@ -210,4 +209,15 @@ func (m Machine) replaceSettings(path string, set ...setting) (file, error) {
 		}
 	}
 	return f, nil
+}
+
+// overwrite writes a file in place and to the disk. Replacing it would lose an owner or a link that
+// an admin has set.
+func overwrite(path string, data []byte, mode fs.FileMode) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|os.O_SYNC, mode)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(data)
+	return errors.Join(err, f.Close())
 }

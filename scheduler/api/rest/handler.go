@@ -154,9 +154,6 @@ func NewHandler(o Options) (*Handler, error) {
 	return h, nil
 }
 
-// Patterns lists the routes of the handler. The single pattern "/api/" stands for all gRPC calls.
-func (h *Handler) Patterns() []string { return h.patterns }
-
 // Conn returns the in-memory gRPC connection through which the handler calls the services.
 func (h *Handler) Conn() grpc.ClientConnInterface { return h.loopback.conn }
 

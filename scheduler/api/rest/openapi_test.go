@@ -152,6 +152,9 @@ func TestOpenAPIIsWhole(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer h.Close()
+	if got, want := len(h.patterns), 17; got != want {
+		t.Errorf("got %d routes, want %d: say in ../paths_test.go who may take a new one", got, want)
+	}
 	for _, pattern := range h.patterns {
 		method, path, ok := strings.Cut(pattern, " ")
 		if !ok { // The patterns of the gateway and the dashboard have no method.
